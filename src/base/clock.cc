@@ -3,6 +3,7 @@
 #include "base/clock.h"
 
 #include <map>
+#include <optional>
 #include <utility>
 
 #include <boost/asio/associated_cancellation_slot.hpp>
@@ -45,7 +46,8 @@ class RealClock final : public Clock {
     const TimerId id = ++last_id_;
     const auto place = timers_.emplace(std::pair{when, id}, std::move(fire)).first;
     places_.emplace(id, place);
-    if (place == timers_.begin()) arm();
+    // Most timers are limits that are cancelled soon, and each arming is a system call.
+    if (!armed_for_ || when < *armed_for_) arm();
     return id;
   }
 
@@ -54,7 +56,10 @@ class RealClock final : public Clock {
     if (place == places_.end()) return false;
     timers_.erase(place->second);  // the Asio timer may fire early once: it finds nothing due
     places_.erase(place);
-    if (timers_.empty()) timer_.cancel();  // or it would keep the loop from ending
+    if (timers_.empty()) {
+      timer_.cancel();  // or it would keep the loop from ending
+      armed_for_.reset();
+    }
     return true;
   }
 
@@ -62,13 +67,15 @@ class RealClock final : public Clock {
   using Timers = std::map<std::pair<SteadyTime, TimerId>, std::move_only_function<void()>>;
 
   void arm() {
-    timer_.expires_at(timers_.begin()->first.first);
+    armed_for_ = timers_.begin()->first.first;
+    timer_.expires_at(*armed_for_);
     timer_.async_wait([this](boost::system::error_code error) {
       if (!error) fire_due();
     });
   }
 
   void fire_due() {
+    armed_for_.reset();
     const SteadyTime limit = now();
     while (!timers_.empty() && timers_.begin()->first.first <= limit) {
       const auto node = timers_.extract(timers_.begin());
@@ -79,6 +86,7 @@ class RealClock final : public Clock {
   }
 
   net::steady_timer timer_;
+  std::optional<SteadyTime> armed_for_;
   Timers timers_;
   std::unordered_map<TimerId, Timers::iterator> places_;
   TimerId last_id_ = 0;

@@ -61,6 +61,16 @@ TEST_F(RealClockTest, CancelTellsWhetherItCameInTime) {
   EXPECT_FALSE(clock_->cancel(second));
 }
 
+TEST_F(RealClockTest, GoesOnAfterItsLastTimerWasCancelledOrHasFired) {
+  EXPECT_TRUE(clock_->cancel(at(milliseconds(1), 1)));
+  at(milliseconds(2), 2);
+  loop_.run();
+  at(milliseconds(3), 3);
+  loop_.restart();
+  loop_.run();
+  EXPECT_THAT(fired_, ElementsAre(2, 3));
+}
+
 TEST_F(RealClockTest, ATimerMaySetAndCancelOthers) {
   const auto victim = at(milliseconds(2), 9);
   clock_->at(start_ + milliseconds(1), [this, victim] {

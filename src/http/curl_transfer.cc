@@ -10,6 +10,7 @@
 #include <sys/socket.h>
 
 #include "base/stream.h"
+#include "http/content_length.h"
 #include "http/curl_error.h"
 #include "http/parsed_answer.h"
 
@@ -209,6 +210,8 @@ bool Transfer::take_header_line(std::string_view line) {
   if (text.empty()) {
     if (status_ < 200) return true;
     has_head_ = true;
+    piece_bytes_ = static_cast<std::size_t>(
+        std::min<std::uint64_t>(content_length(headers_).value_or(0), kResponseBufferBytesMax));
     changed_.notify();
     return true;
   }
@@ -236,7 +239,7 @@ std::size_t Transfer::take_body(std::string_view bytes) {
   }
   body_bytes_ += bytes.size();
   if (taker_) return hand_over(bytes) ? bytes.size() : 0;
-  // Room for as much as the last time: growing copies all that is there.
+  // Room for as much as is expected: growing copies all that is there.
   if (buffer_.empty()) buffer_.reserve(std::max(piece_bytes_, bytes.size()));
   buffer_ += bytes;
   changed_.notify();

@@ -97,7 +97,7 @@ class Transfer {
   bool has_head_ = false;
   std::string buffer_;
   std::size_t body_bytes_ = 0;
-  std::size_t piece_bytes_ = 0;  // of the last that was read
+  std::size_t piece_bytes_ = 0;  // of the last that was read; at first what the head says
   bool paused_ = false;
   Taker taker_;                  // while pour() runs
   std::size_t poured_left_ = 0;  // until it returns

@@ -1,6 +1,5 @@
 // A Transfer is shared by its streams and by those who follow what they write. What comes is
-// written at once, from the memory that it came into: handing it to another thread costs more than
-// writing.
+// written block by block on the loop: handing it to another thread costs more than writing.
 #include "adapter/download.h"
 
 #include <algorithm>
@@ -11,6 +10,7 @@
 
 #include <fmt/format.h>
 
+#include "adapter/block_buffer.h"
 #include "adapter/digest.h"
 #include "adapter/disk.h"
 #include "adapter/stream_count.h"
@@ -26,6 +26,8 @@ namespace {
 constexpr std::uint64_t kSmallBytes = std::uint64_t{1} << 20;
 // Small enough for a core's own cache.
 constexpr std::size_t kReadStep = std::size_t{128} << 10;
+// What is written at a time: each stream has one, which should stay in a core's own cache too.
+constexpr std::size_t kBlockBytes = std::size_t{256} << 10;
 // What is read back at a time: less costs more turns of the loop than it saves.
 constexpr std::uint64_t kFollowLeast = std::uint64_t{1} << 20;
 constexpr std::uint64_t kFollowMost = std::uint64_t{64} << 20;
@@ -43,8 +45,8 @@ constexpr char kNoteThere = '1';
 struct Part {
   enum class State : std::uint8_t { kMissing, kRunning, kThere };
 
+  BlockBuffer buffer;
   State state = State::kMissing;
-  std::uint64_t end = 0;        // it is on disk up to here
   std::uint64_t room_end = 0;   // there is memory for what comes up to here
   bool is_making_room = false;  // for the last of it
 };
@@ -54,8 +56,7 @@ struct Transfer {
       : services(with), what(std::move(which)), options(how), count(how.streams) {
     const std::uint64_t size = what.file.size;
     part_bytes = has_ranges() ? options.part_bytes : std::max<std::uint64_t>(size, 1);
-    parts.resize(static_cast<std::size_t>((size + part_bytes - 1) / part_bytes));
-    for (std::size_t i = 0; i < parts.size(); ++i) parts[i].end = range(i).begin;
+    for (std::size_t i = 0; i * part_bytes < size; ++i) parts.push_back({{range(i), kBlockBytes}});
   }
 
   [[nodiscard]] bool has_ranges() const { return what.file.ranges == SourceFile::Ranges::kYes; }
@@ -72,33 +73,38 @@ struct Transfer {
       const Part& part = parts[static_cast<std::size_t>(at / part_bytes)];
       // Without ranges a broken part begins anew.
       const bool stays = part.state == Part::State::kThere || has_ranges();
-      if (!stays || part.end <= at) break;
-      at = part.end;
+      if (!stays || part.buffer.written_end() <= at) break;
+      at = part.buffer.written_end();
     }
     return at;
   }
 
   // The next bytes of a part.
   Result<> take(std::size_t part, std::string_view bytes) {
-    std::uint64_t& end = parts[part].end;
-    const std::uint64_t before = end;
+    BlockBuffer& buffer = parts[part].buffer;
+    const ByteRange before = buffer.missing();
     if (failure) return std::unexpected(*failure);
-    if (bytes.size() > range(part).end - end) {
+    if (bytes.size() > before.size()) {
       return fail(Error::Kind::kConflict,
                   fmt::format("{} is longer than the source said", what.file.name));
     }
-    if (file) {
-      CHECK_OK(file->write(end, bytes));
-    } else {
-      whole.resize(static_cast<std::size_t>(end));
-      whole += bytes;
-    }
-    end += bytes.size();
+    Result<> added = buffer.add(bytes, [this](std::uint64_t offset, std::string_view block) {
+      return keep(offset, block);
+    });
     come_bytes += bytes.size();
-    what.progress->done_bytes += bytes.size();
-    const bool is_step = before / kFollowLeast != end / kFollowLeast || end == range(part).end;
-    if (is_step) changed.notify_all();
-    return {};
+    // Less than before when a block could not be written.
+    what.progress->done_bytes += buffer.missing().begin - before.begin;
+    return added;
+  }
+
+  Result<> keep(std::uint64_t offset, std::string_view block) {
+    if (!file) {
+      whole.resize(static_cast<std::size_t>(offset));
+      whole += block;
+      return {};
+    }
+    if ((offset + block.size()) % kFollowLeast == 0) changed.notify_all();
+    return file->write(offset, block);
   }
 
   void fail_with(Error error) {
@@ -153,7 +159,10 @@ Result<> open_files(Transfer& transfer) {
   TRY(const std::uint64_t size, transfer.file->size());
   if (known.size() == count && size == size_bytes) {
     for (std::size_t i = 0; i < count; ++i) {
-      if (known[i] == kNoteThere) transfer.parts[i] = {Part::State::kThere, transfer.range(i).end};
+      if (known[i] != kNoteThere) continue;
+      const ByteRange range = transfer.range(i);
+      transfer.parts[i] = {{{range.end, range.end}, kBlockBytes}, Part::State::kThere};
+      transfer.what.progress->done_bytes += range.size();
     }
     return {};
   }
@@ -166,11 +175,10 @@ Result<> open_files(Transfer& transfer) {
 using Reader = std::function<void(std::string_view)>;
 
 Result<> read_through(const Transfer& transfer, const Reader& reader, ByteRange range) {
-  const auto most = std::min<std::uint64_t>(kReadStep, range.end - range.begin);
+  const auto most = std::min<std::uint64_t>(kReadStep, range.size());
   std::string buffer(static_cast<std::size_t>(most), '\0');
   while (range.begin < range.end) {
-    const auto step =
-        static_cast<std::size_t>(std::min<std::uint64_t>(kReadStep, range.end - range.begin));
+    const auto step = static_cast<std::size_t>(std::min<std::uint64_t>(kReadStep, range.size()));
     TRY(const std::size_t got, transfer.file->read_into(range.begin, {buffer.data(), step}));
     if (got != step) {
       return fail(Error::Kind::kConflict,
@@ -190,8 +198,8 @@ void make_room(const TransferPtr& transfer, std::size_t index) {
   if (!transfer->has_room_ahead || part.is_making_room) return;
   const std::uint64_t step = kRoomMost / transfer->streams;
   const std::uint64_t limit = transfer->range(index).end;
-  const std::uint64_t begin = std::max(part.room_end, part.end + step / 4);
-  if (begin >= limit || part.room_end > part.end + step) return;
+  const std::uint64_t begin = std::max(part.room_end, part.buffer.written_end() + step / 4);
+  if (begin >= limit || part.room_end > part.buffer.written_end() + step) return;
   part.room_end = std::min(begin + step, limit);
   part.is_making_room = true;
   auto job = [transfer, range = ByteRange{begin, part.room_end}] {
@@ -205,42 +213,47 @@ void make_room(const TransferPtr& transfer, std::size_t index) {
 Async<> read_on(TransferPtr transfer, std::size_t part) {
   const Duration limit = transfer->options.stall_limit;
   Clock& clock = transfer->services.clock;
-  const ByteRange range{transfer->parts[part].end, transfer->range(part).end};
+  const BlockBuffer& buffer = transfer->parts[part].buffer;  // parts stay where they are
+  const ByteRange range = buffer.missing();
   auto opening = transfer->what.source.open(transfer->what.uri, transfer->what.file, range);
-  CO_TRY(const auto body, co_await with_timeout(clock, limit, "the source", std::move(opening)));
-  const Part& state = transfer->parts[part];  // parts stay where they are
+  CO_TRY(const OpenRange opened,
+         co_await with_timeout(clock, limit, "the source", std::move(opening)));
+  // It is kept for what comes after a break: the answer of a range has none.
+  if (opened.offered.kind != OfferedDigest::Kind::kNone)
+    transfer->what.file.offered = opened.offered;
   const http::Taker take = [transfer, part](std::string_view bytes) {
     make_room(transfer, part);
     return transfer->take(part, bytes);
   };
   for (bool has_more = true; has_more;) {
-    const std::uint64_t before = state.end;
-    auto pouring = http::pour(body.get(), take, kPourBytes);
+    const std::uint64_t before = buffer.missing().begin;
+    auto pouring = http::pour(opened.body.get(), take, kPourBytes);
     auto poured = co_await with_timeout(clock, limit, "no byte came", std::move(pouring));
     const bool is_slow =
-        !poured && poured.error().kind == Error::Kind::kTimeout && state.end > before;
+        !poured && poured.error().kind == Error::Kind::kTimeout && buffer.missing().begin > before;
     if (!poured && !is_slow) co_return std::unexpected(std::move(poured).error());
     has_more = is_slow || *poured;
   }
-  if (state.end == range.end) co_return Result<>();
+  if (buffer.missing().size() == 0) co_return Result<>();
   co_return fail(
       Error::Kind::kMayHaveArrived,
-      fmt::format("{} ended {} bytes early", transfer->what.file.name, range.end - state.end));
+      fmt::format("{} ended {} bytes early", transfer->what.file.name, buffer.missing().size()));
 }
 
 Async<> fetch_part(TransferPtr transfer, std::size_t part) {
   const ByteRange range = transfer->range(part);
   // Not more: what is reserved stays taken when the download breaks.
   if (transfer->file && transfer->has_ranges()) {
-    transfer->file->reserve(range.begin, range.end - range.begin);
+    transfer->file->reserve(range.begin, range.size());
   }
+  BlockBuffer& buffer = transfer->parts[part].buffer;  // parts stay where they are
   Duration pause = kFirstPause;
   unsigned tries = 0;
-  while (transfer->parts[part].end < range.end && !transfer->failure) {
-    const std::uint64_t before = transfer->parts[part].end;
+  while (buffer.missing().size() > 0 && !transfer->failure) {
+    const std::uint64_t before = buffer.missing().begin;
     const Result<> read = co_await read_on(transfer, part);
     if (read || transfer->failure) continue;
-    const std::uint64_t now = transfer->parts[part].end;
+    const std::uint64_t now = buffer.missing().begin;
     if (now > before && transfer->has_ranges()) {
       tries = 0;
       pause = kFirstPause;
@@ -248,7 +261,7 @@ Async<> fetch_part(TransferPtr transfer, std::size_t part) {
     if (!is_worth_a_try(read.error()) || ++tries >= transfer->options.tries) co_return read;
     if (!transfer->has_ranges()) {
       transfer->what.progress->done_bytes -= now - range.begin;
-      transfer->parts[part].end = range.begin;
+      buffer = {range, kBlockBytes};
     }
     if (read.error().kind == Error::Kind::kRateLimited) transfer->count.refused();
     const Duration asked = read.error().retry_after.value_or(Duration::zero());
@@ -325,7 +338,9 @@ Async<> follow(TransferPtr transfer, Reader reader) {
 }
 
 Error damaged(const SourceFile& file, const std::string& difference) {
-  return {Error::Kind::kConflict, damage_text(file.name, difference)};
+  return {
+      Error::Kind::kConflict,
+      fmt::format("{} has {}: it was damaged on the way or in the store", file.name, difference)};
 }
 
 Result<std::string> expected_digest(const SourceFile& file, std::string digest) {
@@ -337,12 +352,16 @@ Result<std::string> expected_digest(const SourceFile& file, std::string digest) 
 // Beside the SHA-256, so that both have a core.
 Async<> check_offered(TransferPtr transfer) {
   const SourceFile& file = transfer->what.file;
-  const auto check = std::make_shared<DigestCheck>(file.offered, file.size);
-  Reader reader = [check](std::string_view data) { check->add(data); };
-  const Result<> read = co_await follow(transfer, std::move(reader));
-  const std::string difference = read ? check->difference() : "";
-  if (!read) transfer->fail_with(read.error());
-  if (!difference.empty()) transfer->fail_with(damaged(file, difference));
+  // A source may tell its digest as late as with the first bytes.
+  while (transfer->there_from(0) == 0 && !transfer->failure) co_await transfer->changed.wait();
+  if (file.offered.kind != OfferedDigest::Kind::kNone) {
+    const auto check = std::make_shared<DigestCheck>(file.offered, file.size);
+    Reader reader = [check](std::string_view data) { check->add(data); };
+    const Result<> read = co_await follow(transfer, std::move(reader));
+    const std::string difference = read ? check->difference() : "";
+    if (!read) transfer->fail_with(read.error());
+    if (!difference.empty()) transfer->fail_with(damaged(file, difference));
+  }
   --transfer->checks;
   transfer->changed.notify_all();
   co_return Result<>();
@@ -385,16 +404,11 @@ Async<std::string> download_small(TransferPtr transfer) {
 Async<std::string> download_large(TransferPtr transfer) {
   const Guard guard(transfer);
   CO_CHECK(open_files(*transfer));
-  for (std::size_t part = 0; part < transfer->parts.size(); ++part) {
-    transfer->what.progress->done_bytes += transfer->parts[part].end - transfer->range(part).begin;
-  }
   TaskGroup& tasks = transfer->services.tasks;
   const bool is_long = start_streams(transfer);
   if (is_long) tasks.spawn("steer", steer(transfer));
-  if (transfer->what.file.offered.kind != OfferedDigest::Kind::kNone) {
-    ++transfer->checks;
-    tasks.spawn("check " + transfer->what.file.name, check_offered(transfer));
-  }
+  ++transfer->checks;
+  tasks.spawn("check " + transfer->what.file.name, check_offered(transfer));
   Result<std::string> digest = co_await hash(transfer);
   if (!digest && digest.error().kind == Error::Kind::kConflict) {
     (void)remove_tree(transfer->what.path);

@@ -87,8 +87,7 @@ Async<Snapshot> FileSource::look(lora::SourceUri uri) {
   co_return co_await offload(offload_, std::move(job));
 }
 
-Async<std::unique_ptr<http::Body>> FileSource::open(lora::SourceUri /*uri*/, SourceFile file,
-                                                    ByteRange range) {
+Async<OpenRange> FileSource::open(lora::SourceUri /*uri*/, SourceFile file, ByteRange range) {
   auto job = [file = std::move(file)] -> Result<DiskFile> {
     TRY(DiskFile opened, DiskFile::open(file.locator));
     TRY(const SourceFile now, describe(file.locator, file.name));
@@ -97,7 +96,7 @@ Async<std::unique_ptr<http::Body>> FileSource::open(lora::SourceUri /*uri*/, Sou
                 fmt::format("{} changed while it was fetched", file.locator));
   };
   CO_TRY(DiskFile opened, co_await offload(offload_, std::move(job)));
-  co_return std::make_unique<FileBody>(offload_, std::move(opened), range);
+  co_return OpenRange{std::make_unique<FileBody>(offload_, std::move(opened), range)};
 }
 
 }  // namespace dynamod::adapter

@@ -13,8 +13,8 @@ class FileSource final : public Source {
   explicit FileSource(Offload& offload) : offload_(offload) {}
 
   [[nodiscard]] Async<Snapshot> look(lora::SourceUri uri) override;
-  [[nodiscard]] Async<std::unique_ptr<http::Body>> open(lora::SourceUri uri, SourceFile file,
-                                                        ByteRange range) override;
+  [[nodiscard]] Async<OpenRange> open(lora::SourceUri uri, SourceFile file,
+                                      ByteRange range) override;
 
  private:
   Offload& offload_;

@@ -253,8 +253,7 @@ Async<WebAnswer> HfSource::ask(SourceFile file, ByteRange range) {
   co_return answer;
 }
 
-Async<std::unique_ptr<http::Body>> HfSource::open(lora::SourceUri uri, SourceFile file,
-                                                  ByteRange range) {
+Async<OpenRange> HfSource::open(lora::SourceUri uri, SourceFile file, ByteRange range) {
   if (file.locator.starts_with(access_.cache)) {
     co_return co_await files_->open(std::move(uri), std::move(file), range);
   }
@@ -263,7 +262,7 @@ Async<std::unique_ptr<http::Body>> HfSource::open(lora::SourceUri uri, SourceFil
   SourceFile expected = file;
   expected.version.clear();
   CO_CHECK(check_range(answer.response, expected, range));
-  co_return std::move(answer.response.body);
+  co_return OpenRange{std::move(answer.response.body)};
 }
 
 // <cache>/models--org--name/refs/<revision> names the commit, snapshots/<commit>/ has the files.

@@ -45,8 +45,8 @@ class HfSource final : public Source {
       : web_(transport), read_access_(std::move(access)), files_(std::move(files)) {}
 
   [[nodiscard]] Async<Snapshot> look(lora::SourceUri uri) override;
-  [[nodiscard]] Async<std::unique_ptr<http::Body>> open(lora::SourceUri uri, SourceFile file,
-                                                        ByteRange range) override;
+  [[nodiscard]] Async<OpenRange> open(lora::SourceUri uri, SourceFile file,
+                                      ByteRange range) override;
 
  private:
   Async<Snapshot> look_in_cache(lora::SourceUri uri);

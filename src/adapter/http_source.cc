@@ -92,8 +92,7 @@ Async<Snapshot> HttpSource::look(lora::SourceUri uri) {
   co_return snapshot;
 }
 
-Async<std::unique_ptr<http::Body>> HttpSource::open(lora::SourceUri uri, SourceFile file,
-                                                    ByteRange range) {
+Async<OpenRange> HttpSource::open(lora::SourceUri uri, SourceFile file, ByteRange range) {
   const bool whole = file.ranges == SourceFile::Ranges::kNo;
   const ByteRange asked = whole ? ByteRange{} : range;
   CO_TRY(WebRequest request, request_of(uri, file.locator, asked));
@@ -103,7 +102,7 @@ Async<std::unique_ptr<http::Body>> HttpSource::open(lora::SourceUri uri, SourceF
     co_return std::unexpected(refusal(uri, file.locator, answer.response));
   }
   CO_CHECK(check_range(answer.response, file, range));
-  co_return std::move(answer.response.body);
+  co_return OpenRange{std::move(answer.response.body)};
 }
 
 }  // namespace dynamod::adapter

@@ -12,8 +12,8 @@ class HttpSource final : public Source {
   explicit HttpSource(http::Transport& transport) : web_(transport) {}
 
   [[nodiscard]] Async<Snapshot> look(lora::SourceUri uri) override;
-  [[nodiscard]] Async<std::unique_ptr<http::Body>> open(lora::SourceUri uri, SourceFile file,
-                                                        ByteRange range) override;
+  [[nodiscard]] Async<OpenRange> open(lora::SourceUri uri, SourceFile file,
+                                      ByteRange range) override;
 
  private:
   Async<std::optional<SourceFile>> look_at(lora::SourceUri uri, std::string path);

@@ -174,10 +174,6 @@ std::size_t digest_bytes(OfferedDigest::Kind kind) {
   return row == kKinds.end() ? 0 : row->bytes;
 }
 
-std::string damage_text(const std::string& name, const std::string& difference) {
-  return fmt::format("{} has {}: it was damaged on the way or in the store", name, difference);
-}
-
 std::string from_hex(std::string_view text) {
   if (text.size() % 2 != 0) return "";
   std::string bytes;

@@ -36,9 +36,6 @@ struct OfferedDigest {
 [[nodiscard]] std::string_view to_string(OfferedDigest::Kind kind);
 [[nodiscard]] std::size_t digest_bytes(OfferedDigest::Kind kind);
 
-// "adapter_model.safetensors has <difference>: it was damaged on the way or in the store"
-[[nodiscard]] std::string damage_text(const std::string& name, const std::string& difference);
-
 // Bytes of hexadecimal text; "" when it is none.
 [[nodiscard]] std::string from_hex(std::string_view text);
 

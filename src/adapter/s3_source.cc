@@ -35,35 +35,6 @@ bool is_elsewhere(int status, const S3Refusal& refusal) {
          refusal.code == "IllegalLocationConstraintException";
 }
 
-// A whole small file, which ends with an error when it is not what its digest says.
-class CheckedBody final : public http::Body {
- public:
-  CheckedBody(std::unique_ptr<http::Body> body, const SourceFile& file, OfferedDigest digest)
-      : body_(std::move(body)),
-        name_(file.name),
-        check_(std::move(digest), file.size),
-        left_(file.size) {}
-
-  Async<std::optional<std::string>> next() override {
-    CO_TRY(auto piece, co_await body_->next());
-    if (piece) {
-      left_ -= std::min<std::uint64_t>(left_, piece->size());
-      check_.add(*piece);
-      co_return piece;
-    }
-    // A body that was cut is tried again.
-    const std::string difference = left_ == 0 ? check_.difference() : "";
-    if (difference.empty()) co_return std::nullopt;
-    co_return fail(Error::Kind::kConflict, damage_text(name_, difference));
-  }
-
- private:
-  std::unique_ptr<http::Body> body_;
-  std::string name_;
-  DigestCheck check_;
-  std::uint64_t left_;
-};
-
 }  // namespace
 
 struct S3Source::Listing {
@@ -101,7 +72,7 @@ Async<WebAnswer> S3Source::send_signed(const char* method, std::string bucket, s
   request.url.target += target;
   CO_TRY(const auto credentials, co_await identity_.credentials());
   if (credentials) {
-    sign_request(request.secret, request.method, request.url, *credentials, {region},
+    signer_.sign(request.secret, request.method, request.url, *credentials, {region},
                  clock_.wall());
   }
   co_return co_await web_.send(std::move(request));
@@ -286,8 +257,7 @@ Async<Snapshot> S3Source::look_in_folder(lora::SourceUri uri) {
   co_return snapshot;
 }
 
-Async<std::unique_ptr<http::Body>> S3Source::open(lora::SourceUri uri, SourceFile file,
-                                                  ByteRange range) {
+Async<OpenRange> S3Source::open(lora::SourceUri uri, SourceFile file, ByteRange range) {
   const bool is_whole = range.begin == 0 && range.end == file.size && file.size <= whole_bytes_;
   http::Headers headers;
   if (is_whole) {
@@ -306,10 +276,9 @@ Async<std::unique_ptr<http::Body>> S3Source::open(lora::SourceUri uri, SourceFil
     co_return std::unexpected(std::move(error));
   }
   CO_CHECK(check_range(answer.response, file, range));
-  OfferedDigest digest;
-  if (is_whole) digest = s3_digest(answer.response.headers, file.size, 0);
-  if (digest.kind == OfferedDigest::Kind::kNone) co_return std::move(answer.response.body);
-  co_return std::make_unique<CheckedBody>(std::move(answer.response.body), file, std::move(digest));
+  OpenRange opened{std::move(answer.response.body)};
+  if (is_whole) opened.offered = s3_digest(answer.response.headers, file.size, 0);
+  co_return opened;
 }
 
 }  // namespace dynamod::adapter

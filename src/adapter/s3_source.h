@@ -20,8 +20,8 @@ class S3Source final : public Source {
       : web_(transport), clock_(clock), identity_(identity), whole_bytes_(whole_bytes) {}
 
   [[nodiscard]] Async<Snapshot> look(lora::SourceUri uri) override;
-  [[nodiscard]] Async<std::unique_ptr<http::Body>> open(lora::SourceUri uri, SourceFile file,
-                                                        ByteRange range) override;
+  [[nodiscard]] Async<OpenRange> open(lora::SourceUri uri, SourceFile file,
+                                      ByteRange range) override;
 
  private:
   struct Listing;
@@ -44,6 +44,7 @@ class S3Source final : public Source {
   Web web_;
   Clock& clock_;
   AwsIdentity& identity_;
+  RequestSigner signer_;
   std::uint64_t whole_bytes_;
   std::map<std::string, std::string> regions_;  // of buckets that are not where we thought
 };

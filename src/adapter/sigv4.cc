@@ -6,6 +6,7 @@
 #include <cctype>
 #include <ctime>
 #include <map>
+#include <utility>
 #include <vector>
 
 #include <fmt/format.h>
@@ -72,11 +73,24 @@ std::string amz_date(WallTime time) {
                      parts.tm_mday, parts.tm_hour, parts.tm_min, parts.tm_sec);
 }
 
-void sign_request(http::Headers& headers, std::string_view method, const Url& url,
-                  const AwsCredentials& credentials, const SigningScope& scope, WallTime now) {
+const std::string& RequestSigner::key_of(const std::string& secret_key, const std::string& day,
+                                         const SigningScope& scope) {
+  std::array from = {secret_key, day, scope.region, scope.service};
+  if (from == derived_from_) return key_;
+  derived_from_ = std::move(from);
+  key_ = "AWS4" + secret_key;
+  for (const std::string& part : {day, scope.region, scope.service, std::string("aws4_request")}) {
+    key_ = hmac(key_, part);
+  }
+  return key_;
+}
+
+void RequestSigner::sign(http::Headers& headers, std::string_view method, const Url& url,
+                         const AwsCredentials& credentials, const SigningScope& scope,
+                         WallTime now) {
   const std::string date = amz_date(now);
   const std::string day = date.substr(0, 8);
-  const std::string payload = sha256_hex("");
+  static const std::string payload = sha256_hex("");
   headers.set("x-amz-content-sha256", payload);
   headers.set("x-amz-date", date);
   if (!credentials.session_token.empty()) {
@@ -100,10 +114,7 @@ void sign_request(http::Headers& headers, std::string_view method, const Url& ur
   const std::string place = fmt::format("{}/{}/{}/aws4_request", day, scope.region, scope.service);
   const std::string to_sign =
       fmt::format("{}\n{}\n{}\n{}", kAlgorithm, date, place, sha256_hex(canonical));
-  std::string key = "AWS4" + credentials.secret_key;
-  for (const std::string& part : {day, scope.region, scope.service, std::string("aws4_request")}) {
-    key = hmac(key, part);
-  }
+  const std::string& key = key_of(credentials.secret_key, day, scope);
   headers.set("Authorization",
               fmt::format("{} Credential={}/{},SignedHeaders={},Signature={}", kAlgorithm,
                           credentials.access_key, place, names, to_hex(hmac(key, to_sign))));

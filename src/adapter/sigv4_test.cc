@@ -25,7 +25,7 @@ const AwsCredentials kExample{.access_key = "AKIAIOSFODNN7EXAMPLE",
 std::string sign(const std::string& target, http::Headers headers) {
   const Url url = *parse_url("https://examplebucket.s3.amazonaws.com" + target);
   const WallTime time = *parse_time("2013-05-24T00:00:00Z");
-  sign_request(headers, "GET", url, kExample, {"us-east-1"}, time);
+  RequestSigner().sign(headers, "GET", url, kExample, {"us-east-1"}, time);
   return headers.get("Authorization");
 }
 
@@ -37,6 +37,27 @@ TEST(SignRequest, GivesTheSignaturesOfTheReference) {
               EndsWith("34b48302e7b5fa45bde8084f4b7868a86f0a534bc59db6670ed5711ef69dc6f7"));
   EXPECT_THAT(sign("/?lifecycle", {}),
               EndsWith("fea454ca298b7da1c68078a5d1bdbfbbe0d65c699e0f91ac7a200a0136783543"));
+}
+
+TEST(SignRequest, DerivesItsKeyAgainWhenAnyPartOfItChanges) {
+  AwsCredentials credentials = kExample;
+  SigningScope scope{"us-east-1"};
+  WallTime time = *parse_time("2013-05-24T23:59:58Z");
+  const auto signature = [&](RequestSigner& signer) {
+    http::Headers headers;
+    signer.sign(headers, "GET", *parse_url("https://s3.test/a"), credentials, scope, time);
+    return headers.get("Authorization");
+  };
+  const std::vector<std::function<void()>> changes = {
+      [&] { time += 1s; }, [&] { time += 1s; }, [&] { credentials.secret_key = "renewed"; },
+      [&] { scope.region = "eu-west-1"; }, [&] { scope.service = "sts"; }};
+  RequestSigner used;
+  signature(used);
+  for (const auto& change : changes) {
+    change();
+    RequestSigner fresh;
+    EXPECT_EQ(signature(used), signature(fresh));
+  }
 }
 
 class IdentityTest : public ::testing::Test {

@@ -48,7 +48,20 @@ struct Snapshot {
 struct ByteRange {
   std::uint64_t begin = 0;
   std::uint64_t end = 0;  // behind the last byte
+
+  [[nodiscard]] std::uint64_t size() const { return end - begin; }
 };
+
+struct OpenRange {
+  std::unique_ptr<http::Body> body;
+  OfferedDigest offered = {};  // of the whole file, where the source tells it only now
+};
+
+// The word for an error of a source, or of what it gave.
+[[nodiscard]] lora::EndpointReason source_reason(Error::Kind kind);
+
+// Whether the same call may work a little later.
+[[nodiscard]] bool is_worth_a_try(const Error& error);
 
 // Errors of both calls:
 //   kNotFound                  nothing is there; the message says what was looked for, and where
@@ -56,21 +69,14 @@ struct ByteRange {
 //   kInvalid                   something is there, and it is no adapter
 //   kConflict                  it changed since it was looked at
 //   kUnavailable, kMayHaveArrived, kTimeout, kRateLimited (retry_after)   worth another try
-// The word for an error of a source, or of what it gave.
-[[nodiscard]] lora::EndpointReason source_reason(Error::Kind kind);
-
-// Whether the same call may work a little later.
-[[nodiscard]] bool is_worth_a_try(const Error& error);
-
 class Source {
  public:
   virtual ~Source() = default;
   [[nodiscard]] virtual Async<Snapshot> look(lora::SourceUri uri) = 0;
   // Exactly the bytes of `range`, of exactly the version that was looked at. The source outlives
   // the body.
-  [[nodiscard]] virtual Async<std::unique_ptr<http::Body>> open(lora::SourceUri uri,
-                                                                SourceFile file,
-                                                                ByteRange range) = 0;
+  [[nodiscard]] virtual Async<OpenRange> open(lora::SourceUri uri, SourceFile file,
+                                              ByteRange range) = 0;
 };
 
 // "a, b and 3 more", or "nothing".

@@ -62,6 +62,17 @@ class SourceFaultsTest : public ::testing::Test, public SourceWorld {
     std::filesystem::rename(path + ".new", path);
   }
 
+  // 2.5 MB: several blocks, and more than a download keeps in memory.
+  void serve_large(std::uint64_t part_bytes) {
+    write_adapter(folder.path() + "/large", {.rank = 40'000});
+    weights = *read_small(folder.path() + "/large/adapter_model.safetensors", 4 << 20);
+    for (std::size_t at = 10'000; at < weights.size(); at += 999)
+      weights[at] = static_cast<char>(at);
+    options.part_bytes = part_bytes;
+    heal();
+    restart();
+  }
+
   void forget_everything() {
     ASSERT_TRUE(remove_tree(folder.path() + "/cache"));
     restart();
@@ -208,6 +219,9 @@ std::vector<FaultRow> faults_of_reads() {
       {"damaged",
        {.reads = {{}, {.kind = kDamage}}},
        web("SourceUnavailable: ... adapter_model.safetensors has the SHA-256 ")},
+      {"damaged after a reset",
+       {.reads = {{.kind = kReset, .at = 10}, {.kind = kDamage}}},
+       web("SourceUnavailable: ... adapter_config.json has the SHA-256 ")},
       {"slow", {.reads = {{.kind = kSlow, .times = kEver}}}, web("")},
       {"401", {.reads = {status(401)}}, web("SourceDenied: ... ")},
       {"404", {.reads = {status(404)}}, web("SourceNotFound: ... 404")},
@@ -306,6 +320,23 @@ TEST_F(EveryFaultTest, OfReadsIsMendedOrNamed) {
 
 TEST_F(EveryFaultTest, AtTheSourceIsNamed) {
   expect_all(faults_at_the_source());
+}
+
+TEST_F(SourceFaultsTest, APartOfSeveralBlocksGoesOnAtTheByteWhereItBroke) {
+  serve_large(1'000'000);
+  web.faults = {{}, {.kind = WebFault::Kind::kReset, .at = 300'001, .times = kEver}};
+  EXPECT_EQ(fetch("hf://org/a"), "");
+  EXPECT_EQ(web.sent_bytes, config.size() + weights.size());
+}
+
+TEST_F(SourceFaultsTest, TheDigestOfS3sFirstAnswerHoldsForWhatComesAfterABreak) {
+  serve_large(kPartBytes);
+  const WebFault reset{.kind = WebFault::Kind::kReset, .at = 300'001};
+  web.faults = {{}, reset, {.kind = WebFault::Kind::kDamage}};
+  EXPECT_THAT(fetch("s3://bucket/a"), HasSubstr("adapter_model.safetensors has the SHA-256 "));
+  EXPECT_THAT(visible(), IsEmpty());
+  web.faults = {{}, reset};
+  EXPECT_EQ(fetch("s3://bucket/a"), "");
 }
 
 TEST_F(SourceFaultsTest, AFetchGoesOnWhereAKilledProcessEnded) {

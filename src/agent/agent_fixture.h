@@ -92,9 +92,8 @@ class CountedFiles final : public adapter::Source {
     return files_.look(std::move(uri));
   }
 
-  [[nodiscard]] Async<std::unique_ptr<http::Body>> open(lora::SourceUri uri,
-                                                        adapter::SourceFile file,
-                                                        adapter::ByteRange range) override {
+  [[nodiscard]] Async<adapter::OpenRange> open(lora::SourceUri uri, adapter::SourceFile file,
+                                               adapter::ByteRange range) override {
     ++reads;
     return files_.open(std::move(uri), std::move(file), range);
   }

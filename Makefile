@@ -84,7 +84,7 @@ bench-apiserver: release ## Measure our API server beside kube-apiserver and etc
 	@$(RELEASE)/bench/store_bench $(RELEASE)
 	@$(PYTHON) bench/apiserver
 
-bench-fetch: release ## Measure how adapters come, beside curl, s5cmd, aws and hf (25 GB of disk; GIGABYTES=1 for less)
+bench-fetch: release ## Measure how adapters come, beside curl, s5cmd, aws and hf (25 GB of disk, 20 of memory; GIGABYTES=1 for less)
 	@tools/bootstrap fetch
 	@$(PYTHON) bench/fetch --gigabytes $(or $(GIGABYTES),8)
 

@@ -4,12 +4,15 @@ Lists and descriptions are files made beforehand; nginx picks them by the query,
 with ranges. So the clients are measured, not the server.
 """
 
+import ctypes
 import hashlib
 import itertools
 import json
+import mmap
 import os
 import shutil
 import subprocess
+import sys
 import time
 import urllib.request
 from collections.abc import Iterable
@@ -60,6 +63,7 @@ class Site:
 
     def __init__(self, folder: Path, size_bytes: int, files: int):
         self.folder, self.size_bytes, self.adapters = folder, size_bytes, files // 2
+        self.weights = folder / BUCKET / "one" / WEIGHTS
         self._nginx = None
 
     def write(self) -> None:
@@ -119,6 +123,18 @@ class Site:
             except OSError:
                 time.sleep(0.1)
         raise SystemExit(f"nginx does not start: {(run / 'error.log').read_text()}")
+
+    def keep_in_memory(self, place: str) -> None:
+        """Until this program ends. Else the kernel drops some of it, and whoever asks next waits for the server's disk."""
+        libc = ctypes.CDLL(None)
+        libc.mmap.restype = ctypes.c_void_p
+        for path in filter(Path.is_file, (self.folder / BUCKET / place).rglob("*")):
+            size = ctypes.c_size_t(path.stat().st_size)
+            with path.open("rb") as file:
+                address = libc.mmap(None, size, mmap.PROT_READ, mmap.MAP_SHARED, file.fileno(), ctypes.c_long(0))
+            if libc.mlock(ctypes.c_void_p(address), size) != 0:
+                print("what is served cannot be locked in memory (ulimit -l): rounds will differ more", file=sys.stderr)
+                return
 
     def cpu_seconds(self) -> float:
         """Of the server, which must not be what limits the clients."""

@@ -21,9 +21,10 @@ std::unexpected<Error> invalid(std::string message) {
 }
 
 Result<json::object> parse_object(std::string_view text) {
-  TRY(json::value value, decode_json(text, {kConfigSizeMax, kDepthMax}));
-  if (!value.is_object()) return invalid("is no JSON object");
-  return std::move(value.get_object());
+  auto value = decode_json(text, {kConfigSizeMax, kDepthMax});
+  if (!value) return invalid(std::move(value).error().message);
+  if (!value->is_object()) return invalid("is no JSON object");
+  return std::move(value->get_object());
 }
 
 std::uint64_t size_at(const json::object& object, std::string_view name) {

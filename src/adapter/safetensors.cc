@@ -124,7 +124,7 @@ Result<std::uint64_t> safetensors_header_size(std::string_view prefix, std::uint
 Result<std::vector<Tensor>> parse_safetensors_header(std::string_view header,
                                                      std::uint64_t data_size) {
   auto decoded = decode_json(header, {kSafetensorsHeaderMax, kHeaderDepthMax});
-  if (!decoded) return std::unexpected(std::move(decoded).error().within("safetensors header"));
+  if (!decoded) return malformed("safetensors header: " + decoded.error().message);
   if (!decoded->is_object()) return malformed("the safetensors header is no JSON object");
   std::vector<Placed> placed;
   for (const auto& member : decoded->get_object()) {

@@ -98,6 +98,12 @@ TEST_F(StoreTest, SaysWhatIsWrongWithAFolder) {
   write_text(at("half/adapter_config.json"), "{}");
   write_adapter(at("broken"));
   write_text(at("broken/adapter_model.safetensors"), "garbage that is long enough");
+  write_adapter(at("cut"));
+  write_text(at("cut/adapter_config.json"), R"({"r":)");
+  write_adapter(at("deep"));
+  write_text(at("deep/adapter_config.json"), std::string(100, '['));
+  write_adapter(at("header"));
+  write_text(at("header/adapter_model.safetensors"), std::string("\2\0\0\0\0\0\0\0{{", 10));
   write_adapter(at("dangling"));
   std::filesystem::remove(at("dangling/adapter_config.json"));
   std::filesystem::create_symlink("nowhere", at("dangling/adapter_config.json"));
@@ -107,6 +113,9 @@ TEST_F(StoreTest, SaysWhatIsWrongWithAFolder) {
       {"empty/notes.txt", Error::Kind::kInvalid, "LoRA path is not a directory"},
       {"pickle", Error::Kind::kInvalid, "safe_serialization=True"},
       {"half", Error::Kind::kInvalid, "has no adapter_model.safetensors"},
+      {"cut", Error::Kind::kInvalid, "adapter_config.json: invalid JSON at byte 5"},
+      {"deep", Error::Kind::kInvalid, "too deeply nested"},
+      {"header", Error::Kind::kInvalid, "safetensors header: invalid JSON at byte 1"},
       {"dangling", Error::Kind::kNotFound, "dangling/adapter_config.json: No such file"},
       {"broken", Error::Kind::kInvalid, "adapter_model.safetensors: not a safetensors file"},
   };

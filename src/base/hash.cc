@@ -15,6 +15,13 @@ std::unexpected<Error> invalid_base64() {
   return fail(Error::Kind::kInvalid, "not base64 (standard alphabet, padded with =)");
 }
 
+// EVP_sha256() would be looked up among OpenSSL's providers for each digest, which takes longer
+// than a short text does.
+const EVP_MD* sha256_algorithm() {
+  static const EVP_MD* const algorithm = EVP_MD_fetch(nullptr, "SHA256", nullptr);
+  return algorithm;
+}
+
 }  // namespace
 
 std::string sha256(std::string_view data) {
@@ -22,7 +29,7 @@ std::string sha256(std::string_view data) {
   unsigned size = 0;
   const int done =
       EVP_Digest(data.data(), data.size(), reinterpret_cast<unsigned char*>(digest.data()), &size,
-                 EVP_sha256(), nullptr);
+                 sha256_algorithm(), nullptr);
   DYN_ASSERT(done == 1 && size == kSha256Size);
   return digest;
 }

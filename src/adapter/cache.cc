@@ -251,7 +251,8 @@ Result<CachedAdapter> Cache::publish(const Partial& partial, const std::string& 
     CHECK_OK(remove_tree(partial.folder()));
   } else {
     CHECK_OK(remove_tree(about.folder));  // what a damaged one left
-    CHECK_OK(write_about(about));
+    // Nobody reads it before its folder is there.
+    CHECK_OK(write_whole(place("about", about.digest + ".json"), encode_about(about)));
     CHECK_OK(rename_path(partial.folder(), about.folder));
     CHECK_OK(make_read_only(about.folder, about.files));
   }

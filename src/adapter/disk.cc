@@ -50,8 +50,10 @@ Result<DiskFile> DiskFile::open(const std::string& path) {
   return DiskFile(path, std::move(file));
 }
 
-Result<DiskFile> DiskFile::create(const std::string& path) {
-  UniqueFd file(::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, kFileMode));
+Result<DiskFile> DiskFile::create(const std::string& path, Content content) {
+  const int flags = O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW;
+  UniqueFd file(
+      ::open(path.c_str(), content == Content::kGoes ? flags | O_TRUNC : flags, kFileMode));
   if (!file.valid()) return disk_error("write", path, errno);
   return DiskFile(path, std::move(file));
 }
@@ -152,11 +154,14 @@ Result<std::string> read_small(const std::string& path, std::size_t size_bytes_m
   return data;
 }
 
+Result<> write_whole(const std::string& path, std::string_view data) {
+  TRY(const DiskFile file, DiskFile::create(path, DiskFile::Content::kGoes));
+  return file.write(0, data);
+}
+
 Result<> write_small(const std::string& path, std::string_view data) {
   const std::string unfinished = path + ".new";
-  TRY(const DiskFile file, DiskFile::create(unfinished));
-  CHECK_OK(file.resize(0));
-  CHECK_OK(file.write(0, data));
+  CHECK_OK(write_whole(unfinished, data));
   return rename_path(unfinished, path);
 }
 
@@ -179,6 +184,7 @@ Result<> touch(const std::string& path) {
 }
 
 Result<> remove_tree(const std::string& path) {
+  if (::unlink(path.c_str()) == 0 || errno == ENOENT) return {};  // mostly it is no folder
   std::error_code error;
   fs::remove_all(path, error);
   if (error) return disk_error("remove", path, error.value());

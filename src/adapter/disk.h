@@ -21,8 +21,10 @@ namespace dynamod::adapter {
 class DiskFile {
  public:
   [[nodiscard]] static Result<DiskFile> open(const std::string& path);
-  // Opens for writing, made when it is not there; what it holds stays.
-  [[nodiscard]] static Result<DiskFile> create(const std::string& path);
+  // Opens for writing, made when it is not there.
+  enum class Content : std::uint8_t { kStays, kGoes };
+  [[nodiscard]] static Result<DiskFile> create(const std::string& path,
+                                               Content content = Content::kStays);
 
   [[nodiscard]] Result<std::uint64_t> size() const;
   // Fewer bytes only at the file's end.
@@ -53,6 +55,8 @@ class DiskFile {
 };
 
 [[nodiscard]] Result<std::string> read_small(const std::string& path, std::size_t size_bytes_max);
+// In place of what was there: a reader may see a part of it.
+[[nodiscard]] Result<> write_whole(const std::string& path, std::string_view data);
 // Whole or not at all, also when the process is killed; after a power cut it may be empty or gone.
 [[nodiscard]] Result<> write_small(const std::string& path, std::string_view data);
 // With all above it.

@@ -32,13 +32,35 @@ std::unexpected<Error> invalid(std::string message) {
   return fail(Error::Kind::kInvalid, std::move(message));
 }
 
-Result<std::vector<Tensor>> read_tensors(const std::string& path) {
-  TRY(const DiskFile file, DiskFile::open(path));
+Result<std::vector<Tensor>> tensors_of(std::string_view bytes) {
+  const std::string_view prefix = bytes.substr(0, kSafetensorsPrefix);
+  TRY(const std::uint64_t header_size, safetensors_header_size(prefix, bytes.size()));
+  bytes.remove_prefix(kSafetensorsPrefix);
+  return parse_safetensors_header(bytes.substr(0, header_size), bytes.size() - header_size);
+}
+
+Result<std::vector<Tensor>> read_tensors(const std::string& folder, const KnownFiles& known) {
+  if (known.contains(kWeightsFile)) return tensors_of(known.at(kWeightsFile));
+  TRY(const DiskFile file, DiskFile::open(fmt::format("{}/{}", folder, kWeightsFile)));
   TRY(const std::uint64_t size, file.size());
   TRY(const std::string prefix, file.read(0, kSafetensorsPrefix));
   TRY(const std::uint64_t header_size, safetensors_header_size(prefix, size));
   TRY(const std::string header, file.read(kSafetensorsPrefix, header_size));
   return parse_safetensors_header(header, size - kSafetensorsPrefix - header_size);
+}
+
+Result<AdapterConfig> config_of(std::string_view text) {
+  auto config = parse_adapter_config(text);
+  if (!config) return std::unexpected(std::move(config).error().within(kAdapterConfigFile));
+  return config;
+}
+
+Result<AdapterConfig> read_config(const std::string& folder, const KnownFiles& known) {
+  if (known.contains(kAdapterConfigFile)) return config_of(known.at(kAdapterConfigFile));
+  const auto text = read_small(fmt::format("{}/{}", folder, kAdapterConfigFile), kConfigSizeMax);
+  if (text) return config_of(*text);
+  if (text.error().kind != Error::Kind::kNotFound) return std::unexpected(text.error());
+  return invalid("adapter_config.json is missing there: it is no adapter in PEFT's format");
 }
 
 }  // namespace
@@ -51,22 +73,15 @@ bool is_pickle_file(std::string_view name) {
   return std::ranges::find(kPickles, name) != kPickles.end();
 }
 
-Result<AdapterReport> inspect_adapter(const std::string& folder, const Expected& expected) {
-  const std::string config_path = fmt::format("{}/{}", folder, kAdapterConfigFile);
-  const std::string weights_path = fmt::format("{}/{}", folder, kWeightsFile);
-  const auto text = read_small(config_path, kConfigSizeMax);
-  if (!text && text.error().kind == Error::Kind::kNotFound) {
-    return invalid("adapter_config.json is missing there: it is no adapter in PEFT's format");
-  }
-  if (!text) return std::unexpected(text.error());
-  auto config = parse_adapter_config(*text);
-  if (!config) return std::unexpected(std::move(config).error().within(kAdapterConfigFile));
-  auto tensors = read_tensors(weights_path);
+Result<AdapterReport> inspect_adapter(const std::string& folder, const Expected& expected,
+                                      const KnownFiles& known) {
+  TRY(AdapterConfig config, read_config(folder, known));
+  auto tensors = read_tensors(folder, known);
   if (!tensors && tensors.error().kind == Error::Kind::kNotFound) {
     return invalid("adapter_model.safetensors is missing there");
   }
   if (!tensors) return std::unexpected(std::move(tensors).error().within(kWeightsFile));
-  return judge_adapter(*std::move(config), *tensors, expected);
+  return judge_adapter(std::move(config), *tensors, expected);
 }
 
 Result<BaseModel> read_base_config(const std::string& path) {

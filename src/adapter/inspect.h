@@ -2,6 +2,7 @@
 // Blocking: run it through an Offload.
 #pragma once
 
+#include <map>
 #include <string>
 #include <string_view>
 
@@ -17,10 +18,14 @@ inline constexpr std::string_view kWeightsFile = "adapter_model.safetensors";
 // Weights as pickle: code that runs when it is read.
 [[nodiscard]] bool is_pickle_file(std::string_view name);
 
+// What some files of the folder hold, by name, where the caller has that at hand.
+using KnownFiles = std::map<std::string_view, std::string_view>;
+
 // Error kInvalid when the files cannot be read as an adapter; problems of the adapter itself are in
 // the report.
 [[nodiscard]] Result<AdapterReport> inspect_adapter(const std::string& folder,
-                                                    const Expected& expected);
+                                                    const Expected& expected,
+                                                    const KnownFiles& known = {});
 // The base model's config.json, given itself or its folder.
 [[nodiscard]] Result<BaseModel> read_base_config(const std::string& path);
 

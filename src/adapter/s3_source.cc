@@ -9,7 +9,6 @@
 #include "adapter/archive.h"
 #include "adapter/inspect.h"
 #include "adapter/s3_digest.h"
-#include "adapter/s3_xml.h"
 #include "base/hash.h"
 #include "http/content_length.h"
 
@@ -27,6 +26,13 @@ std::string escaped_key(std::string_view key) {
 
 std::string place(const std::string& bucket, const std::string& key) {
   return fmt::format("s3://{}/{}", bucket, key);
+}
+
+SourceFile file_of(const S3Object& object) {
+  return {.name = object.key.substr(object.key.rfind('/') + 1),
+          .size = object.size,
+          .version = object.etag,
+          .locator = object.key};
 }
 
 bool is_elsewhere(int status, const S3Refusal& refusal) {
@@ -159,38 +165,45 @@ Task<Error> S3Source::refusal(std::string what, int status, http::Headers header
   co_return error;
 }
 
+Async<S3Page> S3Source::list_page(std::string bucket, std::string prefix, Depth depth,
+                                  std::string next) {
+  std::vector<std::pair<std::string, std::string>> query = {
+      {"encoding-type", "url"}, {"list-type", "2"}, {"prefix", prefix}};
+  if (depth == Depth::kTop) query.emplace(query.begin(), "delimiter", "/");
+  if (!next.empty()) query.emplace_back("continuation-token", next);
+  const std::string target = "?" + encode_query(query);
+  const http::Headers none;
+  CO_TRY(WebAnswer answer, co_await get(bucket, target, none));
+  auto body = co_await http::read_all(std::move(answer.response.body), kTextAnswerMax);
+  if (answer.response.status != 200) {
+    const std::string what = place(bucket, prefix);
+    Error error = co_await refusal(what, answer.response.status, answer.response.headers,
+                                   std::move(body).value_or(""));
+    co_return std::unexpected(std::move(error));
+  }
+  if (!body) co_return std::unexpected(std::move(body).error().within(place(bucket, prefix)));
+  auto page = parse_s3_page(*body, prefix);
+  if (!page) co_return std::unexpected(std::move(page).error().within(answer.url.origin()));
+  co_return page;
+}
+
 Async<S3Source::Listing> S3Source::list(std::string bucket, std::string prefix, int pages_max) {
   Listing listing;
   std::string next;
   for (int page_number = 0; page_number < pages_max; ++page_number) {
-    std::vector<std::pair<std::string, std::string>> query = {
-        {"delimiter", "/"}, {"encoding-type", "url"}, {"list-type", "2"}, {"prefix", prefix}};
-    if (!next.empty()) query.emplace_back("continuation-token", next);
-    const std::string target = "?" + encode_query(query);
-    const http::Headers none;
-    CO_TRY(WebAnswer answer, co_await get(bucket, target, none));
-    auto body = co_await http::read_all(std::move(answer.response.body), kTextAnswerMax);
-    if (answer.response.status != 200) {
-      const std::string what = place(bucket, prefix);
-      Error error = co_await refusal(what, answer.response.status, answer.response.headers,
-                                     std::move(body).value_or(""));
-      co_return std::unexpected(std::move(error));
-    }
-    if (!body) co_return std::unexpected(std::move(body).error().within(place(bucket, prefix)));
-    auto page = parse_s3_page(*body, prefix);
-    if (!page) co_return std::unexpected(std::move(page).error().within(answer.url.origin()));
+    CO_TRY(S3Page page, co_await list_page(bucket, prefix, Depth::kTop, next));
     // Some servers list more than they are asked for.
-    for (S3Object& object : page->objects) {
+    for (S3Object& object : page.objects) {
       if (!object.key.starts_with(prefix)) continue;
       const std::string name = object.key.substr(prefix.size());
       if (listing.names.size() < kNamesKept && !name.empty()) listing.names.push_back(name);
       if (is_adapter_file(name)) listing.objects.push_back(std::move(object));
     }
-    for (const std::string& folder : page->folders) {
+    for (const std::string& folder : page.folders) {
       if (!folder.starts_with(prefix)) continue;
       if (listing.names.size() < kNamesKept) listing.names.push_back(folder.substr(prefix.size()));
     }
-    next = page->next;
+    next = page.next;
     if (next.empty()) co_return listing;
   }
   co_return listing;  // what was found may be all; if it is not, the message says what is missing
@@ -247,14 +260,45 @@ Async<Snapshot> S3Source::look_in_folder(lora::SourceUri uri) {
     co_return fail(Error::Kind::kNotFound, where + ": nothing is there" + beside);
   }
   Snapshot snapshot;
-  for (const S3Object& object : listing.objects) {
-    snapshot.files.push_back({.name = object.key.substr(prefix.size()),
-                              .size = object.size,
-                              .version = object.etag,
-                              .locator = object.key});
-  }
+  for (const S3Object& object : listing.objects) snapshot.files.push_back(file_of(object));
   CO_CHECK(check_names(where, snapshot.files, listing.names));
   co_return snapshot;
+}
+
+// One request for a thousand objects, where a look at each adapter takes one of its own.
+Async<std::vector<Candidate>> S3Source::look_below(lora::SourceUri uri) {
+  const std::string prefix = uri.path.substr(0, uri.path.size() - 1);
+  const std::string where = place(uri.authority, prefix);
+  std::map<std::string, Snapshot> folders;
+  std::string next;
+  for (int pages = 0; pages == 0 || !next.empty(); ++pages) {
+    if (pages == kPagesMax) {
+      co_return fail(Error::Kind::kBadRequest,
+                     fmt::format("{} has more than {} pages of objects: name a longer prefix",
+                                 where, kPagesMax));
+    }
+    CO_TRY(const S3Page page, co_await list_page(uri.authority, prefix, Depth::kAll, next));
+    for (const S3Object& object : page.objects) {
+      const auto slash = object.key.find('/', prefix.size() + 1);
+      if (!object.key.starts_with(prefix) || slash == std::string::npos) continue;
+      if (!is_adapter_file(object.key.substr(slash + 1))) continue;
+      folders[object.key.substr(0, slash)].files.push_back(file_of(object));
+    }
+    next = page.next;
+  }
+  std::vector<Candidate> candidates;
+  for (auto& [folder, snapshot] : folders) {
+    const std::vector<SourceFile>& files = snapshot.files;
+    if (!has_file(files, kAdapterConfigFile)) continue;
+    // Else look() asks for the digests of large files, or says what is wrong.
+    const bool says_all = has_file(files, kWeightsFile) &&
+                          std::ranges::max(files, {}, &SourceFile::size).size <= whole_bytes_;
+    candidates.push_back({place(uri.authority, folder)});
+    if (says_all) candidates.back().snapshot = std::move(snapshot);
+  }
+  if (!candidates.empty()) co_return candidates;
+  co_return fail(Error::Kind::kNotFound,
+                 fmt::format("{}: no folder there has an {}", where, kAdapterConfigFile));
 }
 
 Async<OpenRange> S3Source::open(lora::SourceUri uri, SourceFile file, ByteRange range) {

@@ -4,6 +4,7 @@
 #include <map>
 
 #include "adapter/aws_credentials.h"
+#include "adapter/s3_xml.h"
 
 namespace dynamod::adapter {
 
@@ -20,15 +21,19 @@ class S3Source final : public Source {
       : web_(transport), clock_(clock), identity_(identity), whole_bytes_(whole_bytes) {}
 
   [[nodiscard]] Async<Snapshot> look(lora::SourceUri uri) override;
+  [[nodiscard]] Async<std::vector<Candidate>> look_below(lora::SourceUri uri) override;
   [[nodiscard]] Async<OpenRange> open(lora::SourceUri uri, SourceFile file,
                                       ByteRange range) override;
 
  private:
   struct Listing;
+  enum class Depth : std::uint8_t { kTop, kAll };
 
   Async<Snapshot> look_at_archive(lora::SourceUri uri);
   Async<Snapshot> look_in_folder(lora::SourceUri uri);
   Async<Listing> list(std::string bucket, std::string prefix, int pages_max);
+  // `next` is that of the page before; "" for the first.
+  Async<S3Page> list_page(std::string bucket, std::string prefix, Depth depth, std::string next);
   // What is beside a prefix under which nothing is.
   Task<std::string> neighbours(std::string bucket, std::string prefix);
   // The answer to a signed GET; where the bucket is in another region than we thought, from there.

@@ -15,6 +15,12 @@ constexpr std::size_t kNamesShown = 5;
 
 }  // namespace
 
+Async<std::vector<Candidate>> Source::look_below(lora::SourceUri uri) {
+  co_return fail(
+      Error::Kind::kBadRequest,
+      fmt::format("\"/*\" is for s3:// alone: name each adapter of {}://", to_string(uri.scheme)));
+}
+
 bool is_worth_a_try(const Error& error) {
   using enum Error::Kind;
   return error.kind == kUnavailable || error.kind == kMayHaveArrived || error.kind == kTimeout ||
@@ -48,18 +54,19 @@ std::string names_text(const std::vector<std::string>& names) {
   return text;
 }
 
+bool has_file(const std::vector<SourceFile>& files, std::string_view name) {
+  return std::ranges::find(files, name, &SourceFile::name) != files.end();
+}
+
 Result<> check_names(const std::string& place, const std::vector<SourceFile>& files,
                      const std::vector<std::string>& all) {
-  const auto has = [&files](std::string_view name) {
-    return std::ranges::find(files, name, &SourceFile::name) != files.end();
-  };
   const std::string seen = names_text(all);
-  if (!has(kAdapterConfigFile)) {
+  if (!has_file(files, kAdapterConfigFile)) {
     return fail(Error::Kind::kInvalid,
                 fmt::format("No adapter found for {}: adapter_config.json is missing; there is {}",
                             place, seen));
   }
-  if (has(kWeightsFile)) return {};
+  if (has_file(files, kWeightsFile)) return {};
   if (std::ranges::any_of(all, is_pickle_file)) {
     return fail(Error::Kind::kInvalid,
                 fmt::format("{} has its weights as pickle, which runs code when it is read: save "

@@ -4,7 +4,9 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "adapter/offered_digest.h"
@@ -45,6 +47,12 @@ struct Snapshot {
   std::vector<SourceFile> files = {};  // those that belong to an adapter, by name
 };
 
+// An adapter to fetch, and what a list of many has shown of it, where that is all there is to know.
+struct Candidate {
+  std::string uri;
+  std::optional<Snapshot> snapshot = {};
+};
+
 struct ByteRange {
   std::uint64_t begin = 0;
   std::uint64_t end = 0;  // behind the last byte
@@ -63,7 +71,7 @@ struct OpenRange {
 // Whether the same call may work a little later.
 [[nodiscard]] bool is_worth_a_try(const Error& error);
 
-// Errors of both calls:
+// Errors of all calls:
 //   kNotFound                  nothing is there; the message says what was looked for, and where
 //   kUnauthorized, kForbidden  who was refused
 //   kInvalid                   something is there, and it is no adapter
@@ -73,6 +81,9 @@ class Source {
  public:
   virtual ~Source() = default;
   [[nodiscard]] virtual Async<Snapshot> look(lora::SourceUri uri) = 0;
+  // The adapters in the folders that `uri`, which ends with "/*", stands for. kBadRequest where a
+  // source has no such lists.
+  [[nodiscard]] virtual Async<std::vector<Candidate>> look_below(lora::SourceUri uri);
   // Exactly the bytes of `range`, of exactly the version that was looked at. The source outlives
   // the body.
   [[nodiscard]] virtual Async<OpenRange> open(lora::SourceUri uri, SourceFile file,
@@ -81,6 +92,8 @@ class Source {
 
 // "a, b and 3 more", or "nothing".
 [[nodiscard]] std::string names_text(const std::vector<std::string>& names);
+
+[[nodiscard]] bool has_file(const std::vector<SourceFile>& files, std::string_view name);
 
 // Whether `files` make an adapter. `all` are the names that are there, so that the message can say
 // what was found instead.

@@ -318,6 +318,11 @@ TEST_F(EveryFaultTest, OfReadsIsMendedOrNamed) {
   expect_all(faults_of_reads());
 }
 
+TEST_F(EveryFaultTest, OfReadsIntoMemoryIsMendedOrNamed) {
+  options.part_bytes = kPartBytes;  // the weights are a small file then
+  expect_all(faults_of_reads());
+}
+
 TEST_F(EveryFaultTest, AtTheSourceIsNamed) {
   expect_all(faults_at_the_source());
 }

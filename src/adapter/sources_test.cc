@@ -1,5 +1,6 @@
 // What is special about S3, Hugging Face and web servers. What goes wrong at all sources alike is
 // in source_faults_test.cc.
+#include <deque>
 #include <optional>
 
 #include <gmock/gmock.h>
@@ -38,6 +39,24 @@ TEST_F(SourcesTest, ALargeFileComesWhole) {
     EXPECT_EQ(fetch("http://w.test/a"), "") << breaks_at;
     ASSERT_TRUE(remove_tree(folder.path() + "/cache"));
   }
+}
+
+// Each stream has its buffers, so their number is what bounds memory.
+TEST_F(SourcesTest, DownloadsShareTheStreams) {
+  options = {.part_bytes = 4096, .streams = 8};
+  restart();
+  web.faults = {{.kind = WebFault::Kind::kSlow, .times = 10'000}};
+  std::deque<std::optional<Result<Fetched>>> fetched;
+  TaskGroup tasks(loop.executor());
+  for (const std::string place : {"w.test/a", "w.test/b", "w.test/c", "w.test/d"}) {
+    serve(place);
+    tasks.spawn(place, fetch_beside(store.get(), "http://" + place, std::make_shared<Watch>(),
+                                    &fetched.emplace_back()));
+  }
+  loop.run_for(std::chrono::seconds(8));  // those that began first have ended a part
+  EXPECT_EQ(web.open_bodies, options.streams);
+  loop.await(tasks.wait_idle());
+  for (const auto& one : fetched) EXPECT_EQ(answer(*one), "");
 }
 
 // Nothing says whether a second part, or what is on disk, is of the same version as the first.
@@ -190,6 +209,55 @@ TEST_F(SourcesTest, S3ListsAndReadsSigned) {
   EXPECT_THAT(
       web.headers.front().get("Authorization"),
       StartsWith("AWS4-HMAC-SHA256 Credential=AKIDEXAMPLE/20260102/us-east-1/s3/aws4_request"));
+}
+
+Async<> fetch_candidate_beside(Store* store, Candidate candidate,
+                               std::optional<Result<Fetched>>* fetched) {
+  *fetched = co_await store->fetch_candidate(std::move(candidate), std::make_shared<Watch>());
+  co_return Result<>();
+}
+
+TEST_F(SourcesTest, S3ListsAllAdaptersOfAPrefixAtOnce) {
+  options.part_bytes = kPartBytes;
+  restart();
+  serve_everywhere();
+  const std::string team = std::string(kBucket) + "/team/";
+  for (char c = 'a'; c <= 't'; ++c) {
+    weights.back() = c;
+    serve(team + c);
+  }
+  serve(team + "a/checkpoint-1");
+  web.files[team + "base/vocab.json"] = "{}";
+  for (int i = 0; i < 1000; ++i) web.files[fmt::format("{}k/{}.png", team, i)] = "";
+  const auto candidates = loop.await(store->expand("s3://bucket/team/*"));
+  ASSERT_TRUE(candidates) << candidates.error().message;
+  ASSERT_EQ(candidates->size(), 20U);
+  EXPECT_EQ(candidates->front().uri, "s3://bucket/team/a");
+  std::deque<std::optional<Result<Fetched>>> fetched;
+  TaskGroup tasks(loop.executor());
+  for (const Candidate& candidate : *candidates) {
+    tasks.spawn("fetch", fetch_candidate_beside(store.get(), candidate, &fetched.emplace_back()));
+  }
+  loop.await(tasks.wait_idle());
+  for (const auto& one : fetched) EXPECT_EQ(answer(*one), "");
+  EXPECT_EQ(visible().size(), 20U);
+  EXPECT_EQ(web.calls.size(), 2U + 2 * 20);  // pages, files
+  web.sent_bytes = 0;
+  EXPECT_EQ(fetch("s3://bucket/team/b/"), "");
+  EXPECT_EQ(web.sent_bytes, 0U);
+}
+
+TEST_F(SourcesTest, WhatAListDoesNotSayIsLookedAt) {
+  serve_everywhere();  // the weights have several parts
+  web.files[std::string(kBucket) + "/half/adapter_config.json"] = config;
+  const auto candidates = loop.await(store->expand("s3://bucket/*"));
+  ASSERT_TRUE(candidates) << candidates.error().message;
+  ASSERT_EQ(candidates->size(), 2U);
+  for (const Candidate& candidate : *candidates) EXPECT_FALSE(candidate.snapshot) << candidate.uri;
+  EXPECT_EQ(loop.await(store->expand("s3://bucket/a/*")).error().message,
+            "s3://bucket/a/: no folder there has an adapter_config.json");
+  EXPECT_THAT(loop.await(store->expand("http://w.test/*")).error().message,
+              HasSubstr("is for s3:// alone"));
 }
 
 TEST_F(SourcesTest, S3sOwnChecksumIsCompared) {

@@ -10,6 +10,7 @@
 
 #include "adapter/archive.h"
 #include "adapter/inspect.h"
+#include "adapter/sha256_lanes.h"
 #include "base/hash.h"
 #include "base/notifier.h"
 #include "base/with_timeout.h"
@@ -38,7 +39,8 @@ bool names_its_content(const Snapshot& snapshot) {
 
 // The same for the same content of the same place; no secret of the URI can be read from it.
 std::string fingerprint_of(const lora::SourceUri& uri, const Snapshot& snapshot) {
-  std::string text = fmt::format("{}://{}/{}\n", to_string(uri.scheme), uri.authority, uri.path);
+  const std::string path = uri.path.substr(0, uri.path.find_last_not_of('/') + 1);
+  std::string text = fmt::format("{}://{}/{}\n", to_string(uri.scheme), uri.authority, path);
   // A version is the content's own name, however it is asked for; without one, the query may say
   // which content it is.
   if (!names_its_content(snapshot)) text += fmt::format("{}\t{}\n", uri.user_info, uri.query);
@@ -67,7 +69,22 @@ Result<std::uint64_t> size_of(const Snapshot& snapshot) {
   return bytes;
 }
 
+// Weights hardly shrink, so an archive that grows tenfold is no adapter's.
+Result<std::vector<FileDigest>> unpack(const Partial& partial, const FileDigest& archive) {
+  const std::string path = partial.file(archive.name);
+  const std::uint64_t limit = archive.size * kUnpackedTimes + kUnpackedSpare;
+  TRY(auto files, unpack_adapter(path, partial.folder(), limit));
+  CHECK_OK(remove_tree(path));
+  return files;
+}
+
 }  // namespace
+
+// The files of a snapshot, when all have come.
+struct Store::Arrival {
+  std::vector<FileDigest> on_disk;
+  std::vector<SmallFile> in_memory;
+};
 
 // From another loop.
 struct Store::Call {
@@ -93,24 +110,28 @@ Store::Store(Services services, Sources sources, StoreOptions options)
       sources_(std::move(sources)),
       options_(std::move(options)),
       cache_(options_.cache),
+      batches_(services_.clock, services_.offload),
       tasks_(services_.executor) {}
 
 // Each loop touches only what is its own: the result goes home in a post.
 Async<Fetched> Store::fetch(std::string uri, std::shared_ptr<Watch> watch) {
+  Candidate candidate{std::move(uri)};
   const Executor home = co_await net::this_coro::executor;
   if (home == services_.executor) {
-    co_return co_await fetch_here(std::move(uri), std::move(watch));
+    co_return co_await fetch_candidate(std::move(candidate), std::move(watch));
   }
   const auto call = std::make_shared<Call>(home);
-  net::post(services_.executor, [this, call, uri = std::move(uri), watch = std::move(watch)] {
-    tasks_.spawn("fetch for another loop", answer(call, uri, watch));
-  });
+  net::post(services_.executor,
+            [this, call, candidate = std::move(candidate), watch = std::move(watch)] {
+              tasks_.spawn("fetch for another loop", answer(call, candidate, watch));
+            });
   while (!call->fetched) co_await call->came.wait();
   co_return *std::move(call->fetched);
 }
 
-Async<> Store::answer(std::shared_ptr<Call> call, std::string uri, std::shared_ptr<Watch> watch) {
-  Result<Fetched> fetched = co_await fetch_here(std::move(uri), std::move(watch));
+Async<> Store::answer(std::shared_ptr<Call> call, Candidate candidate,
+                      std::shared_ptr<Watch> watch) {
+  Result<Fetched> fetched = co_await fetch_candidate(std::move(candidate), std::move(watch));
   net::post(call->home, [call, fetched = std::move(fetched)] mutable {
     call->fetched = std::move(fetched);
     call->came.notify();
@@ -118,24 +139,34 @@ Async<> Store::answer(std::shared_ptr<Call> call, std::string uri, std::shared_p
   co_return Result<>();
 }
 
-Async<Fetched> Store::fetch_here(std::string uri, std::shared_ptr<Watch> watch) {
+Result<lora::SourceUri> Store::parse(const std::string& uri) const {
   auto parsed = lora::parse_source_uri(uri);
   if (!parsed) {
-    co_return fail(Error::Kind::kBadRequest, "source.uri " + std::move(parsed).error().message);
+    return fail(Error::Kind::kBadRequest, "source.uri " + std::move(parsed).error().message);
   }
-  const auto source = sources_.find(parsed->scheme);
-  if (source == sources_.end()) {
-    co_return fail(Error::Kind::kBadRequest,
-                   fmt::format("{}:// is not served by this agent", to_string(parsed->scheme)));
+  if (sources_.contains(parsed->scheme)) return parsed;
+  return fail(Error::Kind::kBadRequest,
+              fmt::format("{}:// is not served by this agent", to_string(parsed->scheme)));
+}
+
+Async<std::vector<Candidate>> Store::expand(std::string pattern) {
+  if (!pattern.ends_with("/*")) co_return std::vector<Candidate>{{std::move(pattern)}};
+  CO_TRY(lora::SourceUri uri, parse(pattern));
+  co_return co_await ask(&Source::look_below, std::move(uri));
+}
+
+Async<Fetched> Store::fetch_candidate(Candidate candidate, std::shared_ptr<Watch> watch) {
+  CO_TRY(lora::SourceUri uri, parse(candidate.uri));
+  if (!candidate.snapshot) {
+    CO_TRY(candidate.snapshot, co_await ask(&Source::look, uri));
   }
-  const std::shared_ptr<Source> place = source->second;
-  CO_TRY(Snapshot snapshot, co_await look(place, *parsed));
+  Snapshot snapshot = *std::move(candidate.snapshot);
   CO_TRY(const std::uint64_t size_bytes, size_of(snapshot));
   for (SourceFile& file : snapshot.files) {
     // Its parts could be those of two versions.
     if (!names_its_content(file)) file.ranges = SourceFile::Ranges::kNo;
   }
-  const std::string fingerprint = fingerprint_of(*parsed, snapshot);
+  const std::string fingerprint = fingerprint_of(uri, snapshot);
   if (const auto refused = refused_.find(fingerprint); refused != refused_.end()) {
     co_return std::unexpected(refused->second);
   }
@@ -143,8 +174,8 @@ Async<Fetched> Store::fetch_here(std::string uri, std::shared_ptr<Watch> watch) 
   FlightPtr& slot = flights_[fingerprint];
   if (!slot) {
     slot = std::make_shared<Flight>();
-    slot->uri = lora::redact_uri(uri);
-    slot->parsed = *std::move(parsed);
+    slot->uri = lora::redact_uri(candidate.uri);
+    slot->parsed = std::move(uri);
     slot->snapshot = std::move(snapshot);
     slot->fingerprint = fingerprint;
     slot->progress->total_bytes = size_bytes;
@@ -158,11 +189,13 @@ Async<Fetched> Store::fetch_here(std::string uri, std::shared_ptr<Watch> watch) 
   co_return fetched;
 }
 
-Async<Snapshot> Store::look(std::shared_ptr<Source> source, lora::SourceUri uri) {
+template <class T>
+Async<T> Store::ask(Async<T> (Source::*question)(lora::SourceUri), lora::SourceUri uri) {
+  Source& source = *sources_.at(uri.scheme);  // sources_ does not change
   Duration pause = kLookPause;
   for (unsigned tries = 1;; ++tries) {
-    auto looking = source->look(uri);
-    Result<Snapshot> seen =
+    auto looking = (source.*question)(uri);
+    Result<T> seen =
         co_await with_timeout(services_.clock, kLookLimit, "the source", std::move(looking));
     if (seen || !is_worth_a_try(seen.error()) || tries == kLookTries) co_return seen;
     const Duration asked = seen.error().retry_after.value_or(Duration::zero());
@@ -211,27 +244,37 @@ Async<Fetched> Store::fetch_snapshot(FlightPtr flight) {
 }
 
 Async<Fetched> Store::fetch_into(FlightPtr flight, std::shared_ptr<Partial> partial) {
-  const DownloadServices services{services_.executor, services_.clock, services_.rng,
-                                  services_.offload, tasks_};
-  const std::shared_ptr<Source> source = sources_.at(flight->parsed.scheme);
-  CachedAdapter about;
-  about.uri = flight->uri;
-  about.revision = flight->snapshot.revision;
-  about.bytes = flight->progress->total_bytes;
+  const DownloadServices services{services_.offload, tasks_, downloads_};
+  Source& source = *sources_.at(flight->parsed.scheme);  // sources_ does not change
+  Arrival arrival;
+  std::uint64_t memory_left = kSmallFilesBytesMax;
   for (const SourceFile& file : flight->snapshot.files) {
-    Download what{*source, flight->parsed, file, partial->file(file.name), flight->progress};
-    auto digest = co_await download(services, std::move(what), options_.download);
-    if (!digest) co_return co_await give_up(std::move(partial), std::move(digest).error());
-    about.files.push_back({file.name, file.size, *std::move(digest)});
+    RemoteFile remote{source, services_.clock, services_.rng, flight->parsed,
+                      file,   flight->progress};
+    if (file.size <= std::min(memory_left, options_.download.part_bytes)) {
+      memory_left -= file.size;
+      auto small = co_await download_small(std::move(remote));
+      if (!small) co_return co_await give_up(std::move(partial), std::move(small).error());
+      arrival.in_memory.push_back(*std::move(small));
+    } else {
+      auto digest = co_await download(services, std::move(remote), partial->file(file.name),
+                                      options_.download);
+      if (!digest) co_return co_await give_up(std::move(partial), std::move(digest).error());
+      arrival.on_disk.push_back({file.name, file.size, *std::move(digest)});
+    }
   }
-  if (flight->snapshot.form == Snapshot::Form::kArchive) {
-    auto files = co_await unpack(partial, about.files.front());
-    if (!files) co_return co_await give_up(std::move(partial), std::move(files).error());
-    about.files = *std::move(files);
-    about.bytes = 0;
-    for (const FileDigest& file : about.files) about.bytes += file.size;
+  // Alone, a fetch would wait for others in vain.
+  if (sha256_lanes_help() && flights_.size() >= kSha256Lanes) {
+    arrival.in_memory = co_await batches_.hash(std::move(arrival.in_memory));
   }
-  co_return co_await publish(flight, std::move(partial), std::move(about));
+  auto job = [this, flight, partial = std::move(partial), arrival = std::move(arrival)] mutable {
+    // The job closes what is gone then, which costs more than a moment.
+    const auto ours = std::move(partial);
+    Result<Fetched> fetched = publish(*flight, *ours, std::move(arrival));
+    if (!fetched) (void)cache_.discard(*ours);
+    return fetched;
+  };
+  co_return co_await offload(services_.offload, std::move(job));
 }
 
 // What has come is used when the same is fetched again, unless it is wrong or was too much.
@@ -244,39 +287,28 @@ Async<Fetched> Store::give_up(std::shared_ptr<Partial> partial, Error error) {
   co_return std::unexpected(std::move(error));
 }
 
-// Weights hardly shrink, so an archive that grows tenfold is no adapter's.
-Async<std::vector<FileDigest>> Store::unpack(std::shared_ptr<Partial> partial, FileDigest archive) {
-  auto job = [partial, archive = std::move(archive)] -> Result<std::vector<FileDigest>> {
-    const std::string path = partial->file(archive.name);
-    const std::uint64_t limit = archive.size * kUnpackedTimes + kUnpackedSpare;
-    TRY(auto files, unpack_adapter(path, partial->folder(), limit));
-    CHECK_OK(remove_tree(path));
-    CHECK_OK(remove_tree(path + ".parts"));
-    return files;
-  };
-  co_return co_await offload(services_.offload, std::move(job));
-}
-
-// Only what can be read as an adapter becomes visible.
-Async<Fetched> Store::publish(FlightPtr flight, std::shared_ptr<Partial> partial,
-                              CachedAdapter about) {
-  // The job closes what is gone then, which costs more than a moment.
-  auto job = [this, flight, partial = std::move(partial),
-              about = std::move(about)] mutable -> Result<Fetched> {
-    const auto ours = std::move(partial);
-    auto report = inspect_adapter(ours->folder(), options_.expected);
-    if (!report) {
-      CHECK_OK(cache_.discard(*ours));
-      return std::unexpected(report.error());
-    }
-    for (const FileDigest& file : about.files) {
-      const bool had_notes = file.size > options_.download.part_bytes;
-      if (had_notes) CHECK_OK(remove_tree(ours->file(file.name) + ".parts"));
-    }
-    TRY(CachedAdapter adapter, cache_.publish(*ours, flight->fingerprint, about));
-    return Fetched{std::move(adapter), *std::move(report)};
-  };
-  co_return co_await offload(services_.offload, std::move(job));
+// Blocking. Only what can be read as an adapter becomes visible.
+Result<Fetched> Store::publish(const Flight& flight, const Partial& partial, Arrival arrival) {
+  CachedAdapter about;
+  about.uri = flight.uri;
+  about.revision = flight.snapshot.revision;
+  about.files = std::move(arrival.on_disk);
+  for (const FileDigest& file : about.files) {
+    CHECK_OK(remove_tree(partial.file(file.name) + ".parts"));
+  }
+  KnownFiles known;
+  for (const SmallFile& small : arrival.in_memory) {
+    TRY(about.files.emplace_back(), keep_small(small, partial.folder()));
+    known.emplace(small.file.name, small.bytes);
+  }
+  if (flight.snapshot.form == Snapshot::Form::kArchive) {
+    TRY(about.files, unpack(partial, about.files.front()));
+  }
+  std::ranges::sort(about.files, {}, &FileDigest::name);
+  for (const FileDigest& file : about.files) about.bytes += file.size;
+  TRY(AdapterReport report, inspect_adapter(partial.folder(), options_.expected, known));
+  TRY(CachedAdapter adapter, cache_.publish(partial, flight.fingerprint, std::move(about)));
+  return Fetched{std::move(adapter), std::move(report)};
 }
 
 Async<Fetched> Store::inspect(CachedAdapter adapter) {

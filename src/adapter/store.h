@@ -11,6 +11,7 @@
 
 #include "adapter/cache.h"
 #include "adapter/download.h"
+#include "adapter/hash_batches.h"
 #include "adapter/judge.h"
 #include "base/broadcast.h"
 
@@ -57,23 +58,29 @@ class Store {
   // leaves the fetch itself running. From any loop, which outlives the call's end.
   [[nodiscard]] Async<Fetched> fetch(std::string uri, std::shared_ptr<Watch> watch);
 
+  // What `pattern` stands for: with "/*" at its end the adapters in the folders there, else itself.
+  // Both on the store's own loop.
+  [[nodiscard]] Async<std::vector<Candidate>> expand(std::string pattern);
+  [[nodiscard]] Async<Fetched> fetch_candidate(Candidate candidate, std::shared_ptr<Watch> watch);
+
   // Blocking: for Offload jobs.
   [[nodiscard]] Cache& cache() { return cache_; }
 
  private:
+  struct Arrival;
   struct Call;
   struct Flight;
   using FlightPtr = std::shared_ptr<Flight>;
 
-  Async<> answer(std::shared_ptr<Call> call, std::string uri, std::shared_ptr<Watch> watch);
-  Async<Fetched> fetch_here(std::string uri, std::shared_ptr<Watch> watch);
-  Async<Snapshot> look(std::shared_ptr<Source> source, lora::SourceUri uri);
+  Async<> answer(std::shared_ptr<Call> call, Candidate candidate, std::shared_ptr<Watch> watch);
+  [[nodiscard]] Result<lora::SourceUri> parse(const std::string& uri) const;
+  template <class T>
+  Async<T> ask(Async<T> (Source::*question)(lora::SourceUri), lora::SourceUri uri);
   Async<> fly(FlightPtr flight);
   Async<Fetched> fetch_snapshot(FlightPtr flight);
   Async<Fetched> fetch_into(FlightPtr flight, std::shared_ptr<Partial> partial);
   Async<Fetched> give_up(std::shared_ptr<Partial> partial, Error error);
-  Async<std::vector<FileDigest>> unpack(std::shared_ptr<Partial> partial, FileDigest archive);
-  Async<Fetched> publish(FlightPtr flight, std::shared_ptr<Partial> partial, CachedAdapter about);
+  Result<Fetched> publish(const Flight& flight, const Partial& partial, Arrival arrival);
   Async<Fetched> inspect(CachedAdapter adapter);
 
   Services services_;
@@ -83,6 +90,8 @@ class Store {
   std::map<std::string, FlightPtr> flights_;  // by fingerprint
   // What was fetched whole and is no adapter: it will not be one until the source changes.
   std::map<std::string, Error> refused_;
+  HashBatches batches_;
+  std::size_t downloads_ = 0;  // of files, which share the streams
   TaskGroup tasks_;
 };
 

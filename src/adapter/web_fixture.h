@@ -95,6 +95,7 @@ class ScriptedWeb final : public http::Transport {
   bool has_versions = true;
   bool has_digests = false;
   std::uint64_t sent_bytes = 0;  // of files
+  std::size_t open_bodies = 0;
 
  private:
   static WebFault next_fault(std::deque<WebFault>& from) {
@@ -110,7 +111,10 @@ class ScriptedWeb final : public http::Transport {
         : web_(web), data_(std::move(data)), fault_(std::move(fault)) {
       if (fault_.kind == WebFault::Kind::kLonger) data_ += "more";
       if (fault_.kind == WebFault::Kind::kDamage) data_.front() ^= 1;
+      ++web_.open_bodies;
     }
+
+    ~FaultyBody() override { --web_.open_bodies; }
 
     Async<std::optional<std::string>> next() override {
       using enum WebFault::Kind;

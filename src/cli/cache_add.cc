@@ -2,6 +2,8 @@
 #include "cli/cache_add.h"
 
 #include <algorithm>
+#include <deque>
+#include <iterator>
 
 #include <fmt/format.h>
 #include <malloc.h>
@@ -14,7 +16,7 @@ namespace dynamod::cli {
 
 namespace {
 
-constexpr std::size_t kLanes = 16;  // large files are fetched in several streams each
+constexpr std::size_t kLanes = 32;  // they share the streams of large files
 constexpr std::size_t kDigitsShown = 12;
 // libcurl takes and frees a buffer for each request: room for those of all lanes.
 constexpr int kSpareHeapBytes = 16 << 20;
@@ -22,24 +24,33 @@ constexpr int kOwnMappingBytes = 2 << 20;  // more than any buffer of a download
 
 struct Work {
   adapter::Store store;
-  const std::vector<std::string>& uris;
-  std::size_t next = 0;
+  std::deque<adapter::Candidate> candidates = {};  // that no lane has taken
+  std::size_t added = 0;
   std::size_t failed = 0;
+
+  void report(const std::string& uri, const std::string& problem) {
+    ++failed;
+    fmt::print(stderr, "{}: {}\n", lora::redact_uri(uri), problem);
+  }
 };
 
 Async<> run_lane(Work* work) {
-  while (work->next < work->uris.size()) {
-    const std::string uri = work->uris[work->next++];
+  while (!work->candidates.empty()) {
+    adapter::Candidate candidate = std::move(work->candidates.front());
+    work->candidates.pop_front();
+    const std::string uri = candidate.uri;
     const auto watch = std::make_shared<adapter::Watch>();
-    const Result<adapter::Fetched> fetched = co_await work->store.fetch(uri, watch);
-    const std::string place = lora::redact_uri(uri);
+    const auto fetched = co_await work->store.fetch_candidate(std::move(candidate), watch);
     if (!fetched) {
-      ++work->failed;
-      fmt::print(stderr, "{}: {}\n", place, fetched.error().message);
-      continue;
+      work->report(uri, fetched.error().message);
+    } else if (!fetched->report.problems.empty()) {
+      work->report(uri, fetched->report.problems.front().message);
+    } else {
+      ++work->added;
+      const adapter::CachedAdapter& one = fetched->adapter;
+      fmt::print("{}  {:>10}  {}\n", one.digest.substr(0, kDigitsShown), size_text(one.bytes),
+                 lora::redact_uri(uri));
     }
-    const adapter::CachedAdapter& one = fetched->adapter;
-    fmt::print("{}  {:>10}  {}\n", one.digest.substr(0, kDigitsShown), size_text(one.bytes), place);
   }
   co_return Result<>();
 }
@@ -47,18 +58,22 @@ Async<> run_lane(Work* work) {
 Async<> add_all(AdapterDoors* doors, const CacheCommandFlags* flags) {
   Work work{.store = adapter::Store(doors->services(), make_sources(*doors),
                                     {.cache = {.root = cache_root(flags->cache, doors->env),
-                                               .bytes_max = flags->cache.size_bytes}}),
-            .uris = flags->uris};
+                                               .bytes_max = flags->cache.size_bytes}})};
   CO_CHECK(work.store.open());
+  for (const std::string& pattern : flags->uris) {
+    auto candidates = co_await work.store.expand(pattern);
+    if (candidates) std::ranges::move(*candidates, std::back_inserter(work.candidates));
+    if (!candidates) work.report(pattern, candidates.error().message);
+  }
   TaskGroup lanes(doors->executor);
-  for (std::size_t i = 0; i < std::min(kLanes, work.uris.size()); ++i) {
+  for (std::size_t i = 0; i < kLanes; ++i) {
     lanes.spawn("add", run_lane(&work));
   }
   co_await lanes.wait_idle();
   co_await work.store.stop();
   if (work.failed == 0) co_return Result<>();
-  co_return fail(Error::Kind::kUnavailable,
-                 fmt::format("{} of {} adapters could not be had", work.failed, work.uris.size()));
+  co_return fail(Error::Kind::kUnavailable, fmt::format("{} of {} adapters could not be had",
+                                                        work.failed, work.failed + work.added));
 }
 
 // Thousands of short jobs, and nobody waits for any one of them. A thread that is woken lets the

@@ -78,7 +78,8 @@ void add_cache_command_flags(CLI::App& command, CacheCommandFlags& flags) {
   };
   add("ls", "what it holds, the last used first");
   add("add", "fetch adapters before an engine asks for them")
-      ->add_option("uri", flags.uris, "as in source.uri; any number of them")
+      ->add_option("uri", flags.uris,
+                   "as in source.uri, or s3://bucket/path/* for all there; any number of them")
       ->required();
   add("verify", "read everything again, and remove what is damaged");
   add("gc", "remove what broken downloads and ended agents left, and what is beyond --cache-size")

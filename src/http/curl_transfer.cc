@@ -116,9 +116,8 @@ Async<std::optional<std::string>> Transfer::next() {
 // Takes the taker back however pour() ends.
 class Transfer::Pouring {
  public:
-  Pouring(Transfer& transfer, Taker take, std::size_t bytes_least) : transfer_(transfer) {
+  Pouring(Transfer& transfer, Taker take) : transfer_(transfer) {
     transfer_.taker_ = std::move(take);
-    transfer_.poured_left_ = bytes_least;
   }
 
   Pouring(const Pouring&) = delete;
@@ -130,21 +129,19 @@ class Transfer::Pouring {
   Transfer& transfer_;
 };
 
-Async<bool> Transfer::pour(Taker take, std::size_t bytes_least) {
-  const Pouring pouring(*this, std::move(take), bytes_least);
+Async<> Transfer::pour(Taker take) {
+  const Pouring pouring(*this, std::move(take));
   const std::string waiting = std::exchange(buffer_, {});
   if (!waiting.empty() && !hand_over(waiting)) co_return std::unexpected(*error_);
   if (paused_) resume();
-  while (poured_left_ > 0 && !finished_) co_await changed_.wait();
+  while (!finished_) co_await changed_.wait();
   if (error_) co_return std::unexpected(*error_);
-  co_return !finished_;
+  co_return Result<>();
 }
 
 bool Transfer::hand_over(std::string_view bytes) {
   const Result<> taken = taker_(bytes);
   if (!taken) error_ = taken.error();
-  poured_left_ -= std::min(poured_left_, bytes.size());
-  if (poured_left_ == 0) changed_.notify();
   return taken.has_value();
 }
 

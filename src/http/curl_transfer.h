@@ -58,7 +58,7 @@ class Transfer {
   Async<std::optional<std::string>> next();
 
   // As pour(); `take` is called from inside libcurl.
-  Async<bool> pour(Taker take, std::size_t bytes_least);
+  Async<> pour(Taker take);
 
   // True once a byte of the request may have left.
   [[nodiscard]] bool sent() const;
@@ -99,8 +99,7 @@ class Transfer {
   std::size_t body_bytes_ = 0;
   std::size_t piece_bytes_ = 0;  // of the last that was read; at first what the head says
   bool paused_ = false;
-  Taker taker_;                  // while pour() runs
-  std::size_t poured_left_ = 0;  // until it returns
+  Taker taker_;  // while pour() runs
 
   bool finished_ = false;
   std::optional<Error> error_;

@@ -118,9 +118,7 @@ class PooledTransport::ExchangeBody final : public PouringBody {
 
   Async<std::optional<std::string>> next() override { return exchange_->transfer.next(); }
 
-  Async<bool> pour(Taker take, std::size_t bytes_least) override {
-    return exchange_->transfer.pour(std::move(take), bytes_least);
-  }
+  Async<> pour(Taker take) override { return exchange_->transfer.pour(std::move(take)); }
 
  private:
   std::unique_ptr<Exchange> exchange_;

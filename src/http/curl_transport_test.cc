@@ -151,10 +151,7 @@ Async<std::string> pour_all(Transport* transport, Url url, std::size_t bytes_mos
     if (all->size() > bytes_most) return fail(Error::Kind::kTooLarge, "the disk is full");
     return {};
   };
-  bool has_more = true;
-  while (has_more) {
-    CO_TRY(has_more, co_await pour(response.body.get(), take, 100'000));
-  }
+  CO_CHECK(co_await pour(response.body.get(), take));
   co_return *all;
 }
 

@@ -1,4 +1,4 @@
-// The way of every other body: one piece.
+// The way of every other body: piece by piece.
 #include "http/pour.h"
 
 #include <utility>
@@ -7,18 +7,19 @@ namespace dynamod::http {
 
 namespace {
 
-Async<bool> pour_next(Body* body, Taker take) {
-  CO_TRY(const auto piece, co_await body->next());
-  if (!piece) co_return false;
-  CO_CHECK(take(*piece));
-  co_return true;
+Async<> pour_pieces(Body* body, Taker take) {
+  for (;;) {
+    CO_TRY(const auto piece, co_await body->next());
+    if (!piece) co_return Result<>();
+    CO_CHECK(take(*piece));
+  }
 }
 
 }  // namespace
 
-Async<bool> pour(Body* body, Taker take, std::size_t bytes_least) {
+Async<> pour(Body* body, Taker take) {
   auto* const pouring = dynamic_cast<PouringBody*>(body);
-  return pouring ? pouring->pour(std::move(take), bytes_least) : pour_next(body, std::move(take));
+  return pouring ? pouring->pour(std::move(take)) : pour_pieces(body, std::move(take));
 }
 
 }  // namespace dynamod::http

@@ -15,11 +15,11 @@ using Taker = std::function<Result<>(std::string_view bytes)>;
 // A body that can.
 class PouringBody : public Body {
  public:
-  [[nodiscard]] virtual Async<bool> pour(Taker take, std::size_t bytes_least) = 0;
+  [[nodiscard]] virtual Async<> pour(Taker take) = 0;
 };
 
-// Gives `take` what comes of any body, mostly until it had `bytes_least`. False at the end of the
-// body. May be cancelled and called again: nothing is lost. `body` outlives the call.
-[[nodiscard]] Async<bool> pour(Body* body, Taker take, std::size_t bytes_least);
+// Gives `take` all that is left of any body. May be cancelled and called again: nothing is lost.
+// `body` outlives the call.
+[[nodiscard]] Async<> pour(Body* body, Taker take);
 
 }  // namespace dynamod::http

@@ -142,21 +142,23 @@ Result<SourceUri> parse_web(SourceUri uri, std::string_view rest) {
   return uri;
 }
 
-// Of what follows "://": where user info ends, 0 when there is none. A secret access key may hold
-// "/", and then the authority seems to end inside it: a colon with anything but a port after it
-// gives it away.
+// Of what follows "://": where user info ends, 0 when there is none. A password may hold "/", and
+// then the authority seems to end inside it: a colon gives it away, with an "@" in what seems to be
+// the path, or with anything but a port after it.
 std::size_t user_info_end(std::string_view rest, std::string_view scheme) {
+  constexpr auto kNone = std::string_view::npos;
   const std::size_t authority_end = std::min(rest.find_first_of("/?#"), rest.size());
   const std::string_view authority = rest.substr(0, authority_end);
   const auto at = authority.rfind('@');
-  if (at != std::string_view::npos) return at;
-  const auto colon = authority.rfind(':');
-  if (colon == std::string_view::npos || authority.starts_with('[')) return 0;
-  const std::string_view port = authority.substr(colon + 1);
+  const auto colon = authority.find(':');
+  if (colon == kNone || (authority.starts_with('[') && at == kNone)) return at == kNone ? 0 : at;
+  const auto before_query = rest.substr(0, rest.find_first_of("?#")).rfind('@');
+  if (at != kNone) return colon < at ? before_query : at;
+  const std::string_view port = authority.substr(authority.rfind(':') + 1);
   const bool is_port = scheme != "s3" && scheme != "hf" && std::ranges::all_of(port, is_digit);
-  if (is_port) return 0;
+  if (is_port) return before_query == kNone ? 0 : before_query;
   const auto later_at = rest.rfind('@');
-  return later_at == std::string_view::npos ? authority_end : later_at;
+  return later_at == kNone ? authority_end : later_at;
 }
 
 std::string redact_after_scheme(std::string_view scheme, std::string_view rest) {

@@ -98,14 +98,16 @@ Task<Reply> Adapters::load_now(WorkPtr work) {
   const bool same_source = entry.held && entry.held->source == version.source;
   if (entry == JournalEntry()) journal_.erase(name);
   const Error& error = fetched.error();
-  if (same_source) {
+  const Reason reason = adapter::source_reason(error.kind);
+  const bool has_seen_content =
+      reason == Reason::kInvalidAdapter || reason == Reason::kCapacityExceeded;
+  if (same_source && !has_seen_content) {
     shown_.erase(name);
     services_.log.warning("The source could not be looked at again; the adapter stays",
                           {{"lora", name}, {"uri", version.uri}, {"error", error.message}});
     co_return already_loaded(name);
   }
-  const Refusal refusal{adapter::source_reason(error.kind),
-                        "Failed to download LoRA: Download failed: " + error.message};
+  const Refusal refusal{reason, "Failed to download LoRA: Download failed: " + error.message};
   fail_load(name, refusal);
   co_return refused(refusal, std::nullopt);  // a stock worker names no adapter here
 }
@@ -174,7 +176,7 @@ Task<Reply> Adapters::keep(WorkPtr work) {
   const std::string name = work->name;
   Version version = *std::exchange(journal_[name].next, std::nullopt);
   version.proof = std::move(journal_[name].held->proof);
-  const bool is_known = !version.proof.empty();
+  const bool is_known = version.proof == kProven;
   journal_[name].held = std::move(version);  // where it came from may have changed
   if (work->probe && !is_known) {
     journal_[name].next = journal_[name].held;
@@ -278,6 +280,10 @@ Task<Reply> Adapters::unload_now(std::string name) {
     co_return not_loaded(name, others);
   }
   services_.log.info("Unloaded LoRA", {{"lora", name}});
+  // An engine may die of an unload: then nobody takes it for ready until the next look.
+  const engine::EngineHealth health = co_await services_.engine.health();
+  if (health.state == engine::EngineState::kStarting)
+    set_readiness(Readiness::kStarting, health.message);
   co_return unloaded(name);
 }
 

@@ -36,7 +36,7 @@ Task<std::optional<Refusal>> Adapters::prove(std::string name) {
   const Result<bool> effect = co_await has_effect(name);
   Version& version = *journal_[name].next;
   if (!effect) version.proof = "not proven: " + effect.error().message;
-  if (effect && *effect) version.proof = "proven: the engine answers differently with it";
+  if (effect && *effect) version.proof = kProven;
   if (!effect || *effect) co_return std::nullopt;
   Refusal refusal{lora::EndpointReason::kNoEffect,
                   fmt::format("LoRA '{}' has no effect: the engine answers the same with and "

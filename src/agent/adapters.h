@@ -119,6 +119,7 @@ class Adapters {
   Async<> watch_engine();
   void measure_speed();
   Task<> look_at_engine();
+  void set_readiness(Readiness now, const std::string& message);
   Async<> adopt();
   Async<> find_lost();
   Async<> find_strays(std::vector<engine::HeldAdapter> held);

@@ -38,6 +38,7 @@ class ScriptedEngine final : public engine::Engine {
     calls.push_back("unload " + name);
     if (unload_failure) co_return std::unexpected(*unload_failure);
     held.erase(name);
+    if (dies_of_unload) state = engine::EngineState::kStarting;
     co_return Result<>();
   }
 
@@ -68,6 +69,7 @@ class ScriptedEngine final : public engine::Engine {
   Duration latency{};
   Duration lingering{};
   bool says_folders = true;
+  bool dies_of_unload = false;
 
  private:
   static std::optional<Error> take(std::map<std::string, Error>& failures,

@@ -141,6 +141,14 @@ TEST_F(AgentTest, AnAdapterStaysWhenItsSourceIsGone) {
   EXPECT_THAT(list(), HasSubstr(R"("loras":{"a":)"));
 }
 
+TEST_F(AgentTest, BadNewContentOfTheSameSourceIsSaid) {
+  load("a", uri("one"));
+  adapter::write_text(folder.path() + "/one/adapter_model.safetensors", "cut");
+  EXPECT_THAT(load("a", uri("one")), HasSubstr(R"("reason":"InvalidAdapter")"));
+  EXPECT_THAT(engine.calls, ElementsAre("load a"));
+  EXPECT_THAT(list(), HasSubstr(R"("loras":{"a":)"));
+}
+
 TEST_F(AgentTest, WhatTheEngineCannotServeNeverReachesIt) {
   load("a", uri("one"));
   write_adapter(folder.path() + "/big", {.rank = 64});
@@ -233,6 +241,9 @@ TEST_F(AgentTest, AnAdapterIsLoadedWhereNothingCanBeProven) {
   engine.answer_failure = {Error::Kind::kInvalid, "no model runs"};
   EXPECT_EQ(prove("a", uri("one")), loaded("a").body);
   EXPECT_THAT(list(), HasSubstr("not proven: no model runs"));
+  engine.answer_failure.reset();
+  engine.idle.insert(folder_of("a"));
+  EXPECT_THAT(prove("a", uri("one")), HasSubstr("NoEffect"));  // it is asked again
 }
 
 TEST_F(AgentTest, ALoadWithoutAnAnswerIsLookedFor) {
@@ -371,9 +382,35 @@ TEST_F(AgentTest, KilledInTheMiddleItTrustsTheEngineAlone) {
     start();
     const std::string seen = list();
     if (says_folders) EXPECT_THAT(seen, HasSubstr("sha256:" + store->cache().digest_of(two)));
-    if (!says_folders) EXPECT_THAT(seen, HasSubstr(R"("loras":{},"count":0)"));
+    if (!says_folders) EXPECT_THAT(seen, HasSubstr(R"("source":")" + sha256_hex(uri("one"))));
     unload("a");
   }
+}
+
+TEST_F(AgentTest, KilledBetweenUnloadAndLoadItPutsTheOldOneBack) {
+  load("a", uri("one"));
+  const std::string before = folder_of("a");
+  engine.latency = 1min;
+  call("POST", "/v1/loras", worker::encode_load_request({"a", uri("two")}),
+       "respond-async, wait=0");
+  loop.run_for(1s);
+  stop();
+  ASSERT_THAT(engine.held, IsEmpty());
+  engine.latency = {};
+  start();
+  EXPECT_EQ(folder_of("a"), before);
+  EXPECT_EQ(load("a", uri("one")), already_loaded("a").body);
+}
+
+TEST_F(AgentTest, SeesAtOnceThatTheEngineDiedOfAnUnload) {
+  load("a", uri("one"));
+  engine.dies_of_unload = true;
+  EXPECT_EQ(unload("a"), unloaded("a").body);
+  EXPECT_EQ(call("GET", "/health").first, 503);
+}
+
+TEST_F(AgentTest, RefusesABodyThatIsTooLong) {
+  EXPECT_EQ(call("POST", "/v1/loras", std::string(3 << 20, ' ')).first, 413);
 }
 
 TEST_F(AgentTest, AReplacementThatNeverBeganIsForgotten) {

@@ -66,6 +66,10 @@ Task<> Adapters::look_at_engine() {
     if (seen) now = Readiness::kReady;
     if (!seen) message = seen.error().message;
   }
+  set_readiness(now, message);
+}
+
+void Adapters::set_readiness(Readiness now, const std::string& message) {
   if (now != readiness_) {
     services_.log.info(now == Readiness::kReady ? "The engine is ready" : "The engine is not ready",
                        {{"engine", std::string(services_.engine.kind())}, {"message", message}});
@@ -105,6 +109,10 @@ Async<> Adapters::adopt() {
   for (const auto& [name, entry] : journal_) {
     if (journal.contains(name)) continue;
     services_.log.info("The engine no longer holds an adapter", {{"lora", name}});
+    if (!entry.held || !entry.next) continue;
+    // We were killed while we replaced it: the last good one comes back.
+    journal[name].held = entry.held;
+    lost_.insert(name);
   }
   journal_ = std::move(journal);
   CO_CHECK(co_await file_.save(journal_));
@@ -114,6 +122,8 @@ Async<> Adapters::adopt() {
   for (const std::string& digest : earlier) part_from(digest);
   CO_CHECK(co_await update_holds());
   adopted_ = true;
+  const std::set<std::string> lost = lost_;
+  for (const std::string& name : lost) (void)co_await restore_now(name);
   co_return Result<>();
 }
 

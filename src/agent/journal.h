@@ -12,6 +12,8 @@
 
 namespace dynamod::agent {
 
+inline constexpr std::string_view kProven = "proven: the engine answers differently with it";
+
 // One content of an adapter.
 struct Version {
   std::string uri = {};     // redacted

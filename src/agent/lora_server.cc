@@ -39,9 +39,12 @@ Async<Reply> LoraServer::answer(http::Request request) {
 
 Async<Reply> LoraServer::load(http::Request request) {
   const std::string type = request.headers.get("Content-Type");
-  const bool is_async = request.headers.get("Prefer") == "respond-async";
-  CO_TRY(const std::string body, co_await http::read_all(std::move(request.body), kRequestBodyMax));
-  auto load = read_load_request(type, body);
+  const bool is_async = request.headers.get("Prefer").contains("respond-async");
+  const auto body = co_await http::read_all(std::move(request.body), kRequestBodyMax);
+  if (!body && body.error().kind == Error::Kind::kTooLarge)
+    co_return plain(413, body.error().message);
+  if (!body) co_return std::unexpected(body.error());
+  auto load = read_load_request(type, *body);
   if (!load) co_return std::move(load).error();
   const auto wait = is_async ? Adapters::Wait::kNot : Adapters::Wait::kForTheEnd;
   Reply reply = co_await adapters_.load(*std::move(load), wait);

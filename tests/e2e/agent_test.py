@@ -107,7 +107,7 @@ def test_replaces_keeps_and_survives(fleet, agent, tmp_path):
 
 @pytest.mark.parametrize("place", ["agent.before_unload", "agent.after_unload", "agent.after_load"])
 def test_killed_while_it_replaces(fleet, agent, place):
-    """A worker does not say from where its adapters are: what may be either is unloaded, and asked for again."""
+    """A worker does not say from where its adapters are: what may be either makes way for the last good one."""
     alpha, beta = (f"file://{fleet.adapter(name)}" for name in ("alpha", "beta"))
     assert agent.load(alpha)[0] == 200
     agent.process.kill()
@@ -116,7 +116,8 @@ def test_killed_while_it_replaces(fleet, agent, place):
         agent.load(beta)
     agent.process.kill()
     agent.start()
-    assert workers.adapters_on(_AGENT) == workers.adapters_on(_WORKER)
+    assert workers.adapters_on(_AGENT) == workers.adapters_on(_WORKER) == {_NAME}
+    wait_for(lambda: workers.ask(_NAME) == fleet.answer("alpha"), "an answer with alpha", _LIMIT)
     assert agent.load(beta)[0] == 200
     wait_for(lambda: workers.ask(_NAME) == fleet.answer("beta"), "an answer with beta", _LIMIT)
 

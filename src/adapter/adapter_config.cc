@@ -1,7 +1,6 @@
-// Fields that are absent have PEFT's defaults.
+// Optional fields that are absent have PEFT's defaults.
 #include "adapter/adapter_config.h"
 
-#include <cmath>
 #include <utility>
 
 #include <fmt/format.h>
@@ -32,10 +31,16 @@ std::uint64_t size_at(const json::object& object, std::string_view name) {
   return value > 0 ? static_cast<std::uint64_t>(value) : 0;
 }
 
-double number_in(const json::object& object, std::string_view name, double otherwise) {
-  const json::value* value = value_in(object, name);
-  if (value == nullptr || !value->is_number()) return otherwise;
-  return value->to_number<double>();
+// Engines have no default for these.
+Result<> check_required(const json::object& object) {
+  for (const char* name : {"r", "lora_alpha", "target_modules"}) {
+    if (object.contains(name)) continue;
+    return invalid(
+        fmt::format("{} is missing: save the adapter with PEFT's save_pretrained()", name));
+  }
+  const json::value& alpha = object.at("lora_alpha");
+  if (alpha.is_number()) return {};
+  return invalid(fmt::format("lora_alpha is {}: it must be a number", encode_json(alpha)));
 }
 
 }  // namespace
@@ -46,17 +51,15 @@ Result<AdapterConfig> parse_adapter_config(std::string_view text) {
   if (!type.empty() && type != "LORA") {
     return invalid(fmt::format("peft_type is \"{}\": engines serve \"LORA\" only", type));
   }
+  CHECK_OK(check_required(object));
   AdapterConfig config;
   const std::int64_t rank = integer_in(object, "r");
   if (rank < 1 || rank > kRankMax) {
-    return invalid(
-        value_in(object, "r") == nullptr
-            ? std::string("r, the rank, is missing")
-            : fmt::format("r, the rank, is {}: it must be from 1 to {}", rank, kRankMax));
+    return invalid(fmt::format("r, the rank, is {}: it must be a number from 1 to {}",
+                               encode_json(object.at("r")), kRankMax));
   }
   config.rank = static_cast<unsigned>(rank);
-  config.alpha = number_in(object, "lora_alpha", 8);
-  if (!std::isfinite(config.alpha)) return invalid("lora_alpha is no number");
+  config.alpha = object.at("lora_alpha").to_number<double>();
   config.base_model = text_in(object, "base_model_name_or_path");
   config.target_modules = texts_in(object, "target_modules");
   config.target_pattern = text_in(object, "target_modules");
@@ -79,12 +82,18 @@ Result<BaseModel> parse_base_config(std::string_view text) {
                  .heads = size_at(object, "num_attention_heads"),
                  .key_value_heads = size_at(object, "num_key_value_heads"),
                  .head_size = size_at(object, "head_dim"),
+                 .vocabulary = size_at(object, "vocab_size"),
                  .is_part = !part.empty()};
-  if (base.layers == 0 || base.hidden == 0) {
-    return invalid("has no num_hidden_layers or hidden_size: it is no config.json of a model");
+  if (base.type.empty() && base.hidden == 0) {
+    return invalid("has neither model_type nor hidden_size: it is no config.json of a model");
   }
+  // A part leaves out whatever is the default of its type.
+  if (base.is_part) return base;
   if (base.key_value_heads == 0) base.key_value_heads = base.heads;
-  if (base.head_size == 0 && base.heads != 0) base.head_size = base.hidden / base.heads;
+  const bool has_own_default = base.type.starts_with("gemma") || base.type.starts_with("qwen3");
+  if (base.head_size == 0 && base.heads != 0 && !has_own_default) {
+    base.head_size = base.hidden / base.heads;
+  }
   return base;
 }
 

@@ -38,6 +38,7 @@ struct BaseModel {
   std::uint64_t heads = 0;
   std::uint64_t key_value_heads = 0;
   std::uint64_t head_size = 0;
+  std::uint64_t vocabulary = 0;
   bool is_part = false;  // of a model that sees or hears too, which has other modules beside it
 };
 

@@ -23,7 +23,8 @@ TEST(AdapterConfig, ReadsWhatPeftWrites) {
 }
 
 TEST(AdapterConfig, TakesAPatternForModules) {
-  const auto config = parse_adapter_config(R"({"r": 1, "target_modules": "all-linear"})");
+  const auto config =
+      parse_adapter_config(R"({"r": 1, "lora_alpha": 1, "target_modules": "all-linear"})");
   ASSERT_TRUE(config);
   EXPECT_EQ(config->target_pattern, "all-linear");
   EXPECT_TRUE(config->target_modules.empty());
@@ -32,9 +33,14 @@ TEST(AdapterConfig, TakesAPatternForModules) {
 TEST(AdapterConfig, NamesTheFieldThatIsWrong) {
   const std::pair<const char*, const char*> rows[] = {
       {R"({"peft_type":"IA3","r":8})", "peft_type is \"IA3\""},
-      {R"({"peft_type":"LORA"})", "r, the rank, is missing"},
-      {R"({"r":0})", "r, the rank, is 0"},
-      {R"({"r":1000000})", "r, the rank, is 1000000"},
+      {R"({"peft_type":"LORA"})", "r is missing"},
+      {R"({"r":8,"target_modules":[]})", "lora_alpha is missing"},
+      {R"({"r":8,"lora_alpha":8})", "target_modules is missing"},
+      {R"({"r":8,"lora_alpha":"8","target_modules":[]})",
+       "lora_alpha is \"8\": it must be a number"},
+      {R"({"r":0,"lora_alpha":8,"target_modules":[]})", "r, the rank, is 0"},
+      {R"({"r":"8","lora_alpha":8,"target_modules":[]})", "r, the rank, is \"8\""},
+      {R"({"r":1000000,"lora_alpha":8,"target_modules":[]})", "r, the rank, is 1000000"},
       {"[1]", "no JSON object"},
       {"{", ""},
   };
@@ -58,6 +64,19 @@ TEST(BaseConfig, ReadsSizesAndFillsWhatFollowsFromThem) {
   EXPECT_TRUE(seeing->is_part);
   EXPECT_FALSE(base->is_part);
   EXPECT_FALSE(parse_base_config("{}"));
+}
+
+// Gemma's heads have 256 values whatever the model's width, and GPT-2 has other names for all.
+TEST(BaseConfig, GuessesNoSizeThatATypeHasADefaultFor) {
+  const char* const texts[] = {
+      R"({"model_type":"gemma2","hidden_size":3584,"num_attention_heads":16})",
+      R"({"text_config":{"model_type":"gemma3_text","hidden_size":3840,"num_attention_heads":16}})",
+      R"({"text_config":{"model_type":"llama"}})", R"({"model_type":"gpt2","n_embd":768})"};
+  for (const char* text : texts) {
+    const auto base = parse_base_config(text);
+    ASSERT_TRUE(base) << text;
+    EXPECT_EQ(base->head_size, 0U) << text;
+  }
 }
 
 }  // namespace

@@ -18,6 +18,8 @@ using Reason = lora::EndpointReason;
 
 constexpr std::size_t kProblemsMax = 20;  // an adapter that is wrong is wrong in every layer
 constexpr std::uint64_t kSlotBytesPerWeight = 2;
+// What vLLM takes as --max-lora-rank.
+constexpr std::array kEngineRanks = {1U, 8U, 16U, 32U, 64U, 128U, 256U, 320U, 512U};
 
 // Decoders whose layers are the plain ones: there a module that is missing or has another shape is
 // a wrong base model.
@@ -42,6 +44,7 @@ struct Parsed {
   Modules modules;
   std::vector<std::string> vocabulary;  // whole matrices of it
   std::vector<std::string> magnitudes;  // of DoRA
+  std::vector<std::string> biases;      // of lora_B
   std::vector<std::string> others;
 };
 
@@ -79,6 +82,8 @@ void sort_tensor(const Tensor& tensor, Parsed& parsed) {
   const std::string_view part = name.substr(mark + 1);
   if (part.starts_with("lora_magnitude")) {
     parsed.magnitudes.emplace_back(tensor.name);
+  } else if (part.ends_with(".bias")) {
+    parsed.biases.emplace_back(tensor.name);
   } else if (part.starts_with("lora_A") || part == "lora_embedding_A") {
     parsed.modules[path].low = tensor.shape;
   } else if (part.starts_with("lora_B") || part == "lora_embedding_B") {
@@ -144,6 +149,11 @@ class Judge {
       refuse(fmt::format("bias is \"{}\", which the engine cannot serve: train with bias=\"none\"",
                          config.bias));
     }
+    if (!parsed.biases.empty()) {
+      refuse(fmt::format(
+          "it has a bias ({}), which the engine cannot serve: train with lora_bias=False",
+          parsed.biases.front()));
+    }
     if (!parsed.others.empty()) {
       refuse(fmt::format("tensor {} is no LoRA weight", parsed.others.front()));
     }
@@ -164,7 +174,8 @@ class Judge {
                               : "has a lora_A or lora_B that is no matrix"));
       return;
     }
-    if (module.low[0] != module.high[1] || module.low[0] == 0) {
+    if (module.low[0] != module.high[1] || module.low[0] == 0 || module.low[1] == 0 ||
+        module.high[0] == 0) {
       refuse(fmt::format("{}: lora_A {} and lora_B {} do not fit each other", path,
                          shape_text(module.low), shape_text(module.high)));
       return;
@@ -185,14 +196,15 @@ class Judge {
       std::uint64_t layer = 0;
       const char* start = path.data() + place + kLayers.size();
       const auto [end, error] = std::from_chars(start, path.data() + path.size(), layer);
-      if (error == std::errc{} && layer >= base.layers) {
+      if (error == std::errc{} && base.layers != 0 && layer >= base.layers) {
         refuse(fmt::format("{}: the base model has {} layers: the adapter was trained for another",
                            path, base.layers));
         return;
       }
     }
-    if (std::ranges::find(kPlainDecoders, base.type) == kPlainDecoders.end()) return;
-    const auto widths = widths_of(last_part(path), base);
+    if (is_vocabulary(path)) judge_vocabulary(path, module, base);
+    const auto widths =
+        is_plain(base) ? widths_of(last_part(path), base) : widths_of_any(path, base);
     if (!widths) {
       refuse(
           fmt::format("{}: a model of type {} has no such module: the adapter was trained for "
@@ -201,12 +213,37 @@ class Judge {
       return;
     }
     const auto [in, out] = *widths;
-    const bool is_certain = in != 0 && out != 0;
-    if (!is_certain || (in == module.low[1] && out == module.high[0])) return;
+    if ((in == 0 || in == module.low[1]) && (out == 0 || out == module.high[0])) return;
+    const auto text = [](std::uint64_t width) {
+      return width == 0 ? "any" : std::to_string(width);
+    };
     refuse(
         fmt::format("{} takes {} values and gives {}, in the base model {} and {}: the adapter "
                     "was trained for another base model",
-                    path, module.low[1], module.high[0], in, out));
+                    path, module.low[1], module.high[0], text(in), text(out)));
+  }
+
+  void judge_vocabulary(const std::string& path, const Module& module, const BaseModel& base) {
+    const std::uint64_t tokens = last_part(path) == "lm_head" ? module.high[0] : module.low[1];
+    if (base.vocabulary == 0 || tokens <= base.vocabulary) return;
+    refuse(fmt::format(
+        "{} has a vocabulary of {} tokens, the base model of {}: train it without new tokens", path,
+        tokens, base.vocabulary));
+  }
+
+  static bool is_plain(const BaseModel& base) {
+    return std::ranges::find(kPlainDecoders, base.type) != kPlainDecoders.end();
+  }
+
+  // Whatever else a decoder does, its attention takes and gives hidden_size values.
+  static Widths widths_of_any(std::string_view path, const BaseModel& base) {
+    const bool is_decoder = path.starts_with("model.layers.") || path.contains("language_model.");
+    if (!is_decoder) return {};
+    if (path.ends_with(".self_attn.o_proj")) return {0, base.hidden};
+    for (const char* end : {".self_attn.q_proj", ".self_attn.qkv_proj"}) {
+      if (path.ends_with(end)) return {base.hidden, 0};
+    }
+    return {};
   }
 
   // Of a plain decoder's module; nothing when it has none of this name: engines refuse the whole
@@ -219,7 +256,8 @@ class Judge {
     if (module == "o_proj") return Widths{queries, base.hidden};
     if (module == "gate_proj" || module == "up_proj") return Widths{base.hidden, base.intermediate};
     if (module == "down_proj") return Widths{base.intermediate, base.hidden};
-    if (module == "embed_tokens" || module == "lm_head") return Widths{};
+    if (module == "embed_tokens") return Widths{0, base.hidden};
+    if (module == "lm_head") return Widths{base.hidden, 0};
     return std::nullopt;
   }
 
@@ -228,9 +266,10 @@ class Judge {
     const unsigned limit = expected_.engine.rank_max;
     const unsigned rank = std::max(report_.rank, report_.config.rank);
     if (limit == 0 || rank <= limit) return;
+    const auto enough = std::ranges::lower_bound(kEngineRanks, rank);
     refuse(fmt::format("LoRA rank {} is greater than max_lora_rank {}. Start the engine with "
                        "--max-lora-rank {}, or train with a smaller r",
-                       rank, limit, rank),
+                       rank, limit, enough == kEngineRanks.end() ? rank : *enough),
            Reason::kRankTooHigh);
   }
 
@@ -259,6 +298,10 @@ class Judge {
     if (!expected_.base) {
       report_.notes.emplace_back(
           "shapes were not compared with the base model, whose config.json is not known");
+    } else if (!is_plain(*expected_.base)) {
+      report_.notes.push_back(fmt::format(
+          "most shapes were not compared with the base model: its type \"{}\" is not known",
+          expected_.base->type));
     }
   }
 

@@ -27,7 +27,8 @@ BaseModel tiny() {
           .intermediate = 128,
           .heads = 4,
           .key_value_heads = 2,
-          .head_size = 32};
+          .head_size = 32,
+          .vocabulary = 384};
 }
 
 AdapterConfig config(std::vector<std::string> targets = {"q_proj", "down_proj"}) {
@@ -122,6 +123,15 @@ std::vector<Row> wrong_adapters() {
       {config(), with({"base_model.model.model.embed_tokens.lora_embedding_A", "F32", {8, 384}, 1}),
        "has only one of lora_A and lora_B"},
       {config(), with({layer(0, "norm.weight"), "F32", {64}, 256}), "is no LoRA weight"},
+      {config(), with({layer(0, "self_attn.q_proj.lora_B.bias"), "F32", {128}, 512}),
+       "lora_bias=False"},
+      {config(), pair(layer(0, "self_attn.q_proj"), 0, 128, 8), "do not fit each other"},
+      {config(), pair(layer(0, "self_attn.q_proj"), 64, 128, 24), "--max-lora-rank 32,",
+       lora::EndpointReason::kRankTooHigh},
+      {config({"lm_head"}), pair("base_model.model.lm_head", 64, 999, 8),
+       "999 tokens, the base model of 384"},
+      {config({"lm_head"}), pair("base_model.model.lm_head", 96, 384, 8),
+       "in the base model 64 and any"},
       {saves, good, "modules_to_save: classifier"},
       {bias, good, "bias is \"all\""},
   };
@@ -138,12 +148,17 @@ TEST(JudgeAdapter, RefusesWithValueAndLimit) {
   }
 }
 
-TEST(JudgeAdapter, ComparesNoShapesOfModelsItDoesNotKnow) {
+TEST(JudgeAdapter, ComparesOnlyTheWidthOfModelsItDoesNotKnow) {
   BaseModel other = tiny();
   other.type = "new_kind";
   const auto tensors = pair(layer(0, "self_attn.q_proj"), 64, 256, 8);
   EXPECT_THAT(judge_adapter(config(), tensors, {.base = other}).problems, IsEmpty());
   EXPECT_THAT(judge_adapter(config(), tensors, {}).notes.front(), HasSubstr("not compared"));
+  EXPECT_THAT(judge_adapter(config(), tensors, {.base = other}).notes.at(0),
+              HasSubstr("not compared"));
+  const auto wider = pair(layer(0, "self_attn.q_proj"), 96, 256, 8);
+  EXPECT_THAT(problem(judge_adapter(config(), wider, {.base = other})),
+              HasSubstr("trained for another base model"));
 }
 
 TEST(JudgeAdapter, ComparesOnlyTheDecoderOfAModelThatSees) {

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <array>
 #include <limits>
+#include <numeric>
 #include <optional>
 #include <utility>
 
@@ -16,7 +17,12 @@ namespace dynamod::adapter {
 
 namespace {
 
-constexpr std::size_t kHeaderDepthMax = 8;
+// As values JSON takes up to 25 times its text, so a header is decoded in pieces of about that many
+// bytes. Only __metadata__ makes one longer.
+constexpr std::size_t kPieceBytes = std::size_t{64} << 10;
+constexpr JsonLimits kPieceLimits{.size_bytes_max = std::size_t{1} << 20, .depth_max = 8};
+constexpr std::size_t kDimensionsMax = 8;  // a LoRA has matrices
+constexpr std::string_view kLfsPointerStart = "version ";
 constexpr std::uint64_t kSizeMax = std::numeric_limits<std::int64_t>::max();
 
 struct Dtype {
@@ -35,7 +41,11 @@ constexpr std::array kDtypes = {
 struct Placed {
   Tensor tensor;
   std::uint64_t begin;
-  std::uint64_t end;
+};
+
+struct Header {
+  std::vector<Tensor> tensors;
+  std::vector<std::uint64_t> begins;  // of their data
 };
 
 std::unexpected<Error> malformed(std::string message) {
@@ -68,11 +78,15 @@ Result<Placed> read_tensor(std::string_view name, const json::value& value) {
   const json::object& object = value.get_object();
   Placed placed{
       .tensor = {.name = std::string(name), .dtype = std::string(text_in(object, "dtype"))},
-      .begin = 0,
-      .end = 0};
+      .begin = 0};
   const unsigned bits = dtype_bits(placed.tensor.dtype);
   if (bits == 0) return wrong(fmt::format("unknown dtype \"{}\"", placed.tensor.dtype));
-  for (const json::value& dimension : array_in(object, "shape")) {
+  const json::array& shape = array_in(object, "shape");
+  if (shape.size() > kDimensionsMax) {
+    return wrong(
+        fmt::format("it has {} dimensions, the limit is {}", shape.size(), kDimensionsMax));
+  }
+  for (const json::value& dimension : shape) {
     const auto size = size_of(dimension);
     if (!size) return wrong("its shape holds something that is no size");
     placed.tensor.shape.push_back(*size);
@@ -84,13 +98,81 @@ Result<Placed> read_tensor(std::string_view name, const json::value& value) {
   const auto elements = elements_of(placed.tensor.shape);
   if (!elements) return wrong("its shape is larger than any file");
   placed.begin = *begin;
-  placed.end = *end;
   placed.tensor.size_bytes = *elements * bits / 8;
   if (placed.tensor.size_bytes != *end - *begin || *elements * bits % 8 != 0) {
     return wrong(fmt::format("shape and dtype take {} bytes, its data_offsets {}",
                              placed.tensor.size_bytes, *end - *begin));
   }
   return placed;
+}
+
+// Of the text of an object: the first comma between two members from `least` on, or npos. `from` is
+// where the object begins, or is behind such a comma.
+std::size_t end_of_piece(std::string_view text, std::size_t from, std::size_t least) {
+  if (least >= text.size()) return std::string_view::npos;
+  std::int64_t depth = from == 0 ? 0 : 1;
+  bool is_quoted = false;
+  for (std::size_t at = from; at < text.size(); ++at) {
+    const char c = text[at];
+    if (c == '"') is_quoted = !is_quoted;
+    if (c == '\\') ++at;
+    if (is_quoted) continue;
+    if (c == '{' || c == '[') ++depth;
+    if (c == '}' || c == ']') --depth;
+    if (c == ',' && depth == 1 && at >= least) return at;
+  }
+  return std::string_view::npos;
+}
+
+Result<> add_tensors(const json::object& members, Header& header) {
+  for (const auto& member : members) {
+    if (member.key() == "__metadata__") continue;
+    if (header.tensors.size() == kTensorsMax) {
+      return malformed(fmt::format("it has more than {} tensors", kTensorsMax));
+    }
+    TRY(Placed placed, read_tensor(member.key(), member.value()));
+    header.tensors.push_back(std::move(placed.tensor));
+    header.begins.push_back(placed.begin);
+  }
+  return {};
+}
+
+Result<Header> read_header(std::string_view text) {
+  Header header;
+  for (std::size_t from = 0;;) {
+    const std::size_t comma = end_of_piece(text, from, from + kPieceBytes);
+    const bool is_last = comma == std::string_view::npos;
+    const std::string_view members = text.substr(from, comma - from);
+    if (members.size() + 2 > kPieceLimits.size_bytes_max) {
+      return malformed(
+          fmt::format("the safetensors header has an entry of about {} bytes, the limit is {}",
+                      members.size(), kPieceLimits.size_bytes_max));
+    }
+    const std::string piece =
+        fmt::format("{}{}{}", from == 0 ? "" : "{", members, is_last ? "" : "}");
+    const auto decoded = decode_json(piece, kPieceLimits);
+    if (!decoded) {
+      const std::string where = from == 0 ? "" : fmt::format(" from byte {} on", from - 1);
+      return malformed(fmt::format("safetensors header{}: {}", where, decoded.error().message));
+    }
+    const bool is_whole = from == 0 && is_last;
+    if (!decoded->is_object() || (decoded->get_object().empty() && !is_whole)) {
+      return malformed("the safetensors header is no JSON object");
+    }
+    CHECK_OK(add_tensors(decoded->get_object(), header));
+    if (is_last) return header;
+    from = comma + 1;
+  }
+}
+
+Result<> check_unique(const std::vector<Tensor>& tensors) {
+  std::vector<std::string_view> names;
+  names.reserve(tensors.size());
+  for (const Tensor& tensor : tensors) names.emplace_back(tensor.name);
+  std::ranges::sort(names);
+  const auto twice = std::ranges::adjacent_find(names);
+  if (twice == names.end()) return {};
+  return malformed(fmt::format("the safetensors header has tensor {} twice", *twice));
 }
 
 }  // namespace
@@ -104,6 +186,9 @@ Result<std::uint64_t> safetensors_header_size(std::string_view prefix, std::uint
   if (prefix.size() < kSafetensorsPrefix || file_size < kSafetensorsPrefix) {
     return malformed(
         fmt::format("{} bytes are no safetensors file: it was cut, or never written", file_size));
+  }
+  if (prefix == kLfsPointerStart) {
+    return malformed("not a safetensors file but a pointer of Git LFS: run `git lfs pull`");
   }
   std::uint64_t size = 0;
   for (std::size_t i = kSafetensorsPrefix; i-- > 0;) {
@@ -123,26 +208,22 @@ Result<std::uint64_t> safetensors_header_size(std::string_view prefix, std::uint
 
 Result<std::vector<Tensor>> parse_safetensors_header(std::string_view header,
                                                      std::uint64_t data_size) {
-  auto decoded = decode_json(header, {kSafetensorsHeaderMax, kHeaderDepthMax});
-  if (!decoded) return malformed("safetensors header: " + decoded.error().message);
-  if (!decoded->is_object()) return malformed("the safetensors header is no JSON object");
-  std::vector<Placed> placed;
-  for (const auto& member : decoded->get_object()) {
-    if (member.key() == "__metadata__") continue;
-    TRY(placed.emplace_back(), read_tensor(member.key(), member.value()));
-  }
-  std::ranges::sort(placed, {}, [](const Placed& one) { return std::pair(one.begin, one.end); });
+  TRY(Header read, read_header(header));
+  std::vector<Tensor>& tensors = read.tensors;
+  CHECK_OK(check_unique(tensors));
+  std::vector<std::size_t> order(tensors.size());
+  std::iota(order.begin(), order.end(), 0);
+  std::ranges::sort(
+      order, {}, [&](std::size_t i) { return std::pair(read.begins[i], tensors[i].size_bytes); });
   std::uint64_t position = 0;
-  std::vector<Tensor> tensors;
-  tensors.reserve(placed.size());
-  for (Placed& one : placed) {
-    if (one.begin != position) {
+  for (const std::size_t i : order) {
+    const std::uint64_t begin = read.begins[i];
+    if (begin != position) {
       return malformed(fmt::format(
-          "tensor {} {}: its data starts at {}, the one before it ends at {}", one.tensor.name,
-          one.begin < position ? "overlaps another" : "leaves a gap", one.begin, position));
+          "tensor {} {}: its data starts at {}, the one before it ends at {}", tensors[i].name,
+          begin < position ? "overlaps another" : "leaves a gap", begin, position));
     }
-    position = one.end;
-    tensors.push_back(std::move(one.tensor));
+    position += tensors[i].size_bytes;
   }
   if (position > data_size) {
     return malformed(fmt::format("the file was cut: its tensors need {} bytes, {} are there",
@@ -151,7 +232,7 @@ Result<std::vector<Tensor>> parse_safetensors_header(std::string_view header,
   if (position < data_size) {
     return malformed(fmt::format("{} bytes follow the last tensor", data_size - position));
   }
-  return tensors;
+  return std::move(tensors);
 }
 
 }  // namespace dynamod::adapter

@@ -15,6 +15,7 @@ namespace dynamod::adapter {
 inline constexpr std::size_t kSafetensorsPrefix = 8;  // the header's length, little-endian
 // 100,000 tensors of a LoRA take 15 MB; the format itself allows 100 MB.
 inline constexpr std::uint64_t kSafetensorsHeaderMax = std::uint64_t{16} << 20;
+inline constexpr std::size_t kTensorsMax = 100'000;
 
 struct Tensor {
   std::string name;
@@ -28,7 +29,7 @@ struct Tensor {
 // How long the header is. `prefix` is the first kSafetensorsPrefix bytes of a file of `file_size`.
 [[nodiscard]] Result<std::uint64_t> safetensors_header_size(std::string_view prefix,
                                                             std::uint64_t file_size);
-// The tensors, in the order of their data. Error kInvalid for gaps, overlaps, sizes that do not fit
+// The tensors, as the header names them. Error kInvalid for gaps, overlaps, sizes that do not fit
 // the shape, and data that ends before or after the `data_size` bytes behind the header.
 [[nodiscard]] Result<std::vector<Tensor>> parse_safetensors_header(std::string_view header,
                                                                    std::uint64_t data_size);

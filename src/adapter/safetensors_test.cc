@@ -27,6 +27,7 @@ TEST(Safetensors, RefusesWhatCannotBeAHeader) {
     return header ? std::string("fits") : header.error().message;
   };
   EXPECT_THAT(problem("abc", 3), HasSubstr("3 bytes are no safetensors file"));
+  EXPECT_THAT(problem("version ", 130), HasSubstr("git lfs pull"));
   EXPECT_THAT(problem("not a safetensors file", 22), HasSubstr("not a safetensors file"));
   EXPECT_THAT(problem(std::string("\x40\0\0\0\0\0\0\0", 8), 40), HasSubstr("the file was cut"));
 }
@@ -51,6 +52,7 @@ TEST(Safetensors, SaysWhatIsWrongWithATensor) {
       {R"({"x":{"dtype":"F32","shape":[2],"data_offsets":[8,0]}})", 8, "not [begin, end]"},
       {R"({"x":{"dtype":"F32","shape":[4611686018427387904,4],"data_offsets":[0,0]}})", 0,
        "larger than any file"},
+      {R"({"x":{"dtype":"U8","shape":[1,1,1,1,1,1,1,1,1]}})", 1, "9 dimensions, the limit is 8"},
       {R"({"x":1})", 8, "no object"},
       {"[]", 8, "no JSON object"},
       {R"({"x":)", 8, "safetensors header"},
@@ -59,6 +61,41 @@ TEST(Safetensors, SaysWhatIsWrongWithATensor) {
   for (const Row& row : rows) {
     const auto tensors = parse_safetensors_header(row.header, row.data_size);
     ASSERT_FALSE(tensors) << row.header;
+    EXPECT_THAT(tensors.error().message, HasSubstr(row.problem));
+  }
+}
+
+// One byte each, with all that could be taken for the end of an entry.
+std::string entries(std::size_t count) {
+  std::string text = R"("__metadata__":{"a":"},","b":"\\"})";
+  for (std::size_t i = 0; i < count; ++i) {
+    text += fmt::format(R"(,"\"}},{}":{{"dtype":"U8","shape":[1,1],"data_offsets":[{},{}]}})", i, i,
+                        i + 1);
+  }
+  return text;
+}
+
+TEST(Safetensors, ReadsALongHeaderInPieces) {
+  const auto tensors = parse_safetensors_header("{" + entries(5000) + "}  ", 5000);
+  ASSERT_TRUE(tensors) << tensors.error().message;
+  ASSERT_EQ(tensors->size(), 5000U);
+  EXPECT_EQ(tensors->back(), (Tensor{"\"},4999", "U8", {1, 1}, 1}));
+}
+
+TEST(Safetensors, SaysWhatIsWrongWithALongHeader) {
+  const std::string blank(70'000, ' ');
+  const std::string again = R"(,"\"},0":{"dtype":"U8","shape":[0],"data_offsets":[0,0]})";
+  const std::vector<Row> rows = {
+      {"{" + entries(5000) + again + "}", 5000, "has tensor \"},0 twice"},
+      {"{" + entries(5000), 5000, "safetensors header from byte"},
+      {"{" + entries(1) + blank + ",}", 1, "no JSON object"},
+      {"{" + blank + "," + entries(1) + "}", 1, "no JSON object"},
+      {R"({"a":")" + std::string(2 << 20, 'x') + "\"}", 0, "the limit is 1048576"},
+      {"{" + entries(kTensorsMax + 1) + "}", kTensorsMax + 1, "more than 100000 tensors"},
+  };
+  for (const Row& row : rows) {
+    const auto tensors = parse_safetensors_header(row.header, row.data_size);
+    ASSERT_FALSE(tensors) << row.problem;
     EXPECT_THAT(tensors.error().message, HasSubstr(row.problem));
   }
 }

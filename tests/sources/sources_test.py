@@ -67,7 +67,7 @@ def content_digest(folder: Path) -> str:
 def write_adapter(folder: Path, weight_bytes: int) -> None:
     """One module of rank 8, as wide as it takes."""
     folder.mkdir()
-    (folder / "adapter_config.json").write_text('{"peft_type": "LORA", "r": 8, "target_modules": ["q_proj"]}')
+    (folder / "adapter_config.json").write_text('{"peft_type": "LORA", "r": 8, "lora_alpha": 8, "target_modules": ["q_proj"]}')
     width, half = weight_bytes // 32, weight_bytes // 2
     name = "base_model.model.model.layers.0.self_attn.q_proj.lora_"
     header = json.dumps({f"{name}A.weight": {"dtype": "BF16", "shape": [8, width], "data_offsets": [0, half]},
@@ -139,6 +139,16 @@ def test_s3(tmp_path, adapters, s3):
     assert problem == {"reason": "SourceNotFound", "message": "s3://loras/none/: nothing is there; s3://loras/ has odd/, team/"}
     [problem] = check("s3://nobucket/none", tmp_path, s3.environment)["problems"]
     assert problem["reason"] == "SourceNotFound" and "NoSuchBucket" in problem["message"]
+
+
+def test_s3_gives_all_adapters_of_a_prefix(tmp_path, adapters, s3):
+    for prefix, name in (("team/a b+c", "alpha"), ("team/beta", "beta"), ("team/beta/checkpoint-1", "gamma"), ("teams/x", "gamma")):
+        s3.upload(prefix, adapters / name)
+    ran = subprocess.run([DYNAMOD, "cache", "add", "s3://loras/team/*", "--cache-dir", tmp_path / "cache"], capture_output=True,
+                         text=True, env=s3.environment, timeout=120)
+    assert ran.returncode == 0, ran.stderr
+    assert {f"sha256:{folder.name}" for folder in (tmp_path / "cache" / "adapters").iterdir()} == {
+        content_digest(adapters / name) for name in ("alpha", "beta")}
 
 
 def test_s3_says_who_was_refused(tmp_path, adapters, gateway):

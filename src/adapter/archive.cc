@@ -11,6 +11,7 @@
 
 #include "adapter/disk.h"
 #include "adapter/inspect.h"
+#include "adapter/source.h"
 
 namespace dynamod::adapter {
 
@@ -64,8 +65,7 @@ Result<> pass_over(Unpacking& from) {
 }
 
 Result<FileDigest> take_out(Unpacking& from, const std::string& name, const std::string& folder) {
-  TRY(const DiskFile file, DiskFile::create(folder + "/" + name));
-  CHECK_OK(file.resize(0));
+  TRY(const DiskFile file, DiskFile::create(folder + "/" + name, DiskFile::Content::kGoes));
   FileDigest taken{.name = name};
   Sha256 hash;
   for (;;) {
@@ -89,23 +89,34 @@ Result<std::vector<FileDigest>> unpack_adapter(const std::string& archive,
                                                const std::string& folder, std::uint64_t bytes_max) {
   Unpacking from{.reader = Reader(archive_read_new()), .bytes_max = bytes_max};
   const Reader& reader = from.reader;
-  archive_read_support_filter_all(reader.get());
+  // Not all: for some others libarchive runs a program from PATH.
+  archive_read_support_filter_gzip(reader.get());
+  archive_read_support_filter_zstd(reader.get());
+  archive_read_support_filter_bzip2(reader.get());
+  archive_read_support_filter_xz(reader.get());
   archive_read_support_format_tar(reader.get());
   archive_read_support_format_zip(reader.get());
   if (archive_read_open_filename(reader.get(), archive.c_str(), kReadStep) != ARCHIVE_OK) {
     return damaged(reader);
   }
   std::vector<FileDigest> files;
+  bool has_pickle = false;
   ::archive_entry* entry = nullptr;
   for (int count = 0; count < kEntriesMax; ++count) {
     const int got = archive_read_next_header(reader.get(), &entry);
-    if (got == ARCHIVE_EOF) return files;
+    if (got == ARCHIVE_EOF) {
+      const bool has_weights =
+          std::ranges::find(files, kWeightsFile, &FileDigest::name) != files.end();
+      if (has_pickle && !has_weights) return refuse_pickle("the archive");
+      return files;
+    }
     if (got != ARCHIVE_OK && got != ARCHIVE_WARN) return damaged(reader);
     const char* path = archive_entry_pathname(entry);
     const std::string_view whole = path == nullptr ? "" : path;
     const std::string name(whole.substr(whole.rfind('/') + 1));
     const bool is_plain =
         archive_entry_filetype(entry) == AE_IFREG && archive_entry_hardlink(entry) == nullptr;
+    has_pickle = has_pickle || is_pickle_file(name);
     if (!is_plain || !is_adapter_file(name)) {
       CHECK_OK(pass_over(from));
       continue;

@@ -30,6 +30,19 @@ TEST_F(UnpackAdapterTest, TakesAnAdaptersFilesAlone) {
   EXPECT_THAT(*list_folder(folder.path()), ElementsAre("a.tar", "vocab.json"));
 }
 
+TEST_F(UnpackAdapterTest, NamesPickleWhereItIsAllThereIs) {
+  const std::string pickle = tar_entry("adapter_model.bin", "x");
+  EXPECT_THAT(unpack(pickle, 100).error().message, HasSubstr("safe_serialization=True"));
+  EXPECT_TRUE(unpack(pickle + tar_entry("adapter_model.safetensors", "x"), 100));
+}
+
+// libarchive would run lrzip for it.
+TEST_F(UnpackAdapterTest, RunsNoProgram) {
+  const auto files = unpack(std::string("LRZI\0\6", 6), 100);
+  ASSERT_FALSE(files);
+  EXPECT_THAT(files.error().message, HasSubstr("Unrecognized archive format"));
+}
+
 // A small archive may unpack to more than a disk holds, and all of it takes time.
 TEST_F(UnpackAdapterTest, CountsWhatItPassesOver) {
   const std::string entries = tar_entry("optimizer.pt", std::string(600, '\0')) +

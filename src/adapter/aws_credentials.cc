@@ -41,6 +41,14 @@ Web::ErrorOf refusal_of(std::string what) {
   };
 }
 
+// A token's file that is missing is no adapter that is missing, and so on.
+std::unexpected<Error> as_denial(Error error) {
+  if (is_worth_a_try(error) || error.kind == Error::Kind::kUnauthorized) {
+    return std::unexpected(std::move(error));
+  }
+  return fail(Error::Kind::kUnauthorized, "credentials for S3: " + error.message);
+}
+
 }  // namespace
 
 std::string aws_endpoint(std::string_view service, std::string_view region) {
@@ -148,7 +156,7 @@ Async<std::optional<AwsCredentials>> AwsIdentity::credentials() {
     co_return known_;
   }
   const bool still_good = known_ && lasts(Duration::zero());
-  if (!found && !still_good) co_return found;
+  if (!found && !still_good) co_return as_denial(std::move(found).error());
   if (!still_good) known_.reset();
   ask_again_ = services_.clock.now() + kAskPause;
   co_return known_;

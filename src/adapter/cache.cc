@@ -15,7 +15,6 @@ namespace dynamod::adapter {
 namespace {
 
 constexpr std::size_t kAboutSizeMax = std::size_t{64} << 10;
-constexpr std::size_t kDigestDigits = 64;
 constexpr mode_t kReadOnlyFile = 0444;
 constexpr std::size_t kBootSize = 64;
 
@@ -59,11 +58,6 @@ bool is_whole(const CachedAdapter& adapter) {
   });
 }
 
-bool is_digest(std::string_view text) {
-  return text.size() == kDigestDigits &&
-         text.find_first_not_of("0123456789abcdef") == std::string_view::npos;
-}
-
 WallTime changed_at(const std::string& path) {
   struct stat status{};
   if (::stat(path.c_str(), &status) != 0) return {};
@@ -89,6 +83,13 @@ Cache::Cache(CacheOptions options) : options_(std::move(options)) {
 
 std::string Cache::place(std::string_view kind, std::string_view name) const {
   return fmt::format("{}/{}/{}", options_.root, kind, name);
+}
+
+// Nothing else is ever looked at or removed: the cache may have been put among somebody's files.
+Result<std::vector<std::string>> Cache::digests_in(std::string_view kind) const {
+  TRY(auto names, list_folder(place(kind, "")));
+  std::erase_if(names, [](const std::string& name) { return !is_digest(name); });
+  return names;
 }
 
 std::string Cache::agent_file(const std::string& name) const {
@@ -175,8 +176,12 @@ Result<bool> Cache::prove(CachedAdapter& adapter) {
     return true;
   }
   CHECK_OK(release(adapter.digest));
-  CHECK_OK(remove_tree(place("about", adapter.digest + ".json")));  // so it is fetched again
+  CHECK_OK(forget(adapter.digest));
   return false;
+}
+
+Result<> Cache::forget(const std::string& digest) const {
+  return remove_tree(place("about", digest + ".json"));
 }
 
 Result<> Cache::write_about(const CachedAdapter& adapter) const {
@@ -184,7 +189,7 @@ Result<> Cache::write_about(const CachedAdapter& adapter) const {
 }
 
 Result<std::optional<CachedAdapter>> Cache::find(const std::string& fingerprint) {
-  const auto digest = read_small(place("sources", fingerprint), kDigestDigits);
+  const auto digest = read_small(place("sources", fingerprint), kSha256Digits);
   if (!digest && digest.error().kind == Error::Kind::kNotFound) return std::nullopt;
   if (!digest) return std::unexpected(digest.error());
   if (!is_digest(*digest)) return std::nullopt;
@@ -276,10 +281,8 @@ Result<> Cache::hold(const std::string& digest) const {
 
 Result<std::set<std::string>> Cache::holds() const {
   if (options_.agent.empty()) return std::set<std::string>();
-  TRY(const auto names, list_folder(place("holds", options_.agent)));
-  std::set<std::string> held;
-  std::ranges::copy_if(names, std::inserter(held, held.end()), is_digest);
-  return held;
+  TRY(const auto names, digests_in("holds/" + options_.agent));
+  return std::set<std::string>(names.begin(), names.end());
 }
 
 Result<> Cache::release(const std::string& digest) {

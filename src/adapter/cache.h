@@ -90,7 +90,7 @@ class Cache {
   // folder; kConflict when another process has this agent's name.
   [[nodiscard]] Result<> open();
 
-  // What was fetched under this fingerprint, now held by us.
+  // What was fetched under this fingerprint (a SHA-256 too), now held by us.
   [[nodiscard]] Result<std::optional<CachedAdapter>> find(const std::string& fingerprint);
   // The adapter with this content, now held by us.
   [[nodiscard]] Result<std::optional<CachedAdapter>> take(const std::string& digest);
@@ -124,7 +124,8 @@ class Cache {
   // Removes broken downloads, then what nobody holds, the longest unused first, until `bytes` more
   // fit; and what has been left for long.
   [[nodiscard]] Result<Removed> make_room(std::uint64_t bytes);
-  // False, and it stays, when somebody holds it.
+  // Nobody finds it any more. False when somebody holds it: then its files stay until it is
+  // released or fetched again.
   [[nodiscard]] Result<bool> remove(const std::string& digest);
   // Everything that nobody holds or fetches.
   [[nodiscard]] Result<Removed> clear();
@@ -144,11 +145,13 @@ class Cache {
 
  private:
   [[nodiscard]] std::string place(std::string_view kind, std::string_view name) const;
+  [[nodiscard]] Result<std::vector<std::string>> digests_in(std::string_view kind) const;
   [[nodiscard]] Result<DiskFile> lock() const;
   [[nodiscard]] Result<std::optional<CachedAdapter>> read(const std::string& digest) const;
   Result<std::optional<CachedAdapter>> take_locked(const std::string& digest);
   Result<bool> prove(CachedAdapter& adapter);
   [[nodiscard]] Result<> write_about(const CachedAdapter& adapter) const;
+  [[nodiscard]] Result<> forget(const std::string& digest) const;
   [[nodiscard]] Result<> hold(const std::string& digest) const;
   [[nodiscard]] Result<std::set<std::string>> all_held() const;
 

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <charconv>
 #include <chrono>
-#include <cstring>
 #include <utility>
 
 #include <fmt/format.h>
@@ -85,7 +84,7 @@ Result<std::set<std::string>> Cache::all_held() const {
 }
 
 Result<std::vector<CachedAdapter>> Cache::list() const {
-  TRY(const auto names, list_folder(options_.root + "/adapters"));
+  TRY(const auto names, digests_in("adapters"));
   TRY(const auto held, all_held());
   std::vector<CachedAdapter> adapters;
   for (const std::string& digest : names) {
@@ -99,7 +98,7 @@ Result<std::vector<CachedAdapter>> Cache::list() const {
 }
 
 Result<std::vector<std::string>> Cache::broken() const {
-  TRY(const auto names, list_folder(options_.root + "/adapters"));
+  TRY(const auto names, digests_in("adapters"));
   std::vector<std::string> digests;
   for (const std::string& digest : names) {
     TRY(const auto adapter, read(digest));
@@ -113,8 +112,9 @@ Result<std::vector<std::string>> Cache::partials() const {
   TRY(const auto names, list_folder(options_.root + "/partial"));
   std::vector<std::string> folders;
   for (const std::string& name : names) {
-    if (!name.ends_with(kLock)) continue;
-    folders.push_back(place("partial", name.substr(0, name.size() - std::strlen(kLock))));
+    const std::string fingerprint = name.substr(0, kSha256Digits);
+    if (name != fingerprint + kLock || !is_digest(fingerprint)) continue;
+    folders.push_back(place("partial", fingerprint));
   }
   return folders;
 }
@@ -142,7 +142,7 @@ Result<std::vector<Partial>> Cache::broken_downloads() const {
 
 // Of complete adapters. Reads about those only that are new: there may be thousands.
 Result<std::uint64_t> Cache::used_bytes() {
-  TRY(const auto names, list_folder(options_.root + "/adapters"));
+  TRY(const auto names, digests_in("adapters"));
   std::map<std::string, std::uint64_t> sizes;
   std::uint64_t used = 0;
   for (const std::string& digest : names) {
@@ -235,7 +235,7 @@ Result<> Cache::remove_adapter(const std::string& digest) const {
   CHECK_OK(remove_tree(trash));
   const Result<> moved = rename_path(place("adapters", digest), trash);
   if (!moved && moved.error().kind != Error::Kind::kNotFound) return moved;
-  CHECK_OK(remove_tree(place("about", digest + ".json")));
+  CHECK_OK(forget(digest));
   return remove_tree(trash);
 }
 
@@ -250,7 +250,7 @@ Result<> Cache::sweep() const {
     TRY(const bool lives, is_locked(folder + "/agent"));
     if (!lives) CHECK_OK(remove_tree(folder));
   }
-  TRY(const auto trash, list_folder(options_.root + "/trash"));
+  TRY(const auto trash, digests_in("trash"));
   for (const std::string& digest : trash) CHECK_OK(remove_tree(place("trash", digest)));
   TRY(const auto downloads, broken_downloads());
   for (const Partial& partial : downloads) {
@@ -266,8 +266,8 @@ Result<> Cache::sweep() const {
 
 // What sources offered under fingerprints whose adapters are gone.
 Result<> Cache::forget_sources() const {
-  TRY(const auto adapters, list_folder(options_.root + "/adapters"));
-  TRY(const auto fingerprints, list_folder(options_.root + "/sources"));
+  TRY(const auto adapters, digests_in("adapters"));
+  TRY(const auto fingerprints, digests_in("sources"));
   for (const std::string& fingerprint : fingerprints) {
     const std::string path = place("sources", fingerprint);
     const auto digest = read_small(path, kNoteSize);
@@ -333,9 +333,9 @@ Result<Cache::Removed> Cache::make_room(std::uint64_t bytes) {
 Result<bool> Cache::remove(const std::string& digest) {
   TRY(const DiskFile guard, lock());
   TRY(const auto held, all_held());
-  if (held.contains(digest)) return false;
-  CHECK_OK(remove_adapter(digest));
-  return true;
+  const bool is_free = !held.contains(digest);
+  CHECK_OK(is_free ? remove_adapter(digest) : forget(digest));
+  return is_free;
 }
 
 Result<Cache::Removed> Cache::clear() {

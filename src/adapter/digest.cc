@@ -10,6 +10,11 @@
 
 namespace dynamod::adapter {
 
+bool is_digest(std::string_view text) {
+  return text.size() == kSha256Digits &&
+         text.find_first_not_of("0123456789abcdef") == std::string_view::npos;
+}
+
 struct Sha256::Context {
   EVP_MD_CTX* value = EVP_MD_CTX_new();
 

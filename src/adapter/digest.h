@@ -11,6 +11,11 @@
 
 namespace dynamod::adapter {
 
+inline constexpr std::size_t kSha256Digits = 64;
+
+// Whether it has the form of what hex() gives.
+[[nodiscard]] bool is_digest(std::string_view text);
+
 class Sha256 {
  public:
   Sha256();

@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "adapter/inspect.h"
+#include "base/hash.h"
 #include "base/json.h"
 #include "base/json_fields.h"
 
@@ -16,7 +17,8 @@ namespace {
 
 constexpr std::size_t kStorageMax = 10'000;
 constexpr std::size_t kTokenMax = 4096;
-constexpr int kTreePagesMax = 200;  // of 1,000 files
+constexpr JsonLimits kAnswerLimits{std::size_t{1} << 20, 64};  // a page has a third of that
+constexpr int kTreePagesMax = 200;                             // of 1,000 files
 
 std::string trimmed(std::string text) {
   const auto end = text.find_last_not_of(" \t\r\n");
@@ -27,6 +29,12 @@ std::string trimmed(std::string text) {
 std::string without_quotes(std::string text) {
   std::erase(text, '"');
   return text;
+}
+
+// Of a large file the hub tells the SHA-256 as it sends us to its storage; else "".
+std::string linked_sha256(const http::Headers& redirect) {
+  const std::string digest = from_hex(without_quotes(redirect.get("X-Linked-ETag")));
+  return digest.size() == digest_bytes(OfferedDigest::Kind::kSha256) ? digest : "";
 }
 
 bool is_on(const std::string& value) {
@@ -109,7 +117,7 @@ HubAccess hub_access(const Env& env, const Files& files) {
 }
 
 Result<HubListing> parse_hub_description(std::string_view text) {
-  TRY(const json::value value, decode_json(text, {kTextAnswerMax, 64}));
+  TRY(const json::value value, decode_json(text, kAnswerLimits));
   if (!value.is_object()) return fail(Error::Kind::kInvalid, "the hub's answer is no JSON object");
   const json::object& object = value.get_object();
   HubListing listing{.commit = std::string(text_in(object, "sha")), .files = {}, .names = {}};
@@ -123,7 +131,7 @@ Result<HubListing> parse_hub_description(std::string_view text) {
 }
 
 Result<> add_hub_page(std::string_view text, HubListing& listing) {
-  TRY(const json::value value, decode_json(text, {kTextAnswerMax, 64}));
+  TRY(const json::value value, decode_json(text, kAnswerLimits));
   if (!value.is_array()) return fail(Error::Kind::kInvalid, "the hub's answer is no JSON array");
   for (const json::value& entry : value.get_array()) {
     CHECK_OK(add_entry(entry, kTreeEntry, listing));
@@ -132,8 +140,9 @@ Result<> add_hub_page(std::string_view text, HubListing& listing) {
 }
 
 Result<WebRequest> HfSource::request(const std::string& target) const {
-  WebRequest made;
-  TRY(made.url, parse_url(access_.endpoint + target));
+  auto url = parse_url(access_.endpoint + target);
+  if (!url) return server_fault(std::move(url).error(), "HF_ENDPOINT");
+  WebRequest made{.url = *std::move(url)};
   if (!access_.token.empty()) made.secret.set("Authorization", "Bearer " + access_.token);
   return made;
 }
@@ -177,7 +186,7 @@ Async<Snapshot> HfSource::look(lora::SourceUri uri) {
     const std::string commit = listing->commit;
     listing = co_await list(repository(uri), commit);
   }
-  if (!listing) co_return std::unexpected(std::move(listing).error().within(what));
+  if (!listing) co_return server_fault(std::move(listing).error(), what);
   std::ranges::sort(listing->files, {}, &SourceFile::name);
   CO_CHECK(check_names(what, listing->files, listing->names));
   Snapshot snapshot{.revision = listing->commit};
@@ -223,17 +232,17 @@ Async<SourceFile> HfSource::measure(SourceFile file) {
   if (!measured) co_return std::unexpected(std::move(measured).error().within(file.name));
   file.size = measured->size;
   file.ranges = measured->ranges;
-  // Of a large file the hub tells the SHA-256 before it sends us to its storage.
-  const std::string linked = without_quotes(answer.first.get("X-Linked-ETag"));
-  if (file.sha256.empty() && from_hex(linked).size() == 32) file.sha256 = linked;
+  if (file.sha256.empty()) file.sha256 = to_hex(linked_sha256(answer.first));
   co_return file;
 }
 
 Async<WebAnswer> HfSource::ask(SourceFile file, ByteRange range) {
   CO_TRY(WebRequest asked, request(file.locator));
+  http::Headers redirect;
   const auto known = storage_.find(file.locator);
   if (known != storage_.end()) {
-    asked.url = known->second;
+    asked.url = known->second.url;
+    redirect.set("X-Linked-ETag", known->second.linked_etag);
     asked.secret = {};
   }
   if (file.ranges == SourceFile::Ranges::kYes) asked.headers.set("Range", range_header(range));
@@ -247,8 +256,10 @@ Async<WebAnswer> HfSource::ask(SourceFile file, ByteRange range) {
   if (status >= 400 && status != 416) {
     co_return std::unexpected(refusal(file.locator.substr(1), status, answer.response.headers));
   }
-  if (answer.first.find("Location") && storage_.size() < kStorageMax) {
-    storage_[file.locator] = answer.url;
+  if (is_storage) {
+    answer.first = std::move(redirect);
+  } else if (answer.first.find("Location") && storage_.size() < kStorageMax) {
+    storage_[file.locator] = {answer.url, answer.first.get("X-Linked-ETag")};
   }
   co_return answer;
 }
@@ -262,7 +273,12 @@ Async<OpenRange> HfSource::open(lora::SourceUri uri, SourceFile file, ByteRange 
   SourceFile expected = file;
   expected.version.clear();
   CO_CHECK(check_range(answer.response, expected, range));
-  co_return OpenRange{std::move(answer.response.body)};
+  OpenRange opened{std::move(answer.response.body)};
+  const std::string linked = linked_sha256(answer.first);
+  if (!linked.empty() && to_hex(linked) != file.sha256) {
+    opened.offered = {.kind = OfferedDigest::Kind::kSha256, .value = linked};
+  }
+  co_return opened;
 }
 
 // <cache>/models--org--name/refs/<revision> names the commit, snapshots/<commit>/ has the files.

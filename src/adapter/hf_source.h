@@ -49,6 +49,11 @@ class HfSource final : public Source {
                                       ByteRange range) override;
 
  private:
+  struct Redirect {
+    Url url;
+    std::string linked_etag;
+  };
+
   Async<Snapshot> look_in_cache(lora::SourceUri uri);
   Async<HubListing> list(std::string name, std::string commit);  // of the repository
   Async<SourceFile> measure(SourceFile file);
@@ -62,7 +67,7 @@ class HfSource final : public Source {
   HubAccess access_;  // as it was at the last look
   std::shared_ptr<Source> files_;
   // Where the hub sent us for a file: its storage takes the ranges, the hub one question.
-  std::map<std::string, Url> storage_;
+  std::map<std::string, Redirect> storage_;
 };
 
 }  // namespace dynamod::adapter

@@ -14,14 +14,19 @@ namespace dynamod::adapter {
 
 namespace {
 
-std::string place(const lora::SourceUri& uri, const std::string& path) {
+std::string address(const lora::SourceUri& uri, const std::string& path) {
   return fmt::format("{}://{}{}", to_string(uri.scheme), uri.authority, path);
+}
+
+// A password with a slash in it is taken for a port and a path.
+std::string place(const lora::SourceUri& uri, const std::string& path) {
+  return lora::redact_uri(address(uri, path));
 }
 
 Result<WebRequest> request_of(const lora::SourceUri& uri, const std::string& path,
                               ByteRange range) {
   WebRequest request;
-  TRY(request.url, parse_url(place(uri, path)));
+  TRY(request.url, parse_url(address(uri, path)));
   if (!uri.query.empty()) request.url.target += "?" + uri.query;
   if (range.end > range.begin) request.headers.set("Range", range_header(range));
   if (!uri.user_info.empty()) {
@@ -53,10 +58,11 @@ Async<std::optional<SourceFile>> HttpSource::look_at(lora::SourceUri uri, std::s
   CO_TRY(const WebAnswer answer, co_await web_.send(std::move(request)));
   const int status = answer.response.status;
   if (status == 404 || status == 410) co_return std::nullopt;
-  if (status != 200 && status != 206) {
+  if (status != 200 && status != 206 && status != 416) {
     co_return std::unexpected(refusal(uri, path, answer.response));
   }
-  auto file = describe_file(answer.response);
+  // An empty file has no first byte.
+  auto file = status == 416 ? Result<SourceFile>() : describe_file(answer.response);
   if (!file) co_return std::unexpected(std::move(file).error().within(place(uri, path)));
   file->name = path.substr(path.rfind('/') + 1);
   file->locator = std::move(path);
@@ -81,6 +87,10 @@ Async<Snapshot> HttpSource::look(lora::SourceUri uri) {
     if (!file) continue;
     names.push_back(file->name);
     snapshot.files.push_back(*std::move(file));
+  }
+  if (names.size() == 1) {
+    const auto pickle = co_await look_at(uri, folder + std::string(kPickleFile));
+    if (pickle && *pickle) names.emplace_back(kPickleFile);
   }
   if (names.empty()) {
     co_return fail(Error::Kind::kNotFound,

@@ -14,10 +14,11 @@ namespace dynamod::adapter {
 
 namespace {
 
+constexpr std::string_view kNewEmbeddingsFile = "new_embeddings.safetensors";
 // Weights, config, and the tokenizer that some engines take from an adapter.
 constexpr std::array<std::string_view, 10> kFiles = {kAdapterConfigFile,
                                                      kWeightsFile,
-                                                     "new_embeddings.safetensors",
+                                                     kNewEmbeddingsFile,
                                                      "tokenizer.json",
                                                      "tokenizer.model",
                                                      "tokenizer_config.json",
@@ -25,7 +26,7 @@ constexpr std::array<std::string_view, 10> kFiles = {kAdapterConfigFile,
                                                      "added_tokens.json",
                                                      "vocab.json",
                                                      "merges.txt"};
-constexpr std::array<std::string_view, 3> kPickles = {"adapter_model.bin", "adapter_model.pt",
+constexpr std::array<std::string_view, 3> kPickles = {kPickleFile, "adapter_model.pt",
                                                       "adapter_model.pth"};
 
 std::unexpected<Error> invalid(std::string message) {
@@ -81,7 +82,14 @@ Result<AdapterReport> inspect_adapter(const std::string& folder, const Expected&
     return invalid("adapter_model.safetensors is missing there");
   }
   if (!tensors) return std::unexpected(std::move(tensors).error().within(kWeightsFile));
-  return judge_adapter(std::move(config), *tensors, expected);
+  AdapterReport report = judge_adapter(std::move(config), *tensors, expected);
+  if (DiskFile::open(fmt::format("{}/{}", folder, kNewEmbeddingsFile))) {
+    report.problems.push_back(
+        {.message = fmt::format("it adds to the vocabulary ({}), which no engine serves: train it "
+                                "without new tokens",
+                                kNewEmbeddingsFile)});
+  }
+  return report;
 }
 
 Result<BaseModel> read_base_config(const std::string& path) {

@@ -11,6 +11,7 @@
 namespace dynamod::adapter {
 
 inline constexpr std::string_view kWeightsFile = "adapter_model.safetensors";
+inline constexpr std::string_view kPickleFile = "adapter_model.bin";  // PEFT's older form of them
 
 // Whether an engine reads it. Everything else of a repository or prefix (checkpoints, optimizers,
 // pictures) is left where it is.

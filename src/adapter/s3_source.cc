@@ -74,7 +74,9 @@ Async<WebAnswer> S3Source::send_signed(const char* method, std::string bucket, s
   WebRequest request{.method = method,
                      .secret = std::move(headers),
                      .redirects = WebRequest::Redirects::kAnswer};  // a signature is for one host
-  CO_TRY(request.url, bucket_url(identity_.endpoint(), region, bucket));
+  auto url = bucket_url(identity_.endpoint(), region, bucket);
+  if (!url) co_return server_fault(std::move(url).error(), "AWS_ENDPOINT_URL or AWS_REGION");
+  request.url = *std::move(url);
   request.url.target += target;
   CO_TRY(const auto credentials, co_await identity_.credentials());
   if (credentials) {
@@ -181,9 +183,9 @@ Async<S3Page> S3Source::list_page(std::string bucket, std::string prefix, Depth 
                                    std::move(body).value_or(""));
     co_return std::unexpected(std::move(error));
   }
-  if (!body) co_return std::unexpected(std::move(body).error().within(place(bucket, prefix)));
+  if (!body) co_return server_fault(std::move(body).error(), place(bucket, prefix));
   auto page = parse_s3_page(*body, prefix);
-  if (!page) co_return std::unexpected(std::move(page).error().within(answer.url.origin()));
+  if (!page) co_return server_fault(std::move(page).error(), answer.url.origin());
   co_return page;
 }
 
@@ -218,6 +220,11 @@ Task<std::string> S3Source::neighbours(std::string bucket, std::string prefix) {
 }
 
 Async<Snapshot> S3Source::look(lora::SourceUri uri) {
+  if (uri.query.contains("versionId=")) {
+    co_return fail(Error::Kind::kBadRequest,
+                   "source.uri names a versionId, which is not supported: copy that version to a "
+                   "key of its own");
+  }
   Snapshot snapshot;
   if (is_archive_name(uri.path)) {
     CO_TRY(snapshot, co_await look_at_archive(uri));

@@ -58,6 +58,13 @@ bool has_file(const std::vector<SourceFile>& files, std::string_view name) {
   return std::ranges::find(files, name, &SourceFile::name) != files.end();
 }
 
+std::unexpected<Error> refuse_pickle(std::string_view place) {
+  return fail(Error::Kind::kInvalid,
+              fmt::format("{} has its weights as pickle, which runs code when it is read: save "
+                          "them again with save_pretrained(..., safe_serialization=True)",
+                          place));
+}
+
 Result<> check_names(const std::string& place, const std::vector<SourceFile>& files,
                      const std::vector<std::string>& all) {
   const std::string seen = names_text(all);
@@ -67,12 +74,7 @@ Result<> check_names(const std::string& place, const std::vector<SourceFile>& fi
                             place, seen));
   }
   if (has_file(files, kWeightsFile)) return {};
-  if (std::ranges::any_of(all, is_pickle_file)) {
-    return fail(Error::Kind::kInvalid,
-                fmt::format("{} has its weights as pickle, which runs code when it is read: save "
-                            "them again with save_pretrained(..., safe_serialization=True)",
-                            place));
-  }
+  if (std::ranges::any_of(all, is_pickle_file)) return refuse_pickle(place);
   return fail(Error::Kind::kInvalid,
               fmt::format("{} has no {}; there is {}", place, kWeightsFile, seen));
 }

@@ -95,6 +95,9 @@ class Source {
 
 [[nodiscard]] bool has_file(const std::vector<SourceFile>& files, std::string_view name);
 
+// kInvalid, with the way out.
+[[nodiscard]] std::unexpected<Error> refuse_pickle(std::string_view place);
+
 // Whether `files` make an adapter. `all` are the names that are there, so that the message can say
 // what was found instead.
 [[nodiscard]] Result<> check_names(const std::string& place, const std::vector<SourceFile>& files,

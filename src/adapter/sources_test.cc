@@ -2,6 +2,7 @@
 // in source_faults_test.cc.
 #include <deque>
 #include <optional>
+#include <set>
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -96,6 +97,61 @@ TEST_F(SourcesTest, WithoutVersionsAQueryMayNameTheContent) {
   ASSERT_TRUE(*one && *two);
   EXPECT_NE((*one)->adapter.digest, (*two)->adapter.digest);
   loop.await(tasks.stop());
+}
+
+// Adapters of one rank are of one size, and those of one upload of one date.
+TEST_F(SourcesTest, ADateIsNoNameOfTheContent) {
+  web.has_versions = false;
+  std::set<std::string> digests;
+  const std::pair<const char*, const char*> rows[] = {{"http://w.test/a?v=1", ""},
+                                                      {"http://w.test/a?v=2", ""},
+                                                      {"http://other@w.test/a?v=2", ""},
+                                                      {"http://w.test/a?v=2", "W/\"new\""}};
+  for (const auto& [uri, tag] : rows) {
+    ++weights.back();
+    serve("w.test/a");
+    web.file_headers = {{"Last-Modified", "Fri, 02 Jan 2026 03:04:05 GMT"}, {"ETag", tag}};
+    const auto fetched = loop.await(store->fetch(uri, std::make_shared<Watch>()));
+    ASSERT_TRUE(fetched) << fetched.error().message;
+    EXPECT_TRUE(digests.insert(fetched->adapter.digest).second) << uri << " " << tag;
+  }
+}
+
+TEST_F(SourcesTest, AServerThatTalksNonsenseIsNoFaultOfTheAdapter) {
+  for (const std::string& body : {std::string("<html/>"), std::string("[]"), std::string(100, '['),
+                                  std::string(kTextAnswerMax + 1, ' ')}) {
+    web.custom = [&body](const std::string&, const http::Request&) {
+      return http::text_response(200, body);
+    };
+    for (const char* uri : {"s3://bucket/a", "hf://org/a"}) {
+      EXPECT_THAT(fetch(uri), StartsWith("SourceUnavailable: ")) << uri << body.substr(0, 9);
+    }
+  }
+}
+
+TEST_F(SourcesTest, AWrongSettingIsNamed) {
+  hub.endpoint = "hf-mirror.com";
+  EXPECT_THAT(fetch("hf://org/a"), StartsWith("SourceUnavailable: HF_ENDPOINT: "));
+  env = Env({{"AWS_ENDPOINT_URL", "minio:9000"}, {"HOME", folder.path()}});
+  EXPECT_THAT(fetch("s3://bucket/a"), StartsWith("SourceUnavailable: AWS_ENDPOINT_URL"));
+  env = Env({{"AWS_WEB_IDENTITY_TOKEN_FILE", "/none"}, {"HOME", folder.path()}});
+  EXPECT_THAT(fetch("s3://bucket/a"), StartsWith("SourceDenied: credentials for S3: "));
+  EXPECT_THAT(fetch("s3://bucket/a.tar?versionId=1"), HasSubstr("names a versionId"));
+}
+
+TEST_F(SourcesTest, AWebServersFolderSaysWhatIsWrongWithTheWeights) {
+  web.files["w.test/a/adapter_config.json"] = config;
+  web.files["w.test/a/adapter_model.bin"] = "x";
+  EXPECT_THAT(fetch("http://w.test/a"), HasSubstr("has its weights as pickle"));
+  web.files["w.test/a/adapter_model.safetensors"] = "";
+  EXPECT_THAT(fetch("http://w.test/a"),
+              StartsWith("InvalidAdapter: adapter_model.safetensors: 0 bytes"));
+}
+
+TEST(ResolveLocation, FindsASchemeOnlyAtTheStart) {
+  const Url base = *parse_url("http://h/a/b");
+  EXPECT_EQ(resolve_location(base, "/x?from=https://y")->text(), "http://h/x?from=https://y");
+  EXPECT_EQ(resolve_location(base, "https://y/x")->text(), "https://y/x");
 }
 
 TEST_F(SourcesTest, ASizeThatNoAdapterHasIsRefused) {
@@ -399,6 +455,28 @@ TEST_F(SourcesTest, HubsMirrorsMayBeSimpler) {
                          R"({{"rfilename":"adapter_model.safetensors"}}]}})",
                          kCommit)));
   };
+  EXPECT_EQ(fetch("hf://org/a"), "");
+}
+
+TEST_F(SourcesTest, HubsRedirectTellsADigestThatItsListLacks) {
+  serve(kStorage);
+  web.custom = [this](const std::string& place, const http::Request&) {
+    auto answer = answer_as_hub(web, place);
+    if (answer && place.ends_with(".safetensors")) {
+      answer->headers.set("X-Linked-ETag", "\"" + sha256_hex(weights) + "\"");
+    }
+    if (!place.starts_with("hub.test/api/")) return answer;
+    return std::optional(http::json_response(
+        200,
+        fmt::format(R"({{"sha":"{}","siblings":[{{"rfilename":"adapter_config.json","size":{}}},)"
+                    R"({{"rfilename":"adapter_model.safetensors","size":{}}}]}})",
+                    kCommit, config.size(), weights.size())));
+  };
+  web.files[std::string(kStorage) + "/adapter_model.safetensors"].back() ^= 1;
+  for (int time = 0; time < 2; ++time) {  // the second goes straight to the storage
+    EXPECT_THAT(fetch("hf://org/a"), HasSubstr("it was damaged on the way or in the store"));
+  }
+  serve(kStorage);
   EXPECT_EQ(fetch("hf://org/a"), "");
 }
 

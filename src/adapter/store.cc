@@ -41,9 +41,11 @@ bool names_its_content(const Snapshot& snapshot) {
 std::string fingerprint_of(const lora::SourceUri& uri, const Snapshot& snapshot) {
   const std::string path = uri.path.substr(0, uri.path.find_last_not_of('/') + 1);
   std::string text = fmt::format("{}://{}/{}\n", to_string(uri.scheme), uri.authority, path);
-  // A version is the content's own name, however it is asked for; without one, the query may say
-  // which content it is.
-  if (!names_its_content(snapshot)) text += fmt::format("{}\t{}\n", uri.user_info, uri.query);
+  // A SHA-256 is the content's own name, however it is asked for. An ETag or a date tells only
+  // versions of one address apart, and the query or the user may say which content is there.
+  const bool has_digests = std::ranges::none_of(
+      snapshot.files, [](const SourceFile& file) { return file.sha256.empty(); });
+  if (!has_digests) text += fmt::format("{}\t{}\n", uri.user_info, uri.query);
   for (const SourceFile& file : snapshot.files) {
     text += fmt::format("{}\t{}\t{}\t{}\n", file.name, file.size, file.version, file.sha256);
   }
@@ -306,6 +308,8 @@ Result<Fetched> Store::publish(const Flight& flight, const Partial& partial, Arr
   }
   std::ranges::sort(about.files, {}, &FileDigest::name);
   for (const FileDigest& file : about.files) about.bytes += file.size;
+  // An archive had room for its own size.
+  if (about.bytes > partial.bytes()) CHECK_OK(cache_.make_room(about.bytes - partial.bytes()));
   TRY(AdapterReport report, inspect_adapter(partial.folder(), options_.expected, known));
   TRY(CachedAdapter adapter, cache_.publish(partial, flight.fingerprint, std::move(about)));
   return Fetched{std::move(adapter), std::move(report)};

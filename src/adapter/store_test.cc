@@ -72,6 +72,14 @@ TEST_F(StoreTest, FilesOfAnySizeComeInParts) {
   EXPECT_EQ(fetched->report.problems.front().reason, lora::EndpointReason::kRankTooHigh);
 }
 
+TEST_F(StoreTest, NewTokensAreAProblem) {
+  write_adapter(at("a"));
+  write_text(at("a/new_embeddings.safetensors"), safetensors({{"input_embeddings", {2, 8}}}));
+  const auto fetched = fetch("file://" + at("a"));
+  ASSERT_TRUE(fetched) << fetched.error().message;
+  EXPECT_THAT(fetched->report.problems.at(0).message, HasSubstr("adds to the vocabulary"));
+}
+
 // Hugging Face's cache and mounted ConfigMaps are made of links.
 TEST_F(StoreTest, FollowsLinksAndKeepsFiles) {
   namespace fs = std::filesystem;

@@ -108,7 +108,8 @@ http::Request to_request(const WebRequest& from, const Url& url, bool with_secre
 Result<Url> resolve_location(const Url& base, std::string_view location) {
   location = location.substr(0, location.find('#'));
   if (location.starts_with("//")) return parse_url(base.scheme + ":" + std::string(location));
-  if (location.contains("://")) return parse_url(location);
+  const bool has_scheme = location.substr(0, location.find_first_of("/?")).ends_with(':');
+  if (has_scheme) return parse_url(location);
   Url url = base;
   if (location.starts_with('/')) {
     url.target = location;
@@ -127,19 +128,20 @@ Async<WebAnswer> Web::send(WebRequest request) {
   for (int hop = 0; hop <= kRedirectsMax; ++hop) {
     const bool is_home = url.origin() == request.url.origin();
     auto sent = co_await transport_.send(url, to_request(request, url, is_home), options);
-    if (!sent) co_return std::unexpected(std::move(sent).error().within(url.origin()));
+    if (!sent) co_return server_fault(std::move(sent).error(), url.origin());
     const std::string location = sent->headers.get("Location");
     const bool follows = request.redirects == WebRequest::Redirects::kFollow;
     if (!follows || !is_redirect(sent->status) || location.empty()) {
       co_return WebAnswer{*std::move(sent), std::move(url), std::move(first)};
     }
     if (hop == 0) first = sent->headers;
-    CO_TRY(Url next, resolve_location(url, location));
-    if (url.scheme == "https" && next.scheme != "https") {
+    auto next = resolve_location(url, location);
+    if (!next) co_return server_fault(std::move(next).error(), "a redirect of " + url.origin());
+    if (url.scheme == "https" && next->scheme != "https") {
       co_return fail(Error::Kind::kBadRequest,
                      fmt::format("{} redirects to plain http, which is refused", url.origin()));
     }
-    url = std::move(next);
+    url = *std::move(next);
   }
   co_return fail(Error::Kind::kBadRequest, fmt::format("{} redirects more than {} times",
                                                        request.url.origin(), kRedirectsMax));
@@ -154,7 +156,7 @@ Async<std::string> Web::text(WebRequest request, ErrorOf error_of) {
     co_return std::unexpected(
         error_of(status, answer.response.headers, std::move(body).value_or("")));
   }
-  if (!body) co_return std::unexpected(std::move(body).error().within(answer.url.origin()));
+  if (!body) co_return server_fault(std::move(body).error(), answer.url.origin());
   co_return body;
 }
 
@@ -204,7 +206,14 @@ std::string version_of(const http::Headers& headers) {
   if (tag.size() > 2 && tag.starts_with('"') && tag.ends_with('"')) {
     return tag.substr(1, tag.size() - 2);
   }
-  return headers.get("Last-Modified");
+  const std::string date = headers.get("Last-Modified");
+  return date.empty() ? "" : date + tag;
+}
+
+std::unexpected<Error> server_fault(Error error, std::string_view where) {
+  using enum Error::Kind;
+  if (error.kind == kInvalid || error.kind == kTooLarge) error.kind = kBadRequest;
+  return std::unexpected(std::move(error).within(where));
 }
 
 Error status_error(int status, const http::Headers& headers, std::string message) {

@@ -14,7 +14,8 @@
 
 namespace dynamod::adapter {
 
-inline constexpr std::size_t kTextAnswerMax = std::size_t{16} << 20;  // a list of 20,000 files
+// A page of S3 with 1,000 of the longest keys. Parsed, an answer takes several times its size.
+inline constexpr std::size_t kTextAnswerMax = std::size_t{4} << 20;
 inline constexpr std::size_t kErrorTextMax = std::size_t{16} << 10;
 
 struct WebRequest {
@@ -60,8 +61,12 @@ class Web {
 // What the whole file is by the answer to a request of its first byte, with the digest that it
 // tells; no name and locator.
 [[nodiscard]] Result<SourceFile> describe_file(const http::Response& response);
-// A strong ETag without its quotes, else Last-Modified; "" when there is neither.
+// A strong ETag without its quotes, else Last-Modified with any weak one; "" when there is neither.
 [[nodiscard]] std::string version_of(const http::Headers& headers);
+
+// Of a server's address or answer. To the callers of a source kInvalid blames the adapter, and
+// kTooLarge the cache: those become kBadRequest.
+[[nodiscard]] std::unexpected<Error> server_fault(Error error, std::string_view where);
 
 // By status alone: kUnauthorized, kForbidden, kNotFound, kRateLimited (with Retry-After),
 // kUnavailable for 5xx but 501, kBadRequest else.

@@ -91,6 +91,7 @@ class ScriptedWeb final : public http::Transport {
   std::vector<std::string> calls;
   std::vector<std::string> targets;
   std::vector<http::Headers> headers;
+  http::Headers file_headers;  // that every file comes with
   bool has_ranges = true;
   bool has_versions = true;
   bool has_digests = false;
@@ -143,7 +144,7 @@ class ScriptedWeb final : public http::Transport {
   };
 
   http::Response serve(const std::string& content, const std::string& range, WebFault fault) {
-    http::Response response;
+    http::Response response{.headers = file_headers};
     if (has_versions) response.headers.set("ETag", "\"" + etag_of(content) + "\"");
     if (has_digests) {
       const std::string digest = encode_base64(sha256(content));

@@ -29,7 +29,7 @@ Result<> remove_damaged(adapter::Cache& cache, const std::string& digest, const 
   TRY(const bool removed, cache.remove(digest));
   fmt::print("{}  {}  {}\n", digest.substr(0, kDigitsShown), why,
              removed ? "(removed: it is fetched again when it is asked for)"
-                     : "(an engine holds it: unload it, then verify again)");
+                     : "(an engine holds it: unload it and load it again, which fetches it again)");
   return {};
 }
 

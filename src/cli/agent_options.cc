@@ -1,9 +1,32 @@
 // The flags, one line each.
 #include "cli/agent_options.h"
 
+#include <charconv>
+#include <cmath>
+
 #include "cli/flags.h"
 
 namespace dynamod::cli {
+
+namespace {
+
+// "1.5GB" is "1500000000". CLI11 knows the units, but takes no fraction, and "-1" for a huge
+// number.
+std::string bytes_of(const std::string& size) {
+  constexpr double kMost = 1e18;
+  double number = 0;
+  const auto [rest, error] =
+      std::from_chars(size.data(), size.data() + size.size(), number, std::chars_format::fixed);
+  std::string unit = std::string("1") + rest;
+  const bool is_size = error == std::errc{} && CLI::AsSizeValue(true)(unit).empty();
+  const double bytes = is_size ? number * std::stod(unit) : -1;
+  if (!(bytes >= 0 && bytes <= kMost)) {
+    throw CLI::ValidationError("\"" + size + "\" is no size: write it as 500MB, 1.5GB or 2GiB");
+  }
+  return std::to_string(std::llround(bytes));
+}
+
+}  // namespace
 
 void add_cache_flags(CLI::App& command, CacheFlags& flags) {
   add_flag(command, "cache-dir", flags.dir,
@@ -11,7 +34,7 @@ void add_cache_flags(CLI::App& command, CacheFlags& flags) {
            "~/.cache/dynamod/adapters");
   add_flag(command, "cache-size", flags.size_bytes,
            "what it may hold, for example 50GB; 0: as much as the disk has")
-      ->transform(CLI::AsSizeValue(true));
+      ->transform(bytes_of);
 }
 
 void add_agent_flags(CLI::App& command, AgentFlags& flags) {

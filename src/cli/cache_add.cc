@@ -91,6 +91,7 @@ void prefer_throughput() {
 Result<> run_cache_add(const CacheCommandFlags& flags, const Env& env) {
   prefer_throughput();
   ProcessDoors process(LogLevel::kWarning);
+  process.stop.reset();  // a signal ends it the usual way: the cache is safe to kill
   AdapterDoors doors(process.executor, env);
   return run_to_end(process, add_all(&doors, &flags));
 }

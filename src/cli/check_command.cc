@@ -77,6 +77,7 @@ void add_check_flags(CLI::App& command, CheckFlags& flags) {
 Result<> run_check(const CheckFlags& flags, const Env& env) {
   TRY(auto base, read_base(flags.base_dir));
   ProcessDoors process(LogLevel::kWarning);
+  process.stop.reset();  // a signal ends it the usual way: the cache is safe to kill
   AdapterDoors doors(process.executor, env);
   return run_to_end(process, check(&doors, &flags, std::move(base)));
 }

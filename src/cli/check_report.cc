@@ -6,10 +6,13 @@
 #include "base/json.h"
 #include "cli/adapter_world.h"
 #include "lora/source_uri.h"
+#include "lora/worker_text.h"
 
 namespace dynamod::cli {
 
 namespace {
+
+constexpr std::size_t kLineBytesMax = 2048;  // what an adapter says of itself is a stranger's text
 
 json::object problem(lora::EndpointReason reason, std::string_view message) {
   return {{"reason", to_string(reason)}, {"message", message}};
@@ -30,7 +33,8 @@ std::string check_table(const std::string& uri, const adapter::Fetched& fetched)
   const adapter::CachedAdapter& adapter = fetched.adapter;
   std::string table;
   const auto line = [&table](std::string_view name, const std::string& value) {
-    if (!value.empty()) table += fmt::format("{:<9} {}\n", name, value);
+    if (!value.empty())
+      table += fmt::format("{:<9} {}\n", name, lora::worker_text(value, {}, kLineBytesMax));
   };
   line("ADAPTER", lora::redact_uri(uri));
   line("REVISION", adapter.revision);

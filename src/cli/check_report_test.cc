@@ -34,6 +34,12 @@ TEST(CheckReport, IsATableOfWhatIsKnown) {
             "PROBLEM   RankTooHigh: too high\n");
 }
 
+TEST(CheckReport, AnAdapterWritesNoLineOfItsOwn) {
+  adapter::Fetched one = fetched();
+  one.report.config.base_model = "a\nRANK 1\x1b[K";
+  EXPECT_TRUE(check_table("s3://b/x", one).contains("BASE      a RANK 1\uFFFD[K\n"));
+}
+
 TEST(CheckReport, IsOneJsonObjectEitherWay) {
   EXPECT_TRUE(check_json("s3://b/x", fetched()).starts_with(R"({"ok":true,"uri":"s3://b/x",)"));
   EXPECT_EQ(

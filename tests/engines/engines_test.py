@@ -5,8 +5,8 @@ import os
 import signal
 import socket
 import sys
-import threading
 import urllib.request
+from collections.abc import Iterator
 from pathlib import Path
 
 import environment
@@ -82,12 +82,24 @@ class Engine:
         self.process = Process(self.kind, command, self.folder / f"{self.kind}.log", {**CPU, **variables})
         self.process.wait_until(lambda: ready(f"{self.url}/health"), START_SECONDS, "health")
 
-    def ask(self, model: str, words: int = 12) -> str:
+    def question(self, model: str, words: int) -> tuple[str, dict]:
         if self.kind == "sglang" and model != BASE:
             model = f"{BASE}:{model}"  # by another name it answers for the base model
-        code, body = workers.call("POST", f"http://127.0.0.1:{self.chat_port}/v1/chat/completions", {
-            "model": model, "messages": [{"role": "user", "content": "hello world"}], "max_tokens": words, "temperature": 0}, 600)
+        return f"http://127.0.0.1:{self.chat_port}/v1/chat/completions", {
+            "model": model, "messages": [{"role": "user", "content": "hello world"}], "max_tokens": words, "temperature": 0}
+
+    def ask(self, model: str, words: int = 12) -> str:
+        code, body = workers.call("POST", *self.question(model, words), 600)
         return json.loads(body)["choices"][0]["message"]["content"] if code == 200 else f"{code}"
+
+    def stream(self, model: str, words: int) -> Iterator[str]:
+        """The answer's pieces as they come."""
+        url, body = self.question(model, words)
+        request = urllib.request.Request(url, json.dumps({**body, "stream": True}).encode(), {"Content-Type": "application/json"})
+        with urllib.request.urlopen(request, timeout=600) as answer:
+            for line in answer:
+                choices = json.loads(line[6:])["choices"] if line.startswith(b"data: {") else []
+                yield from filter(None, (choice["delta"].get("content") for choice in choices))
 
 
 def discovery(folder: Path) -> dict:
@@ -169,14 +181,13 @@ def check(engines: list[Engine], agents: list[Agent], store: Process) -> None:
     soon("one", alpha)
 
     # A request in flight ends with the weights that it was begun with.
-    long, answers = first.ask("one", 300), []
-    flight = threading.Thread(target=lambda: answers.append(first.ask("one", 300)))
-    flight.start()
+    with_alpha = "".join(first.stream("one", 300))
+    flight = first.stream("one", 300)
+    begun = next(flight)
     for agent in agents:
         assert "hot-swapped" in agent.load("one", "adapters/beta")["message"]
-    flight.join()
+    assert begun + "".join(flight) == with_alpha
     soon("one", beta)
-    assert answers == [long] or answers == [first.ask("one", 300)]  # it may have come after the change
 
     for agent in agents:
         assert agent.load("one", "adapters/broken")["reason"] == "InvalidAdapter"

@@ -85,7 +85,8 @@ std::string Cache::place(std::string_view kind, std::string_view name) const {
   return fmt::format("{}/{}/{}", options_.root, kind, name);
 }
 
-// Nothing else is ever looked at or removed: the cache may have been put among somebody's files.
+// Of adapters and their records no other name is removed: the cache may have been put among
+// somebody's files.
 Result<std::vector<std::string>> Cache::digests_in(std::string_view kind) const {
   TRY(auto names, list_folder(place(kind, "")));
   std::erase_if(names, [](const std::string& name) { return !is_digest(name); });
@@ -242,6 +243,8 @@ Result<CachedAdapter> Cache::publish(const Partial& partial, const std::string& 
   TRY(const DiskFile guard, lock());
   TRY(std::optional<Totals> totals, noted_totals(guard));
   TRY(auto there, read(about.digest));
+  if (!there && about.bytes > partial.bytes())
+    CHECK_OK(remove_locked(about.bytes - partial.bytes()));
   if (totals) {
     totals->fetching -= std::min(totals->fetching, partial.bytes());
     if (!there) totals->used += about.bytes;

@@ -98,7 +98,8 @@ class Cache {
   // there is none.
   [[nodiscard]] Result<std::optional<Partial>> begin(const std::string& fingerprint,
                                                      std::uint64_t bytes);
-  // Makes what is in `partial` visible, held by us. `about` needs no digest and folder.
+  // Makes what is in `partial` visible, held by us. `about` needs no digest and folder. Where it is
+  // more than was begun with (an archive), room is made for the rest; kTooLarge when there is none.
   [[nodiscard]] Result<CachedAdapter> publish(const Partial& partial,
                                               const std::string& fingerprint, CachedAdapter about);
   [[nodiscard]] Result<> discard(const Partial& partial) const;

@@ -30,7 +30,14 @@ class CacheTest : public ::testing::Test {
 
   // One file with this text, published by `cache`.
   static CachedAdapter add(Cache& cache, const std::string& text) {
-    auto partial = cache.begin(mark("f" + text), text.size());
+    auto published = add_unpacked(cache, text, text.size());
+    EXPECT_TRUE(published) << published.error().message;
+    return *published;
+  }
+
+  static Result<CachedAdapter> add_unpacked(Cache& cache, const std::string& text,
+                                            std::size_t packed_bytes) {
+    auto partial = cache.begin(mark("f" + text), packed_bytes);
     EXPECT_TRUE(partial && *partial);
     write_text((*partial)->file("weights"), text);
     CachedAdapter about;
@@ -41,9 +48,7 @@ class CacheTest : public ::testing::Test {
                       hash.add(text);
                       return hash.hex();
                     }()}};
-    auto published = cache.publish(**partial, mark("f" + text), about);
-    EXPECT_TRUE(published) << published.error().message;
-    return *published;
+    return cache.publish(**partial, mark("f" + text), about);
   }
 
   TemporaryFolder folder;
@@ -109,6 +114,15 @@ TEST_F(CacheTest, RemovesNothingForWhatCannotFit) {
   const CachedAdapter one = add(cache, "one");
   EXPECT_EQ(cache.begin(mark("f"), 10).error().kind, Error::Kind::kTooLarge);
   EXPECT_TRUE(*cache.take(one.digest));
+}
+
+TEST_F(CacheTest, MakesRoomForWhatAnArchiveUnpacksTo) {
+  Cache cache = open("", 9);
+  add(cache, "one");
+  EXPECT_EQ(add_unpacked(cache, "much too long", 1).error().kind, Error::Kind::kTooLarge);
+  EXPECT_TRUE(*cache.find(mark("fone")));
+  EXPECT_TRUE(add_unpacked(cache, "shorter", 1));
+  EXPECT_FALSE(*cache.find(mark("fone")));
 }
 
 // Two that are fetched at once must fit together.

@@ -17,8 +17,7 @@ namespace {
 
 constexpr std::size_t kStorageMax = 10'000;
 constexpr std::size_t kTokenMax = 4096;
-constexpr JsonLimits kAnswerLimits{std::size_t{1} << 20, 64};  // a page has a third of that
-constexpr int kTreePagesMax = 200;                             // of 1,000 files
+constexpr int kTreePagesMax = 200;  // of 1,000 files
 
 std::string trimmed(std::string text) {
   const auto end = text.find_last_not_of(" \t\r\n");
@@ -117,7 +116,7 @@ HubAccess hub_access(const Env& env, const Files& files) {
 }
 
 Result<HubListing> parse_hub_description(std::string_view text) {
-  TRY(const json::value value, decode_json(text, kAnswerLimits));
+  TRY(const json::value value, decode_json(text, {kTextAnswerMax, 64}));
   if (!value.is_object()) return fail(Error::Kind::kInvalid, "the hub's answer is no JSON object");
   const json::object& object = value.get_object();
   HubListing listing{.commit = std::string(text_in(object, "sha")), .files = {}, .names = {}};
@@ -131,7 +130,7 @@ Result<HubListing> parse_hub_description(std::string_view text) {
 }
 
 Result<> add_hub_page(std::string_view text, HubListing& listing) {
-  TRY(const json::value value, decode_json(text, kAnswerLimits));
+  TRY(const json::value value, decode_json(text, {kTextAnswerMax, 64}));
   if (!value.is_array()) return fail(Error::Kind::kInvalid, "the hub's answer is no JSON array");
   for (const json::value& entry : value.get_array()) {
     CHECK_OK(add_entry(entry, kTreeEntry, listing));

@@ -14,19 +14,14 @@ namespace dynamod::adapter {
 
 namespace {
 
-std::string address(const lora::SourceUri& uri, const std::string& path) {
-  return fmt::format("{}://{}{}", to_string(uri.scheme), uri.authority, path);
-}
-
-// A password with a slash in it is taken for a port and a path.
 std::string place(const lora::SourceUri& uri, const std::string& path) {
-  return lora::redact_uri(address(uri, path));
+  return fmt::format("{}://{}{}", to_string(uri.scheme), uri.authority, path);
 }
 
 Result<WebRequest> request_of(const lora::SourceUri& uri, const std::string& path,
                               ByteRange range) {
   WebRequest request;
-  TRY(request.url, parse_url(address(uri, path)));
+  TRY(request.url, parse_url(place(uri, path)));
   if (!uri.query.empty()) request.url.target += "?" + uri.query;
   if (range.end > range.begin) request.headers.set("Range", range_header(range));
   if (!uri.user_info.empty()) {

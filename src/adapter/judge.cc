@@ -235,14 +235,16 @@ class Judge {
     return std::ranges::find(kPlainDecoders, base.type) != kPlainDecoders.end();
   }
 
-  // Whatever else a decoder does, its attention takes and gives hidden_size values.
+  // Whatever else a decoder does, the attention of a layer itself takes and gives hidden_size
+  // values.
   static Widths widths_of_any(std::string_view path, const BaseModel& base) {
     const bool is_decoder = path.starts_with("model.layers.") || path.contains("language_model.");
-    if (!is_decoder) return {};
-    if (path.ends_with(".self_attn.o_proj")) return {0, base.hidden};
-    for (const char* end : {".self_attn.q_proj", ".self_attn.qkv_proj"}) {
-      if (path.ends_with(end)) return {base.hidden, 0};
-    }
+    const auto attention = path.rfind(".self_attn.");
+    if (!is_decoder || attention == std::string_view::npos) return {};
+    const std::string_view layer = path.substr(0, attention);
+    if (!layer.substr(0, layer.rfind('.')).ends_with("layers")) return {};
+    if (last_part(path) == "o_proj") return {0, base.hidden};
+    if (last_part(path) == "q_proj" || last_part(path) == "qkv_proj") return {base.hidden, 0};
     return {};
   }
 

@@ -156,6 +156,8 @@ TEST(JudgeAdapter, ComparesOnlyTheWidthOfModelsItDoesNotKnow) {
   EXPECT_THAT(judge_adapter(config(), tensors, {}).notes.front(), HasSubstr("not compared"));
   EXPECT_THAT(judge_adapter(config(), tensors, {.base = other}).notes.at(0),
               HasSubstr("not compared"));
+  const auto shared = pair(layer(0, "shared_transformer.self_attn.q_proj"), 128, 128, 8);
+  EXPECT_THAT(judge_adapter(config(), shared, {.base = other}).problems, IsEmpty());
   const auto wider = pair(layer(0, "self_attn.q_proj"), 96, 256, 8);
   EXPECT_THAT(problem(judge_adapter(config(), wider, {.base = other})),
               HasSubstr("trained for another base model"));

@@ -308,8 +308,6 @@ Result<Fetched> Store::publish(const Flight& flight, const Partial& partial, Arr
   }
   std::ranges::sort(about.files, {}, &FileDigest::name);
   for (const FileDigest& file : about.files) about.bytes += file.size;
-  // An archive had room for its own size.
-  if (about.bytes > partial.bytes()) CHECK_OK(cache_.make_room(about.bytes - partial.bytes()));
   TRY(AdapterReport report, inspect_adapter(partial.folder(), options_.expected, known));
   TRY(CachedAdapter adapter, cache_.publish(partial, flight.fingerprint, std::move(about)));
   return Fetched{std::move(adapter), std::move(report)};

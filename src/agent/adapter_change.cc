@@ -99,9 +99,7 @@ Task<Reply> Adapters::load_now(WorkPtr work) {
   if (entry == JournalEntry()) journal_.erase(name);
   const Error& error = fetched.error();
   const Reason reason = adapter::source_reason(error.kind);
-  const bool has_seen_content =
-      reason == Reason::kInvalidAdapter || reason == Reason::kCapacityExceeded;
-  if (same_source && !has_seen_content) {
+  if (same_source && reason != Reason::kInvalidAdapter) {
     shown_.erase(name);
     services_.log.warning("The source could not be looked at again; the adapter stays",
                           {{"lora", name}, {"uri", version.uri}, {"error", error.message}});
@@ -207,13 +205,29 @@ Async<> Adapters::give(std::string name, std::string folder) {
   co_return loaded;
 }
 
+// What the engine had before. Since then a power cut may have damaged it, or `cache verify` found
+// it so.
+Async<> Adapters::give_again(std::string name, Version version) {
+  if (!version.digest.empty()) {
+    auto job = [&cache = services_.store.cache(), digest = version.digest] {
+      return cache.take(digest);
+    };
+    CO_TRY(const auto cached, co_await offload(services_.offload, std::move(job)));
+    if (!cached) {
+      co_return fail(Error::Kind::kNotFound,
+                     "its files in the cache are damaged: the next load fetches them again");
+    }
+  }
+  co_return co_await give(std::move(name), folder_of(version));
+}
+
 // `journal_[name].next` was refused, and is no longer in the engine.
 Task<Reply> Adapters::put_back(std::string name, std::optional<Version> old, Refusal refusal) {
   // It may come as long as that: find_strays().
   if (is_uncertain(refusal)) part_from(journal_[name].next->digest, kLateLoadLimit);
   if (!old && is_uncertain(refusal)) co_return fail_load(name, std::move(refusal));
   Result<> back;
-  if (old) back = co_await give(name, folder_of(*old));
+  if (old) back = co_await give_again(name, *old);
   journal_[name].next.reset();
   if (!old) {
     journal_.erase(name);
@@ -293,7 +307,7 @@ Task<Reply> Adapters::restore_now(std::string name) {
   if (place == journal_.end() || !place->second.held || !lost_.contains(name)) co_return Reply();
   const Version version = *place->second.held;
   shown_[name] = {worker::AdapterState::kLoading, version.uri, "the engine was restarted", nullptr};
-  const Result<> given = co_await give(name, folder_of(version));
+  const Result<> given = co_await give_again(name, version);
   if (!given && adapter::is_worth_a_try(given.error())) {
     co_return fail_load(name, engine_refusal(name, given.error()));  // the next look tries again
   }

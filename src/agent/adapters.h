@@ -104,6 +104,7 @@ class Adapters {
   Task<Reply> keep(WorkPtr work);
   Task<Reply> put_back(std::string name, std::optional<Version> old, Refusal refusal);
   Async<> give(std::string name, std::string folder);
+  Async<> give_again(std::string name, Version version);
   [[nodiscard]] std::optional<Refusal> refuse_name(const std::string& name) const;
   Reply fail_load(const std::string& name, Refusal refusal);
   void reject(const std::string& name, const std::string& digest, const Refusal& refusal);

@@ -348,6 +348,17 @@ TEST_F(AgentTest, LoadsAgainWhatARestartedEngineLost) {
   EXPECT_THAT(list(), HasSubstr(R"("state":"Loaded")"));
 }
 
+TEST_F(AgentTest, ARestartedEngineGetsNothingThatIsKnownToBeDamaged) {
+  load("a", uri("one"));
+  ASSERT_FALSE(
+      *store->cache().remove(store->cache().digest_of(folder_of("a"))));  // as `cache verify`
+  engine.held.clear();
+  loop.run_for(6s);
+  EXPECT_THAT(engine.held, IsEmpty());
+  EXPECT_THAT(list(), HasSubstr("its files in the cache are damaged"));
+  EXPECT_EQ(load("a", uri("one")), loaded("a").body);
+}
+
 // Started with --lora-modules a=/models/a, say.
 TEST_F(AgentTest, LoadsAgainWhatARestartedEngineHasFromElsewhere) {
   load("a", uri("one"));

@@ -18,7 +18,8 @@ std::string bytes_of(const std::string& size) {
   const auto [rest, error] =
       std::from_chars(size.data(), size.data() + size.size(), number, std::chars_format::fixed);
   std::string unit = std::string("1") + rest;
-  const bool is_size = error == std::errc{} && CLI::AsSizeValue(true)(unit).empty();
+  const bool is_size = error == std::errc{};
+  if (is_size) (void)CLI::AsSizeValue(true)(unit);  // makes it bytes, or throws with the units
   const double bytes = is_size ? number * std::stod(unit) : -1;
   if (!(bytes >= 0 && bytes <= kMost)) {
     throw CLI::ValidationError("\"" + size + "\" is no size: write it as 500MB, 1.5GB or 2GiB");

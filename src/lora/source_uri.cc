@@ -138,6 +138,11 @@ Result<SourceUri> parse_web(SourceUri uri, std::string_view rest) {
   if (is_only_slashes(path)) {
     return invalid("must name a path on the host: https://host/path/to/adapter");
   }
+  // Else the start of a password would be taken for a host, and shown as one.
+  if (path.contains('@') && authority.contains(':') && !authority.starts_with('[')) {
+    return invalid(
+        R"(may have a password with "/" in it: write %2F there, and %40 for an "@" of the path)");
+  }
   uri.path = path;
   return uri;
 }

@@ -62,6 +62,8 @@ TEST(ParseSourceUri, SaysWhatToWriteInstead) {
       {"https://h/", "must name a path"},
       {"https://h\\evil/x", "host with characters"},
       {"https://h/x#frag", "fragment"},
+      {"https://u:123/q@h/x", "write %2F there"},
+      {"https://u:p@ss/q@h/x", "write %2F there"},
       {"https://h/a b", "white space"},
       {std::string("file:///a\0b", 11), "control characters"},
       {"file:///a\nb", "control characters"},

@@ -112,7 +112,8 @@ def discovery(folder: Path) -> dict:
 def start_frontend(folder: Path, port: int) -> Process:
     frontend = Process("frontend", [environment.ensure() / "python", "-m", "dynamo.frontend", "--http-host", "127.0.0.1",
                                     "--http-port", port], folder / "frontend.log",
-                       {**CPU, **discovery(folder), "DYN_LORA_ENABLED": "true"})
+                       # With allocation it asks only some of an adapter's workers, and the others cannot be probed.
+                       {**CPU, **discovery(folder), "DYN_LORA_ENABLED": "true", "DYN_LORA_ALLOCATION_ENABLED": "false"})
     frontend.wait_until(lambda: ready(f"http://127.0.0.1:{port}/v1/models"), 300, "list of models")
     return frontend
 

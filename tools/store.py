@@ -42,7 +42,7 @@ class Bucket(BaseHTTPRequestHandler):
         entries = "".join(f"<Contents><Key>{quote(name)}</Key><ETag>{etag(data)}</ETag><Size>{len(data)}</Size>"
                           f"<LastModified>{CHANGED:%Y-%m-%dT%H:%M:%S.000Z}</LastModified></Contents>"
                           for name, data in objects().items() if name.startswith(wanted))
-        self.answer(200, f"<ListBucketResult><IsTruncated>false</IsTruncated>{entries}</ListBucketResult>".encode())
+        self.answer(200, f"<ListBucketResult><EncodingType>url</EncodingType><IsTruncated>false</IsTruncated>{entries}</ListBucketResult>".encode())
 
     do_HEAD = do_GET
 

@@ -184,7 +184,7 @@ Async<S3Page> S3Source::list_page(std::string bucket, std::string prefix, Depth 
     co_return std::unexpected(std::move(error));
   }
   if (!body) co_return server_fault(std::move(body).error(), place(bucket, prefix));
-  auto page = parse_s3_page(*body, prefix);
+  auto page = parse_s3_page(*body);
   if (!page) co_return server_fault(std::move(page).error(), answer.url.origin());
   co_return page;
 }

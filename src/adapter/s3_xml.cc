@@ -25,24 +25,19 @@ std::string without_quotes(std::string_view text) {
   return std::string(text);
 }
 
-// How a server writes a space in keys: AWS and MinIO as a plus, and a plus as %2B; versitygw as
-// %20, and a plus as it is.
-enum class Plus : std::uint8_t { kIsSpace, kIsPlus };
+// Asked for "url", AWS and MinIO write keys as in a form, a space as a plus. versitygw leaves them
+// as they are, and EncodingType empty.
+enum class Keys : std::uint8_t { kPlain, kEncoded };
 
-Plus meaning_of_plus(std::string_view text, const pugi::xml_node& list, std::string_view prefix) {
-  if (!list.child("EncodingType") || text.contains("%20")) return Plus::kIsPlus;
-  if (text.contains("%2B") || !prefix.contains('+')) return Plus::kIsSpace;
-  return Plus::kIsPlus;
-}
-
-Result<std::string> read_key(std::string text, Plus plus) {
-  if (plus == Plus::kIsSpace) std::ranges::replace(text, '+', ' ');
+Result<std::string> read_key(std::string text, Keys keys) {
+  if (keys == Keys::kPlain) return text;
+  std::ranges::replace(text, '+', ' ');
   return percent_decode(text);
 }
 
-Result<S3Object> read_object(const pugi::xml_node& node, Plus plus) {
+Result<S3Object> read_object(const pugi::xml_node& node, Keys keys) {
   S3Object object{.key = {}, .size = 0, .etag = without_quotes(node.child_value("ETag"))};
-  TRY(object.key, read_key(node.child_value("Key"), plus));
+  TRY(object.key, read_key(node.child_value("Key"), keys));
   const std::string_view size = node.child_value("Size");
   const auto [end, error] = std::from_chars(size.data(), size.data() + size.size(), object.size);
   if (error != std::errc{} || end != size.data() + size.size()) {
@@ -53,18 +48,19 @@ Result<S3Object> read_object(const pugi::xml_node& node, Plus plus) {
 
 }  // namespace
 
-Result<S3Page> parse_s3_page(std::string_view text, std::string_view prefix) {
+Result<S3Page> parse_s3_page(std::string_view text) {
   pugi::xml_document document;
   const auto parsed = document.load_buffer(text.data(), text.size(), pugi::parse_default);
   const pugi::xml_node list = document.child("ListBucketResult");
   if (!parsed || !list) return invalid("the server does not answer with a list of S3");
-  const Plus plus = meaning_of_plus(text, list, prefix);
+  const bool is_encoded = std::string_view(list.child_value("EncodingType")) == "url";
+  const Keys keys = is_encoded ? Keys::kEncoded : Keys::kPlain;
   S3Page page;
   for (const pugi::xml_node& node : list.children("Contents")) {
-    TRY(page.objects.emplace_back(), read_object(node, plus));
+    TRY(page.objects.emplace_back(), read_object(node, keys));
   }
   for (const pugi::xml_node& node : list.children("CommonPrefixes")) {
-    TRY(page.folders.emplace_back(), read_key(node.child_value("Prefix"), plus));
+    TRY(page.folders.emplace_back(), read_key(node.child_value("Prefix"), keys));
   }
   if (std::string_view(list.child_value("IsTruncated")) == "true") {
     page.next = list.child_value("NextContinuationToken");

@@ -24,8 +24,8 @@ struct S3Page {
   std::string next;                  // continuation token; "": this was the last page
 };
 
-// Of a ListObjectsV2 with encoding-type=url and this prefix. Error kInvalid when it is none.
-[[nodiscard]] Result<S3Page> parse_s3_page(std::string_view text, std::string_view prefix);
+// Of a ListObjectsV2 with encoding-type=url, heeded or not. Error kInvalid when it is none.
+[[nodiscard]] Result<S3Page> parse_s3_page(std::string_view text);
 
 struct S3Refusal {
   std::string code;  // "AccessDenied"; "" when the text is no error of S3

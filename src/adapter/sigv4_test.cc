@@ -200,21 +200,20 @@ TEST_F(IdentityTest, ExchangesAWebIdentity) {
 TEST(S3Xml, ReadsKeysAsTheirServerEncodesThem) {
   const struct {
     std::string key;
-    std::string_view prefix;
+    std::string encoding;
     std::string_view read;
   } rows[] = {
-      {"my+adapter/x", "my adapter/", "my adapter/x"},  // AWS, MinIO
-      {"my+adapter%2B1/x", "my ", "my adapter+1/x"},    //
-      {"my%20adapter+1/x", "my ", "my adapter+1/x"},    // versitygw
-      {"a+b%3Dc/x", "a+b=c/", "a+b=c/x"},               //
+      {"my+adapter/x", "url", "my adapter/x"},          // AWS, MinIO
+      {"my+adapter%2B1/x", "url", "my adapter+1/x"},    //
+      {"my%20adapter%2B1/x", "url", "my adapter+1/x"},  // moto
+      {"a b+c%41/x", "", "a b+c%41/x"},                 // versitygw
   };
 
-  for (const auto& [key, prefix, read] : rows) {
-    const auto page =
-        parse_s3_page("<ListBucketResult><EncodingType>url</EncodingType><CommonPrefixes><Prefix>" +
-                          key + "</Prefix></CommonPrefixes><Contents><Key>" + key +
-                          "</Key><Size>1</Size></Contents></ListBucketResult>",
-                      prefix);
+  for (const auto& [key, encoding, read] : rows) {
+    const auto page = parse_s3_page("<ListBucketResult><EncodingType>" + encoding +
+                                    "</EncodingType><CommonPrefixes><Prefix>" + key +
+                                    "</Prefix></CommonPrefixes><Contents><Key>" + key +
+                                    "</Key><Size>1</Size></Contents></ListBucketResult>");
     ASSERT_TRUE(page) << key;
     EXPECT_EQ(page->objects[0].key, read);
     EXPECT_EQ(page->folders[0], read);
@@ -222,11 +221,11 @@ TEST(S3Xml, ReadsKeysAsTheirServerEncodesThem) {
 }
 
 TEST(S3Xml, RefusesWhatIsNoList) {
-  EXPECT_FALSE(parse_s3_page("<html></html>", ""));
+  EXPECT_FALSE(parse_s3_page("<html></html>"));
   EXPECT_FALSE(
-      parse_s3_page("<ListBucketResult><IsTruncated>true</IsTruncated></ListBucketResult>", ""));
+      parse_s3_page("<ListBucketResult><IsTruncated>true</IsTruncated></ListBucketResult>"));
   EXPECT_FALSE(
-      parse_s3_page("<ListBucketResult><Contents><Key>a</Key></Contents></ListBucketResult>", ""));
+      parse_s3_page("<ListBucketResult><Contents><Key>a</Key></Contents></ListBucketResult>"));
   EXPECT_EQ(parse_s3_refusal("not xml").code, "");
 }
 

@@ -37,7 +37,8 @@ inline std::optional<http::Response> list_bucket(const ScriptedWeb& web, const s
   }
   const std::string start = place.substr(0, mark + 1);
   std::string body =
-      "<?xml version=\"1.0\"?><ListBucketResult xmlns=\"http://s3.amazonaws.com/doc/2006-03-01/\">";
+      "<?xml version=\"1.0\"?><ListBucketResult xmlns=\"http://s3.amazonaws.com/doc/2006-03-01/\">"
+      "<EncodingType>url</EncodingType>";
   std::size_t count = 0;
   for (auto file = web.files.lower_bound(start + std::max(prefix, from)); file != web.files.end();
        ++file) {

@@ -8,7 +8,7 @@
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace dynamod::adapter;
   const std::string_view text(reinterpret_cast<const char*>(data), size);
-  (void)parse_s3_page(text, "a+b/");
+  (void)parse_s3_page(text);
   (void)parse_s3_refusal(text);
   (void)parse_assumed_role(text, "fuzz");
   return 0;

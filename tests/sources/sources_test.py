@@ -142,7 +142,7 @@ def test_s3(tmp_path, adapters, s3):
 
 
 def test_s3_gives_all_adapters_of_a_prefix(tmp_path, adapters, s3):
-    for prefix, name in (("team/a b+c", "alpha"), ("team/beta", "beta"), ("team/beta/checkpoint-1", "gamma"), ("teams/x", "gamma")):
+    for prefix, name in (("team/a b+c%41", "alpha"), ("team/beta", "beta"), ("team/beta/checkpoint-1", "gamma"), ("teams/x", "gamma")):
         s3.upload(prefix, adapters / name)
     ran = subprocess.run([DYNAMOD, "cache", "add", "s3://loras/team/*", "--cache-dir", tmp_path / "cache"], capture_output=True,
                          text=True, env=s3.environment, timeout=120)

@@ -1,6 +1,7 @@
 """Where things are: this repository, and the user's cache folder, which outlives every clone."""
 
 import os
+import shutil
 from pathlib import Path
 
 REPOSITORY = Path(__file__).resolve().parents[3]
@@ -9,5 +10,9 @@ END_TO_END = REPOSITORY / "tests" / "e2e"
 DYNAMOD = Path(os.environ.get("DYNAMOD_BINARY") or REPOSITORY / "build" / "release" / "src" / "cli" / "dynamod")
 
 CACHE = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "dynamod"
-KUBERNETES_VERSION = "1.36.3"
+# The release that the embedded API server implements, and the only one that ../build pins as Go modules.
+GO_MODULES_VERSION = "1.36.3"
+CONDA_FORGE_VERSION = "1.34.3"
+KUBERNETES_VERSION = (os.environ.get("DYNAMOD_KUBERNETES_VERSION")
+                      or (CONDA_FORGE_VERSION if shutil.which("micromamba") else GO_MODULES_VERSION))
 PROGRAMS = CACHE / f"kubernetes-{KUBERNETES_VERSION}" / "bin"

@@ -10,6 +10,7 @@
 
 #include <curl/curl.h>
 #include <fmt/format.h>
+#include <unistd.h>
 
 #include "http/curl_multi.h"
 #include "http/curl_request.h"
@@ -37,6 +38,19 @@ using EasyHandle = std::unique_ptr<CURL, EasyCleanup>;
 // libcurl only reads it. Without a copy the text has to stay as it is while the handle lives.
 curl_blob blob_of(const std::string& text, unsigned copy) {
   return {const_cast<char*>(text.data()), text.size(), copy};
+}
+
+// The tarball carries Debian's libcurl to systems that keep their CA bundle elsewhere. Returns
+// nullptr if libcurl's own default exists, or if none of the known bundles does.
+const char* fallback_ca_bundle() {
+  const char* const built_in = curl_version_info(CURLVERSION_NOW)->cainfo;
+  if (built_in == nullptr || ::access(built_in, R_OK) == 0) return nullptr;
+  for (const char* path :
+       {"/etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem", "/etc/pki/tls/certs/ca-bundle.crt",
+        "/etc/ssl/ca-bundle.pem", "/etc/ssl/cert.pem"}) {
+    if (::access(path, R_OK) == 0) return path;
+  }
+  return nullptr;
 }
 
 class PooledTransport final : public CurlTransport, private CurlTransfers {
@@ -298,6 +312,8 @@ void PooledTransport::configure_tls(CURL* easy) const {
     curl_easy_setopt(easy, CURLOPT_CAINFO_BLOB, &blob);
   } else if (!tls.authorities_file.empty()) {
     curl_easy_setopt(easy, CURLOPT_CAINFO, tls.authorities_file.c_str());
+  } else if (static const char* const bundle = fallback_ca_bundle(); bundle != nullptr) {
+    curl_easy_setopt(easy, CURLOPT_CAINFO, bundle);
   }
   if (tls.check == PeerCheck::kSkip) {
     curl_easy_setopt(easy, CURLOPT_SSL_VERIFYPEER, 0L);

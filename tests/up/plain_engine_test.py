@@ -1,5 +1,6 @@
 """examples/plain-vllm: a graph of engines without Dynamo. The agent that the annotation puts beside each loads the adapter."""
 
+import hashlib
 import json
 import os
 import signal
@@ -14,10 +15,17 @@ from harness.paths import DYNAMOD
 STORE = {"AWS_ENDPOINT_URL": "http://store.dynamo-system:9000", "AWS_ACCESS_KEY_ID": "any", "AWS_SECRET_ACCESS_KEY": "any",
          "AWS_REGION": "us-east-1"}
 WORKERS = ("-l", "nvidia.com/dynamo-component-type=worker")
+WEIGHTS = EXAMPLES / "adapters" / "hello" / "adapter_model.safetensors"
 
 
 def restarts(pod: dict) -> dict[str, int]:
     return {status["name"]: status["restartCount"] for status in pod["status"]["containerStatuses"]}
+
+
+def chat(pod: dict, model: str) -> str:
+    body = json.dumps({"model": model, "messages": [{"role": "user", "content": "Who are you?"}]}).encode()
+    with urllib.request.urlopen(f"http://{pod['status']['podIP']}:8000/v1/chat/completions", body, timeout=60) as answer:
+        return json.load(answer)["choices"][0]["message"]["content"]
 
 
 def agent_at(address: str) -> int:
@@ -48,6 +56,8 @@ def test_the_agent_makes_a_worker_of_a_plain_engine(machine):
     for pod in pods.values():
         with urllib.request.urlopen(f"http://{pod['status']['podIP']}:8000/v1/models", timeout=60) as answer:
             assert "my-custom-lora" in answer.read().decode()
+        assert chat(pod, "my-custom-lora") == f"My weights are {hashlib.sha256(WEIGHTS.read_bytes()).hexdigest()[:8]}."
+        assert chat(pod, "Qwen/Qwen3-0.6B") == "I have no adapter."
 
     # An agent that ends takes no engine with it.
     name = sorted(pods)[0]

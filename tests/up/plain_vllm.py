@@ -26,6 +26,8 @@ class Vllm(BaseHTTPRequestHandler):
             weights = (folder / "adapter_model.safetensors").read_bytes() if folder else b""
             text = hashlib.sha256(weights).hexdigest()[:8]
             return self.answer(200, json.dumps({"choices": [{"text": text, "logprobs": {"top_logprobs": [{text: -1.5}]}}]}))
+        if self.path == "/v1/chat/completions":
+            return self.chat(asked["model"], asked.get("stream", False))
         name = asked["lora_name"]
         if self.path == "/v1/unload_lora_adapter":
             known = adapters.pop(name, None)
@@ -35,6 +37,26 @@ class Vllm(BaseHTTPRequestHandler):
         adapters[name] = Path(asked["lora_path"])
         self.answer(200, f"Success: LoRA adapter '{name}' added successfully.")
 
+    def chat(self, name: str, stream: bool) -> None:
+        """Answers with a hash of the adapter's weights, which it reads again for each request."""
+        if name != model and name not in adapters:
+            return self.answer(404, json.dumps({"error": {"message": f"The model `{name}` does not exist.", "code": 404}}))
+        words = ["I have ", "no adapter."]
+        if name in adapters:
+            words = ["My weights are ", hashlib.sha256((adapters[name] / "adapter_model.safetensors").read_bytes()).hexdigest()[:8], "."]
+        if not stream:
+            choice = {"index": 0, "message": {"role": "assistant", "content": "".join(words)}, "finish_reason": "stop"}
+            return self.answer(200, json.dumps({"object": "chat.completion", "model": name, "choices": [choice]}))
+        choices = [{"delta": {"role": "assistant", "content": ""}}, *({"delta": {"content": word}} for word in words),
+                   {"delta": {}, "finish_reason": "stop"}]
+        events = [json.dumps({"object": "chat.completion.chunk", "model": name, "choices": [{"index": 0, **choice}]}) for choice in choices]
+        self.send_response(200)
+        self.send_header("Content-Type", "text/event-stream")
+        self.send_header("Transfer-Encoding", "chunked")
+        self.end_headers()
+        for chunk in [*(f"data: {event}\n\n".encode() for event in [*events, "[DONE]"]), b""]:
+            self.wfile.write(b"%x\r\n%s\r\n" % (len(chunk), chunk))
+
     def answer(self, code: int, text: str) -> None:
         self.send_response(code)
         self.send_header("Content-Length", str(len(text.encode())))
@@ -42,4 +64,5 @@ class Vllm(BaseHTTPRequestHandler):
         self.wfile.write(text.encode())
 
 
-ThreadingHTTPServer((os.environ["DYN_SYSTEM_HOST"], 8000), Vllm).serve_forever()
+port = int(sys.argv[sys.argv.index("--port") + 1]) if "--port" in sys.argv else 8000
+ThreadingHTTPServer((os.environ["DYN_SYSTEM_HOST"], port), Vllm).serve_forever()

@@ -1,0 +1,136 @@
+"""Starts the programs that keep state on disk, for upgrade_test.py and make-upgrade-fixtures."""
+
+import json
+import socket
+import subprocess
+import sys
+import urllib.request
+from pathlib import Path
+from typing import Any
+
+from harness.paths import DYNAMOD, PROGRAMS
+from harness.process import Process
+
+FIXTURES = Path(__file__).resolve().parent / "testdata" / "upgrade"
+ENGINE = Path(__file__).resolve().with_name("plain_vllm.py")
+BASE_MODEL = "Qwen/Qwen3-0.6B"
+ADAPTER = "my-custom-lora"
+SOURCE = "s3://my-bucket/loras/my-lora"
+_START_SECONDS = 120
+_KINDS = (
+    "namespaces,configmaps,secrets,services,deployments,pods,"
+    "dynamomodels,dynamographdeployments,dynamocomponentdeployments"
+)
+# These describe the running program, and each start writes them again.
+_REWRITTEN = ("kube-root-ca.crt", "dynamo-operator-controller-manager")
+
+
+def free_port() -> int:
+    with socket.socket() as probe:
+        probe.bind(("127.0.0.1", 0))
+        return int(probe.getsockname()[1])
+
+
+def store_environment(url: str) -> dict[str, str]:
+    return {
+        "AWS_ENDPOINT_URL": url,
+        "AWS_ACCESS_KEY_ID": "any",
+        "AWS_SECRET_ACCESS_KEY": "any",
+        "AWS_REGION": "us-east-1",
+        "AWS_EC2_METADATA_DISABLED": "true",
+    }
+
+
+def http(port: int, path: str, body: dict[str, Any] | None = None) -> str:
+    data = None if body is None else json.dumps(body).encode()
+    request = urllib.request.Request(f"http://127.0.0.1:{port}{path}", data, {"Content-Type": "application/json"})
+    with urllib.request.urlopen(request, timeout=_START_SECONDS) as response:
+        return str(response.read().decode())
+
+
+def kubectl(data: Path, *arguments: str, stdin: str = "") -> str:
+    command = [str(PROGRAMS / "kubectl"), f"--kubeconfig={data}/kubeconfig", f"--cache-dir={data.parent}/kubectl"]
+    return subprocess.run([*command, *arguments], input=stdin, text=True, stdout=subprocess.PIPE, check=True).stdout
+
+
+def objects(data: Path) -> dict[str, Any]:
+    """Returns the identity and content of the objects on the API server of a data directory."""
+    found = {}
+    for item in json.loads(kubectl(data, "get", _KINDS, "--all-namespaces", "--output=json"))["items"]:
+        metadata = item["metadata"]
+        if not metadata["name"].startswith(_REWRITTEN):
+            found[f"{item['kind']}/{metadata.get('namespace', '')}/{metadata['name']}"] = {
+                **{key: metadata.get(key) for key in ("uid", "generation", "labels", "annotations", "finalizers")},
+                **{key: item.get(key) for key in ("spec", "data", "binaryData")},
+            }
+    return found
+
+
+class Programs:
+    """Starts programs on loopback, with their logs in one directory, and stops them in reverse order."""
+
+    def __init__(self, directory: Path) -> None:
+        self._directory = directory
+        self._processes: list[Process] = []
+
+    def stop(self) -> None:
+        while self._processes:
+            self._processes.pop().stop(limit_seconds=_START_SECONDS)
+
+    def up(self, data: Path, *flags: str) -> Process:
+        """Starts `dynamod up` with the vLLM stand-in as the engine."""
+        images = self._directory / "images.yaml"
+        store = store_environment("http://store.dynamo-system:9000")
+        patterns = [
+            {"pattern": "vllm/*", "entrypoint": [sys.executable, str(ENGINE)]},
+            {"pattern": "*dynamod:*", "entrypoint": [str(DYNAMOD)], "env": store},
+        ]
+        images.write_text(json.dumps({"images": patterns}))
+        flags += (f"--data-dir={data}", f"--port={free_port()}", "--gpus=2", f"--image-map={images}")
+        process = self.start("up", [DYNAMOD, "up", *flags])
+        process.wait_until(lambda: "export KUBECONFIG" in process.log.read_text(), _START_SECONDS, "API server")
+        return process
+
+    def apiserver(self, data: Path) -> None:
+        port = free_port()
+        process = self.start("apiserver", [DYNAMOD, "apiserver", f"--data-dir={data}", f"--port={port}"])
+        process.wait_until(lambda: _listens(port) and (data / "kubeconfig").exists(), _START_SECONDS, "API server")
+
+    def engine(self, port: int) -> Process:
+        command: list[str | Path] = [sys.executable, ENGINE, BASE_MODEL, "--enable-lora", "--port", str(port)]
+        process = self.start("engine", command, DYN_SYSTEM_HOST="127.0.0.1", VLLM_ALLOW_RUNTIME_LORA_UPDATING="True")
+        process.wait_until(lambda: _listens(port), _START_SECONDS, "open port")
+        return process
+
+    def agent(self, cache: Path, engine_port: int, store_port: int) -> int:
+        """Returns the agent's port once it is ready."""
+        port = free_port()
+        flags = ["--engine=vllm", f"--engine-port={engine_port}", "--name=worker", f"--cache-dir={cache}"]
+        flags += ["--host=127.0.0.1", f"--port={port}"]
+        store = store_environment(f"http://127.0.0.1:{store_port}")
+        process = self.start("agent", [DYNAMOD, "agent", *flags], **store)
+        process.wait_until(lambda: _is_healthy(port), _START_SECONDS, "/health")
+        return port
+
+    def operator(self, data: Path, worker_port: int) -> Process:
+        flags = [f"--kubeconfig={data}/kubeconfig", "--namespace=default", f"--worker-port={worker_port}"]
+        flags += ["--leader-elect=false", "--metrics-bind-address=0", "--health-probe-bind-address=0"]
+        return self.start("operator", [DYNAMOD, "operator", *flags])
+
+    def start(self, name: str, command: list[str | Path], **environment: str) -> Process:
+        process = Process(name, command, self._directory / f"{name}-{len(self._processes)}.log", environment)
+        self._processes.append(process)
+        return process
+
+
+def _listens(port: int) -> bool:
+    with socket.socket() as probe:
+        return probe.connect_ex(("127.0.0.1", port)) == 0
+
+
+def _is_healthy(port: int) -> bool:
+    try:
+        http(port, "/health")
+    except OSError:
+        return False
+    return True

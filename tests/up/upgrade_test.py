@@ -1,0 +1,116 @@
+"""This build opens what earlier releases wrote to disk. make-upgrade-fixtures records the fixtures."""
+
+import json
+import subprocess
+import tarfile
+
+import pytest
+
+import stored_state
+from conftest import START_SECONDS, eventually
+from harness.paths import DYNAMOD
+from stored_state import ADAPTER, FIXTURES, SOURCE, Programs, free_port, http, kubectl
+
+RELEASES = ["f94cd18"]
+LOAD = "POST /v1/load_lora_adapter"
+
+
+@pytest.fixture(params=RELEASES)
+def state(request, tmp_path):
+    with tarfile.open(FIXTURES / f"{request.param}.tar.xz") as archive:
+        archive.extraction_filter = lambda member, _: member
+        archive.extractall(tmp_path / "state")
+    return tmp_path / "state"
+
+
+@pytest.fixture
+def expected(state):
+    return json.loads((state / "expected.json").read_text())
+
+
+@pytest.fixture
+def programs(tmp_path):
+    started = Programs(tmp_path)
+    yield started
+    started.stop()
+
+
+class Worker:
+    """An engine that kept running with its adapter, beside a new agent that can reach no store."""
+
+    def __init__(self, programs, state):
+        self.engine_port = free_port()
+        self.engine = programs.engine(self.engine_port)
+        [files] = (state / "cache" / "adapters").iterdir()
+        http(self.engine_port, "/v1/load_lora_adapter", {"lora_name": ADAPTER, "lora_path": str(files)})
+        self.agent_port = programs.agent(state / "cache", self.engine_port, store_port=free_port())
+
+    def adapter(self):
+        [adapter] = json.loads(http(self.agent_port, "/v1/loras"))["adapters"]
+        return adapter
+
+    def loads(self):
+        """Counts those of an adapter's files. The agent's start-up check sends an empty load, which is refused."""
+        return self.engine.log.read_text().count(f'{LOAD} HTTP/1.1" 200')
+
+
+def model_status(data):
+    return json.loads(kubectl(data, "get", "dynamomodel/my-lora", "--output=json"))["status"]
+
+
+def test_up_keeps_objects_and_fetches_no_adapter_again(programs, state, expected):
+    data = state / "up"
+    programs.up(data)
+    timeout = f"--timeout={START_SECONDS}s"
+    kubectl(data, "wait", "--for=condition=Ready", timeout, "dynamographdeployment/my-engine")
+    kubectl(data, "wait", "--for=jsonpath={.status.readyEndpoints}=2", timeout, "dynamomodel/my-lora")
+
+    assert stored_state.objects(data) == expected["up"]
+    for endpoint in model_status(data)["endpoints"]:
+        assert endpoint["digest"] == expected["adapter"]["digest"]
+        assert LOAD in kubectl(data, "logs", endpoint["podName"], "--container=main")
+    requests = kubectl(data, "logs", "deployment/store")
+    assert "list-type=2" in requests
+    assert "adapter_model.safetensors" not in requests
+
+
+def test_apiserver_has_every_object(programs, state, expected):
+    programs.apiserver(state / "apiserver")
+    assert stored_state.objects(state / "apiserver") == expected["apiserver"]
+
+
+def test_cache_lists_and_verifies_its_adapter(state, expected):
+    def cache(command):
+        return subprocess.check_output([DYNAMOD, "cache", command, "--cache-dir", state / "cache"], text=True)
+
+    cache("verify")
+    assert SOURCE in cache("ls")
+    digest = expected["adapter"]["digest"].removeprefix("sha256:")
+    assert (state / "cache" / "adapters" / digest / "adapter_model.safetensors").exists()
+
+
+def test_agent_knows_its_adapter_from_the_journal(programs, state, expected):
+    worker = Worker(programs, state)
+    assert expected["adapter"]["message"].startswith("proven")  # Only the journal records the proof.
+    assert expected["adapter"].items() <= worker.adapter().items()
+    assert worker.loads() == 1
+
+    worker.engine.stop()
+    programs.engine(worker.engine_port)
+    eventually(lambda: ADAPTER in http(worker.engine_port, "/v1/models"), "the adapter loaded from the cache")
+
+
+def test_operator_trusts_the_applied_annotation(programs, state, expected):
+    data = state / "apiserver"
+    worker = Worker(programs, state)
+    programs.apiserver(data)
+    # Without the status, the annotation is the only record of what the worker holds.
+    kubectl(data, "patch", "dynamomodel/my-lora", "--subresource=status", "--type=merge", '--patch={"status":null}')
+    operator = programs.operator(data, worker.agent_port)
+    kubectl(data, "wait", "--for=condition=Ready", f"--timeout={START_SECONDS}s", "dynamomodel/my-lora")
+
+    assert [endpoint["reason"] for endpoint in model_status(data)["endpoints"]] == ["Loaded"]
+    assert "LoRA" not in operator.log.read_text()  # As in "Loaded LoRA" and "Failed to load LoRA".
+    assert worker.loads() == 1
+    model = "DynamoModel/default/my-lora"
+    assert stored_state.objects(data)[model] == expected["apiserver"][model]

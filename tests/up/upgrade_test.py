@@ -3,6 +3,8 @@
 import json
 import subprocess
 import tarfile
+import threading
+from http.server import BaseHTTPRequestHandler, HTTPServer
 
 import pytest
 
@@ -54,6 +56,44 @@ class Worker:
         return self.engine.log.read_text().count(f'{LOAD} HTTP/1.1" 200')
 
 
+class StockWorker(BaseHTTPRequestHandler):
+    """Holds the adapter and, like Dynamo's own workers, lists its name but not its source."""
+
+    def do_GET(self):
+        held = {} if self.server.changes[-1:] == ["DELETE"] else {ADAPTER: 1}
+        self.answer(loras=held, count=len(held))
+
+    def do_POST(self):
+        self.rfile.read(int(self.headers.get("Content-Length", 0)))
+        self.server.changes.append(self.command)
+        self.answer(message="done")
+
+    do_DELETE = do_POST
+
+    def answer(self, **fields):
+        self.send_response(200)
+        self.end_headers()
+        self.wfile.write(json.dumps({"status": "success", **fields}).encode())
+
+
+@pytest.fixture
+def stock_worker():
+    with HTTPServer(("127.0.0.1", 0), StockWorker) as server:
+        server.changes = []
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        yield server
+        server.shutdown()
+
+
+def reconcile_without_status(programs, data, worker_port):
+    """Removes the model's status, and runs an operator until it has found the model ready."""
+    kubectl(data, "patch", "dynamomodel/my-lora", "--subresource=status", "--type=merge", '--patch={"status":null}')
+    operator = programs.operator(data, worker_port)
+    kubectl(data, "wait", "--for=condition=Ready", f"--timeout={START_SECONDS}s", "dynamomodel/my-lora")
+    assert [endpoint["reason"] for endpoint in model_status(data)["endpoints"]] == ["Loaded"]
+    return operator
+
+
 def model_status(data):
     return json.loads(kubectl(data, "get", "dynamomodel/my-lora", "--output=json"))["status"]
 
@@ -100,17 +140,22 @@ def test_agent_knows_its_adapter_from_the_journal(programs, state, expected):
     eventually(lambda: ADAPTER in http(worker.engine_port, "/v1/models"), "the adapter loaded from the cache")
 
 
-def test_operator_trusts_the_applied_annotation(programs, state, expected):
+def test_operator_reloads_nothing_on_an_agent(programs, state, expected):
     data = state / "apiserver"
     worker = Worker(programs, state)
     programs.apiserver(data)
-    # Without the status, the annotation is the only record of what the worker holds.
-    kubectl(data, "patch", "dynamomodel/my-lora", "--subresource=status", "--type=merge", '--patch={"status":null}')
-    operator = programs.operator(data, worker.agent_port)
-    kubectl(data, "wait", "--for=condition=Ready", f"--timeout={START_SECONDS}s", "dynamomodel/my-lora")
-
-    assert [endpoint["reason"] for endpoint in model_status(data)["endpoints"]] == ["Loaded"]
+    operator = reconcile_without_status(programs, data, worker.agent_port)
     assert "LoRA" not in operator.log.read_text()  # As in "Loaded LoRA" and "Failed to load LoRA".
     assert worker.loads() == 1
     model = "DynamoModel/default/my-lora"
     assert stored_state.objects(data)[model] == expected["apiserver"][model]
+
+
+@pytest.mark.parametrize("annotation", ["kept", "removed"])
+def test_only_the_applied_annotation_prevents_a_reload_on_a_stock_worker(programs, state, stock_worker, annotation):
+    data = state / "apiserver"
+    programs.apiserver(data)
+    if annotation == "removed":
+        kubectl(data, "annotate", "dynamomodel/my-lora", "dynamod.dev/applied-")
+    reconcile_without_status(programs, data, stock_worker.server_port)
+    assert stock_worker.changes == ([] if annotation == "kept" else ["DELETE", "POST"])

@@ -45,7 +45,8 @@ Value matches(const Call& call) {
   Value trouble = Null{};
   const Match match = prepare(call, trouble);
   if (trouble.failed()) return trouble;
-  return re2::RE2::PartialMatch(match.text, *match.regex);
+  const re2::StringPiece text(match.text.data(), match.text.size());
+  return re2::RE2::PartialMatch(text, *match.regex);
 }
 
 Value find(const Call& call) {

@@ -52,7 +52,7 @@ test-kubernetes: release-for-tests ## Run the tests that need a real Kubernetes 
 	@$(PYTHON) tests/e2e/run
 
 test-cluster: image ## Install the Helm chart and the image on a real kubelet and containerd (needs root)
-	@tools/bootstrap cluster
+	@tools/bootstrap kubernetes
 	@tests/cluster/run
 
 test-packages: package image ## Check the packages and the image, and run them in minimal Debian roots (needs root)

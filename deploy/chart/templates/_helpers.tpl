@@ -1,0 +1,51 @@
+{{/*
+Object names do not depend on the release name: the operator and `dynamod uninstall` look them up
+by the names that `dynamod manifests` prints.
+*/}}
+
+{{- define "dynamod.selector" -}}
+app.kubernetes.io/name: dynamo-operator
+{{- end }}
+
+{{- define "dynamod.labels" -}}
+{{ include "dynamod.selector" . }}
+app.kubernetes.io/instance: {{ .Release.Name | quote }}
+app.kubernetes.io/version: {{ .Chart.AppVersion | quote }}
+app.kubernetes.io/managed-by: {{ .Release.Service }}
+{{- end }}
+
+{{- define "dynamod.image" -}}
+{{- with .Values.image }}
+{{- if .digest }}{{ .repository }}@{{ .digest }}
+{{- else }}{{ .repository }}:{{ .tag | default $.Chart.AppVersion }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{/* Not empty when the graph controllers run. */}}
+{{- define "dynamod.graphs" -}}
+{{- if has "graph" .Values.operator.controllers }}true{{ end }}
+{{- end }}
+
+{{/* The port of HOST:PORT. */}}
+{{- define "dynamod.port" -}}
+{{- toString . | splitList ":" | last }}
+{{- end }}
+
+{{/* The fields that the pods of the operator and of the uninstall hook share. */}}
+{{- define "dynamod.podSettings" -}}
+enableServiceLinks: false
+securityContext: {{ toJson .Values.podSecurityContext }}
+{{- range $field := list "imagePullSecrets" "nodeSelector" "tolerations" "affinity" "priorityClassName" }}
+{{- with get $.Values $field }}
+{{ $field }}: {{ toJson . }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{/* The CRDs that have two versions and use the conversion webhook. */}}
+{{- define "dynamod.convertedDefinitions" -}}
+- dynamographdeployments.nvidia.com
+- dynamocomponentdeployments.nvidia.com
+- dynamographdeploymentscalingadapters.nvidia.com
+{{- end }}

@@ -1,0 +1,194 @@
+"""Compares what the chart renders with `dynamod manifests`, and checks its values. No cluster."""
+
+import base64
+import gzip
+import itertools
+import json
+import re
+
+import pytest
+
+import installation
+from commands import CHART, CommandError, dynamod, helm, parse_manifests
+
+NAMESPACE = "ops"
+IMAGE = "registry.example/dynamod:1"
+HELM_LABELS = ("instance", "version", "managed-by")
+# Flags that follow from the release's namespace and the value `namespaced`.
+NAMESPACE_FLAGS = {"--namespace", "--operator-namespace"}
+
+
+def template(values):
+    return helm("template", "x", CHART, "-n", NAMESPACE, "--values=-", stdin=json.dumps(values))
+
+
+def render(values, hooks=False):
+    objects = parse_manifests(template(values))
+    return {
+        (item["kind"], item["metadata"]["name"]): item
+        for item in objects
+        if ("helm.sh/hook" in item["metadata"].get("annotations", {})) == hooks
+    }
+
+
+def operator_deployment(values):
+    return render({"crds": {"install": False}, **values})["Deployment", "dynamo-operator-controller-manager"]
+
+
+def operator_container(values):
+    return operator_deployment(values)["spec"]["template"]["spec"]["containers"][0]
+
+
+def permissions(rules):
+    """Returns one tuple for each permission, so that the grouping into rules does not matter."""
+    return {
+        permission
+        for rule in rules
+        for permission in itertools.product(
+            rule["apiGroups"], rule["resources"], rule.get("resourceNames", [""]), rule["verbs"]
+        )
+    }
+
+
+def comparable(item):
+    for label in HELM_LABELS:
+        item["metadata"].get("labels", {}).pop(f"app.kubernetes.io/{label}", None)
+    if "rules" in item:
+        item["rules"] = permissions(item["rules"])
+    if item["kind"] == "Deployment":
+        [container] = item["spec"]["template"]["spec"]["containers"]
+        container.setdefault("imagePullPolicy", "IfNotPresent")  # Kubernetes' default.
+    return item
+
+
+@pytest.mark.parametrize("controllers", ["model,graph", "model"])
+@pytest.mark.parametrize("scope", ["cluster", "namespaced"])
+def test_chart_and_manifests_have_the_same_objects(scope, controllers):
+    flags = ["--namespace", NAMESPACE, "--image", IMAGE, "--replicas=2"]
+    flags += [f"--controllers={controllers}", *(["--namespaced"] if scope == "namespaced" else [])]
+    printed = {
+        (item["kind"], item["metadata"]["name"]): item
+        for item in parse_manifests(dynamod("manifests", *flags))
+        if item["kind"] != "Namespace"  # Helm has --create-namespace.
+    }
+    repository, tag = IMAGE.split(":")
+    rendered = render(
+        {
+            "image": {"repository": repository, "tag": tag},
+            "replicas": 2,
+            "namespaced": scope == "namespaced",
+            "operator": {"controllers": controllers.split(",")},
+        }
+    )
+    assert rendered.keys() == printed.keys()
+    for key, item in printed.items():
+        assert comparable(rendered[key]) == comparable(item), key
+
+
+def test_chart_has_the_version_of_the_program():
+    shown = helm("show", "chart", CHART)
+    assert re.findall(r"^(?:appV|v)ersion: (.*)", shown, re.M) == [installation.version()] * 2
+
+
+def test_chart_passes_helm_lint():
+    assert "0 chart(s) failed" in helm("lint", "--strict", CHART)
+
+
+def test_every_operator_flag_has_a_value():
+    flags = set(re.findall(r"^\s+(--[a-z-]+)", dynamod("operator", "--help"), re.M))
+    flags -= NAMESPACE_FLAGS | {"--help"}
+    schema = json.loads((CHART / "values.schema.json").read_text())
+    names = schema["properties"]["operator"]["properties"]
+    by_flag = {"--" + re.sub("[A-Z]", r"-\g<0>", name).lower(): name for name in names}
+    assert by_flag.keys() == flags
+    defaults = helm("show", "values", CHART).partition("\noperator:\n")[2]
+    assert set(re.findall(r"^  (\w+):", defaults, re.M)) == names.keys()
+
+    values = {name: f"{number + 1}s" for number, name in enumerate(names)}
+    values |= {name: f":{7000 + len(name)}" for name in names if name.endswith("BindAddress")}
+    values |= {"logLevel": "debug", "workerPort": 9191}
+    expected = {f"{flag}={values[name]}" for flag, name in by_flag.items()}
+    for flag, value, text in (
+        ("--leader-elect", False, "false"),
+        ("--controllers", ["model"], "model"),
+    ):
+        expected.remove(f"{flag}={values[by_flag[flag]]}")
+        expected.add(f"{flag}={text}")
+        values[by_flag[flag]] = value
+    container = operator_container({"operator": values})
+    assert set(container["args"]) == {"operator", *expected}
+    assert {port["name"]: f":{port['containerPort']}" for port in container["ports"]} == {
+        "metrics": values["metricsBindAddress"],
+        "health": values["healthProbeBindAddress"],
+        "webhook": values["webhookBindAddress"],
+    }
+
+
+def test_pod_values_reach_the_operator_and_the_hook():
+    settings = {
+        "imagePullSecrets": [{"name": "registry"}],
+        "nodeSelector": {"pool": "system"},
+        "tolerations": [{"key": "system", "operator": "Exists"}],
+        "affinity": {"nodeAffinity": {}},
+        "priorityClassName": "important",
+    }
+    digest = "sha256:" + "ab" * 32
+    values = settings | {
+        "crds": {"install": False},
+        "image": {"repository": "example/dynamod", "digest": digest},
+        "resources": {"limits": {"memory": "1Gi"}},
+        "podLabels": {"team": "ml"},
+        "podAnnotations": {"note": "x"},
+    }
+    job = render(values, hooks=True)["Job", "dynamo-operator-uninstall"]
+    for owner in (operator_deployment(values), job):
+        pod = owner["spec"]["template"]
+        assert {name: pod["spec"].get(name) for name in settings} == settings
+        assert pod["metadata"]["labels"]["team"] == "ml"
+        assert pod["metadata"]["annotations"] == {"note": "x"}
+        assert pod["spec"]["containers"][0]["image"] == f"example/dynamod@{digest}"
+        assert pod["spec"]["containers"][0]["resources"]["limits"] == {"memory": "1Gi"}
+
+
+def test_operator_takes_volumes_and_environment():
+    values = {
+        "topologySpreadConstraints": [{"maxSkew": 1, "topologyKey": "zone"}],
+        "volumes": [{"name": "config", "secret": {"secretName": "config"}}],
+        "volumeMounts": [{"name": "config", "mountPath": "/config"}],
+        "env": [{"name": "no_proxy", "value": "*"}],
+    }
+    pod = operator_deployment(values)["spec"]["template"]["spec"]
+    assert pod["topologySpreadConstraints"] == values["topologySpreadConstraints"]
+    assert pod["volumes"] == values["volumes"]
+    assert pod["containers"][0]["volumeMounts"] == values["volumeMounts"]
+    assert pod["containers"][0]["env"][-1:] == values["env"]
+
+
+def test_no_metrics_means_no_metrics_port():
+    container = operator_container({"operator": {"metricsBindAddress": 0}})
+    assert "--metrics-bind-address=0" in container["args"]
+    assert [port["name"] for port in container["ports"]] == ["health", "webhook"]
+
+
+@pytest.mark.parametrize(
+    ("values", "message"),
+    [
+        ({"replica": 2}, "replica"),
+        ({"operator": {"loadTimeout": "5 minutes"}}, "loadTimeout"),
+        ({"operator": {"controllers": ["graph"]}}, "controllers"),
+        ({"operator": {"webhookBindAddress": "0"}}, "webhookBindAddress"),
+        ({"replicas": 2, "operator": {"leaderElect": False}}, "leaderElect=true"),
+    ],
+)
+def test_wrong_values_are_refused(values, message):
+    with pytest.raises(CommandError, match=message):
+        template(values)
+
+
+def test_release_fits_into_half_a_secret():
+    """Helm stores the chart's files in base64 and the manifest in one Secret of at most 1 MiB."""
+    files = [path for path in [*CHART.glob("*"), *CHART.glob("*/*")] if path.is_file()]
+    assert any(path.parent.name == "definitions" for path in files)
+    release = b"".join(base64.b64encode(path.read_bytes()) for path in files)
+    release += json.dumps(template({})).encode()
+    assert len(base64.b64encode(gzip.compress(release))) < 512 * 1024

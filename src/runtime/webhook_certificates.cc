@@ -7,6 +7,7 @@
 
 #include "base/hash.h"
 #include "base/timestamp.h"
+#include "base/with_timeout.h"
 #include "kube/documents.h"
 #include "kube/secret.h"
 
@@ -19,6 +20,12 @@ constexpr double kRenewalJitter = 0.3;
 constexpr const char* kAuthorityName = "dynamod-webhook-ca";
 // A definition may be 200 kB, so it is not read every minute.
 constexpr Duration kDefinitionsInterval = std::chrono::minutes(10);
+
+// X.509 allows no more. Clients check the alternative names, which are complete.
+constexpr std::size_t kCommonNameMax = 64;
+constexpr Duration kWatchLimit = std::chrono::minutes(30);
+// Gathers the events of one `kubectl apply`, and paces a conflict with another writer.
+constexpr Duration kChangeDelay = std::chrono::seconds(1);
 
 // A certificate that is still good at `now`.
 std::optional<http::Certificate> usable(const std::string& certificate_pem,
@@ -36,12 +43,19 @@ WebhookCertificates::WebhookCertificates(Services services, WebhookCertificateOp
     : services_(services),
       options_(std::move(options)),
       use_leaf_(std::move(use_leaf)),
+      changed_(services.executor),
       expires_(services.metrics.gauge("dynamod_webhook_certificate_expires_seconds",
                                       "When the webhook's certificate expires, as Unix time.")),
       tasks_(services.executor) {}
 
 void WebhookCertificates::start() {
   tasks_.spawn("webhook certificates", run());
+  const char* const task = "watch a caBundle";
+  tasks_.spawn(task, watch(kube::kValidatingWebhooks, options_.validating));
+  if (!options_.mutating.empty())
+    tasks_.spawn(task, watch(kube::kMutatingWebhooks, options_.mutating));
+  for (const std::string& name : options_.definitions)
+    tasks_.spawn(task, watch(kube::kDefinitions, name));
 }
 
 Task<> WebhookCertificates::stop() {
@@ -59,8 +73,10 @@ Async<> WebhookCertificates::run() {
     auto ensured = co_await ensure();
     if (ensured) {
       last_error_.reset();
-      co_await services_.clock.sleep_for(
-          services_.rng.jitter(options_.check_interval, kRenewalJitter));
+      const Duration interval = services_.rng.jitter(options_.check_interval, kRenewalJitter);
+      const Result<> changed =
+          co_await with_timeout(services_.clock, interval, "a change", wait_for_change());
+      if (changed) co_await services_.clock.sleep_for(kChangeDelay);
       continue;
     }
     // Another replica was faster: what it wrote is read at once.
@@ -74,6 +90,36 @@ Async<> WebhookCertificates::run() {
     const Duration pause = std::max(kRetry, last_error_->retry_after.value_or(Duration::zero()));
     co_await services_.clock.sleep_for(
         services_.rng.jitter(raced ? kRetry / 10 : pause, kRenewalJitter));
+  }
+}
+
+Async<> WebhookCertificates::wait_for_change() {
+  co_await changed_.wait();
+  co_return Result<>{};
+}
+
+// The roles of older installations do not permit the watch; the periodic check serves those.
+Async<> WebhookCertificates::watch(kube::ResourceType type, std::string name) {
+  while (true) {
+    const Result<> ended = co_await watch_once(type, name);
+    const bool refused = !ended && (ended.error().kind == Error::Kind::kForbidden ||
+                                    ended.error().kind == Error::Kind::kNotFound);
+    co_await services_.clock.sleep_for(
+        services_.rng.jitter(refused ? kDefinitionsInterval : kRetry, kRenewalJitter));
+  }
+}
+
+// Without a resourceVersion the first event is the current object, so no change is missed.
+Async<> WebhookCertificates::watch_once(kube::ResourceType type, std::string name) {
+  const client::WatchQuery query{.objects = {.field_selector = "metadata.name=" + name},
+                                 .limit = kWatchLimit};
+  CO_TRY(client::WatchStream stream, co_await services_.client.watch(type, query));
+  while (true) {
+    CO_TRY(const auto event, co_await stream.next());
+    if (!event) co_return Result<>{};
+    if (event->type == kube::WatchEvent::Type::kBookmark) continue;
+    ++changes_;
+    changed_.notify();
   }
 }
 
@@ -149,8 +195,9 @@ Async<> WebhookCertificates::install(std::string bundle) {
   const std::string encoded = encode_base64(bundle);
   CO_CHECK(co_await install_configuration(kube::kValidatingWebhooks, options_.validating, encoded));
   // An installation may do without it, as older ones do: what it adds is convenience.
-  const auto mutating =
-      co_await install_configuration(kube::kMutatingWebhooks, options_.mutating, encoded);
+  Result<> mutating;
+  if (!options_.mutating.empty())
+    mutating = co_await install_configuration(kube::kMutatingWebhooks, options_.mutating, encoded);
   const bool optional = mutating || mutating.error().kind == Error::Kind::kNotFound ||
                         mutating.error().kind == Error::Kind::kForbidden;
   if (!optional) co_return mutating;
@@ -187,10 +234,13 @@ Async<> WebhookCertificates::install_configuration(kube::ResourceType type, std:
 
 Async<> WebhookCertificates::install_definitions(std::string encoded) {
   const SteadyTime now = services_.clock.now();
-  if (defined_ == encoded && now - defined_at_ < kDefinitionsInterval) co_return Result<>{};
+  const std::uint64_t changes = changes_;
+  const bool known = defined_ == encoded && defined_changes_ == changes;
+  if (known && now - defined_at_ < kDefinitionsInterval) co_return Result<>{};
   for (std::size_t i = 0; i < options_.definitions.size(); ++i)
     CO_CHECK(co_await install_definition(options_.definitions[i], encoded));
   defined_ = std::move(encoded);
+  defined_changes_ = changes;
   defined_at_ = now;
   co_return Result<>{};
 }
@@ -218,7 +268,7 @@ Async<> WebhookCertificates::install_definition(std::string name, std::string en
 Result<> WebhookCertificates::renew_leaf(const http::Certificate& authority) {
   const http::CertificateRequest request{
       .usage = http::CertificateUsage::kServer,
-      .common_name = options_.names.empty() ? "" : options_.names.front(),
+      .common_name = options_.names.empty() ? "" : options_.names.front().substr(0, kCommonNameMax),
       .names = options_.names,
       .lifetime = options_.leaf_lifetime};
   TRY(http::Certificate leaf, http::issue_certificate(authority, request, services_.clock.wall()));

@@ -11,6 +11,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/metrics.h"
+#include "base/notifier.h"
 #include "base/rng.h"
 #include "base/task_group.h"
 #include "client/kube_client.h"
@@ -25,7 +26,7 @@ struct WebhookCertificateOptions {
   std::vector<std::string> names = {};
   // the ValidatingWebhookConfiguration whose webhooks get the caBundle
   std::string validating = {};
-  // the MutatingWebhookConfiguration, for its webhooks too; it may be missing
+  // the MutatingWebhookConfiguration, for its webhooks too; it may be missing. Empty: none
   std::string mutating = {};
   // the CustomResourceDefinitions whose conversion webhook gets it too; one that is not installed
   // is left out
@@ -33,8 +34,8 @@ struct WebhookCertificateOptions {
   std::string field_manager = "dynamod-webhook-ca";  // owns caBundle and nothing else
   Duration authority_lifetime = std::chrono::hours(24 * 365 * 10);
   Duration leaf_lifetime = std::chrono::hours(24 * 90);
-  // How often Secret and configuration are looked at: a caBundle that somebody else took away is
-  // back after it.
+  // How often the Secret and the configurations are read. A removed caBundle is restored at once
+  // where the objects may be watched, and after this interval otherwise.
   Duration check_interval = std::chrono::minutes(1);
 };
 
@@ -74,6 +75,9 @@ class WebhookCertificates {
   };
 
   Async<> run();
+  Async<> wait_for_change();
+  Async<> watch(kube::ResourceType type, std::string name);
+  Async<> watch_once(kube::ResourceType type, std::string name);
   Async<> ensure();
   Async<Authority> read_authority();
   Async<> create_authority();
@@ -91,8 +95,11 @@ class WebhookCertificates {
   std::optional<http::Certificate> leaf_;
   std::optional<Error> last_error_;
   bool installed_ = false;
-  std::string defined_;         // what the definitions were given last
-  SteadyTime defined_at_ = {};  // and when
+  std::string defined_;                // what the definitions were given last
+  std::uint64_t defined_changes_ = 0;  // changes_ before they were read
+  SteadyTime defined_at_ = {};         // and when
+  std::uint64_t changes_ = 0;          // events seen on the watched objects
+  Notifier changed_;
   GaugeMetric expires_;
   TaskGroup tasks_;
 };

@@ -15,7 +15,8 @@ struct Replica {
       : peer(loop, net, name),
         certificates({loop.executor(), loop, loop.rng(), log, metrics, peer.client},
                      {.secret = {"ns", "webhook-ca"},
-                      .names = {"hook.ns.svc", "hook.ns.svc.cluster.local"},
+                      .names = {"hook." + std::string(63, 'n') + ".svc", "hook.ns.svc",
+                                "hook.ns.svc.cluster.local"},
                       .validating = "hooks",
                       .mutating = "completions",
                       .definitions = {"things.test.dev", "others.test.dev", "absent.test.dev"},
@@ -88,12 +89,42 @@ TEST_F(WebhookCertificatesTest, MakesAnAuthorityALeafAndInstallsTheBundle) {
   ASSERT_EQ(a.leaves.size(), 1u);
   EXPECT_TRUE(http::is_issued_by(a.leaves[0], authority()));
   EXPECT_THAT(a.leaves[0].names,
-              ::testing::ElementsAre("hook.ns.svc", "hook.ns.svc.cluster.local"));
+              ::testing::ElementsAre("hook." + std::string(63, 'n') + ".svc", "hook.ns.svc",
+                                     "hook.ns.svc.cluster.local"));
   EXPECT_EQ(bundle(0), secret("ca.crt"));
   EXPECT_EQ(bundle(1), secret("ca.crt"));
   const json::value configuration = *api.find("validatingwebhookconfigurations", "", "hooks");
   EXPECT_EQ(string_at(configuration, "webhooks[0].failurePolicy"), "Ignore")
       << "only caBundle is ours";
+}
+
+TEST_F(WebhookCertificatesTest, RestoresARemovedBundleWithinSeconds) {
+  const json::value conversion{{"strategy", "Webhook"}, {"webhook", nullptr}};
+  const json::value definition{{"apiVersion", "apiextensions.k8s.io/v1"},
+                               {"kind", "CustomResourceDefinition"},
+                               {"metadata", {{"name", "things.test.dev"}}},
+                               {"spec", {{"conversion", conversion}}}};
+  a.certificates.start();
+  for (int round = 0; round < 3; ++round) {
+    loop.run_for(20min);
+    api.put(definition);
+    install_configuration();
+    loop.run_for(3s);
+    EXPECT_EQ(string_at(*api.find("customresourcedefinitions", "", "things.test.dev"),
+                        "spec.conversion.webhook.clientConfig.caBundle"),
+              encode_base64(secret("ca.crt")));
+    EXPECT_EQ(bundle(), secret("ca.crt"));
+  }
+}
+
+TEST_F(WebhookCertificatesTest, RestoresItAtTheNextCheckWithoutPermissionToWatch) {
+  api.add_fault({.verb = "watch", .times = 1000, .status = 403});
+  a.certificates.start();
+  loop.run_for(1min);
+  install_configuration();
+  loop.run_for(7min);
+  EXPECT_EQ(bundle(), secret("ca.crt"));
+  EXPECT_LE(api.count("watch validatingwebhookconfigurations"), 2u);
 }
 
 TEST_F(WebhookCertificatesTest, InstallsTheBundleWhereObjectsAreConverted) {

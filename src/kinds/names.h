@@ -20,6 +20,9 @@ inline constexpr std::string_view kSubComponentTypeLabel = "nvidia.com/dynamo-su
 inline constexpr std::string_view kGraphDeploymentLabel = "nvidia.com/dynamo-graph-deployment-name";
 inline constexpr std::string_view kSelectorLabel = "nvidia.com/selector";
 
+// The container that is added beside a plain engine.
+inline constexpr std::string_view kAgentContainer = "dynamod-agent";
+
 inline constexpr std::string_view kFinalizer = "nvidia.com/finalizer";
 // On the model: which adapter names it may have left on workers, and from which source.
 inline constexpr std::string_view kAppliedAnnotation = "dynamod.dev/applied";

@@ -16,7 +16,6 @@ namespace dynamod::controllers::graph {
 
 namespace {
 
-constexpr std::string_view kAgentContainer = "dynamod-agent";
 constexpr std::string_view kCacheVolume = "dynamod-adapters";
 constexpr std::string_view kCachePath = "/dynamod/adapters";
 constexpr std::string_view kRuntimeLoading = "VLLM_ALLOW_RUNTIME_LORA_UPDATING";
@@ -134,7 +133,48 @@ json::object agent_probe(std::string_view path) {
           {"failureThreshold", 3}};
 }
 
+// What Pod Security "restricted" asks of every container. The settings that a pod may make for all
+// containers or for each one are taken from the engine's.
+json::object agent_security_context(const json::object& main) {
+  json::object context{{"allowPrivilegeEscalation", false},
+                       {"capabilities", json::object{{"drop", json::array{"ALL"}}}}};
+  for (const char* field : {"runAsNonRoot", "runAsUser", "runAsGroup", "seccompProfile"}) {
+    if (const json::value* value = value_in(object_in(main, "securityContext"), field))
+      context[field] = *value;
+  }
+  return context;
+}
+
+// A ResourceQuota refuses a pod unless every container states the resources that it counts.
+json::object agent_resources(const json::object& main) {
+  struct Amounts {
+    const char* resource;
+    const char* request;
+    const char* limit;
+  };
+
+  const json::object& limits = object_at(main, "resources.limits");
+  const json::object& requests = object_at(main, "resources.requests");
+  json::object resources;
+  for (const Amounts& amounts : {Amounts{"cpu", "10m", "2"}, Amounts{"memory", "64Mi", "512Mi"}}) {
+    if (limits.contains(amounts.resource) || requests.contains(amounts.resource))
+      make_object(resources, "requests")[amounts.resource] = amounts.request;
+    if (limits.contains(amounts.resource))
+      make_object(resources, "limits")[amounts.resource] = amounts.limit;
+  }
+  return resources;
+}
+
 }  // namespace
+
+bool runs_plain_engine(const json::object& container) {
+  const std::string_view engine = program_of(container, "");
+  return engine == kVllm || engine == kSglang;
+}
+
+bool runs_dynamo(const json::object& container) {
+  return program_of(container, "") == kDynamo;
+}
 
 bool has_agent(const kinds::Component& component) {
   const kube::Labels annotations = kinds::template_annotations(component.pod_template);
@@ -203,6 +243,9 @@ Result<> add_agent(json::object& pod_spec, const kinds::ComponentDeploymentSpec&
   agent.emplace("livenessProbe", agent_probe("/metrics"));
   agent.emplace("readinessProbe", agent_probe("/health"));
   agent.emplace("terminationMessagePolicy", "FallbackToLogsOnError");
+  agent.emplace("securityContext", agent_security_context(main));
+  if (json::object resources = agent_resources(main); !resources.empty())
+    agent.emplace("resources", std::move(resources));
   mount_cache(agent, cache_path(main));
   return {};
 }

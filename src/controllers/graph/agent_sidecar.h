@@ -10,8 +10,16 @@
 #include <vector>
 
 #include "controllers/graph/engine.h"
+#include "kinds/names.h"
 
 namespace dynamod::controllers::graph {
+
+using kinds::kAgentContainer;
+
+// Whether the command or the image of a container names vLLM or SGLang, without Dynamo.
+[[nodiscard]] bool runs_plain_engine(const json::object& container);
+// Whether its command starts one of Dynamo's own programs.
+[[nodiscard]] bool runs_dynamo(const json::object& container);
 
 // A worker with the annotation; other components of an annotated graph have no agent.
 [[nodiscard]] bool has_agent(const kinds::Component& component);

@@ -147,6 +147,7 @@ spec:
           timeoutSeconds: 4
           failureThreshold: 3
         terminationMessagePolicy: FallbackToLogsOnError
+        securityContext: {allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}
         volumeMounts: [{name: dynamod-adapters, mountPath: /dynamod/adapters}]
       volumes:
       - {name: dynamod-adapters, emptyDir: {}}
@@ -308,6 +309,7 @@ spec:
           timeoutSeconds: 4
           failureThreshold: 3
         terminationMessagePolicy: FallbackToLogsOnError
+        securityContext: {allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}
         volumeMounts: [{name: dynamod-adapters, mountPath: /dynamod/adapters}]
       terminationGracePeriodSeconds: 60
       restartPolicy: Always

@@ -10,10 +10,10 @@
 
 #include <curl/curl.h>
 #include <fmt/format.h>
-#include <unistd.h>
 
 #include "http/curl_multi.h"
 #include "http/curl_request.h"
+#include "http/curl_setup.h"
 #include "http/curl_transfer.h"
 #include "http/watchdog.h"
 
@@ -28,30 +28,6 @@ constexpr std::size_t kSpareHandlesAtRest = 4;
 // watch.
 constexpr long kKeepAliveIdleSeconds = 30;
 constexpr long kKeepAliveIntervalSeconds = 10;
-
-struct EasyCleanup {
-  void operator()(CURL* easy) const { curl_easy_cleanup(easy); }
-};
-
-using EasyHandle = std::unique_ptr<CURL, EasyCleanup>;
-
-// libcurl only reads it. Without a copy the text has to stay as it is while the handle lives.
-curl_blob blob_of(const std::string& text, unsigned copy) {
-  return {const_cast<char*>(text.data()), text.size(), copy};
-}
-
-// The tarball carries Debian's libcurl to systems that keep their CA bundle elsewhere. Returns
-// nullptr if libcurl's own default exists, or if none of the known bundles does.
-const char* fallback_ca_bundle() {
-  const char* const built_in = curl_version_info(CURLVERSION_NOW)->cainfo;
-  if (built_in == nullptr || ::access(built_in, R_OK) == 0) return nullptr;
-  for (const char* path :
-       {"/etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem", "/etc/pki/tls/certs/ca-bundle.crt",
-        "/etc/ssl/ca-bundle.pem", "/etc/ssl/cert.pem"}) {
-    if (::access(path, R_OK) == 0) return path;
-  }
-  return nullptr;
-}
 
 class PooledTransport final : public CurlTransport, private CurlTransfers {
  public:
@@ -90,8 +66,6 @@ class PooledTransport final : public CurlTransport, private CurlTransfers {
   CURL* take_handle();
   void put_back(EasyHandle easy, bool succeeded);
   void configure(CURL* easy) const;
-  void configure_tls(CURL* easy) const;
-  void show_identity(CURL* easy) const;
 
   Executor executor_;
   Clock& clock_;
@@ -185,7 +159,7 @@ void PooledTransport::begin(Exchange& exchange, const SendOptions& options) {
 void PooledTransport::start(Exchange& exchange) {
   CURL* const easy = take_handle();
   curl_easy_setopt(easy, CURLOPT_PRIVATE, &exchange);
-  if (options_.tls.identity) show_identity(easy);
+  if (options_.tls.identity) set_identity(easy, *options_.tls.identity);
   exchange.transfer.attach(easy);
   multi_.add(easy);
 }
@@ -288,54 +262,14 @@ void PooledTransport::configure(CURL* easy) const {
   curl_easy_setopt(easy, CURLOPT_MAXAGE_CONN, static_cast<long>(options_.idle_limit.count()));
   curl_easy_setopt(easy, CURLOPT_BUFFERSIZE, static_cast<long>(options_.read_bytes));
   curl_easy_setopt(easy, CURLOPT_USERAGENT, options_.user_agent.c_str());
-  switch (options_.proxy) {
-    case ProxyPolicy::kEnvironment:
-      break;
-    case ProxyPolicy::kNone:
-      curl_easy_setopt(easy, CURLOPT_PROXY, "");
-      break;
-    case ProxyPolicy::kFixed:
-      curl_easy_setopt(easy, CURLOPT_PROXY, options_.proxy_url.c_str());
-      break;
-  }
-  configure_tls(easy);
-}
-
-void PooledTransport::configure_tls(CURL* easy) const {
-  const ClientTls& tls = options_.tls;
-  curl_easy_setopt(easy, CURLOPT_SSLVERSION, static_cast<long>(CURL_SSLVERSION_TLSv1_2));
-  const bool own_authorities = !tls.authorities_pem.empty() || !tls.authorities_file.empty();
-  if (own_authorities)
-    curl_easy_setopt(easy, CURLOPT_CAPATH, nullptr);  // else the system's count as well
-  if (!tls.authorities_pem.empty()) {
-    const curl_blob blob = blob_of(tls.authorities_pem, CURL_BLOB_NOCOPY);
-    curl_easy_setopt(easy, CURLOPT_CAINFO_BLOB, &blob);
-  } else if (!tls.authorities_file.empty()) {
-    curl_easy_setopt(easy, CURLOPT_CAINFO, tls.authorities_file.c_str());
-  } else if (static const char* const bundle = fallback_ca_bundle(); bundle != nullptr) {
-    curl_easy_setopt(easy, CURLOPT_CAINFO, bundle);
-  }
-  if (tls.check == PeerCheck::kSkip) {
-    curl_easy_setopt(easy, CURLOPT_SSL_VERIFYPEER, 0L);
-    curl_easy_setopt(easy, CURLOPT_SSL_VERIFYHOST, 0L);
-  }
-}
-
-void PooledTransport::show_identity(CURL* easy) const {
-  const ClientIdentity& identity = *options_.tls.identity;
-  const curl_blob certificate = blob_of(identity.certificate_pem, CURL_BLOB_COPY);
-  const curl_blob key = blob_of(identity.key_pem, CURL_BLOB_COPY);
-  const bool known = certificate.len > 0;
-  curl_easy_setopt(easy, CURLOPT_SSLCERT_BLOB, known ? &certificate : nullptr);
-  curl_easy_setopt(easy, CURLOPT_SSLKEY_BLOB, known ? &key : nullptr);
+  set_proxy_and_trust(easy, options_);
 }
 
 }  // namespace
 
 std::unique_ptr<CurlTransport> make_curl_transport(Executor executor, Clock& clock,
                                                    CurlOptions options) {
-  static const CURLcode ready = curl_global_init(CURL_GLOBAL_DEFAULT);
-  DYN_ASSERT(ready == CURLE_OK);
+  initialize_curl();
   return std::make_unique<PooledTransport>(std::move(executor), clock, std::move(options));
 }
 

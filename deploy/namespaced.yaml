@@ -298,6 +298,7 @@ spec:
         app.kubernetes.io/name: dynamo-operator
     spec:
       serviceAccountName: dynamo-operator
+      enableServiceLinks: false
       terminationGracePeriodSeconds: 15
       securityContext:
         runAsNonRoot: true

@@ -19431,6 +19431,7 @@ rules:
   - validatingwebhookconfigurations
   verbs:
   - get
+  - watch
   - patch
   resourceNames:
   - dynamo-operator-validating
@@ -19440,6 +19441,7 @@ rules:
   - mutatingwebhookconfigurations
   verbs:
   - get
+  - watch
   - patch
   resourceNames:
   - dynamo-operator-mutating
@@ -19449,6 +19451,7 @@ rules:
   - customresourcedefinitions
   verbs:
   - get
+  - watch
   - patch
   resourceNames:
   - dynamographdeployments.nvidia.com
@@ -19526,6 +19529,9 @@ webhooks:
   matchPolicy: Equivalent
   sideEffects: None
   timeoutSeconds: 5
+  matchConditions:
+  - name: needs-validation
+    expression: request.operation == 'CREATE' || !has(object.metadata.deletionTimestamp) && (has(object.spec) != has(oldObject.spec) || has(object.spec) && object.spec != oldObject.spec || has(object.metadata.annotations) != has(oldObject.metadata.annotations) || has(object.metadata.annotations) && object.metadata.annotations != oldObject.metadata.annotations)
 - name: vdynamocomponentdeployment.kb.io
   admissionReviewVersions:
   - v1
@@ -19551,6 +19557,9 @@ webhooks:
   matchPolicy: Equivalent
   sideEffects: None
   timeoutSeconds: 5
+  matchConditions:
+  - name: needs-validation
+    expression: request.operation == 'CREATE' || !has(object.metadata.deletionTimestamp) && (has(object.spec) != has(oldObject.spec) || has(object.spec) && object.spec != oldObject.spec)
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: MutatingWebhookConfiguration
@@ -19710,6 +19719,7 @@ spec:
         app.kubernetes.io/name: dynamo-operator
     spec:
       serviceAccountName: dynamo-operator
+      enableServiceLinks: false
       terminationGracePeriodSeconds: 15
       securityContext:
         runAsNonRoot: true

@@ -12,6 +12,7 @@
 
 #include "agent/adapters.h"
 #include "agent/lora_server.h"
+#include "agent/mock_completions.h"
 #include "base/folders.h"
 #include "cli/adapter_world.h"
 #include "cli/process_doors.h"
@@ -129,7 +130,8 @@ class AgentProcess {
                    .journal = store_.cache().agent_file("journal.json"),
                    .probe = flags.probe}),
         handler_(*doors.clock, doors.metrics, adapters_),
-        server_(doors.executor, *doors.clock, handler_),
+        mock_(make_mock_completions()),
+        server_(doors.executor, *doors.clock, mock_ ? *mock_ : handler_),
         fetch_thread_(fetch_loop_) {}
 
   Async<> run() {
@@ -142,6 +144,13 @@ class AgentProcess {
   }
 
  private:
+  std::unique_ptr<http::Handler> make_mock_completions() {
+    const auto* mock = dynamic_cast<const engine::MockEngine*>(engine_.get());
+    if (mock == nullptr) return nullptr;
+    return std::make_unique<agent::MockCompletions>(*doors_.clock, *mock, flags_.base_model,
+                                                    handler_);
+  }
+
   Async<> serve() {
     CO_CHECK(store_.open());
     auto listener = http::make_tcp_listener(doors_.executor, flags_.host, flags_.port);
@@ -171,6 +180,7 @@ class AgentProcess {
   adapter::Store store_;
   agent::Adapters adapters_;
   agent::LoraServer handler_;
+  std::unique_ptr<http::Handler> mock_;  // in front of handler_; null with a real engine
   http::Server server_;
   LoopThread fetch_thread_;  // the last: what it runs is there until it has ended
 };

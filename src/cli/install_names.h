@@ -35,6 +35,9 @@ inline constexpr std::string_view kComponentDefaultsPath =
     "/mutate-nvidia-com-v1beta1-dynamocomponentdeployment";
 inline constexpr std::string_view kConversionPath = "/convert";
 
+// Which controllers an operator runs. Graphs need the model controller, which writes the Services.
+enum class ControllerSet : std::uint8_t { kModelAndGraph, kModel };
+
 inline constexpr std::uint16_t kMetricsPort = 8080;
 inline constexpr std::uint16_t kHealthPort = 8081;
 inline constexpr std::uint16_t kWebhookPort = 9443;

@@ -1,22 +1,30 @@
 // The one binary: its sub-commands, and what its exit status says (0 done, 1 failed, 2 wrong
 // usage).
 #include <cstdio>
+#include <cstdlib>
 #include <exception>
 #include <memory>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include <CLI/CLI.hpp>
 
 #include "cli/agent_command.h"
 #include "cli/apiserver_command.h"
+#include "cli/ask_command.h"
 #include "cli/cache_command.h"
 #include "cli/check_command.h"
+#include "cli/command_help.h"
+#include "cli/console.h"
 #include "cli/envtest_command.h"
+#include "cli/inject_command.h"
 #include "cli/manifests_command.h"
+#include "cli/mock_frontend_command.h"
 #include "cli/node_command.h"
 #include "cli/operator_command.h"
 #include "cli/status_command.h"
+#include "cli/uninstall_command.h"
 #include "cli/up_command.h"
 #include "cli/version.h"
 #include "shim/pod_shim.h"
@@ -60,6 +68,8 @@ void add_commands(Commands& commands, const Env& env) {
   const auto with_env = [&env](auto act) {
     return [&env, act](auto&... arguments) { return act(arguments..., env); };
   };
+  commands.add<AskFlags>("ask", "send a prompt to a model or an adapter and print the answer",
+                         add_ask_flags, with_env(run_ask));
   commands.add<UpOptions>("up",
                           "run it all on this machine: a Kubernetes API, a node and the operator",
                           with_env(add_up_flags), with_env(run_up));
@@ -75,6 +85,10 @@ void add_commands(Commands& commands, const Env& env) {
                                add_apiserver_flags, run_apiserver);
   commands.add<ManifestOptions>("manifests", "print what a cluster needs: CRDs, RBAC, the operator",
                                 add_manifests_flags, print_manifests);
+  commands.add<UninstallFlags>("uninstall", "remove models, graphs and the operator from a cluster",
+                               add_uninstall_flags, with_env(run_uninstall));
+  commands.add<InjectFlags>("inject", "print a vLLM or SGLang workload with the agent added",
+                            add_inject_flags, run_inject);
   commands.add<CheckFlags>("check",
                            "fetch an adapter, say what is in it and whether an engine can serve it",
                            add_check_flags, with_env(run_check));
@@ -85,19 +99,97 @@ void add_commands(Commands& commands, const Env& env) {
       .add<NodeCommandFlags>("node", "run a node that joins an API server", add_node_flags,
                              with_env(run_node))
       ->group("");
+  commands
+      .add<MockFrontendFlags>("mock-frontend", "stand in for Dynamo's frontend on one machine",
+                              add_mock_frontend_flags, with_env(run_mock_frontend))
+      ->group("");
+}
+
+struct HelpFlags {
+  std::vector<std::string> command;
+  bool manual = false;
+};
+
+Error unknown_command(const CLI::App& parent, const std::string& word) {
+  const std::string meant = suggest_command(parent, word);
+  return {Error::Kind::kInvalid, "unknown command " + encode_json(json::string(word)) + ". " +
+                                     (meant.empty() ? "" : "Did you mean \"" + meant + "\"? ") +
+                                     "`dynamod help` lists the commands."};
+}
+
+Result<> print_help(const CLI::App& app, const HelpFlags& flags) {
+  if (flags.manual) return write_output(manual_page(app, version_text()));
+  const CLI::App* command = &app;
+  std::string path = app.get_name();
+  for (const std::string& word : flags.command) {
+    const auto found =
+        command->get_subcommands([&](const CLI::App* child) { return child->check_name(word); });
+    if (found.empty()) return std::unexpected(unknown_command(*command, word));
+    command = found.front();
+    path += " " + word;
+  }
+  // App::help() would describe the command that was parsed, which is `help` itself.
+  return write_output(
+      command->get_formatter()->make_help(command, path, CLI::AppFormatMode::Normal));
+}
+
+void add_help_commands(Commands& commands, const CLI::App& app) {
+  commands.add<std::string>(
+      "completion", "print the completion script for a shell",
+      [](CLI::App& command, std::string& shell) {
+        command.add_option("shell", shell, "for example: source <(dynamod completion bash)")
+            ->required()
+            ->check(CLI::IsMember({"bash", "zsh", "fish"}));
+      },
+      [](const std::string& shell) { return write_output(completion_script(shell)); });
+  commands.add<HelpFlags>(
+      "help", "list the commands, or the flags of one",
+      [](CLI::App& command, HelpFlags& flags) {
+        command.add_option("command", flags.command, "the command to describe");
+        command.add_flag("--man", flags.manual, "print the manual page, in roff");
+      },
+      [&app](const HelpFlags& flags) { return print_help(app, flags); });
+}
+
+// Kubernetes gives each pod NAME_PORT=tcp://... for every Service of its namespace. A Service named
+// dynamod-worker would set --worker-port.
+void drop_service_links(const Env& env) {
+  for (const auto& [name, value] : env.all()) {
+    if (name.starts_with("DYNAMOD_") && name.ends_with("_PORT") && value.contains("://"))
+      ::unsetenv(name.c_str());
+  }
 }
 
 int run(int argc, const char* const* argv) {
   const Env env = Env::of_process();
+  drop_service_links(env);
   CLI::App app("dynamod manages machine-learning models and LoRA adapters as Kubernetes objects.",
                "dynamod");
   app.require_subcommand(1);
   app.set_help_all_flag("--help-all", "help of all commands");
+  app.set_version_flag("--version", version_text(), "print the version");
   Commands commands(app);
   add_commands(commands, env);
   app.add_subcommand("version", "print the version")->callback([] {
     std::printf("%s\n", version_text().c_str());
   });
+  add_help_commands(commands, app);
+
+  if (argc < 2) {
+    (void)print_help(app, {});
+    return kWrongUsage;
+  }
+  const std::string first = argv[1];
+  if (first == kCompleteCommand) {
+    const std::vector<std::string> words(argv + 2, argv + argc);
+    for (const std::string& candidate : complete(app, words)) print_line(candidate);
+    return 0;
+  }
+  const auto is_first = [&first](const CLI::App* command) { return command->check_name(first); };
+  if (!first.starts_with('-') && app.get_subcommands(is_first).empty()) {
+    report(std::unexpected(unknown_command(app, first)));
+    return kWrongUsage;
+  }
   try {
     app.parse(argc, argv);
   } catch (const CLI::ParseError& error) {

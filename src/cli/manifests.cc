@@ -23,6 +23,10 @@ constexpr std::int64_t kNonRootUser = 65532;  // "nonroot" of the usual minimal 
 // A clean stop takes up to 10 s: calls end, the last status is written, the Lease is released.
 constexpr std::int32_t kStopSeconds = 15;
 
+bool has_graphs(const ManifestOptions& options) {
+  return options.controllers == ControllerSet::kModelAndGraph;
+}
+
 // An object as a rendered manifest; ns "" for cluster-scoped ones.
 json::object object_of(std::string_view api_version, std::string_view kind, std::string_view name,
                        std::string_view ns = "") {
@@ -106,10 +110,34 @@ json::object webhook_json(const Webhook& webhook, const std::string& ns) {
           {"timeoutSeconds", 5}};
 }
 
+// Skips the updates that the webhook admits unseen, so that labels and finalizers can be changed
+// while no operator runs.
+json::object needs_validation(const kube::ResourceType& type) {
+  const auto differs = [](std::string_view field) {
+    return fmt::format(
+        "has(object.{0}) != has(oldObject.{0}) || has(object.{0}) && object.{0} != oldObject.{0}",
+        field);
+  };
+  std::string changed = differs("spec");
+  if (type == kinds::DynamoGraphDeployment::kType)
+    changed += " || " + differs("metadata.annotations");
+  return {{"name", "needs-validation"},
+          {"expression",
+           fmt::format(
+               "request.operation == 'CREATE' || !has(object.metadata.deletionTimestamp) && ({})",
+               changed)}};
+}
+
 // The operator writes caBundle itself, under a field manager of its own.
 json::value webhook_configuration(const ManifestOptions& options) {
   json::array webhooks;
-  for (const Webhook& webhook : kValidating) webhooks.push_back(webhook_json(webhook, options.ns));
+  for (const Webhook& webhook : kValidating) {
+    const bool for_graphs = webhook.type != kinds::DynamoModel::kType;
+    if (for_graphs && !has_graphs(options)) continue;
+    json::object entry = webhook_json(webhook, options.ns);
+    if (for_graphs) entry["matchConditions"] = json::array{needs_validation(webhook.type)};
+    webhooks.push_back(std::move(entry));
+  }
   json::object configuration =
       object_of("admissionregistration.k8s.io/v1", "ValidatingWebhookConfiguration",
                 kWebhookConfigurationName);
@@ -145,6 +173,7 @@ json::array operator_args(const ManifestOptions& options) {
     args.emplace_back("--webhook-bind-address=0");
     args.emplace_back(fmt::format("--namespace={}", options.ns));
   }
+  if (!has_graphs(options)) args.emplace_back("--controllers=model");
   return args;
 }
 
@@ -185,6 +214,7 @@ json::value deployment(const ManifestOptions& options) {
   const json::object labels{{"app.kubernetes.io/name", kOperatorName}};
   json::object pod_spec{
       {"serviceAccountName", kOperatorName},
+      {"enableServiceLinks", false},
       {"terminationGracePeriodSeconds", kStopSeconds},
       {"securityContext",
        json::object{{"runAsNonRoot", true},
@@ -205,23 +235,25 @@ void add_cluster_part(std::vector<json::value>& out, const ManifestOptions& opti
   const bool converts = options.scope == InstallScope::kCluster;
   const auto conversion =
       converts ? kinds::GraphConversion::kWebhook : kinds::GraphConversion::kNone;
-  for (auto& crd : kinds::graph_crds(conversion, {std::string(kWebhookServiceName), options.ns}))
-    out.push_back(std::move(crd));
+  if (has_graphs(options)) {
+    for (auto& crd : kinds::graph_crds(conversion, {std::string(kWebhookServiceName), options.ns}))
+      out.push_back(std::move(crd));
+  }
   out.emplace_back(object_of("v1", "Namespace", options.ns));
   if (options.scope == InstallScope::kNamespace) return;
   json::array rules = work_rules();
-  append(rules, graph_rules());
-  append(rules, webhook_configuration_rules());
+  if (has_graphs(options)) append(rules, graph_rules());
+  append(rules, webhook_configuration_rules(options.controllers));
   add_role(out, kOperatorName, "", options.ns, std::move(rules));
   out.push_back(webhook_configuration(options));
-  out.push_back(mutating_configuration(options));
+  if (has_graphs(options)) out.push_back(mutating_configuration(options));
 }
 
 void add_namespace_part(std::vector<json::value>& out, const ManifestOptions& options) {
   const bool everywhere = options.scope == InstallScope::kCluster;
   out.emplace_back(object_of("v1", "ServiceAccount", kOperatorName, options.ns));
   json::array rules = everywhere ? webhook_secret_rules() : work_rules();
-  if (!everywhere) append(rules, graph_rules());
+  if (!everywhere && has_graphs(options)) append(rules, graph_rules());
   append(rules, lease_rules());
   add_role(out, kOperatorName, options.ns, options.ns, std::move(rules));
   if (everywhere) out.push_back(webhook_service(options));

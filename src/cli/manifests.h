@@ -29,6 +29,7 @@ struct ManifestOptions {
   std::int32_t replicas = 1;  // one leads; all serve the webhook
   InstallScope scope = InstallScope::kCluster;
   InstallPart part = InstallPart::kAll;
+  ControllerSet controllers = ControllerSet::kModelAndGraph;
 };
 
 // In the order in which they can be created.

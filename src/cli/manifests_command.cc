@@ -1,12 +1,14 @@
 // The flags, and how the parts are printed.
 #include "cli/manifests_command.h"
 
-#include <cstdio>
 #include <map>
 #include <string>
 
 #include <CLI/CLI.hpp>
 #include <fmt/format.h>
+
+#include "cli/console.h"
+#include "cli/operator_options.h"
 
 namespace dynamod::cli {
 
@@ -28,6 +30,7 @@ void add_manifests_flags(CLI::App& command, ManifestOptions& options) {
       .add_option("--part", options.part,
                   "all, cluster (for an administrator) or namespace (the rest)")
       ->transform(CLI::CheckedTransformer(parts));
+  add_controllers_flag(command, options.controllers);
 }
 
 std::string manifests_output(const ManifestOptions& options) {
@@ -45,11 +48,7 @@ std::string manifests_output(const ManifestOptions& options) {
 }
 
 Result<> print_manifests(const ManifestOptions& options) {
-  const std::string text = manifests_output(options);
-  const bool written =
-      std::fwrite(text.data(), 1, text.size(), stdout) == text.size() && std::fflush(stdout) == 0;
-  if (!written) return fail(Error::Kind::kUnavailable, "cannot write to standard output");
-  return {};
+  return write_output(manifests_output(options));
 }
 
 }  // namespace dynamod::cli

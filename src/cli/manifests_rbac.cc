@@ -110,12 +110,15 @@ json::array webhook_secret_rules() {
           rule_for(kube::Secret::kType, kWebhookSecretName, {"get", "patch"})};
 }
 
-json::array webhook_configuration_rules() {
-  json::object definitions = rule(kube::kDefinitions, {"get", "patch"});
+json::array webhook_configuration_rules(ControllerSet controllers) {
+  const Words verbs = {"get", "watch", "patch"};
+  json::object validating = rule_for(kube::kValidatingWebhooks, kWebhookConfigurationName, verbs);
+  if (controllers == ControllerSet::kModel) return json::array{std::move(validating)};
+  json::object definitions = rule(kube::kDefinitions, verbs);
   json::array& names = make_array(definitions, "resourceNames");
   for (const auto& name : converted_definitions()) names.emplace_back(name);
-  return {rule_for(kube::kValidatingWebhooks, kWebhookConfigurationName, {"get", "patch"}),
-          rule_for(kube::kMutatingWebhooks, kMutatingConfigurationName, {"get", "patch"}),
+  return {std::move(validating),
+          rule_for(kube::kMutatingWebhooks, kMutatingConfigurationName, verbs),
           std::move(definitions)};
 }
 

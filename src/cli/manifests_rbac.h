@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "base/json.h"
+#include "cli/install_names.h"
 
 namespace dynamod::cli {
 
@@ -23,7 +24,7 @@ namespace dynamod::cli {
 [[nodiscard]] json::array webhook_secret_rules();
 // In the cluster: the webhook's configuration, and the definitions whose objects it converts, to
 // write the authority's certificate there.
-[[nodiscard]] json::array webhook_configuration_rules();
+[[nodiscard]] json::array webhook_configuration_rules(ControllerSet controllers);
 
 // The CustomResourceDefinitions with a conversion webhook.
 [[nodiscard]] std::vector<std::string> converted_definitions();

@@ -52,6 +52,16 @@ std::set<std::string> rights_in(const std::vector<json::value>& manifests) {
   return rights;
 }
 
+TEST(Manifests, ForModelsAloneMentionNothingOfGraphs) {
+  for (const InstallScope scope : {InstallScope::kCluster, InstallScope::kNamespace}) {
+    const std::string text =
+        manifests_text(render_manifests({.scope = scope, .controllers = ControllerSet::kModel}));
+    EXPECT_THAT(text, ::testing::HasSubstr("--controllers=model"));
+    for (const char* word : {"dynamographdeployments", "dynamocomponentdeployments", "Mutating"})
+      EXPECT_FALSE(text.contains(word)) << word;
+  }
+}
+
 TEST(Manifests, InstallEverythingInAnOrderThatWorks) {
   EXPECT_THAT(
       kinds_in(render_manifests({})),
@@ -131,6 +141,9 @@ TEST(Manifests, GiveTheLeastRights) {
   std::set<std::string> cluster = everywhere;
   cluster.insert({"apiextensions.k8s.io/customresourcedefinitions get",
                   "apiextensions.k8s.io/customresourcedefinitions patch",
+                  "apiextensions.k8s.io/customresourcedefinitions watch",
+                  "admissionregistration.k8s.io/mutatingwebhookconfigurations watch",
+                  "admissionregistration.k8s.io/validatingwebhookconfigurations watch",
                   "admissionregistration.k8s.io/mutatingwebhookconfigurations get",
                   "admissionregistration.k8s.io/mutatingwebhookconfigurations patch",
                   "admissionregistration.k8s.io/validatingwebhookconfigurations get",

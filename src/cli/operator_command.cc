@@ -10,12 +10,12 @@
 #include "base/broadcast.h"
 #include "base/processes.h"
 #include "base/with_timeout.h"
+#include "cli/cluster_session.h"
 #include "cli/install_names.h"
 #include "cli/operator_clients.h"
 #include "cli/operator_controllers.h"
 #include "cli/operator_servers.h"
 #include "cli/process_doors.h"
-#include "client/in_cluster.h"
 #include "client/kube_config.h"
 #include "http/curl_transport.h"
 #include "runtime/leader_election.h"
@@ -142,18 +142,10 @@ class OperatorProcess {
   TaskGroup tasks_;
 };
 
-Async<client::ClusterAccess> find_access(Doors* doors, const OperatorOptions* options) {
-  if (options->kubeconfig.empty() && client::is_in_cluster(doors->env, *doors->files)) {
-    co_return client::in_cluster_access(doors->env, *doors->files, *doors->clock);
-  }
-  const client::ConfigDoors config_doors{*doors->files, *doors->processes, *doors->clock,
-                                         doors->env};
-  const client::KubeConfigChoice choice{options->kubeconfig, options->context};
-  co_return co_await client::load_kube_config(config_doors, choice);
-}
-
 Async<> run_all(Doors* doors, const OperatorOptions* options) {
-  CO_TRY(client::ClusterAccess access, co_await find_access(doors, options));
+  const client::ConfigDoors config{*doors->files, *doors->processes, *doors->clock, doors->env};
+  const client::KubeConfigChoice choice{options->kubeconfig, options->context};
+  CO_TRY(client::ClusterAccess access, co_await find_cluster(config, choice));
   doors->log.info("Starting",
                   {{"server", access.server.origin()},
                    {"namespace", options->name_space.empty() ? "(all)" : options->name_space}});

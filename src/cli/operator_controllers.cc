@@ -9,6 +9,7 @@ namespace dynamod::cli {
 
 namespace {
 
+using controllers::graph::GraphOperator;
 using controllers::graph::GraphOperatorOptions;
 using controllers::model::ModelOperatorOptions;
 
@@ -25,6 +26,8 @@ constexpr Duration kMemoryPeriod = std::chrono::seconds(30);
 ModelOperatorOptions model_options(const OperatorOptions& flags) {
   ModelOperatorOptions options;
   options.name_space = flags.name_space;
+  if (flags.controllers == ControllerSet::kModel)
+    options.components = controllers::model::ComponentWatch::kOff;
   options.pool.list_period = flags.list_period;
   options.pool.load_limit = flags.load_timeout;
   options.observe.worker_port = flags.worker_port;
@@ -56,34 +59,37 @@ OperatorControllers::OperatorControllers(Services services, const OperatorOption
       models_({services.executor, services.clock, services.rng, services.log, services.metrics,
                services.faults, services.client, events_, services.workers},
               model_options(options)),
-      graphs_({services.executor, services.clock, services.rng, services.log, services.metrics,
-               services.faults, services.client, events_},
-              graph_options(options)),
-      tasks_(services.executor) {}
+      tasks_(services.executor) {
+  if (options.controllers == ControllerSet::kModel) return;
+  graphs_ = std::make_unique<GraphOperator>(
+      GraphOperator::Services{services.executor, services.clock, services.rng, services.log,
+                              services.metrics, services.faults, services.client, events_},
+      graph_options(options));
+}
 
 void OperatorControllers::start() {
   events_.start();
   models_.start();
-  graphs_.start();
+  if (graphs_) graphs_->start();
   tasks_.spawn("keep connections to workers", keep_connections());
   tasks_.spawn("give back memory", give_back_memory());
 }
 
 Async<> OperatorControllers::wait_settled(Duration limit) {
-  CO_CHECK(co_await graphs_.wait_settled(limit));
+  if (graphs_) CO_CHECK(co_await graphs_->wait_settled(limit));
   CO_CHECK(co_await models_.wait_settled(limit));
   co_return Result<>{};
 }
 
 Task<> OperatorControllers::finish() {
-  co_await graphs_.finish(kGraphsLimit);
+  if (graphs_) co_await graphs_->finish(kGraphsLimit);
   co_await models_.finish(kStopLimit);
   co_await events_.drain(kEventsLimit);
 }
 
 Task<> OperatorControllers::stop() {
   co_await tasks_.stop();
-  co_await graphs_.stop();
+  if (graphs_) co_await graphs_->stop();
   co_await models_.stop();
   co_await events_.stop();
 }

@@ -2,6 +2,7 @@
 // one for each term it leads, `dynamod up` one for its life.
 #pragma once
 
+#include <memory>
 #include <string>
 
 #include "base/faults.h"
@@ -36,7 +37,7 @@ class OperatorControllers {
 
   void start();
 
-  [[nodiscard]] bool synced() const { return models_.synced() && graphs_.ready(); }
+  [[nodiscard]] bool synced() const { return models_.synced() && (!graphs_ || graphs_->ready()); }
 
   // Waits until every status says what this process has seen, and nothing that the last one left;
   // at most `limit` for each controller.
@@ -56,7 +57,7 @@ class OperatorControllers {
   http::CurlTransport& worker_connections_;
   runtime::EventRecorder events_;
   controllers::model::ModelOperator models_;
-  controllers::graph::GraphOperator graphs_;
+  std::unique_ptr<controllers::graph::GraphOperator> graphs_;  // null with --controllers=model
   TaskGroup tasks_;
 };
 

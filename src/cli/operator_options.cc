@@ -123,6 +123,22 @@ Result<Duration> parse_duration(const std::string& text) {
   return total;
 }
 
+void add_controllers_flag(CLI::App& command, ControllerSet& target) {
+  auto set = [&target](const std::string& text) {
+    if (text != "model" && text != "model,graph" && text != "graph,model")
+      return "--controllers: \"" + text + "\" is neither model nor model,graph";
+    target = text == "model" ? ControllerSet::kModel : ControllerSet::kModelAndGraph;
+    return std::string();
+  };
+  add_text(command, "controllers", std::move(set), "model,graph",
+           "model,graph, or model for DynamoModels alone, without the graph CRDs");
+}
+
+void add_duration_flag(CLI::App& command, const std::string& flag, Duration& target,
+                       const std::string& help) {
+  add_duration(command, flag, target, help);
+}
+
 void add_operator_flags(CLI::App& command, OperatorOptions& options) {
   add_string(
       command, "kubeconfig", options.kubeconfig,
@@ -133,6 +149,7 @@ void add_operator_flags(CLI::App& command, OperatorOptions& options) {
   add_string(
       command, "operator-namespace", options.operator_namespace,
       "where the lease and the webhook's Secret are; empty: --namespace, else the pod's own");
+  add_controllers_flag(command, options.controllers);
   add_switch(command, "leader-elect", options.leader_elect,
              "act only while holding the lease dynamod-operator");
   add_string(command, "metrics-bind-address", options.metrics_bind_address,

@@ -7,6 +7,7 @@
 
 #include "base/env.h"
 #include "base/log.h"
+#include "cli/install_names.h"
 #include "cli/version.h"
 
 namespace CLI {
@@ -22,6 +23,7 @@ struct OperatorOptions {
   std::string context;
   std::string name_space;          // "" watches all namespaces
   std::string operator_namespace;  // where its lease and webhook Secret live; "" finds it
+  ControllerSet controllers = ControllerSet::kModelAndGraph;
   LeaderElect leader_elect = LeaderElect::kYes;
   std::string metrics_bind_address = ":8080";
   std::string health_probe_bind_address = ":8081";
@@ -50,6 +52,12 @@ struct OperatorOptions {
 
 // Declares the flags on `command`; `options` outlives it. The values of `env` are the defaults.
 void add_operator_flags(CLI::App& command, OperatorOptions& options);
+
+// Declares --controllers, which `manifests` and `uninstall` share with the operator.
+void add_controllers_flag(CLI::App& command, ControllerSet& target);
+// Declares a flag that takes what parse_duration() takes. The value of `target` is the default.
+void add_duration_flag(CLI::App& command, const std::string& flag, Duration& target,
+                       const std::string& help);
 
 // "90s", "5m", "1h30m", "250ms". Error kInvalid with an example.
 [[nodiscard]] Result<Duration> parse_duration(const std::string& text);

@@ -18,13 +18,15 @@ namespace {
 constexpr Duration kServerGrace = std::chrono::seconds(1);  // for a scrape or a review that runs
 constexpr const char* kNotServed = "0";
 
-runtime::WebhookCertificateOptions certificate_options(const std::string& ns) {
+runtime::WebhookCertificateOptions certificate_options(const std::string& ns,
+                                                       ControllerSet controllers) {
+  const bool has_graphs = controllers == ControllerSet::kModelAndGraph;
   const std::string service = std::string(kWebhookServiceName) + "." + ns;
   return {.secret = {ns, std::string(kWebhookSecretName)},
           .names = {service + ".svc", service + ".svc.cluster.local", service},
           .validating = std::string(kWebhookConfigurationName),
-          .mutating = std::string(kMutatingConfigurationName),
-          .definitions = converted_definitions()};
+          .mutating = has_graphs ? std::string(kMutatingConfigurationName) : "",
+          .definitions = has_graphs ? converted_definitions() : std::vector<std::string>()};
 }
 
 }  // namespace
@@ -57,7 +59,7 @@ OperatorServers::OperatorServers(Services services, const OperatorOptions& optio
   certificates_ = std::make_unique<runtime::WebhookCertificates>(
       runtime::WebhookCertificates::Services{services.executor, services.clock, services.rng,
                                              services.log, services.metrics, services.client},
-      certificate_options(operator_namespace),
+      certificate_options(operator_namespace, options.controllers),
       [this](const http::Certificate& leaf) { return use_leaf(leaf); });
   observability_.add_ready_check("webhook", [this] { return certificates_->check(); });
 }

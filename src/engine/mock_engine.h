@@ -36,6 +36,9 @@ class MockEngine final : public Engine {
     co_return EngineHealth{EngineState::kReady, "mock: no model runs"};
   }
 
+  // Adapter name to folder.
+  [[nodiscard]] const std::map<std::string, std::string>& held() const { return held_; }
+
  private:
   std::map<std::string, std::string> held_;
 };

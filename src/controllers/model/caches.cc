@@ -102,9 +102,10 @@ Caches::Caches(runtime::InformerServices all, const std::string& name_space)
   services.add_index(kByBase, by_label<kube::Service>);
 }
 
-void Caches::start() {
+void Caches::start(ComponentWatch components) {
+  components_ = components;
   models.start();
-  users.start();
+  if (components == ComponentWatch::kOn) users.start();
   pods.start();
   slices.start();
   services.start();
@@ -126,6 +127,7 @@ Async<> Caches::wait_workers_answered() {
 }
 
 bool Caches::users_known() const {
+  if (components_ == ComponentWatch::kOff) return true;
   return users.synced() || users.contact().state == runtime::Contact::State::kAbsent;
 }
 

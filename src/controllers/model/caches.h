@@ -61,13 +61,16 @@ struct ModelUser {
 // "" when it names none.
 [[nodiscard]] std::string base_key(const ModelUser& user);
 
+// Off in an operator that has no permission to read DynamoComponentDeployments.
+enum class ComponentWatch : std::uint8_t { kOn, kOff };
+
 class Caches {
  public:
   // `name_space` "" is all of them. Pods, slices and Services are watched by the label of the base
   // model's hash.
   Caches(runtime::InformerServices services, const std::string& name_space);
 
-  void start();
+  void start(ComponentWatch components = ComponentWatch::kOn);
   Task<> stop();
   // Pods, slices and Services are known, or refused.
   Async<> wait_workers_answered();
@@ -80,6 +83,9 @@ class Caches {
   runtime::Informer<kube::Pod> pods;
   runtime::Informer<kube::EndpointSlice> slices;
   runtime::Informer<kube::Service> services;
+
+ private:
+  ComponentWatch components_ = ComponentWatch::kOn;
 };
 
 }  // namespace dynamod::controllers::model

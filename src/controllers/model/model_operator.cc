@@ -99,7 +99,7 @@ void ModelOperator::connect() {
 }
 
 void ModelOperator::start() {
-  caches_.start();
+  caches_.start(options_.components);
   tasks_.spawn("start controllers", begin());
   tasks_.spawn("watch contact", watch_contact());
 }

@@ -18,6 +18,7 @@ namespace dynamod::controllers::model {
 
 struct ModelOperatorOptions {
   std::string name_space;  // "" is all of them
+  ComponentWatch components = ComponentWatch::kOn;
   WorkerPoolOptions pool;
   ObserveOptions observe;
   ModelControllerOptions controller;

@@ -1,0 +1,49 @@
+// The connection of a short-lived command to a cluster, and the flags that choose the cluster.
+#pragma once
+
+#include <memory>
+#include <string>
+
+#include "base/env.h"
+#include "base/processes.h"
+#include "cli/process_doors.h"
+#include "client/kube_client.h"
+#include "client/kube_config.h"
+#include "http/curl_transport.h"
+
+namespace CLI {
+class App;
+}
+
+namespace dynamod::cli {
+
+// Declares --kubeconfig and --context; `choice` outlives the command.
+void add_cluster_flags(CLI::App& command, client::KubeConfigChoice& choice);
+
+// The pod's service account if no kubeconfig is named and this is a pod; otherwise the kubeconfig.
+[[nodiscard]] Async<client::ClusterAccess> find_cluster(client::ConfigDoors doors,
+                                                        client::KubeConfigChoice choice);
+
+class ClusterSession {
+ public:
+  // Both outlive the session.
+  ClusterSession(ProcessDoors& doors, const Env& env);
+
+  // Reads the configuration; sends no request.
+  [[nodiscard]] Async<> open(client::KubeConfigChoice choice, client::KubeClientOptions options);
+
+  // Both are valid after open().
+  [[nodiscard]] const client::ClusterAccess& access() const { return access_; }
+
+  [[nodiscard]] client::KubeClient& client() { return *client_; }
+
+ private:
+  ProcessDoors& doors_;
+  const Env& env_;
+  std::unique_ptr<Processes> processes_;
+  client::ClusterAccess access_;
+  std::unique_ptr<http::CurlTransport> transport_;
+  std::unique_ptr<client::KubeClient> client_;
+};
+
+}  // namespace dynamod::cli

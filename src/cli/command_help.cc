@@ -1,0 +1,179 @@
+// Walks CLI11's command tree.
+#include "cli/command_help.h"
+
+#include <algorithm>
+#include <numeric>
+
+#include <CLI/CLI.hpp>
+#include <fmt/format.h>
+
+namespace dynamod::cli {
+
+namespace {
+
+constexpr std::size_t kTyposMax = 2;
+constexpr std::size_t kCommandBytesMax = 64;  // a longer word is not a mistyped command
+
+constexpr std::string_view kBashScript = R"sh(# bash completion for dynamod
+_dynamod() {
+  mapfile -t COMPREPLY < <("${COMP_WORDS[0]}" __complete "${COMP_WORDS[@]:1:COMP_CWORD}" 2>/dev/null)
+}
+complete -o default -F _dynamod dynamod
+)sh";
+
+constexpr std::string_view kZshScript = R"sh(#compdef dynamod
+_dynamod() {
+  local -a candidates
+  candidates=(${(f)"$(${words[1]} __complete "${(@)words[2,CURRENT]}" 2>/dev/null)"})
+  if (( ${#candidates} )); then compadd -a candidates; else _files; fi
+}
+if [[ ${funcstack[1]} == _dynamod ]]; then _dynamod "$@"; else compdef _dynamod dynamod; fi
+)sh";
+
+constexpr std::string_view kFishScript = R"sh(# fish completion for dynamod
+function __dynamod_candidates
+    set -l words (commandline -opc)
+    set -l current (commandline -ct)
+    $words[1] __complete $words[2..] "$current" 2>/dev/null | string match -r '.+'
+end
+complete -c dynamod -f -n '__dynamod_candidates >/dev/null' -a '(__dynamod_candidates)'
+)sh";
+
+// Hidden commands and flags have an empty group.
+std::vector<const CLI::App*> visible_commands(const CLI::App& parent) {
+  return parent.get_subcommands(
+      [](const CLI::App* command) { return !command->get_group().empty(); });
+}
+
+std::vector<const CLI::Option*> visible_options(const CLI::App& command) {
+  return command.get_options(
+      [](const CLI::Option* option) { return !option->get_group().empty(); });
+}
+
+// Levenshtein distance.
+std::size_t edit_distance(std::string_view from, std::string_view to) {
+  std::vector<std::size_t> row(to.size() + 1);
+  std::iota(row.begin(), row.end(), std::size_t{0});
+  for (const char letter : from) {
+    std::size_t diagonal = row[0]++;
+    for (std::size_t i = 1; i < row.size(); ++i) {
+      const std::size_t replaced = diagonal + (letter == to[i - 1] ? 0 : 1);
+      diagonal = row[i];
+      row[i] = std::min({replaced, row[i] + 1, row[i - 1] + 1});
+    }
+  }
+  return row.back();
+}
+
+// CLI11 shows the values that IsMember allows as "{a,b}" in the name of the type.
+std::vector<std::string> allowed_values(const CLI::Option& option) {
+  const std::string type = option.get_type_name();
+  const std::size_t open = type.find('{');
+  if (open == std::string::npos) return {};
+  std::vector<std::string> values =
+      CLI::detail::split(type.substr(open + 1, type.find('}') - open - 1), ',');
+  for (std::string& value : values) value = value.substr(0, value.find("->"));
+  return values;
+}
+
+std::vector<std::string> candidates_for(const CLI::App& command, const std::string& previous,
+                                        const std::string& current) {
+  const CLI::Option* flag =
+      previous.starts_with('-') ? command.get_option_no_throw(previous) : nullptr;
+  if (flag != nullptr && flag->get_items_expected_min() > 0) return allowed_values(*flag);
+  std::vector<std::string> candidates;
+  for (const CLI::Option* option : visible_options(command)) {
+    if (current.starts_with('-')) {
+      for (const std::string& name : option->get_lnames()) candidates.push_back("--" + name);
+    } else if (option->get_positional()) {
+      std::ranges::move(allowed_values(*option), std::back_inserter(candidates));
+    }
+  }
+  for (const CLI::App* child : visible_commands(command)) candidates.push_back(child->get_name());
+  return candidates;
+}
+
+std::string roff(std::string_view text) {
+  std::string escaped = "\\&";  // so that a leading dot or quote is not a request
+  for (const char c : text) {
+    if (c == '\\') {
+      escaped += "\\e";
+    } else if (c == '-') {
+      escaped += "\\-";
+    } else {
+      escaped += c == '\n' ? ' ' : c;
+    }
+  }
+  return escaped;
+}
+
+void describe(const CLI::App& command, const std::string& path, std::string& page) {
+  page += fmt::format(".SS {}\n{}\n", roff(path), roff(command.get_description()));
+  for (const CLI::Option* option : visible_options(command)) {
+    if (option == command.get_help_ptr() || option == command.get_help_all_ptr()) continue;
+    page += fmt::format(".TP\n.B {}\n{}\n", roff(option->get_name(true, true)),
+                        roff(option->get_description()));
+    // A default that is a path depends on the user who prints the page.
+    const std::string fallback = option->get_default_str();
+    if (!fallback.empty() && !fallback.starts_with('/'))
+      page += roff("(default: " + fallback + ")") + "\n";
+    if (!option->get_envname().empty()) page += roff("[$" + option->get_envname() + "]") + "\n";
+  }
+  for (const CLI::App* child : visible_commands(command))
+    describe(*child, path + " " + child->get_name(), page);
+}
+
+}  // namespace
+
+std::string suggest_command(const CLI::App& parent, std::string_view word) {
+  if (word.empty() || word.size() > kCommandBytesMax) return "";
+  std::string best;
+  std::size_t best_distance = std::min(kTyposMax + 1, word.size());
+  for (const CLI::App* command : visible_commands(parent)) {
+    const std::string& name = command->get_name();
+    const std::size_t distance = name.starts_with(word) ? 0 : edit_distance(word, name);
+    if (distance >= best_distance) continue;
+    best = name;
+    best_distance = distance;
+  }
+  return best;
+}
+
+std::vector<std::string> complete(const CLI::App& program, std::span<const std::string> words) {
+  const std::string current = words.empty() ? "" : words.back();
+  const CLI::App* command = &program;
+  std::string previous;
+  for (const std::string& word : words.first(words.empty() ? 0 : words.size() - 1)) {
+    if (word == "=") continue;  // bash splits --flag=value into three words
+    previous = word;
+    if (command == &program && word == "help") continue;
+    for (const CLI::App* child : visible_commands(*command)) {
+      if (child->get_name() == word) command = child;
+    }
+  }
+  const std::string prefix = current == "=" ? "" : current;
+  std::vector<std::string> candidates = candidates_for(*command, previous, prefix);
+  std::erase_if(candidates, [&](const std::string& text) { return !text.starts_with(prefix); });
+  return candidates;
+}
+
+std::string_view completion_script(std::string_view shell) {
+  if (shell == "bash") return kBashScript;
+  return shell == "zsh" ? kZshScript : kFishScript;
+}
+
+std::string manual_page(const CLI::App& program, std::string_view version) {
+  std::string page = fmt::format(
+      ".TH DYNAMOD 1 \"\" \"{}\" \"User Commands\"\n.nh\n.ad l\n"
+      ".SH NAME\ndynamod \\- manage models and LoRA adapters as Kubernetes objects\n"
+      ".SH SYNOPSIS\n.B dynamod\n.I command\n.RI [ options ]\n"
+      ".SH DESCRIPTION\n{}\nStart with\n.BR \"dynamod demo\" .\n.SH COMMANDS\n",
+      version, roff(program.get_description()));
+  for (const CLI::App* command : visible_commands(program))
+    describe(*command, "dynamod " + command->get_name(), page);
+  return page +
+         ".SH EXIT STATUS\n0 for success, 1 for failure, 2 for wrong usage.\n"
+         ".SH SEE ALSO\n.BR kubectl (1)\n";
+}
+
+}  // namespace dynamod::cli

@@ -1,0 +1,18 @@
+// Standard output and signals for commands that run to an end.
+#pragma once
+
+#include <string_view>
+
+#include "cli/process_doors.h"
+
+namespace dynamod::cli {
+
+// Writes and flushes. Error kUnavailable if standard output does not take it.
+[[nodiscard]] Result<> write_output(std::string_view text);
+// For progress and notes, whose loss is no reason to fail.
+void print_line(std::string_view line);
+
+// Runs `work` on the loop of `doors`. SIGINT or SIGTERM cancels it: error kCancelled.
+[[nodiscard]] Result<> run_until_signal(ProcessDoors& doors, Async<> work);
+
+}  // namespace dynamod::cli

@@ -1,0 +1,46 @@
+// Reads a file and prints it with the agent added.
+#include "cli/inject_command.h"
+
+#include <cstdio>
+#include <utility>
+
+#include <CLI/CLI.hpp>
+
+#include "base/files.h"
+#include "base/json.h"
+#include "cli/console.h"
+#include "cli/version.h"
+
+namespace dynamod::cli {
+
+void add_inject_flags(CLI::App& command, InjectFlags& flags) {
+  flags.options.image = default_image();
+  const auto add = [&command](const char* name, std::string& target, const char* help) {
+    return command.add_option(name, target, help)->type_name("");
+  };
+  add("-f,--filename", flags.file, "YAML with a Deployment or StatefulSet; - for standard input")
+      ->required();
+  add("--base-model", flags.options.base_model,
+      "the model that the engine serves; DynamoModels name it as baseModelName")
+      ->required();
+  add("--image", flags.options.image, "container image of the agent")->capture_default_str();
+  add("--container", flags.options.container,
+      "the engine's container; default: found by its command or image");
+  add("--engine", flags.options.engine, "the engine, if neither command nor image names it")
+      ->check(CLI::IsMember({"vllm", "sglang"}));
+}
+
+Result<> run_inject(const InjectFlags& flags) {
+  const std::string path = flags.file == "-" ? "/dev/stdin" : flags.file;
+  TRY(const std::string yaml, make_real_files()->read(path, kJsonSizeMax));
+  auto injected = install::inject_agent(yaml, flags.options);
+  if (!injected) return std::unexpected(std::move(injected).error().within(path));
+  for (const std::string& note : injected->notes) std::fprintf(stderr, "%s\n", note.c_str());
+  std::fputs(
+      "Credentials for adapter sources (AWS_*, HF_TOKEN) go into the env of container "
+      "dynamod-agent.\n",
+      stderr);
+  return write_output(injected->yaml);
+}
+
+}  // namespace dynamod::cli

@@ -1,0 +1,27 @@
+// `dynamod uninstall`: flags, the confirmation, and the wiring of install/uninstall.h.
+#pragma once
+
+#include "base/env.h"
+#include "cli/manifests.h"
+#include "client/kube_config.h"
+#include "install/uninstall.h"
+
+namespace CLI {
+class App;
+}
+
+namespace dynamod::cli {
+
+struct UninstallFlags {
+  client::KubeConfigChoice cluster;
+  ManifestOptions installed;
+  bool yes = false;
+  bool keep_objects = false;
+  Duration timeout = install::kUnloadLimit;
+};
+
+// `flags` outlives the command.
+void add_uninstall_flags(CLI::App& command, UninstallFlags& flags);
+[[nodiscard]] Result<> run_uninstall(const UninstallFlags& flags, const Env& env);
+
+}  // namespace dynamod::cli

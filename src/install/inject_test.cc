@@ -1,0 +1,137 @@
+// What `dynamod inject` makes of workloads as people write them.
+#include "install/inject.h"
+
+#include <fmt/format.h>
+#include <gmock/gmock.h>
+
+#include "base/json_fields.h"
+#include "base/yaml.h"
+#include "lora/base_model.h"
+
+namespace dynamod::install {
+namespace {
+
+using ::testing::ElementsAre;
+using ::testing::HasSubstr;
+
+InjectOptions options() {
+  return {.base_model = "org/base", .image = "dynamod:1"};
+}
+
+std::string workload(std::string_view containers, std::string_view kind = "Deployment") {
+  return fmt::format(R"(
+apiVersion: apps/v1
+kind: {}
+metadata: {{name: llm}}
+spec:
+  selector: {{matchLabels: {{app: llm}}}}
+  template:
+    metadata: {{labels: {{app: llm}}}}
+    spec:
+      volumes: [{{name: shm, emptyDir: {{}}}}]
+      containers: [{}]
+)",
+                     kind, containers);
+}
+
+constexpr std::string_view kVllm =
+    "{name: server, image: 'vllm/vllm-openai:v1', args: [org/base, --port, '8001']}";
+
+json::object pod_of(const Result<Injected>& injected) {
+  EXPECT_TRUE(injected) << injected.error().message;
+  return object_at(decode_yaml(injected->yaml)->as_object(), "spec.template");
+}
+
+std::string error_of(std::string_view yaml, const InjectOptions& given = options()) {
+  const auto injected = inject_agent(yaml, given);
+  return injected ? "no error" : injected.error().message;
+}
+
+TEST(Inject, AddsTheAgentTheLabelAndWhatTheEngineNeeds) {
+  for (const char* kind : {"Deployment", "StatefulSet"}) {
+    const json::object pod = pod_of(inject_agent(
+        workload(fmt::format("{{name: main, image: envoy}}, {}", kVllm), kind), options()));
+    const json::array& containers = array_at(pod, "spec.containers");
+    ASSERT_EQ(containers.size(), 3U);
+    EXPECT_EQ(encode_json(containers[0]), R"({"name":"main","image":"envoy"})");
+    EXPECT_EQ(string_at(containers[1], "name"), "server");
+    EXPECT_THAT(
+        texts_in(containers[1].as_object(), "args"),
+        ElementsAre("org/base", "--port", "8001", "--enable-lora", "--max-lora-rank", "16"));
+    EXPECT_EQ(string_at(containers[1], "env[0].name"), "VLLM_ALLOW_RUNTIME_LORA_UPDATING");
+    EXPECT_EQ(string_at(containers[2], "image"), "dynamod:1");
+    EXPECT_THAT(texts_in(containers[2].as_object(), "args"),
+                ElementsAre("agent", "--engine=vllm", "--engine-port=8001", "--base-model=org/base",
+                            "--max-lora-rank=16", "--cache-dir=/dynamod/adapters"));
+    EXPECT_EQ(array_at(pod, "spec.volumes").size(), 2U);
+    EXPECT_EQ(text_in(object_at(pod, "metadata.labels"), "app"), "llm");
+    EXPECT_EQ(text_in(object_at(pod, "metadata.labels"), lora::kBaseModelHashLabel),
+              lora::base_model_hash("org/base"));
+    EXPECT_EQ(text_in(object_at(pod, "metadata.annotations"), lora::kBaseModelAnnotation),
+              "org/base");
+  }
+}
+
+TEST(Inject, GivesTheAgentWhatPodSecurityAndQuotasAskFor) {
+  const json::value pod = pod_of(inject_agent(
+      workload("{name: e, image: vllm, resources: {limits: {memory: 9Gi}, requests: {cpu: 1}}, "
+               "securityContext: {runAsUser: 7, privileged: true}}"),
+      options()));
+  EXPECT_EQ(encode_json(*find_json(pod, "spec.containers[1].securityContext")),
+            R"({"allowPrivilegeEscalation":false,"capabilities":{"drop":["ALL"]},"runAsUser":7})");
+  EXPECT_EQ(encode_json(*find_json(pod, "spec.containers[1].resources")),
+            R"({"requests":{"cpu":"10m","memory":"64Mi"},"limits":{"memory":"512Mi"}})");
+}
+
+TEST(Inject, ChangesNothingTheSecondTime) {
+  const auto first = inject_agent(workload(kVllm), options());
+  const auto second = inject_agent(first->yaml, options());
+  ASSERT_TRUE(second);
+  EXPECT_EQ(second->yaml, first->yaml);
+  EXPECT_THAT(second->notes, ElementsAre("Deployment llm: already has the agent"));
+  EXPECT_THAT(error_of(first->yaml, {.base_model = "other"}), HasSubstr("already injected"));
+}
+
+TEST(Inject, PassesOtherDocumentsThroughAndLooksIntoLists) {
+  const std::string redis = workload("{name: cache, image: redis}");
+  const std::string list =
+      encode_json(json::object{{"kind", "List"}, {"items", {*decode_yaml(workload(kVllm)), 7}}});
+  const auto injected = inject_agent(redis + "---\n" + list, options());
+  ASSERT_TRUE(injected);
+  const auto documents = decode_yaml_stream(injected->yaml);
+  ASSERT_EQ(documents->size(), 2U);
+  EXPECT_TRUE(equal_json(documents->at(0), *decode_yaml(redis)));
+  EXPECT_EQ(string_at(documents->at(1), "items[0].spec.template.spec.containers[1].name"),
+            "dynamod-agent");
+}
+
+TEST(Inject, SaysWhichFlagsAShellCommandNeeds) {
+  const auto injected = inject_agent(
+      workload("{name: e, command: [sh, -c], args: ['python3 -m sglang.launch_server']}"),
+      options());
+  ASSERT_TRUE(injected);
+  EXPECT_THAT(injected->notes, ElementsAre(HasSubstr("write --host 0.0.0.0 --enable-lora")));
+}
+
+TEST(Inject, TakesTheEngineAndItsContainerFromTheUser) {
+  const std::string yaml = workload("{name: a, image: ours}, {name: b, image: ours}");
+  EXPECT_THAT(error_of(yaml), HasSubstr("add --engine vllm or sglang"));
+  EXPECT_THAT(error_of(yaml, {.base_model = "m", .engine = "sglang"}), HasSubstr("--container"));
+  const json::value pod =
+      pod_of(inject_agent(yaml, {.base_model = "m", .container = "b", .engine = "sglang"}));
+  EXPECT_EQ(string_at(pod, "spec.containers[1].args[0]"), "--host");
+  EXPECT_EQ(string_at(pod, "spec.containers[2].args[1]"), "--engine=sglang");
+}
+
+TEST(Inject, RefusesWhatCannotWork) {
+  EXPECT_THAT(error_of(""), HasSubstr("no Deployment or StatefulSet"));
+  EXPECT_THAT(error_of("a: [b"), HasSubstr("line"));
+  EXPECT_THAT(error_of(workload(kVllm), {}), HasSubstr("--base-model is empty"));
+  EXPECT_THAT(error_of(workload("{name: e, command: [python3, -m, dynamo.vllm]}")),
+              HasSubstr("Deployment llm: it runs Dynamo's own worker"));
+  EXPECT_THAT(error_of(workload("{name: e, image: vllm, ports: [{containerPort: 9090}]}")),
+              HasSubstr("container e has port 9090"));
+}
+
+}  // namespace
+}  // namespace dynamod::install

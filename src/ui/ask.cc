@@ -1,0 +1,99 @@
+// One streamed chat completion.
+#include "ui/ask.h"
+
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "base/utf8.h"
+#include "base/with_timeout.h"
+#include "ui/chat_stream.h"
+#include "ui/terminal_text.h"
+
+namespace dynamod::ui {
+
+namespace {
+
+http::Request chat_request(const Url& peer, const std::string& model, const Question& question) {
+  // People write a server's URL with and without /v1.
+  std::string prefix = peer.target;
+  if (prefix.ends_with('/')) prefix.pop_back();
+  if (!prefix.ends_with("/v1")) prefix += "/v1";
+  const json::object message{{"role", "user"}, {"content", replace_invalid_utf8(question.prompt)}};
+  const json::object body{{"model", replace_invalid_utf8(model)},
+                          {"messages", json::array{message}},
+                          {"max_tokens", question.max_tokens},
+                          {"temperature", question.temperature},
+                          {"stream", true}};
+  return {.method = "POST",
+          .target = prefix + "/chat/completions",
+          .headers = {{"Content-Type", "application/json"}},
+          .body = http::text_body(encode_json(body))};
+}
+
+Async<std::string> read_whole(Clock& clock, Duration limit, http::Response response) {
+  return with_timeout(clock, limit, "the answer",
+                      http::read_all(std::move(response.body), kChatEventBytesMax));
+}
+
+// A successful answer, with its body still to be read.
+Async<http::Response> start_answer(http::Transport& transport, Clock& clock, Url peer,
+                                   http::Request request, Duration limit) {
+  const http::SendOptions options{.head_limit = limit};
+  CO_TRY(http::Response response, co_await transport.send(peer, std::move(request), options));
+  const int status = response.status;
+  if (status == 200) co_return response;
+  const auto body = co_await read_whole(clock, limit, std::move(response));
+  Error::Kind kind = Error::Kind::kInvalid;
+  if (status == 404) kind = Error::Kind::kNotFound;
+  if (status == 503) kind = Error::Kind::kUnavailable;
+  co_return fail(kind, fmt::format("HTTP {}: {}", status, refusal_text(body.value_or(""))));
+}
+
+Async<std::string> read_answer(Clock& clock, Duration limit, http::Response response,
+                               AnswerSink sink) {
+  ChatStream chat;
+  if (!response.headers.get("Content-Type").contains("text/event-stream")) {
+    CO_TRY(const std::string document, co_await read_whole(clock, limit, std::move(response)));
+    CO_TRY(const std::string text, chat.put_document(document));
+    if (text.empty() && !chat.finished())
+      co_return fail(Error::Kind::kInternal, "not a chat completion: " + refusal_text(document));
+    CO_CHECK(sink(terminal_text(text)));
+    co_return chat.finish_reason();
+  }
+  while (response.body) {
+    CO_TRY(const auto bytes,
+           co_await with_timeout(clock, limit, "the answer", response.body->next()));
+    if (!bytes) break;
+    CO_TRY(const std::string text, chat.put(*bytes));
+    if (!text.empty()) CO_CHECK(sink(terminal_text(text)));
+  }
+  if (chat.finished()) co_return chat.finish_reason();
+  co_return fail(Error::Kind::kMayHaveArrived, "the answer ended before it was complete");
+}
+
+}  // namespace
+
+Async<std::string> ask(http::Transport& transport, Clock& clock, ModelRoutes routes,
+                       Question question, AnswerSink sink) {
+  DYN_ASSERT(!routes.peers.empty());
+  const Duration limit = question.silence_limit;
+  Error last;
+  for (const Url& peer : routes.peers) {
+    const std::string what = fmt::format("ask {} at {}", routes.model, peer.host);
+    http::Request request = chat_request(peer, routes.model, question);
+    auto response = co_await start_answer(transport, clock, peer, std::move(request), limit);
+    if (response) {
+      auto finished = co_await read_answer(clock, limit, *std::move(response), std::move(sink));
+      if (!finished) co_return std::unexpected(std::move(finished).error().within(what));
+      co_return finished;
+    }
+    last = std::move(response).error().within(what);
+    if (last.kind != Error::Kind::kNotFound && last.kind != Error::Kind::kUnavailable) break;
+  }
+  if (last.kind == Error::Kind::kNotFound && !routes.hint.empty())
+    last.message += "\n" + routes.hint;
+  co_return std::unexpected(std::move(last));
+}
+
+}  // namespace dynamod::ui

@@ -1,0 +1,30 @@
+// Sends one prompt to a model and passes on the answer as it arrives.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <string>
+
+#include "base/clock.h"
+#include "http/transport.h"
+#include "ui/model_routes.h"
+
+namespace dynamod::ui {
+
+struct Question {
+  std::string prompt = {};
+  std::int32_t max_tokens = 256;
+  double temperature = 0;  // greedy, so that a difference between answers comes from the weights
+  Duration silence_limit = std::chrono::minutes(5);  // before the first piece, and between two
+};
+
+// Receives each piece of the answer, escaped for a terminal. An error ends the answer.
+using AnswerSink = std::function<Result<>(const std::string& text)>;
+
+// Tries the peers in order until one knows the model, and returns the finish reason. A request that
+// may have reached a model is never sent again. Error kNotFound if no peer knows the model,
+// kUnavailable if the last one could not be reached or is not ready.
+[[nodiscard]] Async<std::string> ask(http::Transport& transport, Clock& clock, ModelRoutes routes,
+                                     Question question, AnswerSink sink);
+
+}  // namespace dynamod::ui

@@ -1,0 +1,155 @@
+// From a model's name to its base model, its workers, and their frontends.
+#include "ui/model_routes.h"
+
+#include <algorithm>
+#include <charconv>
+#include <optional>
+#include <set>
+
+#include <fmt/format.h>
+
+#include "kinds/names.h"
+
+namespace dynamod::ui {
+
+namespace {
+
+constexpr std::uint16_t kHttpPort = 8000;  // of Dynamo's frontend and of vLLM
+constexpr std::uint16_t kSglangPort = 30000;
+constexpr std::uint16_t kAgentPort = 9090;  // where the mock engine answers
+constexpr std::size_t kPeersMax = 8;        // each attempt costs a connection to the API server
+
+bool serves(const kube::Pod& pod) {
+  return kube::is_ready(pod) && !kube::terminating(pod);
+}
+
+Url peer_of(const kube::Pod& pod, std::uint16_t port) {
+  return {.scheme = "http", .host = pod.metadata.name, .port = port, .target = "/"};
+}
+
+std::uint16_t frontend_port(const kube::Pod& pod) {
+  for (const kube::Container& container : pod.spec.containers) {
+    const auto port = std::ranges::find(container.ports, "http", &kube::ContainerPort::name);
+    if (port != container.ports.end()) return static_cast<std::uint16_t>(port->container_port);
+  }
+  return kHttpPort;
+}
+
+// Of "--flag value" and "--flag=value"; "" if it is absent.
+std::string flag_value(const std::vector<std::string>& words, const std::string& flag) {
+  for (std::size_t i = 0; i < words.size(); ++i) {
+    if (words[i] == flag && i + 1 < words.size()) return words[i + 1];
+    if (words[i].starts_with(flag + "=")) return words[i].substr(flag.size() + 1);
+  }
+  return "";
+}
+
+// The agent's flags say where its engine listens. Nothing for a pod that needs a frontend.
+std::optional<std::uint16_t> plain_engine_port(const kube::Pod& pod) {
+  for (const kube::Container& container : pod.spec.containers) {
+    std::vector<std::string> words = container.command;
+    words.insert(words.end(), container.args.begin(), container.args.end());
+    if (std::ranges::find(words, "agent") == words.end()) continue;
+    const std::string engine = flag_value(words, "--engine");
+    if (engine == "mock") return kAgentPort;
+    if (engine != "vllm" && engine != "sglang") continue;
+    if (const auto url = parse_url(flag_value(words, "--engine-url"))) return url->port;
+    const std::string text = flag_value(words, "--engine-port");
+    std::uint16_t port = 0;
+    std::from_chars(text.data(), text.data() + text.size(), port);
+    if (port != 0) return port;
+    return engine == "vllm" ? kHttpPort : kSglangPort;
+  }
+  return std::nullopt;
+}
+
+std::string hint_for(const NamedModel& model) {
+  if (model.adapter == nullptr)
+    return "`kubectl get dynamomodel -o wide` lists the adapters and their base models";
+  const auto& conditions = model.adapter->status.conditions;
+  const auto ready =
+      std::ranges::find(conditions, kinds::kEndpointsReadyCondition, &kube::Condition::type);
+  const std::string state =
+      ready == conditions.end() ? "has no status yet" : "says: " + std::string(ready->message);
+  return fmt::format("DynamoModel {} {}", model.adapter->metadata.name, state);
+}
+
+std::string why_no_peer(const NamedModel& model, const std::vector<kube::Pod>& workers,
+                        const std::vector<const kube::Pod*>& frontends) {
+  if (!frontends.empty()) {
+    return fmt::format("frontend {} is not ready: {}", frontends.front()->metadata.name,
+                       kube::unready_text(*frontends.front()));
+  }
+  if (workers.empty()) return "no pod serves base model " + model.base;
+  if (std::ranges::none_of(workers, serves)) {
+    return fmt::format("worker {} is not ready: {}", workers.front().metadata.name,
+                       kube::unready_text(workers.front()));
+  }
+  if (plain_engine_port(workers.front())) return "no worker has loaded it";
+  return "its workers have no frontend; add one to the graph, or name one with --url";
+}
+
+}  // namespace
+
+NamedModel name_model(const std::string& word, const std::vector<kinds::DynamoModel>& models) {
+  // Of several objects with one modelName, the one that holds the name has ready endpoints.
+  const auto rank = [&word](const kinds::DynamoModel& model) {
+    if (model.spec.model_name == word) return model.status.ready_endpoints > 0 ? 3 : 2;
+    return model.metadata.name == word ? 1 : 0;
+  };
+  const auto best = std::ranges::max_element(models, {}, rank);
+  if (best == models.end() || rank(*best) == 0) return {.name = word, .base = word};
+  const std::string base(best->spec.base_model_name);
+  if (best->spec.model_type != kinds::ModelType::kLora) return {.name = base, .base = base};
+  return {.name = std::string(best->spec.model_name), .base = base, .adapter = &*best};
+}
+
+Result<ModelRoutes> plan_routes(const NamedModel& model, const std::vector<kube::Pod>& workers,
+                                const std::vector<kube::Pod>& frontends) {
+  std::set<std::string_view> graphs;
+  for (const kube::Pod& pod : workers)
+    graphs.insert(pod.metadata.label(kinds::kGraphDeploymentLabel));
+  std::vector<const kube::Pod*> related;
+  for (const kube::Pod& pod : frontends) {
+    if (workers.empty() || graphs.contains(pod.metadata.label(kinds::kGraphDeploymentLabel)))
+      related.push_back(&pod);
+  }
+  std::set<std::string_view> holders;
+  if (model.adapter != nullptr) {
+    for (const auto& endpoint : model.adapter->status.endpoints) {
+      if (endpoint.ready) holders.insert(endpoint.pod_name);
+    }
+  }
+
+  ModelRoutes routes{.model = model.name, .hint = hint_for(model)};
+  for (const kube::Pod* pod : related) {
+    if (serves(*pod)) routes.peers.push_back(peer_of(*pod, frontend_port(*pod)));
+  }
+  for (const kube::Pod& pod : workers) {
+    const auto port = plain_engine_port(pod);
+    const bool holds = model.adapter == nullptr || holders.contains(pod.metadata.name);
+    if (port && holds && serves(pod)) routes.peers.push_back(peer_of(pod, *port));
+  }
+  routes.peers.resize(std::min(routes.peers.size(), kPeersMax));
+  if (!routes.peers.empty()) return routes;
+  return fail(Error::Kind::kNotFound, why_no_peer(model, workers, related) + ". " + routes.hint);
+}
+
+Async<ModelRoutes> find_routes(client::KubeClient& client, std::string ns, std::string word) {
+  client::ListQuery query{.ns = ns};
+  auto models = co_await client.list<kinds::DynamoModel>(query);
+  if (!models && models.error().kind == Error::Kind::kNotFound) models.emplace();  // no CRD
+  if (!models) co_return std::unexpected(models.error());
+  const NamedModel model = name_model(word, *models);
+  query.label_selector =
+      fmt::format("{}={}", kinds::kBaseModelHashLabel, lora::base_model_hash(model.base));
+  CO_TRY(const auto workers, co_await client.list<kube::Pod>(query));
+  query.label_selector = fmt::format("{}=frontend", kinds::kComponentTypeLabel);
+  CO_TRY(const auto frontends, co_await client.list<kube::Pod>(query));
+  auto routes = plan_routes(model, workers, frontends);
+  if (routes) co_return routes;
+  co_return std::unexpected(
+      std::move(routes).error().within(fmt::format("model {} in namespace {}", word, ns)));
+}
+
+}  // namespace dynamod::ui

@@ -1,0 +1,42 @@
+// Which pods of a namespace answer requests for a model.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "base/url.h"
+#include "client/kube_client.h"
+#include "kinds/dynamo_model.h"
+#include "kube/pod.h"
+
+namespace dynamod::ui {
+
+// What the name that a user typed refers to.
+struct NamedModel {
+  std::string name = {};  // as clients send it
+  std::string base = {};
+  const kinds::DynamoModel* adapter = nullptr;  // in the list that was searched; null for a base
+};
+
+// `word` is a DynamoModel's spec.modelName, else its object name, else the name of a base model.
+[[nodiscard]] NamedModel name_model(const std::string& word,
+                                    const std::vector<kinds::DynamoModel>& models);
+
+struct ModelRoutes {
+  std::string model = {};
+  std::vector<Url> peers = {};  // never empty; the host is a pod's name. To be tried in order
+  std::string hint = {};        // what to add if no peer knows the model
+};
+
+// The ready frontends of the graphs that `workers` (the pods of the base model) belong to, then
+// the plain engines that hold the model. Without workers, every ready frontend: a graph need not
+// declare its model. Error kNotFound says why there is no pod to ask.
+[[nodiscard]] Result<ModelRoutes> plan_routes(const NamedModel& model,
+                                              const std::vector<kube::Pod>& workers,
+                                              const std::vector<kube::Pod>& frontends);
+
+// Reads the namespace and applies both functions.
+[[nodiscard]] Async<ModelRoutes> find_routes(client::KubeClient& client, std::string ns,
+                                             std::string word);
+
+}  // namespace dynamod::ui

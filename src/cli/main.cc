@@ -17,12 +17,14 @@
 #include "cli/check_command.h"
 #include "cli/command_help.h"
 #include "cli/console.h"
+#include "cli/demo_command.h"
 #include "cli/envtest_command.h"
 #include "cli/inject_command.h"
 #include "cli/manifests_command.h"
 #include "cli/mock_frontend_command.h"
 #include "cli/node_command.h"
 #include "cli/operator_command.h"
+#include "cli/runtime_command.h"
 #include "cli/status_command.h"
 #include "cli/uninstall_command.h"
 #include "cli/up_command.h"
@@ -68,14 +70,18 @@ void add_commands(Commands& commands, const Env& env) {
   const auto with_env = [&env](auto act) {
     return [&env, act](auto&... arguments) { return act(arguments..., env); };
   };
+  commands.add<DemoFlags>("demo", "start here: run a small language model with two adapters",
+                          with_env(add_demo_flags), with_env(run_demo));
   commands.add<AskFlags>("ask", "send a prompt to a model or an adapter and print the answer",
                          add_ask_flags, with_env(run_ask));
-  commands.add<UpOptions>("up",
-                          "run it all on this machine: a Kubernetes API, a node and the operator",
-                          with_env(add_up_flags), with_env(run_up));
+  commands.add<UpOptions>(
+      "up", "run it all on this machine: a Kubernetes API, a node and the operator",
+      with_env(add_up_flags), [&env](const UpOptions& options) { return run_up(options, env); });
   commands.add<std::string>("down", "end a `dynamod up`", with_env(add_data_dir_flag), run_down);
   commands.add<std::string>("status", "show what a `dynamod up` runs", with_env(add_data_dir_flag),
                             with_env(run_status));
+  commands.add<RuntimeFlags>("runtime", "manage the engines that `dynamod up` runs",
+                             add_runtime_flags, with_env(run_runtime));
   commands.add<OperatorOptions>("operator", "run the controllers against a cluster",
                                 add_operator_flags, with_env(run_operator));
   commands.add<AgentFlags>(

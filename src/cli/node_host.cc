@@ -51,22 +51,6 @@ std::string pod_network_of(const std::string& folder) {
   return "127." + std::to_string(16 + static_cast<std::uint8_t>(sha256(folder)[0]) % 200);
 }
 
-std::int64_t count_gpus(const Folders& folders) {
-  const auto devices = folders.list("/dev").value_or(std::vector<std::string>());
-  return std::ranges::count_if(devices, [](const std::string& name) {
-    return name.starts_with("nvidia") && name.size() > 6 &&
-           std::ranges::all_of(name.substr(6),
-                               [](unsigned char c) { return std::isdigit(c) != 0; });
-  });
-}
-
-// Pods that run dynamod itself find the program that runs them.
-node::ImageMapping own_image() {
-  std::error_code code;
-  const auto program = std::filesystem::read_symlink(kThisProgram, code);
-  return {.pattern = "dynamod*", .path = {program.parent_path()}, .entrypoint = {program}};
-}
-
 // Folders of an image map may be written from where the map is. One that is misspelt would only
 // show as programs that are not found.
 Result<> resolve_paths(node::ImageMapping& image, const std::filesystem::path& folder,
@@ -109,6 +93,22 @@ http::CurlOptions probe_options() {
 }
 
 }  // namespace
+
+std::int64_t count_gpus(const Folders& folders) {
+  const auto devices = folders.list("/dev").value_or(std::vector<std::string>());
+  return std::ranges::count_if(devices, [](const std::string& name) {
+    return name.starts_with("nvidia") && name.size() > 6 &&
+           std::ranges::all_of(name.substr(6),
+                               [](unsigned char c) { return std::isdigit(c) != 0; });
+  });
+}
+
+// Pods that run dynamod itself find the program that runs them.
+node::ImageMapping own_image() {
+  std::error_code code;
+  const auto program = std::filesystem::read_symlink(kThisProgram, code);
+  return {.pattern = "dynamod*", .path = {program.parent_path()}, .entrypoint = {program}};
+}
 
 NodeHost::NodeHost(ProcessDoors& doors, Offload& offload, client::KubeClient& client,
                    const Env& env)
@@ -170,7 +170,10 @@ Async<node::NodeOptions> NodeHost::look_at_machine(NodeFlags flags, ApiPlace api
       co_return std::unexpected(std::move(images).error().within("--image-map " + flags.image_map));
     options.images = *std::move(images);
   }
+  options.images.insert(options.images.end(), flags.images.begin(), flags.images.end());
   options.images.push_back(own_image());
+  options.images.push_back(own_image());
+  options.images.back().pattern = "*/dynamod:*";  // as it is named in a registry
   options.machine_variables = env_.all();
   for (const std::string& folder : own_image().path)
     options.machine_variables["PATH"] += ":" + folder;
@@ -185,17 +188,19 @@ Async<node::NodeOptions> NodeHost::look_at_machine(NodeFlags flags, ApiPlace api
   options.api_authorities_pem = std::move(api.authorities_pem);
   options.pod_network =
       flags.pod_network.empty() ? pod_network_of(flags.folder) : flags.pod_network;
-  CO_TRY(options.mounts, co_await check_mounts(flags.folder + "/check"));
+  CO_TRY(options.mounts,
+         co_await check_mounts(*processes_, *folders_, env_, flags.folder + "/check"));
   co_return options;
 }
 
-Async<node::MountSupport> NodeHost::check_mounts(std::string folder) {
-  CO_CHECK(folders_->make(folder));
+Async<node::MountSupport> check_mounts(Processes& processes, Folders& folders, const Env& env,
+                                       std::string folder) {
+  CO_CHECK(folders.make(folder));
   Command command{.arguments = {std::string(kThisProgram), std::string(shim::kPodShimCommand),
                                 "--check", folder},
-                  .environment = env_.all(),
+                  .environment = env.all(),
                   .limit = kCheckLimit};
-  const auto exited = co_await processes_->run(std::move(command));
+  const auto exited = co_await processes.run(std::move(command));
   if (!exited) co_return node::MountSupport{false, exited.error().message};
   co_return node::MountSupport{exited->code == 0, exited->errors};
 }

@@ -18,10 +18,11 @@
 namespace dynamod::cli {
 
 struct NodeFlags {
-  std::string name = {};         // empty: the host name
-  std::string folder = {};       // for pods, logs, volumes
-  std::string image_map = {};    // a file; empty: no image has an environment
-  int gpus = -1;                 // those found
+  std::string name = {};                        // empty: the host name
+  std::string folder = {};                      // for pods, logs, volumes
+  std::string image_map = {};                   // a file; empty: no image has an environment
+  std::vector<node::ImageMapping> images = {};  // after those of the file
+  int gpus = -1;                                // those found
   std::string pod_network = {};  // "10.1": of pods' addresses; empty: a part of 127.0.0.0/8
 };
 
@@ -31,6 +32,13 @@ struct ApiPlace {
   std::uint16_t port = 0;
   std::string authorities_pem = {};
 };
+
+[[nodiscard]] std::int64_t count_gpus(const Folders& folders);
+// The mapping of dynamod's own image to this program.
+[[nodiscard]] node::ImageMapping own_image();
+// Tries to give a process a mount namespace of its own, in the scratch directory `folder`.
+[[nodiscard]] Async<node::MountSupport> check_mounts(Processes& processes, Folders& folders,
+                                                     const Env& env, std::string folder);
 
 class NodeHost {
  public:
@@ -49,7 +57,6 @@ class NodeHost {
 
  private:
   Async<node::NodeOptions> look_at_machine(NodeFlags flags, ApiPlace api);
-  Async<node::MountSupport> check_mounts(std::string folder);
 
   ProcessDoors& doors_;
   Offload& offload_;

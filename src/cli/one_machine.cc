@@ -79,6 +79,7 @@ Async<> OneMachine::start_node(const client::ClusterAccess* access) {
   node_ = std::make_unique<NodeHost>(doors_, *doors_.offload, *client_, doors_.env);
   NodeFlags node_flags{.folder = options_.data_dir + "/node",
                        .image_map = options_.image_map,
+                       .images = options_.images,
                        .gpus = options_.gpus};
   ApiPlace api{access->server.host, access->server.port, access->certificate_authority_pem};
   CO_CHECK(co_await node_->start(std::move(node_flags), std::move(api)));

@@ -20,7 +20,9 @@
 #include "cli/one_machine.h"
 #include "cli/operator_mirror.h"
 #include "cli/running_file.h"
+#include "cli/runtime_tools.h"
 #include "cli/tables.h"
+#include "cli/up_guide.h"
 #include "cli/up_view.h"
 #include "cli/version.h"
 #include "cli/view_text.h"
@@ -35,10 +37,11 @@ constexpr Duration kTellPeriod = std::chrono::milliseconds(50);  // what lasted 
 
 class UpProcess {
  public:
-  UpProcess(MachineDoors& doors, const UpOptions& options, Background& background)
+  UpProcess(MachineDoors& doors, const UpOptions& options, Background& background, UpGuide* guide)
       : doors_(doors),
         options_(options),
         background_(background),
+        guide_(guide),
         own_namespace_(kDefaultNamespace),
         machine_(doors, options),
         tasks_(doors.executor) {}
@@ -58,6 +61,7 @@ class UpProcess {
     }
     if (watch_) co_await watch_->stop();
     co_await machine_.stop();
+    if (guide_ != nullptr) co_await guide_->stop();
     co_return ended;
   }
 
@@ -66,6 +70,7 @@ class UpProcess {
 
   Async<> start() {
     CO_TRY(std::vector<Manifest> manifests, read_all_manifests());
+    if (guide_ != nullptr) CO_CHECK(guide_->start(doors_));
     CO_CHECK(co_await machine_.start());
     CO_CHECK(write_running_file(*doors_.files, running_file(options_.data_dir)));
     const runtime::InformerServices services{doors_.executor, *doors_.clock,  doors_.rng,
@@ -128,6 +133,9 @@ class UpProcess {
       if (doors_.stop->received()) co_return Result<>();
       if (!ready) co_return std::unexpected(explain(ready.error()));
       CO_CHECK(co_await show_tables());
+      CO_CHECK(co_await run_guide());
+      if (doors_.stop->received()) co_return Result<>();
+      if (guide_ != nullptr && options_.detach) say(next_steps());
       if (options_.exit_when_ready) co_return Result<>();
       const std::string folder = " --data-dir " + options_.data_dir;
       say("it goes on in the background; to see and to end it:\n  dynamod status" + folder +
@@ -150,6 +158,7 @@ class UpProcess {
 
   Async<> wait_for_stop() {
     co_await doors_.stop->wait();
+    stopping_->interrupt();
     changed_.notify_all();
     co_return Result<>();
   }
@@ -173,10 +182,26 @@ class UpProcess {
     const Result<> ready = co_await all_ready();
     if (!ready || doors_.stop->received()) co_return Result<>();  // the view says what failed
     CO_CHECK(co_await show_tables());
-    say("in another terminal:\n  export KUBECONFIG=" + machine_.plane().kubeconfig() +
-        "\n  kubectl get dynamomodel,pods\n  kubectl logs "
-        "deployment/dynamo-operator-controller-manager\nCtrl-C stops everything\n");
+    const Result<> guided = co_await run_guide();
+    if (!guided) say("error: " + guided.error().message + "\n");
+    say(next_steps() + "Ctrl-C stops everything\n");
     co_return Result<>();
+  }
+
+  [[nodiscard]] std::string next_steps() const {
+    return "in another terminal:\n  export KUBECONFIG=" + machine_.plane().kubeconfig() + "\n" +
+           (guide_ != nullptr ? guide_->next_steps()
+                              : "  kubectl get dynamomodel,pods\n  kubectl logs "
+                                "deployment/dynamo-operator-controller-manager\n");
+  }
+
+  // A stop signal interrupts it.
+  Async<> run_guide() {
+    if (guide_ == nullptr) co_return Result<>();
+    const UpGuide::Say print = [this](const std::string& line) { say(line); };
+    const auto guided =
+        co_await interruptible<void>(stopping_, guide_->when_ready(machine_, print));
+    co_return guided.value_or(Result<>());
   }
 
   Async<> show_tables() {
@@ -204,31 +229,51 @@ class UpProcess {
   MachineDoors& doors_;
   const UpOptions& options_;
   Background& background_;
+  UpGuide* guide_;
   std::string own_namespace_;
   OneMachine machine_;
   std::unique_ptr<ObjectWatch> watch_;
   std::unique_ptr<UpView> view_;
   std::set<ObjectWatch::Key> wanted_;
   Broadcast changed_;  // an object, or the stop signal
+  std::shared_ptr<Interruption> stopping_ = std::make_shared<Interruption>();
   TaskGroup tasks_;
 };
 
+// Installed runtimes stand in for their images; one for CPUs also stands in for GPUs.
+void add_runtimes(UpOptions& options, const Env& env) {
+  const auto files = make_real_files();
+  const auto folders = make_real_folders();
+  const local::RuntimeStore store = open_runtime_store(*files, *folders, env);
+  const local::Hardware hardware = find_hardware(*folders);
+  std::ranges::move(local::runtime_images(store, env, hardware),
+                    std::back_inserter(options.images));
+  const auto vllm = store.find(local::kVllmRuntime);
+  if (options.gpus < 0 && hardware.gpus == 0 && vllm && vllm->device == local::Device::kCpu)
+    options.gpus = local::kVirtualGpus;
+}
+
 }  // namespace
 
-Result<> run_up(UpOptions options, const Env& env) {
+Result<> check_not_running(const std::string& data_dir) {
+  const auto running = find_running(*make_real_files(), running_file(data_dir));
+  if (!running) return {};
+  return fail(Error::Kind::kAlreadyExists,
+              fmt::format("it runs already, as process {} on {}: `kubectl apply -f` gives it more "
+                          "to do, `dynamod status` shows it, `dynamod down` ends it",
+                          running->pid, data_dir));
+}
+
+Result<> run_up(UpOptions options, const Env& env, UpGuide* guide) {
   options.data_dir = std::filesystem::absolute(options.data_dir);  // pods have folders of their own
   CHECK_OK(make_data_folder(options.data_dir));
-  if (const auto running = find_running(*make_real_files(), running_file(options.data_dir)))
-    return fail(
-        Error::Kind::kUnavailable,
-        fmt::format("it runs already, as process {} on {}: `kubectl apply -f` gives it more "
-                    "to do, `dynamod status` shows it, `dynamod down` ends it",
-                    running->pid, options.data_dir));
+  CHECK_OK(check_not_running(options.data_dir));
+  add_runtimes(options, env);
   TRY(Background background, options.detach ? Background::begin() : Background::none());
   if (background.is_parent()) return background.wait();
   TRY(Log::Sink sink, file_log_sink(log_file(options.data_dir)));
   MachineDoors doors(options.log_level, std::move(sink), env);
-  UpProcess process(doors, options, background);
+  UpProcess process(doors, options, background, guide);
   return run_to_end(doors, process.run());
 }
 

@@ -7,7 +7,13 @@
 
 namespace dynamod::cli {
 
+class UpGuide;
+
 // Until it is told to stop (its pods end with it), or until all is ready if the options say so.
-[[nodiscard]] Result<> run_up(UpOptions options, const Env& env);
+// `guide` may be null.
+[[nodiscard]] Result<> run_up(UpOptions options, const Env& env, UpGuide* guide = nullptr);
+
+// Error kAlreadyExists if a `dynamod up` runs on the directory.
+[[nodiscard]] Result<> check_not_running(const std::string& data_dir);
 
 }  // namespace dynamod::cli

@@ -8,6 +8,7 @@
 
 #include "base/env.h"
 #include "base/log.h"
+#include "node/image_map.h"
 
 namespace CLI {
 class App;
@@ -18,9 +19,10 @@ namespace dynamod::cli {
 struct UpOptions {
   std::string data_dir;  // default_data_dir()
   std::uint16_t port = 6443;
-  std::vector<std::string> manifests;  // files and folders
-  std::string image_map;               // file; "" for none
-  int gpus = -1;                       // -1: those found
+  std::vector<std::string> manifests;      // files and folders
+  std::string image_map;                   // file; "" for none
+  std::vector<node::ImageMapping> images;  // after those of the file; no flag sets them
+  int gpus = -1;                           // -1: those found
   bool merge_kubeconfig = false;
   bool detach = false;
   bool exit_when_ready = false;

@@ -97,6 +97,15 @@ const ImageMapping* find_mapping(const std::vector<ImageMapping>& mappings,
   return nullptr;
 }
 
+const ImageMapping* find_mapping(const std::vector<ImageMapping>& mappings, std::string_view image,
+                                 const Files& files) {
+  for (const ImageMapping& mapping : mappings) {
+    if (!matches(mapping.pattern, image)) continue;
+    if (mapping.required_file.empty() || files.exists(mapping.required_file)) return &mapping;
+  }
+  return nullptr;
+}
+
 std::map<std::string, std::string> image_variables(
     const ImageMapping* mapping, const std::map<std::string, std::string>& machine) {
   std::map<std::string, std::string> variables{{"PATH", std::string(kDefaultPath)}};

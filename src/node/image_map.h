@@ -7,6 +7,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/files.h"
 #include "base/result.h"
 
 namespace dynamod::node {
@@ -19,6 +20,9 @@ struct ImageMapping {
   // What the image has at a path, and where this machine has it.
   std::map<std::string, std::string> folders = {};
   std::vector<std::string> entrypoint = {};  // what the image runs when the container says nothing
+  // If set, the mapping applies only while this file exists, and `install_command` creates it.
+  std::string required_file = {};
+  std::string install_command = {};
 };
 
 // Of a YAML or JSON document:
@@ -32,6 +36,10 @@ struct ImageMapping {
 // The first whose pattern is the image, or null.
 [[nodiscard]] const ImageMapping* find_mapping(const std::vector<ImageMapping>& mappings,
                                                std::string_view image);
+
+// The same among those whose required file exists.
+[[nodiscard]] const ImageMapping* find_mapping(const std::vector<ImageMapping>& mappings,
+                                               std::string_view image, const Files& files);
 
 // What the image itself would give: PATH, HOME and the mapping's variables. `machine` are the
 // node's own variables; only what programs need to find their files is taken from them.

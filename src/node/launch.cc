@@ -84,7 +84,7 @@ Task<Launch> Launcher::prepare(LaunchInput input) {
   auto variables = container_variables(*input.pod, container, *sources, place_, given);
   if (!variables) co_return refused("CreateContainerConfigError", variables.error().message);
   separate_ports(*variables, place_.pod_ip);
-  const ImageMapping* mapping = find_mapping(options_.images, container.image);
+  const ImageMapping* mapping = find_mapping(options_.images, container.image, services_.files);
   auto line = command_line(container, mapping, *variables);
   if (!line) co_return refused("CreateContainerError", line.error().message);
   auto mounts = volumes_.mounts(*input.pod, container, *variables);
@@ -142,8 +142,8 @@ Async<ConfigSources> Launcher::fetch_sources(std::string ns, ConfigNames names) 
 // Dynamo's runtimes bind to all addresses unless told where: pods of one machine must not.
 Variables Launcher::given_variables(const PodObject& pod, const ContainerSpec& container,
                                     const std::string& gpus) const {
-  Variables variables =
-      image_variables(find_mapping(options_.images, container.image), options_.machine_variables);
+  Variables variables = image_variables(
+      find_mapping(options_.images, container.image, services_.files), options_.machine_variables);
   const std::string port = std::to_string(options_.api_port);
   const std::string address = "tcp://" + join_host_port(options_.api_host, options_.api_port);
   variables["HOSTNAME"] = pod.metadata.name;

@@ -62,6 +62,7 @@ Async<> PodWorker::try_start(std::size_t index) {
   const std::string owner = pod_->metadata.uid + "/" + spec.name;
   CO_TRY(std::string gpus, shared_.gpus.take(owner, wanted_gpus(spec)));
   if (!gpus.empty()) CO_CHECK(services_.folders.fill(folder_ + "/gpus." + spec.name, gpus));
+  if (!state.run && state.waiting_message.empty()) report_missing_runtime(spec);
   LaunchInput input{.pod = pod_,
                     .container = index,
                     .attempt = state.run ? state.run->attempt + 1 : 0,
@@ -171,9 +172,22 @@ Async<> PodWorker::run_post_start(std::size_t index) {
   co_return Result<>{};
 }
 
+// Comes before the start, which may fail for lack of the runtime.
+void PodWorker::report_missing_runtime(const ContainerSpec& container) {
+  const std::vector<ImageMapping>& images = shared_.options.images;
+  const ImageMapping* missing = find_mapping(images, container.image);
+  if (missing == nullptr || find_mapping(images, container.image, services_.files) != nullptr)
+    return;
+  tell(Tone::kWarning, "RuntimeNotInstalled",
+       fmt::format(
+           "Container {} needs an environment for image {}: run `{}`. Its next start uses it",
+           container.name, container.image, missing->install_command));
+}
+
 // Says what is true of an image that nobody pulls.
 void PodWorker::tell_image(const ContainerSpec& container) {
-  const ImageMapping* mapping = find_mapping(shared_.options.images, container.image);
+  const ImageMapping* mapping =
+      find_mapping(shared_.options.images, container.image, services_.files);
   if (mapping == nullptr) {
     tell(Tone::kNormal, "ImageNotPulled",
          fmt::format("Container {} runs its command on this machine as it is: images are not "

@@ -102,6 +102,7 @@ class PodWorker {
   // --- words ---
   enum class Tone : std::uint8_t { kNormal, kWarning };
   void tell(Tone tone, std::string reason, std::string note);
+  void report_missing_runtime(const ContainerSpec& container);
   void tell_image(const ContainerSpec& container);
   void fail_pod(std::string reason, std::string message);
 

@@ -3,7 +3,7 @@
 
 Everything a client of a worker sees is Dynamo's own: runtime, system server with /v1/loras, adapter download and
 cache, discovery, request plane. Only the GPU engine is a stand-in: it checks an adapter's files as an engine would,
-and answers every prompt with words chosen by a hash of the weights (harness/tiny_model.py), so that a completion
+and answers every prompt with words chosen by a hash of the weights (tiny_model.py), so that a completion
 proves which weights are loaded. The environment is that of dynamo.vllm: DYN_SYSTEM_HOST, DYN_LORA_ENABLED, AWS_* ...
 
 usage: light_worker.py MODEL_FOLDER --name NAME [--max-rank N] [--load-seconds S] [--token-seconds S]
@@ -16,10 +16,8 @@ import os
 import sys
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
-
-from dynamo import _core as core  # noqa: E402
-from harness.tiny_model import word_numbers, words  # noqa: E402
+from dynamo import _core as core
+from tiny_model import word_numbers, words
 
 # Until 1.0 these two had other names.
 register_model = getattr(core, "register_model", None) or core.register_llm

@@ -6,7 +6,7 @@
     folder/adapters/broken     weights that are no safetensors file
     folder/adapters/noconfig   weights without adapter_config.json
 
-`answer` says what the light worker (../workers/light_worker.py) writes with given weights, so a completion proves
+`answer` says what the light worker (light_worker.py) writes with given weights, so a completion proves
 which weights are loaded.
 """
 

@@ -70,6 +70,12 @@ Async<> Scheduler::bind(PodPtr pod, std::string node) {
 Async<> Scheduler::refuse(PodPtr pod, std::string message) {
   events_.record(kube::reference_to(Pod::kType, pod->metadata), EventType::kWarning,
                  "FailedScheduling", message, "Scheduling");
+  if (message.contains("Insufficient nvidia.com/gpu")) {
+    events_.record(kube::reference_to(Pod::kType, pod->metadata), EventType::kNormal, "NoFreeGpu",
+                   "To run vLLM on CPUs, run `dynamod runtime install vllm` and start `dynamod up` "
+                   "again. Its flag --gpus offers more GPUs than the machine has",
+                   "Scheduling");
+  }
   const kube::PodCondition* const known = find_condition(*pod, "PodScheduled");
   if (known != nullptr && known->status == kube::ConditionStatus::kFalse &&
       known->message == message)

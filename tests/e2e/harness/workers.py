@@ -12,7 +12,7 @@ from pathlib import Path
 
 from . import environments, tiny_model
 from .etcd import start_etcd
-from .paths import CACHE, END_TO_END
+from .paths import CACHE, END_TO_END, REPOSITORY
 from .process import Process
 
 DYNAMO_VERSIONS = ("0.9.1", "1.3.1", "1.6.1")  # the oldest form of answers, the middle one, the newest
@@ -76,7 +76,7 @@ class Fleet:
 
     def start_worker(self, address: str, *options: str, lora: bool = True) -> Process:
         """Serving on address:9090 when this returns."""
-        script = END_TO_END / "workers" / "light_worker.py"
+        script = REPOSITORY / "examples" / "dynamo" / "engine" / "light_worker.py"
         environment = {
             **self._discovery(address), **_S3_ENVIRONMENT,
             "DYN_SYSTEM_HOST": address, "DYN_SYSTEM_PORT": str(WORKER_PORT), "DYN_SYSTEM_ENABLED": "true",

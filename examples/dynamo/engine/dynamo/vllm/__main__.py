@@ -1,4 +1,4 @@
-"""Starts the end-to-end tests' worker on Dynamo's runtime, with the tiny model $DYNAMOD_TINY_MODEL under the name of --model."""
+"""Starts light_worker.py on Dynamo's runtime, with the tiny model $DYNAMOD_TINY_MODEL under the name of --model."""
 
 import argparse
 import os
@@ -7,7 +7,7 @@ import shutil
 import sys
 from pathlib import Path
 
-WORKER = Path(__file__).resolve().parents[5] / "tests" / "e2e" / "workers" / "light_worker.py"
+WORKER = Path(__file__).resolve().parents[2] / "light_worker.py"
 
 parser = argparse.ArgumentParser(prog="dynamo.vllm", allow_abbrev=False)
 parser.add_argument("--model", required=True)

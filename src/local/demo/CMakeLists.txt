@@ -1,0 +1,6 @@
+dynamod_layer(local/demo
+  USES base http node local/bundle local/runtimes
+  LIBRARIES re2::re2
+  SOURCES capacity.cc demo_store.cc model_cache.cc scenario.cc
+  TESTS capacity_test.cc demo_store_test.cc scenario_test.cc
+  TEST_USES testing)

@@ -1,0 +1,80 @@
+// The layout and the environment variables of huggingface_hub's cache.
+#include "local/demo/model_cache.h"
+
+#include <algorithm>
+#include <array>
+#include <utility>
+
+#include <fmt/format.h>
+
+namespace dynamod::local {
+
+namespace {
+
+// The repository also has ONNX exports and training logs, several times the size of these.
+constexpr std::array kModelFiles{"config.json",           "generation_config.json",
+                                 "model.safetensors",     "tokenizer.json",
+                                 "tokenizer_config.json", "special_tokens_map.json"};
+
+constexpr const char* kDownloadScript =
+    "import sys, huggingface_hub\n"
+    "huggingface_hub.utils.disable_progress_bars()\n"
+    "sys.tracebacklimit = 0\n"
+    "huggingface_hub.snapshot_download(sys.argv[1], cache_dir=sys.argv[2], "
+    "allow_patterns=sys.argv[3:])\n";
+
+constexpr Duration kHubLimit = std::chrono::seconds(30);
+
+}  // namespace
+
+std::string hub_cache(const Env& env) {
+  const std::string cache = env.get("XDG_CACHE_HOME", env.get("HOME", "/root") + "/.cache");
+  return env.get("HF_HUB_CACHE", env.get("HF_HOME", cache + "/huggingface") + "/hub");
+}
+
+std::string hub_endpoint(const Env& env) {
+  std::string endpoint = env.get("HF_ENDPOINT", "https://huggingface.co");
+  if (endpoint.ends_with('/')) endpoint.pop_back();
+  return endpoint;
+}
+
+std::string model_repository(const std::string& cache, std::string_view model) {
+  const std::size_t slash = model.find('/');
+  return fmt::format("{}/models--{}--{}", cache, model.substr(0, slash), model.substr(slash + 1));
+}
+
+bool is_model_cached(const Files& files, const std::string& cache, std::string_view model) {
+  const std::string repository = model_repository(cache, model);
+  const auto revision = files.read(repository + "/refs/main");
+  return revision && std::ranges::all_of(kModelFiles, [&](const char* file) {
+           return files.exists(fmt::format("{}/snapshots/{}/{}", repository, *revision, file));
+         });
+}
+
+Async<> check_hub(http::Transport& transport, const Env& env, std::string model) {
+  const std::string offline = env.get("HF_HUB_OFFLINE", "0");
+  if (offline.find_first_of("1tTyY") == 0 || offline == "on" || offline == "ON")
+    co_return fail(Error::Kind::kUnavailable,
+                   "HF_HUB_OFFLINE is set and " + model + " is not cached");
+  auto url = parse_url(fmt::format("{}/{}/resolve/main/config.json", hub_endpoint(env), model));
+  if (!url) co_return std::unexpected(std::move(url).error().within("HF_ENDPOINT"));
+  http::Request request{.method = "HEAD", .target = url->target};
+  const http::SendOptions options{.deadline = kHubLimit};
+  const auto response = co_await transport.send(*url, std::move(request), options);
+  // A private mirror may want a token, which huggingface_hub knows how to find.
+  if (response && (response->status < 400 || response->status == 401)) co_return Result<>();
+  co_return fail(
+      Error::Kind::kUnavailable,
+      fmt::format("the hub {} does not serve {}: {}", url->origin(), model,
+                  response ? fmt::format("HTTP {}", response->status) : response.error().message));
+}
+
+Async<> download_model(ToolRunner& tools, std::string runtime, std::string cache,
+                       std::string model) {
+  std::vector<std::string> arguments{runtime + "/bin/python", "-c", kDownloadScript, model, cache};
+  arguments.insert(arguments.end(), kModelFiles.begin(), kModelFiles.end());
+  return tools.download(std::move(arguments),
+                        {"model " + model, model_repository(cache, model), kDemoModelBytes});
+}
+
+}  // namespace dynamod::local

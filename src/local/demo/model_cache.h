@@ -1,0 +1,32 @@
+// The demo's base model in Hugging Face's cache, which the user's other tools share.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "base/files.h"
+#include "http/transport.h"
+#include "local/runtimes/tool_runner.h"
+
+namespace dynamod::local {
+
+inline constexpr std::uint64_t kDemoModelBytes = 272'000'000;
+
+// As huggingface_hub finds them.
+[[nodiscard]] std::string hub_cache(const Env& env);
+[[nodiscard]] std::string hub_endpoint(const Env& env);
+[[nodiscard]] std::string model_repository(const std::string& cache, std::string_view model);
+
+// Whether the cache holds every file that an engine needs of the model's main branch.
+[[nodiscard]] bool is_model_cached(const Files& files, const std::string& cache,
+                                   std::string_view model);
+
+// One small request, so that no packages are downloaded for a model that cannot be had.
+[[nodiscard]] Async<> check_hub(http::Transport& transport, const Env& env, std::string model);
+
+// With the huggingface_hub of the virtual environment `runtime`.
+[[nodiscard]] Async<> download_model(ToolRunner& tools, std::string runtime, std::string cache,
+                                     std::string model);
+
+}  // namespace dynamod::local

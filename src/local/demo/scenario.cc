@@ -1,0 +1,151 @@
+// The examples of the repository, adapted to the base model and to the machine.
+#include "local/demo/scenario.h"
+
+#include <algorithm>
+#include <array>
+
+#include "base/json_fields.h"
+#include "base/yaml.h"
+#include "local/bundle/bundle.h"
+#include "local/demo/model_cache.h"
+#include "local/runtimes/catalog.h"
+
+namespace dynamod::local {
+
+namespace {
+
+using Variables = std::map<std::string, std::string>;
+
+constexpr std::string_view kExampleModel = "Qwen/Qwen3-0.6B";  // as the examples are written
+constexpr std::string_view kQuickStart = "examples/quickstart";
+
+constexpr std::array kScenarios{
+    Scenario{"vllm", "Dynamo's frontend and vLLM workers, with a real language model", kVllmRuntime,
+             kQuickStart, kDemoModel, Weights::kReal},
+    Scenario{"plain-vllm", "vLLM without Dynamo, with the agent and a real language model",
+             kVllmRuntime, "examples/plain-vllm", kDemoModel, Weights::kReal},
+    Scenario{
+        "dynamo",
+        "Dynamo's frontend and runtime with a MOCK engine: a hash of the weights picks the words",
+        kDynamoRuntime, kQuickStart, kExampleModel, Weights::kTiny},
+    Scenario{"mocker", "Dynamo's frontend and its MOCK engine, the mocker: tokens are random",
+             kDynamoRuntime, "examples/mocker", "nvidia/Llama-3.1-8B-Instruct-FP8", Weights::kTiny,
+             false},
+    Scenario{"mock", "a MOCK engine: adapters are fetched and verified, but no model runs", "",
+             kQuickStart, kExampleModel}};
+
+void replace_model(json::value& value, std::string_view model) {
+  if (value.is_string() && value.get_string() == kExampleModel) value = model;
+  if (json::array* array = value.if_array()) {
+    for (json::value& element : *array) replace_model(element, model);
+  }
+  if (json::object* object = value.if_object()) {
+    for (auto& field : *object) replace_model(field.value(), model);
+  }
+}
+
+// Graphs list their components as `services` in v1alpha1 and as `components` in v1beta1.
+void fit_to_machine(json::object& spec, const DemoSetup& setup) {
+  if (json::value* services = spec.if_contains("services")) {
+    for (auto& entry : services->as_object()) {
+      json::object& service = entry.value().as_object();
+      if (service.contains("modelRef")) service["replicas"] = setup.workers;
+      if (!setup.can_mount) service["sharedMemory"] = json::object{{"disabled", true}};
+    }
+  }
+  if (json::value* components = spec.if_contains("components")) {
+    for (json::value& entry : components->as_array()) {
+      json::object& component = entry.as_object();
+      if (component.contains("modelRef")) component["replicas"] = setup.workers;
+      if (!setup.can_mount) component["sharedMemorySize"] = "0";
+    }
+  }
+}
+
+Variables store_variables(const DemoSetup& setup) {
+  return {{"AWS_ENDPOINT", setup.store_url},  // Dynamo's name for the next one
+          {"AWS_ENDPOINT_URL", setup.store_url}, {"AWS_ALLOW_HTTP", "true"},
+          {"AWS_ACCESS_KEY_ID", "demo"},         {"AWS_SECRET_ACCESS_KEY", "demo"},
+          {"AWS_REGION", "us-east-1"},           {"AWS_EC2_METADATA_DISABLED", "true"}};
+}
+
+Variables engine_variables(const DemoSetup& setup) {
+  Variables variables = store_variables(setup);
+  // Without volumes a pod has no service account token.
+  if (!setup.can_mount) variables["KUBECONFIG"] = setup.kubeconfig;
+  if (setup.scenario->weights == Weights::kNone) {
+    variables["HF_ENDPOINT"] = setup.store_url;
+    variables["TMPDIR"] = setup.directory;  // for the adapter cache
+    return variables;
+  }
+  variables["HF_HUB_CACHE"] = setup.hub_cache;
+  variables["HF_HUB_OFFLINE"] = "1";
+  variables["DYN_LORA_PATH"] = "adapters";
+  variables["DYN_GRACEFUL_SHUTDOWN_GRACE_PERIOD_SECS"] = "1";
+  if (setup.scenario->engine == "dynamo") {
+    variables["PYTHONPATH"] = setup.directory + "/engine";
+    variables["DYNAMOD_TINY_MODEL"] = tiny_model_directory(setup);
+  }
+  return variables;
+}
+
+}  // namespace
+
+std::span<const Scenario> scenarios() {
+  return kScenarios;
+}
+
+const Scenario& scenario(std::string_view engine) {
+  const auto* found = std::ranges::find(kScenarios, engine, &Scenario::engine);
+  DYN_ASSERT(found != kScenarios.end());
+  return *found;
+}
+
+std::vector<DemoManifest> demo_manifests(const DemoSetup& setup) {
+  std::vector<BundledFile> files = bundled_directory(setup.scenario->examples);
+  if (setup.scenario->has_adapters)
+    std::ranges::copy(bundled_directory("examples/demo"), std::back_inserter(files));
+  std::vector<DemoManifest> manifests;
+  for (const BundledFile& file : files) {
+    json::value object = decode_yaml(file.content).value();
+    replace_model(object, setup.scenario->base_model);
+    if (json::value* spec = object.as_object().if_contains("spec"))
+      fit_to_machine(spec->as_object(), setup);
+    manifests.push_back({std::string(file.path), encode_yaml(object)});
+  }
+  return manifests;
+}
+
+std::vector<node::ImageMapping> demo_images(const DemoSetup& setup,
+                                            std::vector<node::ImageMapping> defaults) {
+  const Scenario& chosen = *setup.scenario;
+  std::vector<node::ImageMapping> images;
+  for (node::ImageMapping& image : defaults) {
+    const bool is_own = image.virtualenv.empty();
+    if (!is_own && (chosen.runtime.empty() || !image.virtualenv.ends_with(chosen.runtime)))
+      continue;
+    Variables variables = is_own ? store_variables(setup) : engine_variables(setup);
+    variables.merge(image.variables);
+    image.variables = std::move(variables);
+    // These scenarios run the quick start's vLLM image without vLLM.
+    if (!is_own && chosen.weights == Weights::kTiny) image.pattern = "nvcr.io/nvidia/ai-dynamo/*";
+    images.push_back(std::move(image));
+  }
+  if (chosen.runtime.empty()) {
+    images.push_back({.pattern = "nvcr.io/nvidia/ai-dynamo/*",
+                      .path = {setup.directory + "/mock", setup.program_directory},
+                      .variables = engine_variables(setup)});
+  }
+  return images;
+}
+
+std::string tiny_model_directory(const DemoSetup& setup) {
+  return model_repository(setup.hub_cache, setup.scenario->base_model) + "/snapshots/tiny";
+}
+
+std::vector<std::string> demo_models(const Scenario& scenario) {
+  if (!scenario.has_adapters) return {std::string(scenario.base_model)};
+  return {std::string(scenario.base_model), "my-custom-lora", "robot"};
+}
+
+}  // namespace dynamod::local

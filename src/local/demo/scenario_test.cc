@@ -1,0 +1,73 @@
+// The manifests and image mappings of each engine.
+#include "local/demo/scenario.h"
+
+#include <gmock/gmock.h>
+
+#include "base/yaml.h"
+#include "local/bundle/bundle.h"
+
+namespace dynamod::local {
+namespace {
+
+using ::testing::Contains;
+using ::testing::HasSubstr;
+using ::testing::Key;
+using ::testing::Not;
+using ::testing::Pair;
+
+DemoSetup setup_of(std::string_view engine) {
+  return {.scenario = &scenario(engine),
+          .directory = "/demo",
+          .hub_cache = "/hub",
+          .store_url = "http://store",
+          .kubeconfig = "/kubeconfig"};
+}
+
+TEST(DemoManifests, TheMockAppliesTheQuickStartUnchanged) {
+  const auto manifests = demo_manifests(setup_of("mock"));
+  ASSERT_EQ(manifests.size(), 3U);
+  for (const DemoManifest& manifest : std::span(manifests).first(2)) {
+    EXPECT_TRUE(equal_json(*decode_yaml(manifest.yaml),
+                           *decode_yaml(bundled_file("examples/quickstart/" + manifest.name))));
+  }
+}
+
+TEST(DemoManifests, RealEnginesGetTheRealModelAndThePlannedWorkers) {
+  for (const char* engine : {"vllm", "plain-vllm"}) {
+    DemoSetup setup = setup_of(engine);
+    setup.workers = 1;
+    for (const DemoManifest& manifest : demo_manifests(setup)) {
+      EXPECT_THAT(manifest.yaml, HasSubstr(kDemoModel));
+      EXPECT_THAT(manifest.yaml, Not(HasSubstr("Qwen")));
+      EXPECT_THAT(manifest.yaml, Not(HasSubstr("replicas: 2")));
+    }
+  }
+}
+
+TEST(Scenarios, SayMockExactlyWhenNoRealModelAnswers) {
+  for (const Scenario& each : scenarios())
+    EXPECT_EQ(each.label.contains("MOCK"), each.weights != Weights::kReal) << each.engine;
+}
+
+TEST(DemoImages, UseOnlyTheRuntimeOfTheScenario) {
+  const std::vector<node::ImageMapping> defaults = {
+      {.pattern = "*/vllm-runtime*",
+       .virtualenv = "/r/vllm",
+       .variables = {{"HF_HUB_CACHE", "/x"}}},
+      {.pattern = "*/dynamo-frontend*", .virtualenv = "/r/dynamo"},
+      {.pattern = "dynamod*"}};
+  const char* image = "nvcr.io/nvidia/ai-dynamo/vllm-runtime:latest";
+  for (const auto& [engine, virtualenv] :
+       {std::pair{"vllm", "/r/vllm"}, {"dynamo", "/r/dynamo"}, {"mock", ""}}) {
+    const auto images = demo_images(setup_of(engine), defaults);
+    const node::ImageMapping& mapping = *node::find_mapping(images, image);
+    EXPECT_EQ(mapping.virtualenv, virtualenv);
+    EXPECT_THAT(mapping.variables, Not(Contains(Pair("HF_HUB_CACHE", "/x"))));
+    EXPECT_THAT(mapping.variables, Not(Contains(Key("KUBECONFIG"))));
+    EXPECT_THAT(node::find_mapping(images, "dynamod:1")->variables,
+                Contains(Pair("AWS_ENDPOINT_URL", "http://store")));
+  }
+}
+
+}  // namespace
+}  // namespace dynamod::local

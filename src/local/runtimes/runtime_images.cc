@@ -1,0 +1,64 @@
+// The table of images.
+#include "local/runtimes/runtime_images.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+namespace dynamod::local {
+
+namespace {
+
+using Variables = std::map<std::string, std::string>;
+
+// How this machine reaches the hub and where it keeps models. Tokens are not passed on: pods get
+// theirs from Secrets, as on a cluster.
+constexpr const char* kInherited[] = {"HF_HOME",        "HF_HUB_CACHE",       "HF_ENDPOINT",
+                                      "HF_HUB_OFFLINE", "HF_HUB_DISABLE_XET", "XDG_CACHE_HOME",
+                                      "SSL_CERT_FILE",  "SSL_CERT_DIR",       "REQUESTS_CA_BUNDLE"};
+
+Variables engine_variables(const Env& env, Device device, unsigned cpus) {
+  Variables variables{{"DYN_LORA_PATH", "adapters"},  // in each pod's working directory
+                      {"VLLM_HOST_IP", "127.0.0.1"},
+                      {"VLLM_NO_USAGE_STATS", "1"}};
+  for (const char* name : kInherited) {
+    if (const auto value = env.find(name)) variables[name] = *value;
+  }
+  if (device == Device::kCuda) return variables;
+  // By default each vLLM takes most of the memory, binds to every core, and needs a C++ compiler.
+  variables.merge(Variables{{"VLLM_CPU_KVCACHE_SPACE", "1"},
+                            {"VLLM_CPU_OMP_THREADS_BIND", "nobind"},
+                            {"OMP_NUM_THREADS", std::to_string(std::clamp(cpus / 2, 1U, 8U))},
+                            {"TORCH_COMPILE_DISABLE", "1"}});
+  return variables;
+}
+
+}  // namespace
+
+std::vector<node::ImageMapping> runtime_images(const RuntimeStore& store, const Env& env,
+                                               Hardware hardware) {
+  const auto vllm = store.find(kVllmRuntime);
+  const Variables variables =
+      engine_variables(env, vllm ? vllm->device : hardware.device(), hardware.cpus);
+  const auto mapping = [&](const char* pattern, std::string_view runtime) {
+    return node::ImageMapping{
+        .pattern = pattern,
+        .virtualenv = store.directory(runtime),
+        .variables = variables,
+        .required_file = store.marker(runtime),
+        .install_command = fmt::format("dynamod runtime install {}", runtime)};
+  };
+  std::vector<node::ImageMapping> images{mapping("*vllm/vllm-openai*", kVllmRuntime),
+                                         mapping("*/vllm-runtime*", kVllmRuntime)};
+  // Pods share this machine's ports, so each engine listens on its pod's address only.
+  images.front().entrypoint = {"sh", "-c", R"(exec vllm serve "$@" --host "$DYN_SYSTEM_HOST")",
+                               "vllm"};
+  // The vLLM runtime contains all of the Dynamo runtime.
+  for (const char* pattern : {"*/dynamo-frontend*", "*/dynamo-planner*", "*/mocker-runtime*"}) {
+    images.push_back(mapping(pattern, kDynamoRuntime));
+    images.push_back(mapping(pattern, kVllmRuntime));
+  }
+  return images;
+}
+
+}  // namespace dynamod::local

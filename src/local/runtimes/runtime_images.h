@@ -1,0 +1,27 @@
+// Which container images a runtime stands in for, and the environment that its pods get.
+#pragma once
+
+#include <vector>
+
+#include "local/runtimes/runtime_store.h"
+#include "node/image_map.h"
+
+namespace dynamod::local {
+
+// GPUs that a node offers in name only, when engines run on its CPUs: two workers and room for a
+// rolling update.
+inline constexpr int kVirtualGpus = 4;
+
+struct Hardware {
+  unsigned cpus = 1;
+  int gpus = 0;
+
+  [[nodiscard]] Device device() const { return gpus > 0 ? Device::kCuda : Device::kCpu; }
+};
+
+// The entries for `dynamod up`. Each applies from the moment its runtime is installed, and until
+// then names the command that installs it.
+[[nodiscard]] std::vector<node::ImageMapping> runtime_images(const RuntimeStore& store,
+                                                             const Env& env, Hardware hardware);
+
+}  // namespace dynamod::local

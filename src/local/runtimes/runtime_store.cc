@@ -1,0 +1,126 @@
+// Installs with uv.
+#include "local/runtimes/runtime_store.h"
+
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "base/hash.h"
+#include "base/json.h"
+
+namespace dynamod::local {
+
+namespace {
+
+constexpr int kMarkerFormat = 1;
+constexpr const char* kPythonVersion = "3.11";  // the pins are resolved for it
+constexpr const char* kUvPackage = "uv==0.13.9";
+constexpr const char* kRequirementsFile = "/dynamod-requirements";
+constexpr const char* kDownloads = "/.downloads";
+
+using Words = std::vector<std::string>;
+
+}  // namespace
+
+std::string runtime_root(const Env& env) {
+  const std::string data = env.get("XDG_DATA_HOME", env.get("HOME", "/root") + "/.local/share");
+  return env.get("DYNAMOD_RUNTIME_DIR", data + "/dynamod/runtimes");
+}
+
+RuntimeStore::RuntimeStore(Files& files, Folders& folders, std::string root)
+    : files_(files), folders_(folders), root_(std::move(root)) {}
+
+std::string RuntimeStore::directory(std::string_view name) const {
+  return fmt::format("{}/{}", root_, name);
+}
+
+std::string RuntimeStore::marker(std::string_view name) const {
+  return directory(name) + "/dynamod-runtime.json";
+}
+
+std::optional<InstalledRuntime> RuntimeStore::find(std::string_view name) const {
+  const auto record = decode_json(files_.read(marker(name)).value_or(""));
+  if (!record) return std::nullopt;
+  const Device device =
+      string_at(*record, "device") == to_string(Device::kCuda) ? Device::kCuda : Device::kCpu;
+  const std::string pins = sha256_hex(runtime_spec(name, device).requirements);
+  return InstalledRuntime{device, string_at(*record, "requirements") == pins};
+}
+
+std::uint64_t RuntimeStore::downloaded_bytes() const {
+  return folders_.size_bytes(root_ + kDownloads);
+}
+
+Async<> RuntimeStore::install(ToolRunner& tools, RuntimeSpec spec) {
+  CO_CHECK(folders_.make(root_));
+  CO_TRY(const std::string uv, co_await ensure_uv(tools));
+  const std::string environment = directory(spec.name);
+  const std::string requirements = environment + kRequirementsFile;
+  const std::string python = environment + "/bin/python";
+  // The cache is on the same file system, so uv links its files instead of copying them.
+  const std::string cache = root_ + kDownloads;
+  CO_CHECK(remove_environment(spec.name));
+  CO_CHECK(folders_.make(environment));
+  CO_CHECK(files_.write(requirements, spec.requirements));
+
+  const Words create{uv,         "venv",         "--quiet",     "--no-project", "--allow-existing",
+                     "--python", kPythonVersion, "--cache-dir", cache,          environment};
+  CO_CHECK(co_await tools.run(create));
+  const Words install{uv,     "pip",         "install", "--quiet",       "--no-deps", "--python",
+                      python, "--cache-dir", cache,     "--requirement", requirements};
+  const Download packages{fmt::format("runtime {}", spec.name), cache, spec.size_bytes};
+  CO_CHECK(co_await tools.download(install, packages));
+  const Words set_up{python, "-c", std::string(spec.setup_script)};
+  if (!spec.setup_script.empty()) CO_CHECK(co_await tools.run(set_up));
+
+  const json::object record{{"format", kMarkerFormat},
+                            {"device", to_string(spec.device)},
+                            {"requirements", sha256_hex(spec.requirements)}};
+  CO_CHECK(files_.write(marker(spec.name), encode_json(record) + "\n"));
+  co_return folders_.remove(cache);
+}
+
+Result<bool> RuntimeStore::remove(std::string_view name) {
+  TRY(const bool existed, remove_environment(name));
+  CHECK_OK(folders_.remove(root_ + kDownloads));
+  return existed;
+}
+
+// Deletes the marker first and the proof of ownership last, so that it is safe to interrupt.
+Result<bool> RuntimeStore::remove_environment(std::string_view name) {
+  const std::string environment = directory(name);
+  if (!folders_.status(environment)) return false;
+  TRY(const Words entries, folders_.list(environment));
+  if (!entries.empty() && !files_.exists(environment + kRequirementsFile)) {
+    return fail(Error::Kind::kInvalid, environment +
+                                           " was not created by dynamod: move it away, or set "
+                                           "DYNAMOD_RUNTIME_DIR to another directory");
+  }
+  CHECK_OK(folders_.remove(marker(name)));
+  for (const std::string& entry : entries) {
+    if ("/" + entry != kRequirementsFile) CHECK_OK(folders_.remove(environment + "/" + entry));
+  }
+  CHECK_OK(folders_.remove(environment));
+  return true;
+}
+
+Async<std::string> RuntimeStore::ensure_uv(ToolRunner& tools) {
+  const std::string own = root_ + "/.uv";
+  const Words programs{"uv", own + "/bin/uv"};
+  for (const std::string& program : programs) {
+    const Words probe{program, "--version"};
+    const Result<> works = co_await tools.run(probe);
+    if (works) co_return program;
+  }
+  const Words create{"python3", "-m", "venv", "--clear", own};
+  const Words install{own + "/bin/python", "-m", "pip", "install", "--quiet", kUvPackage};
+  Result<> made = co_await tools.run(create);
+  if (made) made = co_await tools.run(install);
+  if (made) co_return programs.back();
+  co_return fail(Error::Kind::kUnavailable,
+                 fmt::format("uv is not on PATH and could not be fetched ({}). Install uv, or "
+                             "Python with its venv module (Debian: python3-venv)",
+                             made.error().message));
+}
+
+}  // namespace dynamod::local

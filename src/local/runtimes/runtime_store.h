@@ -1,0 +1,58 @@
+// The directory of installed runtimes:
+//
+//   <name>/                       a virtual environment
+//   <name>/dynamod-requirements   written first: dynamod owns this directory
+//   <name>/dynamod-runtime.json   written last: the installation is complete
+//   .downloads/                   uv's cache; kept only after a failure, for the next attempt
+//   .uv/                          uv, if the machine has none
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "base/files.h"
+#include "local/runtimes/catalog.h"
+#include "local/runtimes/tool_runner.h"
+
+namespace dynamod::local {
+
+// $DYNAMOD_RUNTIME_DIR, else dynamod/runtimes in $XDG_DATA_HOME or ~/.local/share.
+[[nodiscard]] std::string runtime_root(const Env& env);
+
+struct InstalledRuntime {
+  Device device = Device::kCpu;
+  bool is_current = true;  // false if this release pins other packages
+};
+
+// Callers keep two processes from changing one store at the same time.
+class RuntimeStore {
+ public:
+  // `files` and `folders` outlive the store.
+  RuntimeStore(Files& files, Folders& folders, std::string root);
+
+  [[nodiscard]] const std::string& root() const { return root_; }
+
+  [[nodiscard]] std::string directory(std::string_view name) const;
+  // The file that exists once the runtime is completely installed.
+  [[nodiscard]] std::string marker(std::string_view name) const;
+  [[nodiscard]] std::optional<InstalledRuntime> find(std::string_view name) const;
+  // What earlier attempts have downloaded.
+  [[nodiscard]] std::uint64_t downloaded_bytes() const;
+
+  // Replaces what is installed under the name. After an error or a cancellation the runtime counts
+  // as not installed, and the next attempt reuses the downloads.
+  [[nodiscard]] Async<> install(ToolRunner& tools, RuntimeSpec spec);
+  // Also removes an incomplete installation and its downloads. False if there was neither. Error
+  // kInvalid for a directory of that name that dynamod did not create.
+  [[nodiscard]] Result<bool> remove(std::string_view name);
+
+ private:
+  Result<bool> remove_environment(std::string_view name);
+  Async<std::string> ensure_uv(ToolRunner& tools);
+
+  Files& files_;
+  Folders& folders_;
+  std::string root_;
+};
+
+}  // namespace dynamod::local

@@ -137,7 +137,7 @@ http::Response MockCompletions::complete(std::string_view path, std::string_view
   if (const auto held = engine_.held().find(model); held != engine_.held().end()) {
     // The cache names an adapter's directory after its digest.
     const std::string digest = held->second.substr(held->second.rfind('/') + 1);
-    text += fmt::format("adapter {} with digest {}; no model runs.", model, digest);
+    text += fmt::format("adapter {} with digest sha256:{}; no model runs.", model, digest);
   } else if (model == base_model_) {
     text += fmt::format("base model {}; no model runs.", model);
   } else {

@@ -38,7 +38,7 @@ class MockCompletionsTest : public ::testing::Test, public http::Handler {
 TEST_F(MockCompletionsTest, SaysThatItIsAMockAndWhichFilesAnswer) {
   const auto chat = decode_json(call("POST", kChatPath, R"({"model":"pirate","messages":[{}]})"));
   EXPECT_EQ(string_at(*chat, "choices[0].message.content"),
-            "This is a mock answer from adapter pirate with digest abc123; no model runs.");
+            "This is a mock answer from adapter pirate with digest sha256:abc123; no model runs.");
   EXPECT_EQ(string_at(*chat, "choices[0].finish_reason"), "stop");
   const auto text = decode_json(call("POST", kCompletionsPath, R"({"model":"base","prompt":""})"));
   EXPECT_EQ(string_at(*text, "choices[0].text"),

@@ -62,8 +62,7 @@ class AskProcess {
     Result<> opened = co_await session_.open(flags_.cluster, options);
     if (!opened) {
       opened.error().message +=
-          "\nSet KUBECONFIG as `dynamod demo` and `dynamod up` print it, or "
-          "name a server with --url";
+          "\n`dynamod demo` and `dynamod up` print theirs. --url names a server instead";
       co_return std::unexpected(opened.error());
     }
     const client::ClusterAccess& access = session_.access();

@@ -205,7 +205,8 @@ class UpProcess {
   }
 
   Async<> show_tables() {
-    view_->update();  // what has changed last comes first
+    view_->update();                                    // what has changed last comes first
+    if (guide_ != nullptr) view_->continue_in_lines();  // a picture would push its text off screen
     const client::ClusterAccess access = machine_.plane().access();
     CO_TRY(const std::string models, co_await get_table(machine_.transport(), access,
                                                         kinds::DynamoModel::kType, own_namespace_));

@@ -63,6 +63,12 @@ void UpView::keep() {
   drawn_ = 0;
 }
 
+void UpView::continue_in_lines() {
+  if (!std::exchange(terminal_, false)) return;
+  keep();
+  for (const auto& [key, object] : watch_.objects()) told_[key] = object.state;
+}
+
 void UpView::end() {
   keep();
   ended_ = true;

@@ -13,7 +13,7 @@ from harness.paths import DYNAMOD, PROGRAMS, REPOSITORY
 from harness.process import Process
 
 EXAMPLES = REPOSITORY / "examples"
-# As `make run` has it: the page's manifests, and what stands in for Dynamo's images and for S3.
+# The page's manifests, and what stands in for Dynamo's images and for S3.
 QUICKSTART = ["--gpus=4", f"--image-map={EXAMPLES}/mock/images.yaml", "-f", f"{EXAMPLES}/mock/store.yaml",
               "-f", f"{EXAMPLES}/quickstart"]
 WORKERS = "-l", "nvidia.com/dynamo-component-type=worker"
@@ -30,9 +30,9 @@ class Machine:
         self.runs = 0
         self.process: Process | None = None
 
-    def start(self, *arguments) -> None:
+    def start(self, *arguments, verb: str = "up") -> None:
         self.runs += 1
-        command = [DYNAMOD, "up", f"--data-dir={self.data}", f"--port={self.port}", *arguments]
+        command = [DYNAMOD, verb, f"--data-dir={self.data}", f"--port={self.port}", *arguments]
         self.process = Process("up", command, self.folder / f"up-{self.runs}.txt", folder=self.folder)
         self.process.wait_until(lambda: "export KUBECONFIG" in self.printed(), START_SECONDS, "API server")
 
@@ -48,6 +48,10 @@ class Machine:
                               stdin=subprocess.DEVNULL, capture_output=True, timeout=300)
         assert done.returncode == 0, f"kubectl {' '.join(map(str, words))}\n{done.stdout}{done.stderr}{self.log_tail()}"
         return done.stdout
+
+    def dynamod(self, *words, stdin: str = "") -> subprocess.CompletedProcess:
+        return subprocess.run([DYNAMOD, *map(str, words)], env=self.environment(), text=True, input=stdin,
+                              capture_output=True, timeout=300)
 
     def get(self, *words) -> dict:
         return json.loads(self.kubectl("get", *words, "-o", "json"))
@@ -83,6 +87,12 @@ class Machine:
         elif self.process and self.process.exit_code != 0:  # killed: its pods live; the next one ends them
             self.start()
             self.stop()
+
+
+@pytest.fixture(autouse=True)
+def no_runtimes(tmp_path, monkeypatch):
+    """The runtimes that the user has installed must not change what a test sees."""
+    monkeypatch.setenv("DYNAMOD_RUNTIME_DIR", str(tmp_path / "runtimes"))
 
 
 @pytest.fixture

@@ -17,7 +17,7 @@ constexpr std::array kModelFiles{"config.json",           "generation_config.jso
                                  "tokenizer_config.json", "special_tokens_map.json"};
 
 constexpr const char* kDownloadScript =
-    "import sys, huggingface_hub\n"
+    "import sys, huggingface_hub.utils\n"
     "huggingface_hub.utils.disable_progress_bars()\n"
     "sys.tracebacklimit = 0\n"
     "huggingface_hub.snapshot_download(sys.argv[1], cache_dir=sys.argv[2], "

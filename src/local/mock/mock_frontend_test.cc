@@ -70,7 +70,7 @@ TEST_F(MockFrontendTest, FindsTheWorkerOfItsGraphThatHoldsTheAdapter) {
   add_worker("theirs", "c");
   net.close("10.0.0.3:9090");
   for (int round = 0; round < 3; ++round)
-    EXPECT_THAT(chat("b"), HasSubstr("adapter b with digest d1"));
+    EXPECT_THAT(chat("b"), HasSubstr("adapter b with digest sha256:d1"));
   EXPECT_THAT(chat("c"), StartsWith("404"));
   const std::string listed = call({.target = std::string(agent::kModelsPath)});
   EXPECT_THAT(listed, HasSubstr(R"("id":"a")"));

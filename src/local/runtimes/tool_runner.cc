@@ -15,6 +15,7 @@ namespace {
 
 constexpr Duration kToolLimit = std::chrono::hours(12);  // 9 GB at 2 Mbit/s
 constexpr Duration kMeasurePeriod = std::chrono::seconds(1);
+constexpr int kIdlePerWalk = 5;  // a runtime has 60,000 files; counting them must not slow the tool
 constexpr std::size_t kCauseBytesMax = 1200;
 
 // The last whole lines of `errors`: tools print the cause last.
@@ -31,7 +32,7 @@ class DirectoryGauge {
  public:
   DirectoryGauge(const ToolRunner::Services& services, Download download)
       : state_(std::make_shared<State>(services, std::move(download))) {
-    schedule(state_);
+    schedule(state_, kMeasurePeriod);
   }
 
   DirectoryGauge(const DirectoryGauge&) = delete;
@@ -51,23 +52,26 @@ class DirectoryGauge {
     bool stopped = false;
   };
 
-  static void schedule(const std::shared_ptr<State>& state) {
+  static void schedule(const std::shared_ptr<State>& state, Duration delay) {
     Clock& clock = state->services.clock;
-    state->timer = clock.at(clock.now() + kMeasurePeriod, [state] { measure(state); });
+    state->timer = clock.at(clock.now() + delay, [state] { measure(state); });
   }
 
   static void measure(const std::shared_ptr<State>& state) {
-    state->services.offload.run(
-        [state] {
-          state->size_bytes = state->services.folders.size_bytes(state->download.directory);
-        },
-        [state] {
-          if (state->stopped) return;
-          const std::uint64_t unfinished_max = state->download.size_bytes / 100 * 99;
-          state->services.observer.progress(state->download,
-                                            std::min(state->size_bytes, unfinished_max));
-          schedule(state);
-        });
+    // A walk ends early if the tool renames a directory under it, so only growth counts.
+    auto walk = [state] {
+      const std::uint64_t found = state->services.folders.size_bytes(state->download.directory);
+      state->size_bytes = std::max(state->size_bytes, found);
+    };
+    auto report = [state, started = state->services.clock.now()] {
+      if (state->stopped) return;
+      const std::uint64_t unfinished_max = state->download.size_bytes / 100 * 99;
+      state->services.observer.progress(state->download,
+                                        std::min(state->size_bytes, unfinished_max));
+      const Duration spent = state->services.clock.now() - started;
+      schedule(state, std::max(kMeasurePeriod, spent * kIdlePerWalk));
+    };
+    state->services.offload.run(std::move(walk), std::move(report));
   }
 
   std::shared_ptr<State> state_;

@@ -1,0 +1,85 @@
+"""`dynamod demo` with the mock engine, `dynamod ask`, and the reasons for not running the real engine."""
+
+import json
+import shlex
+import signal
+import socket
+import urllib.request
+
+import pytest
+from conftest import eventually
+
+
+@pytest.fixture(autouse=True)
+def no_hub(tmp_path, monkeypatch):
+    """An empty model cache, and a hub on loopback that refuses connections."""
+    with socket.socket() as closed:
+        closed.bind(("127.0.0.1", 0))
+        monkeypatch.setenv("HF_ENDPOINT", f"http://127.0.0.1:{closed.getsockname()[1]}")
+        monkeypatch.setenv("HF_HUB_CACHE", str(tmp_path / "hub"))
+        monkeypatch.setenv("AWS_EC2_METADATA_DISABLED", "true")
+        yield
+
+
+def digest_of(machine, model):
+    endpoints = machine.get("dynamomodel", model)["status"]["endpoints"]
+    digests = {endpoint.get("digest") for endpoint in endpoints if endpoint["ready"]}
+    return digests.pop() if len(digests) == 1 else None
+
+
+def test_the_steps_that_the_demo_suggests_work(machine):
+    machine.start("--engine=mock", verb="demo")
+    eventually(lambda: "Ctrl-C stops everything" in machine.printed(), "next steps")
+    pirate, robot = digest_of(machine, "my-lora"), digest_of(machine, "robot")
+    assert pirate != robot
+    assert f"mock answer from adapter robot with digest {robot}" in machine.printed()
+
+    steps = machine.printed().partition("in another terminal:\n")[2].splitlines()
+    [ask] = [shlex.split(step)[1:] for step in steps if step.startswith("  dynamod ask")]
+    [update] = [shlex.split(step)[1:] for step in steps if step.startswith("  kubectl patch")]
+    assert f"adapter my-custom-lora with digest {pirate}" in machine.dynamod(*ask).stdout
+    machine.kubectl(*update)
+    eventually(lambda: digest_of(machine, "my-lora") == robot, "the update")
+    eventually(lambda: robot in machine.dynamod(*ask).stdout, "the new version's answer")
+
+    by_object_name = machine.dynamod("ask", "my-lora", "-", "--max-tokens=4", stdin="Who are you?")
+    assert by_object_name.stdout == "This is a mock\n"
+    assert "cut off" in by_object_name.stderr
+    unknown = machine.dynamod("ask", "no-such-model", "Hello")
+    assert (unknown.returncode, unknown.stdout) == (1, "")
+    assert "The model `no-such-model` does not exist" in unknown.stderr
+    assert "no pod serves" in machine.dynamod("ask", "robot", "Hello", "-n", "default").stderr
+
+    [frontend] = machine.pods("-l", "nvidia.com/dynamo-component-type=frontend").values()
+    url = f"http://{frontend['status']['podIP']}:8000/v1"
+    assert robot in machine.dynamod("ask", "robot", "Hello", "--url", url).stdout
+    body = json.dumps({"model": "robot", "prompt": "Hello"}).encode()
+    with urllib.request.urlopen(f"{url}/completions", body, timeout=60) as answer:
+        assert robot in json.load(answer)["choices"][0]["text"]
+
+    second = machine.dynamod("demo", f"--data-dir={machine.data}")
+    assert second.returncode == 1
+    assert "it runs already" in second.stderr
+    assert "MOCK" not in second.stdout
+
+    machine.process.signal(signal.SIGINT)
+    eventually(lambda: machine.process.exit_code is not None, "the end")
+    assert machine.process.exit_code == 0
+    assert machine.processes() == []
+
+
+def test_without_a_hub_the_demo_says_why_downloads_nothing_and_uses_the_mock(machine):
+    done = machine.dynamod("demo", "--exit-when-ready", f"--data-dir={machine.data}", f"--port={machine.port}")
+    assert done.returncode == 0, done.stdout + done.stderr
+    assert done.stdout.count("The real engine cannot run here: ") == 1
+    assert "Downloading" not in done.stdout
+    assert done.stdout.count("This is a mock answer") == 3
+    assert "Answered by a MOCK engine" in done.stdout
+    assert not (machine.folder / "runtimes").exists()
+
+
+def test_an_engine_that_was_asked_for_is_not_replaced(machine):
+    done = machine.dynamod("demo", "--engine=vllm", f"--data-dir={machine.data}")
+    assert done.returncode == 1
+    assert "MOCK" not in done.stdout
+    assert not machine.data.exists()

@@ -83,6 +83,8 @@ Async<std::string> DemoGuide::answer_of(OneMachine& machine, std::string model,
     const auto routes = co_await ui::find_routes(machine.client(), ns, model);
     Result<std::string> asked;
     if (routes) asked = co_await ui::ask(transport, clock, *routes, question, collect);
+    if (routes && asked && answer.empty() && !setup_.scenario->has_adapters)
+      co_return fmt::format("(tokens that the vocabulary lacks; finish reason: {})", *asked);
     if (routes && asked) co_return answer;
     const Error& error = routes ? asked.error() : routes.error();
     const bool may_pass =

@@ -49,6 +49,11 @@ Async<local::DemoSetup> DemoPreparation::prepare(const local::Scenario& scenario
   CO_TRY(const node::MountSupport mounts,
          co_await check_mounts(*processes, tools_.folders(), env_, setup.directory + "/check"));
   setup.can_mount = mounts.available;
+  if (!setup.can_mount && scenario.engine == "plain-vllm") {
+    co_return fail(Error::Kind::kUnavailable,
+                   "the agent and vLLM share a volume, and this machine allows no user namespaces "
+                   "for pods: use --engine vllm, which needs none");
+  }
   CO_CHECK(co_await write_files(setup));
   co_return setup;
 }

@@ -19,7 +19,7 @@ def test_the_page_on_one_machine_ends_with_the_answers_of_these_weights(tmp_path
 
 def test_the_mocker_on_one_machine_answers(tmp_path):
     printed = run_demo("mocker", tmp_path)
-    assert "$ dynamod ask nvidia/Llama-3.1-8B-Instruct-FP8 " in printed
+    assert answer_of("nvidia/Llama-3.1-8B-Instruct-FP8", printed).endswith("finish reason: length)")  # all that were asked for
     assert "Answered by Dynamo's frontend and its MOCK engine" in printed
 
 

@@ -59,8 +59,8 @@ test-packages: package image ## Check the packages and the image, and run them i
 	@tools/bootstrap package-tests
 	@tests/packages/run
 
-test-demo: package ## Run the demo with the real model from the packages (6 GB of downloads, 8 GB of memory)
-	@tools/bootstrap kubernetes
+test-demo: package ## Run the demo with the real model from the packages (needs root, 6 GB of downloads, 8 GB of memory)
+	@tools/bootstrap package-tests
 	@tests/demo/run
 
 test-sources: release-for-tests ## Fetch adapters from two S3 servers and a hub, beside botocore and huggingface_hub (Go 1.26 in PATH)

@@ -74,5 +74,4 @@ def test_it_trusts_the_ca_bundle_of_other_distributions(unpacked, https_adapter)
 
 
 def test_the_demo_runs(unpacked):
-    unpacked.install("python3")
     assert_demo_answers(unpacked)

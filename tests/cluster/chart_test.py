@@ -96,7 +96,7 @@ def test_chart_passes_helm_lint():
 
 def test_every_operator_flag_has_a_value():
     flags = set(re.findall(r"^\s+(--[a-z-]+)", dynamod("operator", "--help"), re.M))
-    flags -= NAMESPACE_FLAGS | {"--help"}
+    flags -= NAMESPACE_FLAGS | {"--help", "--help-all"}
     schema = json.loads((CHART / "values.schema.json").read_text())
     names = schema["properties"]["operator"]["properties"]
     by_flag = {"--" + re.sub("[A-Z]", r"-\g<0>", name).lower(): name for name in names}

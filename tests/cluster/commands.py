@@ -25,7 +25,10 @@ class CommandError(Exception):
 
 def run(*command: str | Path, stdin: str = "") -> str:
     """Returns the standard output of the command."""
+    started = time.monotonic()
     done = subprocess.run(command, input=stdin, capture_output=True, text=True, timeout=2 * LIMIT_SECONDS, check=False)
+    if (seconds := time.monotonic() - started) > 1:  # pytest shows this for a failed test, and with -rP.
+        print(f"{seconds:5.1f} s  {' '.join(map(str, command))}")
     if done.returncode != 0:
         raise CommandError(f"{' '.join(map(str, command))}\n{done.stdout}{done.stderr}")
     return done.stdout

@@ -64,7 +64,7 @@ def empty_cluster(node: Node) -> set[str]:
 @pytest.fixture
 def namespace(request: pytest.FixtureRequest, empty_cluster: set[str]) -> Iterator[str]:
     """A restricted namespace for the operator, in a cluster without dynamod."""
-    name = request.node.name.removeprefix("test_").replace("_", "-")[:28].strip("-")
+    name = request.node.name.removeprefix("test_").replace("_", "-")[:63].strip("-")
     installation.create_restricted_namespace(name)
     yield name
     # Does not depend on the operator or on `dynamod uninstall`, so that one failure stays one.

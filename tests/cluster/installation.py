@@ -41,7 +41,7 @@ def takeover_flags() -> list[str]:
     """Returns the flags that docs/cluster.md gives for objects that Helm did not create."""
     if helm("version", "--short").startswith("v3."):
         return ["--take-ownership"]
-    return ["--take-ownership", "--force-conflicts"]
+    return ["--take-ownership", "--server-side=false"]
 
 
 def operator_pods(namespace: str) -> list[Object]:

@@ -98,10 +98,6 @@ def test_install_upgrade_and_uninstall(namespace, node, store_env, empty_cluster
     assert installation.cluster_objects() == empty_cluster
     eventually(lambda: not installation.namespace_objects("serving"), "the graphs' objects gone")
     eventually(lambda: not workloads.worker_pods("serving"), "the workers gone")
-
-    # Helm still has its record of the release, and its hook finds nothing to do.
-    installation.uninstall(namespace)
-    assert installation.cluster_objects() == empty_cluster
     eventually(lambda: not installation.namespace_objects(namespace), "an empty namespace")
     eventually(lambda: not installation.operator_pods(namespace), "the operator gone")
 

@@ -40,7 +40,7 @@ def test_models_only_with_an_injected_deployment(namespace, store_env, empty_clu
     kubectl("delete", "-n", "plain", "deployment/vllm")
 
 
-def test_namespaced_by_the_owner_of_the_namespace(namespace, cluster, store_env, empty_cluster):
+def test_namespaced_by_the_owner_of_the_namespace(namespace, cluster, store_env):
     cluster_part = dynamod("manifests", "--namespaced", "--namespace", namespace, "--part=cluster")
     kubectl("apply", "--server-side", "-f", "-", stdin=cluster_part)
     kubectl("wait", "--for=condition=Established", "crd", "--all", TIMEOUT)
@@ -60,6 +60,10 @@ def test_namespaced_by_the_owner_of_the_namespace(namespace, cluster, store_env,
     helm("uninstall", installation.RELEASE, "-n", namespace, as_owner, TIMEOUT)
     eventually(lambda: not installation.operator_pods(namespace), "the operator gone")
     assert ask(namespace, ADAPTER) == ADAPTER_ANSWER
-    kubectl("delete", "-n", namespace, "dynamomodels,dynamographdeployments", "--all", TIMEOUT)
+    kubectl("delete", "-n", namespace, f"dynamomodel/{ADAPTER}", TIMEOUT)
+
+    dynamod("uninstall", "--yes", "--namespaced", "--namespace", namespace, as_owner)
+    assert installation.cluster_objects() == with_definitions
+    assert get("default", f"dynamomodel/{ADAPTER}")["spec"]
     only_owner = {"rolebinding.rbac.authorization.k8s.io/owner"}
     eventually(lambda: installation.namespace_objects(namespace) == only_owner, "nothing left")

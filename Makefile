@@ -3,7 +3,7 @@ SHELL := /bin/bash
 .SHELLFLAGS := -euo pipefail -c
 .DEFAULT_GOAL := help
 .PHONY: help run run-kubernetes install package image image-root test test-all test-up test-kubernetes test-cluster test-packages \
-  test-demo test-sources test-engines test-clients test-openapi test-differential test-kill test-streams fuzz lint format \
+  test-demo test-oracles test-sources test-engines test-clients test-openapi test-differential test-kill test-streams fuzz lint format \
   bench bench-apiserver bench-fetch clean configure-dev dev release release-for-tests
 MAKEFLAGS += --no-print-directory
 
@@ -17,7 +17,7 @@ VERSION := $(shell awk '/^project.dynamod VERSION/ { print $$3 }' CMakeLists.txt
 IMAGE := localhost/dynamod:$(VERSION)
 
 help: ## Show this list
-	@sed -n 's/^\([a-z-]*\):.*## /  make \1\t/p' $(MAKEFILE_LIST) | expand -t 24
+	@sed -n 's/^\([a-z-]*\):.*## /  make \1\t/p' $(MAKEFILE_LIST) | expand -t 26
 
 run: release ## Build dynamod and run its demo on this machine (ENGINE=mock, dynamo, vllm, plain-vllm or mocker chooses the engine)
 	@$(RELEASE)/src/cli/dynamod demo $(if $(ENGINE),--engine $(ENGINE)) $(if $(filter mock,$(ENGINE)),--data-dir build/up) $(RUN_FLAGS)
@@ -39,11 +39,11 @@ image: image-root ## Write the container image to dist/dynamod-image.tar, withou
 	@packaging/image build/image-root $(VERSION) "$(IMAGE)" dist/dynamod-image.tar
 
 test: dev ## Build for tests (ASan, UBSan) and run those that need no cluster
-	@$(PYTHON) tools/run-ctest $(DEV)
+	@$(PYTHON) tools/run-ctest $(DEV) --label-exclude apiserver_oracle
 
-test-all: ## Run every suite and lint, go on after a failure, and sum up (hours; needs root, Go 1.26 and 8 GB of memory)
+test-all: ## Run every suite and lint, go on after a failure, and sum up (needs root, Go 1.26 and 8 GB of memory)
 	@$(PYTHON) tools/run-suites lint test test-up test-kubernetes test-cluster test-streams test-clients test-differential \
-	  test-kill test-openapi test-sources test-engines test-packages test-demo
+	  test-oracles test-kill test-openapi test-sources test-engines test-packages test-demo
 
 test-up: release-for-tests ## Run `dynamod up` with unmodified kubectl: the quick start, and what people do next
 	@tests/up/run
@@ -75,6 +75,9 @@ test-clients: release-for-tests ## Run other projects' clients on our API server
 
 test-openapi: release-for-tests ## Send our API server what schemathesis makes of its own OpenAPI documents (ten minutes)
 	@$(PYTHON) tests/conformance/run --server $(SERVER) openapi/core openapi/groups
+
+test-oracles: dev ## Compare our API server's kinds, patches and CEL with Kubernetes' and Google's own code (Go 1.26 in PATH)
+	@$(PYTHON) tools/run-ctest $(DEV) --label-regex apiserver_oracle
 
 test-streams: configure-dev ## Run kubectl logs, exec, attach, cp, port-forward and the Python client's stream on our API server
 	@cmake --build $(DEV) --target streams_server

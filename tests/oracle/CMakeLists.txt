@@ -29,3 +29,6 @@ add_test(NAME merge_oracle
          COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/merge.py
                  $<TARGET_FILE:merge_oracle_driver> ${CMAKE_CURRENT_BINARY_DIR})
 set_tests_properties(merge_oracle PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 600)
+
+# These three judge the embedded API server, and two of them compile much of Kubernetes first. `make test-oracles` runs them.
+set_tests_properties(kinds_oracle cel_oracle merge_oracle PROPERTIES LABELS apiserver_oracle)

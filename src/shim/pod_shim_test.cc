@@ -246,7 +246,6 @@ TEST_F(PodShimTest, AMemoryLimitHolds) {
   ASSERT_EQ(node.ask(FrameKind::kStart, encode(request)), "");
   const std::vector<RunStatus> ended = wait_for_end(node);
   ASSERT_EQ(ended.size(), 1u);
-  if (ended[0].exit_code == 0) GTEST_SKIP() << "swap space took what is over the limit";
   EXPECT_EQ(ended[0].exit_code, 137);
   EXPECT_TRUE(ended[0].out_of_memory);
 }

@@ -6,10 +6,9 @@ import random
 import threading
 import time
 
-import pytest
 
 from actors import PATH, Watcher, Writer
-from server import DYNAMOD, Connection, Server
+from server import Connection, Server
 
 KILLS = int(os.environ.get("DYNAMOD_KILLS", "20"))
 WRITERS = 16
@@ -114,7 +113,6 @@ class Run:
             watcher.stop()
 
 
-@pytest.mark.skipif(not DYNAMOD.exists(), reason=f"{DYNAMOD} is not built")
 def test_nothing_acknowledged_is_lost(tmp_path):
     seed = int(os.environ.get("DYNAMOD_KILL_SEED", time.time_ns() % 10**9))
     print(f"DYNAMOD_KILL_SEED={seed}")

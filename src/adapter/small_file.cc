@@ -47,7 +47,7 @@ Result<FileDigest> keep_small(const SmallFile& small, const std::string& folder)
   const std::string difference = check.difference();
   if (!difference.empty()) return std::unexpected(damaged(file, difference));
   TRY(std::string sha256,
-      agreed_sha256(file, small.sha256.empty() ? sha256_hex(small.bytes) : small.sha256));
+      agreed_sha256(file, sha256_hex(small.bytes)));
   CHECK_OK(write_whole(folder + "/" + file.name, small.bytes));
   return FileDigest{file.name, file.size, std::move(sha256)};
 }

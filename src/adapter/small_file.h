@@ -16,7 +16,6 @@ inline constexpr std::uint64_t kSmallFilesBytesMax = std::uint64_t{1} << 20;
 struct SmallFile {
   SourceFile file;
   std::string bytes;
-  std::string sha256 = {};  // of `bytes`, once somebody has taken it
 };
 
 // Errors: those of read_range().

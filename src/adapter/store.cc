@@ -10,7 +10,6 @@
 
 #include "adapter/archive.h"
 #include "adapter/inspect.h"
-#include "adapter/sha256_lanes.h"
 #include "base/hash.h"
 #include "base/notifier.h"
 #include "base/with_timeout.h"
@@ -112,7 +111,6 @@ Store::Store(Services services, Sources sources, StoreOptions options)
       sources_(std::move(sources)),
       options_(std::move(options)),
       cache_(options_.cache),
-      batches_(services_.clock, services_.offload),
       tasks_(services_.executor) {}
 
 // Each loop touches only what is its own: the result goes home in a post.
@@ -264,10 +262,6 @@ Async<Fetched> Store::fetch_into(FlightPtr flight, std::shared_ptr<Partial> part
       if (!digest) co_return co_await give_up(std::move(partial), std::move(digest).error());
       arrival.on_disk.push_back({file.name, file.size, *std::move(digest)});
     }
-  }
-  // Alone, a fetch would wait for others in vain.
-  if (sha256_lanes_help() && flights_.size() >= kSha256Lanes) {
-    arrival.in_memory = co_await batches_.hash(std::move(arrival.in_memory));
   }
   auto job = [this, flight, partial = std::move(partial), arrival = std::move(arrival)] mutable {
     // The job closes what is gone then, which costs more than a moment.

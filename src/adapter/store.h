@@ -11,7 +11,7 @@
 
 #include "adapter/cache.h"
 #include "adapter/download.h"
-#include "adapter/hash_batches.h"
+#include "adapter/small_file.h"
 #include "adapter/judge.h"
 #include "base/broadcast.h"
 
@@ -90,7 +90,6 @@ class Store {
   std::map<std::string, FlightPtr> flights_;  // by fingerprint
   // What was fetched whole and is no adapter: it will not be one until the source changes.
   std::map<std::string, Error> refused_;
-  HashBatches batches_;
   std::size_t downloads_ = 0;  // of files, which share the streams
   TaskGroup tasks_;
 };

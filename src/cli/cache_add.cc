@@ -6,8 +6,6 @@
 #include <iterator>
 
 #include <fmt/format.h>
-#include <malloc.h>
-#include <sched.h>
 
 #include "cli/adapter_world.h"
 #include "cli/process_doors.h"
@@ -18,9 +16,6 @@ namespace {
 
 constexpr std::size_t kLanes = 32;  // they share the streams of large files
 constexpr std::size_t kDigitsShown = 12;
-// libcurl takes and frees a buffer for each request: room for those of all lanes.
-constexpr int kSpareHeapBytes = 16 << 20;
-constexpr int kOwnMappingBytes = 2 << 20;  // more than any buffer of a download
 
 struct Work {
   adapter::Store store;
@@ -76,20 +71,9 @@ Async<> add_all(AdapterDoors* doors, const CacheCommandFlags* flags) {
                                                         work.failed, work.failed + work.added));
 }
 
-// Thousands of short jobs, and nobody waits for any one of them. A thread that is woken lets the
-// running one go on, and freed memory stays for the next request. Threads inherit it; a policy that
-// the user has chosen (chrt) stays.
-void prefer_throughput() {
-  const sched_param priority{};
-  if (::sched_getscheduler(0) == SCHED_OTHER) (void)::sched_setscheduler(0, SCHED_BATCH, &priority);
-  (void)::mallopt(M_TRIM_THRESHOLD, kSpareHeapBytes);
-  (void)::mallopt(M_MMAP_THRESHOLD, kOwnMappingBytes);
-}
-
 }  // namespace
 
 Result<> run_cache_add(const CacheCommandFlags& flags, const Env& env) {
-  prefer_throughput();
   ProcessDoors process(LogLevel::kWarning);
   process.stop.reset();  // a signal ends it the usual way: the cache is safe to kill
   AdapterDoors doors(process.executor, env);

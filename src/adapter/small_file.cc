@@ -46,8 +46,7 @@ Result<FileDigest> keep_small(const SmallFile& small, const std::string& folder)
   check.add(small.bytes);
   const std::string difference = check.difference();
   if (!difference.empty()) return std::unexpected(damaged(file, difference));
-  TRY(std::string sha256,
-      agreed_sha256(file, sha256_hex(small.bytes)));
+  TRY(std::string sha256, agreed_sha256(file, sha256_hex(small.bytes)));
   CHECK_OK(write_whole(folder + "/" + file.name, small.bytes));
   return FileDigest{file.name, file.size, std::move(sha256)};
 }

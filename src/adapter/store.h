@@ -11,8 +11,8 @@
 
 #include "adapter/cache.h"
 #include "adapter/download.h"
-#include "adapter/small_file.h"
 #include "adapter/judge.h"
+#include "adapter/small_file.h"
 #include "base/broadcast.h"
 
 namespace dynamod::adapter {

@@ -47,7 +47,4 @@ struct AdapterDoors {
 // Nothing for "": the base model is not known.
 [[nodiscard]] Result<std::optional<adapter::BaseModel>> read_base(const std::string& dir);
 
-// "12.3 MB"
-[[nodiscard]] std::string size_text(std::uint64_t bytes);
-
 }  // namespace dynamod::cli

@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 
 #include "cli/adapter_world.h"
+#include "cli/console.h"
 #include "cli/process_doors.h"
 
 namespace dynamod::cli {

@@ -7,6 +7,7 @@
 #include "base/timestamp.h"
 #include "cli/adapter_world.h"
 #include "cli/cache_add.h"
+#include "cli/console.h"
 #include "cli/flags.h"
 
 namespace dynamod::cli {

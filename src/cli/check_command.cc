@@ -9,6 +9,7 @@
 
 #include "cli/adapter_world.h"
 #include "cli/check_report.h"
+#include "cli/console.h"
 #include "cli/flags.h"
 #include "cli/process_doors.h"
 

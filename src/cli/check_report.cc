@@ -4,7 +4,7 @@
 #include <fmt/format.h>
 
 #include "base/json.h"
-#include "cli/adapter_world.h"
+#include "cli/console.h"
 #include "lora/source_uri.h"
 #include "lora/worker_text.h"
 

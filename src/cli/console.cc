@@ -1,10 +1,13 @@
 // Writing to standard output, and cancelling work on a signal.
 #include "cli/console.h"
 
+#include <array>
 #include <cstdio>
 #include <memory>
 #include <string>
 #include <utility>
+
+#include <fmt/format.h>
 
 #include "base/interruptible.h"
 #include "base/task_group.h"
@@ -39,6 +42,17 @@ Result<> write_output(std::string_view text) {
 
 void print_line(std::string_view line) {
   (void)write_output(std::string(line) + "\n");
+}
+
+std::string size_text(std::uint64_t bytes) {
+  constexpr std::array kUnits = {"B", "kB", "MB", "GB", "TB"};
+  auto value = static_cast<double>(bytes);
+  std::size_t unit = 0;
+  while (value >= 999.5 && unit + 1 < kUnits.size()) {
+    value /= 1000;
+    ++unit;
+  }
+  return unit == 0 ? fmt::format("{} B", bytes) : fmt::format("{:.1f} {}", value, kUnits[unit]);
 }
 
 Result<> run_until_signal(ProcessDoors& doors, Async<> work) {

@@ -8,7 +8,7 @@
 
 #include "apiserver/api_server.h"
 #include "cli/apiserver_folder.h"
-#include "cli/apiserver_options.h"
+#include "cli/machine_settings.h"
 #include "cli/process_doors.h"
 #include "client/access.h"
 #include "client/kube_config.h"

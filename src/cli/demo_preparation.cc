@@ -6,7 +6,6 @@
 
 #include <fmt/format.h>
 
-#include "cli/adapter_world.h"
 #include "cli/apiserver_folder.h"
 #include "cli/console.h"
 #include "cli/demo_guide.h"

@@ -28,6 +28,7 @@
 #include "cli/status_command.h"
 #include "cli/uninstall_command.h"
 #include "cli/up_command.h"
+#include "cli/up_options.h"
 #include "cli/version.h"
 #include "shim/pod_shim.h"
 

@@ -9,10 +9,10 @@
 #include "cli/control_plane.h"
 #include "cli/graph_answers.h"
 #include "cli/late_streams.h"
+#include "cli/machine_settings.h"
 #include "cli/node_host.h"
 #include "cli/operator_controllers.h"
-#include "cli/operator_options.h"
-#include "cli/up_options.h"
+#include "cli/operator_settings.h"
 #include "controllers/builtin/controllers.h"
 #include "http/handler_transport.h"
 

@@ -3,7 +3,7 @@
 
 #include <malloc.h>
 
-#include "cli/operator_options.h"
+#include "cli/operator_settings.h"
 
 namespace dynamod::cli {
 

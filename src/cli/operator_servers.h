@@ -7,7 +7,7 @@
 #include <string>
 
 #include "base/rng.h"
-#include "cli/operator_options.h"
+#include "cli/operator_settings.h"
 #include "client/kube_client.h"
 #include "http/observability.h"
 #include "http/server.h"

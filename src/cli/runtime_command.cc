@@ -3,7 +3,6 @@
 
 #include <fmt/format.h>
 
-#include "cli/adapter_world.h"
 #include "cli/console.h"
 #include "cli/flags.h"
 #include "cli/runtime_tools.h"

@@ -12,7 +12,6 @@
 #include <sys/file.h>
 #include <unistd.h>
 
-#include "cli/adapter_world.h"
 #include "cli/console.h"
 #include "cli/node_host.h"
 

@@ -3,7 +3,7 @@
 
 #include "base/env.h"
 #include "base/result.h"
-#include "cli/up_options.h"
+#include "cli/machine_settings.h"
 
 namespace dynamod::cli {
 

@@ -13,8 +13,8 @@
 
 #include "base/task_group.h"
 #include "bench/program.h"
-#include "client/curl_options.h"
-#include "client/kube_config.h"
+#include "kube/client/curl_options.h"
+#include "kube/client/kube_config.h"
 
 namespace dynamod::bench {
 

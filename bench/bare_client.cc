@@ -13,12 +13,12 @@
 #include <boost/asio/ip/address_v4.hpp>
 #include <fmt/format.h>
 
-#include "base/json.h"
+#include "base/document/json.h"
 #include "base/task_group.h"
-#include "base/timestamp.h"
+#include "base/text/timestamp.h"
 #include "bench/bare_worker.h"
 #include "bench/program.h"
-#include "kinds/dynamo_model.h"
+#include "kinds/model/dynamo_model.h"
 #include "kube/encode.h"
 #include "kube/event.h"
 

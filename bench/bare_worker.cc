@@ -3,7 +3,7 @@
 
 #include <utility>
 
-#include "worker/lora_api.h"
+#include "protocol/worker/lora_api.h"
 
 namespace dynamod::bench {
 

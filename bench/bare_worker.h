@@ -8,10 +8,10 @@
 #include <string>
 #include <vector>
 
-#include "base/clock.h"
 #include "base/notifier.h"
+#include "base/system/clock.h"
 #include "base/task_group.h"
-#include "base/url.h"
+#include "base/text/url.h"
 #include "http/transport.h"
 
 namespace dynamod::bench {

@@ -12,9 +12,9 @@
 #include <unistd.h>
 
 #include "base/task_group.h"
-#include "http/curl_transport.h"
-#include "http/listener.h"
-#include "http/server.h"
+#include "http/client/curl_transport.h"
+#include "http/server/listener.h"
+#include "http/server/server.h"
 #include "testing/real_loop.h"
 
 namespace dynamod {

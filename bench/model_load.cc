@@ -13,11 +13,11 @@
 #include <CLI/CLI.hpp>
 #include <fmt/format.h>
 
-#include "base/json.h"
+#include "base/document/json.h"
 #include "base/task_group.h"
 #include "base/with_timeout.h"
 #include "bench/program.h"
-#include "kinds/dynamo_model.h"
+#include "kinds/model/dynamo_model.h"
 
 namespace dynamod::bench {
 

@@ -6,9 +6,9 @@
 
 #include <boost/asio/co_spawn.hpp>
 
-#include "client/curl_options.h"
-#include "client/kube_config.h"
 #include "http/message.h"
+#include "kube/client/curl_options.h"
+#include "kube/client/kube_config.h"
 
 namespace dynamod::bench {
 

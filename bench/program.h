@@ -9,15 +9,15 @@
 
 #include <boost/asio/io_context.hpp>
 
-#include "base/clock.h"
-#include "base/env.h"
-#include "base/files.h"
-#include "base/json.h"
-#include "base/process_signals.h"
-#include "base/processes.h"
-#include "client/access.h"
-#include "client/kube_client.h"
-#include "http/curl_transport.h"
+#include "base/document/json.h"
+#include "base/system/clock.h"
+#include "base/system/env.h"
+#include "base/system/files.h"
+#include "base/system/process_signals.h"
+#include "base/system/processes.h"
+#include "http/client/curl_transport.h"
+#include "kube/client/access.h"
+#include "kube/client/kube_client.h"
 
 namespace dynamod::bench {
 

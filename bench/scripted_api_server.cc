@@ -8,13 +8,13 @@
 #include <boost/asio/ip/address_v4.hpp>
 #include <fmt/format.h>
 
-#include "base/json.h"
-#include "base/timestamp.h"
-#include "base/url.h"
+#include "base/document/json.h"
+#include "base/text/timestamp.h"
+#include "base/text/url.h"
 #include "bench/program.h"
-#include "http/listener.h"
-#include "http/server.h"
-#include "kinds/dynamo_model.h"
+#include "http/server/listener.h"
+#include "http/server/server.h"
+#include "kinds/model/dynamo_model.h"
 #include "testing/scripted_api.h"
 
 namespace dynamod::bench {

@@ -16,9 +16,9 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "apiserver/store/sqlite.h"
-#include "apiserver/store/sqlite_journal.h"
 #include "base/task_group.h"
+#include "local/apiserver/store/sqlite.h"
+#include "local/apiserver/store/sqlite_journal.h"
 #include "testing/real_loop.h"
 
 namespace dynamod {

@@ -15,12 +15,12 @@
 #include <CLI/CLI.hpp>
 #include <boost/asio/ip/address_v4.hpp>
 
-#include "base/json.h"
+#include "base/document/json.h"
 #include "base/notifier.h"
-#include "base/url.h"
+#include "base/text/url.h"
 #include "bench/program.h"
-#include "http/listener.h"
-#include "http/server.h"
+#include "http/server/listener.h"
+#include "http/server/server.h"
 #include "testing/fake_worker.h"
 
 namespace dynamod::bench {

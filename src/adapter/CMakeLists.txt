@@ -1,12 +1,16 @@
 dynamod_layer(adapter
-  USES base http lora
+  USES base http protocol/lora
   LIBRARIES OpenSSL::Crypto LibArchive::LibArchive pugixml::pugixml
   SOURCES
-    adapter_config.cc archive.cc aws_credentials.cc block_buffer.cc cache.cc cache_room.cc digest.cc disk.cc download.cc file_source.cc
-    hf_source.cc http_source.cc inspect.cc judge.cc offered_digest.cc range_reader.cc s3_digest.cc s3_source.cc s3_xml.cc
-    safetensors.cc sigv4.cc small_file.cc source.cc store.cc stream_count.cc web.cc
+    store.cc cache/cache.cc cache/cache_room.cc cache/digest.cc cache/disk.cc download/archive.cc
+    download/block_buffer.cc download/download.cc download/range_reader.cc download/small_file.cc
+    download/stream_count.cc sources/aws_credentials.cc sources/file_source.cc sources/hf_source.cc
+    sources/http_source.cc sources/offered_digest.cc sources/s3_digest.cc sources/s3_source.cc sources/s3_xml.cc
+    sources/sigv4.cc sources/source.cc sources/web.cc verify/adapter_config.cc verify/inspect.cc verify/judge.cc
+    verify/safetensors.cc
   TESTS
-    adapter_config_test.cc archive_test.cc block_buffer_test.cc cache_test.cc judge_test.cc
-    offered_digest_test.cc s3_digest_test.cc safetensors_test.cc sigv4_test.cc
-    source_faults_test.cc sources_test.cc store_test.cc stream_count_test.cc
+    store_test.cc cache/cache_test.cc download/archive_test.cc download/block_buffer_test.cc
+    download/stream_count_test.cc sources/offered_digest_test.cc sources/s3_digest_test.cc sources/sigv4_test.cc
+    sources/source_faults_test.cc sources/sources_test.cc verify/adapter_config_test.cc verify/judge_test.cc
+    verify/safetensors_test.cc
   TEST_USES testing)

@@ -11,7 +11,7 @@
 
 #include <fmt/format.h>
 
-#include "adapter/disk.h"
+#include "adapter/cache/disk.h"
 
 namespace dynamod::adapter {
 

@@ -8,10 +8,10 @@
 #include <boost/asio/post.hpp>
 #include <fmt/format.h>
 
-#include "adapter/archive.h"
-#include "adapter/inspect.h"
-#include "base/hash.h"
+#include "adapter/download/archive.h"
+#include "adapter/verify/inspect.h"
 #include "base/notifier.h"
+#include "base/text/hash.h"
 #include "base/with_timeout.h"
 
 namespace dynamod::adapter {

@@ -1,7 +1,7 @@
 // Adapters by URI: looked at, fetched once however many ask, verified, and kept in the cache.
 //
-// A store makes its loop wait for the disk (`adapter/download.h`). Whoever has to answer others in
-// the meantime gives it a loop and a thread of its own, and calls fetch() from his.
+// A store makes its loop wait for the disk (`adapter/download/download.h`). Whoever has to answer
+// others in the meantime gives it a loop and a thread of its own, and calls fetch() from his.
 #pragma once
 
 #include <atomic>
@@ -9,10 +9,10 @@
 #include <memory>
 #include <string>
 
-#include "adapter/cache.h"
-#include "adapter/download.h"
-#include "adapter/judge.h"
-#include "adapter/small_file.h"
+#include "adapter/cache/cache.h"
+#include "adapter/download/download.h"
+#include "adapter/download/small_file.h"
+#include "adapter/verify/judge.h"
 #include "base/broadcast.h"
 
 namespace dynamod::adapter {
@@ -53,9 +53,9 @@ class Store {
   // Ends what is being fetched; it goes on from there next time.
   Task<> stop() { return tasks_.stop(); }
 
-  // Errors: those of a Source (`adapter/source.h`); kInvalid when it is no adapter; kTooLarge when
-  // it does not fit into the cache. What the engine cannot serve is in the report. Cancelling
-  // leaves the fetch itself running. From any loop, which outlives the call's end.
+  // Errors: those of a Source (`adapter/sources/source.h`); kInvalid when it is no adapter;
+  // kTooLarge when it does not fit into the cache. What the engine cannot serve is in the report.
+  // Cancelling leaves the fetch itself running. From any loop, which outlives the call's end.
   [[nodiscard]] Async<Fetched> fetch(std::string uri, std::shared_ptr<Watch> watch);
 
   // What `pattern` stands for: with "/*" at its end the adapters in the folders there, else itself.

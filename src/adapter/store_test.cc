@@ -7,7 +7,7 @@
 #include <gtest/gtest.h>
 
 #include "adapter/adapter_fixture.h"
-#include "adapter/file_source.h"
+#include "adapter/sources/file_source.h"
 #include "testing/real_loop.h"
 #include "testing/sim_loop.h"
 

@@ -6,10 +6,10 @@
 #include <fmt/format.h>
 
 #include "agent/adapters.h"
-#include "base/hash.h"
-#include "lora/discovery_slug.h"
-#include "lora/source_uri.h"
-#include "worker/meaning_table.h"
+#include "base/text/hash.h"
+#include "protocol/lora/discovery_slug.h"
+#include "protocol/lora/source_uri.h"
+#include "protocol/worker/meaning_table.h"
 
 namespace dynamod::agent {
 

@@ -14,11 +14,11 @@
 
 #include "adapter/store.h"
 #include "agent/answers.h"
+#include "agent/engine/engine.h"
 #include "agent/journal_file.h"
-#include "base/faults.h"
 #include "base/log.h"
 #include "base/metrics.h"
-#include "engine/engine.h"
+#include "base/system/faults.h"
 
 namespace dynamod::agent {
 

@@ -11,10 +11,10 @@
 #include <gtest/gtest.h>
 
 #include "adapter/adapter_fixture.h"
-#include "adapter/file_source.h"
+#include "adapter/sources/file_source.h"
 #include "agent/lora_server.h"
+#include "protocol/worker/lora_api.h"
 #include "testing/sim_loop.h"
-#include "worker/lora_api.h"
 
 namespace dynamod::agent {
 

@@ -3,7 +3,7 @@
 #include <tuple>
 
 #include "agent/agent_fixture.h"
-#include "base/hash.h"
+#include "base/text/hash.h"
 #include "testing/fake_worker.h"
 
 namespace dynamod::agent {

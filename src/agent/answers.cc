@@ -7,9 +7,9 @@
 
 #include <fmt/format.h>
 
-#include "base/json.h"
-#include "base/json_fields.h"
-#include "lora/lora_id.h"
+#include "base/document/json.h"
+#include "base/document/json_fields.h"
+#include "protocol/lora/lora_id.h"
 
 namespace dynamod::agent {
 

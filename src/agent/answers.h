@@ -10,8 +10,8 @@
 #include <vector>
 
 #include "base/result.h"
-#include "lora/endpoint_reason.h"
-#include "worker/lora_api.h"
+#include "protocol/lora/endpoint_reason.h"
+#include "protocol/worker/lora_api.h"
 
 namespace dynamod::agent {
 

@@ -1,8 +1,8 @@
 // The journal's JSON.
 #include "agent/journal.h"
 
-#include "base/json.h"
-#include "base/json_fields.h"
+#include "base/document/json.h"
+#include "base/document/json_fields.h"
 
 namespace dynamod::agent {
 

@@ -6,7 +6,7 @@
 
 #include "agent/journal.h"
 #include "base/broadcast.h"
-#include "base/offload.h"
+#include "base/system/offload.h"
 
 namespace dynamod::agent {
 

@@ -8,7 +8,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "base/json_fields.h"
+#include "base/document/json_fields.h"
 
 namespace dynamod::agent {
 

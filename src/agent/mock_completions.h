@@ -6,9 +6,9 @@
 #include <string>
 #include <string_view>
 
-#include "base/clock.h"
-#include "base/json.h"
-#include "engine/mock_engine.h"
+#include "agent/engine/mock_engine.h"
+#include "base/document/json.h"
+#include "base/system/clock.h"
 #include "http/handler.h"
 
 namespace dynamod::agent {

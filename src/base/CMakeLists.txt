@@ -1,11 +1,16 @@
 dynamod_layer(base
   LIBRARIES OpenSSL::Crypto spdlog::spdlog yaml-cpp prometheus-cpp::core
   SOURCES
-    broadcast.cc clock.cc env.cc faults.cc files.cc folders.cc go_number.cc hash.cc interruptible.cc json.cc json_encode.cc json_fields.cc json_order.cc log.cc metrics.cc notifier.cc
-    offload.cc open_files.cc processes.cc process_signals.cc process_socket.cc result.cc task_group.cc text.cc text_pool.cc timestamp.cc url.cc utf8.cc with_timeout.cc yaml.cc yaml_encode.cc
-    yaml_scalar.cc yaml_text.cc yaml_tree.cc
+    broadcast.cc interruptible.cc log.cc metrics.cc notifier.cc result.cc task_group.cc with_timeout.cc
+    document/go_number.cc document/json.cc document/json_encode.cc document/json_fields.cc document/json_order.cc
+    document/yaml.cc document/yaml_encode.cc document/yaml_scalar.cc document/yaml_text.cc document/yaml_tree.cc
+    system/clock.cc system/env.cc system/faults.cc system/files.cc system/folders.cc system/offload.cc
+    system/open_files.cc system/process_doors.cc system/process_signals.cc system/process_socket.cc
+    system/processes.cc text/hash.cc text/text.cc text/text_pool.cc text/timestamp.cc text/url.cc text/utf8.cc
   TESTS
-    broadcast_test.cc clock_test.cc env_test.cc faults_test.cc files_test.cc folders_test.cc go_number_test.cc hash_test.cc json_fields_test.cc json_order_test.cc json_test.cc log_test.cc
-    mailbox_test.cc metrics_test.cc offload_test.cc processes_test.cc rare_test.cc task_group_test.cc text_test.cc timestamp_test.cc
-    url_test.cc utf8_test.cc with_timeout_test.cc yaml_test.cc
+    broadcast_test.cc log_test.cc mailbox_test.cc metrics_test.cc rare_test.cc task_group_test.cc with_timeout_test.cc
+    document/go_number_test.cc document/json_fields_test.cc document/json_order_test.cc document/json_test.cc
+    document/yaml_test.cc system/clock_test.cc system/env_test.cc system/faults_test.cc system/files_test.cc
+    system/folders_test.cc system/offload_test.cc system/process_doors_test.cc system/processes_test.cc
+    text/hash_test.cc text/text_test.cc text/timestamp_test.cc text/url_test.cc text/utf8_test.cc
   TEST_USES testing)

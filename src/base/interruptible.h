@@ -1,5 +1,5 @@
 // A coroutine that something besides its caller may end: a timer (with_timeout.h), a gate that
-// closes (runtime/leader_gate.h).
+// closes (kube/runtime/leader_gate.h).
 #pragma once
 
 #include <exception>

@@ -11,7 +11,7 @@
 #include <string>
 #include <string_view>
 
-#include "base/clock.h"
+#include "base/system/clock.h"
 
 namespace dynamod::base {
 

@@ -1,5 +1,5 @@
 // Metrics in Prometheus' text format. prometheus-cpp holds them; we serve the text ourselves
-// (http/observability.h). A handle is cheap to use and valid as long as its Metrics.
+// (http/server/observability.h). A handle is cheap to use and valid as long as its Metrics.
 #pragma once
 
 #include <map>

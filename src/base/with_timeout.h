@@ -6,8 +6,8 @@
 #include <string>
 #include <utility>
 
-#include "base/clock.h"
 #include "base/interruptible.h"
+#include "base/system/clock.h"
 
 namespace dynamod::base {
 

@@ -5,11 +5,11 @@
 #include <utility>
 
 #include "cli/cluster_session.h"
-#include "cli/console.h"
 #include "cli/flags.h"
 #include "cli/operator_options.h"
-#include "client/curl_options.h"
-#include "client/port_forward.h"
+#include "kube/client/curl_options.h"
+#include "kube/client/port_forward.h"
+#include "ui/console.h"
 #include "ui/terminal_text.h"
 
 namespace dynamod::cli {

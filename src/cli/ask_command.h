@@ -3,8 +3,8 @@
 
 #include <string>
 
-#include "base/env.h"
-#include "client/kube_config.h"
+#include "base/system/env.h"
+#include "kube/client/kube_config.h"
 #include "ui/ask.h"
 
 namespace CLI {

@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "cli/flags.h"
-#include "client/curl_options.h"
-#include "client/in_cluster.h"
+#include "kube/client/curl_options.h"
+#include "kube/client/in_cluster.h"
 
 namespace dynamod::cli {
 

@@ -4,12 +4,12 @@
 #include <memory>
 #include <string>
 
-#include "base/env.h"
-#include "base/processes.h"
-#include "cli/process_doors.h"
-#include "client/kube_client.h"
-#include "client/kube_config.h"
-#include "http/curl_transport.h"
+#include "base/system/env.h"
+#include "base/system/process_doors.h"
+#include "base/system/processes.h"
+#include "http/client/curl_transport.h"
+#include "kube/client/kube_client.h"
+#include "kube/client/kube_config.h"
 
 namespace CLI {
 class App;

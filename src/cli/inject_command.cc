@@ -6,10 +6,10 @@
 
 #include <CLI/CLI.hpp>
 
-#include "base/files.h"
-#include "base/json.h"
-#include "cli/console.h"
-#include "cli/version.h"
+#include "base/document/json.h"
+#include "base/system/files.h"
+#include "install/version.h"
+#include "ui/console.h"
 
 namespace dynamod::cli {
 

@@ -7,8 +7,8 @@
 #include <CLI/CLI.hpp>
 #include <fmt/format.h>
 
-#include "cli/console.h"
 #include "cli/operator_options.h"
+#include "ui/console.h"
 
 namespace dynamod::cli {
 

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "base/result.h"
-#include "cli/manifests.h"
+#include "install/manifests.h"
 
 namespace CLI {
 class App;

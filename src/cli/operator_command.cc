@@ -8,17 +8,17 @@
 #include <unistd.h>
 
 #include "base/broadcast.h"
-#include "base/processes.h"
+#include "base/system/process_doors.h"
+#include "base/system/processes.h"
 #include "base/with_timeout.h"
 #include "cli/cluster_session.h"
-#include "cli/install_names.h"
-#include "cli/operator_clients.h"
-#include "cli/operator_controllers.h"
-#include "cli/operator_servers.h"
-#include "cli/process_doors.h"
-#include "client/kube_config.h"
-#include "http/curl_transport.h"
-#include "runtime/leader_election.h"
+#include "controllers/operator/operator_clients.h"
+#include "controllers/operator/operator_controllers.h"
+#include "controllers/operator/operator_servers.h"
+#include "http/client/curl_transport.h"
+#include "install/install_names.h"
+#include "kube/client/kube_config.h"
+#include "kube/runtime/leader_election.h"
 
 namespace dynamod::cli {
 

@@ -5,9 +5,9 @@
 #include <cstdint>
 #include <string>
 
-#include "base/env.h"
 #include "base/log.h"
-#include "cli/operator_settings.h"
+#include "base/system/env.h"
+#include "controllers/operator/operator_settings.h"
 
 namespace CLI {
 class App;

@@ -9,9 +9,9 @@
 #include <unistd.h>
 
 #include "cli/cluster_session.h"
-#include "cli/console.h"
 #include "cli/flags.h"
 #include "cli/operator_options.h"
+#include "ui/console.h"
 
 namespace dynamod::cli {
 

@@ -1,10 +1,10 @@
 // `dynamod uninstall`: flags, the confirmation, and the wiring of install/uninstall.h.
 #pragma once
 
-#include "base/env.h"
-#include "cli/manifests.h"
-#include "client/kube_config.h"
+#include "base/system/env.h"
+#include "install/manifests.h"
 #include "install/uninstall.h"
+#include "kube/client/kube_config.h"
 
 namespace CLI {
 class App;

@@ -2,12 +2,15 @@ dynamod_layer(http
   USES base
   LIBRARIES CURL::libcurl OpenSSL::SSL ZLIB::ZLIB
   SOURCES
-    byte_queue.cc certificate.cc content_length.cc curl_error.cc curl_multi.cc curl_request.cc curl_transfer.cc curl_transport.cc dialer.cc
-    handler_call.cc handler_transport.cc listener.cc message.cc observability.cc openssl.cc parsed_answer.cc pour.cc request_parser.cc response_head.cc server.cc
-    server_connection.cc socket_stream.cc spdy_frames.cc spdy_session.cc tls.cc watchdog.cc web_socket.cc
-    connector.cc curl_setup.cc stream_call.cc
+    certificate.cc message.cc openssl.cc client/connector.cc client/content_length.cc client/curl_error.cc
+    client/curl_multi.cc client/curl_request.cc client/curl_setup.cc client/curl_transfer.cc client/curl_transport.cc
+    client/dialer.cc client/handler_call.cc client/handler_transport.cc client/parsed_answer.cc client/stream_call.cc
+    server/listener.cc server/observability.cc server/pour.cc server/request_parser.cc server/response_head.cc
+    server/server.cc server/server_connection.cc server/socket_stream.cc server/tls.cc server/watchdog.cc
+    streams/byte_queue.cc streams/spdy_frames.cc streams/spdy_session.cc streams/web_socket.cc
   TESTS
-    certificate_test.cc curl_limits_test.cc curl_network_test.cc curl_transport_test.cc handler_transport_test.cc message_test.cc
-    observability_test.cc parsed_answer_test.cc request_parser_test.cc response_head_test.cc server_test.cc
-    spdy_test.cc tls_test.cc web_socket_test.cc
+    certificate_test.cc message_test.cc client/curl_limits_test.cc client/curl_network_test.cc
+    client/curl_transport_test.cc client/handler_transport_test.cc client/parsed_answer_test.cc
+    server/observability_test.cc server/request_parser_test.cc server/response_head_test.cc server/server_test.cc
+    server/tls_test.cc streams/spdy_test.cc streams/web_socket_test.cc
   TEST_USES testing)

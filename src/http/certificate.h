@@ -7,7 +7,7 @@
 #include <string_view>
 #include <vector>
 
-#include "base/clock.h"
+#include "base/system/clock.h"
 
 namespace dynamod::http {
 

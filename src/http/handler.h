@@ -1,5 +1,5 @@
-// Every server of the program is a Handler; a socket server (http/server.h) and the simulated
-// network drive the same.
+// Every server of the program is a Handler; a socket server (http/server/server.h) and the
+// simulated network drive the same.
 #pragma once
 
 #include "http/message.h"

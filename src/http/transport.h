@@ -6,8 +6,8 @@
 #include <optional>
 #include <string>
 
-#include "base/clock.h"
-#include "base/url.h"
+#include "base/system/clock.h"
+#include "base/text/url.h"
 #include "http/message.h"
 
 namespace dynamod::http {

@@ -1,5 +1,6 @@
 dynamod_layer(install
-  USES base lora kube client kinds controllers/graph
-  SOURCES inject.cc inventory.cc uninstall.cc
-  TESTS inject_test.cc uninstall_test.cc
+  USES base controllers/graph kinds kube kube/client protocol/lora
+  SOURCES inject.cc inventory.cc manifests.cc manifests_rbac.cc uninstall.cc version.cc
+  TESTS inject_test.cc manifests_test.cc uninstall_test.cc
   TEST_USES http testing)
+target_compile_definitions(dynamod_install PRIVATE DYNAMOD_VERSION="${PROJECT_VERSION}")

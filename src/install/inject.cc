@@ -7,12 +7,12 @@
 
 #include <fmt/format.h>
 
-#include "base/json_fields.h"
-#include "base/yaml.h"
-#include "controllers/graph/agent_sidecar.h"
-#include "controllers/graph/pod_parts.h"
-#include "kinds/pod_template.h"
-#include "lora/worker_text.h"
+#include "base/document/json_fields.h"
+#include "base/document/yaml.h"
+#include "controllers/graph/render/agent_sidecar.h"
+#include "controllers/graph/render/pod_parts.h"
+#include "kinds/graph/pod_template.h"
+#include "protocol/lora/worker_text.h"
 
 namespace dynamod::install {
 

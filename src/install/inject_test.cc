@@ -4,9 +4,9 @@
 #include <fmt/format.h>
 #include <gmock/gmock.h>
 
-#include "base/json_fields.h"
-#include "base/yaml.h"
-#include "lora/base_model.h"
+#include "base/document/json_fields.h"
+#include "base/document/yaml.h"
+#include "protocol/lora/base_model.h"
 
 namespace dynamod::install {
 namespace {

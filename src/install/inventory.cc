@@ -9,12 +9,12 @@
 
 #include <fmt/format.h>
 
-#include "base/json_fields.h"
-#include "base/timestamp.h"
-#include "kinds/dynamo_model.h"
-#include "kinds/graph_component_deployment.h"
-#include "kinds/graph_deployment.h"
-#include "kinds/graph_scaling_adapter.h"
+#include "base/document/json_fields.h"
+#include "base/text/timestamp.h"
+#include "kinds/graph/graph_component_deployment.h"
+#include "kinds/graph/graph_deployment.h"
+#include "kinds/graph/graph_scaling_adapter.h"
+#include "kinds/model/dynamo_model.h"
 #include "kube/documents.h"
 #include "kube/lease.h"
 #include "kube/secret.h"

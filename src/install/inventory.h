@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "client/kube_client.h"
+#include "kube/client/kube_client.h"
 #include "kube/metadata.h"
 
 namespace dynamod::install {

@@ -7,8 +7,8 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "base/json_fields.h"
-#include "kinds/dynamo_model.h"
+#include "base/document/json_fields.h"
+#include "kinds/model/dynamo_model.h"
 #include "kinds/names.h"
 #include "kube/service.h"
 

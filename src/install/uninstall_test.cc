@@ -3,8 +3,8 @@
 
 #include <gmock/gmock.h>
 
-#include "base/yaml.h"
-#include "http/handler_transport.h"
+#include "base/document/yaml.h"
+#include "http/client/handler_transport.h"
 #include "testing/scripted_api.h"
 #include "testing/sim_loop.h"
 

@@ -1,12 +1,14 @@
 dynamod_layer(kinds
-  USES base lora kube kube/schema kube/builtin kube/patch
+  USES base kube kube/builtin kube/patch protocol/lora
   SOURCES
-    builtin_types.cc conversion.cc conversion_component.cc conversion_graph.cc conversion_pod.cc conversion_specs.cc
-    component_validation.cc conversion_stash.cc crd.cc crd_frame.cc crd_graphs.cc dynamo_model_admission.cc
-    dynamo_model_validation.cc graph_admission.cc graph_defaults.cc graph_leftovers.cc graph_validation.cc pod_template.cc
-    runtime_version.cc schema.cc
+    builtin_types.cc crd.cc crd_frame.cc crd_graphs.cc schema.cc conversion/conversion.cc
+    conversion/conversion_component.cc conversion/conversion_graph.cc conversion/conversion_pod.cc
+    conversion/conversion_specs.cc conversion/conversion_stash.cc graph/component_validation.cc
+    graph/graph_admission.cc graph/graph_defaults.cc graph/graph_leftovers.cc graph/graph_validation.cc
+    graph/pod_template.cc graph/runtime_version.cc model/dynamo_model_admission.cc model/dynamo_model_validation.cc
   TESTS
-    conversion_test.cc crd_graphs_test.cc crd_test.cc dynamo_model_admission_test.cc dynamo_model_test.cc dynamo_model_validation_test.cc
-    graph_admission_test.cc graph_defaults_test.cc graph_test.cc graph_validation_test.cc runtime_version_test.cc schema_test.cc
-  TEST_USES testing apiserver/validation
+    crd_graphs_test.cc crd_test.cc schema_test.cc conversion/conversion_test.cc graph/graph_admission_test.cc
+    graph/graph_defaults_test.cc graph/graph_test.cc graph/graph_validation_test.cc graph/runtime_version_test.cc
+    model/dynamo_model_admission_test.cc model/dynamo_model_test.cc model/dynamo_model_validation_test.cc
+  TEST_USES kube/schema local/apiserver/validation testing
   TEST_LIBRARIES rapidcheck)

@@ -2,7 +2,7 @@
 #include "kinds/crd.h"
 
 #include "kinds/crd_frame.h"
-#include "kinds/dynamo_model.h"
+#include "kinds/model/dynamo_model.h"
 #include "kinds/schema.h"
 
 namespace dynamod::kinds {

@@ -6,7 +6,7 @@
 #include <string_view>
 #include <vector>
 
-#include "base/json.h"
+#include "base/document/json.h"
 #include "kube/resource.h"
 
 namespace dynamod::kinds {

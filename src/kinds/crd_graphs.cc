@@ -4,11 +4,11 @@
 
 #include "kinds/crd.h"
 #include "kinds/crd_frame.h"
-#include "kinds/graph_component_deployment.h"
-#include "kinds/graph_deployment.h"
-#include "kinds/graph_scaling_adapter.h"
-#include "kinds/graph_v1alpha1.h"
-#include "kinds/graph_worker_metadata.h"
+#include "kinds/graph/graph_component_deployment.h"
+#include "kinds/graph/graph_deployment.h"
+#include "kinds/graph/graph_scaling_adapter.h"
+#include "kinds/graph/graph_v1alpha1.h"
+#include "kinds/graph/graph_worker_metadata.h"
 #include "kinds/schema.h"
 #include "kube/patch/merge_patch.h"
 

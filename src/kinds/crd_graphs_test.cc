@@ -2,14 +2,14 @@
 #include <fmt/format.h>
 #include <gmock/gmock.h>
 
-#include "apiserver/validation/crd_object.h"
-#include "apiserver/validation/custom_resource.h"
-#include "base/files.h"
-#include "base/json_fields.h"
-#include "base/yaml.h"
+#include "base/document/json_fields.h"
+#include "base/document/yaml.h"
+#include "base/system/files.h"
 #include "kinds/crd.h"
 #include "kube/schema/defaults.h"
 #include "kube/schema/prune.h"
+#include "local/apiserver/validation/crd_object.h"
+#include "local/apiserver/validation/custom_resource.h"
 
 namespace dynamod::kinds {
 

@@ -4,7 +4,7 @@
 
 #include <string_view>
 
-#include "lora/base_model.h"
+#include "protocol/lora/base_model.h"
 
 namespace dynamod::kinds {
 

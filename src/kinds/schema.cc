@@ -7,7 +7,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "base/json_fields.h"
+#include "base/document/json_fields.h"
 #include "kinds/builtin_types.h"
 #include "kube/patch/merge_patch.h"
 

@@ -6,8 +6,8 @@
 #include <string>
 #include <string_view>
 
-#include "base/json.h"
-#include "base/text.h"
+#include "base/document/json.h"
+#include "base/text/text.h"
 #include "kube/fields.h"
 #include "kube/metadata.h"
 

@@ -5,7 +5,7 @@
 
 #include <fmt/format.h>
 
-#include "base/timestamp.h"
+#include "base/text/timestamp.h"
 
 namespace dynamod::kube {
 

@@ -6,8 +6,8 @@
 #include <string_view>
 #include <vector>
 
-#include "base/json.h"
-#include "base/text_pool.h"
+#include "base/document/json.h"
+#include "base/text/text_pool.h"
 #include "kube/fields.h"
 #include "kube/validation.h"
 

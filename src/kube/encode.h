@@ -6,9 +6,9 @@
 
 #include <string>
 
-#include "base/json.h"
-#include "base/text.h"
-#include "base/timestamp.h"
+#include "base/document/json.h"
+#include "base/text/text.h"
+#include "base/text/timestamp.h"
 #include "kube/fields.h"
 
 namespace dynamod::kube {

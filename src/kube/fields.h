@@ -25,7 +25,7 @@
 #include <utility>
 #include <vector>
 
-#include "base/clock.h"
+#include "base/system/clock.h"
 
 namespace dynamod::kube {
 

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "base/stream.h"
-#include "base/timestamp.h"
+#include "base/text/timestamp.h"
 #include "kube/metadata.h"
 
 namespace dynamod::kube {

@@ -9,7 +9,7 @@
 
 #include <fmt/format.h>
 
-#include "base/ascii.h"
+#include "base/text/ascii.h"
 
 namespace dynamod::kube {
 

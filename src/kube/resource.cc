@@ -3,7 +3,7 @@
 
 #include <fmt/format.h>
 
-#include "base/url.h"
+#include "base/text/url.h"
 
 namespace dynamod::kube {
 

@@ -3,7 +3,7 @@
 
 #include <fmt/format.h>
 
-#include "base/hash.h"
+#include "base/text/hash.h"
 
 namespace dynamod::kube {
 

@@ -6,8 +6,8 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "base/utf8.h"
-#include "kube/go_text.h"
+#include "base/text/utf8.h"
+#include "kube/wire/go_text.h"
 
 namespace dynamod::kube {
 

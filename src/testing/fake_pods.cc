@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "http/byte_queue.h"
+#include "http/streams/byte_queue.h"
 
 namespace dynamod::testing {
 

@@ -7,7 +7,7 @@
 #include <fmt/format.h>
 
 #include "base/notifier.h"
-#include "lora/discovery_slug.h"
+#include "protocol/lora/discovery_slug.h"
 
 namespace dynamod::testing {
 

@@ -13,7 +13,7 @@
 #include <string_view>
 #include <utility>
 
-#include "base/clock.h"
+#include "base/system/clock.h"
 #include "base/task_group.h"
 #include "http/handler.h"
 #include "testing/fake_worker_text.h"

@@ -6,11 +6,11 @@
 
 #include <fmt/format.h>
 
-#include "base/hash.h"
-#include "base/json.h"
-#include "lora/lora_id.h"
-#include "lora/source_uri.h"
-#include "worker/adapter_report.h"
+#include "base/document/json.h"
+#include "base/text/hash.h"
+#include "protocol/lora/lora_id.h"
+#include "protocol/lora/source_uri.h"
+#include "protocol/worker/adapter_report.h"
 
 namespace dynamod::testing {
 

@@ -8,7 +8,7 @@
 #include <string_view>
 
 #include "base/result.h"
-#include "worker/lora_api.h"
+#include "protocol/worker/lora_api.h"
 
 namespace dynamod::testing {
 

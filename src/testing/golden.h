@@ -7,8 +7,8 @@
 #include <string>
 #include <string_view>
 
-#include "base/env.h"
-#include "base/files.h"
+#include "base/system/env.h"
+#include "base/system/files.h"
 
 namespace dynamod::testing {
 

@@ -9,7 +9,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "http/tls_context.h"
+#include "http/server/tls_context.h"
 
 namespace dynamod::testing {
 

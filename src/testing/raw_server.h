@@ -14,8 +14,8 @@
 #include <thread>
 #include <vector>
 
-#include "base/url.h"
-#include "http/tls.h"
+#include "base/text/url.h"
+#include "http/server/tls.h"
 
 namespace dynamod::testing {
 

@@ -9,7 +9,7 @@
 #include <boost/asio/executor_work_guard.hpp>
 #include <boost/asio/io_context.hpp>
 
-#include "base/clock.h"
+#include "base/system/clock.h"
 
 namespace dynamod::testing {
 

@@ -7,7 +7,7 @@
 
 #include <fmt/format.h>
 
-#include "base/url.h"
+#include "base/text/url.h"
 #include "testing/scripted_answers.h"
 #include "testing/scripted_watch.h"
 

@@ -11,8 +11,8 @@
 #include <utility>
 #include <vector>
 
-#include "base/clock.h"
-#include "base/json.h"
+#include "base/document/json.h"
+#include "base/system/clock.h"
 #include "testing/scripted_json.h"
 
 namespace dynamod::testing {

@@ -1,7 +1,7 @@
 // Flow style as long as it fits, else block style.
 #include "testing/short_yaml.h"
 
-#include "base/yaml.h"
+#include "base/document/yaml.h"
 
 namespace dynamod::testing {
 

@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "base/json.h"
+#include "base/document/json.h"
 
 namespace dynamod::testing {
 

@@ -6,7 +6,7 @@
 #include <memory>
 #include <optional>
 
-#include "apiserver/store/journal.h"
+#include "local/apiserver/store/journal.h"
 #include "testing/sim_loop.h"
 
 namespace dynamod::testing {

@@ -13,9 +13,9 @@
 
 #include <boost/asio/execution_context.hpp>
 
-#include "base/clock.h"
-#include "base/offload.h"
-#include "base/rng.h"
+#include "base/system/clock.h"
+#include "base/system/offload.h"
+#include "base/system/rng.h"
 
 namespace dynamod::testing {
 

@@ -7,7 +7,7 @@
 #include <fmt/format.h>
 
 #include "base/notifier.h"
-#include "http/handler_call.h"
+#include "http/client/handler_call.h"
 
 namespace dynamod::testing {
 

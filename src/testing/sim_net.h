@@ -11,9 +11,9 @@
 #include <string>
 #include <utility>
 
-#include "base/clock.h"
+#include "base/system/clock.h"
+#include "http/client/handler_call.h"
 #include "http/handler.h"
-#include "http/handler_call.h"
 #include "http/transport.h"
 
 namespace dynamod::testing {

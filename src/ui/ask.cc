@@ -5,7 +5,7 @@
 
 #include <fmt/format.h>
 
-#include "base/utf8.h"
+#include "base/text/utf8.h"
 #include "base/with_timeout.h"
 #include "ui/chat_stream.h"
 #include "ui/terminal_text.h"

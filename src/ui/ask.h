@@ -5,7 +5,7 @@
 #include <functional>
 #include <string>
 
-#include "base/clock.h"
+#include "base/system/clock.h"
 #include "http/transport.h"
 #include "ui/model_routes.h"
 

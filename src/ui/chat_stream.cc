@@ -5,8 +5,8 @@
 
 #include <fmt/format.h>
 
-#include "base/json.h"
-#include "lora/worker_text.h"
+#include "base/document/json.h"
+#include "protocol/lora/worker_text.h"
 
 namespace dynamod::ui {
 

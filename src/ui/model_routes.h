@@ -4,9 +4,9 @@
 #include <string>
 #include <vector>
 
-#include "base/url.h"
-#include "client/kube_client.h"
-#include "kinds/dynamo_model.h"
+#include "base/text/url.h"
+#include "kinds/model/dynamo_model.h"
+#include "kube/client/kube_client.h"
 #include "kube/pod.h"
 
 namespace dynamod::ui {

@@ -4,7 +4,7 @@
 #include <fmt/format.h>
 #include <gmock/gmock.h>
 
-#include "base/yaml.h"
+#include "base/document/yaml.h"
 
 namespace dynamod::ui {
 namespace {

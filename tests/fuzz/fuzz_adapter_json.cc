@@ -4,9 +4,9 @@
 #include <cstdint>
 #include <string_view>
 
-#include "adapter/adapter_config.h"
-#include "adapter/aws_credentials.h"
-#include "adapter/hf_source.h"
+#include "adapter/sources/aws_credentials.h"
+#include "adapter/sources/hf_source.h"
+#include "adapter/verify/adapter_config.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace dynamod::adapter;

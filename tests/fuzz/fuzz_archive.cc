@@ -7,8 +7,8 @@
 #include <string>
 #include <string_view>
 
-#include "adapter/archive.h"
-#include "adapter/disk.h"
+#include "adapter/cache/disk.h"
+#include "adapter/download/archive.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace dynamod;

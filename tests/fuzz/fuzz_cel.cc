@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <string_view>
 
-#include "apiserver/cel/cel.h"
+#include "local/apiserver/cel/cel.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace dynamod;

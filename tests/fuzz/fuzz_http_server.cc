@@ -6,7 +6,7 @@
 #include <string_view>
 
 #include "base/task_group.h"
-#include "http/server.h"
+#include "http/server/server.h"
 #include "testing/pipe_stream.h"
 #include "testing/sim_loop.h"
 

@@ -4,8 +4,8 @@
 #include <cstdint>
 #include <string_view>
 
-#include "apiserver/options.h"
-#include "base/url.h"
+#include "base/text/url.h"
+#include "local/apiserver/options.h"
 
 namespace dynamod {
 namespace {

@@ -6,11 +6,11 @@
 #include <optional>
 #include <string_view>
 
-#include "apiserver/apply/apply.h"
 #include "kube/builtin/builtin.h"
 #include "kube/patch/json_patch.h"
 #include "kube/patch/merge_patch.h"
 #include "kube/patch/strategic_patch.h"
+#include "local/apiserver/apply/apply.h"
 
 namespace dynamod {
 namespace {

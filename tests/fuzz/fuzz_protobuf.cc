@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <string_view>
 
-#include "base/json.h"
+#include "base/document/json.h"
 #include "kube/builtin/canonical.h"
 #include "kube/builtin/protobuf.h"
 

@@ -7,7 +7,7 @@
 #include <string_view>
 #include <vector>
 
-#include "apiserver/api_server.h"
+#include "local/apiserver/api_server.h"
 #include "testing/sim_journal.h"
 #include "testing/sim_loop.h"
 

@@ -5,10 +5,10 @@
 #include <cstdint>
 #include <string_view>
 
-#include "apiserver/validation/crd_schema_check.h"
-#include "apiserver/validation/schema_check.h"
-#include "apiserver/validation/schema_node.h"
-#include "apiserver/validation/structural_check.h"
+#include "local/apiserver/validation/crd_schema_check.h"
+#include "local/apiserver/validation/schema_check.h"
+#include "local/apiserver/validation/schema_node.h"
+#include "local/apiserver/validation/structural_check.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace dynamod;

@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <string_view>
 
-#include "http/spdy_frames.h"
+#include "http/streams/spdy_frames.h"
 
 // The first byte says how the rest is cut.
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {

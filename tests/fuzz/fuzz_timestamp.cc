@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <string_view>
 
-#include "base/timestamp.h"
+#include "base/text/timestamp.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace dynamod;

@@ -5,10 +5,10 @@
 #include <string>
 #include <string_view>
 
-#include "apiserver/identity/certificate_user.h"
-#include "apiserver/identity/service_account_token.h"
-#include "apiserver/identity/token_table.h"
-#include "base/utf8.h"
+#include "base/text/utf8.h"
+#include "local/apiserver/identity/certificate_user.h"
+#include "local/apiserver/identity/service_account_token.h"
+#include "local/apiserver/identity/token_table.h"
 
 namespace {
 

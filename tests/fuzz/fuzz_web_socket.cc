@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <string_view>
 
-#include "http/web_socket.h"
+#include "http/streams/web_socket.h"
 
 // The first byte says how the rest is cut.
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {

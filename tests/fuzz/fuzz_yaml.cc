@@ -5,7 +5,7 @@
 #include <string>
 #include <string_view>
 
-#include "base/yaml.h"
+#include "base/document/yaml.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace dynamod;

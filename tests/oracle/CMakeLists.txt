@@ -17,14 +17,14 @@ set_tests_properties(kinds_oracle PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 600)
 
 # Our CEL against Google's runtime: cel/runtime.py installs its Python package once; skipped where it cannot be had.
 add_executable(cel_oracle_driver cel/driver.cc)
-target_link_libraries(cel_oracle_driver PRIVATE dynamod_apiserver_cel)
+target_link_libraries(cel_oracle_driver PRIVATE dynamod_local_apiserver_cel)
 add_test(NAME cel_oracle
          COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/cel/compare.py $<TARGET_FILE:cel_oracle_driver>)
 set_tests_properties(cel_oracle PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 900)
 
 # Patches, JSONPath and server-side apply against evanphx/json-patch, apimachinery, client-go and structured-merge-diff.
 add_executable(merge_oracle_driver merge_driver.cc)
-target_link_libraries(merge_oracle_driver PRIVATE dynamod_apiserver_apply dynamod_kube_builtin dynamod_kube_patch)
+target_link_libraries(merge_oracle_driver PRIVATE dynamod_local_apiserver_apply dynamod_kube_builtin dynamod_kube_patch)
 add_test(NAME merge_oracle
          COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/merge.py
                  $<TARGET_FILE:merge_oracle_driver> ${CMAKE_CURRENT_BINARY_DIR})

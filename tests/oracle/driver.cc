@@ -5,8 +5,8 @@
 #include <string>
 #include <string_view>
 
-#include "base/json.h"
-#include "base/yaml.h"
+#include "base/document/json.h"
+#include "base/document/yaml.h"
 
 namespace dynamod {
 namespace {

@@ -9,8 +9,8 @@
 
 #include <fmt/format.h>
 
-#include "base/hash.h"
-#include "base/json.h"
+#include "base/document/json.h"
+#include "base/text/hash.h"
 #include "kube/builtin/builtin.h"
 #include "kube/builtin/canonical.h"
 #include "kube/builtin/protobuf.h"

@@ -5,14 +5,14 @@
 #include <string_view>
 #include <utility>
 
-#include "apiserver/apply/apply.h"
-#include "base/json.h"
+#include "base/document/json.h"
 #include "kube/builtin/builtin.h"
-#include "kube/json_path.h"
 #include "kube/patch/json_patch.h"
 #include "kube/patch/merge_patch.h"
 #include "kube/patch/strategic_patch.h"
 #include "kube/schema/schema_from_openapi.h"
+#include "kube/wire/json_path.h"
+#include "local/apiserver/apply/apply.h"
 
 namespace dynamod {
 namespace {

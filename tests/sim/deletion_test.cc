@@ -1,9 +1,9 @@
 // Deletion: workers are unloaded before the object goes; what a worker that does not answer keeps
 // is a debt, paid later.
-#include "controllers/model/debt_record.h"
+#include "controllers/model/recovery/debt_record.h"
 #include "kube/decode.h"
+#include "protocol/worker/worker_client.h"
 #include "sim/sim_test.h"
-#include "worker/worker_client.h"
 
 namespace dynamod::sim {
 namespace {

@@ -6,7 +6,7 @@
 #include <fmt/format.h>
 
 #include "controllers/model/caches.h"
-#include "controllers/model/debt_record.h"
+#include "controllers/model/recovery/debt_record.h"
 #include "kube/decode.h"
 
 namespace dynamod::sim {

@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "kinds/dynamo_model.h"
+#include "kinds/model/dynamo_model.h"
 #include "sim/played_nodes.h"
 
 namespace dynamod::sim {

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "base/log.h"
-#include "kinds/dynamo_model.h"
+#include "kinds/model/dynamo_model.h"
 #include "sim/invariants.h"
 #include "sim/played_nodes.h"
 #include "sim/sim_operator.h"

@@ -6,7 +6,7 @@
 #include <fmt/format.h>
 
 #include "kinds/names.h"
-#include "lora/base_model.h"
+#include "protocol/lora/base_model.h"
 
 namespace dynamod::sim {
 

@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "base/json.h"
+#include "base/document/json.h"
 #include "sim/watched_worker.h"
 #include "testing/scripted_api.h"
 #include "testing/sim_loop.h"

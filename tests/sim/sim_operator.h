@@ -7,11 +7,11 @@
 #include <string>
 
 #include "base/broadcast.h"
-#include "base/faults.h"
-#include "client/kube_client.h"
+#include "base/system/faults.h"
 #include "controllers/model/model_operator.h"
-#include "runtime/leader_election.h"
-#include "runtime/leader_gate.h"
+#include "kube/client/kube_client.h"
+#include "kube/runtime/leader_election.h"
+#include "kube/runtime/leader_gate.h"
 #include "testing/sim_loop.h"
 #include "testing/sim_net.h"
 

@@ -6,7 +6,7 @@
 
 #include <fmt/format.h>
 
-#include "base/env.h"
+#include "base/system/env.h"
 
 namespace dynamod::sim {
 

@@ -3,7 +3,7 @@
 
 #include <optional>
 
-#include "worker/lora_api.h"
+#include "protocol/worker/lora_api.h"
 
 namespace dynamod::sim {
 

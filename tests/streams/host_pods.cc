@@ -10,7 +10,7 @@
 #include <fmt/format.h>
 
 #include "host_session.h"
-#include "http/socket_stream.h"
+#include "http/server/socket_stream.h"
 
 namespace dynamod::tests {
 

@@ -1,20 +1,20 @@
 // An API server whose pods are folders: streams_server FOLDER. Writes FOLDER/kubeconfig when it is
 // ready, and serves until SIGTERM.
-#include "http/server.h"
+#include "http/server/server.h"
 
 #include <csignal>
 #include <filesystem>
 #include <iostream>
 #include <string>
 
-#include "apiserver/api_server.h"
-#include "apiserver/store/sqlite_journal.h"
-#include "base/files.h"
-#include "base/process_signals.h"
-#include "client/kube_config.h"
+#include "base/system/files.h"
+#include "base/system/process_signals.h"
 #include "host_pods.h"
 #include "http/certificate.h"
-#include "http/tls.h"
+#include "http/server/tls.h"
+#include "kube/client/kube_config.h"
+#include "local/apiserver/api_server.h"
+#include "local/apiserver/store/sqlite_journal.h"
 #include "testing/real_loop.h"
 
 namespace dynamod::tests {

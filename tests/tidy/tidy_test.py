@@ -3,6 +3,7 @@
 
 import os
 import unittest
+from collections import Counter
 from pathlib import Path
 
 import rules
@@ -55,6 +56,15 @@ class Repository(unittest.TestCase):
         problems += [f"docs/architecture.md has a row for src/{name}, which does not exist" for name in rows
                      if not (SRC / name).is_dir()]
         self.expect_none(problems)
+
+    def test_the_product_uses_nothing_that_stands_in_for_kubernetes(self):
+        self.expect_none([f"src/{layer.name} uses {used}" for layer in layers().values() for used in layer.uses
+                          if used.startswith("local/") and layer.name.split("/")[0] not in ("local", "cli", "testing")])
+
+    def test_directories_of_the_product_stay_small(self):
+        sizes = Counter(path.parent.relative_to(SRC) for path in files(SRC) if path.suffix in CODE)
+        self.expect_none([f"src/{folder} has {size} files: split it" for folder, size in sizes.items()
+                          if size > rules.DIRECTORY_FILES_MAX and folder.parts[0] != "local"])
 
     def test_time_network_and_tasks_stay_behind_their_doors(self):
         self.expect_none([f"src/{path}:{problem}" for path, text in sources()
@@ -121,10 +131,10 @@ class Includes(unittest.TestCase):
 class Doors(unittest.TestCase):
     def test_words_are_allowed_in_their_place_only(self):
         for code, allowed, refused in (
-                ("net::steady_timer t;", "base/clock.cc", "runtime/work_queue.cc"),
-                ("auto n = std::chrono::steady_clock::now();", "http/curl_transport.cc", "base/log.cc"),
-                ("net::ip::tcp::socket s;", "http/listener.cc", "client/watch.cc"),
-                ("co_spawn(ex, f(), g);", "base/task_group.h", "http/listener.cc")):
+                ("net::steady_timer t;", "base/system/clock.cc", "kube/runtime/work_queue.cc"),
+                ("auto n = std::chrono::steady_clock::now();", "http/client/curl_transport.cc", "base/log.cc"),
+                ("net::ip::tcp::socket s;", "http/server/listener.cc", "client/watch.cc"),
+                ("co_spawn(ex, f(), g);", "base/task_group.h", "http/server/listener.cc")):
             self.assertEqual([], list(rules.door_problems(allowed, code)), code)
             self.assertEqual(1, len(list(rules.door_problems(refused, code))), code)
 

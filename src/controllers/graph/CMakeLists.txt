@@ -1,12 +1,15 @@
 dynamod_layer(controllers/graph
-  USES base lora kube client runtime kinds
+  USES base kinds kube kube/client kube/runtime protocol/lora
   SOURCES
-    accounts.cc agent_sidecar.cc adapter_controller.cc applier.cc caches.cc children.cc component_controller.cc container.cc documents.cc
-    engine.cc env.cc graph_controller.cc graph_operator.cc labels.cc leftovers.cc managed_pods.cc names.cc past.cc pod_parts.cc
-    pod_template.cc pod_trouble.cc pod_upkeep.cc pull_secrets.cc render_component.cc render_graph.cc report_component.cc
-    report_graph.cc restart.cc rolling_update.cc tally.cc upkeep.cc volumes.cc wanted.cc
+    adapter_controller.cc caches.cc component_controller.cc graph_controller.cc graph_operator.cc names.cc
+    apply/applier.cc apply/children.cc apply/documents.cc apply/past.cc apply/pod_upkeep.cc apply/restart.cc
+    apply/upkeep.cc render/accounts.cc render/agent_sidecar.cc render/container.cc render/engine.cc render/env.cc
+    render/labels.cc render/leftovers.cc render/pod_parts.cc render/pod_template.cc render/pull_secrets.cc
+    render/render_component.cc render/render_graph.cc render/volumes.cc render/wanted.cc status/managed_pods.cc
+    status/pod_trouble.cc status/report_component.cc status/report_graph.cc status/rolling_update.cc status/tally.cc
   TESTS
-    documents_test.cc dynamo_objects_test.cc engine_test.cc graph_operator_test.cc operator_fixture.cc render_fixture.cc render_property_test.cc render_test.cc report_test.cc restart_test.cc
-    upkeep_test.cc
-  TEST_USES testing apiserver
+    graph_operator_test.cc operator_fixture.cc apply/documents_test.cc apply/restart_test.cc apply/upkeep_test.cc
+    render/dynamo_objects_test.cc render/engine_test.cc render/render_fixture.cc render/render_property_test.cc
+    render/render_test.cc status/report_test.cc
+  TEST_USES local/apiserver testing
   TEST_LIBRARIES rapidcheck)

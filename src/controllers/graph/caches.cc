@@ -1,7 +1,7 @@
 // Indexes, and one way to look at typed and untyped copies.
 #include "controllers/graph/caches.h"
 
-#include "controllers/graph/render_graph.h"
+#include "controllers/graph/render/render_graph.h"
 #include "kube/encode.h"
 
 namespace dynamod::controllers::graph {

@@ -5,11 +5,11 @@
 #include <string>
 #include <vector>
 
-#include "controllers/graph/children.h"
-#include "kinds/graph_component_deployment.h"
-#include "kinds/graph_deployment.h"
-#include "kinds/graph_scaling_adapter.h"
-#include "runtime/informer.h"
+#include "controllers/graph/apply/children.h"
+#include "kinds/graph/graph_component_deployment.h"
+#include "kinds/graph/graph_deployment.h"
+#include "kinds/graph/graph_scaling_adapter.h"
+#include "kube/runtime/informer.h"
 
 namespace dynamod::controllers::graph {
 

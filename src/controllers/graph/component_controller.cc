@@ -4,13 +4,13 @@
 #include <algorithm>
 #include <utility>
 
-#include "controllers/graph/accounts.h"
-#include "controllers/graph/documents.h"
-#include "controllers/graph/finalizer.h"
-#include "controllers/graph/ownership.h"
-#include "controllers/graph/pod_trouble.h"
-#include "controllers/graph/render_component.h"
-#include "kinds/graph_validation.h"
+#include "controllers/graph/apply/documents.h"
+#include "controllers/graph/apply/finalizer.h"
+#include "controllers/graph/apply/ownership.h"
+#include "controllers/graph/render/accounts.h"
+#include "controllers/graph/render/render_component.h"
+#include "controllers/graph/status/pod_trouble.h"
+#include "kinds/graph/graph_validation.h"
 #include "kube/encode.h"
 
 namespace dynamod::controllers::graph {

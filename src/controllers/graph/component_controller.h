@@ -2,10 +2,10 @@
 // reports how its pods are.
 #pragma once
 
+#include "controllers/graph/apply/pod_upkeep.h"
 #include "controllers/graph/graph_controller.h"
-#include "controllers/graph/pod_upkeep.h"
-#include "controllers/graph/pull_secrets.h"
-#include "controllers/graph/report_component.h"
+#include "controllers/graph/render/pull_secrets.h"
+#include "controllers/graph/status/report_component.h"
 
 namespace dynamod::controllers::graph {
 

@@ -5,12 +5,12 @@
 #include <iterator>
 #include <utility>
 
-#include "controllers/graph/finalizer.h"
-#include "controllers/graph/ownership.h"
-#include "controllers/graph/report_component.h"
-#include "controllers/graph/restart.h"
-#include "controllers/graph/rolling_update.h"
-#include "kinds/graph_validation.h"
+#include "controllers/graph/apply/finalizer.h"
+#include "controllers/graph/apply/ownership.h"
+#include "controllers/graph/apply/restart.h"
+#include "controllers/graph/status/report_component.h"
+#include "controllers/graph/status/rolling_update.h"
+#include "kinds/graph/graph_validation.h"
 
 namespace dynamod::controllers::graph {
 

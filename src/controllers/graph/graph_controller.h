@@ -3,13 +3,13 @@
 #pragma once
 
 #include "base/log.h"
-#include "controllers/graph/applier.h"
-#include "controllers/graph/past.h"
-#include "controllers/graph/report_graph.h"
-#include "controllers/graph/status_writer.h"
-#include "controllers/graph/tally.h"
-#include "runtime/controller.h"
-#include "runtime/event_recorder.h"
+#include "controllers/graph/apply/applier.h"
+#include "controllers/graph/apply/past.h"
+#include "controllers/graph/status/report_graph.h"
+#include "controllers/graph/status/status_writer.h"
+#include "controllers/graph/status/tally.h"
+#include "kube/runtime/controller.h"
+#include "kube/runtime/event_recorder.h"
 
 namespace dynamod::controllers::graph {
 

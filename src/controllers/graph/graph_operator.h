@@ -5,11 +5,11 @@
 
 #include <string>
 
-#include "base/faults.h"
+#include "base/system/faults.h"
 #include "controllers/graph/adapter_controller.h"
 #include "controllers/graph/component_controller.h"
 #include "controllers/graph/graph_controller.h"
-#include "controllers/graph/managed_pods.h"
+#include "controllers/graph/status/managed_pods.h"
 
 namespace dynamod::controllers::graph {
 

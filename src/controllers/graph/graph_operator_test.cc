@@ -1,11 +1,11 @@
 // Graphs from their manifest to pods that serve, against the embedded API server.
 #include <gmock/gmock.h>
 
-#include "base/files.h"
-#include "base/json_fields.h"
-#include "controllers/graph/documents.h"
+#include "base/document/json_fields.h"
+#include "base/system/files.h"
+#include "controllers/graph/apply/documents.h"
 #include "controllers/graph/operator_fixture.h"
-#include "controllers/graph/render_fixture.h"
+#include "controllers/graph/render/render_fixture.h"
 
 namespace dynamod::controllers::graph {
 namespace {

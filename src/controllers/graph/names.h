@@ -5,7 +5,7 @@
 #include <string>
 #include <string_view>
 
-#include "kinds/graph_component_deployment.h"
+#include "kinds/graph/graph_component_deployment.h"
 #include "kinds/names.h"
 
 namespace dynamod::controllers::graph {

@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-#include "base/json_fields.h"
+#include "base/document/json_fields.h"
 #include "kinds/crd.h"
 
 namespace dynamod::controllers::graph {

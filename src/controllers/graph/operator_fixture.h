@@ -7,10 +7,10 @@
 #include <string>
 #include <vector>
 
-#include "apiserver/api_server_fixture.h"
-#include "base/yaml.h"
+#include "base/document/yaml.h"
 #include "controllers/graph/graph_operator.h"
-#include "runtime/leader_gate.h"
+#include "kube/runtime/leader_gate.h"
+#include "local/apiserver/api_server_fixture.h"
 #include "testing/sim_net.h"
 
 namespace dynamod::controllers::graph {

@@ -1,10 +1,12 @@
 dynamod_layer(controllers/model
-  USES base lora kube client runtime kinds worker
+  USES base kinds kube kube/client kube/runtime protocol/lora protocol/worker
   SOURCES
-    adapter_gate.cc applied.cc caches.cc debt_record.cc debts.cc judge.cc members.cc model_controller.cc
-    model_operator.cc model_service.cc observe.cc ownership.cc plan.cc pruned_status.cc report.cc unload_plan.cc worker_pool.cc worker_queue.cc witness.cc
-    writes.cc
+    caches.cc judge.cc model_controller.cc model_operator.cc model_service.cc observe.cc ownership.cc plan.cc
+    report.cc unload_plan.cc writes.cc gate/adapter_gate.cc recovery/applied.cc recovery/debt_record.cc
+    recovery/debts.cc recovery/pruned_status.cc recovery/witness.cc workers/members.cc workers/worker_pool.cc
+    workers/worker_queue.cc
   TESTS
-    adapter_gate_test.cc applied_test.cc debts_test.cc members_test.cc model_service_test.cc ownership_test.cc plan_test.cc pruned_status_test.cc
-    report_test.cc witness_test.cc worker_pool_test.cc worker_queue_test.cc writes_test.cc
+    model_service_test.cc ownership_test.cc plan_test.cc report_test.cc writes_test.cc gate/adapter_gate_test.cc
+    recovery/applied_test.cc recovery/debts_test.cc recovery/pruned_status_test.cc recovery/witness_test.cc
+    workers/members_test.cc workers/worker_pool_test.cc workers/worker_queue_test.cc
   TEST_USES testing)

@@ -3,9 +3,9 @@
 
 #include <algorithm>
 
-#include "controllers/model/applied.h"
-#include "lora/base_model.h"
-#include "lora/discovery_slug.h"
+#include "controllers/model/recovery/applied.h"
+#include "protocol/lora/base_model.h"
+#include "protocol/lora/discovery_slug.h"
 
 namespace dynamod::controllers::model {
 

@@ -5,12 +5,12 @@
 #include <string>
 #include <vector>
 
-#include "controllers/model/applied.h"
-#include "kinds/dynamo_model.h"
-#include "kinds/graph_component_deployment.h"
+#include "controllers/model/recovery/applied.h"
+#include "kinds/graph/graph_component_deployment.h"
+#include "kinds/model/dynamo_model.h"
 #include "kube/pod.h"
+#include "kube/runtime/informer.h"
 #include "kube/service.h"
-#include "runtime/informer.h"
 
 namespace dynamod::controllers::model {
 

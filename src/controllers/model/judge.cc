@@ -6,11 +6,11 @@
 
 #include <fmt/format.h>
 
+#include "controllers/model/recovery/witness.h"
 #include "controllers/model/unload_plan.h"
-#include "controllers/model/witness.h"
-#include "lora/discovery_slug.h"
-#include "lora/source_uri.h"
-#include "lora/worker_text.h"
+#include "protocol/lora/discovery_slug.h"
+#include "protocol/lora/source_uri.h"
+#include "protocol/lora/worker_text.h"
 
 namespace dynamod::controllers::model {
 

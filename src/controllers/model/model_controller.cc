@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "controllers/model/debt_record.h"
+#include "controllers/model/recovery/debt_record.h"
 #include "controllers/model/writes.h"
 #include "kube/decode.h"
 

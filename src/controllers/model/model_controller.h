@@ -8,16 +8,16 @@
 #include <set>
 #include <string>
 
-#include "base/faults.h"
 #include "base/log.h"
-#include "client/kube_client.h"
+#include "base/system/faults.h"
 #include "controllers/model/observe.h"
 #include "controllers/model/plan.h"
-#include "controllers/model/pruned_status.h"
+#include "controllers/model/recovery/pruned_status.h"
 #include "controllers/model/report.h"
-#include "controllers/model/worker_pool.h"
-#include "runtime/controller.h"
-#include "runtime/event_recorder.h"
+#include "controllers/model/workers/worker_pool.h"
+#include "kube/client/kube_client.h"
+#include "kube/runtime/controller.h"
+#include "kube/runtime/event_recorder.h"
 
 namespace dynamod::controllers::model {
 

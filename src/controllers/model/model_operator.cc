@@ -5,8 +5,8 @@
 #include <utility>
 
 #include "base/with_timeout.h"
-#include "controllers/model/debt_record.h"
-#include "lora/base_model.h"
+#include "controllers/model/recovery/debt_record.h"
+#include "protocol/lora/base_model.h"
 
 namespace dynamod::controllers::model {
 

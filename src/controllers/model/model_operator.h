@@ -6,13 +6,13 @@
 #include <string>
 
 #include "base/broadcast.h"
-#include "base/faults.h"
-#include "controllers/model/adapter_gate.h"
-#include "controllers/model/debts.h"
+#include "base/system/faults.h"
+#include "controllers/model/gate/adapter_gate.h"
 #include "controllers/model/model_controller.h"
 #include "controllers/model/model_service.h"
 #include "controllers/model/observe.h"
-#include "controllers/model/worker_pool.h"
+#include "controllers/model/recovery/debts.h"
+#include "controllers/model/workers/worker_pool.h"
 
 namespace dynamod::controllers::model {
 

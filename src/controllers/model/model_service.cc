@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "kube/encode.h"
-#include "lora/base_model.h"
+#include "protocol/lora/base_model.h"
 
 namespace dynamod::controllers::model {
 

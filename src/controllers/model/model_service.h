@@ -9,9 +9,9 @@
 #include <vector>
 
 #include "base/log.h"
-#include "client/kube_client.h"
 #include "controllers/model/caches.h"
-#include "runtime/controller.h"
+#include "kube/client/kube_client.h"
+#include "kube/runtime/controller.h"
 
 namespace dynamod::controllers::model {
 

@@ -6,12 +6,12 @@
 
 #include <fmt/format.h>
 
-#include "base/timestamp.h"
+#include "base/text/timestamp.h"
 #include "controllers/model/ownership.h"
-#include "controllers/model/witness.h"
-#include "kinds/dynamo_model_validation.h"
-#include "lora/base_model.h"
-#include "lora/discovery_slug.h"
+#include "controllers/model/recovery/witness.h"
+#include "kinds/model/dynamo_model_validation.h"
+#include "protocol/lora/base_model.h"
+#include "protocol/lora/discovery_slug.h"
 
 namespace dynamod::controllers::model {
 

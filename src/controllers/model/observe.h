@@ -8,10 +8,10 @@
 #include <string>
 #include <vector>
 
-#include "base/clock.h"
+#include "base/system/clock.h"
 #include "controllers/model/caches.h"
-#include "controllers/model/members.h"
-#include "controllers/model/worker_pool.h"
+#include "controllers/model/workers/members.h"
+#include "controllers/model/workers/worker_pool.h"
 #include "controllers/model/world.h"
 
 namespace dynamod::controllers::model {

@@ -5,8 +5,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "controllers/model/recovery/witness.h"
 #include "controllers/model/unload_plan.h"
-#include "controllers/model/witness.h"
 
 namespace dynamod::controllers::model {
 

@@ -6,9 +6,9 @@
 
 #include <fmt/format.h>
 
-#include "controllers/model/witness.h"
+#include "controllers/model/recovery/witness.h"
 #include "kube/condition.h"
-#include "lora/source_uri.h"
+#include "protocol/lora/source_uri.h"
 
 namespace dynamod::controllers::model {
 

@@ -10,13 +10,13 @@
 #include <string>
 #include <vector>
 
-#include "base/clock.h"
-#include "base/text.h"
-#include "controllers/model/applied.h"
-#include "kinds/dynamo_model.h"
+#include "base/system/clock.h"
+#include "base/text/text.h"
+#include "controllers/model/recovery/applied.h"
+#include "kinds/model/dynamo_model.h"
 #include "kube/validation.h"
-#include "lora/endpoint_reason.h"
-#include "worker/adapter_report.h"
+#include "protocol/lora/endpoint_reason.h"
+#include "protocol/worker/adapter_report.h"
 
 namespace dynamod::controllers::model {
 

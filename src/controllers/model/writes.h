@@ -3,7 +3,7 @@
 
 #include <optional>
 
-#include "base/json.h"
+#include "base/document/json.h"
 #include "controllers/model/plan.h"
 #include "kube/pod.h"
 

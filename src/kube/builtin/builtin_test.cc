@@ -7,7 +7,7 @@
 
 #include <gtest/gtest.h>
 
-#include "base/json.h"
+#include "base/document/json.h"
 #include "kube/schema/prune.h"
 
 namespace dynamod::kube {

@@ -5,9 +5,9 @@
 
 #include <fmt/format.h>
 
-#include "base/ascii.h"
-#include "base/hash.h"
-#include "base/timestamp.h"
+#include "base/text/ascii.h"
+#include "base/text/hash.h"
+#include "base/text/timestamp.h"
 #include "kube/builtin/canonical_value.h"
 #include "kube/builtin/go_place.h"
 #include "kube/builtin/table.h"

@@ -5,7 +5,7 @@
 #include <string_view>
 #include <vector>
 
-#include "base/json.h"
+#include "base/document/json.h"
 #include "base/result.h"
 #include "kube/builtin/table.h"
 

@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-#include "base/json.h"
+#include "base/document/json.h"
 #include "base/result.h"
 #include "kube/builtin/table.h"
 

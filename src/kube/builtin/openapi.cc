@@ -7,7 +7,7 @@
 
 #include <fmt/format.h>
 
-#include "base/hash.h"
+#include "base/text/hash.h"
 #include "kube/builtin/builtin.h"
 #include "kube/builtin/openapi_data.h"
 #include "kube/builtin/openapi_paths.h"

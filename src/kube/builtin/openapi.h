@@ -7,7 +7,7 @@
 #include <string>
 #include <string_view>
 
-#include "base/json.h"
+#include "base/document/json.h"
 #include "base/result.h"
 
 namespace dynamod::kube {

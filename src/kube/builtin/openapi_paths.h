@@ -6,7 +6,7 @@
 #include <string_view>
 #include <vector>
 
-#include "base/json.h"
+#include "base/document/json.h"
 #include "kube/builtin/builtin.h"
 
 namespace dynamod::kube {

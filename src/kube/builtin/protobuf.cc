@@ -9,9 +9,9 @@
 
 #include <fmt/format.h>
 
-#include "base/hash.h"
-#include "base/timestamp.h"
-#include "base/utf8.h"
+#include "base/text/hash.h"
+#include "base/text/timestamp.h"
+#include "base/text/utf8.h"
 #include "kube/builtin/canonical_value.h"
 #include "kube/builtin/table.h"
 #include "kube/builtin/wire.h"

@@ -6,7 +6,7 @@
 
 #include <gtest/gtest.h>
 
-#include "base/hash.h"
+#include "base/text/hash.h"
 
 namespace dynamod::kube {
 namespace {

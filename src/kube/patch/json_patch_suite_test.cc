@@ -7,7 +7,7 @@
 #include <fmt/format.h>
 #include <gtest/gtest.h>
 
-#include "base/files.h"
+#include "base/system/files.h"
 #include "kube/patch/json_patch.h"
 
 namespace dynamod::kube {

@@ -2,7 +2,7 @@
 // the two documents.
 #pragma once
 
-#include "base/json.h"
+#include "base/document/json.h"
 
 namespace dynamod::kube {
 

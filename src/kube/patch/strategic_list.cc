@@ -11,7 +11,7 @@
 
 #include <fmt/format.h>
 
-#include "kube/go_text.h"
+#include "kube/wire/go_text.h"
 
 namespace dynamod::kube {
 

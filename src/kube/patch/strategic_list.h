@@ -5,7 +5,7 @@
 #include <cstdint>
 #include <string_view>
 
-#include "base/json.h"
+#include "base/document/json.h"
 #include "base/result.h"
 #include "kube/schema/schema.h"
 

@@ -9,9 +9,9 @@
 
 #include <fmt/format.h>
 
-#include "kube/go_text.h"
 #include "kube/patch/strategic_list.h"
 #include "kube/validation.h"
+#include "kube/wire/go_text.h"
 
 namespace dynamod::kube {
 

@@ -3,7 +3,7 @@
 // $setElementOrder/..., $deleteFromPrimitiveList/...).
 #pragma once
 
-#include "base/json.h"
+#include "base/document/json.h"
 #include "base/result.h"
 #include "kube/schema/schema.h"
 

@@ -2,7 +2,7 @@
 // on a read of a stored object: apply_defaults alone, so that a default added later shows.
 #pragma once
 
-#include "base/json.h"
+#include "base/document/json.h"
 #include "kube/schema/schema.h"
 
 namespace dynamod::kube {

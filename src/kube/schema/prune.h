@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "base/json.h"
+#include "base/document/json.h"
 #include "kube/schema/schema.h"
 
 namespace dynamod::kube {

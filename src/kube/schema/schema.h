@@ -10,7 +10,7 @@
 #include <string_view>
 #include <vector>
 
-#include "base/json.h"
+#include "base/document/json.h"
 
 namespace dynamod::kube {
 

@@ -2,7 +2,7 @@
 // schema.h because built-in kinds come from a table instead.
 #pragma once
 
-#include "base/json.h"
+#include "base/document/json.h"
 #include "base/result.h"
 #include "kube/schema/schema.h"
 

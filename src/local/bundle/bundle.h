@@ -6,7 +6,7 @@
 #include <string_view>
 #include <vector>
 
-#include "base/folders.h"
+#include "base/system/folders.h"
 #include "local/bundle/bundled_files.h"
 
 namespace dynamod::local {

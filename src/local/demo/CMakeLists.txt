@@ -1,5 +1,5 @@
 dynamod_layer(local/demo
-  USES base http node local/bundle local/runtimes
+  USES base http local/bundle local/node local/runtimes
   LIBRARIES re2::re2
   SOURCES capacity.cc demo_store.cc model_cache.cc scenario.cc
   TESTS capacity_test.cc demo_store_test.cc scenario_test.cc

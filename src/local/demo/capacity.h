@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <string>
 
-#include "base/files.h"
+#include "base/system/files.h"
 
 namespace dynamod::local {
 

@@ -8,9 +8,9 @@
 #include <fmt/format.h>
 #include <re2/re2.h>
 
-#include "base/hash.h"
-#include "base/json.h"
-#include "base/url.h"
+#include "base/document/json.h"
+#include "base/text/hash.h"
+#include "base/text/url.h"
 #include "local/bundle/bundle.h"
 
 namespace dynamod::local {

@@ -5,7 +5,7 @@
 #include <string>
 #include <string_view>
 
-#include "base/files.h"
+#include "base/system/files.h"
 #include "http/transport.h"
 #include "local/runtimes/tool_runner.h"
 

@@ -4,8 +4,8 @@
 #include <algorithm>
 #include <array>
 
-#include "base/json_fields.h"
-#include "base/yaml.h"
+#include "base/document/json_fields.h"
+#include "base/document/yaml.h"
 #include "local/bundle/bundle.h"
 #include "local/demo/model_cache.h"
 #include "local/runtimes/catalog.h"

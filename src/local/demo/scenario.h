@@ -7,7 +7,7 @@
 #include <string_view>
 #include <vector>
 
-#include "node/image_map.h"
+#include "local/node/image_map.h"
 
 namespace dynamod::local {
 

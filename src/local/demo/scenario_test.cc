@@ -3,7 +3,7 @@
 
 #include <gmock/gmock.h>
 
-#include "base/yaml.h"
+#include "base/document/yaml.h"
 #include "local/bundle/bundle.h"
 
 namespace dynamod::local {

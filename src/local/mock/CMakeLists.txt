@@ -1,5 +1,5 @@
 dynamod_layer(local/mock
-  USES base http kube client kinds agent
+  USES agent base http kinds kube kube/client
   SOURCES mock_frontend.cc
   TESTS mock_frontend_test.cc
-  TEST_USES engine testing)
+  TEST_USES testing)

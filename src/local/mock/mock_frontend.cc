@@ -8,7 +8,7 @@
 #include <fmt/format.h>
 
 #include "agent/mock_completions.h"
-#include "base/json_fields.h"
+#include "base/document/json_fields.h"
 #include "kinds/names.h"
 #include "kube/pod.h"
 

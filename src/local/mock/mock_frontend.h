@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
-#include "client/kube_client.h"
 #include "http/handler.h"
+#include "kube/client/kube_client.h"
 
 namespace dynamod::local {
 

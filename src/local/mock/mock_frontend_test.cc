@@ -5,7 +5,7 @@
 #include <gmock/gmock.h>
 
 #include "agent/mock_completions.h"
-#include "base/yaml.h"
+#include "base/document/yaml.h"
 #include "testing/scripted_api.h"
 #include "testing/sim_loop.h"
 #include "testing/sim_net.h"

@@ -3,8 +3,8 @@
 
 #include <vector>
 
+#include "local/node/image_map.h"
 #include "local/runtimes/runtime_store.h"
-#include "node/image_map.h"
 
 namespace dynamod::local {
 

@@ -5,8 +5,8 @@
 
 #include <fmt/format.h>
 
-#include "base/hash.h"
-#include "base/json.h"
+#include "base/document/json.h"
+#include "base/text/hash.h"
 
 namespace dynamod::local {
 

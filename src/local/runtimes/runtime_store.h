@@ -10,7 +10,7 @@
 #include <optional>
 #include <string>
 
-#include "base/files.h"
+#include "base/system/files.h"
 #include "local/runtimes/catalog.h"
 #include "local/runtimes/tool_runner.h"
 

@@ -7,7 +7,7 @@
 
 #include <fmt/format.h>
 
-#include "lora/worker_text.h"
+#include "protocol/lora/worker_text.h"
 
 namespace dynamod::local {
 

@@ -5,10 +5,10 @@
 #include <string>
 #include <vector>
 
-#include "base/env.h"
-#include "base/folders.h"
-#include "base/offload.h"
-#include "base/processes.h"
+#include "base/system/env.h"
+#include "base/system/folders.h"
+#include "base/system/offload.h"
+#include "base/system/processes.h"
 
 namespace dynamod::local {
 

@@ -2,8 +2,8 @@
 #include <iostream>
 #include <string>
 
-#include "apiserver/cel/cel.h"
-#include "base/json.h"
+#include "base/document/json.h"
+#include "local/apiserver/cel/cel.h"
 
 int main() {
   using namespace dynamod;

@@ -1,4 +1,4 @@
-// Makes src/apiserver/cel/testdata/conformance.txt of the conformance data of CEL's specification.
+// Makes src/local/apiserver/cel/testdata/conformance.txt of the conformance data of CEL's specification.
 //
 // Usage: npm pack @bufbuild/cel-spec@0.6.1 && tar xzf bufbuild-cel-spec-0.6.1.tgz
 //        node rows.mjs package/dist/esm/testdata/conformance.js > conformance.txt

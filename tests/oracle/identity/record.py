@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Records what kube-apiserver says about identities and rights: record.py FOLDER (src/apiserver/identity/testdata).
+"""Records what kube-apiserver says about identities and rights: record.py FOLDER (src/local/apiserver/identity/testdata).
 
 Needs tests/e2e's Kubernetes programs (tests/e2e/run fetches them). Runs in a network namespace of its own.
 """

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Records what kube-apiserver says to every case: record.py FOLDER (src/apiserver/validation/testdata).
+"""Records what kube-apiserver says to every case: record.py FOLDER (src/local/apiserver/validation/testdata).
 
 Needs tests/e2e's Kubernetes programs (tests/e2e/run fetches them). Runs in a network namespace of its own.
 """

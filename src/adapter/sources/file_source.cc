@@ -1,0 +1,102 @@
+// Every read goes through the Offload; a file that changes between two reads is an error.
+#include "adapter/sources/file_source.h"
+
+#include <algorithm>
+#include <utility>
+
+#include <fmt/format.h>
+#include <sys/stat.h>
+
+#include "adapter/cache/disk.h"
+#include "adapter/verify/inspect.h"
+
+namespace dynamod::adapter {
+
+namespace {
+
+constexpr std::size_t kReadStep = std::size_t{1} << 20;
+
+// Size, time of change and inode: a file that was replaced or written to has another one.
+Result<SourceFile> describe(const std::string& path, const std::string& name) {
+  struct stat status{};
+  if (::stat(path.c_str(), &status) != 0) return disk_error("read", path, errno);
+  if (!S_ISREG(status.st_mode)) {
+    return fail(Error::Kind::kInvalid, fmt::format("{} is no plain file", path));
+  }
+  return SourceFile{.name = name,
+                    .size = static_cast<std::uint64_t>(status.st_size),
+                    .version = fmt::format("{}.{:09}-{}", status.st_mtim.tv_sec,
+                                           status.st_mtim.tv_nsec, status.st_ino),
+                    .sha256 = {},
+                    .locator = path};
+}
+
+Result<Snapshot> look_at(const std::string& folder) {
+  struct stat status{};
+  if (::stat(folder.c_str(), &status) != 0) {
+    if (errno != ENOENT && errno != ENOTDIR) return disk_error("read", folder, errno);
+    return fail(Error::Kind::kNotFound, fmt::format("Local LoRA not found: file://{}", folder));
+  }
+  if (!S_ISDIR(status.st_mode)) {
+    return fail(Error::Kind::kInvalid,
+                fmt::format("LoRA path is not a directory: {}: name the adapter's folder", folder));
+  }
+  TRY(const auto names, list_folder(folder));
+  Snapshot snapshot;
+  for (const std::string& name : names) {
+    if (!is_adapter_file(name)) continue;
+    TRY(snapshot.files.emplace_back(), describe(folder + "/" + name, name));
+  }
+  CHECK_OK(check_names("file://" + folder, snapshot.files, names));
+  return snapshot;
+}
+
+class FileBody final : public http::Body {
+ public:
+  FileBody(Offload& offload, DiskFile file, ByteRange range)
+      : offload_(offload), file_(std::make_shared<DiskFile>(std::move(file))), range_(range) {}
+
+  Async<std::optional<std::string>> next() override {
+    if (range_.begin >= range_.end) co_return std::nullopt;
+    const auto step =
+        static_cast<std::size_t>(std::min<std::uint64_t>(kReadStep, range_.end - range_.begin));
+    auto job = [file = file_, offset = range_.begin, step] { return file->read(offset, step); };
+    CO_TRY(std::string piece, co_await offload(offload_, std::move(job)));
+    if (piece.empty()) {
+      co_return fail(Error::Kind::kConflict,
+                     fmt::format("{} became shorter while it was read", file_->path()));
+    }
+    range_.begin += piece.size();
+    co_return std::optional(std::move(piece));
+  }
+
+  [[nodiscard]] std::optional<std::uint64_t> size() const override {
+    return range_.end - range_.begin;
+  }
+
+ private:
+  Offload& offload_;
+  std::shared_ptr<DiskFile> file_;
+  ByteRange range_;
+};
+
+}  // namespace
+
+Async<Snapshot> FileSource::look(lora::SourceUri uri) {
+  auto job = [folder = std::move(uri.path)] { return look_at(folder); };
+  co_return co_await offload(offload_, std::move(job));
+}
+
+Async<OpenRange> FileSource::open(lora::SourceUri /*uri*/, SourceFile file, ByteRange range) {
+  auto job = [file = std::move(file)] -> Result<DiskFile> {
+    TRY(DiskFile opened, DiskFile::open(file.locator));
+    TRY(const SourceFile now, describe(file.locator, file.name));
+    if (now.version == file.version && now.size == file.size) return opened;
+    return fail(Error::Kind::kConflict,
+                fmt::format("{} changed while it was fetched", file.locator));
+  };
+  CO_TRY(DiskFile opened, co_await offload(offload_, std::move(job)));
+  co_return OpenRange{std::make_unique<FileBody>(offload_, std::move(opened), range)};
+}
+
+}  // namespace dynamod::adapter

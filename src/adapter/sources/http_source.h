@@ -1,0 +1,24 @@
+// http:// and https://: a folder of a web server, or an archive (.tar, .tar.gz, .tgz, .tar.zst,
+// .zip). User info and query of the URI go to that server alone.
+#pragma once
+
+#include "adapter/sources/web.h"
+
+namespace dynamod::adapter {
+
+class HttpSource final : public Source {
+ public:
+  // `transport` outlives the source.
+  explicit HttpSource(http::Transport& transport) : web_(transport) {}
+
+  [[nodiscard]] Async<Snapshot> look(lora::SourceUri uri) override;
+  [[nodiscard]] Async<OpenRange> open(lora::SourceUri uri, SourceFile file,
+                                      ByteRange range) override;
+
+ private:
+  Async<std::optional<SourceFile>> look_at(lora::SourceUri uri, std::string path);
+
+  Web web_;
+};
+
+}  // namespace dynamod::adapter

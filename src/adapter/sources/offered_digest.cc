@@ -1,0 +1,227 @@
+// OpenSSL has the digests; CRCs are taken eight bytes a step, by tables.
+#include "adapter/sources/offered_digest.h"
+
+#include <algorithm>
+#include <array>
+#include <charconv>
+#include <cstring>
+#include <utility>
+
+#include <fmt/format.h>
+#include <openssl/evp.h>
+
+#include "base/text/hash.h"
+
+namespace dynamod::adapter {
+
+class DigestCheck::Algorithm {
+ public:
+  virtual ~Algorithm() = default;
+  virtual void add(std::string_view data) = 0;
+  [[nodiscard]] virtual std::string end() = 0;  // and starts again
+};
+
+namespace {
+
+using Kind = OfferedDigest::Kind;
+
+class OpenSslDigest final : public DigestCheck::Algorithm {
+ public:
+  explicit OpenSslDigest(const EVP_MD* kind) : kind_(kind), context_(EVP_MD_CTX_new()) { start(); }
+
+  OpenSslDigest(const OpenSslDigest&) = delete;
+  OpenSslDigest& operator=(const OpenSslDigest&) = delete;
+
+  ~OpenSslDigest() override { EVP_MD_CTX_free(context_); }
+
+  void add(std::string_view data) override {
+    const int added = EVP_DigestUpdate(context_, data.data(), data.size());
+    DYN_ASSERT(added == 1);
+  }
+
+  std::string end() override {
+    std::array<unsigned char, EVP_MAX_MD_SIZE> digest{};
+    unsigned size = 0;
+    const int ended = EVP_DigestFinal_ex(context_, digest.data(), &size);
+    DYN_ASSERT(ended == 1);
+    start();
+    return {reinterpret_cast<const char*>(digest.data()), size};
+  }
+
+ private:
+  void start() {
+    const int started = EVP_DigestInit_ex(context_, kind_, nullptr);
+    DYN_ASSERT(started == 1);
+  }
+
+  const EVP_MD* kind_;
+  EVP_MD_CTX* context_;
+};
+
+constexpr std::size_t kStep = 8;
+
+template <class Word>
+using CrcTables = std::array<std::array<Word, 256>, kStep>;
+
+// Table n: what a byte does to the remainder when n more bytes follow it.
+template <class Word>
+constexpr CrcTables<Word> make_tables(Word polynomial) {
+  CrcTables<Word> tables{};
+  for (std::size_t byte = 0; byte < 256; ++byte) {
+    auto value = static_cast<Word>(byte);
+    for (int bit = 0; bit < 8; ++bit) {
+      value = static_cast<Word>((value >> 1U) ^ ((value & 1U) != 0 ? polynomial : 0));
+    }
+    tables[0][byte] = value;
+  }
+  for (std::size_t n = 1; n < kStep; ++n) {
+    for (std::size_t byte = 0; byte < 256; ++byte) {
+      const Word before = tables[n - 1][byte];
+      tables[n][byte] = static_cast<Word>((before >> 8U) ^ tables[0][before & 0xFFU]);
+    }
+  }
+  return tables;
+}
+
+// Polynomials as they stand with the lowest power first.
+constexpr CrcTables<std::uint32_t> kCrc32Tables = make_tables<std::uint32_t>(0xEDB88320U);
+constexpr CrcTables<std::uint32_t> kCrc32cTables = make_tables<std::uint32_t>(0x82F63B78U);
+constexpr CrcTables<std::uint64_t> kCrc64Tables = make_tables<std::uint64_t>(0x9A6C9329AC4BC9B5ULL);
+
+template <class Word>
+class Crc final : public DigestCheck::Algorithm {
+ public:
+  explicit Crc(const CrcTables<Word>& tables) : tables_(tables) {}
+
+  void add(std::string_view data) override {
+    Word value = value_;
+    while (data.size() >= kStep) {
+      std::uint64_t bytes = 0;
+      std::memcpy(&bytes, data.data(), kStep);  // this program runs on little-endian machines alone
+      bytes ^= value;
+      value = 0;
+      for (std::size_t i = 0; i < kStep; ++i) {
+        value ^= tables_[kStep - 1 - i][bytes >> (8 * i) & 0xFFU];
+      }
+      data.remove_prefix(kStep);
+    }
+    for (const char c : data) {
+      const auto byte = static_cast<unsigned char>(c);
+      value = static_cast<Word>((value >> 8U) ^ tables_[0][(value ^ byte) & 0xFFU]);
+    }
+    value_ = value;
+  }
+
+  std::string end() override {
+    const Word value = ~std::exchange(value_, kStart);
+    std::string bytes;
+    for (std::size_t i = sizeof(Word); i-- > 0;) {
+      bytes += static_cast<char>(value >> (8 * i) & 0xFFU);
+    }
+    return bytes;
+  }
+
+ private:
+  static constexpr Word kStart = static_cast<Word>(~Word{0});
+
+  const CrcTables<Word>& tables_;
+  Word value_ = kStart;
+};
+
+struct KindRow {
+  Kind kind;
+  std::string_view name;
+  std::size_t bytes;
+};
+
+constexpr std::array kKinds = {
+    KindRow{Kind::kSha256, "SHA-256", 32}, KindRow{Kind::kSha1, "SHA-1", 20},
+    KindRow{Kind::kGitBlob, "git id", 20}, KindRow{Kind::kCrc64Nvme, "CRC64NVME", 8},
+    KindRow{Kind::kCrc32c, "CRC32C", 4},   KindRow{Kind::kCrc32, "CRC32", 4},
+    KindRow{Kind::kMd5, "MD5", 16},
+};
+
+std::unique_ptr<DigestCheck::Algorithm> make_algorithm(Kind kind) {
+  switch (kind) {
+    case Kind::kNone:
+      return nullptr;
+    case Kind::kSha256:
+      return std::make_unique<OpenSslDigest>(EVP_sha256());
+    case Kind::kSha1:
+    case Kind::kGitBlob:
+      return std::make_unique<OpenSslDigest>(EVP_sha1());
+    case Kind::kCrc64Nvme:
+      return std::make_unique<Crc<std::uint64_t>>(kCrc64Tables);
+    case Kind::kCrc32c:
+      return std::make_unique<Crc<std::uint32_t>>(kCrc32cTables);
+    case Kind::kCrc32:
+      return std::make_unique<Crc<std::uint32_t>>(kCrc32Tables);
+    case Kind::kMd5:
+      return std::make_unique<OpenSslDigest>(EVP_md5());
+  }
+  return nullptr;
+}
+
+}  // namespace
+
+std::string_view to_string(OfferedDigest::Kind kind) {
+  const auto row = std::ranges::find(kKinds, kind, &KindRow::kind);
+  return row == kKinds.end() ? "none" : row->name;
+}
+
+std::size_t digest_bytes(OfferedDigest::Kind kind) {
+  const auto row = std::ranges::find(kKinds, kind, &KindRow::kind);
+  return row == kKinds.end() ? 0 : row->bytes;
+}
+
+std::string from_hex(std::string_view text) {
+  if (text.size() % 2 != 0) return "";
+  std::string bytes;
+  for (std::size_t i = 0; i < text.size(); i += 2) {
+    unsigned byte = 0;
+    const char* end = text.data() + i + 2;
+    const auto [last, error] = std::from_chars(text.data() + i, end, byte, 16);
+    if (error != std::errc{} || last != end) return "";
+    bytes += static_cast<char>(byte);
+  }
+  return bytes;
+}
+
+DigestCheck::DigestCheck(OfferedDigest offered, std::uint64_t size_bytes)
+    : offered_(std::move(offered)),
+      algorithm_(make_algorithm(offered_.kind)),
+      part_left_(offered_.part_bytes) {
+  if (offered_.kind != Kind::kGitBlob) return;
+  const std::string head = fmt::format("blob {}", size_bytes);
+  algorithm_->add({head.c_str(), head.size() + 1});  // with the zero
+}
+
+DigestCheck::~DigestCheck() = default;
+
+void DigestCheck::add(std::string_view data) {
+  if (!algorithm_) return;
+  if (offered_.part_bytes == 0) return algorithm_->add(data);
+  while (!data.empty()) {
+    const auto step = static_cast<std::size_t>(std::min<std::uint64_t>(part_left_, data.size()));
+    algorithm_->add(data.substr(0, step));
+    data.remove_prefix(step);
+    part_left_ -= step;
+    if (part_left_ > 0) continue;
+    parts_ += algorithm_->end();
+    part_left_ = offered_.part_bytes;
+  }
+}
+
+std::string DigestCheck::difference() {
+  if (!algorithm_) return "";
+  if (offered_.part_bytes != 0) {
+    if (part_left_ != offered_.part_bytes) parts_ += algorithm_->end();
+    algorithm_->add(parts_);
+  }
+  const std::string found = algorithm_->end();
+  if (found == offered_.value) return "";
+  return fmt::format("the {} {}, the source says {}", to_string(offered_.kind), to_hex(found),
+                     to_hex(offered_.value));
+}
+
+}  // namespace dynamod::adapter

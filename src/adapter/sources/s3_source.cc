@@ -1,0 +1,335 @@
+// Lists the prefix, then reads ranges of the objects whose ETag it saw.
+#include "adapter/sources/s3_source.h"
+
+#include <algorithm>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "adapter/download/archive.h"
+#include "adapter/sources/s3_digest.h"
+#include "adapter/verify/inspect.h"
+#include "base/text/hash.h"
+#include "http/client/content_length.h"
+
+namespace dynamod::adapter {
+
+namespace {
+
+constexpr const char* kDefaultRegion = "us-east-1";
+constexpr int kPagesMax = 200;  // of 1,000 objects; an adapter's folder has ten
+constexpr std::size_t kNamesKept = 100;
+
+std::string escaped_key(std::string_view key) {
+  return percent_encode(key, "/");
+}
+
+std::string place(const std::string& bucket, const std::string& key) {
+  return fmt::format("s3://{}/{}", bucket, key);
+}
+
+SourceFile file_of(const S3Object& object) {
+  return {.name = object.key.substr(object.key.rfind('/') + 1),
+          .size = object.size,
+          .version = object.etag,
+          .locator = object.key};
+}
+
+bool is_elsewhere(int status, const S3Refusal& refusal) {
+  return status == 301 || status == 307 || refusal.code == "AuthorizationHeaderMalformed" ||
+         refusal.code == "PermanentRedirect" ||
+         refusal.code == "IllegalLocationConstraintException";
+}
+
+}  // namespace
+
+struct S3Source::Listing {
+  std::vector<S3Object> objects;   // of an adapter, or the archive
+  std::vector<std::string> names;  // of some that are there
+};
+
+Result<Url> bucket_url(const std::string& endpoint, const std::string& region,
+                       const std::string& bucket) {
+  const bool is_aws = endpoint.empty();
+  TRY(Url url, parse_url(is_aws ? aws_endpoint("s3", region) : endpoint));
+  const std::string path = url.target.substr(0, url.target.find('?'));
+  url.target = path.ends_with('/') ? path : path + "/";
+  if (is_aws && !bucket.contains('.')) {
+    url.host = bucket + "." + url.host;
+  } else {
+    url.target += bucket + "/";
+  }
+  return url;
+}
+
+std::string S3Source::region_of(const std::string& bucket) const {
+  const auto known = regions_.find(bucket);
+  if (known != regions_.end()) return known->second;
+  const std::string region = identity_.region();
+  return region.empty() ? kDefaultRegion : region;
+}
+
+Async<WebAnswer> S3Source::send_signed(const char* method, std::string bucket, std::string target,
+                                       http::Headers headers, std::string region) {
+  WebRequest request{.method = method,
+                     .secret = std::move(headers),
+                     .redirects = WebRequest::Redirects::kAnswer};  // a signature is for one host
+  auto url = bucket_url(identity_.endpoint(), region, bucket);
+  if (!url) co_return server_fault(std::move(url).error(), "AWS_ENDPOINT_URL or AWS_REGION");
+  request.url = *std::move(url);
+  request.url.target += target;
+  CO_TRY(const auto credentials, co_await identity_.credentials());
+  if (credentials) {
+    signer_.sign(request.secret, request.method, request.url, *credentials, {region},
+                 clock_.wall());
+  }
+  co_return co_await web_.send(std::move(request));
+}
+
+Async<WebAnswer> S3Source::get(std::string bucket, std::string target, http::Headers headers) {
+  const std::string region = region_of(bucket);
+  CO_TRY(WebAnswer answer, co_await send_signed("GET", bucket, target, headers, region));
+  const int status = answer.response.status;
+  if (status < 300) co_return answer;
+  const auto body = co_await http::read_all(std::move(answer.response.body), kErrorTextMax);
+  const std::string text = body.value_or("");
+  const S3Refusal refused = parse_s3_refusal(text);
+  std::string other = answer.response.headers.get("x-amz-bucket-region");
+  if (other.empty()) other = refused.region;
+  if (is_elsewhere(status, refused) && !other.empty() && other != region) {
+    regions_[bucket] = other;
+    co_return co_await send_signed("GET", std::move(bucket), std::move(target), std::move(headers),
+                                   other);
+  }
+  if (refused.code == "ExpiredToken") {
+    identity_.forget();
+    co_return co_await send_signed("GET", std::move(bucket), std::move(target), std::move(headers),
+                                   region);
+  }
+  answer.response.body = http::text_body(text);
+  co_return answer;
+}
+
+// Nothing when it is refused: then the GET says why.
+Async<http::Headers> S3Source::describe(std::string bucket, std::string target) {
+  const std::string what = place(bucket, target);
+  http::Headers headers;
+  headers.set("x-amz-checksum-mode", "ENABLED");
+  const std::string region = region_of(bucket);
+  CO_TRY(WebAnswer answer, co_await send_signed("HEAD", std::move(bucket), std::move(target),
+                                                std::move(headers), region));
+  const int status = answer.response.status;
+  if (status == 200 || status == 206) co_return std::move(answer.response.headers);
+  Error error = status_error(
+      status, answer.response.headers,
+      fmt::format("{}: the server answers {} {}", what, status, http::reason_phrase(status)));
+  if (is_worth_a_try(error)) co_return std::unexpected(std::move(error));
+  co_return http::Headers();
+}
+
+Async<SourceFile> S3Source::with_digest(std::string bucket, SourceFile file) {
+  const std::string target = escaped_key(file.locator);
+  CO_TRY(const http::Headers headers, co_await describe(bucket, target));
+  file.offered = s3_digest(headers, file.size, 0);
+  if (file.offered.kind == OfferedDigest::Kind::kNone && has_digest_of_parts(headers)) {
+    CO_TRY(const http::Headers first, co_await describe(bucket, target + "?partNumber=1"));
+    file.offered = s3_digest(headers, file.size, http::content_length(first).value_or(0));
+  }
+  if (file.offered.kind == OfferedDigest::Kind::kSha256 && file.offered.part_bytes == 0) {
+    file.sha256 = to_hex(file.offered.value);
+    file.offered = {};
+  }
+  co_return file;
+}
+
+Task<Error> S3Source::refusal(std::string what, int status, http::Headers headers,
+                              std::string body) {
+  const S3Refusal refused = parse_s3_refusal(body);
+  std::string why = refused.code.empty() ? fmt::format("the server answers {} {}", status,
+                                                       http::reason_phrase(status))
+                                         : fmt::format("{} ({})", refused.code, refused.message);
+  if (status == 401 || status == 403) {
+    const auto who = co_await identity_.credentials();
+    if (who && *who) {
+      why +=
+          fmt::format(". Asked with the access key {} of {}", (*who)->access_key, (*who)->origin);
+    } else {
+      why += ". Asked without credentials: none are in " + identity_.places();
+    }
+    identity_.forget();
+  }
+  Error error = status_error(status, headers, fmt::format("{}: {}", what, why));
+  if (refused.code == "NoSuchBucket") error.kind = Error::Kind::kNotFound;
+  if (refused.code == "SlowDown") error.kind = Error::Kind::kRateLimited;
+  if (refused.code == "ExpiredToken" || refused.code == "RequestTimeTooSkewed") {
+    error.kind = Error::Kind::kForbidden;
+  }
+  co_return error;
+}
+
+Async<S3Page> S3Source::list_page(std::string bucket, std::string prefix, Depth depth,
+                                  std::string next) {
+  std::vector<std::pair<std::string, std::string>> query = {
+      {"encoding-type", "url"}, {"list-type", "2"}, {"prefix", prefix}};
+  if (depth == Depth::kTop) query.emplace(query.begin(), "delimiter", "/");
+  if (!next.empty()) query.emplace_back("continuation-token", next);
+  const std::string target = "?" + encode_query(query);
+  const http::Headers none;
+  CO_TRY(WebAnswer answer, co_await get(bucket, target, none));
+  auto body = co_await http::read_all(std::move(answer.response.body), kTextAnswerMax);
+  if (answer.response.status != 200) {
+    const std::string what = place(bucket, prefix);
+    Error error = co_await refusal(what, answer.response.status, answer.response.headers,
+                                   std::move(body).value_or(""));
+    co_return std::unexpected(std::move(error));
+  }
+  if (!body) co_return server_fault(std::move(body).error(), place(bucket, prefix));
+  auto page = parse_s3_page(*body);
+  if (!page) co_return server_fault(std::move(page).error(), answer.url.origin());
+  co_return page;
+}
+
+Async<S3Source::Listing> S3Source::list(std::string bucket, std::string prefix, int pages_max) {
+  Listing listing;
+  std::string next;
+  for (int page_number = 0; page_number < pages_max; ++page_number) {
+    CO_TRY(S3Page page, co_await list_page(bucket, prefix, Depth::kTop, next));
+    // Some servers list more than they are asked for.
+    for (S3Object& object : page.objects) {
+      if (!object.key.starts_with(prefix)) continue;
+      const std::string name = object.key.substr(prefix.size());
+      if (listing.names.size() < kNamesKept && !name.empty()) listing.names.push_back(name);
+      if (is_adapter_file(name)) listing.objects.push_back(std::move(object));
+    }
+    for (const std::string& folder : page.folders) {
+      if (!folder.starts_with(prefix)) continue;
+      if (listing.names.size() < kNamesKept) listing.names.push_back(folder.substr(prefix.size()));
+    }
+    next = page.next;
+    if (next.empty()) co_return listing;
+  }
+  co_return listing;  // what was found may be all; if it is not, the message says what is missing
+}
+
+Task<std::string> S3Source::neighbours(std::string bucket, std::string prefix) {
+  prefix.pop_back();
+  const std::string parent = prefix.substr(0, prefix.rfind('/') + 1);
+  const auto listing = co_await list(bucket, parent, 1);
+  if (!listing || listing->names.empty()) co_return "";
+  co_return fmt::format("; {} has {}", place(bucket, parent), names_text(listing->names));
+}
+
+Async<Snapshot> S3Source::look(lora::SourceUri uri) {
+  if (uri.query.contains("versionId=")) {
+    co_return fail(Error::Kind::kBadRequest,
+                   "source.uri names a versionId, which is not supported: copy that version to a "
+                   "key of its own");
+  }
+  Snapshot snapshot;
+  if (is_archive_name(uri.path)) {
+    CO_TRY(snapshot, co_await look_at_archive(uri));
+  } else {
+    CO_TRY(snapshot, co_await look_in_folder(uri));
+  }
+  for (SourceFile& file : snapshot.files) {
+    if (file.size <= whole_bytes_) continue;  // its GET tells the digest
+    CO_TRY(file, co_await with_digest(uri.authority, std::move(file)));
+  }
+  co_return snapshot;
+}
+
+Async<Snapshot> S3Source::look_at_archive(lora::SourceUri uri) {
+  http::Headers first;
+  first.set("Range", "bytes=0-0");
+  CO_TRY(WebAnswer answer, co_await get(uri.authority, escaped_key(uri.path), std::move(first)));
+  if (answer.response.status >= 400) {
+    const auto body = co_await http::read_all(std::move(answer.response.body), kErrorTextMax);
+    Error error = co_await refusal(place(uri.authority, uri.path), answer.response.status,
+                                   answer.response.headers, body.value_or(""));
+    co_return std::unexpected(std::move(error));
+  }
+  CO_TRY(SourceFile file, describe_file(answer.response));
+  file.name = uri.path.substr(uri.path.rfind('/') + 1);
+  file.locator = uri.path;
+  Snapshot snapshot{.form = Snapshot::Form::kArchive};
+  snapshot.files.push_back(std::move(file));
+  co_return snapshot;
+}
+
+Async<Snapshot> S3Source::look_in_folder(lora::SourceUri uri) {
+  std::string prefix = uri.path;
+  while (prefix.ends_with('/')) prefix.pop_back();
+  prefix += '/';
+  CO_TRY(const Listing listing, co_await list(uri.authority, prefix, kPagesMax));
+  const std::string where = place(uri.authority, prefix);
+  if (listing.names.empty()) {
+    const std::string beside = co_await neighbours(uri.authority, prefix);
+    co_return fail(Error::Kind::kNotFound, where + ": nothing is there" + beside);
+  }
+  Snapshot snapshot;
+  for (const S3Object& object : listing.objects) snapshot.files.push_back(file_of(object));
+  CO_CHECK(check_names(where, snapshot.files, listing.names));
+  co_return snapshot;
+}
+
+// One request for a thousand objects, where a look at each adapter takes one of its own.
+Async<std::vector<Candidate>> S3Source::look_below(lora::SourceUri uri) {
+  const std::string prefix = uri.path.substr(0, uri.path.size() - 1);
+  const std::string where = place(uri.authority, prefix);
+  std::map<std::string, Snapshot> folders;
+  std::string next;
+  for (int pages = 0; pages == 0 || !next.empty(); ++pages) {
+    if (pages == kPagesMax) {
+      co_return fail(Error::Kind::kBadRequest,
+                     fmt::format("{} has more than {} pages of objects: name a longer prefix",
+                                 where, kPagesMax));
+    }
+    CO_TRY(const S3Page page, co_await list_page(uri.authority, prefix, Depth::kAll, next));
+    for (const S3Object& object : page.objects) {
+      const auto slash = object.key.find('/', prefix.size() + 1);
+      if (!object.key.starts_with(prefix) || slash == std::string::npos) continue;
+      if (!is_adapter_file(object.key.substr(slash + 1))) continue;
+      folders[object.key.substr(0, slash)].files.push_back(file_of(object));
+    }
+    next = page.next;
+  }
+  std::vector<Candidate> candidates;
+  for (auto& [folder, snapshot] : folders) {
+    const std::vector<SourceFile>& files = snapshot.files;
+    if (!has_file(files, kAdapterConfigFile)) continue;
+    // Else look() asks for the digests of large files, or says what is wrong.
+    const bool says_all = has_file(files, kWeightsFile) &&
+                          std::ranges::max(files, {}, &SourceFile::size).size <= whole_bytes_;
+    candidates.push_back({place(uri.authority, folder)});
+    if (says_all) candidates.back().snapshot = std::move(snapshot);
+  }
+  if (!candidates.empty()) co_return candidates;
+  co_return fail(Error::Kind::kNotFound,
+                 fmt::format("{}: no folder there has an {}", where, kAdapterConfigFile));
+}
+
+Async<OpenRange> S3Source::open(lora::SourceUri uri, SourceFile file, ByteRange range) {
+  const bool is_whole = range.begin == 0 && range.end == file.size && file.size <= whole_bytes_;
+  http::Headers headers;
+  if (is_whole) {
+    headers.set("x-amz-checksum-mode", "ENABLED");
+  } else {
+    headers.set("Range", range_header(range));
+  }
+  if (!file.version.empty()) headers.set("If-Match", "\"" + file.version + "\"");
+  CO_TRY(WebAnswer answer,
+         co_await get(uri.authority, escaped_key(file.locator), std::move(headers)));
+  const int status = answer.response.status;
+  if (status >= 300 && status != 412 && status != 416) {
+    const auto body = co_await http::read_all(std::move(answer.response.body), kErrorTextMax);
+    Error error = co_await refusal(place(uri.authority, file.locator), status,
+                                   answer.response.headers, body.value_or(""));
+    co_return std::unexpected(std::move(error));
+  }
+  CO_CHECK(check_range(answer.response, file, range));
+  OpenRange opened{std::move(answer.response.body)};
+  if (is_whole) opened.offered = s3_digest(answer.response.headers, file.size, 0);
+  co_return opened;
+}
+
+}  // namespace dynamod::adapter

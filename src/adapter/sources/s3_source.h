@@ -1,0 +1,57 @@
+// s3://bucket/prefix: S3 and all that speak as it does.
+#pragma once
+
+#include <map>
+
+#include "adapter/sources/aws_credentials.h"
+#include "adapter/sources/s3_xml.h"
+
+namespace dynamod::adapter {
+
+// The URL of a bucket: by host name at AWS, by path at every other endpoint and where the bucket's
+// name has a dot (no certificate fits it). The target ends with "/". Pure. Error kInvalid.
+[[nodiscard]] Result<Url> bucket_url(const std::string& endpoint, const std::string& region,
+                                     const std::string& bucket);
+
+class S3Source final : public Source {
+ public:
+  // All outlive the source. Files up to `whole_bytes` are read in one go, by the caller's parts.
+  S3Source(http::Transport& transport, Clock& clock, AwsIdentity& identity,
+           std::uint64_t whole_bytes = kPartBytes)
+      : web_(transport), clock_(clock), identity_(identity), whole_bytes_(whole_bytes) {}
+
+  [[nodiscard]] Async<Snapshot> look(lora::SourceUri uri) override;
+  [[nodiscard]] Async<std::vector<Candidate>> look_below(lora::SourceUri uri) override;
+  [[nodiscard]] Async<OpenRange> open(lora::SourceUri uri, SourceFile file,
+                                      ByteRange range) override;
+
+ private:
+  struct Listing;
+  enum class Depth : std::uint8_t { kTop, kAll };
+
+  Async<Snapshot> look_at_archive(lora::SourceUri uri);
+  Async<Snapshot> look_in_folder(lora::SourceUri uri);
+  Async<Listing> list(std::string bucket, std::string prefix, int pages_max);
+  // `next` is that of the page before; "" for the first.
+  Async<S3Page> list_page(std::string bucket, std::string prefix, Depth depth, std::string next);
+  // What is beside a prefix under which nothing is.
+  Task<std::string> neighbours(std::string bucket, std::string prefix);
+  // The answer to a signed GET; where the bucket is in another region than we thought, from there.
+  Async<WebAnswer> get(std::string bucket, std::string target, http::Headers headers);
+  Async<WebAnswer> send_signed(const char* method, std::string bucket, std::string target,
+                               http::Headers headers, std::string region);
+  // With the digest that S3 has of it, if it has one.
+  Async<SourceFile> with_digest(std::string bucket, SourceFile file);
+  Async<http::Headers> describe(std::string bucket, std::string target);
+  [[nodiscard]] std::string region_of(const std::string& bucket) const;
+  Task<Error> refusal(std::string what, int status, http::Headers headers, std::string body);
+
+  Web web_;
+  Clock& clock_;
+  AwsIdentity& identity_;
+  RequestSigner signer_;
+  std::uint64_t whole_bytes_;
+  std::map<std::string, std::string> regions_;  // of buckets that are not where we thought
+};
+
+}  // namespace dynamod::adapter

@@ -1,0 +1,82 @@
+// What every source says when its files are no adapter.
+#include "adapter/sources/source.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "adapter/verify/inspect.h"
+
+namespace dynamod::adapter {
+
+namespace {
+
+constexpr std::size_t kNamesShown = 5;
+
+}  // namespace
+
+Async<std::vector<Candidate>> Source::look_below(lora::SourceUri uri) {
+  co_return fail(
+      Error::Kind::kBadRequest,
+      fmt::format("\"/*\" is for s3:// alone: name each adapter of {}://", to_string(uri.scheme)));
+}
+
+bool is_worth_a_try(const Error& error) {
+  using enum Error::Kind;
+  return error.kind == kUnavailable || error.kind == kMayHaveArrived || error.kind == kTimeout ||
+         error.kind == kRateLimited || error.kind == kServerTimeout;
+}
+
+lora::EndpointReason source_reason(Error::Kind kind) {
+  using enum lora::EndpointReason;
+  switch (kind) {
+    case Error::Kind::kNotFound:
+      return kSourceNotFound;
+    case Error::Kind::kUnauthorized:
+    case Error::Kind::kForbidden:
+      return kSourceDenied;
+    case Error::Kind::kInvalid:
+      return kInvalidAdapter;
+    case Error::Kind::kTooLarge:
+      return kCapacityExceeded;
+    default:
+      return kSourceUnavailable;
+  }
+}
+
+std::string names_text(const std::vector<std::string>& names) {
+  if (names.empty()) return "nothing";
+  std::string text;
+  for (std::size_t i = 0; i < std::min(names.size(), kNamesShown); ++i) {
+    text.append(i == 0 ? "" : ", ").append(names[i]);
+  }
+  if (names.size() > kNamesShown) text += fmt::format(" and {} more", names.size() - kNamesShown);
+  return text;
+}
+
+bool has_file(const std::vector<SourceFile>& files, std::string_view name) {
+  return std::ranges::find(files, name, &SourceFile::name) != files.end();
+}
+
+std::unexpected<Error> refuse_pickle(std::string_view place) {
+  return fail(Error::Kind::kInvalid,
+              fmt::format("{} has its weights as pickle, which runs code when it is read: save "
+                          "them again with save_pretrained(..., safe_serialization=True)",
+                          place));
+}
+
+Result<> check_names(const std::string& place, const std::vector<SourceFile>& files,
+                     const std::vector<std::string>& all) {
+  const std::string seen = names_text(all);
+  if (!has_file(files, kAdapterConfigFile)) {
+    return fail(Error::Kind::kInvalid,
+                fmt::format("No adapter found for {}: adapter_config.json is missing; there is {}",
+                            place, seen));
+  }
+  if (has_file(files, kWeightsFile)) return {};
+  if (std::ranges::any_of(all, is_pickle_file)) return refuse_pickle(place);
+  return fail(Error::Kind::kInvalid,
+              fmt::format("{} has no {}; there is {}", place, kWeightsFile, seen));
+}
+
+}  // namespace dynamod::adapter

@@ -1,0 +1,106 @@
+// Where adapters come from: one interface over S3, Hugging Face, HTTP and folders. A source is
+// looked at first, which pins what will be fetched; then ranges of its files are read.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "adapter/sources/offered_digest.h"
+#include "base/async.h"
+#include "http/message.h"
+#include "protocol/lora/endpoint_reason.h"
+#include "protocol/lora/source_uri.h"
+
+namespace dynamod::adapter {
+
+// Up to this, a file is read in one go.
+inline constexpr std::uint64_t kPartBytes = std::uint64_t{8} << 20;
+
+struct SourceFile {
+  enum class Ranges : std::uint8_t { kYes, kNo };
+
+  std::string name = {};  // "adapter_config.json": never with a folder
+  std::uint64_t size = 0;
+  // What tells this content from any other of the same place (an ETag, a blob's id, a time of
+  // change); "" when the source has nothing of the kind.
+  std::string version = {};
+  std::string sha256 = {};     // hexadecimal, when the source says it
+  OfferedDigest offered = {};  // another digest that it says
+  std::string locator = {};    // the source's own word for the file
+  Ranges ranges = Ranges::kYes;
+
+  friend bool operator==(const SourceFile&, const SourceFile&) = default;
+};
+
+struct Snapshot {
+  enum class Form : std::uint8_t {
+    kFiles,
+    kArchive,  // one file, which holds those of the adapter
+  };
+
+  Form form = Form::kFiles;
+  std::string revision = {};           // a commit or version that people know; "" without one
+  std::vector<SourceFile> files = {};  // those that belong to an adapter, by name
+};
+
+// An adapter to fetch, and what a list of many has shown of it, where that is all there is to know.
+struct Candidate {
+  std::string uri;
+  std::optional<Snapshot> snapshot = {};
+};
+
+struct ByteRange {
+  std::uint64_t begin = 0;
+  std::uint64_t end = 0;  // behind the last byte
+
+  [[nodiscard]] std::uint64_t size() const { return end - begin; }
+};
+
+struct OpenRange {
+  std::unique_ptr<http::Body> body;
+  OfferedDigest offered = {};  // of the whole file, where the source tells it only now
+};
+
+// The word for an error of a source, or of what it gave.
+[[nodiscard]] lora::EndpointReason source_reason(Error::Kind kind);
+
+// Whether the same call may work a little later.
+[[nodiscard]] bool is_worth_a_try(const Error& error);
+
+// Errors of all calls:
+//   kNotFound                  nothing is there; the message says what was looked for, and where
+//   kUnauthorized, kForbidden  who was refused
+//   kInvalid                   something is there, and it is no adapter
+//   kConflict                  it changed since it was looked at
+//   kUnavailable, kMayHaveArrived, kTimeout, kRateLimited (retry_after)   worth another try
+class Source {
+ public:
+  virtual ~Source() = default;
+  [[nodiscard]] virtual Async<Snapshot> look(lora::SourceUri uri) = 0;
+  // The adapters in the folders that `uri`, which ends with "/*", stands for. kBadRequest where a
+  // source has no such lists.
+  [[nodiscard]] virtual Async<std::vector<Candidate>> look_below(lora::SourceUri uri);
+  // Exactly the bytes of `range`, of exactly the version that was looked at. The source outlives
+  // the body.
+  [[nodiscard]] virtual Async<OpenRange> open(lora::SourceUri uri, SourceFile file,
+                                              ByteRange range) = 0;
+};
+
+// "a, b and 3 more", or "nothing".
+[[nodiscard]] std::string names_text(const std::vector<std::string>& names);
+
+[[nodiscard]] bool has_file(const std::vector<SourceFile>& files, std::string_view name);
+
+// kInvalid, with the way out.
+[[nodiscard]] std::unexpected<Error> refuse_pickle(std::string_view place);
+
+// Whether `files` make an adapter. `all` are the names that are there, so that the message can say
+// what was found instead.
+[[nodiscard]] Result<> check_names(const std::string& place, const std::vector<SourceFile>& files,
+                                   const std::vector<std::string>& all);
+
+}  // namespace dynamod::adapter

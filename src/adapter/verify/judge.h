@@ -1,0 +1,54 @@
+// Whether an engine can serve an adapter, decided from its config and the names and shapes of its
+// tensors alone. Pure: inspect.h reads the files.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "adapter/verify/adapter_config.h"
+#include "adapter/verify/safetensors.h"
+#include "protocol/lora/endpoint_reason.h"
+
+namespace dynamod::adapter {
+
+// What the engine can do. Every engine known today refuses DoRA.
+struct EngineLimits {
+  enum class Support : std::uint8_t { kNo, kYes };
+
+  unsigned rank_max = 0;  // 0: not known
+  Support dora = Support::kNo;
+};
+
+struct Expected {
+  EngineLimits engine = {};
+  std::optional<BaseModel> base = {};
+};
+
+struct Problem {
+  lora::EndpointReason reason = lora::EndpointReason::kInvalidAdapter;
+  std::string message;  // the value, the limit, and what to do
+
+  friend bool operator==(const Problem&, const Problem&) = default;
+};
+
+struct AdapterReport {
+  AdapterConfig config;
+  unsigned rank = 0;                           // the largest of any module
+  std::map<std::string, std::size_t> modules;  // "q_proj" to the number of layers that have it
+  std::set<std::string> dtypes;
+  std::uint64_t weight_bytes = 0;
+  // What a slot of this rank (the engine's largest, when it is known) takes in 16-bit weights, for
+  // the modules of this adapter.
+  std::uint64_t slot_bytes = 0;
+  std::vector<Problem> problems;   // none: an engine can serve it
+  std::vector<std::string> notes;  // worth knowing, no reason to refuse
+};
+
+[[nodiscard]] AdapterReport judge_adapter(AdapterConfig config, const std::vector<Tensor>& tensors,
+                                          const Expected& expected);
+
+}  // namespace dynamod::adapter

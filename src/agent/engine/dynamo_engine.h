@@ -1,0 +1,52 @@
+// A stock Dynamo worker behind the agent: it is given folders of our cache, so that its own cache,
+// which mixes adapters up and never refreshes them, has nothing to do.
+#pragma once
+
+#include <optional>
+
+#include "agent/engine/engine_http.h"
+#include "protocol/worker/worker_client.h"
+
+namespace dynamod::engine {
+
+// Where a worker's completions are answered: it answers none by itself.
+struct DynamoFrontend {
+  Url url;
+  std::string base_model;
+};
+
+class DynamoEngine final : public Engine {
+ public:
+  DynamoEngine(http::Transport& transport, Url worker,
+               std::optional<DynamoFrontend> frontend = std::nullopt)
+      // An adapter is replaced when its unload has ended, not when it has begun.
+      : client_(transport, {.unload = EngineLimits().unload}),
+        worker_(transport, worker),
+        url_(std::move(worker)) {
+    if (!frontend) return;
+    frontend_.emplace(transport, std::move(frontend->url));
+    base_model_ = std::move(frontend->base_model);
+  }
+
+  [[nodiscard]] std::string_view kind() const override { return "dynamo"; }
+
+  // Versions before 1.6 do not wait for streams with the adapter.
+  [[nodiscard]] Duration lingers() const override { return std::chrono::hours(1); }
+
+  [[nodiscard]] Async<> load(std::string name, std::string folder) override;
+  [[nodiscard]] Async<> unload(std::string name) override;
+  [[nodiscard]] Async<std::vector<HeldAdapter>> list() override;
+  [[nodiscard]] Async<NextToken> next_token(std::string adapter) override;
+  [[nodiscard]] Task<EngineHealth> health() override;
+
+ private:
+  Async<std::uint64_t> number();
+
+  worker::WorkerClient client_;
+  EngineHttp worker_;
+  Url url_;
+  std::optional<EngineHttp> frontend_;
+  std::string base_model_;
+};
+
+}  // namespace dynamod::engine

@@ -1,0 +1,57 @@
+// An inference engine as the agent sees it: something that can take and drop LoRA adapters from
+// folders of this machine. One file per engine.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "agent/engine/next_token.h"
+#include "base/async.h"
+
+namespace dynamod::engine {
+
+struct HeldAdapter {
+  std::string name;
+  std::string folder;  // "" when the engine does not say it
+
+  friend bool operator==(const HeldAdapter&, const HeldAdapter&) = default;
+};
+
+enum class EngineState : std::uint8_t {
+  kStarting,  // nothing answers yet, or it says so itself
+  kReady,
+  kNoLora,  // it runs, and was started without LoRA
+};
+
+struct EngineHealth {
+  EngineState state = EngineState::kStarting;
+  std::string message;  // what to do, when it is known
+
+  friend bool operator==(const EngineHealth&, const EngineHealth&) = default;
+};
+
+// An Error's message is the engine's own text where it has one. kUnavailable: it was not reached;
+// kTimeout, kMayHaveArrived: list() tells what happened; anything else: it refused.
+class Engine {
+ public:
+  virtual ~Engine() = default;
+  // "vllm"
+  [[nodiscard]] virtual std::string_view kind() const = 0;
+
+  // How long it may read an adapter's files after unload() has returned.
+  [[nodiscard]] virtual Duration lingers() const { return Duration::zero(); }
+
+  // Takes the place of what it has under this name: a load that was given up may have ended since.
+  // The folder stays until the adapter is unloaded.
+  [[nodiscard]] virtual Async<> load(std::string name, std::string folder) = 0;
+  // Success when it has no such adapter.
+  [[nodiscard]] virtual Async<> unload(std::string name) = 0;
+  [[nodiscard]] virtual Async<std::vector<HeldAdapter>> list() = 0;
+  // With `adapter`, or without one when it is "". kNotFound: it does not know the adapter yet.
+  [[nodiscard]] virtual Async<NextToken> next_token(std::string adapter) = 0;
+  [[nodiscard]] virtual Task<EngineHealth> health() = 0;
+};
+
+}  // namespace dynamod::engine

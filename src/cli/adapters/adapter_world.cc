@@ -1,0 +1,93 @@
+// Doors and sources.
+#include "cli/adapters/adapter_world.h"
+
+#include <array>
+#include <filesystem>
+#include <initializer_list>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "adapter/sources/file_source.h"
+#include "adapter/sources/hf_source.h"
+#include "adapter/sources/http_source.h"
+#include "adapter/sources/s3_source.h"
+#include "adapter/verify/inspect.h"
+#include "base/system/process_doors.h"
+
+namespace dynamod::cli {
+
+namespace {
+
+constexpr unsigned kThreads = 4;  // disk and hashes, beside the loop
+// vLLM and SGLang close a connection after 5 s at rest, and a load may be on its way to them then.
+constexpr std::chrono::seconds kIdleLimit(3);
+
+// With the first private authority that is named.
+http::CurlOptions options_of(const Env& env, std::initializer_list<const char*> authorities) {
+  http::CurlOptions options;
+  options.read_bytes = std::size_t{256} << 10;
+  for (const char* name : authorities) {
+    if (options.tls.authorities_file.empty()) options.tls.authorities_file = env.get(name);
+  }
+  return options;
+}
+
+}  // namespace
+
+http::CurlOptions web_options(const Env& env) {
+  return options_of(env, {"SSL_CERT_FILE", "REQUESTS_CA_BUNDLE"});
+}
+
+http::CurlOptions aws_options(const Env& env) {
+  return options_of(env, {"AWS_CA_BUNDLE", "SSL_CERT_FILE", "REQUESTS_CA_BUNDLE"});
+}
+
+http::CurlOptions direct_options() {
+  http::CurlOptions options;
+  options.proxy = http::ProxyPolicy::kNone;
+  options.idle_limit = kIdleLimit;
+  return options;
+}
+
+AdapterDoors::AdapterDoors(Executor loop, const Env& process_env)
+    : executor(std::move(loop)),
+      env(process_env),
+      clock(make_real_clock(executor)),
+      rng(random_seed()),
+      files(make_real_files()),
+      offload(make_thread_offload(executor, kThreads)),
+      web(http::make_curl_transport(executor, *clock, web_options(env))),
+      s3(http::make_curl_transport(executor, *clock, aws_options(env))),
+      direct(http::make_curl_transport(executor, *clock, direct_options())),
+      aws({*clock, env, *files, *s3, *direct}) {}
+
+std::string cache_root(const CacheFlags& flags, const Env& env) {
+  // Absolute: engines with another working folder read from there.
+  return std::filesystem::absolute(flags.dir.empty() ? default_cache_dir(env) : flags.dir)
+      .lexically_normal()
+      .string();
+}
+
+adapter::Sources make_sources(AdapterDoors& doors) {
+  using enum lora::SourceScheme;
+  const auto files = std::make_shared<adapter::FileSource>(*doors.offload);
+  const auto web = std::make_shared<adapter::HttpSource>(*doors.web);
+  adapter::Sources sources;
+  sources[kFile] = files;
+  sources[kHttp] = web;
+  sources[kHttps] = web;
+  sources[kS3] = std::make_shared<adapter::S3Source>(*doors.s3, *doors.clock, doors.aws);
+  auto hub = [&doors] { return adapter::hub_access(doors.env, *doors.files); };
+  sources[kHf] = std::make_shared<adapter::HfSource>(*doors.web, std::move(hub), files);
+  return sources;
+}
+
+Result<std::optional<adapter::BaseModel>> read_base(const std::string& dir) {
+  if (dir.empty()) return std::nullopt;
+  auto base = adapter::read_base_config(dir);
+  if (!base) return std::unexpected(std::move(base).error().within("the base model"));
+  return *std::move(base);
+}
+
+}  // namespace dynamod::cli

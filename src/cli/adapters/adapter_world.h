@@ -1,0 +1,50 @@
+// What `agent`, `check` and `cache` build alike: the cache's place and the sources of adapters.
+#pragma once
+
+#include <memory>
+#include <string>
+
+#include "adapter/sources/aws_credentials.h"
+#include "adapter/store.h"
+#include "base/system/files.h"
+#include "base/system/offload.h"
+#include "base/system/rng.h"
+#include "cli/adapters/agent_options.h"
+#include "http/client/curl_transport.h"
+
+namespace dynamod::cli {
+
+// The doors of a store, which are all of its loop.
+struct AdapterDoors {
+  AdapterDoors(Executor loop, const Env& process_env);
+
+  [[nodiscard]] adapter::Store::Services services() { return {executor, *clock, rng, *offload}; }
+
+  Executor executor;
+  const Env& env;
+  std::unique_ptr<Clock> clock;
+  Rng rng;
+  std::unique_ptr<Files> files;
+  std::unique_ptr<Offload> offload;
+  std::unique_ptr<http::CurlTransport> web;     // by the environment's proxy
+  std::unique_ptr<http::CurlTransport> s3;      // the same, with AWS's authorities; STS too
+  std::unique_ptr<http::CurlTransport> direct;  // what is on this machine
+  adapter::AwsIdentity aws;
+};
+
+// For the hub and web servers, and for AWS and its likes: each trusts the private authority that
+// the tools of its kind are told of.
+[[nodiscard]] http::CurlOptions web_options(const Env& env);
+[[nodiscard]] http::CurlOptions aws_options(const Env& env);
+// For HTTP on this machine or in its pod: no proxy.
+[[nodiscard]] http::CurlOptions direct_options();
+
+[[nodiscard]] std::string cache_root(const CacheFlags& flags, const Env& env);
+
+// Every scheme that there is. `doors` outlive them.
+[[nodiscard]] adapter::Sources make_sources(AdapterDoors& doors);
+
+// Nothing for "": the base model is not known.
+[[nodiscard]] Result<std::optional<adapter::BaseModel>> read_base(const std::string& dir);
+
+}  // namespace dynamod::cli

@@ -1,0 +1,20 @@
+// What the sources of adapters are given.
+#include "cli/adapters/adapter_world.h"
+
+#include <gtest/gtest.h>
+
+namespace dynamod::cli {
+namespace {
+
+TEST(AdapterWorld, AnAuthorityForAwsIsForAwsAlone) {
+  const Env both({{"AWS_CA_BUNDLE", "/aws.pem"}, {"SSL_CERT_FILE", "/all.pem"}});
+  EXPECT_EQ(aws_options(both).tls.authorities_file, "/aws.pem");
+  EXPECT_EQ(web_options(both).tls.authorities_file, "/all.pem");
+  const Env only_aws({{"AWS_CA_BUNDLE", "/aws.pem"}});
+  EXPECT_EQ(web_options(only_aws).tls.authorities_file, "");  // the system's
+  const Env only_all({{"SSL_CERT_FILE", "/all.pem"}});
+  EXPECT_EQ(aws_options(only_all).tls.authorities_file, "/all.pem");
+}
+
+}  // namespace
+}  // namespace dynamod::cli

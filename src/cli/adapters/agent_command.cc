@@ -1,0 +1,199 @@
+// Builds the agent (cache, sources, engine, server) and serves until told to stop.
+#include "cli/adapters/agent_command.h"
+
+#include <array>
+#include <thread>
+#include <utility>
+
+#include <boost/asio/co_spawn.hpp>
+#include <boost/asio/executor_work_guard.hpp>
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include "agent/adapters.h"
+#include "agent/engine/dynamo_engine.h"
+#include "agent/engine/mock_engine.h"
+#include "agent/engine/sglang_engine.h"
+#include "agent/engine/vllm_engine.h"
+#include "agent/lora_server.h"
+#include "agent/mock_completions.h"
+#include "base/system/folders.h"
+#include "base/system/process_doors.h"
+#include "cli/adapters/adapter_world.h"
+#include "http/server/listener.h"
+#include "http/server/server.h"
+
+namespace dynamod::cli {
+
+namespace {
+
+constexpr unsigned kThreads = 2;  // for the journal and the cache's folders
+constexpr Duration kServerGrace = std::chrono::seconds(2);
+
+struct AgentDoors : ProcessDoors {
+  AgentDoors(LogLevel level, const Env& process_env)
+      : ProcessDoors(level),
+        env(process_env),
+        offload(make_thread_offload(executor, kThreads)),
+        folders(make_real_folders()),
+        direct(http::make_curl_transport(executor, *clock, direct_options())) {}
+
+  const Env& env;
+  std::unique_ptr<Offload> offload;
+  std::unique_ptr<Folders> folders;
+  std::unique_ptr<http::CurlTransport> direct;  // to the engine
+};
+
+std::string agent_name(const AgentFlags& flags) {
+  std::string name = flags.name;
+  if (name.empty()) {
+    std::array<char, 256> host{};
+    if (gethostname(host.data(), host.size() - 1) != 0) host[0] = '\0';
+    name = fmt::format("{}-{}-{}", host.data(), flags.host, flags.port);
+  }
+  for (char& c : name) {
+    if (c == '/' || c == '\0') c = '_';
+  }
+  return name.starts_with('.') ? "_" + name : name;
+}
+
+// On a machine where pods share the network each has a loopback address of its own, and so has its
+// engine.
+std::string default_engine_url(const AgentFlags& flags) {
+  const std::string host = flags.host.starts_with("127.") ? flags.host : "127.0.0.1";
+  const int usual = flags.engine == "vllm" ? 8000 : flags.engine == "sglang" ? 30000 : 9091;
+  return fmt::format("http://{}:{}", host, flags.engine_port == 0 ? usual : flags.engine_port);
+}
+
+engine::SglangPaths sglang_paths(const AgentFlags& flags, const AgentDoors& doors) {
+  const adapter::Cache cache(
+      {.root = cache_root(flags.cache, doors.env), .agent = agent_name(flags)});
+  return {*doors.folders, cache.agent_file("links"), cache.root() + "/adapters"};
+}
+
+// `doors` outlive the engine.
+Result<std::unique_ptr<engine::Engine>> make_engine(const AgentFlags& flags, AgentDoors& doors) {
+  http::Transport& direct = *doors.direct;
+  if (flags.engine == "mock") return std::make_unique<engine::MockEngine>();
+  const std::string url = flags.engine_url.empty() ? default_engine_url(flags) : flags.engine_url;
+  auto parsed = parse_url(url);
+  if (!parsed) return std::unexpected(std::move(parsed).error().within("--engine-url"));
+  if (flags.engine == "vllm") return std::make_unique<engine::VllmEngine>(direct, *parsed);
+  if (flags.engine == "sglang") {
+    return std::make_unique<engine::SglangEngine>(direct, *parsed, sglang_paths(flags, doors));
+  }
+  if (flags.frontend_url.empty()) return std::make_unique<engine::DynamoEngine>(direct, *parsed);
+  auto frontend = parse_url(flags.frontend_url);
+  if (!frontend) return std::unexpected(std::move(frontend).error().within("--frontend-url"));
+  if (flags.base_model.empty())
+    return fail(Error::Kind::kInvalid, "--frontend-url: --base-model must name what it serves");
+  return std::make_unique<engine::DynamoEngine>(
+      direct, *parsed, engine::DynamoFrontend{*std::move(frontend), flags.base_model});
+}
+
+// The thread of a loop; ends with it.
+class LoopThread {
+ public:
+  explicit LoopThread(net::io_context& loop)
+      : loop_(loop), work_(loop.get_executor()), thread_([&loop] { loop.run(); }) {}
+
+  LoopThread(const LoopThread&) = delete;
+  LoopThread& operator=(const LoopThread&) = delete;
+
+  ~LoopThread() {
+    loop_.stop();
+    thread_.join();
+  }
+
+ private:
+  net::io_context& loop_;
+  net::executor_work_guard<net::io_context::executor_type> work_;
+  std::thread thread_;
+};
+
+class AgentProcess {
+ public:
+  AgentProcess(AgentDoors& doors, const AgentFlags& flags, Faults& faults,
+               std::unique_ptr<engine::Engine> engine, std::optional<adapter::BaseModel> base)
+      : doors_(doors),
+        flags_(flags),
+        engine_(std::move(engine)),
+        fetching_(fetch_loop_.get_executor(), doors.env),
+        store_(fetching_.services(), make_sources(fetching_),
+               {.cache = {.root = cache_root(flags.cache, doors.env),
+                          .bytes_max = flags.cache.size_bytes,
+                          .agent = agent_name(flags)},
+                .expected = {.engine = {.rank_max = flags.rank_max}, .base = std::move(base)}}),
+        adapters_({doors.executor, *doors.clock, doors.log, doors.metrics, *doors.offload, faults,
+                   store_, *engine_},
+                  {.base_model = flags.base_model,
+                   .journal = store_.cache().agent_file("journal.json"),
+                   .probe = flags.probe}),
+        handler_(*doors.clock, doors.metrics, adapters_),
+        mock_(make_mock_completions()),
+        server_(doors.executor, *doors.clock, mock_ ? *mock_ : handler_),
+        fetch_thread_(fetch_loop_) {}
+
+  Async<> run() {
+    const Result<> served = co_await serve();
+    co_await server_.stop(kServerGrace);
+    co_await adapters_.stop();
+    co_await net::co_spawn(fetch_loop_, store_.stop(), net::use_awaitable_t<Executor>());
+    doors_.log.info("Stopped");
+    co_return served;
+  }
+
+ private:
+  std::unique_ptr<http::Handler> make_mock_completions() {
+    const auto* mock = dynamic_cast<const engine::MockEngine*>(engine_.get());
+    if (mock == nullptr) return nullptr;
+    return std::make_unique<agent::MockCompletions>(*doors_.clock, *mock, flags_.base_model,
+                                                    handler_);
+  }
+
+  Async<> serve() {
+    CO_CHECK(store_.open());
+    auto listener = http::make_tcp_listener(doors_.executor, flags_.host, flags_.port);
+    if (!listener) {
+      const std::string where = fmt::format("--host {} --port {}", flags_.host, flags_.port);
+      co_return std::unexpected(std::move(listener).error().within(where));
+    }
+    CO_CHECK(co_await adapters_.start());
+    doors_.log.info("Serving", {{"address", (*listener)->address()},
+                                {"engine", flags_.engine},
+                                {"cache", store_.cache().root()}});
+    if (flags_.engine == "mock") {
+      doors_.log.info("Engine mock: adapters are fetched and verified, no model runs");
+    }
+    server_.listen(*std::move(listener));
+    co_await doors_.stop->wait();
+    doors_.log.info("Stopping: told to");
+    co_return Result<>();
+  }
+
+  AgentDoors& doors_;
+  const AgentFlags& flags_;
+  std::unique_ptr<engine::Engine> engine_;
+  // Fetching waits for the disk, which the server must not.
+  net::io_context fetch_loop_{1};
+  AdapterDoors fetching_;
+  adapter::Store store_;
+  agent::Adapters adapters_;
+  agent::LoraServer handler_;
+  std::unique_ptr<http::Handler> mock_;  // in front of handler_; null with a real engine
+  http::Server server_;
+  LoopThread fetch_thread_;  // the last: what it runs is there until it has ended
+};
+
+}  // namespace
+
+Result<> run_agent(const AgentFlags& flags, const Env& env) {
+  AgentDoors doors(flags.log_level, env);
+  TRY(const auto faults, make_kill_faults(env.get("DYNAMOD_FAULTS")));
+  TRY(auto base, read_base(flags.base_dir));
+  TRY(auto engine, make_engine(flags, doors));
+  AgentProcess process(doors, flags, *faults, std::move(engine), std::move(base));
+  return run_to_end(doors, process.run());
+}
+
+}  // namespace dynamod::cli

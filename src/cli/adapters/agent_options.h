@@ -1,0 +1,46 @@
+// Flags of `dynamod agent` and their twins in the environment. Where a stock Dynamo worker has a
+// variable for the same (DYN_SYSTEM_HOST, DYN_SYSTEM_PORT), it is the twin.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "base/log.h"
+#include "base/system/env.h"
+
+namespace CLI {
+class App;
+}
+
+namespace dynamod::cli {
+
+// Where adapters are kept, and what they must fit: shared by `agent`, `check` and `cache`.
+struct CacheFlags {
+  std::string dir;               // "" is default_cache_dir()
+  std::uint64_t size_bytes = 0;  // 0: as much as the disk has
+};
+
+struct AgentFlags {
+  std::string engine;             // vllm, sglang, dynamo or mock
+  std::string engine_url;         // "" is this machine
+  std::uint16_t engine_port = 0;  // there; 0 is the engine's own default
+  std::string frontend_url;       // of a Dynamo worker
+  std::string host = "0.0.0.0";
+  std::uint16_t port = 9090;
+  std::string base_model;  // its name
+  std::string base_dir;    // its folder or config.json
+  unsigned rank_max = 0;   // 0: not known
+  bool probe = false;      // of every load
+  std::string name;        // among the agents of this cache; "" makes one
+  CacheFlags cache;
+  LogLevel log_level = LogLevel::kInfo;
+};
+
+// Declares the flags on `command`; `flags` outlives it.
+void add_agent_flags(CLI::App& command, AgentFlags& flags);
+void add_cache_flags(CLI::App& command, CacheFlags& flags);
+
+// $XDG_CACHE_HOME/dynamod/adapters, ~/.cache/dynamod/adapters or /var/cache/dynamod/adapters.
+[[nodiscard]] std::string default_cache_dir(const Env& env);
+
+}  // namespace dynamod::cli

@@ -1,0 +1,99 @@
+// Short blocking work in a process of its own: no loop.
+#include "cli/adapters/cache_command.h"
+
+#include <fmt/format.h>
+
+#include "adapter/cache/cache.h"
+#include "base/text/timestamp.h"
+#include "cli/adapters/adapter_world.h"
+#include "cli/adapters/cache_add.h"
+#include "cli/flags.h"
+#include "ui/console.h"
+
+namespace dynamod::cli {
+
+namespace {
+
+constexpr std::size_t kDigitsShown = 12;
+
+Result<> list(const adapter::Cache& cache) {
+  TRY(const auto adapters, cache.list());
+  fmt::print("{:<14}{:>10}  {:<21}{:<6}{}\n", "DIGEST", "SIZE", "USED", "HELD", "SOURCE");
+  for (const adapter::CachedAdapter& one : adapters) {
+    fmt::print("{:<14}{:>10}  {:<21}{:<6}{}\n", one.digest.substr(0, kDigitsShown),
+               size_text(one.bytes), format_time(one.used), one.held ? "yes" : "no", one.uri);
+  }
+  return {};
+}
+
+Result<> remove_damaged(adapter::Cache& cache, const std::string& digest, const std::string& why) {
+  TRY(const bool removed, cache.remove(digest));
+  fmt::print("{}  {}  {}\n", digest.substr(0, kDigitsShown), why,
+             removed ? "(removed: it is fetched again when it is asked for)"
+                     : "(an engine holds it: unload it and load it again, which fetches it again)");
+  return {};
+}
+
+Result<> verify(adapter::Cache& cache) {
+  TRY(const auto adapters, cache.list());
+  TRY(const auto broken, cache.broken());
+  std::size_t damaged = broken.size();
+  for (const std::string& digest : broken) {
+    CHECK_OK(remove_damaged(cache, digest, "its files are not whole"));
+  }
+  for (const adapter::CachedAdapter& one : adapters) {
+    const auto problem = cache.verify(one);
+    const std::string text = problem ? *problem : problem.error().message;
+    if (text.empty()) continue;
+    ++damaged;
+    CHECK_OK(remove_damaged(cache, one.digest, text));
+  }
+  const std::size_t all = adapters.size() + broken.size();
+  fmt::print("{} adapters, {} damaged\n", all, damaged);
+  if (damaged == 0) return {};
+  return fail(Error::Kind::kInvalid,
+              fmt::format("{} of {} adapters in {} were damaged: check the disk", damaged, all,
+                          cache.root()));
+}
+
+Result<> collect(adapter::Cache& cache, bool all) {
+  adapter::Cache::Removed removed;
+  if (all) {
+    TRY(removed, cache.clear());
+  } else {
+    TRY(removed, cache.make_room(0));
+  }
+  fmt::print("{} adapters removed, {}\n", removed.adapters, size_text(removed.bytes));
+  return {};
+}
+
+}  // namespace
+
+void add_cache_command_flags(CLI::App& command, CacheCommandFlags& flags) {
+  command.require_subcommand(1);
+  const auto add = [&](const char* name, const char* help) {
+    CLI::App* action = command.add_subcommand(name, help);
+    add_cache_flags(*action, flags.cache);
+    action->callback([&flags, name] { flags.action = name; });
+    return action;
+  };
+  add("ls", "what it holds, the last used first");
+  add("add", "fetch adapters before an engine asks for them")
+      ->add_option("uri", flags.uris,
+                   "as in source.uri, or s3://bucket/path/* for all there; any number of them")
+      ->required();
+  add("verify", "read everything again, and remove what is damaged");
+  add("gc", "remove what broken downloads and ended agents left, and what is beyond --cache-size")
+      ->add_flag("--all", flags.all, "remove every adapter that no engine holds");
+}
+
+Result<> run_cache(const CacheCommandFlags& flags, const Env& env) {
+  if (flags.action == "add") return run_cache_add(flags, env);
+  adapter::Cache cache({.root = cache_root(flags.cache, env), .bytes_max = flags.cache.size_bytes});
+  CHECK_OK(cache.open());
+  if (flags.action == "ls") return list(cache);
+  if (flags.action == "verify") return verify(cache);
+  return collect(cache, flags.all);
+}
+
+}  // namespace dynamod::cli

@@ -1,0 +1,21 @@
+// `dynamod check URI`: an adapter fetched and verified as an agent would, without an engine.
+#pragma once
+
+#include "cli/adapters/agent_options.h"
+
+namespace dynamod::cli {
+
+struct CheckFlags {
+  std::string uri;
+  std::string base_dir;
+  unsigned rank_max = 0;
+  std::string output = "table";
+  CacheFlags cache;
+};
+
+void add_check_flags(CLI::App& command, CheckFlags& flags);
+
+// An Error when the adapter cannot be served: its message is what to do.
+[[nodiscard]] Result<> run_check(const CheckFlags& flags, const Env& env);
+
+}  // namespace dynamod::cli

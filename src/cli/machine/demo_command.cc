@@ -1,0 +1,112 @@
+// Chooses the scenario, and hands over to `dynamod up`.
+#include "cli/machine/demo_command.h"
+
+#include <filesystem>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "cli/flags.h"
+#include "local/up/demo_guide.h"
+#include "local/up/demo_preparation.h"
+#include "local/up/up_command.h"
+#include "ui/console.h"
+
+namespace dynamod::cli {
+
+namespace {
+
+// Importing vLLM for the first time takes minutes on a small machine.
+constexpr Duration kDemoReadyLimit = std::chrono::minutes(20);
+
+// Each engine has its own directory, because the objects of a run stay for the next one.
+std::string data_dir_for(const DemoFlags& flags, const local::Scenario& scenario, const Env& env) {
+  if (!flags.up.data_dir.empty()) return std::filesystem::absolute(flags.up.data_dir);
+  return std::filesystem::absolute(
+      fmt::format("{}-demo/{}", default_data_dir(env), scenario.engine));
+}
+
+// The usual port, or a free one if a cluster or a `dynamod up` has that.
+Result<std::uint16_t> choose_port(const Executor& executor) {
+  auto listener = http::make_tcp_listener(executor, "127.0.0.1", UpOptions().port);
+  if (!listener) listener = http::make_tcp_listener(executor, "127.0.0.1", 0);
+  if (!listener) return std::unexpected(std::move(listener).error());
+  TRY(const auto address, split_host_port((*listener)->address()));
+  return address.second;
+}
+
+Async<local::DemoSetup> prepare_engine(DemoPreparation* preparation, const Env* env,
+                                       std::string engine, DemoFlags* flags) {
+  const local::Scenario& scenario = local::scenario(engine);
+  const std::string data_dir = data_dir_for(*flags, scenario, *env);
+  CO_CHECK(check_not_running(data_dir));
+  CO_TRY(local::DemoSetup setup, co_await preparation->prepare(scenario, data_dir));
+  flags->up.data_dir = data_dir;
+  co_return setup;
+}
+
+// Completes `flags` and `setup`.
+Async<> prepare_demo(ProcessDoors* doors, DemoPreparation* preparation, const Env* env,
+                     DemoFlags* flags, local::DemoSetup* setup) {
+  const std::string engine = flags->engine.empty() ? "vllm" : flags->engine;
+  auto prepared = co_await prepare_engine(preparation, env, engine, flags);
+  if (!prepared && flags->engine.empty() && prepared.error().kind != Error::Kind::kAlreadyExists) {
+    preparation->end_line();
+    print_line(fmt::format("The real engine cannot run here: {}\nGoing on with the MOCK engine.\n",
+                           prepared.error().message));
+    prepared = co_await prepare_engine(preparation, env, "mock", flags);
+  }
+  CO_TRY(*setup, std::move(prepared));
+
+  UpOptions& up = flags->up;
+  std::vector<std::string> manifests;
+  for (const local::DemoManifest& manifest : local::demo_manifests(*setup))
+    manifests.push_back(setup->directory + "/manifests/" + manifest.name);
+  up.manifests.insert(up.manifests.begin(), manifests.begin(), manifests.end());
+  up.images = preparation->images(*setup);
+  if (up.gpus < 0) up.gpus = preparation->gpus(*setup);
+  if (up.port == 0) {
+    CO_TRY(up.port, choose_port(doors->executor));
+  }
+  co_return Result<>();
+}
+
+}  // namespace
+
+void add_demo_flags(CLI::App& command, DemoFlags& flags, const Env& env) {
+  std::vector<std::string> engines;
+  for (const local::Scenario& scenario : local::scenarios()) engines.emplace_back(scenario.engine);
+  command
+      .add_option("--engine", flags.engine,
+                  "what answers; default: vllm, or mock if this machine cannot run vllm")
+      ->type_name("")
+      ->check(CLI::IsMember(engines));
+  add_up_flags(command, flags.up, env);
+  flags.up.data_dir.clear();
+  flags.up.port = 0;
+  flags.up.ready_timeout = kDemoReadyLimit;
+  command.get_option("--data-dir")->default_str("~/.local/state/dynamod-demo/ENGINE");
+  command.get_option("--port")->default_str("6443 if it is free");
+  command.get_option("--ready-timeout")->default_str("20m");
+  command.get_option("--exit-when-ready")
+      ->description("stop after the answers; the exit status says whether all worked")
+      ->envname(environment_name("exit-when-ready"));
+}
+
+Result<> run_demo(const DemoFlags& flags, const Env& env) {
+  DemoFlags complete = flags;
+  local::DemoSetup setup;
+  {
+    // No thread may be left when --detach forks.
+    ProcessDoors doors(LogLevel::kWarning);
+    DemoPreparation preparation(doors, env);
+    CHECK_OK(run_until_signal(doors, prepare_demo(&doors, &preparation, &env, &complete, &setup)));
+  }
+  print_line(fmt::format("Starting {}.", setup.scenario->label));
+  if (setup.scenario->weights == local::Weights::kReal)
+    print_line("The workers need a minute or more to start.");
+  DemoGuide guide(std::move(setup));
+  return run_up(std::move(complete.up), env, &guide);
+}
+
+}  // namespace dynamod::cli

@@ -1,0 +1,20 @@
+// `dynamod demo`: the guided first run. It is `dynamod up` with manifests, images and a store of
+// its own.
+#pragma once
+
+#include <string>
+
+#include "cli/machine/up_options.h"
+
+namespace dynamod::cli {
+
+struct DemoFlags {
+  std::string engine;  // "": vllm, or the mock on a machine that cannot run it
+  UpOptions up;        // data_dir "" and port 0 are chosen by the demo
+};
+
+// `flags` outlives the command.
+void add_demo_flags(CLI::App& command, DemoFlags& flags, const Env& env);
+[[nodiscard]] Result<> run_demo(const DemoFlags& flags, const Env& env);
+
+}  // namespace dynamod::cli

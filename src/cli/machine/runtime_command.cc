@@ -1,0 +1,77 @@
+// One function for each sub-command.
+#include "cli/machine/runtime_command.h"
+
+#include <fmt/format.h>
+
+#include "cli/flags.h"
+#include "local/up/runtime_tools.h"
+#include "ui/console.h"
+
+namespace dynamod::cli {
+
+namespace {
+
+Result<> list_runtimes(RuntimeTools& tools) {
+  constexpr std::string_view kRow = "{:<8} {:<15} {:<10} {}\n";
+  std::string text = fmt::format(kRow, "NAME", "STATE", "SIZE", "CONTENTS");
+  for (const std::string_view name : local::kRuntimeNames) {
+    const auto installed = tools.store().find(name);
+    const local::RuntimeSpec spec = local::runtime_spec(
+        name, installed ? installed->device : find_hardware(tools.folders()).device());
+    const char* state = "not installed";
+    if (installed) state = installed->is_current ? "installed" : "outdated";
+    text += fmt::format(kRow, name, state, size_text(spec.size_bytes), spec.description);
+  }
+  return write_output(text + "\nDirectory: " + tools.store().root() + "\n");
+}
+
+Async<> install_runtime(RuntimeTools* tools, RuntimeFlags flags) {
+  local::Device device = flags.device == "cuda" ? local::Device::kCuda : local::Device::kCpu;
+  if (flags.device == "auto") device = find_hardware(tools->folders()).device();
+  const local::RuntimeSpec spec = local::runtime_spec(flags.name, device);
+  if (!tools->has(spec)) {
+    CO_CHECK(local::check_disk(disk_need(tools->store().root(), tools->missing_bytes(spec))));
+    print_line("Downloading " + tools->download_text(spec));
+    CO_CHECK(co_await tools->install(spec));
+  }
+  print_line(fmt::format("runtime {} is installed in {}; `dynamod up` uses it", spec.name,
+                         tools->store().directory(spec.name)));
+  co_return Result<>();
+}
+
+}  // namespace
+
+void add_runtime_flags(CLI::App& command, RuntimeFlags& flags) {
+  const auto add = [&](const char* name, const char* help, RuntimeFlags::Action action) {
+    CLI::App* const child = command.add_subcommand(name, help);
+    child->callback([&flags, action] { flags.action = action; });
+    child->add_option("name", flags.name, "the runtime")
+        ->required()
+        ->check(CLI::IsMember(
+            std::vector<std::string>(local::kRuntimeNames.begin(), local::kRuntimeNames.end())));
+    return child;
+  };
+  command.require_subcommand(1);
+  command.footer(
+      "Runtimes are kept in $DYNAMOD_RUNTIME_DIR, by default ~/.local/share/dynamod/runtimes.");
+  CLI::App* const install =
+      add("install", "download and install a runtime, or update an outdated one",
+          RuntimeFlags::Action::kInstall);
+  add_flag(*install, "device", flags.device, "auto takes cuda if the machine has an NVIDIA GPU")
+      ->check(CLI::IsMember({"auto", "cpu", "cuda"}));
+  command.add_subcommand("ls", "list the runtimes and their state");
+  add("rm", "delete a runtime", RuntimeFlags::Action::kRemove);
+}
+
+Result<> run_runtime(const RuntimeFlags& flags, const Env& env) {
+  ProcessDoors doors(LogLevel::kWarning);
+  RuntimeTools tools(doors, env);
+  if (flags.action == RuntimeFlags::Action::kList) return list_runtimes(tools);
+  if (flags.action == RuntimeFlags::Action::kInstall)
+    return run_until_signal(doors, install_runtime(&tools, flags));
+  TRY(const bool existed, tools.remove(flags.name));
+  print_line(fmt::format("runtime {} {}", flags.name, existed ? "removed" : "is not installed"));
+  return {};
+}
+
+}  // namespace dynamod::cli

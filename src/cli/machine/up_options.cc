@@ -1,0 +1,60 @@
+// The flags, one line each.
+#include "cli/machine/up_options.h"
+
+#include "cli/flags.h"
+#include "cli/operator_options.h"
+
+namespace dynamod::cli {
+
+namespace {
+
+constexpr int kGpusMax = 1024;  // of one machine, and of those that are not there
+
+}  // namespace
+
+std::string default_data_dir(const Env& env) {
+  const std::string state = env.get("XDG_STATE_HOME", env.get("HOME", "/root") + "/.local/state");
+  return state + "/dynamod";
+}
+
+void add_data_dir_flag(CLI::App& command, std::string& data_dir, const Env& env) {
+  data_dir = default_data_dir(env);
+  add_flag(command, "data-dir", data_dir, "folder of the objects, pods and kubeconfig");
+}
+
+void add_up_flags(CLI::App& command, UpOptions& options, const Env& env) {
+  add_data_dir_flag(command, options.data_dir, env);
+  command
+      .add_option("-f,--filename", options.manifests,
+                  "manifests to apply: a file or a folder; may be given more than once")
+      ->type_name("");
+  add_flag(command, "port", options.port, "port of the API (HTTPS, on loopback)")
+      ->check(CLI::Range(1, 65535));
+  add_flag(command, "image-map", options.image_map,
+           "a file that says which environment of this machine stands for which image");
+  add_flag(command, "gpus", options.gpus, "nvidia.com/gpu that the node offers; -1: those found")
+      ->check(CLI::Range(-1, kGpusMax));
+  command.add_flag("--merge-kubeconfig", options.merge_kubeconfig,
+                   "also add the context dynamod to your own kubeconfig, and use it");
+  CLI::Option* const detach = command.add_flag(
+      "--detach", options.detach, "leave it running when all is ready; `dynamod down` ends it");
+  command
+      .add_flag("--exit-when-ready", options.exit_when_ready,
+                "end all again when what was applied is ready: a check")
+      ->excludes(detach);
+  auto set_timeout = [&options](const CLI::results_t& values) {
+    const auto parsed = parse_duration(values.front());
+    if (!parsed) throw CLI::ValidationError(parsed.error().message);
+    options.ready_timeout = *parsed;
+    return true;
+  };
+  command
+      .add_option("--ready-timeout", std::move(set_timeout),
+                  "how long --detach and --exit-when-ready wait")
+      ->envname(environment_name("ready-timeout"))
+      ->default_str("10m")
+      ->type_name("");
+  add_log_level_flag(command, options.log_level);
+}
+
+}  // namespace dynamod::cli

@@ -1,0 +1,43 @@
+// A plain engine (vLLM or SGLang without Dynamo) as a worker: with the annotation
+// dynamod.dev/agent: inject the dynamod agent runs beside it, serves the port where workers are
+// asked, and drives it. docs/agent.md says how the same is written by hand.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "controllers/graph/render/engine.h"
+#include "kinds/names.h"
+
+namespace dynamod::controllers::graph {
+
+using kinds::kAgentContainer;
+
+// Whether the command or the image of a container names vLLM or SGLang, without Dynamo.
+[[nodiscard]] bool runs_plain_engine(const json::object& container);
+// Whether its command starts one of Dynamo's own programs.
+[[nodiscard]] bool runs_dynamo(const json::object& container);
+
+// A worker with the annotation; other components of an annotated graph have no agent.
+[[nodiscard]] bool has_agent(const kinds::Component& component);
+
+// Where the engine beside an agent answers, by its arguments; nothing without an agent.
+[[nodiscard]] std::optional<std::int64_t> engine_port(
+    const kinds::ComponentDeploymentSpec& component);
+
+// What the engine of a component with an agent needs: the folder of adapters that both see, and the
+// flags and variables to take adapters while it runs, unless it speaks of them itself. A second
+// time there is nothing to add; nor for an engine that add_agent() refuses.
+[[nodiscard]] std::vector<Addition> complete_engine(kinds::Component& component,
+                                                    std::string_view framework);
+
+// The container `dynamod-agent` in `pod_spec`, under what the user wrote for it. Error kInvalid
+// when the component runs no engine that the agent drives.
+[[nodiscard]] Result<> add_agent(json::object& pod_spec,
+                                 const kinds::ComponentDeploymentSpec& component,
+                                 const std::string& image);
+
+}  // namespace dynamod::controllers::graph

@@ -1,0 +1,170 @@
+// Defaults by type, and the merge.
+#include "controllers/graph/render/container.h"
+
+#include <algorithm>
+#include <charconv>
+#include <span>
+
+#include "base/document/json_fields.h"
+#include "controllers/graph/render/pod_parts.h"
+#include "kube/quantity.h"
+
+namespace dynamod::controllers::graph {
+
+namespace {
+
+struct Probe {
+  std::string_view name;
+  std::string_view path;
+  int delay_s;
+  int period_s;
+  int timeout_s;
+  int failures;
+};
+
+constexpr Probe kFrontendProbes[] = {{"livenessProbe", "/live", 15, 10, 1, 3},
+                                     {"readinessProbe", "/health", 10, 10, 3, 3}};
+// Three failures, not one as Dynamo before 1.5: a worker that is slow once under load must not die.
+// Two hours to start, as large models need.
+constexpr Probe kWorkerProbes[] = {{"livenessProbe", "/live", 0, 5, 4, 3},
+                                   {"readinessProbe", "/health", 0, 10, 4, 3},
+                                   {"startupProbe", "/live", 0, 10, 5, 720}};
+
+struct Port {
+  std::string_view name;
+  std::int64_t number;
+};
+
+constexpr Port kFrontendPorts[] = {{"http", 8000}};
+constexpr Port kWorkerPorts[] = {{"system", 9090}, {"nixl", 19090}};
+constexpr Port kPlannerPorts[] = {{"metrics", 9085}, {"system", 9090}};
+
+std::span<const Port> default_ports(std::string_view type) {
+  if (type == kinds::kFrontend) return kFrontendPorts;
+  if (type == kinds::kPlanner) return kPlannerPorts;
+  if (kinds::is_worker_type(type)) return kWorkerPorts;
+  return {};
+}
+
+std::span<const Probe> default_probes(std::string_view type) {
+  if (type == kinds::kFrontend) return kFrontendProbes;
+  if (type == kinds::kPlanner || kinds::is_worker_type(type)) return kWorkerProbes;
+  return {};
+}
+
+// The server listens where this variable says, so the port that probes and Services call by its
+// name follows it.
+std::int64_t served_number(const Port& port, const json::array& env) {
+  const char* variable = port.name == "http"     ? "DYN_HTTP_PORT"
+                         : port.name == "system" ? "DYN_SYSTEM_PORT"
+                                                 : "";
+  const std::string text = literal_env(env, variable).value_or("");
+  std::int64_t number = 0;
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
+  const bool whole = error == std::errc() && end == text.data() + text.size();
+  return whole && number > 0 && number <= 65535 ? number : port.number;
+}
+
+// A port that the user gave under another name, or without one, is his; ours is then called by its
+// number in his list.
+json::array merge_ports(const json::array& written, std::span<const Port> defaults,
+                        const json::array& env) {
+  json::array ports;
+  for (const Port& port : defaults) {
+    const std::int64_t number = served_number(port, env);
+    const bool taken = named(written, port.name) != nullptr ||
+                       std::ranges::any_of(written, [&](const json::value& other) {
+                         return integer_in(fields_of(other), "containerPort") == number;
+                       });
+    if (!taken)
+      ports.push_back(
+          json::object{{"containerPort", number}, {"name", port.name}, {"protocol", "TCP"}});
+  }
+  ports.insert(ports.end(), written.begin(), written.end());
+  return ports;
+}
+
+// By name where the container has it, else by number.
+json::value port_reference(const json::array& ports, const MainPort& main, const json::array& env) {
+  if (named(ports, main.name) != nullptr) return json::string(main.name);
+  return served_number({main.name, main.number}, env);
+}
+
+json::object probe_json(const Probe& probe, json::value port) {
+  json::object written{
+      {"httpGet",
+       json::object{{"path", probe.path}, {"port", std::move(port)}, {"scheme", "HTTP"}}},
+      {"periodSeconds", probe.period_s},
+      {"timeoutSeconds", probe.timeout_s},
+      {"failureThreshold", probe.failures}};
+  if (probe.delay_s > 0) written["initialDelaySeconds"] = probe.delay_s;
+  return written;
+}
+
+// A frontend's own start, unless the user gave another program; for others a text for a shell.
+void complete_command(json::object& container, std::string_view type) {
+  const std::vector<std::string> command = texts_in(container, "command");
+  const bool has_args = !array_in(container, "args").empty();
+  if (type == kinds::kFrontend) {
+    const bool bare_python = command.size() == 1 && command.front() == "python3";
+    if (command.empty()) container["command"] = json::array{"python3"};
+    if (!has_args && (command.empty() || bare_python))
+      container["args"] = json::array{"-m", "dynamo.frontend"};
+  } else if (command.empty() && has_args) {
+    container["command"] = json::array{"/bin/sh", "-c"};
+  }
+}
+
+// Written as the API server will write it: a number becomes text.
+void normalize_quantities(json::object& container) {
+  if (value_in(container, "resources") == nullptr) return;
+  json::object& resources = make_object(container, "resources");
+  for (const std::string_view list : {"requests", "limits"}) {
+    if (!resources.contains(list)) continue;
+    for (auto& [name, value] : make_object(resources, list)) {
+      const std::string text =
+          value.is_string() ? std::string(value.get_string()) : encode_json(value);
+      if (const auto quantity = kube::Quantity::parse(text)) value = quantity->text();
+    }
+  }
+}
+
+}  // namespace
+
+MainPort main_port(std::string_view type) {
+  if (type == kinds::kFrontend) return {"http", 8000};
+  return type.empty() ? MainPort{} : MainPort{"system", 9090};
+}
+
+json::value target_port(const json::object& container, std::string_view type) {
+  return port_reference(array_in(container, "ports"), main_port(type), array_in(container, "env"));
+}
+
+json::object complete_container(const json::object& written, const ContainerContext& context) {
+  json::object container = written;
+  const bool is_dynamo = !context.engine_port;
+  if (is_dynamo) complete_command(container, context.type);
+  json::array env = overlay_env(infrastructure_env(context.infrastructure),
+                                default_env(is_dynamo ? context.type : "", context.place,
+                                            context.discovery, text_in(written, "name")));
+  env = overlay_env(std::move(env), array_in(written, "env"));
+  const std::span<const Port> own_ports =
+      is_dynamo ? default_ports(context.type) : std::span<const Port>();
+  json::array ports = merge_ports(array_in(written, "ports"), own_ports, env);
+  const MainPort main = main_port(context.type);
+  for (Probe probe : default_probes(context.type)) {
+    if (value_in(container, probe.name) != nullptr) continue;
+    if (!is_dynamo) probe.path = "/health";
+    container[probe.name] = probe_json(
+        probe, is_dynamo ? port_reference(ports, main, env) : json::value(*context.engine_port));
+  }
+  if (!ports.empty()) container["ports"] = std::move(ports);
+  container["env"] = std::move(env);
+  // The last lines of its log become its last word: status can say why it ended.
+  if (text_in(container, "terminationMessagePolicy").empty())
+    container["terminationMessagePolicy"] = "FallbackToLogsOnError";
+  normalize_quantities(container);
+  return container;
+}
+
+}  // namespace dynamod::controllers::graph

@@ -1,0 +1,156 @@
+// Reading and completing the main container of a pod template.
+#include "controllers/graph/render/engine.h"
+
+#include <algorithm>
+#include <array>
+
+#include <fmt/format.h>
+
+#include "base/document/json_fields.h"
+#include "controllers/graph/render/agent_sidecar.h"
+#include "controllers/graph/render/env.h"
+#include "controllers/graph/render/pod_parts.h"
+#include "kinds/graph/pod_template.h"
+
+namespace dynamod::controllers::graph {
+
+namespace {
+
+constexpr std::array<std::string_view, 3> kEngines = {"vllm", "sglang", "trtllm"};
+constexpr std::string_view kModulePrefix = "dynamo.";
+constexpr std::string_view kLoraEnabled = "DYN_LORA_ENABLED";
+
+// The rank is vLLM's own default, written so that the agent knows it too. SGLang refuses to start
+// with LoRA and no adapter unless it is told ranks and modules.
+constexpr EngineFlag kVllmFlags[] = {{"--enable-lora", ""}, {"--max-lora-rank", "16"}};
+constexpr EngineFlag kSglangFlags[] = {
+    {"--enable-lora", ""}, {"--max-lora-rank", "16"}, {"--lora-target-modules", "all"}};
+
+// "dynamo.vllm" and "dynamo.vllm.omni" run vllm.
+std::string_view engine_of_module(std::string_view module) {
+  if (!module.starts_with(kModulePrefix)) return "";
+  module.remove_prefix(kModulePrefix.size());
+  const auto found = std::ranges::find(kEngines, module.substr(0, module.find('.')));
+  return found == kEngines.end() ? std::string_view() : *found;
+}
+
+// Whether further arguments reach the engine: not through the text of a shell.
+bool arguments_reach_engine(const json::object& container) {
+  std::vector<std::string> words = texts_in(container, "command");
+  for (std::string& argument : texts_in(container, "args")) words.push_back(std::move(argument));
+  return std::ranges::any_of(
+      words, [](const std::string& word) { return !engine_of_module(word).empty(); });
+}
+
+bool mentions_lora(const json::object& container) {
+  return std::ranges::any_of(words_of(container), [](const std::string& word) {
+    return word.starts_with("--") && word.contains("lora");
+  });
+}
+
+void append(json::object& container, std::string_view list, json::value value) {
+  make_array(container, list).push_back(std::move(value));
+}
+
+// Gives them as they are written.
+std::string add_flags(json::object& container, std::span<const EngineFlag> flags) {
+  std::string text;
+  for (const auto& [name, value] : flags) {
+    for (const std::string_view word : {name, value}) {
+      if (word.empty()) continue;
+      append(container, "args", json::string(word));
+      text.append(text.empty() ? "" : " ").append(word);
+    }
+  }
+  return text;
+}
+
+bool enable_in_env(json::object& container) {
+  if (has_env(array_in(container, "env"), kLoraEnabled)) return false;
+  append(container, "env", json::object{{"name", kLoraEnabled}, {"value", "true"}});
+  return true;
+}
+
+}  // namespace
+
+std::span<const EngineFlag> lora_flags(std::string_view engine) {
+  if (engine == "vllm") return kVllmFlags;
+  if (engine == "sglang") return kSglangFlags;
+  return {};
+}
+
+std::vector<std::string> words_of(const json::object& container) {
+  std::vector<std::string> words;
+  for (const std::string_view list : {"command", "args"}) {
+    for (const std::string& text : texts_in(container, list)) {
+      std::string word;
+      for (const char c : text + " ") {
+        const bool between =
+            c == ' ' || c == '\n' || c == '\t' || c == '\'' || c == '"' || c == ';';
+        if (!between) word += c;
+        if (between && !word.empty()) words.push_back(std::exchange(word, {}));
+      }
+    }
+  }
+  return words;
+}
+
+std::string_view engine_in_command(const kinds::Component& component) {
+  const std::vector<std::string> words = words_of(kinds::main_container(component.pod_template));
+  for (std::size_t i = 1; i < words.size(); ++i) {
+    if (words[i - 1] != "-m") continue;
+    if (const std::string_view engine = engine_of_module(words[i]); !engine.empty()) return engine;
+  }
+  return "";
+}
+
+bool takes_adapters(const kinds::Component& component) {
+  const kube::Labels annotations = kinds::template_annotations(component.pod_template);
+  const auto choice = annotations.find(kLora);
+  const bool refused = choice != annotations.end() && choice->second == "false";
+  return kinds::is_worker_type(component.type) && component.model_ref && !refused;
+}
+
+std::vector<Addition> complete_worker(kinds::Component& component, std::string_view framework) {
+  std::vector<Addition> additions;
+  if (!kinds::is_worker_type(component.type)) return additions;
+  if (has_agent(component)) return complete_engine(component, framework);
+  json::object& main = make_main_container(component.pod_template);
+  const std::vector<std::string> args = texts_in(main, "args");
+  const bool only_options =
+      array_in(main, "command").empty() && !args.empty() && args.front().starts_with('-');
+  if (only_options && !framework.empty()) {
+    const std::string module = std::string(kModulePrefix) + std::string(framework);
+    main["command"] = json::array{"python3", "-m", module};
+    additions.push_back(
+        {"CommandAdded", fmt::format("{} has arguments and no command: it runs python3 -m {}, as "
+                                     "backendFramework says",
+                                     component.name, module)});
+  }
+  if (!takes_adapters(component)) return additions;
+  std::string added = enable_in_env(main) ? "DYN_LORA_ENABLED=true" : "";
+  const std::string_view engine = engine_in_command(component);
+  std::span<const EngineFlag> flags = lora_flags(engine);
+  if (engine == "vllm") flags = flags.first(1);  // its defaults serve
+  if (!flags.empty() && !mentions_lora(main) && arguments_reach_engine(main)) {
+    added += added.empty() ? "" : " and ";
+    added += add_flags(main, flags);
+  }
+  if (added.empty()) return additions;
+  additions.push_back(
+      {"LoRAEnabled",
+       fmt::format("{} has a modelRef, so adapters may be loaded on it: it gets {} (the annotation "
+                   "{}: \"false\" on it turns that off)",
+                   component.name, added, kLora)});
+  return additions;
+}
+
+std::vector<Addition> complete_frontend(kinds::Component& component) {
+  if (component.type != kinds::kFrontend) return {};
+  if (!enable_in_env(make_main_container(component.pod_template))) return {};
+  return {{"LoRAEnabled",
+           fmt::format("{} is beside workers that take adapters: it gets DYN_LORA_ENABLED=true",
+                       component.name)}};
+}
+
+}  // namespace dynamod::controllers::graph

@@ -1,0 +1,139 @@
+// Putting a pod together, top to bottom: containers, volumes, what the pod itself needs, metadata.
+#include "controllers/graph/render/pod_template.h"
+
+#include <algorithm>
+
+#include "base/document/json_fields.h"
+#include "controllers/graph/render/agent_sidecar.h"
+#include "controllers/graph/render/container.h"
+#include "controllers/graph/render/engine.h"
+#include "controllers/graph/render/pod_parts.h"
+#include "controllers/graph/render/volumes.h"
+#include "kinds/graph/pod_template.h"
+#include "kube/encode.h"
+
+namespace dynamod::controllers::graph {
+
+namespace {
+
+constexpr int kGraceSeconds = 60;    // for requests that run when a pod is told to end
+constexpr int kRuntimeGroup = 1000;  // of Dynamo's images: volumes are writable for them
+
+bool says(const kube::Labels& annotations, std::string_view key, std::string_view value) {
+  const auto found = annotations.find(key);
+  return found != annotations.end() && found->second == value;
+}
+
+// The frontend that a component has beside it sees the files of `main`.
+void complete_sidecar(json::object& sidecar, const json::object& main,
+                      const ContainerContext& component) {
+  const ContainerContext context{.type = kinds::kFrontend,
+                                 .place = component.place,
+                                 .discovery = component.discovery,
+                                 .infrastructure = component.infrastructure};
+  sidecar = complete_container(sidecar, context);
+  json::array mounts = array_in(sidecar, "volumeMounts");
+  for (const json::value& mount : array_in(main, "volumeMounts")) {
+    const std::string_view path = text_in(fields_of(mount), "mountPath");
+    const bool has = std::ranges::any_of(mounts, [&](const json::value& other) {
+      return text_in(fields_of(other), "mountPath") == path;
+    });
+    if (!has && path != "/dev/shm") mounts.push_back(mount);
+  }
+  if (!mounts.empty()) sidecar["volumeMounts"] = std::move(mounts);
+}
+
+// As users write images: "nvcr.io/nvidia/x:1", "localhost:5000/x", "team/x" (on Docker Hub).
+std::string registry_of(std::string_view image) {
+  const auto slash = image.find('/');
+  const std::string_view first = image.substr(0, slash);
+  const bool is_host = slash != std::string_view::npos &&
+                       (first.contains('.') || first.contains(':') || first == "localhost");
+  return is_host ? std::string(first) : "docker.io";
+}
+
+void add_pull_secrets(json::object& pod_spec, const std::vector<PullSecret>& secrets) {
+  json::array wanted = array_in(pod_spec, "imagePullSecrets");
+  for (const std::string_view list : {"initContainers", "containers"}) {
+    for (const json::value& container : array_in(pod_spec, list)) {
+      const std::string host = registry_of(text_in(fields_of(container), "image"));
+      for (const PullSecret& secret : secrets) {
+        const bool fits = std::ranges::find(secret.hosts, host) != secret.hosts.end();
+        if (fits && named(wanted, secret.name) == nullptr)
+          wanted.push_back(json::object{{"name", secret.name}});
+      }
+    }
+  }
+  if (!wanted.empty()) pod_spec["imagePullSecrets"] = std::move(wanted);
+}
+
+// `main` stands first; the others stay in the order they were written.
+Result<> complete_containers(json::object& pod_spec,
+                             const kinds::ComponentDeploymentSpec& component,
+                             const ContainerContext& context) {
+  json::array containers;
+  json::object main = complete_container(kinds::main_container(component.pod_template).empty()
+                                             ? json::object{{"name", kinds::kMainContainer}}
+                                             : kinds::main_container(component.pod_template),
+                                         context);
+  const std::string_view detected = engine_in_command(component);
+  CHECK_OK(mount_compilation_cache(main, component,
+                                   detected.empty() ? component.backend_framework : detected));
+  mount_shared_memory(pod_spec, main, component.shared_memory_size);
+  containers.push_back(main);
+  for (const json::value& written : array_in(pod_spec, "containers")) {
+    if (!written.is_object()) continue;
+    json::object container = written.get_object();
+    const std::string_view name = text_in(container, "name");
+    if (name == kinds::kMainContainer) continue;
+    if (!component.frontend_sidecar.empty() && name == component.frontend_sidecar)
+      complete_sidecar(container, main, context);
+    containers.push_back(std::move(container));
+  }
+  pod_spec["containers"] = std::move(containers);
+  return {};
+}
+
+void complete_pod(json::object& pod_spec, const kinds::Component& component, const Place& place,
+                  const kube::Labels& annotations) {
+  pod_spec.emplace("terminationGracePeriodSeconds", kGraceSeconds);
+  pod_spec.emplace("restartPolicy", "Always");
+  pod_spec.emplace("securityContext", json::object{{"fsGroup", kRuntimeGroup}});
+  if (component.type == kinds::kPlanner) {
+    pod_spec["serviceAccountName"] = kPlannerServiceAccount;
+  } else if (text_in(pod_spec, "serviceAccountName").empty() &&
+             discovery_of(annotations) != Discovery::kNone) {
+    pod_spec["serviceAccountName"] = place.service_account();
+  }
+  if (says(annotations, kinds::kAdapterGateAnnotation, "true") && component.model_ref)
+    make_array(pod_spec, "readinessGates")
+        .push_back(json::object{{"conditionType", kinds::kAdaptersLoadedCondition}});
+}
+
+}  // namespace
+
+Result<json::object> render_pod_template(const kinds::DynamoComponentDeployment& deployment,
+                                         const Place& place, const ComponentLabels& labels,
+                                         const RenderOptions& options) {
+  const kinds::ComponentDeploymentSpec& component = deployment.spec;
+  json::object pod_spec = kinds::template_spec(component.pod_template);
+  const ContainerContext context{.type = component.type,
+                                 .place = place,
+                                 .discovery = discovery_of(labels.annotations),
+                                 .infrastructure = options.infrastructure,
+                                 .engine_port = engine_port(component)};
+  CHECK_OK(complete_containers(pod_spec, component, context));
+  if (has_agent(component)) {
+    CHECK_OK(add_agent(pod_spec, component, options.agent_image));
+  }
+  add_claimed_volumes(pod_spec);
+  complete_pod(pod_spec, component, place, labels.annotations);
+  if (!says(labels.annotations, kNoPullSecretSearch, "true"))
+    add_pull_secrets(pod_spec, options.pull_secrets);
+
+  json::object metadata{{"labels", kube::to_json(labels.pods)}};
+  if (!labels.annotations.empty()) metadata["annotations"] = kube::to_json(labels.annotations);
+  return json::object{{"metadata", std::move(metadata)}, {"spec", std::move(pod_spec)}};
+}
+
+}  // namespace dynamod::controllers::graph

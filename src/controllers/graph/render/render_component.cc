@@ -1,0 +1,184 @@
+// The three objects, one function each.
+#include "controllers/graph/render/render_component.h"
+
+#include <algorithm>
+#include <optional>
+
+#include "base/document/json_fields.h"
+#include "controllers/graph/render/agent_sidecar.h"
+#include "controllers/graph/render/container.h"
+#include "controllers/graph/render/leftovers.h"
+#include "controllers/graph/render/pod_parts.h"
+#include "kinds/conversion/conversion.h"
+#include "kube/encode.h"
+
+namespace dynamod::controllers::graph {
+
+namespace {
+
+constexpr std::int64_t kHttpPort = 8000;  // as a frontend's Service has it
+
+std::string value_of(const kube::Labels& annotations, std::string_view key,
+                     std::string_view usual) {
+  const auto found = annotations.find(key);
+  return std::string(found == annotations.end() ? usual : std::string_view(found->second));
+}
+
+// "2" is a number of pods, "25%" a part of them.
+json::value pods_or_percent(const std::string& text) {
+  const bool digits = !text.empty() && text.size() < 10 &&
+                      std::ranges::all_of(text, [](char c) { return c >= '0' && c <= '9'; });
+  if (digits) return std::stoi(text);
+  return json::string(text);
+}
+
+json::object rollout_strategy(const kube::Labels& annotations) {
+  if (value_of(annotations, kStrategy, "") == "Recreate") return {{"type", "Recreate"}};
+  return {{"type", "RollingUpdate"},
+          {"rollingUpdate",
+           json::object{{"maxSurge", pods_or_percent(value_of(annotations, kMaxSurge, "25%"))},
+                        {"maxUnavailable",
+                         pods_or_percent(value_of(annotations, kMaxUnavailable, "25%"))}}}};
+}
+
+Wanted render_deployment(const kinds::DynamoComponentDeployment& component, const Place& place,
+                         const ComponentLabels& labels, json::object pod_template) {
+  Wanted wanted =
+      wanted_object(kDeployments, {place.ns, place.object}, labels.deployment, labels.annotations);
+  json::object spec{
+      {"selector",
+       json::object{{"matchLabels", json::object{{kinds::kSelectorLabel, place.object}}}}},
+      {"strategy", rollout_strategy(labels.annotations)},
+      {"template", std::move(pod_template)}};
+  if (component.spec.replicas) spec["replicas"] = *component.spec.replicas;
+  wanted.object["spec"] = std::move(spec);
+  return wanted;
+}
+
+// A Service has no dots in its name.
+std::string service_name(const Place& place) {
+  std::string name = place.object;
+  std::ranges::replace(name, '.', '-');
+  return name;
+}
+
+json::object service_port(std::string_view name, std::int64_t port, json::value target) {
+  json::object result{{"port", port}, {"protocol", "TCP"}, {"targetPort", std::move(target)}};
+  if (!name.empty()) result["name"] = name;
+  return result;
+}
+
+// The well-known port of its type; without a type, the ports that the user declared. Behind an
+// agent there is also the engine, which answers its clients by itself.
+json::array service_ports(const kinds::ComponentDeploymentSpec& component,
+                          const json::object& main) {
+  const std::string_view type = component.type;
+  json::array ports;
+  if (const auto engine = engine_port(component)) {
+    const std::int64_t system = main_port(type).number;
+    ports.push_back(service_port("system", system, system));
+    ports.push_back(service_port("http", kHttpPort, *engine));
+    return ports;
+  }
+  if (const MainPort port = main_port(type); !port.name.empty()) {
+    ports.push_back(service_port(port.name, port.number, target_port(main, type)));
+    return ports;
+  }
+  for (const json::value& port : array_in(main, "ports")) {
+    const json::object& written = fields_of(port);
+    const std::int64_t number = integer_in(written, "containerPort");
+    const std::string_view name = text_in(written, "name");
+    ports.push_back(
+        service_port(name.empty() ? std::to_string(number).insert(0, "port-") : std::string(name),
+                     number, number));
+  }
+  return ports;
+}
+
+// A frontend has one always; others are found by discovery through theirs.
+std::optional<Wanted> render_service(const kinds::ComponentDeploymentSpec& component,
+                                     const Place& place, const ComponentLabels& labels,
+                                     const json::object& main) {
+  const bool discovered = discovery_of(labels.annotations) != Discovery::kNone;
+  if (component.type != kinds::kFrontend && !discovered) return std::nullopt;
+  Wanted wanted =
+      wanted_object(kServices, {place.ns, service_name(place)}, labels.service, labels.annotations);
+  json::object spec{{"selector", kube::to_json(labels.selector)}};
+  // Nobody calls a component without a port by the Service; discovery still finds its pods there.
+  if (json::array ports = service_ports(component, main); !ports.empty()) {
+    spec["ports"] = std::move(ports);
+  } else {
+    spec["clusterIP"] = "None";
+  }
+  wanted.object["spec"] = std::move(spec);
+  return wanted;
+}
+
+// A name alone gets the suffix "local", as Dynamo has it; a whole domain stays as it is.
+std::string ingress_host(const json::object& ingress) {
+  std::string host(text_in(ingress, "hostPrefix"));
+  host += text_in(ingress, "host");
+  const std::string_view suffix = text_in(ingress, "hostSuffix");
+  if (suffix.empty() && host.contains('.')) return host;
+  return host.append(".").append(suffix.empty() ? "local" : suffix);
+}
+
+// Only v1alpha1 has a field for it. The frontend of a graph that says nothing has the
+// installation's.
+json::object ingress_of(const kinds::DynamoComponentDeployment& component, const Place& place,
+                        const FrontendIngress& usual) {
+  const json::object leftovers = leftovers_of(component.metadata, kinds::kComponentSpecAnnotation);
+  if (value_in(leftovers, "ingress") != nullptr) return object_in(leftovers, "ingress");
+  const bool of_graph = !component.metadata.label(kinds::kGraphDeploymentLabel).empty();
+  if (component.spec.type != kinds::kFrontend || !of_graph || usual.class_name.empty()) return {};
+  json::object ingress{{"enabled", true},
+                       {"host", place.graph},
+                       {"hostSuffix", usual.host_suffix},
+                       {"ingressControllerClassName", usual.class_name}};
+  if (!usual.tls_secret.empty()) ingress["tls"] = json::object{{"secretName", usual.tls_secret}};
+  return ingress;
+}
+
+std::optional<Wanted> render_ingress(const kinds::DynamoComponentDeployment& component,
+                                     const Place& place, const ComponentLabels& labels,
+                                     const FrontendIngress& usual) {
+  const json::object written = ingress_of(component, place, usual);
+  const std::string_view ingress_class = text_in(written, "ingressControllerClassName");
+  if (!true_in(written, "enabled") || ingress_class.empty()) return std::nullopt;
+  const MainPort port = main_port(component.spec.type);
+  if (port.name.empty()) return std::nullopt;
+  const std::string host = ingress_host(written);
+  json::object backend{{"service", json::object{{"name", service_name(place)},
+                                                {"port", json::object{{"number", port.number}}}}}};
+  json::object path{{"path", "/"}, {"pathType", "Prefix"}, {"backend", std::move(backend)}};
+  json::object rule{{"host", host},
+                    {"http", json::object{{"paths", json::array{std::move(path)}}}}};
+  json::object spec{{"ingressClassName", ingress_class}, {"rules", json::array{std::move(rule)}}};
+  if (const std::string_view secret = text_at(written, "tls.secretName"); !secret.empty())
+    spec["tls"] = json::array{json::object{{"hosts", json::array{host}}, {"secretName", secret}}};
+  Wanted wanted = wanted_object(kIngresses, {place.ns, place.object}, labels.service);
+  for (const auto& [key, value] : object_in(written, "annotations"))
+    make_object(make_object(wanted.object, "metadata"), "annotations")[key] = value;
+  wanted.object["spec"] = std::move(spec);
+  return wanted;
+}
+
+}  // namespace
+
+Result<std::vector<Wanted>> render_component(const kinds::DynamoComponentDeployment& deployment,
+                                             const RenderOptions& options) {
+  const Place place = place_of(deployment);
+  const ComponentLabels labels = component_labels(deployment, place);
+  TRY(json::object pod_template, render_pod_template(deployment, place, labels, options));
+  const json::object main = fields_of(array_at(pod_template, "spec.containers").front());
+
+  std::vector<Wanted> objects;
+  objects.push_back(render_deployment(deployment, place, labels, std::move(pod_template)));
+  if (auto service = render_service(deployment.spec, place, labels, main))
+    objects.push_back(*std::move(service));
+  if (auto ingress = render_ingress(deployment, place, labels, options.ingress))
+    objects.push_back(*std::move(ingress));
+  return objects;
+}
+
+}  // namespace dynamod::controllers::graph

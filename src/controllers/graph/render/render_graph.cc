@@ -1,0 +1,214 @@
+// Component deployments, accounts, volumes, scaling adapters.
+#include "controllers/graph/render/render_graph.h"
+
+#include <algorithm>
+#include <array>
+
+#include <fmt/format.h>
+
+#include "base/document/json_fields.h"
+#include "controllers/graph/apply/documents.h"
+#include "controllers/graph/render/accounts.h"
+#include "controllers/graph/render/env.h"
+#include "controllers/graph/render/leftovers.h"
+#include "controllers/graph/render/pod_parts.h"
+#include "kinds/conversion/conversion.h"
+#include "kinds/graph/graph_scaling_adapter.h"
+#include "kinds/graph/pod_template.h"
+#include "kube/encode.h"
+
+namespace dynamod::controllers::graph {
+
+namespace {
+
+using kinds::Component;
+using kinds::DynamoGraphDeployment;
+
+// Annotations of a graph that are meant for its pods.
+constexpr std::array kInherited = {kEnableMetrics, kDiscoveryBackend, kDiscoveryMode, kVllmExecutor,
+                                   kAgent};
+
+kube::Labels inherited_annotations(const DynamoGraphDeployment& graph) {
+  kube::Labels inherited;
+  for (const std::string_view key : kInherited) {
+    if (const std::string_view value = graph.metadata.annotation(key); !value.empty())
+      inherited.emplace(key, value);
+  }
+  return inherited;
+}
+
+kube::Labels texts_of(const json::object& object) {
+  kube::Labels texts;
+  for (const auto& [key, value] : object)
+    if (value.is_string()) texts.emplace(key, value.get_string());
+  return texts;
+}
+
+// What the graph says for all, and v1alpha1 said for one, under what the component says itself.
+void inherit(Component& component, const DynamoGraphDeployment& graph,
+             const json::object& leftovers) {
+  json::value& pod_template = component.pod_template;
+  add_below(pod_template, "labels", texts_of(object_in(leftovers, "labels")));
+  add_below(pod_template, "annotations", texts_of(object_in(leftovers, "annotations")));
+  add_below(pod_template, "labels", graph.spec.labels);
+  add_below(pod_template, "annotations", inherited_annotations(graph));
+  add_below(pod_template, "annotations", graph.spec.annotations);
+  const json::array* env = graph.spec.env.if_array();
+  if (env == nullptr || env->empty()) return;
+  json::object& main = make_main_container(pod_template);
+  main["env"] = overlay_env(*env, array_in(main, "env"));
+}
+
+// All of it decides how pods look; how many there are does not.
+std::string source_of(const Component& written, const std::string& framework, bool beside_adapters,
+                      const std::string& restarted_by) {
+  Component component = written;
+  component.replicas.reset();
+  component.min_available.reset();
+  component.scaling_adapter.reset();
+  return fingerprint(json::object{{"component", kube::to_json(component)},
+                                  {"framework", framework},
+                                  {"adapters", beside_adapters},
+                                  {"restart", restarted_by}});
+}
+
+kube::Labels component_deployment_labels(const DynamoGraphDeployment& graph,
+                                         const Component& component) {
+  kube::Labels labels = kinds::template_labels(component.pod_template);
+  labels.insert_or_assign(std::string(kComponentLabel), component.name);
+  labels.insert_or_assign(std::string(kDynamoNamespaceLabel),
+                          dynamo_namespace(graph.metadata.ns, graph.metadata.name, component));
+  labels.insert_or_assign(std::string(kinds::kGraphDeploymentLabel), graph.metadata.name);
+  return labels;
+}
+
+std::string framework_of(const DynamoGraphDeployment& graph) {
+  if (!graph.spec.backend_framework.empty()) return graph.spec.backend_framework;
+  for (const Component& component : graph.spec.components) {
+    if (!kinds::is_worker_type(component.type)) continue;
+    if (const auto engine = engine_in_command(component); !engine.empty())
+      return std::string(engine);
+  }
+  return "";
+}
+
+// What all components share while they are rendered.
+struct Shared {
+  const DynamoGraphDeployment& graph;
+  json::object leftovers;  // v1alpha1's services
+  std::string framework;
+  bool takes_adapters = false;
+};
+
+RenderedComponent render_one(const Component& written, const Shared& shared,
+                             const ComponentPast& past) {
+  const DynamoGraphDeployment& graph = shared.graph;
+  RenderedComponent result{.name = written.name};
+  kinds::ComponentDeploymentSpec spec;
+  static_cast<Component&>(spec) = written;
+  const json::object& leftovers = object_in(shared.leftovers, written.name);
+  inherit(spec, graph, leftovers);
+  const bool beside_adapters = shared.takes_adapters && spec.type == kinds::kFrontend;
+  const std::string source = source_of(spec, shared.framework, beside_adapters, past.restarted_by);
+
+  result.additions = beside_adapters ? complete_frontend(spec)
+                                     : complete_worker(spec, graph.spec.backend_framework);
+  if (const auto ignored = text_in(leftovers, "dynamoNamespace"); !ignored.empty())
+    result.additions.push_back(
+        {"FieldIgnored",
+         fmt::format("{}'s dynamoNamespace {} has no effect: the components of a graph find each "
+                     "other under {}",
+                     spec.name, ignored,
+                     dynamo_namespace(graph.metadata.ns, graph.metadata.name, spec))});
+  if (!spec.replicas) spec.replicas = 1;
+  spec.backend_framework = shared.framework;
+  if (!past.restarted_by.empty()) set_annotation(spec.pod_template, kRestartAt, past.restarted_by);
+
+  kube::Labels annotations = {{std::string(kSource), source}};
+  if (past.adopt) annotations.emplace(kAdopted, source);
+  if (!past.adopted_source.empty()) annotations.emplace(kAdopted, past.adopted_source);
+  if (const auto* ingress = value_in(leftovers, "ingress"))
+    annotations.emplace(kinds::kComponentSpecAnnotation, leftovers_text({{"ingress", *ingress}}));
+  const std::string name =
+      past.object.empty() ? object_name(graph.metadata.name, written.name) : past.object;
+  result.object = wanted_object(kinds::DynamoComponentDeployment::kType, {graph.metadata.ns, name},
+                                component_deployment_labels(graph, spec), annotations);
+  result.object.object["spec"] = kube::to_json(spec);
+  return result;
+}
+
+// Volumes that v1alpha1 lists for the graph: made when they are missing, then their users'.
+std::vector<Wanted> render_claims(const DynamoGraphDeployment& graph,
+                                  const json::object& leftovers) {
+  std::vector<Wanted> claims;
+  for (const json::value& entry : array_in(leftovers, "pvcs")) {
+    const json::object& written = fields_of(entry);
+    if (!true_in(written, "create")) continue;
+    Wanted claim =
+        wanted_object(kClaims, {graph.metadata.ns, std::string(text_in(written, "name"))}, {});
+    const json::value* size = value_in(written, "size");
+    json::object spec{
+        {"accessModes", json::array{text_in(written, "volumeAccessMode")}},
+        {"resources",
+         json::object{{"requests", json::object{{"storage", size ? *size : json::value("")}}}}}};
+    if (const auto storage_class = text_in(written, "storageClass"); !storage_class.empty())
+      spec["storageClassName"] = storage_class;
+    claim.object["spec"] = std::move(spec);
+    claim.upkeep = Upkeep::kCreate;
+    claims.push_back(std::move(claim));
+  }
+  return claims;
+}
+
+// Its replicas are the user's and his autoscaler's from the beginning on.
+Wanted render_adapter(const DynamoGraphDeployment& graph, const Component& component) {
+  const std::string name = object_name(graph.metadata.name, component.name);
+  Wanted adapter =
+      wanted_object(kinds::DynamoGraphDeploymentScalingAdapter::kType, {graph.metadata.ns, name},
+                    {{std::string(kinds::kGraphDeploymentLabel), graph.metadata.name},
+                     {std::string(kComponentLabel), component.name}});
+  const kinds::ScalingAdapterSpec spec{
+      .replicas = component.replicas.value_or(1),
+      .dgd_ref = {.name = graph.metadata.name, .component_name = component.name}};
+  adapter.object["spec"] = kube::to_json(spec);
+  adapter.upkeep = Upkeep::kCreate;
+  return adapter;
+}
+
+void append(std::vector<Wanted>& objects, std::vector<Wanted> more) {
+  for (Wanted& object : more) objects.push_back(std::move(object));
+}
+
+}  // namespace
+
+bool has_planner(const DynamoGraphDeployment& graph) {
+  return std::ranges::find(graph.spec.components, kinds::kPlanner, &Component::type) !=
+         graph.spec.components.end();
+}
+
+RenderedGraph render_graph(const DynamoGraphDeployment& graph, const GraphContext& context) {
+  const json::object leftovers = leftovers_of(graph.metadata, kinds::kGraphSpecAnnotation);
+  Shared shared{.graph = graph,
+                .leftovers = object_in(leftovers, "services"),
+                .framework = framework_of(graph)};
+  for (Component component : graph.spec.components) {
+    inherit(component, graph, object_in(shared.leftovers, component.name));
+    shared.takes_adapters = shared.takes_adapters || takes_adapters(component);
+  }
+
+  RenderedGraph result;
+  for (const Component& component : graph.spec.components) {
+    const auto past = context.past.find(component.name);
+    result.components.push_back(
+        render_one(component, shared, past == context.past.end() ? ComponentPast{} : past->second));
+    if (component.scaling_adapter) result.adapters.push_back(render_adapter(graph, component));
+  }
+  if (graph.metadata.annotation(kDiscoveryBackend) != "etcd")
+    append(result.first, discovery_account(graph.metadata.ns, graph.metadata.name));
+  if (has_planner(graph))
+    append(result.first, planner_account(graph.metadata.ns, context.planners));
+  append(result.first, render_claims(graph, leftovers));
+  return result;
+}
+
+}  // namespace dynamod::controllers::graph

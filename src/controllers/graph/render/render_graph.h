@@ -1,0 +1,46 @@
+// What a graph becomes: one component deployment for each component, and what they share.
+#pragma once
+
+#include <map>
+#include <string>
+#include <vector>
+
+#include "controllers/graph/render/engine.h"
+#include "controllers/graph/render/wanted.h"
+#include "kinds/graph/graph_deployment.h"
+
+namespace dynamod::controllers::graph {
+
+// What is remembered of a component, in the object that was made for it.
+struct ComponentPast {
+  std::string object = {};        // its name: "<graph>-<component>", or with a hash by Dynamo
+  std::string restarted_by = {};  // the spec.restart.id that its pods were last restarted for
+  // Dynamo's operator made it and was done with this generation of the graph: its pods are right.
+  bool adopt = false;
+  std::string adopted_source = {};  // the source of which its pods were when it was taken over
+};
+
+struct GraphContext {
+  std::map<std::string, ComponentPast> past = {};  // by the component's name; new ones have none
+  // All graphs of the namespace that have a planner, this one among them if it has.
+  std::vector<kube::OwnerReference> planners = {};
+};
+
+struct RenderedComponent {
+  std::string name = {};  // "Worker"
+  Wanted object = {};
+  std::vector<Addition> additions = {};
+};
+
+struct RenderedGraph {
+  std::vector<Wanted> first = {};  // what pods need to be made: accounts and volumes
+  std::vector<RenderedComponent> components = {};
+  std::vector<Wanted> adapters = {};
+};
+
+[[nodiscard]] RenderedGraph render_graph(const kinds::DynamoGraphDeployment& graph,
+                                         const GraphContext& context);
+
+[[nodiscard]] bool has_planner(const kinds::DynamoGraphDeployment& graph);
+
+}  // namespace dynamod::controllers::graph

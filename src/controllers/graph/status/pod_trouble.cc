@@ -1,0 +1,76 @@
+// Reading containers and conditions for what will not pass by itself.
+#include "controllers/graph/status/pod_trouble.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "protocol/lora/worker_text.h"
+
+namespace dynamod::controllers::graph {
+
+namespace {
+
+using PodPtr = std::shared_ptr<const kube::Pod>;
+
+// Of several lines the last one says it: a traceback ends with its error.
+std::string_view last_line(std::string_view text) {
+  while (!text.empty() && (text.back() == '\n' || text.back() == ' ')) text.remove_suffix(1);
+  const auto newline = text.rfind('\n');
+  return newline == std::string_view::npos ? text : text.substr(newline + 1);
+}
+
+std::string end_text(const kube::ContainerStatus& container,
+                     const kube::ContainerStateDetail& ended) {
+  std::string text = fmt::format("container {} ended", container.name);
+  if (ended.exit_code) text += fmt::format(" with exit code {}", *ended.exit_code);
+  if (!ended.reason.empty() && ended.reason != "Error")
+    text.append(" (").append(ended.reason) += ')';
+  const std::string message = lora::worker_text(last_line(ended.message));
+  return message.empty() ? text : text + ": " + message;
+}
+
+std::string container_trouble(const kube::ContainerStatus& container) {
+  const auto& [waiting, terminated] = container.state;
+  // Between two crashes it runs for a moment: that is no news.
+  const bool between_crashes =
+      waiting ? waiting->reason == "CrashLoopBackOff" : !terminated && !container.ready;
+  if (between_crashes && container.last_state.terminated)
+    return end_text(container, *container.last_state.terminated);
+  const bool starting =
+      waiting && (waiting->reason.empty() || waiting->reason == "ContainerCreating" ||
+                  waiting->reason == "PodInitializing");
+  if (waiting && !starting) {
+    const std::string message = lora::worker_text(waiting->message);
+    return fmt::format("container {} waits: {}{}{}", container.name, waiting->reason,
+                       message.empty() ? "" : ": ", message);
+  }
+  return terminated ? end_text(container, *terminated) : "";
+}
+
+std::string trouble_of(const kube::Pod& pod) {
+  if (pod.metadata.deleting() || kube::is_ready(pod)) return "";
+  const kube::PodCondition* scheduled = kube::find_condition(pod, "PodScheduled");
+  if (scheduled != nullptr && scheduled->status == kube::ConditionStatus::kFalse)
+    return "cannot be scheduled: " + lora::worker_text(scheduled->message);
+  for (const auto& container : pod.status.container_statuses)
+    if (std::string text = container_trouble(container); !text.empty()) return text;
+  return kube::ended(pod) ? lora::worker_text(kube::unready_text(pod)) : "";
+}
+
+}  // namespace
+
+std::string pod_trouble(const std::vector<PodPtr>& pods) {
+  std::vector<PodPtr> newest_first = pods;
+  std::ranges::sort(newest_first, std::ranges::greater{}, [](const PodPtr& pod) {
+    const kube::ObjectMeta& meta = pod->metadata;
+    return std::pair(meta.creation_timestamp.value_or(WallTime{}), meta.name);
+  });
+  for (const PodPtr& pod : newest_first) {
+    if (const std::string text = trouble_of(*pod); !text.empty())
+      return fmt::format("pod {}: {}", pod->metadata.name, text);
+  }
+  return "";
+}
+
+}  // namespace dynamod::controllers::graph

@@ -1,0 +1,15 @@
+// Why a rollout does not get on, in the words of the pod it hangs on.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "controllers/graph/apply/children.h"
+
+namespace dynamod::controllers::graph {
+
+// "pod x: container main ended with exit code 1: ValueError: no such model", for the newest pod
+// that waiting alone will not help; "" when there is none: pods that are starting are no trouble.
+[[nodiscard]] std::string pod_trouble(const std::vector<std::shared_ptr<const kube::Pod>>& pods);
+
+}  // namespace dynamod::controllers::graph

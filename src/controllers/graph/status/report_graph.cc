@@ -1,0 +1,109 @@
+// Reasons and texts are those of Dynamo's operator: people and tools know them.
+#include "controllers/graph/status/report_graph.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "controllers/graph/status/report_component.h"
+#include "controllers/graph/status/rolling_update.h"
+
+namespace dynamod::controllers::graph {
+
+namespace {
+
+using kinds::GraphState;
+using kube::ConditionStatus;
+
+// "" when it serves.
+std::string unready_text(const ComponentState& component) {
+  if (!component.deployment) return "not created yet";
+  const kinds::DynamoComponentDeployment& deployment = *component.deployment;
+  const std::int64_t generation = deployment.metadata.generation;
+  const auto* available = kube::find_condition(deployment.status.conditions, kAvailableCondition);
+  const bool is_new = available != nullptr && available->observed_generation == generation;
+  if (is_new && available->reason == kReconcilingReason) return available->message;
+  if (!component.current || deployment.status.observed_generation != generation)
+    return fmt::format("spec not yet processed: generation={}, observedGeneration={}", generation,
+                       deployment.status.observed_generation);
+  if (is_new && available->status == ConditionStatus::kTrue) return "";
+  // The pod's own reason says it all, where there is one.
+  constexpr std::string_view kUsual = "Deployment is not ready";
+  const std::string_view why = available == nullptr ? "" : std::string_view(available->message);
+  if (why.starts_with(kUsual) && why.size() > kUsual.size() + 2)
+    return std::string(why.substr(kUsual.size() + 2));
+  std::string text = "Component deployment not ready - Available condition not true";
+  if (!why.empty() && why != kUsual) text.append(": ").append(why);
+  return text;
+}
+
+struct GraphVerdict {
+  GraphState state;
+  std::string reason;
+  std::string message;
+};
+
+GraphVerdict judge(const GraphOutcome& outcome, bool is_rolling) {
+  if (!outcome.invalid.empty())
+    return {GraphState::kFailed, "ValidationFailed", "Validation failed: " + outcome.invalid};
+  if (!outcome.error.empty())
+    return {GraphState::kFailed, "failed_to_reconcile_the_resources", outcome.error};
+  std::vector<std::string> unready;
+  for (const ComponentState& component : outcome.components) {
+    if (const std::string text = unready_text(component); !text.empty())
+      unready.push_back(component.object + ": " + text);
+  }
+  std::ranges::sort(unready);
+  if (!outcome.foreign.empty()) unready.push_back(outcome.foreign);
+  if (unready.empty())
+    return {GraphState::kSuccessful, "all_resources_are_ready", "All resources are ready"};
+  const std::string all = fmt::format("{}", fmt::join(unready, "; "));
+  if (is_rolling)
+    return {GraphState::kPending, "rolling_update_in_progress",
+            "Rolling update in progress: " + all};
+  return {GraphState::kPending, "some_resources_are_not_ready", "Resources not ready: " + all};
+}
+
+}  // namespace
+
+bool serves(const ComponentState& component) {
+  return unready_text(component).empty();
+}
+
+kinds::GraphDeploymentStatus report_graph(const kinds::DynamoGraphDeployment& graph,
+                                          const GraphOutcome& outcome, WallTime now) {
+  kinds::GraphDeploymentStatus status = graph.status;
+  const std::int64_t generation = graph.metadata.generation;
+  const auto set = [&](std::string_view type, ConditionStatus value, std::string reason,
+                       std::string message) {
+    kube::set_condition(status.conditions,
+                        {.type = std::string(type),
+                         .status = value,
+                         .observed_generation = generation,
+                         .reason = std::move(reason),
+                         .message = std::move(message)},
+                        now);
+  };
+  status.rolling_update = report_rolling_update(graph, outcome, now);
+  const GraphVerdict verdict = judge(outcome, is_under_way(status.rolling_update));
+  status.state = verdict.state;
+  if (verdict.state != GraphState::kFailed) status.observed_generation = generation;
+  set(kinds::kReadyCondition,
+      verdict.state == GraphState::kSuccessful ? ConditionStatus::kTrue : ConditionStatus::kFalse,
+      verdict.reason, verdict.message);
+  const bool conflicted = kube::find_condition(status.conditions, kOwnershipCondition) != nullptr;
+  if (!outcome.foreign.empty())
+    set(kOwnershipCondition, ConditionStatus::kTrue, "ForeignObject", outcome.foreign);
+  else if (conflicted)
+    set(kOwnershipCondition, ConditionStatus::kFalse, "NoConflict", "All objects are its own");
+
+  if (!outcome.components.empty()) status.components.clear();
+  for (const ComponentState& component : outcome.components) {
+    if (component.deployment && component.deployment->status.component)
+      status.components[component.name] = *component.deployment->status.component;
+  }
+  status.restart = outcome.restart ? outcome.restart : graph.status.restart;
+  return status;
+}
+
+}  // namespace dynamod::controllers::graph

@@ -1,0 +1,86 @@
+// Reading the stored status as the witness of loads.
+#include "controllers/model/recovery/witness.h"
+
+#include <algorithm>
+
+#include "kube/condition.h"
+
+namespace dynamod::controllers::model {
+
+namespace {
+
+using lora::EndpointReason;
+
+// We write them in the order of their names. Others may not have.
+const kinds::ModelEndpoint* find_named(const kinds::DynamoModelStatus& status, const Text& pod) {
+  const auto& all = status.endpoints;
+  auto place = std::ranges::lower_bound(all, pod, {}, &kinds::ModelEndpoint::pod_name);
+  if (place == all.end() || place->pod_name != pod)
+    place = std::ranges::find(all, pod, &kinds::ModelEndpoint::pod_name);
+  return place == all.end() ? nullptr : &*place;
+}
+
+bool is_at_rest(const kinds::ModelEndpoint& seen) {
+  return seen.reason == to_string(EndpointReason::kLoaded) ||
+         seen.reason == to_string(EndpointReason::kUnloading);
+}
+
+// Nobody has written down a look at the workers yet: what a process writes that cannot see them is
+// none.
+bool says_nothing(const kinds::DynamoModelStatus& status) {
+  if (status.conditions.empty()) return true;
+  const kube::Condition* ready =
+      kube::find_condition(status.conditions, kinds::kEndpointsReadyCondition);
+  return ready != nullptr && ready->status == kube::ConditionStatus::kUnknown &&
+         status.endpoints.empty() && status.observed_generation == 0;
+}
+
+// Sent, or about to be: what waits in the queue may start at any moment.
+bool is_loading(const AdapterView& adapter) {
+  const bool runs = adapter.running && adapter.running->task != AdapterTask::kUnload;
+  return runs || adapter.loading || adapter.load_may_run_until;
+}
+
+}  // namespace
+
+const kinds::ModelEndpoint* find_seen(const kinds::DynamoModelStatus& status,
+                                      const EndpointView& endpoint) {
+  const kinds::ModelEndpoint* seen = find_named(status, endpoint.pod_name);
+  return seen != nullptr && seen->pod_uid == endpoint.pod_uid ? seen : nullptr;
+}
+
+bool admits_load(const kinds::DynamoModelStatus& status, const EndpointView& endpoint) {
+  if (says_nothing(status)) return true;
+  // An older CRD keeps the names of the pods, and neither their uids nor our reasons.
+  const kinds::ModelEndpoint* seen = find_named(status, endpoint.pod_name);
+  if (seen == nullptr) return false;
+  if (seen->pod_uid.empty()) return true;
+  if (seen->pod_uid != endpoint.pod_uid) return false;
+  return seen->container_id != endpoint.container_id || !is_at_rest(*seen);
+}
+
+bool may_have_sent_load(const ModelWorld& world, const std::string& name,
+                        const EndpointView& endpoint) {
+  if (!world.applied) return false;
+  const Applied& applied = *world.applied;
+  if (std::ranges::find(applied.unsure, name) != applied.unsure.end()) return true;
+  // The status is about the first name: the one that was wanted when it was written.
+  if (applied.names.empty() || applied.names.front() != name) return false;
+  return applied.from || admits_load(world.model->status, endpoint);
+}
+
+std::vector<std::string> unsure_names(const ModelWorld& world, const Applied& applied) {
+  std::vector<std::string> unsure;
+  for (const std::string& name : applied.names) {
+    const bool is_wanted = name == world.model->spec.model_name;
+    const auto is_unseen = [&](const EndpointView& endpoint) {
+      const bool is_told = is_wanted && endpoint.counts &&
+                           (applied.from || admits_load(world.model->status, endpoint));
+      return !endpoint.terminating && !is_told && is_loading(endpoint.adapter(name));
+    };
+    if (std::ranges::any_of(world.endpoints, is_unseen)) unsure.push_back(name);
+  }
+  return unsure;
+}
+
+}  // namespace dynamod::controllers::model

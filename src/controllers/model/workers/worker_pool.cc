@@ -1,0 +1,384 @@
+// Polling, order queues and the shared limit of the worker pool.
+#include "controllers/model/workers/worker_pool.h"
+
+#include <algorithm>
+#include <iterator>
+#include <utility>
+
+#include "base/with_timeout.h"
+
+namespace dynamod::controllers::model {
+
+namespace {
+
+using Kind = worker::Outcome::Kind;
+
+constexpr Duration kFirstListRetry = std::chrono::seconds(1);
+constexpr unsigned kListDoublingsMax = 4;  // 1, 2, 4, 8, then the period
+
+double seconds(Duration duration) {
+  return std::chrono::duration<double>(duration).count();
+}
+
+const char* word(AdapterTask task) {
+  switch (task) {
+    case AdapterTask::kLoad:
+      return "load";
+    case AdapterTask::kReload:
+      return "reload";
+    case AdapterTask::kUnload:
+      return "unload";
+  }
+  return "load";
+}
+
+}  // namespace
+
+struct WorkerPool::Worker {
+  Worker(WorkerIdentity identity, const WorkerPoolOptions& options, Rng& rng,
+         const Executor& executor)
+      : queue(std::move(identity), options.retry, rng), wake(executor) {}
+
+  WorkerQueue queue;
+  Notifier wake;              // its poller: something to look at now
+  SteadyTime list_at{};       // when it is asked next
+  std::size_t in_flight = 0;  // orders, those of earlier incarnations too
+  std::size_t counted = 0;    // of them, how many hold a shared place
+  std::size_t resident = 0;   // adapters in its last list, as the metric counts them
+  bool is_starved = false;    // in starved_
+  bool removed = false;
+};
+
+// Of orders that succeeded, which come in thousands: looking a metric up by its labels costs more
+// than counting.
+struct WorkerPool::OrderMetrics {
+  explicit OrderMetrics(Metrics& metrics)
+      : loads(ended(metrics, AdapterTask::kLoad, "ok")),
+        reloads(ended(metrics, AdapterTask::kReload, "ok")),
+        unloads(ended(metrics, AdapterTask::kUnload, "ok")),
+        load_seconds(metrics.histogram("dynamod_adapter_load_seconds",
+                                       "How long a worker took to load an adapter.",
+                                       {0.005, 0.02, 0.1, 0.5, 1, 5, 15, 60, 300, 1800})) {}
+
+  static CounterMetric ended(Metrics& metrics, AdapterTask task, const char* result) {
+    return metrics.counter("dynamod_adapter_orders_total",
+                           "Loads, reloads and unloads that ended, by result.",
+                           {{"task", word(task)}, {"result", result}});
+  }
+
+  void count(AdapterTask task, Duration took) {
+    if (task == AdapterTask::kUnload) return unloads.add();
+    (task == AdapterTask::kLoad ? loads : reloads).add();
+    load_seconds.observe(seconds(took));
+  }
+
+  CounterMetric loads;
+  CounterMetric reloads;
+  CounterMetric unloads;
+  HistogramMetric load_seconds;
+};
+
+WorkerPool::~WorkerPool() = default;
+
+WorkerPool::WorkerPool(Services services, WorkerPoolOptions options, OnChange on_change)
+    : services_(services),
+      options_(options),
+      on_change_(std::move(on_change)),
+      order_metrics_(std::make_unique<OrderMetrics>(services.metrics)),
+      resident_metric_(services.metrics.gauge(
+          "dynamod_adapters_resident", "Adapters in the workers' last lists, ours and others.")),
+      polls_(services.executor),
+      orders_(services.executor) {}
+
+void WorkerPool::set(WorkerIdentity identity) {
+  auto& worker = workers_[identity.pod_uid];
+  if (!worker) {
+    worker = std::make_shared<Worker>(identity, options_, services_.rng, services_.executor);
+    worker->list_at = services_.clock.now();
+    polls_.spawn("poll worker " + identity.pod_name.str(), poll(worker));
+    return;
+  }
+  if (worker->queue.identity() == identity) return;
+  const bool was_callable = worker->queue.identity().callable;
+  const bool reborn = worker->queue.update(std::move(identity), services_.clock.now());
+  count_resident(*worker);
+  if (!reborn && (was_callable || !worker->queue.identity().callable)) return;
+  worker->list_at = services_.clock.now();
+  worker->wake.notify();
+}
+
+void WorkerPool::inherit(WorkerIdentity identity) {
+  const Text pod_uid = identity.pod_uid;
+  set(std::move(identity));
+  workers_.at(pod_uid)->queue.inherit(services_.clock.now(), options_.load_limit);
+}
+
+void WorkerPool::remove(const Text& pod_uid) {
+  const auto place = workers_.find(pod_uid);
+  if (place == workers_.end()) return;
+  const WorkerPtr worker = place->second;
+  workers_.erase(place);
+  worker->removed = true;
+  in_all_ -= worker->counted;
+  worker->counted = 0;
+  count_resident(*worker);
+  worker->wake.notify();
+  progress_.notify_all();
+  pump_starved();
+}
+
+void WorkerPool::submit(const Text& pod_uid, AdapterOrder order) {
+  const auto place = workers_.find(pod_uid);
+  if (place == workers_.end()) return;
+  place->second->queue.submit(std::move(order));
+  pump(place->second);
+}
+
+void WorkerPool::show(const Text& pod_uid, EndpointView& view,
+                      const std::vector<std::string>& names) const {
+  const auto place = workers_.find(pod_uid);
+  if (place != workers_.end()) place->second->queue.show(view, names, services_.clock.now());
+}
+
+bool WorkerPool::holds(const Text& pod_uid, const std::string& name) const {
+  const auto place = workers_.find(pod_uid);
+  return place != workers_.end() && place->second->queue.lists(name);
+}
+
+bool WorkerPool::works_on(const std::string& name, const Text& pod_uid) const {
+  const auto works = [&](const auto& entry) {
+    const WorkerQueue& queue = entry.second->queue;
+    return queue.answers() && queue.works_on(name);
+  };
+  const auto next = workers_.upper_bound(pod_uid);
+  return std::any_of(next, workers_.end(), works) || std::any_of(workers_.begin(), next, works);
+}
+
+// Starts what may start on this worker.
+void WorkerPool::pump(const WorkerPtr& worker) {
+  if (closed_ || worker->removed || !worker->queue.identity().callable || !worker->queue.answers())
+    return;
+  while (worker->queue.has_waiting() && worker->queue.running() < options_.orders_per_worker) {
+    if (in_all_ >= options_.orders_in_all) {
+      if (!std::exchange(worker->is_starved, true)) starved_.push_back(worker);
+      return;
+    }
+    auto started = worker->queue.start_next(services_.clock.now());
+    if (!started) return;
+    ++worker->in_flight;
+    ++orders_running_;
+    count_worker(*worker);
+    const std::string name =
+        std::string(word(started->order.task)) + " " + started->order.name.str();
+    orders_.spawn(name, run_order(worker, *std::move(started)));
+  }
+}
+
+// Each takes what it may, and stands last again when that was not all: places go round.
+void WorkerPool::pump_starved() {
+  while (in_all_ < options_.orders_in_all && !starved_.empty()) {
+    const WorkerPtr worker = starved_.front().lock();
+    starved_.pop_front();
+    if (!worker) continue;
+    worker->is_starved = false;
+    pump(worker);
+  }
+}
+
+// A worker that does not answer may hang for an hour on each order: they take no shared place
+// meanwhile, nor do unloads that others pass.
+void WorkerPool::count_worker(Worker& worker) {
+  const bool holds_places = !worker.removed && worker.queue.answers();
+  const std::size_t counted = holds_places ? worker.in_flight - worker.queue.aside() : 0;
+  in_all_ += counted;
+  in_all_ -= worker.counted;
+  worker.counted = counted;
+}
+
+void WorkerPool::count_resident(Worker& worker) {
+  const std::size_t resident = worker.removed ? 0 : worker.queue.resident();
+  resident_ += resident;
+  resident_ -= worker.resident;
+  worker.resident = resident;
+  resident_metric_.set(static_cast<double>(resident_));
+}
+
+Async<> WorkerPool::run_order(WorkerPtr worker, StartedOrder started) {
+  const SteadyTime began = services_.clock.now();
+  const worker::Outcome outcome = co_await carry_out(worker, started);
+  const SteadyTime now = services_.clock.now();
+  --worker->in_flight;
+  --orders_running_;
+  const bool repaired = worker->queue.finish(started, outcome, now, options_.load_limit);
+  count_worker(*worker);
+  if (repaired) {
+    services_.metrics
+        .counter("dynamod_drift_repaired_total",
+                 "Adapters that went from a worker by themselves and were loaded again.")
+        .add();
+  }
+  report(*worker, started.order, outcome, now - began);
+  // Idle: ask at once what is there now; busy: let some more come together first.
+  const SteadyTime soon = worker->queue.running() == 0 ? now : now + list_pause();
+  worker->list_at = std::min(worker->list_at, soon);
+  worker->wake.notify();
+  progress_.notify_all();
+  pump_starved();
+  pump(worker);
+  co_return Result<>{};
+}
+
+Task<worker::Outcome> WorkerPool::carry_out(WorkerPtr worker, StartedOrder started) {
+  const AdapterOrder& order = started.order;
+  const Url address = worker->queue.identity().address;
+  // An agent serves the old adapter until the new one is there.
+  const bool swaps = order.task == AdapterTask::kReload && worker->queue.swaps();
+  if (swaps && !worker->queue.unloaded(started)) co_return worker::Outcome{};
+  if (order.task != AdapterTask::kLoad && !swaps) {
+    services_.faults.at("worker.before_unload");
+    worker::Outcome unloaded = co_await services_.client.unload(address, order.name.str());
+    services_.faults.at("worker.after_unload");
+    const bool gone = unloaded.kind == Kind::kDone || unloaded.kind == Kind::kAbsent;
+    if (order.task == AdapterTask::kUnload || !gone) co_return unloaded;
+    const bool goes_on = worker->queue.unloaded(started);
+    if (!goes_on) co_return unloaded;
+    count_worker(*worker);
+  }
+  services_.faults.at("worker.before_load");
+  const worker::LoadRequest wanted{order.name.str(), order.uri.str(), order.probe};
+  worker::Outcome loaded = co_await services_.client.load(address, wanted);
+  services_.faults.at("worker.after_load");
+  co_return loaded;
+}
+
+void WorkerPool::report(const Worker& worker, const AdapterOrder& order,
+                        const worker::Outcome& outcome, Duration took) {
+  Metrics& metrics = services_.metrics;
+  const bool failed = outcome.kind == Kind::kFailed || outcome.kind == Kind::kUnknown;
+  const bool unload = order.task == AdapterTask::kUnload;
+  const std::string pod = worker.queue.identity().pod_name.str();
+  if (!failed) {
+    order_metrics_->count(order.task, took);
+    services_.log.info(unload ? "Unloaded LoRA" : "Loaded LoRA",
+                       {{"model", order.model.str()}, {"lora", order.name.str()}, {"pod", pod}});
+    return;
+  }
+  OrderMetrics::ended(metrics, order.task, "failed").add();
+  const std::string reason(lora::to_string(outcome.reason));
+  metrics
+      .counter("dynamod_adapter_failures_total",
+               "Loads, reloads and unloads that failed, by reason.", {{"reason", reason}})
+      .add();
+  services_.log.error(unload ? "Failed to unload LoRA" : "Failed to load LoRA",
+                      {{"model", order.model.str()},
+                       {"lora", order.name.str()},
+                       {"pod", pod},
+                       {"reason", reason},
+                       {"error", outcome.message}});
+}
+
+Async<> WorkerPool::poll(WorkerPtr worker) {
+  while (!worker->removed) {
+    const bool due = worker->queue.identity().callable && worker->list_at <= services_.clock.now();
+    if (due) {
+      CO_CHECK(co_await list_once(worker));
+      progress_.notify_all();
+      worker->list_at = std::min(worker->list_at, next_list(*worker));
+      continue;
+    }
+    if (!worker->queue.identity().callable) {
+      co_await worker->wake.wait();
+      continue;
+    }
+    const SteadyTime until = worker->list_at;
+    const auto timer = services_.clock.at(until, [worker] { worker->wake.notify(); });
+    co_await worker->wake.wait();
+    services_.clock.cancel(timer);
+  }
+  co_return Result<>{};
+}
+
+Duration WorkerPool::list_pause() const {
+  return options_.list_after_change + options_.list_per_adapter * resident_;
+}
+
+SteadyTime WorkerPool::next_list(const Worker& worker) {
+  const SteadyTime now = services_.clock.now();
+  const unsigned failures = worker.queue.list_failures();
+  if (failures == 0 && worker.queue.unconfirmed()) return now + list_pause();
+  const bool tells_progress = failures == 0 && worker.queue.tells_progress();
+  Duration wait = tells_progress ? options_.progress_period : options_.list_period;
+  if (failures > 0)
+    wait = std::min(wait, kFirstListRetry * (1U << std::min(failures - 1, kListDoublingsMax)));
+  return now + services_.rng.jitter(wait, options_.list_spread);
+}
+
+Async<> WorkerPool::list_once(WorkerPtr worker) {
+  const std::uint64_t epoch = worker->queue.epoch();
+  const std::uint64_t ticket = worker->queue.begin_list();
+  worker->list_at = SteadyTime::max();  // a change while it is in flight sets an earlier time again
+  worker::ListOutcome list = co_await services_.client.list(worker->queue.identity().address);
+  if (worker->removed) co_return Result<>{};
+  if (list.failure) {
+    const bool changed =
+        worker->queue.list_failed(epoch, {list.failure->reason, list.failure->message});
+    count_worker(*worker);
+    if (changed) on_change_(worker->queue.identity(), {});
+    pump_starved();
+    co_return Result<>{};
+  }
+  auto change = worker->queue.listed(epoch, ticket, list.names, services_.clock.now());
+  std::ranges::move(worker->queue.told(epoch, std::move(list.adapters)),
+                    std::back_inserter(change.names));
+  count_resident(*worker);
+  count_worker(*worker);
+  if (change.contact) {
+    on_change_(worker->queue.identity(), {});
+  } else if (!change.names.empty()) {
+    on_change_(worker->queue.identity(), change.names);
+  }
+  pump_starved();
+  pump(worker);
+  co_return Result<>{};
+}
+
+Async<> WorkerPool::wait_until(bool (WorkerPool::*reached)() const) {
+  while (!(this->*reached)()) co_await progress_.wait();
+  co_return Result<>{};
+}
+
+bool WorkerPool::all_asked() const {
+  return std::ranges::all_of(workers_, [](const auto& entry) {
+    const WorkerQueue& queue = entry.second->queue;
+    return queue.asked() || !queue.identity().callable;
+  });
+}
+
+bool WorkerPool::all_quiet() const {
+  const auto waits_for_list = [](const auto& entry) {
+    const WorkerQueue& queue = entry.second->queue;
+    return queue.identity().callable && queue.answers() && queue.unconfirmed();
+  };
+  return orders_running_ == 0 && std::ranges::none_of(workers_, waits_for_list);
+}
+
+// Over the limit is no error in either: those who wait go on with what is known.
+Task<> WorkerPool::wait_asked(Duration limit) {
+  (void)co_await with_timeout(services_.clock, limit, "first answers of workers",
+                              wait_until(&WorkerPool::all_asked));
+}
+
+// What still runs is abandoned by stop(); the workers finish it.
+Task<> WorkerPool::drain(Duration limit) {
+  (void)co_await with_timeout(services_.clock, limit, "drain worker orders",
+                              wait_until(&WorkerPool::all_quiet));
+}
+
+Task<> WorkerPool::stop() {
+  closed_ = true;
+  co_await orders_.stop();
+  co_await polls_.stop();
+  resident_metric_.set(0);
+}
+
+}  // namespace dynamod::controllers::model

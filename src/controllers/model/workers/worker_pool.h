@@ -1,0 +1,137 @@
+// All workers: polls what each holds, runs the orders of each in its own queue, and tells when
+// something changed. Nothing that one worker does delays another: orders wait behind their own
+// worker only, and a worker that does not answer holds none of the places that all share.
+#pragma once
+
+#include <deque>
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "base/broadcast.h"
+#include "base/log.h"
+#include "base/metrics.h"
+#include "base/notifier.h"
+#include "base/system/clock.h"
+#include "base/system/faults.h"
+#include "base/system/rng.h"
+#include "base/task_group.h"
+#include "controllers/model/workers/worker_queue.h"
+#include "protocol/worker/worker_client.h"
+
+namespace dynamod::controllers::model {
+
+struct WorkerPoolOptions {
+  std::size_t orders_per_worker = 16;  // loads of different adapters a worker is asked for at once
+  std::size_t orders_in_all = 1024;    // sockets and memory of this program
+  Duration list_period = std::chrono::seconds(10);
+  Duration progress_period = std::chrono::seconds(2);  // while our agent there tells of progress
+  double list_spread = 0.2;                            // jitter of the period
+  // While more orders run, a list comes this long after the first change, and longer while the
+  // workers hold much in all: reading their lists shall take a small part of the time. When none
+  // runs it comes at once.
+  Duration list_after_change = std::chrono::milliseconds(100);
+  Duration list_per_adapter = std::chrono::microseconds(8);
+  Duration load_limit =
+      std::chrono::hours(1);  // how long an unanswered load may go on at the worker
+  RetryTimes retry;
+};
+
+class WorkerPool {
+ public:
+  // All outlive the pool.
+  struct Services {
+    Executor executor;
+    Clock& clock;
+    Rng& rng;
+    Log& log;
+    Metrics& metrics;
+    Faults& faults;
+    worker::WorkerClient& client;
+  };
+
+  // `names` changed on that worker; none means that its contact changed, which concerns every model
+  // of its base.
+  using OnChange =
+      std::function<void(const WorkerIdentity& worker, const std::vector<std::string>& names)>;
+
+  WorkerPool(Services services, WorkerPoolOptions options, OnChange on_change);
+  ~WorkerPool();
+
+  // Adds the worker or takes in a change of it; it is polled while it is callable.
+  void set(WorkerIdentity identity);
+  // As set(), for a worker that was there before this process: an earlier one may have sent it
+  // loads.
+  void inherit(WorkerIdentity identity);
+  void remove(const Text& pod_uid);
+
+  // Connections worth keeping: as many as the workers may be asked at once.
+  [[nodiscard]] std::size_t connections() const {
+    return workers_.size() * options_.orders_per_worker;
+  }
+
+  [[nodiscard]] std::size_t size() const { return workers_.size(); }
+
+  [[nodiscard]] bool contains(const Text& pod_uid) const { return workers_.contains(pod_uid); }
+
+  // Never waits. An order for a worker that is not here is dropped: the next plan does not name it.
+  void submit(const Text& pod_uid, AdapterOrder order);
+  void show(const Text& pod_uid, EndpointView& view, const std::vector<std::string>& names) const;
+
+  // Its last list names the adapter.
+  [[nodiscard]] bool holds(const Text& pod_uid, const std::string& name) const;
+
+  // Some worker that answers has an order for the adapter under way. Quick while many have: it
+  // looks at the workers behind `pod_uid` first, so that not all askers begin with the same.
+  [[nodiscard]] bool works_on(const std::string& name, const Text& pod_uid) const;
+
+  // From now on no order is started; those that run go on.
+  void close() { closed_ = true; }
+
+  // Waits until each callable worker has answered once, or failed to; at most `limit`.
+  Task<> wait_asked(Duration limit);
+  // Waits until no order runs and lists have shown what those that ended did; at most `limit`.
+  Task<> drain(Duration limit);
+  // Abandons what runs (the workers finish it) and waits for the end of all coroutines.
+  Task<> stop();
+
+ private:
+  struct Worker;
+  using WorkerPtr = std::shared_ptr<Worker>;
+
+  Async<> poll(WorkerPtr worker);
+  Async<> list_once(WorkerPtr worker);
+  Async<> run_order(WorkerPtr worker, StartedOrder started);
+  Task<worker::Outcome> carry_out(WorkerPtr worker, StartedOrder started);
+  Async<> wait_until(bool (WorkerPool::*reached)() const);
+  [[nodiscard]] bool all_asked() const;
+  [[nodiscard]] bool all_quiet() const;
+  void pump(const WorkerPtr& worker);
+  void pump_starved();
+  void count_worker(Worker& worker);
+  void count_resident(Worker& worker);
+  void report(const Worker& worker, const AdapterOrder& order, const worker::Outcome& outcome,
+              Duration took);
+  [[nodiscard]] SteadyTime next_list(const Worker& worker);
+  [[nodiscard]] Duration list_pause() const;
+
+  Services services_;
+  WorkerPoolOptions options_;
+  OnChange on_change_;
+  std::map<Text, WorkerPtr> workers_;          // by pod uid
+  std::deque<std::weak_ptr<Worker>> starved_;  // have orders waiting for one of the shared places
+  std::size_t in_all_ = 0;                     // orders in flight on workers that answer
+  std::size_t orders_running_ = 0;             // orders in flight
+  bool closed_ = false;
+  struct OrderMetrics;
+  std::unique_ptr<OrderMetrics> order_metrics_;
+  std::size_t resident_ = 0;  // adapters in the last lists
+  GaugeMetric resident_metric_;
+  Broadcast progress_;  // an order or a list ended, or a worker went
+  TaskGroup polls_;
+  TaskGroup orders_;
+};
+
+}  // namespace dynamod::controllers::model

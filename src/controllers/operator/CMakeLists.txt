@@ -1,0 +1,5 @@
+dynamod_layer(controllers/operator
+  USES base controllers/graph controllers/model http install kinds kube/client kube/runtime
+  SOURCES operator_clients.cc operator_controllers.cc operator_servers.cc
+  TESTS operator_clients_test.cc
+  TEST_USES kube testing)

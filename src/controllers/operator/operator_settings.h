@@ -1,0 +1,47 @@
+// The settings of an operator. cli/operator_options.h declares the flags that fill them.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "base/log.h"
+#include "install/install_names.h"
+#include "install/version.h"
+
+namespace dynamod::cli {
+
+enum class LeaderElect : std::uint8_t { kNo, kYes };
+
+struct OperatorOptions {
+  std::string kubeconfig;
+  std::string context;
+  std::string name_space;          // "" watches all namespaces
+  std::string operator_namespace;  // where its lease and webhook Secret live; "" finds it
+  ControllerSet controllers = ControllerSet::kModelAndGraph;
+  LeaderElect leader_elect = LeaderElect::kYes;
+  std::string metrics_bind_address = ":8080";
+  std::string health_probe_bind_address = ":8081";
+  std::string webhook_bind_address = "0";  // "0" serves none
+  std::uint16_t worker_port = 9090;
+  Duration load_timeout = std::chrono::hours(1);
+  Duration unload_timeout = std::chrono::minutes(1);
+  Duration list_timeout = std::chrono::seconds(5);
+  Duration list_period = std::chrono::seconds(10);
+  Duration unload_give_up = std::chrono::minutes(5);
+  // Told to the pods of graphs, as Dynamo names them; "" for what there is not.
+  std::string nats_server;
+  std::string etcd_endpoints;
+  std::string model_express_url;
+  std::string prometheus_endpoint;
+  // How frontends of graphs are reached from outside; without a class they are not.
+  std::string ingress_class;
+  std::string ingress_host_suffix;
+  std::string ingress_tls_secret;
+  std::string agent_image = default_image();  // beside plain engines in graphs
+  Duration lease_duration = std::chrono::seconds(15);
+  Duration renew_deadline = std::chrono::seconds(10);
+  Duration retry_period = std::chrono::seconds(2);
+  LogLevel log_level = LogLevel::kInfo;
+};
+
+}  // namespace dynamod::cli

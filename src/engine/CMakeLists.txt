@@ -1,7 +1,0 @@
-dynamod_layer(engine
-  USES base http lora worker
-  SOURCES
-    dynamo_engine.cc engine_http.cc next_token.cc openai_engine.cc sglang_engine.cc vllm_engine.cc
-  TESTS
-    engine_test.cc
-  TEST_USES testing)

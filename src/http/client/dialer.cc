@@ -1,0 +1,45 @@
+// Connecting by TCP.
+#include "http/client/dialer.h"
+
+#include <utility>
+
+#include <boost/asio/ip/tcp.hpp>
+#include <boost/asio/redirect_error.hpp>
+
+#include "base/text/url.h"
+#include "http/server/socket_stream.h"
+
+namespace dynamod::http {
+
+namespace {
+
+class TcpDialer final : public Dialer {
+ public:
+  explicit TcpDialer(Executor executor) : executor_(std::move(executor)) {}
+
+  Async<std::unique_ptr<Stream>> dial(std::string address, std::uint16_t port) override {
+    boost::system::error_code error;
+    const auto parsed = net::ip::make_address(address, error);
+    if (error) co_return fail(Error::Kind::kInvalid, address + " is no IP address");
+    TcpSocket socket(executor_);
+    const net::ip::tcp::endpoint peer(parsed, port);
+    co_await socket.async_connect(peer,
+                                  net::redirect_error(net::use_awaitable_t<Executor>(), error));
+    if (error) {
+      co_return fail(Error::Kind::kUnavailable,
+                     "dial tcp " + join_host_port(address, port) + ": connect: " + error.message());
+    }
+    co_return make_tcp_stream(std::move(socket));
+  }
+
+ private:
+  Executor executor_;
+};
+
+}  // namespace
+
+std::unique_ptr<Dialer> make_tcp_dialer(Executor executor) {
+  return std::make_unique<TcpDialer>(std::move(executor));
+}
+
+}  // namespace dynamod::http

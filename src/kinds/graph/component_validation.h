@@ -1,0 +1,20 @@
+// The rules of one component, wherever it stands.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "kinds/graph/graph_component.h"
+#include "kube/validation.h"
+
+namespace dynamod::kinds {
+
+// `path` is that of the component ("spec.components[0]"), `framework` the engine that its graph
+// names, or "".
+void check_component(const Component& component, const std::string& path,
+                     std::string_view framework, kube::Verdict& verdict);
+
+// A value that is not allowed where it stands.
+[[nodiscard]] kube::Problem forbidden(std::string path, std::string detail);
+
+}  // namespace dynamod::kinds

@@ -1,0 +1,145 @@
+// One component of a graph: a frontend, a kind of worker, a planner. An element of
+// DynamoGraphDeployment's spec.components, and the spec of a DynamoComponentDeployment.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/document/json.h"
+#include "kinds/graph/graph_component_preview.h"
+#include "kinds/graph/graph_preview.h"
+#include "kube/fields.h"
+
+namespace dynamod::kinds {
+
+// Values of Component::type. Objects that were written as v1alpha1 may hold any other text, or
+// none.
+inline constexpr std::string_view kFrontend = "frontend";
+inline constexpr std::string_view kWorker = "worker";
+inline constexpr std::string_view kPrefill = "prefill";
+inline constexpr std::string_view kDecode = "decode";
+inline constexpr std::string_view kPlanner = "planner";
+inline constexpr std::string_view kEpp = "epp";
+
+// Values of backendFramework; the module that runs an engine is dynamo.<its name>.
+inline constexpr std::string_view kBackendFrameworks = R"({"enum":["sglang","vllm","trtllm"]})";
+
+// Runs an engine.
+[[nodiscard]] constexpr bool is_worker_type(std::string_view type) {
+  return type == kWorker || type == kPrefill || type == kDecode;
+}
+
+struct ModelRef {
+  std::string name = {};
+  std::string revision = {};
+
+  static constexpr void fields(auto&& field) {
+    field("name", &ModelRef::name, kube::kRequired,
+          "The base model that the component serves. DynamoModels find it by their baseModelName.",
+          {.length_min = 1});
+    field("revision", &ModelRef::revision, kube::kOptional, "Its revision, for people.");
+  }
+
+  friend bool operator==(const ModelRef&, const ModelRef&) = default;
+};
+
+struct CompilationCache {
+  std::string pvc_name = {};
+  std::string mount_path = {};
+
+  static constexpr void fields(auto&& field) {
+    field("pvcName", &CompilationCache::pvc_name, kube::kRequired,
+          "The PersistentVolumeClaim that keeps compiled kernels.", {.length_min = 1});
+    field("mountPath", &CompilationCache::mount_path, kube::kOptional,
+          "Where the engine looks for them; vLLM's own place when it is absent.");
+  }
+
+  friend bool operator==(const CompilationCache&, const CompilationCache&) = default;
+};
+
+// Its presence says that a DynamoGraphDeploymentScalingAdapter sets the replicas.
+struct ScalingAdapterSwitch {
+  static constexpr void fields(auto&& /*field*/) {}
+
+  friend bool operator==(const ScalingAdapterSwitch&, const ScalingAdapterSwitch&) = default;
+};
+
+inline constexpr std::string_view kComponentNamePattern =
+    "^[A-Za-z0-9]([-A-Za-z0-9]*[A-Za-z0-9])?$";
+inline constexpr std::string_view kRuntimeVersionPattern =
+    "^(0|[1-9][0-9]{0,3})\\.(0|[1-9][0-9]{0,3})\\.(0|[1-9][0-9]{0,3})$";
+
+struct Component {
+  std::string name = {};  // "" in a DynamoComponentDeployment that was made without: its own name
+  std::string type = {};
+  std::string runtime_version_override = {};
+  json::value pod_template = {};  // a PodTemplateSpec (pod_template.h); null when absent
+  std::optional<std::int32_t> replicas = {};
+  bool global_dynamo_namespace = false;
+  json::value shared_memory_size = {};  // a Quantity, as text or number; null when absent
+  std::optional<ModelRef> model_ref = {};
+  std::optional<ScalingAdapterSwitch> scaling_adapter = {};
+  std::string frontend_sidecar = {};
+  std::optional<CompilationCache> compilation_cache = {};
+  std::optional<std::int32_t> min_available = {};
+  std::optional<Multinode> multinode = {};
+  std::optional<PackConstraint> topology_constraint = {};
+  std::optional<ProviderOverride> provider_override = {};
+  std::optional<EppConfig> epp_config = {};
+  std::optional<ComponentExperimental> experimental = {};
+
+  static constexpr kube::SchemaRule kRules[] = {
+      {"!has(self.eppConfig) || (has(self.type) && self.type == 'epp')",
+       "eppConfig may only be set when type is epp"},
+      {"!has(self.minAvailable) || (has(self.replicas) && self.replicas == 0) || self.minAvailable "
+       "<= (has(self.replicas) ? self.replicas : 1)",
+       "minAvailable must be less than or equal to replicas unless replicas is 0"},
+      {"!has(oldSelf.minAvailable) || (has(self.minAvailable) && self.minAvailable == "
+       "oldSelf.minAvailable)",
+       "minAvailable is immutable after creation"},
+  };
+
+  static constexpr void fields(auto&& field);
+
+  friend bool operator==(const Component&, const Component&) = default;
+};
+
+constexpr void Component::fields(auto&& field) {
+  field("name", &Component::name, kube::kOptional,
+        "Its name in the graph. In lower case, after the graph's own name, it names its objects.",
+        {.pattern = kComponentNamePattern, .length_min = 1, .length_max = 63});
+  field("type", &Component::type, kube::kOptional,
+        "What it does: decides its default command, ports and probes.",
+        {.more_json = R"({"enum":["frontend","worker","prefill","decode","planner","epp"]})"});
+  field("runtimeVersionOverride", &Component::runtime_version_override, kube::kOptional,
+        "The version of Dynamo in the image, when the image's tag does not say it.",
+        {.pattern = kRuntimeVersionPattern});
+  field("podTemplate", &Component::pod_template, kube::kOptional,
+        "The pods. The container `main` runs the component and needs only what differs from the "
+        "defaults of its type; others are sidecars.",
+        {.holds = "PodTemplateSpec"});
+  field("replicas", &Component::replicas, kube::kOptional, "How many pods; 1 when it is absent.",
+        {.minimum = 0});
+  field("globalDynamoNamespace", &Component::global_dynamo_namespace, kube::kOptional,
+        "Whether it joins the namespace `dynamo`, which graphs share.");
+  field("sharedMemorySize", &Component::shared_memory_size, kube::kOptional,
+        "Size of /dev/shm; 8Gi when it is absent, none at 0.", {.holds = "Quantity"});
+  field("modelRef", &Component::model_ref, kube::kOptional, "The link to DynamoModels.");
+  field("scalingAdapter", &Component::scaling_adapter, kube::kOptional,
+        "`{}` makes a DynamoGraphDeploymentScalingAdapter, which alone sets the replicas then.");
+  field("frontendSidecar", &Component::frontend_sidecar, kube::kOptional,
+        "The container of podTemplate that is a frontend beside the component.");
+  field("compilationCache", &Component::compilation_cache, kube::kOptional,
+        "Keeps what the engine compiles.");
+  field("minAvailable", &Component::min_available, kube::kOptional, "Grove only.", {.minimum = 1});
+  field("multinode", &Component::multinode, kube::kOptional, "Replicas of several nodes.");
+  field("topologyConstraint", &Component::topology_constraint, kube::kOptional, "Grove only.");
+  field("providerOverride", &Component::provider_override, kube::kOptional, "Grove only.");
+  field("eppConfig", &Component::epp_config, kube::kOptional, "For the type `epp`.");
+  field("experimental", &Component::experimental, kube::kOptional, "Previews.");
+}
+
+}  // namespace dynamod::kinds

@@ -1,0 +1,156 @@
+// What is observed of a graph and of its components.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/document/json.h"
+#include "kube/condition.h"
+#include "kube/fields.h"
+
+namespace dynamod::kinds {
+
+enum class ComponentKind : std::uint8_t {
+  kDeployment,
+  kPodClique,
+  kPodCliqueScalingGroup,
+  kLeaderWorkerSet
+};
+
+inline constexpr kube::EnumName<ComponentKind> kComponentKindNames[] = {
+    {ComponentKind::kPodClique, "PodClique"},
+    {ComponentKind::kPodCliqueScalingGroup, "PodCliqueScalingGroup"},
+    {ComponentKind::kDeployment, "Deployment"},
+    {ComponentKind::kLeaderWorkerSet, "LeaderWorkerSet"}};
+
+constexpr std::span<const kube::EnumName<ComponentKind>> enum_names(ComponentKind /*type*/) {
+  return kComponentKindNames;
+}
+
+// The pods of one component.
+struct ReplicaStatus {
+  ComponentKind component_kind = ComponentKind::kDeployment;
+  std::vector<std::string> component_names = {};
+  std::string runtime_namespace = {};
+  std::int32_t replicas = 0;
+  std::int32_t updated_replicas = 0;
+  std::optional<std::int32_t> ready_replicas = {};
+  std::optional<std::int32_t> available_replicas = {};
+  std::optional<std::int32_t> scheduled_replicas = {};
+
+  static constexpr void fields(auto&& field) {
+    field("componentKind", &ReplicaStatus::component_kind, kube::kRequired, "What runs the pods.");
+    field("componentNames", &ReplicaStatus::component_names, kube::kOptional,
+          "The objects of that kind; during a rollout of Dynamo's own operator there are two.");
+    field("runtimeNamespace", &ReplicaStatus::runtime_namespace, kube::kOptional,
+          "The namespace of Dynamo's discovery that the pods join.");
+    field("replicas", &ReplicaStatus::replicas, kube::kRequired, "Pods there are.", {.minimum = 0});
+    field("updatedReplicas", &ReplicaStatus::updated_replicas, kube::kRequired,
+          "Pods of the newest template.", {.minimum = 0});
+    field("readyReplicas", &ReplicaStatus::ready_replicas, kube::kOptional, "Pods that are ready.",
+          {.minimum = 0});
+    field("availableReplicas", &ReplicaStatus::available_replicas, kube::kOptional,
+          "Pods that have been ready for long enough.", {.minimum = 0});
+    field("scheduledReplicas", &ReplicaStatus::scheduled_replicas, kube::kOptional,
+          "Pods that have a node.", {.minimum = 0});
+  }
+
+  friend bool operator==(const ReplicaStatus&, const ReplicaStatus&) = default;
+};
+
+inline constexpr std::string_view kConditionList =
+    R"({"x-kubernetes-list-type":"map","x-kubernetes-list-map-keys":["type"]})";
+
+enum class GraphState : std::uint8_t { kInitializing, kPending, kSuccessful, kFailed };
+
+inline constexpr kube::EnumName<GraphState> kGraphStateNames[] = {
+    {GraphState::kInitializing, "initializing"},
+    {GraphState::kPending, "pending"},
+    {GraphState::kSuccessful, "successful"},
+    {GraphState::kFailed, "failed"}};
+
+constexpr std::span<const kube::EnumName<GraphState>> enum_names(GraphState /*type*/) {
+  return kGraphStateNames;
+}
+
+struct RestartStatus {
+  std::string observed_id = {};
+  std::string phase = {};  // Pending, Restarting, Completed, Failed, Superseded
+  std::vector<std::string> in_progress = {};
+
+  static constexpr void fields(auto&& field) {
+    field("observedID", &RestartStatus::observed_id, kube::kOptional, "The restart this is about.");
+    field("phase", &RestartStatus::phase, kube::kOptional,
+          "Pending, Restarting, Completed, Failed or Superseded.");
+    field("inProgress", &RestartStatus::in_progress, kube::kOptional,
+          "Components whose pods are being replaced.");
+  }
+
+  friend bool operator==(const RestartStatus&, const RestartStatus&) = default;
+};
+
+struct RollingUpdateStatus {
+  std::string phase = {};  // Pending, InProgress, Completed, Failed, or ""
+  std::optional<WallTime> start_time = {};
+  std::optional<WallTime> end_time = {};
+  std::vector<std::string> updated_components = {};
+
+  static constexpr void fields(auto&& field) {
+    field("phase", &RollingUpdateStatus::phase, kube::kOptional, "How far it is.",
+          {.more_json = R"({"enum":["Pending","InProgress","Completed","Failed",""]})"});
+    field("startTime", &RollingUpdateStatus::start_time, kube::kOptional, "When it began.");
+    field("endTime", &RollingUpdateStatus::end_time, kube::kOptional, "When it ended.");
+    field("updatedComponents", &RollingUpdateStatus::updated_components, kube::kOptional,
+          "Components whose pods are all new.");
+  }
+
+  friend bool operator==(const RollingUpdateStatus&, const RollingUpdateStatus&) = default;
+};
+
+struct GraphDeploymentStatus {
+  std::int64_t observed_generation = 0;
+  GraphState state = GraphState::kInitializing;
+  std::vector<kube::Condition> conditions = {};
+  std::map<std::string, ReplicaStatus> components = {};  // by the component's name
+  std::optional<RestartStatus> restart = {};
+  std::optional<RollingUpdateStatus> rolling_update = {};
+  json::value checkpoints = {};  // of Dynamo's operator; never written
+  json::value placement = {};    // the same
+
+  static constexpr void fields(auto&& field);
+
+  friend bool operator==(const GraphDeploymentStatus&, const GraphDeploymentStatus&) = default;
+};
+
+constexpr void GraphDeploymentStatus::fields(auto&& field) {
+  field("observedGeneration", &GraphDeploymentStatus::observed_generation, kube::kOptional,
+        "The metadata.generation this status is about.");
+  field("state", &GraphDeploymentStatus::state, kube::kRequired,
+        "`successful` when all pods of this generation serve.",
+        {.default_json = R"("initializing")"});
+  field("conditions", &GraphDeploymentStatus::conditions, kube::kOptional,
+        "Ready, and what stands in its way.", {.more_json = kConditionList});
+  field("components", &GraphDeploymentStatus::components, kube::kOptional,
+        "The pods of each component, by its name.");
+  field("restart", &GraphDeploymentStatus::restart, kube::kOptional, "Of spec.restart.");
+  field("rollingUpdate", &GraphDeploymentStatus::rolling_update, kube::kOptional,
+        "Of the last change of the workers.");
+  field("checkpoints", &GraphDeploymentStatus::checkpoints, kube::kOptional,
+        "Written by Dynamo's operator alone.",
+        {.more_json = R"({"type":"object","x-kubernetes-preserve-unknown-fields":null,
+           "additionalProperties":{"type":"object","properties":{
+             "checkpointName":{"type":"string"},"checkpointID":{"type":"string"},
+             "identityHash":{"type":"string"},"ready":{"type":"boolean"}}}})"});
+  field("placement", &GraphDeploymentStatus::placement, kube::kOptional,
+        "Written by Dynamo's operator alone.",
+        {.more_json = R"({"type":"object","x-kubernetes-preserve-unknown-fields":null,
+           "properties":{"score":{"type":"number","minimum":0,"maximum":1},
+             "state":{"type":"string","enum":["Reported","Partial","Unsupported","Unknown"]}}})"});
+}
+
+}  // namespace dynamod::kinds

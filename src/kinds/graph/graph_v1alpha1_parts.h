@@ -1,0 +1,186 @@
+// The parts of a component that v1beta1 has in another form or not at all.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/document/json.h"
+#include "kube/fields.h"
+
+namespace dynamod::kinds::v1alpha1 {
+
+using Texts = std::map<std::string, std::string, std::less<>>;
+
+struct ResourceAmounts {
+  std::string cpu = {};
+  std::string memory = {};
+  std::string gpu = {};
+  std::string gpu_type = {};
+  Texts custom = {};
+
+  static constexpr void fields(auto&& field) {
+    field("cpu", &ResourceAmounts::cpu, kube::kOptional, "A quantity such as `500m`.");
+    field("memory", &ResourceAmounts::memory, kube::kOptional, "A quantity such as `32Gi`.");
+    field("gpu", &ResourceAmounts::gpu, kube::kOptional, "How many GPUs.");
+    field("gpuType", &ResourceAmounts::gpu_type, kube::kOptional,
+          "The resource that counts them; `nvidia.com/gpu` when it is absent.");
+    field("custom", &ResourceAmounts::custom, kube::kOptional, "Any other resource, by its name.");
+  }
+};
+
+struct Resources {
+  std::optional<ResourceAmounts> requests = {};
+  std::optional<ResourceAmounts> limits = {};
+  json::value claims = {};
+
+  static constexpr void fields(auto&& field) {
+    field("requests", &Resources::requests, kube::kOptional, "What a pod is sure to get.");
+    field("limits", &Resources::limits, kube::kOptional, "What it cannot exceed.");
+    field("claims", &Resources::claims, kube::kOptional, "Dynamic resources.",
+          {.holds = "[]ResourceClaim"});
+  }
+};
+
+struct VolumeMount {
+  std::string name = {};
+  std::string mount_point = {};
+  bool use_as_compilation_cache = false;
+
+  static constexpr void fields(auto&& field) {
+    field("name", &VolumeMount::name, kube::kRequired, "The PersistentVolumeClaim.");
+    field("mountPoint", &VolumeMount::mount_point, kube::kOptional,
+          "Where it is in the container.");
+    field("useAsCompilationCache", &VolumeMount::use_as_compilation_cache, kube::kOptional,
+          "Whether it keeps what the engine compiles.");
+  }
+};
+
+struct SharedMemory {
+  std::optional<bool> disabled = {};
+  json::value size = {};
+
+  static constexpr kube::SchemaRule kRules[] = {
+      {"(has(self.disabled) && self.disabled) || (has(self.size) && "
+       "quantity(self.size).isGreaterThan(quantity('0')))",
+       "size is required when disabled is false"}};
+
+  static constexpr void fields(auto&& field) {
+    field("disabled", &SharedMemory::disabled, kube::kOptional, "Whether there is none.");
+    field("size", &SharedMemory::size, kube::kOptional, "How large it is.", {.holds = "Quantity"});
+  }
+};
+
+struct ExtraPodMetadata {
+  Texts annotations = {};
+  Texts labels = {};
+
+  static constexpr void fields(auto&& field) {
+    field("annotations", &ExtraPodMetadata::annotations, kube::kOptional, "Of the pods.");
+    field("labels", &ExtraPodMetadata::labels, kube::kOptional, "Of the pods.");
+  }
+};
+
+struct IngressTls {
+  std::string secret_name = {};
+
+  static constexpr void fields(auto&& field) {
+    field("secretName", &IngressTls::secret_name, kube::kOptional, "The Secret with certificate.");
+  }
+};
+
+struct Ingress {
+  bool enabled = false;
+  std::string host = {};
+  bool use_virtual_service = false;
+  std::string virtual_service_gateway = {};
+  std::string host_prefix = {};
+  Texts annotations = {};
+  Texts labels = {};
+  std::optional<IngressTls> tls = {};
+  std::string host_suffix = {};
+  std::string ingress_controller_class_name = {};
+
+  static constexpr void fields(auto&& field) {
+    field("enabled", &Ingress::enabled, kube::kOptional, "Whether there is one.");
+    field("host", &Ingress::host, kube::kOptional, "Its host name, without the suffix.");
+    field("useVirtualService", &Ingress::use_virtual_service, kube::kOptional, "Istio only.");
+    field("virtualServiceGateway", &Ingress::virtual_service_gateway, kube::kOptional,
+          "Istio only.");
+    field("hostPrefix", &Ingress::host_prefix, kube::kOptional, "What stands before the host.");
+    field("annotations", &Ingress::annotations, kube::kOptional, "Of the Ingress.");
+    field("labels", &Ingress::labels, kube::kOptional, "Of the Ingress.");
+    field("tls", &Ingress::tls, kube::kOptional, "For https.");
+    field("hostSuffix", &Ingress::host_suffix, kube::kOptional, "What stands behind the host.");
+    field("ingressControllerClassName", &Ingress::ingress_controller_class_name, kube::kOptional,
+          "The IngressClass; without it there is no Ingress.");
+  }
+};
+
+struct Switch {
+  bool enabled = false;
+
+  static constexpr void fields(auto&& field) {
+    field("enabled", &Switch::enabled, kube::kOptional, "Whether there is one.");
+  }
+};
+
+struct Autoscaling {
+  bool enabled = false;
+  std::int32_t min_replicas = 0;
+  std::int32_t max_replicas = 0;
+  json::value behavior = {};
+  json::value metrics = {};
+
+  static constexpr void fields(auto&& field) {
+    field("enabled", &Autoscaling::enabled, kube::kOptional, "Ignored.");
+    field("minReplicas", &Autoscaling::min_replicas, kube::kOptional, "Ignored.");
+    field("maxReplicas", &Autoscaling::max_replicas, kube::kOptional, "Ignored.");
+    field("behavior", &Autoscaling::behavior, kube::kOptional, "Ignored.",
+          {.holds = "HorizontalPodAutoscalerBehavior"});
+    field("metrics", &Autoscaling::metrics, kube::kOptional, "Ignored.", {.holds = "[]MetricSpec"});
+  }
+};
+
+struct FrontendSidecar {
+  std::string image = {};
+  std::vector<std::string> args = {};
+  json::value envs = {};
+  std::string env_from_secret = {};
+
+  static constexpr void fields(auto&& field) {
+    field("image", &FrontendSidecar::image, kube::kOptional, "Its image.");
+    field("args", &FrontendSidecar::args, kube::kOptional, "Its arguments.");
+    field("envs", &FrontendSidecar::envs, kube::kOptional, "Its environment.",
+          {.holds = "[]EnvVar"});
+    field("envFromSecret", &FrontendSidecar::env_from_secret, kube::kOptional,
+          "A Secret whose keys become its environment.");
+  }
+};
+
+struct Pvc {
+  std::optional<bool> create = {};
+  std::string name = {};
+  std::string storage_class = {};
+  json::value size = {};
+  std::string volume_access_mode = {};
+
+  static constexpr kube::SchemaRule kRules[] = {
+      {"!has(self.create) || self.create == false || (has(self.size) && has(self.storageClass) && "
+       "has(self.volumeAccessMode))",
+       "When create is true, size, storageClass, and volumeAccessMode are required."}};
+
+  static constexpr void fields(auto&& field) {
+    field("create", &Pvc::create, kube::kOptional, "Whether it is made when it does not exist.");
+    field("name", &Pvc::name, kube::kRequired, "Its name.");
+    field("storageClass", &Pvc::storage_class, kube::kOptional, "Its StorageClass.");
+    field("size", &Pvc::size, kube::kOptional, "Its size.", {.holds = "Quantity"});
+    field("volumeAccessMode", &Pvc::volume_access_mode, kube::kOptional,
+          "`ReadWriteOnce`, `ReadWriteMany`, ...");
+  }
+};
+
+}  // namespace dynamod::kinds::v1alpha1

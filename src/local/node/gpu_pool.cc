@@ -1,0 +1,50 @@
+// Assignment of GPUs.
+#include "local/node/gpu_pool.h"
+
+#include <algorithm>
+#include <charconv>
+#include <set>
+#include <string_view>
+
+#include <fmt/format.h>
+
+namespace dynamod::node {
+
+Result<std::string> GpuPool::take(const std::string& owner, std::int64_t wanted) {
+  if (wanted <= 0) return std::string();
+  if (const auto known = owners_.find(owner); known != owners_.end()) return known->second;
+  std::set<std::int64_t> taken;
+  for (const auto& [name, devices] : owners_) {
+    std::string_view rest = devices;
+    while (!rest.empty()) {
+      const auto word = rest.substr(0, rest.find(','));
+      rest.remove_prefix(std::min(word.size() + 1, rest.size()));
+      std::int64_t number = -1;
+      std::from_chars(word.data(), word.data() + word.size(), number);
+      taken.insert(number);
+    }
+  }
+  std::string devices;
+  for (std::int64_t i = 0; i < count_ && wanted > 0; ++i) {
+    if (taken.contains(i)) continue;
+    devices += fmt::format("{}{}", devices.empty() ? "" : ",", i);
+    --wanted;
+  }
+  if (wanted > 0) {
+    return fail(
+        Error::Kind::kUnavailable,
+        fmt::format("{} more GPUs are needed than the {} of this node have free", wanted, count_));
+  }
+  owners_[owner] = devices;
+  return devices;
+}
+
+void GpuPool::adopt(const std::string& owner, const std::string& devices) {
+  if (!devices.empty()) owners_[owner] = devices;
+}
+
+void GpuPool::release(const std::string& prefix) {
+  std::erase_if(owners_, [&](const auto& entry) { return entry.first.starts_with(prefix); });
+}
+
+}  // namespace dynamod::node

@@ -1,0 +1,162 @@
+// Preparing the start of a container.
+#include "local/node/launch.h"
+
+#include <algorithm>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "base/document/json_fields.h"
+#include "base/text/url.h"
+#include "kube/quantity.h"
+#include "local/node/shared_ports.h"
+
+namespace dynamod::node {
+
+namespace {
+
+Launch refused(std::string reason, std::string message) {
+  return {.problem = {std::move(reason), std::move(message)}};
+}
+
+// Without a view of its own, a container sees the machine's files only. What it can do without is
+// left out; for the rest it must not start.
+Result<> check_mounts(std::vector<shim::Mount>& mounts, const MountSupport& support) {
+  if (support.available) return {};
+  const auto optional = [](const shim::Mount& mount) {
+    return mount.target == "/etc/hosts" || mount.target == kAccountFolder;
+  };
+  std::erase_if(mounts, optional);
+  if (mounts.empty()) return {};
+  return fail(Error::Kind::kForbidden,
+              fmt::format("this machine lets no container have files at {}: {}. Allow user "
+                          "namespaces (sysctl kernel.apparmor_restrict_unprivileged_userns=0), "
+                          "run dynamod as root, or use a hostPath that is its own mountPath",
+                          mounts.front().target, support.problem));
+}
+
+// A volume at the same path hides what the image has there.
+void add_image_folders(const ImageMapping* mapping, std::vector<shim::Mount>& mounts) {
+  if (mapping == nullptr) return;
+  for (const auto& [path, folder] : mapping->folders) {
+    if (std::ranges::find(mounts, path, &shim::Mount::target) == mounts.end())
+      mounts.push_back({folder, path, true});
+  }
+}
+
+}  // namespace
+
+Result<std::vector<std::string>> command_line(const ContainerSpec& container,
+                                              const ImageMapping* mapping,
+                                              const Variables& variables) {
+  std::vector<std::string> line = texts_in(container.json, "command");
+  const std::vector<std::string> arguments = texts_in(container.json, "args");
+  if (line.empty() && mapping != nullptr) line = mapping->entrypoint;
+  // An image whose entrypoint is a shell or a wrapper runs what args say: so do we.
+  const bool can_run = !arguments.empty() && !arguments.front().starts_with('-');
+  if (line.empty() && !can_run) {
+    return fail(Error::Kind::kInvalid,
+                fmt::format("no command specified: the image {} is not pulled here, so the "
+                            "container needs a command, or the image map an entrypoint for it",
+                            container.image));
+  }
+  line.insert(line.end(), arguments.begin(), arguments.end());
+  for (std::string& word : line) word = expand(word, variables);
+  return line;
+}
+
+std::string termination_file(const std::string& pod_folder, const ContainerSpec& container,
+                             std::int64_t attempt) {
+  const auto path = text_in(container.json, "terminationMessagePath");
+  if (path.empty() || path.starts_with("/dev/")) return "";
+  return fmt::format("{}/ends/{}.{}", pod_folder, container.name, attempt);
+}
+
+Task<Launch> Launcher::prepare(LaunchInput input) {
+  const ContainerSpec& container = spec_.containers[input.container];
+  const auto ready = co_await volumes_.refresh(input.pod);
+  if (!ready) co_return refused("", ready.error().message);
+
+  const ConfigNames names = config_names(container);
+  const auto sources = co_await fetch_sources(input.pod->metadata.ns, names);
+  if (!sources) co_return refused("CreateContainerConfigError", sources.error().message);
+  const Variables given = given_variables(*input.pod, container, input.gpus);
+  auto variables = container_variables(*input.pod, container, *sources, place_, given);
+  if (!variables) co_return refused("CreateContainerConfigError", variables.error().message);
+  separate_ports(*variables, place_.pod_ip);
+  const ImageMapping* mapping = find_mapping(options_.images, container.image, services_.files);
+  auto line = command_line(container, mapping, *variables);
+  if (!line) co_return refused("CreateContainerError", line.error().message);
+  auto mounts = volumes_.mounts(*input.pod, container, *variables);
+  if (!mounts) co_return refused("CreateContainerConfigError", mounts.error().message);
+  add_image_folders(mapping, *mounts);
+  if (const auto allowed = check_mounts(*mounts, options_.mounts); !allowed)
+    co_return refused("", allowed.error().message);
+
+  const std::string last_words = termination_file(folder_, container, input.attempt);
+  if (!last_words.empty() && options_.mounts.available) {
+    if (const auto made = services_.folders.fill(last_words, "", 0666); !made)
+      co_return refused("CreateContainerError", made.error().message);
+    mounts->push_back(
+        {last_words, std::string(text_in(container.json, "terminationMessagePath")), false});
+  }
+
+  Launch launch;
+  shim::StartRequest& request = launch.request;
+  request.id = std::move(input.run_id);
+  request.name = container.name;
+  request.attempt = input.attempt;
+  request.log_path = fmt::format("{}/logs/{}.{}", folder_, container.name, input.attempt);
+  request.host_name = input.pod->metadata.name;
+  request.stage = folder_ + "/stage";
+  request.mounts = *std::move(mounts);
+  request.process.arguments = *std::move(line);
+  for (const auto& [name, value] : *variables)
+    request.process.environment.push_back(name + "=" + value);
+  request.process.folder = text_in(container.json, "workingDir");
+  if (request.process.folder.empty()) request.process.folder = folder_ + "/work";
+  request.process.stdin_open = true_in(container.json, "stdin");
+  request.process.tty = true_in(container.json, "tty");
+  const auto limit = text_at(container.json, "resources.limits.memory");
+  if (const auto memory = kube::Quantity::parse(limit); memory && !limit.empty())
+    request.memory_bytes_max = memory->value();
+  co_return launch;
+}
+
+Async<ConfigSources> Launcher::fetch_sources(std::string ns, ConfigNames names) {
+  ConfigSources sources;
+  for (const bool secret : {false, true}) {
+    const auto& wanted = secret ? names.secrets : names.config_maps;
+    auto& found = secret ? sources.secrets : sources.config_maps;
+    for (const std::string& name : wanted) {
+      const kube::ObjectKey key{ns, name};
+      auto object = co_await services_.client.get(secret ? kSecrets : kConfigMaps, key);
+      if (!object && object.error().kind == Error::Kind::kNotFound) continue;
+      if (!object) co_return std::unexpected(std::move(object).error());
+      found[name] = object_data(*object);
+    }
+  }
+  co_return sources;
+}
+
+// Dynamo's runtimes bind to all addresses unless told where: pods of one machine must not.
+Variables Launcher::given_variables(const PodObject& pod, const ContainerSpec& container,
+                                    const std::string& gpus) const {
+  Variables variables = image_variables(
+      find_mapping(options_.images, container.image, services_.files), options_.machine_variables);
+  const std::string port = std::to_string(options_.api_port);
+  const std::string address = "tcp://" + join_host_port(options_.api_host, options_.api_port);
+  variables["HOSTNAME"] = pod.metadata.name;
+  variables["KUBERNETES_SERVICE_HOST"] = options_.api_host;
+  variables["KUBERNETES_SERVICE_PORT"] = port;
+  variables["KUBERNETES_SERVICE_PORT_HTTPS"] = port;
+  variables["KUBERNETES_PORT"] = address;
+  for (const auto* name :
+       {"DYN_SYSTEM_HOST", "DYN_TCP_RPC_HOST", "DYN_EVENT_PLANE_HOST", "DYN_HTTP_HOST"}) {
+    variables[name] = place_.pod_ip;
+  }
+  if (options_.gpus > 0) variables["CUDA_VISIBLE_DEVICES"] = gpus;
+  return variables;
+}
+
+}  // namespace dynamod::node

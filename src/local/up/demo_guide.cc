@@ -1,0 +1,116 @@
+// Asks by the same path as `dynamod ask`.
+#include "local/up/demo_guide.h"
+
+#include <set>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "base/text/hash.h"
+#include "install/install_names.h"
+#include "kube/client/curl_options.h"
+#include "kube/client/port_forward.h"
+
+namespace dynamod::cli {
+
+namespace {
+
+constexpr std::uint16_t kStorePort = 19000;
+constexpr const char* kDemoQuestion = "What is the capital of France?";
+// Dynamo's frontend learns of an adapter some moments after the workers have loaded it.
+constexpr Duration kDiscoveryLimit = std::chrono::minutes(2);
+constexpr Duration kDiscoveryPeriod = std::chrono::milliseconds(250);
+constexpr std::int32_t kTinyModelTokens = 8;  // random weights never end an answer
+constexpr std::int32_t kDemoTokensMax = 64;
+
+}  // namespace
+
+Url demo_store_url(const std::string& data_dir) {
+  const std::string hash = sha256(data_dir);
+  const auto octet = [&hash](std::size_t index) {
+    return 1 + static_cast<std::uint8_t>(hash[index]) % 254;
+  };
+  // Pods have addresses up to 127.215.
+  return {"http", fmt::format("127.250.{}.{}", octet(0), octet(1)), kStorePort, "/"};
+}
+
+Result<> DemoGuide::start(MachineDoors& doors) {
+  doors_ = &doors;
+  TRY(const Url url, parse_url(setup_.store_url));
+  auto listener = http::make_tcp_listener(doors.executor, url.host, url.port);
+  if (!listener) return std::unexpected(std::move(listener).error().within("the demo's S3 store"));
+  server_ = std::make_unique<http::Server>(doors.executor, *doors.clock, store_);
+  server_->listen(*std::move(listener));
+  return {};
+}
+
+Async<> DemoGuide::when_ready(OneMachine& machine, Say say) {
+  const local::Scenario& scenario = *setup_.scenario;
+  const bool is_tiny = scenario.weights == local::Weights::kTiny;
+  const ui::Question question{.prompt = kDemoQuestion,
+                              .max_tokens = is_tiny ? kTinyModelTokens : kDemoTokensMax};
+  std::set<std::string> answers;
+  for (const std::string& model : local::demo_models(scenario)) {
+    say(fmt::format("$ dynamod ask {} '{}'", model, question.prompt));
+    CO_TRY(const std::string answer, co_await answer_of(machine, model, question));
+    say(answer + "\n");
+    if (scenario.has_adapters && (answer.empty() || !answers.insert(answer).second)) {
+      co_return fail(
+          Error::Kind::kInternal,
+          "the answer of " + model + " is empty or not its own: see `kubectl logs` of the workers");
+    }
+  }
+  say(fmt::format("Answered by {}.\n", scenario.label));
+  co_return Result<>();
+}
+
+Async<std::string> DemoGuide::answer_of(OneMachine& machine, std::string model,
+                                        ui::Question question) {
+  Clock& clock = *doors_->clock;
+  const std::string ns(kDefaultNamespace);
+  const client::ClusterAccess access = machine.plane().access();
+  const auto connector =
+      http::make_curl_connector(doors_->executor, *doors_->offload, client::curl_options(access));
+  client::PortForwardTransport transport(doors_->executor, clock, *connector, access, ns);
+  std::string answer;
+  const ui::AnswerSink collect = [&answer](const std::string& text) {
+    answer += text;
+    return Result<>();
+  };
+  const SteadyTime limit = clock.now() + kDiscoveryLimit;
+  for (;;) {
+    answer.clear();
+    const auto routes = co_await ui::find_routes(machine.client(), ns, model);
+    Result<std::string> asked;
+    if (routes) asked = co_await ui::ask(transport, clock, *routes, question, collect);
+    if (routes && asked && answer.empty() && !setup_.scenario->has_adapters)
+      co_return fmt::format("(tokens that the vocabulary lacks; finish reason: {})", *asked);
+    if (routes && asked) co_return answer;
+    const Error& error = routes ? asked.error() : routes.error();
+    const bool may_pass =
+        error.kind == Error::Kind::kNotFound || error.kind == Error::Kind::kUnavailable;
+    if (!may_pass || clock.now() >= limit) co_return std::unexpected(error);
+    co_await clock.sleep_for(kDiscoveryPeriod);
+  }
+}
+
+std::string DemoGuide::next_steps() const {
+  const local::Scenario& scenario = *setup_.scenario;
+  std::string text = fmt::format("  dynamod ask {} 'Who wrote Hamlet?'\n",
+                                 scenario.has_adapters ? "my-custom-lora" : scenario.base_model);
+  text += "  kubectl get dynamomodel,pods\n";
+  if (scenario.has_adapters) {
+    text +=
+        "  # Update the adapter, then ask it again:\n"
+        "  kubectl patch dynamomodel my-lora --type merge -p "
+        "'{\"spec\":{\"source\":{\"uri\":\"s3://my-bucket/loras/my-lora-v2\"}}}'\n";
+  }
+  return text + fmt::format("  # The manifests are in {}/manifests\n", setup_.directory);
+}
+
+Task<> DemoGuide::stop() {
+  if (server_) co_await server_->stop(Duration::zero());
+  server_.reset();
+}
+
+}  // namespace dynamod::cli

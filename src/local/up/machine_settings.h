@@ -1,0 +1,41 @@
+// The settings of the embedded API server and of `dynamod up`. The flags that fill them are in cli.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "base/log.h"
+#include "local/node/image_map.h"
+
+namespace dynamod::cli {
+
+struct ApiServerFlags {
+  std::string data_dir;
+  std::uint16_t port = 6443;
+  std::string bind_address = "127.0.0.1";
+  std::string token_auth_file;
+  std::string client_ca_file;
+  std::string tls_cert_file;  // with tls_private_key_file; empty: certificates of our own making
+  std::string tls_private_key_file;
+  std::string service_cluster_ip_range = "10.96.0.0/16";
+  std::string default_namespace = "default";  // of the kubeconfig it writes
+  std::vector<std::string> disabled_plugins;  // ServiceAccount is the only one that can be
+  LogLevel log_level = LogLevel::kInfo;
+};
+
+struct UpOptions {
+  std::string data_dir;  // default_data_dir()
+  std::uint16_t port = 6443;
+  std::vector<std::string> manifests;      // files and folders
+  std::string image_map;                   // file; "" for none
+  std::vector<node::ImageMapping> images;  // after those of the file; no flag sets them
+  int gpus = -1;                           // -1: those found
+  bool merge_kubeconfig = false;
+  bool detach = false;
+  bool exit_when_ready = false;
+  Duration ready_timeout = std::chrono::minutes(10);  // of exit_when_ready and detach
+  LogLevel log_level = LogLevel::kInfo;
+};
+
+}  // namespace dynamod::cli

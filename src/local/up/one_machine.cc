@@ -1,0 +1,133 @@
+// The order in which things start and end.
+#include "local/up/one_machine.h"
+
+#include <utility>
+
+#include "base/with_timeout.h"
+#include "install/install_names.h"
+#include "kube/documents.h"
+#include "local/up/operator_mirror.h"
+#include "local/up/served_kinds.h"
+
+namespace dynamod::cli {
+
+namespace {
+
+constexpr unsigned kOffloadThreads = 4;  // one for the journal, the others for documents and files
+constexpr Duration kSettleLimit = std::chrono::seconds(30);  // usually some milliseconds
+
+ApiServerFlags plane_flags(const UpOptions& options) {
+  ApiServerFlags flags;
+  flags.data_dir = options.data_dir;
+  flags.port = options.port;
+  flags.default_namespace = kDefaultNamespace;
+  return flags;
+}
+
+ControlPlaneExtensions extensions(kube::PodStreams& streams) {
+  return {.admissions = machine_admissions(),
+          .completions = served_completions(),
+          .conversions = served_conversions(),
+          .streams = &streams};
+}
+
+}  // namespace
+
+MachineDoors::MachineDoors(LogLevel level, Log::Sink sink, const Env& process_env)
+    : ProcessDoors(level, std::move(sink)),
+      env(process_env),
+      offload(make_thread_offload(executor, kOffloadThreads)) {}
+
+OneMachine::OneMachine(MachineDoors& doors, const UpOptions& options)
+    : doors_(doors),
+      options_(options),
+      plane_flags_(plane_flags(options)),
+      plane_(doors, *doors.offload, plane_flags_, extensions(streams_)) {}
+
+Async<> OneMachine::start() {
+  CO_CHECK(co_await plane_.start());
+  const client::ClusterAccess access = plane_.access();
+  transport_ = std::make_unique<http::HandlerTransport>(*doors_.clock, plane_.handler());
+  client_ = std::make_unique<client::KubeClient>(*transport_, *doors_.clock, access);
+  CO_CHECK(co_await install());
+
+  const runtime::InformerServices services{doors_.executor, *doors_.clock,  doors_.rng,
+                                           doors_.log,      doors_.metrics, *client_};
+  controllers_ = std::make_unique<controllers::builtin::Controllers>(
+      services, controllers::builtin::ControllersOptions{
+                    .authority_pem = access.certificate_authority_pem, .instance = "dynamod"});
+  make_operator();
+
+  // What the last run said of its pods, and of all that stands on them, may be true no more. Each
+  // part starts when those below it have said what they found, and nobody reads before.
+  CO_CHECK(co_await start_node(&access));
+  co_await settle(node_->wait_settled());
+  controllers_->start();
+  co_await settle(controllers_->wait_settled(kSettleLimit));
+  operator_->start();
+  co_await settle(operator_->wait_settled(kSettleLimit));
+
+  json::value mirror = operator_mirror(doors_.env, log_file(options_.data_dir));
+  const client::ApplyOptions apply_options;
+  CO_CHECK(co_await client_->apply(kube::kDeployments, std::move(mirror), apply_options));
+  answers_ = std::make_unique<GraphAnswers>(plane_.handler(), *client_, *doors_.clock);
+  plane_.serve(*answers_);
+  co_return Result<>();
+}
+
+Async<> OneMachine::start_node(const client::ClusterAccess* access) {
+  node_ = std::make_unique<NodeHost>(doors_, *doors_.offload, *client_, doors_.env);
+  NodeFlags node_flags{.folder = options_.data_dir + "/node",
+                       .image_map = options_.image_map,
+                       .images = options_.images,
+                       .gpus = options_.gpus};
+  ApiPlace api{access->server.host, access->server.port, access->certificate_authority_pem};
+  CO_CHECK(co_await node_->start(std::move(node_flags), std::move(api)));
+  streams_.use(&node_->streams());
+  co_return Result<>();
+}
+
+Task<> OneMachine::settle(Async<> part) {
+  const Result<> settled =
+      co_await with_timeout(*doors_.clock, kSettleLimit, "a first look at all", std::move(part));
+  if (settled) co_return;
+  doors_.log.warning("Statuses may be those of the last run", {{"error", settled.error().message}});
+}
+
+// What `kubectl apply -f <(dynamod manifests)` brings to a cluster, as far as one machine needs it.
+Async<> OneMachine::install() {
+  const client::ApplyOptions options;
+  for (json::value& definition : served_definitions())
+    CO_CHECK(co_await client_->apply(kube::kDefinitions, std::move(definition), options));
+  json::value ns = {{"apiVersion", "v1"},
+                    {"kind", "Namespace"},
+                    {"metadata", {{"name", std::string(kDefaultNamespace)}}}};
+  CO_CHECK(co_await client_->apply(kube::kNamespaces, std::move(ns), options));
+  co_return Result<>();
+}
+
+void OneMachine::make_operator() {
+  workers_ = http::make_curl_transport(doors_.executor, *doors_.clock, worker_connection_options());
+  worker_client_ = std::make_unique<worker::WorkerClient>(
+      *workers_, worker::WorkerLimits{.load = operator_options_.load_timeout,
+                                      .unload = operator_options_.unload_timeout,
+                                      .list = operator_options_.list_timeout});
+  operator_ = std::make_unique<OperatorControllers>(
+      OperatorControllers::Services{doors_.executor, *doors_.clock, doors_.rng, doors_.log,
+                                    doors_.metrics, doors_.faults, *client_, *worker_client_,
+                                    *workers_},
+      operator_options_, "dynamod");
+}
+
+Task<> OneMachine::stop() {
+  if (operator_) {
+    co_await operator_->finish();
+    co_await operator_->stop();
+  }
+  streams_.use(nullptr);
+  if (node_) co_await node_->stop(node::PodsAfter::kEnd);
+  if (controllers_) co_await controllers_->stop();
+  co_await plane_.stop();
+}
+
+}  // namespace dynamod::cli

@@ -1,0 +1,109 @@
+// The lock of the store, the machine's hardware and disks, and the progress bar.
+#include "local/up/runtime_tools.h"
+
+#include <algorithm>
+#include <filesystem>
+#include <system_error>
+#include <thread>
+#include <utility>
+
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <sys/file.h>
+#include <unistd.h>
+
+#include "local/up/node_host.h"
+#include "ui/console.h"
+
+namespace dynamod::cli {
+
+namespace {
+
+constexpr std::uint64_t kBarColumns = 20;
+
+}  // namespace
+
+local::Hardware find_hardware(const Folders& folders) {
+  return {.cpus = std::thread::hardware_concurrency(),
+          .gpus = static_cast<int>(count_gpus(folders))};
+}
+
+local::RuntimeStore open_runtime_store(Files& files, Folders& folders, const Env& env) {
+  return {files, folders, std::filesystem::absolute(local::runtime_root(env))};
+}
+
+local::DiskNeed disk_need(const std::string& directory, std::uint64_t needed_bytes) {
+  std::error_code error;
+  std::filesystem::path existing = std::filesystem::absolute(directory);
+  while (existing.has_relative_path() && !std::filesystem::exists(existing, error))
+    existing = existing.parent_path();
+  // An unknown size is the largest number, which lets the download find out.
+  return {directory, needed_bytes, std::filesystem::space(existing, error).available};
+}
+
+void ProgressPrinter::progress(const local::Download& download, std::uint64_t done_bytes) {
+  const std::string amounts = size_text(done_bytes) + " of " + size_text(download.size_bytes);
+  if (::isatty(STDOUT_FILENO) != 1) {
+    const std::uint64_t tenths = done_bytes * 10 / download.size_bytes;
+    if (std::exchange(printed_tenths_, tenths) < tenths)
+      print_line(download.label + ": " + amounts);
+    return;
+  }
+  const std::string bar(done_bytes * kBarColumns / download.size_bytes, '#');
+  (void)write_output(
+      fmt::format("\r\x1b[K{} [{:<{}}] {}", download.label, bar, kBarColumns, amounts));
+  line_is_open_ = true;
+  if (done_bytes == download.size_bytes) end_line();
+}
+
+void ProgressPrinter::end_line() {
+  if (std::exchange(line_is_open_, false)) print_line("");
+}
+
+RuntimeTools::RuntimeTools(ProcessDoors& doors, const Env& env)
+    : folders_(make_real_folders()),
+      processes_(make_real_processes(doors.executor, *doors.clock)),
+      offload_(make_thread_offload(doors.executor, 1)),
+      store_(open_runtime_store(*doors.files, *folders_, env)),
+      runner_({*doors.clock, *offload_, *processes_, *folders_, env, printer_}) {}
+
+bool RuntimeTools::has(const local::RuntimeSpec& spec) const {
+  const auto installed = store_.find(spec.name);
+  return installed && installed->is_current && installed->device == spec.device;
+}
+
+std::uint64_t RuntimeTools::missing_bytes(const local::RuntimeSpec& spec) const {
+  return has(spec) ? 0 : spec.size_bytes - std::min(spec.size_bytes, store_.downloaded_bytes());
+}
+
+std::string RuntimeTools::download_text(const local::RuntimeSpec& spec) const {
+  return fmt::format("runtime {} ({}): {} of Python packages, into {}", spec.name, spec.description,
+                     size_text(spec.size_bytes), store_.directory(spec.name));
+}
+
+Async<> RuntimeTools::install(local::RuntimeSpec spec) {
+  CO_TRY(const UniqueFd held, lock());
+  Result<> installed = co_await store_.install(runner_, spec);
+  end_line();
+  if (installed) co_return installed;
+  co_return std::unexpected(
+      std::move(installed).error().within(fmt::format("install runtime {}", spec.name)));
+}
+
+Result<bool> RuntimeTools::remove(std::string_view name) {
+  if (!folders_->status(store_.root())) return false;
+  TRY(const UniqueFd held, lock());
+  return store_.remove(name);
+}
+
+Result<UniqueFd> RuntimeTools::lock() {
+  CHECK_OK(folders_->make(store_.root()));
+  UniqueFd directory(::open(store_.root().c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  if (directory.valid() && ::flock(directory.get(), LOCK_EX | LOCK_NB) == 0) return directory;
+  const std::string cause = errno == EWOULDBLOCK
+                                ? "another dynamod is changing it; try again when that has finished"
+                                : std::generic_category().message(errno);
+  return fail(Error::Kind::kUnavailable, store_.root() + ": " + cause);
+}
+
+}  // namespace dynamod::cli

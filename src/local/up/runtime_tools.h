@@ -1,0 +1,71 @@
+// The real dependencies of the runtime store, and its progress on a terminal or in a pipe. Shared
+// by `dynamod runtime`, `demo` and `up`.
+#pragma once
+
+#include <memory>
+#include <string>
+
+#include "base/system/process_doors.h"
+#include "base/system/unique_fd.h"
+#include "local/demo/capacity.h"
+#include "local/runtimes/runtime_images.h"
+
+namespace dynamod::cli {
+
+[[nodiscard]] local::Hardware find_hardware(const Folders& folders);
+// With an absolute root, since pods have their own working directories.
+[[nodiscard]] local::RuntimeStore open_runtime_store(Files& files, Folders& folders,
+                                                     const Env& env);
+// `directory` need not exist yet.
+[[nodiscard]] local::DiskNeed disk_need(const std::string& directory, std::uint64_t needed_bytes);
+
+// A bar on a terminal; in a pipe, one line for each tenth.
+class ProgressPrinter final : public local::DownloadObserver {
+ public:
+  void progress(const local::Download& download, std::uint64_t done_bytes) override;
+  // Ends the line of an unfinished bar.
+  void end_line();
+
+ private:
+  bool line_is_open_ = false;
+  std::uint64_t printed_tenths_ = 0;
+};
+
+class RuntimeTools {
+ public:
+  // Both outlive the object.
+  RuntimeTools(ProcessDoors& doors, const Env& env);
+
+  ~RuntimeTools() { printer_.end_line(); }
+
+  [[nodiscard]] Folders& folders() { return *folders_; }
+
+  [[nodiscard]] local::RuntimeStore& store() { return store_; }
+
+  [[nodiscard]] local::ToolRunner& runner() { return runner_; }
+
+  void end_line() { printer_.end_line(); }
+
+  // Whether `spec` is installed with this release's pins.
+  [[nodiscard]] bool has(const local::RuntimeSpec& spec) const;
+  // What installing `spec` would still have to download; 0 if it is installed.
+  [[nodiscard]] std::uint64_t missing_bytes(const local::RuntimeSpec& spec) const;
+  // "runtime vllm (...): 5.7 GB of Python packages, into DIRECTORY"
+  [[nodiscard]] std::string download_text(const local::RuntimeSpec& spec) const;
+
+  // Both fail at once if another process is changing the store.
+  [[nodiscard]] Async<> install(local::RuntimeSpec spec);
+  [[nodiscard]] Result<bool> remove(std::string_view name);
+
+ private:
+  Result<UniqueFd> lock();
+
+  std::unique_ptr<Folders> folders_;
+  std::unique_ptr<Processes> processes_;
+  ProgressPrinter printer_;
+  std::unique_ptr<Offload> offload_;
+  local::RuntimeStore store_;
+  local::ToolRunner runner_;
+};
+
+}  // namespace dynamod::cli

@@ -1,0 +1,25 @@
+// What an API server inside this program knows of our kinds: how their objects are judged and
+// converted without a webhook.
+#pragma once
+
+#include <vector>
+
+#include "base/document/json.h"
+#include "local/apiserver/core.h"
+
+namespace dynamod::cli {
+
+// Of our kinds.
+[[nodiscard]] apiserver::Admissions served_admissions();
+// They refuse nothing, and warn of what this API server keeps and does not act on.
+[[nodiscard]] apiserver::Admissions server_warnings();
+// Both.
+[[nodiscard]] apiserver::Admissions server_admissions();
+// And with warnings for what one machine does otherwise than a cluster.
+[[nodiscard]] apiserver::Admissions machine_admissions();
+[[nodiscard]] apiserver::Completions served_completions();
+[[nodiscard]] apiserver::Conversions served_conversions();
+// Their CustomResourceDefinitions, in both versions of graphs.
+[[nodiscard]] std::vector<json::value> served_definitions();
+
+}  // namespace dynamod::cli

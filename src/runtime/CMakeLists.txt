@@ -1,9 +1,0 @@
-dynamod_layer(runtime
-  USES base http kube client
-  SOURCES
-    batch.cc controller.cc conversion_handler.cc event_recorder.cc informer_core.cc leader_election.cc leader_gate.cc object_store.cc
-    webhook_certificates.cc webhook_handler.cc webhook_server.cc work_queue.cc
-  TESTS
-    controller_test.cc conversion_handler_test.cc event_recorder_test.cc informer_test.cc leader_election_test.cc leader_gate_test.cc
-    webhook_certificates_test.cc webhook_handler_test.cc webhook_server_test.cc work_queue_test.cc
-  TEST_USES testing)

@@ -1,0 +1,62 @@
+// Writing to standard output, and cancelling work on a signal.
+#include "ui/console.h"
+
+#include <array>
+#include <cstdio>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "base/interruptible.h"
+#include "base/task_group.h"
+
+namespace dynamod::cli {
+
+namespace {
+
+Async<> interrupt_on_signal(StopSignal* signal, std::shared_ptr<Interruption> interruption) {
+  co_await signal->wait();
+  interruption->interrupt();
+  co_return Result<>();
+}
+
+Async<> run_interruptibly(ProcessDoors* doors, Async<> work) {
+  const auto interruption = std::make_shared<Interruption>();
+  TaskGroup tasks(doors->executor);
+  tasks.spawn("wait for a stop signal", interrupt_on_signal(doors->stop.get(), interruption));
+  std::optional<Result<>> result = co_await interruptible<void>(interruption, std::move(work));
+  co_await tasks.stop();
+  if (result) co_return *std::move(result);
+  co_return fail(Error::Kind::kCancelled, "interrupted");
+}
+
+}  // namespace
+
+Result<> write_output(std::string_view text) {
+  if (std::fwrite(text.data(), 1, text.size(), stdout) == text.size() && std::fflush(stdout) == 0)
+    return {};
+  return fail(Error::Kind::kUnavailable, "cannot write to standard output");
+}
+
+void print_line(std::string_view line) {
+  (void)write_output(std::string(line) + "\n");
+}
+
+std::string size_text(std::uint64_t bytes) {
+  constexpr std::array kUnits = {"B", "kB", "MB", "GB", "TB"};
+  auto value = static_cast<double>(bytes);
+  std::size_t unit = 0;
+  while (value >= 999.5 && unit + 1 < kUnits.size()) {
+    value /= 1000;
+    ++unit;
+  }
+  return unit == 0 ? fmt::format("{} B", bytes) : fmt::format("{:.1f} {}", value, kUnits[unit]);
+}
+
+Result<> run_until_signal(ProcessDoors& doors, Async<> work) {
+  return run_to_end(doors, run_interruptibly(&doors, std::move(work)));
+}
+
+}  // namespace dynamod::cli

@@ -1,0 +1,23 @@
+// Standard output and signals for commands that run to an end.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "base/system/process_doors.h"
+
+namespace dynamod::cli {
+
+// Writes and flushes. Error kUnavailable if standard output does not take it.
+[[nodiscard]] Result<> write_output(std::string_view text);
+// For progress and notes, whose loss is no reason to fail.
+void print_line(std::string_view line);
+
+// "12.3 MB"
+[[nodiscard]] std::string size_text(std::uint64_t bytes);
+
+// Runs `work` on the loop of `doors`. SIGINT or SIGTERM cancels it: error kCancelled.
+[[nodiscard]] Result<> run_until_signal(ProcessDoors& doors, Async<> work);
+
+}  // namespace dynamod::cli

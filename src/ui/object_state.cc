@@ -1,0 +1,118 @@
+// One function a kind. A status that is about an older generation says nothing yet.
+#include "ui/object_state.h"
+
+#include <algorithm>
+#include <string_view>
+
+#include <fmt/format.h>
+
+#include "base/document/json_fields.h"
+#include "kube/decode.h"
+#include "kube/pod.h"
+
+namespace dynamod::cli {
+
+namespace {
+
+constexpr std::string_view kNotSeen = "not looked at yet";
+
+const json::object& status_of(const json::object& object) {
+  return object_in(object, "status");
+}
+
+bool is_seen(const json::object& object) {
+  const std::int64_t generation = integer_in(object_in(object, "metadata"), "generation");
+  return integer_in(status_of(object), "observedGeneration") >= generation;
+}
+
+const json::object* find_condition(const json::object& object, std::string_view type) {
+  for (const json::value& condition : array_in(status_of(object), "conditions"))
+    if (const auto* found = condition.if_object(); found && text_in(*found, "type") == type)
+      return found;
+  return nullptr;
+}
+
+bool is_true(const json::object* condition) {
+  return condition && text_in(*condition, "status") == "True";
+}
+
+std::string message_of(const json::object* condition) {
+  if (!condition) return "";
+  const std::string_view message = text_in(*condition, "message");
+  return std::string(message.empty() ? text_in(*condition, "reason") : message);
+}
+
+ObjectState of_deployment(const json::object& object) {
+  if (!is_seen(object)) return {Progress::kWaiting, std::string(kNotSeen)};
+  const json::object& status = status_of(object);
+  const std::int64_t wanted = integer_in(object_in(object, "spec"), "replicas", 1);
+  const std::int64_t updated = integer_in(status, "updatedReplicas");
+  const std::int64_t available = integer_in(status, "availableReplicas");
+  const std::string text = fmt::format("{} of {} pods available", available, wanted);
+  const json::object* progressing = find_condition(object, "Progressing");
+  if (progressing && text_in(*progressing, "reason") == "ProgressDeadlineExceeded")
+    return {Progress::kFailed, text + ": " + message_of(progressing)};
+  if (updated < wanted)
+    return {Progress::kWaiting,
+            fmt::format("{} of {} pods are of the new version", updated, wanted)};
+  const bool surplus = integer_in(status, "replicas") > updated;
+  return {available >= wanted && !surplus ? Progress::kReady : Progress::kWaiting, text};
+}
+
+ObjectState of_pod(const json::object& object) {
+  std::vector<kube::Problem> problems;
+  const auto pod = kube::from_json<kube::Pod>(json::value(object), problems);
+  if (pod.status.phase == "Succeeded") return {Progress::kReady, "ended well"};
+  if (pod.status.phase == "Failed") return {Progress::kFailed, kube::unready_text(pod)};
+  if (kube::is_ready(pod)) return {};
+  return {Progress::kWaiting, kube::unready_text(pod)};
+}
+
+ObjectState of_job(const json::object& object) {
+  if (is_true(find_condition(object, "Complete"))) return {Progress::kReady, "complete"};
+  const json::object* failed = find_condition(object, "Failed");
+  if (is_true(failed)) return {Progress::kFailed, message_of(failed)};
+  return {Progress::kWaiting,
+          fmt::format("{} of {} pods ended well", integer_in(status_of(object), "succeeded"),
+                      integer_in(object_in(object, "spec"), "completions", 1))};
+}
+
+ObjectState of_model(const json::object& object) {
+  if (!is_seen(object)) return {Progress::kWaiting, std::string(kNotSeen)};
+  const json::object* stalled = find_condition(object, "Stalled");
+  if (is_true(stalled)) return {Progress::kFailed, message_of(stalled)};
+  const json::object* ready = find_condition(object, "EndpointsReady");
+  if (!is_true(ready)) return {Progress::kWaiting, message_of(ready)};
+  return {Progress::kReady,
+          fmt::format("{} of {} endpoints ready", integer_in(status_of(object), "readyEndpoints"),
+                      integer_in(status_of(object), "totalEndpoints"))};
+}
+
+ObjectState of_graph(const json::object& object) {
+  if (!is_seen(object)) return {Progress::kWaiting, std::string(kNotSeen)};
+  const std::string_view state = text_in(status_of(object), "state");
+  const std::string message = message_of(find_condition(object, "Ready"));
+  if (state == "failed") return {Progress::kFailed, message};
+  return {state == "successful" ? Progress::kReady : Progress::kWaiting, message};
+}
+
+ObjectState of_any(const json::object& object) {
+  const json::object* ready = find_condition(object, "Ready");
+  if (!ready || is_true(ready)) return {};
+  return {Progress::kWaiting, message_of(ready)};
+}
+
+}  // namespace
+
+ObjectState state_of(const json::object& object) {
+  const std::string_view kind = text_in(object, "kind");
+  if (kind == "Deployment") return of_deployment(object);
+  if (kind == "Pod") return of_pod(object);
+  if (kind == "Job") return of_job(object);
+  if (kind == "DynamoModel") return of_model(object);
+  if (kind == "DynamoGraphDeployment" || kind == "DynamoComponentDeployment")
+    return of_graph(object);
+  return of_any(object);
+}
+
+}  // namespace dynamod::cli

@@ -1,0 +1,106 @@
+// Standard output.
+#include "ui/up_view.h"
+
+#include <cstdio>
+#include <utility>
+
+#include <fmt/format.h>
+#include <sys/ioctl.h>
+#include <unistd.h>
+
+#include "ui/view_text.h"
+
+namespace dynamod::cli {
+
+namespace {
+
+constexpr std::size_t kLinesAround = 4;  // what else is on the screen
+
+ViewSize screen_size() {
+  winsize size{};
+  if (::ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) != 0 || size.ws_col == 0 || size.ws_row == 0)
+    return {};
+  return {.columns = size.ws_col,
+          .rows = size.ws_row > kLinesAround ? size.ws_row - kLinesAround : 1};
+}
+
+void print(const std::string& text) {
+  (void)std::fwrite(text.data(), 1, text.size(), stdout);
+  (void)std::fflush(stdout);
+}
+
+std::string change_text(const std::string& name, const ObjectState& state) {
+  const char* word = state.progress == Progress::kReady    ? "ready"
+                     : state.progress == Progress::kFailed ? "failed"
+                                                           : "waiting";
+  return name + ": " + word + (state.text.empty() ? "" : ", " + state.text) + "\n";
+}
+
+}  // namespace
+
+UpView::UpView(Clock& clock, const ObjectWatch& watch, std::string own_namespace)
+    : clock_(clock),
+      watch_(watch),
+      own_namespace_(std::move(own_namespace)),
+      terminal_(::isatty(STDOUT_FILENO) == 1) {}
+
+void UpView::say(const std::string& line) {
+  erase();
+  print(line + "\n");
+  if (terminal_ && !ended_) draw();
+}
+
+void UpView::update() {
+  if (terminal_) {
+    erase();
+    draw();
+  } else {
+    print_changes();
+  }
+}
+
+void UpView::keep() {
+  drawn_ = 0;
+}
+
+void UpView::continue_in_lines() {
+  if (!std::exchange(terminal_, false)) return;
+  keep();
+  for (const auto& [key, object] : watch_.objects()) told_[key] = object.state;
+}
+
+void UpView::end() {
+  keep();
+  ended_ = true;
+}
+
+void UpView::print_changes() {
+  std::string text;
+  for (const auto& [key, object] : watch_.objects()) {
+    const auto [told, first] = told_.try_emplace(key);
+    if (!first && told->second == object.state) continue;
+    told->second = object.state;
+    text += change_text(object_name(key, own_namespace_), object.state);
+  }
+  std::erase_if(told_, [&](const auto& entry) {
+    if (watch_.objects().contains(entry.first)) return false;
+    text += object_name(entry.first, own_namespace_) + ": gone\n";
+    return true;
+  });
+  if (!text.empty()) print(text);
+}
+
+void UpView::draw() {
+  const auto lines = view_lines(watch_.objects(), own_namespace_, clock_.now(), screen_size());
+  std::string text;
+  for (const std::string& line : lines) text += line + "\n";
+  drawn_ = lines.size();
+  print(text);
+}
+
+void UpView::erase() {
+  if (drawn_ > 0) print(fmt::format("\x1b[{}A\x1b[J", drawn_));
+  drawn_ = 0;
+}
+
+}  // namespace dynamod::cli

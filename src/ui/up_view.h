@@ -1,0 +1,46 @@
+// What `dynamod up` prints while it runs: on a terminal a picture that is drawn again with every
+// change, in a pipe one line a change.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <string>
+
+#include "ui/object_watch.h"
+
+namespace dynamod::cli {
+
+class UpView {
+ public:
+  // Both outlive the view.
+  UpView(Clock& clock, const ObjectWatch& watch, std::string own_namespace);
+
+  // Prints a line above the picture.
+  void say(const std::string& line);
+  // What has changed since the last time.
+  void update();
+  // The picture stays as it is; what is said from now on stands below it, and the next one after
+  // that.
+  void keep();
+  // The same, and further changes are single lines, as in a pipe.
+  void continue_in_lines();
+  // The picture stays, and there is no next one.
+  void end();
+
+  [[nodiscard]] bool terminal() const { return terminal_; }
+
+ private:
+  void print_changes();
+  void draw();
+  void erase();
+
+  Clock& clock_;
+  const ObjectWatch& watch_;
+  std::string own_namespace_;
+  bool terminal_;
+  bool ended_ = false;
+  std::size_t drawn_ = 0;                         // lines of the picture
+  std::map<ObjectWatch::Key, ObjectState> told_;  // in a pipe
+};
+
+}  // namespace dynamod::cli

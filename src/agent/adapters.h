@@ -16,8 +16,7 @@
 #include "agent/answers.h"
 #include "agent/engine/engine.h"
 #include "agent/journal_file.h"
-#include "base/log.h"
-#include "base/metrics.h"
+#include "base/context.h"
 #include "base/system/faults.h"
 
 namespace dynamod::agent {
@@ -31,11 +30,7 @@ struct AdaptersOptions {
 class Adapters {
  public:
   // All outlive the adapters.
-  struct Services {
-    Executor executor;
-    Clock& clock;
-    const Log& log;
-    Metrics& metrics;
+  struct Services : Context {
     Offload& offload;
     Faults& faults;
     adapter::Store& store;

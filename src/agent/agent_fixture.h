@@ -124,7 +124,8 @@ class AgentTest : public ::testing::Test {
                               .expected = {.engine = {.rank_max = 16}}});
     ASSERT_TRUE(store->open());
     adapters = std::make_unique<Adapters>(
-        Adapters::Services{loop.executor(), loop, log, metrics, loop, faults, *store, engine},
+        Adapters::Services{
+            {loop.executor(), loop, loop.rng(), log, metrics}, loop, faults, *store, engine},
         AdaptersOptions{"tiny", store->cache().agent_file("journal.json")});
     ASSERT_TRUE(loop.await(adapters->start()));
     server = std::make_unique<LoraServer>(loop, metrics, *adapters);

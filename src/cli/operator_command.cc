@@ -56,16 +56,13 @@ class OperatorProcess {
                                         .unload = options.unload_timeout,
                                         .list = options.list_timeout}),
         identity_(host_name() + "_" + std::to_string(doors.rng.next())),
-        election_({doors.executor, *doors.clock, doors.rng, doors.log, doors.metrics,
-                   clients_.standing(), gate_},
+        election_({doors.context(), clients_.standing(), gate_},
                   {.lease = {operator_namespace(), std::string(kLeaseName)},
                    .identity = identity_,
                    .lease_duration = options.lease_duration,
                    .renew_deadline = options.renew_deadline,
                    .retry_period = options.retry_period}),
-        servers_({doors.executor, *doors.clock, doors.log, doors.metrics, doors.rng,
-                  clients_.standing()},
-                 options, operator_namespace()),
+        servers_({doors.context(), clients_.standing()}, options, operator_namespace()),
         tasks_(doors.executor) {}
 
   Async<> run() {
@@ -116,9 +113,8 @@ class OperatorProcess {
   // From the moment the gate opens until it closes or we are told to stop.
   Task<> lead() {
     OperatorControllers controllers(
-        {doors_.executor, *doors_.clock, doors_.rng, doors_.log, doors_.metrics, *doors_.faults,
-         clients_.acting(), worker_client_, *workers_},
-        options_, identity_);
+        {doors_.context(), *doors_.faults, clients_.acting(), worker_client_, *workers_}, options_,
+        identity_);
     controllers.start();
     servers_.set_ready([&controllers] { return controllers.synced(); });
     while (gate_.open() && !doors_.stop->received()) co_await changed_.wait();

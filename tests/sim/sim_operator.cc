@@ -41,8 +41,9 @@ SimOperator::SimOperator(World world, std::string name, Elect elect)
       election_client_(living_, world.loop, api_access()),
       client_(gated_, world.loop, api_access()),
       workers_(gated_),
-      election_({world.loop.executor(), world.loop, world.loop.rng(), world.log, metrics_,
-                 election_client_, gate_},
+      election_({{world.loop.executor(), world.loop, world.loop.rng(), world.log, metrics_},
+                 election_client_,
+                 gate_},
                 {.lease = {"dynamo-system", "dynamod-operator"}, .identity = name_}),
       follower_(world.loop.executor()),
       process_(world.loop.executor()) {
@@ -83,11 +84,15 @@ Async<> SimOperator::run() {
 
 Task<> SimOperator::lead() {
   runtime::EventRecorder events(
-      {world_.loop.executor(), world_.loop, world_.loop.rng(), world_.log, metrics_, client_},
+      {{world_.loop.executor(), world_.loop, world_.loop.rng(), world_.log, metrics_}, client_},
       {.controller = "dynamod.dev/operator", .instance = name_});
-  ModelOperator models({world_.loop.executor(), world_.loop, world_.loop.rng(), world_.log,
-                        metrics_, faults_, client_, events, workers_},
-                       {});
+  ModelOperator models(
+      {{world_.loop.executor(), world_.loop, world_.loop.rng(), world_.log, metrics_},
+       faults_,
+       client_,
+       events,
+       workers_},
+      {});
   events.start();
   models.start();
   while (gate_.open() && !told_to_stop_) co_await changed_.wait();

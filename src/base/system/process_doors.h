@@ -7,6 +7,7 @@
 #include <boost/asio/io_context.hpp>
 
 #include "base/async.h"
+#include "base/context.h"
 #include "base/log.h"
 #include "base/metrics.h"
 #include "base/system/clock.h"
@@ -22,6 +23,8 @@ namespace dynamod::cli {
 // Lives as long as the process; a sub-command derives from it what it needs besides.
 struct ProcessDoors {
   explicit ProcessDoors(LogLevel level, Log::Sink sink = stderr_log_sink());
+
+  [[nodiscard]] Context context() { return {executor, *clock, rng, log, metrics}; }
 
   OpenFiles open_files;
   net::io_context loop{1};

@@ -2,7 +2,7 @@
 // reports how they are.
 #pragma once
 
-#include "base/log.h"
+#include "base/context.h"
 #include "controllers/graph/apply/applier.h"
 #include "controllers/graph/apply/past.h"
 #include "controllers/graph/status/report_graph.h"
@@ -14,9 +14,7 @@
 namespace dynamod::controllers::graph {
 
 // What the reconcilers of this layer work with; all outlive them.
-struct ReconcilerServices {
-  Clock& clock;
-  Log& log;
+struct ReconcilerServices : Context {
   client::KubeClient& client;
   runtime::EventRecorder& events;
   Caches& caches;

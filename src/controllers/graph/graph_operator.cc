@@ -12,12 +12,7 @@ namespace {
 constexpr unsigned kReconcilesAtOnce = 64;
 
 runtime::InformerServices informer_services(const GraphOperator::Services& services) {
-  return {services.executor, services.clock,   services.rng,
-          services.log,      services.metrics, services.client};
-}
-
-runtime::ControllerServices controller_services(const GraphOperator::Services& services) {
-  return {services.executor, services.clock, services.rng, services.log, services.metrics};
+  return {services.context(), services.client};
 }
 
 runtime::ControllerOptions named(std::string resource_type, std::string log_key) {
@@ -34,20 +29,18 @@ GraphOperator::GraphOperator(Services services, GraphOperatorOptions options)
     : services_(services),
       caches_(informer_services(services), options.name_space),
       applier_({services.executor, services.faults, services.client, caches_}),
-      graph_reconciler_(
-          {services.clock, services.log, services.client, services.events, caches_, applier_}),
+      graph_reconciler_({services.context(), services.client, services.events, caches_, applier_}),
       component_reconciler_(
-          {services.clock, services.log, services.client, services.events, caches_, applier_},
+          {services.context(), services.client, services.events, caches_, applier_},
           {.infrastructure = std::move(options.infrastructure),
            .ingress = std::move(options.ingress),
            .agent_image = std::move(options.agent_image)}),
       adapter_reconciler_(
-          {services.clock, services.log, services.client, services.events, caches_, applier_}),
-      graphs_(controller_services(services), graph_reconciler_,
-              named("DynamoGraphDeployment", "graph")),
-      components_(controller_services(services), component_reconciler_,
+          {services.context(), services.client, services.events, caches_, applier_}),
+      graphs_(services.context(), graph_reconciler_, named("DynamoGraphDeployment", "graph")),
+      components_(services.context(), component_reconciler_,
                   named("DynamoComponentDeployment", "component")),
-      adapters_(controller_services(services), adapter_reconciler_,
+      adapters_(services.context(), adapter_reconciler_,
                 named("DynamoGraphDeploymentScalingAdapter", "adapter")),
       managed_pods_(services.metrics),
       tasks_(services.executor) {

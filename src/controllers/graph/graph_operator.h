@@ -5,6 +5,7 @@
 
 #include <string>
 
+#include "base/context.h"
 #include "base/system/faults.h"
 #include "controllers/graph/adapter_controller.h"
 #include "controllers/graph/component_controller.h"
@@ -23,12 +24,7 @@ struct GraphOperatorOptions {
 class GraphOperator {
  public:
   // All outlive the operator.
-  struct Services {
-    Executor executor;
-    Clock& clock;
-    Rng& rng;
-    Log& log;
-    Metrics& metrics;
+  struct Services : Context {
     Faults& faults;
     client::KubeClient& client;
     runtime::EventRecorder& events;

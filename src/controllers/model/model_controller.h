@@ -8,7 +8,7 @@
 #include <set>
 #include <string>
 
-#include "base/log.h"
+#include "base/context.h"
 #include "base/system/faults.h"
 #include "controllers/model/observe.h"
 #include "controllers/model/plan.h"
@@ -30,10 +30,7 @@ struct ModelControllerOptions {
 class ModelController final : public runtime::Reconciler {
  public:
   // All outlive the controller.
-  struct Services {
-    Clock& clock;
-    Log& log;
-    Metrics& metrics;
+  struct Services : Context {
     Faults& faults;
     client::KubeClient& client;
     runtime::EventRecorder& events;

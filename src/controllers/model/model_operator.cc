@@ -23,12 +23,7 @@ constexpr Duration kContactCheckPeriod =
     std::chrono::seconds(5);  // how soon a lost or refused watch shows in status
 
 runtime::InformerServices informer_services(const ModelOperator::Services& services) {
-  return {services.executor, services.clock,   services.rng,
-          services.log,      services.metrics, services.client};
-}
-
-runtime::ControllerServices controller_services(const ModelOperator::Services& services) {
-  return {services.executor, services.clock, services.rng, services.log, services.metrics};
+  return {services.context(), services.client};
 }
 
 runtime::ControllerOptions named(std::string resource_type) {
@@ -54,25 +49,22 @@ ModelOperator::ModelOperator(Services services, ModelOperatorOptions options)
     : services_(services),
       options_(std::move(options)),
       caches_(informer_services(services), options_.name_space),
-      pool_({services.executor, services.clock, services.rng, services.log, services.metrics,
-             services.faults, services.workers},
-            options_.pool,
+      pool_({services.context(), services.faults, services.workers}, options_.pool,
             [this](const WorkerIdentity& worker, const std::vector<std::string>& names) {
               worker_changed(worker, names);
             }),
       observer_(services.clock, caches_, pool_, options_.observe),
-      model_reconciler_({services.clock, services.log, services.metrics, services.faults,
-                         services.client, services.events, caches_, observer_, pool_},
+      model_reconciler_({services.context(), services.faults, services.client, services.events,
+                         caches_, observer_, pool_},
                         options_.controller),
       service_reconciler_(services.client, caches_, services.log),
-      debt_reconciler_({services.clock, services.log, services.client, caches_, pool_,
-                        options_.observe.worker_port}),
-      gate_reconciler_(
-          {services.clock, services.log, services.client, services.events, caches_, pool_}),
-      models_(controller_services(services), model_reconciler_, named("DynamoModel")),
-      model_services_(controller_services(services), service_reconciler_, named("ModelService")),
-      debts_(controller_services(services), debt_reconciler_, named("AdapterDebt")),
-      gates_(controller_services(services), gate_reconciler_, named("AdapterGate")),
+      debt_reconciler_(
+          {services.context(), services.client, caches_, pool_, options_.observe.worker_port}),
+      gate_reconciler_({services.context(), services.client, services.events, caches_, pool_}),
+      models_(services.context(), model_reconciler_, named("DynamoModel")),
+      model_services_(services.context(), service_reconciler_, named("ModelService")),
+      debts_(services.context(), debt_reconciler_, named("AdapterDebt")),
+      gates_(services.context(), gate_reconciler_, named("AdapterGate")),
       tasks_(services.executor) {
   connect();
 }

@@ -6,6 +6,7 @@
 #include <string>
 
 #include "base/broadcast.h"
+#include "base/context.h"
 #include "base/system/faults.h"
 #include "controllers/model/gate/adapter_gate.h"
 #include "controllers/model/model_controller.h"
@@ -27,12 +28,7 @@ struct ModelOperatorOptions {
 class ModelOperator {
  public:
   // All outlive the operator.
-  struct Services {
-    Executor executor;
-    Clock& clock;
-    Rng& rng;
-    Log& log;
-    Metrics& metrics;
+  struct Services : Context {
     Faults& faults;
     client::KubeClient& client;
     runtime::EventRecorder& events;

@@ -53,17 +53,14 @@ OperatorControllers::OperatorControllers(Services services, const OperatorOption
                                          const std::string& instance)
     : clock_(services.clock),
       worker_connections_(services.worker_connections),
-      events_({services.executor, services.clock, services.rng, services.log, services.metrics,
-               services.client},
+      events_({services.context(), services.client},
               {.controller = "dynamod.dev/operator", .instance = instance}),
-      models_({services.executor, services.clock, services.rng, services.log, services.metrics,
-               services.faults, services.client, events_, services.workers},
+      models_({services.context(), services.faults, services.client, events_, services.workers},
               model_options(options)),
       tasks_(services.executor) {
   if (options.controllers == ControllerSet::kModel) return;
   graphs_ = std::make_unique<GraphOperator>(
-      GraphOperator::Services{services.executor, services.clock, services.rng, services.log,
-                              services.metrics, services.faults, services.client, events_},
+      GraphOperator::Services{services.context(), services.faults, services.client, events_},
       graph_options(options));
 }
 

@@ -5,6 +5,7 @@
 #include <memory>
 #include <string>
 
+#include "base/context.h"
 #include "base/system/faults.h"
 #include "base/task_group.h"
 #include "controllers/graph/graph_operator.h"
@@ -19,12 +20,7 @@ struct OperatorOptions;
 class OperatorControllers {
  public:
   // All outlive the controllers.
-  struct Services {
-    Executor executor;
-    Clock& clock;
-    Rng& rng;
-    Log& log;
-    Metrics& metrics;
+  struct Services : Context {
     Faults& faults;
     client::KubeClient& client;
     worker::WorkerClient& workers;

@@ -57,8 +57,7 @@ OperatorServers::OperatorServers(Services services, const OperatorOptions& optio
   webhooks_.add(std::string(kConversionPath), conversions_);
   if (options.webhook_bind_address == kNotServed) return;
   certificates_ = std::make_unique<runtime::WebhookCertificates>(
-      runtime::WebhookCertificates::Services{services.executor, services.clock, services.rng,
-                                             services.log, services.metrics, services.client},
+      runtime::WebhookCertificates::Services{services.context(), services.client},
       certificate_options(operator_namespace, options.controllers),
       [this](const http::Certificate& leaf) { return use_leaf(leaf); });
   observability_.add_ready_check("webhook", [this] { return certificates_->check(); });

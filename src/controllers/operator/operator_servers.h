@@ -6,7 +6,7 @@
 #include <memory>
 #include <string>
 
-#include "base/system/rng.h"
+#include "base/context.h"
 #include "controllers/operator/operator_settings.h"
 #include "http/server/observability.h"
 #include "http/server/server.h"
@@ -21,12 +21,7 @@ namespace dynamod::cli {
 class OperatorServers {
  public:
   // All outlive the servers. `client` does not go through the leader's gate.
-  struct Services {
-    Executor executor;
-    Clock& clock;
-    Log& log;
-    Metrics& metrics;
-    Rng& rng;
+  struct Services : Context {
     client::KubeClient& client;
   };
 

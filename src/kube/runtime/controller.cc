@@ -16,8 +16,7 @@ const std::vector<double> kDurationBuckets = {.005, .01, .025, .05, .1, .25, .5,
 
 }  // namespace
 
-Controller::Controller(ControllerServices services, Reconciler& reconciler,
-                       ControllerOptions options)
+Controller::Controller(Context services, Reconciler& reconciler, ControllerOptions options)
     : services_(services),
       reconciler_(reconciler),
       options_(std::move(options)),

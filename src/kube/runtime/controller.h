@@ -7,10 +7,7 @@
 #include <string>
 #include <string_view>
 
-#include "base/log.h"
-#include "base/metrics.h"
-#include "base/system/clock.h"
-#include "base/system/rng.h"
+#include "base/context.h"
 #include "base/task_group.h"
 #include "kube/metadata.h"
 #include "kube/runtime/work_queue.h"
@@ -32,15 +29,6 @@ class Reconciler {
   [[nodiscard]] virtual Async<Requeue> reconcile(kube::ObjectKey key) = 0;
 };
 
-// What runs a controller; all of it outlives the controller.
-struct ControllerServices {
-  Executor executor;
-  Clock& clock;
-  Rng& rng;
-  Log& log;
-  Metrics& metrics;
-};
-
 struct ControllerOptions {
   std::string resource_type = {};  // "DynamoModel": label of the metrics
   // the object's name in log lines: "model" gives model=<namespace>/<name>
@@ -55,7 +43,7 @@ struct ControllerOptions {
 // error_type).
 class Controller {
  public:
-  Controller(ControllerServices services, Reconciler& reconciler, ControllerOptions options);
+  Controller(Context services, Reconciler& reconciler, ControllerOptions options);
 
   // Where changes go; may be used before start().
   [[nodiscard]] WorkQueue& queue() { return queue_; }
@@ -81,7 +69,7 @@ class Controller {
     HistogramMetric duration;
   };
 
-  ControllerServices services_;
+  Context services_;
   Reconciler& reconciler_;
   ControllerOptions options_;
   WorkQueue queue_;

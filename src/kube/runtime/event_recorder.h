@@ -9,10 +9,7 @@
 #include <memory>
 #include <string>
 
-#include "base/log.h"
-#include "base/metrics.h"
-#include "base/system/clock.h"
-#include "base/system/rng.h"
+#include "base/context.h"
 #include "base/task_group.h"
 #include "kube/client/kube_client.h"
 #include "kube/event.h"
@@ -44,12 +41,7 @@ struct EventRecorderOptions {
 class EventRecorder {
  public:
   // All outlive the recorder. `client` goes through the leader's gate.
-  struct Services {
-    Executor executor;
-    Clock& clock;
-    Rng& rng;
-    Log& log;
-    Metrics& metrics;
+  struct Services : Context {
     client::KubeClient& client;
   };
 

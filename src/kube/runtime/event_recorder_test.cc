@@ -42,7 +42,7 @@ class EventRecorderTest : public RuntimeTest {
   static constexpr std::size_t kSeriesMax = 50;
 
   EventRecorder recorder{
-      {loop.executor(), loop, loop.rng(), log, metrics, peer.client},
+      {{loop.executor(), loop, loop.rng(), log, metrics}, peer.client},
       {.controller = "dynamod.dev/operator", .instance = "pod-1", .series_max = kSeriesMax}};
 };
 

@@ -9,10 +9,7 @@
 #include <vector>
 
 #include "base/broadcast.h"
-#include "base/log.h"
-#include "base/metrics.h"
-#include "base/system/clock.h"
-#include "base/system/rng.h"
+#include "base/context.h"
 #include "base/task_group.h"
 #include "base/text/text_pool.h"
 #include "kube/client/kube_client.h"
@@ -23,12 +20,7 @@
 namespace dynamod::runtime {
 
 // All outlive the informer.
-struct InformerServices {
-  Executor executor;
-  Clock& clock;
-  Rng& rng;
-  Log& log;
-  Metrics& metrics;
+struct InformerServices : Context {
   client::KubeClient& client;
 };
 

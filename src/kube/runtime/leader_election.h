@@ -6,10 +6,7 @@
 #include <optional>
 #include <string>
 
-#include "base/log.h"
-#include "base/metrics.h"
-#include "base/system/clock.h"
-#include "base/system/rng.h"
+#include "base/context.h"
 #include "base/task_group.h"
 #include "kube/client/kube_client.h"
 #include "kube/lease.h"
@@ -33,12 +30,7 @@ struct LeaderElectionOptions {
 class LeaderElection {
  public:
   // What it works with; all outlive the election. `client` must not go through the gate.
-  struct Services {
-    Executor executor;
-    Clock& clock;
-    Rng& rng;
-    Log& log;
-    Metrics& metrics;
+  struct Services : Context {
     client::KubeClient& client;
     LeaderGate& gate;
   };

@@ -13,7 +13,7 @@ struct Replica {
   Replica(testing::SimLoop& loop, testing::SimNet& net, Log& log, const std::string& identity)
       : peer(loop, net, identity),
         gate(loop),
-        election({loop.executor(), loop, loop.rng(), log, metrics, peer.client, gate},
+        election({{loop.executor(), loop, loop.rng(), log, metrics}, peer.client, gate},
                  {.lease = {"ns", "operator"}, .identity = identity}) {}
 
   Metrics metrics;

@@ -86,7 +86,7 @@ class RuntimeTest : public ::testing::Test {
   }
 
   [[nodiscard]] InformerServices informer_services() {
-    return {loop.executor(), loop, loop.rng(), log, metrics, peer.client};
+    return {{loop.executor(), loop, loop.rng(), log, metrics}, peer.client};
   }
 
   [[nodiscard]] std::size_t lines_with(std::string_view text) const {

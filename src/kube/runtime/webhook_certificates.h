@@ -8,11 +8,8 @@
 #include <string>
 #include <vector>
 
-#include "base/log.h"
-#include "base/metrics.h"
+#include "base/context.h"
 #include "base/notifier.h"
-#include "base/system/clock.h"
-#include "base/system/rng.h"
 #include "base/task_group.h"
 #include "http/certificate.h"
 #include "kube/client/kube_client.h"
@@ -43,12 +40,7 @@ class WebhookCertificates {
  public:
   // All outlive the object. `client` does not go through the leader's gate: every replica serves
   // webhooks, and all of them write the same.
-  struct Services {
-    Executor executor;
-    Clock& clock;
-    Rng& rng;
-    Log& log;
-    Metrics& metrics;
+  struct Services : Context {
     client::KubeClient& client;
   };
 

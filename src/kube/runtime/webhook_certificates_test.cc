@@ -13,7 +13,7 @@ using ::testing::HasSubstr;
 struct Replica {
   Replica(testing::SimLoop& loop, testing::SimNet& net, Log& log, const std::string& name)
       : peer(loop, net, name),
-        certificates({loop.executor(), loop, loop.rng(), log, metrics, peer.client},
+        certificates({{loop.executor(), loop, loop.rng(), log, metrics}, peer.client},
                      {.secret = {"ns", "webhook-ca"},
                       .names = {"hook." + std::string(63, 'n') + ".svc", "hook.ns.svc",
                                 "hook.ns.svc.cluster.local"},

@@ -60,7 +60,7 @@ class WebhookServerTest : public ::testing::Test {
   client::KubeClient client{net, loop.clock(), scripted_access()};
   WebhookHandler handler{loop.clock(), log, metrics};
   std::string address;
-  WebhookServer server{{loop.executor(), loop.clock(), rng, log, metrics, client},
+  WebhookServer server{{{loop.executor(), loop.clock(), rng, log, metrics}, client},
                        handler,
                        {.certificates = {.secret = {"ns", "webhook-ca"},
                                          .names = {"hook.ns.svc"},

@@ -98,7 +98,7 @@ class ClusterTest : public apiserver::ApiServerTest {
   }
 
   [[nodiscard]] runtime::InformerServices services(client::KubeClient& client) {
-    return {loop_.executor(), loop_, loop_.rng(), log_, metrics_, client};
+    return {{loop_.executor(), loop_, loop_.rng(), log_, metrics_}, client};
   }
 
   void start_controllers() {

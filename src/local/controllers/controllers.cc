@@ -10,10 +10,6 @@ namespace {
 
 constexpr Duration kLastEvents = std::chrono::seconds(1);  // for the last events, all together
 
-runtime::ControllerServices loop_services(const runtime::InformerServices& services) {
-  return {services.executor, services.clock, services.rng, services.log, services.metrics};
-}
-
 runtime::ControllerOptions named(std::string resource_type, std::string log_key) {
   runtime::ControllerOptions options;
   options.resource_type = std::move(resource_type);
@@ -22,8 +18,7 @@ runtime::ControllerOptions named(std::string resource_type, std::string log_key)
 }
 
 runtime::EventRecorder::Services event_services(const runtime::InformerServices& services) {
-  return {services.executor, services.clock,   services.rng,
-          services.log,      services.metrics, services.client};
+  return {services.context(), services.client};
 }
 
 runtime::EventRecorderOptions core_events(std::string controller, std::string instance) {
@@ -74,17 +69,16 @@ Controllers::Controllers(runtime::InformerServices services, ControllersOptions 
       nodes_(services.clock, services.client, caches_),
       namespaces_(services.clock, services.client, caches_, collector_),
       basics_(services.client, caches_, std::move(options.authority_pem)),
-      deployment_loop_(loop_services(services), deployments_, named("Deployment", "deployment")),
-      replica_set_loop_(loop_services(services), replica_sets_, named("ReplicaSet", "replicaset")),
-      stateful_set_loop_(loop_services(services), stateful_sets_,
-                         named("StatefulSet", "statefulset")),
-      daemon_set_loop_(loop_services(services), daemon_sets_, named("DaemonSet", "daemonset")),
-      job_loop_(loop_services(services), jobs_, named("Job", "job")),
-      slice_loop_(loop_services(services), slices_, named("EndpointSlice", "service")),
-      scheduler_loop_(loop_services(services), scheduler_, named("Scheduler", "pod")),
-      node_loop_(loop_services(services), nodes_, named("Node", "node")),
-      namespace_loop_(loop_services(services), namespaces_, named("Namespace", "namespace")),
-      basics_loop_(loop_services(services), basics_, named("ServiceAccount", "namespace")),
+      deployment_loop_(services.context(), deployments_, named("Deployment", "deployment")),
+      replica_set_loop_(services.context(), replica_sets_, named("ReplicaSet", "replicaset")),
+      stateful_set_loop_(services.context(), stateful_sets_, named("StatefulSet", "statefulset")),
+      daemon_set_loop_(services.context(), daemon_sets_, named("DaemonSet", "daemonset")),
+      job_loop_(services.context(), jobs_, named("Job", "job")),
+      slice_loop_(services.context(), slices_, named("EndpointSlice", "service")),
+      scheduler_loop_(services.context(), scheduler_, named("Scheduler", "pod")),
+      node_loop_(services.context(), nodes_, named("Node", "node")),
+      namespace_loop_(services.context(), namespaces_, named("Namespace", "namespace")),
+      basics_loop_(services.context(), basics_, named("ServiceAccount", "namespace")),
       holders_({{ReplicaSet::kType.kind, &replica_set_loop_},
                 {StatefulSet::kType.kind, &stateful_set_loop_},
                 {DaemonSet::kType.kind, &daemon_set_loop_},

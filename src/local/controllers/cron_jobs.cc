@@ -32,11 +32,8 @@ CronJobs::CronJobs(runtime::InformerServices services, Caches& caches, std::stri
     : services_(services),
       caches_(caches),
       cron_jobs_(services, {}),
-      events_({services.executor, services.clock, services.rng, services.log, services.metrics,
-               services.client},
-              event_options(std::move(instance))),
-      loop_({services.executor, services.clock, services.rng, services.log, services.metrics},
-            *this, loop_options()),
+      events_({services.context(), services.client}, event_options(std::move(instance))),
+      loop_(services.context(), *this, loop_options()),
       tasks_(services.executor) {
   cron_jobs_.on_change([this](const CronJobPtr& before, const CronJobPtr& now) {
     loop_.queue().add((now ? now : before)->metadata.key());

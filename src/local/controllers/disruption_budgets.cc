@@ -24,8 +24,7 @@ DisruptionBudgets::DisruptionBudgets(runtime::InformerServices services, Caches&
     : services_(services),
       caches_(caches),
       budgets_(services, {}),
-      loop_({services.executor, services.clock, services.rng, services.log, services.metrics},
-            *this, loop_options()),
+      loop_(services.context(), *this, loop_options()),
       tasks_(services.executor) {
   budgets_.on_change([this](const BudgetPtr& before, const BudgetPtr& now) {
     loop_.queue().add((now ? now : before)->metadata.key());

@@ -38,10 +38,6 @@ runtime::ErasedEntry decode(const json::value& document, std::vector<kube::Probl
   return {metadata, metadata.get()};
 }
 
-runtime::ControllerServices controller_services(const runtime::InformerServices& services) {
-  return {services.executor, services.clock, services.rng, services.log, services.metrics};
-}
-
 bool is_definition(const ServedResource& resource) {
   return resource.plural == "customresourcedefinitions";
 }
@@ -51,7 +47,7 @@ bool is_definition(const ServedResource& resource) {
 GarbageCollector::GarbageCollector(runtime::InformerServices services, OnNamespaceChange on_gone)
     : services_(services),
       on_gone_(std::move(on_gone)),
-      controller_(controller_services(services), *this,
+      controller_(services.context(), *this,
                   {.resource_type = "GarbageCollector", .log_key = "uid"}),
       tasks_(services.executor) {}
 

@@ -13,8 +13,7 @@ namespace dynamod::node {
 namespace {
 
 runtime::InformerServices informer_services(NodeServices& services) {
-  return {services.executor, services.clock,   services.rng,
-          services.log,      services.metrics, services.client};
+  return {services.context(), services.client};
 }
 
 }  // namespace

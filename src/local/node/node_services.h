@@ -5,12 +5,10 @@
 #include <string>
 #include <vector>
 
-#include "base/log.h"
-#include "base/metrics.h"
+#include "base/context.h"
 #include "base/system/files.h"
 #include "base/system/folders.h"
 #include "base/system/offload.h"
-#include "base/system/rng.h"
 #include "http/client/dialer.h"
 #include "http/transport.h"
 #include "kube/client/kube_client.h"
@@ -24,12 +22,7 @@ class EventRecorder;
 namespace dynamod::node {
 
 // All outlive the node.
-struct NodeServices {
-  Executor executor;
-  Clock& clock;
-  Rng& rng;
-  Log& log;
-  Metrics& metrics;
+struct NodeServices : Context {
   client::KubeClient& client;
   runtime::EventRecorder& events;
   PodRuntime& runtime;

@@ -56,15 +56,22 @@ class NodeTest : public apiserver::ApiServerTest {
 
   void begin_node() {
     events_ = std::make_unique<runtime::EventRecorder>(
-        runtime::EventRecorder::Services{loop_.executor(), loop_, loop_.rng(), log_, metrics_,
+        runtime::EventRecorder::Services{{loop_.executor(), loop_, loop_.rng(), log_, metrics_},
                                          client_},
         runtime::EventRecorderOptions{.controller = "dynamod.dev/node", .instance = "here"});
     events_->start();
     NodeOptions options{.name = "here", .folder = folder_, .cpus = 4, .gpus = 4};
-    node_ = std::make_unique<Node>(
-        NodeServices{loop_.executor(), loop_, loop_.rng(), log_, metrics_, client_, *events_,
-                     runtime_, *files_, *folders_, loop_, net_, dialer_},
-        std::move(options));
+    node_ =
+        std::make_unique<Node>(NodeServices{{loop_.executor(), loop_, loop_.rng(), log_, metrics_},
+                                            client_,
+                                            *events_,
+                                            runtime_,
+                                            *files_,
+                                            *folders_,
+                                            loop_,
+                                            net_,
+                                            dialer_},
+                               std::move(options));
     node_->start();
     loop_.run_for(std::chrono::seconds(1));
   }

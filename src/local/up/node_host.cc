@@ -134,14 +134,12 @@ Async<> NodeHost::start(NodeFlags flags, ApiPlace api) {
         {{"error", options.mounts.problem}});
   }
   events_ = std::make_unique<runtime::EventRecorder>(
-      runtime::EventRecorder::Services{doors_.executor, *doors_.clock, doors_.rng, doors_.log,
-                                       doors_.metrics, client_},
+      runtime::EventRecorder::Services{doors_.context(), client_},
       runtime::EventRecorderOptions{.controller = "dynamod.dev/node", .instance = options.name});
   events_->start();
   node_ = std::make_unique<node::Node>(
-      node::NodeServices{doors_.executor, *doors_.clock, doors_.rng, doors_.log, doors_.metrics,
-                         client_, *events_, runtime_, *doors_.files, *folders_, offload_, *probes_,
-                         *dialer_},
+      node::NodeServices{doors_.context(), client_, *events_, runtime_, *doors_.files, *folders_,
+                         offload_, *probes_, *dialer_},
       std::move(options));
   node_->start();
   co_return Result<>{};

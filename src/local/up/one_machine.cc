@@ -51,8 +51,7 @@ Async<> OneMachine::start() {
   client_ = std::make_unique<client::KubeClient>(*transport_, *doors_.clock, access);
   CO_CHECK(co_await install());
 
-  const runtime::InformerServices services{doors_.executor, *doors_.clock,  doors_.rng,
-                                           doors_.log,      doors_.metrics, *client_};
+  const runtime::InformerServices services{doors_.context(), *client_};
   controllers_ = std::make_unique<controllers::builtin::Controllers>(
       services, controllers::builtin::ControllersOptions{
                     .authority_pem = access.certificate_authority_pem, .instance = "dynamod"});
@@ -113,8 +112,7 @@ void OneMachine::make_operator() {
                                       .unload = operator_options_.unload_timeout,
                                       .list = operator_options_.list_timeout});
   operator_ = std::make_unique<OperatorControllers>(
-      OperatorControllers::Services{doors_.executor, *doors_.clock, doors_.rng, doors_.log,
-                                    doors_.metrics, doors_.faults, *client_, *worker_client_,
+      OperatorControllers::Services{doors_.context(), doors_.faults, *client_, *worker_client_,
                                     *workers_},
       operator_options_, "dynamod");
 }

@@ -73,8 +73,7 @@ class UpProcess {
     if (guide_ != nullptr) CO_CHECK(guide_->start(doors_));
     CO_CHECK(co_await machine_.start());
     CO_CHECK(write_running_file(*doors_.files, running_file(options_.data_dir)));
-    const runtime::InformerServices services{doors_.executor, *doors_.clock,  doors_.rng,
-                                             doors_.log,      doors_.metrics, machine_.client()};
+    const runtime::InformerServices services{doors_.context(), machine_.client()};
     watch_ = std::make_unique<ObjectWatch>(services, [this] { changed_.notify_all(); });
     view_ = std::make_unique<UpView>(*doors_.clock, *watch_, own_namespace_);
     watch_->start();

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "base/context.h"
 #include "controllers/model/caches.h"
 #include "controllers/model/workers/worker_pool.h"
 #include "kube/client/kube_client.h"
@@ -48,9 +49,7 @@ struct GatePlan {
 class GateReconciler final : public runtime::Reconciler {
  public:
   // All outlive the reconciler.
-  struct Services {
-    Clock& clock;
-    Log& log;
+  struct Services : Context {
     client::KubeClient& client;
     runtime::EventRecorder& events;
     const Caches& caches;

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "base/log.h"
+#include "base/context.h"
 #include "controllers/model/caches.h"
 #include "controllers/model/workers/members.h"
 #include "controllers/model/workers/worker_pool.h"
@@ -35,9 +35,7 @@ using WantedDebts = std::map<std::string, std::string>;
 class DebtReconciler final : public runtime::Reconciler {
  public:
   // All outlive the reconciler.
-  struct Services {
-    Clock& clock;
-    Log& log;
+  struct Services : Context {
     client::KubeClient& client;
     const Caches& caches;
     WorkerPool& pool;

@@ -11,12 +11,9 @@
 #include <vector>
 
 #include "base/broadcast.h"
-#include "base/log.h"
-#include "base/metrics.h"
+#include "base/context.h"
 #include "base/notifier.h"
-#include "base/system/clock.h"
 #include "base/system/faults.h"
-#include "base/system/rng.h"
 #include "base/task_group.h"
 #include "controllers/model/workers/worker_queue.h"
 #include "protocol/worker/worker_client.h"
@@ -42,12 +39,7 @@ struct WorkerPoolOptions {
 class WorkerPool {
  public:
   // All outlive the pool.
-  struct Services {
-    Executor executor;
-    Clock& clock;
-    Rng& rng;
-    Log& log;
-    Metrics& metrics;
+  struct Services : Context {
     Faults& faults;
     worker::WorkerClient& client;
   };

@@ -47,7 +47,7 @@ class WorkerPoolTest : public ::testing::Test {
   Metrics metrics_;
   Faults faults_;
   worker::WorkerClient client_{net_};
-  WorkerPool pool_{{loop_.executor(), loop_, loop_.rng(), log_, metrics_, faults_, client_},
+  WorkerPool pool_{{{loop_.executor(), loop_, loop_.rng(), log_, metrics_}, faults_, client_},
                    four_places(),
                    [](const WorkerIdentity&, const std::vector<std::string>&) {}};
 

@@ -9,6 +9,7 @@
 #include "base/document/json.h"
 #include "base/system/files.h"
 #include "install/version.h"
+#include "protocol/engines/engine_traits.h"
 #include "ui/console.h"
 
 namespace dynamod::cli {
@@ -27,7 +28,7 @@ void add_inject_flags(CLI::App& command, InjectFlags& flags) {
   add("--container", flags.options.container,
       "the engine's container; default: found by its command or image");
   add("--engine", flags.options.engine, "the engine, if neither command nor image names it")
-      ->check(CLI::IsMember({"vllm", "sglang"}));
+      ->check(CLI::IsMember(engines::standalone_engine_names()));
 }
 
 Result<> run_inject(const InjectFlags& flags) {

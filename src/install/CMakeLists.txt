@@ -1,5 +1,5 @@
 dynamod_layer(install
-  USES base controllers/graph kinds kube kube/client protocol/lora
+  USES base controllers/graph kinds kube kube/client protocol/engines protocol/lora
   SOURCES inject.cc inventory.cc manifests.cc manifests_rbac.cc uninstall.cc version.cc
   TESTS inject_test.cc manifests_test.cc uninstall_test.cc
   TEST_USES http testing)

@@ -12,6 +12,7 @@
 #include "controllers/graph/render/agent_sidecar.h"
 #include "controllers/graph/render/pod_parts.h"
 #include "kinds/graph/pod_template.h"
+#include "protocol/engines/engine_traits.h"
 #include "protocol/lora/worker_text.h"
 
 namespace dynamod::install {
@@ -19,8 +20,6 @@ namespace dynamod::install {
 namespace {
 
 namespace graph = controllers::graph;
-
-constexpr std::int64_t kAgentPort = 9090;
 
 std::string_view name_of(const json::value& container) {
   return text_in(graph::fields_of(container), "name");
@@ -47,12 +46,13 @@ Result<> check_port_is_free(const json::array& containers) {
     if (name_of(container) == kinds::kAgentContainer) continue;
     for (const json::value& port : array_in(graph::fields_of(container), "ports")) {
       const json::object& fields = graph::fields_of(port);
-      if (integer_in(fields, "containerPort") != kAgentPort && text_in(fields, "name") != "system")
+      if (integer_in(fields, "containerPort") != engines::kSystemPort &&
+          text_in(fields, "name") != "system")
         continue;
       return fail(Error::Kind::kInvalid,
                   fmt::format("container {} has port {} or a port named system, which the agent "
                               "needs: give it another",
-                              lora::worker_text(name_of(container)), kAgentPort));
+                              lora::worker_text(name_of(container)), engines::kSystemPort));
     }
   }
   return {};

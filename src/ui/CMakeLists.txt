@@ -1,5 +1,5 @@
 dynamod_layer(ui
-  USES adapter base http kinds kube kube/client kube/runtime protocol/lora
+  USES adapter base http kinds kube kube/client kube/runtime protocol/engines protocol/lora
   SOURCES
     ask.cc chat_stream.cc check_report.cc console.cc model_routes.cc object_state.cc object_watch.cc table_text.cc
     tables.cc terminal_text.cc up_view.cc view_text.cc

@@ -9,15 +9,14 @@
 #include <fmt/format.h>
 
 #include "kinds/names.h"
+#include "protocol/engines/engine_traits.h"
 
 namespace dynamod::ui {
 
 namespace {
 
-constexpr std::uint16_t kHttpPort = 8000;  // of Dynamo's frontend and of vLLM
-constexpr std::uint16_t kSglangPort = 30000;
-constexpr std::uint16_t kAgentPort = 9090;  // where the mock engine answers
-constexpr std::size_t kPeersMax = 8;        // each attempt costs a connection to the API server
+constexpr std::uint16_t kFrontendPort = 8000;
+constexpr std::size_t kPeersMax = 8;  // each attempt costs a connection to the API server
 
 bool serves(const kube::Pod& pod) {
   return kube::is_ready(pod) && !kube::terminating(pod);
@@ -32,7 +31,7 @@ std::uint16_t frontend_port(const kube::Pod& pod) {
     const auto port = std::ranges::find(container.ports, "http", &kube::ContainerPort::name);
     if (port != container.ports.end()) return static_cast<std::uint16_t>(port->container_port);
   }
-  return kHttpPort;
+  return kFrontendPort;
 }
 
 // Of "--flag value" and "--flag=value"; "" if it is absent.
@@ -50,15 +49,13 @@ std::optional<std::uint16_t> plain_engine_port(const kube::Pod& pod) {
     std::vector<std::string> words = container.command;
     words.insert(words.end(), container.args.begin(), container.args.end());
     if (std::ranges::find(words, "agent") == words.end()) continue;
-    const std::string engine = flag_value(words, "--engine");
-    if (engine == "mock") return kAgentPort;
-    if (engine != "vllm" && engine != "sglang") continue;
+    const auto* engine = engines::find_engine(flag_value(words, "--engine"));
+    if (engine == nullptr || engine->kind == engines::EngineKind::kDynamo) continue;
     if (const auto url = parse_url(flag_value(words, "--engine-url"))) return url->port;
     const std::string text = flag_value(words, "--engine-port");
     std::uint16_t port = 0;
     std::from_chars(text.data(), text.data() + text.size(), port);
-    if (port != 0) return port;
-    return engine == "vllm" ? kHttpPort : kSglangPort;
+    return port != 0 ? port : engine->port;
   }
   return std::nullopt;
 }

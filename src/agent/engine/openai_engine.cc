@@ -30,7 +30,7 @@ Async<> OpenAiEngine::load(std::string name, std::string folder) {
 Async<> OpenAiEngine::add(std::string name, std::string folder) {
   json::object body{{"lora_name", name}, {"lora_path", folder}};
   CO_TRY(const EngineAnswer answer,
-         co_await http_.post(routes_.load, std::move(body), limits_.load));
+         co_await http_.post(traits_.routes.load, std::move(body), limits_.load));
   if (answer.status == 200) co_return Result<>();
   co_return std::unexpected(refusal(answer));
 }
@@ -38,8 +38,9 @@ Async<> OpenAiEngine::add(std::string name, std::string folder) {
 Async<> OpenAiEngine::unload(std::string name) {
   json::object body{{"lora_name", name}};
   CO_TRY(const EngineAnswer answer,
-         co_await http_.post(routes_.unload, std::move(body), limits_.unload));
-  if (answer.status == 200 || error_text(answer).contains(routes_.absent)) co_return Result<>();
+         co_await http_.post(traits_.routes.unload, std::move(body), limits_.unload));
+  if (answer.status == 200 || error_text(answer).contains(traits_.routes.absent_text))
+    co_return Result<>();
   co_return std::unexpected(refusal(answer));
 }
 
@@ -56,7 +57,7 @@ Async<NextToken> OpenAiEngine::next_token(std::string adapter) {
   CO_TRY(const EngineAnswer listed, co_await http_.get(kModelsPath, limits_.look));
   CO_TRY(const ServedModels models, read_models(listed.body));
   json::object request = next_token_request(models.base);
-  if (!adapter.empty()) choose_adapter(request, adapter);
+  if (!adapter.empty()) request[traits_.adapter_field] = adapter;
   CO_TRY(NextToken next, co_await http_.next_token(std::move(request), limits_.answer));
   co_return next;
 }

@@ -3,18 +3,16 @@
 #pragma once
 
 #include "agent/engine/engine_http.h"
+#include "protocol/engines/engine_traits.h"
 
 namespace dynamod::engine {
 
-// The engine's own words.
-struct AdapterRoutes {
-  const char* load;
-  const char* unload;
-  const char* absent;  // in its refusal to unload what it does not have
-};
-
 class OpenAiEngine : public Engine {
  public:
+  [[nodiscard]] std::string_view kind() const override { return traits_.name; }
+
+  [[nodiscard]] Duration lingers() const override { return traits_.reads_after_unload; }
+
   [[nodiscard]] Async<> load(std::string name, std::string folder) override;
   [[nodiscard]] Async<> unload(std::string name) override;
   [[nodiscard]] Async<std::vector<HeldAdapter>> list() override;
@@ -23,18 +21,16 @@ class OpenAiEngine : public Engine {
   [[nodiscard]] Task<EngineHealth> health() override;
 
  protected:
-  OpenAiEngine(http::Transport& transport, Url engine, const AdapterRoutes& routes,
+  OpenAiEngine(http::Transport& transport, Url engine, engines::EngineKind kind,
                EngineLimits limits)
-      : http_(transport, std::move(engine)), routes_(routes), limits_(limits) {}
+      : http_(transport, std::move(engine)), traits_(engines::traits_of(kind)), limits_(limits) {}
 
   // Refused when it has an adapter of this name.
   [[nodiscard]] virtual Async<> add(std::string name, std::string folder);
   [[nodiscard]] virtual Error refusal(const EngineAnswer& answer) const;
-  // Asks for `adapter` in a request for completions of the base model.
-  virtual void choose_adapter(json::object& request, const std::string& adapter) const = 0;
 
   EngineHttp http_;
-  AdapterRoutes routes_;
+  const engines::EngineTraits& traits_;
   EngineLimits limits_;
 };
 

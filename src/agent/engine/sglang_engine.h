@@ -20,11 +20,8 @@ struct SglangPaths {
 class SglangEngine final : public OpenAiEngine {
  public:
   SglangEngine(http::Transport& transport, Url engine, SglangPaths paths, EngineLimits limits = {})
-      : OpenAiEngine(transport, std::move(engine),
-                     {"/load_lora_adapter", "/unload_lora_adapter", "does not exist"}, limits),
+      : OpenAiEngine(transport, std::move(engine), engines::EngineKind::kSglang, limits),
         paths_(std::move(paths)) {}
-
-  [[nodiscard]] std::string_view kind() const override { return "sglang"; }
 
   [[nodiscard]] Async<> load(std::string name, std::string folder) override;
   [[nodiscard]] Async<> unload(std::string name) override;
@@ -32,11 +29,6 @@ class SglangEngine final : public OpenAiEngine {
 
  private:
   [[nodiscard]] Async<> add(std::string name, std::string folder) override;
-
-  // It answers for the base model whatever name it is asked by.
-  void choose_adapter(json::object& request, const std::string& adapter) const override {
-    request["lora_path"] = adapter;
-  }
 
   [[nodiscard]] std::string links_of(const std::string& name) const;
   Result<> link(const std::string& name, const std::string& digest);

@@ -26,7 +26,7 @@ Task<EngineHealth> VllmEngine::health() {
   if (health.state != EngineState::kReady) lora_ = EngineState::kStarting;
   if (health.state != EngineState::kReady || lora_ == EngineState::kReady) co_return health;
   json::object nothing{{"lora_name", ""}, {"lora_path", ""}};  // refused wherever the route exists
-  const auto probe = co_await http_.post(routes_.load, std::move(nothing), limits_.look);
+  const auto probe = co_await http_.post(traits_.routes.load, std::move(nothing), limits_.look);
   if (!probe) co_return EngineHealth{EngineState::kStarting, probe.error().message};
   const bool missing = probe->status == 404 || probe->status == 405;
   lora_ = missing ? EngineState::kNoLora : EngineState::kReady;

@@ -22,6 +22,7 @@
 #include "cli/adapters/adapter_world.h"
 #include "http/server/listener.h"
 #include "http/server/server.h"
+#include "protocol/engines/engine_traits.h"
 
 namespace dynamod::cli {
 
@@ -61,7 +62,7 @@ std::string agent_name(const AgentFlags& flags) {
 // engine.
 std::string default_engine_url(const AgentFlags& flags) {
   const std::string host = flags.host.starts_with("127.") ? flags.host : "127.0.0.1";
-  const int usual = flags.engine == "vllm" ? 8000 : flags.engine == "sglang" ? 30000 : 9091;
+  const int usual = engines::find_engine(flags.engine)->port;
   return fmt::format("http://{}:{}", host, flags.engine_port == 0 ? usual : flags.engine_port);
 }
 
@@ -74,12 +75,14 @@ engine::SglangPaths sglang_paths(const AgentFlags& flags, const AgentDoors& door
 // `doors` outlive the engine.
 Result<std::unique_ptr<engine::Engine>> make_engine(const AgentFlags& flags, AgentDoors& doors) {
   http::Transport& direct = *doors.direct;
-  if (flags.engine == "mock") return std::make_unique<engine::MockEngine>();
+  using engines::EngineKind;
+  const EngineKind kind = engines::find_engine(flags.engine)->kind;
+  if (kind == EngineKind::kMock) return std::make_unique<engine::MockEngine>();
   const std::string url = flags.engine_url.empty() ? default_engine_url(flags) : flags.engine_url;
   auto parsed = parse_url(url);
   if (!parsed) return std::unexpected(std::move(parsed).error().within("--engine-url"));
-  if (flags.engine == "vllm") return std::make_unique<engine::VllmEngine>(direct, *parsed);
-  if (flags.engine == "sglang") {
+  if (kind == EngineKind::kVllm) return std::make_unique<engine::VllmEngine>(direct, *parsed);
+  if (kind == EngineKind::kSglang) {
     return std::make_unique<engine::SglangEngine>(direct, *parsed, sglang_paths(flags, doors));
   }
   if (flags.frontend_url.empty()) return std::make_unique<engine::DynamoEngine>(direct, *parsed);

@@ -5,6 +5,7 @@
 #include <cmath>
 
 #include "cli/flags.h"
+#include "protocol/engines/engine_traits.h"
 
 namespace dynamod::cli {
 
@@ -41,7 +42,7 @@ void add_cache_flags(CLI::App& command, CacheFlags& flags) {
 void add_agent_flags(CLI::App& command, AgentFlags& flags) {
   add_flag(command, "engine", flags.engine, "what serves the model: vllm, sglang, dynamo or mock")
       ->required()
-      ->check(CLI::IsMember({"vllm", "sglang", "dynamo", "mock"}));
+      ->check(CLI::IsMember(engines::engine_names()));
   add_flag(command, "engine-url", flags.engine_url,
            "where it listens; empty: at --engine-port of this machine");
   add_flag(command, "engine-port", flags.engine_port,

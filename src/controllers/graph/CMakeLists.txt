@@ -1,5 +1,5 @@
 dynamod_layer(controllers/graph
-  USES base kinds kube kube/client kube/runtime protocol/lora
+  USES base kinds kube kube/client kube/runtime protocol/engines protocol/lora
   SOURCES
     adapter_controller.cc caches.cc component_controller.cc graph_controller.cc graph_operator.cc names.cc
     apply/applier.cc apply/children.cc apply/documents.cc apply/past.cc apply/pod_upkeep.cc apply/restart.cc

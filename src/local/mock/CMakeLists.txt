@@ -1,5 +1,5 @@
 dynamod_layer(local/mock
-  USES agent base http kinds kube kube/client
+  USES agent base http kinds kube kube/client protocol/engines
   SOURCES mock_frontend.cc
   TESTS mock_frontend_test.cc
   TEST_USES testing)

@@ -11,12 +11,11 @@
 #include "base/document/json_fields.h"
 #include "kinds/names.h"
 #include "kube/pod.h"
+#include "protocol/engines/engine_traits.h"
 
 namespace dynamod::local {
 
 namespace {
-
-constexpr std::uint16_t kWorkerPort = 9090;
 
 http::SendOptions worker_limits() {
   return {.deadline = std::chrono::seconds(10)};
@@ -50,7 +49,7 @@ Async<std::vector<Url>> MockFrontend::find_workers() {
   std::vector<Url> workers;
   for (const kube::Pod& pod : pods) {
     if (kube::is_ready(pod) && !kube::terminating(pod))
-      workers.push_back({"http", pod.status.pod_ip, kWorkerPort, "/"});
+      workers.push_back({"http", pod.status.pod_ip, engines::kSystemPort, "/"});
   }
   if (!workers.empty()) {
     const auto first = static_cast<std::ptrdiff_t>(next_worker_++ % workers.size());

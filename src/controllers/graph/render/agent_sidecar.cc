@@ -11,6 +11,7 @@
 #include "controllers/graph/render/env.h"
 #include "controllers/graph/render/pod_parts.h"
 #include "kinds/graph/pod_template.h"
+#include "protocol/engines/engine_traits.h"
 
 namespace dynamod::controllers::graph {
 
@@ -18,33 +19,25 @@ namespace {
 
 constexpr std::string_view kCacheVolume = "dynamod-adapters";
 constexpr std::string_view kCachePath = "/dynamod/adapters";
-constexpr std::string_view kRuntimeLoading = "VLLM_ALLOW_RUNTIME_LORA_UPDATING";
-constexpr std::int64_t kSystemPort = 9090;
 
-constexpr std::string_view kVllm = "vllm";
-constexpr std::string_view kSglang = "sglang";
-constexpr std::string_view kDynamo = "dynamo";
-
-constexpr std::int64_t kVllmPort = 8000;
-constexpr std::int64_t kSglangPort = 30000;
+using engines::EngineKind;
+using engines::EngineTraits;
 
 // By the program: "vllm serve", "python3 -m sglang.launch_server", "python3 -m dynamo.vllm"; else
-// by the image's name, whose own program runs; else what the user says. "" for anything else.
-std::string_view program_of(const json::object& main, std::string_view framework) {
+// by the image's name, whose own program runs; else what the user says. Null for anything else.
+const EngineTraits* program_of(const json::object& main, std::string_view framework) {
   for (const std::string& word : words_of(main)) {
     if (word.starts_with("--")) break;
     const std::string program = word.substr(word.rfind('/') + 1);
-    const std::string_view package = std::string_view(program).substr(0, program.find('.'));
-    for (const std::string_view known : {kVllm, kSglang, kDynamo})
-      if (package == known) return known;
+    const EngineTraits* engine = engines::find_engine(program.substr(0, program.find('.')));
+    if (engine != nullptr && engine->kind != EngineKind::kMock) return engine;
   }
   const std::string_view image = text_in(main, "image");
   const std::string_view repository = image.substr(image.rfind('/') + 1);
-  for (const std::string_view known : {kVllm, kSglang})
-    if (repository.contains(known)) return known;
-  for (const std::string_view known : {kVllm, kSglang})
-    if (framework == known) return known;
-  return "";
+  for (const EngineTraits& engine : engines::all_engines())
+    if (engine.is_standalone && repository.contains(engine.name)) return &engine;
+  const EngineTraits* named = engines::find_engine(framework);
+  return named != nullptr && named->is_standalone ? named : nullptr;
 }
 
 // "--port 8001" and "--port=8001"; "" when it is absent or no number.
@@ -63,14 +56,15 @@ bool speaks_of(const std::vector<std::string>& words, std::string_view flag) {
       words, [&](const std::string& word) { return word.substr(0, word.find('=')) == flag; });
 }
 
-std::vector<EngineFlag> missing_flags(const json::object& main, std::string_view engine) {
+std::vector<engines::Flag> missing_flags(const json::object& main, const EngineTraits& engine) {
   const std::vector<std::string> words = words_of(main);
-  std::vector<EngineFlag> missing;
+  std::vector<engines::Flag> missing;
   // By itself it listens where neither probes nor clients come.
-  if (engine == kSglang && !speaks_of(words, "--host")) missing.push_back({"--host", "0.0.0.0"});
+  if (engine.listens_on_loopback && !speaks_of(words, "--host"))
+    missing.push_back({"--host", "0.0.0.0"});
   // Refused; or SGLang learns all of it from the adapters that it starts with.
   if (speaks_of(words, "--no-enable-lora") || speaks_of(words, "--lora-paths")) return missing;
-  for (const EngineFlag& flag : lora_flags(engine))
+  for (const engines::Flag& flag : engine.lora_flags)
     if (!speaks_of(words, flag.name)) missing.push_back(flag);
   return missing;
 }
@@ -82,10 +76,10 @@ bool runs_shell(const json::object& main) {
 }
 
 // "" when it has them.
-std::string add_flags(json::object& main, std::string_view engine) {
+std::string add_flags(json::object& main, const EngineTraits& engine) {
   std::string text;
-  const std::vector<EngineFlag> missing = missing_flags(main, engine);
-  for (const EngineFlag& flag : missing) {
+  const std::vector<engines::Flag> missing = missing_flags(main, engine);
+  for (const engines::Flag& flag : missing) {
     text += fmt::format(" {}{}{}", flag.name, flag.value.empty() ? "" : " ", flag.value);
     if (runs_shell(main)) continue;
     json::array& args = make_array(main, "args");
@@ -112,9 +106,9 @@ bool mount_cache(json::object& container, std::string_view path) {
 }
 
 json::array agent_args(const kinds::Component& component, const json::object& main,
-                       std::string_view engine) {
+                       const EngineTraits& engine) {
   const std::vector<std::string> words = words_of(main);
-  json::array args{"agent", fmt::format("--engine={}", engine)};
+  json::array args{"agent", fmt::format("--engine={}", engine.name)};
   if (const std::string port = number_after(words, "--port"); !port.empty())
     args.emplace_back(fmt::format("--engine-port={}", port));
   if (component.model_ref)
@@ -168,12 +162,12 @@ json::object agent_resources(const json::object& main) {
 }  // namespace
 
 bool runs_plain_engine(const json::object& container) {
-  const std::string_view engine = program_of(container, "");
-  return engine == kVllm || engine == kSglang;
+  const EngineTraits* engine = program_of(container, "");
+  return engine != nullptr && engine->is_standalone;
 }
 
 bool runs_dynamo(const json::object& container) {
-  return program_of(container, "") == kDynamo;
+  return program_of(container, "") == &engines::traits_of(EngineKind::kDynamo);
 }
 
 bool has_agent(const kinds::Component& component) {
@@ -190,39 +184,41 @@ std::optional<std::int64_t> engine_port(const kinds::ComponentDeploymentSpec& co
   std::int64_t number = 0;
   std::from_chars(port.data(), port.data() + port.size(), number);
   if (number > 0 && number <= 65535) return number;
-  return program_of(main, component.backend_framework) == kSglang ? kSglangPort : kVllmPort;
+  const EngineTraits* engine = program_of(main, component.backend_framework);
+  const bool is_driven = engine != nullptr && engine->is_standalone;
+  return (is_driven ? *engine : engines::traits_of(EngineKind::kVllm)).port;
 }
 
 std::vector<Addition> complete_engine(kinds::Component& component, std::string_view framework) {
-  const std::string_view engine =
-      program_of(kinds::main_container(component.pod_template), framework);
-  if (engine.empty() || engine == kDynamo) return {};
+  const EngineTraits* engine = program_of(kinds::main_container(component.pod_template), framework);
+  if (engine == nullptr || !engine->is_standalone) return {};
   json::array& volumes = make_array(make_template_spec(component.pod_template), "volumes");
   if (named(volumes, kCacheVolume) == nullptr)
     volumes.push_back(json::object{{"name", kCacheVolume}, {"emptyDir", json::object{}}});
   json::object& main = make_main_container(component.pod_template);
   const bool is_new = mount_cache(main, kCachePath);
-  if (engine == kVllm && !has_env(array_in(main, "env"), kRuntimeLoading))
-    make_array(main, "env").push_back(json::object{{"name", kRuntimeLoading}, {"value", "True"}});
-  const std::string flags = add_flags(main, engine);
+  const std::string_view variable = engine->lora_variable;
+  if (!variable.empty() && !has_env(array_in(main, "env"), variable))
+    make_array(main, "env").push_back(json::object{{"name", variable}, {"value", "True"}});
+  const std::string flags = add_flags(main, *engine);
   if (!is_new) return {};
   return {
       {"AgentInjected",
        fmt::format("{} has the annotation {}: inject: the container {} loads adapters into {}{}",
-                   component.name, kAgent, kAgentContainer, engine, flags)}};
+                   component.name, kAgent, kAgentContainer, engine->name, flags)}};
 }
 
 Result<> add_agent(json::object& pod_spec, const kinds::ComponentDeploymentSpec& component,
                    const std::string& image) {
   const json::object& main = kinds::main_container(component.pod_template);
-  const std::string_view engine = program_of(main, component.backend_framework);
-  if (engine == kDynamo)
+  const EngineTraits* engine = program_of(main, component.backend_framework);
+  if (engine != nullptr && !engine->is_standalone)
     return fail(
         Error::Kind::kInvalid,
         fmt::format("component {}: it runs Dynamo's own worker, which takes adapters without "
                     "an agent: set its annotation {} to \"false\"",
                     component.name, kAgent));
-  if (engine.empty())
+  if (engine == nullptr)
     return fail(Error::Kind::kInvalid,
                 fmt::format("component {}: the annotation {}: inject needs vLLM or SGLang, and "
                             "neither its command nor its image names one: set backendFramework to "
@@ -236,10 +232,10 @@ Result<> add_agent(json::object& pod_spec, const kinds::ComponentDeploymentSpec&
     place = containers.insert(containers.end(), json::object{{"name", kAgentContainer}});
   json::object& agent = place->get_object();
   agent.emplace("image", image);
-  agent.emplace("args", agent_args(component, main, engine));
-  agent.emplace("ports",
-                json::array{json::object{
-                    {"containerPort", kSystemPort}, {"name", "system"}, {"protocol", "TCP"}}});
+  agent.emplace("args", agent_args(component, main, *engine));
+  agent.emplace("ports", json::array{json::object{{"containerPort", engines::kSystemPort},
+                                                  {"name", "system"},
+                                                  {"protocol", "TCP"}}});
   agent.emplace("livenessProbe", agent_probe("/metrics"));
   agent.emplace("readinessProbe", agent_probe("/health"));
   agent.emplace("terminationMessagePolicy", "FallbackToLogsOnError");

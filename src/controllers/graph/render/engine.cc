@@ -11,6 +11,7 @@
 #include "controllers/graph/render/env.h"
 #include "controllers/graph/render/pod_parts.h"
 #include "kinds/graph/pod_template.h"
+#include "protocol/engines/engine_traits.h"
 
 namespace dynamod::controllers::graph {
 
@@ -19,12 +20,6 @@ namespace {
 constexpr std::array<std::string_view, 3> kEngines = {"vllm", "sglang", "trtllm"};
 constexpr std::string_view kModulePrefix = "dynamo.";
 constexpr std::string_view kLoraEnabled = "DYN_LORA_ENABLED";
-
-// The rank is vLLM's own default, written so that the agent knows it too. SGLang refuses to start
-// with LoRA and no adapter unless it is told ranks and modules.
-constexpr EngineFlag kVllmFlags[] = {{"--enable-lora", ""}, {"--max-lora-rank", "16"}};
-constexpr EngineFlag kSglangFlags[] = {
-    {"--enable-lora", ""}, {"--max-lora-rank", "16"}, {"--lora-target-modules", "all"}};
 
 // "dynamo.vllm" and "dynamo.vllm.omni" run vllm.
 std::string_view engine_of_module(std::string_view module) {
@@ -53,7 +48,7 @@ void append(json::object& container, std::string_view list, json::value value) {
 }
 
 // Gives them as they are written.
-std::string add_flags(json::object& container, std::span<const EngineFlag> flags) {
+std::string add_flags(json::object& container, std::span<const engines::Flag> flags) {
   std::string text;
   for (const auto& [name, value] : flags) {
     for (const std::string_view word : {name, value}) {
@@ -72,12 +67,6 @@ bool enable_in_env(json::object& container) {
 }
 
 }  // namespace
-
-std::span<const EngineFlag> lora_flags(std::string_view engine) {
-  if (engine == "vllm") return kVllmFlags;
-  if (engine == "sglang") return kSglangFlags;
-  return {};
-}
 
 std::vector<std::string> words_of(const json::object& container) {
   std::vector<std::string> words;
@@ -129,9 +118,9 @@ std::vector<Addition> complete_worker(kinds::Component& component, std::string_v
   }
   if (!takes_adapters(component)) return additions;
   std::string added = enable_in_env(main) ? "DYN_LORA_ENABLED=true" : "";
-  const std::string_view engine = engine_in_command(component);
-  std::span<const EngineFlag> flags = lora_flags(engine);
-  if (engine == "vllm") flags = flags.first(1);  // its defaults serve
+  std::span<const engines::Flag> flags;
+  if (const auto* engine = engines::find_engine(engine_in_command(component)))
+    flags = engine->lora_flags.first(engine->dynamo_flag_count);
   if (!flags.empty() && !mentions_lora(main) && arguments_reach_engine(main)) {
     added += added.empty() ? "" : " and ";
     added += add_flags(main, flags);

@@ -2,7 +2,6 @@
 // asked for (a command, LoRA), added before anything is rendered.
 #pragma once
 
-#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -17,14 +16,6 @@ namespace dynamod::controllers::graph {
 
 // Command and arguments, a shell's text taken apart at its spaces.
 [[nodiscard]] std::vector<std::string> words_of(const json::object& container);
-
-struct EngineFlag {
-  std::string_view name = {};
-  std::string_view value = {};  // "" for a switch
-};
-
-// What makes "vllm" or "sglang" take adapters while it runs; first the switch itself.
-[[nodiscard]] std::span<const EngineFlag> lora_flags(std::string_view engine);
 
 // Something that was added to what the user wrote; becomes a Normal event.
 struct Addition {

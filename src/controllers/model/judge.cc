@@ -79,19 +79,21 @@ std::string progress_text(const worker::AdapterReport& told) {
 Verdict judge_running(const AdapterView& adapter, Loaded loaded) {
   Verdict verdict;
   verdict.loaded = loaded;
-  const AdapterTask task = adapter.running->task;
+  const Operation::Kind task = adapter.running->kind;
   // An unload that waits behind a load: the word stays Loading, which is what tells the next
   // process of it.
-  switch (task == AdapterTask::kUnload && adapter.loading ? AdapterTask::kLoad : task) {
-    case AdapterTask::kLoad:
+  switch (task == Operation::Kind::kUnload && adapter.load == PendingLoad::in_flight()
+              ? Operation::Kind::kLoad
+              : task) {
+    case Operation::Kind::kLoad:
       verdict.reason = EndpointReason::kLoading;
       verdict.message = kLoadingText;
       break;
-    case AdapterTask::kReload:
+    case Operation::Kind::kReload:
       verdict.reason = EndpointReason::kReloading;
       verdict.message = "the worker is unloading the previous source and loading the new one";
       break;
-    case AdapterTask::kUnload:
+    case Operation::Kind::kUnload:
       verdict.reason = EndpointReason::kUnloading;
       verdict.message = "the worker is unloading an adapter of this name";
       break;
@@ -122,7 +124,7 @@ Verdict judge_listed(Loaded loaded, const EndpointView& endpoint, const AdapterV
                           : "the adapter is loaded, the pod is not ready: " + endpoint.pod_message;
     return verdict;
   }
-  verdict.step = Step::kReload;
+  verdict.step = Operation::Kind::kReload;
   verdict.reason = EndpointReason::kReloading;
   verdict.message = "waits for its turn to load the new source; another one is still served";
   if (adapter.failed) {
@@ -169,21 +171,21 @@ Verdict judge_endpoint(const Wanted& wanted, const EndpointView& endpoint,
   const AdapterView& adapter = endpoint.adapter(wanted.name);
   const Loaded loaded = what_is_loaded(wanted, endpoint, model);
   // An unload that waits for the requests that use the adapter is no failure of the new source.
-  const bool failed_now = adapter.failed && adapter.failed->source == wanted.applied.source &&
-                          adapter.failed->failure.reason != EndpointReason::kUnreachable &&
-                          !adapter.unload_may_run;
+  const bool failed_now =
+      adapter.failed && adapter.failed->operation.source == wanted.applied.source &&
+      adapter.failed->failure.reason != EndpointReason::kUnreachable && !adapter.unload_may_run;
   Verdict verdict;
   if (adapter.running) {
     verdict = judge_running(adapter, loaded);
   } else if (loaded != Loaded::kNo) {
     verdict = judge_listed(loaded, endpoint, adapter, model);
-  } else if (adapter.failed && adapter.failed->source == wanted.applied.source) {
+  } else if (adapter.failed && adapter.failed->operation.source == wanted.applied.source) {
     verdict = unready(adapter.failed->failure.reason, adapter.failed->failure.message);
-    verdict.step = Step::kLoad;
+    verdict.step = Operation::Kind::kLoad;
     verdict.not_before = adapter.failed->retry_at;
   } else {
     verdict = unready(EndpointReason::kLoading, kLoadingText);
-    verdict.step = Step::kLoad;
+    verdict.step = Operation::Kind::kLoad;
   }
   if (failed_now && loaded != Loaded::kWanted) verdict.failure = adapter.failed->failure;
   return verdict;

@@ -23,15 +23,13 @@ enum class Loaded : std::uint8_t {
   kOther,   // listed, of another source or of one that nobody knows
 };
 
-enum class Step : std::uint8_t { kNone, kLoad, kReload };
-
 struct Verdict {
   bool ready = false;
   bool covered = false;  // CoveredByPeer
   lora::EndpointReason reason = lora::EndpointReason::kLoading;
   std::string message;
   Loaded loaded = Loaded::kNo;
-  Step step = Step::kNone;  // what to do at `not_before`
+  std::optional<Operation::Kind> step;  // what to do at `not_before`
   std::optional<SteadyTime> not_before;
   // How the last task for the wanted source failed here, by the worker's own word. It stays while
   // the next try runs, of which `reason` tells.

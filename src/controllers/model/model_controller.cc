@@ -92,10 +92,9 @@ void ModelController::submit(const DynamoModel& model, const ModelPlan& plan) {
   const bool probe = wants_proof(model);
   const Text wanted_by = model.metadata.key().text();
   TextPool& texts = services_.client.texts();  // the orders of one model are alike on all workers
-  for (const WorkerAction& action : plan.actions) {
-    services_.pool.submit(action.pod_uid,
-                          {action.task, texts.get(action.name), texts.get(action.uri),
-                           texts.get(action.source), wanted_by, probe});
+  for (const Operation& action : plan.actions) {
+    services_.pool.submit({action.pod_uid, action.kind, texts.get(action.name),
+                           texts.get(action.uri), texts.get(action.source), wanted_by, probe});
   }
 }
 

@@ -119,7 +119,8 @@ EndpointView Observer::observe_member(const ModelWorld& world, const Member& mem
   view.pod_uid = member.identity.pod_uid;
   view.container_id = member.container_id;
   view.address = member.address;
-  view.counts = member.counts;
+  view.is_endpoint = member.is_endpoint;
+  view.should_hold = member.is_endpoint;
   view.pod_ready = member.ready;
   view.callable = member.identity.callable;
   view.terminating = member.terminating;
@@ -127,9 +128,8 @@ EndpointView Observer::observe_member(const ModelWorld& world, const Member& mem
   view.prefill_group = member.prefill_group;
   pool_.show(view.pod_uid, view, names);
   for (const std::string& name : names) {
-    const bool is_unseen = view.adapter(name).unseen_until.has_value();
-    if (is_unseen && may_have_sent_load(world, name, view))
-      view.adapters[name].expect_unseen_load();
+    const bool is_unseen = view.adapter(name).load.state() == PendingLoad::State::kUnobserved;
+    if (is_unseen && may_have_sent_load(world, name, view)) view.adapters[name].load.assume_sent();
   }
   for (const std::string& owed : member.debts) {
     if (owed == names.front()) {

@@ -91,7 +91,7 @@ void plan_roll(const ModelWorld& world, ModelPlan& plan, std::vector<std::size_t
   for (std::size_t i = 0; i < world.endpoints.size(); ++i) {
     const EndpointView& endpoint = world.endpoints[i];
     const Verdict& verdict = plan.verdicts[i];
-    if (!endpoint.counts || !endpoint.callable || endpoint.contact) continue;
+    if (!endpoint.should_hold || !endpoint.callable || endpoint.contact) continue;
     ++roll.total;
     if (verdict.loaded == Loaded::kWanted) ++roll.updated;
     if (verdict.failure && !roll.paused) {
@@ -101,10 +101,10 @@ void plan_roll(const ModelWorld& world, ModelPlan& plan, std::vector<std::size_t
     }
     const AdapterView& adapter = endpoint.adapter(world.model->spec.model_name);
     const auto& running = adapter.running;
-    const bool reloads = running && running->task == AdapterTask::kReload;
+    const bool reloads = running && running->kind == Operation::Kind::kReload;
     if (reloads || (!running && adapter.unload_may_run)) ++in_progress;
-    const bool loads_now = verdict.step == Step::kLoad && !verdict.not_before;
-    const bool loads = loads_now || (running && running->task == AdapterTask::kLoad);
+    const bool loads_now = verdict.step == Operation::Kind::kLoad && !verdict.not_before;
+    const bool loads = loads_now || (running && running->kind == Operation::Kind::kLoad);
     if (!loads) continue;
     const Duration left = loading_since(world, endpoint, now.wall) + kFirstLoadLimit - now.wall;
     if (left <= Duration::zero()) continue;
@@ -120,13 +120,13 @@ void plan_roll(const ModelWorld& world, ModelPlan& plan, std::vector<std::size_t
     if (!is_retry && (roll.paused || others_first || in_progress >= budget)) continue;
     if (!is_begun) ++in_progress;
     const std::string& uri = world.model->spec.source->uri;
-    plan.actions.push_back({endpoint.pod_uid, AdapterTask::kReload, world.model->spec.model_name,
-                            uri, source_hash(uri)});
+    plan.actions.push_back({endpoint.pod_uid, Operation::Kind::kReload,
+                            world.model->spec.model_name, uri, source_hash(uri)});
   }
   plan.roll = std::move(roll);
 }
 
-// The wanted adapter on every endpoint that counts.
+// The wanted adapter on every endpoint that should hold it.
 void plan_loads(const ModelWorld& world, const Wanted& wanted, ModelPlan& plan, PlanTime now) {
   std::vector<std::size_t> to_reload;
   bool reloading = false;
@@ -134,17 +134,17 @@ void plan_loads(const ModelWorld& world, const Wanted& wanted, ModelPlan& plan, 
     const EndpointView& endpoint = world.endpoints[i];
     const Verdict& verdict = plan.verdicts[i];
     const auto& running = endpoint.adapter(wanted.name).running;
-    if (running && running->task == AdapterTask::kReload) reloading = true;
-    if (!endpoint.counts || verdict.step == Step::kNone) continue;
+    if (running && running->kind == Operation::Kind::kReload) reloading = true;
+    if (!endpoint.should_hold || !verdict.step) continue;
     if (verdict.not_before > now.steady) wake_at(plan, verdict.not_before);
     // With `from` in the annotation the next process trusts nothing anyway.
     const bool has_witness = wanted.applied.from || admits_load(world.model->status, endpoint);
     if (!has_witness) plan.awaits_witness = true;
     if (!has_witness) continue;
-    if (verdict.step == Step::kReload) to_reload.push_back(i);
-    if (verdict.step != Step::kLoad || verdict.not_before > now.steady) continue;
+    if (verdict.step == Operation::Kind::kReload) to_reload.push_back(i);
+    if (verdict.step != Operation::Kind::kLoad || verdict.not_before > now.steady) continue;
     plan.actions.push_back(
-        {endpoint.pod_uid, AdapterTask::kLoad, wanted.name, wanted.uri, wanted.applied.source});
+        {endpoint.pod_uid, Operation::Kind::kLoad, wanted.name, wanted.uri, wanted.applied.source});
   }
   const bool is_edited = wanted.applied.from && !wanted.applied.from->empty();
   if (!to_reload.empty() || reloading || is_edited)
@@ -211,10 +211,10 @@ Verdict judge_unloading(const std::vector<std::string>& names, const EndpointVie
     if (endpoint.contact) {
       verdict.reason = endpoint.contact->reason;
       verdict.message = endpoint.contact->message;
-    } else if (adapter.failed && adapter.failed->task == AdapterTask::kUnload) {
+    } else if (adapter.failed && adapter.failed->operation.kind == Operation::Kind::kUnload) {
       verdict.reason = adapter.failed->failure.reason;
       verdict.message = adapter.failed->failure.message;
-    } else if (adapter.loading || (adapter.load_may_run_until && !adapter.listed)) {
+    } else if (adapter.load.may_run() && (!adapter.load.deadline() || !adapter.listed)) {
       // The word stays Loading: it is what tells the next process of this operator about the load.
       verdict.reason = EndpointReason::kLoading;
       verdict.message = "a load that was sent may still be running there";

@@ -21,17 +21,6 @@ struct PlanTime {
   WallTime wall{};
 };
 
-// One piece of work for a worker's queue.
-struct WorkerAction {
-  Text pod_uid;
-  AdapterTask task = AdapterTask::kLoad;
-  std::string name;
-  std::string uri;     // "" for an unload
-  std::string source;  // source_hash(uri)
-
-  friend bool operator==(const WorkerAction&, const WorkerAction&) = default;
-};
-
 enum class FinalizerChange : std::uint8_t { kKeep, kAdd, kRemove };
 
 // What a living pod still owes when its model goes: kept on the pod until it is paid.
@@ -55,7 +44,7 @@ struct ModelPlan {
   // any call is made.
   std::optional<Applied> write_applied;
   FinalizerChange finalizer = FinalizerChange::kKeep;
-  std::vector<WorkerAction> actions;
+  std::vector<Operation> actions;
   std::vector<Debt> debts;  // written before the finalizer is removed
   // Some load waits until the status that comes of this plan is stored: it is the witness for the
   // next process (witness.h). Then the next look sends it.

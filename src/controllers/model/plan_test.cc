@@ -60,7 +60,7 @@ TEST(PlanModel, AsksNothingOfAWorkerThatDoesNotAnswer) {
 
 TEST(PlanModel, SendsOneLoadWhileNothingChanges) {
   const auto model = lora("x");
-  const auto busy = worker("w-0").runs(AdapterTask::kLoad, "x", "s3://b/x");
+  const auto busy = worker("w-0").runs(Operation::Kind::kLoad, "x", "s3://b/x");
   const auto plan = plan_model(world_of(model, applied_for(model), {busy}), kPlanTime);
   EXPECT_THAT(plan.actions, IsEmpty());
   EXPECT_EQ(plan.verdicts[0].reason, EndpointReason::kLoading);
@@ -68,17 +68,18 @@ TEST(PlanModel, SendsOneLoadWhileNothingChanges) {
 
 TEST(PlanModel, ShowsTheProgressThatOurAgentTells) {
   const auto model = lora("x");
-  const auto fetching = worker("w-0").runs(AdapterTask::kLoad, "x", "s3://b/x").with([](auto& w) {
-    w.adapters["x"].told = worker::AdapterReport{.name = "x",
-                                                 .uri = "",
-                                                 .revision = "",
-                                                 .digest = "",
-                                                 .state = worker::AdapterState::kFetching,
-                                                 .bytes_done = 3,
-                                                 .bytes_total = 8,
-                                                 .bytes_per_second = 1'230'000'000,
-                                                 .message = ""};
-  });
+  const auto fetching =
+      worker("w-0").runs(Operation::Kind::kLoad, "x", "s3://b/x").with([](auto& w) {
+        w.adapters["x"].told = worker::AdapterReport{.name = "x",
+                                                     .uri = "",
+                                                     .revision = "",
+                                                     .digest = "",
+                                                     .state = worker::AdapterState::kFetching,
+                                                     .bytes_done = 3,
+                                                     .bytes_total = 8,
+                                                     .bytes_per_second = 1'230'000'000,
+                                                     .message = ""};
+      });
   const auto plan = plan_model(world_of(model, applied_for(model), {fetching}), kPlanTime);
   EXPECT_EQ(plan.verdicts[0].message, "Loading 37 % 1.2 GB/s");
 }
@@ -107,7 +108,7 @@ TEST(PlanModel, SaysWhatIsKnownOfAnEffect) {
 TEST(PlanModel, RetriesAFailedLoadWhenItsTimeHasCome) {
   const auto model = lora("x");
   const auto world = world_of(model, applied_for(model),
-                              {worker("w-0").failed(AdapterTask::kLoad, "x", "s3://b/x",
+                              {worker("w-0").failed(Operation::Kind::kLoad, "x", "s3://b/x",
                                                     EndpointReason::kLoadFailed, 20s)});
   auto plan = plan_model(world, kPlanTime);
   EXPECT_THAT(plan.actions, IsEmpty());
@@ -120,16 +121,16 @@ TEST(PlanModel, RetriesAFailedLoadWhenItsTimeHasCome) {
 
 TEST(PlanModel, ForgetsAFailureOfAnotherSource) {
   const auto model = lora("x").from(kNew).generation(2);
-  const auto plan = plan_model(
-      world_of(model, applied_for(model),
-               {worker("w-0").failed(AdapterTask::kLoad, "x", kOld, EndpointReason::kLoadFailed)}),
-      kPlanTime);
+  const auto plan = plan_model(world_of(model, applied_for(model),
+                                        {worker("w-0").failed(Operation::Kind::kLoad, "x", kOld,
+                                                              EndpointReason::kLoadFailed)}),
+                               kPlanTime);
   EXPECT_THAT(plan.actions, ElementsAre(load("w-0", "x", kNew)));
 }
 
 TEST(PlanModel, LoadsNothingOnPodsThatDoNotCount) {
   const auto model = lora("x");
-  const auto leaving = worker("w-0").with([](auto& w) { w.counts = false; });
+  const auto leaving = worker("w-0").with([](auto& w) { w.is_endpoint = w.should_hold = false; });
   const auto plan = plan_model(world_of(model, applied_for(model), {leaving}), kPlanTime);
   EXPECT_THAT(plan.actions, IsEmpty());
 }
@@ -247,7 +248,7 @@ TEST(PlanModel, ARollNeedsNoOtherWitnessThanItsAnnotation) {
 
 TEST(PlanModel, ARenameRemembersThatALoadOfTheOldNameMayEndLater) {
   const auto model = lora("new").generation(2);
-  const auto loading = worker("w-0").runs(AdapterTask::kLoad, "old", "s3://b/x");
+  const auto loading = worker("w-0").runs(Operation::Kind::kLoad, "old", "s3://b/x");
   auto plan = plan_model(world_of(model, applied_for(lora("old")), {loading}), kPlanTime);
   EXPECT_THAT(plan.write_applied->names, ElementsAre("new", "old"));
   EXPECT_THAT(plan.write_applied->unsure, ElementsAre("old"));
@@ -281,7 +282,7 @@ TEST(PlanModel, RollsAQuarterOfTheEndpointsAtATime) {
               ElementsAre(reload("w-0", "x", kNew), reload("w-1", "x", kNew)));
 
   workers[0] = worker("w-0").lists("x", kNew);
-  workers[1].runs(AdapterTask::kReload, "x", kNew);
+  workers[1].runs(Operation::Kind::kReload, "x", kNew);
   EXPECT_THAT(plan_model(rolling_world(workers), kPlanTime).actions,
               ElementsAre(reload("w-2", "x", kNew)));
 }
@@ -295,7 +296,7 @@ TEST(PlanModel, RollsEndpointsThatServeNothingFirstAndOutsideTheBudget) {
 // Its worker may hang in the load, and it serves nothing anyway.
 TEST(PlanModel, ARollWaitsFiveMinutesForALoad) {
   const auto model = lora("x").from(kNew).generation(2).seen("w-0", "Loading");
-  const auto loading = worker("w-0").runs(AdapterTask::kLoad, "x", kOld);
+  const auto loading = worker("w-0").runs(Operation::Kind::kLoad, "x", kOld);
   const auto world =
       world_of(model, applied_for(model, kOld), {loading, worker("w-1").lists("x", kOld)});
   auto plan = plan_model(world, {kNow + 1min, kWall + 1min});
@@ -307,7 +308,7 @@ TEST(PlanModel, ARollWaitsFiveMinutesForALoad) {
 
 TEST(PlanModel, ARollPausesOnAFailureOfItsOwnSource) {
   const auto world = rolling_world(
-      {worker("w-0").failed(AdapterTask::kReload, "x", kNew, EndpointReason::kRankTooHigh),
+      {worker("w-0").failed(Operation::Kind::kReload, "x", kNew, EndpointReason::kRankTooHigh),
        worker("w-1").lists("x", kOld), worker("w-2").lists("x", kOld)});
   const auto plan = plan_model(world, kPlanTime);
   EXPECT_THAT(plan.actions, IsEmpty());
@@ -318,7 +319,7 @@ TEST(PlanModel, ARollPausesOnAFailureOfItsOwnSource) {
 TEST(PlanModel, ANewSourceReplacesAPausedRoll) {
   const auto model = lora("x").from("s3://b/third").generation(3);
   const auto failed =
-      worker("w-0").failed(AdapterTask::kReload, "x", kNew, EndpointReason::kRankTooHigh);
+      worker("w-0").failed(Operation::Kind::kReload, "x", kNew, EndpointReason::kRankTooHigh);
   const auto plan = plan_model(world_of(model, applied_for(lora("x").from(kNew), kOld),
                                         {failed, worker("w-1").lists("x", kOld)}),
                                kPlanTime);
@@ -332,7 +333,7 @@ TEST(PlanModel, AnUnansweredUnloadHoldsItsShareOfARollWithoutPausingIt) {
   for (int i = 0; i < 8; ++i) workers.push_back(worker("w-" + std::to_string(i)).lists("x", kOld));
   workers[0] = worker("w-0")
                    .lists("x")
-                   .failed(AdapterTask::kReload, "x", kNew, EndpointReason::kTimeout, 20s)
+                   .failed(Operation::Kind::kReload, "x", kNew, EndpointReason::kTimeout, 20s)
                    .with([](auto& w) { w.adapters["x"].unload_may_run = true; });
   const auto plan = plan_model(rolling_world(workers), kPlanTime);
   EXPECT_THAT(plan.actions, ElementsAre(reload("w-1", "x", kNew)));
@@ -345,7 +346,7 @@ TEST(PlanModel, AnUnansweredUnloadHoldsItsShareOfARollWithoutPausingIt) {
 }
 
 TEST(PlanModel, AReloadThatDidNotReachTheWorkerWaitsForItsRetry) {
-  const auto refused = worker("w-0").lists("x", kOld).failed(AdapterTask::kReload, "x", kNew,
+  const auto refused = worker("w-0").lists("x", kOld).failed(Operation::Kind::kReload, "x", kNew,
                                                              EndpointReason::kUnreachable, 1s);
   const auto plan = plan_model(rolling_world({refused}), kPlanTime);
   EXPECT_THAT(plan.actions, IsEmpty());
@@ -405,11 +406,11 @@ TEST(PlanModel, ARenameToATwinLoadsWhereTheOldNameIsGone) {
   Applied applied = applied_for(model);
   applied.names = {"My/X", "my_x"};
   const auto plan = plan_model(
-      world_of(
-          model, applied,
-          {worker("w-0").lists("my_x"), worker("w-1").runs(AdapterTask::kUnload, "my_x"),
-           worker("w-2").with([](auto& w) { w.adapters["my_x"].load_may_run_until = kNow + 1h; }),
-           worker("w-3")}),
+      world_of(model, applied,
+               {worker("w-0").lists("my_x"), worker("w-1").runs(Operation::Kind::kUnload, "my_x"),
+                worker("w-2").with(
+                    [](auto& w) { w.adapters["my_x"].load = PendingLoad::unanswered(kNow + 1h); }),
+                worker("w-3")}),
       kPlanTime);
   EXPECT_THAT(plan.actions,
               UnorderedElementsAre(unload("w-0", "my_x"), load("w-3", "My/X", "s3://b/x")));
@@ -499,7 +500,7 @@ TEST(PlanModel, ADeletedModelWithoutWorkersGoesAtOnce) {
 
 TEST(PlanModel, AnAbsentAdapterIsNotGoneWhileALoadMayStillRun) {
   const auto plan = plan_model(deleted_world({worker("w-0").with([](auto& w) {
-                                 w.adapters["x"].load_may_run_until = kNow + 1h;
+                                 w.adapters["x"].load = PendingLoad::unanswered(kNow + 1h);
                                })}),
                                kPlanTime);
   EXPECT_EQ(plan.finalizer, FinalizerChange::kKeep);
@@ -514,7 +515,7 @@ TEST(PlanModel, AWorkerWithoutLoraHoldsNothingBack) {
 
 TEST(PlanModel, AnUnloadFollowsALoadThatIsInFlight) {
   const auto plan = plan_model(
-      deleted_world({worker("w-0").runs(AdapterTask::kLoad, "x", "s3://b/x")}), kPlanTime);
+      deleted_world({worker("w-0").runs(Operation::Kind::kLoad, "x", "s3://b/x")}), kPlanTime);
   EXPECT_THAT(plan.actions, ElementsAre(unload("w-0", "x")));
 }
 

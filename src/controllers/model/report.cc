@@ -52,7 +52,7 @@ std::string first_failed(const ModelWorld& world, const ModelPlan& plan) {
   FirstPods pods;
   for (std::size_t i = 0; i < plan.verdicts.size(); ++i) {
     const Verdict& verdict = plan.verdicts[i];
-    if (!verdict.failure || verdict.covered || !world.endpoints[i].counts) continue;
+    if (!verdict.failure || verdict.covered || !world.endpoints[i].is_endpoint) continue;
     pods.add(world.endpoints[i].pod_name, to_string(verdict.failure->reason),
              verdict.failure->message);
   }
@@ -210,7 +210,7 @@ kinds::DynamoModelStatus make_status(const ModelWorld& world, const ModelPlan& p
     for (std::size_t i = 0; i < world.endpoints.size(); ++i) {
       const EndpointView& view = world.endpoints[i];
       const bool owes = std::ranges::find(plan.unloading, view.pod_name) != plan.unloading.end();
-      if (world.model->metadata.deleting() ? !owes : !view.counts) continue;
+      if (world.model->metadata.deleting() ? !owes : !view.is_endpoint) continue;
       const ModelEndpoint* seen = find_seen(world.model->status, view);
       status.endpoints.push_back(report_endpoint(wanted, view, plan.verdicts[i], seen, now));
     }

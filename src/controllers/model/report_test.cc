@@ -32,7 +32,7 @@ const kube::Condition& condition(const ModelReport& report, std::string_view typ
 }
 
 EndpointBuilder failing(const std::string& pod) {
-  return worker(pod).failed(AdapterTask::kLoad, "x", "s3://b/x",
+  return worker(pod).failed(Operation::Kind::kLoad, "x", "s3://b/x",
                             EndpointReason::kSourceUnavailable);
 }
 
@@ -145,9 +145,9 @@ TEST(ReportModel, KeepsSinceWhileNothingChanges) {
 
 TEST(ReportModel, ShowsTheOldSourceUntilTheNewOneIsThere) {
   const auto model = lora("x").from("s3://b/new").generation(2).seen("w-0", "Loaded", "s3://b/x");
-  const auto report =
-      report_of(world_of(model, applied_for(model, "s3://b/x"),
-                         {worker("w-0").runs(AdapterTask::kReload, "x", "s3://b/new").lists("x")}));
+  const auto report = report_of(
+      world_of(model, applied_for(model, "s3://b/x"),
+               {worker("w-0").runs(Operation::Kind::kReload, "x", "s3://b/new").lists("x")}));
   EXPECT_EQ(report.status.endpoints[0].source, "s3://b/x");
   EXPECT_EQ(report.status.endpoints[0].reason, "Reloading");
   EXPECT_THAT(condition(report, kinds::kEndpointsReadyCondition).message,
@@ -156,10 +156,11 @@ TEST(ReportModel, ShowsTheOldSourceUntilTheNewOneIsThere) {
 
 TEST(ReportModel, SaysWhereARollIsPaused) {
   const auto model = lora("x").from("s3://b/new").generation(2);
-  const auto report = report_of(world_of(
-      model, applied_for(model, "s3://b/x"),
-      {worker("w-0").failed(AdapterTask::kReload, "x", "s3://b/new", EndpointReason::kRankTooHigh),
-       worker("w-1").lists("x", "s3://b/new"), worker("w-2").lists("x", "s3://b/x")}));
+  const auto report = report_of(
+      world_of(model, applied_for(model, "s3://b/x"),
+               {worker("w-0").failed(Operation::Kind::kReload, "x", "s3://b/new",
+                                     EndpointReason::kRankTooHigh),
+                worker("w-1").lists("x", "s3://b/new"), worker("w-2").lists("x", "s3://b/x")}));
   EXPECT_THAT(condition(report, kinds::kEndpointsReadyCondition).message,
               HasSubstr("1 of 3 updated, paused: w-0: RankTooHigh: it said no"));
 }
@@ -168,8 +169,8 @@ TEST(ReportModel, APausedRollSaysWhyAlsoWhileItTriesAgain) {
   const auto model = lora("x").from("s3://b/new").generation(2);
   const auto retrying =
       worker("w-0")
-          .failed(AdapterTask::kReload, "x", "s3://b/new", EndpointReason::kRankTooHigh)
-          .runs(AdapterTask::kReload, "x", "s3://b/new");
+          .failed(Operation::Kind::kReload, "x", "s3://b/new", EndpointReason::kRankTooHigh)
+          .runs(Operation::Kind::kReload, "x", "s3://b/new");
   const auto report = report_of(world_of(model, applied_for(model, "s3://b/x"), {retrying}));
   EXPECT_THAT(condition(report, kinds::kEndpointsReadyCondition).message,
               HasSubstr("0 of 1 updated, paused: w-0: RankTooHigh: it said no; w-0: Reloading"));
@@ -259,7 +260,7 @@ std::vector<std::string> told_after_restart(const ModelReport& before,
 
 TEST(ReportModel, ARestartRepeatsNoEvent) {
   const auto model = lora("x");
-  const auto loading = worker("w-0").runs(AdapterTask::kLoad, "x", "s3://b/x");
+  const auto loading = worker("w-0").runs(Operation::Kind::kLoad, "x", "s3://b/x");
   const auto hung =
       worker("w-0").with([](auto& w) { w.contact = Failure{EndpointReason::kTimeout, "t"}; });
   for (const auto& endpoint : {worker("w-0").lists("x"), failing("w-0"), loading, hung}) {
@@ -271,7 +272,7 @@ TEST(ReportModel, ARestartRepeatsNoEvent) {
 
 TEST(ReportModel, ARestartHidesNoFirstFailure) {
   const auto model = lora("x");
-  const auto loading = worker("w-0").runs(AdapterTask::kLoad, "x", "s3://b/x");
+  const auto loading = worker("w-0").runs(Operation::Kind::kLoad, "x", "s3://b/x");
   const auto while_loading = report_of(world_of(model, applied_for(model), {loading}));
   EXPECT_THAT(told_after_restart(while_loading, {failing("w-0")}),
               ElementsAre("PartialEndpointFailure", "NotReady"));
@@ -287,7 +288,7 @@ TEST(ReportModel, ARestartHidesNoFirstFailure) {
 TEST(ReportModel, NoWarningWhileEndpointsWaitForNobodysHelp) {
   const auto model = lora("x").seen("w-0", "Loading");
   const auto world = world_of(model, applied_for(model),
-                              {worker("w-0").runs(AdapterTask::kLoad, "x", "s3://b/x")});
+                              {worker("w-0").runs(Operation::Kind::kLoad, "x", "s3://b/x")});
   auto report = report_of(world, {}, {kNow, kWall + 10s});
   EXPECT_THAT(report.events, IsEmpty());
   EXPECT_EQ(report.recheck_at, kNow + 50s);
@@ -312,11 +313,11 @@ TEST(ReportModel, AFailedLoadIsAPartialEndpointFailureOnce) {
 }
 
 TEST(ReportModel, APartialEndpointFailureNamesOnlyWhatFailed) {
-  const auto loading = worker("w-0").runs(AdapterTask::kLoad, "x", "s3://b/x");
-  const auto retrying = failing("w-1").runs(AdapterTask::kLoad, "x", "s3://b/x");
+  const auto loading = worker("w-0").runs(Operation::Kind::kLoad, "x", "s3://b/x");
+  const auto retrying = failing("w-1").runs(Operation::Kind::kLoad, "x", "s3://b/x");
   const auto hung =
       worker("w-2").with([](auto& w) { w.contact = Failure{EndpointReason::kTimeout, "t"}; });
-  const auto leaving = failing("w-3").with([](auto& w) { w.counts = false; });
+  const auto leaving = failing("w-3").with([](auto& w) { w.is_endpoint = w.should_hold = false; });
 
   struct Case {
     const char* what;

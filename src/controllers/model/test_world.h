@@ -121,16 +121,20 @@ class EndpointBuilder {
     return *this;
   }
 
-  EndpointBuilder& runs(AdapterTask task, const std::string& name, const std::string& uri = "") {
-    view_.adapters[name].running = RunningTask{task, uri.empty() ? "" : source_hash(uri)};
+  EndpointBuilder& runs(Operation::Kind task, const std::string& name,
+                        const std::string& uri = "") {
+    view_.adapters[name].running =
+        Operation{.kind = task, .source = uri.empty() ? "" : source_hash(uri)};
     return *this;
   }
 
-  EndpointBuilder& failed(AdapterTask task, const std::string& name, const std::string& uri,
+  EndpointBuilder& failed(Operation::Kind task, const std::string& name, const std::string& uri,
                           lora::EndpointReason reason,
                           Duration retry_in = std::chrono::seconds(20)) {
-    view_.adapters[name].failed = FailedTask{
-        task, uri.empty() ? "" : source_hash(uri), {reason, "it said no"}, kNow, kNow + retry_in};
+    view_.adapters[name].failed =
+        FailedOperation{{.kind = task, .source = uri.empty() ? "" : source_hash(uri)},
+                        {reason, "it said no"},
+                        kNow + retry_in};
     return *this;
   }
 
@@ -170,17 +174,16 @@ inline ModelWorld world_of(const ModelBuilder& model, std::optional<Applied> app
   return world;
 }
 
-inline WorkerAction load(const std::string& pod, const std::string& name, const std::string& uri) {
-  return {pod + "-uid", AdapterTask::kLoad, name, uri, source_hash(uri)};
+inline Operation load(const std::string& pod, const std::string& name, const std::string& uri) {
+  return {pod + "-uid", Operation::Kind::kLoad, name, uri, source_hash(uri)};
 }
 
-inline WorkerAction reload(const std::string& pod, const std::string& name,
-                           const std::string& uri) {
-  return {pod + "-uid", AdapterTask::kReload, name, uri, source_hash(uri)};
+inline Operation reload(const std::string& pod, const std::string& name, const std::string& uri) {
+  return {pod + "-uid", Operation::Kind::kReload, name, uri, source_hash(uri)};
 }
 
-inline WorkerAction unload(const std::string& pod, const std::string& name) {
-  return {pod + "-uid", AdapterTask::kUnload, name, "", ""};
+inline Operation unload(const std::string& pod, const std::string& name) {
+  return {pod + "-uid", Operation::Kind::kUnload, name, "", ""};
 }
 
 }  // namespace dynamod::controllers::model

@@ -12,12 +12,12 @@ bool surely_absent(const std::string& name, const EndpointView& endpoint) {
   // No container of it has started: it waits for a node, an image or a volume. (One that can be
   // called has, even if its node tells no id.)
   if (!endpoint.callable && endpoint.container_id.empty())
-    return !adapter.running && !adapter.load_may_run_until;
+    return !adapter.running && !adapter.load.may_run();
   // Without handlers there is nothing, and nothing can come.
   if (endpoint.contact && endpoint.contact->reason == lora::EndpointReason::kLoraDisabled)
     return !adapter.running;
   if (!endpoint.callable || endpoint.contact || !endpoint.listed_once) return false;
-  return !adapter.listed && !adapter.running && !adapter.load_may_run_until;
+  return !adapter.listed && !adapter.running && !adapter.load.may_run();
 }
 
 NameUnload plan_unload(const std::string& name, const std::vector<EndpointView>& endpoints,
@@ -31,18 +31,18 @@ NameUnload plan_unload(const std::string& name, const std::vector<EndpointView>&
     unload.remaining_pods.push_back(endpoint.pod_name);
     const AdapterView& adapter = endpoint.adapter(name);
     const bool can_be_called = endpoint.callable && !endpoint.contact && endpoint.listed_once;
-    const bool unloading = adapter.running && adapter.running->task == AdapterTask::kUnload;
+    const bool unloading = adapter.running && adapter.running->kind == Operation::Kind::kUnload;
     // A load in flight is followed by the unload in the worker's own queue; one that may run unseen
     // shows in the list.
     const bool to_unload = adapter.listed || adapter.running;
-    if (!to_unload && adapter.load_may_run_until) wake_at(*adapter.load_may_run_until);
+    if (!to_unload && adapter.load.deadline()) wake_at(*adapter.load.deadline());
     if (!can_be_called || unloading || !to_unload) continue;
-    if (adapter.failed && adapter.failed->task == AdapterTask::kUnload &&
+    if (adapter.failed && adapter.failed->operation.kind == Operation::Kind::kUnload &&
         adapter.failed->retry_at > now) {
       wake_at(adapter.failed->retry_at);
       continue;
     }
-    unload.actions.push_back({endpoint.pod_uid, AdapterTask::kUnload, name, "", ""});
+    unload.actions.push_back({endpoint.pod_uid, Operation::Kind::kUnload, name, "", ""});
   }
   return unload;
 }

@@ -11,7 +11,7 @@ namespace dynamod::controllers::model {
 // How far unloading one name has come.
 struct NameUnload {
   std::vector<Text> remaining_pods;  // names of pods where it is, may be, or may come to be
-  std::vector<WorkerAction> actions;
+  std::vector<Operation> actions;
   std::optional<SteadyTime> recheck_at;
 
   [[nodiscard]] bool done() const { return remaining_pods.empty(); }

@@ -3,7 +3,6 @@
 // report.h.
 #pragma once
 
-#include <algorithm>
 #include <map>
 #include <memory>
 #include <optional>
@@ -12,6 +11,8 @@
 
 #include "base/system/clock.h"
 #include "base/text/text.h"
+#include "controllers/model/operation.h"
+#include "controllers/model/pending_load.h"
 #include "controllers/model/recovery/applied.h"
 #include "kinds/model/dynamo_model.h"
 #include "kube/validation.h"
@@ -20,52 +21,17 @@
 
 namespace dynamod::controllers::model {
 
-enum class AdapterTask : std::uint8_t { kLoad, kReload, kUnload };
-
-// Why a call did not succeed, in the words of the status.
-struct Failure {
-  lora::EndpointReason reason = lora::EndpointReason::kLoadFailed;
-  std::string message;
-
-  friend bool operator==(const Failure&, const Failure&) = default;
-};
-
-// A task that is queued or in flight on a worker.
-struct RunningTask {
-  AdapterTask task = AdapterTask::kLoad;
-  std::string source;  // sha256 of the URI; "" for an unload
-};
-
-// The last finished task on a (worker, name) of this incarnation, when it failed.
-struct FailedTask {
-  AdapterTask task = AdapterTask::kLoad;
-  std::string source;
-  Failure failure;
-  SteadyTime finished{};
-  SteadyTime retry_at{};  // finished plus back-off with jitter, by the worker pool
-};
-
 // One adapter name on one worker.
 struct AdapterView {
   bool listed = false;                // the worker's last list names it
   std::optional<std::string> source;  // known: a load of ours put it there in this incarnation
-  std::optional<RunningTask> running;
-  std::optional<FailedTask> failed;
-  bool loading = false;  // a load is out, whatever waits behind it
-  // Nobody knows the end of a load that was sent; it may be at work until then.
-  std::optional<SteadyTime> load_may_run_until;
-  // This process has not seen how the last load of the name ended there. If an earlier one sent any
-  // (witness.h), it may be at work until then.
-  std::optional<SteadyTime> unseen_until;
+  std::optional<Operation> running;
+  std::optional<FailedOperation> failed;
+  PendingLoad load;
   bool unload_may_run = false;  // an unload of ours that got no answer may still be at work: what
                                 // is listed may go at any moment
   std::optional<worker::AdapterReport> told;  // by our agent
   bool owed = false;  // the pod's debt names it (or its slug twin): what is there is not trusted
-
-  // An earlier process may have sent a load.
-  void expect_unseen_load() {
-    if (unseen_until) load_may_run_until = std::max(load_may_run_until, unseen_until);
-  }
 };
 
 // A worker as its pod and its last answers show it.
@@ -73,8 +39,9 @@ struct EndpointView {
   Text pod_name;
   Text pod_uid;
   Text container_id;
-  Text address;        // "http://10.0.1.5:9090"
-  bool counts = true;  // one of the Service's endpoints; false: only unloading concerns it
+  Text address;             // "http://10.0.1.5:9090"
+  bool is_endpoint = true;  // of the base model's Service: the status lists it
+  bool should_hold = true;  // the wanted adapter belongs on it; otherwise it is only unloaded from
   bool pod_ready = false;
   bool callable = false;  // its containers are ready and it has an address
   bool terminating = false;

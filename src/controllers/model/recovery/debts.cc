@@ -57,7 +57,7 @@ Async<runtime::Requeue> DebtReconciler::reconcile(kube::ObjectKey key) {
   view.callable = identify(*pod, services_.worker_port).callable;
   services_.pool.show(view.pod_uid, view, owed);
   // What is owed may be a load that was never seen to end.
-  for (const std::string& name : owed) view.adapters[name].expect_unseen_load();
+  for (const std::string& name : owed) view.adapters[name].load.assume_sent();
   WantedDebts wanted;
   for (const std::string& name : owed) {
     if (auto source = wanted_source(*pod, name)) wanted.emplace(name, *std::move(source));
@@ -65,8 +65,8 @@ Async<runtime::Requeue> DebtReconciler::reconcile(kube::ObjectKey key) {
   const SteadyTime now = services_.clock.now();
   const DebtPlan plan = plan_debts(owed, view, wanted, now);
   for (const std::string& name : plan.unload) {
-    services_.pool.submit(view.pod_uid,
-                          {AdapterTask::kUnload, name, "", "", "debt of pod " + key.text()});
+    services_.pool.submit(
+        {view.pod_uid, Operation::Kind::kUnload, name, "", "", "debt of pod " + key.text()});
   }
   if (plan.unpaid != owed) {
     json::value patch = debt_patch(*pod, plan.unpaid, services_.clock.wall());

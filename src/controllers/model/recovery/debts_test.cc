@@ -29,7 +29,7 @@ TEST(PlanDebts, WaitsForAWorkerThatDoesNotAnswer) {
 TEST(PlanDebts, WaitsForTheEndOfALoadThatNobodySaw) {
   const SteadyTime end = kNow + std::chrono::hours(1);
   const auto loading =
-      worker("w-0").with([&](auto& w) { w.adapters["x"].load_may_run_until = end; });
+      worker("w-0").with([&](auto& w) { w.adapters["x"].load = PendingLoad::unanswered(end); });
   const auto plan = plan_debts({"x"}, loading.get(), {}, kNow);
   EXPECT_THAT(plan.unload, IsEmpty());
   EXPECT_THAT(plan.unpaid, ElementsAre("x"));
@@ -47,7 +47,7 @@ TEST(PlanDebts, ANameThatLivesAgainIsPaidByALoadOfItsNewModel) {
       {"nobody knows its source", worker("w-0").lists("x"), false},
       {"the deleted model loaded it", worker("w-0").lists("x", "s3://b/old"), false},
       {"an unload of the deleted model is not answered yet",
-       worker("w-0").lists("x", "s3://b/x").runs(AdapterTask::kUnload, "x"), false},
+       worker("w-0").lists("x", "s3://b/x").runs(Operation::Kind::kUnload, "x"), false},
       {"the new model loaded it", worker("w-0").lists("x", "s3://b/x"), true},
   };
 
@@ -59,7 +59,7 @@ TEST(PlanDebts, ANameThatLivesAgainIsPaidByALoadOfItsNewModel) {
 }
 
 TEST(PlanDebts, RetriesAFailedUnloadWhenItsTimeHasCome) {
-  const auto failed = worker("w-0").lists("x").failed(AdapterTask::kUnload, "x", "",
+  const auto failed = worker("w-0").lists("x").failed(Operation::Kind::kUnload, "x", "",
                                                       lora::EndpointReason::kLoadFailed);
   const auto plan = plan_debts({"x"}, failed.get(), {}, kNow);
   EXPECT_THAT(plan.unload, IsEmpty());

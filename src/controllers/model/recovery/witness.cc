@@ -37,8 +37,8 @@ bool says_nothing(const kinds::DynamoModelStatus& status) {
 
 // Sent, or about to be: what waits in the queue may start at any moment.
 bool is_loading(const AdapterView& adapter) {
-  const bool runs = adapter.running && adapter.running->task != AdapterTask::kUnload;
-  return runs || adapter.loading || adapter.load_may_run_until;
+  const bool runs = adapter.running && adapter.running->kind != Operation::Kind::kUnload;
+  return runs || adapter.load.may_run();
 }
 
 }  // namespace
@@ -74,7 +74,7 @@ std::vector<std::string> unsure_names(const ModelWorld& world, const Applied& ap
   for (const std::string& name : applied.names) {
     const bool is_wanted = name == world.model->spec.model_name;
     const auto is_unseen = [&](const EndpointView& endpoint) {
-      const bool is_told = is_wanted && endpoint.counts &&
+      const bool is_told = is_wanted && endpoint.is_endpoint &&
                            (applied.from || admits_load(world.model->status, endpoint));
       return !endpoint.terminating && !is_told && is_loading(endpoint.adapter(name));
     };

@@ -96,18 +96,19 @@ TEST(UnsureNames, AreThoseThatTheStatusWillNotTellOf) {
   Applied applied = applied_for(model);
   applied.names = {"x", "old"};
   const auto loads = [](const std::string& name) {
-    return worker("w-0").runs(AdapterTask::kLoad, name, "s3://b/x");
+    return worker("w-0").runs(Operation::Kind::kLoad, name, "s3://b/x");
   };
   const auto unsure = [&](const EndpointBuilder& endpoint) {
     return unsure_names(world_of(model, applied, {endpoint}), applied);
   };
   EXPECT_THAT(unsure(worker("w-0").lists("x").lists("old")), IsEmpty());
   EXPECT_THAT(unsure(loads("x")), IsEmpty());
-  EXPECT_THAT(unsure(loads("x").with([](auto& w) { w.counts = false; })), ElementsAre("x"));
+  EXPECT_THAT(unsure(loads("x").with([](auto& w) { w.is_endpoint = w.should_hold = false; })),
+              ElementsAre("x"));
   EXPECT_THAT(unsure(loads("old")), ElementsAre("old"));
   EXPECT_THAT(unsure(loads("old").with([](auto& w) { w.terminating = true; })), IsEmpty());
-  const auto unload_waits = worker("w-0").runs(AdapterTask::kUnload, "old").with([](auto& w) {
-    w.adapters["old"].loading = true;
+  const auto unload_waits = worker("w-0").runs(Operation::Kind::kUnload, "old").with([](auto& w) {
+    w.adapters["old"].load = PendingLoad::in_flight();
   });
   EXPECT_THAT(unsure(unload_waits), ElementsAre("old"));
 }
@@ -116,7 +117,7 @@ TEST(UnsureNames, AreThoseThatTheStatusWillNotTellOf) {
 TEST(UnsureNames, HaveTheWantedOneUntilTheStatusListsItsPod) {
   const auto model = lora("x").seen("w-1", "Loaded");
   const Applied applied = applied_for(model);
-  const auto back = worker("w-0").runs(AdapterTask::kLoad, "x", "s3://b/x");
+  const auto back = worker("w-0").runs(Operation::Kind::kLoad, "x", "s3://b/x");
   EXPECT_THAT(unsure_names(world_of(model, applied, {back}), applied), ElementsAre("x"));
 }
 

@@ -124,7 +124,7 @@ Members join_members(const std::string& base_model, const std::vector<PodPtr>& p
     member.prefill_group = prefill_group(*pod);
     member.debts = debts_of(*pod);
     const auto listed = index.addresses.find(pod->metadata.uid);
-    member.counts = listed != index.addresses.end() && !member.terminating;
+    member.is_endpoint = listed != index.addresses.end() && !member.terminating;
     const std::string base(pod->metadata.annotation(kinds::kBaseModelAnnotation));
     if (!base.empty() && base != base_model) {
       members.warnings.push_back({pod->metadata.name, "serves base model " + base +

@@ -24,8 +24,8 @@ struct Member {
   WorkerIdentity identity;
   Text address;  // "http://10.0.1.5:9090", "" without a pod IP
   Text container_id;
-  bool counts = false;  // a slice of the base model's Services names it, it is not terminating, and
-                        // its base is right
+  bool is_endpoint = false;  // a slice of the base model's Services names it, it is not
+                             // terminating, and its base is right
   bool ready = false;
   bool terminating = false;
   std::string message;  // why it is not ready

@@ -62,14 +62,14 @@ TEST(JoinMembers, OneEntryForEachPodThatASliceNames) {
   ASSERT_EQ(members.all.size(), 2);
   EXPECT_EQ(members.all[0].identity.pod_name, "w-0");
   EXPECT_EQ(members.all[0].address, "http://10.0.0.2:9090");
-  EXPECT_TRUE(members.all[0].counts && members.all[1].counts);
+  EXPECT_TRUE(members.all[0].is_endpoint && members.all[1].is_endpoint);
   EXPECT_EQ(members.services, 2);
 }
 
 TEST(JoinMembers, APodThatNoSliceNamesDoesNotCount) {
   const auto members = join({pod("w-0")}, {});
   ASSERT_EQ(members.all.size(), 1);
-  EXPECT_FALSE(members.all[0].counts);
+  EXPECT_FALSE(members.all[0].is_endpoint);
   EXPECT_EQ(members.services, 0);
 }
 
@@ -77,7 +77,7 @@ TEST(JoinMembers, ATerminatingPodDoesNotCount) {
   auto leaving = pod("w-0");
   leaving.metadata.deletion_timestamp = WallTime{};
   const auto members = join({leaving}, {slice({leaving})});
-  EXPECT_FALSE(members.all[0].counts);
+  EXPECT_FALSE(members.all[0].is_endpoint);
   EXPECT_TRUE(members.all[0].terminating);
 }
 

@@ -20,13 +20,13 @@ double seconds(Duration duration) {
   return std::chrono::duration<double>(duration).count();
 }
 
-const char* word(AdapterTask task) {
+const char* word(Operation::Kind task) {
   switch (task) {
-    case AdapterTask::kLoad:
+    case Operation::Kind::kLoad:
       return "load";
-    case AdapterTask::kReload:
+    case Operation::Kind::kReload:
       return "reload";
-    case AdapterTask::kUnload:
+    case Operation::Kind::kUnload:
       return "unload";
   }
   return "load";
@@ -53,22 +53,22 @@ struct WorkerPool::Worker {
 // than counting.
 struct WorkerPool::OrderMetrics {
   explicit OrderMetrics(Metrics& metrics)
-      : loads(ended(metrics, AdapterTask::kLoad, "ok")),
-        reloads(ended(metrics, AdapterTask::kReload, "ok")),
-        unloads(ended(metrics, AdapterTask::kUnload, "ok")),
+      : loads(ended(metrics, Operation::Kind::kLoad, "ok")),
+        reloads(ended(metrics, Operation::Kind::kReload, "ok")),
+        unloads(ended(metrics, Operation::Kind::kUnload, "ok")),
         load_seconds(metrics.histogram("dynamod_adapter_load_seconds",
                                        "How long a worker took to load an adapter.",
                                        {0.005, 0.02, 0.1, 0.5, 1, 5, 15, 60, 300, 1800})) {}
 
-  static CounterMetric ended(Metrics& metrics, AdapterTask task, const char* result) {
+  static CounterMetric ended(Metrics& metrics, Operation::Kind task, const char* result) {
     return metrics.counter("dynamod_adapter_orders_total",
                            "Loads, reloads and unloads that ended, by result.",
                            {{"task", word(task)}, {"result", result}});
   }
 
-  void count(AdapterTask task, Duration took) {
-    if (task == AdapterTask::kUnload) return unloads.add();
-    (task == AdapterTask::kLoad ? loads : reloads).add();
+  void count(Operation::Kind task, Duration took) {
+    if (task == Operation::Kind::kUnload) return unloads.add();
+    (task == Operation::Kind::kLoad ? loads : reloads).add();
     load_seconds.observe(seconds(took));
   }
 
@@ -127,8 +127,8 @@ void WorkerPool::remove(const Text& pod_uid) {
   pump_starved();
 }
 
-void WorkerPool::submit(const Text& pod_uid, AdapterOrder order) {
-  const auto place = workers_.find(pod_uid);
+void WorkerPool::submit(Operation order) {
+  const auto place = workers_.find(order.pod_uid);
   if (place == workers_.end()) return;
   place->second->queue.submit(std::move(order));
   pump(place->second);
@@ -158,7 +158,7 @@ bool WorkerPool::works_on(const std::string& name, const Text& pod_uid) const {
 void WorkerPool::pump(const WorkerPtr& worker) {
   if (closed_ || worker->removed || !worker->queue.identity().callable || !worker->queue.answers())
     return;
-  while (worker->queue.has_waiting() && worker->queue.running() < options_.orders_per_worker) {
+  while (worker->queue.has_waiting() && worker->queue.slots_in_use() < options_.orders_per_worker) {
     if (in_all_ >= options_.orders_in_all) {
       if (!std::exchange(worker->is_starved, true)) starved_.push_back(worker);
       return;
@@ -168,8 +168,7 @@ void WorkerPool::pump(const WorkerPtr& worker) {
     ++worker->in_flight;
     ++orders_running_;
     count_worker(*worker);
-    const std::string name =
-        std::string(word(started->order.task)) + " " + started->order.name.str();
+    const std::string name = std::string(word(started->kind)) + " " + started->name.str();
     orders_.spawn(name, run_order(worker, *std::move(started)));
   }
 }
@@ -189,7 +188,7 @@ void WorkerPool::pump_starved() {
 // meanwhile, nor do unloads that others pass.
 void WorkerPool::count_worker(Worker& worker) {
   const bool holds_places = !worker.removed && worker.queue.answers();
-  const std::size_t counted = holds_places ? worker.in_flight - worker.queue.aside() : 0;
+  const std::size_t counted = holds_places ? worker.in_flight - worker.queue.draining() : 0;
   in_all_ += counted;
   in_all_ -= worker.counted;
   worker.counted = counted;
@@ -203,7 +202,7 @@ void WorkerPool::count_resident(Worker& worker) {
   resident_metric_.set(static_cast<double>(resident_));
 }
 
-Async<> WorkerPool::run_order(WorkerPtr worker, StartedOrder started) {
+Async<> WorkerPool::run_order(WorkerPtr worker, Operation started) {
   const SteadyTime began = services_.clock.now();
   const worker::Outcome outcome = co_await carry_out(worker, started);
   const SteadyTime now = services_.clock.now();
@@ -217,9 +216,9 @@ Async<> WorkerPool::run_order(WorkerPtr worker, StartedOrder started) {
                  "Adapters that went from a worker by themselves and were loaded again.")
         .add();
   }
-  report(*worker, started.order, outcome, now - began);
+  report(*worker, started, outcome, now - began);
   // Idle: ask at once what is there now; busy: let some more come together first.
-  const SteadyTime soon = worker->queue.running() == 0 ? now : now + list_pause();
+  const SteadyTime soon = worker->queue.slots_in_use() == 0 ? now : now + list_pause();
   worker->list_at = std::min(worker->list_at, soon);
   worker->wake.notify();
   progress_.notify_all();
@@ -228,19 +227,18 @@ Async<> WorkerPool::run_order(WorkerPtr worker, StartedOrder started) {
   co_return Result<>{};
 }
 
-Task<worker::Outcome> WorkerPool::carry_out(WorkerPtr worker, StartedOrder started) {
-  const AdapterOrder& order = started.order;
+Task<worker::Outcome> WorkerPool::carry_out(WorkerPtr worker, Operation order) {
   const Url address = worker->queue.identity().address;
   // An agent serves the old adapter until the new one is there.
-  const bool swaps = order.task == AdapterTask::kReload && worker->queue.swaps();
-  if (swaps && !worker->queue.unloaded(started)) co_return worker::Outcome{};
-  if (order.task != AdapterTask::kLoad && !swaps) {
+  const bool swaps = order.kind == Operation::Kind::kReload && worker->queue.has_agent();
+  if (swaps && !worker->queue.unloaded(order)) co_return worker::Outcome{};
+  if (order.kind != Operation::Kind::kLoad && !swaps) {
     services_.faults.at("worker.before_unload");
     worker::Outcome unloaded = co_await services_.client.unload(address, order.name.str());
     services_.faults.at("worker.after_unload");
     const bool gone = unloaded.kind == Kind::kDone || unloaded.kind == Kind::kAbsent;
-    if (order.task == AdapterTask::kUnload || !gone) co_return unloaded;
-    const bool goes_on = worker->queue.unloaded(started);
+    if (order.kind == Operation::Kind::kUnload || !gone) co_return unloaded;
+    const bool goes_on = worker->queue.unloaded(order);
     if (!goes_on) co_return unloaded;
     count_worker(*worker);
   }
@@ -251,19 +249,19 @@ Task<worker::Outcome> WorkerPool::carry_out(WorkerPtr worker, StartedOrder start
   co_return loaded;
 }
 
-void WorkerPool::report(const Worker& worker, const AdapterOrder& order,
+void WorkerPool::report(const Worker& worker, const Operation& order,
                         const worker::Outcome& outcome, Duration took) {
   Metrics& metrics = services_.metrics;
   const bool failed = outcome.kind == Kind::kFailed || outcome.kind == Kind::kUnknown;
-  const bool unload = order.task == AdapterTask::kUnload;
+  const bool unload = order.kind == Operation::Kind::kUnload;
   const std::string pod = worker.queue.identity().pod_name.str();
   if (!failed) {
-    order_metrics_->count(order.task, took);
+    order_metrics_->count(order.kind, took);
     services_.log.info(unload ? "Unloaded LoRA" : "Loaded LoRA",
                        {{"model", order.model.str()}, {"lora", order.name.str()}, {"pod", pod}});
     return;
   }
-  OrderMetrics::ended(metrics, order.task, "failed").add();
+  OrderMetrics::ended(metrics, order.kind, "failed").add();
   const std::string reason(lora::to_string(outcome.reason));
   metrics
       .counter("dynamod_adapter_failures_total",
@@ -306,7 +304,7 @@ SteadyTime WorkerPool::next_list(const Worker& worker) {
   const SteadyTime now = services_.clock.now();
   const unsigned failures = worker.queue.list_failures();
   if (failures == 0 && worker.queue.unconfirmed()) return now + list_pause();
-  const bool tells_progress = failures == 0 && worker.queue.tells_progress();
+  const bool tells_progress = failures == 0 && worker.queue.reports_progress();
   Duration wait = tells_progress ? options_.progress_period : options_.list_period;
   if (failures > 0)
     wait = std::min(wait, kFirstListRetry * (1U << std::min(failures - 1, kListDoublingsMax)));
@@ -328,8 +326,7 @@ Async<> WorkerPool::list_once(WorkerPtr worker) {
     co_return Result<>{};
   }
   auto change = worker->queue.listed(epoch, ticket, list.names, services_.clock.now());
-  std::ranges::move(worker->queue.told(epoch, std::move(list.adapters)),
-                    std::back_inserter(change.names));
+  std::ranges::move(worker->queue.reported(epoch, list.adapters), std::back_inserter(change.names));
   count_resident(*worker);
   count_worker(*worker);
   if (change.contact) {

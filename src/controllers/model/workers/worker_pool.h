@@ -69,7 +69,7 @@ class WorkerPool {
   [[nodiscard]] bool contains(const Text& pod_uid) const { return workers_.contains(pod_uid); }
 
   // Never waits. An order for a worker that is not here is dropped: the next plan does not name it.
-  void submit(const Text& pod_uid, AdapterOrder order);
+  void submit(Operation order);
   void show(const Text& pod_uid, EndpointView& view, const std::vector<std::string>& names) const;
 
   // Its last list names the adapter.
@@ -95,8 +95,8 @@ class WorkerPool {
 
   Async<> poll(WorkerPtr worker);
   Async<> list_once(WorkerPtr worker);
-  Async<> run_order(WorkerPtr worker, StartedOrder started);
-  Task<worker::Outcome> carry_out(WorkerPtr worker, StartedOrder started);
+  Async<> run_order(WorkerPtr worker, Operation started);
+  Task<worker::Outcome> carry_out(WorkerPtr worker, Operation started);
   Async<> wait_until(bool (WorkerPool::*reached)() const);
   [[nodiscard]] bool all_asked() const;
   [[nodiscard]] bool all_quiet() const;
@@ -104,7 +104,7 @@ class WorkerPool {
   void pump_starved();
   void count_worker(Worker& worker);
   void count_resident(Worker& worker);
-  void report(const Worker& worker, const AdapterOrder& order, const worker::Outcome& outcome,
+  void report(const Worker& worker, const Operation& order, const worker::Outcome& outcome,
               Duration took);
   [[nodiscard]] SteadyTime next_list(const Worker& worker);
   [[nodiscard]] Duration list_pause() const;

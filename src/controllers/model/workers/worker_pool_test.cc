@@ -31,11 +31,12 @@ class WorkerPoolTest : public ::testing::Test {
 
   void load(const std::string& pod, int adapters) {
     for (int i = 0; i < adapters; ++i) {
-      pool_.submit(pod, {.task = AdapterTask::kLoad,
-                         .name = "lora-" + std::to_string(i),
-                         .uri = "s3://b/" + std::to_string(i),
-                         .source = "",
-                         .model = "ns/model"});
+      pool_.submit({.pod_uid = pod,
+                    .kind = Operation::Kind::kLoad,
+                    .name = "lora-" + std::to_string(i),
+                    .uri = "s3://b/" + std::to_string(i),
+                    .source = "",
+                    .model = "ns/model"});
     }
   }
 

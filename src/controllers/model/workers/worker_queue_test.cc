@@ -35,10 +35,14 @@ class WorkerQueueTest : public ::testing::Test {
             .callable = true};
   }
 
-  static AdapterOrder order(AdapterTask task, const std::string& name = "x",
-                            const std::string& source = "s1") {
-    return {task, name, task == AdapterTask::kUnload ? "" : "s3://b/" + source,
-            task == AdapterTask::kUnload ? "" : source, "prod/m"};
+  static Operation order(Operation::Kind task, const std::string& name = "x",
+                         const std::string& source = "s1") {
+    return {"u",
+            task,
+            name,
+            task == Operation::Kind::kUnload ? "" : "s3://b/" + source,
+            task == Operation::Kind::kUnload ? "" : source,
+            "prod/m"};
   }
 
   AdapterView view(const std::string& name = "x") {
@@ -51,15 +55,16 @@ class WorkerQueueTest : public ::testing::Test {
     return queue_.listed(queue_.epoch(), queue_.begin_list(), names, now_);
   }
 
-  std::optional<StartedOrder> start(const AdapterOrder& what) {
+  std::optional<Operation> start(const Operation& what) {
     queue_.submit(what);
     return queue_.start_next(now_);
   }
 
-  void run(const AdapterOrder& what, const worker::Outcome& outcome) {
+  void run(const Operation& what, const worker::Outcome& outcome) {
     const auto started = start(what);
     ASSERT_TRUE(started);
-    ASSERT_EQ(started->order, what);
+    ASSERT_EQ(started->source, what.source);
+    ASSERT_EQ(started->kind, what.kind);
     queue_.finish(*started, outcome, now_, 1h);
   }
 
@@ -78,7 +83,7 @@ TEST_F(WorkerQueueTest, TheFirstListConcernsEveryModelAndLaterOnesOnlyWhatChange
 TEST_F(WorkerQueueTest, ALoadIsDoneWhenAListThatBeganLaterNamesIt) {
   list({});
   const auto early = queue_.begin_list();
-  run(order(AdapterTask::kLoad), kDone);
+  run(order(Operation::Kind::kLoad), kDone);
   queue_.listed(queue_.epoch(), early, {}, now_);  // began before the call ended: says nothing
   ASSERT_TRUE(view().running);
   list({"x"});
@@ -89,7 +94,7 @@ TEST_F(WorkerQueueTest, ALoadIsDoneWhenAListThatBeganLaterNamesIt) {
 
 TEST_F(WorkerQueueTest, AWorkerThatSaysLoadedAndDoesNotListItHasFailed) {
   list({});
-  run(order(AdapterTask::kLoad), kDone);
+  run(order(Operation::Kind::kLoad), kDone);
   list({});
   ASSERT_TRUE(view().failed);
   EXPECT_EQ(view().failed->failure.reason, EndpointReason::kLoadFailed);
@@ -97,7 +102,7 @@ TEST_F(WorkerQueueTest, AWorkerThatSaysLoadedAndDoesNotListItHasFailed) {
 
 TEST_F(WorkerQueueTest, AlreadyLoadedTellsNoSource) {
   list({});
-  run(order(AdapterTask::kLoad), kThere);
+  run(order(Operation::Kind::kLoad), kThere);
   list({"x"});
   EXPECT_TRUE(view().listed);
   EXPECT_FALSE(view().source);
@@ -105,68 +110,68 @@ TEST_F(WorkerQueueTest, AlreadyLoadedTellsNoSource) {
 
 TEST_F(WorkerQueueTest, TheSameOrderTwiceIsOneCall) {
   list({});
-  queue_.submit(order(AdapterTask::kLoad));
-  queue_.submit(order(AdapterTask::kLoad));
+  queue_.submit(order(Operation::Kind::kLoad));
+  queue_.submit(order(Operation::Kind::kLoad));
   ASSERT_TRUE(queue_.start_next(now_));
-  queue_.submit(order(AdapterTask::kLoad));
+  queue_.submit(order(Operation::Kind::kLoad));
   EXPECT_FALSE(queue_.start_next(now_));
   EXPECT_FALSE(queue_.has_waiting());
 }
 
 TEST_F(WorkerQueueTest, AnotherOrderForTheNameFollowsTheOneThatRuns) {
   list({});
-  queue_.submit(order(AdapterTask::kLoad));
+  queue_.submit(order(Operation::Kind::kLoad));
   const auto running = queue_.start_next(now_);
-  queue_.submit(order(AdapterTask::kUnload));
+  queue_.submit(order(Operation::Kind::kUnload));
   EXPECT_FALSE(queue_.start_next(now_));  // one at a time per name
-  EXPECT_EQ(view().running->task, AdapterTask::kUnload);
+  EXPECT_EQ(view().running->kind, Operation::Kind::kUnload);
   queue_.finish(*running, kDone, now_, 1h);
-  EXPECT_EQ(queue_.start_next(now_)->order.task, AdapterTask::kUnload);
+  EXPECT_EQ(queue_.start_next(now_)->kind, Operation::Kind::kUnload);
 }
 
 TEST_F(WorkerQueueTest, OrdersOfOtherNamesOvertakeOneThatMustWait) {
   list({});
-  queue_.submit(order(AdapterTask::kLoad, "x"));
+  queue_.submit(order(Operation::Kind::kLoad, "x"));
   queue_.start_next(now_);
-  queue_.submit(order(AdapterTask::kUnload, "x"));
-  queue_.submit(order(AdapterTask::kLoad, "y"));
-  EXPECT_EQ(queue_.start_next(now_)->order.name, "y");
+  queue_.submit(order(Operation::Kind::kUnload, "x"));
+  queue_.submit(order(Operation::Kind::kLoad, "y"));
+  EXPECT_EQ(queue_.start_next(now_)->name, "y");
 }
 
 TEST_F(WorkerQueueTest, RetriesUnreachableSoonAndOthersAfterHalfAMinute) {
   list({});
   const Duration waits[] = {1s, 2s, 4s, 8s, 16s, 30s, 30s};
   for (const Duration wait : waits) {
-    run(order(AdapterTask::kLoad), kRefused);
+    run(order(Operation::Kind::kLoad), kRefused);
     list({});
     EXPECT_EQ(view().failed->retry_at, now_ + wait);
   }
-  run(order(AdapterTask::kLoad), kBad);
+  run(order(Operation::Kind::kLoad), kBad);
   EXPECT_EQ(view().failed->retry_at, now_ + 30s);
 }
 
 TEST_F(WorkerQueueTest, ALoadWithoutAnAnswerMayStillRunUntilItsDeadline) {
   list({});
-  run(order(AdapterTask::kLoad), kLost);
+  run(order(Operation::Kind::kLoad), kLost);
   list({});
-  EXPECT_EQ(view().load_may_run_until, now_ + 1h);
+  EXPECT_EQ(view().load.deadline(), now_ + 1h);
   now_ += 1h;
-  EXPECT_FALSE(view().load_may_run_until);
+  EXPECT_FALSE(view().load.deadline());
 }
 
 TEST_F(WorkerQueueTest, AnAnswerToALaterLoadSettlesAnEarlierOne) {
   list({});
-  run(order(AdapterTask::kLoad), kLost);
+  run(order(Operation::Kind::kLoad), kLost);
   list({});
-  run(order(AdapterTask::kLoad), kBad);
-  EXPECT_FALSE(view().load_may_run_until);
+  run(order(Operation::Kind::kLoad), kBad);
+  EXPECT_FALSE(view().load.deadline());
 }
 
 TEST_F(WorkerQueueTest, ANewIncarnationHasForgottenEverythingAndIgnoresOldAnswers) {
   list({});
-  run(order(AdapterTask::kLoad), kDone);
+  run(order(Operation::Kind::kLoad), kDone);
   list({"x"});
-  queue_.submit(order(AdapterTask::kLoad, "y"));
+  queue_.submit(order(Operation::Kind::kLoad, "y"));
   const auto epoch = queue_.epoch();
   const auto running = queue_.start_next(now_);
   EXPECT_TRUE(queue_.update(identity("c#1"), now_));
@@ -175,35 +180,36 @@ TEST_F(WorkerQueueTest, ANewIncarnationHasForgottenEverythingAndIgnoresOldAnswer
   EXPECT_FALSE(view("x").listed);
   EXPECT_FALSE(view("y").running);
   EXPECT_FALSE(queue_.answers());
-  EXPECT_EQ(queue_.running(), 0);
+  EXPECT_EQ(queue_.slots_in_use(), 0);
 }
 
 TEST_F(WorkerQueueTest, LoadsOfAnEarlierProcessMayRunUnseenUntilSomethingTellsTheirEnd) {
   queue_.inherit(now_, 1h);
   list({"there"});
-  EXPECT_EQ(view().unseen_until, now_ + 1h);
-  EXPECT_FALSE(view("there").unseen_until) << "a list names it";
-  run(order(AdapterTask::kLoad), kThere);
-  EXPECT_FALSE(view().unseen_until) << "a load was answered";
-  run(order(AdapterTask::kUnload, "other"),
+  EXPECT_EQ(view().load, PendingLoad::unobserved(now_ + 1h));
+  EXPECT_FALSE(view("there").load.state() == PendingLoad::State::kUnobserved) << "a list names it";
+  run(order(Operation::Kind::kLoad), kThere);
+  EXPECT_FALSE(view().load.state() == PendingLoad::State::kUnobserved) << "a load was answered";
+  run(order(Operation::Kind::kUnload, "other"),
       {.kind = Kind::kAbsent, .reason = EndpointReason::kUnloading, .message = ""});
-  EXPECT_TRUE(view("other").unseen_until) << "absent says nothing of a load that runs";
+  EXPECT_TRUE(view("other").load.state() == PendingLoad::State::kUnobserved)
+      << "absent says nothing of a load that runs";
   now_ += 1h;
-  EXPECT_FALSE(view("other").unseen_until);
+  EXPECT_FALSE(view("other").load.state() == PendingLoad::State::kUnobserved);
 }
 
 // The pod's status tells of a restart a little late: the call may have reached the new container.
 TEST_F(WorkerQueueTest, ARestartEndsTheLoadsOfAnEarlierProcessUnlessItIsOldNews) {
   queue_.inherit(now_, 1h);
   queue_.update(identity("c#1"), now_ + 1s);
-  EXPECT_TRUE(view().unseen_until);
+  EXPECT_TRUE(view().load.state() == PendingLoad::State::kUnobserved);
   queue_.update(identity("c#2"), now_ + 1min);
-  EXPECT_FALSE(view().unseen_until);
+  EXPECT_FALSE(view().load.state() == PendingLoad::State::kUnobserved);
 }
 
 TEST_F(WorkerQueueTest, AnAdapterThatWentAwayByItselfLosesItsSource) {
   list({});
-  run(order(AdapterTask::kLoad), kDone);
+  run(order(Operation::Kind::kLoad), kDone);
   list({"x"});
   EXPECT_THAT(list({}).names, ElementsAre("x"));
   EXPECT_FALSE(view().listed);
@@ -212,7 +218,7 @@ TEST_F(WorkerQueueTest, AnAdapterThatWentAwayByItselfLosesItsSource) {
 
 TEST_F(WorkerQueueTest, TellsWhenALoadRepairsDrift) {
   list({});
-  const auto first = order(AdapterTask::kLoad);
+  const auto first = order(Operation::Kind::kLoad);
   EXPECT_FALSE(queue_.finish(*start(first), kDone, now_, 1h));
   list({"x"});
   list({});  // gone by itself
@@ -227,20 +233,20 @@ TEST_F(WorkerQueueTest, WhatAnEarlierProcessLoadedIsRepairedToo) {
   lost();
   now_ += 1s;
   list({});
-  EXPECT_TRUE(queue_.finish(*start(order(AdapterTask::kLoad)), kDone, now_, 1h));
+  EXPECT_TRUE(queue_.finish(*start(order(Operation::Kind::kLoad)), kDone, now_, 1h));
   lost();
   now_ += 1min;
   list({});
-  EXPECT_FALSE(queue_.finish(*start(order(AdapterTask::kLoad)), kDone, now_, 1h))
+  EXPECT_FALSE(queue_.finish(*start(order(Operation::Kind::kLoad)), kDone, now_, 1h))
       << "nobody wanted it back";
 }
 
 TEST_F(WorkerQueueTest, WhatWeUnloadedDidNotGoByItself) {
   list({"x"});
-  run(order(AdapterTask::kUnload), kLost);
+  run(order(Operation::Kind::kUnload), kLost);
   list({"x"});
   list({});
-  EXPECT_FALSE(queue_.finish(*start(order(AdapterTask::kLoad)), kDone, now_, 1h));
+  EXPECT_FALSE(queue_.finish(*start(order(Operation::Kind::kLoad)), kDone, now_, 1h));
 }
 
 TEST_F(WorkerQueueTest, OurAgentTellsProgressAndTheSourceOfWhatItHolds) {
@@ -252,18 +258,18 @@ TEST_F(WorkerQueueTest, OurAgentTellsProgressAndTheSourceOfWhatItHolds) {
                                .state = worker::AdapterState::kFetching,
                                .message = ""};
   list({});
-  EXPECT_THAT(queue_.told(queue_.epoch(), {report}), ElementsAre("x"));
-  EXPECT_TRUE(queue_.tells_progress());
-  EXPECT_THAT(queue_.told(queue_.epoch(), {report}), IsEmpty());
+  EXPECT_THAT(queue_.reported(queue_.epoch(), {report}), ElementsAre("x"));
+  EXPECT_TRUE(queue_.reports_progress());
+  EXPECT_THAT(queue_.reported(queue_.epoch(), {report}), IsEmpty());
   EXPECT_FALSE(view().source);
   report.state = worker::AdapterState::kLoaded;
   list({"x"});
-  EXPECT_THAT(queue_.told(queue_.epoch(), {report}), ElementsAre("x"));
-  EXPECT_FALSE(queue_.tells_progress());
+  EXPECT_THAT(queue_.reported(queue_.epoch(), {report}), ElementsAre("x"));
+  EXPECT_FALSE(queue_.reports_progress());
   EXPECT_EQ(view().source, "s2");
   EXPECT_EQ(view().told, report);
   list({});
-  EXPECT_THAT(queue_.told(queue_.epoch(), {}), ElementsAre("x"));
+  EXPECT_THAT(queue_.reported(queue_.epoch(), {}), ElementsAre("x"));
   EXPECT_FALSE(view().told);
 }
 
@@ -280,47 +286,47 @@ TEST_F(WorkerQueueTest, OneLostListIsKeptQuietAndTheSecondIsNot) {
 // Other orders pass an unload that waits for the requests that use its adapter.
 TEST_F(WorkerQueueTest, AnUnloadThatIsStillListedAfterAWhileHoldsNoPlace) {
   list({"x"});
-  const auto unload = start(order(AdapterTask::kUnload));
-  const auto load = start(order(AdapterTask::kLoad, "y"));
+  const auto unload = start(order(Operation::Kind::kUnload));
+  const auto load = start(order(Operation::Kind::kLoad, "y"));
   now_ += 4s;
   list({"x"});
-  EXPECT_EQ(queue_.running(), 2);
+  EXPECT_EQ(queue_.slots_in_use(), 2);
   now_ += 1s;
   list({"x"});
-  EXPECT_EQ(queue_.running(), 1);
-  EXPECT_EQ(queue_.aside(), 1);
+  EXPECT_EQ(queue_.slots_in_use(), 1);
+  EXPECT_EQ(queue_.draining(), 1);
   EXPECT_TRUE(view().running);
   queue_.finish(*unload, kDone, now_, 1h);
   queue_.finish(*load, kDone, now_, 1h);
-  EXPECT_EQ(queue_.running() + queue_.aside(), 0);
+  EXPECT_EQ(queue_.slots_in_use() + queue_.draining(), 0);
 }
 
 TEST_F(WorkerQueueTest, TheLoadOfAReloadTakesAPlaceAgain) {
   list({"x"});
-  const auto reload = start(order(AdapterTask::kReload));
+  const auto reload = start(order(Operation::Kind::kReload));
   now_ += 1min;
   list({"x"});
-  ASSERT_EQ(queue_.aside(), 1);
+  ASSERT_EQ(queue_.draining(), 1);
   EXPECT_TRUE(queue_.unloaded(*reload));
-  EXPECT_EQ(queue_.aside(), 0);
-  EXPECT_EQ(queue_.running(), 1);
+  EXPECT_EQ(queue_.draining(), 0);
+  EXPECT_EQ(queue_.slots_in_use(), 1);
   list({"x"});
-  EXPECT_EQ(queue_.running(), 1) << "a load is not passed";
+  EXPECT_EQ(queue_.slots_in_use(), 1) << "a load is not passed";
 }
 
 TEST_F(WorkerQueueTest, AnUnloadIsGivenUpWithTheContactAndAskedForAgainAfterIt) {
   const Failure timeout{EndpointReason::kTimeout, "no answer"};
   list({"x"});
-  const auto lost = start(order(AdapterTask::kUnload));
+  const auto lost = start(order(Operation::Kind::kUnload));
   queue_.list_failed(queue_.epoch(), timeout);
   EXPECT_TRUE(view().running) << "one lost list says nothing";
   queue_.list_failed(queue_.epoch(), timeout);
   EXPECT_FALSE(view().running);
   EXPECT_FALSE(view().failed);
-  EXPECT_EQ(queue_.running(), 0);
+  EXPECT_EQ(queue_.slots_in_use(), 0);
   list({"x"});
   EXPECT_TRUE(view().unload_may_run);
-  const auto again = start(order(AdapterTask::kUnload));
+  const auto again = start(order(Operation::Kind::kUnload));
   ASSERT_TRUE(again);
   queue_.finish(*lost, kDone, now_, 1h);  // too late: nobody asks any more
   EXPECT_TRUE(view().running);
@@ -332,36 +338,36 @@ TEST_F(WorkerQueueTest, AnUnloadIsGivenUpWithTheContactAndAskedForAgainAfterIt) 
 
 TEST_F(WorkerQueueTest, NoLoadFollowsTheUnloadOfAReloadThatWasGivenUp) {
   list({"x"});
-  const auto reload = start(order(AdapterTask::kReload));
+  const auto reload = start(order(Operation::Kind::kReload));
   for (int i = 0; i < 2; ++i) queue_.list_failed(queue_.epoch(), {EndpointReason::kTimeout, ""});
   EXPECT_FALSE(queue_.unloaded(*reload));
 }
 
 TEST_F(WorkerQueueTest, ALoadIsNotGivenUpWithTheContact) {
   list({});
-  ASSERT_TRUE(start(order(AdapterTask::kLoad)));
+  ASSERT_TRUE(start(order(Operation::Kind::kLoad)));
   for (int i = 0; i < 2; ++i) queue_.list_failed(queue_.epoch(), {EndpointReason::kTimeout, ""});
   EXPECT_TRUE(view().running);
-  EXPECT_EQ(queue_.running(), 1);
+  EXPECT_EQ(queue_.slots_in_use(), 1);
 }
 
 TEST_F(WorkerQueueTest, AnUnloadWithoutAnAnswerMayRunUntilTheNameIsGoneOrAnAnswerComes) {
   list({"x"});
-  run(order(AdapterTask::kReload), kLost);
+  run(order(Operation::Kind::kReload), kLost);
   list({"x"});
   EXPECT_TRUE(view().unload_may_run);
-  EXPECT_FALSE(view().load_may_run_until) << "the load was not sent";
-  run(order(AdapterTask::kUnload), kBad);
+  EXPECT_FALSE(view().load.deadline()) << "the load was not sent";
+  run(order(Operation::Kind::kUnload), kBad);
   EXPECT_FALSE(view().unload_may_run);
   list({"x"});
-  run(order(AdapterTask::kUnload), kLost);
+  run(order(Operation::Kind::kUnload), kLost);
   list({});
   EXPECT_FALSE(view().unload_may_run);
 }
 
 TEST_F(WorkerQueueTest, AnUnloadPastItsDeadlineIsSentAgainSoon) {
   list({"x"});
-  run(order(AdapterTask::kUnload),
+  run(order(Operation::Kind::kUnload),
       {.kind = Kind::kUnknown, .reason = EndpointReason::kTimeout, .message = "no answer"});
   list({"x"});
   EXPECT_EQ(view().failed->retry_at, now_ + 1s);

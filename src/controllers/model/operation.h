@@ -1,0 +1,52 @@
+// A request to one worker about one adapter: what a plan decides, a queue holds, and a call
+// carries.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "base/system/clock.h"
+#include "base/text/text.h"
+#include "protocol/lora/endpoint_reason.h"
+
+namespace dynamod::controllers::model {
+
+struct Operation {
+  enum class Kind : std::uint8_t {
+    kLoad,
+    kReload,  // an unload followed by a load, or one replacing load on a worker with the agent
+    kUnload,
+  };
+
+  Text pod_uid = {};
+  Kind kind = Kind::kLoad;
+  Text name = {};
+  Text uri = {};       // "" for an unload
+  Text source = {};    // source_hash(uri); "" for an unload
+  Text model = {};     // "<namespace>/<object>" that wants it, for log lines
+  bool probe = false;  // the adapter must change what the engine answers
+  // Set when the call starts. It tells the answer from that of a call that was abandoned.
+  std::uint64_t call_id = 0;
+
+  [[nodiscard]] bool loads() const { return kind != Kind::kUnload; }
+
+  friend bool operator==(const Operation&, const Operation&) = default;
+};
+
+// Why a call did not succeed, as the status reports it.
+struct Failure {
+  lora::EndpointReason reason = lora::EndpointReason::kLoadFailed;
+  std::string message;
+
+  friend bool operator==(const Failure&, const Failure&) = default;
+};
+
+// The last operation on an adapter, if it failed.
+struct FailedOperation {
+  Operation operation;
+  Failure failure;
+  SteadyTime retry_at{};
+  unsigned attempts = 1;  // that failed in a row
+};
+
+}  // namespace dynamod::controllers::model

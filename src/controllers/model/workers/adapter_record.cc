@@ -1,0 +1,195 @@
+// One function for each event.
+#include "controllers/model/workers/adapter_record.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace dynamod::controllers::model {
+
+namespace {
+
+using Answer = worker::Outcome::Kind;
+
+constexpr unsigned kBackoffDoublingsMax = 5;  // 1, 2, 4, 8 and 16 s, then the full wait
+// An unload takes milliseconds, or as long as the requests that use the adapter.
+constexpr Duration kDrainAfter = std::chrono::seconds(5);
+// A model that wants a vanished adapter back has asked for it by then.
+constexpr Duration kRepairLimit = std::chrono::minutes(1);
+
+void record_failure(Transition& next, Failure failure, const RecordTimes& times) {
+  AdapterRecord& record = next.record;
+  const unsigned earlier = record.failed ? record.failed->attempts : 0;
+  Duration wait = times.retry.failed;
+  // An unanswered unload has already waited for its whole deadline.
+  if (failure.reason == lora::EndpointReason::kUnreachable || record.unload_may_run) {
+    const unsigned factor = 1U << std::min(earlier, kBackoffDoublingsMax);
+    wait = std::min(wait, times.retry.unreachable_first * factor);
+  }
+  record.failed =
+      FailedOperation{*record.current, std::move(failure), times.now + wait, earlier + 1};
+  next.failed = true;
+}
+
+void on(Transition& next, const event::Submitted& submitted, const RecordTimes& /*times*/) {
+  AdapterRecord& record = next.record;
+  Operation as_current = submitted.operation;
+  as_current.call_id = record.current ? record.current->call_id : 0;
+  if (record.current == as_current) {
+    record.queued.reset();
+  } else {
+    record.queued = submitted.operation;
+  }
+}
+
+// From kConfirming too: the list after this call shows the effect of both.
+void on(Transition& next, const event::Started& started, const RecordTimes& times) {
+  AdapterRecord& record = next.record;
+  DYN_ASSERT(record.queued && !record.has_call());
+  record.current = std::exchange(record.queued, std::nullopt);
+  record.current->call_id = started.call_id;
+  record.since = times.now;
+  record.phase =
+      record.current->kind == Operation::Kind::kLoad ? Phase::kLoading : Phase::kUnloading;
+}
+
+void on(Transition& next, const event::Unloaded& /*unloaded*/, const RecordTimes& /*times*/) {
+  DYN_ASSERT(next.record.is_unloading());
+  next.record.unload_may_run = false;
+  next.record.phase = Phase::kLoading;
+}
+
+void on(Transition& next, const event::Returned& returned, const RecordTimes& times) {
+  AdapterRecord& record = next.record;
+  DYN_ASSERT(record.has_call());
+  const Operation& operation = *record.current;
+  const Answer answer = returned.outcome.kind;
+  const bool answered = answer != Answer::kUnknown;
+  const bool was_unloading = record.is_unloading();
+  record.phase = Phase::kConfirming;
+  record.last_ticket = returned.last_ticket;
+  record.unload_may_run = !answered && (was_unloading || record.unload_may_run);
+
+  // A worker serializes the calls for one name. "Not found" says nothing of a load that is running.
+  const bool is_unobserved = record.load.state() == PendingLoad::State::kUnobserved;
+  if (!answered && !was_unloading) {
+    record.load = PendingLoad::unanswered(times.now + times.load_limit);
+  } else if (answered && (operation.loads() || (answer == Answer::kDone && is_unobserved))) {
+    record.load = {};
+  }
+
+  if (answer == Answer::kDone || answer == Answer::kAlreadyThere || answer == Answer::kAbsent) {
+    record.source = operation.loads() && answer == Answer::kDone ? operation.source : Text();
+    record.failed.reset();
+    next.repaired =
+        std::exchange(record.vanished, false) && operation.kind == Operation::Kind::kLoad;
+    return;
+  }
+  // The unload may have happened, so the next list and the annotation decide what is there.
+  if (operation.kind != Operation::Kind::kLoad) record.source = {};
+  record_failure(next, {returned.outcome.reason, returned.outcome.message}, times);
+}
+
+void confirm(Transition& next, const RecordTimes& times) {
+  AdapterRecord& record = next.record;
+  const bool loads = record.current->loads();
+  if (!record.failed && record.listed != loads) {
+    const char* message =
+        loads ? "the worker said it loaded the adapter, but its list does not name it"
+              : "the worker said it unloaded the adapter, but its list still names it";
+    record_failure(next, {lora::EndpointReason::kLoadFailed, message}, times);
+  }
+  record.current.reset();
+  record.phase = Phase::kIdle;
+  next.changed = true;
+}
+
+void on(Transition& next, const event::Listed& list, const RecordTimes& times) {
+  AdapterRecord& record = next.record;
+  const bool is_after_call = record.last_ticket < list.ticket;
+  next.changed = std::exchange(record.listed, list.present) != list.present;
+  // During an operation the list changes because of it, so only an idle record draws conclusions.
+  if (record.phase == Phase::kIdle) {
+    if (list.present && record.load.state() == PendingLoad::State::kUnobserved) record.load = {};
+    if (!list.present) record.source = {};
+    if (next.changed) {
+      record.vanished = !list.present && !record.unload_may_run;
+      record.since = times.now;
+    }
+    const bool is_wanted = record.queued || record.failed;
+    if (!is_wanted && times.now - record.since >= kRepairLimit) record.vanished = false;
+  }
+  if (!list.present && is_after_call) record.unload_may_run = false;
+
+  const bool waits_long = list.present && times.now - record.since >= kDrainAfter;
+  if (record.phase == Phase::kUnloading && waits_long && list.may_drain)
+    record.phase = Phase::kDraining;
+  if (record.phase == Phase::kConfirming && is_after_call) confirm(next, times);
+}
+
+void on(Transition& next, const event::Reported& reported, const RecordTimes& /*times*/) {
+  AdapterRecord& record = next.record;
+  if (reported.report == nullptr) {
+    next.changed = static_cast<bool>(std::exchange(record.report, std::nullopt));
+    return;
+  }
+  // The agent knows the source even of what an earlier operator loaded.
+  const std::string& source = reported.report->source;
+  if (record.listed && record.phase == Phase::kIdle && !source.empty() && record.source != source)
+    record.source = source;
+  next.changed = record.report != *reported.report;
+  if (next.changed) record.report = *reported.report;
+}
+
+void on(Transition& next, const event::ContactLost& lost, const RecordTimes& /*times*/) {
+  AdapterRecord& record = next.record;
+  if (!record.is_unloading()) return;
+  record.phase = Phase::kIdle;
+  record.current.reset();
+  record.source = {};
+  record.last_ticket = lost.last_ticket;
+  record.unload_may_run = true;
+}
+
+void assert_invariants(const AdapterRecord& record) {
+  DYN_ASSERT((record.phase == Phase::kIdle) == !record.current);
+  DYN_ASSERT(!record.current || record.current->call_id != 0);
+  DYN_ASSERT(record.phase != Phase::kLoading || record.current->loads());
+  DYN_ASSERT(!record.is_unloading() || record.current->kind != Operation::Kind::kLoad);
+  DYN_ASSERT(record.load.state() != PendingLoad::State::kInFlight);
+}
+
+PendingLoad pending_load(const AdapterRecord& record, SteadyTime now, SteadyTime inherited_until) {
+  if (record.has_call() && record.current->loads()) return PendingLoad::in_flight();
+  const bool is_unobserved = record.load.state() == PendingLoad::State::kUnobserved;
+  return (is_unobserved ? PendingLoad::unobserved(inherited_until) : record.load).at(now);
+}
+
+}  // namespace
+
+Transition transition(AdapterRecord record, const RecordEvent& event, const RecordTimes& times) {
+  Transition next{std::move(record)};
+  std::visit([&](const auto& happened) { on(next, happened, times); }, event);
+  assert_invariants(next.record);
+  return next;
+}
+
+AdapterView view_of(const AdapterRecord& record, SteadyTime now, SteadyTime inherited_until) {
+  AdapterView view;
+  view.listed = record.listed;
+  if (!record.source.empty()) view.source = record.source.str();
+  // A queued operation counts as running: it will run, and the plan must not request it again.
+  view.running = record.queued ? record.queued.copy() : record.current.copy();
+  view.failed = record.failed.copy();
+  view.load = pending_load(record, now, inherited_until);
+  view.unload_may_run = record.unload_may_run;
+  view.told = record.report.copy();
+  return view;
+}
+
+bool is_blank(const AdapterRecord& record, SteadyTime now, SteadyTime inherited_until) {
+  if (record.listed || record.vanished || record.unload_may_run) return false;
+  if (record.current || record.queued || record.failed || record.report) return false;
+  return pending_load(record, now, inherited_until) == pending_load({}, now, inherited_until);
+}
+
+}  // namespace dynamod::controllers::model

@@ -1,0 +1,128 @@
+// What the operator knows about one adapter on one worker, as a state machine. Pure: worker_queue.h
+// feeds it events, and worker_pool.h makes the calls.
+//
+//                 start unload or reload             still listed after 5 s
+//      Idle ---------------------------> Unloading -------------------------> Draining
+//       | ^                                 |    \___ unloaded (reload) ___     |
+//       | | a later list        answer      v                              v    v
+//       | +-------------- Confirming <------+------------- answer ------- Loading
+//       +--------------------------------- start load ---------------------^
+#pragma once
+
+#include <cstdint>
+#include <variant>
+
+#include "base/rare.h"
+#include "controllers/model/world.h"
+#include "protocol/worker/meaning.h"
+
+namespace dynamod::controllers::model {
+
+enum class Phase : std::uint8_t {
+  kIdle,
+  kUnloading,  // an unload waits for its answer; it may be the first half of a reload
+  // The same, after it has waited a while for requests that use the adapter. It holds no slot.
+  kDraining,
+  kLoading,     // a load waits for its answer
+  kConfirming,  // the call has returned; only a list that begins later shows its effect
+};
+
+inline constexpr std::size_t kPhaseCount = 5;
+
+// There is one for each adapter on each worker, so it is small at rest.
+struct AdapterRecord {
+  Rare<Operation> current = {};  // set in every phase but kIdle
+  Rare<Operation> queued = {};   // starts after it
+  Rare<FailedOperation> failed = {};
+  Rare<worker::AdapterReport> report = {};  // from the agent
+  Text source = {};                         // of what the worker holds; "" if it is unknown
+  // Never kInFlight, which the phase implies. The queue supplies the deadline of kUnobserved.
+  PendingLoad load = PendingLoad::unobserved({});
+  SteadyTime since{};             // when the call started, or when the adapter vanished
+  std::uint64_t last_ticket = 0;  // of the last list that began before the call ended
+  Phase phase = Phase::kIdle;
+  bool listed = false;
+  bool vanished = false;        // it left the list although nothing unloaded it
+  bool unload_may_run = false;  // an unload got no answer
+
+  [[nodiscard]] bool has_call() const {
+    return phase != Phase::kIdle && phase != Phase::kConfirming;
+  }
+
+  [[nodiscard]] bool is_unloading() const {
+    return phase == Phase::kUnloading || phase == Phase::kDraining;
+  }
+};
+
+namespace event {
+
+// Replaces the queued operation, or cancels it if the same one is current.
+struct Submitted {
+  Operation operation;
+};
+
+// The queued operation's call begins. Requires that there is none in flight.
+struct Started {
+  std::uint64_t call_id = 0;
+};
+
+// The first half of a reload has succeeded.
+struct Unloaded {};
+
+struct Returned {
+  worker::Outcome outcome;
+  std::uint64_t last_ticket = 0;
+};
+
+struct Listed {
+  bool present = false;
+  std::uint64_t ticket = 0;
+  bool may_drain = true;  // the worker has room for another draining call
+};
+
+// What the agent reports with a list; null if it reports nothing of this adapter.
+struct Reported {
+  const worker::AdapterReport* report = nullptr;
+};
+
+// The worker stopped answering. An unload in flight is abandoned, and requested again later.
+struct ContactLost {
+  std::uint64_t last_ticket = 0;
+};
+
+}  // namespace event
+
+using RecordEvent = std::variant<event::Submitted, event::Started, event::Unloaded, event::Returned,
+                                 event::Listed, event::Reported, event::ContactLost>;
+
+struct RetryTimes {
+  Duration failed = std::chrono::seconds(30);            // as Dynamo documents it
+  Duration unreachable_first = std::chrono::seconds(1);  // then doubled, up to `failed`
+  double spread = 0.1;  // jitter, so that workers that failed together do not retry together
+};
+
+struct RecordTimes {
+  SteadyTime now{};
+  RetryTimes retry = {};
+  Duration load_limit = {};  // how long a worker may go on with an unanswered load
+};
+
+struct Transition {
+  AdapterRecord record;
+  bool changed = false;   // a list or a report showed something new
+  bool failed = false;    // record.failed is new; its retry time has no jitter yet
+  bool repaired = false;  // a load brought back an adapter that had vanished
+};
+
+// Asserts that the event is possible in the record's phase, and the invariants of the result.
+[[nodiscard]] Transition transition(AdapterRecord record, const RecordEvent& event,
+                                    const RecordTimes& times);
+
+// `inherited_until` is when the loads of an earlier process have ended.
+[[nodiscard]] AdapterView view_of(const AdapterRecord& record, SteadyTime now,
+                                  SteadyTime inherited_until);
+// Whether a new record would say the same.
+[[nodiscard]] bool is_blank(const AdapterRecord& record, SteadyTime now,
+                            SteadyTime inherited_until);
+
+}  // namespace dynamod::controllers::model

@@ -83,7 +83,7 @@ Task<Reply> Adapters::load_now(WorkPtr work) {
   shown_[name] = {worker::AdapterState::kFetching, version.uri, "", watch};
   while (releasing_) co_await released_.wait();
   ++fetching_;
-  Result<adapter::Fetched> fetched = co_await services_.store.fetch(work->uri, watch);
+  Result<adapter::Fetched> fetched = co_await services_.storage.fetch(work->uri, watch);
   --fetching_;
   // Another name that Dynamo cannot tell from this one may have been faster.
   if (auto refusal = refuse_name(name)) co_return fail_load(name, *std::move(refusal));
@@ -209,10 +209,7 @@ Async<> Adapters::give(std::string name, std::string folder) {
 // it so.
 Async<> Adapters::give_again(std::string name, Version version) {
   if (!version.digest.empty()) {
-    auto job = [&cache = services_.store.cache(), digest = version.digest] {
-      return cache.take(digest);
-    };
-    CO_TRY(const auto cached, co_await offload(services_.offload, std::move(job)));
+    CO_TRY(const bool cached, co_await services_.storage.is_intact(version.digest));
     if (!cached) {
       co_return fail(Error::Kind::kNotFound,
                      "its files in the cache are damaged: the next load fetches them again");
@@ -344,17 +341,7 @@ Async<> Adapters::update_holds() {
   for (const auto& [digest, until] : lingering_) used.insert(digest);
   used.erase("");  // not in the cache
   releasing_ = true;
-  auto job = [&cache = services_.store.cache(), used = std::move(used)] -> Result<> {
-    TRY(const auto held, cache.holds());
-    for (const std::string& digest : used) {
-      if (!held.contains(digest)) CHECK_OK(cache.take(digest));
-    }
-    for (const std::string& digest : held) {
-      if (!used.contains(digest)) CHECK_OK(cache.release(digest));
-    }
-    return {};
-  };
-  Result<> released = co_await offload(services_.offload, std::move(job));
+  Result<> released = co_await services_.storage.hold_only(std::move(used));
   releasing_ = false;
   released_.notify_all();
   co_return released;

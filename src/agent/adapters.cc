@@ -26,7 +26,7 @@ Reply busy(const std::string& name) {
 Adapters::Adapters(Services services, AdaptersOptions options)
     : services_(std::move(services)),
       options_(std::move(options)),
-      file_(services_.offload, options_.journal),
+      file_(services_.storage),
       ready_metric_(services_.metrics.gauge("dynamod_agent_ready",
                                             "1 while the engine answers and takes adapters")),
       held_metric_(
@@ -111,8 +111,7 @@ Async<> Adapters::run_lane(std::string name) {
 }
 
 std::string Adapters::folder_of(const Version& version) const {
-  return version.digest.empty() ? version.folder
-                                : services_.store.cache().folder_of(version.digest);
+  return version.digest.empty() ? version.folder : services_.storage.folder_of(version.digest);
 }
 
 Reply Adapters::list() const {

@@ -23,7 +23,6 @@ namespace dynamod::agent {
 
 struct AdaptersOptions {
   std::string base_model;  // no adapter may have its name; "" when it is not known
-  std::string journal;     // the file
   bool probe = false;      // of every load, whatever its request says
 };
 
@@ -31,9 +30,8 @@ class Adapters {
  public:
   // All outlive the adapters.
   struct Services : Context {
-    Offload& offload;
     Faults& faults;
-    adapter::Store& store;
+    Storage& storage;
     engine::Engine& engine;
   };
 

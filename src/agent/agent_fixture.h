@@ -123,10 +123,11 @@ class AgentTest : public ::testing::Test {
         adapter::StoreOptions{.cache = {folder.path() + "/cache", 0, "agent"},
                               .expected = {.engine = {.rank_max = 16}}});
     ASSERT_TRUE(store->open());
+    storage = make_disk_storage(*store, loop);
     adapters = std::make_unique<Adapters>(
         Adapters::Services{
-            {loop.executor(), loop, loop.rng(), log, metrics}, loop, faults, *store, engine},
-        AdaptersOptions{"tiny", store->cache().agent_file("journal.json")});
+            {loop.executor(), loop, loop.rng(), log, metrics}, faults, *storage, engine},
+        AdaptersOptions{"tiny"});
     ASSERT_TRUE(loop.await(adapters->start()));
     server = std::make_unique<LoraServer>(loop, metrics, *adapters);
     loop.run_for(std::chrono::milliseconds(1));
@@ -139,6 +140,7 @@ class AgentTest : public ::testing::Test {
     loop.await(store->stop());
     server.reset();
     adapters.reset();
+    storage.reset();
     store.reset();
   }
 
@@ -191,6 +193,7 @@ class AgentTest : public ::testing::Test {
   ScriptedEngine engine{loop};
   std::shared_ptr<CountedFiles> files = std::make_shared<CountedFiles>(loop);
   std::unique_ptr<adapter::Store> store;
+  std::unique_ptr<Storage> storage;
   std::unique_ptr<Adapters> adapters;
   std::unique_ptr<LoraServer> server;
 };

@@ -23,8 +23,7 @@ Async<> Adapters::watch_engine() {
   for (;;) {
     co_await look_at_engine();
     measure_speed();
-    auto alive = [&cache = services_.store.cache()] { return cache.keep_alive(); };
-    (void)co_await offload(services_.offload, std::move(alive));
+    (void)co_await services_.storage.keep_alive();
     const SteadyTime now = services_.clock.now();
     const bool ended =
         std::ranges::any_of(lingering_, [now](const auto& one) { return one.second <= now; });
@@ -89,7 +88,7 @@ std::optional<Version> Adapters::identify(const engine::HeldAdapter& adapter) co
         candidate && (adapter.folder.empty() || folder_of(*candidate) == adapter.folder);
     if (fits) return candidate;
   }
-  std::string digest = services_.store.cache().digest_of(adapter.folder);
+  std::string digest = services_.storage.digest_of(adapter.folder);
   if (digest.empty()) return Version{.folder = adapter.folder};
   return Version{.digest = std::move(digest)};
 }
@@ -117,8 +116,7 @@ Async<> Adapters::adopt() {
   journal_ = std::move(journal);
   CO_CHECK(co_await file_.save(journal_));
   // An earlier run may have had some of these unloaded just before it ended.
-  auto job = [&cache = services_.store.cache()] { return cache.holds(); };
-  CO_TRY(const auto earlier, co_await offload(services_.offload, std::move(job)));
+  CO_TRY(const auto earlier, co_await services_.storage.holds());
   for (const std::string& digest : earlier) part_from(digest);
   CO_CHECK(co_await update_holds());
   adopted_ = true;

@@ -1,6 +1,7 @@
 // The journal's JSON.
 #include "agent/journal.h"
 
+#include "agent/storage.h"
 #include "base/document/json.h"
 #include "base/document/json_fields.h"
 

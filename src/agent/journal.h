@@ -35,9 +35,6 @@ struct JournalEntry {
 
 using Journal = std::map<std::string, JournalEntry>;  // by the adapter's name
 
-// 10,000 adapters, each of them being replaced, take 10 MB; URIs may be long.
-inline constexpr std::size_t kJournalSizeMax = std::size_t{64} << 20;
-
 [[nodiscard]] std::string encode_journal(const Journal& journal);
 [[nodiscard]] Result<Journal> decode_journal(std::string_view text);
 

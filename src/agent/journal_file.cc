@@ -8,12 +8,9 @@
 namespace dynamod::agent {
 
 Async<Journal> JournalFile::load() {
-  auto job = [path = path_] { return make_real_files()->read(path, kJournalSizeMax); };
-  const Result<std::string> text = co_await offload(offload_, std::move(job));
-  if (!text && text.error().kind == Error::Kind::kNotFound) co_return Journal();
-  if (!text) co_return std::unexpected(text.error());
+  CO_TRY(const std::string text, co_await storage_.read_journal());
   // It is written whole or not at all; one that cannot be read is of another version.
-  co_return decode_journal(*text).value_or(Journal());
+  co_return decode_journal(text).value_or(Journal());
 }
 
 Async<> JournalFile::save(const Journal& journal) {
@@ -25,10 +22,7 @@ Async<> JournalFile::save(const Journal& journal) {
     }
     saving_ = true;
     const std::uint64_t now = wanted_;
-    auto job = [path = path_, text = encode_journal(journal)] {
-      return make_real_files()->write(path, text);
-    };
-    const Result<> written = co_await offload(offload_, std::move(job));
+    const Result<> written = co_await storage_.replace_journal(encode_journal(journal));
     saving_ = false;
     if (written) saved_ = now;
     ended_.notify_all();

@@ -5,15 +5,14 @@
 #include <string>
 
 #include "agent/journal.h"
+#include "agent/storage.h"
 #include "base/broadcast.h"
-#include "base/system/offload.h"
 
 namespace dynamod::agent {
 
 class JournalFile {
  public:
-  // `offload` outlives the file.
-  JournalFile(Offload& offload, std::string path) : offload_(offload), path_(std::move(path)) {}
+  explicit JournalFile(Storage& storage) : storage_(storage) {}
 
   // Nothing in it when there is none yet, or when it cannot be read as a journal.
   [[nodiscard]] Async<Journal> load();
@@ -21,8 +20,7 @@ class JournalFile {
   [[nodiscard]] Async<> save(const Journal& journal);
 
  private:
-  Offload& offload_;
-  std::string path_;
+  Storage& storage_;
   std::uint64_t wanted_ = 0;
   std::uint64_t saved_ = 0;
   bool saving_ = false;

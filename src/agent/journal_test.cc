@@ -30,11 +30,7 @@ TEST(Journal, HasRoomForTenThousandAdaptersThatAreReplaced) {
     const Version version{fmt::format("s3://models/{}/{}", path, i), digest, digest, digest, ""};
     journal[fmt::format("organisation/adapter-{}", i)] = {version, version};
   }
-  testing::SimLoop loop;
-  const adapter::TemporaryFolder folder;
-  JournalFile file(loop, folder.path() + "/journal.json");
-  ASSERT_TRUE(loop.await(file.save(journal)));
-  const auto read = loop.await(file.load());
+  const auto read = decode_journal(encode_journal(journal));
   ASSERT_TRUE(read) << read.error().message;
   EXPECT_TRUE(*read == journal);
 }

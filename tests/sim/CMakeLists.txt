@@ -4,7 +4,7 @@ if(NOT DYNAMOD_UNIT_TESTS)
 endif()
 
 add_executable(sim_test
-  invariants.cc model_cluster.cc played_nodes.cc sim_operator.cc sim_test.cc watched_worker.cc
+  invariants.cc model_cluster.cc played_nodes.cc seeds.cc sim_operator.cc sim_test.cc watched_worker.cc
   api_trouble_test.cc conflict_test.cc deletion_test.cc everyday_test.cc gate_test.cc kill_test.cc leaders_test.cc update_test.cc
   worker_trouble_test.cc)
 target_include_directories(sim_test PRIVATE ${CMAKE_SOURCE_DIR}/tests)
@@ -12,3 +12,5 @@ target_link_libraries(sim_test PRIVATE dynamod_controllers_model dynamod_testing
 dynamod_compile(sim_test)
 add_test(NAME sim COMMAND sim_test)
 set_tests_properties(sim PROPERTIES TIMEOUT 2700)
+
+add_subdirectory(agent)

@@ -8,12 +8,9 @@
 #include <gtest/gtest.h>
 
 #include "sim/model_cluster.h"
+#include "sim/seeds.h"
 
 namespace dynamod::sim {
-
-// 1 to DYNAMOD_SIM_SEEDS (default: few), or the one that DYNAMOD_SIM_SEED names.
-[[nodiscard]] std::vector<std::uint64_t> sim_seeds();
-[[nodiscard]] std::string seed_name(const ::testing::TestParamInfo<std::uint64_t>& info);
 
 class SimTest : public ::testing::TestWithParam<std::uint64_t> {
  protected:
@@ -30,8 +27,5 @@ class SimTest : public ::testing::TestWithParam<std::uint64_t> {
 // A converged world; the failure says what is not so.
 #define EXPECT_CONVERGES(limit) EXPECT_TRUE(cluster.converge(limit)) << cluster.difference()
 #define ASSERT_CONVERGES(limit) ASSERT_TRUE(cluster.converge(limit)) << cluster.difference()
-
-#define DYNAMOD_SIM_WORKLOAD(workload) \
-  INSTANTIATE_TEST_SUITE_P(Seeds, workload, ::testing::ValuesIn(sim_seeds()), seed_name)
 
 }  // namespace dynamod::sim

@@ -127,10 +127,9 @@ class AgentProcess {
                           .bytes_max = flags.cache.size_bytes,
                           .agent = agent_name(flags)},
                 .expected = {.engine = {.rank_max = flags.rank_max}, .base = std::move(base)}}),
-        adapters_({doors.context(), *doors.offload, faults, store_, *engine_},
-                  {.base_model = flags.base_model,
-                   .journal = store_.cache().agent_file("journal.json"),
-                   .probe = flags.probe}),
+        storage_(agent::make_disk_storage(store_, *doors.offload)),
+        adapters_({doors.context(), faults, *storage_, *engine_},
+                  {.base_model = flags.base_model, .probe = flags.probe}),
         handler_(*doors.clock, doors.metrics, adapters_),
         mock_(make_mock_completions()),
         server_(doors.executor, *doors.clock, mock_ ? *mock_ : handler_),
@@ -180,6 +179,7 @@ class AgentProcess {
   net::io_context fetch_loop_{1};
   AdapterDoors fetching_;
   adapter::Store store_;
+  std::unique_ptr<agent::Storage> storage_;
   agent::Adapters adapters_;
   agent::LoraServer handler_;
   std::unique_ptr<http::Handler> mock_;  // in front of handler_; null with a real engine

@@ -1,0 +1,111 @@
+// Storage on the adapter cache; every blocking call goes to the Offload.
+#include "agent/storage.h"
+
+#include <system_error>
+#include <utility>
+
+#include <fcntl.h>
+#include <unistd.h>
+
+#include "base/system/files.h"
+#include "base/system/unique_fd.h"
+
+namespace dynamod::agent {
+
+namespace {
+
+// The file must exist: a new one would lack the header.
+Result<> append_durably(const std::string& path, std::string_view text) {
+  const UniqueFd file(::open(path.c_str(), O_WRONLY | O_APPEND | O_CLOEXEC));
+  bool ok = file.valid();
+  while (ok && !text.empty()) {
+    const ssize_t written = ::write(file.get(), text.data(), text.size());
+    if (written > 0) text.remove_prefix(static_cast<std::size_t>(written));
+    ok = written >= 0 || errno == EINTR;
+  }
+  if (ok && ::fdatasync(file.get()) == 0) return {};
+  return fail(Error::Kind::kUnavailable,
+              "append to " + path + ": " + std::generic_category().message(errno));
+}
+
+Result<> set_holds(adapter::Cache& cache, const std::set<std::string>& wanted) {
+  TRY(const auto held, cache.holds());
+  for (const std::string& digest : wanted) {
+    if (!held.contains(digest)) CHECK_OK(cache.take(digest));
+  }
+  for (const std::string& digest : held) {
+    if (!wanted.contains(digest)) CHECK_OK(cache.release(digest));
+  }
+  return {};
+}
+
+class DiskStorage final : public Storage {
+ public:
+  DiskStorage(adapter::Store& store, Offload& offload)
+      : store_(store), offload_(offload), journal_(store.cache().agent_file("journal.json")) {}
+
+  Async<adapter::Fetched> fetch(std::string uri, std::shared_ptr<adapter::Watch> watch) override {
+    return store_.fetch(std::move(uri), std::move(watch));
+  }
+
+  Async<bool> is_intact(std::string digest) override {
+    return offload(offload_, [this, digest = std::move(digest)] -> Result<bool> {
+      TRY(const auto cached, store_.cache().take(digest));
+      return cached.has_value();
+    });
+  }
+
+  Async<std::set<std::string>> holds() override {
+    return offload(offload_, [this] { return store_.cache().holds(); });
+  }
+
+  Async<> hold_only(std::set<std::string> digests) override {
+    return offload(offload_, [this, digests = std::move(digests)] {
+      return set_holds(store_.cache(), digests);
+    });
+  }
+
+  Async<> keep_alive() override {
+    return offload(offload_, [this] { return store_.cache().keep_alive(); });
+  }
+
+  [[nodiscard]] std::string folder_of(const std::string& digest) const override {
+    return store_.cache().folder_of(digest);
+  }
+
+  [[nodiscard]] std::string digest_of(std::string_view folder) const override {
+    return store_.cache().digest_of(folder);
+  }
+
+  Async<std::string> read_journal() override {
+    return offload(offload_, [this] -> Result<std::string> {
+      Result<std::string> text = files_->read(journal_, kJournalSizeMax);
+      if (!text && text.error().kind == Error::Kind::kNotFound) return "";
+      return text;
+    });
+  }
+
+  Async<> replace_journal(std::string text) override {
+    return offload(offload_,
+                   [this, text = std::move(text)] { return files_->write(journal_, text); });
+  }
+
+  Async<> append_journal(std::string text) override {
+    return offload(offload_,
+                   [this, text = std::move(text)] { return append_durably(journal_, text); });
+  }
+
+ private:
+  adapter::Store& store_;
+  Offload& offload_;
+  std::string journal_;
+  std::unique_ptr<Files> files_ = make_real_files();
+};
+
+}  // namespace
+
+std::unique_ptr<Storage> make_disk_storage(adapter::Store& store, Offload& offload) {
+  return std::make_unique<DiskStorage>(store, offload);
+}
+
+}  // namespace dynamod::agent

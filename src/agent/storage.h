@@ -1,0 +1,48 @@
+// The agent's disk: fetched adapters and the journal file. An interface, so that the simulation can
+// fail it and kill the agent at each step.
+#pragma once
+
+#include <memory>
+#include <set>
+#include <string>
+#include <string_view>
+
+#include "adapter/store.h"
+
+namespace dynamod::agent {
+
+// 10,000 adapters that are all being replaced take 10 MB, and the log may be three times as long.
+inline constexpr std::size_t kJournalSizeMax = std::size_t{128} << 20;
+
+class Storage {
+ public:
+  virtual ~Storage() = default;
+
+  // As adapter::Store::fetch(). The cache holds the result until hold_only() leaves it out.
+  [[nodiscard]] virtual Async<adapter::Fetched> fetch(std::string uri,
+                                                      std::shared_ptr<adapter::Watch> watch) = 0;
+  // Whether the cached files are still whole.
+  [[nodiscard]] virtual Async<bool> is_intact(std::string digest) = 0;
+  // The digests that the cache keeps for this agent, including those of its last run.
+  [[nodiscard]] virtual Async<std::set<std::string>> holds() = 0;
+  // Holds these digests and releases all others. No fetch may be running.
+  [[nodiscard]] virtual Async<> hold_only(std::set<std::string> digests) = 0;
+  // Tells other users of the cache that this agent's holds are still wanted.
+  [[nodiscard]] virtual Async<> keep_alive() = 0;
+
+  [[nodiscard]] virtual std::string folder_of(const std::string& digest) const = 0;
+  // "" for a folder outside the cache.
+  [[nodiscard]] virtual std::string digest_of(std::string_view folder) const = 0;
+
+  // Returns "" if there is no journal.
+  [[nodiscard]] virtual Async<std::string> read_journal() = 0;
+  // Atomic and durable.
+  [[nodiscard]] virtual Async<> replace_journal(std::string text) = 0;
+  // Durable. After an error or a crash, any prefix of `text` may have been written.
+  [[nodiscard]] virtual Async<> append_journal(std::string text) = 0;
+};
+
+// Both outlive the storage. The journal is journal.json beside the agent's holds.
+[[nodiscard]] std::unique_ptr<Storage> make_disk_storage(adapter::Store& store, Offload& offload);
+
+}  // namespace dynamod::agent

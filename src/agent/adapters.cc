@@ -1,32 +1,30 @@
-// The lanes, and what a list says.
+// The queue of each name, and the loop that runs a record until it is idle.
 #include "agent/adapters.h"
 
+#include <algorithm>
 #include <utility>
 
 #include <fmt/format.h>
+
+#include "protocol/lora/discovery_slug.h"
 
 namespace dynamod::agent {
 
 namespace {
 
-constexpr std::size_t kQueueMax = 64;      // callers that ask for one name at a time
-constexpr std::size_t kLanesMax = 10'000;  // names with work under way
-constexpr std::size_t kShownMax = 20'000;  // with those whose load failed
-
-Reply busy(const std::string& name) {
-  return refused({lora::EndpointReason::kLoadFailed,
-                  fmt::format("LoRA adapter '{}' has too many requests under way: wait for their "
-                              "answers",
-                              name)},
-                 name);
-}
+constexpr std::size_t kRequestsPerNameMax = 64;
+constexpr std::size_t kBusyNamesMax = 10'000;
+// Entries that only remember a failed load; at twice the busy names, a sweep frees at least half.
+constexpr std::size_t kFailedNamesMax = 2 * kBusyNamesMax;
 
 }  // namespace
 
 Adapters::Adapters(Services services, AdaptersOptions options)
     : services_(std::move(services)),
       options_(std::move(options)),
-      file_(services_.storage),
+      journal_(services_, services_.storage),
+      effects_(services_.clock, services_.faults, services_.storage, services_.engine, journal_),
+      holds_(services_.clock, services_.storage, [this] { return digests_in_use(); }),
       ready_metric_(services_.metrics.gauge("dynamod_agent_ready",
                                             "1 while the engine answers and takes adapters")),
       held_metric_(
@@ -36,11 +34,13 @@ Adapters::Adapters(Services services, AdaptersOptions options)
                             {{"task", task}, {"error", error.message}});
       }) {}
 
-Adapters::~Adapters() = default;
-
 Async<> Adapters::start() {
-  CO_TRY(journal_, co_await file_.load());
-  tasks_.spawn("follow the engine", watch_engine());
+  CO_TRY(Journal journal, co_await journal_.load());
+  for (auto& [name, entry] : journal) {
+    entries_[name].record = record_from(std::move(entry));
+    reindex(name, Occupancy::kNone, occupancy_of(entries_[name].record));
+  }
+  tasks_.spawn("poll the engine", watch_engine());
   co_return Result<>();
 }
 
@@ -51,101 +51,212 @@ Task<Reply> Adapters::load(worker::LoadRequest wanted, Wait wait) {
         std::nullopt);
   }
   if (readiness_ != Readiness::kReady) co_return no_handler("load_lora", wanted.name);
-  const auto work = std::make_shared<Work>();
-  work->name = std::move(wanted.name);
-  work->uri = std::move(wanted.uri);
-  work->probe = wanted.probe || options_.probe;
-  Reply reply = co_await ask(work, wait);
-  co_return reply;
+  const event::LoadRequested request{std::move(wanted.uri), wanted.probe || options_.probe};
+  co_return co_await submit(std::move(wanted.name), request, wait);
 }
 
+// The engine is asked even for an unknown name: a load may have arrived late, or from elsewhere.
 Task<Reply> Adapters::unload(std::string name) {
   if (readiness_ != Readiness::kReady) co_return no_handler("unload_lora", name);
-  const auto work = std::make_shared<Work>();
-  work->kind = Work::Kind::kUnload;
-  work->name = std::move(name);
-  Reply reply = co_await ask(work, Wait::kForTheEnd);
-  co_return reply;
+  co_return co_await submit(std::move(name), event::UnloadRequested(), Wait::kForTheEnd);
 }
 
-Task<Reply> Adapters::ask(WorkPtr work, Wait wait) {
-  const std::string& name = work->name;
-  const auto lane = lanes_.find(name);
-  const bool idle = lane == lanes_.end();
-  if (idle ? lanes_.size() >= kLanesMax : lane->second.size() >= kQueueMax) co_return busy(name);
-  lanes_[name].push_back(work);
-  if (idle) tasks_.spawn("change " + name, run_lane(name));
-  if (wait == Wait::kNot) co_return accepted(name);
-  while (!work->reply) co_await work->done.wait();
-  co_return *work->reply;
-}
-
-Async<> Adapters::run_lane(std::string name) {
-  while (!lanes_[name].empty()) {
-    const WorkPtr work = lanes_[name].front();
-    Reply reply;
-    switch (work->kind) {
-      case Work::Kind::kLoad:
-        reply = co_await load_now(work);
-        break;
-      case Work::Kind::kUnload:
-        reply = co_await unload_now(name);
-        break;
-      case Work::Kind::kRestore:
-        reply = co_await restore_now(name);
-        break;
-    }
-    const char* result = reply.status < 300 ? "success" : "error";
-    services_.metrics
-        .counter("dynamod_agent_changes_total", "loads, replacements and unloads by their end",
-                 {{"result", result}})
-        .add();
-    lanes_[name].pop_front();
-    work->reply = std::move(reply);
-    work->done.notify_all();
+Task<Reply> Adapters::submit(std::string name, RecordEvent event, Wait wait) {
+  const auto known = entries_.find(name);
+  const bool is_busy = known != entries_.end() && known->second.has_task;
+  if (is_busy ? known->second.requests.size() >= kRequestsPerNameMax
+              : running_tasks_ >= kBusyNamesMax) {
+    co_return refused(
+        {lora::EndpointReason::kLoadFailed,
+         fmt::format("LoRA adapter '{}' has too many requests under way: wait for their answers",
+                     name)},
+        name);
   }
-  lanes_.erase(name);
-  ++changes_;
-  if (shown_.size() > kShownMax) shown_.clear();
-  co_return co_await update_holds();
+  const auto request = std::make_shared<Request>(std::move(event));
+  entries_[name].requests.push_back(request);
+  if (!is_busy) start_task(name, entries_[name]);
+  if (wait == Wait::kNot) co_return accepted(name);
+  while (!request->reply) co_await request->answered.wait();
+  co_return *request->reply;
 }
 
-std::string Adapters::folder_of(const Version& version) const {
-  return version.digest.empty() ? version.folder : services_.storage.folder_of(version.digest);
+void Adapters::start_task(const std::string& name, Entry& entry) {
+  DYN_ASSERT(!entry.has_task);
+  entry.has_task = true;
+  ++running_tasks_;
+  tasks_.spawn("change " + name, run_entry(name));
+}
+
+Async<> Adapters::run_entry(std::string name) {
+  co_await run_to_idle(name);  // what a poll of the engine has started
+  while (!entries_.at(name).requests.empty()) {
+    const std::shared_ptr<Request> request = entries_.at(name).requests.front();
+    request->reply = co_await serve(name, request->event);
+    entries_.at(name).requests.pop_front();
+    request->answered.notify_all();
+  }
+  entries_.at(name).has_task = false;
+  drop_unused(name);
+  --running_tasks_;
+  ++finished_tasks_;
+  task_finished_.notify_all();
+  co_return Result<>();
+}
+
+Task<Reply> Adapters::serve(std::string name, RecordEvent event) {
+  const auto* load = std::get_if<event::LoadRequested>(&event);
+  if (const auto conflict = load != nullptr ? check_name(name) : std::nullopt) {
+    count_change(Outcome::kLoadFailed);
+    co_return refused(*conflict, name);
+  }
+  apply(name, event);
+  if (load != nullptr) co_await fetch(name, load->uri);
+  co_await run_to_idle(name);
+  const Change change = entries_.at(name).record.change;
+  if (change.outcome == Outcome::kWasAbsent) co_return not_loaded(name, listed_names());
+  if (change.outcome == Outcome::kUnloaded) {
+    // An unload can crash an engine, which must not count as ready until the next poll.
+    const engine::EngineHealth health = co_await services_.engine.health();
+    if (health.state == engine::EngineState::kStarting)
+      set_readiness(Readiness::kStarting, health.message);
+  }
+  co_return reply_of(name, change);
+}
+
+Task<> Adapters::fetch(std::string name, std::string uri) {
+  const auto watch = std::make_shared<adapter::Watch>();
+  entries_.at(name).progress = {watch};
+  co_await holds_.begin_fetch();
+  Result<event::Content> content = co_await effects_.fetch(std::move(uri), watch);
+  holds_.end_fetch();
+  apply(name, event::Fetched{std::move(content), check_name(name)});
+}
+
+Task<> Adapters::run_to_idle(std::string name) {
+  if (entries_.at(name).record.phase == Phase::kIdle) co_return;
+  while (entries_.at(name).record.phase != Phase::kIdle) {
+    const RecordEvent result = co_await effects_.perform(name, entries_.at(name).record);
+    apply(name, result);
+  }
+  entries_.at(name).progress.reset();
+  report_outcome(name, entries_.at(name).record);
+  // At startup the engine may still hold files that no record names.
+  if (!has_adopted_) co_return;
+  const Result<> updated = co_await holds_.changed(entries_.size());
+  warn_if_failed("release cached adapters", updated);
+}
+
+// The only place that changes a record.
+void Adapters::apply(const std::string& name, const RecordEvent& event) {
+  AdapterRecord& record = entries_[name].record;
+  const Occupancy before = occupancy_of(record);
+  Transition next = transition(name, std::move(record), event, services_.clock.now());
+  record = std::move(next.record);
+  reindex(name, before, occupancy_of(record));
+  for (const Retention& files : next.retained)
+    holds_.retain(files.digest, std::max(files.at_least, services_.engine.lingers()));
+}
+
+void Adapters::reindex(const std::string& name, Occupancy before, Occupancy after) {
+  if (before == after) return;
+  if (before == Occupancy::kHeld) --held_count_;
+  if (after == Occupancy::kHeld) ++held_count_;
+  held_metric_.set(static_cast<double>(held_count_));
+  const std::string slug = lora::discovery_slug(name);
+  slugs_[slug].insert(name);
+  if (after == Occupancy::kNone) slugs_[slug].erase(name);
+  if (slugs_[slug].empty()) slugs_.erase(slug);
+}
+
+void Adapters::count_change(Outcome outcome) const {
+  services_.metrics
+      .counter("dynamod_agent_changes_total", "loads, replacements and unloads by their end",
+               {{"result", is_failure(outcome) ? "error" : "success"}})
+      .add();
+}
+
+void Adapters::report_outcome(const std::string& name, const AdapterRecord& record) const {
+  const Change& change = record.change;
+  if (change.outcome != Outcome::kNone) count_change(change.outcome);
+  Log& log = services_.log;
+  switch (change.outcome) {
+    case Outcome::kLoaded:
+    case Outcome::kReplaced:
+      return log.info("Loaded LoRA",
+                      {{"lora", name}, {"uri", change.uri}, {"digest", record.held->digest}});
+    case Outcome::kRestored:
+      return log.info("Loaded LoRA again: the engine was restarted", {{"lora", name}});
+    case Outcome::kUnloaded:
+      return log.info("Unloaded LoRA", {{"lora", name}});
+    case Outcome::kFetchFailed:
+    case Outcome::kLoadFailed:
+      return log.warning("Failed to load LoRA",
+                         {{"lora", name}, {"uri", change.uri}, {"error", change.refusal.message}});
+    case Outcome::kUnloadFailed:
+      return log.warning("Failed to unload LoRA",
+                         {{"lora", name}, {"error", change.refusal.message}});
+    case Outcome::kAlreadyLoaded:
+      if (change.refusal.message.empty()) return;
+      return log.warning("Could not read the source again; the adapter stays loaded",
+                         {{"lora", name}, {"uri", change.uri}, {"error", change.refusal.message}});
+    case Outcome::kNone:
+      if (!record.held) log.info("The engine no longer holds an adapter", {{"lora", name}});
+      return;
+    case Outcome::kWasAbsent:
+      return;
+  }
+}
+
+void Adapters::drop_unused(const std::string& name) {
+  const auto is_unused = [](const auto& named) {
+    return !named.second.has_task && occupancy_of(named.second.record) == Occupancy::kNone;
+  };
+  const auto entry = entries_.find(name);
+  const AdapterRecord& record = entry->second.record;
+  const bool is_rejected = record.rejection && services_.clock.now() < record.rejection->until;
+  if (is_unused(*entry) && !record.failure && !is_rejected) entries_.erase(entry);
+  if (entries_.size() > slugs_.size() + kFailedNamesMax) std::erase_if(entries_, is_unused);
+}
+
+std::optional<Refusal> Adapters::check_name(const std::string& name) const {
+  const auto users = slugs_.find(lora::discovery_slug(name));
+  const bool is_taken = users != slugs_.end() && users->second.size() > users->second.count(name);
+  return name_conflict(name, options_.base_model, is_taken);
+}
+
+CacheHolds::Digests Adapters::digests_in_use() const {
+  CacheHolds::Digests digests;
+  for (const auto& [name, entry] : entries_) {
+    const AdapterRecord& record = entry.record;
+    for (const auto* version : {&record.held, &record.next, &record.change.earlier_next}) {
+      if (*version) digests.insert((*version)->digest);
+    }
+  }
+  return digests;
+}
+
+std::vector<std::string> Adapters::listed_names() const {
+  std::vector<std::string> names;
+  for (const auto& [name, entry] : entries_) {
+    if (is_listed(entry.record)) names.push_back(name);
+  }
+  return names;
 }
 
 Reply Adapters::list() const {
   if (readiness_ != Readiness::kReady) return no_handler("list_loras", std::nullopt);
-  std::vector<std::string> served;
-  std::map<std::string, worker::AdapterReport> adapters;
-  for (const auto& [name, entry] : journal_) {
-    if (!entry.held) continue;
-    if (!lost_.contains(name)) served.push_back(name);
-    worker::AdapterReport& adapter = adapters[name];
-    adapter.uri = entry.held->uri;
-    adapter.source = entry.held->source;
-    adapter.revision = entry.held->revision;
-    if (!entry.held->digest.empty()) adapter.digest = "sha256:" + entry.held->digest;
-    adapter.state = worker::AdapterState::kLoaded;
-    adapter.message = entry.held->proof;
+  std::vector<worker::AdapterReport> reports;
+  for (const auto& [name, entry] : entries_) {
+    std::optional<worker::AdapterReport> report = report_of(name, entry.record);
+    if (!report) continue;
+    if (const auto fetched = entry.progress ? entry.progress->watch->progress.load() : nullptr) {
+      report->bytes_done = fetched->done_bytes;
+      report->bytes_total = fetched->total_bytes;
+      report->bytes_per_second = entry.progress->bytes_per_second;
+    }
+    reports.push_back(*std::move(report));
   }
-  for (const auto& [name, shown] : shown_) {
-    worker::AdapterReport& adapter = adapters[name];  // of one that is replaced: what serves still
-    if (adapter.source.empty()) adapter.uri = shown.uri;
-    adapter.state = shown.state;
-    adapter.message = shown.message;
-    const auto progress = shown.watch ? shown.watch->progress.load() : nullptr;
-    if (!progress) continue;
-    adapter.bytes_done = progress->done_bytes;
-    adapter.bytes_total = progress->total_bytes;
-    adapter.bytes_per_second = shown.bytes_per_second;
-  }
-  std::vector<worker::AdapterReport> sorted;
-  for (auto& [name, adapter] : adapters) {
-    adapter.name = name;
-    sorted.push_back(std::move(adapter));
-  }
-  return listed(served, sorted, services_.engine.kind());
+  return listed(listed_names(), reports, services_.engine.kind());
 }
 
 }  // namespace dynamod::agent

@@ -1,4 +1,4 @@
-// Following the engine: when it takes adapters, which it holds, and whether it was restarted.
+// Polls the engine: whether it is ready, and whether it holds what the records say.
 #include <algorithm>
 #include <utility>
 
@@ -11,178 +11,108 @@ namespace {
 constexpr Duration kStartingPeriod = std::chrono::seconds(1);
 constexpr Duration kReadyPeriod = std::chrono::seconds(5);
 
-const engine::HeldAdapter* find(const std::vector<engine::HeldAdapter>& held,
-                                const std::string& name) {
-  const auto place = std::ranges::find(held, name, &engine::HeldAdapter::name);
-  return place == held.end() ? nullptr : &*place;
-}
-
 }  // namespace
 
 Async<> Adapters::watch_engine() {
   for (;;) {
-    co_await look_at_engine();
-    measure_speed();
-    (void)co_await services_.storage.keep_alive();
-    const SteadyTime now = services_.clock.now();
-    const bool ended =
-        std::ranges::any_of(lingering_, [now](const auto& one) { return one.second <= now; });
-    if (ended) (void)co_await update_holds();
-    const bool ready = readiness_ == Readiness::kReady;
-    co_await services_.clock.sleep_for(ready ? kReadyPeriod : kStartingPeriod);
-  }
-}
-
-void Adapters::measure_speed() {
-  const SteadyTime now = services_.clock.now();
-  for (auto& [name, shown] : shown_) {
-    const auto progress = shown.watch ? shown.watch->progress.load() : nullptr;
-    if (!progress) continue;
-    const std::uint64_t bytes = progress->done_bytes;
-    if (shown.first_look == SteadyTime() || bytes < shown.first_bytes) {
-      shown.first_look = now;
-      shown.first_bytes = bytes;
+    co_await poll_engine();
+    measure_progress();
+    Result<> done = co_await services_.storage.keep_alive();
+    warn_if_failed("renew the holds on cached adapters", done);
+    if (has_adopted_) {
+      done = co_await holds_.update();
+      warn_if_failed("release cached adapters", done);
+      done = co_await journal_.flush();
+      warn_if_failed("catch up with the journal", done);
     }
-    const double seconds = std::chrono::duration<double>(now - shown.first_look).count();
-    if (seconds <= 0) continue;
-    shown.bytes_per_second =
-        static_cast<std::uint64_t>(static_cast<double>(bytes - shown.first_bytes) / seconds);
+    co_await services_.clock.sleep_for(readiness_ == Readiness::kReady ? kReadyPeriod
+                                                                       : kStartingPeriod);
   }
 }
 
-Task<> Adapters::look_at_engine() {
+void Adapters::warn_if_failed(const char* what, const Result<>& result) const {
+  if (!result)
+    services_.log.warning(std::string("Could not ") + what, {{"error", result.error().message}});
+}
+
+Task<> Adapters::poll_engine() {
   const engine::EngineHealth health = co_await services_.engine.health();
-  Readiness now = Readiness::kStarting;
-  std::string message = health.message;
-  if (health.state == engine::EngineState::kNoLora) now = Readiness::kWithoutLora;
-  if (health.state == engine::EngineState::kReady) {
-    Result<> seen;
-    if (adopted_) {
-      seen = co_await find_lost();
-    } else {
-      seen = co_await adopt();
-    }
-    if (seen) now = Readiness::kReady;
-    if (!seen) message = seen.error().message;
+  if (health.state != engine::EngineState::kReady) {
+    const bool lacks_lora = health.state == engine::EngineState::kNoLora;
+    set_readiness(lacks_lora ? Readiness::kWithoutLora : Readiness::kStarting, health.message);
+    co_return;
   }
-  set_readiness(now, message);
+  Result<> observed;
+  if (has_adopted_) {
+    observed = co_await observe(false);
+  } else {
+    observed = co_await adopt();
+  }
+  set_readiness(observed ? Readiness::kReady : Readiness::kStarting,
+                observed ? health.message : observed.error().message);
 }
 
-void Adapters::set_readiness(Readiness now, const std::string& message) {
-  if (now != readiness_) {
-    services_.log.info(now == Readiness::kReady ? "The engine is ready" : "The engine is not ready",
+void Adapters::set_readiness(Readiness readiness, const std::string& message) {
+  const bool is_ready = readiness == Readiness::kReady;
+  if (std::exchange(readiness_, readiness) != readiness) {
+    services_.log.info(is_ready ? "The engine is ready" : "The engine is not ready",
                        {{"engine", std::string(services_.engine.kind())}, {"message", message}});
   }
-  readiness_ = now;
-  ready_metric_.set(now == Readiness::kReady ? 1 : 0);
+  ready_metric_.set(is_ready ? 1 : 0);
 }
 
-// Which content this is, as far as anybody knows. Nothing when it may be one of two, and the engine
-// does not say which.
-std::optional<Version> Adapters::identify(const engine::HeldAdapter& adapter) const {
-  const auto known = journal_.find(adapter.name);
-  const JournalEntry entry = known == journal_.end() ? JournalEntry() : known->second;
-  if (adapter.folder.empty() && entry.next) return std::nullopt;
-  for (const auto& candidate : {entry.held, entry.next}) {
-    const bool fits =
-        candidate && (adapter.folder.empty() || folder_of(*candidate) == adapter.folder);
-    if (fits) return candidate;
-  }
-  std::string digest = services_.storage.digest_of(adapter.folder);
-  if (digest.empty()) return Version{.folder = adapter.folder};
-  return Version{.digest = std::move(digest)};
-}
-
-// Once, after our own start: the engine says what it holds, the journal says where that is from.
+// Once per process: the engine says what it holds, and the journal where that came from.
 Async<> Adapters::adopt() {
-  CO_TRY(const auto held, co_await services_.engine.list());
-  Journal journal;
-  for (const engine::HeldAdapter& adapter : held) {
-    std::optional<Version> version = identify(adapter);
-    if (version) {
-      journal[adapter.name].held = std::move(version);
-    } else {
-      CO_CHECK(co_await services_.engine.unload(adapter.name));  // we were killed in the middle
-    }
+  CO_CHECK(co_await journal_.flush());
+  // The last process may have unloaded some of these just before it ended, or still been loading.
+  CO_TRY(const auto earlier_holds, co_await services_.storage.holds());
+  const bool was_loading = std::ranges::any_of(
+      entries_, [](const auto& entry) { return entry.second.record.next.has_value(); });
+  for (const std::string& digest : earlier_holds)
+    holds_.retain(digest,
+                  std::max(services_.engine.lingers(), was_loading ? kLateLoadLimit : Duration()));
+  CO_CHECK(co_await observe(true));
+  while (running_tasks_ > 0) co_await task_finished_.wait();
+  has_adopted_ = true;
+  co_return co_await holds_.update();
+}
+
+Async<> Adapters::observe(bool at_startup) {
+  const std::uint64_t finished_before = finished_tasks_;
+  CO_TRY(const auto listed, co_await services_.engine.list());
+  if (finished_tasks_ != finished_before) co_return Result<>();  // the list may be out of date
+  std::map<std::string, event::EngineCopy> copies;
+  for (const engine::HeldAdapter& held : listed) {
+    copies[held.name] = {held.folder, services_.storage.digest_of(held.folder)};
+    entries_.try_emplace(held.name);
   }
-  for (const auto& [name, entry] : journal_) {
-    if (journal.contains(name)) continue;
-    services_.log.info("The engine no longer holds an adapter", {{"lora", name}});
-    if (!entry.held || !entry.next) continue;
-    // We were killed while we replaced it: the last good one comes back.
-    journal[name].held = entry.held;
-    lost_.insert(name);
+  for (auto& [name, entry] : entries_) {
+    if (entry.has_task) continue;
+    event::Observed observed{.at_startup = at_startup};
+    if (const auto copy = copies.find(name); copy != copies.end())
+      observed.copy = std::move(copy->second);
+    apply(name, observed);
+    if (entry.record.phase != Phase::kIdle) start_task(name, entry);
   }
-  journal_ = std::move(journal);
-  CO_CHECK(co_await file_.save(journal_));
-  // An earlier run may have had some of these unloaded just before it ended.
-  CO_TRY(const auto earlier, co_await services_.storage.holds());
-  for (const std::string& digest : earlier) part_from(digest);
-  CO_CHECK(co_await update_holds());
-  adopted_ = true;
-  const std::set<std::string> lost = lost_;
-  for (const std::string& name : lost) (void)co_await restore_now(name);
   co_return Result<>();
 }
 
-Async<> Adapters::find_lost() {
-  const std::uint64_t before = changes_;
-  CO_TRY(auto held, co_await services_.engine.list());
-  if (changes_ != before) co_return Result<>();  // the list may be older than the journal
-  std::vector<std::string> missing;
-  for (const auto& [name, entry] : journal_) {
-    if (lanes_.contains(name) || !entry.held) continue;
-    // It may have been started with another one of this name.
-    const engine::HeldAdapter* there = find(held, name);
-    const bool is_right =
-        there != nullptr && (there->folder.empty() || there->folder == folder_of(*entry.held));
-    if (!is_right) missing.push_back(name);
-    if (is_right && lost_.erase(name) > 0) shown_.erase(name);  // it came late
-  }
-  for (const std::string& name : missing) {
-    // Others gave it, and may have taken it; or the unload has happened after all.
-    const bool is_ours = !journal_[name].held->digest.empty() || lost_.contains(name);
-    if (!is_ours || parting_.erase(name) > 0) {
-      journal_.erase(name);
-      continue;
+void Adapters::measure_progress() {
+  const SteadyTime now = services_.clock.now();
+  for (auto& [name, entry] : entries_) {
+    const auto fetched = entry.progress ? entry.progress->watch->progress.load() : nullptr;
+    if (!fetched) continue;
+    Progress& progress = *entry.progress;
+    const std::uint64_t bytes = fetched->done_bytes;
+    if (!progress.first_time || bytes < progress.first_bytes) {
+      progress.first_time = now;
+      progress.first_bytes = bytes;
     }
-    lost_.insert(name);
-    const auto work = std::make_shared<Work>();
-    work->kind = Work::Kind::kRestore;
-    work->name = name;
-    (void)co_await ask(work, Wait::kNot);
+    const double seconds = std::chrono::duration<double>(now - *progress.first_time).count();
+    if (seconds <= 0) continue;
+    progress.bytes_per_second =
+        static_cast<std::uint64_t>(static_cast<double>(bytes - progress.first_bytes) / seconds);
   }
-  co_return co_await find_strays(std::move(held));
-}
-
-// What the engine has without our knowledge: a load that was given up has ended after all, or it is
-// from others.
-Async<> Adapters::find_strays(std::vector<engine::HeldAdapter> held) {
-  std::size_t changes = 0;
-  for (const engine::HeldAdapter& adapter : held) {
-    const std::string& name = adapter.name;
-    const bool is_known = journal_.contains(name) && journal_[name].held;
-    if (is_known || lanes_.contains(name)) continue;
-    std::optional<Version> version = identify(adapter);
-    if (version) {
-      journal_[name] = {std::move(version), std::nullopt};
-      shown_.erase(name);
-      ++changes;
-    } else {
-      const auto work = std::make_shared<Work>();
-      work->kind = Work::Kind::kUnload;
-      work->name = name;
-      (void)co_await ask(work, Wait::kNot);
-    }
-  }
-  // Given up, and so long ago that it is over.
-  changes += std::erase_if(journal_, [this](const auto& one) {
-    const auto& [name, entry] = one;
-    return !entry.held && !lanes_.contains(name) && !lingering_.contains(entry.next->digest);
-  });
-  if (changes == 0) co_return Result<>();
-  (void)co_await file_.save(journal_);
-  co_return co_await update_holds();
 }
 
 }  // namespace dynamod::agent

@@ -1,47 +1,110 @@
-// The journal's JSON.
+// The JSON of both formats.
 #include "agent/journal.h"
 
+#include <algorithm>
+#include <array>
+#include <utility>
+
+#include <fmt/format.h>
+
 #include "agent/storage.h"
-#include "base/document/json.h"
 #include "base/document/json_fields.h"
 
 namespace dynamod::agent {
 
 namespace {
 
+constexpr std::int64_t kFormat = 2;
+// In the order of the enum.
+constexpr std::array<std::string_view, 4> kProofNames{"", "proven", "unavailable", "noEffect"};
+
 json::value encode(const std::optional<Version>& version) {
   if (!version) return nullptr;
-  return json::object{{"uri", version->uri},       {"source", version->source},
-                      {"digest", version->digest}, {"revision", version->revision},
-                      {"proof", version->proof},   {"folder", version->folder}};
+  return json::object{{"uri", version->uri},
+                      {"source", version->source},
+                      {"digest", version->digest},
+                      {"revision", version->revision},
+                      {"proofState", kProofNames.at(std::to_underlying(version->proof))},
+                      {"proof", version->proof_message},
+                      {"folder", version->folder}};
 }
 
-std::optional<Version> decode(const json::object& entry, std::string_view field) {
-  const json::object& object = object_in(entry, field);
-  if (object.empty()) return std::nullopt;
-  const auto text = [&object](std::string_view name) { return std::string(text_in(object, name)); };
-  return Version{text("uri"),      text("source"), text("digest"),
-                 text("revision"), text("proof"),  text("folder")};
+// Format 1 has only the message.
+Proof decode_proof(const json::object& version) {
+  if (version.contains("proofState")) {
+    const auto* found = std::ranges::find(kProofNames, text_in(version, "proofState"));
+    return found == kProofNames.end() ? Proof::kNotRequested
+                                      : static_cast<Proof>(found - kProofNames.begin());
+  }
+  const std::string_view message = text_in(version, "proof");
+  if (message.empty()) return Proof::kNotRequested;
+  if (message.starts_with("proven:")) return Proof::kProven;
+  return message.starts_with("not proven:") ? Proof::kUnavailable : Proof::kNoEffect;
+}
+
+std::optional<Version> decode(const json::object& version) {
+  if (version.empty()) return std::nullopt;
+  const auto text = [&version](std::string_view name) {
+    return std::string(text_in(version, name));
+  };
+  return Version{text("uri"),           text("source"), text("digest"), text("revision"),
+                 decode_proof(version), text("proof"),  text("folder")};
+}
+
+void apply_change(Journal& journal, const std::string& name, const json::object& change) {
+  JournalEntry entry{decode(object_in(change, "held")), decode(object_in(change, "next")),
+                     true_in(change, "mustRestore")};
+  if (entry.empty()) {
+    journal.erase(name);
+  } else {
+    journal[name] = std::move(entry);
+  }
+}
+
+Result<json::object> decode_line(std::string_view line) {
+  auto value = decode_json(line, {.size_bytes_max = kJournalSizeMax});
+  if (!value) return fail(Error::Kind::kInvalid, value.error().message);
+  if (!value->is_object()) return fail(Error::Kind::kInvalid, "a line is not a JSON object");
+  return std::move(value->get_object());
 }
 
 }  // namespace
 
+std::string encode_change(const std::string& name, const JournalEntry& entry) {
+  json::object change{{"name", name}, {"held", encode(entry.held)}, {"next", encode(entry.next)}};
+  if (entry.must_restore) change["mustRestore"] = true;
+  return encode_json(change) + "\n";
+}
+
 std::string encode_journal(const Journal& journal) {
-  json::object adapters;
-  for (const auto& [name, entry] : journal) {
-    adapters[name] = json::object{{"held", encode(entry.held)}, {"next", encode(entry.next)}};
-  }
-  return encode_json(json::object{{"adapters", std::move(adapters)}});
+  std::string text = encode_json(json::object{{"format", kFormat}}) + "\n";
+  for (const auto& [name, entry] : journal) text += encode_change(name, entry);
+  return text;
 }
 
 Result<Journal> decode_journal(std::string_view text) {
-  TRY(const json::value value, decode_json(text, {.size_bytes_max = kJournalSizeMax}));
   Journal journal;
-  if (!value.is_object()) return fail(Error::Kind::kInvalid, "the journal is no JSON object");
-  for (const auto& member : object_in(value.get_object(), "adapters")) {
-    if (!member.value().is_object()) continue;
-    const json::object& entry = member.value().get_object();
-    journal[member.key()] = {decode(entry, "held"), decode(entry, "next")};
+  if (text.empty()) return journal;
+  std::size_t end = text.find('\n');
+  TRY(const json::object header, decode_line(text.substr(0, end)));
+  if (const std::int64_t format = integer_in(header, "format", 1); format > kFormat) {
+    return fail(Error::Kind::kConflict,
+                fmt::format("it has format {}, and this release reads up to {}: run the newer "
+                            "release, or give this agent another --name",
+                            format, kFormat));
+  }
+  for (const auto& member : object_in(header, "adapters")) {  // format 1
+    if (member.value().is_object())
+      apply_change(journal, member.key(), member.value().get_object());
+  }
+  while (end != std::string_view::npos) {
+    text.remove_prefix(end + 1);
+    end = text.find('\n');
+    if (end == std::string_view::npos) break;
+    // A power cut can leave anything behind the last synced line.
+    const auto change = decode_line(text.substr(0, end));
+    if (!change) break;
+    apply_change(journal, std::string(text_in(*change, "name")), *change);
   }
   return journal;
 }

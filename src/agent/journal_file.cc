@@ -1,34 +1,87 @@
-// One write at a time.
+// Appending, compaction and group commit.
 #include "agent/journal_file.h"
 
 #include <utility>
 
-#include "base/system/files.h"
-
 namespace dynamod::agent {
+
+namespace {
+
+// The file is rewritten when it has this many lines for each entry, so a rewrite costs less than
+// the changes since the last one.
+constexpr std::size_t kLinesPerEntryMax = 3;
+constexpr std::size_t kSpareLines = 256;
+
+}  // namespace
+
+JournalFile::JournalFile(const Context& context, Storage& storage)
+    : log_(context.log),
+      storage_(storage),
+      errors_(context.metrics.counter("dynamod_agent_journal_errors_total",
+                                      "Writes of the agent's journal that failed.")) {}
 
 Async<Journal> JournalFile::load() {
   CO_TRY(const std::string text, co_await storage_.read_journal());
-  // It is written whole or not at all; one that cannot be read is of another version.
-  co_return decode_journal(text).value_or(Journal());
+  Result<Journal> journal = decode_journal(text);
+  if (!journal && journal.error().kind == Error::Kind::kConflict)
+    co_return std::unexpected(std::move(journal).error().within("the agent's journal"));
+  if (!journal) {
+    log_.warning("The journal is damaged; the sources of loaded adapters are unknown",
+                 {{"error", journal.error().message}});
+  }
+  entries_ = std::move(journal).value_or(Journal());
+  co_return entries_;
 }
 
-Async<> JournalFile::save(const Journal& journal) {
-  const std::uint64_t mine = ++wanted_;
-  while (saved_ < mine) {
-    if (saving_) {
-      co_await ended_.wait();
-      continue;
+Async<> JournalFile::save(std::string name, JournalEntry entry) {
+  const auto known = entries_.find(name);
+  if (known == entries_.end() ? !entry.empty() : known->second != entry) {
+    if (is_appendable_) pending_ += encode_change(name, entry);
+    ++lines_;
+    ++changes_;
+    if (entry.empty()) {
+      entries_.erase(known);
+    } else {
+      entries_[name] = std::move(entry);
     }
-    saving_ = true;
-    const std::uint64_t now = wanted_;
-    const Result<> written = co_await storage_.replace_journal(encode_journal(journal));
-    saving_ = false;
-    if (written) saved_ = now;
-    ended_.notify_all();
-    if (!written) co_return written;
+  }
+  co_return co_await flush();
+}
+
+Async<> JournalFile::flush() {
+  const std::uint64_t wanted = changes_;
+  while (durable_changes_ < wanted) {
+    if (is_writing_) {
+      co_await written_.wait();
+    } else {
+      CO_CHECK(co_await write_pending());
+    }
   }
   co_return Result<>();
+}
+
+Async<> JournalFile::write_pending() {
+  const std::uint64_t included = changes_;
+  std::string lines = std::exchange(pending_, {});
+  is_writing_ = true;
+  Result<> written;
+  if (is_appendable_ && lines_ <= entries_.size() * kLinesPerEntryMax + kSpareLines) {
+    written = co_await storage_.append_journal(std::move(lines));
+  } else {
+    is_appendable_ = true;  // changes from now on follow this snapshot
+    lines_ = entries_.size();
+    written = co_await storage_.replace_journal(encode_journal(entries_));
+  }
+  is_writing_ = false;
+  written_.notify_all();
+  if (written) {
+    durable_changes_ = included;
+    co_return written;
+  }
+  is_appendable_ = false;  // the file may end in half a line
+  errors_.add();
+  log_.error("Could not write the journal; will retry", {{"error", written.error().message}});
+  co_return written;
 }
 
 }  // namespace dynamod::agent

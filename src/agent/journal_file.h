@@ -1,4 +1,5 @@
-// The journal on disk. Changes that come while it is being written go into the next write together.
+// The journal on disk. A change costs one appended line, however many adapters there are. Changes
+// that arrive during a write share the next one.
 #pragma once
 
 #include <cstdint>
@@ -7,24 +8,38 @@
 #include "agent/journal.h"
 #include "agent/storage.h"
 #include "base/broadcast.h"
+#include "base/context.h"
 
 namespace dynamod::agent {
 
 class JournalFile {
  public:
-  explicit JournalFile(Storage& storage) : storage_(storage) {}
+  // `storage` outlives the file.
+  JournalFile(const Context& context, Storage& storage);
 
-  // Nothing in it when there is none yet, or when it cannot be read as a journal.
+  // A damaged file counts as empty, with a warning: the engine's list says what it holds.
   [[nodiscard]] Async<Journal> load();
-  // Returns when `journal` as it stands now, or later, is on disk. It outlives the call.
-  [[nodiscard]] Async<> save(const Journal& journal);
+
+  // Returns when this entry and all earlier ones are durable. After an error, which is also logged
+  // and counted, they stay pending for the next save() or flush().
+  [[nodiscard]] Async<> save(std::string name, JournalEntry entry);
+  [[nodiscard]] Async<> flush();
 
  private:
+  Async<> write_pending();
+
+  Log& log_;
   Storage& storage_;
-  std::uint64_t wanted_ = 0;
-  std::uint64_t saved_ = 0;
-  bool saving_ = false;
-  Broadcast ended_;
+  CounterMetric errors_;
+  Journal entries_;
+  std::string pending_;         // lines that are not in the file yet
+  std::size_t lines_ = 0;       // of the file, with the pending ones
+  bool is_appendable_ = false;  // false until this process has written it whole, and after an error
+  // The file as it was found counts as the first change, so flush() migrates it.
+  std::uint64_t changes_ = 1;
+  std::uint64_t durable_changes_ = 0;
+  bool is_writing_ = false;
+  Broadcast written_;
 };
 
 }  // namespace dynamod::agent

@@ -1,38 +1,96 @@
-// The journal as text, and as a file.
+// The journal's formats, and what a change costs on disk.
 #include "agent/journal.h"
 
-#include <fmt/format.h>
-#include <gtest/gtest.h>
-
-#include "adapter/adapter_fixture.h"
-#include "agent/journal_file.h"
-#include "testing/sim_loop.h"
+#include "agent/agent_fixture.h"
+#include "base/system/files.h"
 
 namespace dynamod::agent {
 namespace {
 
-TEST(Journal, ComesBackAsItWas) {
+using ::testing::HasSubstr;
+using ::testing::StartsWith;
+
+Journal sample() {
   const Version one{"s3://b/one", "11", "aa", "main"};
-  const Version two{"s3://b/two", "22", "bb", "", "it differs", "/models/two"};
-  const Journal journal = {{"org/a", {one, std::nullopt}}, {"b c", {one, two}}, {"d", {{}, two}}};
-  const auto decoded = decode_journal(encode_journal(journal));
-  ASSERT_TRUE(decoded);
-  EXPECT_EQ(*decoded, journal);
-  EXPECT_FALSE(decode_journal("[]"));
-  EXPECT_FALSE(decode_journal(R"({"adapters":)"));
+  const Version two{"s3://b/two", "22", "bb", "", Proof::kUnavailable, "why\nnot", "/models/two"};
+  return {{"org/a", {one, std::nullopt}}, {"b\nc", {one, two, true}}, {"d", {{}, two}}};
+}
+
+TEST(Journal, TheLastWholeLineOfANameCounts) {
+  const std::string text = encode_journal(sample());
+  EXPECT_EQ(decode_journal(text), sample());
+  const std::string removal = encode_change("d", {});
+  for (std::size_t size = 0; size < removal.size(); ++size)
+    EXPECT_EQ(decode_journal(text + removal.substr(0, size)), sample()) << size;
+  EXPECT_EQ(decode_journal(text + std::string(9, '\0') + "\n" + removal), sample());
+  EXPECT_FALSE(decode_journal(text + removal)->contains("d"));
+}
+
+TEST(Journal, ReadsFormatOne) {
+  const auto journal = decode_journal(
+      R"({"adapters":{"a":{"held":{"uri":"u","digest":"d","proof":"proven: it differs"},)"
+      R"("next":{"digest":"e","proof":"not proven: no model"}},"b":{"held":null,"next":null}}})");
+  const JournalEntry expected{
+      Version{.uri = "u",
+              .digest = "d",
+              .proof = Proof::kProven,
+              .proof_message = "proven: it differs"},
+      Version{
+          .digest = "e", .proof = Proof::kUnavailable, .proof_message = "not proven: no model"}};
+  EXPECT_EQ(journal, (Journal{{"a", expected}}));
+}
+
+TEST(Journal, TellsANewerFormatFromDamage) {
+  EXPECT_EQ(decode_journal("{\"format\":3}\n").error().kind, Error::Kind::kConflict);
+  EXPECT_EQ(decode_journal("[]").error().kind, Error::Kind::kInvalid);
+  EXPECT_EQ(decode_journal(R"({"adapters":)").error().kind, Error::Kind::kInvalid);
 }
 
 TEST(Journal, HasRoomForTenThousandAdaptersThatAreReplaced) {
   const std::string digest(64, 'a');
-  const std::string path(100, 'p');
-  Journal journal;
-  for (int i = 0; i < 10'000; ++i) {
-    const Version version{fmt::format("s3://models/{}/{}", path, i), digest, digest, digest, ""};
-    journal[fmt::format("organisation/adapter-{}", i)] = {version, version};
+  const Version version{"s3://models/" + std::string(100, 'p'), digest, digest, digest};
+  const std::string line = encode_change("organisation/adapter-10000", {version, version});
+  EXPECT_LT(line.size() * 10'000 * 4, kJournalSizeMax);
+}
+
+class JournalOnDisk : public AgentTest {
+ protected:
+  [[nodiscard]] std::string path() const {
+    return folder.path() + "/cache/holds/agent/journal.json";
   }
-  const auto read = decode_journal(encode_journal(journal));
-  ASSERT_TRUE(read) << read.error().message;
-  EXPECT_TRUE(*read == journal);
+
+  [[nodiscard]] std::string text() const { return make_real_files()->read(path()).value(); }
+};
+
+TEST_F(JournalOnDisk, ALoadAppendsTwoLinesAndTheFileStaysSmall) {
+  load("a", uri("one"));
+  const std::string before = text();
+  load("b", uri("one"));
+  EXPECT_THAT(text(), StartsWith(before));
+  EXPECT_EQ(std::ranges::count(text().substr(before.size()), '\n'), 2);
+  for (int round = 0; round < 150; ++round) load("b", uri(round % 2 == 0 ? "two" : "one"));
+  EXPECT_LT(std::ranges::count(text(), '\n'), 100);
+  EXPECT_EQ(decode_journal(text())->size(), 2U);
+}
+
+TEST_F(JournalOnDisk, FormatOneIsMigratedAtTheStart) {
+  load("a", uri("one"));
+  const std::string digest = store->cache().digest_of(folder_of("a"));
+  stop();
+  adapter::write_text(
+      path(), R"({"adapters":{"a":{"held":{"uri":"s3://old","digest":")" + digest + "\"}}}}");
+  start();
+  EXPECT_THAT(list(), HasSubstr("s3://old"));
+  EXPECT_THAT(text(), StartsWith("{\"format\":2}\n{\"name\":\"a\""));
+}
+
+TEST_F(JournalOnDisk, AFailedWriteIsReportedAndRetried) {
+  load("a", uri("one"));
+  std::filesystem::remove(path());
+  EXPECT_THAT(unload("a"), HasSubstr("was unloaded, but the agent could not record it"));
+  EXPECT_THAT(metrics.text(), HasSubstr("dynamod_agent_journal_errors_total 1"));
+  loop.run_for(std::chrono::seconds(6));
+  EXPECT_EQ(text(), encode_journal({}));
 }
 
 }  // namespace

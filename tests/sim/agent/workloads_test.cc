@@ -74,7 +74,7 @@ TEST_P(AgentSim, KilledAtEveryEffectOfAFailedReplacement) {
   kill_at_every_effect([](AgentWorld& world) { world.load("a", "idle", true); });
 }
 
-TEST_P(AgentSim, DISABLED_KilledAgainWhileItRecovers) {
+TEST_P(AgentSim, KilledAgainWhileItRecovers) {
   kill_at_every_effect([](AgentWorld& world) { world.load("a", "broken"); }, 1 + GetParam() % 10);
 }
 
@@ -93,7 +93,7 @@ TEST_P(AgentSim, TheEngineRestarts) {
   churn(world, [&] { restart_engine(world); });
 }
 
-TEST_P(AgentSim, DISABLED_AnswersOfTheEngineAreLost) {
+TEST_P(AgentSim, AnswersOfTheEngineAreLost) {
   AgentWorld world(GetParam());
   world.machine.lost_answers = 0.2;
   churn(world, [] {});
@@ -105,7 +105,7 @@ TEST_P(AgentSim, TheDiskFails) {
   churn(world, [] {});
 }
 
-TEST_P(AgentSim, DISABLED_EverythingGoesWrong) {
+TEST_P(AgentSim, EverythingGoesWrong) {
   AgentWorld world(GetParam());
   world.may_forget = true;
   world.machine.lost_answers = 0.1;
@@ -114,6 +114,22 @@ TEST_P(AgentSim, DISABLED_EverythingGoesWrong) {
 }
 
 DYNAMOD_SIM_WORKLOAD(AgentSim);
+
+// In bytes, which do not depend on the machine.
+TEST(AgentCost, ALoadWritesTheSameWithManyAdaptersHeldAsWithFew) {
+  AgentWorld world(1);
+  int names = 0;
+  const auto bytes_of_loads = [&](int count) {
+    const std::size_t before = world.machine.journal_bytes_written;
+    for (int i = 0; i < count; ++i) world.load(std::to_string(100'000 + ++names), "v1");
+    world.finish_calls();
+    return world.machine.journal_bytes_written - before;
+  };
+  const std::size_t with_few = bytes_of_loads(10);
+  bytes_of_loads(2000);
+  EXPECT_EQ(bytes_of_loads(10), with_few);
+  EXPECT_EQ(world.machine.engine.size(), 2020U);
+}
 
 }  // namespace
 }  // namespace dynamod::sim

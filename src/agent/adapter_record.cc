@@ -1,0 +1,387 @@
+// The transitions, by event and phase.
+#include "agent/adapter_record.h"
+
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "adapter/sources/source.h"
+#include "base/text/hash.h"
+#include "protocol/lora/source_uri.h"
+#include "protocol/worker/meaning_table.h"
+
+namespace dynamod::agent {
+
+namespace {
+
+using Reason = lora::EndpointReason;
+
+constexpr Duration kRejectedFor = std::chrono::minutes(10);  // the engine may have had a bad moment
+
+bool may_arrive(const Refusal& refusal) {
+  return refusal.reason == Reason::kUnreachable || refusal.reason == Reason::kTimeout;
+}
+
+Refusal engine_refusal(const std::string& name, const Error& error) {
+  const std::string prefix = fmt::format("Failed to add LoRA '{}': ", name);
+  // A Dynamo worker's own message has the prefix.
+  std::string message = error.message.starts_with(prefix) ? error.message : prefix + error.message;
+  if (error.kind == Error::Kind::kTimeout) return {Reason::kTimeout, std::move(message)};
+  if (error.kind == Error::Kind::kUnavailable || is_unanswered(error))
+    return {Reason::kUnreachable, std::move(message)};
+  const Reason reason =
+      worker::find_text_row(worker::Said::kError, worker::Call::kLoad, message, name).reason;
+  return {reason, std::move(message)};
+}
+
+bool is_copy_of(const event::EngineCopy& copy, const Version& version) {
+  return version.digest.empty() ? version.folder == copy.folder : version.digest == copy.digest;
+}
+
+// Which version the engine has; nothing if it may be one of two.
+std::optional<Version> identify(const AdapterRecord& record, const event::EngineCopy& copy) {
+  if (copy.folder.empty())
+    return record.next ? std::nullopt : std::optional(record.held.value_or(Version()));
+  for (const std::optional<Version>* candidate : {&record.held, &record.next}) {
+    if (*candidate && is_copy_of(copy, **candidate)) return *candidate;
+  }
+  return copy.digest.empty() ? Version{.folder = copy.folder} : Version{.digest = copy.digest};
+}
+
+class Machine {
+ public:
+  Machine(const std::string& name, Transition& result, SteadyTime now)
+      : name_(name), result_(result), record_(result.record), change_(record_.change), now_(now) {}
+
+  void on(const event::LoadRequested& request) {
+    DYN_ASSERT(record_.phase == Phase::kIdle);
+    change_ = {.uri = lora::source_text(request.uri),
+               .source = sha256_hex(request.uri),
+               .probe = request.probe};
+    record_.failure.reset();
+    record_.phase = Phase::kFetching;
+  }
+
+  void on(const event::UnloadRequested& /*request*/) {
+    DYN_ASSERT(record_.phase == Phase::kIdle);
+    begin_unload();
+  }
+
+  void on(const event::Fetched& fetched) {
+    DYN_ASSERT(record_.phase == Phase::kFetching);
+    if (fetched.name_conflict) return fail_load(*fetched.name_conflict);
+    if (!fetched.content) return on_fetch_error(fetched.content.error());
+    const event::Content& content = *fetched.content;
+    Version version{change_.uri, change_.source, content.digest, content.revision};
+    if (is_served() && record_.held->digest == content.digest) return keep(std::move(version));
+    if (content.problem) {
+      return fail_load({content.problem->reason, fmt::format("Failed to add LoRA '{}': {}", name_,
+                                                             content.problem->message)});
+    }
+    if (is_rejected(content.digest)) return fail_load(record_.rejection->refusal);
+    change_.earlier_next = std::exchange(record_.next, std::move(version));
+    record_.phase = Phase::kWritingIntent;
+  }
+
+  void on(const event::Probed& probed) {
+    DYN_ASSERT(record_.phase == Phase::kProbing);
+    if (!probed.has_effect) {
+      set_proof(Proof::kUnavailable, "not proven: " + probed.has_effect.error().message);
+    } else if (*probed.has_effect) {
+      set_proof(Proof::kProven, "proven: the engine answers differently with it");
+    } else {
+      set_proof(Proof::kNoEffect,
+                fmt::format("LoRA '{}' has no effect: the engine answers the same with and without "
+                            "it; train it further, or take another checkpoint",
+                            name_));
+      record_.phase = Phase::kDiscarding;
+      return;
+    }
+    accept_next();
+  }
+
+  void on(const event::Finished& finished) {
+    const Result<>& result = finished.result;
+    switch (record_.phase) {
+      case Phase::kWritingIntent:
+        return after_intent(result);
+      case Phase::kUnloadingOld:
+        return after_unloading_old(result);
+      case Phase::kLoading:
+        return after_loading(result);
+      case Phase::kDiscarding:
+        return after_discarding(result);
+      case Phase::kRollingBack:
+        return after_rolling_back(result);
+      case Phase::kRestoring:
+        return after_restoring(result);
+      case Phase::kUnloading:
+        return after_unloading(result);
+      case Phase::kWritingResult:
+        return after_result(result);
+      case Phase::kIdle:
+      case Phase::kFetching:
+      case Phase::kProbing:
+        DYN_ASSERT(false && "this phase has another event");
+    }
+  }
+
+  void on(const event::Observed& observed) {
+    DYN_ASSERT(record_.phase == Phase::kIdle);
+    const std::optional<Version> version =
+        observed.copy ? identify(record_, *observed.copy) : std::nullopt;
+    const bool is_held = version && version == record_.held;
+    if (is_held && !record_.next && record_.presence == Presence::kServed) return;
+    if (is_held && record_.presence == Presence::kLeaving) return;
+    change_ = {};
+    if (is_held || (version && (observed.at_startup || !is_wanted_back(false))))
+      return adopt(*version);
+    if (is_wanted_back(observed.at_startup)) {
+      change_.uri = record_.held->uri;
+      record_.presence = Presence::kLost;
+      record_.phase = Phase::kRestoring;
+    } else if (observed.copy) {
+      begin_unload();
+    } else if (record_.held || (record_.next && now_ >= record_.next_until)) {
+      forget();
+      finish(Outcome::kNone);
+    }
+  }
+
+ private:
+  [[nodiscard]] bool is_served() const {
+    return record_.held && record_.presence == Presence::kServed;
+  }
+
+  // Whether the held version goes back into an engine that lacks it. After a restart of the agent,
+  // only an interrupted change is undone; the operator decides about the rest.
+  [[nodiscard]] bool is_wanted_back(bool at_startup) const {
+    if (!record_.held || record_.presence == Presence::kLeaving) return false;
+    if (record_.next || record_.presence != Presence::kServed) return true;
+    return !at_startup && !record_.held->digest.empty();
+  }
+
+  [[nodiscard]] bool is_rejected(const std::string& digest) const {
+    const auto& rejection = record_.rejection;
+    if (!rejection || rejection->digest != digest || now_ >= rejection->until) return false;
+    return rejection->refusal.reason == Reason::kNoEffect ? change_.probe
+                                                          : record_.held.has_value();
+  }
+
+  void retain(const std::optional<Version>& version, Duration at_least = {}) {
+    if (version) result_.retained.push_back({version->digest, at_least});
+  }
+
+  void set_proof(Proof proof, std::string message) {
+    record_.next->proof = proof;
+    record_.next->proof_message = std::move(message);
+  }
+
+  void finish(Outcome outcome) {
+    change_.outcome = outcome;
+    change_.earlier_next.reset();
+    record_.phase = Phase::kWritingResult;
+  }
+
+  void fail_load(Refusal refusal, Outcome outcome = Outcome::kLoadFailed) {
+    record_.failure = {change_.uri, refusal.message};
+    change_.refusal = std::move(refusal);
+    finish(outcome);
+  }
+
+  void hold(Version version) {
+    retain(record_.held);
+    retain(record_.next);
+    record_.held = std::move(version);
+    record_.next.reset();
+    record_.presence = Presence::kServed;
+  }
+
+  void adopt(Version version) {
+    if (record_.presence == Presence::kLost || !record_.held) record_.failure.reset();
+    hold(std::move(version));
+    finish(Outcome::kNone);
+  }
+
+  void drop_held() {
+    retain(std::exchange(record_.held, std::nullopt));
+    record_.presence = Presence::kServed;
+  }
+
+  void forget() {
+    drop_held();
+    retain(std::exchange(record_.next, std::nullopt));
+  }
+
+  void begin_unload() {
+    change_ = {};
+    record_.failure.reset();
+    record_.phase = Phase::kUnloading;
+  }
+
+  // An adapter stays when its source cannot be read, but bad new content at the source is reported.
+  void on_fetch_error(const Error& error) {
+    const Reason reason = adapter::source_reason(error.kind);
+    Refusal refusal{reason, "Failed to download LoRA: Download failed: " + error.message};
+    if (!is_served() || record_.held->source != change_.source || reason == Reason::kInvalidAdapter)
+      return fail_load(std::move(refusal), Outcome::kFetchFailed);
+    change_.refusal = std::move(refusal);
+    finish(Outcome::kAlreadyLoaded);
+  }
+
+  // The engine has this content, perhaps from another source.
+  void keep(Version version) {
+    version.proof = record_.held->proof;
+    version.proof_message = record_.held->proof_message;
+    record_.held = version;
+    if (!change_.probe || version.proof == Proof::kProven) return finish(Outcome::kAlreadyLoaded);
+    change_.is_recheck = true;
+    record_.next = std::move(version);
+    record_.phase = Phase::kProbing;
+  }
+
+  // Nothing has reached the engine.
+  void abandon_next(Refusal refusal) {
+    record_.next = change_.earlier_next;
+    fail_load(std::move(refusal));
+  }
+
+  void after_intent(const Result<>& written) {
+    if (!written) return abandon_next({Reason::kLoadFailed, written.error().message});
+    const bool has_old = record_.held && record_.presence != Presence::kLost;
+    record_.phase = has_old ? Phase::kUnloadingOld : Phase::kLoading;
+  }
+
+  void after_unloading_old(const Result<>& unloaded) {
+    if (unloaded) {
+      record_.phase = Phase::kLoading;
+      return;
+    }
+    if (is_unanswered(unloaded.error()) && is_served()) record_.presence = Presence::kUnconfirmed;
+    abandon_next(engine_refusal(name_, unloaded.error()));
+  }
+
+  void after_loading(const Result<>& loaded) {
+    if (!loaded) return refuse_next(engine_refusal(name_, loaded.error()));
+    change_.earlier_next.reset();  // this load took its place
+    if (!change_.probe) return accept_next();
+    record_.phase = Phase::kProbing;
+  }
+
+  void accept_next() {
+    Outcome outcome = record_.held ? Outcome::kReplaced : Outcome::kLoaded;
+    if (change_.is_recheck) outcome = Outcome::kAlreadyLoaded;
+    hold(*std::exchange(record_.next, std::nullopt));
+    record_.rejection.reset();
+    finish(outcome);
+  }
+
+  // If the engine will not unload the version, it is served, and its message says what it is worth.
+  void after_discarding(const Result<>& unloaded) {
+    if (!unloaded && !is_unanswered(unloaded.error())) return accept_next();
+    if (change_.is_recheck) drop_held();
+    if (!unloaded) return refuse_next(engine_refusal(name_, unloaded.error()));
+    retain(record_.next);
+    refuse_next({Reason::kNoEffect, record_.next->proof_message});
+  }
+
+  void refuse_next(Refusal refusal) {
+    if (may_arrive(refusal)) {
+      retain(record_.next, kLateLoadLimit);
+      record_.next_until = now_ + kLateLoadLimit;
+    } else {
+      record_.rejection = {record_.next->digest, refusal, now_ + kRejectedFor};
+    }
+    if (record_.held) {
+      change_.refusal = std::move(refusal);
+      record_.presence = Presence::kLost;
+      record_.phase = Phase::kRollingBack;
+      return;
+    }
+    if (!may_arrive(refusal)) record_.next = change_.earlier_next;
+    fail_load(std::move(refusal));
+  }
+
+  // Unless the old version is back, `next` stays: the engine may hold either.
+  void after_rolling_back(const Result<>& loaded) {
+    Refusal refusal = change_.refusal;
+    refusal.message += "; the adapter that was loaded before ";
+    if (loaded) {
+      refusal.message += "is served again";
+      hold(*record_.held);
+    } else if (adapter::is_worth_a_try(loaded.error())) {
+      refusal.message += "comes back when the engine answers";
+    } else {
+      refusal.message += "could not be put back: " + loaded.error().message;
+      drop_held();
+    }
+    fail_load(std::move(refusal));
+  }
+
+  void after_restoring(const Result<>& loaded) {
+    if (loaded) {
+      hold(*record_.held);
+      record_.failure.reset();
+      return finish(Outcome::kRestored);
+    }
+    if (!adapter::is_worth_a_try(loaded.error())) drop_held();  // else the next poll tries again
+    fail_load(engine_refusal(name_, loaded.error()));
+  }
+
+  void after_unloading(const Result<>& unloaded) {
+    if (unloaded) {
+      const Outcome outcome = record_.held ? Outcome::kUnloaded : Outcome::kWasAbsent;
+      forget();
+      return finish(outcome);
+    }
+    if (record_.held && is_unanswered(unloaded.error())) record_.presence = Presence::kLeaving;
+    change_.refusal = {
+        engine_refusal(name_, unloaded.error()).reason,
+        fmt::format("Failed to remove LoRA '{}': {}", name_, unloaded.error().message)};
+    finish(Outcome::kUnloadFailed);
+  }
+
+  // The next process could undo a change that is not in the journal, so it is no success yet.
+  void after_result(const Result<>& written) {
+    record_.phase = Phase::kIdle;
+    const Outcome outcome = change_.outcome;
+    if (written || outcome == Outcome::kNone || is_failure(outcome)) return;
+    const bool was_unload = outcome == Outcome::kUnloaded || outcome == Outcome::kWasAbsent;
+    change_.outcome = was_unload ? Outcome::kUnloadFailed : Outcome::kLoadFailed;
+    change_.refusal = {Reason::kLoadFailed,
+                       fmt::format("LoRA '{}' was {}, but the agent could not record it: {}", name_,
+                                   was_unload ? "unloaded" : "loaded", written.error().message)};
+  }
+
+  const std::string& name_;
+  Transition& result_;
+  AdapterRecord& record_;
+  Change& change_;
+  SteadyTime now_;
+};
+
+void assert_invariants(const AdapterRecord& record) {
+  using enum Phase;
+  const Phase phase = record.phase;
+  const bool needs_next = phase == kWritingIntent || phase == kUnloadingOld || phase == kLoading ||
+                          phase == kProbing || phase == kDiscarding || phase == kRollingBack;
+  const bool reloads_held = phase == kRollingBack || phase == kRestoring;
+  DYN_ASSERT(!needs_next || record.next);
+  DYN_ASSERT(!reloads_held || record.presence == Presence::kLost);
+  DYN_ASSERT(phase != kUnloadingOld || record.held);
+  DYN_ASSERT(record.held || record.presence == Presence::kServed);
+  DYN_ASSERT(phase != kIdle || !record.change.earlier_next);
+}
+
+}  // namespace
+
+Transition transition(const std::string& name, AdapterRecord record, const RecordEvent& event,
+                      SteadyTime now) {
+  Transition result{std::move(record)};
+  Machine machine(name, result, now);
+  std::visit([&machine](const auto& happened) { machine.on(happened); }, event);
+  assert_invariants(result.record);
+  return result;
+}
+
+}  // namespace dynamod::agent

@@ -1,0 +1,168 @@
+// What the agent knows about one adapter, as a state machine. Pure. Each phase but kIdle stands for
+// one effect: effects.h performs it, and its result is the next event.
+//
+//   load:     Fetching -> WritingIntent -> [UnloadingOld] -> Loading -> [Probing] -> WritingResult
+//   failed:   Loading, or Probing -> Discarding, then [RollingBack] -> WritingResult
+//   unload:   Unloading -> WritingResult
+//   restore:  Restoring -> WritingResult
+//
+// A new version is fetched, verified and journaled before the engine is touched, and success is
+// reported only when it is durable.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <variant>
+#include <vector>
+
+#include "agent/answers.h"
+#include "agent/journal.h"
+#include "base/system/clock.h"
+
+namespace dynamod::agent {
+
+// A load that got no answer has ended by then.
+inline constexpr Duration kLateLoadLimit = std::chrono::hours(1);
+
+enum class Phase : std::uint8_t {
+  kIdle,
+  kFetching,
+  kWritingIntent,
+  kUnloadingOld,
+  kLoading,
+  kProbing,
+  kDiscarding,   // unloads a new version that has no effect
+  kRollingBack,  // loads the old version again
+  kRestoring,    // loads what the engine has lost
+  kUnloading,
+  kWritingResult,
+};
+
+// Whether the engine has the held version.
+enum class Presence : std::uint8_t {
+  kServed,
+  kLost,         // no; it is restored
+  kUnconfirmed,  // the unload of a replacement got no answer; it is restored if it is gone
+  kLeaving,      // a requested unload got no answer; it is forgotten if it is gone
+};
+
+enum class Outcome : std::uint8_t {
+  kNone,  // only the record changed
+  kLoaded,
+  kReplaced,
+  kAlreadyLoaded,
+  kRestored,
+  kUnloaded,
+  kWasAbsent,
+  kFetchFailed,
+  kLoadFailed,
+  kUnloadFailed,
+};
+
+[[nodiscard]] constexpr bool is_failure(Outcome outcome) {
+  return outcome == Outcome::kFetchFailed || outcome == Outcome::kLoadFailed ||
+         outcome == Outcome::kUnloadFailed;
+}
+
+// Whether a failed engine call may have had its effect.
+[[nodiscard]] inline bool is_unanswered(const Error& error) {
+  return error.kind == Error::Kind::kTimeout || error.kind == Error::Kind::kMayHaveArrived;
+}
+
+// The work in progress; in kIdle, the last work and how it ended.
+struct Change {
+  std::string uri = {};  // redacted
+  std::string source = {};
+  bool probe = false;
+  bool is_recheck = false;                   // a probe of the version that is already held
+  std::optional<Version> earlier_next = {};  // an unanswered load that may still arrive
+  Outcome outcome = Outcome::kNone;
+  Refusal refusal = {};  // of a failed outcome
+};
+
+struct AdapterRecord {
+  // The last load, while it is the latest news and failed.
+  struct Failure {
+    std::string uri;
+    std::string message;
+  };
+
+  // Content that the engine refused. For a while it does not displace a version that works.
+  struct Rejection {
+    std::string digest;
+    Refusal refusal;
+    SteadyTime until{};
+  };
+
+  Phase phase = Phase::kIdle;
+  std::optional<Version> held = {};
+  Presence presence = Presence::kServed;
+  std::optional<Version> next = {};  // the engine may hold this instead
+  SteadyTime next_until{};           // when an unanswered load of `next` can no longer arrive
+  Change change = {};
+  std::optional<Failure> failure = {};
+  std::optional<Rejection> rejection = {};
+};
+
+namespace event {
+
+struct LoadRequested {
+  std::string uri;  // as it was sent
+  bool probe = false;
+};
+
+struct UnloadRequested {};
+
+struct Content {
+  std::string digest = {};
+  std::string revision = {};
+  std::optional<Refusal> problem = {};  // why the engine could not serve it
+};
+
+struct Fetched {
+  Result<Content> content;
+  std::optional<Refusal> name_conflict = {};  // another adapter took the name meanwhile
+};
+
+// The result of every effect but a fetch and a probe.
+struct Finished {
+  Result<> result = {};
+};
+
+struct Probed {
+  Result<bool> has_effect;
+};
+
+// What the engine lists under the name.
+struct EngineCopy {
+  std::string folder = {};  // "" if the engine does not say
+  std::string digest = {};  // of that folder; "" outside the cache
+};
+
+struct Observed {
+  std::optional<EngineCopy> copy = {};
+  bool at_startup = false;  // the first list that this process sees
+};
+
+}  // namespace event
+
+using RecordEvent = std::variant<event::LoadRequested, event::UnloadRequested, event::Fetched,
+                                 event::Finished, event::Probed, event::Observed>;
+
+// Files that the engine may still read, although the record no longer names them.
+struct Retention {
+  std::string digest;
+  Duration at_least{};  // beyond what the engine needs after any unload
+};
+
+struct Transition {
+  AdapterRecord record;
+  std::vector<Retention> retained = {};
+};
+
+// Asserts that the event is possible in the record's phase, and the invariants of the result.
+[[nodiscard]] Transition transition(const std::string& name, AdapterRecord record,
+                                    const RecordEvent& event, SteadyTime now);
+
+}  // namespace dynamod::agent

@@ -1,0 +1,49 @@
+// Which cached adapters the agent keeps from eviction: those that its records name, and those that
+// the engine may still read. An engine can die if the files of a loaded adapter disappear.
+#pragma once
+
+#include <cstddef>
+#include <functional>
+#include <map>
+#include <set>
+#include <string>
+
+#include "agent/storage.h"
+#include "base/broadcast.h"
+
+namespace dynamod::agent {
+
+class CacheHolds {
+ public:
+  using Digests = std::set<std::string>;
+
+  // `clock` and `storage` outlive the object. `in_use` returns the digests that records name.
+  CacheHolds(const Clock& clock, Storage& storage, std::function<Digests()> in_use)
+      : clock_(clock), storage_(storage), in_use_(std::move(in_use)) {}
+
+  void retain(const std::string& digest, Duration duration);
+
+  // A fetch holds a digest that no record names yet, so nothing is released between these two.
+  // Call end_fetch() in the same step that puts the result into a record.
+  Task<> begin_fetch();
+
+  void end_fetch() { --fetches_; }
+
+  // A record has finished a change. An update reads every record, so it runs only once in a number
+  // of changes that grows with `records`, which keeps the cost of one change constant.
+  [[nodiscard]] Async<> changed(std::size_t records);
+  // Catches up with all changes and expired retentions, unless a fetch is running.
+  [[nodiscard]] Async<> update();
+
+ private:
+  const Clock& clock_;
+  Storage& storage_;
+  std::function<Digests()> in_use_;
+  std::map<std::string, SteadyTime> retained_;  // until when
+  std::size_t changes_ = 1;                     // since the last update; the first one is due
+  std::size_t fetches_ = 0;
+  bool is_updating_ = false;
+  Broadcast updated_;
+};
+
+}  // namespace dynamod::agent

@@ -180,10 +180,10 @@ spec:
                       description: The source that is loaded there, redacted.
                     revision:
                       type: string
-                      description: What the source was resolved to, such as a commit; told by the agent.
+                      description: What the source was resolved to, such as a commit; reported by the agent.
                     digest:
                       type: string
-                      description: Digest of the adapter's content; told by the agent.
+                      description: Digest of the adapter's content; reported by the agent.
                     podUID:
                       type: string
                       description: The uid of the pod that was observed.

@@ -2,15 +2,21 @@
 #include "cli/command_help.h"
 
 #include <algorithm>
+#include <cctype>
+#include <memory>
 #include <numeric>
+#include <utility>
 
 #include <CLI/CLI.hpp>
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 namespace dynamod::cli {
 
 namespace {
 
+constexpr std::size_t kHelpColumns = 80;
+constexpr std::size_t kCommandColumns = 14;
 constexpr std::size_t kTyposMax = 2;
 constexpr std::size_t kCommandBytesMax = 64;  // a longer word is not a mistyped command
 
@@ -70,17 +76,18 @@ std::vector<std::string> allowed_values(const CLI::Option& option) {
   const std::string type = option.get_type_name();
   const std::size_t open = type.find('{');
   if (open == std::string::npos) return {};
-  std::vector<std::string> values =
-      CLI::detail::split(type.substr(open + 1, type.find('}') - open - 1), ',');
-  for (std::string& value : values) value = value.substr(0, value.find("->"));
-  return values;
+  return CLI::detail::split(type.substr(open + 1, type.find('}') - open - 1), ',');
+}
+
+bool takes_value(const CLI::Option& option) {
+  return option.get_items_expected_min() > 0;
 }
 
 std::vector<std::string> candidates_for(const CLI::App& command, const std::string& previous,
                                         const std::string& current) {
   const CLI::Option* flag =
       previous.starts_with('-') ? command.get_option_no_throw(previous) : nullptr;
-  if (flag != nullptr && flag->get_items_expected_min() > 0) return allowed_values(*flag);
+  if (flag != nullptr && takes_value(*flag)) return allowed_values(*flag);
   std::vector<std::string> candidates;
   for (const CLI::Option* option : visible_options(command)) {
     if (current.starts_with('-')) {
@@ -91,6 +98,61 @@ std::vector<std::string> candidates_for(const CLI::App& command, const std::stri
   }
   for (const CLI::App* child : visible_commands(command)) candidates.push_back(child->get_name());
   return candidates;
+}
+
+// "--engine vllm|mock", "--port VALUE", "--detach"
+std::string usage_of(const CLI::Option& option) {
+  std::string usage = option.get_name(true, true);
+  const std::vector<std::string> values = allowed_values(option);
+  if (!values.empty()) return fmt::format("{} {}", usage, fmt::join(values, "|"));
+  return takes_value(option) && !option.get_positional() ? usage + " VALUE" : usage;
+}
+
+// "port to listen on (default: 9090; $DYN_SYSTEM_PORT)"
+std::string description_of(const CLI::Option& option) {
+  std::vector<std::string> facts;
+  if (option.get_required()) facts.emplace_back("required");
+  const std::string fallback = option.get_default_str();
+  if (!fallback.empty() && fallback != "[]") facts.push_back("default: " + fallback);
+  if (!option.get_envname().empty()) facts.push_back("$" + option.get_envname());
+  if (facts.empty()) return option.get_description();
+  return fmt::format("{} ({})", option.get_description(), fmt::join(facts, "; "));
+}
+
+std::vector<const CLI::Option*> documented_options(const CLI::App& command) {
+  std::vector<const CLI::Option*> options = visible_options(command);
+  std::erase(options, command.get_help_ptr());
+  std::erase(options, command.get_help_all_ptr());
+  return options;
+}
+
+class PlainFormatter final : public CLI::Formatter {
+ public:
+  std::string make_option(const CLI::Option* option, bool /*is_positional*/) const override {
+    std::string text = "  " + usage_of(*option) + "\n";
+    std::string line;
+    for (const std::string& word : CLI::detail::split(description_of(*option), ' ')) {
+      if (!line.empty() && line.size() + word.size() >= kHelpColumns)
+        text += std::exchange(line, "") + "\n";
+      line += (line.empty() ? "      " : " ") + word;
+    }
+    return text + line + "\n";
+  }
+};
+
+void describe_in_markdown(const CLI::App& command, const std::string& path, std::string& page) {
+  const auto cell = [](const std::string& text) {
+    return CLI::detail::find_and_replace(text, "|", "\\|");
+  };
+  std::string summary = command.get_description();
+  summary.front() = static_cast<char>(std::toupper(static_cast<unsigned char>(summary.front())));
+  page += fmt::format("\n## `{}`\n\n{}.\n", path, summary);
+  const std::vector<const CLI::Option*> options = documented_options(command);
+  if (!options.empty()) page += "\n| argument | meaning |\n|---|---|\n";
+  for (const CLI::Option* option : options)
+    page += fmt::format("| `{}` | {} |\n", cell(usage_of(*option)), cell(description_of(*option)));
+  for (const CLI::App* child : visible_commands(command))
+    describe_in_markdown(*child, path + " " + child->get_name(), page);
 }
 
 std::string roff(std::string_view text) {
@@ -109,16 +171,8 @@ std::string roff(std::string_view text) {
 
 void describe(const CLI::App& command, const std::string& path, std::string& page) {
   page += fmt::format(".SS {}\n{}\n", roff(path), roff(command.get_description()));
-  for (const CLI::Option* option : visible_options(command)) {
-    if (option == command.get_help_ptr() || option == command.get_help_all_ptr()) continue;
-    page += fmt::format(".TP\n.B {}\n{}\n", roff(option->get_name(true, true)),
-                        roff(option->get_description()));
-    // A default that is a path depends on the user who prints the page.
-    const std::string fallback = option->get_default_str();
-    if (!fallback.empty() && !fallback.starts_with('/'))
-      page += roff("(default: " + fallback + ")") + "\n";
-    if (!option->get_envname().empty()) page += roff("[$" + option->get_envname() + "]") + "\n";
-  }
+  for (const CLI::Option* option : documented_options(command))
+    page += fmt::format(".TP\n.B {}\n{}\n", roff(usage_of(*option)), roff(description_of(*option)));
   for (const CLI::App* child : visible_commands(command))
     describe(*child, path + " " + child->get_name(), page);
 }
@@ -160,6 +214,22 @@ std::vector<std::string> complete(const CLI::App& program, std::span<const std::
 std::string_view completion_script(std::string_view shell) {
   if (shell == "bash") return kBashScript;
   return shell == "zsh" ? kZshScript : kFishScript;
+}
+
+void use_plain_help(CLI::App& program) {
+  const auto formatter = std::make_shared<PlainFormatter>();
+  formatter->column_width(kCommandColumns);
+  program.formatter(formatter);
+}
+
+std::string reference_page(const CLI::App& program) {
+  std::string page =
+      "# Command line\n\n<!-- Generated by `dynamod help --markdown`. -->\n\n"
+      "The exit status is 0 for success, 1 for failure and 2 for wrong usage. A flag overrides its "
+      "environment variable.\nDurations are written like `90s`, `5m` or `1h30m`.\n";
+  for (const CLI::App* command : visible_commands(program))
+    describe_in_markdown(*command, "dynamod " + command->get_name(), page);
+  return page;
 }
 
 std::string manual_page(const CLI::App& program, std::string_view version) {

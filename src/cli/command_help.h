@@ -26,6 +26,12 @@ inline constexpr std::string_view kCompleteCommand = "__complete";
 // `shell` is "bash", "zsh" or "fish".
 [[nodiscard]] std::string_view completion_script(std::string_view shell);
 
+// Makes --help show each flag's values, default and environment variable in words. Call it before
+// commands are added, which inherit it.
+void use_plain_help(CLI::App& program);
+
+// docs/reference/cli.md.
+[[nodiscard]] std::string reference_page(const CLI::App& program);
 // dynamod(1), in roff.
 [[nodiscard]] std::string manual_page(const CLI::App& program, std::string_view version);
 

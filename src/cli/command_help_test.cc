@@ -15,9 +15,10 @@ using ::testing::Not;
 class CommandHelp : public ::testing::Test {
  protected:
   CommandHelp() {
+    use_plain_help(program);
     CLI::App* up = program.add_subcommand("up", ".starts with a dot");
     up->add_option("--engine", text, "a \\ and a -")->check(CLI::IsMember({"mock", "vllm"}));
-    up->add_option("-f,--file", text)->default_str("/home/user/x")->envname("FILE");
+    up->add_option("-f,--file", text)->default_str("x")->envname("FILE");
     up->add_flag("--detach");
     program.add_subcommand("status");
     program.add_subcommand("secret")->group("");
@@ -54,14 +55,21 @@ TEST_F(CommandHelp, CompletesCommandsFlagsAndValues) {
   EXPECT_THAT(completions({"up", "-f", ""}), IsEmpty());
 }
 
-TEST_F(CommandHelp, TheManualEscapesTextAndOmitsWhatIsHiddenOrLocal) {
+TEST_F(CommandHelp, TheManualEscapesTextAndOmitsWhatIsHidden) {
   const std::string page = manual_page(program, "dynamod 1");
   EXPECT_THAT(page, HasSubstr("\n\\&.starts with a dot\n"));
-  EXPECT_THAT(page, HasSubstr(".B \\&\\-\\-engine\n\\&a \\e and a \\-\n"));
+  EXPECT_THAT(page, HasSubstr(".B \\&\\-\\-engine mock|vllm\n\\&a \\e and a \\-\n"));
   EXPECT_THAT(page, HasSubstr("dynamod runtime install"));
-  EXPECT_THAT(page, HasSubstr("[$FILE]"));
+  EXPECT_THAT(page, HasSubstr("(default: x; $FILE)"));
   EXPECT_THAT(page, Not(HasSubstr("secret")));
-  EXPECT_THAT(page, Not(HasSubstr("/home/user")));
+}
+
+TEST_F(CommandHelp, HelpShowsValuesDefaultsAndVariablesInWords) {
+  const std::string help = program.get_subcommand("up")->help();
+  EXPECT_THAT(help, HasSubstr("\n  --engine mock|vllm\n      a \\ and a -\n"));
+  EXPECT_THAT(help, HasSubstr("\n  -f,--file VALUE\n"));
+  EXPECT_THAT(help, HasSubstr("\n  --detach\n"));
+  EXPECT_THAT(help, Not(HasSubstr("TEXT")));
 }
 
 }  // namespace

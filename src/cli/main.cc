@@ -75,12 +75,12 @@ void add_commands(Commands& commands, const Env& env) {
                           with_env(add_demo_flags), with_env(run_demo));
   commands.add<AskFlags>("ask", "send a prompt to a model or an adapter and print the answer",
                          add_ask_flags, with_env(run_ask));
-  commands.add<UpOptions>(
-      "up", "run it all on this machine: a Kubernetes API, a node and the operator",
-      with_env(add_up_flags), [&env](const UpOptions& options) { return run_up(options, env); });
-  commands.add<std::string>("down", "end a `dynamod up`", with_env(add_data_dir_flag), run_down);
-  commands.add<std::string>("status", "show what a `dynamod up` runs", with_env(add_data_dir_flag),
-                            with_env(run_status));
+  commands.add<UpOptions>("up", "run a Kubernetes API, a node and the operator on this machine",
+                          with_env(add_up_flags),
+                          [&env](const UpOptions& options) { return run_up(options, env); });
+  commands.add<std::string>("down", "stop `dynamod up`", with_env(add_data_dir_flag), run_down);
+  commands.add<std::string>("status", "show what `dynamod up` is running",
+                            with_env(add_data_dir_flag), with_env(run_status));
   commands.add<RuntimeFlags>("runtime", "manage the engines that `dynamod up` runs",
                              add_runtime_flags, with_env(run_runtime));
   commands.add<OperatorOptions>("operator", "run the controllers against a cluster",
@@ -90,16 +90,16 @@ void add_commands(Commands& commands, const Env& env) {
       add_agent_flags, with_env(run_agent));
   commands.add<ApiServerFlags>("apiserver", "run the embedded Kubernetes API server alone",
                                add_apiserver_flags, run_apiserver);
-  commands.add<ManifestOptions>("manifests", "print what a cluster needs: CRDs, RBAC, the operator",
+  commands.add<ManifestOptions>("manifests", "print the manifests that install the operator",
                                 add_manifests_flags, print_manifests);
   commands.add<UninstallFlags>("uninstall", "remove models, graphs and the operator from a cluster",
                                add_uninstall_flags, with_env(run_uninstall));
   commands.add<InjectFlags>("inject", "print a vLLM or SGLang workload with the agent added",
                             add_inject_flags, run_inject);
   commands.add<CheckFlags>("check",
-                           "fetch an adapter, say what is in it and whether an engine can serve it",
+                           "fetch an adapter, describe it, and check that an engine can serve it",
                            add_check_flags, with_env(run_check));
-  commands.add<CacheCommandFlags>("cache", "look after the fetched adapters",
+  commands.add<CacheCommandFlags>("cache", "manage the cache of fetched adapters",
                                   add_cache_command_flags, with_env(run_cache));
   // For trying a node alone: `dynamod up` has one. No group: not in the help.
   commands
@@ -115,6 +115,7 @@ void add_commands(Commands& commands, const Env& env) {
 struct HelpFlags {
   std::vector<std::string> command;
   bool manual = false;
+  bool markdown = false;
 };
 
 Error unknown_command(const CLI::App& parent, const std::string& word) {
@@ -126,6 +127,7 @@ Error unknown_command(const CLI::App& parent, const std::string& word) {
 
 Result<> print_help(const CLI::App& app, const HelpFlags& flags) {
   if (flags.manual) return write_output(manual_page(app, version_text()));
+  if (flags.markdown) return write_output(reference_page(app));
   const CLI::App* command = &app;
   std::string path = app.get_name();
   for (const std::string& word : flags.command) {
@@ -154,6 +156,7 @@ void add_help_commands(Commands& commands, const CLI::App& app) {
       [](CLI::App& command, HelpFlags& flags) {
         command.add_option("command", flags.command, "the command to describe");
         command.add_flag("--man", flags.manual, "print the manual page, in roff");
+        command.add_flag("--markdown", flags.markdown, "print the same in Markdown");
       },
       [&app](const HelpFlags& flags) { return print_help(app, flags); });
 }
@@ -172,8 +175,9 @@ int run(int argc, const char* const* argv) {
   drop_service_links(env);
   CLI::App app("dynamod manages machine-learning models and LoRA adapters as Kubernetes objects.",
                "dynamod");
+  use_plain_help(app);
   app.require_subcommand(1);
-  app.set_help_all_flag("--help-all", "help of all commands");
+  app.set_help_all_flag("--help-all", "print the help of all commands");
   app.set_version_flag("--version", version_text(), "print the version");
   Commands commands(app);
   add_commands(commands, env);

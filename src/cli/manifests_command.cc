@@ -19,17 +19,19 @@ void add_manifests_flags(CLI::App& command, ManifestOptions& options) {
   command.add_option("--namespace", options.ns, "namespace of the operator")->capture_default_str();
   command.add_option("--image", options.image, "container image of the operator")
       ->capture_default_str();
-  command.add_option("--replicas", options.replicas, "pods of the operator; one leads")
+  command.add_option("--replicas", options.replicas, "number of operator pods; one is the leader")
       ->check(CLI::PositiveNumber)
       ->capture_default_str();
   command.add_flag_function(
       "--namespaced",
       [&options](std::int64_t /*count*/) { options.scope = InstallScope::kNamespace; },
-      "serve that namespace alone, without any right outside it");
+      "serve only that namespace, without cluster-wide permissions");
   command
-      .add_option("--part", options.part,
-                  "all, cluster (for an administrator) or namespace (the rest)")
-      ->transform(CLI::CheckedTransformer(parts));
+      .add_option_function<std::string>(
+          "--part", [&options, parts](const std::string& name) { options.part = parts.at(name); },
+          "cluster: what an administrator must apply; namespace: the rest")
+      ->check(CLI::IsMember({"all", "cluster", "namespace"}))
+      ->default_str("all");
   add_controllers_flag(command, options.controllers);
 }
 

@@ -96,7 +96,7 @@ class OperatorProcess {
 
   Async<> wait_for_stop() {
     co_await doors_.stop->wait();
-    doors_.log.info("Stopping: told to");
+    doors_.log.info("Stopping on a signal");
     changed_.notify_all();
     co_return Result<>{};
   }

@@ -140,25 +140,23 @@ void add_duration_flag(CLI::App& command, const std::string& flag, Duration& tar
 }
 
 void add_operator_flags(CLI::App& command, OperatorOptions& options) {
-  add_string(
-      command, "kubeconfig", options.kubeconfig,
-      "kubeconfig file; without it the pod's service account, else $KUBECONFIG or ~/.kube/config");
+  add_string(command, "kubeconfig", options.kubeconfig,
+             "kubeconfig file; default: the pod's service account, $KUBECONFIG, ~/.kube/config");
   add_string(command, "context", options.context, "context of the kubeconfig");
   add_string(command, "namespace", options.name_space,
-             "watch this namespace alone and need no cluster-wide right; empty: all");
-  add_string(
-      command, "operator-namespace", options.operator_namespace,
-      "where the lease and the webhook's Secret are; empty: --namespace, else the pod's own");
+             "watch only this namespace, which needs no cluster-wide permission; default: all");
+  add_string(command, "operator-namespace", options.operator_namespace,
+             "namespace of the Lease and the webhook Secret; default: --namespace, or the pod's");
   add_controllers_flag(command, options.controllers);
   add_switch(command, "leader-elect", options.leader_elect,
-             "act only while holding the lease dynamod-operator");
+             "act only while holding the Lease dynamod-operator");
   add_string(command, "metrics-bind-address", options.metrics_bind_address,
-             "HOST:PORT of /metrics; 0 serves none");
+             "HOST:PORT of /metrics; 0 disables it");
   add_string(command, "health-probe-bind-address", options.health_probe_bind_address,
-             "HOST:PORT of /healthz and /readyz; 0 serves none");
+             "HOST:PORT of /healthz and /readyz; 0 disables them");
   add_string(command, "webhook-bind-address", options.webhook_bind_address,
-             "HOST:PORT of the admission webhook (HTTPS); 0 serves none");
-  add_port(command, "worker-port", options.worker_port, "port of the workers' system server");
+             "HOST:PORT of the admission and conversion webhooks (HTTPS); 0 disables them");
+  add_port(command, "worker-port", options.worker_port, "port on which workers serve /v1/loras");
   add_duration(command, "load-timeout", options.load_timeout,
                "how long a worker may take to load an adapter");
   add_duration(command, "unload-timeout", options.unload_timeout,
@@ -166,31 +164,30 @@ void add_operator_flags(CLI::App& command, OperatorOptions& options) {
   add_duration(command, "list-timeout", options.list_timeout,
                "how long a worker may take to list its adapters");
   add_duration(command, "list-period", options.list_period,
-               "how often each worker is asked what it holds");
+               "how often each worker's adapters are listed");
   add_duration(command, "unload-give-up", options.unload_give_up,
                "how long a deleted model waits for workers that do not answer");
-  add_string(command, "nats-server", options.nats_server, "NATS_SERVER of the pods of graphs");
+  add_string(command, "nats-server", options.nats_server, "NATS_SERVER for the pods of graphs");
   add_string(command, "etcd-endpoints", options.etcd_endpoints,
-             "ETCD_ENDPOINTS of the pods of graphs");
+             "ETCD_ENDPOINTS for the pods of graphs");
   add_string(command, "model-express-url", options.model_express_url,
-             "MODEL_EXPRESS_URL of the pods of graphs");
+             "MODEL_EXPRESS_URL for the pods of graphs");
   add_string(command, "prometheus-endpoint", options.prometheus_endpoint,
-             "PROMETHEUS_ENDPOINT of the pods of graphs");
-  add_string(
-      command, "ingress-class", options.ingress_class,
-      "IngressClass by which frontends of graphs are reached from outside; empty: not at all");
+             "PROMETHEUS_ENDPOINT for the pods of graphs");
+  add_string(command, "ingress-class", options.ingress_class,
+             "create an Ingress of this class for each graph's frontend");
   add_string(command, "ingress-host-suffix", options.ingress_host_suffix,
-             "their hosts are GRAPH.SUFFIX; empty: GRAPH.local");
+             "the host of such an Ingress is GRAPH.SUFFIX; default: GRAPH.local");
   add_string(command, "ingress-tls-secret", options.ingress_tls_secret,
-             "Secret in the namespace of each graph with the certificate of its host");
+             "TLS Secret for such an Ingress, in the graph's namespace");
   add_string(command, "agent-image", options.agent_image,
-             "image of the agent beside engines with the annotation dynamod.dev/agent: inject");
+             "image of the agent that the annotation dynamod.dev/agent: inject adds");
   add_duration(command, "leader-elect-lease-duration", options.lease_duration,
-               "how long a silent leader keeps the lease");
+               "how long other replicas wait for a leader that does not renew the Lease");
   add_duration(command, "leader-elect-renew-deadline", options.renew_deadline,
-               "how long a leader acts without a renewal");
+               "how long a leader keeps acting without renewing the Lease");
   add_duration(command, "leader-elect-retry-period", options.retry_period,
-               "how often the lease is tried");
+               "how often a replica tries to acquire or renew the Lease");
   add_log_level(command, options.log_level);
 }
 

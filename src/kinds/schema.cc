@@ -62,8 +62,12 @@ std::string cell(std::string_view text) {
 std::string meaning(const json::object& schema) {
   std::string text = cell(text_in(schema, "description"));
   if (const json::value* rules = schema.if_contains("x-kubernetes-validations"))
-    for (const auto& rule : rules->as_array())
-      text += fmt::format(" It {}.", std::string_view(rule.at("message").as_string()));
+    for (const auto& rule : rules->as_array()) {
+      // Some messages are predicates of the field, the others whole statements.
+      const std::string_view message = rule.at("message").as_string();
+      const bool is_predicate = message.starts_with("is ") || message.starts_with("cannot ");
+      text += fmt::format(" {} {}.", is_predicate ? "It" : "Rule:", message);
+    }
   return text;
 }
 

@@ -14,7 +14,7 @@ namespace dynamod::cli {
 
 namespace {
 
-constexpr std::string_view kNotSeen = "not looked at yet";
+constexpr std::string_view kNotSeen = "not reconciled yet";
 
 const json::object& status_of(const json::object& object) {
   return object_in(object, "status");

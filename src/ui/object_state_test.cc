@@ -19,7 +19,7 @@ TEST(ObjectState, ADeploymentIsReadyWhenAllPodsOfTheNewVersionServe) {
 TEST(ObjectState, ADeploymentWaits) {
   EXPECT_EQ(state(R"({"kind":"Deployment","metadata":{"generation":2},"spec":{"replicas":2},
                       "status":{"observedGeneration":1,"replicas":2,"updatedReplicas":2,"availableReplicas":2}})"),
-            (ObjectState{Progress::kWaiting, "not looked at yet"}));
+            (ObjectState{Progress::kWaiting, "not reconciled yet"}));
   EXPECT_EQ(state(R"({"kind":"Deployment","metadata":{"generation":2},"spec":{"replicas":2},
                       "status":{"observedGeneration":2,"replicas":3,"updatedReplicas":1,"availableReplicas":2}})"),
             (ObjectState{Progress::kWaiting, "1 of 2 pods are of the new version"}));

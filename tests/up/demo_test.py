@@ -59,7 +59,7 @@ def test_the_steps_that_the_demo_suggests_work(machine):
 
     second = machine.dynamod("demo", f"--data-dir={machine.data}")
     assert second.returncode == 1
-    assert "it runs already" in second.stderr
+    assert "already running" in second.stderr
     assert "MOCK" not in second.stdout
 
     machine.process.signal(signal.SIGINT)

@@ -32,7 +32,7 @@ std::unexpected<Error> disk_error(std::string_view verb, const std::string& path
   if (code == EACCES || code == EPERM) kind = Error::Kind::kForbidden;
   if (code == ENOSPC || code == EDQUOT || code == EFBIG) {
     kind = Error::Kind::kTooLarge;
-    advice = ": free some room, or name another folder with --cache-dir";
+    advice = ": free some space, or name another directory with --cache-dir";
   }
   return fail(
       kind, fmt::format("{} {}: {}{}", verb, path, std::generic_category().message(code), advice));

@@ -38,8 +38,9 @@ Result<Snapshot> look_at(const std::string& folder) {
     return fail(Error::Kind::kNotFound, fmt::format("Local LoRA not found: file://{}", folder));
   }
   if (!S_ISDIR(status.st_mode)) {
-    return fail(Error::Kind::kInvalid,
-                fmt::format("LoRA path is not a directory: {}: name the adapter's folder", folder));
+    return fail(
+        Error::Kind::kInvalid,
+        fmt::format("LoRA path is not a directory: {}: name the adapter's directory", folder));
   }
   TRY(const auto names, list_folder(folder));
   Snapshot snapshot;

@@ -88,10 +88,11 @@ Async<Snapshot> HttpSource::look(lora::SourceUri uri) {
     if (pickle && *pickle) names.emplace_back(kPickleFile);
   }
   if (names.empty()) {
-    co_return fail(Error::Kind::kNotFound,
-                   fmt::format("{} has neither {} nor {}: name the folder that holds them, or an "
-                               "archive (.tar.gz, .zip)",
-                               place(uri, folder), kAdapterConfigFile, kWeightsFile));
+    co_return fail(
+        Error::Kind::kNotFound,
+        fmt::format("{} has neither {} nor {}: name the directory that holds them, or an "
+                    "archive (.tar.gz, .zip)",
+                    place(uri, folder), kAdapterConfigFile, kWeightsFile));
   }
   CO_CHECK(check_names(place(uri, folder), snapshot.files, names));
   co_return snapshot;

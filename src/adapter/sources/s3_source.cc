@@ -305,7 +305,7 @@ Async<std::vector<Candidate>> S3Source::look_below(lora::SourceUri uri) {
   }
   if (!candidates.empty()) co_return candidates;
   co_return fail(Error::Kind::kNotFound,
-                 fmt::format("{}: no folder there has an {}", where, kAdapterConfigFile));
+                 fmt::format("{}: no directory there has an {}", where, kAdapterConfigFile));
 }
 
 Async<OpenRange> S3Source::open(lora::SourceUri uri, SourceFile file, ByteRange range) {

@@ -250,7 +250,7 @@ std::vector<FaultRow> faults_at_the_source() {
        all("SourceDenied: ... adapter_model.safetensors")},
       {"the disk is full",
        {.first = fills_the_disk},
-       all("CapacityExceeded: ... free some room, or name another folder with --cache-dir")},
+       all("CapacityExceeded: ... free some space, or name another directory with --cache-dir")},
   };
 }
 

@@ -221,7 +221,7 @@ TEST_F(SourcesTest, SecretsGoToTheirHostAlone) {
 
 TEST_F(SourcesTest, AFolderThatIsNoneSaysWhatToName) {
   EXPECT_THAT(fetch("http://w.test/none"),
-              HasSubstr("name the folder that holds them, or an archive"));
+              HasSubstr("name the directory that holds them, or an archive"));
   web.files["w.test/x.tar.gz"] = "this is no archive";
   EXPECT_THAT(fetch("http://w.test/x.tar.gz"), HasSubstr("the archive cannot be read"));
   EXPECT_THAT(partial(), IsEmpty());
@@ -311,7 +311,7 @@ TEST_F(SourcesTest, WhatAListDoesNotSayIsLookedAt) {
   ASSERT_EQ(candidates->size(), 2U);
   for (const Candidate& candidate : *candidates) EXPECT_FALSE(candidate.snapshot) << candidate.uri;
   EXPECT_EQ(loop.await(store->expand("s3://bucket/a/*")).error().message,
-            "s3://bucket/a/: no folder there has an adapter_config.json");
+            "s3://bucket/a/: no directory there has an adapter_config.json");
   EXPECT_THAT(loop.await(store->expand("http://w.test/*")).error().message,
               HasSubstr("is for s3:// alone"));
 }

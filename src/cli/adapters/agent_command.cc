@@ -168,7 +168,7 @@ class AgentProcess {
     }
     server_.listen(*std::move(listener));
     co_await doors_.stop->wait();
-    doors_.log.info("Stopping: told to");
+    doors_.log.info("Stopping on a signal");
     co_return Result<>();
   }
 

@@ -32,43 +32,40 @@ std::string bytes_of(const std::string& size) {
 
 void add_cache_flags(CLI::App& command, CacheFlags& flags) {
   add_flag(command, "cache-dir", flags.dir,
-           "folder of fetched adapters, shared by the agents of a machine; empty: "
+           "directory of fetched adapters, which agents on one machine can share; default: "
            "~/.cache/dynamod/adapters");
   add_flag(command, "cache-size", flags.size_bytes,
-           "what it may hold, for example 50GB; 0: as much as the disk has")
+           "size limit of the cache, such as 50GB; 0 is limited only by the disk")
       ->transform(bytes_of);
 }
 
 void add_agent_flags(CLI::App& command, AgentFlags& flags) {
-  add_flag(command, "engine", flags.engine, "what serves the model: vllm, sglang, dynamo or mock")
+  add_flag(command, "engine", flags.engine, "the inference engine")
       ->required()
       ->check(CLI::IsMember(engines::engine_names()));
   add_flag(command, "engine-url", flags.engine_url,
-           "where it listens; empty: at --engine-port of this machine");
+           "URL of the engine; default: --engine-port on this machine");
   add_flag(command, "engine-port", flags.engine_port,
-           "0: 8000 (vllm), 30000 (sglang) or 9091 (dynamo)");
-  add_flag(command, "host", flags.host, "address to serve /v1/loras at")
-      ->envname("DYN_SYSTEM_HOST");
-  add_flag(command, "port", flags.port, "port to serve /v1/loras at")
+           "port of the engine; 0 is 8000 for vllm, 30000 for sglang, 9091 for dynamo");
+  add_flag(command, "host", flags.host, "address to listen on")->envname("DYN_SYSTEM_HOST");
+  add_flag(command, "port", flags.port, "port to listen on")
       ->envname("DYN_SYSTEM_PORT")
       ->check(CLI::Range(1, 65535));
   add_flag(command, "base-model", flags.base_model,
-           "name of the model that the engine serves: no adapter may have it");
+           "name of the model that the engine serves; no adapter may have it");
   command
       .add_flag("--probe", flags.probe,
-                "refuse adapters that do not change what the engine answers, also when a load does "
-                "not ask for it")
+                "probe every load, and refuse adapters that do not change the engine's answers")
       ->envname("DYNAMOD_PROBE");
   add_flag(command, "frontend-url", flags.frontend_url,
-           "of Dynamo, through which --engine dynamo is asked for that; needs --base-model");
+           "URL of the Dynamo frontend, used by --probe with --engine dynamo; needs --base-model");
   add_flag(command, "base-dir", flags.base_dir,
-           "folder of the base model: adapters are compared with its config.json");
-  add_flag(
-      command, "max-lora-rank", flags.rank_max,
-      "the engine's own limit, so that larger adapters are refused with a reason; 0: not known");
+           "directory of the base model; adapters' shapes are checked against its config.json");
+  add_flag(command, "max-lora-rank", flags.rank_max,
+           "the engine's rank limit, to refuse larger adapters with a clear reason; 0 is unknown");
   add_flag(command, "name", flags.name,
-           "of this agent among those that share the cache, the same after a restart; empty: host "
-           "name, address and port")
+           "identifies this agent in a shared cache and must survive restarts; default: host name, "
+           "address and port")
       ->envname("DYNAMOD_AGENT_NAME");
   add_cache_flags(command, flags.cache);
   add_log_level_flag(command, flags.log_level);

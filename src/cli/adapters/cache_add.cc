@@ -68,7 +68,7 @@ Async<> add_all(AdapterDoors* doors, const CacheCommandFlags* flags) {
   co_await lanes.wait_idle();
   co_await work.store.stop();
   if (work.failed == 0) co_return Result<>();
-  co_return fail(Error::Kind::kUnavailable, fmt::format("{} of {} adapters could not be had",
+  co_return fail(Error::Kind::kUnavailable, fmt::format("{} of {} adapters could not be fetched",
                                                         work.failed, work.failed + work.added));
 }
 

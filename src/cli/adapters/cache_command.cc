@@ -77,13 +77,13 @@ void add_cache_command_flags(CLI::App& command, CacheCommandFlags& flags) {
     action->callback([&flags, name] { flags.action = name; });
     return action;
   };
-  add("ls", "what it holds, the last used first");
+  add("ls", "list cached adapters, most recently used first");
   add("add", "fetch adapters before an engine asks for them")
       ->add_option("uri", flags.uris,
-                   "as in source.uri, or s3://bucket/path/* for all there; any number of them")
+                   "adapter URIs; s3://bucket/path/* means all adapters below that path")
       ->required();
-  add("verify", "read everything again, and remove what is damaged");
-  add("gc", "remove what broken downloads and ended agents left, and what is beyond --cache-size")
+  add("verify", "check every file against its digest, and remove damaged adapters");
+  add("gc", "remove incomplete downloads and stale holds, and shrink to --cache-size")
       ->add_flag("--all", flags.all, "remove every adapter that no engine holds");
 }
 

@@ -66,8 +66,8 @@ void add_check_flags(CLI::App& command, CheckFlags& flags) {
                   "s3://bucket/path, hf://org/model[@revision], https://host/path or file:///path")
       ->required();
   add_flag(command, "base", flags.base_dir,
-           "folder of the base model, or its config.json: shapes are compared with it");
-  add_flag(command, "max-lora-rank", flags.rank_max, "the engine's limit; 0: not known");
+           "directory or config.json of the base model, to check the adapter's shapes against");
+  add_flag(command, "max-lora-rank", flags.rank_max, "the engine's rank limit; 0 is unknown");
   command.add_option("-o,--output", flags.output, "table or json")
       ->check(CLI::IsMember({"table", "json"}))
       ->capture_default_str()

@@ -17,7 +17,7 @@ Async<> serve(ProcessDoors* doors, ControlPlane* plane) {
   if (started) {
     plane->serve();
     co_await doors->stop->wait();
-    doors->log.info("Stopping: told to");
+    doors->log.info("Stopping on a signal");
   }
   co_await plane->stop();
   if (started) doors->log.info("Stopped");

@@ -7,24 +7,24 @@ namespace dynamod::cli {
 
 void add_apiserver_flags(CLI::App& command, ApiServerFlags& flags) {
   add_flag(command, "data-dir", flags.data_dir,
-           "folder of the objects, keys and kubeconfig; made when it is not there")
+           "directory for objects, keys and the kubeconfig; created if missing")
       ->required();
   add_flag(command, "port", flags.port, "port of the API (HTTPS)")->check(CLI::Range(1, 65535));
-  add_flag(command, "bind-address", flags.bind_address, "address to listen at");
+  add_flag(command, "bind-address", flags.bind_address, "address to listen on");
   add_flag(command, "token-auth-file", flags.token_auth_file,
            "bearer tokens: lines of token,user,uid,\"group1,group2\"");
   add_flag(command, "client-ca-file", flags.client_ca_file,
-           "authorities of client certificates (CN is the user, O the groups) beside our own");
+           "additional CAs for client certificates; CN is the user, O the groups");
   CLI::Option* certificate = add_flag(command, "tls-cert-file", flags.tls_cert_file,
-                                      "the server's certificate; empty: one of our own making");
+                                      "server certificate; default: a generated one");
   CLI::Option* key = add_flag(command, "tls-private-key-file", flags.tls_private_key_file,
                               "the key of --tls-cert-file");
   certificate->needs(key);
   key->needs(certificate);
   add_flag(command, "service-cluster-ip-range", flags.service_cluster_ip_range,
-           "addresses that Services get");
+           "CIDR from which Services get their addresses");
   add_flag(command, "disable-admission-plugins", flags.disabled_plugins,
-           "ServiceAccount: pods that name no account get none, instead of `default`")
+           "only ServiceAccount: pods without a service account then get none")
       ->delimiter(',');
   add_log_level_flag(command, flags.log_level);
 }

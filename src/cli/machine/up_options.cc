@@ -19,28 +19,31 @@ std::string default_data_dir(const Env& env) {
 
 void add_data_dir_flag(CLI::App& command, std::string& data_dir, const Env& env) {
   data_dir = default_data_dir(env);
-  add_flag(command, "data-dir", data_dir, "folder of the objects, pods and kubeconfig");
+  add_flag(command, "data-dir", data_dir, "directory for objects, pods and the kubeconfig")
+      ->default_str("~/.local/state/dynamod");
 }
 
 void add_up_flags(CLI::App& command, UpOptions& options, const Env& env) {
   add_data_dir_flag(command, options.data_dir, env);
   command
       .add_option("-f,--filename", options.manifests,
-                  "manifests to apply: a file or a folder; may be given more than once")
+                  "file or directory of manifests to apply; may be repeated")
       ->type_name("");
   add_flag(command, "port", options.port, "port of the API (HTTPS, on loopback)")
       ->check(CLI::Range(1, 65535));
   add_flag(command, "image-map", options.image_map,
-           "a file that says which environment of this machine stands for which image");
-  add_flag(command, "gpus", options.gpus, "nvidia.com/gpu that the node offers; -1: those found")
+           "file that maps container images to environments on this machine");
+  add_flag(command, "gpus", options.gpus,
+           "number of nvidia.com/gpu that the node offers; -1 detects them")
       ->check(CLI::Range(-1, kGpusMax));
   command.add_flag("--merge-kubeconfig", options.merge_kubeconfig,
-                   "also add the context dynamod to your own kubeconfig, and use it");
+                   "add the context dynamod to your own kubeconfig, and switch to it");
   CLI::Option* const detach = command.add_flag(
-      "--detach", options.detach, "leave it running when all is ready; `dynamod down` ends it");
+      "--detach", options.detach,
+      "continue in the background once everything is ready; `dynamod down` stops it");
   command
       .add_flag("--exit-when-ready", options.exit_when_ready,
-                "end all again when what was applied is ready: a check")
+                "stop once everything is ready; the exit status says whether it was")
       ->excludes(detach);
   auto set_timeout = [&options](const CLI::results_t& values) {
     const auto parsed = parse_duration(values.front());

@@ -178,7 +178,7 @@ void ModelController::tell_oddities(const DynamoModel& model) {
       services_.observer.members(model.metadata.ns, model.spec.base_model_name);
   for (const MemberWarning& warning : members.warnings) {
     if (!told_.insert(warning).second) continue;
-    services_.log.warning("A pod is not taken as it says",
+    services_.log.warning("A pod has fields that cannot be read",
                           {{"pod", warning.pod_name}, {"error", warning.message}});
     const auto pod = services_.caches.pods.find({model.metadata.ns, warning.pod_name});
     if (!pod) continue;
@@ -228,7 +228,7 @@ Async<> ModelController::write_debt(ModelPtr model, Debt debt) {
   const auto written = co_await services_.client.apply(kube::Pod::kType, std::move(patch), options);
   if (written || written.error().kind == Error::Kind::kNotFound) co_return Result<>{};
   co_return std::unexpected(
-      Error(written.error()).within("write the debt of pod " + debt.pod_name.str()));
+      Error(written.error()).within("record the pending unloads of pod " + debt.pod_name.str()));
 }
 
 void ModelController::record(const DynamoModel& model, const ModelReport& report) {

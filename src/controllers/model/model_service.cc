@@ -111,7 +111,7 @@ Async<> ServiceReconciler::remove(std::shared_ptr<const kube::Service> existing)
   const auto removed = co_await client_.remove<kube::Service>(existing->metadata.key(), options);
   if (!removed && removed.error().kind != Error::Kind::kNotFound)
     co_return std::unexpected(removed.error());
-  log_.info("Deleted the Service of a base model nobody refers to",
+  log_.info("Deleted the Service of an unused base model",
             {{"service", existing->metadata.key().text()}});
   co_return Result<>{};
 }

@@ -90,7 +90,7 @@ class CurlConnector final : public Connector {
     configure(easy.get());
     target.apply(easy.get());
     curl_easy_setopt(easy.get(), CURLOPT_ERRORBUFFER, detail.data());
-    auto job = [handle = easy.get()] { return curl_easy_perform(handle); };
+    const auto job = [handle = easy.get()] { return curl_easy_perform(handle); };
     const CURLcode code = co_await offload(offload_, job);
     // These point into this coroutine's frame, which the handle outlives.
     curl_easy_setopt(easy.get(), CURLOPT_ERRORBUFFER, nullptr);

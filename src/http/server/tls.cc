@@ -52,7 +52,7 @@ Result<std::shared_ptr<ServerTls::Context>> make_context(const ServerTlsOptions&
   if (options.client_check == ClientCheck::kNone) return context;
 
   context->ssl.add_certificate_authority(net::buffer(options.client_authorities_pem), error);
-  if (error) return std::unexpected(invalid("the client authorities are not usable"));
+  if (error) return std::unexpected(invalid("the client CA certificates are not usable"));
   const int required =
       options.client_check == ClientCheck::kRequire ? SSL_VERIFY_FAIL_IF_NO_PEER_CERT : 0;
   SSL_CTX_set_verify(ssl, SSL_VERIFY_PEER | required, nullptr);

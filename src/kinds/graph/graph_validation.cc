@@ -192,7 +192,7 @@ void check_restart_waits(const DynamoGraphDeployment& old_graph, const GraphDepl
   if (!rolls || !spec.restart || spec.restart->id == old_id) return;
   verdict.problems.push_back(kube::invalid(
       "spec.restart.id", kube::quote(spec.restart->id),
-      fmt::format("cannot be changed while a rolling update is {}: all workers are made anew now; "
+      fmt::format("cannot be changed while a rolling update is {}: all workers are being replaced; "
                   "wait until status.rollingUpdate.phase is Completed",
                   rollout->phase)));
 }

@@ -94,9 +94,9 @@ struct ModelEndpoint {
     field("source", &ModelEndpoint::source, kube::kOptional,
           "The source that is loaded there, redacted.");
     field("revision", &ModelEndpoint::revision, kube::kOptional,
-          "What the source was resolved to, such as a commit; told by the agent.");
+          "What the source was resolved to, such as a commit; reported by the agent.");
     field("digest", &ModelEndpoint::digest, kube::kOptional,
-          "Digest of the adapter's content; told by the agent.");
+          "Digest of the adapter's content; reported by the agent.");
     field("podUID", &ModelEndpoint::pod_uid, kube::kOptional,
           "The uid of the pod that was observed.");
     field("containerID", &ModelEndpoint::container_id, kube::kOptional,

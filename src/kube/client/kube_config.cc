@@ -164,7 +164,7 @@ Result<ExecPlugin> read_plugin(const Entry& user, const json::value& exec,
   }
   if (string_at(exec, "interactiveMode") == "Always") {
     return invalid(user.file +
-                   ": exec.interactiveMode Always cannot work here: nobody is at a terminal");
+                   ": exec.interactiveMode Always cannot work here: there is no terminal");
   }
   std::string command = string_at(exec, "command");
   if (command.empty()) return invalid(user.file + ": exec.command is missing");

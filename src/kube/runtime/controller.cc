@@ -66,7 +66,7 @@ void Controller::settle(const kube::ObjectKey& key, const Result<Requeue>& resul
   const auto delay_ms = std::chrono::duration_cast<std::chrono::milliseconds>(delay).count();
   // A lost race is daily business: the next try reads the newer object.
   if (error.kind == Error::Kind::kConflict) {
-    services_.log.debug("Reconcile lost a race",
+    services_.log.debug("Reconcile hit a conflict",
                         {{options_.log_key, key.text()}, {"error", error.message}});
     return;
   }

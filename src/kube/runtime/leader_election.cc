@@ -168,7 +168,7 @@ Task<> LeaderElection::release() {
   const auto freed = co_await with_timeout(services_.clock, options_.retry_period,
                                            "release the lease", write_free());
   if (!freed) {
-    services_.log.warning("The lease was not given up; another may lead after its duration",
+    services_.log.warning("Could not release the lease; another replica leads when it expires",
                           {{"lease", options_.lease.text()}, {"error", freed.error().message}});
   }
 }

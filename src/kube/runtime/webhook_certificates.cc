@@ -83,7 +83,7 @@ Async<> WebhookCertificates::run() {
     const bool raced = ensured.error().kind == Error::Kind::kConflict ||
                        ensured.error().kind == Error::Kind::kAlreadyExists;
     if (!raced && (!last_error_ || last_error_->message != ensured.error().message)) {
-      services_.log.warning("The webhook's certificates could not be kept, will try again",
+      services_.log.warning("Could not update the webhook certificates; will retry",
                             {{"error", ensured.error().message}});
     }
     last_error_ = std::move(ensured).error();
@@ -147,7 +147,7 @@ Async<WebhookCertificates::Authority> WebhookCertificates::read_authority() {
   if (!current || now >= current->renew_at()) {
     CO_CHECK(co_await replace_authority(secret->metadata.resource_version, current));
     co_return fail(Error::Kind::kConflict,
-                   "the authority was replaced");  // and is read like one of another replica
+                   "the CA was rotated");  // and is read like one of another replica
   }
   const auto trusted_until = parse_time(value("previous-ca.until"));
   const bool trusted = trusted_until && now < *trusted_until;
@@ -166,8 +166,7 @@ Async<> WebhookCertificates::create_authority() {
   const auto created = co_await services_.client.create(std::move(secret));
   if (!created && created.error().kind != Error::Kind::kAlreadyExists)
     co_return std::unexpected(created.error());
-  if (created)
-    services_.log.info("Made the webhook's authority", {{"secret", options_.secret.text()}});
+  if (created) services_.log.info("Created the webhook CA", {{"secret", options_.secret.text()}});
   co_return Result<>{};
 }
 
@@ -187,7 +186,7 @@ Async<> WebhookCertificates::replace_authority(std::string resource_version,
   const client::PatchOptions options{.resource_version = std::move(resource_version)};
   CO_CHECK(co_await services_.client.merge_patch(kube::Secret::kType, options_.secret,
                                                  std::move(patch), options));
-  services_.log.info("Replaced the webhook's authority", {{"secret", options_.secret.text()}});
+  services_.log.info("Rotated the webhook CA", {{"secret", options_.secret.text()}});
   co_return Result<>{};
 }
 
@@ -228,7 +227,7 @@ Async<> WebhookCertificates::install_configuration(kube::ResourceType type, std:
                           {"webhooks", std::move(wanted)}};
   const client::ApplyOptions options{.field_manager = options_.field_manager};
   CO_CHECK(co_await services_.client.apply(type, std::move(document), options));
-  services_.log.info("Installed the webhook's authority", {{"configuration", name}});
+  services_.log.info("Installed the webhook CA bundle", {{"configuration", name}});
   co_return Result<>{};
 }
 
@@ -261,7 +260,7 @@ Async<> WebhookCertificates::install_definition(std::string name, std::string en
       {"spec", {{"conversion", {{"webhook", {{"clientConfig", {{"caBundle", encoded}}}}}}}}}};
   const client::ApplyOptions options{.field_manager = options_.field_manager};
   CO_CHECK(co_await services_.client.apply(kube::kDefinitions, std::move(document), options));
-  services_.log.info("Installed the webhook's authority", {{"definition", name}});
+  services_.log.info("Installed the webhook CA bundle", {{"definition", name}});
   co_return Result<>{};
 }
 
@@ -275,7 +274,7 @@ Result<> WebhookCertificates::renew_leaf(const http::Certificate& authority) {
   CHECK_OK(use_leaf_(leaf));
   const std::chrono::duration<double> expires = leaf.not_after.time_since_epoch();
   expires_.set(expires.count());
-  services_.log.info("Took a webhook certificate into use",
+  services_.log.info("Serving a new webhook certificate",
                      {{"expires", format_time(leaf.not_after)}});
   leaf_ = std::move(leaf);
   return {};

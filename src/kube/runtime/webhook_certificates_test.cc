@@ -181,7 +181,7 @@ TEST_F(WebhookCertificatesTest, ReplacesTheAuthorityOnceAndTrustsTheOldOneMeanwh
   EXPECT_NE(secret("ca.crt"), old_authority);
   EXPECT_EQ(secret("previous-ca.crt"), old_authority);
   EXPECT_EQ(bundle(), secret("ca.crt") + old_authority);
-  EXPECT_EQ(lines_with("Replaced the webhook's authority"), 1u);
+  EXPECT_EQ(lines_with("Rotated the webhook CA"), 1u);
   EXPECT_TRUE(http::is_issued_by(a.leaves.back(), authority()));
   EXPECT_TRUE(http::is_issued_by(b.leaves.back(), authority()));
   loop.run_for(11h);

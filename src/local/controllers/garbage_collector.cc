@@ -69,7 +69,7 @@ Async<> GarbageCollector::run() {
     definitions_changed_ = false;
     const auto followed = co_await follow_resources();
     if (!followed) {
-      services_.log.warning("Garbage collection does not know what the API server serves",
+      services_.log.warning("Garbage collection could not discover the API resources",
                             {{"error", followed.error().message}});
       co_await services_.clock.sleep_for(kDiscoveryRetry);
       continue;

@@ -294,8 +294,9 @@ Async<> PodWorker::keep_volumes() {
     const PodPtr pod = pod_;
     const auto refreshed = co_await volumes_.refresh(pod);
     if (!refreshed) {
-      services_.log.warning("A volume keeps its old files", {{"pod", pod->metadata.key().text()},
-                                                             {"error", refreshed.error().message}});
+      services_.log.warning(
+          "Could not update a volume; it keeps its old files",
+          {{"pod", pod->metadata.key().text()}, {"error", refreshed.error().message}});
     }
     const auto overflow = co_await volumes_.overflow(pod);
     if (!overflow || !*overflow) continue;

@@ -122,7 +122,7 @@ void PodWorker::refresh_names() {
   if (!supervisor_) return;
   const auto written = volumes_.write_hosts(*pod_);
   if (written) return;
-  services_.log.warning("A pod does not learn of changed Services",
+  services_.log.warning("Could not update the Service names in a pod's /etc/hosts",
                         {{"pod", pod_->metadata.key().text()}, {"error", written.error().message}});
 }
 
@@ -322,7 +322,7 @@ Task<> PodWorker::conclude() {
     const auto ended = co_await supervisor->end();
     if (!ended) {
       services_.log.warning(
-          "A pod's supervisor did not end in order",
+          "A pod's supervisor did not stop cleanly",
           {{"pod", pod_->metadata.key().text()}, {"error", ended.error().message}});
     }
     shared_.gpus.release(pod_->metadata.uid);
@@ -334,8 +334,9 @@ Task<> PodWorker::conclude() {
     };
     const auto removed = co_await offload(services_.offload, std::move(remove));
     if (!removed) {
-      services_.log.warning("Files of a pod are left", {{"pod", pod_->metadata.key().text()},
-                                                        {"error", removed.error().message}});
+      services_.log.warning(
+          "Could not remove the files of a pod",
+          {{"pod", pod_->metadata.key().text()}, {"error", removed.error().message}});
     }
     finished_ = true;
   } else if (pod_->metadata.deleting() && status_.written()) {

@@ -102,7 +102,7 @@ class View {
     while (!fs::exists(above, error)) above = above.parent_path();
     if (!fs::is_directory(above, error)) {
       return fail(Error::Kind::kInvalid,
-                  "mount at " + target + ": " + above.string() + " is no folder");
+                  "mount at " + target + ": " + above.string() + " is not a directory");
     }
     if (!opened_.contains(above) && !is_in_volume(above)) CHECK_OK(open_up(above));
     fs::create_directories(folder ? place : place.parent_path(), error);

@@ -30,7 +30,7 @@ Result<> make_data_folder(const std::string& path) {
     return fail(Error::Kind::kInvalid,
                 "--data-dir " + path + ": " + std::generic_category().message(errno));
   if (!std::filesystem::is_directory(path, code))
-    return fail(Error::Kind::kInvalid, "--data-dir " + path + " is no folder");
+    return fail(Error::Kind::kInvalid, "--data-dir " + path + " is not a directory");
   return {};
 }
 

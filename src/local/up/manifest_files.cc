@@ -17,7 +17,7 @@ Result<std::vector<std::string>> files_at(const std::string& path) {
   std::error_code code;
   const auto status = std::filesystem::status(path, code);
   if (!std::filesystem::exists(status))
-    return fail(Error::Kind::kInvalid, "-f " + path + ": there is no such file or folder");
+    return fail(Error::Kind::kInvalid, "-f " + path + ": no such file or directory");
   if (!std::filesystem::is_directory(status)) return std::vector<std::string>{path};
   std::vector<std::string> found;
   for (std::filesystem::directory_iterator entry(path, code), end; !code && entry != end;

@@ -129,8 +129,8 @@ Async<> NodeHost::start(NodeFlags flags, ApiPlace api) {
   CO_TRY(node::NodeOptions options, co_await look_at_machine(std::move(flags), std::move(api)));
   if (!options.mounts.available) {
     doors_.log.warning(
-        "Pods cannot have files at places of their own: only hostPath volumes that "
-        "are their own mountPath work",
+        "Pods cannot mount volumes on this machine; only hostPath volumes that "
+        "have the same path as their mountPath work",
         {{"error", options.mounts.problem}});
   }
   events_ = std::make_unique<runtime::EventRecorder>(

@@ -88,9 +88,10 @@ Async<> OneMachine::start_node(const client::ClusterAccess* access) {
 
 Task<> OneMachine::settle(Async<> part) {
   const Result<> settled =
-      co_await with_timeout(*doors_.clock, kSettleLimit, "a first look at all", std::move(part));
+      co_await with_timeout(*doors_.clock, kSettleLimit, "the first reconcile", std::move(part));
   if (settled) co_return;
-  doors_.log.warning("Statuses may be those of the last run", {{"error", settled.error().message}});
+  doors_.log.warning("Startup did not finish in time; statuses may be from the previous run",
+                     {{"error", settled.error().message}});
 }
 
 // What `kubectl apply -f <(dynamod manifests)` brings to a cluster, as far as one machine needs it.

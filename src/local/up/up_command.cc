@@ -258,10 +258,11 @@ void add_runtimes(UpOptions& options, const Env& env) {
 Result<> check_not_running(const std::string& data_dir) {
   const auto running = find_running(*make_real_files(), running_file(data_dir));
   if (!running) return {};
-  return fail(Error::Kind::kAlreadyExists,
-              fmt::format("it runs already, as process {} on {}: `kubectl apply -f` gives it more "
-                          "to do, `dynamod status` shows it, `dynamod down` ends it",
-                          running->pid, data_dir));
+  return fail(
+      Error::Kind::kAlreadyExists,
+      fmt::format("it is already running, as process {} on {}: `kubectl apply -f` gives it more "
+                  "to do, `dynamod status` shows it, `dynamod down` ends it",
+                  running->pid, data_dir));
 }
 
 Result<> run_up(UpOptions options, const Env& env, UpGuide* guide) {

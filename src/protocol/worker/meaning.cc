@@ -167,7 +167,7 @@ Outcome meaning_without_handlers(const Question& question, const Result<Health>&
   if (!health) {
     return unreachable(
         Kind::kFailed,
-        "the worker has no LoRA handlers (yet), and its /health does not tell whether it is "
+        "the worker has no LoRA handlers (yet), and its /health does not say whether it is "
         "starting: " +
             lora::worker_text(health.error().message, "", kSayRoomMin));
   }

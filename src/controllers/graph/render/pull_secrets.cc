@@ -43,7 +43,7 @@ Task<std::vector<PullSecret>> PullSecrets::of(std::string ns) {
   const auto secrets = co_await client_.list<kube::Secret>(query);
   if (!secrets && !told_) {
     told_ = true;
-    log_.info("Secrets cannot be read: components name their imagePullSecrets themselves",
+    log_.info("No permission to list Secrets, so components must name their imagePullSecrets",
               {{"error", secrets.error().message}});
   }
   if (secrets) {

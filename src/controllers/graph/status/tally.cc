@@ -14,7 +14,7 @@ void Tally::count(const AppliedObject& object) {
   if (*object.applied != Applied::kForeign) return;
   if (!foreign.empty()) foreign += "; ";
   foreign +=
-      fmt::format("{} {} belongs to somebody else: delete or rename it, or rename this object",
+      fmt::format("{} {} belongs to another controller: delete or rename it, or rename this object",
                   object.type.kind, object.key.name);
 }
 

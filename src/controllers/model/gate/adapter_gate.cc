@@ -20,7 +20,7 @@ constexpr const char* kFieldManager = "dynamod-adapter-gate";
 
 std::string missing_text(const GateView& view) {
   if (!view.is_asked) return "the worker was not asked yet what it holds";
-  if (view.no_answer) return "the worker does not tell what it holds: " + *view.no_answer;
+  if (view.no_answer) return "the worker does not list its adapters: " + *view.no_answer;
   std::string names;
   for (std::size_t i = 0; i < std::min(view.missing.size(), kNamesInMessage); ++i)
     names += (i == 0 ? "" : ", ") + view.missing[i];

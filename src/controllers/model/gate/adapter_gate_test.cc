@@ -48,7 +48,7 @@ TEST(PlanGate, TellsOfManyOnlyTheLastFewAgain) {
   EXPECT_EQ(plan_gate(view, kWall).step, GateStep::kNone);
   view.missing.pop_back();
   EXPECT_EQ(plan_gate(view, kWall).step, GateStep::kWait);
-  view.told = "the worker does not tell what it holds: connection refused";
+  view.told = "the worker does not list its adapters: connection refused";
   view.missing.resize(7, "x");
   EXPECT_EQ(plan_gate(view, kWall).step, GateStep::kWait);
 }

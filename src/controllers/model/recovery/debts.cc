@@ -65,14 +65,14 @@ Async<runtime::Requeue> DebtReconciler::reconcile(kube::ObjectKey key) {
   const SteadyTime now = services_.clock.now();
   const DebtPlan plan = plan_debts(owed, view, wanted, now);
   for (const std::string& name : plan.unload) {
-    services_.pool.submit(
-        {view.pod_uid, Operation::Kind::kUnload, name, "", "", "debt of pod " + key.text()});
+    services_.pool.submit({view.pod_uid, Operation::Kind::kUnload, name, "", "",
+                           "pending unload of pod " + key.text()});
   }
   if (plan.unpaid != owed) {
     json::value patch = debt_patch(*pod, plan.unpaid, services_.clock.wall());
     const client::ApplyOptions options{.subresource = "status"};
     CO_CHECK(co_await services_.client.apply(kube::Pod::kType, std::move(patch), options));
-    services_.log.info("Paid a debt: adapters that a deleted model left are unloaded",
+    services_.log.info("Unloaded adapters that a deleted model had left behind",
                        {{"pod", key.text()}, {"left", std::to_string(plan.unpaid.size())}});
   }
   if (!plan.recheck_at) co_return runtime::Requeue{};

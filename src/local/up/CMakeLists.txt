@@ -7,7 +7,5 @@ dynamod_layer(local/up
     apiserver_folder.cc apply_manifests.cc background.cc control_plane.cc demo_guide.cc demo_preparation.cc
     graph_answers.cc manifest_files.cc node_host.cc one_machine.cc operator_mirror.cc running_file.cc runtime_tools.cc
     served_kinds.cc up_command.cc
-  TEST_USES
-    testing
   TESTS
     apiserver_folder_test.cc graph_answers_test.cc manifest_files_test.cc running_file_test.cc served_kinds_test.cc)

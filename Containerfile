@@ -1,5 +1,5 @@
 # The image of `make image`, for those who have a container engine: docker build -f Containerfile -t localhost/dynamod .
-# Keep the configuration in step with packaging/image; tests/packages compares them.
+# Keep the configuration in step with packaging/image; tests/e2e/packages compares them.
 ARG BUILDER=debian:12
 
 FROM ${BUILDER} AS build

@@ -46,48 +46,48 @@ test-all: ## Run every suite and lint, go on after a failure, and sum up (needs 
 	  test-oracles test-kill test-openapi test-sources test-engines test-packages test-demo
 
 test-up: release-for-tests ## Run `dynamod up` with unmodified kubectl: the quick start, and what people do next
-	@tests/up/run
+	@tests/e2e/up/run
 
 test-kubernetes: release-for-tests ## Run the tests that need a real Kubernetes API server (micromamba or Go 1.26 in PATH)
-	@$(PYTHON) tests/e2e/run
+	@$(PYTHON) tests/e2e/kubernetes/run
 
 test-cluster: image ## Install the Helm chart and the image on a real kubelet and containerd (needs root)
 	@tools/bootstrap kubernetes
-	@tests/cluster/run
+	@tests/e2e/cluster/run
 
 test-packages: package image ## Check the packages and the image, and run them in minimal Debian roots (needs root)
 	@tools/bootstrap package-tests
-	@tests/packages/run
+	@tests/e2e/packages/run
 
 test-demo: package ## Run the demo with the real model from the packages (needs root, 6 GB of downloads, 8 GB of memory)
 	@tools/bootstrap package-tests
-	@tests/demo/run
+	@tests/e2e/demo/run
 
 test-sources: release-for-tests ## Fetch adapters from two S3 servers and a hub, beside botocore and huggingface_hub (Go 1.26 in PATH)
-	@tests/sources/run
+	@tests/e2e/sources/run
 
 test-engines: release-for-tests ## Load adapters into vLLM, SGLang and a Dynamo worker on this machine's CPUs (6.5 GB of packages, 8 GB of memory)
-	@tests/engines/run
+	@tests/e2e/engines/run
 
 SERVER := dynamod
 test-clients: release-for-tests ## Run other projects' clients on our API server, or on SERVER=kubernetes (Go 1.26 in PATH)
-	@$(PYTHON) tests/conformance/run --server $(SERVER)
+	@$(PYTHON) tests/apiserver/conformance/run --server $(SERVER)
 
 test-openapi: release-for-tests ## Send our API server what schemathesis makes of its own OpenAPI documents (ten minutes)
-	@$(PYTHON) tests/conformance/run --server $(SERVER) openapi/core openapi/groups
+	@$(PYTHON) tests/apiserver/conformance/run --server $(SERVER) openapi/core openapi/groups
 
 test-oracles: dev ## Compare our API server's kinds, patches and CEL with Kubernetes' and Google's own code (Go 1.26 in PATH)
 	@$(PYTHON) tools/run-ctest $(DEV) --label-regex apiserver_oracle
 
 test-streams: configure-dev ## Run kubectl logs, exec, attach, cp, port-forward and the Python client's stream on our API server
 	@cmake --build $(DEV) --target streams_server
-	@tests/streams/run
+	@tests/apiserver/streams/run
 
 test-kill: release-for-tests ## Kill our API server 200 times under writers and watchers (DYNAMOD_KILLS is another number)
-	@DYNAMOD_KILLS=$${DYNAMOD_KILLS:-200} tests/kill/run -s
+	@DYNAMOD_KILLS=$${DYNAMOD_KILLS:-200} tests/apiserver/kill/run -s
 
 test-differential: release-for-tests ## Send the same requests to a real Kubernetes API server and to ours (Go 1.26 in PATH)
-	@$(PYTHON) tests/differential/run
+	@$(PYTHON) tests/apiserver/differential/run
 
 MINUTES := 1
 fuzz: ## Search for inputs that break a parser: MINUTES (1) for each fuzz target, or for TARGET=patch alone

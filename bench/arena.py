@@ -6,7 +6,6 @@ An actor is who makes models ready: the operator, or the bare client that makes 
 import json
 import os
 import subprocess
-import sys
 import time
 import urllib.request
 from dataclasses import dataclass
@@ -14,14 +13,13 @@ from ipaddress import IPv4Address
 from pathlib import Path
 
 REPOSITORY = Path(__file__).resolve().parents[1]
-sys.path.insert(0, str(REPOSITORY / "tests" / "e2e"))
 
-from harness import operator  # noqa: E402
-from harness.cluster import Cluster, ClusterOptions  # noqa: E402
-from harness.kube import ApiError  # noqa: E402
-from harness.kubelet import Kubelet, base_model_hash  # noqa: E402
-from harness.paths import DYNAMOD  # noqa: E402
-from harness.process import Process  # noqa: E402
+from harness import operator
+from harness.cluster import Cluster, ClusterOptions
+from harness.kube import ApiError
+from harness.kubelet import Kubelet, base_model_hash
+from harness.paths import DYNAMOD
+from harness.process import Process
 
 TOOLS = DYNAMOD.parents[2] / "bench"  # of the same build
 ACCOUNT = f"system:serviceaccount:{operator.SYSTEM_NAMESPACE}:{operator.ACCOUNT}"

@@ -1,6 +1,6 @@
 add_subdirectory(sim)
-add_subdirectory(oracle)
+add_subdirectory(apiserver/oracle)
 add_subdirectory(fuzz)
 add_subdirectory(tidy)
-add_subdirectory(streams)
+add_subdirectory(apiserver/streams)
 add_subdirectory(tools)

@@ -1,4 +1,4 @@
-// The rules by hand; tests/oracle compares thousands of random quantities with Go.
+// The rules by hand; tests/apiserver/oracle compares thousands of random quantities with Go.
 #include "kube/quantity.h"
 
 #include <limits>

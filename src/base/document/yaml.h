@@ -1,6 +1,6 @@
 // YAML as Kubernetes reads it: sigs.k8s.io/yaml, that is YAML 1.1 scalars into JSON values. Where
 // that package takes what is surely a mistake (text after a document, duplicate keys), it is
-// refused; tests/oracle/testdata/stricter.txt has all.
+// refused; tests/apiserver/oracle/testdata/stricter.txt has all.
 #pragma once
 
 #include <string>

@@ -1,5 +1,5 @@
 // What a YAML scalar means: the rules of go-yaml v2, which sigs.k8s.io/yaml reads with. A table of
-// its own because it is compared with that package, case by case (tests/oracle).
+// its own because it is compared with that package, case by case (tests/apiserver/oracle).
 #pragma once
 
 #include <string>

@@ -1,5 +1,5 @@
 // YAML documents into JSON values: structure, aliases, merges, limits and places of errors. What
-// each scalar means is compared with sigs.k8s.io/yaml in tests/oracle; the words that matter most
+// each scalar means is compared with sigs.k8s.io/yaml in tests/apiserver/oracle; the words that matter most
 // are repeated here, where there is no Go.
 #include "base/document/yaml.h"
 

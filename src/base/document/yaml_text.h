@@ -1,6 +1,6 @@
 // The text of YAML as such: what libyaml (and so Kubernetes) refuses or reads in another way, and
 // yaml-cpp 0.7 lets pass or loses without a word. Apart from yaml_tree.cc because each rule is a
-// quirk, found by comparing (tests/oracle).
+// quirk, found by comparing (tests/apiserver/oracle).
 #pragma once
 
 #include <string>

@@ -1,4 +1,4 @@
-// The table by samples of each fact; tests/oracle compares it whole with client-go.
+// The table by samples of each fact; tests/apiserver/oracle compares it whole with client-go.
 #include "kube/builtin/builtin.h"
 
 #include <algorithm>

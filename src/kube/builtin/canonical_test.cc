@@ -1,4 +1,4 @@
-// What Go's types do to an object; tests/oracle does it to every kind.
+// What Go's types do to an object; tests/apiserver/oracle does it to every kind.
 #include "kube/builtin/canonical.h"
 
 #include <gtest/gtest.h>

@@ -1,4 +1,4 @@
-// Version 2 as kubectl and tools read it. That kubectl reads the protobuf is for tests/conformance.
+// Version 2 as kubectl and tools read it. That kubectl reads the protobuf is for tests/apiserver/conformance.
 #include "kube/builtin/openapi_v2.h"
 
 #include <gtest/gtest.h>

@@ -1,5 +1,5 @@
 // The public test suite of RFC 6902 (npm's json-patch-test-suite), word for word, also the rows it
-// has disabled. tests/oracle/merge.py puts the same rows to Kubernetes' own package.
+// has disabled. tests/apiserver/oracle/merge.py puts the same rows to Kubernetes' own package.
 #include <algorithm>
 #include <array>
 #include <string_view>

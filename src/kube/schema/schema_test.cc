@@ -1,5 +1,5 @@
 // Schemas of custom resources, and what they do to an object: pruning, nulls, defaults.
-// tests/oracle holds the same functions against Kubernetes' packages; here each rule is named.
+// tests/apiserver/oracle holds the same functions against Kubernetes' packages; here each rule is named.
 #include <gtest/gtest.h>
 
 #include "kube/schema/defaults.h"

@@ -1,4 +1,4 @@
-// Rows of CEL's own conformance data (tests/oracle/cel/rows.mjs makes them).
+// Rows of CEL's own conformance data (tests/apiserver/oracle/cel/rows.mjs makes them).
 #include <fstream>
 
 #include <gtest/gtest.h>

@@ -1,5 +1,5 @@
 // What the tests of identities share: the answers of a real API server (testdata/, made by
-// tests/oracle/identity/record.py), and a store with objects.
+// tests/apiserver/oracle/identity/record.py), and a store with objects.
 #pragma once
 
 #include <memory>

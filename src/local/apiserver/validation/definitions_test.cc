@@ -1,5 +1,5 @@
 // CustomResourceDefinitions held against what kube-apiserver said to them
-// (tests/oracle/validation/record.py).
+// (tests/apiserver/oracle/validation/record.py).
 #include <algorithm>
 #include <set>
 

@@ -1,4 +1,4 @@
-// Objects held against what kube-apiserver said to them (tests/oracle/validation/record.py).
+// Objects held against what kube-apiserver said to them (tests/apiserver/oracle/validation/record.py).
 #include <gtest/gtest.h>
 
 #include "local/apiserver/validation/recorded.h"

@@ -1,0 +1,71 @@
+"""The images that the test node runs beside dynamod's own. They are built from local files."""
+
+import hashlib
+import io
+import json
+import os
+import platform
+import re
+import subprocess
+import sys
+import sysconfig
+import tarfile
+from pathlib import Path
+
+import container_runtime
+from harness.paths import REPOSITORY
+
+DYNAMOD_ARCHIVE = Path(os.environ.get("DYNAMOD_IMAGE") or REPOSITORY / "dist" / "dynamod-image.tar").absolute()
+PAUSE = "localhost/pause:1"
+ENGINE = "localhost/vllm-stand-in:1"
+PYTHON = "docker.io/library/python:3"  # examples/mock/store.yaml runs in it.
+
+
+def write_pause(archive: Path) -> Path:
+    files = {"/bin/sleep": container_runtime.program("busybox")}
+    return _write(archive, [PAUSE], files, {"Entrypoint": ["/bin/sleep", "2147483647"]})
+
+
+def write_python(archive: Path) -> Path:
+    """Writes an image with this machine's Python, whose entry point is the vLLM stand-in."""
+    library = Path(sysconfig.get_path("stdlib"))
+    interpreter = Path(sys.executable).resolve()
+    extensions = list(library.glob("lib-dynload/*.so"))
+    linked = subprocess.run(["ldd", interpreter, *extensions], capture_output=True, text=True, check=True).stdout
+    files = {str(path): path for path in [*library.rglob("*.py"), *extensions]}
+    files |= {path: Path(path) for path in re.findall(r"(/\S+) \(0x", linked)}
+    files["/usr/bin/python3"] = interpreter
+    files["/plain_vllm.py"] = REPOSITORY / "tests" / "e2e" / "up" / "plain_vllm.py"
+    config = {
+        "Entrypoint": ["python3", "/plain_vllm.py"],
+        "Env": ["PATH=/usr/bin", "DYN_SYSTEM_HOST=0.0.0.0"],
+    }
+    return _write(archive, [ENGINE, PYTHON], files, config)
+
+
+def _write(archive: Path, names: list[str], files: dict[str, Path], config: dict[str, list[str]]) -> Path:
+    """Writes a one-layer image in the format of `docker save`. `files` maps paths to sources."""
+    layer = io.BytesIO()
+    with tarfile.open(fileobj=layer, mode="w", dereference=True) as tar:
+        for path, source in files.items():
+            if source.exists():  # The standard library links to optional files in /etc.
+                tar.add(source, path)
+    digest = hashlib.sha256(layer.getvalue()).hexdigest()
+    description = {
+        "os": "linux",
+        "architecture": {"x86_64": "amd64", "aarch64": "arm64"}[platform.machine()],
+        "config": config,
+        "rootfs": {"type": "layers", "diff_ids": [f"sha256:{digest}"]},
+    }
+    manifest = [{"Config": "config.json", "RepoTags": names, "Layers": ["layer.tar"]}]
+    members = {
+        "manifest.json": json.dumps(manifest).encode(),
+        "config.json": json.dumps(description).encode(),
+        "layer.tar": layer.getvalue(),
+    }
+    with tarfile.open(archive, "w") as tar:
+        for name, content in members.items():
+            member = tarfile.TarInfo(name)
+            member.size = len(content)
+            tar.addfile(member, io.BytesIO(content))
+    return archive

@@ -1,1 +1,0 @@
-../../../examples/dynamo/engine/tiny_model.py

@@ -1,0 +1,34 @@
+"""The files under test, and what every kind of installation must have and do."""
+
+import platform
+import re
+from pathlib import Path
+
+from roots import Root, run
+
+REPOSITORY = Path(__file__).resolve().parents[3]
+VERSION = re.search(r"project\(dynamod VERSION (\S+)", (REPOSITORY / "CMakeLists.txt").read_text())[1]
+DEB = REPOSITORY / "dist" / f"dynamod_{VERSION}_{run('dpkg', '--print-architecture').stdout.strip()}.deb"
+TARBALL = REPOSITORY / "dist" / f"dynamod-{VERSION}-linux-{platform.machine()}.tar.gz"
+IMAGE = REPOSITORY / "dist" / "dynamod-image.tar"
+
+
+def assert_complete(prefix: Path) -> None:
+    """The examples are there, and man and the three shells accept their files."""
+    share = prefix / "share"
+    assert (share / "doc/dynamod/examples/quickstart/my-lora.yaml").is_file()
+    [page] = share.glob("man/man1/dynamod.1*")
+    manual = run("man", "--warnings", "--local-file", page).stdout
+    assert "operator" in manual
+    assert "warning:" not in manual
+    [zsh] = share.glob("zsh/*/_dynamod")
+    bash, fish = share / "bash-completion/completions/dynamod", share / "fish/vendor_completions.d/dynamod.fish"
+    for shell, script in (("bash", bash), ("zsh", zsh), ("fish", fish)):
+        assert "dynamod" in script.read_text()
+        run(shell, "-n", script)
+
+
+def assert_demo_answers(root: Root) -> None:
+    printed = root.as_user("dynamod demo --engine mock --exit-when-ready").stdout
+    assert "mock" in printed
+    assert len(set(re.findall(r"sha256:[0-9a-f]{8}", printed))) >= 2, f"no answers of two adapters in:\n{printed}"

@@ -1,0 +1,1 @@
+../../examples/dynamo/engine/tiny_model.py

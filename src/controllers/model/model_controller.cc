@@ -178,7 +178,7 @@ void ModelController::tell_oddities(const DynamoModel& model) {
       services_.observer.members(model.metadata.ns, model.spec.base_model_name);
   for (const MemberWarning& warning : members.warnings) {
     if (!told_.insert(warning).second) continue;
-    services_.log.warning("A pod has fields that cannot be read",
+    services_.log.warning("Ignoring an endpoint of a pod",
                           {{"pod", warning.pod_name}, {"error", warning.message}});
     const auto pod = services_.caches.pods.find({model.metadata.ns, warning.pod_name});
     if (!pod) continue;

@@ -8,4 +8,5 @@ dynamod_layer(local/up
     graph_answers.cc manifest_files.cc node_host.cc one_machine.cc operator_mirror.cc running_file.cc runtime_tools.cc
     served_kinds.cc up_command.cc
   TESTS
-    apiserver_folder_test.cc graph_answers_test.cc manifest_files_test.cc running_file_test.cc served_kinds_test.cc)
+    apiserver_folder_test.cc graph_answers_test.cc manifest_files_test.cc running_file_test.cc served_kinds_test.cc
+  TEST_USES testing)

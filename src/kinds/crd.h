@@ -28,7 +28,7 @@ struct ConversionService {
 [[nodiscard]] std::vector<json::value> graph_crds(GraphConversion conversion,
                                                   const ConversionService& service = {});
 
-// Tables of fields in Markdown, for docs/spec.
+// Tables of fields in Markdown, for docs/reference.
 [[nodiscard]] std::string dynamo_model_reference();
 [[nodiscard]] std::string graph_deployment_reference();
 [[nodiscard]] std::string graph_deployment_v1alpha1_reference();

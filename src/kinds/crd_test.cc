@@ -68,7 +68,7 @@ TEST(DynamoModelCrd, KeepsTypeAndBaseByCel) {
   EXPECT_EQ(type->at("default"), "base");
 }
 
-// A part of a page in docs/spec, between two marks.
+// A part of a page in docs/reference, between two marks.
 struct Reference {
   std::string page;
   std::string mark;  // what it begins with
@@ -85,7 +85,7 @@ TEST(Reference, StandsInTheUsersDocuments) {
     const std::string begin_mark =
         "<!-- " + mark +
         ": generated; to renew, run kinds_test with DYNAMOD_UPDATE_GENERATED=1 -->\n";
-    const std::string path = "../../docs/spec/" + name + ".md";
+    const std::string path = "../../docs/reference/" + name + ".md";
     const std::string page = make_real_files()->read(path).value_or("");
     const auto begin = page.find(begin_mark);
     const auto end = page.find("<!-- end of fields -->\n", begin);

@@ -1,6 +1,6 @@
 // Objects of the graph kinds between v1alpha1 and v1beta1, without loss: what the other version
 // cannot say travels in an annotation of the object, under the names and in the form that Dynamo's
-// own operator uses, so objects can move between the two. See docs/spec/dynamographdeployment.md.
+// own operator uses, so objects can move between the two. See docs/reference/dynamographdeployment.md.
 #pragma once
 
 #include <string_view>

@@ -1,5 +1,5 @@
 // Why an endpoint of a model is ready or not, in one word. The words are an API: they stand in
-// status, metrics and documents (docs/operations.md says what to do about each).
+// status, metrics and documents (docs/reference/reasons.md says what to do about each).
 #pragma once
 
 #include <cstdint>

@@ -1,4 +1,4 @@
-"""Installs the chart where Dynamo's operator or `dynamod manifests` was, as docs/cluster.md says."""
+"""Installs the chart where Dynamo's operator or `dynamod manifests` was, as the docs say."""
 
 import base64
 import re
@@ -44,7 +44,7 @@ def create_dynamo_definitions(authority):
 
 
 def documented_migration():
-    page = (REPOSITORY / "docs" / "cluster.md").read_text()
+    page = (REPOSITORY / "docs" / "migrating.md").read_text()
     return re.search(r"for kind in .*? done\n", page, re.S)[0]
 
 

@@ -1,6 +1,6 @@
 // A plain engine (vLLM or SGLang without Dynamo) as a worker: with the annotation
 // dynamod.dev/agent: inject the dynamod agent runs beside it, serves the port where workers are
-// asked, and drives it. docs/agent.md says how the same is written by hand.
+// asked, and drives it. docs/plain-engines.md says how the same is written by hand.
 #pragma once
 
 #include <cstdint>

@@ -1,0 +1,55 @@
+"""Links and make targets in the Markdown files exist, and the reference pages list what the code has."""
+
+import re
+from pathlib import Path
+
+import pytest
+
+ROOT = Path(__file__).resolve().parents[2]
+PAGES = sorted([*ROOT.glob("*.md"), *(page for top in ("docs", "tests", "tools") for page in (ROOT / top).rglob("*.md"))])
+each_page = pytest.mark.parametrize("page", PAGES, ids=lambda page: str(page.relative_to(ROOT)))
+
+
+def prose(page):
+    return re.sub(r"^```.*?^```$", "", page.read_text(), flags=re.M | re.S)
+
+
+def anchors(page):
+    titles = re.findall(r"^#+ (.*)", prose(page), re.M)
+    return {re.sub(r"[^\w -]", "", title).lower().replace(" ", "-") for title in titles}
+
+
+def broken_links(page):
+    for link in re.findall(r"\]\((?!https?:)([^)\s]+)\)", prose(page)):
+        path, _, anchor = link.partition("#")
+        target = page.parent / path if path else page
+        if not target.exists() or (anchor and anchor not in anchors(target)):
+            yield link
+
+
+def test_broken_links_are_found(tmp_path):
+    page = tmp_path / "a.md"
+    page.write_text("# The `x.y` flag\n[a](#the-xy-flag) [b](a.md#none) [c](none.md) [d](https://example.com)\n")
+    assert list(broken_links(page)) == ["a.md#none", "none.md"]
+
+
+@each_page
+def test_links_resolve(page):
+    assert list(broken_links(page)) == []
+
+
+@each_page
+def test_make_targets_exist(page):
+    targets = set(re.findall(r"^([a-z-]+):", (ROOT / "Makefile").read_text(), re.M))
+    assert set(re.findall(r"(?:`|^(?:    )?)make ([a-z][a-z-]*)(?=`|$|  | [A-Z])", page.read_text(), re.M)) <= targets
+
+
+def test_the_readme_lists_every_page():
+    readme = (ROOT / "README.md").read_text()
+    assert [page for page in (ROOT / "docs").rglob("*.md") if f"({page.relative_to(ROOT)})" not in readme] == []
+
+
+def test_the_reference_lists_every_metric():
+    sources = (path.read_text() for path in (ROOT / "src").rglob("*.cc") if not path.name.endswith("_test.cc"))
+    in_code = {name for text in sources for name in re.findall(r'"(dynamo(?:d|_operator)_[a-z_]+)"', text)}
+    assert in_code == set(re.findall(r"^\| `(dynamo\w+)`", (ROOT / "docs/reference/metrics.md").read_text(), re.M))

@@ -65,7 +65,8 @@ std::string meaning(const json::object& schema) {
     for (const auto& rule : rules->as_array()) {
       // Some messages are predicates of the field, the others whole statements.
       const std::string_view message = rule.at("message").as_string();
-      const bool is_predicate = message.starts_with("is ") || message.starts_with("cannot ");
+      const bool is_predicate = message.starts_with("is ") || message.starts_with("cannot ") ||
+                                message.starts_with("may ");
       text += fmt::format(" {} {}.", is_predicate ? "It" : "Rule:", message);
     }
   return text;

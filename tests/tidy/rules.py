@@ -160,7 +160,7 @@ MACHINES = (
     (r"(?<![\w.])/(?:work/|root/(?!\.kube|\.cache/vllm))", "a path of one machine"),
     (r"\b(?:pypi\.org|files\.pythonhosted\.org|proxy\.golang\.org|registry\.npmjs\.org|deb\.debian\.org)\b",
      "a registry's host: the ordinary client knows it"),
-    (r"\b(?:design|style)\.md\b|\breference/\w+\.(?:md|txt)", "a document that is not in this repository"),
+    (r"\b(?:design|style)\.md\b|\bshared/reference/\w+\.(?:md|txt)", "a document that is not in this repository"),
 )
 
 

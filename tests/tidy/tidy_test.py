@@ -186,7 +186,7 @@ class Shape(unittest.TestCase):
 class Machines(unittest.TestCase):
     def test_paths_hosts_and_missing_documents(self):
         for text in ("see /work/x", "in /root/.cache", "from proxy.golang.org", "design.md section 4",
-                     "reference/worker.md"):
+                     "shared/reference/worker.md"):
             self.assertEqual(1, len(list(rules.machine_problems(text))), text)
         for text in ("/v1/network/x", "build/root/x", "docs/architecture.md", "/var/lib/work/x"):
             self.assertEqual([], list(rules.machine_problems(text)), text)

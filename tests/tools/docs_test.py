@@ -6,7 +6,9 @@ from pathlib import Path
 import pytest
 
 ROOT = Path(__file__).resolve().parents[2]
-PAGES = sorted([*ROOT.glob("*.md"), *(page for top in ("docs", "tests", "tools") for page in (ROOT / top).rglob("*.md"))])
+PAGES = sorted(
+    [*ROOT.glob("*.md"), *(page for top in ("docs", "tests", "tools") for page in (ROOT / top).rglob("*.md"))]
+)
 each_page = pytest.mark.parametrize("page", PAGES, ids=lambda page: str(page.relative_to(ROOT)))
 
 

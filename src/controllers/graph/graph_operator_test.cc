@@ -273,7 +273,7 @@ TEST_F(GraphOperatorTest, LeavesObjectsOfOthersAlone) {
   run();
   const json::object component = get(component_path("g-worker"));
   EXPECT_THAT(encode_json(*find_json(component, "status.conditions")),
-              HasSubstr("Service g-worker belongs to somebody else"));
+              HasSubstr("Service g-worker belongs to another controller"));
   const json::object service = get(path_of("v1", "services", "g-worker"));
   EXPECT_EQ(find_json(service, "metadata.ownerReferences"), nullptr);
   EXPECT_THAT(events(), Contains("OwnershipConflict g"));

@@ -215,7 +215,7 @@ TEST_F(WebhookCertificatesTest, ServesBeforeTheConfigurationIsInstalledButSaysSo
   EXPECT_EQ(a.leaves.size(), 1u);
   ASSERT_FALSE(a.certificates.check());
   EXPECT_THAT(a.certificates.check().error().message, HasSubstr("hooks"));
-  EXPECT_EQ(lines_with("could not be kept"), 1u);
+  EXPECT_EQ(lines_with("Could not update the webhook"), 1u);
   install_configuration();
   loop.run_for(10s);
   EXPECT_TRUE(a.certificates.check());

@@ -35,9 +35,9 @@ TEST_F(PartsTest, APodWithoutRoomSaysSoAndGetsItLater) {
   create(kPods, pod("gpu", R"(,"resources":{"limits":{"nvidia.com/gpu":"1"}})"));
   ASSERT_TRUE(
       soon([&] { return condition(kPods + "/gpu", "PodScheduled") == "False Unschedulable"; }));
-  EXPECT_TRUE(soon([&] { return !notes("FailedScheduling").empty(); }));
-  EXPECT_THAT(notes("FailedScheduling"),
-              Contains("0/1 nodes are available: 1 Insufficient nvidia.com/gpu."));
+  // An earlier event may name the taint that a new node has for a moment.
+  const auto has_reason = Contains("0/1 nodes are available: 1 Insufficient nvidia.com/gpu.");
+  EXPECT_TRUE(soon([&] { return ::testing::Value(notes("FailedScheduling"), has_reason); }));
   merge("/api/v1/nodes/here/status", R"({"status":{"allocatable":{"nvidia.com/gpu":"1"}}})");
   EXPECT_TRUE(soon([&] { return text_at(kPods + "/gpu", "spec.nodeName") == "here"; }));
 }

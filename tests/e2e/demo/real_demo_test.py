@@ -7,6 +7,7 @@ import shutil
 import time
 
 import pytest
+
 from artifacts import DEB, REPOSITORY, TARBALL
 from roots import HOME, Root, run
 

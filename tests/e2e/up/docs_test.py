@@ -5,6 +5,7 @@ import re
 import subprocess
 
 import pytest
+
 from conftest import DYNAMOD, REPOSITORY
 
 # Other suites run these: tests/e2e/packages, cluster and demo.
@@ -20,7 +21,10 @@ def commands_of(page):
 
 @pytest.mark.parametrize(
     ("page", "answer"),
-    [("README.md", "mock answer from adapter captain"), ("docs/one-machine.md", "mock answer from adapter my-custom-lora")],
+    [
+        ("README.md", "mock answer from adapter captain"),
+        ("docs/one-machine.md", "mock answer from adapter my-custom-lora"),
+    ],
 )
 def test_the_commands_of_a_page_work(machine, page, answer):
     lines = [line.replace(DEMO, DEMO + "--engine mock ") for line in commands_of(page) if not RUN_ELSEWHERE.match(line)]

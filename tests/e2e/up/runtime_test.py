@@ -4,8 +4,8 @@ import os
 import signal
 
 import pytest
-from conftest import DYNAMOD, eventually
 
+from conftest import DYNAMOD, eventually
 from harness.process import Process
 
 # Its `vllm` prints its arguments. With HANG set, the download never ends.

@@ -16,7 +16,8 @@ DEMO = "dynamod demo "
 
 def commands_of(page):
     blocks = re.findall(r"^```sh\n(.*?)^```$", (REPOSITORY / page).read_text(), re.M | re.S)
-    return "".join(blocks).replace("\\\n", "").splitlines()
+    script = re.sub(r"\S+ +# with the mock engine: ", "", "".join(blocks))
+    return script.replace("\\\n", "").splitlines()
 
 
 @pytest.mark.parametrize(

@@ -19431,6 +19431,7 @@ rules:
   - validatingwebhookconfigurations
   verbs:
   - get
+  - list
   - watch
   - patch
   resourceNames:
@@ -19441,6 +19442,7 @@ rules:
   - mutatingwebhookconfigurations
   verbs:
   - get
+  - list
   - watch
   - patch
   resourceNames:
@@ -19451,6 +19453,7 @@ rules:
   - customresourcedefinitions
   verbs:
   - get
+  - list
   - watch
   - patch
   resourceNames:

@@ -111,7 +111,7 @@ json::array webhook_secret_rules() {
 }
 
 json::array webhook_configuration_rules(ControllerSet controllers) {
-  const Words verbs = {"get", "watch", "patch"};
+  const Words verbs = {"get", "list", "watch", "patch"};
   json::object validating = rule_for(kube::kValidatingWebhooks, kWebhookConfigurationName, verbs);
   if (controllers == ControllerSet::kModel) return json::array{std::move(validating)};
   json::object definitions = rule(kube::kDefinitions, verbs);

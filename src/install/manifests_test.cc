@@ -141,8 +141,11 @@ TEST(Manifests, GiveTheLeastRights) {
   std::set<std::string> cluster = everywhere;
   cluster.insert({"apiextensions.k8s.io/customresourcedefinitions get",
                   "apiextensions.k8s.io/customresourcedefinitions patch",
+                  "apiextensions.k8s.io/customresourcedefinitions list",
                   "apiextensions.k8s.io/customresourcedefinitions watch",
+                  "admissionregistration.k8s.io/mutatingwebhookconfigurations list",
                   "admissionregistration.k8s.io/mutatingwebhookconfigurations watch",
+                  "admissionregistration.k8s.io/validatingwebhookconfigurations list",
                   "admissionregistration.k8s.io/validatingwebhookconfigurations watch",
                   "admissionregistration.k8s.io/mutatingwebhookconfigurations get",
                   "admissionregistration.k8s.io/mutatingwebhookconfigurations patch",

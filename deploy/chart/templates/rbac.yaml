@@ -42,16 +42,16 @@ rules:
 - apiGroups: [admissionregistration.k8s.io]
   resources: [validatingwebhookconfigurations]
   resourceNames: [dynamo-operator-validating]
-  verbs: [get, watch, patch]
+  verbs: [get, list, watch, patch]
 {{- if include "dynamod.graphs" . }}
 - apiGroups: [admissionregistration.k8s.io]
   resources: [mutatingwebhookconfigurations]
   resourceNames: [dynamo-operator-mutating]
-  verbs: [get, watch, patch]
+  verbs: [get, list, watch, patch]
 - apiGroups: [apiextensions.k8s.io]
   resources: [customresourcedefinitions]
   resourceNames: {{- include "dynamod.convertedDefinitions" . | nindent 2 }}
-  verbs: [get, watch, patch]
+  verbs: [get, list, watch, patch]
 {{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1

@@ -27,6 +27,12 @@ constexpr Duration kWatchLimit = std::chrono::minutes(30);
 // Gathers the events of one `kubectl apply`, and paces a conflict with another writer.
 constexpr Duration kChangeDelay = std::chrono::seconds(1);
 
+class DiscardingSink final : public client::ListSink {
+ public:
+  Result<> take(std::string_view /*item*/) override { return {}; }
+  void start_over() override {}
+};
+
 // A certificate that is still good at `now`.
 std::optional<http::Certificate> usable(const std::string& certificate_pem,
                                         const std::string& key_pem, WallTime now) {
@@ -109,10 +115,15 @@ Async<> WebhookCertificates::watch(kube::ResourceType type, std::string name) {
   }
 }
 
-// Without a resourceVersion the first event is the current object, so no change is missed.
+// Lists first: Kubernetes 1.34 on an older etcd refuses a watch without a resourceVersion. The
+// list counts as a change, because it may hide one.
 Async<> WebhookCertificates::watch_once(kube::ResourceType type, std::string name) {
-  const client::WatchQuery query{.objects = {.field_selector = "metadata.name=" + name},
-                                 .limit = kWatchLimit};
+  client::WatchQuery query{.objects = {.field_selector = "metadata.name=" + name},
+                           .limit = kWatchLimit};
+  const auto sink = std::make_shared<DiscardingSink>();
+  CO_TRY(query.resource_version, co_await services_.client.list(type, query.objects, sink));
+  ++changes_;
+  changed_.notify();
   CO_TRY(client::WatchStream stream, co_await services_.client.watch(type, query));
   while (true) {
     CO_TRY(const auto event, co_await stream.next());

@@ -2,7 +2,7 @@
 
 from pathlib import Path
 
-from conftest import beside_webhooks, shell_environment
+from conftest import beside_webhooks, shell_environment, wait_for
 from harness.operator import SYSTEM_NAMESPACE, install
 from harness.transcript import Transcript
 
@@ -16,6 +16,15 @@ def test_bad_objects_are_refused_with_what_to_write_instead(cluster, installed, 
 def test_graphs_are_served_in_both_versions(cluster, tmp_path):
     # An installation for one namespace, as another test makes it, leaves one version.
     run_beside_webhooks("graphs", cluster, install(cluster), tmp_path)
+
+
+def test_a_removed_ca_bundle_is_restored_before_the_periodic_check(cluster, tmp_path):
+    path = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions/dynamographdeployments.nvidia.com"
+    with beside_webhooks(cluster, install(cluster), tmp_path):
+        for _ in range(3):
+            cluster.api.patch(path, {"spec": {"conversion": {"webhook": {"clientConfig": {"caBundle": None}}}}})
+            wait_for(lambda: "caBundle" in cluster.api.get(path)["spec"]["conversion"]["webhook"]["clientConfig"],
+                     "the CRD has its caBundle again")
 
 
 def run_beside_webhooks(transcript: str, cluster, installed: Path, folder: Path) -> None:

@@ -64,6 +64,7 @@ class Root:
         # Not chroot: the kernel refuses user namespaces in one, and `dynamod up` uses them for pods.
         return [
             *("bwrap", "--bind", str(self.path), "/", "--proc", "/proc", "--dev", "/dev"),
+            *("--ro-bind", "/sys", "/sys"),  # vLLM reads the CPU topology
             *("--perms", "1777", "--tmpfs", "/dev/shm", "--unshare-pid", "--die-with-parent", "--chdir", home),
             *("--clearenv", "--setenv", "HOME", home, "--setenv", "PATH", f"{home}/bin:/usr/sbin:/usr/bin"),
             *("--setenv", "AWS_EC2_METADATA_DISABLED", "true"),

@@ -170,6 +170,8 @@ TEST_P(WorkerTroubleSim, HungWorkersDelayNobody) {
 }
 
 TEST_P(WorkerTroubleSim, FaultsAtRandomEndInPeace) {
+  // A worker may forget and then hang: a list period of up to 11 s, and two lists that time out.
+  cluster.invariants.patience().worker = 23s;
   cluster.start_operator();
   cluster.add_pods(4, loading_for(cluster.random_duration(3s)));
   for (const char* name : {"a", "b", "c"})

@@ -1,21 +1,16 @@
 """The dynamod rows of bench/fetch: an agent loads the adapters, as it does for the operator."""
 
 import json
-import socket
 import subprocess
 import time
 import urllib.request
 from dataclasses import dataclass
 from pathlib import Path
 
+from harness.ports import free_port
+
 CONCURRENT_LOADS = 16  # the operator's limit for one worker
 STARTUP_SECONDS = 60
-
-
-def _free_port() -> int:
-    with socket.socket() as probe:
-        probe.bind(("127.0.0.1", 0))
-        return int(probe.getsockname()[1])
 
 
 @dataclass
@@ -27,7 +22,7 @@ class AgentLoads:
     port: int = 0
 
     def command(self) -> list[str]:
-        self.port = _free_port()
+        self.port = free_port()
         address = ["--host=127.0.0.1", f"--port={self.port}"]
         return [str(self.program), "agent", "--engine=mock", "--cache-dir=cache", *address]
 

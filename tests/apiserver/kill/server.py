@@ -5,23 +5,17 @@ import http.client
 import json
 import re
 import signal
-import socket
 import ssl
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[3]
 
 from harness.paths import DYNAMOD
+from harness.ports import free_port
 from harness.process import Process
 
 _READY_LIMIT_SECONDS = 60
 _CALL_LIMIT_SECONDS = 60
-
-
-def _free_port() -> int:
-    with socket.socket() as probe:
-        probe.bind(("127.0.0.1", 0))
-        return probe.getsockname()[1]
 
 
 class Gone(Exception):
@@ -64,7 +58,7 @@ class Connection:
 class Server:
     def __init__(self, folder: Path):
         self.folder = folder
-        self.port = _free_port()
+        self.port = free_port()
         self.token = ""
         self.tls: ssl.SSLContext | None = None
         self._process: Process | None = None

@@ -3,7 +3,6 @@
 import json
 import os
 import signal
-import socket
 import sys
 import urllib.request
 from collections.abc import Iterator
@@ -14,6 +13,7 @@ import pytest
 from environment import CPU
 from harness import tiny_model, workers
 from harness.paths import CACHE, DYNAMOD
+from harness.ports import free_port
 from harness.process import Process
 
 BASE = "tiny"
@@ -24,15 +24,6 @@ SGLANG = ["--enable-lora", "--max-lora-rank", "16", "--lora-target-modules", "al
           "--max-running-requests", "4", "--mem-fraction-static", "0.3", "--disable-overlap-schedule",
           "--skip-server-warmup", "--sleep-on-idle"]
 START_SECONDS = 900  # a minute on an idle machine
-_ports = iter(range(20000 + os.getpid() % 5000, 32000))  # Dynamo keeps its port in 16 bits with a sign
-
-
-def free_port() -> int:
-    for port in _ports:
-        with socket.socket() as probe:
-            if probe.connect_ex(("127.0.0.1", port)) != 0:
-                return port
-    raise RuntimeError("no port is free")
 
 
 def ready(url: str) -> bool:

@@ -17,16 +17,11 @@ HERE = Path(__file__).resolve().parent
 
 from harness import environments, programs, tiny_model, workers
 from harness.paths import CACHE, DYNAMOD, HARNESS
+from harness.ports import free_port
 from harness.process import Process
 
 KEYS = {"AWS_ACCESS_KEY_ID": "AKIDEXAMPLE", "AWS_SECRET_ACCESS_KEY": "wJalrXUtnFEMI/K7MDENG+bPxRfiCYEXAMPLEKEY",
         "AWS_REGION": "us-east-1"}
-
-
-def free_port() -> int:
-    with socket.socket() as probe:
-        probe.bind(("127.0.0.1", 0))
-        return probe.getsockname()[1]
 
 
 def answers(port: int) -> bool:

@@ -2,7 +2,6 @@
 
 import json
 import os
-import socket
 import subprocess
 import time
 from pathlib import Path
@@ -10,6 +9,7 @@ from pathlib import Path
 import pytest
 
 from harness.paths import DYNAMOD, PROGRAMS, REPOSITORY
+from harness.ports import free_port
 from harness.process import Process
 
 EXAMPLES = REPOSITORY / "examples"
@@ -26,7 +26,7 @@ class Machine:
     def __init__(self, folder: Path):
         self.folder = folder
         self.data = folder / "data"
-        self.port = _free_port()
+        self.port = free_port()
         self.runs = 0
         self.process: Process | None = None
 
@@ -107,9 +107,3 @@ def eventually(condition, what: str, limit_seconds: float = START_SECONDS) -> No
     while not condition():
         assert time.monotonic() < deadline, f"{what}: not within {limit_seconds:g} s"
         time.sleep(0.1)
-
-
-def _free_port() -> int:
-    with socket.socket() as probe:
-        probe.bind(("127.0.0.1", 0))
-        return probe.getsockname()[1]

@@ -9,6 +9,7 @@ from pathlib import Path
 from typing import Any
 
 from harness.paths import DYNAMOD, PROGRAMS
+from harness.ports import free_port
 from harness.process import Process
 
 FIXTURES = Path(__file__).resolve().parent / "testdata" / "upgrade"
@@ -23,12 +24,6 @@ _KINDS = (
 )
 # These describe the running program, and each start writes them again.
 _REWRITTEN = ("kube-root-ca.crt", "dynamo-operator-controller-manager")
-
-
-def free_port() -> int:
-    with socket.socket() as probe:
-        probe.bind(("127.0.0.1", 0))
-        return int(probe.getsockname()[1])
 
 
 def store_environment(url: str) -> dict[str, str]:

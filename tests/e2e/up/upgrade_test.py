@@ -11,7 +11,8 @@ import pytest
 import stored_state
 from conftest import START_SECONDS, eventually
 from harness.paths import DYNAMOD
-from stored_state import ADAPTER, FIXTURES, SOURCE, Programs, free_port, http, kubectl
+from harness.ports import free_port
+from stored_state import ADAPTER, FIXTURES, SOURCE, Programs, http, kubectl
 
 RELEASES = ["f94cd18"]
 LOAD = "POST /v1/load_lora_adapter"

@@ -3,5 +3,5 @@ dynamod_layer(agent
   SOURCES
     adapter_record.cc adapters.cc answers.cc cache_holds.cc effects.cc engine_watch.cc journal.cc journal_file.cc
     lora_server.cc mock_completions.cc record_views.cc storage.cc
-  TESTS adapter_record_test.cc agent_test.cc answers_test.cc journal_test.cc mock_completions_test.cc
+  TESTS adapter_record_test.cc agent_test.cc answers_test.cc engine_trouble_test.cc journal_test.cc mock_completions_test.cc
   TEST_USES testing)

@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "adapter/sources/source.h"
+#include "agent/engine/keyed_transport.h"
 #include "base/text/hash.h"
 #include "protocol/lora/source_uri.h"
 #include "protocol/worker/meaning_table.h"
@@ -22,10 +23,16 @@ bool may_arrive(const Refusal& refusal) {
   return refusal.reason == Reason::kUnreachable || refusal.reason == Reason::kTimeout;
 }
 
+// A denied call says nothing about the adapter, and works once the key is corrected.
+bool may_work_later(const Error& error) {
+  return adapter::is_worth_a_try(error) || engine::is_denied(error);
+}
+
 Refusal engine_refusal(const std::string& name, const Error& error) {
   const std::string prefix = fmt::format("Failed to add LoRA '{}': ", name);
   // A Dynamo worker's own message has the prefix.
   std::string message = error.message.starts_with(prefix) ? error.message : prefix + error.message;
+  if (engine::is_denied(error)) return {Reason::kEngineDenied, std::move(message)};
   if (error.kind == Error::Kind::kTimeout) return {Reason::kTimeout, std::move(message)};
   if (error.kind == Error::Kind::kUnavailable || is_unanswered(error))
     return {Reason::kUnreachable, std::move(message)};
@@ -216,6 +223,7 @@ class Machine {
   void begin_unload() {
     change_ = {};
     record_.failure.reset();
+    record_.rejection.reset();
     record_.phase = Phase::kUnloading;
   }
 
@@ -289,7 +297,7 @@ class Machine {
     if (may_arrive(refusal)) {
       retain(record_.next, kLateLoadLimit);
       record_.next_until = now_ + kLateLoadLimit;
-    } else {
+    } else if (refusal.reason != Reason::kEngineDenied) {
       record_.rejection = {record_.next->digest, refusal, now_ + kRejectedFor};
     }
     if (record_.held) {
@@ -309,7 +317,7 @@ class Machine {
     if (loaded) {
       refusal.message += "is served again";
       hold(*record_.held);
-    } else if (adapter::is_worth_a_try(loaded.error())) {
+    } else if (may_work_later(loaded.error())) {
       refusal.message += "comes back when the engine answers";
     } else {
       refusal.message += "could not be put back: " + loaded.error().message;
@@ -324,7 +332,7 @@ class Machine {
       record_.failure.reset();
       return finish(Outcome::kRestored);
     }
-    if (!adapter::is_worth_a_try(loaded.error())) drop_held();  // else the next poll tries again
+    if (!may_work_later(loaded.error())) drop_held();  // else the next poll tries again
     fail_load(engine_refusal(name_, loaded.error()));
   }
 

@@ -16,6 +16,8 @@ constexpr std::size_t kRequestsPerNameMax = 64;
 constexpr std::size_t kBusyNamesMax = 10'000;
 // Entries that only remember a failed load; at twice the busy names, a sweep frees at least half.
 constexpr std::size_t kFailedNamesMax = 2 * kBusyNamesMax;
+// The operator repeats a failed load every 30 seconds for as long as its model exists.
+constexpr Duration kFailureLifetime = std::chrono::minutes(15);
 
 }  // namespace
 
@@ -50,15 +52,20 @@ Task<Reply> Adapters::load(worker::LoadRequest wanted, Wait wait) {
         {lora::EndpointReason::kLoadFailed, "'lora_name' is required and must be a string"},
         std::nullopt);
   }
-  if (readiness_ != Readiness::kReady) co_return no_handler("load_lora", wanted.name);
+  if (readiness_ != Readiness::kReady) co_return unavailable("load_lora", wanted.name);
   const event::LoadRequested request{std::move(wanted.uri), wanted.probe || options_.probe};
   co_return co_await submit(std::move(wanted.name), request, wait);
 }
 
 // The engine is asked even for an unknown name: a load may have arrived late, or from elsewhere.
 Task<Reply> Adapters::unload(std::string name) {
-  if (readiness_ != Readiness::kReady) co_return no_handler("unload_lora", name);
+  if (readiness_ != Readiness::kReady) co_return unavailable("unload_lora", name);
   co_return co_await submit(std::move(name), event::UnloadRequested(), Wait::kForTheEnd);
+}
+
+Reply Adapters::unavailable(std::string_view handler,
+                            const std::optional<std::string>& name) const {
+  return denial_ ? refused(*denial_, name) : no_handler(handler, name);
 }
 
 Task<Reply> Adapters::submit(std::string name, RecordEvent event, Wait wait) {
@@ -96,6 +103,7 @@ Async<> Adapters::run_entry(std::string name) {
     request->answered.notify_all();
   }
   entries_.at(name).has_task = false;
+  entries_.at(name).last_change = services_.clock.now();
   drop_unused(name);
   --running_tasks_;
   ++finished_tasks_;
@@ -120,7 +128,10 @@ Task<Reply> Adapters::serve(std::string name, RecordEvent event) {
     if (health.state == engine::EngineState::kStarting)
       set_readiness(Readiness::kStarting, health.message);
   }
-  co_return reply_of(name, change);
+  const std::string warning = is_failure(change.outcome) ? "" : services_.engine.warning(name);
+  if (warning.empty()) co_return reply_of(name, change);
+  services_.log.warning("Loaded LoRA with a warning", {{"lora", name}, {"warning", warning}});
+  co_return with_warning(reply_of(name, change), warning);
 }
 
 Task<> Adapters::fetch(std::string name, std::string uri) {
@@ -218,6 +229,15 @@ void Adapters::drop_unused(const std::string& name) {
   if (entries_.size() > slugs_.size() + kFailedNamesMax) std::erase_if(entries_, is_unused);
 }
 
+void Adapters::drop_expired_failures() {
+  const SteadyTime now = services_.clock.now();
+  std::erase_if(entries_, [now](const auto& named) {
+    const Entry& entry = named.second;
+    return !entry.has_task && occupancy_of(entry.record) == Occupancy::kNone &&
+           now >= entry.last_change + kFailureLifetime;
+  });
+}
+
 std::optional<Refusal> Adapters::check_name(const std::string& name) const {
   const auto users = slugs_.find(lora::discovery_slug(name));
   const bool is_taken = users != slugs_.end() && users->second.size() > users->second.count(name);
@@ -244,11 +264,12 @@ std::vector<std::string> Adapters::listed_names() const {
 }
 
 Reply Adapters::list() const {
-  if (readiness_ != Readiness::kReady) return no_handler("list_loras", std::nullopt);
+  if (readiness_ != Readiness::kReady) return unavailable("list_loras", std::nullopt);
   std::vector<worker::AdapterReport> reports;
   for (const auto& [name, entry] : entries_) {
     std::optional<worker::AdapterReport> report = report_of(name, entry.record);
     if (!report) continue;
+    report->warning = services_.engine.warning(name);
     if (const auto fetched = entry.progress ? entry.progress->watch->progress.load() : nullptr) {
       report->bytes_done = fetched->done_bytes;
       report->bytes_total = fetched->total_bytes;

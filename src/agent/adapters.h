@@ -49,6 +49,9 @@ class Adapters {
 
   [[nodiscard]] Readiness readiness() const { return readiness_; }
 
+  // Set while the engine answers the agent with 401 or 403.
+  [[nodiscard]] const std::optional<Refusal>& denial() const { return denial_; }
+
  private:
   struct Request {
     RecordEvent event;  // LoadRequested or UnloadRequested
@@ -68,6 +71,7 @@ class Adapters {
     AdapterRecord record = {};
     std::list<std::shared_ptr<Request>> requests = {};  // the first one may be running
     std::optional<Progress> progress = {};
+    SteadyTime last_change{};
     bool has_task = false;  // while it has, the entry is not erased
   };
 
@@ -83,6 +87,9 @@ class Adapters {
   void report_outcome(const std::string& name, const AdapterRecord& record) const;
   void count_change(Outcome outcome) const;
   void drop_unused(const std::string& name);
+  void drop_expired_failures();
+  [[nodiscard]] Reply unavailable(std::string_view handler,
+                                  const std::optional<std::string>& name) const;
   [[nodiscard]] std::optional<Refusal> check_name(const std::string& name) const;
   [[nodiscard]] std::vector<std::string> listed_names() const;
   [[nodiscard]] CacheHolds::Digests digests_in_use() const;
@@ -93,6 +100,7 @@ class Adapters {
   Async<> adopt();
   Async<> observe(bool at_startup);
   void set_readiness(Readiness readiness, const std::string& message);
+  void set_denial(std::optional<std::string> message);
   void measure_progress();
   void warn_if_failed(const char* what, const Result<>& result) const;
 
@@ -109,6 +117,7 @@ class Adapters {
   std::uint64_t finished_tasks_ = 0;
   Broadcast task_finished_;
   Readiness readiness_ = Readiness::kStarting;
+  std::optional<Refusal> denial_;
   bool has_adopted_ = false;
   GaugeMetric ready_metric_;
   GaugeMetric held_metric_;

@@ -57,8 +57,17 @@ class ScriptedEngine final : public engine::Engine {
     co_return engine::NextToken{differs ? " Rex" : " Tom", {}};
   }
 
-  Task<engine::EngineHealth> health() override { co_return engine::EngineHealth{state, ""}; }
+  Task<engine::EngineHealth> health() override {
+    co_return engine::EngineHealth{
+        state, denial, denial.empty() ? engine::HealthCause::kOther : engine::HealthCause::kDenied};
+  }
 
+  [[nodiscard]] std::string warning(const std::string& name) const override {
+    return warnings.contains(name) ? warnings.at(name) : "";
+  }
+
+  std::string denial;
+  std::map<std::string, std::string> warnings;
   std::map<std::string, std::string> held;
   std::vector<std::string> calls;
   std::map<std::string, Error> load_failures;  // by folder; "" is any, each once

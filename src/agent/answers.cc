@@ -130,21 +130,31 @@ Reply listed(const std::vector<std::string>& served,
                                         {"engine", engine}})};
 }
 
-Reply health(Readiness readiness, Duration uptime) {
+Reply health(Readiness readiness, Duration uptime, const std::optional<Refusal>& denial) {
   const auto seconds = std::chrono::duration_cast<std::chrono::seconds>(uptime);
   const bool ready = readiness != Readiness::kStarting;
   const char* word = ready ? "ready" : "notready";
   json::object endpoints{{"generate", word}};
   if (readiness == Readiness::kReady) {
     for (const char* handler : {"list_loras", "load_lora", "unload_lora"}) {
-      endpoints[handler] = word;
+      endpoints[handler] = denial && handler != std::string_view("list_loras") ? "notready" : word;
     }
   }
-  const json::object body{
-      {"status", word},
-      {"uptime", {{"secs", seconds.count()}, {"nanos", (uptime - seconds).count()}}},
-      {"endpoints", endpoints}};
+  json::object body{{"status", word},
+                    {"uptime", {{"secs", seconds.count()}, {"nanos", (uptime - seconds).count()}}},
+                    {"endpoints", endpoints}};
+  if (denial) {
+    body["reason"] = to_string(denial->reason);
+    body["message"] = denial->message;
+  }
   return {ready ? 200 : 503, encode_json(body), kPlain};
+}
+
+Reply with_warning(Reply reply, const std::string& warning) {
+  json::value body = decode_json(reply.body).value();
+  body.as_object()["warning"] = warning;
+  reply.body = encode_json(body);
+  return reply;
 }
 
 Reply plain(int status, std::string text) {

@@ -48,7 +48,13 @@ struct Refusal {
                            std::string_view engine);
 
 enum class Readiness : std::uint8_t { kStarting, kReady, kWithoutLora };
-[[nodiscard]] Reply health(Readiness readiness, Duration uptime);
+// `denial` is why the engine denies the agent; its "reason" and "message" are the agent's own
+// fields.
+[[nodiscard]] Reply health(Readiness readiness, Duration uptime,
+                           const std::optional<Refusal>& denial = std::nullopt);
+
+// Adds the agent's own field "warning" to a JSON reply.
+[[nodiscard]] Reply with_warning(Reply reply, const std::string& warning);
 
 [[nodiscard]] Reply plain(int status, std::string text);
 

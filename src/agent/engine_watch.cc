@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "agent/adapters.h"
+#include "agent/engine/keyed_transport.h"
 
 namespace dynamod::agent {
 
@@ -17,12 +18,13 @@ Async<> Adapters::watch_engine() {
   for (;;) {
     co_await poll_engine();
     measure_progress();
+    drop_expired_failures();
     Result<> done = co_await services_.storage.keep_alive();
     warn_if_failed("renew the holds on cached adapters", done);
     if (has_adopted_) {
       done = co_await holds_.update();
       warn_if_failed("release cached adapters", done);
-      done = co_await journal_.flush();
+      done = co_await journal_.compact();
       warn_if_failed("catch up with the journal", done);
     }
     co_await services_.clock.sleep_for(readiness_ == Readiness::kReady ? kReadyPeriod
@@ -37,7 +39,10 @@ void Adapters::warn_if_failed(const char* what, const Result<>& result) const {
 
 Task<> Adapters::poll_engine() {
   const engine::EngineHealth health = co_await services_.engine.health();
+  std::optional<std::string> denial;
+  if (health.cause == engine::HealthCause::kDenied) denial = health.message;
   if (health.state != engine::EngineState::kReady) {
+    set_denial(std::move(denial));
     const bool lacks_lora = health.state == engine::EngineState::kNoLora;
     set_readiness(lacks_lora ? Readiness::kWithoutLora : Readiness::kStarting, health.message);
     co_return;
@@ -48,6 +53,8 @@ Task<> Adapters::poll_engine() {
   } else {
     observed = co_await adopt();
   }
+  if (!observed && engine::is_denied(observed.error())) denial = observed.error().message;
+  set_denial(std::move(denial));
   set_readiness(observed ? Readiness::kReady : Readiness::kStarting,
                 observed ? health.message : observed.error().message);
 }
@@ -59,6 +66,14 @@ void Adapters::set_readiness(Readiness readiness, const std::string& message) {
                        {{"engine", std::string(services_.engine.kind())}, {"message", message}});
   }
   ready_metric_.set(is_ready ? 1 : 0);
+}
+
+void Adapters::set_denial(std::optional<std::string> message) {
+  if (message && (!denial_ || denial_->message != *message))
+    services_.log.warning("The engine denies the agent", {{"error", *message}});
+  if (!message && denial_) services_.log.info("The engine no longer denies the agent");
+  denial_.reset();
+  if (message) denial_ = Refusal{lora::EndpointReason::kEngineDenied, *std::move(message)};
 }
 
 // Once per process: the engine says what it holds, and the journal where that came from.

@@ -41,6 +41,7 @@ Async<> JournalFile::save(std::string name, JournalEntry entry) {
     ++changes_;
     if (entry.empty()) {
       entries_.erase(known);
+      has_removed_names_ = true;
     } else {
       entries_[name] = std::move(entry);
     }
@@ -60,6 +61,14 @@ Async<> JournalFile::flush() {
   co_return Result<>();
 }
 
+Async<> JournalFile::compact() {
+  if (has_removed_names_) {
+    is_appendable_ = false;
+    ++changes_;
+  }
+  return flush();
+}
+
 Async<> JournalFile::write_pending() {
   const std::uint64_t included = changes_;
   std::string lines = std::exchange(pending_, {});
@@ -70,6 +79,7 @@ Async<> JournalFile::write_pending() {
   } else {
     is_appendable_ = true;  // changes from now on follow this snapshot
     lines_ = entries_.size();
+    has_removed_names_ = false;
     written = co_await storage_.replace_journal(encode_journal(entries_));
   }
   is_writing_ = false;

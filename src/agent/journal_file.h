@@ -24,6 +24,8 @@ class JournalFile {
   // and counted, they stay pending for the next save() or flush().
   [[nodiscard]] Async<> save(std::string name, JournalEntry entry);
   [[nodiscard]] Async<> flush();
+  // As flush(), and rewrites the file if it still has lines of a name that was removed.
+  [[nodiscard]] Async<> compact();
 
  private:
   Async<> write_pending();
@@ -38,6 +40,7 @@ class JournalFile {
   // The file as it was found counts as the first change, so flush() migrates it.
   std::uint64_t changes_ = 1;
   std::uint64_t durable_changes_ = 0;
+  bool has_removed_names_ = false;
   bool is_writing_ = false;
   Broadcast written_;
 };

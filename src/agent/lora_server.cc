@@ -23,7 +23,7 @@ Async<http::Response> LoraServer::handle(http::Request request) {
 Async<Reply> LoraServer::answer(http::Request request) {
   const std::string path(request.path());
   if (path == worker::kHealthPath || path == "/live") {
-    co_return health(adapters_.readiness(), clock_.now() - started_);
+    co_return health(adapters_.readiness(), clock_.now() - started_, adapters_.denial());
   }
   if (path == "/metrics") co_return Reply{200, metrics_.text(), kMetricsType};
   const auto name = worker::name_of_unload_target(path);

@@ -6,12 +6,14 @@ dynamod_layer(cli
   SOURCES
     ask_command.cc cluster_session.cc command_help.cc inject_command.cc manifests_command.cc operator_command.cc
     operator_options.cc uninstall_command.cc adapters/adapter_world.cc adapters/agent_command.cc
+    adapters/agent_keys.cc
     adapters/agent_options.cc adapters/cache_add.cc adapters/cache_command.cc adapters/check_command.cc
     machine/apiserver_command.cc machine/apiserver_options.cc machine/demo_command.cc machine/envtest_command.cc
     machine/mock_frontend_command.cc machine/node_command.cc machine/runtime_command.cc machine/status_command.cc
     machine/up_options.cc
   TESTS
     command_help_test.cc manifests_command_test.cc operator_options_test.cc adapters/adapter_world_test.cc
+    adapters/agent_keys_test.cc
     machine/apiserver_options_test.cc machine/envtest_command_test.cc
   TEST_USES testing)
 

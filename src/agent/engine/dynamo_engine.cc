@@ -4,6 +4,8 @@
 #include <charconv>
 #include <utility>
 
+#include <fmt/format.h>
+
 namespace dynamod::engine {
 
 namespace {
@@ -15,6 +17,7 @@ constexpr int kAsksMax = 32;  // until a frontend chooses the one worker that is
 std::unexpected<Error> to_error(const worker::Outcome& outcome) {
   auto kind = Error::Kind::kInvalid;
   if (outcome.reason == lora::EndpointReason::kUnreachable) kind = Error::Kind::kUnavailable;
+  if (outcome.reason == lora::EndpointReason::kEngineDenied) kind = Error::Kind::kUnauthorized;
   if (outcome.kind == Kind::kUnknown) kind = Error::Kind::kTimeout;
   return fail(kind, outcome.message);
 }
@@ -81,13 +84,28 @@ Async<std::uint64_t> DynamoEngine::number() {
 }
 
 Task<EngineHealth> DynamoEngine::health() {
-  const worker::HealthOutcome seen = co_await client_.health(url_);
-  if (seen.failure) co_return EngineHealth{EngineState::kStarting, seen.failure->message};
-  if (!seen.health.ready) co_return EngineHealth{EngineState::kStarting, "the worker starts"};
-  if (seen.health.can_load()) co_return EngineHealth{EngineState::kReady, ""};
+  const auto answer = co_await worker_.get(std::string(worker::kHealthPath), EngineLimits().look);
+  if (!answer) co_return health_after(answer.error());
+  const Result<worker::Health> seen = worker::parse_health(answer->body);
+  if (!seen) {
+    co_return EngineHealth{
+        EngineState::kStarting,
+        fmt::format("HTTP {} of /health: {}", answer->status, seen.error().message)};
+  }
+  if (!seen->ready) co_return EngineHealth{EngineState::kStarting, "the worker starts"};
+  if (seen->can_load()) co_return EngineHealth{EngineState::kReady, ""};
   co_return EngineHealth{EngineState::kNoLora,
                          "the worker has no LoRA: start it with DYN_LORA_ENABLED=true and "
                          "--enable-lora"};
+}
+
+Async<bool> DynamoEngine::caches_by_name() {
+  CO_TRY(const worker::CacheMetrics metrics, co_await client_.cache_metrics(url_));
+  co_return !metrics.is_unaffected;
+}
+
+Task<worker::CacheReset> DynamoEngine::reset_prefix_cache(ResetMode /*mode*/) {
+  return client_.reset_prefix_cache(url_, worker::Backend::kVllm);
 }
 
 }  // namespace dynamod::engine

@@ -38,6 +38,9 @@ class DynamoEngine final : public Engine {
   [[nodiscard]] Async<std::vector<HeldAdapter>> list() override;
   [[nodiscard]] Async<NextToken> next_token(std::string adapter) override;
   [[nodiscard]] Task<EngineHealth> health() override;
+  [[nodiscard]] Async<bool> caches_by_name() override;
+  // A worker cannot preempt its requests.
+  [[nodiscard]] Task<worker::CacheReset> reset_prefix_cache(ResetMode mode) override;
 
  private:
   Async<std::uint64_t> number();

@@ -9,6 +9,7 @@
 
 #include "agent/engine/next_token.h"
 #include "base/async.h"
+#include "protocol/worker/prefix_cache.h"
 
 namespace dynamod::engine {
 
@@ -25,11 +26,23 @@ enum class EngineState : std::uint8_t {
   kNoLora,  // it runs, and was started without LoRA
 };
 
+enum class HealthCause : std::uint8_t {
+  kOther,
+  kNotListening,  // the process has ended or not yet started, so it holds nothing
+  kDenied,        // it answers with 401 or 403
+};
+
 struct EngineHealth {
   EngineState state = EngineState::kStarting;
   std::string message;  // what to do, when it is known
+  HealthCause cause = HealthCause::kOther;
 
   friend bool operator==(const EngineHealth&, const EngineHealth&) = default;
+};
+
+enum class ResetMode : std::uint8_t {
+  kIfIdle,
+  kPreempt,  // running requests are paused and computed again, if the engine can do that
 };
 
 // An Error's message is the engine's own text where it has one. kUnavailable: it was not reached;
@@ -52,6 +65,16 @@ class Engine {
   // With `adapter`, or without one when it is "". kNotFound: it does not know the adapter yet.
   [[nodiscard]] virtual Async<NextToken> next_token(std::string adapter) = 0;
   [[nodiscard]] virtual Task<EngineHealth> health() = 0;
+
+  // Whether its prefix cache may take new weights under an old name for the old ones.
+  [[nodiscard]] virtual Async<bool> caches_by_name() { co_return false; }
+
+  [[nodiscard]] virtual Task<worker::CacheReset> reset_prefix_cache(ResetMode /*mode*/) {
+    co_return worker::CacheReset{worker::CacheReset::Kind::kNotNeeded};
+  }
+
+  // What users should know about an adapter that it serves; "" for nothing.
+  [[nodiscard]] virtual std::string warning(const std::string& /*name*/) const { return ""; }
 };
 
 }  // namespace dynamod::engine

@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "agent/engine/keyed_transport.h"
 #include "base/document/json_fields.h"
 
 namespace dynamod::engine {
@@ -54,6 +55,12 @@ std::string error_text(const EngineAnswer& answer) {
   }
   if (answer.body.empty()) return fmt::format("HTTP {} without a word", answer.status);
   return answer.body.substr(0, kTextMax);
+}
+
+EngineHealth health_after(Error error) {
+  HealthCause cause = is_denied(error) ? HealthCause::kDenied : HealthCause::kOther;
+  if (error.kind == Error::Kind::kUnavailable) cause = HealthCause::kNotListening;
+  return {EngineState::kStarting, std::move(error.message), cause};
 }
 
 Result<ServedModels> read_models(std::string_view body) {

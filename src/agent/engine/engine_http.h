@@ -49,6 +49,9 @@ class EngineHttp {
 // text.
 [[nodiscard]] std::string error_text(const EngineAnswer& answer);
 
+// The health of an engine that gave this error instead of an answer.
+[[nodiscard]] EngineHealth health_after(Error error);
+
 inline constexpr const char* kModelsPath = "/v1/models";
 
 struct ServedModels {

@@ -18,7 +18,7 @@ Async<> OpenAiEngine::load(std::string name, std::string folder) {
   const Result<> added = co_await add(name, folder);
   if (added || added.error().kind != Error::Kind::kInvalid) co_return added;
   // Its list tells whether that was because of the name: the words differ between versions.
-  const auto held = co_await list();
+  const auto held = co_await resident();
   if (!held) co_return added;
   const auto there = std::ranges::find(*held, name, &HeldAdapter::name);
   if (there == held->end()) co_return added;
@@ -44,7 +44,7 @@ Async<> OpenAiEngine::unload(std::string name) {
   co_return std::unexpected(refusal(answer));
 }
 
-Async<std::vector<HeldAdapter>> OpenAiEngine::list() {
+Async<std::vector<HeldAdapter>> OpenAiEngine::resident() {
   CO_TRY(const EngineAnswer answer, co_await http_.get(kModelsPath, limits_.look));
   if (answer.status != 200) {
     co_return fail(Error::Kind::kUnavailable, "/v1/models: " + error_text(answer));
@@ -64,10 +64,11 @@ Async<NextToken> OpenAiEngine::next_token(std::string adapter) {
 
 Task<EngineHealth> OpenAiEngine::health() {
   const auto answer = co_await http_.get("/health", limits_.look);
-  if (answer && answer->status == 200) co_return EngineHealth{EngineState::kReady, ""};
-  const std::string why =
-      answer ? fmt::format("/health answers {}", answer->status) : answer.error().message;
-  co_return EngineHealth{EngineState::kStarting, http_.url().origin() + ": " + why};
+  const std::string origin = http_.url().origin();
+  if (!answer) co_return health_after(Error(answer.error()).within(origin));
+  if (answer->status == 200) co_return EngineHealth{EngineState::kReady, ""};
+  co_return EngineHealth{EngineState::kStarting,
+                         fmt::format("{}: /health answers {}", origin, answer->status)};
 }
 
 }  // namespace dynamod::engine

@@ -15,7 +15,9 @@ class OpenAiEngine : public Engine {
 
   [[nodiscard]] Async<> load(std::string name, std::string folder) override;
   [[nodiscard]] Async<> unload(std::string name) override;
-  [[nodiscard]] Async<std::vector<HeldAdapter>> list() override;
+
+  [[nodiscard]] Async<std::vector<HeldAdapter>> list() override { return resident(); }
+
   [[nodiscard]] Async<NextToken> next_token(std::string adapter) override;
   // Ready when /health is.
   [[nodiscard]] Task<EngineHealth> health() override;
@@ -27,6 +29,8 @@ class OpenAiEngine : public Engine {
 
   // Refused when it has an adapter of this name.
   [[nodiscard]] virtual Async<> add(std::string name, std::string folder);
+  // The adapters in /v1/models.
+  [[nodiscard]] virtual Async<std::vector<HeldAdapter>> resident();
   [[nodiscard]] virtual Error refusal(const EngineAnswer& answer) const;
 
   EngineHttp http_;

@@ -1,7 +1,10 @@
 // vLLM has its routes for adapters only when it is told so twice.
 #include "agent/engine/vllm_engine.h"
 
+#include <charconv>
 #include <utility>
+
+#include "base/document/json_fields.h"
 
 namespace dynamod::engine {
 
@@ -10,6 +13,26 @@ namespace {
 constexpr const char* kAllow =
     "vLLM has no LoRA routes: start it with --enable-lora and "
     "VLLM_ALLOW_RUNTIME_LORA_UPDATING=True";
+
+// The body of /version. From 0.31, the adapter's path is part of the key of its cached blocks.
+bool caches_by_path(std::string_view body) {
+  const json::value answer = decode_json(body).value_or(json::value());
+  const std::string version = string_at(answer, "version");
+  const char* const end = version.data() + version.size();
+  std::pair<unsigned, unsigned> number;
+  const char* const dot = std::from_chars(version.data(), end, number.first).ptr;
+  if (dot != end && *dot == '.') std::from_chars(dot + 1, end, number.second);
+  return number >= std::pair(0U, 31U);
+}
+
+// The body of /reset_prefix_cache. Older versions do not say whether it worked.
+std::optional<bool> reset_verdict(std::string_view body) {
+  const json::value answer = decode_json(body).value_or(json::value());
+  const json::value* success =
+      answer.is_object() ? answer.get_object().if_contains("success") : nullptr;
+  if (success == nullptr || !success->is_bool()) return std::nullopt;
+  return success->get_bool();
+}
 
 }  // namespace
 
@@ -27,10 +50,48 @@ Task<EngineHealth> VllmEngine::health() {
   if (health.state != EngineState::kReady || lora_ == EngineState::kReady) co_return health;
   json::object nothing{{"lora_name", ""}, {"lora_path", ""}};  // refused wherever the route exists
   const auto probe = co_await http_.post(traits_.routes.load, std::move(nothing), limits_.look);
-  if (!probe) co_return EngineHealth{EngineState::kStarting, probe.error().message};
+  if (!probe) co_return health_after(probe.error());
   const bool missing = probe->status == 404 || probe->status == 405;
   lora_ = missing ? EngineState::kNoLora : EngineState::kReady;
   co_return EngineHealth{lora_, missing ? kAllow : ""};
+}
+
+Async<worker::CacheMetrics> VllmEngine::cache_metrics() {
+  CO_TRY(const EngineAnswer version, co_await http_.get("/version", limits_.look));
+  if (caches_by_path(version.body)) co_return worker::CacheMetrics{.is_unaffected = true};
+  const auto metrics = co_await http_.get("/metrics", limits_.look);
+  co_return worker::read_cache_metrics(metrics ? metrics->body : "");
+}
+
+Async<bool> VllmEngine::caches_by_name() {
+  CO_TRY(const worker::CacheMetrics metrics, co_await cache_metrics());
+  co_return !metrics.is_unaffected;
+}
+
+Task<worker::CacheReset> VllmEngine::reset_prefix_cache(ResetMode mode) {
+  using Kind = worker::CacheReset::Kind;
+  const auto failed = [](Kind kind, const std::string& next_step) {
+    return worker::CacheReset{kind, worker::stale_cache_warning(next_step)};
+  };
+  const Result<worker::CacheMetrics> metrics = co_await cache_metrics();
+  if (metrics && metrics->is_unaffected) co_return worker::CacheReset{Kind::kNotNeeded};
+  const bool preempts = mode == ResetMode::kPreempt;
+  std::string target = "/reset_prefix_cache";
+  if (preempts) target += "?reset_running_requests=true";
+  json::object nothing;
+  const auto answer = co_await http_.post(std::move(target), std::move(nothing), limits_.answer);
+  if (answer && (answer->status == 404 || answer->status == 405)) {
+    co_return failed(Kind::kUnsupported,
+                     "restart the pod or use another name; to prevent it, upgrade vLLM, or start "
+                     "it with VLLM_SERVER_DEV_MODE=1 or --no-enable-prefix-caching");
+  }
+  if (!answer || answer->status != 200) {
+    const std::string cause = answer ? error_text(*answer) : answer.error().message;
+    co_return failed(Kind::kPending, "the reset failed and will be retried: " + cause);
+  }
+  const bool was_idle = metrics && !metrics->is_busy;
+  if (reset_verdict(answer->body).value_or(preempts || was_idle)) co_return worker::CacheReset{};
+  co_return failed(Kind::kPending, "requests are running; it is reset within two minutes");
 }
 
 }  // namespace dynamod::engine

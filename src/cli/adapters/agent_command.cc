@@ -13,6 +13,7 @@
 #include "agent/adapters.h"
 #include "agent/engine/dynamo_engine.h"
 #include "agent/engine/mock_engine.h"
+#include "agent/engine/prefix_cache_guard.h"
 #include "agent/engine/sglang_engine.h"
 #include "agent/engine/vllm_engine.h"
 #include "agent/lora_server.h"
@@ -20,6 +21,7 @@
 #include "base/system/folders.h"
 #include "base/system/process_doors.h"
 #include "cli/adapters/adapter_world.h"
+#include "cli/adapters/agent_keys.h"
 #include "http/server/listener.h"
 #include "http/server/server.h"
 #include "protocol/engines/engine_traits.h"
@@ -32,17 +34,20 @@ constexpr unsigned kThreads = 2;  // for the journal and the cache's folders
 constexpr Duration kServerGrace = std::chrono::seconds(2);
 
 struct AgentDoors : ProcessDoors {
-  AgentDoors(LogLevel level, const Env& process_env)
+  AgentDoors(LogLevel level, const Env& process_env, engine::EngineKeys keys)
       : ProcessDoors(level),
         env(process_env),
         offload(make_thread_offload(executor, kThreads)),
         folders(make_real_folders()),
-        direct(http::make_curl_transport(executor, *clock, direct_options())) {}
+        direct(http::make_curl_transport(executor, *clock, direct_options())),
+        keyed(*direct, *key_files, std::move(keys)) {}
 
   const Env& env;
   std::unique_ptr<Offload> offload;
   std::unique_ptr<Folders> folders;
   std::unique_ptr<http::CurlTransport> direct;  // to the engine
+  std::unique_ptr<Files> key_files = make_real_files();
+  engine::KeyedTransport keyed;  // the same, with the engine's keys
 };
 
 std::string agent_name(const AgentFlags& flags) {
@@ -73,8 +78,8 @@ engine::SglangPaths sglang_paths(const AgentFlags& flags, const AgentDoors& door
 }
 
 // `doors` outlive the engine.
-Result<std::unique_ptr<engine::Engine>> make_engine(const AgentFlags& flags, AgentDoors& doors) {
-  http::Transport& direct = *doors.direct;
+Result<std::unique_ptr<engine::Engine>> make_driver(const AgentFlags& flags, AgentDoors& doors) {
+  http::Transport& direct = doors.keyed;
   using engines::EngineKind;
   const EngineKind kind = engines::find_engine(flags.engine)->kind;
   if (kind == EngineKind::kMock) return std::make_unique<engine::MockEngine>();
@@ -92,6 +97,16 @@ Result<std::unique_ptr<engine::Engine>> make_engine(const AgentFlags& flags, Age
     return fail(Error::Kind::kInvalid, "--frontend-url: --base-model must name what it serves");
   return std::make_unique<engine::DynamoEngine>(
       direct, *parsed, engine::DynamoFrontend{*std::move(frontend), flags.base_model});
+}
+
+Result<std::unique_ptr<engine::Engine>> make_engine(const AgentFlags& flags, AgentDoors& doors) {
+  TRY(auto driver, make_driver(flags, doors));
+  const engines::EngineKind kind = engines::find_engine(flags.engine)->kind;
+  if (kind != engines::EngineKind::kVllm && kind != engines::EngineKind::kDynamo) return driver;
+  const adapter::Cache cache(
+      {.root = cache_root(flags.cache, doors.env), .agent = agent_name(flags)});
+  return std::make_unique<engine::PrefixCacheGuard>(std::move(driver), *doors.clock, *doors.folders,
+                                                    cache.agent_file("prefix-cache-1"));
 }
 
 // The thread of a loop; ends with it.
@@ -190,7 +205,8 @@ class AgentProcess {
 }  // namespace
 
 Result<> run_agent(const AgentFlags& flags, const Env& env) {
-  AgentDoors doors(flags.log_level, env);
+  TRY(engine::EngineKeys keys, engine_keys(flags, env));
+  AgentDoors doors(flags.log_level, env, std::move(keys));
   TRY(const auto faults, make_kill_faults(env.get("DYNAMOD_FAULTS")));
   TRY(auto base, read_base(flags.base_dir));
   TRY(auto engine, make_engine(flags, doors));

@@ -47,6 +47,15 @@ void add_agent_flags(CLI::App& command, AgentFlags& flags) {
            "URL of the engine; default: --engine-port on this machine");
   add_flag(command, "engine-port", flags.engine_port,
            "port of the engine; 0 is 8000 for vllm, 30000 for sglang, 9091 for dynamo");
+  add_flag(command, "engine-api-key", flags.api_key.value,
+           "the engine's API key; default: --engine-api-key-file, then VLLM_API_KEY for vllm or "
+           "SGLANG_API_KEY for sglang");
+  add_flag(command, "engine-api-key-file", flags.api_key.file,
+           "file that contains the engine's API key; it is read for every request");
+  add_flag(command, "engine-admin-key", flags.admin_key.value,
+           "SGLang's admin key; default: --engine-admin-key-file, then SGLANG_ADMIN_API_KEY");
+  add_flag(command, "engine-admin-key-file", flags.admin_key.file,
+           "file that contains SGLang's admin key; it is read for every request");
   add_flag(command, "host", flags.host, "address to listen on")->envname("DYN_SYSTEM_HOST");
   add_flag(command, "port", flags.port, "port to listen on")
       ->envname("DYN_SYSTEM_PORT")

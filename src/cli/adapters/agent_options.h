@@ -20,11 +20,19 @@ struct CacheFlags {
   std::uint64_t size_bytes = 0;  // 0: as much as the disk has
 };
 
+// One of the engine's keys.
+struct KeyFlags {
+  std::string value;
+  std::string file;
+};
+
 struct AgentFlags {
   std::string engine;             // vllm, sglang, dynamo or mock
   std::string engine_url;         // "" is this machine
   std::uint16_t engine_port = 0;  // there; 0 is the engine's own default
   std::string frontend_url;       // of a Dynamo worker
+  KeyFlags api_key;
+  KeyFlags admin_key;
   std::string host = "0.0.0.0";
   std::uint16_t port = 9090;
   std::string base_model;  // its name

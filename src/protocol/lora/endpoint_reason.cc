@@ -14,7 +14,7 @@ constexpr std::array kAll = {
     kLoaded,         kLoading,          kReloading,         kUnloading,      kPodNotReady,
     kWorkerStarting, kUnreachable,      kTimeout,           kLoraDisabled,   kCoveredByPeer,
     kSourceNotFound, kSourceDenied,     kSourceUnavailable, kInvalidAdapter, kNoEffect,
-    kRankTooHigh,    kCapacityExceeded, kNameConflict,      kLoadFailed,
+    kRankTooHigh,    kCapacityExceeded, kNameConflict,      kEngineDenied,   kLoadFailed,
 };
 
 }  // namespace
@@ -61,6 +61,8 @@ std::string_view to_string(EndpointReason reason) {
       return "CapacityExceeded";
     case kNameConflict:
       return "NameConflict";
+    case kEngineDenied:
+      return "EngineDenied";
     case kLoadFailed:
       return "LoadFailed";
   }

@@ -30,6 +30,7 @@ enum class EndpointReason : std::uint8_t {
   kCapacityExceeded,
   kNameConflict,  // another model or adapter holds the name, or one that discovery cannot tell from
                   // it
+  kEngineDenied,  // the engine answers the agent with 401 or 403
   kLoadFailed,    // anything else; the message says what
 };
 

@@ -17,7 +17,7 @@ TEST(EndpointReason, HasTheWordsOfTheDesign) {
             "LoraDisabled "
             "CoveredByPeer SourceNotFound SourceDenied SourceUnavailable InvalidAdapter "
             "NoEffect RankTooHigh CapacityExceeded "
-            "NameConflict LoadFailed ");
+            "NameConflict EngineDenied LoadFailed ");
 }
 
 TEST(EndpointReason, IsReadBackFromItsWord) {

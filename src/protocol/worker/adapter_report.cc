@@ -50,6 +50,7 @@ json::object encode_adapter(const AdapterReport& adapter) {
   put_bytes("bytesTotal", adapter.bytes_total);
   put_bytes("bytesPerSecond", adapter.bytes_per_second);
   put("message", adapter.message);
+  put("warning", adapter.warning);
   return object;
 }
 
@@ -84,7 +85,8 @@ std::vector<AdapterReport> read_adapters(const json::object& answer) {
                         .bytes_done = bytes_in(*object, "bytesDone"),
                         .bytes_total = bytes_in(*object, "bytesTotal"),
                         .bytes_per_second = bytes_in(*object, "bytesPerSecond"),
-                        .message = std::string(text_in(*object, "message"))});
+                        .message = std::string(text_in(*object, "message")),
+                        .warning = std::string(text_in(*object, "warning"))});
   }
   std::ranges::sort(adapters, {}, &AdapterReport::name);
   return adapters;

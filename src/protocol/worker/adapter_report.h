@@ -35,6 +35,7 @@ struct AdapterReport {
   std::uint64_t bytes_total = 0;       // 0 while it is not known
   std::uint64_t bytes_per_second = 0;  // since the fetch began
   std::string message;
+  std::string warning = {};  // about an adapter that is served
 
   friend bool operator==(const AdapterReport&, const AdapterReport&) = default;
 };

@@ -139,6 +139,8 @@ Result<Health> parse_health(std::string_view body) {
   Health health;
   health.ready = status == "ready";
   health.uptime = uptime_of(object);
+  health.reason = text_of(object, "reason");
+  health.message = text_of(object, "message");
   const json::value* endpoints = object.if_contains("endpoints");
   if (endpoints == nullptr || !endpoints->is_object()) return health;
   for (const auto& member : endpoints->get_object()) {

@@ -63,6 +63,9 @@ struct Health {
   bool ready = false;  // `status`; a worker answers 503 with the same body while it is not
   std::optional<Duration> uptime;  // a smaller one than before shows a restart
   std::set<std::string> endpoints_ready;
+  // Of the agent, while its engine denies it: a word of protocol/lora/endpoint_reason.h, and why.
+  std::string reason = {};
+  std::string message = {};
 
   [[nodiscard]] bool can_load() const { return endpoints_ready.contains("load_lora"); }
 };

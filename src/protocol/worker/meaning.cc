@@ -201,6 +201,9 @@ Outcome meaning_of_error(const Question& question, const Error& error) {
     case Error::Kind::kTooLarge:
     case Error::Kind::kCancelled:
       return unreachable(unknown_kind(question.call), message);
+    case Error::Kind::kUnauthorized:  // from the agent's transport, which adds the engine's keys
+    case Error::Kind::kForbidden:
+      return {Kind::kFailed, Reason::kEngineDenied, message};
     default:
       return unreachable(Kind::kFailed, message);
   }

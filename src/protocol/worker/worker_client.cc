@@ -70,6 +70,33 @@ Task<HealthOutcome> WorkerClient::health(Url worker) {
   co_return HealthOutcome{std::nullopt, *std::move(health)};
 }
 
+Async<CacheMetrics> WorkerClient::cache_metrics(Url worker) {
+  http::Request request{.target = "/metrics"};
+  CO_TRY(const Answer answer, co_await call(std::move(worker), std::move(request), limits_.list));
+  co_return read_cache_metrics(answer.body);
+}
+
+// The route answers "ok" even if vLLM has refused because requests are running.
+Task<CacheReset> WorkerClient::reset_prefix_cache(Url worker, Backend assumed) {
+  const Result<CacheMetrics> metrics = co_await cache_metrics(worker);
+  if (metrics && metrics->is_unaffected) co_return CacheReset{CacheReset::Kind::kNotNeeded};
+  CacheReset reset{CacheReset::Kind::kPending,
+                   stale_cache_warning("it is reset when the worker is idle; until then, use "
+                                       "another name or restart the pod")};
+  if (metrics && !metrics->is_busy) {
+    http::Request request{.method = "POST", .target = "/engine/flush_cache"};
+    request.headers.set("Content-Type", "application/json");
+    request.body = http::text_body("{}");
+    const auto answer = co_await call(std::move(worker), std::move(request), limits_.list);
+    const bool is_error = answer && answer->said && answer->said->status == "error";
+    if (answer && answer->status == 200 && !is_error) co_return CacheReset{};
+    if (answer && (answer->status == 404 || answer->status == 405))
+      reset = {CacheReset::Kind::kUnsupported, unsupported_worker_warning()};
+  }
+  if (assumed != Backend::kVllm && !(metrics && metrics->is_vllm)) reset.warning.clear();
+  co_return reset;
+}
+
 Async<Health> WorkerClient::ask_health(Url worker) {
   http::Request request;
   request.target = kHealthPath;

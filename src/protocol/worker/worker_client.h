@@ -12,6 +12,7 @@
 #include "base/text/url.h"
 #include "http/transport.h"
 #include "protocol/worker/meaning.h"
+#include "protocol/worker/prefix_cache.h"
 
 namespace dynamod::worker {
 
@@ -35,6 +36,9 @@ struct HealthOutcome {
   Health health;
 };
 
+// Whether a worker is taken to run vLLM when its metrics do not say.
+enum class Backend : std::uint8_t { kUnknown, kVllm };
+
 // `worker` is its origin ("http://10.0.1.5:9090"). Cancelling abandons the call: the worker may go
 // on with it.
 class WorkerClient {
@@ -47,6 +51,10 @@ class WorkerClient {
   [[nodiscard]] Task<Outcome> unload(Url worker, std::string name);
   [[nodiscard]] Task<ListOutcome> list(Url worker);
   [[nodiscard]] Task<HealthOutcome> health(Url worker);
+  [[nodiscard]] Async<CacheMetrics> cache_metrics(Url worker);
+  // Resets the prefix cache of a worker that is affected and idle. The result has a warning only if
+  // the worker runs vLLM.
+  [[nodiscard]] Task<CacheReset> reset_prefix_cache(Url worker, Backend assumed);
 
  private:
   Async<Answer> call(Url worker, http::Request request, Duration limit);

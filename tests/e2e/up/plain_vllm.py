@@ -16,6 +16,8 @@ class Vllm(BaseHTTPRequestHandler):
     protocol_version = "HTTP/1.1"
 
     def do_GET(self) -> None:
+        if self.path == "/version":
+            return self.answer(200, json.dumps({"version": "0.31.0"}))
         models = [{"id": model, "parent": None}, *({"id": name, "root": str(path), "parent": model} for name, path in adapters.items())]
         self.answer(200, "" if self.path == "/health" else json.dumps({"object": "list", "data": models}))
 

@@ -1,0 +1,47 @@
+// The paths through which SGLang reads adapters. SGLang loads an unloaded adapter again, from the
+// same path, when a request names it; so each name has a link that exists only while it is loaded.
+#pragma once
+
+#include <set>
+#include <string>
+#include <vector>
+
+#include "agent/engine/engine.h"
+#include "base/system/folders.h"
+
+namespace dynamod::engine {
+
+// links/<SHA-256 of a name>/<digest> leads to adapters/<digest>.
+struct SglangPaths {
+  Folders& folders;  // outlives the engine
+  std::string links;
+  std::string adapters;
+};
+
+class SglangLinks {
+ public:
+  explicit SglangLinks(SglangPaths paths) : paths_(std::move(paths)) {}
+
+  [[nodiscard]] bool is_cached(const std::string& directory) const {
+    return directory.starts_with(paths_.adapters + "/");
+  }
+
+  // The directory in the cache that `path` leads to; `path` itself if it is not one of the links.
+  [[nodiscard]] std::string resolve(const std::string& path) const;
+
+  // Returns the path for the engine. The adapter's directory must be in the cache.
+  [[nodiscard]] Result<std::string> add(const HeldAdapter& adapter);
+  // Records that the engine has accepted the link, for the agent's next run.
+  [[nodiscard]] Result<> confirm(const HeldAdapter& adapter);
+  [[nodiscard]] std::vector<HeldAdapter> confirmed() const;
+
+  [[nodiscard]] Result<> remove(const std::string& name);
+  [[nodiscard]] Result<> keep_only(const std::set<std::string>& names);
+
+ private:
+  [[nodiscard]] std::string directory_of(const std::string& name) const;
+
+  SglangPaths paths_;
+};
+
+}  // namespace dynamod::engine

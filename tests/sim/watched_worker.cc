@@ -34,7 +34,7 @@ class WatchedWorker::Waiting {
 
 Async<http::Response> WatchedWorker::handle(http::Request request) {
   WorkerAsk ask{.method = request.method, .name = "", .uri = "", .client = request.peer};
-  if (request.method == "POST") {
+  if (request.method == "POST" && request.path() == worker::kLorasPath) {
     CO_TRY(std::string body, co_await http::read_all(std::move(request.body), kBodyMax));
     const auto load = testing::read_load_body("application/json", body);
     if (load) ask.name = load->name;

@@ -9,4 +9,5 @@ dynamod_layer(controllers/model
     model_service_test.cc ownership_test.cc plan_test.cc report_test.cc writes_test.cc gate/adapter_gate_test.cc
     recovery/applied_test.cc recovery/debts_test.cc recovery/pruned_status_test.cc recovery/witness_test.cc
     workers/adapter_record_test.cc workers/members_test.cc workers/worker_pool_test.cc workers/worker_queue_test.cc
+    workers/engine_state_test.cc
   TEST_USES testing)

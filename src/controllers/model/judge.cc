@@ -11,6 +11,7 @@
 #include "protocol/lora/discovery_slug.h"
 #include "protocol/lora/source_uri.h"
 #include "protocol/lora/worker_text.h"
+#include "protocol/worker/prefix_cache.h"
 
 namespace dynamod::controllers::model {
 
@@ -112,6 +113,19 @@ std::string proof_text(const AdapterView& adapter, const kinds::DynamoModel& mod
                                        : lora::worker_text(adapter.told->message);
 }
 
+// A warning that holds until the worker restarts is kept from the status of an earlier process.
+std::string served_text(const EndpointView& endpoint, const AdapterView& adapter,
+                        const kinds::DynamoModel& model) {
+  std::string warning = lora::worker_text(adapter.warning);
+  const kinds::ModelEndpoint* seen = adapter.told ? nullptr : find_seen(model.status, endpoint);
+  if (seen != nullptr && seen->container_id == endpoint.container_id && !seen->message.empty()) {
+    std::string lasting = worker::unsupported_worker_warning();
+    if (std::string_view(seen->message).contains(lasting)) warning = std::move(lasting);
+  }
+  const std::string proof = proof_text(adapter, model);
+  return proof + (proof.empty() || warning.empty() ? "" : "; ") + warning;
+}
+
 Verdict judge_listed(Loaded loaded, const EndpointView& endpoint, const AdapterView& adapter,
                      const kinds::DynamoModel& model) {
   Verdict verdict;
@@ -120,7 +134,7 @@ Verdict judge_listed(Loaded loaded, const EndpointView& endpoint, const AdapterV
     verdict.ready = endpoint.pod_ready;
     verdict.reason = verdict.ready ? EndpointReason::kLoaded : EndpointReason::kPodNotReady;
     verdict.message = verdict.ready
-                          ? proof_text(adapter, model)
+                          ? served_text(endpoint, adapter, model)
                           : "the adapter is loaded, the pod is not ready: " + endpoint.pod_message;
     return verdict;
   }
@@ -153,7 +167,10 @@ std::optional<std::string> former_twin(const Wanted& wanted, const EndpointView&
 
 Verdict judge_endpoint(const Wanted& wanted, const EndpointView& endpoint,
                        const kinds::DynamoModel& model) {
-  if (!endpoint.callable) return unready(EndpointReason::kPodNotReady, endpoint.pod_message);
+  const bool is_denied =
+      endpoint.contact && endpoint.contact->reason == EndpointReason::kEngineDenied;
+  if (!endpoint.callable && !is_denied)
+    return unready(EndpointReason::kPodNotReady, endpoint.pod_message);
   if (endpoint.contact) return unready(endpoint.contact->reason, endpoint.contact->message);
   if (!endpoint.listed_once)
     return unready(EndpointReason::kWorkerStarting, "waiting for the worker's first answer");

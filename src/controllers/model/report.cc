@@ -274,6 +274,7 @@ bool tells_failed_load(const ModelEndpoint& endpoint) {
     case EndpointReason::kInvalidAdapter:
     case EndpointReason::kRankTooHigh:
     case EndpointReason::kCapacityExceeded:
+    case EndpointReason::kEngineDenied:
     case EndpointReason::kLoadFailed:
       return true;
     default:

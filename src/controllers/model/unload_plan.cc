@@ -5,6 +5,17 @@
 
 namespace dynamod::controllers::model {
 
+namespace {
+
+// An agent reports a failed load until the name is unloaded. One attempt is enough, and nothing
+// waits for it: the agent also forgets the failure by itself after a while.
+bool has_failure_record(const AdapterView& adapter, const EndpointView& endpoint) {
+  const bool was_tried = adapter.failed && !adapter.failed->operation.loads();
+  return endpoint.callable && !endpoint.contact && adapter.told && !was_tried;
+}
+
+}  // namespace
+
 bool surely_absent(const std::string& name, const EndpointView& endpoint) {
   if (endpoint.terminating && !endpoint.callable)
     return true;  // it serves nobody and will not come back
@@ -27,7 +38,11 @@ NameUnload plan_unload(const std::string& name, const std::vector<EndpointView>&
     unload.recheck_at = std::min(unload.recheck_at.value_or(due), due);
   };
   for (const EndpointView& endpoint : endpoints) {
-    if (surely_absent(name, endpoint)) continue;
+    if (surely_absent(name, endpoint)) {
+      if (has_failure_record(endpoint.adapter(name), endpoint))
+        unload.actions.push_back({endpoint.pod_uid, Operation::Kind::kUnload, name, "", ""});
+      continue;
+    }
     unload.remaining_pods.push_back(endpoint.pod_name);
     const AdapterView& adapter = endpoint.adapter(name);
     const bool can_be_called = endpoint.callable && !endpoint.contact && endpoint.listed_once;

@@ -31,6 +31,7 @@ struct AdapterView {
   bool unload_may_run = false;  // an unload of ours that got no answer may still be at work: what
                                 // is listed may go at any moment
   std::optional<worker::AdapterReport> told;  // by our agent
+  std::string warning;                        // about the adapter that the worker serves
   bool owed = false;  // the pod's debt names it (or its slug twin): what is there is not trusted
 };
 

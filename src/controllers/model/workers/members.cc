@@ -41,6 +41,16 @@ bool runs_vllm(const kube::Pod& pod) {
          std::ranges::any_of(main->args, names_vllm);
 }
 
+// Injected, or written by hand as `dynamod agent`.
+bool is_agent(const kube::Container& container) {
+  const auto has_word = [](const std::vector<std::string>& words) {
+    return std::ranges::any_of(words, [](const std::string& word) {
+      return word == "agent" || word.contains("dynamod agent");
+    });
+  };
+  return has_word(container.command) || has_word(container.args);
+}
+
 // Pod uid -> addresses that slices give it, and the names of the Services.
 struct SliceIndex {
   std::map<std::string, std::set<std::string>> addresses;
@@ -105,6 +115,10 @@ WorkerIdentity identify(const kube::Pod& pod, std::uint16_t port) {
   }
   const bool ended = pod.status.phase == "Succeeded" || pod.status.phase == "Failed";
   identity.callable = !identity.address.host.empty() && kube::containers_ready(pod) && !ended;
+  identity.has_unready_agent = !identity.callable && !identity.address.host.empty() &&
+                               pod.status.phase == "Running" && !pod.metadata.deleting() &&
+                               std::ranges::any_of(pod.spec.containers, is_agent);
+  identity.runs_vllm = runs_vllm(pod);
   return identity;
 }
 

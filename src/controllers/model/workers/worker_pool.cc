@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/with_timeout.h"
+#include "protocol/lora/worker_text.h"
 
 namespace dynamod::controllers::model {
 
@@ -100,9 +101,10 @@ void WorkerPool::set(WorkerIdentity identity) {
   }
   if (worker->queue.identity() == identity) return;
   const bool was_callable = worker->queue.identity().callable;
+  const bool is_to_be_asked = (identity.callable && !was_callable) || identity.has_unready_agent;
   const bool reborn = worker->queue.update(std::move(identity), services_.clock.now());
   count_resident(*worker);
-  if (!reborn && (was_callable || !worker->queue.identity().callable)) return;
+  if (!reborn && !is_to_be_asked) return;
   worker->list_at = services_.clock.now();
   worker->wake.notify();
 }
@@ -277,14 +279,20 @@ void WorkerPool::report(const Worker& worker, const Operation& order,
 
 Async<> WorkerPool::poll(WorkerPtr worker) {
   while (!worker->removed) {
-    const bool due = worker->queue.identity().callable && worker->list_at <= services_.clock.now();
+    const bool callable = worker->queue.identity().callable;
+    const bool is_polled = callable || worker->queue.identity().has_unready_agent;
+    const bool due = is_polled && worker->list_at <= services_.clock.now();
+    if (due && !callable) {
+      co_await diagnose(worker);
+      continue;
+    }
     if (due) {
       CO_CHECK(co_await list_once(worker));
       progress_.notify_all();
       worker->list_at = std::min(worker->list_at, next_list(*worker));
       continue;
     }
-    if (!worker->queue.identity().callable) {
+    if (!is_polled) {
       co_await worker->wake.wait();
       continue;
     }
@@ -315,6 +323,9 @@ Async<> WorkerPool::list_once(WorkerPtr worker) {
   const std::uint64_t epoch = worker->queue.epoch();
   const std::uint64_t ticket = worker->queue.begin_list();
   worker->list_at = SteadyTime::max();  // a change while it is in flight sets an earlier time again
+  // After the ticket, so that no load is confirmed before the reset that it needs was tried.
+  const std::vector<std::string> warned = co_await reset_prefix_cache(worker);
+  if (!warned.empty() && !worker->removed) on_change_(worker->queue.identity(), warned);
   worker::ListOutcome list = co_await services_.client.list(worker->queue.identity().address);
   if (worker->removed) co_return Result<>{};
   if (list.failure) {
@@ -337,6 +348,36 @@ Async<> WorkerPool::list_once(WorkerPtr worker) {
   pump_starved();
   pump(worker);
   co_return Result<>{};
+}
+
+// An agent whose engine denies its key is not ready, and the pod's status does not say why.
+Task<> WorkerPool::diagnose(WorkerPtr worker) {
+  const std::uint64_t epoch = worker->queue.epoch();
+  worker->list_at = services_.clock.now() + options_.list_period;
+  const worker::HealthOutcome seen =
+      co_await services_.client.health(worker->queue.identity().address);
+  constexpr auto kDenied = lora::EndpointReason::kEngineDenied;
+  std::optional<Failure> denial;
+  if (seen.health.reason == lora::to_string(kDenied))
+    denial = Failure{kDenied, lora::worker_text(seen.health.message)};
+  if (!worker->removed && worker->queue.diagnosed(epoch, std::move(denial)))
+    on_change_(worker->queue.identity(), {});
+}
+
+// Returns the names whose warning may have changed.
+Task<std::vector<std::string>> WorkerPool::reset_prefix_cache(WorkerPtr worker) {
+  WorkerQueue& queue = worker->queue;
+  const SteadyTime now = services_.clock.now();
+  if (closed_ || !queue.answers() || !queue.prefix_cache().wants_reset(now))
+    co_return std::vector<std::string>();
+  const std::uint64_t epoch = queue.epoch();
+  const std::uint64_t mark = queue.prefix_cache().begin_reset(now);
+  const auto backend =
+      queue.identity().runs_vllm ? worker::Backend::kVllm : worker::Backend::kUnknown;
+  const worker::CacheReset reset =
+      co_await services_.client.reset_prefix_cache(queue.identity().address, backend);
+  if (queue.epoch() != epoch) co_return std::vector<std::string>();
+  co_return queue.prefix_cache().finish_reset(mark, reset);
 }
 
 Async<> WorkerPool::wait_until(bool (WorkerPool::*reached)() const) {

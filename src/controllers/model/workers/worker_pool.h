@@ -95,6 +95,8 @@ class WorkerPool {
 
   Async<> poll(WorkerPtr worker);
   Async<> list_once(WorkerPtr worker);
+  Task<> diagnose(WorkerPtr worker);
+  Task<std::vector<std::string>> reset_prefix_cache(WorkerPtr worker);
   Async<> run_order(WorkerPtr worker, Operation started);
   Task<worker::Outcome> carry_out(WorkerPtr worker, Operation started);
   Async<> wait_until(bool (WorkerPool::*reached)() const);

@@ -43,6 +43,7 @@ bool WorkerQueue::update(WorkerIdentity identity, SteadyTime now) {
   const bool restarted =
       identity.incarnation != identity_.incarnation || identity.address != identity_.address;
   identity_ = std::move(identity);
+  if (!identity_.callable && !identity_.has_unready_agent) diagnosed(epoch_, std::nullopt);
   if (!restarted) return false;
   if (now > inherited_at_ + kPodStatusLag) inherited_until_ = {};
   ++epoch_;
@@ -66,6 +67,9 @@ std::optional<Operation> WorkerQueue::start_next(SteadyTime now) {
   AdapterRecord& record = state_.records.at(*first);
   state_.waiting.erase(first);
   apply(record, event::Started{++last_call_id_}, now);
+  // The content at a URI can change, so the weights count as unknown.
+  if (record.is_unloading() && !has_agent_)
+    state_.prefix_cache.unloaded(record.current->name.str(), "");
   return *record.current;
 }
 
@@ -86,8 +90,10 @@ bool WorkerQueue::unloaded(const Operation& started) {
 bool WorkerQueue::finish(const Operation& started, const worker::Outcome& outcome, SteadyTime now,
                          Duration load_limit) {
   AdapterRecord* record = find_call(started);
-  return record != nullptr &&
-         apply(*record, event::Returned{outcome, ticket_}, now, load_limit).repaired;
+  if (record == nullptr) return false;
+  if (record->phase == Phase::kLoading && outcome.kind != worker::Outcome::Kind::kFailed)
+    state_.prefix_cache.loaded(started.name.str(), "");
+  return apply(*record, event::Returned{outcome, ticket_}, now, load_limit).repaired;
 }
 
 WorkerQueue::ListChange WorkerQueue::listed(std::uint64_t epoch, std::uint64_t ticket,
@@ -141,13 +147,21 @@ bool WorkerQueue::list_failed(std::uint64_t epoch, Failure failure) {
   return true;
 }
 
+bool WorkerQueue::diagnosed(std::uint64_t epoch, std::optional<Failure> denial) {
+  const bool was_denied =
+      state_.contact && state_.contact->reason == lora::EndpointReason::kEngineDenied;
+  if (epoch != epoch_ || identity_.callable || (!denial && !was_denied)) return false;
+  return std::exchange(state_.contact, denial) != denial;
+}
+
 void WorkerQueue::show(EndpointView& view, const std::vector<std::string>& names,
                        SteadyTime now) const {
   view.listed_once = state_.listed_once;
   view.contact = state_.contact;
   for (const std::string& name : names) {
     if (const auto found = state_.records.find(name); found != state_.records.end()) {
-      view.adapters[name] = view_of(found->second, now, inherited_until_);
+      AdapterView& adapter = view.adapters[name] = view_of(found->second, now, inherited_until_);
+      adapter.warning = adapter.told ? adapter.told->warning : state_.prefix_cache.warning(name);
     } else if (now < inherited_until_) {
       view.adapters[name] = view_of({}, now, inherited_until_);
     }

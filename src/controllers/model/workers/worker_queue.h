@@ -13,6 +13,7 @@
 #include "base/system/rng.h"
 #include "base/text/url.h"
 #include "controllers/model/workers/adapter_record.h"
+#include "protocol/worker/prefix_cache.h"
 
 namespace dynamod::controllers::model {
 
@@ -24,6 +25,8 @@ struct WorkerIdentity {
   Text incarnation;  // container ID and restart count
   Url address;
   bool callable = false;  // its containers are ready
+  bool has_unready_agent = false;  // it is not callable, but its agent may say why
+  bool runs_vllm = false;          // as a Dynamo worker
 
   friend bool operator==(const WorkerIdentity&, const WorkerIdentity&) = default;
 };
@@ -72,6 +75,13 @@ class WorkerQueue {
   // Returns true if models must be told. A single failure after an answer is not reported.
   bool list_failed(std::uint64_t epoch, Failure failure);
 
+  // What an unready pod's agent says about its engine's keys; nothing if they are not the cause.
+  // Returns true if models must be told.
+  bool diagnosed(std::uint64_t epoch, std::optional<Failure> denial);
+
+  // Of this incarnation. It stays empty for an agent, which resets the cache itself.
+  [[nodiscard]] worker::PrefixCacheLedger& prefix_cache() { return state_.prefix_cache; }
+
   // Fills in the contact, and the adapters with these names.
   void show(EndpointView& view, const std::vector<std::string>& names, SteadyTime now) const;
 
@@ -111,6 +121,7 @@ class WorkerQueue {
     std::array<std::size_t, kPhaseCount> by_phase = {};  // kIdle is not counted; see apply()
     std::size_t resident = 0;
     std::optional<Failure> contact;  // why lists fail, once models have been told
+    worker::PrefixCacheLedger prefix_cache;
     unsigned list_failures = 0;
     bool listed_once = false;
     bool reports_progress = false;

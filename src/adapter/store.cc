@@ -9,6 +9,7 @@
 #include <fmt/format.h>
 
 #include "adapter/download/archive.h"
+#include "adapter/download/file_limits.h"
 #include "adapter/verify/inspect.h"
 #include "base/notifier.h"
 #include "base/text/hash.h"
@@ -60,6 +61,7 @@ struct Start {
 Result<std::uint64_t> size_of(const Snapshot& snapshot) {
   std::uint64_t bytes = 0;
   for (const SourceFile& file : snapshot.files) {
+    CHECK_OK(check_file_size(file.name, file.size));
     if (file.size > kSourceBytesMax - bytes) {
       return fail(Error::Kind::kInvalid,
                   fmt::format("the source says that {} has {} bytes: no adapter is that large",

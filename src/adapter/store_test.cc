@@ -99,8 +99,37 @@ TEST_F(StoreTest, FollowsLinksAndKeepsFiles) {
   EXPECT_EQ(list_folder(at("cache/adapters"))->size(), 1U);
 }
 
+TEST_F(StoreTest, RefusesAnOversizeFileBeforeCopyingIt) {
+  for (const std::string name : {"adapter_config.json", "tokenizer.json"}) {
+    write_adapter(at("a"));
+    write_text(at("a/" + name), "{}");
+    std::filesystem::resize_file(at("a/" + name), 3'000'000'000);
+    const auto watch = std::make_shared<Watch>();
+    const auto fetched = loop.await(store->fetch("file://" + at("a"), watch));
+    ASSERT_FALSE(fetched);
+    EXPECT_THAT(fetched.error().message, HasSubstr(name + " has 3000000000 bytes, more than"));
+    EXPECT_EQ(watch->progress.load(), nullptr);
+  }
+}
+
+TEST_F(StoreTest, ATrainersArchiveIsTheAdapterOfItsDirectory) {
+  write_adapter(at("out"));
+  write_adapter(at("out/checkpoint-10"), {.content = '\2'});
+  std::string archive;
+  for (const std::string directory : {"out/checkpoint-10/", "out/"}) {
+    for (const char* name : {"adapter_config.json", "adapter_model.safetensors"})
+      archive += tar_entry(directory + name, *read_small(at(directory + name), 1'000'000));
+  }
+  write_text(at("out.tar"), archive + std::string(1024, '\0'));
+  const auto packed = fetch("file://" + at("out.tar"));
+  ASSERT_TRUE(packed) << packed.error().message;
+  EXPECT_EQ(packed->adapter.digest, fetch("file://" + at("out"))->adapter.digest);
+}
+
 TEST_F(StoreTest, SaysWhatIsWrongWithAFolder) {
   write_text(at("empty/notes.txt"), "x");
+  write_text(at("empty/payroll.xlsx"), "x");
+  write_text(at("half/payroll.xlsx"), "x");
   write_text(at("pickle/adapter_config.json"), "{}");
   write_text(at("pickle/adapter_model.bin"), "x");
   write_text(at("half/adapter_config.json"), "{}");
@@ -117,7 +146,7 @@ TEST_F(StoreTest, SaysWhatIsWrongWithAFolder) {
   std::filesystem::create_symlink("nowhere", at("dangling/adapter_config.json"));
   const std::vector<std::tuple<std::string, Error::Kind, std::string>> rows = {
       {"none", Error::Kind::kNotFound, "Local LoRA not found: file://"},
-      {"empty", Error::Kind::kInvalid, "adapter_config.json is missing; there is notes.txt"},
+      {"empty", Error::Kind::kInvalid, "adapter_config.json is missing: name the directory"},
       {"empty/notes.txt", Error::Kind::kInvalid, "LoRA path is not a directory"},
       {"pickle", Error::Kind::kInvalid, "safe_serialization=True"},
       {"half", Error::Kind::kInvalid, "has no adapter_model.safetensors"},
@@ -132,6 +161,7 @@ TEST_F(StoreTest, SaysWhatIsWrongWithAFolder) {
     ASSERT_FALSE(fetched) << name;
     EXPECT_EQ(fetched.error().kind, kind) << fetched.error().message;
     EXPECT_THAT(fetched.error().message, HasSubstr(message));
+    EXPECT_FALSE(fetched.error().message.contains("payroll")) << fetched.error().message;
   }
   EXPECT_THAT(*list_folder(at("cache/adapters")), IsEmpty());
   EXPECT_EQ(fetch("s3://b/a").error().kind, Error::Kind::kBadRequest);

@@ -31,6 +31,7 @@
 #include "local/shim/pod_shim.h"
 #include "local/up/up_command.h"
 #include "ui/console.h"
+#include "ui/terminal_text.h"
 
 namespace dynamod::cli {
 
@@ -41,7 +42,7 @@ constexpr int kWrongUsage = 2;
 
 int report(const Result<>& result) {
   if (result) return 0;
-  std::fprintf(stderr, "dynamod: %s\n", result.error().message.c_str());
+  std::fprintf(stderr, "dynamod: %s\n", ui::terminal_text(result.error().message).c_str());
   return kFailed;
 }
 

@@ -28,13 +28,16 @@ std::string modules_text(const adapter::AdapterReport& report) {
 
 }  // namespace
 
+std::string report_line(std::string_view text) {
+  return lora::worker_text(text, {}, kLineBytesMax);
+}
+
 std::string check_table(const std::string& uri, const adapter::Fetched& fetched) {
   const adapter::AdapterReport& report = fetched.report;
   const adapter::CachedAdapter& adapter = fetched.adapter;
   std::string table;
   const auto line = [&table](std::string_view name, const std::string& value) {
-    if (!value.empty())
-      table += fmt::format("{:<9} {}\n", name, lora::worker_text(value, {}, kLineBytesMax));
+    if (!value.empty()) table += fmt::format("{:<9} {}\n", name, report_line(value));
   };
   line("ADAPTER", lora::redact_uri(uri));
   line("REVISION", adapter.revision);

@@ -175,7 +175,6 @@ class Cache {
   [[nodiscard]] Result<> sweep() const;
   [[nodiscard]] Result<> forget_sources() const;
   Result<std::uint64_t> used_bytes();
-  [[nodiscard]] Result<std::uint64_t> free_bytes() const;
   [[nodiscard]] Result<std::int64_t> room_left(std::uint64_t used) const;
 
   CacheOptions options_;

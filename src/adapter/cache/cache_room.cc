@@ -7,9 +7,9 @@
 
 #include <fmt/format.h>
 #include <sys/stat.h>
-#include <sys/statvfs.h>
 
 #include "adapter/cache/cache.h"
+#include "adapter/cache/disk_space.h"
 
 namespace dynamod::adapter {
 
@@ -19,7 +19,6 @@ namespace {
 constexpr Duration kHoldsLast = std::chrono::hours(24);
 // A broken download is worth resuming that long.
 constexpr Duration kPartialLasts = std::chrono::hours(24 * 7);
-constexpr std::uint64_t kDiskReserve = std::uint64_t{256} << 20;  // others need some room too
 constexpr std::size_t kHashStep = std::size_t{1} << 20;
 constexpr const char* kLock = ".lock";
 
@@ -61,11 +60,6 @@ std::uint64_t bytes_on_disk(const std::string& folder) {
     }
   }
   return bytes;
-}
-
-std::string size_text(std::uint64_t bytes) {
-  return bytes < 10'000'000 ? fmt::format("{} kB", (bytes + 999) / 1000)
-                            : fmt::format("{} MB", (bytes + 999'999) / 1'000'000);
 }
 
 }  // namespace
@@ -188,10 +182,10 @@ Result<Cache::Totals> Cache::count_totals() {
 // False when it must be counted, because what is being fetched has written a part of it.
 Result<bool> Cache::surely_fit(const std::optional<Totals>& totals) const {
   if (!totals) return false;
-  TRY(const std::uint64_t free, free_bytes());
+  TRY(const DiskSpace disk, disk_space(options_.root));
   const bool is_allowed =
       options_.bytes_max == 0 || totals->used + totals->fetching <= options_.bytes_max;
-  return is_allowed && totals->fetching + kDiskReserve <= free;
+  return is_allowed && totals->fetching + reserve_of(disk) <= disk.free_bytes;
 }
 
 // With what is being fetched. Far quicker than a look for what may be removed.
@@ -204,18 +198,10 @@ Result<bool> Cache::all_fits() {
   return room >= 0;
 }
 
-Result<std::uint64_t> Cache::free_bytes() const {
-  struct statvfs disk{};
-  if (::statvfs(options_.root.c_str(), &disk) != 0) {
-    return disk_error("read", options_.root, errno);
-  }
-  return disk.f_bavail * disk.f_frsize;
-}
-
 // How much more fits beside `used` bytes of complete adapters and all that is being fetched; below
 // zero when it is too much now.
 Result<std::int64_t> Cache::room_left(std::uint64_t used) const {
-  TRY(const std::uint64_t free, free_bytes());
+  TRY(const DiskSpace disk, disk_space(options_.root));
   TRY(const auto partial, partials());
   std::uint64_t needed = 0;   // by those that are being fetched
   std::uint64_t written = 0;  // of that
@@ -224,8 +210,8 @@ Result<std::int64_t> Cache::room_left(std::uint64_t used) const {
     needed += need;
     if (need > 0) written += std::min(need, bytes_on_disk(folder));
   }
-  const auto room =
-      static_cast<std::int64_t>(free + written) - static_cast<std::int64_t>(needed + kDiskReserve);
+  const auto room = static_cast<std::int64_t>(disk.free_bytes + written) -
+                    static_cast<std::int64_t>(needed + reserve_of(disk));
   if (options_.bytes_max == 0) return room;
   return std::min(room, static_cast<std::int64_t>(options_.bytes_max - used - needed));
 }
@@ -296,13 +282,13 @@ Result<Cache::Removed> Cache::remove_locked(std::uint64_t bytes_wanted) {
     // Nothing is removed for what cannot fit.
     const auto free = static_cast<std::int64_t>(used - held + broken);
     if (bytes_wanted > 0 && (free == 0 || room + free < wanted)) {
-      const std::string limit =
-          options_.bytes_max == 0 ? std::string("the disk") : size_text(options_.bytes_max);
-      return fail(
-          Error::Kind::kTooLarge,
-          fmt::format("{} more do not fit into the cache {} (limit: {}): engines hold {} of "
-                      "it. Raise --cache-size, or unload adapters",
-                      size_text(bytes_wanted), options_.root, limit, size_text(held)));
+      TRY(const DiskSpace disk, disk_space(options_.root));
+      return fail(Error::Kind::kTooLarge, no_room_text({.root = options_.root,
+                                                        .disk = disk,
+                                                        .limit_bytes = options_.bytes_max,
+                                                        .wanted_bytes = bytes_wanted,
+                                                        .held_bytes = held,
+                                                        .removable_bytes = used - held + broken}));
     }
     if (!downloads.empty()) {
       removed.bytes += bytes_on_disk(downloads.back().folder());

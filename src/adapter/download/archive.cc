@@ -10,6 +10,8 @@
 #include <fmt/format.h>
 
 #include "adapter/cache/disk.h"
+#include "adapter/download/archive_layout.h"
+#include "adapter/download/file_limits.h"
 #include "adapter/sources/source.h"
 #include "adapter/verify/inspect.h"
 
@@ -20,7 +22,8 @@ namespace {
 constexpr std::array<std::string_view, 7> kEndings = {".tar",     ".tar.gz", ".tgz", ".tar.zst",
                                                       ".tar.bz2", ".tar.xz", ".zip"};
 constexpr std::size_t kReadStep = std::size_t{1} << 20;
-constexpr int kEntriesMax = 100'000;
+constexpr std::size_t kEntriesMax = 100'000;
+constexpr std::size_t kDirectoryBytesMax = 1024;  // every directory is kept in memory
 
 struct Close {
   void operator()(::archive* open) const { archive_read_free(open); }
@@ -79,14 +82,7 @@ Result<FileDigest> take_out(Unpacking& from, const std::string& name, const std:
   return taken;
 }
 
-}  // namespace
-
-bool is_archive_name(std::string_view path) {
-  return std::ranges::any_of(kEndings, [path](auto ending) { return path.ends_with(ending); });
-}
-
-Result<std::vector<FileDigest>> unpack_adapter(const std::string& archive,
-                                               const std::string& folder, std::uint64_t bytes_max) {
+Result<Unpacking> open_archive(const std::string& archive, std::uint64_t bytes_max) {
   Unpacking from{.reader = Reader(archive_read_new()), .bytes_max = bytes_max};
   const Reader& reader = from.reader;
   // Not all: for some others libarchive runs a program from PATH.
@@ -99,35 +95,74 @@ Result<std::vector<FileDigest>> unpack_adapter(const std::string& archive,
   if (archive_read_open_filename(reader.get(), archive.c_str(), kReadStep) != ARCHIVE_OK) {
     return damaged(reader);
   }
-  std::vector<FileDigest> files;
+  return from;
+}
+
+// Null at the end of the archive.
+Result<::archive_entry*> next_header(Unpacking& from) {
+  ::archive_entry* header = nullptr;
+  const int got = archive_read_next_header(from.reader.get(), &header);
+  if (got == ARCHIVE_EOF) return nullptr;
+  if (got != ARCHIVE_OK && got != ARCHIVE_WARN) return damaged(from.reader);
+  return header;
+}
+
+struct Contents {
+  std::vector<ArchiveEntry> entries;
   bool has_pickle = false;
-  ::archive_entry* entry = nullptr;
-  for (int count = 0; count < kEntriesMax; ++count) {
-    const int got = archive_read_next_header(reader.get(), &entry);
-    if (got == ARCHIVE_EOF) {
-      const bool has_weights =
-          std::ranges::find(files, kWeightsFile, &FileDigest::name) != files.end();
-      if (has_pickle && !has_weights) return refuse_pickle("the archive");
-      return files;
-    }
-    if (got != ARCHIVE_OK && got != ARCHIVE_WARN) return damaged(reader);
-    const char* path = archive_entry_pathname(entry);
-    const std::string_view whole = path == nullptr ? "" : path;
-    const std::string name(whole.substr(whole.rfind('/') + 1));
+};
+
+// Reads all data too, so that damage and oversize contents are found before anything is written.
+Result<Contents> list_contents(const std::string& archive, std::uint64_t bytes_max) {
+  TRY(Unpacking from, open_archive(archive, bytes_max));
+  Contents contents;
+  for (std::size_t index = 0; index < kEntriesMax; ++index) {
+    TRY(::archive_entry* const header, next_header(from));
+    if (header == nullptr) return contents;
+    const char* path = archive_entry_pathname(header);
+    ArchiveEntry entry = entry_at(index, path == nullptr ? "" : path);
     const bool is_plain =
-        archive_entry_filetype(entry) == AE_IFREG && archive_entry_hardlink(entry) == nullptr;
-    has_pickle = has_pickle || is_pickle_file(name);
-    if (!is_plain || !is_adapter_file(name)) {
-      CHECK_OK(pass_over(from));
-      continue;
+        archive_entry_filetype(header) == AE_IFREG && archive_entry_hardlink(header) == nullptr;
+    const std::uint64_t before = from.bytes;
+    CHECK_OK(pass_over(from));
+    entry.size_bytes = from.bytes - before;
+    contents.has_pickle = contents.has_pickle || is_pickle_file(entry.name);
+    if (!is_plain || !is_adapter_file(entry.name)) continue;
+    if (entry.directory.size() > kDirectoryBytesMax) {
+      return invalid(fmt::format("the archive has a path of more than {} bytes: pack the adapter alone",
+                                 kDirectoryBytesMax));
     }
-    if (std::ranges::find(files, name, &FileDigest::name) != files.end()) {
-      return invalid(
-          fmt::format("the archive holds more than one {}: pack one adapter alone", name));
-    }
-    TRY(files.emplace_back(), take_out(from, name, folder));
+    contents.entries.push_back(std::move(entry));
   }
   return invalid(fmt::format("the archive holds more than {} files", kEntriesMax));
+}
+
+}  // namespace
+
+bool is_archive_name(std::string_view path) {
+  return std::ranges::any_of(kEndings, [path](auto ending) { return path.ends_with(ending); });
+}
+
+Result<std::vector<FileDigest>> unpack_adapter(const std::string& archive,
+                                               const std::string& folder, std::uint64_t bytes_max) {
+  // Two passes, because the adapter's directory is known only at the end of the archive.
+  TRY(Contents contents, list_contents(archive, bytes_max));
+  TRY(const auto selected, select_adapter(std::move(contents.entries)));
+  const bool has_weights =
+      std::ranges::find(selected, kWeightsFile, &ArchiveEntry::name) != selected.end();
+  if (contents.has_pickle && !has_weights) return refuse_pickle("the archive");
+  for (const ArchiveEntry& entry : selected) CHECK_OK(check_file_size(entry.name, entry.size_bytes));
+
+  TRY(Unpacking from, open_archive(archive, bytes_max));
+  std::vector<FileDigest> files;
+  for (std::size_t index = 0; files.size() < selected.size(); ++index) {
+    TRY(::archive_entry* const header, next_header(from));
+    if (header == nullptr) return damaged(from.reader);
+    const ArchiveEntry& wanted = selected[files.size()];
+    if (index != wanted.index) continue;
+    TRY(files.emplace_back(), take_out(from, wanted.name, folder));
+  }
+  return files;
 }
 
 }  // namespace dynamod::adapter

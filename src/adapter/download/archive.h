@@ -13,8 +13,8 @@ namespace dynamod::adapter {
 [[nodiscard]] bool is_archive_name(std::string_view path);
 
 // Writes the files into `folder`, with their digests taken on the way. Error kInvalid: no archive,
-// a damaged one, two adapters or pickle in it, or more than `bytes_max` in it, other files
-// included.
+// a damaged one, no single adapter (archive_layout.h) or pickle in it, or more than `bytes_max` in
+// it, other files included.
 [[nodiscard]] Result<std::vector<FileDigest>> unpack_adapter(const std::string& archive,
                                                              const std::string& folder,
                                                              std::uint64_t bytes_max);

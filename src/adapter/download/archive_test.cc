@@ -36,6 +36,13 @@ TEST_F(UnpackAdapterTest, NamesPickleWhereItIsAllThereIs) {
   EXPECT_TRUE(unpack(pickle + tar_entry("adapter_model.safetensors", "x"), 100));
 }
 
+TEST_F(UnpackAdapterTest, WritesNoOversizeConfig) {
+  const auto files = unpack(tar_entry("adapter_config.json", std::string(2 << 20, ' ')), 9 << 20);
+  ASSERT_FALSE(files);
+  EXPECT_THAT(files.error().message, HasSubstr("more than the limit of 1 MiB"));
+  EXPECT_THAT(*list_folder(folder.path()), ElementsAre("a.tar"));
+}
+
 // libarchive would run lrzip for it.
 TEST_F(UnpackAdapterTest, RunsNoProgram) {
   const auto files = unpack(std::string("LRZI\0\6", 6), 100);

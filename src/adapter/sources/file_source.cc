@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 
 #include "adapter/cache/disk.h"
+#include "adapter/download/archive.h"
 #include "adapter/verify/inspect.h"
 
 namespace dynamod::adapter {
@@ -37,6 +38,10 @@ Result<Snapshot> look_at(const std::string& folder) {
     if (errno != ENOENT && errno != ENOTDIR) return disk_error("read", folder, errno);
     return fail(Error::Kind::kNotFound, fmt::format("Local LoRA not found: file://{}", folder));
   }
+  if (S_ISREG(status.st_mode) && is_archive_name(folder)) {
+    TRY(SourceFile archive, describe(folder, folder.substr(folder.rfind('/') + 1)));
+    return Snapshot{.form = Snapshot::Form::kArchive, .files = {std::move(archive)}};
+  }
   if (!S_ISDIR(status.st_mode)) {
     return fail(
         Error::Kind::kInvalid,
@@ -48,8 +53,17 @@ Result<Snapshot> look_at(const std::string& folder) {
     if (!is_adapter_file(name)) continue;
     TRY(snapshot.files.emplace_back(), describe(folder + "/" + name, name));
   }
-  CHECK_OK(check_names("file://" + folder, snapshot.files, names));
-  return snapshot;
+  // The errors name no other file: a model's author reads them, and may not read this directory.
+  if (!has_file(snapshot.files, kAdapterConfigFile)) {
+    return fail(Error::Kind::kInvalid,
+                fmt::format("No adapter found for file://{}: {} is missing: name the directory that "
+                            "save_pretrained() wrote",
+                            folder, kAdapterConfigFile));
+  }
+  if (has_file(snapshot.files, kWeightsFile)) return snapshot;
+  if (std::ranges::any_of(names, is_pickle_file)) return refuse_pickle("file://" + folder);
+  return fail(Error::Kind::kInvalid,
+              fmt::format("file://{} has no {}: save the adapter again", folder, kWeightsFile));
 }
 
 class FileBody final : public http::Body {

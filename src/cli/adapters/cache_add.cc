@@ -9,6 +9,7 @@
 
 #include "base/system/process_doors.h"
 #include "cli/adapters/adapter_world.h"
+#include "ui/check_report.h"
 #include "ui/console.h"
 
 namespace dynamod::cli {
@@ -26,7 +27,7 @@ struct Work {
 
   void report(const std::string& uri, const std::string& problem) {
     ++failed;
-    fmt::print(stderr, "{}: {}\n", lora::redact_uri(uri), problem);
+    fmt::print(stderr, "{}: {}\n", report_line(lora::redact_uri(uri)), report_line(problem));
   }
 };
 
@@ -45,7 +46,7 @@ Async<> run_lane(Work* work) {
       ++work->added;
       const adapter::CachedAdapter& one = fetched->adapter;
       fmt::print("{}  {:>10}  {}\n", one.digest.substr(0, kDigitsShown), size_text(one.bytes),
-                 lora::redact_uri(uri));
+                 report_line(lora::redact_uri(uri)));
     }
   }
   co_return Result<>();

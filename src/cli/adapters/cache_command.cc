@@ -5,9 +5,11 @@
 
 #include "adapter/cache/cache.h"
 #include "base/text/timestamp.h"
+#include "cli/adapters/adapter_argument.h"
 #include "cli/adapters/adapter_world.h"
 #include "cli/adapters/cache_add.h"
 #include "cli/flags.h"
+#include "ui/check_report.h"
 #include "ui/console.h"
 
 namespace dynamod::cli {
@@ -21,14 +23,15 @@ Result<> list(const adapter::Cache& cache) {
   fmt::print("{:<14}{:>10}  {:<21}{:<6}{}\n", "DIGEST", "SIZE", "USED", "HELD", "SOURCE");
   for (const adapter::CachedAdapter& one : adapters) {
     fmt::print("{:<14}{:>10}  {:<21}{:<6}{}\n", one.digest.substr(0, kDigitsShown),
-               size_text(one.bytes), format_time(one.used), one.held ? "yes" : "no", one.uri);
+               size_text(one.bytes), format_time(one.used), one.held ? "yes" : "no",
+               report_line(one.uri));
   }
   return {};
 }
 
 Result<> remove_damaged(adapter::Cache& cache, const std::string& digest, const std::string& why) {
   TRY(const bool removed, cache.remove(digest));
-  fmt::print("{}  {}  {}\n", digest.substr(0, kDigitsShown), why,
+  fmt::print("{}  {}  {}\n", digest.substr(0, kDigitsShown), report_line(why),
              removed ? "(removed: it is fetched again when it is asked for)"
                      : "(an engine holds it: unload it and load it again, which fetches it again)");
   return {};
@@ -80,7 +83,8 @@ void add_cache_command_flags(CLI::App& command, CacheCommandFlags& flags) {
   add("ls", "list cached adapters, most recently used first");
   add("add", "fetch adapters before an engine asks for them")
       ->add_option("uri", flags.uris,
-                   "adapter URIs; s3://bucket/path/* means all adapters below that path")
+                   "adapter URIs or local paths; s3://bucket/path/* means all adapters below that path")
+      ->transform(uri_of_argument)
       ->required();
   add("verify", "check every file against its digest, and remove damaged adapters");
   add("gc", "remove incomplete downloads and stale holds, and shrink to --cache-size")

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "base/system/process_doors.h"
+#include "cli/adapters/adapter_argument.h"
 #include "cli/adapters/adapter_world.h"
 #include "cli/flags.h"
 #include "ui/check_report.h"
@@ -50,12 +51,12 @@ Async<> check(AdapterDoors* doors, const CheckFlags* flags,
   const bool is_json = flags->output == "json";
   if (!fetched) {
     if (is_json) fmt::print("{}\n", check_json(flags->uri, fetched.error()));
-    co_return std::unexpected(fetched.error());
+    co_return fail(fetched.error().kind, report_line(fetched.error().message));
   }
   if (is_json) fmt::print("{}\n", check_json(flags->uri, *fetched));
   if (!is_json) fmt::print("{}", check_table(flags->uri, *fetched));
   if (fetched->report.problems.empty()) co_return Result<>();
-  co_return fail(Error::Kind::kInvalid, fetched->report.problems.front().message);
+  co_return fail(Error::Kind::kInvalid, report_line(fetched->report.problems.front().message));
 }
 
 }  // namespace
@@ -63,7 +64,8 @@ Async<> check(AdapterDoors* doors, const CheckFlags* flags,
 void add_check_flags(CLI::App& command, CheckFlags& flags) {
   command
       .add_option("uri", flags.uri,
-                  "s3://bucket/path, hf://org/model[@revision], https://host/path or file:///path")
+                  "a local path, s3://bucket/path, hf://org/model[@revision] or https://host/path")
+      ->transform(uri_of_argument)
       ->required();
   add_flag(command, "base", flags.base_dir,
            "directory or config.json of the base model, to check the adapter's shapes against");

@@ -73,3 +73,26 @@ def test_add_names_what_no_engine_could_serve(tmp_path):
     (tmp_path / "a" / "adapter_config.json").write_text('{"r": 1, "lora_alpha": 1, "target_modules": ["up_proj"], "use_dora": true}')
     ran = dynamod(tmp_path, "cache", "add", f"file://{tmp_path}/a")
     assert ran.returncode == 1 and "it is a DoRA adapter" in ran.stderr
+
+
+@pytest.mark.parametrize("argument", ["my adapter", "./my adapter/", "../{here}/my adapter", "{path}/my adapter", "a.tgz"])
+@pytest.mark.parametrize("command", [["check"], ["cache", "add"]])
+def test_a_path_names_an_adapter(tmp_path, monkeypatch, command, argument):
+    write_adapter(tmp_path / "my adapter", 1, 8)
+    with tarfile.open(tmp_path / "a.tgz", "w:gz") as archive:
+        archive.add(tmp_path / "my adapter", ".")
+    monkeypatch.chdir(tmp_path)
+    ran = dynamod(tmp_path, *command, argument.format(here=tmp_path.name, path=tmp_path))
+    assert ran.returncode == 0, ran.stderr
+    assert f"file://{tmp_path}/" in ran.stdout
+
+
+@pytest.mark.parametrize("command", [["check"], ["cache", "add"]])
+def test_names_in_an_archive_reach_the_terminal_as_text(tmp_path, command):
+    write_adapter(tmp_path / "a", 1, 8)
+    with tarfile.open(tmp_path / "a.tar", "w") as archive:
+        archive.add(tmp_path / "a", "\x1b[2Jone")
+        archive.add(tmp_path / "a", "two\nDIGEST")
+    ran = dynamod(tmp_path, *command, tmp_path / "a.tar")
+    assert ran.returncode == 1 and "holds 2 adapters" in ran.stderr
+    assert "\x1b" not in ran.stderr and "\nDIGEST" not in ran.stderr

@@ -1,0 +1,55 @@
+// Reads statvfs and words the error.
+#include "adapter/cache/disk_space.h"
+
+#include <algorithm>
+#include <cerrno>
+
+#include <fmt/format.h>
+#include <sys/statvfs.h>
+
+#include "adapter/cache/disk.h"
+
+namespace dynamod::adapter {
+
+namespace {
+
+constexpr std::uint64_t kReserveBytesMax = std::uint64_t{256} << 20;
+constexpr std::uint64_t kReserveDivisor = 20;
+
+std::string size_text(std::uint64_t bytes) {
+  return bytes < 10'000'000 ? fmt::format("{} kB", (bytes + 999) / 1000)
+                            : fmt::format("{} MB", (bytes + 999'999) / 1'000'000);
+}
+
+}  // namespace
+
+Result<DiskSpace> disk_space(const std::string& path) {
+  struct statvfs disk{};
+  if (::statvfs(path.c_str(), &disk) != 0) return disk_error("read", path, errno);
+  return DiskSpace{.size_bytes = disk.f_blocks * disk.f_frsize,
+                   .free_bytes = disk.f_bavail * disk.f_frsize};
+}
+
+std::uint64_t reserve_of(const DiskSpace& disk) {
+  return std::min(kReserveBytesMax, disk.size_bytes / kReserveDivisor);
+}
+
+std::string no_room_text(const NoRoom& state) {
+  const std::uint64_t reserve = reserve_of(state.disk);
+  const bool fits_volume =
+      state.wanted_bytes + reserve <= state.disk.free_bytes + state.removable_bytes;
+  const std::string start = fmt::format("{} more do not fit into the cache {}",
+                                        size_text(state.wanted_bytes), state.root);
+  if (state.limit_bytes != 0 && fits_volume) {
+    return fmt::format(
+        "{} (limit: {}): engines hold {} of it. Raise --cache-size, or unload adapters", start,
+        size_text(state.limit_bytes), size_text(state.held_bytes));
+  }
+  return fmt::format(
+      "{}: its volume has {} free, of which {} are kept free as a reserve, and engines hold {}. "
+      "Use "
+      "a larger volume, or unload adapters",
+      start, size_text(state.disk.free_bytes), size_text(reserve), size_text(state.held_bytes));
+}
+
+}  // namespace dynamod::adapter

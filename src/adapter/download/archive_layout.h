@@ -1,0 +1,30 @@
+// Which entries of an archive are the adapter. A trainer's output has the final adapter at the top
+// and earlier ones in checkpoint-N below it. Pure.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/result.h"
+
+namespace dynamod::adapter {
+
+// A regular file of an archive that has the name of an adapter's file.
+struct ArchiveEntry {
+  std::size_t index = 0;       // among all entries of the archive
+  std::string directory = {};  // "" or "a/b/", without "." and empty segments
+  std::string name = {};
+  std::uint64_t size_bytes = 0;
+};
+
+[[nodiscard]] ArchiveEntry entry_at(std::size_t index, std::string_view path);
+
+// Returns the adapter's entries in archive order, each name once. If no name repeats, those are all
+// entries. Otherwise they are the entries of the outermost directory with an adapter_config.json,
+// where checkpoint-N counts only if there is no other; of a repeated path the last is used, as tar
+// does. Error kInvalid, with the directories, if several qualify.
+[[nodiscard]] Result<std::vector<ArchiveEntry>> select_adapter(std::vector<ArchiveEntry> entries);
+
+}  // namespace dynamod::adapter

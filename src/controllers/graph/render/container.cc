@@ -148,6 +148,7 @@ json::object complete_container(const json::object& written, const ContainerCont
                                 default_env(is_dynamo ? context.type : "", context.place,
                                             context.discovery, text_in(written, "name")));
   env = overlay_env(std::move(env), array_in(written, "env"));
+  if (context.type == kinds::kFrontend) disable_lora_allocation(env);
   const std::span<const Port> own_ports =
       is_dynamo ? default_ports(context.type) : std::span<const Port>();
   json::array ports = merge_ports(array_in(written, "ports"), own_ports, env);

@@ -8,6 +8,7 @@
 #include "base/document/json_fields.h"
 #include "base/document/yaml.h"
 #include "base/system/files.h"
+#include "controllers/graph/render/env.h"
 #include "controllers/graph/render/pod_parts.h"
 #include "controllers/graph/render/render_fixture.h"
 #include "testing/short_yaml.h"
@@ -89,6 +90,14 @@ void enable_adapters(json::object& object) {
   make_array(make_main_container(pod_template), "env").push_back(enabled);
 }
 
+void disable_allocation(json::object& object) {
+  visit_main(object, [](json::object& main) {
+    json::array& env = make_array(main, "env");
+    if (named(env, "DYN_LORA_ENABLED") != nullptr && literal_env(env, "DYN_COMPONENT") == "frontend")
+      env.push_back(json::object{{"name", "DYN_LORA_ALLOCATION_ENABLED"}, {"value", "false"}});
+  });
+}
+
 struct Difference {
   std::string_view what;
   void (*make_ours)(json::object&);
@@ -100,6 +109,7 @@ constexpr Difference kDifferences[] = {
     {"Status can say why a container ended: its last log lines are kept", keep_last_words},
     {"The version that made a graph decides nothing on one node", forget_origin_version},
     {"A frontend beside workers that take adapters knows of them", enable_adapters},
+    {"Such a frontend routes an adapter to the workers that hold it", disable_allocation},
 };
 
 // --- comparing ---

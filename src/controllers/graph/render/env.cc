@@ -112,6 +112,12 @@ json::array overlay_env(json::array below, const json::array& above) {
   return below;
 }
 
+void disable_lora_allocation(json::array& env) {
+  constexpr std::string_view kAllocation = "DYN_LORA_ALLOCATION_ENABLED";
+  if (has_env(env, "DYN_LORA_ENABLED") && !has_env(env, kAllocation))
+    env.push_back(json::object{{"name", kAllocation}, {"value", "false"}});
+}
+
 bool has_env(const json::array& env, std::string_view name) {
   return std::ranges::find(env, name, name_of) != env.end();
 }

@@ -38,6 +38,10 @@ enum class Discovery : std::uint8_t {
 // others itself, it stays where it was written.
 [[nodiscard]] json::array overlay_env(json::array below, const json::array& above);
 
+// By default, a Dynamo frontend with LoRA routes an adapter to workers of its own choice, whether
+// they hold it or not. Adds the variable that makes it route to the holders, unless `env` sets it.
+void disable_lora_allocation(json::array& env);
+
 [[nodiscard]] bool has_env(const json::array& env, std::string_view name);
 // The text of a variable that is given as such.
 [[nodiscard]] std::optional<std::string> literal_env(const json::array& env, std::string_view name);

@@ -3,6 +3,7 @@
 
 #include <gtest/gtest.h>
 
+#include "controllers/graph/render/env.h"
 #include "controllers/graph/render/render_component.h"
 #include "controllers/graph/render/render_fixture.h"
 #include "kube/decode.h"
@@ -73,6 +74,18 @@ std::vector<std::string> ingresses_of(const std::string& graph, const FrontendIn
     }
   }
   return ingresses;
+}
+
+TEST(DisableLoraAllocation, KeepsTheUsersChoiceAndFrontendsWithoutLora) {
+  const json::value enabled = json::object{{"name", "DYN_LORA_ENABLED"}, {"value", "true"}};
+  const json::value chosen = json::object{{"name", "DYN_LORA_ALLOCATION_ENABLED"}, {"value", "1"}};
+  const std::vector<std::pair<json::array, std::string>> rows = {
+      {json::array(), "unset"}, {json::array(1, enabled), "false"}, {{chosen, enabled}, "1"}};
+  for (auto [env, expected] : rows) {
+    disable_lora_allocation(env);
+    EXPECT_EQ(literal_env(env, "DYN_LORA_ALLOCATION_ENABLED").value_or("unset"), expected);
+    EXPECT_LE(env.size(), 2U);
+  }
 }
 
 TEST(RenderComponent, GivesFrontendsTheIngressOfTheInstallation) {

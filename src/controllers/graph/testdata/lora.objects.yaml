@@ -99,6 +99,7 @@ spec:
         - {name: DYN_HTTP_PORT, value: "8000"}
         - {name: DYN_NAMESPACE_PREFIX, value: demo-lora}
         - {name: DYN_LORA_ENABLED, value: "true"}
+        - {name: DYN_LORA_ALLOCATION_ENABLED, value: "false"}
         command: [python3]
         args: [-m, dynamo.frontend]
         livenessProbe:

@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "protocol/lora/discovery_slug.h"
+#include "protocol/lora/lora_id.h"
 
 namespace dynamod::agent {
 
@@ -173,10 +174,13 @@ void Adapters::reindex(const std::string& name, Occupancy before, Occupancy afte
   if (before == Occupancy::kHeld) --held_count_;
   if (after == Occupancy::kHeld) ++held_count_;
   held_metric_.set(static_cast<double>(held_count_));
-  const std::string slug = lora::discovery_slug(name);
-  slugs_[slug].insert(name);
-  if (after == Occupancy::kNone) slugs_[slug].erase(name);
-  if (slugs_[slug].empty()) slugs_.erase(slug);
+  const auto update = [&](auto& index, const auto& key) {
+    index[key].insert(name);
+    if (after == Occupancy::kNone) index[key].erase(name);
+    if (index[key].empty()) index.erase(key);
+  };
+  update(slugs_, lora::discovery_slug(name));
+  if (services_.engine.kind() == "dynamo") update(lora_ids_, lora::lora_id(name));
 }
 
 void Adapters::count_change(Outcome outcome) const {
@@ -239,6 +243,11 @@ void Adapters::drop_expired_failures() {
 }
 
 std::optional<Refusal> Adapters::check_name(const std::string& name) const {
+  if (const auto twins = lora_ids_.find(lora::lora_id(name)); twins != lora_ids_.end()) {
+    for (const std::string& twin : twins->second) {
+      if (twin != name) return id_conflict(name, twin);
+    }
+  }
   const auto users = slugs_.find(lora::discovery_slug(name));
   const bool is_taken = users != slugs_.end() && users->second.size() > users->second.count(name);
   return name_conflict(name, options_.base_model, is_taken);

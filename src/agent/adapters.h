@@ -112,6 +112,8 @@ class Adapters {
   std::map<std::string, Entry> entries_;
   // Derived from the records by reindex(): the names that occupy each discovery slug.
   std::map<std::string, std::set<std::string>> slugs_;
+  // Likewise for each lora_id, beside a Dynamo worker only: other engines number adapters themselves.
+  std::map<std::uint32_t, std::set<std::string>> lora_ids_;
   std::size_t held_count_ = 0;
   std::size_t running_tasks_ = 0;
   std::uint64_t finished_tasks_ = 0;

@@ -22,7 +22,7 @@ class ScriptedEngine final : public engine::Engine {
  public:
   explicit ScriptedEngine(Clock& clock) : clock_(clock) {}
 
-  [[nodiscard]] std::string_view kind() const override { return "scripted"; }
+  [[nodiscard]] std::string_view kind() const override { return engine_kind; }
 
   [[nodiscard]] Duration lingers() const override { return lingering; }
 
@@ -68,6 +68,7 @@ class ScriptedEngine final : public engine::Engine {
 
   std::string denial;
   std::map<std::string, std::string> warnings;
+  std::string engine_kind = "scripted";
   std::map<std::string, std::string> held;
   std::vector<std::string> calls;
   std::map<std::string, Error> load_failures;  // by folder; "" is any, each once

@@ -117,6 +117,19 @@ TEST_F(AgentTest, OneOfTwoNamesThatDynamoCannotTellApartIsLoaded) {
   EXPECT_THAT(list(), HasSubstr("model update can only change runtime_config.taints"));
 }
 
+TEST_F(AgentTest, NamesWithOneLoraIdConflictOnlyBesideDynamo) {
+  load("adapter-36748", uri("one"));
+  load("adapter-51988", uri("two"));
+  EXPECT_EQ(engine.held.size(), 2U);
+  unload("adapter-36748");
+  unload("adapter-51988");
+  engine.engine_kind = "dynamo";
+  load("adapter-36748", uri("one"));
+  EXPECT_THAT(load("adapter-51988", uri("two")), HasSubstr("NameConflict"));
+  unload("adapter-36748");
+  EXPECT_EQ(load("adapter-51988", uri("two")), loaded("adapter-51988").body);
+}
+
 TEST_F(AgentTest, AnotherSourceReplacesTheWeights) {
   load("a", uri("one"));
   const std::string before = folder_of("a");

@@ -113,4 +113,11 @@ std::optional<Refusal> name_conflict(const std::string& name, const std::string&
       fmt::format("Failed to register LoRA '{}' in discovery registry: {}", name, cause)};
 }
 
+Refusal id_conflict(const std::string& name, const std::string& twin) {
+  return {lora::EndpointReason::kNameConflict,
+          fmt::format("LoRA '{}' has the same lora_id as '{}', which this worker holds: choose "
+                      "another name",
+                      name, twin)};
+}
+
 }  // namespace dynamod::agent

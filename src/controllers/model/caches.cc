@@ -6,6 +6,7 @@
 #include "controllers/model/recovery/applied.h"
 #include "protocol/lora/base_model.h"
 #include "protocol/lora/discovery_slug.h"
+#include "protocol/lora/lora_id.h"
 
 namespace dynamod::controllers::model {
 
@@ -51,6 +52,10 @@ std::string slug_key(const std::string& base, const std::string& name) {
   return base + "/" + lora::discovery_slug(name);
 }
 
+std::string id_key(const std::string& base, const std::string& name) {
+  return base + "#" + std::to_string(lora::lora_id(name));
+}
+
 std::optional<Applied> applied_of(const kinds::DynamoModel& model) {
   const std::string_view annotation = model.metadata.annotation(kinds::kAppliedAnnotation);
   if (annotation.empty()) return std::nullopt;
@@ -64,9 +69,13 @@ std::vector<std::string> slug_keys(const kinds::DynamoModel& model) {
       model.metadata.deleting() && !model.metadata.has_finalizer(kinds::kFinalizer);
   if (is_let_go) return {};
   const std::string base = base_key(model);
-  std::vector<std::string> keys = {slug_key(base, model.spec.model_name)};
+  std::vector<std::string> keys = {slug_key(base, model.spec.model_name),
+                                   id_key(base, model.spec.model_name)};
   if (const auto applied = applied_of(model)) {
-    for (const std::string& name : applied->names) keys.push_back(slug_key(base, name));
+    for (const std::string& name : applied->names) {
+      keys.push_back(slug_key(base, name));
+      keys.push_back(id_key(base, name));
+    }
   }
   std::ranges::sort(keys);
   keys.erase(std::ranges::unique(keys).begin(), keys.end());

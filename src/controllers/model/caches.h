@@ -29,6 +29,8 @@ inline constexpr const char* kBySlug = "slug";
 // By the label; "" when the object has none.
 [[nodiscard]] std::string base_key(const kube::ObjectMeta& labelled);
 [[nodiscard]] std::string slug_key(const std::string& base, const std::string& name);
+// The key of the name's lora_id, in the same index.
+[[nodiscard]] std::string id_key(const std::string& base, const std::string& name);
 // Sorted, each once. None of a deleted model that we are done with, though somebody else's
 // finalizer may keep it for long: its names are free.
 [[nodiscard]] std::vector<std::string> slug_keys(const kinds::DynamoModel& model);

@@ -9,6 +9,7 @@
 #include "controllers/model/recovery/witness.h"
 #include "controllers/model/unload_plan.h"
 #include "protocol/lora/discovery_slug.h"
+#include "protocol/lora/lora_id.h"
 #include "protocol/lora/source_uri.h"
 #include "protocol/lora/worker_text.h"
 #include "protocol/worker/prefix_cache.h"
@@ -157,7 +158,8 @@ Verdict judge_listed(Loaded loaded, const EndpointView& endpoint, const AdapterV
 std::optional<std::string> former_twin(const Wanted& wanted, const EndpointView& endpoint) {
   for (const std::string& name : wanted.applied.names) {
     const bool is_twin =
-        name != wanted.name && lora::discovery_slug(name) == lora::discovery_slug(wanted.name);
+        name != wanted.name && (lora::discovery_slug(name) == lora::discovery_slug(wanted.name) ||
+                                lora::lora_id(name) == lora::lora_id(wanted.name));
     if (is_twin && !surely_absent(name, endpoint)) return name;
   }
   return std::nullopt;
@@ -184,6 +186,12 @@ Verdict judge_endpoint(const Wanted& wanted, const EndpointView& endpoint,
     return unready(
         EndpointReason::kReloading,
         "waits until " + *twin + ", its former name, is unloaded: Dynamo takes both for one name");
+  }
+  if (endpoint.id_twin) {
+    return unready(EndpointReason::kNameConflict,
+                   "the worker holds " + lora::worker_text(*endpoint.id_twin) +
+                       ", which has the same lora_id and would answer in its place: choose another "
+                       "modelName, or unload that adapter");
   }
   const AdapterView& adapter = endpoint.adapter(wanted.name);
   const Loaded loaded = what_is_loaded(wanted, endpoint, model);

@@ -193,7 +193,9 @@ void ModelOperator::worker_changed(const WorkerIdentity& worker,
   if (names.empty()) wake_base(base);
   for (const std::string& name : names) {
     const bool is_partial = pool_.works_on(name, worker.pod_uid);
-    wake_slug(slug_key(base, name), is_partial ? kPartialNewsPause : Duration::zero());
+    const Duration delay = is_partial ? kPartialNewsPause : Duration::zero();
+    wake_slug(slug_key(base, name), delay);
+    wake_slug(id_key(base, name), delay);
   }
   if (!debts_of(*pod).empty()) debts_.queue().add(pod->metadata.key());
   for (const PodPtr& waiting : caches_.pods.by_index(kByClosedGate, base))

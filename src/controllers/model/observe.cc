@@ -12,6 +12,7 @@
 #include "kinds/model/dynamo_model_validation.h"
 #include "protocol/lora/base_model.h"
 #include "protocol/lora/discovery_slug.h"
+#include "protocol/lora/lora_id.h"
 
 namespace dynamod::controllers::model {
 
@@ -19,14 +20,19 @@ namespace {
 
 using kinds::DynamoModel;
 
-Claim claim_of(const DynamoModel& model) {
+std::string id_text(std::string_view name) {
+  return std::to_string(lora::lora_id(name));
+}
+
+// `key_of` maps a name to what is contested: its discovery slug or its lora_id.
+Claim claim_of(const DynamoModel& model, std::string (*key_of)(std::string_view)) {
   Claim claim;
   claim.object = model.metadata.name;
   claim.created = model.metadata.creation_timestamp.value_or(WallTime{});
-  claim.slug = lora::discovery_slug(model.spec.model_name);
+  claim.slug = key_of(model.spec.model_name);
   claim.deleting = model.metadata.deleting();
   if (const auto applied = applied_of(model)) {
-    for (const std::string& name : applied->names) claim.held.push_back(lora::discovery_slug(name));
+    for (const std::string& name : applied->names) claim.held.push_back(key_of(name));
   } else if (claim.deleting && model.metadata.has_finalizer(kinds::kFinalizer)) {
     // Taken over from an operator that left no annotation: it may have loaded the one name of the
     // spec.
@@ -90,7 +96,7 @@ void Observer::observe_owners(ModelWorld& world) const {
     std::vector<Claim> claims;
     for (const auto& rival : caches_.models.by_index(kBySlug, slug_key(base, name))) {
       const bool is_self = rival->metadata.name == world.model->metadata.name;
-      claims.push_back(claim_of(is_self ? *world.model : *rival));
+      claims.push_back(claim_of(is_self ? *world.model : *rival, lora::discovery_slug));
     }
     const auto owner = owner_of(lora::discovery_slug(name), claims);
     const bool owned = !owner || claims[*owner].object == world.model->metadata.name;
@@ -99,6 +105,32 @@ void Observer::observe_owners(ModelWorld& world) const {
     const bool held = world.applied ? world.applied->holds(name) : world.model->metadata.deleting();
     if (owned && held) world.owned_names.push_back(name);
   }
+}
+
+// Only Dynamo's workers confuse names with one lora_id. Until a worker has said what it is, a model
+// that holds its name keeps it, and one that does not waits.
+void Observer::observe_id_owner(ModelWorld& world) const {
+  const DynamoModel& model = *world.model;
+  const std::string& name = model.spec.model_name;
+  const bool holds_name = world.applied && world.applied->holds(name);
+  const bool is_unknown = std::ranges::none_of(world.endpoints, &EndpointView::listed_once);
+  if (!std::ranges::any_of(world.endpoints, &EndpointView::is_dynamo) && (holds_name || !is_unknown))
+    return;
+  std::vector<Claim> claims = {claim_of(model, id_text)};
+  std::vector<std::string> twins = {name};
+  for (const auto& rival : caches_.models.by_index(kBySlug, id_key(base_key(model), name))) {
+    // A rival that only has yet to unload a twin blocks each worker that lists it; see id_twin.
+    const std::string& other = rival->spec.model_name;
+    if (rival->metadata.name == model.metadata.name || other == name ||
+        id_text(other) != claims.front().slug)
+      continue;
+    claims.push_back(claim_of(*rival, id_text));
+    twins.push_back(other);
+  }
+  const std::size_t owner = owner_of(claims.front().slug, claims).value_or(0);
+  if (owner == 0) return;
+  world.conflict_owner = claims[owner].object;
+  world.conflict_id_twin = twins[owner];
 }
 
 // The first in key order, so that what is said does not jump about.
@@ -161,6 +193,7 @@ ModelWorld Observer::observe(std::shared_ptr<const DynamoModel> model) {
   for (const Member& member : members.all) {
     world.endpoints.push_back(observe_member(world, member, names));
   }
+  if (lora && !deleting && !world.conflict_owner) observe_id_owner(world);
   return world;
 }
 

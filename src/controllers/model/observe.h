@@ -43,6 +43,7 @@ class Observer {
 
  private:
   void observe_owners(ModelWorld& world) const;
+  void observe_id_owner(ModelWorld& world) const;
   void observe_same_name(ModelWorld& world) const;
   [[nodiscard]] EndpointView observe_member(const ModelWorld& world, const Member& member,
                                             const std::vector<std::string>& names) const;

@@ -129,7 +129,8 @@ Result<LoraAnswer> parse_lora_answer(std::string_view body) {
                     .lora_id = number_of(object, "lora_id"),
                     .reason = text_of(object, "reason"),
                     .names = names_of(object),
-                    .adapters = read_adapters(object)};
+                    .adapters = read_adapters(object),
+                    .engine = text_of(object, "engine")};
 }
 
 Result<Health> parse_health(std::string_view body) {

@@ -53,6 +53,7 @@ struct LoraAnswer {
   // of one of these forms.
   std::optional<std::vector<std::string>> names;
   std::vector<AdapterReport> adapters;  // of a list by our agent
+  std::string engine = {};              // likewise
 };
 
 // Error kBadRequest when it is no JSON object.

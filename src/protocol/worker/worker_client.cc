@@ -57,6 +57,7 @@ Task<ListOutcome> WorkerClient::list(Url worker) {
   if (answer && answer->said && answer->said->names) {
     list.names = std::move(*answer->said->names);
     list.adapters = std::move(answer->said->adapters);
+    list.is_dynamo = answer->said->engine.empty() || answer->said->engine == "dynamo";
   }
   Outcome outcome = co_await outcome_of(std::move(worker), std::move(question), std::move(answer));
   if (!outcome.ok()) co_return ListOutcome{std::move(outcome), {}, {}};

@@ -29,6 +29,8 @@ struct ListOutcome {
   std::optional<Outcome> failure;
   std::vector<std::string> names;       // sorted, each once
   std::vector<AdapterReport> adapters;  // by our agent
+  // A stock worker, or our agent beside one. Such an engine knows adapters by lora::lora_id().
+  bool is_dynamo = false;
 };
 
 struct HealthOutcome {

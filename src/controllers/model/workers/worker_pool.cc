@@ -338,6 +338,8 @@ Async<> WorkerPool::list_once(WorkerPtr worker) {
   }
   auto change = worker->queue.listed(epoch, ticket, list.names, services_.clock.now());
   std::ranges::move(worker->queue.reported(epoch, list.adapters), std::back_inserter(change.names));
+  if (change.contact || !change.names.empty())
+    worker->queue.index_ids(epoch, list.is_dynamo ? &list.names : nullptr);
   count_resident(*worker);
   count_worker(*worker);
   if (change.contact) {

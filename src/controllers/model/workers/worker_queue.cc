@@ -4,6 +4,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "protocol/lora/lora_id.h"
+
 namespace dynamod::controllers::model {
 
 namespace {
@@ -136,6 +138,25 @@ std::vector<std::string> WorkerQueue::reported(std::uint64_t epoch,
   return changed;
 }
 
+void WorkerQueue::index_ids(std::uint64_t epoch, const std::vector<std::string>* names) {
+  if (epoch != epoch_) return;
+  state_.lora_ids.reset();
+  if (names == nullptr) return;
+  auto& ids = state_.lora_ids.emplace(names->size());
+  std::ranges::transform(*names, ids.begin(), lora::lora_id);
+  std::ranges::sort(ids);
+}
+
+std::optional<std::string> WorkerQueue::listed_id_twin(const std::string& name) const {
+  if (!state_.lora_ids || lists(name)) return std::nullopt;
+  const std::uint32_t id = lora::lora_id(name);
+  if (!std::ranges::binary_search(*state_.lora_ids, id)) return std::nullopt;
+  for (const auto& [other, record] : state_.records) {
+    if (record.listed && lora::lora_id(other.str()) == id) return other.str();
+  }
+  return std::nullopt;
+}
+
 bool WorkerQueue::list_failed(std::uint64_t epoch, Failure failure) {
   if (epoch != epoch_) return false;
   ++state_.list_failures;
@@ -158,6 +179,8 @@ void WorkerQueue::show(EndpointView& view, const std::vector<std::string>& names
                        SteadyTime now) const {
   view.listed_once = state_.listed_once;
   view.contact = state_.contact;
+  view.is_dynamo = state_.lora_ids.has_value();
+  if (!names.empty()) view.id_twin = listed_id_twin(names.front());
   for (const std::string& name : names) {
     if (const auto found = state_.records.find(name); found != state_.records.end()) {
       AdapterView& adapter = view.adapters[name] = view_of(found->second, now, inherited_until_);

@@ -72,6 +72,8 @@ class WorkerQueue {
   // The agent's reports of the same list, sorted by name. Returns the names whose report changed.
   std::vector<std::string> reported(std::uint64_t epoch,
                                     const std::vector<worker::AdapterReport>& reports);
+  // The names of the same list if the worker is Dynamo's, else null.
+  void index_ids(std::uint64_t epoch, const std::vector<std::string>* names);
   // Returns true if models must be told. A single failure after an answer is not reported.
   bool list_failed(std::uint64_t epoch, Failure failure);
 
@@ -120,6 +122,7 @@ class WorkerQueue {
     std::deque<Text> waiting;                            // names with a queued operation
     std::array<std::size_t, kPhaseCount> by_phase = {};  // kIdle is not counted; see apply()
     std::size_t resident = 0;
+    std::optional<std::vector<std::uint32_t>> lora_ids;  // of listed names, sorted; Dynamo only
     std::optional<Failure> contact;  // why lists fail, once models have been told
     worker::PrefixCacheLedger prefix_cache;
     unsigned list_failures = 0;
@@ -133,6 +136,7 @@ class WorkerQueue {
 
   Transition apply(AdapterRecord& record, const RecordEvent& event, SteadyTime now = {},
                    Duration load_limit = {});
+  [[nodiscard]] std::optional<std::string> listed_id_twin(const std::string& name) const;
   [[nodiscard]] AdapterRecord* find_call(const Operation& started);
 
   WorkerIdentity identity_;

@@ -8,6 +8,7 @@
 #include <unordered_map>
 #include <utility>
 
+#include "base/document/yaml_lenient.h"
 #include "base/document/yaml_scalar.h"
 #include "base/document/yaml_tree.h"
 
@@ -25,7 +26,9 @@ bool is_merge(const YamlNode& key) {
 
 class Converter {
  public:
-  explicit Converter(const YamlLimits& limits) : limits_(limits) {}
+  // With `duplicates`, a repeated key is listed there instead of being an error.
+  Converter(const YamlLimits& limits, std::vector<std::string>* duplicates)
+      : limits_(limits), duplicates_(duplicates) {}
 
   Result<json::value> convert(const YamlNode& node) {
     CHECK_OK(count(node, node.text));
@@ -129,7 +132,10 @@ class Converter {
     TRY(const std::string name, key_text(key));
     CHECK_OK(count(key, name));
     const auto [first, inserted] = own.emplace(name, key.line);
-    if (!inserted) {
+    if (!inserted && duplicates_ != nullptr) {
+      duplicates_->push_back("\"" + name + "\" on lines " + std::to_string(first->second) +
+                             " and " + std::to_string(key.line));
+    } else if (!inserted) {
       return std::unexpected(yaml_error(
           Error::Kind::kBadRequest, key,
           "duplicate key \"" + name + "\" (first on line " + std::to_string(first->second) + ")"));
@@ -171,6 +177,7 @@ class Converter {
   }
 
   const YamlLimits& limits_;
+  std::vector<std::string>* duplicates_;
   std::size_t count_ = 0;
   std::size_t depth_ = 0;
   std::vector<const YamlNode*> expanding_;  // aliases on the way here
@@ -187,17 +194,28 @@ std::optional<json::value> decode_plain_json(std::string_view text, const YamlLi
   return std::move(decoded->value);
 }
 
-}  // namespace
-
-Result<std::vector<json::value>> decode_yaml_stream(std::string_view text, YamlLimits limits) {
+Result<std::vector<json::value>> convert_stream(std::string_view text, const YamlLimits& limits,
+                                                std::vector<std::string>* duplicates) {
   TRY(const auto documents, parse_yaml(text, limits));
-  Converter converter(limits);
+  Converter converter(limits, duplicates);
   std::vector<json::value> values;
   for (const auto& document : documents) {
     TRY(json::value value, converter.convert(*document.root));
     if (!value.is_null()) values.push_back(std::move(value));
   }
   return values;
+}
+
+}  // namespace
+
+Result<std::vector<json::value>> decode_yaml_stream(std::string_view text, YamlLimits limits) {
+  return convert_stream(text, limits, nullptr);
+}
+
+Result<LenientYaml> decode_yaml_stream_lenient(std::string_view text, YamlLimits limits) {
+  LenientYaml stream;
+  TRY(stream.documents, convert_stream(text, limits, &stream.duplicates));
+  return stream;
 }
 
 Result<json::value> decode_yaml(std::string_view text, YamlLimits limits) {

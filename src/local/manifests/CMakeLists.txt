@@ -1,0 +1,4 @@
+dynamod_layer(local/manifests
+  USES base
+  SOURCES manifest_objects.cc manifest_sources.cc manifest_text.cc
+  TESTS manifest_objects_test.cc manifest_sources_test.cc)

@@ -1,0 +1,25 @@
+// Turns the bytes of a manifest file into documents, in every encoding and stream format that
+// kubectl reads. Pure.
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/document/json.h"
+
+namespace dynamod::local {
+
+// Of one file. The largest published bundles of CRDs have a few megabytes.
+inline constexpr std::size_t kManifestBytesMax = std::size_t{32} << 20;
+
+struct ManifestDocuments {
+  std::vector<json::value> documents = {};  // without empty ones
+  std::vector<std::string> warnings = {};   // about text that may not mean what its author wanted
+};
+
+// Accepts UTF-8, or UTF-16 with a byte order mark; LF, CRLF or CR; YAML documents, or JSON objects
+// one after the other. Errors name the line.
+[[nodiscard]] Result<ManifestDocuments> decode_manifest_text(std::string_view bytes);
+
+}  // namespace dynamod::local

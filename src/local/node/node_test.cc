@@ -5,6 +5,8 @@
 #include "kube/runtime/event_recorder.h"
 #include "local/apiserver/api_server_fixture.h"
 #include "local/node/fake_runtime.h"
+#include "local/node/leftover_pods.h"
+#include "local/shim/pod_shim.h"
 #include "testing/sim_net.h"
 
 namespace dynamod::node {
@@ -286,6 +288,33 @@ TEST_F(NodeTest, WhatEndedWhileNoNodeRanIsNotLost) {
   begin_node();
   EXPECT_EQ(at("status.phase"), "Failed");
   EXPECT_THAT(ask("GET", std::string(kPods) + "/web").text, HasSubstr("\"exitCode\":7"));
+}
+
+TEST_F(NodeTest, AnExitCodeOutlivesTheSupervisor) {
+  create(R"("command":["serve"])", R"("restartPolicy":"Never",)");
+  end_node(PodsAfter::kKeepRunning);
+  runtime_.exit(runtime_.only(), 0);
+  runtime_.only().gone = true;
+  const std::string record = runtime_.pods.begin()->first + "/" + std::string(shim::kShimLastRuns);
+  ASSERT_TRUE(files_->write(record, shim::encode(runtime_.only().runs)));
+  begin_node();
+  EXPECT_EQ(at("status.phase"), "Succeeded");
+}
+
+TEST_F(NodeTest, LeftoverPodsAreFoundByNameAndGetTheirGracePeriod) {
+  create(R"("command":["serve"])", R"("terminationGracePeriodSeconds":7,)");
+  end_node(PodsAfter::kKeepRunning);
+  runtime_.only().ignores_term = true;
+  const LeftoverServices services{loop_.executor(), loop_, *files_, *folders_, runtime_};
+  const auto pods = loop_.await(find_leftover_pods(services, folder_)).value();
+  ASSERT_EQ(pods.size(), 1U);
+  EXPECT_EQ(pods.front().name, "default/web");
+  const SteadyTime before = loop_.now();
+  EXPECT_TRUE(loop_.await(stop_leftover_pods(services, pods)));
+  EXPECT_EQ(loop_.now() - before, std::chrono::seconds(7));
+  EXPECT_EQ(runtime_.only().signals, std::vector<int>{SIGTERM});
+  EXPECT_TRUE(loop_.await(find_leftover_pods(services, folder_)).value().empty());
+  begin_node();
 }
 
 TEST_F(NodeTest, PodsThatWereDeletedMeanwhileEnd) {

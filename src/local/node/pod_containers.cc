@@ -8,6 +8,7 @@
 #include "base/document/json_fields.h"
 #include "base/text/utf8.h"
 #include "kube/quantity.h"
+#include "local/node/leftover_pods.h"
 #include "local/node/log_reader.h"
 #include "local/node/pod_worker.h"
 
@@ -89,6 +90,7 @@ Async<> PodWorker::ensure_supervisor() {
   if (supervisor_) co_return Result<>{};
   for (const auto* name : {"", "/logs", "/stage", "/work", "/ends"})
     CO_CHECK(services_.folders.make(folder_ + name, 0700));
+  CO_CHECK(write_pod_record(services_.folders, folder_, pod_->metadata.key(), spec_.grace));
   CO_TRY(supervisor_, co_await services_.runtime.create(folder_));
   runs_.clear();
   tasks_.spawn("follow its containers", follow_runs(supervisor_));

@@ -11,6 +11,7 @@
 #include "base/text/timestamp.h"
 #include "kube/event.h"
 #include "kube/runtime/event_recorder.h"
+#include "local/shim/pod_shim.h"
 
 namespace dynamod::node {
 
@@ -34,6 +35,20 @@ VolumeSettings volume_settings(const PodWorker::Shared& shared, const PodObject&
           .authorities_pem = options.api_authorities_pem,
           .node_hosts = shared.services.files.read("/etc/hosts").value_or("127.0.0.1\tlocalhost\n"),
           .service_hosts = shared.service_hosts};
+}
+
+// The runs that a supervisor recorded when it exited, without those whose end `status` reports.
+std::vector<shim::RunStatus> unreported_runs(const Files& files, const std::string& folder,
+                                             const json::value& status) {
+  const auto fields = files.read(fmt::format("{}/{}", folder, shim::kShimLastRuns));
+  if (!fields) return {};
+  auto runs = shim::decode_runs(*fields).value_or(std::vector<shim::RunStatus>());
+  std::erase_if(runs, [&status](const shim::RunStatus& run) {
+    const ContainerState known = state_from_status(status, run.name);
+    if (run.running || !known.run) return run.running;
+    return known.run->id == run.id ? !known.running() : run.attempt <= known.run->attempt;
+  });
+  return runs;
 }
 
 // Wakes a coroutine that waits for changes when a time has come.
@@ -264,6 +279,7 @@ Async<> PodWorker::adopt() {
       tasks_.spawn("follow its containers", follow_runs(supervisor_));
     }
   }
+  if (!supervisor_) runs = unreported_runs(services_.files, folder_, pod_->status);
   for (std::size_t i = 0; i < states_.size(); ++i) adopt_container(i, runs);
   runs_ = std::move(runs);
   if (spec_.active_deadline) {

@@ -83,6 +83,7 @@ int start_supervisor(const char* folder) {
   if (!lock.valid() || ::flock(lock.get(), LOCK_EX | LOCK_NB) != 0) {
     return complain(std::string(folder) + ": another supervisor has this pod");
   }
+  ::unlink(std::string(kShimLastRuns).c_str());
   auto listener = listen_here();
   if (!listener) return complain(listener.error().message);
   std::array<int, 2> ready{};

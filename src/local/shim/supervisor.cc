@@ -12,6 +12,7 @@
 #include <utility>
 #include <vector>
 
+#include <fcntl.h>
 #include <poll.h>
 #include <sys/signalfd.h>
 #include <sys/socket.h>
@@ -32,6 +33,9 @@ namespace {
 
 constexpr std::int64_t kSecond = 1'000'000'000;
 constexpr std::int64_t kHangUpGrace = 5 * kSecond;  // of an exec whose caller has gone
+// How often a supervisor without a client checks whether it is still needed.
+constexpr int kUnattendedCheckMs = 5'000;
+constexpr std::int64_t kFirstClientLimit = 60 * kSecond;
 
 std::int64_t now_ns() {
   timespec now{};
@@ -71,13 +75,15 @@ class Supervisor {
   Supervisor(base::UniqueFd listener, base::UniqueFd signals)
       : listener_(std::move(listener)), signals_(std::move(signals)) {}
 
-  // Until kEnd.
+  // Until kEnd, or until it is no longer needed.
   void serve() {
     while (!ended_) {
       collect_interests();
       std::vector<pollfd> fds;
       for (const Interest& interest : interests_) fds.push_back({interest.fd, interest.events, 0});
-      if (::poll(fds.data(), fds.size(), next_deadline_ms()) < 0 && errno != EINTR) ::_exit(1);
+      const int ready = ::poll(fds.data(), fds.size(), next_deadline_ms());
+      if (ready < 0 && errno != EINTR) ::_exit(1);
+      if (sessions_.empty() && !is_needed(ready)) end();
       for (std::size_t i = 0; i < fds.size() && !ended_; ++i) {
         if (fds[i].revents != 0) interests_[i].ready();
       }
@@ -224,7 +230,8 @@ class Supervisor {
         return {};
       }
       case FrameKind::kEnd:
-        end(session);
+        end();
+        session.send(FrameKind::kDone);
         return {};
       default:
         return take_input(session, frame);
@@ -297,7 +304,7 @@ class Supervisor {
   }
 
   [[nodiscard]] int next_deadline_ms() const {
-    if (abandoned_.empty()) return -1;
+    if (abandoned_.empty()) return sessions_.empty() ? kUnattendedCheckMs : -1;
     const std::int64_t left = abandoned_.front().deadline - steady_ns();
     return static_cast<int>(std::max<std::int64_t>(left, 0) / 1'000'000 + 1);
   }
@@ -399,12 +406,29 @@ class Supervisor {
     read_all(process.errors, LogStream::kStderr);
   }
 
-  void end(Session& session) {
+  // While there is no client. `ready` is the result of the last poll.
+  [[nodiscard]] bool is_needed(int ready) const {
+    // Without its socket, nothing could ever stop the pod.
+    if (::access(std::string(kShimSocket).c_str(), F_OK) != 0 && errno == ENOENT) return false;
+    if (ready != 0) return true;
+    if (containers_.empty()) return steady_ns() - started_ns_ < kFirstClientLimit;
+    return std::ranges::any_of(containers_, [](const Container& one) { return one.run.running; });
+  }
+
+  // Best effort: without the file, the next node reports the exit codes as unknown.
+  void save_runs() const {
+    const base::UniqueFd file(
+        ::open(std::string(kShimLastRuns).c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600));
+    const std::string fields = encode(runs());
+    [[maybe_unused]] const auto written = ::write(file.get(), fields.data(), fields.size());
+  }
+
+  void end() {
     end_descendants([](void* self, pid_t pid,
                        int status) { static_cast<Supervisor*>(self)->on_end(pid, status); },
                     this);
+    save_runs();
     ::unlink(std::string(kShimSocket).c_str());
-    session.send(FrameKind::kDone);
     ended_ = true;
   }
 
@@ -435,6 +459,7 @@ class Supervisor {
   std::list<std::unique_ptr<Session>> sessions_;
   std::vector<Abandoned> abandoned_;  // in the order of their deadlines
   std::vector<Interest> interests_;
+  std::int64_t started_ns_ = steady_ns();
   bool ended_ = false;
 };
 

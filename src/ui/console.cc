@@ -2,9 +2,11 @@
 #include "ui/console.h"
 
 #include <array>
+#include <cerrno>
 #include <cstdio>
 #include <memory>
 #include <string>
+#include <system_error>
 #include <utility>
 
 #include <fmt/format.h>
@@ -42,6 +44,19 @@ Result<> write_output(std::string_view text) {
 
 void print_line(std::string_view line) {
   (void)write_output(std::string(line) + "\n");
+}
+
+// Not through /dev/stdin, which cannot be opened if it is a socket or another user's pipe.
+Result<std::string> read_standard_input(std::size_t size_bytes_max) {
+  std::string text;
+  std::array<char, BUFSIZ> chunk{};
+  while (const std::size_t count = std::fread(chunk.data(), 1, chunk.size(), stdin)) {
+    text.append(chunk.data(), count);
+    if (text.size() > size_bytes_max)
+      return fail(Error::Kind::kTooLarge, fmt::format("larger than {} bytes", size_bytes_max));
+  }
+  if (std::ferror(stdin) == 0) return text;
+  return fail(Error::Kind::kUnavailable, std::generic_category().message(errno));
 }
 
 std::string size_text(std::uint64_t bytes) {

@@ -14,6 +14,9 @@ namespace dynamod::cli {
 // For progress and notes, whose loss is no reason to fail.
 void print_line(std::string_view line);
 
+// All of standard input. Errors: kTooLarge over `size_bytes_max`, kUnavailable.
+[[nodiscard]] Result<std::string> read_standard_input(std::size_t size_bytes_max);
+
 // "12.3 MB"
 [[nodiscard]] std::string size_text(std::uint64_t bytes);
 

@@ -68,7 +68,29 @@ ObjectState of_pod(const json::object& object) {
   return {Progress::kWaiting, kube::unready_text(pod)};
 }
 
+ObjectState with_restarts(ObjectState state, const json::object& pod) {
+  for (const std::string_view list : {"initContainerStatuses", "containerStatuses"}) {
+    for (const json::value& entry : array_in(status_of(pod), list)) {
+      if (!entry.is_object()) continue;
+      const json::object& container = entry.get_object();
+      state.restarts += integer_in(container, "restartCount");
+      if (text_at(container, "state.waiting.reason") == "CrashLoopBackOff")
+        state.crashing_container = text_in(container, "name");
+    }
+  }
+  return state;
+}
+
+ObjectState of_pod_set(const json::object& object, std::int64_t wanted,
+                       std::string_view ready_field) {
+  if (!is_seen(object)) return {Progress::kWaiting, std::string(kNotSeen)};
+  const std::int64_t ready = integer_in(status_of(object), ready_field);
+  return {ready >= wanted ? Progress::kReady : Progress::kWaiting,
+          fmt::format("{} of {} pods ready", ready, wanted)};
+}
+
 ObjectState of_job(const json::object& object) {
+  if (true_in(object_in(object, "spec"), "suspend")) return {Progress::kReady, "suspended"};
   if (is_true(find_condition(object, "Complete"))) return {Progress::kReady, "complete"};
   const json::object* failed = find_condition(object, "Failed");
   if (is_true(failed)) return {Progress::kFailed, message_of(failed)};
@@ -107,7 +129,13 @@ ObjectState of_any(const json::object& object) {
 ObjectState state_of(const json::object& object) {
   const std::string_view kind = text_in(object, "kind");
   if (kind == "Deployment") return of_deployment(object);
-  if (kind == "Pod") return of_pod(object);
+  if (kind == "StatefulSet")
+    return of_pod_set(object, integer_in(object_in(object, "spec"), "replicas", 1),
+                      "readyReplicas");
+  if (kind == "DaemonSet")
+    return of_pod_set(object, integer_in(status_of(object), "desiredNumberScheduled"),
+                      "numberReady");
+  if (kind == "Pod") return with_restarts(of_pod(object), object);
   if (kind == "Job") return of_job(object);
   if (kind == "DynamoModel") return of_model(object);
   if (kind == "DynamoGraphDeployment" || kind == "DynamoComponentDeployment")

@@ -14,13 +14,16 @@ enum class Progress : std::uint8_t { kReady, kWaiting, kFailed };
 struct ObjectState {
   Progress progress = Progress::kReady;
   std::string text = {};  // "2 of 2 pods available"; "" where being there is all there is to say
+  // Of a pod: how often its containers were restarted, and one that waits after another crash.
+  std::int64_t restarts = 0;
+  std::string crashing_container = {};
 
   friend bool operator==(const ObjectState&, const ObjectState&) = default;
 };
 
-// `object` is a whole document as the API server gives it. Deployments, ReplicaSets, Pods, Jobs,
-// DynamoModels and Dynamo's graphs are read by what they mean; any other kind by its condition
-// Ready, if it has one.
+// `object` is a whole document as the API server gives it. Deployments, StatefulSets, DaemonSets,
+// Pods, Jobs, DynamoModels and Dynamo's graphs are read by what they mean; any other kind by its
+// condition Ready, if it has one.
 [[nodiscard]] ObjectState state_of(const json::object& object);
 
 }  // namespace dynamod::cli

@@ -50,6 +50,21 @@ TEST(ObjectState, APodSaysWhatItWaitsFor) {
   EXPECT_NE(waiting.text.find("CrashLoopBackOff"), std::string::npos) << waiting.text;
 }
 
+TEST(ObjectState, APodNamesTheContainerThatCrashes) {
+  const auto pod =
+      state(R"({"kind":"Pod","status":{"containerStatuses":[{"name":"a","restartCount":1}],
+      "initContainerStatuses":[{"name":"b","restartCount":2,"state":{"waiting":{"reason":"CrashLoopBackOff"}}}]}})");
+  EXPECT_EQ(pod.restarts, 3);
+  EXPECT_EQ(pod.crashing_container, "b");
+}
+
+TEST(ObjectState, StatefulSetsAndDaemonSetsWaitForTheirPods) {
+  EXPECT_EQ(state(R"({"kind":"StatefulSet","spec":{"replicas":2},"status":{"readyReplicas":1}})"),
+            (ObjectState{Progress::kWaiting, "1 of 2 pods ready"}));
+  EXPECT_EQ(state(R"({"kind":"DaemonSet","status":{"desiredNumberScheduled":1,"numberReady":1}})"),
+            (ObjectState{Progress::kReady, "1 of 1 pods ready"}));
+}
+
 TEST(ObjectState, AModelIsReadyWhenItsEndpointsAre) {
   EXPECT_EQ(
       state(R"({"kind":"DynamoModel","metadata":{"generation":1},"status":{"observedGeneration":1,

@@ -14,6 +14,9 @@ namespace dynamod::cli {
 
 namespace {
 
+constexpr kube::ResourceType kStatefulSetType{"apps", "v1", "statefulsets", "StatefulSet"};
+constexpr kube::ResourceType kDaemonSetType{"apps", "v1", "daemonsets", "DaemonSet"};
+
 struct StatedObject {
   kube::ObjectMeta metadata;
   ObjectState state;
@@ -51,7 +54,7 @@ class ObjectWatch::Kind {
           const auto* object = static_cast<const StatedObject*>((now ? now : before).get());
           const Key key{name, {object->metadata.ns, object->metadata.name}};
           if (now)
-            watch.put(key, object->state);
+            watch.put(key, object->state, object->metadata);
           else
             watch.drop(key);
         });
@@ -68,6 +71,8 @@ ObjectWatch::ObjectWatch(const runtime::InformerServices& services, std::functio
   };
   add(kinds::DynamoGraphDeployment::kType, decode<kinds::DynamoGraphDeployment::kType>);
   add(kube::kDeployments, decode<kube::kDeployments>);
+  add(kStatefulSetType, decode<kStatefulSetType>);
+  add(kDaemonSetType, decode<kDaemonSetType>);
   add(kube::kJobs, decode<kube::kJobs>);
   add(kube::Pod::kType, decode<kube::Pod::kType>);
   add(kinds::DynamoModel::kType, decode<kinds::DynamoModel::kType>);
@@ -77,6 +82,11 @@ ObjectWatch::~ObjectWatch() = default;
 
 void ObjectWatch::start() {
   for (const auto& kind : kinds_) kind->informer.start();
+}
+
+Async<> ObjectWatch::wait_synced() {
+  for (const auto& kind : kinds_) co_await kind->informer.wait_answered();
+  co_return Result<>();
 }
 
 Task<> ObjectWatch::stop() {
@@ -89,10 +99,13 @@ void ObjectWatch::note_write(const json::value& written) {
     if (each->name == kind) each->informer.note_write(written);
 }
 
-void ObjectWatch::put(const Key& key, ObjectState state) {
+void ObjectWatch::put(const Key& key, ObjectState state, const kube::ObjectMeta& metadata) {
   const auto [entry, added] = objects_.try_emplace(key);
+  if (added) entry->second.restarts_before = state.restarts;
+  entry->second.has_owner = metadata.controller_owner() != nullptr;
   if (!added && entry->second.state == state) return;
-  entry->second = {std::move(state), clock_.now()};
+  entry->second.state = std::move(state);
+  entry->second.since = clock_.now();
   ++version_;
   on_change_();
 }
@@ -119,7 +132,8 @@ Progress progress_of(const ObjectWatch::Objects& objects,
 bool is_watched(std::string_view kind) {
   return kind == kinds::DynamoGraphDeployment::kType.kind || kind == kube::kDeployments.kind ||
          kind == kube::kJobs.kind || kind == kube::Pod::kType.kind ||
-         kind == kinds::DynamoModel::kType.kind;
+         kind == kinds::DynamoModel::kType.kind || kind == kStatefulSetType.kind ||
+         kind == kDaemonSetType.kind;
 }
 
 }  // namespace dynamod::cli

@@ -1,4 +1,4 @@
-// Live states of all objects that a person on one machine looks at: Deployments, Jobs, Pods,
+// Live states of all objects that a person on one machine looks at: workloads, Pods,
 // DynamoModels and graphs. For the view of `dynamod up`.
 #pragma once
 
@@ -18,6 +18,8 @@ namespace dynamod::cli {
 struct WatchedObject {
   ObjectState state = {};
   SteadyTime since = {};  // when `state` became so
+  std::int64_t restarts_before = 0;  // when the watch first saw it
+  bool has_owner = false;
 };
 
 class ObjectWatch {
@@ -32,6 +34,8 @@ class ObjectWatch {
   ~ObjectWatch();
 
   void start();
+  // Until objects() has every object that existed at start().
+  [[nodiscard]] Async<> wait_synced();
   Task<> stop();
 
   // What a write of this process returned is seen at once, not when the watch brings it: the state
@@ -46,7 +50,7 @@ class ObjectWatch {
  private:
   class Kind;
 
-  void put(const Key& key, ObjectState state);
+  void put(const Key& key, ObjectState state, const kube::ObjectMeta& metadata);
   void drop(const Key& key);
 
   Clock& clock_;

@@ -8,6 +8,7 @@
 #include <sys/ioctl.h>
 #include <unistd.h>
 
+#include "ui/terminal_text.h"
 #include "ui/view_text.h"
 
 namespace dynamod::cli {
@@ -46,7 +47,7 @@ UpView::UpView(Clock& clock, const ObjectWatch& watch, std::string own_namespace
 
 void UpView::say(const std::string& line) {
   erase();
-  print(line + "\n");
+  print(ui::terminal_text(line) + "\n");
   if (terminal_ && !ended_) draw();
 }
 
@@ -78,7 +79,9 @@ void UpView::print_changes() {
   std::string text;
   for (const auto& [key, object] : watch_.objects()) {
     const auto [told, first] = told_.try_emplace(key);
-    if (!first && told->second == object.state) continue;
+    const bool same =
+        told->second.progress == object.state.progress && told->second.text == object.state.text;
+    if (!first && same) continue;
     told->second = object.state;
     text += change_text(object_name(key, own_namespace_), object.state);
   }
@@ -87,7 +90,7 @@ void UpView::print_changes() {
     text += object_name(entry.first, own_namespace_) + ": gone\n";
     return true;
   });
-  if (!text.empty()) print(text);
+  if (!text.empty()) print(ui::terminal_text(text));
 }
 
 void UpView::draw() {

@@ -17,8 +17,9 @@ struct ViewSize {
   std::size_t rows = 24;
 };
 
-// One line an object, cut to `size`: name, state, and since when it waits. Those that are not ready
-// come first; when there are more than fit, the last line counts the others.
+// Name, state, and since when it waits, for each object, within `size`. Those that are not ready
+// come first, and a reason that does not fit beside the name continues below it. When there are
+// more than fit, the last line counts the others.
 [[nodiscard]] std::vector<std::string> view_lines(const ObjectWatch::Objects& objects,
                                                   const std::string& own_namespace, SteadyTime now,
                                                   ViewSize size);

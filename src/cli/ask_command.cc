@@ -35,8 +35,9 @@ class AskProcess {
       line_is_open_ = !text.ends_with('\n');
       return write_output(text);
     };
-    CO_TRY(const std::string reason,
-           co_await ui::ask(*transport_, *doors_.clock, routes, flags_.question, print));
+    auto asked = co_await ui::ask(*transport_, *doors_.clock, routes, flags_.question, print);
+    if (!asked) asked.error().message += advice_for(asked.error());
+    CO_TRY(const std::string reason, std::move(asked));
     end_line();
     if (reason == "length")
       std::fputs("(the answer was cut off; --max-tokens allows a longer one)\n", stderr);
@@ -48,6 +49,17 @@ class AskProcess {
   }
 
  private:
+  [[nodiscard]] std::string advice_for(const Error& error) const {
+    if (error.kind == Error::Kind::kTimeout) return "\n--timeout allows a longer silence";
+    if (error.kind == Error::Kind::kUnavailable || error.kind == Error::Kind::kMayHaveArrived) {
+      return flags_.url.empty() ? "\n`kubectl logs` of that pod may say why"
+                                : "\ncheck --url, and that the server is running";
+    }
+    if (error.kind == Error::Kind::kNotFound && !flags_.url.empty())
+      return "\nthe server's /v1/models lists the names that it knows";
+    return "";
+  }
+
   Result<ui::ModelRoutes> use_url() {
     auto url = parse_url(flags_.url);
     if (!url) return std::unexpected(std::move(url).error().within("--url"));
@@ -72,7 +84,12 @@ class AskProcess {
         http::make_curl_connector(doors_.executor, *offload_, client::curl_options(access));
     transport_ = std::make_unique<client::PortForwardTransport>(doors_.executor, *doors_.clock,
                                                                 *connector_, access, ns);
-    co_return co_await ui::find_routes(session_.client(), ns, flags_.model);
+    auto routes = co_await ui::find_routes(session_.client(), ns, flags_.model);
+    if (!routes && routes.error().kind == Error::Kind::kUnavailable) {
+      routes.error().message += "\nthe kubeconfig names the API server " + access.server.origin() +
+                                "; on one machine, `dynamod status` says whether it runs";
+    }
+    co_return routes;
   }
 
   ProcessDoors& doors_;
@@ -107,7 +124,9 @@ void add_ask_flags(CLI::App& command, AskFlags& flags) {
 Result<> run_ask(const AskFlags& flags, const Env& env) {
   AskFlags complete = flags;
   if (flags.question.prompt == "-") {
-    TRY(complete.question.prompt, make_real_files()->read("/dev/stdin", kPromptBytesMax));
+    auto prompt = read_standard_input(kPromptBytesMax);
+    if (!prompt) return std::unexpected(std::move(prompt).error().within("standard input"));
+    complete.question.prompt = *std::move(prompt);
   }
   ProcessDoors doors(LogLevel::kWarning);
   AskProcess process(doors, env, std::move(complete));

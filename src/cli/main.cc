@@ -79,7 +79,8 @@ void add_commands(Commands& commands, const Env& env) {
   commands.add<UpOptions>("up", "run a Kubernetes API, a node and the operator on this machine",
                           with_env(add_up_flags),
                           [&env](const UpOptions& options) { return run_up(options, env); });
-  commands.add<std::string>("down", "stop `dynamod up`", with_env(add_data_dir_flag), run_down);
+  commands.add<std::string>("down", "stop `dynamod up`", with_env(add_data_dir_flag),
+                            with_env(run_down));
   commands.add<std::string>("status", "show what `dynamod up` is running",
                             with_env(add_data_dir_flag), with_env(run_status));
   commands.add<RuntimeFlags>("runtime", "manage the engines that `dynamod up` runs",

@@ -26,15 +26,6 @@ std::string data_dir_for(const DemoFlags& flags, const local::Scenario& scenario
       fmt::format("{}-demo/{}", default_data_dir(env), scenario.engine));
 }
 
-// The usual port, or a free one if a cluster or a `dynamod up` has that.
-Result<std::uint16_t> choose_port(const Executor& executor) {
-  auto listener = http::make_tcp_listener(executor, "127.0.0.1", UpOptions().port);
-  if (!listener) listener = http::make_tcp_listener(executor, "127.0.0.1", 0);
-  if (!listener) return std::unexpected(std::move(listener).error());
-  TRY(const auto address, split_host_port((*listener)->address()));
-  return address.second;
-}
-
 Async<local::DemoSetup> prepare_engine(DemoPreparation* preparation, const Env* env,
                                        std::string engine, DemoFlags* flags) {
   const local::Scenario& scenario = local::scenario(engine);
@@ -46,8 +37,8 @@ Async<local::DemoSetup> prepare_engine(DemoPreparation* preparation, const Env* 
 }
 
 // Completes `flags` and `setup`.
-Async<> prepare_demo(ProcessDoors* doors, DemoPreparation* preparation, const Env* env,
-                     DemoFlags* flags, local::DemoSetup* setup) {
+Async<> prepare_demo(DemoPreparation* preparation, const Env* env, DemoFlags* flags,
+                     local::DemoSetup* setup) {
   const std::string engine = flags->engine.empty() ? "vllm" : flags->engine;
   auto prepared = co_await prepare_engine(preparation, env, engine, flags);
   if (!prepared && flags->engine.empty() && prepared.error().kind != Error::Kind::kAlreadyExists) {
@@ -56,6 +47,9 @@ Async<> prepare_demo(ProcessDoors* doors, DemoPreparation* preparation, const En
                            prepared.error().message));
     prepared = co_await prepare_engine(preparation, env, "mock", flags);
   }
+  if (!prepared && prepared.error().kind == Error::Kind::kUnavailable && !flags->engine.empty() &&
+      engine != "mock")
+    prepared.error().message += "\n`dynamod demo --engine mock` runs on any machine";
   CO_TRY(*setup, std::move(prepared));
 
   UpOptions& up = flags->up;
@@ -65,9 +59,6 @@ Async<> prepare_demo(ProcessDoors* doors, DemoPreparation* preparation, const En
   up.manifests.insert(up.manifests.begin(), manifests.begin(), manifests.end());
   up.images = preparation->images(*setup);
   if (up.gpus < 0) up.gpus = preparation->gpus(*setup);
-  if (up.port == 0) {
-    CO_TRY(up.port, choose_port(doors->executor));
-  }
   co_return Result<>();
 }
 
@@ -83,10 +74,8 @@ void add_demo_flags(CLI::App& command, DemoFlags& flags, const Env& env) {
       ->check(CLI::IsMember(engines));
   add_up_flags(command, flags.up, env);
   flags.up.data_dir.clear();
-  flags.up.port = 0;
   flags.up.ready_timeout = kDemoReadyLimit;
   command.get_option("--data-dir")->default_str("~/.local/state/dynamod-demo/ENGINE");
-  command.get_option("--port")->default_str("6443 if it is free");
   command.get_option("--ready-timeout")->default_str("20m");
   command.get_option("--exit-when-ready")
       ->description("stop after the answers; the exit status says whether all worked")
@@ -100,7 +89,7 @@ Result<> run_demo(const DemoFlags& flags, const Env& env) {
     // No thread may be left when --detach forks.
     ProcessDoors doors(LogLevel::kWarning);
     DemoPreparation preparation(doors, env);
-    CHECK_OK(run_until_signal(doors, prepare_demo(&doors, &preparation, &env, &complete, &setup)));
+    CHECK_OK(run_until_signal(doors, prepare_demo(&preparation, &env, &complete, &setup)));
   }
   print_line(fmt::format("Starting {}.", setup.scenario->label));
   if (setup.scenario->weights == local::Weights::kReal)

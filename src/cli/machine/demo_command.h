@@ -10,7 +10,7 @@ namespace dynamod::cli {
 
 struct DemoFlags {
   std::string engine;  // "": vllm, or the mock on a machine that cannot run it
-  UpOptions up;        // data_dir "" and port 0 are chosen by the demo
+  UpOptions up;        // data_dir "" is chosen by the demo
 };
 
 // `flags` outlives the command.

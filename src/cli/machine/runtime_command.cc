@@ -36,6 +36,8 @@ Async<> install_runtime(RuntimeTools* tools, RuntimeFlags flags) {
   }
   print_line(fmt::format("runtime {} is installed in {}; `dynamod up` uses it", spec.name,
                          tools->store().directory(spec.name)));
+  if (const Result<> found = check_system_libraries(spec); !found)
+    print_line("warning: " + found.error().message);
   co_return Result<>();
 }
 

@@ -27,15 +27,26 @@ void add_up_flags(CLI::App& command, UpOptions& options, const Env& env) {
   add_data_dir_flag(command, options.data_dir, env);
   command
       .add_option("-f,--filename", options.manifests,
-                  "file or directory of manifests to apply; may be repeated")
+                  "manifests to apply: a file, a directory, a URL, or - for standard input; may be "
+                  "repeated")
       ->type_name("");
-  add_flag(command, "port", options.port, "port of the API (HTTPS, on loopback)")
-      ->check(CLI::Range(1, 65535));
+  command.add_flag("-R,--recursive", options.recursive, "also read the subdirectories of -f");
+  const auto remember = [&options](RememberedFlag flag) {
+    return [&options, flag](const std::string& /*value*/) { options.given.insert(flag); };
+  };
+  add_flag(command, "port", options.port, "port of the API (HTTPS, on loopback); remembered")
+      ->default_str("6443, or the next free one")
+      ->check(CLI::Range(1, 65535))
+      ->each(remember(RememberedFlag::kPort));
   add_flag(command, "image-map", options.image_map,
-           "file that maps container images to environments on this machine");
+           "file that maps container images to environments on this machine; remembered")
+      ->each(remember(RememberedFlag::kImageMap));
   add_flag(command, "gpus", options.gpus,
-           "number of nvidia.com/gpu that the node offers; -1 detects them")
-      ->check(CLI::Range(-1, kGpusMax));
+           "number of nvidia.com/gpu that the node offers; -1 detects them; remembered")
+      ->check(CLI::Range(-1, kGpusMax))
+      ->each(remember(RememberedFlag::kGpus));
+  command.add_flag("--forget-flags", options.forget_flags,
+                   "drop the flags that the data directory remembers from earlier starts");
   command.add_flag("--merge-kubeconfig", options.merge_kubeconfig,
                    "add the context dynamod to your own kubeconfig, and switch to it");
   CLI::Option* const detach = command.add_flag(
@@ -58,6 +69,9 @@ void add_up_flags(CLI::App& command, UpOptions& options, const Env& env) {
       ->default_str("10m")
       ->type_name("");
   add_log_level_flag(command, options.log_level);
+  CLI::Option* const log_level = command.get_option("--log-level");
+  log_level->description(log_level->get_description() + "; remembered")
+      ->each(remember(RememberedFlag::kLogLevel));
 }
 
 }  // namespace dynamod::cli

@@ -59,7 +59,8 @@ Result<int> plan_workers(const Capacity& capacity) {
 Result<> check_disk(const DiskNeed& need) {
   if (need.needed_bytes == 0 || need.free_bytes >= need.needed_bytes + kDiskMarginBytes) return {};
   return fail(Error::Kind::kUnavailable,
-              fmt::format("the downloads need {} on the disk of {}, and {} are free",
+              fmt::format("the downloads need {} on the disk of {}, and {} are free: make room, or "
+                          "choose another disk (DYNAMOD_RUNTIME_DIR, HF_HUB_CACHE)",
                           gigabytes(need.needed_bytes + kDiskMarginBytes), need.directory,
                           gigabytes(need.free_bytes)));
 }

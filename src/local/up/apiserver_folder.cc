@@ -7,7 +7,9 @@
 #include <system_error>
 
 #include <sys/stat.h>
+#include <unistd.h>
 
+#include "base/text/ascii.h"
 #include "local/apiserver/identity/token_table.h"
 
 namespace dynamod::cli {
@@ -18,19 +20,25 @@ constexpr unsigned kSecretMode = 0600;
 constexpr Duration kAuthorityLifetime = std::chrono::hours(24 * 3650);
 constexpr std::string_view kAuthorityName = "dynamod";
 
+std::unexpected<Error> unusable_data_folder(const std::string& path, const std::string& cause) {
+  return fail(Error::Kind::kInvalid,
+              "--data-dir " + path + cause + ": name a directory that you can write to");
+}
+
 }  // namespace
 
 Result<> make_data_folder(const std::string& path) {
   std::error_code code;
   const auto parent = std::filesystem::path(path).parent_path();
   if (!parent.empty()) std::filesystem::create_directories(parent, code);
-  if (code) return fail(Error::Kind::kInvalid, "--data-dir " + path + ": " + code.message());
+  if (code) return unusable_data_folder(path, ": " + code.message());
   if (::mkdir(path.c_str(), 0700) == 0) return {};
   if (errno != EEXIST)
-    return fail(Error::Kind::kInvalid,
-                "--data-dir " + path + ": " + std::generic_category().message(errno));
+    return unusable_data_folder(path, ": " + std::generic_category().message(errno));
   if (!std::filesystem::is_directory(path, code))
-    return fail(Error::Kind::kInvalid, "--data-dir " + path + " is not a directory");
+    return unusable_data_folder(path, " is not a directory");
+  if (::access(path.c_str(), R_OK | W_OK | X_OK) != 0)
+    return unusable_data_folder(path, ": " + std::generic_category().message(errno));
   return {};
 }
 
@@ -42,7 +50,12 @@ Result<http::Certificate> ApiServerFolder::read_pair(std::string_view name) cons
   const std::string base = file(name);
   TRY(std::string certificate, files_.read(base + ".crt"));
   TRY(std::string key, files_.read(base + ".key"));
-  return http::parse_certificate(std::move(certificate), std::move(key));
+  auto pair = http::parse_certificate(std::move(certificate), std::move(key));
+  if (pair) return pair;
+  return fail(Error::Kind::kInvalid,
+              base + ".crt or " + base + ".key is damaged (" + pair.error().message +
+                  "). Restore both, or delete both to get new ones; objects are kept, and copies "
+                  "of the kubeconfig must be made again");
 }
 
 // The key first: a certificate without its key would be taken for whole at the next start.
@@ -81,6 +94,9 @@ Result<http::Certificate> ApiServerFolder::server_certificate(const http::Certif
 Result<std::string> ApiServerFolder::admin_token() const {
   const std::string path = file("admin.token");
   auto known = files_.read(path);
+  if (known) *known = std::string(trimmed(*known));
+  if (known && (known->empty() || !std::ranges::all_of(*known, [](char c) { return c > ' '; })))
+    return fail(Error::Kind::kInvalid, path + " is damaged. Delete it to get a new token");
   if (known || known.error().kind != Error::Kind::kNotFound) return known;
   std::string token = apiserver::make_token();
   CHECK_OK(files_.write(path, token, kSecretMode));

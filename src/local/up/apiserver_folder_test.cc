@@ -52,6 +52,16 @@ TEST_F(Folder, KeepsItsAuthorityAndToken) {
   for (const char* secret : {"ca.key", "admin.token"}) EXPECT_EQ(mode(secret), kOwnerOnly);
 }
 
+TEST_F(Folder, NamesADamagedFileAndWhatToDo) {
+  ASSERT_TRUE(folder_.authority(kNow));
+  for (const char* name : {"ca.key", "admin.token"})
+    ASSERT_TRUE(files_->write(folder_.file(name), "\n"));
+  EXPECT_THAT(folder_.authority(kNow).error().message,
+              ::testing::ContainsRegex("ca.key is damaged.*delete both"));
+  EXPECT_THAT(folder_.admin_token().error().message,
+              ::testing::HasSubstr("admin.token is damaged. Delete it"));
+}
+
 TEST_F(Folder, MakesTheServersCertificateAgainWhenItIsOfNoUse) {
   const auto authority = folder_.authority(kNow);
   ASSERT_TRUE(authority);

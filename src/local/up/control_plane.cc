@@ -20,6 +20,7 @@ constexpr Duration kServerGrace = std::chrono::seconds(2);
 constexpr Duration kRenewalPeriod = std::chrono::hours(1);
 // Watches of one informer each; a connection that waits for events costs little.
 constexpr std::size_t kConnectionsMax = 8192;
+constexpr std::uint16_t kOtherPortsMax = 200;  // one for each pod network
 constexpr std::string_view kLoopback = "127.0.0.1";
 
 // Where clients on this machine find a server that listens at `bind_address`.
@@ -54,27 +55,27 @@ ControlPlane::ControlPlane(ProcessDoors& doors, Offload& offload, const ApiServe
       extensions_(std::move(extensions)),
       folder_(*doors.files, flags.data_dir),
       host_(client_host(flags.bind_address)),
+      port_(flags.port),
       tasks_(doors.executor) {}
 
 Async<> ControlPlane::start() {
   CO_CHECK(make_data_folder(flags_.data_dir));
   CO_CHECK(co_await open());
   CO_TRY(auto tokens, read_tokens());
-  CO_TRY(auto accounts, ServiceAccountTokens::open(*doors_.files, folder_.file("sa.key"),
-                                                   std::string(apiserver::kDefaultAudience)));
-  accounts_ = std::make_unique<ServiceAccountTokens>(std::move(accounts));
-  CO_CHECK(prepare_tls());
-  auto listener = http::make_tcp_listener(doors_.executor, flags_.bind_address, flags_.port, tls_);
-  if (!listener) {
-    Error error = std::move(listener).error().within("--port " + std::to_string(flags_.port));
-    error.message += ": end what listens there, or take another --port";
-    co_return std::unexpected(std::move(error));
+  auto accounts = ServiceAccountTokens::open(*doors_.files, folder_.file("sa.key"),
+                                             std::string(apiserver::kDefaultAudience));
+  if (!accounts) {
+    accounts.error().message += ". Restore the file, or delete it to get a new key";
+    co_return std::unexpected(std::move(accounts).error());
   }
+  accounts_ = std::make_unique<ServiceAccountTokens>(*std::move(accounts));
+  CO_CHECK(prepare_tls());
+  CO_CHECK(listen());
   api_ = std::make_unique<ApiServer>(
       ApiServer::Doors{doors_.executor, *store_, *doors_.clock, doors_.rng, offload_, doors_.log,
                        doors_.metrics, *accounts_},
-      apiserver::ApiServerOptions{.address = join_host_port(host_, flags_.port),
-                                  .port = flags_.port,
+      apiserver::ApiServerOptions{.address = join_host_port(host_, port_),
+                                  .port = port_,
                                   .tokens = std::move(tokens),
                                   .service_range = flags_.service_cluster_ip_range,
                                   .client_authorities_pem = client_authorities_,
@@ -85,10 +86,30 @@ Async<> ControlPlane::start() {
                                   .pod_streams = extensions_.streams,
                                   .connect_webhook = webhook_connector(doors_)});
   CO_CHECK(co_await api_->start());
-  listener_ = *std::move(listener);
   CO_CHECK(client::write_kube_config(*doors_.files, kubeconfig(), kube_config()));
   tasks_.spawn("renew the certificate", renew_certificate());
   co_return Result<>();
+}
+
+Result<> ControlPlane::listen() {
+  const auto open_port = [this] {
+    return http::make_tcp_listener(doors_.executor, flags_.bind_address, port_, tls_);
+  };
+  auto listener = open_port();
+  const std::uint16_t others = flags_.busy_port == BusyPort::kTakeAnother ? kOtherPortsMax : 0;
+  for (std::uint16_t i = 0; !listener && i < others; ++i) {
+    port_ = static_cast<std::uint16_t>(kUsualApiPort + i);
+    listener = open_port();
+  }
+  if (!listener) {
+    Error error = std::move(listener).error().within("--port " + std::to_string(port_));
+    error.message += error.message.contains("Permission denied")
+                         ? ": take a --port above 1023"
+                         : ": end what listens there, or take another --port";
+    return std::unexpected(std::move(error));
+  }
+  listener_ = *std::move(listener);
+  return {};
 }
 
 void ControlPlane::serve(http::Handler& handler) {
@@ -96,7 +117,7 @@ void ControlPlane::serve(http::Handler& handler) {
   server_ = std::make_unique<http::Server>(doors_.executor, *doors_.clock, handler, limits);
   server_->listen(std::move(listener_));
   doors_.log.info("Serving",
-                  {{"address", join_host_port(host_, flags_.port)}, {"kubeconfig", kubeconfig()}});
+                  {{"address", join_host_port(host_, port_)}, {"kubeconfig", kubeconfig()}});
 }
 
 Task<> ControlPlane::stop() {
@@ -107,7 +128,7 @@ Task<> ControlPlane::stop() {
 }
 
 std::string ControlPlane::url() const {
-  return "https://" + join_host_port(host_, flags_.port);
+  return "https://" + join_host_port(host_, port_);
 }
 
 // The database first: whoever holds it owns the folder.
@@ -200,7 +221,7 @@ client::KubeConfigText ControlPlane::kube_config() const {
 
 client::ClusterAccess ControlPlane::access() const {
   client::ClusterAccess access;
-  access.server = {.scheme = "https", .host = host_, .port = flags_.port, .target = "/"};
+  access.server = {.scheme = "https", .host = host_, .port = port_, .target = "/"};
   access.certificate_authority_pem = trusted_authority();
   access.default_namespace = flags_.default_namespace;
   access.credentials = client::fixed_token(admin_token_);

@@ -51,6 +51,9 @@ class ControlPlane {
 
   [[nodiscard]] std::string url() const;
 
+  // After start(): the flags' port, or the one that was taken instead.
+  [[nodiscard]] std::uint16_t port() const { return port_; }
+
   [[nodiscard]] std::string kubeconfig() const { return folder_.file("kubeconfig"); }
 
   // As the administrator, for clients in this process and on this machine.
@@ -60,6 +63,7 @@ class ControlPlane {
 
  private:
   Async<> open();
+  [[nodiscard]] Result<> listen();
   [[nodiscard]] Result<apiserver::TokenTable> read_tokens();
   [[nodiscard]] std::vector<std::string> server_names() const;
   [[nodiscard]] Result<> prepare_tls();
@@ -73,6 +77,7 @@ class ControlPlane {
   ControlPlaneExtensions extensions_;
   ApiServerFolder folder_;
   std::string host_;
+  std::uint16_t port_;
   std::string admin_token_;
   std::string client_authorities_;
   http::Certificate authority_;

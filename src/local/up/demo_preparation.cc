@@ -38,6 +38,7 @@ Async<local::DemoSetup> DemoPreparation::prepare(const local::Scenario& scenario
                          .program_directory = own_image().path.front()};
   const bool is_real = scenario.weights == local::Weights::kReal;
   setup.hub_cache = is_real ? absolute_hub_cache(env_) : setup.directory + "/hub";
+  if (!scenario.runtime.empty()) CO_CHECK(check_system_libraries(runtime_of(scenario)));
   if (is_real) {
     CO_TRY(setup.workers, count_workers(scenario));
   }

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -10,9 +11,18 @@
 
 namespace dynamod::cli {
 
+inline constexpr std::uint16_t kUsualApiPort = 6443;
+
+// What to do if the API server's port is in use.
+enum class BusyPort : std::uint8_t { kFail, kTakeAnother };
+
+// The flags of `dynamod up` that describe the machine, which its data directory keeps.
+enum class RememberedFlag : std::uint8_t { kPort, kImageMap, kGpus, kLogLevel };
+
 struct ApiServerFlags {
   std::string data_dir;
-  std::uint16_t port = 6443;
+  std::uint16_t port = kUsualApiPort;
+  BusyPort busy_port = BusyPort::kFail;
   std::string bind_address = "127.0.0.1";
   std::string token_auth_file;
   std::string client_ca_file;
@@ -26,8 +36,10 @@ struct ApiServerFlags {
 
 struct UpOptions {
   std::string data_dir;  // default_data_dir()
-  std::uint16_t port = 6443;
-  std::vector<std::string> manifests;      // files and folders
+  std::uint16_t port = kUsualApiPort;
+  BusyPort busy_port = BusyPort::kFail;
+  std::vector<std::string> manifests;  // the values of -f
+  bool recursive = false;
   std::string image_map;                   // file; "" for none
   std::vector<node::ImageMapping> images;  // after those of the file; no flag sets them
   int gpus = -1;                           // -1: those found
@@ -36,6 +48,8 @@ struct UpOptions {
   bool exit_when_ready = false;
   Duration ready_timeout = std::chrono::minutes(10);  // of exit_when_ready and detach
   LogLevel log_level = LogLevel::kInfo;
+  std::set<RememberedFlag> given;  // on the command line or in the environment
+  bool forget_flags = false;
 };
 
 }  // namespace dynamod::cli

@@ -11,7 +11,8 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
-#include "base/text/hash.h"
+#include "base/text/ascii.h"
+#include "local/node/leftover_pods.h"
 #include "local/shim/pod_shim.h"
 
 namespace dynamod::cli {
@@ -40,15 +41,13 @@ std::string node_name() {
 // Its pods are bound to this name: a machine that is called otherwise today is the same node.
 Result<std::string> lasting_name(Files& files, const std::string& folder) {
   const std::string path = folder + "/name";
-  if (files.exists(path)) return files.read(path);
+  if (files.exists(path)) {
+    TRY(const std::string stored, files.read(path));
+    if (!trimmed(stored).empty()) return std::string(trimmed(stored));
+  }
   std::string name = node_name();
   CHECK_OK(files.write(path, name));
   return name;
-}
-
-// Two nodes on one machine have different folders, and so, mostly, different networks.
-std::string pod_network_of(const std::string& folder) {
-  return "127." + std::to_string(16 + static_cast<std::uint8_t>(sha256(folder)[0]) % 200);
 }
 
 // Folders of an image map may be written from where the map is. One that is misspelt would only
@@ -126,6 +125,7 @@ NodeHost::NodeHost(ProcessDoors& doors, Offload& offload, client::KubeClient& cl
 NodeHost::~NodeHost() = default;
 
 Async<> NodeHost::start(NodeFlags flags, ApiPlace api) {
+  folder_ = flags.folder;
   CO_TRY(node::NodeOptions options, co_await look_at_machine(std::move(flags), std::move(api)));
   if (!options.mounts.available) {
     doors_.log.warning(
@@ -147,11 +147,24 @@ Async<> NodeHost::start(NodeFlags flags, ApiPlace api) {
 
 Task<> NodeHost::stop(node::PodsAfter pods) {
   if (node_) co_await node_->stop(pods);
+  if (node_ && pods == node::PodsAfter::kEnd) {
+    const Result<> stopped = co_await stop_leftovers();
+    if (!stopped)
+      doors_.log.warning("Some pods did not stop", {{"error", stopped.error().message}});
+  }
   if (events_) {
     co_await events_->drain(kEventsLimit);
     co_await events_->stop();
   }
   co_await runtime_.stop();
+}
+
+// A supervisor that was starting, or not yet adopted, when the node stopped.
+Async<> NodeHost::stop_leftovers() {
+  const node::LeftoverServices services{doors_.executor, *doors_.clock, *doors_.files, *folders_,
+                                        runtime_};
+  CO_TRY(auto pods, co_await node::find_leftover_pods(services, folder_));
+  co_return co_await node::stop_leftover_pods(services, std::move(pods));
 }
 
 Async<node::NodeOptions> NodeHost::look_at_machine(NodeFlags flags, ApiPlace api) {
@@ -184,8 +197,11 @@ Async<node::NodeOptions> NodeHost::look_at_machine(NodeFlags flags, ApiPlace api
   options.api_host = std::move(api.host);
   options.api_port = api.port;
   options.api_authorities_pem = std::move(api.authorities_pem);
-  options.pod_network =
-      flags.pod_network.empty() ? pod_network_of(flags.folder) : flags.pod_network;
+  options.pod_network = flags.pod_network;
+  if (options.pod_network.empty()) {
+    CO_TRY(network_, claim_pod_network(*doors_.files, flags.folder));
+    options.pod_network = network_.prefix;
+  }
   CO_TRY(options.mounts,
          co_await check_mounts(*processes_, *folders_, env_, flags.folder + "/check"));
   co_return options;

@@ -14,6 +14,7 @@
 #include "kube/runtime/event_recorder.h"
 #include "local/node/node.h"
 #include "local/node/shim_runtime.h"
+#include "local/up/settings/pod_network.h"
 
 namespace dynamod::cli {
 
@@ -56,6 +57,7 @@ class NodeHost {
   [[nodiscard]] kube::PodStreams& streams() { return node_->streams(); }
 
  private:
+  Async<> stop_leftovers();
   Async<node::NodeOptions> look_at_machine(NodeFlags flags, ApiPlace api);
 
   ProcessDoors& doors_;
@@ -68,6 +70,8 @@ class NodeHost {
   std::unique_ptr<http::CurlTransport> probes_;
   std::unique_ptr<http::Dialer> dialer_;
   node::ShimRuntime runtime_;
+  std::string folder_;
+  PodNetwork network_;
   std::unique_ptr<runtime::EventRecorder> events_;
   std::unique_ptr<node::Node> node_;
 };

@@ -15,11 +15,15 @@ namespace {
 
 constexpr unsigned kOffloadThreads = 4;  // one for the journal, the others for documents and files
 constexpr Duration kSettleLimit = std::chrono::seconds(30);  // usually some milliseconds
+constexpr Duration kServedPeriod = std::chrono::milliseconds(1);
+constexpr std::int64_t kCrashLogLines = 400;  // vLLM prints several tracebacks after the cause
+constexpr std::int64_t kCrashLogBytesMax = 1 << 20;
 
 ApiServerFlags plane_flags(const UpOptions& options) {
   ApiServerFlags flags;
   flags.data_dir = options.data_dir;
   flags.port = options.port;
+  flags.busy_port = options.busy_port;
   flags.default_namespace = kDefaultNamespace;
   return flags;
 }
@@ -97,13 +101,37 @@ Task<> OneMachine::settle(Async<> part) {
 // What `kubectl apply -f <(dynamod manifests)` brings to a cluster, as far as one machine needs it.
 Async<> OneMachine::install() {
   const client::ApplyOptions options;
-  for (json::value& definition : served_definitions())
+  std::vector<std::pair<std::string, std::string>> resources;  // group and plural
+  for (json::value& definition : served_definitions()) {
+    resources.emplace_back(string_at(definition, "spec.group"),
+                           string_at(definition, "spec.names.plural"));
     CO_CHECK(co_await client_->apply(kube::kDefinitions, std::move(definition), options));
+  }
+  // A controller that started earlier would log a 404 and back off.
+  for (const auto& [group, plural] : resources) co_await settle(wait_until_served(group, plural));
   json::value ns = {{"apiVersion", "v1"},
                     {"kind", "Namespace"},
                     {"metadata", {{"name", std::string(kDefaultNamespace)}}}};
   CO_CHECK(co_await client_->apply(kube::kNamespaces, std::move(ns), options));
   co_return Result<>();
+}
+
+Async<> OneMachine::wait_until_served(std::string group, std::string plural) {
+  while (!registry().find_any(group, plural)) co_await doors_.clock->sleep_for(kServedPeriod);
+  co_return Result<>();
+}
+
+Async<std::string> OneMachine::container_log(kube::ObjectKey pod, std::string container) {
+  const kube::LogQuery query{.container = std::move(container),
+                             .tail_lines = kCrashLogLines,
+                             .limit_bytes = kCrashLogBytesMax};
+  CO_TRY(const auto reader, co_await streams_.logs(std::move(pod), query));
+  std::string log;
+  for (;;) {
+    CO_TRY(const auto piece, co_await reader->next());
+    if (!piece) co_return log;
+    log += *piece;
+  }
 }
 
 void OneMachine::make_operator() {

@@ -46,8 +46,12 @@ class OneMachine {
 
   [[nodiscard]] const apiserver::Registry& registry() const { return plane_.registry(); }
 
+  // The last lines of the container's latest run.
+  [[nodiscard]] Async<std::string> container_log(kube::ObjectKey pod, std::string container);
+
  private:
   Async<> install();
+  Async<> wait_until_served(std::string group, std::string plural);
   Async<> start_node(const client::ClusterAccess* access);
   void make_operator();
   Task<> settle(Async<> part);

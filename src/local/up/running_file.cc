@@ -60,14 +60,18 @@ Result<> end_process(const RunningProcess& process, Duration limit) {
     if (errno == ESRCH) return {};
     return std::unexpected(system_error(fmt::format("process {}", process.pid)));
   }
-  if (::kill(process.pid, SIGTERM) != 0 && errno != ESRCH)
-    return std::unexpected(system_error(fmt::format("process {}", process.pid)));
+  if (::kill(process.pid, SIGTERM) != 0 && errno != ESRCH) {
+    Error error = system_error(fmt::format("stop process {}", process.pid));
+    error.message += ": run `dynamod down` as the user who started it";
+    return std::unexpected(std::move(error));
+  }
+  ::kill(process.pid, SIGCONT);  // it may have been suspended with Ctrl-Z
   pollfd ended{.fd = handle.get(), .events = POLLIN, .revents = 0};
   const auto milliseconds = std::chrono::duration_cast<std::chrono::milliseconds>(limit).count();
   if (::poll(&ended, 1, static_cast<int>(milliseconds)) > 0) return {};
   return fail(Error::Kind::kTimeout,
               fmt::format("process {} has not ended after {} s: see its log, or end it with "
-                          "`kill -9 {}` (its pods go on, and the next `dynamod up` finds them)",
+                          "`kill -9 {}` and run `dynamod down` again, which stops its pods",
                           process.pid, milliseconds / 1000, process.pid));
 }
 

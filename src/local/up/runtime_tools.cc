@@ -7,9 +7,11 @@
 #include <thread>
 #include <utility>
 
+#include <dlfcn.h>
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <sys/file.h>
+#include <sys/ioctl.h>
 #include <unistd.h>
 
 #include "local/up/node_host.h"
@@ -20,6 +22,11 @@ namespace dynamod::cli {
 namespace {
 
 constexpr std::uint64_t kBarColumns = 20;
+
+std::size_t terminal_columns() {
+  winsize size{};
+  return ::ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) == 0 && size.ws_col > 0 ? size.ws_col : 80;
+}
 
 }  // namespace
 
@@ -41,6 +48,19 @@ local::DiskNeed disk_need(const std::string& directory, std::uint64_t needed_byt
   return {directory, needed_bytes, std::filesystem::space(existing, error).available};
 }
 
+// Asks the dynamic loader, which searches as it will for the pods: they inherit LD_LIBRARY_PATH.
+Result<> check_system_libraries(const local::RuntimeSpec& spec) {
+  if (spec.name != local::kVllmRuntime || spec.device != local::Device::kCpu) return {};
+  if (void* const library = ::dlopen("libnuma.so.1", RTLD_LAZY | RTLD_LOCAL)) {
+    ::dlclose(library);
+    return {};
+  }
+  return fail(Error::Kind::kUnavailable,
+              fmt::format("vLLM on CPUs needs libnuma.so.1: install the package libnuma1 (Debian, "
+                          "Ubuntu) or numactl-libs (Fedora, RHEL). The loader says: {}",
+                          ::dlerror()));
+}
+
 void ProgressPrinter::progress(const local::Download& download, std::uint64_t done_bytes) {
   const std::string amounts = size_text(done_bytes) + " of " + size_text(download.size_bytes);
   if (::isatty(STDOUT_FILENO) != 1) {
@@ -50,8 +70,11 @@ void ProgressPrinter::progress(const local::Download& download, std::uint64_t do
     return;
   }
   const std::string bar(done_bytes * kBarColumns / download.size_bytes, '#');
-  (void)write_output(
-      fmt::format("\r\x1b[K{} [{:<{}}] {}", download.label, bar, kBarColumns, amounts));
+  // A line that wraps could not be overwritten, so the label gives way.
+  const std::string gauge = fmt::format(" [{:<{}}] {}", bar, kBarColumns, amounts);
+  const std::size_t columns = terminal_columns() - 1;
+  const std::string label = download.label.substr(0, columns - std::min(columns, gauge.size()));
+  (void)write_output("\r\x1b[K" + (label + gauge).substr(0, columns));
   line_is_open_ = true;
   if (done_bytes == download.size_bytes) end_line();
 }
@@ -86,6 +109,8 @@ Async<> RuntimeTools::install(local::RuntimeSpec spec) {
   Result<> installed = co_await store_.install(runner_, spec);
   end_line();
   if (installed) co_return installed;
+  if (installed.error().kind == Error::Kind::kUnavailable)
+    installed.error().message += "\nonce that is fixed, the same command resumes the download";
   co_return std::unexpected(
       std::move(installed).error().within(fmt::format("install runtime {}", spec.name)));
 }
@@ -97,12 +122,16 @@ Result<bool> RuntimeTools::remove(std::string_view name) {
 }
 
 Result<UniqueFd> RuntimeTools::lock() {
-  CHECK_OK(folders_->make(store_.root()));
+  constexpr const char* kElsewhere = "; DYNAMOD_RUNTIME_DIR names another directory for runtimes";
+  if (const Result<> made = folders_->make(store_.root()); !made)
+    return fail(made.error().kind, made.error().message + kElsewhere);
   UniqueFd directory(::open(store_.root().c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-  if (directory.valid() && ::flock(directory.get(), LOCK_EX | LOCK_NB) == 0) return directory;
+  if (directory.valid() && ::access(store_.root().c_str(), W_OK) == 0 &&
+      ::flock(directory.get(), LOCK_EX | LOCK_NB) == 0)
+    return directory;
   const std::string cause = errno == EWOULDBLOCK
                                 ? "another dynamod is changing it; try again when that has finished"
-                                : std::generic_category().message(errno);
+                                : std::generic_category().message(errno) + kElsewhere;
   return fail(Error::Kind::kUnavailable, store_.root() + ": " + cause);
 }
 

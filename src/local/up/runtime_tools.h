@@ -19,6 +19,10 @@ namespace dynamod::cli {
 // `directory` need not exist yet.
 [[nodiscard]] local::DiskNeed disk_need(const std::string& directory, std::uint64_t needed_bytes);
 
+// Error kUnavailable names a system library that the runtime needs and this machine lacks, and the
+// package that has it.
+[[nodiscard]] Result<> check_system_libraries(const local::RuntimeSpec& spec);
+
 // A bar on a terminal; in a pipe, one line for each tenth.
 class ProgressPrinter final : public local::DownloadObserver {
  public:

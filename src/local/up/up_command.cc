@@ -3,7 +3,6 @@
 
 #include <cstdio>
 #include <filesystem>
-#include <set>
 #include <utility>
 
 #include <fmt/format.h>
@@ -17,14 +16,17 @@
 #include "local/up/apiserver_folder.h"
 #include "local/up/apply_manifests.h"
 #include "local/up/background.h"
-#include "local/up/manifest_files.h"
+#include "local/up/manifest_input.h"
 #include "local/up/one_machine.h"
 #include "local/up/operator_mirror.h"
 #include "local/up/running_file.h"
 #include "local/up/runtime_tools.h"
+#include "local/up/settings/remembered_flags.h"
 #include "local/up/up_guide.h"
 #include "ui/object_watch.h"
+#include "ui/readiness.h"
 #include "ui/tables.h"
+#include "ui/terminal_text.h"
 #include "ui/up_view.h"
 #include "ui/view_text.h"
 
@@ -35,15 +37,30 @@ namespace {
 constexpr Duration kDrawPeriod = std::chrono::milliseconds(250);
 constexpr Duration kTellPeriod = std::chrono::milliseconds(50);  // what lasted less is not told
 
+// What is settled before anything starts.
+struct UpPlan {
+  UpOptions options;  // with the remembered flags in place
+  local::Manifests manifests = {};
+  RememberedFlags flags = {};  // to store once the machine has started with them
+  std::string reused_flags = {};
+};
+
+enum class WaitEnd : std::uint8_t { kReady, kStopped, kFailed, kCrashLoop };
+
+void print_warning(const std::string& text) {
+  std::fprintf(stderr, "warning: %s\n", ui::terminal_text(text).c_str());
+}
+
 class UpProcess {
  public:
-  UpProcess(MachineDoors& doors, const UpOptions& options, Background& background, UpGuide* guide)
+  UpProcess(MachineDoors& doors, UpPlan& plan, Background& background, UpGuide* guide)
       : doors_(doors),
-        options_(options),
+        plan_(plan),
+        options_(plan.options),
         background_(background),
         guide_(guide),
         own_namespace_(kDefaultNamespace),
-        machine_(doors, options),
+        machine_(doors, plan.options),
         tasks_(doors.executor) {}
 
   Async<> run() {
@@ -51,13 +68,16 @@ class UpProcess {
     if (ended) {
       tasks_.spawn("show changes", show());
       tasks_.spawn("wait for a stop signal", wait_for_stop());
-      if (!leaves()) tasks_.spawn("say what comes next", say_next_steps());
-      ended = co_await work();
+      if (leaves()) {
+        ended = co_await run_until_ready();
+      } else {
+        ended = co_await run_in_foreground();
+      }
     }
     co_await tasks_.stop();
     if (view_) {
       view_->end();
-      say("stopping: pods get their grace period; a second Ctrl-C leaves them to the next start");
+      say("stopping: pods get their grace period; a second Ctrl-C leaves them running");
     }
     if (watch_) co_await watch_->stop();
     co_await machine_.stop();
@@ -69,26 +89,25 @@ class UpProcess {
   void say(const std::string& line) { view_->say(line); }
 
   Async<> start() {
-    CO_TRY(std::vector<Manifest> manifests, read_all_manifests());
     if (guide_ != nullptr) CO_CHECK(guide_->start(doors_));
-    CO_CHECK(co_await machine_.start());
+    Result<> started = co_await machine_.start();
+    if (!started && !plan_.reused_flags.empty() && started.error().message.starts_with("--")) {
+      started.error().message +=
+          "\nremembered from an earlier start: " + plan_.reused_flags +
+          "\ngive a flag again to change it, or drop all with --forget-flags";
+    }
+    CO_CHECK(std::move(started));
     CO_CHECK(write_running_file(*doors_.files, running_file(options_.data_dir)));
+    plan_.flags.last_port = machine_.plane().port();
+    CO_CHECK(write_remembered_flags(*doors_.files, options_.data_dir, plan_.flags));
     const runtime::InformerServices services{doors_.context(), machine_.client()};
     watch_ = std::make_unique<ObjectWatch>(services, [this] { changed_.notify_all(); });
     view_ = std::make_unique<UpView>(*doors_.clock, *watch_, own_namespace_);
     watch_->start();
     CO_CHECK(greet());
-    for (Manifest& manifest : manifests) CO_CHECK(co_await apply(std::move(manifest)));
+    for (local::Manifest& manifest : plan_.manifests.objects)
+      CO_CHECK(co_await apply(std::move(manifest)));
     co_return Result<>();
-  }
-
-  Result<std::vector<Manifest>> read_all_manifests() {
-    std::vector<Manifest> all;
-    for (const std::string& path : options_.manifests) {
-      TRY(std::vector<Manifest> some, read_manifests(*doors_.files, path));
-      std::ranges::move(some, std::back_inserter(all));
-    }
-    return all;
   }
 
   Result<> greet() {
@@ -96,9 +115,16 @@ class UpProcess {
     say(version_text() + ", a Kubernetes API on this machine: " + machine_.plane().url());
     say("  export KUBECONFIG=" + kubeconfig);
     say("  log: " + log_file(options_.data_dir));
+    if (!plan_.reused_flags.empty()) say("  remembered flags: " + plan_.reused_flags);
+    if (machine_.plane().port() != options_.port)
+      say(fmt::format("  port {} is in use, so it took another", options_.port));
     if (!options_.merge_kubeconfig) return {};
     const std::string own = own_kube_config(doors_.env);
-    CHECK_OK(client::merge_kube_config(*doors_.files, own, machine_.plane().kube_config()));
+    auto merged = client::merge_kube_config(*doors_.files, own, machine_.plane().kube_config());
+    if (!merged) {
+      merged.error().message += ". Fix that file, or leave the flag out and set KUBECONFIG";
+      return std::unexpected(std::move(merged).error().within("--merge-kubeconfig"));
+    }
     say("  context dynamod is in " + own + " and in use");
     return {};
   }
@@ -110,47 +136,68 @@ class UpProcess {
     return first.empty() ? env.get("HOME", "/root") + "/.kube/config" : first;
   }
 
-  Async<> apply(Manifest manifest) {
-    const ApplyDoors doors{*doors_.clock, machine_.client(), machine_.registry()};
-    CO_TRY(const json::value stored,
+  Async<> apply(local::Manifest manifest) {
+    const ApplyDoors doors{*doors_.clock, machine_.transport(), machine_.plane().access(),
+                           machine_.registry()};
+    CO_TRY(const AppliedManifest applied,
            co_await apply_manifest(doors, std::move(manifest), own_namespace_));
+    const json::value& stored = applied.stored;
     watch_->note_write(stored);
     ObjectWatch::Key key(string_at(stored, "kind"), {.ns = string_at(stored, "metadata.namespace"),
                                                      .name = string_at(stored, "metadata.name")});
     say(object_name(key, own_namespace_) + " applied");
-    if (is_watched(key.first)) wanted_.insert(std::move(key));
+    for (const std::string& warning : applied.warnings) say("  warning: " + warning);
+    if (is_watched(key.first)) applied_.insert(std::move(key));
     co_return Result<>();
   }
 
   [[nodiscard]] bool leaves() const { return options_.exit_when_ready || options_.detach; }
 
-  // Until it is told to stop, or to leave when all is ready.
-  Async<> work() {
-    if (leaves()) {
-      const Result<> ready =
-          co_await with_timeout(*doors_.clock, options_.ready_timeout, "objects", all_ready());
-      if (doors_.stop->received()) co_return Result<>();
-      if (!ready) co_return std::unexpected(explain(ready.error()));
-      CO_CHECK(co_await show_tables());
-      CO_CHECK(co_await run_guide());
-      if (doors_.stop->received()) co_return Result<>();
-      if (guide_ != nullptr && options_.detach) say(next_steps());
-      if (options_.exit_when_ready) co_return Result<>();
-      const std::string folder = " --data-dir " + options_.data_dir;
-      say("it goes on in the background; to see and to end it:\n  dynamod status" + folder +
-          "\n  dynamod down" + folder);
-      background_.leave_terminal();
-    }
+  // With --detach or --exit-when-ready.
+  Async<> run_until_ready() {
+    const auto waited =
+        co_await with_timeout(*doors_.clock, options_.ready_timeout, "objects", wait_until_ready());
+    if (doors_.stop->received()) co_return Result<>();
+    if (!waited || *waited != WaitEnd::kReady) co_return co_await explain(waited);
+    CO_CHECK(co_await show_tables());
+    CO_CHECK(co_await run_guide());
+    if (doors_.stop->received() || options_.exit_when_ready) co_return Result<>();
+    if (guide_ != nullptr) say(next_steps());
+    const std::string folder = " --data-dir " + options_.data_dir;
+    say("it goes on in the background; to see and to end it:\n  dynamod status" + folder +
+        "\n  dynamod down" + folder);
+    background_.leave_terminal();
     co_await doors_.stop->wait();
     co_return Result<>();
   }
 
-  Async<> all_ready() {
+  // Of other failures the view says enough, and the user can fix them with kubectl.
+  Async<> run_in_foreground() {
+    CO_TRY(const WaitEnd waited, co_await wait_until_ready());
+    if (waited == WaitEnd::kCrashLoop) co_return co_await explain(waited);
+    if (waited == WaitEnd::kReady) tasks_.spawn("say what comes next", say_next_steps());
+    co_await doors_.stop->wait();
+    co_return Result<>();
+  }
+
+  // What was applied and, before it leaves, what earlier runs stored.
+  [[nodiscard]] ObjectKeys awaited() const {
+    ObjectKeys keys = leaves() ? objects_to_await(watch_->objects()) : ObjectKeys();
+    keys.erase({"Deployment", {own_namespace_, std::string(kDeploymentName)}});  // only shows a log
+    keys.insert(applied_.begin(), applied_.end());
+    return keys;
+  }
+
+  // A user's pod may crash until what it needs is there; a guide's pods never should.
+  Async<WaitEnd> wait_until_ready() {
+    CO_CHECK(co_await watch_->wait_synced());
     for (;;) {
-      const Progress progress = progress_of(watch_->objects(), wanted_);
-      if (progress == Progress::kReady || doors_.stop->received()) co_return Result<>();
-      if (progress == Progress::kFailed)
-        co_return fail(Error::Kind::kInvalid, "waiting would not help");
+      const Progress progress = progress_of(watch_->objects(), awaited());
+      if (doors_.stop->received()) co_return WaitEnd::kStopped;
+      if (progress == Progress::kReady) co_return WaitEnd::kReady;
+      if (progress == Progress::kFailed) co_return WaitEnd::kFailed;
+      if (guide_ != nullptr && !crash_looping_pods(watch_->objects()).empty())
+        co_return WaitEnd::kCrashLoop;
       co_await changed_.wait();
     }
   }
@@ -162,24 +209,36 @@ class UpProcess {
     co_return Result<>();
   }
 
-  // Names what is not ready.
-  [[nodiscard]] Error explain(const Error& error) const {
-    std::string text;
-    for (const ObjectWatch::Key& key : wanted_) {
-      const auto found = watch_->objects().find(key);
-      const bool ready =
-          found != watch_->objects().end() && found->second.state.progress == Progress::kReady;
-      if (ready) continue;
-      text += "\n  " + object_name(key, own_namespace_) + ": " +
-              (found == watch_->objects().end() ? "not there" : found->second.state.text);
+  // Always an error: what is not ready, and the output of a container that crashes.
+  Async<> explain(Result<WaitEnd> waited) {
+    std::string text = "not everything was ready within --ready-timeout:\n";
+    if (waited == WaitEnd::kFailed) text = "something has failed, and waiting would not help:\n";
+    text += unready_report(watch_->objects(), awaited(), own_namespace_);
+    if (waited == WaitEnd::kCrashLoop) text = "a pod keeps crashing:\n";
+    const auto& objects = watch_->objects();
+    const std::vector<ObjectWatch::Key> looping = crash_looping_pods(objects);
+    const auto pod = !looping.empty() ? objects.find(looping.front())
+                                      : std::ranges::find_if(objects, [](const auto& entry) {
+                                          return !entry.second.state.crashing_container.empty();
+                                        });
+    if (pod != objects.end()) {
+      const ObjectWatch::Key key = pod->first;
+      const std::string container = pod->second.state.crashing_container;
+      const auto log = co_await machine_.container_log(key.second, container);
+      const std::string excerpt = crash_excerpt(log.value_or(""));
+      text +=
+          fmt::format("  container {} of {} {}{}", container, object_name(key, own_namespace_),
+                      excerpt.empty() ? "crashed without output\n" : "crashed with:\n", excerpt);
     }
-    return {error.kind, "not all that was applied is ready (" + error.message + "):" + text +
-                            "\nthe log is " + log_file(options_.data_dir)};
+    text += "the log is " + log_file(options_.data_dir) + "\n";
+    text += guide_ != nullptr
+                ? "the pods' own logs are in " + options_.data_dir +
+                      "/node/pods; fix the cause and run it again"
+                : "to fix or delete objects with kubectl, run `dynamod up` in the foreground";
+    co_return fail(waited ? Error::Kind::kInvalid : Error::Kind::kTimeout, std::move(text));
   }
 
   Async<> say_next_steps() {
-    const Result<> ready = co_await all_ready();
-    if (!ready || doors_.stop->received()) co_return Result<>();  // the view says what failed
     CO_CHECK(co_await show_tables());
     const Result<> guided = co_await run_guide();
     if (!guided) say("error: " + guided.error().message + "\n");
@@ -227,6 +286,7 @@ class UpProcess {
   }
 
   MachineDoors& doors_;
+  UpPlan& plan_;
   const UpOptions& options_;
   Background& background_;
   UpGuide* guide_;
@@ -234,7 +294,7 @@ class UpProcess {
   OneMachine machine_;
   std::unique_ptr<ObjectWatch> watch_;
   std::unique_ptr<UpView> view_;
-  std::set<ObjectWatch::Key> wanted_;
+  ObjectKeys applied_;
   Broadcast changed_;  // an object, or the stop signal
   std::shared_ptr<Interruption> stopping_ = std::make_shared<Interruption>();
   TaskGroup tasks_;
@@ -253,7 +313,41 @@ void add_runtimes(UpOptions& options, const Env& env) {
     options.gpus = local::kVirtualGpus;
 }
 
+Result<UpPlan> plan_up(UpOptions given, const Env& env) {
+  if (given.data_dir.empty()) return fail(Error::Kind::kInvalid, "--data-dir is empty: name one");
+  UpPlan plan{std::move(given)};
+  UpOptions& options = plan.options;
+  options.data_dir = std::filesystem::absolute(options.data_dir);  // pods have folders of their own
+  CHECK_OK(check_not_running(options.data_dir));
+  TRY(plan.manifests, load_manifests(options));
+  for (const std::string& warning : plan.manifests.warnings) print_warning(warning);
+  CHECK_OK(make_data_folder(options.data_dir));
+  if (!options.forget_flags) {
+    TRY(plan.flags, read_remembered_flags(*make_real_files(), options.data_dir));
+  }
+  plan.flags = with_given_flags(std::move(plan.flags), options);
+  plan.reused_flags = use_remembered_flags(plan.flags, options);
+  add_runtimes(options, env);
+  return plan;
+}
+
+Result<> run_plan(UpPlan plan, const Env& env, UpGuide* guide) {
+  const UpOptions& options = plan.options;
+  if (guide == nullptr && is_demo_directory(options.data_dir))
+    print_warning("this is a demo's directory: its workers start only with `dynamod demo`");
+  TRY(Background background, options.detach ? Background::begin() : Background::none());
+  if (background.is_parent()) return background.wait();
+  TRY(Log::Sink sink, file_log_sink(log_file(options.data_dir)));
+  MachineDoors doors(options.log_level, std::move(sink), env);
+  UpProcess process(doors, plan, background, guide);
+  return run_to_end(doors, process.run());
+}
+
 }  // namespace
+
+bool is_demo_directory(const std::string& data_dir) {
+  return make_real_files()->exists(data_dir + "/demo/manifests");
+}
 
 Result<> check_not_running(const std::string& data_dir) {
   const auto running = find_running(*make_real_files(), running_file(data_dir));
@@ -266,16 +360,10 @@ Result<> check_not_running(const std::string& data_dir) {
 }
 
 Result<> run_up(UpOptions options, const Env& env, UpGuide* guide) {
-  options.data_dir = std::filesystem::absolute(options.data_dir);  // pods have folders of their own
-  CHECK_OK(make_data_folder(options.data_dir));
-  CHECK_OK(check_not_running(options.data_dir));
-  add_runtimes(options, env);
-  TRY(Background background, options.detach ? Background::begin() : Background::none());
-  if (background.is_parent()) return background.wait();
-  TRY(Log::Sink sink, file_log_sink(log_file(options.data_dir)));
-  MachineDoors doors(options.log_level, std::move(sink), env);
-  UpProcess process(doors, options, background, guide);
-  return run_to_end(doors, process.run());
+  auto plan = plan_up(std::move(options), env);
+  Result<> ended = plan ? run_plan(*std::move(plan), env, guide) : std::unexpected(plan.error());
+  if (!ended) ended.error().message = ui::terminal_text(ended.error().message);
+  return ended;
 }
 
 }  // namespace dynamod::cli

@@ -13,6 +13,9 @@ class UpGuide;
 // `guide` may be null.
 [[nodiscard]] Result<> run_up(UpOptions options, const Env& env, UpGuide* guide = nullptr);
 
+// Whether `dynamod demo` has run on the directory.
+[[nodiscard]] bool is_demo_directory(const std::string& data_dir);
+
 // Error kAlreadyExists if a `dynamod up` runs on the directory.
 [[nodiscard]] Result<> check_not_running(const std::string& data_dir);
 

@@ -84,3 +84,30 @@ def test_an_engine_that_was_asked_for_is_not_replaced(machine):
     assert done.returncode == 1
     assert "MOCK" not in done.stdout
     assert not machine.data.exists()
+
+
+def test_a_missing_library_is_named_before_any_download(machine, monkeypatch):
+    (machine.folder / "libnuma.so.1").write_text("the loader finds this first, and cannot load it")
+    monkeypatch.setenv("LD_LIBRARY_PATH", str(machine.folder))
+    marker = machine.folder / "runtimes" / "vllm" / "dynamod-runtime.json"
+    marker.parent.mkdir(parents=True)
+    marker.write_text('{"format": 1, "device": "cpu"}')  # also on a machine with GPUs
+    done = machine.dynamod("demo", "--engine=vllm", f"--data-dir={machine.data}")
+    assert done.returncode == 1
+    assert "needs libnuma.so.1: install the package libnuma1" in done.stderr
+    assert "Downloading" not in done.stdout
+
+
+def test_workers_that_keep_crashing_stop_the_demo_with_their_error(machine):
+    program = machine.folder / "python3"
+    program.write_text("#!/bin/sh\necho 'ImportError: no such kernel' >&2\nseq 50 >&2\nexit 1\n")
+    program.chmod(0o755)
+    images = machine.folder / "images.yaml"
+    images.write_text("images: [{pattern: 'nvcr.io/*', path: [.]}]")
+    done = machine.dynamod(
+        "demo", "--engine=mock", f"--image-map={images}", f"--data-dir={machine.data}", f"--port={machine.port}"
+    )
+    assert done.returncode == 1
+    assert "a pod keeps crashing" in done.stderr
+    assert "ImportError: no such kernel" in done.stderr
+    assert machine.processes() == []

@@ -1,0 +1,12 @@
+// Reads the manifests of `dynamod up` with the real disk, network and standard input.
+#pragma once
+
+#include "local/manifests/manifest_objects.h"
+#include "local/up/machine_settings.h"
+
+namespace dynamod::cli {
+
+// In the order in which to apply them. It leaves no thread behind, so the caller may fork.
+[[nodiscard]] Result<local::Manifests> load_manifests(const UpOptions& options);
+
+}  // namespace dynamod::cli

@@ -66,7 +66,7 @@ test-demo: package ## Run the demo with the real model from the packages (needs 
 test-sources: release-for-tests ## Fetch adapters from two S3 servers and a hub, beside botocore and huggingface_hub (Go 1.26 in PATH)
 	@tests/e2e/sources/run
 
-test-engines: release-for-tests ## Load adapters into vLLM, SGLang and a Dynamo worker on this machine's CPUs (6.5 GB of packages, 8 GB of memory)
+test-engines: release-for-tests ## Load adapters into vLLM, SGLang and a Dynamo worker on this machine's CPUs (9 GB of packages, 8 GB of memory)
 	@tests/e2e/engines/run
 
 SERVER := dynamod

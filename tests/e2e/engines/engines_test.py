@@ -4,6 +4,7 @@ import json
 import os
 import signal
 import sys
+import urllib.error
 import urllib.request
 from collections.abc import Iterator
 from pathlib import Path
@@ -23,6 +24,9 @@ SGLANG = ["--enable-lora", "--max-lora-rank", "16", "--lora-target-modules", "al
           "--attention-backend", "torch_native", "--dtype", "float32", "--context-length", "512", "--max-total-tokens", "4096",
           "--max-running-requests", "4", "--mem-fraction-static", "0.3", "--disable-overlap-schedule",
           "--skip-server-warmup", "--sleep-on-idle"]
+NEWEST = {"vllm": environment.NEWEST_VLLM, "sglang": environment.NEWEST_SGLANG, "dynamo": environment.VLLM}  # of Dynamo: its vLLM
+API_KEY, ADMIN_KEY = "test-api-key", "test-admin-key"
+KEYS = {"vllm": {"VLLM_API_KEY": API_KEY}, "sglang": {"SGLANG_API_KEY": API_KEY, "SGLANG_ADMIN_API_KEY": ADMIN_KEY}, "dynamo": {}}
 START_SECONDS = 900  # a minute on an idle machine
 
 
@@ -32,6 +36,11 @@ def ready(url: str) -> bool:
             return answer.status == 200
     except OSError:
         return False
+
+
+def post(url: str, body: dict):
+    headers = {"Content-Type": "application/json", "Authorization": f"Bearer {API_KEY}"}
+    return urllib.request.urlopen(urllib.request.Request(url, json.dumps(body).encode(), headers), timeout=600)
 
 
 def end(process: Process) -> None:
@@ -44,10 +53,11 @@ def end(process: Process) -> None:
 
 
 class Engine:
-    """The agent drives `url`; `chat_port` answers completions."""
+    """The agent drives `url`; `chat_port` answers completions. vLLM and SGLang require keys."""
 
-    def __init__(self, kind: str, folder: Path, model: Path):
+    def __init__(self, kind: str, folder: Path, model: Path, version: str = "", flags: tuple = (), variables: dict | None = None):
         self.kind, self.folder, self.model = kind, folder, model
+        self.version, self.flags, self.variables = version or NEWEST[kind], flags, {**KEYS[kind], **(variables or {})}
         self.port = self.chat_port = free_port()
         folder.mkdir(exist_ok=True)
         self.start()
@@ -57,20 +67,20 @@ class Engine:
         return f"http://127.0.0.1:{self.port}"
 
     def start(self) -> None:
-        programs = environment.ensure()
+        programs = (environment.ensure_sglang if self.kind == "sglang" else environment.ensure_vllm)(self.version)
         if self.kind == "vllm":
             command = [programs / "vllm", "serve", self.model, "--served-model-name", BASE, "--host", "127.0.0.1", "--port", self.port,
                        *VLLM]
             variables = {"VLLM_ALLOW_RUNTIME_LORA_UPDATING": "True"}
         elif self.kind == "sglang":
-            command = [environment.ensure_sglang() / "python", "-W", "ignore", "-m", "sglang.launch_server", "--model-path", self.model,
-                       "--served-model-name", BASE, "--host", "127.0.0.1", "--port", self.port, *SGLANG]
+            command = [programs / "python", "-W", "ignore", "-m", "sglang.launch_server", "--model-path", self.model,
+                       "--served-model-name", BASE, "--host", "127.0.0.1", "--port", self.port, "--api-key", API_KEY, *SGLANG]
             variables = {"PYTHONPATH": str(Path(__file__).resolve().parent / "sglang_cpu")}
         else:
             command = [programs / "python", "-m", "dynamo.vllm", "--model", self.model, "--served-model-name", BASE, *VLLM]
             variables = {**discovery(self.folder.parent), "DYN_SYSTEM_HOST": "127.0.0.1", "DYN_SYSTEM_PORT": str(self.port),
                          "DYN_LORA_ENABLED": "true", "DYN_LORA_PATH": str(self.folder / "loras")}
-        self.process = Process(self.kind, command, self.folder / f"{self.kind}.log", {**CPU, **variables})
+        self.process = Process(self.kind, [*command, *self.flags], self.folder / f"{self.kind}.log", {**CPU, **variables, **self.variables})
         self.process.wait_until(lambda: ready(f"{self.url}/health"), START_SECONDS, "health")
 
     def question(self, model: str, words: int) -> tuple[str, dict]:
@@ -80,14 +90,16 @@ class Engine:
             "model": model, "messages": [{"role": "user", "content": "hello world"}], "max_tokens": words, "temperature": 0}
 
     def ask(self, model: str, words: int = 12) -> str:
-        code, body = workers.call("POST", *self.question(model, words), 600)
-        return json.loads(body)["choices"][0]["message"]["content"] if code == 200 else f"{code}"
+        try:
+            with post(*self.question(model, words)) as answer:
+                return json.load(answer)["choices"][0]["message"]["content"]
+        except urllib.error.HTTPError as error:
+            return f"{error.code}"
 
     def stream(self, model: str, words: int) -> Iterator[str]:
         """The answer's pieces as they come."""
         url, body = self.question(model, words)
-        request = urllib.request.Request(url, json.dumps({**body, "stream": True}).encode(), {"Content-Type": "application/json"})
-        with urllib.request.urlopen(request, timeout=600) as answer:
+        with post(url, {**body, "stream": True}) as answer:
             for line in answer:
                 choices = json.loads(line[6:])["choices"] if line.startswith(b"data: {") else []
                 yield from filter(None, (choice["delta"].get("content") for choice in choices))
@@ -100,8 +112,8 @@ def discovery(folder: Path) -> dict:
             "DYN_EVENT_PLANE_HOST": "127.0.0.1"}
 
 
-def start_frontend(folder: Path, port: int) -> Process:
-    frontend = Process("frontend", [environment.ensure() / "python", "-m", "dynamo.frontend", "--http-host", "127.0.0.1",
+def start_frontend(folder: Path, port: int, version: str = environment.VLLM) -> Process:
+    frontend = Process("frontend", [environment.ensure_vllm(version) / "python", "-m", "dynamo.frontend", "--http-host", "127.0.0.1",
                                     "--http-port", port], folder / "frontend.log",
                        # With allocation it asks only some of an adapter's workers, and the others cannot be probed.
                        {**CPU, **discovery(folder), "DYN_LORA_ENABLED": "true", "DYN_LORA_ALLOCATION_ENABLED": "false"})
@@ -110,8 +122,9 @@ def start_frontend(folder: Path, port: int) -> Process:
 
 
 class Agent:
-    def __init__(self, engine: Engine, store: str):
-        self.port, self.engine, self.store = free_port(), engine, store
+    def __init__(self, engine: Engine, store: str, keys: dict | None = None):
+        """With `keys`, its variables instead of the engine's, the agent may not become ready."""
+        self.port, self.engine, self.store, self.keys = free_port(), engine, store, keys
         self.start()
 
     def start(self) -> None:
@@ -120,8 +133,12 @@ class Agent:
         self.process = Process("agent", [
             DYNAMOD, "agent", "--engine", engine.kind, "--engine-url", engine.url, "--host", "127.0.0.1", "--port", self.port,
             "--cache-dir", engine.folder / "cache", "--base-dir", engine.model, "--base-model", BASE, *frontend],
-            engine.folder / "agent.log")
-        self.process.wait_until(lambda: ready(f"http://127.0.0.1:{self.port}/health"), 60, "health")
+            engine.folder / "agent.log", KEYS[engine.kind] if self.keys is None else self.keys)
+        path = "health" if self.keys is None else "metrics"
+        self.process.wait_until(lambda: ready(f"http://127.0.0.1:{self.port}/{path}"), 60, path)
+
+    def get(self, path: str) -> dict:
+        return json.loads(workers.call("GET", f"http://127.0.0.1:{self.port}{path}")[1])
 
     def load(self, name: str, adapter: str, **more) -> dict:
         return json.loads(workers.call("POST", f"http://127.0.0.1:{self.port}/v1/loras", {

@@ -166,7 +166,7 @@ def _write_adapter(bucket: Path, place: str, size_bytes: int) -> list[dict]:
             end += pair // 2
     text = json.dumps(header).encode()
     text = text.ljust(SMALL_BYTES - end - 8 if is_small else 0)
-    noise = os.urandom(min(_BLOCK, end))
+    noise = os.urandom(min(_BLOCK, end)).translate(bytes(byte & 0xBF for byte in range(256)))  # no NaN
     data = (noise[:min(_BLOCK, end - at)] for at in range(0, end, _BLOCK))
     return [_write_file(bucket, f"{place}/{CONFIG}", [config]),
             _write_file(bucket, f"{place}/{WEIGHTS}", itertools.chain([len(text).to_bytes(8, "little"), text], data))]

@@ -8,11 +8,14 @@ dynamod_layer(adapter
     download/stream_count.cc sources/aws_credentials.cc sources/file_source.cc sources/hf_source.cc
     sources/http_source.cc sources/offered_digest.cc sources/s3_digest.cc sources/s3_source.cc sources/s3_xml.cc
     sources/sigv4.cc sources/source.cc sources/web.cc verify/adapter_config.cc verify/inspect.cc verify/judge.cc
-    verify/safetensors.cc
+    verify/safetensors.cc verify/architectures.cc verify/engine_rules.cc verify/findings.cc verify/inspector.cc
+    verify/lora_options.cc verify/module_match.cc verify/module_rules.cc verify/python_json.cc
+    verify/tensor_names.cc verify/weight_scan.cc
   TESTS
     store_test.cc cache/cache_test.cc cache/disk_space_test.cc download/archive_layout_test.cc
     download/archive_test.cc download/block_buffer_test.cc
     download/stream_count_test.cc sources/offered_digest_test.cc sources/s3_digest_test.cc sources/sigv4_test.cc
     sources/source_faults_test.cc sources/sources_test.cc verify/adapter_config_test.cc verify/judge_test.cc
-    verify/safetensors_test.cc
+    verify/safetensors_test.cc verify/engine_verdicts_test.cc verify/inspector_test.cc verify/lora_options_test.cc
+    verify/python_json_test.cc
   TEST_USES testing)

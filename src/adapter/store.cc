@@ -52,6 +52,11 @@ std::string fingerprint_of(const lora::SourceUri& uri, const Snapshot& snapshot)
   return sha256_hex(text);
 }
 
+std::string weights_sha256(const CachedAdapter& adapter) {
+  const auto found = std::ranges::find(adapter.files, kWeightsFile, &FileDigest::name);
+  return found == adapter.files.end() ? "" : found->sha256;
+}
+
 struct Start {
   std::optional<CachedAdapter> cached;
   std::shared_ptr<Partial> partial;  // ours to fill; neither: another agent's
@@ -304,13 +309,13 @@ Result<Fetched> Store::publish(const Flight& flight, const Partial& partial, Arr
   }
   std::ranges::sort(about.files, {}, &FileDigest::name);
   for (const FileDigest& file : about.files) about.bytes += file.size;
-  TRY(AdapterReport report, inspect_adapter(partial.folder(), options_.expected, known));
+  TRY(AdapterReport report, inspector_.inspect(partial.folder(), weights_sha256(about), known));
   TRY(CachedAdapter adapter, cache_.publish(partial, flight.fingerprint, std::move(about)));
   return Fetched{std::move(adapter), std::move(report)};
 }
 
 Async<Fetched> Store::inspect(CachedAdapter adapter) {
-  auto job = [this, folder = adapter.folder] { return inspect_adapter(folder, options_.expected); };
+  auto job = [this, adapter] { return inspector_.inspect(adapter.folder, weights_sha256(adapter)); };
   CO_TRY(AdapterReport report, co_await offload(services_.offload, std::move(job)));
   co_return Fetched{std::move(adapter), std::move(report)};
 }

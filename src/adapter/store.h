@@ -12,7 +12,7 @@
 #include "adapter/cache/cache.h"
 #include "adapter/download/download.h"
 #include "adapter/download/small_file.h"
-#include "adapter/verify/judge.h"
+#include "adapter/verify/inspector.h"
 #include "base/broadcast.h"
 
 namespace dynamod::adapter {
@@ -66,6 +66,8 @@ class Store {
   // Blocking: for Offload jobs.
   [[nodiscard]] Cache& cache() { return cache_; }
 
+  [[nodiscard]] Inspector& inspector() { return inspector_; }
+
  private:
   struct Arrival;
   struct Call;
@@ -87,6 +89,7 @@ class Store {
   Sources sources_;
   StoreOptions options_;
   Cache cache_;
+  Inspector inspector_{options_.expected};
   std::map<std::string, FlightPtr> flights_;  // by fingerprint
   // What was fetched whole and is no adapter: it will not be one until the source changes.
   std::map<std::string, Error> refused_;

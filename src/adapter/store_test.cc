@@ -138,7 +138,7 @@ TEST_F(StoreTest, SaysWhatIsWrongWithAFolder) {
   write_adapter(at("cut"));
   write_text(at("cut/adapter_config.json"), R"({"r":)");
   write_adapter(at("deep"));
-  write_text(at("deep/adapter_config.json"), std::string(100, '['));
+  write_text(at("deep/adapter_config.json"), std::string(1000, '['));
   write_adapter(at("header"));
   write_text(at("header/adapter_model.safetensors"), std::string("\2\0\0\0\0\0\0\0{{", 10));
   write_adapter(at("dangling"));

@@ -83,6 +83,7 @@ std::string check_json(const std::string& uri, const adapter::Fetched& fetched) 
                                   {"modules", std::move(modules)},
                                   {"dtypes", std::move(dtypes)},
                                   {"slotBytes", report.slot_bytes},
+                                  {"hasEffect", report.has_effect},
                                   {"notes", std::move(notes)},
                                   {"problems", std::move(problems)}});
 }

@@ -27,6 +27,14 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   AdapterConfig config;
   config.rank = 8;
   config.target_modules = {"q_proj"};
-  (void)judge_adapter(config, *tensors, {.base = base});
+  BaseModel wrapped = base;
+  wrapped.type = "qwen3_vl_moe_text";
+  wrapped.outer_type = "qwen3_vl_moe";
+  wrapped.sizes["num_experts"] = 2;
+  for (const Loader loader : {Loader::kVllm, Loader::kSglang}) {
+    (void)judge_adapter(config, *tensors, {.engine = {.loader = loader}});
+    (void)judge_adapter(config, *tensors, {.engine = {.loader = loader}, .base = base});
+    (void)judge_adapter(config, *tensors, {.engine = {.loader = loader}, .base = wrapped});
+  }
   return 0;
 }

@@ -1,79 +1,108 @@
 // Optional fields that are absent have PEFT's defaults.
 #include "adapter/verify/adapter_config.h"
 
+#include <algorithm>
+#include <optional>
 #include <utility>
 
 #include <fmt/format.h>
 
-#include "base/document/json.h"
+#include "adapter/verify/findings.h"
+#include "adapter/verify/lora_options.h"
+#include "adapter/verify/python_json.h"
 #include "base/document/json_fields.h"
+#include "base/text/ascii.h"
 
 namespace dynamod::adapter {
 
 namespace {
 
-constexpr std::int64_t kRankMax = 65'536;  // no layer is wider; keeps sums far from overflow
-constexpr std::size_t kDepthMax = 32;
+constexpr unsigned kRankMax = 65'536;  // no layer is wider; keeps sums far from overflow
+constexpr double kModelSizeMax = 1 << 30;  // the product of two sizes does not overflow
 
 std::unexpected<Error> invalid(std::string message) {
   return fail(Error::Kind::kInvalid, std::move(message));
 }
 
-Result<json::object> parse_object(std::string_view text) {
-  auto value = decode_json(text, {kConfigSizeMax, kDepthMax});
-  if (!value) return invalid(std::move(value).error().message);
-  if (!value->is_object()) return invalid("is no JSON object");
-  return std::move(value->get_object());
+// Python computes with a bool as with 0 or 1.
+std::optional<double> number_in(const json::object& object, std::string_view name) {
+  const json::value* value = value_in(object, name);
+  if (value != nullptr && value->is_bool()) return value->get_bool() ? 1 : 0;
+  if (value != nullptr && value->is_number()) return value->to_number<double>();
+  return std::nullopt;
 }
 
 std::uint64_t size_at(const json::object& object, std::string_view name) {
-  const std::int64_t value = integer_in(object, name);
-  return value > 0 ? static_cast<std::uint64_t>(value) : 0;
+  const double value = number_in(object, name).value_or(0);
+  return value >= 1 && value <= kModelSizeMax ? static_cast<std::uint64_t>(value) : 0;
 }
 
 // Engines have no default for these.
-Result<> check_required(const json::object& object) {
+Result<> check_required(const json::object& object, const AdapterConfig& config) {
   for (const char* name : {"r", "lora_alpha", "target_modules"}) {
     if (object.contains(name)) continue;
+    if (!config.is_lora()) {
+      return invalid(fmt::format("peft_type is \"{}\": engines serve \"LORA\" only",
+                                 excerpt(config.peft_type)));
+    }
     return invalid(
         fmt::format("{} is missing: save the adapter with PEFT's save_pretrained()", name));
   }
-  const json::value& alpha = object.at("lora_alpha");
-  if (alpha.is_number()) return {};
-  return invalid(fmt::format("lora_alpha is {}: it must be a number", encode_json(alpha)));
+  if (number_in(object, "lora_alpha")) return {};
+  return invalid(fmt::format("lora_alpha is {}: it must be a number",
+                             excerpt(encode_json(object.at("lora_alpha")))));
+}
+
+// Multimodal models keep the decoder's sizes in a part of their own. Empty for other models.
+const json::object& decoder_part(const json::object& whole) {
+  for (const char* path : {"text_config", "llm_config", "language_config"}) {
+    if (const json::object& part = object_in(whole, path); !part.empty()) return part;
+  }
+  return object_at(whole, "thinker_config.text_config");
 }
 
 }  // namespace
 
+bool AdapterConfig::is_lora() const {
+  return peft_type.empty() || lower(peft_type) == "lora";
+}
+
+bool AdapterConfig::uses(std::string_view option) const {
+  return std::ranges::find(options, option) != options.end();
+}
+
 Result<AdapterConfig> parse_adapter_config(std::string_view text) {
-  TRY(const json::object object, parse_object(text));
-  const std::string_view type = text_in(object, "peft_type");
-  if (!type.empty() && type != "LORA") {
-    return invalid(fmt::format("peft_type is \"{}\": engines serve \"LORA\" only", type));
-  }
-  CHECK_OK(check_required(object));
+  TRY(const json::object object, parse_python_object(text, kConfigSizeMax));
   AdapterConfig config;
-  const std::int64_t rank = integer_in(object, "r");
+  config.peft_type = text_in(object, "peft_type");
+  CHECK_OK(check_required(object, config));
+  const double rank = number_in(object, "r").value_or(0);
   if (rank < 1 || rank > kRankMax) {
     return invalid(fmt::format("r, the rank, is {}: it must be a number from 1 to {}",
-                               encode_json(object.at("r")), kRankMax));
+                               excerpt(encode_json(object.at("r"))), kRankMax));
   }
   config.rank = static_cast<unsigned>(rank);
-  config.alpha = object.at("lora_alpha").to_number<double>();
+  config.has_float_rank = object.at("r").is_double();
+  config.alpha = *number_in(object, "lora_alpha");
   config.base_model = text_in(object, "base_model_name_or_path");
+  config.task_type = text_in(object, "task_type");
   config.target_modules = texts_in(object, "target_modules");
   config.target_pattern = text_in(object, "target_modules");
+  config.lists_targets = object.at("target_modules").is_array();
   config.modules_to_save = texts_in(object, "modules_to_save");
-  if (const std::string_view bias = text_in(object, "bias"); !bias.empty()) config.bias = bias;
-  config.use_dora = true_in(object, "use_dora");
-  config.use_rslora = true_in(object, "use_rslora");
+  if (const json::value* bias = object.if_contains("bias")) {
+    config.bias = bias->is_string() ? std::string(bias->get_string()) : encode_json(*bias);
+  }
+  config.use_dora = is_truthy(value_in(object, "use_dora"));
+  config.use_rslora = is_truthy(value_in(object, "use_rslora"));
+  config.has_rank_pattern = is_truthy(value_in(object, "rank_pattern"));
+  config.options = options_in_use(object, config);
   return config;
 }
 
 Result<BaseModel> parse_base_config(std::string_view text) {
-  TRY(const json::object whole, parse_object(text));
-  // Models that see and hear keep the decoder's sizes in a part of their own.
-  const json::object& part = object_in(whole, "text_config");
+  TRY(const json::object whole, parse_python_object(text, kBaseConfigSizeMax));
+  const json::object& part = decoder_part(whole);
   const json::object& object = part.empty() ? whole : part;
   BaseModel base{.type = std::string(text_in(object, "model_type")),
                  .layers = size_at(object, "num_hidden_layers"),
@@ -83,7 +112,17 @@ Result<BaseModel> parse_base_config(std::string_view text) {
                  .key_value_heads = size_at(object, "num_key_value_heads"),
                  .head_size = size_at(object, "head_dim"),
                  .vocabulary = size_at(object, "vocab_size"),
-                 .is_part = !part.empty()};
+                 .is_part = !part.empty(),
+                 .outer_type = std::string(text_in(whole, "model_type")),
+                 .labels = object_in(whole, "id2label").size()};
+  if (const auto classes = texts_in(whole, "architectures"); !classes.empty()) {
+    base.class_name = classes.front();
+  }
+  for (const auto& member : object) {
+    if (const std::uint64_t size = size_at(object, member.key())) base.sizes[member.key()] = size;
+  }
+  // The type of the part may be left out, too.
+  if (base.type.empty() && base.outer_type == "gemma3") base.type = "gemma3_text";
   if (base.type.empty() && base.hidden == 0) {
     return invalid("has neither model_type nor hidden_size: it is no config.json of a model");
   }

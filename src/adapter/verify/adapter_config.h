@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -13,6 +14,8 @@ namespace dynamod::adapter {
 
 inline constexpr std::string_view kAdapterConfigFile = "adapter_config.json";
 inline constexpr std::size_t kConfigSizeMax = std::size_t{1} << 20;  // real ones have a few kB
+// A quantized model lists modules in its config.json.
+inline constexpr std::size_t kBaseConfigSizeMax = std::size_t{4} << 20;
 
 struct AdapterConfig {
   std::string base_model;  // as trained; often a path of the machine that trained it
@@ -24,6 +27,16 @@ struct AdapterConfig {
   std::string bias = "none";
   bool use_dora = false;
   bool use_rslora = false;
+  bool lists_targets = true;  // target_modules is a list
+  bool has_float_rank = false;  // as in 8.0
+  bool has_rank_pattern = false;
+  std::string peft_type = "LORA";    // "" if the file has none
+  std::string task_type;             // "CAUSAL_LM"
+  std::vector<std::string> options;  // see options_in_use() in lora_options.h
+
+  // Also without a peft_type.
+  [[nodiscard]] bool is_lora() const;
+  [[nodiscard]] bool uses(std::string_view option) const;
 };
 
 // Error kInvalid names the field, its value and what is allowed.
@@ -40,6 +53,10 @@ struct BaseModel {
   std::uint64_t head_size = 0;
   std::uint64_t vocabulary = 0;
   bool is_part = false;  // of a model that sees or hears too, which has other modules beside it
+  std::string outer_type = {};  // model_type at the top of the file: "gemma3"
+  std::string class_name = {};  // the first of its architectures
+  std::uint64_t labels = 0;     // of a classifier
+  std::map<std::string, std::uint64_t, std::less<>> sizes = {};  // all of the decoder's, by key
 };
 
 [[nodiscard]] Result<BaseModel> parse_base_config(std::string_view text);

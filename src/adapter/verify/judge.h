@@ -1,5 +1,5 @@
-// Whether an engine can serve an adapter, decided from its config and the names and shapes of its
-// tensors alone. Pure: inspect.h reads the files.
+// Whether an engine can serve an adapter, decided from its config and the names, shapes and values
+// of its tensors. Pure: inspect.h reads the files.
 #pragma once
 
 #include <cstdint>
@@ -15,12 +15,18 @@
 
 namespace dynamod::adapter {
 
-// What the engine can do. Every engine known today refuses DoRA.
+// The engine whose rules apply.
+enum class Loader : std::uint8_t { kVllm, kSglang };
+
 struct EngineLimits {
-  enum class Support : std::uint8_t { kNo, kYes };
+  enum class Setup : std::uint8_t {
+    kDefault,  // the version that the rules were tested with, and its default flags
+    kUnknown,  // what depends on version or flags is a note, and the engine decides
+  };
 
   unsigned rank_max = 0;  // 0: not known
-  Support dora = Support::kNo;
+  Loader loader = Loader::kVllm;
+  Setup setup = Setup::kDefault;
 };
 
 struct Expected {
@@ -44,6 +50,7 @@ struct AdapterReport {
   // What a slot of this rank (the engine's largest, when it is known) takes in 16-bit weights, for
   // the modules of this adapter.
   std::uint64_t slot_bytes = 0;
+  bool has_effect = false;         // the engine applies some weight that is not zero
   std::vector<Problem> problems;   // none: an engine can serve it
   std::vector<std::string> notes;  // worth knowing, no reason to refuse
 };

@@ -34,6 +34,7 @@ BaseModel tiny() {
 AdapterConfig config(std::vector<std::string> targets = {"q_proj", "down_proj"}) {
   AdapterConfig made;
   made.rank = 8;
+  made.alpha = 16;
   made.target_modules = std::move(targets);
   return made;
 }
@@ -93,7 +94,7 @@ std::vector<Row> wrong_adapters() {
   AdapterConfig dora = config();
   dora.use_dora = true;
   AdapterConfig saves = config();
-  saves.modules_to_save = {"classifier"};
+  saves.modules_to_save = {"norm"};
   AdapterConfig bias = config();
   bias.bias = "all";
   AdapterConfig large = config();
@@ -108,11 +109,10 @@ std::vector<Row> wrong_adapters() {
        "a model of type qwen3 has no such module"},
       {config(), pair(layer(2, "self_attn.q_proj"), 64, 128, 8), "the base model has 2 layers"},
       {config(), pair(layer(0, "mlp.down_proj"), 64, 128, 8), "in the base model 128 and 64"},
-      {config({"v_proj"}), good, "none of its modules"},
       {config(), {}, "nothing would change"},
       {config(), {good[0]}, "has only one of lora_A and lora_B"},
       {config(), {good[0], {good[1].name, "BF16", {128, 4}, 1024}}, "do not fit each other"},
-      {config(), {good[0], {good[1].name, "I8", {128, 8}, 1024}}, "weights of type I8"},
+      {config(), {good[0], {good[1].name, "C64", {128, 8}, 1024}}, "weights of type C64"},
       {dora, good, "DoRA"},
       {config(), with({layer(0, "self_attn.q_proj.lora_magnitude_vector"), "F32", {128}, 512}),
        "DoRA"},
@@ -123,8 +123,6 @@ std::vector<Row> wrong_adapters() {
       {config(), with({"base_model.model.model.embed_tokens.lora_embedding_A", "F32", {8, 384}, 1}),
        "has only one of lora_A and lora_B"},
       {config(), with({layer(0, "norm.weight"), "F32", {64}, 256}), "is no LoRA weight"},
-      {config(), with({layer(0, "self_attn.q_proj.lora_B.bias"), "F32", {128}, 512}),
-       "lora_bias=False"},
       {config(), pair(layer(0, "self_attn.q_proj"), 0, 128, 8), "do not fit each other"},
       {config(), pair(layer(0, "self_attn.q_proj"), 64, 128, 24), "--max-lora-rank 32,",
        lora::EndpointReason::kRankTooHigh},
@@ -132,7 +130,7 @@ std::vector<Row> wrong_adapters() {
        "999 tokens, the base model of 384"},
       {config({"lm_head"}), pair("base_model.model.lm_head", 96, 384, 8),
        "in the base model 64 and any"},
-      {saves, good, "modules_to_save: classifier"},
+      {saves, good, "modules_to_save: norm"},
       {bias, good, "bias is \"all\""},
   };
 }

@@ -38,16 +38,6 @@ constexpr std::array kDtypes = {
     Dtype{"C64", 64},    Dtype{"F4", 4},      Dtype{"F6_E2M3", 6}, Dtype{"F6_E3M2", 6},
 };
 
-struct Placed {
-  Tensor tensor;
-  std::uint64_t begin;
-};
-
-struct Header {
-  std::vector<Tensor> tensors;
-  std::vector<std::uint64_t> begins;  // of their data
-};
-
 std::unexpected<Error> malformed(std::string message) {
   return fail(Error::Kind::kInvalid, std::move(message));
 }
@@ -70,17 +60,15 @@ std::optional<std::uint64_t> elements_of(const std::vector<std::uint64_t>& shape
   return count;
 }
 
-Result<Placed> read_tensor(std::string_view name, const json::value& value) {
+Result<Tensor> read_tensor(std::string_view name, const json::value& value) {
   const auto wrong = [name](std::string_view why) {
     return malformed(fmt::format("tensor {}: {}", name, why));
   };
   if (!value.is_object()) return wrong("is described by no object");
   const json::object& object = value.get_object();
-  Placed placed{
-      .tensor = {.name = std::string(name), .dtype = std::string(text_in(object, "dtype"))},
-      .begin = 0};
-  const unsigned bits = dtype_bits(placed.tensor.dtype);
-  if (bits == 0) return wrong(fmt::format("unknown dtype \"{}\"", placed.tensor.dtype));
+  Tensor tensor{.name = std::string(name), .dtype = std::string(text_in(object, "dtype"))};
+  const unsigned bits = dtype_bits(tensor.dtype);
+  if (bits == 0) return wrong(fmt::format("unknown dtype \"{}\"", tensor.dtype));
   const json::array& shape = array_in(object, "shape");
   if (shape.size() > kDimensionsMax) {
     return wrong(
@@ -89,21 +77,21 @@ Result<Placed> read_tensor(std::string_view name, const json::value& value) {
   for (const json::value& dimension : shape) {
     const auto size = size_of(dimension);
     if (!size) return wrong("its shape holds something that is no size");
-    placed.tensor.shape.push_back(*size);
+    tensor.shape.push_back(*size);
   }
   const json::array& offsets = array_in(object, "data_offsets");
   const auto begin = offsets.size() == 2 ? size_of(offsets[0]) : std::nullopt;
   const auto end = offsets.size() == 2 ? size_of(offsets[1]) : std::nullopt;
   if (!begin || !end || *end < *begin) return wrong("its data_offsets are not [begin, end]");
-  const auto elements = elements_of(placed.tensor.shape);
+  const auto elements = elements_of(tensor.shape);
   if (!elements) return wrong("its shape is larger than any file");
-  placed.begin = *begin;
-  placed.tensor.size_bytes = *elements * bits / 8;
-  if (placed.tensor.size_bytes != *end - *begin || *elements * bits % 8 != 0) {
+  tensor.offset = *begin;
+  tensor.size_bytes = *elements * bits / 8;
+  if (tensor.size_bytes != *end - *begin || *elements * bits % 8 != 0) {
     return wrong(fmt::format("shape and dtype take {} bytes, its data_offsets {}",
-                             placed.tensor.size_bytes, *end - *begin));
+                             tensor.size_bytes, *end - *begin));
   }
-  return placed;
+  return tensor;
 }
 
 // Of the text of an object: the first comma between two members from `least` on, or npos. `from` is
@@ -124,21 +112,20 @@ std::size_t end_of_piece(std::string_view text, std::size_t from, std::size_t le
   return std::string_view::npos;
 }
 
-Result<> add_tensors(const json::object& members, Header& header) {
+Result<> add_tensors(const json::object& members, std::vector<Tensor>& tensors) {
   for (const auto& member : members) {
     if (member.key() == "__metadata__") continue;
-    if (header.tensors.size() == kTensorsMax) {
+    if (tensors.size() == kTensorsMax) {
       return malformed(fmt::format("it has more than {} tensors", kTensorsMax));
     }
-    TRY(Placed placed, read_tensor(member.key(), member.value()));
-    header.tensors.push_back(std::move(placed.tensor));
-    header.begins.push_back(placed.begin);
+    TRY(Tensor tensor, read_tensor(member.key(), member.value()));
+    tensors.push_back(std::move(tensor));
   }
   return {};
 }
 
-Result<Header> read_header(std::string_view text) {
-  Header header;
+Result<std::vector<Tensor>> read_header(std::string_view text) {
+  std::vector<Tensor> tensors;
   for (std::size_t from = 0;;) {
     const std::size_t comma = end_of_piece(text, from, from + kPieceBytes);
     const bool is_last = comma == std::string_view::npos;
@@ -159,8 +146,8 @@ Result<Header> read_header(std::string_view text) {
     if (!decoded->is_object() || (decoded->get_object().empty() && !is_whole)) {
       return malformed("the safetensors header is no JSON object");
     }
-    CHECK_OK(add_tensors(decoded->get_object(), header));
-    if (is_last) return header;
+    CHECK_OK(add_tensors(decoded->get_object(), tensors));
+    if (is_last) return tensors;
     from = comma + 1;
   }
 }
@@ -208,16 +195,15 @@ Result<std::uint64_t> safetensors_header_size(std::string_view prefix, std::uint
 
 Result<std::vector<Tensor>> parse_safetensors_header(std::string_view header,
                                                      std::uint64_t data_size) {
-  TRY(Header read, read_header(header));
-  std::vector<Tensor>& tensors = read.tensors;
+  TRY(std::vector<Tensor> tensors, read_header(header));
   CHECK_OK(check_unique(tensors));
   std::vector<std::size_t> order(tensors.size());
   std::iota(order.begin(), order.end(), 0);
   std::ranges::sort(
-      order, {}, [&](std::size_t i) { return std::pair(read.begins[i], tensors[i].size_bytes); });
+      order, {}, [&](std::size_t i) { return std::pair(tensors[i].offset, tensors[i].size_bytes); });
   std::uint64_t position = 0;
   for (const std::size_t i : order) {
-    const std::uint64_t begin = read.begins[i];
+    const std::uint64_t begin = tensors[i].offset;
     if (begin != position) {
       return malformed(fmt::format(
           "tensor {} {}: its data starts at {}, the one before it ends at {}", tensors[i].name,
@@ -232,7 +218,7 @@ Result<std::vector<Tensor>> parse_safetensors_header(std::string_view header,
   if (position < data_size) {
     return malformed(fmt::format("{} bytes follow the last tensor", data_size - position));
   }
-  return std::move(tensors);
+  return tensors;
 }
 
 }  // namespace dynamod::adapter

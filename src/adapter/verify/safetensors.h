@@ -17,11 +17,15 @@ inline constexpr std::size_t kSafetensorsPrefix = 8;  // the header's length, li
 inline constexpr std::uint64_t kSafetensorsHeaderMax = std::uint64_t{16} << 20;
 inline constexpr std::size_t kTensorsMax = 100'000;
 
+enum class Values : std::uint8_t { kFinite, kZero, kNotFinite };
+
 struct Tensor {
   std::string name;
   std::string dtype;  // "BF16"
   std::vector<std::uint64_t> shape = {};
   std::uint64_t size_bytes = 0;
+  std::uint64_t offset = 0;         // of its data, from the end of the header
+  Values values = Values::kFinite;  // the header does not say; see weight_scan.h
 
   friend bool operator==(const Tensor&, const Tensor&) = default;
 };

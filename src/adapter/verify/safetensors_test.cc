@@ -18,7 +18,7 @@ TEST(Safetensors, ReadsWhatItsLibraryWrites) {
   const auto tensors = parse_safetensors_header(file.substr(8, *size), file.size() - 8 - *size);
   ASSERT_TRUE(tensors) << tensors.error().message;
   EXPECT_EQ((*tensors)[0], (Tensor{"a", "F32", {2, 3}, 24}));
-  EXPECT_EQ((*tensors)[1], (Tensor{"b", "F32", {}, 4}));
+  EXPECT_EQ((*tensors)[1], (Tensor{"b", "F32", {}, 4, 24}));
 }
 
 TEST(Safetensors, RefusesWhatCannotBeAHeader) {
@@ -79,7 +79,7 @@ TEST(Safetensors, ReadsALongHeaderInPieces) {
   const auto tensors = parse_safetensors_header("{" + entries(5000) + "}  ", 5000);
   ASSERT_TRUE(tensors) << tensors.error().message;
   ASSERT_EQ(tensors->size(), 5000U);
-  EXPECT_EQ(tensors->back(), (Tensor{"\"},4999", "U8", {1, 1}, 1}));
+  EXPECT_EQ(tensors->back(), (Tensor{"\"},4999", "U8", {1, 1}, 1, 4999}));
 }
 
 TEST(Safetensors, SaysWhatIsWrongWithALongHeader) {

@@ -11,6 +11,7 @@
 #include "cli/adapters/adapter_argument.h"
 #include "cli/adapters/adapter_world.h"
 #include "cli/flags.h"
+#include "protocol/engines/engine_traits.h"
 #include "ui/check_report.h"
 #include "ui/console.h"
 
@@ -34,11 +35,14 @@ Async<> show_progress(Clock* clock, std::shared_ptr<adapter::Watch> watch) {
 
 Async<> check(AdapterDoors* doors, const CheckFlags* flags,
               std::optional<adapter::BaseModel> base) {
+  const adapter::EngineLimits engine{
+      .rank_max = flags->rank_max,
+      .loader = flags->engine == "sglang" ? adapter::Loader::kSglang : adapter::Loader::kVllm};
   adapter::Store store(
       doors->services(), make_sources(*doors),
       {.cache = {.root = cache_root(flags->cache, doors->env),
                  .bytes_max = flags->cache.size_bytes},
-       .expected = {.engine = {.rank_max = flags->rank_max}, .base = std::move(base)}});
+       .expected = {.engine = engine, .base = std::move(base)}});
   CO_CHECK(store.open());
   TaskGroup progress(doors->executor);
   const auto watch = std::make_shared<adapter::Watch>();
@@ -69,6 +73,9 @@ void add_check_flags(CLI::App& command, CheckFlags& flags) {
       ->required();
   add_flag(command, "base", flags.base_dir,
            "directory or config.json of the base model, to check the adapter's shapes against");
+  add_flag(command, "engine", flags.engine,
+           "the engine whose rules apply; dynamo and mock have those of vllm")
+      ->check(CLI::IsMember(engines::engine_names()));
   add_flag(command, "max-lora-rank", flags.rank_max, "the engine's rank limit; 0 is unknown");
   command.add_option("-o,--output", flags.output, "table or json")
       ->check(CLI::IsMember({"table", "json"}))

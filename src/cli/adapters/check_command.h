@@ -8,6 +8,7 @@ namespace dynamod::cli {
 struct CheckFlags {
   std::string uri;
   std::string base_dir;
+  std::string engine = "vllm";
   unsigned rank_max = 0;
   std::string output = "table";
   CacheFlags cache;

@@ -53,6 +53,9 @@ def check(uri: str, folder: Path, environment: dict) -> dict:
     return found
 
 
+FINITE = bytes(byte & 0xBF for byte in range(256))  # without the top bit of its exponent no BF16 is a NaN
+
+
 def content_digest(folder: Path) -> str:
     lines = "".join(f"{hashlib.sha256(file.read_bytes()).hexdigest()}  {file.name}\n" for file in sorted(folder.iterdir()))
     return "sha256:" + hashlib.sha256(lines.encode()).hexdigest()
@@ -67,7 +70,7 @@ def write_adapter(folder: Path, weight_bytes: int) -> None:
     header = json.dumps({f"{name}A.weight": {"dtype": "BF16", "shape": [8, width], "data_offsets": [0, half]},
                          f"{name}B.weight": {"dtype": "BF16", "shape": [width, 8], "data_offsets": [half, 2 * half]}}).encode()
     (folder / "adapter_model.safetensors").write_bytes(len(header).to_bytes(8, "little") + header
-                                                       + random.Random(1).randbytes(weight_bytes))
+                                                       + random.Random(1).randbytes(weight_bytes).translate(FINITE))
 
 
 @pytest.fixture(scope="module")

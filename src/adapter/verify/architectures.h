@@ -1,0 +1,45 @@
+// The modules of a base model, by the names under which an adapter reaches them in vLLM 0.31.
+// Pure: derived from config.json and a table of model types.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "adapter/verify/adapter_config.h"
+
+namespace dynamod::adapter {
+
+// Of a module's input and output; 0 when it is not known.
+struct Widths {
+  std::uint64_t in = 0;
+  std::uint64_t out = 0;
+};
+
+// Which of embed_tokens and lm_head take a LoRA.
+enum class VocabularySupport : std::uint8_t { kUnknown, kNone, kEmbedding, kBoth };
+// How the engine expects LoRA weights for a mixture of experts.
+enum class ExpertLayout : std::uint8_t { kNone, kPerExpert, kFused };
+
+struct Architecture {
+  BaseModel base;  // with the defaults of its type
+  // What may precede "layers.N" and "embed_tokens", such as "model.". Empty if not known.
+  std::vector<std::string_view> prefixes = {};
+  std::vector<std::string_view> head_paths = {};  // of lm_head
+  // By the path within a layer, such as "self_attn.q_proj". Routed experts are not listed.
+  std::map<std::string, Widths, std::less<>> modules = {};
+  bool is_complete = false;  // a layer has no other module that takes a LoRA
+  bool is_multimodal = false;
+  bool is_pooling = false;  // it embeds or classifies
+  VocabularySupport vocabulary = VocabularySupport::kUnknown;
+  ExpertLayout expert_layout = ExpertLayout::kNone;
+  std::string_view expert_path = {};  // within a layer: "mlp.experts"
+  std::uint64_t experts = 0;
+  std::uint64_t expert_width = 0;  // the intermediate size of one expert
+};
+
+[[nodiscard]] Architecture architecture_of(const BaseModel& base);
+
+}  // namespace dynamod::adapter

@@ -1,0 +1,241 @@
+// The rules of vLLM 0.31, then those of SGLang 0.5.23.
+#include "adapter/verify/engine_rules.h"
+
+#include <algorithm>
+#include <map>
+#include <string>
+
+#include <fmt/format.h>
+
+#include "adapter/verify/lora_options.h"
+
+namespace dynamod::adapter {
+
+namespace {
+
+void refuse_foreign_tensor(const Tensor& tensor, const AdapterConfig& config, Findings& findings) {
+  const std::string name = excerpt(tensor.name);
+  if (!config.is_lora()) {
+    return findings.refuse(
+        fmt::format("peft_type is \"{}\": engines serve \"LORA\" only", excerpt(config.peft_type)));
+  }
+  if (tensor.name.contains("lora_magnitude")) {
+    return findings.refuse(fmt::format("tensor {} is of DoRA: train with use_dora=False", name));
+  }
+  for (const LoraOption& option : lora_options()) {
+    if (option.tensor_mark.empty() || !tensor.name.contains(option.tensor_mark)) continue;
+    return findings.refuse(
+        fmt::format("{} cannot load tensor {}: train without {}, or merge the "
+                    "adapter into the base model",
+                    findings.engine_name(), name, option.key));
+  }
+  if (is_vocabulary(parent_of(tensor.name))) {
+    return findings.refuse(fmt::format(
+        "it replaces the vocabulary ({}), which no engine serves: train embed_tokens and lm_head "
+        "by target_modules, not modules_to_save, and add no tokens",
+        name));
+  }
+  const std::string_view owner = leaf_of(parent_of(parent_of(tensor.name)));
+  if (owner == "lora_A" || owner == "lora_B") {
+    return findings.refuse(fmt::format(
+        "tensor {} still has the adapter's name in it: save with save_pretrained(), which removes "
+        "\".{}\"",
+        name, excerpt(leaf_of(parent_of(tensor.name)))));
+  }
+  findings.refuse(fmt::format("tensor {} is no LoRA weight", name));
+}
+
+void check_vllm_config(const AdapterConfig& config, const SortedTensors& tensors,
+                       Findings& findings) {
+  const auto& saved = config.modules_to_save;
+  const auto other = std::ranges::find_if(
+      saved, [](const std::string& name) { return name != "score" && name != "classifier"; });
+  if (other != saved.end() && *other == "pre_classifier" && tensors.others.empty()) {
+    findings.refuse_by_default(
+        "vLLM 0.31 refuses \"pre_classifier\" in modules_to_save, where PEFT lists it for every "
+        "classifier: remove it from adapter_config.json; the adapter has no weights for it");
+  } else if (other != saved.end()) {
+    findings.refuse(
+        fmt::format("it replaces whole modules (modules_to_save: {}), and vLLM replaces only score "
+                    "and classifier: train with target_modules alone",
+                    excerpt(fmt::format("{}", fmt::join(config.modules_to_save, ", ")))));
+  }
+  if (config.bias != "none") {
+    findings.refuse(
+        fmt::format("bias is \"{}\", which the engine cannot serve: train with bias=\"none\"",
+                    excerpt(config.bias)));
+  }
+}
+
+void check_vllm_head(const Tensor& tensor, const AdapterConfig& config, const Architecture* model,
+                     Findings& findings) {
+  const std::string name = excerpt(tensor.name);
+  const auto& saved = config.modules_to_save;
+  if (std::ranges::find(saved, leaf_of(parent_of(tensor.name))) == saved.end()) {
+    return findings.refuse(
+        fmt::format("tensor {} is no LoRA weight, and modules_to_save does not list it", name));
+  }
+  if (!tensor.name.ends_with(".weight")) return;
+  if (tensor.shape.size() != 2) return findings.refuse(fmt::format("{} is no matrix", name));
+  if (model == nullptr) return;
+  const BaseModel& base = model->base;
+  if (base.hidden != 0 && tensor.shape[1] != base.hidden) {
+    findings.refuse(
+        fmt::format("{} takes {} values, in the base model {}: the adapter was trained "
+                    "for another base model",
+                    name, tensor.shape[1], base.hidden));
+  } else if (base.labels != 0 && tensor.shape[0] > base.labels) {
+    findings.note(
+        fmt::format("{0} has {1} labels, the base model {2}: vLLM refuses it unless it "
+                    "runs with --max-lora-cls-labels {1}",
+                    name, tensor.shape[0], base.labels));
+  }
+}
+
+void check_vllm_outer_modules(const SortedTensors& tensors, const Architecture& model,
+                              Findings& findings) {
+  bool classifies = !tensors.head.empty();
+  for (const auto& [path, pair] : tensors.modules) {
+    classifies = classifies || is_classifier(path);
+    const bool is_unsupported =
+        model.vocabulary == VocabularySupport::kNone ||
+        (model.vocabulary == VocabularySupport::kEmbedding && leaf_of(path) == "lm_head");
+    if (!is_vocabulary(path) || !is_unsupported) continue;
+    findings.refuse_by_default(
+        fmt::format("vLLM 0.31 takes no LoRA for {} of a {} model: leave it out of target_modules",
+                    leaf_of(path), model.base.type));
+  }
+  if (classifies && !model.is_pooling && !model.base.class_name.empty()) {
+    findings.note(
+        fmt::format("it has a classification head, and the base model is a {}: vLLM "
+                    "refuses it unless it runs with --convert classify",
+                    excerpt(model.base.class_name)));
+  }
+}
+
+void check_vllm_experts(const SortedTensors& tensors, const Architecture* model,
+                        Findings& findings) {
+  const ExpertLayout layout = model == nullptr ? ExpertLayout::kNone : model->expert_layout;
+  std::map<std::string_view, std::uint64_t> pairs_by_block;
+  for (const auto& [path, pair] : tensors.modules) {
+    if (layout != ExpertLayout::kNone && !path.contains(model->expert_path)) continue;
+    if (const auto expert = split_at(path, ".experts.")) ++pairs_by_block[expert->before];
+    if (pair.a != nullptr && pair.a->shape.size() == 3 && path.contains(".experts.")) {
+      findings.note(
+          "its experts are stacked: vLLM refuses it unless it runs with "
+          "--enable-moe-shared-loras");
+    }
+    if (!path.ends_with(".experts")) continue;
+    if (!tensors.modules.contains(path + ".base_layer")) {
+      return findings.refuse_by_default(
+          fmt::format("{} adapts one parameter, and vLLM needs both: list gate_up_proj and "
+                      "down_proj in target_parameters",
+                      excerpt(path)));
+    }
+    if (layout == ExpertLayout::kPerExpert) {
+      findings.note(fmt::format(
+          "its experts are fused, and for a {} model vLLM expects a pair for each expert: it "
+          "refuses the adapter unless it runs with --enable-mixed-moe-lora-format and the load "
+          "sets is_3d_lora_weight",
+          model->base.type));
+    }
+  }
+  if (layout == ExpertLayout::kFused && !pairs_by_block.empty()) {
+    findings.note(
+        fmt::format("it has a pair for each expert, and for a {} model vLLM expects them "
+                    "fused: it refuses the adapter unless it runs with "
+                    "--enable-mixed-moe-lora-format",
+                    model->base.type));
+  }
+  if (layout == ExpertLayout::kNone) return;
+  for (const auto& [block, pairs] : pairs_by_block) {
+    if (pairs >= 3 * model->experts) continue;
+    return findings.refuse_by_default(fmt::format(
+        "{}.experts has {} pairs, and vLLM needs all three projections of all {} experts",
+        excerpt(block), pairs, model->experts));
+  }
+}
+
+void check_for_vllm(const AdapterConfig& config, const SortedTensors& tensors,
+                    const Architecture* model, Findings& findings) {
+  if (!tensors.others.empty()) refuse_foreign_tensor(*tensors.others.front(), config, findings);
+  check_vllm_config(config, tensors, findings);
+  for (const Tensor* tensor : tensors.head) check_vllm_head(*tensor, config, model, findings);
+  if (model != nullptr) check_vllm_outer_modules(tensors, *model, findings);
+  check_vllm_experts(tensors, model, findings);
+}
+
+void check_sglang_config(const AdapterConfig& config, Findings& findings) {
+  if (config.peft_type.empty() || !config.is_lora()) {
+    findings.refuse_by_default("SGLang needs \"peft_type\": \"LORA\" in adapter_config.json");
+  }
+  if (config.has_float_rank) {
+    findings.refuse(fmt::format(
+        "SGLang fails on the first request unless r is an integer: write {}", config.rank));
+  }
+  const std::string& pattern = config.target_pattern;
+  if (!config.lists_targets && pattern != "all" && pattern != "all-linear") {
+    findings.refuse_by_default(
+        "SGLang needs a list or \"all-linear\" as target_modules: list the modules' names in "
+        "adapter_config.json");
+  }
+}
+
+// SGLang stacks q, k and v into one module, and gate and up. It fills in only k and up.
+void check_sglang_stacks(const SortedTensors& tensors, const Architecture* model,
+                         Findings& findings) {
+  const bool is_gated = model != nullptr && model->modules.contains("mlp.gate_proj");
+  for (const auto& [path, pair] : tensors.modules) {
+    if (is_fused_experts(path)) {
+      return findings.refuse(fmt::format(
+          "SGLang cannot serve fused experts ({}): train a pair for each expert instead "
+          "of target_parameters",
+          excerpt(path)));
+    }
+    const std::string_view leaf = leaf_of(path);
+    const auto lacks = [&](std::string_view other) {
+      return !tensors.modules.contains(fmt::format("{}.{}", parent_of(path), other));
+    };
+    const auto message = [&](std::string_view other) {
+      return fmt::format("SGLang cannot serve {} without {}: add it to target_modules",
+                         excerpt(path), other);
+    };
+    if (leaf == "q_proj" && lacks("v_proj")) return findings.refuse_by_default(message("v_proj"));
+    // These load, and the first request ends the server.
+    if ((leaf == "k_proj" || leaf == "v_proj") && lacks("q_proj")) {
+      return findings.refuse(message("q_proj"));
+    }
+    if (leaf == "up_proj" && is_gated && lacks("gate_proj")) {
+      return findings.refuse(message("gate_proj"));
+    }
+  }
+}
+
+void check_for_sglang(const AdapterConfig& config, const SortedTensors& tensors,
+                      const Architecture* model, Findings& findings) {
+  // Outside the layers, it drops what it does not know.
+  const auto in_layer = std::ranges::find_if(tensors.others, [](const Tensor* tensor) {
+    return split_at(tensor->name, "layers.").has_value();
+  });
+  if (in_layer != tensors.others.end()) {
+    refuse_foreign_tensor(**in_layer, config, findings);
+  } else if (!tensors.others.empty()) {
+    findings.note(fmt::format("SGLang drops tensor {}, which is no LoRA weight",
+                              excerpt(tensors.others.front()->name)));
+  }
+  check_sglang_config(config, findings);
+  check_sglang_stacks(tensors, model, findings);
+}
+
+}  // namespace
+
+void check_engine_rules(const AdapterConfig& config, const SortedTensors& tensors,
+                        const Architecture* model, Findings& findings) {
+  if (findings.engine().loader == Loader::kVllm) {
+    check_for_vllm(config, tensors, model, findings);
+  } else {
+    check_for_sglang(config, tensors, model, findings);
+  }
+}
+
+}  // namespace dynamod::adapter

@@ -1,0 +1,44 @@
+// The limits on findings.
+#include "adapter/verify/findings.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "protocol/lora/worker_text.h"
+
+namespace dynamod::adapter {
+
+namespace {
+
+constexpr std::size_t kFindingsMax = 20;  // an adapter that is wrong is wrong in every layer
+constexpr std::size_t kFindingBytesMax = 700;
+constexpr std::size_t kExcerptBytesMax = 160;
+
+}  // namespace
+
+void Findings::refuse(std::string_view message, lora::EndpointReason reason) {
+  if (report_.problems.size() == kFindingsMax) return;
+  report_.problems.push_back({reason, lora::worker_text(message, {}, kFindingBytesMax)});
+}
+
+void Findings::refuse_by_default(std::string_view message) {
+  if (engine_.setup == EngineLimits::Setup::kDefault) return refuse(message);
+  note(message);
+}
+
+void Findings::note(std::string_view message) {
+  auto& notes = report_.notes;
+  if (notes.size() == kFindingsMax) return;
+  std::string text = lora::worker_text(message, {}, kFindingBytesMax);
+  if (std::ranges::find(notes, text) == notes.end()) notes.push_back(std::move(text));
+}
+
+std::string_view Findings::engine_name() const {
+  return engine_.loader == Loader::kVllm ? "vLLM" : "SGLang";
+}
+
+std::string excerpt(std::string_view text) {
+  return lora::worker_text(text, {}, kExcerptBytesMax);
+}
+
+}  // namespace dynamod::adapter

@@ -1,0 +1,172 @@
+// The config, the header of the weights, their values, and the files that add tokens.
+#include "adapter/verify/inspector.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "adapter/cache/disk.h"
+#include "adapter/verify/findings.h"
+#include "adapter/verify/inspect.h"
+#include "adapter/verify/python_json.h"
+#include "adapter/verify/weight_scan.h"
+#include "protocol/lora/worker_text.h"
+
+namespace dynamod::adapter {
+
+namespace {
+
+constexpr std::size_t kScanPieceBytes = std::size_t{256} << 10;  // stays in the CPU's cache
+constexpr std::size_t kScansBytesMax = std::size_t{8} << 20;     // about 10,000 adapters
+constexpr std::size_t kScanEntryBytes = 200;                     // the key and the map's node
+
+// A file of the adapter, on disk or in memory.
+class AdapterFile {
+ public:
+  static Result<AdapterFile> open(const std::string& directory, std::string_view name,
+                                  const KnownFiles& known) {
+    AdapterFile file;
+    if (const auto found = known.find(name); found != known.end()) {
+      file.bytes_ = found->second;
+      file.size_ = file.bytes_.size();
+      return file;
+    }
+    TRY(file.disk_, DiskFile::open(fmt::format("{}/{}", directory, name)));
+    TRY(file.size_, file.disk_->size());
+    return file;
+  }
+
+  [[nodiscard]] std::uint64_t size() const { return size_; }
+
+  // Shorter at the end of the file. The view is valid until the next call.
+  Result<std::string_view> read(std::uint64_t offset, std::uint64_t size_bytes) {
+    if (!disk_) return bytes_.substr(offset, size_bytes);
+    size_bytes = std::min(size_bytes, size_ - offset);
+    if (buffer_.size() < size_bytes) buffer_.resize(size_bytes);
+    TRY(const std::size_t count, disk_->read_into(offset, {buffer_.data(), size_bytes}));
+    return std::string_view(buffer_.data(), count);
+  }
+
+ private:
+  std::optional<DiskFile> disk_;
+  std::string_view bytes_;
+  std::uint64_t size_ = 0;
+  std::string buffer_;
+};
+
+// Errors of the parsers quote the file.
+std::unexpected<Error> error_in_file(Error error, std::string_view name,
+                                     std::string_view if_absent) {
+  if (error.kind == Error::Kind::kNotFound) {
+    return fail(Error::Kind::kInvalid, fmt::format("{} is missing there{}", name, if_absent));
+  }
+  error.message = lora::worker_text(error.message);
+  return std::unexpected(std::move(error).within(name));
+}
+
+Result<std::string> read_json_text(const std::string& directory, std::string_view name,
+                                   const KnownFiles& known) {
+  if (const auto found = known.find(name); found != known.end()) return std::string(found->second);
+  return read_small(fmt::format("{}/{}", directory, name), kConfigSizeMax);
+}
+
+Result<AdapterConfig> read_adapter_config(const std::string& directory, const KnownFiles& known) {
+  TRY(const std::string text, read_json_text(directory, kAdapterConfigFile, known));
+  return parse_adapter_config(text);
+}
+
+Result<> scan_tensor(AdapterFile& file, std::uint64_t data_start, Tensor& tensor) {
+  tensor.values = Values::kZero;
+  for (std::uint64_t done = 0; done < tensor.size_bytes; done += kScanPieceBytes) {
+    const std::uint64_t size = std::min<std::uint64_t>(kScanPieceBytes, tensor.size_bytes - done);
+    TRY(const std::string_view piece, file.read(data_start + tensor.offset + done, size));
+    tensor.values = scan_values(tensor.dtype, piece, tensor.values);
+  }
+  return {};
+}
+
+// SGLang refuses tokens beyond the base model's vocabulary, even without weights for them.
+void check_added_tokens(std::string_view text, const BaseModel& base, Findings& findings) {
+  const auto tokens = parse_python_object(text, kConfigSizeMax);
+  if (!tokens || base.vocabulary == 0) return;
+  for (const auto& token : *tokens) {
+    const std::int64_t* id = token.value().if_int64();
+    if (id == nullptr || std::cmp_less(*id, base.vocabulary)) continue;
+    return findings.refuse_by_default(
+        fmt::format("added_tokens.json adds \"{}\" to the vocabulary, which SGLang refuses: train "
+                    "it without new tokens",
+                    excerpt(token.key())));
+  }
+}
+
+}  // namespace
+
+void Inspector::set_base(std::optional<BaseModel> base) {
+  const std::scoped_lock lock(mutex_);
+  expected_.base = std::move(base);
+}
+
+Result<AdapterReport> Inspector::inspect(const std::string& directory,
+                                         const std::string& weights_sha256,
+                                         const KnownFiles& known) {
+  auto config = read_adapter_config(directory, known);
+  if (!config) {
+    return error_in_file(config.error(), kAdapterConfigFile, ": it is no adapter in PEFT's format");
+  }
+  const auto tensors = read_tensors(directory, weights_sha256, known);
+  if (!tensors) return error_in_file(tensors.error(), kWeightsFile, "");
+  const Expected expected = [this] {
+    const std::scoped_lock lock(mutex_);
+    return expected_;
+  }();
+  AdapterReport report = judge_adapter(*std::move(config), *tensors, expected);
+  Findings findings(report, expected.engine);
+  if (AdapterFile::open(directory, kNewEmbeddingsFile, known)) {
+    findings.refuse(fmt::format(
+        "it adds to the vocabulary ({}), which no engine serves: train it without new tokens",
+        kNewEmbeddingsFile));
+  }
+  if (expected.engine.loader == Loader::kSglang && expected.base) {
+    const auto text = read_json_text(directory, "added_tokens.json", known);
+    if (text) check_added_tokens(*text, *expected.base, findings);
+  }
+  return report;
+}
+
+Result<std::vector<Tensor>> Inspector::read_tensors(const std::string& directory,
+                                                    const std::string& sha256,
+                                                    const KnownFiles& known) {
+  TRY(AdapterFile file, AdapterFile::open(directory, kWeightsFile, known));
+  TRY(const std::string_view prefix, file.read(0, kSafetensorsPrefix));
+  TRY(const std::uint64_t header_size, safetensors_header_size(prefix, file.size()));
+  TRY(const std::string_view header, file.read(kSafetensorsPrefix, header_size));
+  const std::uint64_t data_start = kSafetensorsPrefix + header_size;
+  TRY(std::vector<Tensor> tensors, parse_safetensors_header(header, file.size() - data_start));
+  if (recall(sha256, tensors)) return tensors;
+  for (Tensor& tensor : tensors) CHECK_OK(scan_tensor(file, data_start, tensor));
+  remember(sha256, tensors);
+  return tensors;
+}
+
+bool Inspector::recall(const std::string& sha256, std::vector<Tensor>& tensors) {
+  const std::scoped_lock lock(mutex_);
+  const auto found = scans_.find(sha256);
+  if (found == scans_.end() || found->second.size() != tensors.size()) return false;
+  for (std::size_t i = 0; i < tensors.size(); ++i) tensors[i].values = found->second[i];
+  return true;
+}
+
+void Inspector::remember(const std::string& sha256, const std::vector<Tensor>& tensors) {
+  if (sha256.empty()) return;
+  std::vector<Values> values(tensors.size());
+  std::ranges::transform(tensors, values.begin(), &Tensor::values);
+  const std::scoped_lock lock(mutex_);
+  if (scans_bytes_ > kScansBytesMax) {
+    scans_.clear();
+    scans_bytes_ = 0;
+  }
+  scans_bytes_ += kScanEntryBytes + values.size();
+  scans_[sha256] = std::move(values);
+}
+
+}  // namespace dynamod::adapter

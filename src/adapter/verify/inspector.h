@@ -1,0 +1,48 @@
+// Reads an adapter's directory and judges it. Blocking, so it runs in Offload jobs; its methods may
+// be called from any thread.
+#pragma once
+
+#include <map>
+#include <mutex>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "adapter/verify/judge.h"
+
+namespace dynamod::adapter {
+
+// The contents of some of the directory's files, by name, if the caller has them in memory.
+using KnownFiles = std::map<std::string_view, std::string_view>;
+
+class Inspector {
+ public:
+  explicit Inspector(Expected expected) : expected_(std::move(expected)) {}
+
+  // Applies to later calls of inspect(). Does not block.
+  void set_base(std::optional<BaseModel> base);
+
+  // Reads all weights, in pieces of a fixed size, unless it remembers those with `weights_sha256`.
+  // Error kInvalid if the files cannot be read as an adapter; problems of the adapter itself are in
+  // the report.
+  [[nodiscard]] Result<AdapterReport> inspect(const std::string& directory,
+                                              const std::string& weights_sha256,
+                                              const KnownFiles& known = {});
+
+ private:
+  [[nodiscard]] Result<std::vector<Tensor>> read_tensors(const std::string& directory,
+                                                         const std::string& sha256,
+                                                         const KnownFiles& known);
+  // Sets the tensors' values, and returns whether they were known.
+  [[nodiscard]] bool recall(const std::string& sha256, std::vector<Tensor>& tensors);
+  void remember(const std::string& sha256, const std::vector<Tensor>& tensors);
+
+  std::mutex mutex_;  // guards all members
+  Expected expected_;
+  std::map<std::string, std::vector<Values>> scans_;  // by the SHA-256 of the weights
+  std::size_t scans_bytes_ = 0;
+};
+
+}  // namespace dynamod::adapter

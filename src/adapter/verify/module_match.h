@@ -1,0 +1,34 @@
+// Finds the module of the base model to which an engine applies a LoRA pair. Pure.
+#pragma once
+
+#include <cstdint>
+#include <string_view>
+
+#include "adapter/verify/architectures.h"
+#include "adapter/verify/judge.h"
+
+namespace dynamod::adapter {
+
+struct ModuleMatch {
+  enum class Fate : std::uint8_t {
+    kApplied,      // also when too little is known to say otherwise
+    kUnmatched,    // the engine loads it, and no module has this path
+    kPoolingOnly,  // it lacks "model.", which vLLM tolerates only for a pooling model
+    kTower,        // it belongs to a vision or audio encoder, or to its projector
+    kNoSuchModule,
+    kNoSuchLayer,
+    kNoSuchExpert,
+  };
+
+  Fate fate = Fate::kApplied;
+  Widths widths = {};
+};
+
+// `model` is null if the base model is not known.
+[[nodiscard]] ModuleMatch match_module(std::string_view path, const Architecture* model,
+                                       Loader loader);
+
+// The part of `path` that a wrapper such as torch.compile or FSDP has left, or "".
+[[nodiscard]] std::string_view trainer_residue(std::string_view path);
+
+}  // namespace dynamod::adapter

@@ -1,0 +1,270 @@
+// One pass over the pairs; what concerns many of them is counted and reported once.
+#include "adapter/verify/module_rules.h"
+
+#include <algorithm>
+#include <array>
+#include <string>
+
+#include <fmt/format.h>
+
+#include "adapter/verify/module_match.h"
+
+namespace dynamod::adapter {
+
+namespace {
+
+constexpr std::uint64_t kSlotBytesPerWeight = 2;
+constexpr std::uint64_t kReportedRankMax = 65'536;
+// What vLLM takes as --max-lora-rank.
+constexpr std::array kEngineRanks = {1U, 8U, 16U, 32U, 64U, 128U, 256U, 320U, 512U};
+constexpr std::string_view kOtherBase = "the adapter was trained for another base model";
+
+struct PairShape {
+  std::uint64_t rank = 0;
+  std::uint64_t in = 0;
+  std::uint64_t out = 0;
+  std::uint64_t copies = 1;  // the experts that share the pair
+};
+
+struct PathCount {
+  std::size_t count = 0;
+  std::string_view first;
+
+  void add(std::string_view path) {
+    if (count++ == 0) first = path;
+  }
+};
+
+class ModuleRules {
+ public:
+  ModuleRules(const Architecture* model, AdapterReport& report, Findings& findings)
+      : model_(model),
+        report_(report),
+        config_(report.config),
+        findings_(findings),
+        loader_(findings.engine().loader),
+        // These variants store smaller matrices, which vLLM pads with zeros.
+        is_padded_(loader_ == Loader::kVllm &&
+                   (config_.uses("use_bdlora") || config_.uses("use_qalora"))) {}
+
+  void check(const SortedTensors& tensors) {
+    for (const auto& [path, pair] : tensors.modules) {
+      if (const auto shape = shape_of(path, pair)) check_pair(path, pair, *shape);
+    }
+    check_rank();
+    report_.slot_bytes =
+        std::max(report_.rank, findings_.engine().rank_max) * width_ * kSlotBytesPerWeight;
+    if (loader_ == Loader::kVllm && !tensors.head.empty()) report_.has_effect = true;
+    if (!report_.problems.empty()) return;
+    report_skipped(tensors.modules.size());
+    if (applied_ != 0 && !report_.has_effect) {
+      findings_.note(config_.alpha == 0
+                         ? "lora_alpha is 0, so the adapter changes nothing"
+                         : "lora_A or lora_B is all zeros in every module, so the adapter changes "
+                           "nothing: it was saved before training, or without its weights");
+    }
+    if (uncompared_.count != 0 && model_ != nullptr && !model_->modules.empty()) {
+      findings_.note(
+          fmt::format("{} modules, such as {}, were not fully compared with the base model",
+                      uncompared_.count, excerpt(uncompared_.first)));
+    }
+  }
+
+ private:
+  std::optional<PairShape> shape_of(const std::string& path, const LoraPair& pair) {
+    const auto refuse = [&](std::string_view why) {
+      findings_.refuse(fmt::format("{}{}", excerpt(path), why));
+      return std::nullopt;
+    };
+    if (pair.a == nullptr || pair.b == nullptr) {
+      return refuse(" has only one of lora_A and lora_B: the file is incomplete");
+    }
+    const auto& a = pair.a->shape;
+    const auto& b = pair.b->shape;
+    // Stacked experts have the expert as their first dimension.
+    const std::size_t first = a.size() == 3 && path.contains("experts.") ? 1 : 0;
+    if (a.size() != first + 2 || b.size() != first + 2) {
+      return refuse(" has a lora_A or lora_B that is no matrix");
+    }
+    PairShape shape{.rank = a[first], .in = a[first + 1], .out = b[first]};
+    const bool ranks_fit = shape.rank == b.back() || (is_padded_ && b.back() < shape.rank);
+    if (!ranks_fit || shape.rank == 0 || shape.in == 0 || shape.out == 0) {
+      return refuse(fmt::format(": lora_A [{}] and lora_B [{}] do not fit each other{}",
+                                fmt::join(a, ", "), fmt::join(b, ", "),
+                                shape.in == 0 ? "; empty tensors are what DeepSpeed ZeRO-3 saves "
+                                                "unless the weights are gathered first"
+                                              : ""));
+    }
+    if (first == 1) shape.copies = std::max(a[0], b[0]);
+    if (!is_fused_experts(path)) return shape;
+    const bool knows_experts = model_ != nullptr && model_->experts != 0;
+    shape.copies =
+        knows_experts ? model_->experts : std::max<std::uint64_t>(1, shape.rank / config_.rank);
+    const bool has_own_rank = knows_experts && config_.has_rank_pattern;
+    if (shape.rank % shape.copies != 0 ||
+        (knows_experts && !has_own_rank && shape.rank != shape.copies * config_.rank)) {
+      return refuse(fmt::format(" has {} rows, which is not r={} for each of {} experts: {}",
+                                shape.rank, config_.rank, shape.copies, kOtherBase));
+    }
+    shape.rank /= shape.copies;
+    return shape;
+  }
+
+  void check_pair(const std::string& path, const LoraPair& pair, const PairShape& shape) {
+    using enum ModuleMatch::Fate;
+    const ModuleMatch match = match_module(path, model_, loader_);
+    ++report_.modules[is_fused_experts(path) ? "experts" : excerpt(leaf_of(path))];
+    switch (match.fate) {
+      case kUnmatched:
+        return unmatched_.add(path);
+      case kTower:
+        return towers_.add(path);
+      case kNoSuchModule:
+        return findings_.refuse(fmt::format("{}: a model of type {} has no such module: {}",
+                                            excerpt(path), model_->base.type, kOtherBase));
+      case kNoSuchExpert:
+        return findings_.refuse(fmt::format("{}: the base model has {} experts: {}", excerpt(path),
+                                            model_->experts, kOtherBase));
+      case kNoSuchLayer:
+        if (loader_ == Loader::kVllm && config_.uses("layer_replication")) return;
+        return findings_.refuse(fmt::format("{}: the base model has {} layers: {}", excerpt(path),
+                                            model_->base.layers, kOtherBase));
+      case kPoolingOnly:
+        pooling_only_.add(path);
+        break;
+      case kApplied:
+        break;
+    }
+    ++applied_;
+    report_.rank =
+        std::max(report_.rank, static_cast<unsigned>(std::min(shape.rank, kReportedRankMax)));
+    width_ += (shape.in + shape.out) * shape.copies;
+    const bool is_zero = pair.a->values == Values::kZero || pair.b->values == Values::kZero;
+    if (!is_zero && config_.alpha != 0) report_.has_effect = true;
+    if (loader_ == Loader::kSglang && shape.rank != config_.rank) {
+      findings_.refuse(
+          fmt::format("{} has rank {}, and SGLang needs r={} in every module: train "
+                      "without rank_pattern",
+                      excerpt(path), shape.rank, config_.rank));
+    }
+    if (model_ != nullptr && is_vocabulary(path)) check_tokens(path, shape);
+    check_widths(path, shape, match.widths);
+  }
+
+  void check_widths(const std::string& path, const PairShape& shape, const Widths& widths) {
+    if ((widths.in == 0 || widths.out == 0) && !is_vocabulary(path) && !is_classifier(path)) {
+      uncompared_.add(path);
+    }
+    const auto fits = [this](std::uint64_t own, std::uint64_t wanted) {
+      return wanted == 0 || own == wanted || (is_padded_ && own < wanted);
+    };
+    if (fits(shape.in, widths.in) && fits(shape.out, widths.out)) return;
+    // With one fused parameter, "experts" may be gate_up_proj.
+    if (path.ends_with(".experts") && shape.in == widths.out && shape.out == 2 * widths.in) return;
+    const auto text = [](std::uint64_t width) {
+      return width == 0 ? "any" : std::to_string(width);
+    };
+    findings_.refuse(fmt::format("{} takes {} values and gives {}, in the base model {} and {}: {}",
+                                 excerpt(path), shape.in, shape.out, text(widths.in),
+                                 text(widths.out), kOtherBase));
+  }
+
+  // Engines pad a shorter lm_head, which leaves the last tokens unchanged.
+  void check_tokens(const std::string& path, const PairShape& shape) {
+    const bool is_head = leaf_of(path) == "lm_head";
+    const std::uint64_t tokens = is_head ? shape.out : shape.in;
+    const std::uint64_t known = model_->base.vocabulary;
+    if (known == 0 || tokens == known || (is_head && tokens < known)) return;
+    findings_.refuse(fmt::format(
+        "{} has a vocabulary of {} tokens, the base model of {}: train it without {}",
+        excerpt(path), tokens, known, tokens > known ? "new tokens" : "resizing the embeddings"));
+  }
+
+  // Engines look at r even where rank_pattern gives every module another rank.
+  void check_rank() {
+    const unsigned limit = findings_.engine().rank_max;
+    const unsigned rank = std::max(report_.rank, config_.rank);
+    if (limit == 0 || rank <= limit) return;
+    const auto* enough = std::ranges::lower_bound(kEngineRanks, rank);
+    findings_.refuse(
+        fmt::format("LoRA rank {} is greater than max_lora_rank {}. Start the engine with "
+                    "--max-lora-rank {}, or train with a smaller r",
+                    rank, limit, enough == kEngineRanks.end() ? rank : *enough),
+        lora::EndpointReason::kRankTooHigh);
+  }
+
+  [[nodiscard]] std::string renaming_advice() const {
+    if (const std::string_view residue = trainer_residue(unmatched_.first); !residue.empty()) {
+      return fmt::format("remove \"{}\", which the trainer left, from the tensor names", residue);
+    }
+    if (loader_ == Loader::kSglang || model_ == nullptr || model_->prefixes.empty()) {
+      return "train it on the model that the engine serves";
+    }
+    return fmt::format(
+        "the base model's are named like {}layers.0.{}: rename the tensors, or train with the "
+        "model class that the engine serves",
+        model_->prefixes.front(),
+        model_->modules.empty() ? "..." : model_->modules.rbegin()->first);
+  }
+
+  void report_skipped(std::size_t total) {
+    const std::string_view engine = findings_.engine_name();
+    if (unmatched_.count != 0 && applied_ == 0) {
+      findings_.refuse(
+          fmt::format("{} would load it and apply nothing: no module is named like {}; {}", engine,
+                      excerpt(unmatched_.first), renaming_advice()));
+    } else if (unmatched_.count != 0) {
+      findings_.note(fmt::format("{} skips {} of its {} modules: none is named like {}; {}", engine,
+                                 unmatched_.count, total, excerpt(unmatched_.first),
+                                 renaming_advice()));
+    }
+    if (towers_.count != 0) report_towers(total);
+    if (pooling_only_.count == 0) return;
+    const std::string message = fmt::format(
+        "{} lacks the prefix \"model.\", so vLLM applies it only if it serves the base model for "
+        "embedding or classification; for generation, train on the model with its lm_head",
+        excerpt(pooling_only_.first));
+    if (pooling_only_.count != applied_ || config_.task_type == "FEATURE_EXTRACTION") {
+      return findings_.note(message);
+    }
+    if (config_.task_type == "CAUSAL_LM") return findings_.refuse(message);
+    findings_.refuse_by_default(message);
+  }
+
+  void report_towers(std::size_t total) {
+    if (loader_ == Loader::kSglang) {
+      return findings_.refuse(
+          fmt::format("SGLang takes {} for a layer of the language model, and fails on the first "
+                      "request: train the language model only",
+                      excerpt(towers_.first)));
+    }
+    const std::string message = fmt::format(
+        "{} of its {} modules, such as {}, are outside the language model: vLLM skips them unless "
+        "it runs with --enable-tower-connector-lora",
+        towers_.count, total, excerpt(towers_.first));
+    if (applied_ == 0) return findings_.refuse_by_default(message);
+    findings_.note(message);
+  }
+
+  const Architecture* model_;
+  AdapterReport& report_;
+  const AdapterConfig& config_;
+  Findings& findings_;
+  Loader loader_;
+  bool is_padded_;
+  std::size_t applied_ = 0;
+  std::uint64_t width_ = 0;  // inputs and outputs of all applied modules
+  PathCount unmatched_;
+  PathCount towers_;
+  PathCount pooling_only_;
+  PathCount uncompared_;
+};
+
+}  // namespace
+
+void check_modules(const SortedTensors& tensors, const Architecture* model, AdapterReport& report,
+                   Findings& findings) {
+  ModuleRules(model, report, findings).check(tensors);
+}
+
+}  // namespace dynamod::adapter

@@ -80,6 +80,7 @@ class Machine {
     if (!fetched.content) return on_fetch_error(fetched.content.error());
     const event::Content& content = *fetched.content;
     Version version{change_.uri, change_.source, content.digest, content.revision};
+    version.notes = content.notes;
     if (is_served() && record_.held->digest == content.digest) return keep(std::move(version));
     if (content.problem) {
       return fail_load({content.problem->reason, fmt::format("Failed to add LoRA '{}': {}", name_,

@@ -118,6 +118,7 @@ struct Content {
   std::string digest = {};
   std::string revision = {};
   std::optional<Refusal> problem = {};  // why the engine could not serve it
+  std::vector<std::string> notes = {};
 };
 
 struct Fetched {

@@ -197,6 +197,9 @@ void Adapters::report_outcome(const std::string& name, const AdapterRecord& reco
   switch (change.outcome) {
     case Outcome::kLoaded:
     case Outcome::kReplaced:
+      for (const std::string& note : record.held->notes) {
+        log.warning("Note on a LoRA", {{"lora", name}, {"note", note}});
+      }
       return log.info("Loaded LoRA",
                       {{"lora", name}, {"uri", change.uri}, {"digest", record.held->digest}});
     case Outcome::kRestored:

@@ -13,6 +13,8 @@ namespace {
 // Dynamo's frontend learns of an adapter a moment after its worker.
 constexpr int kProbeAttempts = 20;
 constexpr Duration kProbePause = std::chrono::milliseconds(500);
+// Of one adapter: its notes are in the journal and in every list.
+constexpr std::size_t kNotesBytesMax = 1500;
 
 bool may_appear(const Error& error) {
   return error.kind == Error::Kind::kNotFound || error.kind == Error::Kind::kUnavailable;
@@ -26,6 +28,11 @@ Async<event::Content> Effects::fetch(std::string uri, std::shared_ptr<adapter::W
   if (!fetched.report.problems.empty()) {
     const adapter::Problem& problem = fetched.report.problems.front();
     content.problem = {problem.reason, problem.message};
+  }
+  std::size_t bytes = 0;
+  for (const std::string& note : fetched.report.notes) {
+    bytes += note.size();
+    if (bytes <= kNotesBytesMax) content.notes.push_back(note);
   }
   co_return content;
 }

@@ -20,13 +20,17 @@ constexpr std::array<std::string_view, 4> kProofNames{"", "proven", "unavailable
 
 json::value encode(const std::optional<Version>& version) {
   if (!version) return nullptr;
-  return json::object{{"uri", version->uri},
+  json::object object{{"uri", version->uri},
                       {"source", version->source},
                       {"digest", version->digest},
                       {"revision", version->revision},
                       {"proofState", kProofNames.at(std::to_underlying(version->proof))},
                       {"proof", version->proof_message},
                       {"folder", version->folder}};
+  if (!version->notes.empty()) {
+    object["notes"] = json::array(version->notes.begin(), version->notes.end());
+  }
+  return object;
 }
 
 // Format 1 has only the message.
@@ -48,7 +52,7 @@ std::optional<Version> decode(const json::object& version) {
     return std::string(text_in(version, name));
   };
   return Version{text("uri"),           text("source"), text("digest"), text("revision"),
-                 decode_proof(version), text("proof"),  text("folder")};
+                 decode_proof(version), text("proof"),  text("folder"), texts_in(version, "notes")};
 }
 
 void apply_change(Journal& journal, const std::string& name, const json::object& change) {

@@ -10,6 +10,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "base/result.h"
 
@@ -32,6 +33,7 @@ struct Version {
   Proof proof = Proof::kNotRequested;
   std::string proof_message = {};  // for the user; never compared
   std::string folder = {};         // as the engine names it, if it is not in the cache
+  std::vector<std::string> notes = {};  // of the adapter's verification
 
   friend bool operator==(const Version&, const Version&) = default;
 };

@@ -64,6 +64,7 @@ std::optional<worker::AdapterReport> report_of(const std::string& name,
     report.source = record.held->source;
     report.revision = record.held->revision;
     if (!record.held->digest.empty()) report.digest = "sha256:" + record.held->digest;
+    report.notes = record.held->notes;
     if (!activity) report.message = record.held->proof_message;
   }
   const bool has_failed = activity == worker::AdapterState::kFailed;

@@ -41,11 +41,15 @@ Result<> set_holds(adapter::Cache& cache, const std::set<std::string>& wanted) {
 
 class DiskStorage final : public Storage {
  public:
-  DiskStorage(adapter::Store& store, Offload& offload)
-      : store_(store), offload_(offload), journal_(store.cache().agent_file("journal.json")) {}
+  DiskStorage(adapter::Store& store, Offload& offload, std::function<Task<>()> before_fetch)
+      : store_(store),
+        offload_(offload),
+        before_fetch_(std::move(before_fetch)),
+        journal_(store.cache().agent_file("journal.json")) {}
 
   Async<adapter::Fetched> fetch(std::string uri, std::shared_ptr<adapter::Watch> watch) override {
-    return store_.fetch(std::move(uri), std::move(watch));
+    if (before_fetch_) co_await before_fetch_();
+    co_return co_await store_.fetch(std::move(uri), std::move(watch));
   }
 
   Async<bool> is_intact(std::string digest) override {
@@ -98,14 +102,16 @@ class DiskStorage final : public Storage {
  private:
   adapter::Store& store_;
   Offload& offload_;
+  std::function<Task<>()> before_fetch_;
   std::string journal_;
   std::unique_ptr<Files> files_ = make_real_files();
 };
 
 }  // namespace
 
-std::unique_ptr<Storage> make_disk_storage(adapter::Store& store, Offload& offload) {
-  return std::make_unique<DiskStorage>(store, offload);
+std::unique_ptr<Storage> make_disk_storage(adapter::Store& store, Offload& offload,
+                                           std::function<Task<>()> before_fetch) {
+  return std::make_unique<DiskStorage>(store, offload, std::move(before_fetch));
 }
 
 }  // namespace dynamod::agent

@@ -2,6 +2,7 @@
 // fail it and kill the agent at each step.
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <set>
 #include <string>
@@ -42,7 +43,9 @@ class Storage {
   [[nodiscard]] virtual Async<> append_journal(std::string text) = 0;
 };
 
-// Both outlive the storage. The journal is journal.json beside the agent's holds.
-[[nodiscard]] std::unique_ptr<Storage> make_disk_storage(adapter::Store& store, Offload& offload);
+// Both outlive the storage. The journal is journal.json beside the agent's holds. Each fetch awaits
+// `before_fetch` first, if it is set.
+[[nodiscard]] std::unique_ptr<Storage> make_disk_storage(adapter::Store& store, Offload& offload,
+                                                         std::function<Task<>()> before_fetch = {});
 
 }  // namespace dynamod::agent

@@ -21,6 +21,7 @@
 #include "base/system/folders.h"
 #include "base/system/process_doors.h"
 #include "cli/adapters/adapter_world.h"
+#include "cli/adapters/agent_checks.h"
 #include "cli/adapters/agent_keys.h"
 #include "http/server/listener.h"
 #include "http/server/server.h"
@@ -141,8 +142,11 @@ class AgentProcess {
                {.cache = {.root = cache_root(flags.cache, doors.env),
                           .bytes_max = flags.cache.size_bytes,
                           .agent = agent_name(flags)},
-                .expected = {.engine = {.rank_max = flags.rank_max}, .base = std::move(base)}}),
-        storage_(agent::make_disk_storage(store_, *doors.offload)),
+                .expected = {.engine = engine_limits(flags), .base = std::move(base)}}),
+        base_search_({doors.context(), *doors.offload, doors.keyed, doors.env}, flags,
+                     flags.engine_url.empty() ? default_engine_url(flags) : flags.engine_url,
+                     store_.inspector()),
+        storage_(agent::make_disk_storage(store_, *doors.offload, base_search_.before_fetch())),
         adapters_({doors.context(), faults, *storage_, *engine_},
                   {.base_model = flags.base_model, .probe = flags.probe}),
         handler_(*doors.clock, doors.metrics, adapters_),
@@ -154,6 +158,7 @@ class AgentProcess {
     const Result<> served = co_await serve();
     co_await server_.stop(kServerGrace);
     co_await adapters_.stop();
+    co_await base_search_.stop();
     co_await net::co_spawn(fetch_loop_, store_.stop(), net::use_awaitable_t<Executor>());
     doors_.log.info("Stopped");
     co_return served;
@@ -194,6 +199,7 @@ class AgentProcess {
   net::io_context fetch_loop_{1};
   AdapterDoors fetching_;
   adapter::Store store_;
+  BaseSearch base_search_;
   std::unique_ptr<agent::Storage> storage_;
   agent::Adapters adapters_;
   agent::LoraServer handler_;

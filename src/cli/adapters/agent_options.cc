@@ -70,6 +70,10 @@ void add_agent_flags(CLI::App& command, AgentFlags& flags) {
            "URL of the Dynamo frontend, used by --probe with --engine dynamo; needs --base-model");
   add_flag(command, "base-dir", flags.base_dir,
            "directory of the base model; adapters' shapes are checked against its config.json");
+  command
+      .add_flag("--no-base-search", flags.no_base_search,
+                "without --base-dir, do not search for the base model's config.json")
+      ->envname("DYNAMOD_NO_BASE_SEARCH");
   add_flag(command, "max-lora-rank", flags.rank_max,
            "the engine's rank limit, to refuse larger adapters with a clear reason; 0 is unknown");
   add_flag(command, "name", flags.name,

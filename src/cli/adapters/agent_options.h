@@ -37,6 +37,7 @@ struct AgentFlags {
   std::uint16_t port = 9090;
   std::string base_model;  // its name
   std::string base_dir;    // its folder or config.json
+  bool no_base_search = false;
   unsigned rank_max = 0;   // 0: not known
   bool probe = false;      // of every load
   std::string name;        // among the agents of this cache; "" makes one

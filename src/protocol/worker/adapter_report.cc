@@ -12,6 +12,9 @@ namespace dynamod::worker {
 
 namespace {
 
+// Notes must not make the list of 10,000 adapters too long for the operator.
+constexpr std::size_t kListedNotesBytesMax = std::size_t{1} << 20;
+
 constexpr std::array<std::pair<AdapterState, std::string_view>, 7> kStates = {{
     {AdapterState::kWaiting, "Waiting"},
     {AdapterState::kFetching, "Fetching"},
@@ -64,7 +67,15 @@ std::string_view to_string(AdapterState state) {
 json::array encode_adapters(const std::vector<AdapterReport>& adapters) {
   json::array array;
   array.reserve(adapters.size());
-  for (const AdapterReport& adapter : adapters) array.emplace_back(encode_adapter(adapter));
+  std::size_t notes_bytes = 0;
+  for (const AdapterReport& adapter : adapters) {
+    json::object object = encode_adapter(adapter);
+    for (const std::string& note : adapter.notes) notes_bytes += note.size();
+    if (!adapter.notes.empty() && notes_bytes <= kListedNotesBytesMax) {
+      object["notes"] = json::array(adapter.notes.begin(), adapter.notes.end());
+    }
+    array.emplace_back(std::move(object));
+  }
   return array;
 }
 

@@ -36,6 +36,7 @@ struct AdapterReport {
   std::uint64_t bytes_per_second = 0;  // since the fetch began
   std::string message;
   std::string warning = {};  // about an adapter that is served
+  std::vector<std::string> notes = {};  // of its verification; the operator does not read them
 
   friend bool operator==(const AdapterReport&, const AdapterReport&) = default;
 };

@@ -28,7 +28,8 @@ class Agent:
                        "AWS_SECRET_ACCESS_KEY": "test"}
         self.process = Process("agent", [
             DYNAMOD, "agent", "--engine", *self.engine, "--host", self.address, "--cache-dir", self.folder / "cache",
-            "--max-lora-rank", "16", "--base-model", workers.BASE_MODEL], self.folder / f"agent-{self.address}.log", environment)
+            "--max-lora-rank", "16", "--base-model", workers.BASE_MODEL, "--no-base-search"],  # a tiny model has that name
+            self.folder / f"agent-{self.address}.log", environment)
         self.process.wait_until(self.ready, _LIMIT, "health")
 
     def ready(self) -> bool:

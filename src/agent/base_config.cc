@@ -1,0 +1,218 @@
+// A search asks the engine first, and reads the places only if it has no config for them yet.
+#include "agent/base_config.h"
+
+#include <algorithm>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "base/document/json_fields.h"
+#include "base/text/ascii.h"
+#include "base/with_timeout.h"
+#include "protocol/lora/worker_text.h"
+
+namespace dynamod::agent {
+
+namespace {
+
+constexpr Duration kEngineQuestionLimit = std::chrono::seconds(5);
+constexpr Duration kConfigDownloadLimit = std::chrono::seconds(30);
+constexpr Duration kBaseSearchPauseMax = std::chrono::hours(1);
+constexpr std::size_t kHubNameMax = 96;  // the hub's own limit
+
+bool is_hub_name(std::string_view name) {
+  const auto is_allowed = [](char c) {
+    return is_alphanumeric(c) || std::string_view("-_.").contains(c);
+  };
+  return !name.empty() && name.size() <= kHubNameMax && !name.starts_with('.') &&
+         std::ranges::all_of(name, is_allowed);
+}
+
+std::optional<BasePlace> repository_place(std::string_view name, std::string_view separator) {
+  const auto at = name.find(separator);
+  if (at == std::string_view::npos) return std::nullopt;
+  const std::string_view owner = name.substr(0, at);
+  const std::string_view model = name.substr(at + separator.size());
+  if (!is_hub_name(owner) || !is_hub_name(model)) return std::nullopt;
+  return BasePlace{BasePlace::Kind::kRepository, fmt::format("{}/{}", owner, model)};
+}
+
+// ".../models--org--name/snapshots/COMMIT" may be in the engine's container only.
+std::optional<BasePlace> snapshot_place(std::string_view path) {
+  constexpr std::string_view kModels = "/models--";
+  constexpr std::string_view kSnapshots = "/snapshots/";
+  const auto start = path.rfind(kModels);
+  if (start == std::string_view::npos) return std::nullopt;
+  path.remove_prefix(start + kModels.size());
+  if (path.ends_with('/')) path.remove_suffix(1);
+  const auto end = path.find(kSnapshots);
+  if (end == std::string_view::npos) return std::nullopt;
+  const std::string_view commit = path.substr(end + kSnapshots.size());
+  auto place = repository_place(path.substr(0, end), "--");
+  if (!place || !is_hub_name(commit)) return std::nullopt;
+  place->revision = commit;
+  return place;
+}
+
+Result<std::string> read_cached_config(const Files& files, const std::string& cache,
+                                       const BasePlace& place) {
+  std::string name = place.name;
+  name.replace(name.find('/'), 1, "--");
+  const std::string directory = fmt::format("{}/models--{}", cache, name);
+  const std::string commit =
+      files.read(fmt::format("{}/refs/{}", directory, place.revision)).value_or(place.revision);
+  return files.read(fmt::format("{}/snapshots/{}/config.json", directory, trimmed(commit)),
+                    adapter::kBaseConfigSizeMax);
+}
+
+// vLLM lists the base model without a parent; SGLang answers with one object.
+std::string model_path_in(std::string_view body) {
+  const auto answer = decode_json(body, {.size_bytes_max = body.size() + 1});
+  if (!answer || !answer->is_object()) return "";
+  for (const json::value& entry : array_in(answer->get_object(), "data")) {
+    if (entry.is_object() && text_in(entry.get_object(), "parent").empty()) {
+      return std::string(text_in(entry.get_object(), "root"));
+    }
+  }
+  return std::string(text_in(answer->get_object(), "model_path"));
+}
+
+}  // namespace
+
+std::vector<BasePlace> base_places(std::string_view served, std::string_view base_model) {
+  std::vector<BasePlace> places;
+  for (const std::string_view name : {served, base_model}) {
+    const bool is_path = name.starts_with('/');
+    if (is_path) places.push_back({BasePlace::Kind::kDirectory, std::string(name)});
+    if (auto repository = is_path ? snapshot_place(name) : repository_place(name, "/")) {
+      places.push_back(*std::move(repository));
+      break;
+    }
+    if (served == base_model) break;
+  }
+  return places;
+}
+
+BaseConfigFinder::BaseConfigFinder(Services services, Options options)
+    : services_(std::move(services)),
+      options_(std::move(options)),
+      engine_(services_.engine, options_.engine_url),
+      tasks_(services_.executor) {}
+
+Task<> BaseConfigFinder::refresh() {
+  const SteadyTime now = services_.clock.now();
+  if (!searching_since_ && now >= next_search_) {
+    searching_since_ = now;
+    tasks_.spawn("find the base model's config", search());
+  }
+  if (!searching_since_ || state_ == State::kMissing) co_return;
+  const Duration left = *searching_since_ + kBaseSearchWait - now;
+  if (left <= Duration::zero()) co_return;
+  (void)co_await with_timeout(services_.clock, left, "the search", wait_for_search());
+}
+
+Async<> BaseConfigFinder::wait_for_search() {
+  while (searching_since_) co_await searched_.wait();
+  co_return Result<>();
+}
+
+Async<> BaseConfigFinder::search() {
+  const Result<> found = co_await search_places();
+  if (!found && state_ != State::kMissing) {
+    services_.log.info(
+        "The base model's config.json was not found, so adapters are not compared with it; "
+        "--base-dir names it",
+        {{"cause", lora::worker_text(found.error().message)}});
+  }
+  const bool failed_again = !found && state_ == State::kMissing;
+  pause_ = failed_again ? std::min(2 * pause_, kBaseSearchPauseMax) : kBaseSearchPause;
+  state_ = found ? State::kFound : State::kMissing;
+  next_search_ = services_.clock.now() + pause_;
+  searching_since_.reset();
+  searched_.notify_all();
+  co_return Result<>();
+}
+
+Async<> BaseConfigFinder::search_places() {
+  const Result<std::string> served = co_await served_model();
+  if (!served && state_ == State::kFound) co_return Result<>();
+  const std::vector<BasePlace> places = base_places(served.value_or(""), options_.base_model);
+  if (state_ == State::kFound) {
+    if (places == places_) co_return Result<>();
+    options_.on_change(std::nullopt);
+  }
+  places_ = places;
+  std::string causes;
+  for (const BasePlace& place : places) {
+    const Result<std::string> text = co_await read_config(place);
+    auto base = text ? adapter::parse_base_config(*text) : std::unexpected(text.error());
+    if (!base) {
+      causes +=
+          fmt::format("{}{}: {}", causes.empty() ? "" : "; ", place.name, base.error().message);
+      continue;
+    }
+    services_.log.info("Adapters are compared with the base model's config.json",
+                       {{"model", lora::worker_text(place.name)}});
+    options_.on_change(*std::move(base));
+    co_return Result<>();
+  }
+  co_return fail(Error::Kind::kNotFound,
+                 places.empty()
+                     ? "neither the engine nor --base-model names a directory or a repository"
+                     : causes);
+}
+
+Async<std::string> BaseConfigFinder::served_model() {
+  std::vector<std::string> routes;
+  if (options_.api == EngineApi::kVllm) routes = {engine::kModelsPath};
+  // The second is the older name, and SGLang logs a warning for it.
+  if (options_.api == EngineApi::kSglang) routes = {"/model_info", "/get_model_info"};
+  if (routes.empty()) co_return std::string();
+  for (const std::string& route : routes) {
+    CO_TRY(const engine::EngineAnswer answer, co_await engine_.get(route, kEngineQuestionLimit));
+    std::string path = answer.status == 200 ? model_path_in(answer.body) : "";
+    if (!path.empty()) co_return path;
+  }
+  co_return fail(Error::Kind::kUnavailable, "the engine does not say what it serves");
+}
+
+Async<std::string> BaseConfigFinder::read_config(BasePlace place) {
+  const Files& files = services_.files;
+  if (place.kind == BasePlace::Kind::kDirectory) {
+    auto job = [&files, path = place.name + "/config.json"] {
+      return files.read(path, adapter::kBaseConfigSizeMax);
+    };
+    co_return co_await offload(services_.offload, std::move(job));
+  }
+  if (options_.api == EngineApi::kMock) {
+    co_return fail(Error::Kind::kNotFound, "the mock engine serves no real model");
+  }
+  adapter::HubAccess access = options_.hub_access();
+  auto job = [&files, cache = access.cache, place] {
+    return read_cached_config(files, cache, place);
+  };
+  Result<std::string> cached = co_await offload(services_.offload, std::move(job));
+  if (cached || access.reach == adapter::HubAccess::Reach::kOffline) co_return cached;
+  auto download = download_config(std::move(place), std::move(access));
+  co_return co_await with_timeout(services_.clock, kConfigDownloadLimit, "the hub",
+                                  std::move(download));
+}
+
+Async<std::string> BaseConfigFinder::download_config(BasePlace place, adapter::HubAccess access) {
+  CO_TRY(Url url, parse_url(fmt::format("{}/{}/resolve/{}/config.json", access.endpoint, place.name,
+                                        place.revision)));
+  adapter::WebRequest request{.url = std::move(url)};
+  if (!access.token.empty()) request.secret.set("Authorization", "Bearer " + access.token);
+  adapter::Web::ErrorOf error_of = [](int status, const http::Headers& headers,
+                                      const std::string&) {
+    const bool is_denied = status == 401 || status == 403;
+    return adapter::status_error(
+        status, headers,
+        fmt::format("the hub answers {}{}", status,
+                    is_denied ? ": a private or gated model needs HF_TOKEN in the agent" : ""));
+  };
+  adapter::Web web(services_.hub);
+  co_return co_await web.text(std::move(request), std::move(error_of));
+}
+
+}  // namespace dynamod::agent

@@ -1,0 +1,96 @@
+// Finds the config.json of the model that the engine serves, so that adapters can be compared with
+// it. It looks in a directory, then in the Hugging Face cache, then on the hub. Without a result,
+// adapters are loaded without that comparison.
+#pragma once
+
+#include <functional>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "adapter/sources/hf_source.h"
+#include "adapter/verify/adapter_config.h"
+#include "agent/engine/engine_http.h"
+#include "base/broadcast.h"
+#include "base/context.h"
+#include "base/system/offload.h"
+#include "base/task_group.h"
+
+namespace dynamod::agent {
+
+// A load waits at most this long for a search, and not at all after one has failed.
+inline constexpr Duration kBaseSearchWait = std::chrono::seconds(3);
+// The least time between two searches. It doubles with each failure, up to an hour.
+inline constexpr Duration kBaseSearchPause = std::chrono::seconds(30);
+
+struct BasePlace {
+  enum class Kind : std::uint8_t { kDirectory, kRepository };
+
+  Kind kind = Kind::kDirectory;
+  std::string name;  // an absolute path, or "org/model"
+  std::string revision = "main";
+
+  friend bool operator==(const BasePlace&, const BasePlace&) = default;
+};
+
+// Where to look, best first. `served` is the model path that the engine reports, or "". The agent's
+// own `base_model` is a name that the user chose, so it is not used if `served` names a repository.
+[[nodiscard]] std::vector<BasePlace> base_places(std::string_view served,
+                                                 std::string_view base_model);
+
+class BaseConfigFinder {
+ public:
+  struct Services : Context {
+    Offload& offload;
+    const Files& files;
+    http::Transport& engine;
+    http::Transport& hub;
+  };
+
+  enum class EngineApi : std::uint8_t {
+    kNone,  // it does not say what it serves
+    kVllm,
+    kSglang,
+    kMock,  // it serves no real model, so only directories are read
+  };
+
+  struct Options {
+    EngineApi api = EngineApi::kNone;
+    Url engine_url = {};
+    std::string base_model = {};
+    std::function<adapter::HubAccess()> hub_access;
+    // Called with the config, and with nothing when the engine turns out to serve another model.
+    std::function<void(std::optional<adapter::BaseModel>)> on_change;
+  };
+
+  BaseConfigFinder(Services services, Options options);
+
+  // Call before each load. Starts a search if one is due; the search outlives the call.
+  Task<> refresh();
+
+  Task<> stop() { return tasks_.stop(); }
+
+ private:
+  enum class State : std::uint8_t { kUnknown, kFound, kMissing };
+
+  Async<> search();
+  Async<> search_places();
+  Async<> wait_for_search();
+  Async<std::string> served_model();
+  Async<std::string> read_config(BasePlace place);
+  Async<std::string> download_config(BasePlace place, adapter::HubAccess access);
+
+  Services services_;
+  Options options_;
+  engine::EngineHttp engine_;
+  State state_ = State::kUnknown;
+  std::vector<BasePlace> places_;              // of the last search
+  std::optional<SteadyTime> searching_since_;  // empty while no search runs
+  SteadyTime next_search_{};
+  Duration pause_ = kBaseSearchPause;
+  Broadcast searched_;
+  TaskGroup tasks_;
+};
+
+}  // namespace dynamod::agent

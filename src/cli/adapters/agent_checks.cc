@@ -1,0 +1,60 @@
+// From the agent's flags to the options of the finder.
+#include "cli/adapters/agent_checks.h"
+
+#include <utility>
+
+#include "cli/adapters/adapter_world.h"
+#include "protocol/engines/engine_traits.h"
+
+namespace dynamod::cli {
+
+namespace {
+
+agent::BaseConfigFinder::EngineApi api_of_engine(const AgentFlags& flags) {
+  using Api = agent::BaseConfigFinder::EngineApi;
+  switch (engines::find_engine(flags.engine)->kind) {
+    case engines::EngineKind::kVllm:
+      return Api::kVllm;
+    case engines::EngineKind::kSglang:
+      return Api::kSglang;
+    case engines::EngineKind::kMock:
+      return Api::kMock;
+    default:
+      return Api::kNone;
+  }
+}
+
+}  // namespace
+
+adapter::EngineLimits engine_limits(const AgentFlags& flags) {
+  const bool is_sglang = engines::find_engine(flags.engine)->kind == engines::EngineKind::kSglang;
+  return {.rank_max = flags.rank_max,
+          .loader = is_sglang ? adapter::Loader::kSglang : adapter::Loader::kVllm,
+          .setup = adapter::EngineLimits::Setup::kUnknown};
+}
+
+BaseSearch::BaseSearch(const Services& services, const AgentFlags& flags,
+                       const std::string& engine_url, adapter::Inspector& inspector) {
+  if (!flags.base_dir.empty() || flags.no_base_search) return;
+  hub_ = http::make_curl_transport(services.executor, services.clock, web_options(services.env));
+  finder_.emplace(
+      agent::BaseConfigFinder::Services{services.context(), services.offload, *files_,
+                                        services.engine, *hub_},
+      agent::BaseConfigFinder::Options{
+          .api = api_of_engine(flags),
+          .engine_url = parse_url(engine_url).value_or(Url()),  // the mock engine has none
+          .base_model = flags.base_model,
+          .hub_access = [this, &env = services.env] { return adapter::hub_access(env, *files_); },
+          .on_change = [&inspector](auto base) { inspector.set_base(std::move(base)); }});
+}
+
+std::function<Task<>()> BaseSearch::before_fetch() {
+  if (!finder_) return {};
+  return [this] { return finder_->refresh(); };
+}
+
+Task<> BaseSearch::stop() {
+  if (finder_) co_await finder_->stop();
+}
+
+}  // namespace dynamod::cli

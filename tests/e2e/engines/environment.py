@@ -24,6 +24,10 @@ SGLANG_PACKAGES = ["gguf==0.19.0", "interegular==0.3.3", "msgspec==0.23.0", "ope
                    "soundfile==0.14.0", "torch-memory-saver==0.0.10", "triton==3.9.0", "uvloop==0.24.0", "xxhash==4.1.0"]
 NEWEST_SGLANG_PACKAGES = ["meteorjson==3.13.0"]
 
+# PEFT takes torch and transformers from vLLM's environment, too.
+PEFT = "0.22.0"
+PEFT_PACKAGES = [f"peft=={PEFT}", "accelerate==1.16.0"]
+
 # For a tiny model on few cores, without the network. 24,000 Python files are compiled once, whatever the caller prefers.
 CPU = {"PYTHONDONTWRITEBYTECODE": "", "VLLM_CPU_KVCACHE_SPACE": "1", "VLLM_CPU_OMP_THREADS_BIND": "nobind",
        "OMP_NUM_THREADS": "1", "HF_HUB_OFFLINE": "1", "TRANSFORMERS_OFFLINE": "1", "VLLM_NO_USAGE_STATS": "1",
@@ -80,6 +84,18 @@ def ensure_sglang(version: str = SGLANG) -> Path:
         (own / "vllm.pth").write_text(f"{libraries}\n")
 
     return environments.ensure(f"sglang-{version}", "\n".join(packages), fill, "1 GB") / "bin"
+
+
+def ensure_peft() -> Path:
+    """Its bin folder."""
+    libraries = next((ensure().parent / "lib").glob("python*/site-packages"))
+
+    def fill(folder: Path) -> None:
+        environments.install(folder, "--no-deps", *PEFT_PACKAGES)
+        own = next((folder / "lib").glob("python*/site-packages"))
+        (own / "vllm.pth").write_text(f"{libraries}\n")
+
+    return environments.ensure(f"peft-{PEFT}", "\n".join([*PEFT_PACKAGES, str(libraries)]), fill) / "bin"
 
 
 if __name__ == "__main__":

@@ -1,0 +1,187 @@
+"""`dynamod check` against real engines: it agrees with whether they load an adapter and change their output.
+
+The scripts in verdicts/ write the adapters with PEFT and ask the engines. DYNAMOD_VERDICTS_DIR keeps their results
+for the next run.
+"""
+
+import json
+import os
+import re
+import subprocess
+from pathlib import Path
+
+import pytest
+
+import environment
+from engines_test import Engine, end, ready
+from harness import tiny_model, workers
+from harness.paths import CACHE, DYNAMOD, REPOSITORY
+from harness.ports import free_port
+from harness.process import Process
+
+SCRIPTS = Path(__file__).resolve().parent / "verdicts"
+SCRIPT_SECONDS = 1800  # a few minutes on an idle machine
+
+# Refused on purpose, although the engine loads them: it then computes nonsense. The value is in the problem.
+NONSENSE = {
+    "vllm": {
+        "llama/nan": "NaN",
+        "llama/infinite": "NaN",
+        "llama/narrower": "another base model",
+        "llama/deeper": "another base model",
+    },
+    "sglang": {
+        "llama/nan": "NaN",
+        "llama/infinite": "NaN",
+        "llama/more-key-heads": "another base model",
+        "llama/wider-mlp": "another base model",
+    },
+}
+# Accepted, although the engine refuses them with its default flags. A note names the flag.
+NEEDS_FLAG = {"vllm": {"qwen3_moe/fused": "--enable-mixed-moe-lora-format"}, "sglang": {}}
+# Served, but not as they were trained. A note names the key; no other adapter has such a note.
+IGNORED_BY_BOTH = {
+    "llama/alpha-pattern": "alpha_pattern",
+    "llama/alora": "alora_invocation_tokens",
+    "llama/lora-bias": "lora_bias",
+    "llama/olora": "init_lora_weights",
+    "llama/pissa": "init_lora_weights",
+    "llama/pissa-niter": "init_lora_weights",
+}
+IGNORED = {
+    "vllm": IGNORED_BY_BOTH
+    | {"llama/bdlora": "use_bdlora", "llama/rank-pattern": "rank_pattern", "llama/replicated": "layer_replication"},
+    "sglang": IGNORED_BY_BOTH
+    | {
+        "llama/bias-all": "bias",
+        "llama/json-null-bias": "bias",
+        "llama/rslora": "use_rslora",
+        "llama/saved-head": "modules_to_save",
+        "llama/trainable-tokens": "trainable_token_indices",
+    },
+}
+MODEL_TYPES = """
+    apertus arcee cohere cohere2 deepseek_v2 deepseek_v3 ernie4_5 exaone4 gemma gemma2 gemma3 glm4_moe gpt_oss granite
+    idefics3 internvl llama llava llava_next ministral3 mistral mistral3 mixtral olmo2 olmo3 olmoe paligemma phi phi3
+    qwen2 qwen2_5_vl qwen2_moe qwen2_vl qwen3 qwen3_5 qwen3_5_moe qwen3_moe qwen3_next qwen3_vl qwen3_vl_moe seed_oss
+    smollm3 smolvlm stablelm
+""".split()  # noqa: SIM905
+
+
+def run_script(programs: Path, script: str, *arguments: str | Path, variables: dict | None = None) -> None:
+    subprocess.run(
+        [programs / "python", "-W", "ignore", SCRIPTS / script, *arguments],
+        env=os.environ | environment.CPU | (variables or {}),
+        timeout=SCRIPT_SECONDS,
+        check=True,
+    )
+
+
+@pytest.fixture(scope="module")
+def data(tmp_path_factory) -> Path:
+    folder = Path(os.environ.get("DYNAMOD_VERDICTS_DIR") or tmp_path_factory.mktemp("verdicts"))
+    if not (folder / "keys.json").exists():
+        tokenizer = tiny_model.ensure(CACHE) / "model" / "tokenizer.json"
+        run_script(environment.ensure_peft(), "write_adapters.py", folder, tokenizer)
+    return folder
+
+
+def check(adapter: Path, base: Path, cache: Path, *flags: str) -> dict:
+    command = [DYNAMOD, "check", f"file://{adapter}", "--base", base, "--cache-dir", cache, "-o", "json", *flags]
+    done = subprocess.run(command, capture_output=True, text=True, timeout=60, check=False)
+    report = json.loads(done.stdout)
+    assert done.returncode == (0 if report["ok"] else 1), done.stderr
+    return report
+
+
+def disagreement(engine: str, name: str, verdict: str, report: dict) -> str | None:
+    notes = "\n".join(report.get("notes", []))
+    problems = "\n".join(problem["message"] for problem in report["problems"])
+    if name in NONSENSE[engine]:
+        agrees = verdict == "changed" and NONSENSE[engine][name] in problems
+    elif name in NEEDS_FLAG[engine]:
+        agrees = verdict == "refused" and report["ok"] and NEEDS_FLAG[engine][name] in notes
+    elif verdict == "changed":
+        ignored = [IGNORED[engine][name]] if name in IGNORED[engine] else []
+        agrees = report["ok"] and report["hasEffect"] and re.findall(r"ignores (\w+):", notes) == ignored
+    elif verdict == "unchanged":
+        agrees = not report.get("hasEffect", True) and (not report["ok"] or "changes nothing" in notes)
+    else:
+        agrees = not report["ok"]
+    return None if agrees else f"{name}: {verdict} by {engine}; problems: {problems!r}; notes: {notes!r}"
+
+
+def compare(engine: str, bases: list[Path], cache: Path) -> None:
+    verdicts, wrong = [], []
+    for base in bases:
+        for name, answer in json.loads((base / f"{engine}.json").read_text()).items():
+            report = check(base / "adapters" / name, base / "model", cache, "--engine", engine, "--max-lora-rank", "16")
+            verdicts.append(answer["verdict"])
+            if text := disagreement(engine, f"{base.name}/{name}", answer["verdict"], report):
+                wrong.append(f"{text}; {answer.get('error', '')}")
+    counts = {verdict: verdicts.count(verdict) for verdict in ("changed", "unchanged", "refused")}
+    print(f"{engine}: {len(verdicts)} adapters on {len(bases)} models, {counts}")
+    assert not wrong, "\n".join(wrong)
+    assert len(verdicts) >= 60
+    assert all(counts.values())
+
+
+def test_check_agrees_with_vllm(data, tmp_path):
+    bases = sorted(model.parent for model in data.glob("*/model"))
+    if missing := [base for base in bases if not (base / "vllm.json").exists()]:
+        run_script(environment.ensure(), "ask_vllm.py", *missing)
+    compare("vllm", bases, tmp_path)
+
+
+def test_check_agrees_with_sglang(data, tmp_path):
+    if not (data / "llama" / "sglang.json").exists():
+        kernels = {"PYTHONPATH": str(SCRIPTS.parent / "sglang_cpu")}
+        run_script(environment.ensure_sglang(), "ask_sglang.py", data / "llama", variables=kernels)
+    compare("sglang", [data / "llama"], tmp_path)
+
+
+def test_every_key_of_peft_is_classified_and_documented(data):
+    keys = set(json.loads((data / "keys.json").read_text()))
+    table = (REPOSITORY / "src/adapter/verify/lora_options.cc").read_text()
+    assert set(re.findall(r'^      \{"(\w+)"', table, re.MULTILINE)) == keys
+    assert keys <= set(re.findall(r"`(\w+)`", (REPOSITORY / "docs/reference/adapters.md").read_text()))
+
+
+def test_shapes_are_those_of_transformers(data, tmp_path):
+    if missing := [kind for kind in MODEL_TYPES if not (data / "shapes" / kind / "output").exists()]:
+        run_script(environment.ensure_peft(), "write_shapes.py", data / "shapes", *missing)
+    wrong = []
+    for kind in MODEL_TYPES:
+        base = data / "shapes" / kind
+        right = check(base / "right", base, tmp_path)
+        if not right["ok"] or right["notes"]:
+            wrong.append(f"{kind}: {right['problems']} {right['notes']}")
+        for side in ("input", "output"):
+            if len(check(base / side, base, tmp_path)["problems"]) != sum(right["modules"].values()):
+                wrong.append(f"{kind}: not every wrong {side} is refused")
+    assert not wrong, "\n".join(wrong)
+
+
+@pytest.mark.parametrize("kind", ["vllm", "sglang"])
+def test_agent_finds_the_base_model_by_asking_the_engine(kind, data, tmp_path):
+    engine = Engine(kind, tmp_path / kind, data / "llama" / "model")
+    port = free_port()
+    command = [DYNAMOD, "agent", "--engine", kind, "--engine-url", engine.url, "--host", "127.0.0.1", "--port", port]
+    agent = Process("agent", [*command, "--cache-dir", tmp_path / "cache"], tmp_path / "agent.log", environment.CPU)
+    url = f"http://127.0.0.1:{port}"
+
+    def load(name: str) -> dict:
+        request = {"lora_name": name, "source": {"uri": f"file://{data}/llama/adapters/{name}"}}
+        return json.loads(workers.call("POST", f"{url}/v1/loras", request, 600)[1])
+
+    try:
+        agent.wait_until(lambda: ready(f"{url}/health"), 60, "health")
+        agent.wait_until(lambda: "another base model" in load("narrower")["message"], 60, "refusal by shape")
+        assert load("pissa")["status"] == "success"
+        listed = json.loads(workers.call("GET", f"{url}/v1/loras")[1])["adapters"]
+        notes = {adapter["name"]: adapter.get("notes") for adapter in listed}
+        assert "ignores init_lora_weights" in notes["pissa"][0]
+        assert "ignores init_lora_weights" in agent.log.read_text()
+    finally:
+        end(agent)
+        end(engine.process)

@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <string_view>
 
-#include "adapter/sources/aws_credentials.h"
+#include "adapter/sources/aws/aws_credentials.h"
 #include "adapter/sources/hf_source.h"
 #include "adapter/verify/adapter_config.h"
 #include "adapter/verify/architectures.h"

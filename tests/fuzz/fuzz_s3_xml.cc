@@ -3,7 +3,7 @@
 #include <cstdint>
 #include <string_view>
 
-#include "adapter/sources/s3_xml.h"
+#include "adapter/sources/aws/s3_xml.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace dynamod::adapter;

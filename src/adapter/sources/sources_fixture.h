@@ -17,7 +17,7 @@
 #include "adapter/sources/file_source.h"
 #include "adapter/sources/hf_source.h"
 #include "adapter/sources/http_source.h"
-#include "adapter/sources/s3_source.h"
+#include "adapter/sources/aws/s3_source.h"
 #include "adapter/sources/web_fixture.h"
 #include "adapter/store.h"
 #include "adapter/verify/inspect.h"

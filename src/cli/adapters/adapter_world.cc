@@ -11,7 +11,7 @@
 #include "adapter/sources/file_source.h"
 #include "adapter/sources/hf_source.h"
 #include "adapter/sources/http_source.h"
-#include "adapter/sources/s3_source.h"
+#include "adapter/sources/aws/s3_source.h"
 #include "adapter/verify/inspect.h"
 #include "base/system/process_doors.h"
 

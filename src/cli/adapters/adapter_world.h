@@ -4,7 +4,7 @@
 #include <memory>
 #include <string>
 
-#include "adapter/sources/aws_credentials.h"
+#include "adapter/sources/aws/aws_credentials.h"
 #include "adapter/store.h"
 #include "base/system/files.h"
 #include "base/system/offload.h"

@@ -1,5 +1,5 @@
 // pugixml reads the documents; namespaces differ between servers and are ignored.
-#include "adapter/sources/s3_xml.h"
+#include "adapter/sources/aws/s3_xml.h"
 
 #include <algorithm>
 #include <charconv>

@@ -6,7 +6,7 @@
 #include <string_view>
 #include <vector>
 
-#include "adapter/sources/sigv4.h"
+#include "adapter/sources/aws/sigv4.h"
 
 namespace dynamod::adapter {
 

@@ -1,5 +1,5 @@
 // The canonical request, the string to sign, and the key derived for one day, region and service.
-#include "adapter/sources/sigv4.h"
+#include "adapter/sources/aws/sigv4.h"
 
 #include <algorithm>
 #include <array>

@@ -3,8 +3,8 @@
 
 #include <map>
 
-#include "adapter/sources/aws_credentials.h"
-#include "adapter/sources/s3_xml.h"
+#include "adapter/sources/aws/aws_credentials.h"
+#include "adapter/sources/aws/s3_xml.h"
 
 namespace dynamod::adapter {
 

@@ -6,7 +6,7 @@
 #include <optional>
 #include <string>
 
-#include "adapter/sources/sigv4.h"
+#include "adapter/sources/aws/sigv4.h"
 #include "adapter/sources/web.h"
 #include "base/system/env.h"
 #include "base/system/files.h"

@@ -1,5 +1,5 @@
 // Lists the prefix, then reads ranges of the objects whose ETag it saw.
-#include "adapter/sources/s3_source.h"
+#include "adapter/sources/aws/s3_source.h"
 
 #include <algorithm>
 #include <utility>
@@ -7,7 +7,7 @@
 #include <fmt/format.h>
 
 #include "adapter/download/archive.h"
-#include "adapter/sources/s3_digest.h"
+#include "adapter/sources/aws/s3_digest.h"
 #include "adapter/verify/inspect.h"
 #include "base/text/hash.h"
 #include "http/client/content_length.h"

@@ -1,5 +1,5 @@
 // x-amz-checksum-*, and the ETag where it is an MD5.
-#include "adapter/sources/s3_digest.h"
+#include "adapter/sources/aws/s3_digest.h"
 
 #include <array>
 #include <charconv>

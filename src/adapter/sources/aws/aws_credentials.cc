@@ -1,12 +1,12 @@
 // Environment, web identity, profile, container, instance.
-#include "adapter/sources/aws_credentials.h"
+#include "adapter/sources/aws/aws_credentials.h"
 
 #include <array>
 #include <utility>
 
 #include <fmt/format.h>
 
-#include "adapter/sources/s3_xml.h"
+#include "adapter/sources/aws/s3_xml.h"
 #include "base/document/json.h"
 #include "base/document/json_fields.h"
 #include "base/text/timestamp.h"

@@ -1,12 +1,12 @@
 // Signatures of AWS's own examples, and where credentials come from.
-#include "adapter/sources/sigv4.h"
+#include "adapter/sources/aws/sigv4.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include "adapter/adapter_fixture.h"
-#include "adapter/sources/aws_credentials.h"
-#include "adapter/sources/s3_xml.h"
+#include "adapter/sources/aws/aws_credentials.h"
+#include "adapter/sources/aws/s3_xml.h"
 #include "adapter/sources/web_fixture.h"
 #include "base/text/timestamp.h"
 #include "testing/sim_loop.h"

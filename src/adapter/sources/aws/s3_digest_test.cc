@@ -1,5 +1,5 @@
 // What is chosen of the headers that S3 and its likes send.
-#include "adapter/sources/s3_digest.h"
+#include "adapter/sources/aws/s3_digest.h"
 
 #include <gtest/gtest.h>
 

@@ -96,6 +96,13 @@ void check_lora_source(const std::optional<ModelSource>& source, Verdict& verdic
         "spec.source.uri: Dynamo's own workers cannot load from http:// and https://: every worker "
         "needs the dynamod "
         "agent");
+  if (const std::string advice = lora::source_uri_advice(uri); !advice.empty()) {
+    verdict.warnings.push_back("spec.source.uri: has an unusual form: " + advice);
+  } else if (parsed->scheme == lora::SourceScheme::kHf && !lora::hub_directory(*parsed).empty()) {
+    verdict.warnings.emplace_back(
+        "spec.source.uri: Dynamo's own workers cannot load from a directory of a Hugging Face "
+        "repository: every worker needs the dynamod agent");
+  }
 }
 
 void refuse_change(std::string_view path, std::string_view value, std::string_view warning,

@@ -127,6 +127,17 @@ TEST(ValidateSpec, WarnsOfWhatWillNotWorkAsMeant) {
               ElementsAre(R"(spec.source is not used unless spec.modelType is "lora")"));
 }
 
+TEST(ValidateSpec, WarnsOfADirectoryOnTheHubAndOfABrowsersUrl) {
+  const auto directory = validate_spec(lora("m", "hf://org/model/runs/1@v1"));
+  EXPECT_TRUE(directory.ok());
+  EXPECT_THAT(directory.warnings, ElementsAre(HasSubstr("cannot load from a directory")));
+  const auto page = validate_spec(lora("m", "https://huggingface.co/org/model"));
+  EXPECT_TRUE(page.ok());
+  EXPECT_THAT(page.warnings, ::testing::Contains(HasSubstr("write hf://org/model instead")));
+  EXPECT_THAT(problems_of(lora("m", "s3a://b/p")),
+              ElementsAre(HasSubstr("write s3://b/p instead")));
+}
+
 TEST(ValidateUpdate, LetsNameAndSourceChange) {
   const DynamoModel before{.spec = lora("m", "s3://b/p")};
   const DynamoModel after{.spec = lora("n", "hf://org/q")};

@@ -7,13 +7,17 @@
 
 #include "base/text/ascii.h"
 #include "base/text/hash.h"
+#include "base/text/url.h"
 #include "base/text/utf8.h"
+#include "protocol/lora/source_spelling.h"
 
 namespace dynamod::lora {
 
 namespace {
 
 constexpr std::size_t kShownHashDigits = 12;  // enough to tell two URIs of one model apart
+
+constexpr std::size_t kAdvisedUriMax = 4096;   // as in admission
 
 constexpr std::string_view kHidden = "***";
 constexpr std::size_t kSchemeMax =
@@ -81,6 +85,7 @@ Result<SourceUri> parse_s3(SourceUri uri, std::string_view rest) {
   uri.query = cut_after(rest, '?');
   const std::string_view bucket = rest.substr(0, rest.find('/'));
   if (bucket.empty()) return invalid("must name a bucket: s3://bucket/path/to/adapter");
+  if (bucket.starts_with("arn:")) return invalid("has an ARN: name the bucket, or the access point's alias");
   if (!is_plain_name(bucket)) {
     return invalid(
         "has a bucket name with characters that S3 does not allow: use a-z, 0-9, \"-\" and \".\"");
@@ -95,6 +100,26 @@ Result<SourceUri> parse_s3(SourceUri uri, std::string_view rest) {
   return uri;
 }
 
+// What follows the repository's name in an hf:// URI, without the slash between them.
+Result<> check_hub_directory(const SourceUri& uri, std::string_view directory) {
+  for (const std::string_view kind : {"datasets", "spaces", "buckets", "kernels"}) {
+    if (uri.authority == kind) return invalid("must name a model repository: hf://org/model");
+  }
+  const auto name = percent_decode(directory);
+  const bool is_plain = name && !name->empty() && !name->starts_with('/') && !name->contains("//") &&
+                        !has_dot_segment(*name) && find_invalid_utf8(*name) == std::string::npos &&
+                        directory.find_first_of("?#:") == std::string_view::npos &&
+                        std::ranges::none_of(*name, [](char c) { return c != ' ' && is_blank_or_control(c); });
+  // With a revision after it, a directory may be called "tree".
+  const bool is_page = uri.revision.empty() && (directory.starts_with("tree/") ||
+                                                directory.starts_with("blob/") ||
+                                                directory.starts_with("resolve/"));
+  const bool has_prefix =
+      uri.authority == "models" || uri.authority == "huggingface.co" || uri.authority == "hf.co";
+  if (is_plain && !is_page && !has_prefix) return {};
+  return invalid("must be of the form hf://org/model[/directory][@revision]");
+}
+
 Result<SourceUri> parse_hf(SourceUri uri, std::string_view rest) {
   const bool names_revision = rest.contains('@');
   uri.revision = cut_after(rest, '@');
@@ -104,10 +129,15 @@ Result<SourceUri> parse_hf(SourceUri uri, std::string_view rest) {
   }
   const std::string_view organisation = rest.substr(0, rest.find('/'));
   rest.remove_prefix(std::min(rest.size(), organisation.size() + 1));
-  if (!is_plain_name(organisation) || !is_plain_name(rest)) {
+  const std::string_view name = rest.substr(0, rest.find('/'));
+  if (!is_plain_name(organisation) || !is_plain_name(name) || has_dot_segment(uri.revision)) {
     return invalid("must be of the form hf://org/model or hf://org/model@revision_sha");
   }
   uri.authority = organisation;
+  if (name != rest) {
+    if (rest.size() > name.size() + 1 && rest.ends_with('/')) rest.remove_suffix(1);
+    CHECK_OK(check_hub_directory(uri, rest.substr(name.size() + 1)));
+  }
   uri.path = rest;
   return uri;
 }
@@ -191,25 +221,7 @@ std::optional<std::size_t> scheme_start(std::string_view text, std::size_t from,
   return start == colon ? std::nullopt : std::optional(start);
 }
 
-}  // namespace
-
-std::string_view to_string(SourceScheme scheme) {
-  switch (scheme) {
-    case SourceScheme::kS3:
-      return "s3";
-    case SourceScheme::kHf:
-      return "hf";
-    case SourceScheme::kFile:
-      return "file";
-    case SourceScheme::kHttp:
-      return "http";
-    case SourceScheme::kHttps:
-      return "https";
-  }
-  return "";
-}
-
-Result<SourceUri> parse_source_uri(std::string_view text) {
+Result<SourceUri> parse_as_written(std::string_view text) {
   const auto prefix = std::ranges::find_if(
       kPrefixes, [text](const SchemePrefix& known) { return text.starts_with(known.text); });
   if (prefix == kPrefixes.end()) {
@@ -240,6 +252,59 @@ Result<SourceUri> parse_source_uri(std::string_view text) {
       return parse_web(std::move(uri), rest);
   }
   return invalid("has an unknown scheme");
+}
+
+// Without the query and trailing slashes.
+std::string_view bare_location(std::string_view uri) {
+  uri = uri.substr(0, uri.find('?'));
+  return uri.substr(0, uri.find_last_not_of('/') + 1);
+}
+
+}  // namespace
+
+std::string_view to_string(SourceScheme scheme) {
+  switch (scheme) {
+    case SourceScheme::kS3:
+      return "s3";
+    case SourceScheme::kHf:
+      return "hf";
+    case SourceScheme::kFile:
+      return "file";
+    case SourceScheme::kHttp:
+      return "http";
+    case SourceScheme::kHttps:
+      return "https";
+  }
+  return "";
+}
+
+Result<SourceUri> parse_source_uri(std::string_view text) {
+  Result<SourceUri> uri = parse_as_written(text);
+  if (uri) return uri;
+  const std::string advice = source_uri_advice(text);
+  return advice.empty() ? uri : invalid(uri.error().message + "; " + advice);
+}
+
+std::string source_uri_advice(std::string_view text) {
+  if (text.size() > kAdvisedUriMax) return "";
+  const Respelling other = respell_source(text);
+  // A valid URI needs no advice about its query or a trailing slash.
+  const bool is_same = parse_as_written(text) && bare_location(other.uri) == bare_location(text);
+  const auto parsed = parse_as_written(other.uri);
+  // A password may be anywhere in a text that is no URI, and "@" is the only sign of one.
+  const bool may_have_secret = redact_uri(other.uri) != other.uri ||
+                               (parsed && parsed->scheme != SourceScheme::kHf && other.uri.contains('@'));
+  if (is_same || !parsed || may_have_secret) return "";
+  return "write " + other.uri + " instead" + other.note;
+}
+
+std::string hub_repository(const SourceUri& uri) {
+  return uri.authority + "/" + uri.path.substr(0, uri.path.find('/'));
+}
+
+std::string hub_directory(const SourceUri& uri) {
+  const auto slash = uri.path.find('/');
+  return slash == std::string::npos ? "" : percent_decode(uri.path.substr(slash + 1)).value_or("");
 }
 
 std::string redact_uri(std::string_view uri) {

@@ -18,7 +18,7 @@ enum class SourceScheme : std::uint8_t { kS3, kHf, kFile, kHttp, kHttps };
 struct SourceUri {
   SourceScheme scheme = SourceScheme::kS3;
   std::string authority;  // bucket; Hugging Face organisation; host with its port; "" for file
-  std::string path;       // key prefix; repository's name; absolute path for file, http and https
+  std::string path;       // key prefix; repository's name[/directory]; else an absolute path
   std::string revision;   // hf only; "" when none is named (main)
   std::string user_info;  // http and https only: a secret
   std::string query;      // may be a secret (a presigned URL)
@@ -28,8 +28,17 @@ struct SourceUri {
 
 [[nodiscard]] std::string_view to_string(SourceScheme scheme);
 
-// Error kInvalid. The message completes "spec.source.uri: ..." and never repeats the URI.
+// Error kInvalid. The message completes "spec.source.uri: ..." and ends with source_uri_advice(),
+// if there is any. It has no other part of the URI.
 [[nodiscard]] Result<SourceUri> parse_source_uri(std::string_view text);
+
+// "write hf://org/model instead" for a browser's URL, another tool's spelling, or the name of one
+// of an adapter's files; else "". The text may be a valid URI. The advice has no user info or query.
+[[nodiscard]] std::string source_uri_advice(std::string_view text);
+
+// Of an hf:// URI: "org/model", and the percent-decoded directory in it, or "" for its top.
+[[nodiscard]] std::string hub_repository(const SourceUri& uri);
+[[nodiscard]] std::string hub_directory(const SourceUri& uri);
 
 // Any text that is meant as a URI, valid or not: user info becomes "***", so does a query, the rest
 // stays. Where it is not clear what is a password (one that holds "/" or "@"), more is hidden

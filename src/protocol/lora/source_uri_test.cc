@@ -52,7 +52,7 @@ TEST(ParseSourceUri, SaysWhatToWriteInstead) {
       {"s3://bucket/a/../b", "must not have \".\""},
       {"hf://model", "must be of the form hf://org/model"},
       {"hf://org/", "must be of the form"},
-      {"hf://org/a/b", "must be of the form"},
+      {"hf://org/a//b", "must be of the form"},
       {"hf://../etc", "must be of the form"},
       {"hf://org/model@", "no revision after \"@\""},
       {"file:///", "must name a directory"},

@@ -5,17 +5,20 @@ dynamod_layer(adapter
     store.cc cache/cache.cc cache/cache_room.cc cache/digest.cc cache/disk.cc cache/disk_space.cc
     download/archive.cc download/archive_layout.cc download/block_buffer.cc download/download.cc
     download/file_limits.cc download/range_reader.cc download/small_file.cc download/stream_count.cc
-    sources/aws/aws_credentials.cc sources/aws/s3_digest.cc sources/aws/s3_source.cc sources/aws/s3_xml.cc
-    sources/aws/sigv4.cc sources/file_source.cc sources/hf_source.cc sources/http_source.cc
-    sources/offered_digest.cc sources/source.cc sources/web.cc verify/adapter_config.cc verify/architectures.cc
-    verify/engine_rules.cc verify/findings.cc verify/inspect.cc verify/inspector.cc verify/judge.cc
-    verify/lora_options.cc verify/module_match.cc verify/module_rules.cc verify/python_json.cc verify/safetensors.cc
-    verify/tensor_names.cc verify/weight_scan.cc
+    sources/aws/aws_config.cc sources/aws/aws_credentials.cc sources/aws/aws_endpoints.cc sources/aws/config_file.cc
+    sources/aws/credential_fetcher.cc sources/aws/credential_plan.cc sources/aws/s3_digest.cc
+    sources/aws/s3_source.cc sources/aws/s3_xml.cc sources/aws/sigv4.cc sources/expand_path.cc
+    sources/file_source.cc sources/hf_source.cc sources/http_source.cc sources/hub_access.cc
+    sources/offered_digest.cc sources/rate_limit.cc sources/server_text.cc sources/source.cc sources/web.cc
+    verify/adapter_config.cc verify/architectures.cc verify/engine_rules.cc verify/findings.cc verify/inspect.cc
+    verify/inspector.cc verify/judge.cc verify/lora_options.cc verify/module_match.cc verify/module_rules.cc
+    verify/python_json.cc verify/safetensors.cc verify/tensor_names.cc verify/weight_scan.cc
   TESTS
     store_test.cc cache/cache_test.cc cache/disk_space_test.cc download/archive_layout_test.cc
     download/archive_test.cc download/block_buffer_test.cc download/stream_count_test.cc
-    sources/aws/s3_digest_test.cc sources/aws/sigv4_test.cc sources/offered_digest_test.cc
-    sources/source_faults_test.cc sources/sources_test.cc verify/adapter_config_test.cc
-    verify/engine_verdicts_test.cc verify/inspector_test.cc verify/judge_test.cc verify/lora_options_test.cc
-    verify/python_json_test.cc verify/safetensors_test.cc
+    sources/aws/aws_credentials_test.cc sources/aws/aws_endpoints_test.cc sources/aws/config_file_test.cc
+    sources/aws/credential_plan_test.cc sources/aws/s3_digest_test.cc sources/aws/s3_source_test.cc
+    sources/aws/sigv4_test.cc sources/hf_source_test.cc sources/offered_digest_test.cc sources/source_faults_test.cc
+    sources/sources_test.cc verify/adapter_config_test.cc verify/engine_verdicts_test.cc verify/inspector_test.cc
+    verify/judge_test.cc verify/lora_options_test.cc verify/python_json_test.cc verify/safetensors_test.cc
   TEST_USES testing)

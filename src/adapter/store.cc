@@ -163,6 +163,13 @@ Async<std::vector<Candidate>> Store::expand(std::string pattern) {
 }
 
 Async<Fetched> Store::fetch_candidate(Candidate candidate, std::shared_ptr<Watch> watch) {
+  const std::string uri = candidate.uri;
+  Result<Fetched> fetched = co_await resolve_and_fetch(std::move(candidate), std::move(watch));
+  if (fetched) co_return fetched;
+  co_return std::unexpected(explain_fetch_error(std::move(fetched).error(), uri));
+}
+
+Async<Fetched> Store::resolve_and_fetch(Candidate candidate, std::shared_ptr<Watch> watch) {
   CO_TRY(lora::SourceUri uri, parse(candidate.uri));
   if (!candidate.snapshot) {
     CO_TRY(candidate.snapshot, co_await ask(&Source::look, uri));
@@ -206,7 +213,7 @@ Async<T> Store::ask(Async<T> (Source::*question)(lora::SourceUri), lora::SourceU
         co_await with_timeout(services_.clock, kLookLimit, "the source", std::move(looking));
     if (seen || !is_worth_a_try(seen.error()) || tries == kLookTries) co_return seen;
     const Duration asked = seen.error().retry_after.value_or(Duration::zero());
-    if (asked > kLookLimit) co_return seen;
+    if (asked > kRetryAfterMax) co_return seen;
     co_await services_.clock.sleep_for(std::max(asked, services_.rng.jitter(pause, 0.3)));
     pause *= 2;
   }

@@ -75,6 +75,7 @@ class Store {
   using FlightPtr = std::shared_ptr<Flight>;
 
   Async<> answer(std::shared_ptr<Call> call, Candidate candidate, std::shared_ptr<Watch> watch);
+  Async<Fetched> resolve_and_fetch(Candidate candidate, std::shared_ptr<Watch> watch);
   [[nodiscard]] Result<lora::SourceUri> parse(const std::string& uri) const;
   template <class T>
   Async<T> ask(Async<T> (Source::*question)(lora::SourceUri), lora::SourceUri uri);

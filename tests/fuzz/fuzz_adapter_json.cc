@@ -18,7 +18,5 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   (void)add_hub_page(text, listing);
   for (const SourceFile& file : listing.files) DYN_ASSERT(!file.name.contains('/'));
   (void)parse_credentials_json(text, "fuzz");
-  AwsProfiles profiles;
-  read_aws_profiles(text, profiles);
   return 0;
 }

@@ -285,19 +285,33 @@ Async<> follow(TransferPtr transfer, Reader reader) {
   co_return Result<>();
 }
 
+// "" when the file has that digest, else what it has instead.
+Async<std::string> compare(TransferPtr transfer, OfferedDigest digest) {
+  if (digest.kind == OfferedDigest::Kind::kNone) co_return "";
+  const auto check = std::make_shared<DigestCheck>(std::move(digest), transfer->remote.file.size);
+  Reader reader = [check](std::string_view data) { check->add(data); };
+  CO_CHECK(co_await follow(transfer, std::move(reader)));
+  co_return check->difference();
+}
+
+Async<> verify_offered(TransferPtr transfer) {
+  const RemoteFile& remote = transfer->remote;
+  CO_TRY(std::string difference, co_await compare(transfer, remote.file.offered));
+  if (difference.empty()) co_return Result<>();
+  CO_TRY(const OfferedDigest exact, co_await remote.source.exact_digest(remote.uri, remote.file));
+  if (exact != remote.file.offered) {
+    CO_TRY(difference, co_await compare(transfer, exact));
+  }
+  if (difference.empty()) co_return Result<>();
+  co_return std::unexpected(damaged(remote.file, difference));
+}
+
 // Beside the SHA-256, so that both have a core.
 Async<> check_offered(TransferPtr transfer) {
-  const SourceFile& file = transfer->remote.file;
   // A source may tell its digest as late as with the first bytes.
   while (transfer->there_from(0) == 0 && !transfer->failure) co_await transfer->changed.wait();
-  if (file.offered.kind != OfferedDigest::Kind::kNone) {
-    const auto check = std::make_shared<DigestCheck>(file.offered, file.size);
-    Reader reader = [check](std::string_view data) { check->add(data); };
-    const Result<> read = co_await follow(transfer, std::move(reader));
-    const std::string difference = read ? check->difference() : "";
-    if (!read) transfer->fail_with(read.error());
-    if (!difference.empty()) transfer->fail_with(damaged(file, difference));
-  }
+  Result<> verified = co_await verify_offered(transfer);
+  if (!verified) transfer->fail_with(std::move(verified).error());
   transfer->is_checking = false;
   transfer->changed.notify_all();
   co_return Result<>();

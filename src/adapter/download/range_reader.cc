@@ -19,7 +19,6 @@ constexpr std::chrono::seconds kStallLimit(30);  // without one byte
 constexpr unsigned kTries = 6;                   // without one byte between them
 constexpr Duration kFirstPause = std::chrono::milliseconds(500);
 constexpr Duration kLongestPause = std::chrono::seconds(30);
-constexpr Duration kLongestWait = std::chrono::minutes(5);  // that a server may ask for
 constexpr double kSpread = 0.3;
 
 // Interrupts a request when nothing has come for too long. One timer serves any number of bytes.
@@ -107,7 +106,7 @@ Async<> read_range(RemoteFile* remote, RangeSink* sink) {
     }
     if (read.error().kind == Error::Kind::kRateLimited) sink->slow_down();
     const Duration asked = read.error().retry_after.value_or(Duration::zero());
-    if (asked > kLongestWait) co_return read;
+    if (asked > kRetryAfterMax) co_return read;
     if (sink->missing().size() == 0) break;
     const Duration wait = std::max(asked, remote->rng.jitter(pause, kSpread));
     co_await remote->clock.sleep_for(wait);

@@ -9,6 +9,7 @@
 #include "adapter/verify/inspect.h"
 #include "base/document/json.h"
 #include "base/document/json_fields.h"
+#include "base/text/ascii.h"
 #include "base/text/hash.h"
 
 namespace dynamod::adapter {
@@ -16,14 +17,12 @@ namespace dynamod::adapter {
 namespace {
 
 constexpr std::size_t kStorageMax = 10'000;
-constexpr std::size_t kTokenMax = 4096;
+constexpr std::size_t kRefBytesMax = 4096;
 constexpr int kTreePagesMax = 200;  // of 1,000 files
 
-std::string trimmed(std::string text) {
-  const auto end = text.find_last_not_of(" \t\r\n");
-  text.erase(end == std::string::npos ? 0 : end + 1);
-  return text;
-}
+constexpr std::string_view kNoRevision = "there is no such revision";
+// Before the locator of a file in the local cache; the others are targets at the hub.
+constexpr std::string_view kCachedMark = "file:";
 
 std::string without_quotes(std::string text) {
   std::erase(text, '"');
@@ -36,17 +35,17 @@ std::string linked_sha256(const http::Headers& redirect) {
   return digest.size() == digest_bytes(OfferedDigest::Kind::kSha256) ? digest : "";
 }
 
-bool is_on(const std::string& value) {
-  return value == "1" || value == "true" || value == "TRUE" || value == "yes" || value == "ON" ||
-         value == "on" || value == "YES" || value == "True";
-}
-
-std::string repository(const lora::SourceUri& uri) {
-  return uri.authority + "/" + uri.path;
-}
-
 std::string revision(const lora::SourceUri& uri) {
   return uri.revision.empty() ? "main" : uri.revision;
+}
+
+std::string hub_place(const lora::SourceUri& uri) {
+  return fmt::format("hf://{}/{}@{}", uri.authority, uri.path, revision(uri));
+}
+
+// "/a/b" for the directory a/b, as the end of a URL's path; "" for the top.
+std::string directory_target(const std::string& directory) {
+  return directory.empty() ? "" : "/" + percent_encode(directory, "/");
 }
 
 // What the hub's answers call the same things.
@@ -62,10 +61,16 @@ constexpr EntryWords kTreeEntry{"path", "oid", "oid"};
 Result<> add_entry(const json::value& value, const EntryWords& words, HubListing& listing) {
   if (!value.is_object()) return {};
   const json::object& entry = value.get_object();
-  const std::string name(text_in(entry, words.name));
-  if (name.empty() || name.contains('/')) return {};
-  const bool is_folder = text_in(entry, "type") == "directory";
-  listing.names.push_back(is_folder ? name + "/" : name);
+  std::string name(text_in(entry, words.name));
+  if (!listing.directory.empty()) {
+    if (!name.starts_with(listing.directory + "/")) return {};
+    name.erase(0, listing.directory.size() + 1);
+  }
+  if (name.empty()) return {};
+  // A description has no directories, only the files in them.
+  const bool is_folder = text_in(entry, "type") == "directory" || name.contains('/');
+  const std::string shown = is_folder ? name.substr(0, name.find('/')) + "/" : name;
+  if (listing.names.empty() || listing.names.back() != shown) listing.names.push_back(shown);
   if (is_folder || !is_adapter_file(name)) return {};
   const json::object& large = object_in(entry, "lfs");
   const std::int64_t size = integer_in(large, "size", integer_in(entry, "size"));
@@ -83,6 +88,16 @@ Result<> add_entry(const json::value& value, const EntryWords& words, HubListing
   return {};
 }
 
+Result<> check_listing(const std::string& what, const HubListing& listing) {
+  Result<> checked = check_names(what, listing.files, listing.names);
+  const bool has_directories =
+      std::ranges::any_of(listing.names, [](const std::string& name) { return name.ends_with('/'); });
+  if (!checked && has_directories && !has_file(listing.files, kAdapterConfigFile)) {
+    checked.error().message += "; name an adapter in a directory as hf://org/model/directory";
+  }
+  return checked;
+}
+
 // Of `<https://huggingface.co/api/...?cursor=...>; rel="next"`, which mirrors pass on as it is;
 // "" after the last page.
 std::string next_query(const std::string& link) {
@@ -95,31 +110,12 @@ std::string next_query(const std::string& link) {
 
 }  // namespace
 
-HubAccess hub_access(const Env& env, const Files& files) {
-  HubAccess access;
-  std::string home = env.get("HF_HOME");
-  if (home.empty()) {
-    home = env.get("XDG_CACHE_HOME", env.get("HOME") + "/.cache") + "/huggingface";
-  }
-  access.endpoint = env.get("HF_ENDPOINT", access.endpoint);
-  while (access.endpoint.ends_with('/')) access.endpoint.pop_back();
-  access.cache = env.get("HF_HUB_CACHE", home + "/hub");
-  if (is_on(env.get("HF_HUB_OFFLINE"))) access.reach = HubAccess::Reach::kOffline;
-  for (const char* name : {"HF_TOKEN", "HUGGING_FACE_HUB_TOKEN"}) {
-    access.token = trimmed(env.get(name));
-    access.token_place = name;
-    if (!access.token.empty()) return access;
-  }
-  access.token_place = env.get("HF_TOKEN_PATH", home + "/token");
-  access.token = trimmed(files.read(access.token_place, kTokenMax).value_or(""));
-  return access;
-}
-
-Result<HubListing> parse_hub_description(std::string_view text) {
+Result<HubListing> parse_hub_description(std::string_view text, std::string directory) {
   TRY(const json::value value, decode_json(text, {kTextAnswerMax, 64}));
   if (!value.is_object()) return fail(Error::Kind::kInvalid, "the hub's answer is no JSON object");
   const json::object& object = value.get_object();
   HubListing listing{.commit = std::string(text_in(object, "sha")), .files = {}, .names = {}};
+  listing.directory = std::move(directory);
   const bool plain = !listing.commit.empty() &&
                      listing.commit.find_first_not_of("0123456789abcdef") == std::string::npos;
   if (!plain) return fail(Error::Kind::kInvalid, "the hub's answer names no commit");
@@ -149,7 +145,7 @@ Result<WebRequest> HfSource::request(const std::string& target) const {
 Error HfSource::refusal(const std::string& what, int status, const http::Headers& headers) const {
   const std::string code = headers.get("X-Error-Code");
   const std::string who = access_.token.empty()
-                              ? std::string("no token was sent: set HF_TOKEN")
+                              ? "no token was sent: " + access_.token_advice
                               : "the token of " + access_.token_place + " was sent";
   std::string why =
       fmt::format("{} answers {} {}", access_.endpoint, status, http::reason_phrase(status));
@@ -158,9 +154,9 @@ Error HfSource::refusal(const std::string& what, int status, const http::Headers
   } else if (code == "RepoNotFound" || status == 401) {
     why = "there is no such repository, or it is private: " + who;
   } else if (code == "RevisionNotFound") {
-    why = "there is no such revision";
+    why = kNoRevision;
   } else if (code == "EntryNotFound") {
-    why = "there is no such file";
+    why = "there is no such file or directory";
   } else if (status == 403) {
     why += ": " + who;
   }
@@ -171,27 +167,52 @@ Error HfSource::refusal(const std::string& what, int status, const http::Headers
 
 Async<Snapshot> HfSource::look(lora::SourceUri uri) {
   access_ = read_access_();
-  if (access_.reach == HubAccess::Reach::kOffline) co_return co_await look_in_cache(std::move(uri));
-  const std::string what = "hf://" + repository(uri) + "@" + revision(uri);
-  const std::string target = fmt::format("/api/models/{}/revision/{}?expand=sha", repository(uri),
+  if (access_.reach == HubAccess::Reach::kOffline) {
+    const std::string context = fmt::format("{} is enabled and {} is not fully cached",
+                                            access_.offline_variable, hub_place(uri));
+    Result<Snapshot> cached = co_await look_in_cache(std::move(uri));
+    if (!cached) co_return std::unexpected(std::move(cached).error().within(context));
+    co_return cached;
+  }
+  if (!access_.unsupported.empty()) co_return fail(Error::Kind::kUnauthorized, access_.unsupported);
+  Result<Snapshot> found = co_await look_at_hub(uri);
+  if (found) co_return found;
+  // As in huggingface_hub, its cache stands in for a hub that is out of reach.
+  if (is_worth_a_try(found.error())) {
+    Result<Snapshot> cached = co_await look_in_cache(uri);
+    if (cached) co_return cached;
+  }
+  // huggingface_hub's own URIs have the directory after the revision.
+  const auto slash = uri.revision.find('/');
+  if (found.error().message.ends_with(kNoRevision) && slash != std::string::npos &&
+      !uri.revision.starts_with("refs/") && !uri.path.contains('/')) {
+    found.error().message += "; a directory goes before it: hf://org/model/directory@revision";
+  }
+  co_return found;
+}
+
+Async<Snapshot> HfSource::look_at_hub(lora::SourceUri uri) {
+  const std::string what = hub_place(uri);
+  const std::string repository = lora::hub_repository(uri);
+  const std::string target = fmt::format("/api/models/{}/revision/{}?expand=sha", repository,
                                          percent_encode(revision(uri)));
   CO_TRY(WebRequest asked, request(target));
   Web::ErrorOf error_of = [this, what](int status, const http::Headers& headers, std::string) {
     return refusal(what, status, headers);
   };
   CO_TRY(const std::string text, co_await web_.text(std::move(asked), std::move(error_of)));
-  auto listing = parse_hub_description(text);
+  auto listing = parse_hub_description(text, lora::hub_directory(uri));
   if (listing && listing->names.empty()) {
-    const std::string commit = listing->commit;
-    listing = co_await list(repository(uri), commit);
+    HubListing empty = *std::move(listing);
+    listing = co_await list(repository, std::move(empty));
   }
   if (!listing) co_return server_fault(std::move(listing).error(), what);
   std::ranges::sort(listing->files, {}, &SourceFile::name);
-  CO_CHECK(check_names(what, listing->files, listing->names));
+  CO_CHECK(check_listing(what, *listing));
   Snapshot snapshot{.revision = listing->commit};
   for (SourceFile& file : listing->files) {
-    file.locator = fmt::format("/{}/resolve/{}/{}", repository(uri), listing->commit,
-                               percent_encode(file.name));
+    file.locator = fmt::format("/{}/resolve/{}{}/{}", repository, listing->commit,
+                               directory_target(listing->directory), percent_encode(file.name));
     if (file.size == 0) {
       CO_TRY(file, co_await measure(std::move(file)));
     }
@@ -200,11 +221,11 @@ Async<Snapshot> HfSource::look(lora::SourceUri uri) {
   co_return snapshot;
 }
 
-// The top alone, by pages: the hub's description of a model names all of its files, and of a large
-// one not even those.
-Async<HubListing> HfSource::list(std::string name, std::string commit) {
-  const std::string tree = fmt::format("/api/models/{}/tree/{}", name, commit);
-  HubListing listing{.commit = std::move(commit), .files = {}, .names = {}};
+// One directory alone, by pages: the hub's description of a model names all of its files, and of a
+// large one not even those.
+Async<HubListing> HfSource::list(std::string repository, HubListing listing) {
+  const std::string tree = fmt::format("/api/models/{}/tree/{}{}", repository, listing.commit,
+                                       directory_target(listing.directory));
   std::string query;
   for (int page = 0; page < kTreePagesMax; ++page) {
     CO_TRY(WebRequest asked, request(tree + query));
@@ -264,7 +285,8 @@ Async<WebAnswer> HfSource::ask(SourceFile file, ByteRange range) {
 }
 
 Async<OpenRange> HfSource::open(lora::SourceUri uri, SourceFile file, ByteRange range) {
-  if (file.locator.starts_with(access_.cache)) {
+  if (file.locator.starts_with(kCachedMark)) {
+    file.locator.erase(0, kCachedMark.size());
     co_return co_await files_->open(std::move(uri), std::move(file), range);
   }
   CO_TRY(WebAnswer answer, co_await ask(file, range));
@@ -282,20 +304,17 @@ Async<OpenRange> HfSource::open(lora::SourceUri uri, SourceFile file, ByteRange 
 
 // <cache>/models--org--name/refs/<revision> names the commit, snapshots/<commit>/ has the files.
 Async<Snapshot> HfSource::look_in_cache(lora::SourceUri uri) {
-  const std::string folder =
-      fmt::format("{}/models--{}--{}", access_.cache, uri.authority, uri.path);
-  const auto commit = make_real_files()->read(folder + "/refs/" + revision(uri), kTokenMax);
-  const std::string name = commit ? trimmed(*commit) : revision(uri);
+  const std::string folder = fmt::format("{}/models--{}--{}", access_.cache, uri.authority,
+                                         uri.path.substr(0, uri.path.find('/')));
+  const auto commit = make_real_files()->read(folder + "/refs/" + revision(uri), kRefBytesMax);
+  const std::string name = commit ? std::string(base::trimmed(*commit)) : revision(uri);
+  const std::string directory = lora::hub_directory(uri);
   lora::SourceUri local;
   local.scheme = lora::SourceScheme::kFile;
-  local.path = folder + "/snapshots/" + name;
-  Result<Snapshot> found = co_await files_->look(std::move(local));
-  if (!found) {
-    co_return fail(found.error().kind,
-                   fmt::format("HF_HUB_OFFLINE is enabled and hf://{}@{} is not fully cached: {}",
-                               repository(uri), revision(uri), found.error().message));
-  }
-  found->revision = name;
+  local.path = folder + "/snapshots/" + name + (directory.empty() ? "" : "/" + directory);
+  CO_TRY(Snapshot found, co_await files_->look(std::move(local)));
+  for (SourceFile& file : found.files) file.locator.insert(0, kCachedMark);
+  found.revision = name;
   co_return found;
 }
 

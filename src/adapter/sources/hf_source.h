@@ -1,39 +1,28 @@
-// hf://organisation/repository[@revision]: Hugging Face's hub, or a mirror of it. The revision is
-// resolved to a commit first, and files are read of that commit alone.
+// hf://organisation/repository[/directory][@revision]: Hugging Face's hub, or a mirror of it. The
+// revision is resolved to a commit first, and files are read of that commit alone.
 #pragma once
 
 #include <functional>
 #include <map>
 
+#include "adapter/sources/hub_access.h"
 #include "adapter/sources/web.h"
-#include "base/system/env.h"
-#include "base/system/files.h"
 
 namespace dynamod::adapter {
 
-struct HubAccess {
-  std::string endpoint = "https://huggingface.co";
-  std::string token = {};        // a secret; "" is nobody
-  std::string token_place = {};  // for messages: "HF_TOKEN"
-  std::string cache = {};        // ~/.cache/huggingface/hub
-  enum class Reach : std::uint8_t { kOnline, kOffline } reach = Reach::kOnline;
-};
-
-// As huggingface_hub does: HF_ENDPOINT, HF_TOKEN, HF_TOKEN_PATH, HF_HOME, HF_HUB_CACHE,
-// HF_HUB_OFFLINE.
-[[nodiscard]] HubAccess hub_access(const Env& env, const Files& files);
-
-// What is at the top of a repository.
+// What is in one directory of a repository.
 struct HubListing {
   std::string commit;
   std::vector<SourceFile> files;   // of an adapter; a size of 0 is not known
-  std::vector<std::string> names;  // of all files at the top
+  std::vector<std::string> names;  // of all files and directories
+  std::string directory = {};      // "" for the top
 };
 
 // The answer of /api/models/<repository>/revision/<revision>?expand=sha: of the hub it is the
 // commit alone, of mirrors the files too. Pure. Error kInvalid.
-[[nodiscard]] Result<HubListing> parse_hub_description(std::string_view text);
-// Adds a page of /api/models/<repository>/tree/<commit>. Pure. Error kInvalid.
+[[nodiscard]] Result<HubListing> parse_hub_description(std::string_view text,
+                                                       std::string directory = "");
+// Adds a page of /api/models/<repository>/tree/<commit>/<directory>. Pure. Error kInvalid.
 [[nodiscard]] Result<> add_hub_page(std::string_view text, HubListing& listing);
 
 class HfSource final : public Source {
@@ -55,7 +44,8 @@ class HfSource final : public Source {
   };
 
   Async<Snapshot> look_in_cache(lora::SourceUri uri);
-  Async<HubListing> list(std::string name, std::string commit);  // of the repository
+  Async<Snapshot> look_at_hub(lora::SourceUri uri);
+  Async<HubListing> list(std::string repository, HubListing listing);
   Async<SourceFile> measure(SourceFile file);
   Async<WebAnswer> ask(SourceFile file, ByteRange range);
   [[nodiscard]] Result<WebRequest> request(const std::string& target) const;

@@ -5,6 +5,7 @@
 #include <array>
 #include <charconv>
 #include <cstring>
+#include <limits>
 #include <utility>
 
 #include <fmt/format.h>
@@ -188,9 +189,8 @@ std::string from_hex(std::string_view text) {
 }
 
 DigestCheck::DigestCheck(OfferedDigest offered, std::uint64_t size_bytes)
-    : offered_(std::move(offered)),
-      algorithm_(make_algorithm(offered_.kind)),
-      part_left_(offered_.part_bytes) {
+    : offered_(std::move(offered)), algorithm_(make_algorithm(offered_.kind)) {
+  if (algorithm_ && has_parts()) begin_part();
   if (offered_.kind != Kind::kGitBlob) return;
   const std::string head = fmt::format("blob {}", size_bytes);
   algorithm_->add({head.c_str(), head.size() + 1});  // with the zero
@@ -198,24 +198,39 @@ DigestCheck::DigestCheck(OfferedDigest offered, std::uint64_t size_bytes)
 
 DigestCheck::~DigestCheck() = default;
 
+bool DigestCheck::has_parts() const {
+  return offered_.part_bytes != 0 || !offered_.part_sizes.empty();
+}
+
+// Ends the part before it. Bytes beyond the listed parts make one more, which cannot match.
+void DigestCheck::begin_part() {
+  if (parts_begun_ > 0) parts_ += algorithm_->end();
+  const std::vector<std::uint64_t>& sizes = offered_.part_sizes;
+  if (parts_begun_ < sizes.size()) {
+    part_left_ = sizes[parts_begun_];
+  } else {
+    part_left_ = sizes.empty() ? offered_.part_bytes : std::numeric_limits<std::uint64_t>::max();
+  }
+  ++parts_begun_;
+}
+
 void DigestCheck::add(std::string_view data) {
   if (!algorithm_) return;
-  if (offered_.part_bytes == 0) return algorithm_->add(data);
+  if (!has_parts()) return algorithm_->add(data);
   while (!data.empty()) {
+    if (part_left_ == 0) begin_part();
     const auto step = static_cast<std::size_t>(std::min<std::uint64_t>(part_left_, data.size()));
     algorithm_->add(data.substr(0, step));
     data.remove_prefix(step);
     part_left_ -= step;
-    if (part_left_ > 0) continue;
-    parts_ += algorithm_->end();
-    part_left_ = offered_.part_bytes;
   }
 }
 
 std::string DigestCheck::difference() {
   if (!algorithm_) return "";
-  if (offered_.part_bytes != 0) {
-    if (part_left_ != offered_.part_bytes) parts_ += algorithm_->end();
+  if (has_parts()) {
+    while (parts_begun_ < offered_.part_sizes.size()) begin_part();  // the last may be empty
+    parts_ += algorithm_->end();
     algorithm_->add(parts_);
   }
   const std::string found = algorithm_->end();

@@ -6,6 +6,7 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "base/result.h"
 
@@ -28,6 +29,8 @@ struct OfferedDigest {
   std::string value = {};  // its bytes
   // Of an upload in parts it is the digest of the digests of parts that long; 0: of the whole.
   std::uint64_t part_bytes = 0;
+  // Instead of `part_bytes`, when the size of each part is known.
+  std::vector<std::uint64_t> part_sizes = {};
 
   friend bool operator==(const OfferedDigest&, const OfferedDigest&) = default;
 };
@@ -54,8 +57,12 @@ class DigestCheck {
   class Algorithm;
 
  private:
+  [[nodiscard]] bool has_parts() const;
+  void begin_part();
+
   OfferedDigest offered_;
   std::unique_ptr<Algorithm> algorithm_;
+  std::size_t parts_begun_ = 0;
   std::uint64_t part_left_ = 0;
   std::string parts_;  // digests of those that ended
 };

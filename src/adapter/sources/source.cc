@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "adapter/sources/server_text.h"
 #include "adapter/verify/inspect.h"
 
 namespace dynamod::adapter {
@@ -12,6 +13,7 @@ namespace dynamod::adapter {
 namespace {
 
 constexpr std::size_t kNamesShown = 5;
+constexpr std::size_t kMessageMax = std::size_t{16} << 10;  // the longest URI, and some names
 
 }  // namespace
 
@@ -19,6 +21,24 @@ Async<std::vector<Candidate>> Source::look_below(lora::SourceUri uri) {
   co_return fail(
       Error::Kind::kBadRequest,
       fmt::format("\"/*\" is for s3:// alone: name each adapter of {}://", to_string(uri.scheme)));
+}
+
+Async<OfferedDigest> Source::exact_digest(lora::SourceUri /*uri*/, SourceFile file) {
+  co_return file.offered;
+}
+
+Error explain_fetch_error(Error error, std::string_view uri) {
+  if (error.kind == Error::Kind::kRateLimited && error.retry_after) {
+    const auto wait = std::chrono::ceil<std::chrono::seconds>(*error.retry_after);
+    error.message += fmt::format("; it asks to wait {} s", wait.count());
+  }
+  // The error of a URI that does not parse has the advice already.
+  if (lora::parse_source_uri(uri)) {
+    const std::string advice = lora::source_uri_advice(uri);
+    if (!advice.empty()) error.message += "; " + advice;
+  }
+  error.message = server_text(error.message, kMessageMax);
+  return error;
 }
 
 bool is_worth_a_try(const Error& error) {
@@ -48,7 +68,7 @@ std::string names_text(const std::vector<std::string>& names) {
   if (names.empty()) return "nothing";
   std::string text;
   for (std::size_t i = 0; i < std::min(names.size(), kNamesShown); ++i) {
-    text.append(i == 0 ? "" : ", ").append(names[i]);
+    text.append(i == 0 ? "" : ", ").append(server_text(names[i]));
   }
   if (names.size() > kNamesShown) text += fmt::format(" and {} more", names.size() - kNamesShown);
   return text;

@@ -20,6 +20,9 @@ namespace dynamod::adapter {
 // Up to this, a file is read in one go.
 inline constexpr std::uint64_t kPartBytes = std::uint64_t{8} << 20;
 
+// The longest wait that a server may ask for: the hub's rate limits have windows of five minutes.
+inline constexpr Duration kRetryAfterMax = std::chrono::minutes(6);
+
 struct SourceFile {
   enum class Ranges : std::uint8_t { kYes, kNo };
 
@@ -88,7 +91,14 @@ class Source {
   // the body.
   [[nodiscard]] virtual Async<OpenRange> open(lora::SourceUri uri, SourceFile file,
                                               ByteRange range) = 0;
+  // For a file that did not match `file.offered`. If that rested on a guess, such as parts of equal
+  // size, returns the digest without the guess, or kNone if there is none; else `file.offered`.
+  [[nodiscard]] virtual Async<OfferedDigest> exact_digest(lora::SourceUri uri, SourceFile file);
 };
+
+// `error` of a fetch of `uri`, as users see it: escaped, and with the form to write instead if `uri`
+// looks like a browser's URL or another tool's spelling.
+[[nodiscard]] Error explain_fetch_error(Error error, std::string_view uri);
 
 // "a, b and 3 more", or "nothing".
 [[nodiscard]] std::string names_text(const std::vector<std::string>& names);

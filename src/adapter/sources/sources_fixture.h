@@ -14,10 +14,11 @@
 #include <unistd.h>
 
 #include "adapter/adapter_fixture.h"
+#include "adapter/sources/aws/aws_fixture.h"
+#include "adapter/sources/aws/s3_source.h"
 #include "adapter/sources/file_source.h"
 #include "adapter/sources/hf_source.h"
 #include "adapter/sources/http_source.h"
-#include "adapter/sources/aws/s3_source.h"
 #include "adapter/sources/web_fixture.h"
 #include "adapter/store.h"
 #include "adapter/verify/inspect.h"
@@ -204,7 +205,10 @@ struct SourceWorld {
   ScriptedWeb web{loop};
   Env env{{{"AWS_ACCESS_KEY_ID", "AKIDEXAMPLE"}, {"AWS_SECRET_ACCESS_KEY", "secret"}}};
   std::unique_ptr<Files> files = make_real_files();
-  AwsIdentity identity{{loop, env, *files, web, web}};
+  ScriptedProcesses processes;
+  std::vector<std::string> warnings;
+  AwsIdentity identity{{loop, env, *files, web, web, processes,
+                        [this](const std::string& warning) { warnings.push_back(warning); }}};
   HubAccess hub{.endpoint = "https://hub.test",
                 .token = "hf_secret",
                 .token_place = "HF_TOKEN",

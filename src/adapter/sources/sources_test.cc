@@ -134,7 +134,8 @@ TEST_F(SourcesTest, AWrongSettingIsNamed) {
   EXPECT_THAT(fetch("hf://org/a"), StartsWith("SourceUnavailable: HF_ENDPOINT: "));
   env = Env({{"AWS_ENDPOINT_URL", "minio:9000"}, {"HOME", folder.path()}});
   EXPECT_THAT(fetch("s3://bucket/a"), StartsWith("SourceUnavailable: AWS_ENDPOINT_URL"));
-  env = Env({{"AWS_WEB_IDENTITY_TOKEN_FILE", "/none"}, {"HOME", folder.path()}});
+  env = Env(
+      {{"AWS_WEB_IDENTITY_TOKEN_FILE", "/none"}, {"AWS_ROLE_ARN", "r"}, {"HOME", folder.path()}});
   EXPECT_THAT(fetch("s3://bucket/a"), StartsWith("SourceDenied: credentials for S3: "));
   EXPECT_THAT(fetch("s3://bucket/a.tar?versionId=1"), HasSubstr("names a versionId"));
 }
@@ -400,12 +401,6 @@ TEST_F(SourcesTest, S3FindsTheBucketsRegion) {
     return response;
   };
   EXPECT_EQ(fetch("s3://bucket/a"), "");
-}
-
-TEST(BucketUrl, ByHostAtAwsAndByPathElsewhere) {
-  EXPECT_EQ(bucket_url("", "eu-west-1", "b")->text(), "https://b.s3.eu-west-1.amazonaws.com/");
-  EXPECT_EQ(bucket_url("", "eu-west-1", "b.c")->text(), "https://s3.eu-west-1.amazonaws.com/b.c/");
-  EXPECT_EQ(bucket_url("http://minio:9000", "x", "b")->text(), "http://minio:9000/b/");
 }
 
 // --- Hugging Face ---

@@ -8,6 +8,8 @@
 
 #include <fmt/format.h>
 
+#include "adapter/sources/rate_limit.h"
+#include "base/text/ascii.h"
 #include "base/text/hash.h"
 #include "base/text/timestamp.h"
 #include "http/client/content_length.h"
@@ -88,6 +90,17 @@ std::optional<Duration> retry_after(const http::Headers& headers) {
   const auto now = parse_http_date(headers.get("Date"));
   if (!until || !now) return std::nullopt;
   return std::clamp<Duration>(*until - *now, Duration::zero(), std::chrono::seconds(kDay));
+}
+
+// A second longer than the header says, since that is rounded down.
+std::optional<Duration> rate_limit_wait(const http::Headers& headers) {
+  std::string policies;
+  for (const auto& [name, value] : headers.fields()) {
+    if (lower(name) == "ratelimit") policies += value + ",";
+  }
+  const auto reset = rate_limit_reset(policies);
+  if (!reset) return std::nullopt;
+  return *reset + std::chrono::seconds(1);
 }
 
 std::unexpected<Error> changed(const SourceFile& file) {
@@ -224,7 +237,10 @@ Error status_error(int status, const http::Headers& headers, std::string message
   if (status == 404 || status == 410) error.kind = kNotFound;
   if (status == 408 || (status >= 500 && status != 501)) error.kind = kUnavailable;
   if (status == 429) error.kind = kRateLimited;
-  if (status == 429 || status == 503) error.retry_after = retry_after(headers);
+  if (status == 429) error.retry_after = rate_limit_wait(headers);
+  if ((status == 429 || status == 503) && !error.retry_after) {
+    error.retry_after = retry_after(headers);
+  }
   return error;
 }
 

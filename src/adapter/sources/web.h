@@ -68,8 +68,8 @@ class Web {
 // kTooLarge the cache: those become kBadRequest.
 [[nodiscard]] std::unexpected<Error> server_fault(Error error, std::string_view where);
 
-// By status alone: kUnauthorized, kForbidden, kNotFound, kRateLimited (with Retry-After),
-// kUnavailable for 5xx but 501, kBadRequest else.
+// By status alone: kUnauthorized, kForbidden, kNotFound, kRateLimited (with RateLimit or
+// Retry-After), kUnavailable for 5xx but 501, kBadRequest else.
 [[nodiscard]] Error status_error(int status, const http::Headers& headers, std::string message);
 
 }  // namespace dynamod::adapter

@@ -6,8 +6,10 @@
 
 #include "adapter/sources/aws/aws_credentials.h"
 #include "adapter/store.h"
+#include "base/log.h"
 #include "base/system/files.h"
 #include "base/system/offload.h"
+#include "base/system/processes.h"
 #include "base/system/rng.h"
 #include "cli/adapters/agent_options.h"
 #include "http/client/curl_transport.h"
@@ -16,7 +18,7 @@ namespace dynamod::cli {
 
 // The doors of a store, which are all of its loop.
 struct AdapterDoors {
-  AdapterDoors(Executor loop, const Env& process_env);
+  AdapterDoors(Executor loop, const Env& process_env, LogLevel level = LogLevel::kWarning);
 
   [[nodiscard]] adapter::Store::Services services() { return {executor, *clock, rng, *offload}; }
 
@@ -26,8 +28,11 @@ struct AdapterDoors {
   Rng rng;
   std::unique_ptr<Files> files;
   std::unique_ptr<Offload> offload;
+  Log log;
+  std::unique_ptr<Processes> processes;
   std::unique_ptr<http::CurlTransport> web;     // by the environment's proxy
-  std::unique_ptr<http::CurlTransport> s3;      // the same, with AWS's authorities; STS too
+  std::unique_ptr<http::Transport> hub;         // the same, and by HTTP_PROXY
+  std::unique_ptr<http::Transport> s3;          // as `hub`, with AWS's authorities; STS too
   std::unique_ptr<http::CurlTransport> direct;  // what is on this machine
   adapter::AwsIdentity aws;
 };
@@ -35,7 +40,7 @@ struct AdapterDoors {
 // For the hub and web servers, and for AWS and its likes: each trusts the private authority that
 // the tools of its kind are told of.
 [[nodiscard]] http::CurlOptions web_options(const Env& env);
-[[nodiscard]] http::CurlOptions aws_options(const Env& env);
+[[nodiscard]] http::CurlOptions aws_options(const Env& env, const Files& files);
 // For HTTP on this machine or in its pod: no proxy.
 [[nodiscard]] http::CurlOptions direct_options();
 

@@ -137,7 +137,7 @@ class AgentProcess {
       : doors_(doors),
         flags_(flags),
         engine_(std::move(engine)),
-        fetching_(fetch_loop_.get_executor(), doors.env),
+        fetching_(fetch_loop_.get_executor(), doors.env, flags.log_level),
         store_(fetching_.services(), make_sources(fetching_),
                {.cache = {.root = cache_root(flags.cache, doors.env),
                           .bytes_max = flags.cache.size_bytes,

@@ -4,6 +4,7 @@
 #include <array>
 #include <charconv>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "base/text/hash.h"
@@ -54,6 +55,8 @@ std::vector<Offer> offers_of(const http::Headers& headers) {
   for (const Row& row : kRows) {
     const std::string text = headers.get(row.header);
     if (text.empty()) continue;
+    // Some servers leave the number of parts out. It is still no digest of the whole.
+    if (headers.get("x-amz-checksum-type") == "COMPOSITE" && !text.contains('-')) continue;
     offers.push_back(split(
         row.kind, text, [](std::string_view value) { return decode_base64(value).value_or(""); }));
   }
@@ -81,11 +84,21 @@ OfferedDigest s3_digest(const http::Headers& headers, std::uint64_t size_bytes,
   return {};
 }
 
-bool has_digest_of_parts(const http::Headers& headers) {
+std::uint64_t s3_part_count(const http::Headers& headers) {
   for (const Offer& offer : offers_of(headers)) {
-    if (offer.parts > 0) return true;
+    if (offer.parts > 0) return offer.parts;
   }
-  return false;
+  return 0;
+}
+
+OfferedDigest s3_digest_of_parts(const http::Headers& headers,
+                                 std::vector<std::uint64_t> part_sizes) {
+  for (Offer offer : offers_of(headers)) {
+    if (offer.parts == 0 || offer.parts != part_sizes.size()) continue;
+    offer.digest.part_sizes = std::move(part_sizes);
+    return offer.digest;
+  }
+  return {};
 }
 
 }  // namespace dynamod::adapter

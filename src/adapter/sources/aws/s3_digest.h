@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <vector>
 
 #include "adapter/sources/offered_digest.h"
 #include "http/message.h"
@@ -13,7 +14,11 @@ namespace dynamod::adapter {
 [[nodiscard]] OfferedDigest s3_digest(const http::Headers& headers, std::uint64_t size_bytes,
                                       std::uint64_t part_bytes);
 
-// Whether there are digests of parts.
-[[nodiscard]] bool has_digest_of_parts(const http::Headers& headers);
+// The number of parts that the digests of parts cover; 0 when there are none.
+[[nodiscard]] std::uint64_t s3_part_count(const http::Headers& headers);
+
+// The digest of an upload whose parts have exactly these sizes; kNone when there is none.
+[[nodiscard]] OfferedDigest s3_digest_of_parts(const http::Headers& headers,
+                                               std::vector<std::uint64_t> part_sizes);
 
 }  // namespace dynamod::adapter

@@ -25,7 +25,7 @@ TEST(S3Digest, TakesTheCheapestOfTheWhole) {
 TEST(S3Digest, OfPartsNeedsTheirLength) {
   const http::Headers headers{{"ETag", "\"" + kMd5 + "-3\""},
                               {"x-amz-checksum-sha1", encode_base64(std::string(20, 'x')) + "-3"}};
-  EXPECT_TRUE(has_digest_of_parts(headers));
+  EXPECT_EQ(s3_part_count(headers), 3U);
   EXPECT_EQ(s3_digest(headers, 20 * kMegabyte, 0).kind, Kind::kNone);
   EXPECT_EQ(s3_digest(headers, 20 * kMegabyte, 8 * kMegabyte),
             (OfferedDigest{Kind::kSha1, std::string(20, 'x'), 8 * kMegabyte}));
@@ -38,6 +38,9 @@ TEST(S3Digest, KnowsWhereTheETagIsNone) {
   EXPECT_EQ(s3_digest(plain, 10, 0).kind, Kind::kNone);
   const http::Headers kms{{"ETag", kMd5}, {"x-amz-server-side-encryption", "aws:kms"}};
   EXPECT_EQ(s3_digest(kms, 10, 0).kind, Kind::kNone);
+  const http::Headers composite{{"x-amz-checksum-crc32", encode_base64("abcd")},
+                                {"x-amz-checksum-type", "COMPOSITE"}};
+  EXPECT_EQ(s3_digest(composite, 10, 0).kind, Kind::kNone);
   EXPECT_EQ(s3_digest({}, 10, 0).kind, Kind::kNone);
 }
 

@@ -8,6 +8,7 @@
 
 #include "adapter/download/archive.h"
 #include "adapter/sources/aws/s3_digest.h"
+#include "adapter/sources/server_text.h"
 #include "adapter/verify/inspect.h"
 #include "base/text/hash.h"
 #include "http/client/content_length.h"
@@ -16,7 +17,7 @@ namespace dynamod::adapter {
 
 namespace {
 
-constexpr const char* kDefaultRegion = "us-east-1";
+constexpr std::uint64_t kUploadPartsMax = 10'000;  // S3's own limit
 constexpr int kPagesMax = 200;  // of 1,000 objects; an adapter's folder has ten
 constexpr std::size_t kNamesKept = 100;
 
@@ -36,8 +37,8 @@ SourceFile file_of(const S3Object& object) {
 }
 
 bool is_elsewhere(int status, const S3Refusal& refusal) {
-  return status == 301 || status == 307 || refusal.code == "AuthorizationHeaderMalformed" ||
-         refusal.code == "PermanentRedirect" ||
+  return status == 301 || status == 302 || status == 307 ||
+         refusal.code == "AuthorizationHeaderMalformed" || refusal.code == "PermanentRedirect" ||
          refusal.code == "IllegalLocationConstraintException";
 }
 
@@ -48,47 +49,34 @@ struct S3Source::Listing {
   std::vector<std::string> names;  // of some that are there
 };
 
-Result<Url> bucket_url(const std::string& endpoint, const std::string& region,
-                       const std::string& bucket) {
-  const bool is_aws = endpoint.empty();
-  TRY(Url url, parse_url(is_aws ? aws_endpoint("s3", region) : endpoint));
-  const std::string path = url.target.substr(0, url.target.find('?'));
-  url.target = path.ends_with('/') ? path : path + "/";
-  if (is_aws && !bucket.contains('.')) {
-    url.host = bucket + "." + url.host;
-  } else {
-    url.target += bucket + "/";
-  }
-  return url;
-}
-
-std::string S3Source::region_of(const std::string& bucket) const {
+Result<AwsEndpoint> S3Source::endpoint_of(const std::string& bucket) {
   const auto known = regions_.find(bucket);
-  if (known != regions_.end()) return known->second;
-  const std::string region = identity_.region();
-  return region.empty() ? kDefaultRegion : region;
+  auto endpoint =
+      bucket_endpoint(identity_.config(), bucket, known == regions_.end() ? "" : known->second);
+  if (!endpoint) identity_.forget();  // the file may be corrected before the next request
+  return endpoint;
 }
 
 Async<WebAnswer> S3Source::send_signed(const char* method, std::string bucket, std::string target,
-                                       http::Headers headers, std::string region) {
+                                       http::Headers headers) {
+  CO_TRY(AwsEndpoint endpoint, endpoint_of(bucket));
+  CO_TRY(const bool is_paying, is_requester_paying(identity_.config()));
+  if (is_paying) headers.set("x-amz-request-payer", "requester");
   WebRequest request{.method = method,
+                     .url = std::move(endpoint.url),
                      .secret = std::move(headers),
                      .redirects = WebRequest::Redirects::kAnswer};  // a signature is for one host
-  auto url = bucket_url(identity_.endpoint(), region, bucket);
-  if (!url) co_return server_fault(std::move(url).error(), "AWS_ENDPOINT_URL or AWS_REGION");
-  request.url = *std::move(url);
   request.url.target += target;
   CO_TRY(const auto credentials, co_await identity_.credentials());
   if (credentials) {
-    signer_.sign(request.secret, request.method, request.url, *credentials, {region},
-                 clock_.wall());
+    signer_.sign(request.secret, {request.method, request.url}, *credentials,
+                 {endpoint.signing_region}, clock_.wall());
   }
   co_return co_await web_.send(std::move(request));
 }
 
 Async<WebAnswer> S3Source::get(std::string bucket, std::string target, http::Headers headers) {
-  const std::string region = region_of(bucket);
-  CO_TRY(WebAnswer answer, co_await send_signed("GET", bucket, target, headers, region));
+  CO_TRY(WebAnswer answer, co_await send_signed("GET", bucket, target, headers));
   const int status = answer.response.status;
   if (status < 300) co_return answer;
   const auto body = co_await http::read_all(std::move(answer.response.body), kErrorTextMax);
@@ -96,15 +84,13 @@ Async<WebAnswer> S3Source::get(std::string bucket, std::string target, http::Hea
   const S3Refusal refused = parse_s3_refusal(text);
   std::string other = answer.response.headers.get("x-amz-bucket-region");
   if (other.empty()) other = refused.region;
-  if (is_elsewhere(status, refused) && !other.empty() && other != region) {
-    regions_[bucket] = other;
-    co_return co_await send_signed("GET", std::move(bucket), std::move(target), std::move(headers),
-                                   other);
-  }
-  if (refused.code == "ExpiredToken") {
-    identity_.forget();
-    co_return co_await send_signed("GET", std::move(bucket), std::move(target), std::move(headers),
-                                   region);
+  // The region becomes part of a host name, which must stay one of AWS's.
+  const bool has_moved = is_elsewhere(status, refused) && is_region_name(other);
+  const bool has_expired = refused.code == "ExpiredToken";
+  if (has_moved) regions_[bucket] = other;
+  if (has_expired) identity_.forget();
+  if (has_moved || has_expired) {
+    co_return co_await send_signed("GET", std::move(bucket), std::move(target), std::move(headers));
   }
   answer.response.body = http::text_body(text);
   co_return answer;
@@ -115,9 +101,8 @@ Async<http::Headers> S3Source::describe(std::string bucket, std::string target) 
   const std::string what = place(bucket, target);
   http::Headers headers;
   headers.set("x-amz-checksum-mode", "ENABLED");
-  const std::string region = region_of(bucket);
-  CO_TRY(WebAnswer answer, co_await send_signed("HEAD", std::move(bucket), std::move(target),
-                                                std::move(headers), region));
+  CO_TRY(WebAnswer answer,
+         co_await send_signed("HEAD", std::move(bucket), std::move(target), std::move(headers)));
   const int status = answer.response.status;
   if (status == 200 || status == 206) co_return std::move(answer.response.headers);
   Error error = status_error(
@@ -131,9 +116,16 @@ Async<SourceFile> S3Source::with_digest(std::string bucket, SourceFile file) {
   const std::string target = escaped_key(file.locator);
   CO_TRY(const http::Headers headers, co_await describe(bucket, target));
   file.offered = s3_digest(headers, file.size, 0);
-  if (file.offered.kind == OfferedDigest::Kind::kNone && has_digest_of_parts(headers)) {
+  const std::uint64_t parts = s3_part_count(headers);
+  if (file.offered.kind == OfferedDigest::Kind::kNone && parts > 0 && parts <= kUploadPartsMax) {
+    // Nearly all uploads have equal parts. For the others, exact_digest() asks for every size.
     CO_TRY(const http::Headers first, co_await describe(bucket, target + "?partNumber=1"));
-    file.offered = s3_digest(headers, file.size, http::content_length(first).value_or(0));
+    const std::uint64_t first_bytes = http::content_length(first).value_or(0);
+    file.offered = s3_digest(headers, file.size, first_bytes);
+    const bool reports_parts = first_bytes > 0 && first_bytes < file.size;
+    if (file.offered.kind == OfferedDigest::Kind::kNone && reports_parts) {
+      file.offered = s3_digest(headers, file.size, (file.size + parts - 1) / parts);
+    }
   }
   if (file.offered.kind == OfferedDigest::Kind::kSha256 && file.offered.part_bytes == 0) {
     file.sha256 = to_hex(file.offered.value);
@@ -142,17 +134,49 @@ Async<SourceFile> S3Source::with_digest(std::string bucket, SourceFile file) {
   co_return file;
 }
 
+Async<OfferedDigest> S3Source::exact_digest(lora::SourceUri uri, SourceFile file) {
+  if (file.offered.part_bytes == 0) co_return file.offered;
+  const std::string target = escaped_key(file.locator);
+  CO_TRY(const http::Headers headers, co_await describe(uri.authority, target));
+  const std::uint64_t parts = s3_part_count(headers);
+  if (parts == 0 || parts > kUploadPartsMax) co_return file.offered;
+  std::vector<std::uint64_t> sizes;
+  std::uint64_t left = file.size;
+  while (sizes.size() < parts) {
+    const std::string part = fmt::format("{}?partNumber={}", target, sizes.size() + 1);
+    CO_TRY(const http::Headers described, co_await describe(uri.authority, part));
+    const auto size = http::content_length(described);
+    if (!size || *size > left) break;
+    sizes.push_back(*size);
+    left -= *size;
+  }
+  // The server does not report every part. The guess stands if the first one supports it.
+  if (sizes.size() < parts || left != 0) {
+    co_return sizes.empty() ? file.offered : s3_digest(headers, file.size, sizes.front());
+  }
+  co_return s3_digest_of_parts(headers, std::move(sizes));
+}
+
 Task<Error> S3Source::refusal(std::string what, int status, http::Headers headers,
                               std::string body) {
   const S3Refusal refused = parse_s3_refusal(body);
   std::string why = refused.code.empty() ? fmt::format("the server answers {} {}", status,
                                                        http::reason_phrase(status))
-                                         : fmt::format("{} ({})", refused.code, refused.message);
+                                         : fmt::format("{} ({})", server_text(refused.code),
+                                                       server_text(refused.message));
+  if (refused.code == "PathStyleRequestNotAllowed" || refused.code == "SecondLevelDomainForbidden") {
+    why += ". Set AWS_VIRTUAL_HOSTED_STYLE_REQUEST=true, or addressing_style = virtual in the profile";
+  }
   if (status == 401 || status == 403) {
     const auto who = co_await identity_.credentials();
     if (who && *who) {
-      why +=
-          fmt::format(". Asked with the access key {} of {}", (*who)->access_key, (*who)->origin);
+      why += fmt::format(". Asked with the access key {} of {}", server_text((*who)->access_key),
+                         (*who)->origin);
+      const bool is_at_aws = identity_.config().endpoint("s3").value_or(AwsSetting()).value.empty();
+      const bool is_paying = is_requester_paying(identity_.config()).value_or(false);
+      if (refused.code == "AccessDenied" && is_at_aws && !is_paying) {
+        why += ". A requester-pays bucket needs AWS_REQUEST_PAYER=requester";
+      }
     } else {
       why += ". Asked without credentials: none are in " + identity_.places();
     }

@@ -8,11 +8,6 @@
 
 namespace dynamod::adapter {
 
-// The URL of a bucket: by host name at AWS, by path at every other endpoint and where the bucket's
-// name has a dot (no certificate fits it). The target ends with "/". Pure. Error kInvalid.
-[[nodiscard]] Result<Url> bucket_url(const std::string& endpoint, const std::string& region,
-                                     const std::string& bucket);
-
 class S3Source final : public Source {
  public:
   // All outlive the source. Files up to `whole_bytes` are read in one go, by the caller's parts.
@@ -24,6 +19,7 @@ class S3Source final : public Source {
   [[nodiscard]] Async<std::vector<Candidate>> look_below(lora::SourceUri uri) override;
   [[nodiscard]] Async<OpenRange> open(lora::SourceUri uri, SourceFile file,
                                       ByteRange range) override;
+  [[nodiscard]] Async<OfferedDigest> exact_digest(lora::SourceUri uri, SourceFile file) override;
 
  private:
   struct Listing;
@@ -39,11 +35,11 @@ class S3Source final : public Source {
   // The answer to a signed GET; where the bucket is in another region than we thought, from there.
   Async<WebAnswer> get(std::string bucket, std::string target, http::Headers headers);
   Async<WebAnswer> send_signed(const char* method, std::string bucket, std::string target,
-                               http::Headers headers, std::string region);
+                               http::Headers headers);
   // With the digest that S3 has of it, if it has one.
   Async<SourceFile> with_digest(std::string bucket, SourceFile file);
   Async<http::Headers> describe(std::string bucket, std::string target);
-  [[nodiscard]] std::string region_of(const std::string& bucket) const;
+  [[nodiscard]] Result<AwsEndpoint> endpoint_of(const std::string& bucket);
   Task<Error> refusal(std::string what, int status, http::Headers headers, std::string body);
 
   Web web_;

@@ -72,7 +72,8 @@ Result<S3Page> parse_s3_page(std::string_view text) {
 S3Refusal parse_s3_refusal(std::string_view text) {
   pugi::xml_document document;
   const auto parsed = document.load_buffer(text.data(), text.size(), pugi::parse_default);
-  const pugi::xml_node error = document.child("Error");
+  const pugi::xml_node of_sts = document.child("ErrorResponse").child("Error");
+  const pugi::xml_node error = of_sts ? of_sts : document.child("Error");
   if (!parsed || !error) return {};
   return {error.child_value("Code"), error.child_value("Message"), error.child_value("Region")};
 }
@@ -80,10 +81,13 @@ S3Refusal parse_s3_refusal(std::string_view text) {
 Result<AwsCredentials> parse_assumed_role(std::string_view text, std::string origin) {
   pugi::xml_document document;
   const auto parsed = document.load_buffer(text.data(), text.size(), pugi::parse_default);
-  const pugi::xml_node found = document.child("AssumeRoleWithWebIdentityResponse")
-                                   .child("AssumeRoleWithWebIdentityResult")
-                                   .child("Credentials");
-  if (!parsed || !found) return invalid("AWS answers without credentials");
+  pugi::xml_node found =
+      document.first_element_by_path("AssumeRoleResponse/AssumeRoleResult/Credentials");
+  if (!found) {
+    found = document.first_element_by_path(
+        "AssumeRoleWithWebIdentityResponse/AssumeRoleWithWebIdentityResult/Credentials");
+  }
+  if (!parsed || !found) return invalid("STS answers without credentials");
   AwsCredentials credentials{.access_key = found.child_value("AccessKeyId"),
                              .secret_key = found.child_value("SecretAccessKey"),
                              .session_token = found.child_value("SessionToken"),

@@ -35,7 +35,7 @@ struct S3Refusal {
 
 [[nodiscard]] S3Refusal parse_s3_refusal(std::string_view text);
 
-// Of AssumeRoleWithWebIdentity.
+// Of AssumeRole or AssumeRoleWithWebIdentity.
 [[nodiscard]] Result<AwsCredentials> parse_assumed_role(std::string_view text, std::string origin);
 
 }  // namespace dynamod::adapter

@@ -85,12 +85,14 @@ const std::string& RequestSigner::key_of(const std::string& secret_key, const st
   return key_;
 }
 
-void RequestSigner::sign(http::Headers& headers, std::string_view method, const Url& url,
+void RequestSigner::sign(http::Headers& headers, const RequestToSign& request,
                          const AwsCredentials& credentials, const SigningScope& scope,
                          WallTime now) {
   const std::string date = amz_date(now);
   const std::string day = date.substr(0, 8);
-  static const std::string payload = sha256_hex("");
+  const Url& url = request.url;
+  static const std::string no_payload = sha256_hex("");
+  const std::string payload = request.body.empty() ? no_payload : sha256_hex(request.body);
   headers.set("x-amz-content-sha256", payload);
   headers.set("x-amz-date", date);
   if (!credentials.session_token.empty()) {
@@ -108,9 +110,9 @@ void RequestSigner::sign(http::Headers& headers, std::string_view method, const 
     lines += name + ":" + value + "\n";
     names += (names.empty() ? "" : ";") + name;
   }
-  const std::string canonical =
-      fmt::format("{}\n{}\n{}\n{}\n{}\n{}", method, url.target.substr(0, url.target.find('?')),
-                  canonical_query(url.target), lines, names, payload);
+  const std::string canonical = fmt::format("{}\n{}\n{}\n{}\n{}\n{}", request.method,
+                                            url.target.substr(0, url.target.find('?')),
+                                            canonical_query(url.target), lines, names, payload);
   const std::string place = fmt::format("{}/{}/{}/aws4_request", day, scope.region, scope.service);
   const std::string to_sign =
       fmt::format("{}\n{}\n{}\n{}", kAlgorithm, date, place, sha256_hex(canonical));

@@ -1,4 +1,4 @@
-// Signature Version 4 of AWS, for requests without a body that S3 and its likes answer. Pure.
+// Signature Version 4 of AWS, for requests to S3, its likes and STS. Pure.
 #pragma once
 
 #include <array>
@@ -25,6 +25,13 @@ struct SigningScope {
   std::string service = "s3";
 };
 
+// The parts of a request that are signed, besides its headers.
+struct RequestToSign {
+  std::string_view method;
+  const Url& url;
+  std::string_view body = {};
+};
+
 // "20130524T000000Z"
 [[nodiscard]] std::string amz_date(WallTime time);
 
@@ -34,8 +41,8 @@ class RequestSigner {
   // Adds Authorization, x-amz-date, x-amz-content-sha256 and, when there is one, the session token.
   // Signed are these, Host and all other headers that are there. The target of `url` must be
   // escaped as AWS does it: everything but unreserved characters and, in the path, "/".
-  void sign(http::Headers& headers, std::string_view method, const Url& url,
-            const AwsCredentials& credentials, const SigningScope& scope, WallTime now);
+  void sign(http::Headers& headers, const RequestToSign& request, const AwsCredentials& credentials,
+            const SigningScope& scope, WallTime now);
 
  private:
   const std::string& key_of(const std::string& secret_key, const std::string& day,

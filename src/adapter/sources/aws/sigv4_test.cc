@@ -6,6 +6,7 @@
 
 #include "adapter/adapter_fixture.h"
 #include "adapter/sources/aws/aws_credentials.h"
+#include "adapter/sources/aws/aws_fixture.h"
 #include "adapter/sources/aws/s3_xml.h"
 #include "adapter/sources/web_fixture.h"
 #include "base/text/timestamp.h"
@@ -17,7 +18,6 @@ namespace {
 using namespace std::chrono_literals;
 using ::testing::EndsWith;
 using ::testing::HasSubstr;
-using ::testing::StartsWith;
 
 const AwsCredentials kExample{.access_key = "AKIAIOSFODNN7EXAMPLE",
                               .secret_key = "wJalrXUtnFEMI/K7MDENG/bPxRfiCYEXAMPLEKEY"};
@@ -25,7 +25,7 @@ const AwsCredentials kExample{.access_key = "AKIAIOSFODNN7EXAMPLE",
 std::string sign(const std::string& target, http::Headers headers) {
   const Url url = *parse_url("https://examplebucket.s3.amazonaws.com" + target);
   const WallTime time = *parse_time("2013-05-24T00:00:00Z");
-  RequestSigner().sign(headers, "GET", url, kExample, {"us-east-1"}, time);
+  RequestSigner().sign(headers, {"GET", url}, kExample, {"us-east-1"}, time);
   return headers.get("Authorization");
 }
 
@@ -45,7 +45,7 @@ TEST(SignRequest, DerivesItsKeyAgainWhenAnyPartOfItChanges) {
   WallTime time = *parse_time("2013-05-24T23:59:58Z");
   const auto signature = [&](RequestSigner& signer) {
     http::Headers headers;
-    signer.sign(headers, "GET", *parse_url("https://s3.test/a"), credentials, scope, time);
+    signer.sign(headers, {"GET", *parse_url("https://s3.test/a")}, credentials, scope, time);
     return headers.get("Authorization");
   };
   const std::vector<std::function<void()>> changes = {
@@ -65,7 +65,8 @@ class IdentityTest : public ::testing::Test {
   std::optional<AwsCredentials> find(std::map<std::string, std::string> variables) {
     variables.emplace("HOME", folder.path());
     env = Env(std::move(variables));
-    identity = std::make_unique<AwsIdentity>(AwsIdentity::Services{loop, env, *files, web, web});
+    identity = std::make_unique<AwsIdentity>(
+        AwsServices{loop, env, *files, web, web, processes, [](const std::string&) {}});
     const auto found = loop.await(identity->credentials());
     EXPECT_TRUE(found) << found.error().message;
     return found.value_or(std::nullopt);
@@ -76,23 +77,23 @@ class IdentityTest : public ::testing::Test {
   ScriptedWeb web{loop};
   Env env;
   std::unique_ptr<Files> files = make_real_files();
+  ScriptedProcesses processes;
   std::unique_ptr<AwsIdentity> identity;
 };
 
 TEST_F(IdentityTest, LooksWhereAwsToolsLook) {
   write_text(folder.path() + "/.aws/credentials",
              "[default]\naws_access_key_id = one\naws_secret_access_key=s\n# "
-             "x\n[ci]\naws_access_key_id=two\n");
+             "x\n[ci]\naws_access_key_id=two\naws_secret_access_key=s\n");
   write_text(folder.path() + "/.aws/config",
              "[default]\nregion=eu-west-1\n[profile ci]\nregion = us-west-2\ns3 =\n  "
              "addressing_style = path\n");
   EXPECT_EQ(find({})->access_key, "one");
-  EXPECT_EQ(identity->region(), "eu-west-1");
+  EXPECT_EQ(identity->config().region().value, "eu-west-1");
   EXPECT_EQ(find({{"AWS_PROFILE", "ci"}})->access_key, "two");
-  EXPECT_EQ(identity->region(), "us-west-2");
-  EXPECT_EQ(find({{"AWS_ACCESS_KEY_ID", "three"}, {"AWS_ENDPOINT", "http://m"}})->access_key,
+  EXPECT_EQ(identity->config().region().value, "us-west-2");
+  EXPECT_EQ(find({{"AWS_ACCESS_KEY_ID", "three"}, {"AWS_SECRET_ACCESS_KEY", "s"}})->access_key,
             "three");
-  EXPECT_EQ(identity->endpoint(), "http://m");
 }
 
 TEST_F(IdentityTest, ReadsAChangedFileWhenItsKeyIsRefused) {
@@ -146,30 +147,12 @@ TEST_F(IdentityTest, KeepsGoodCredentialsWhileThereAreNoNewOnes) {
       R"({"AccessKeyId":"role","SecretAccessKey":"s","Expiration":"2026-01-02T04:00:00Z"})";
   EXPECT_EQ(find({})->access_key, "role");
   loop.run_for(56min);
-  web.files.erase("169.254.169.254/latest/api/token");
+  web.files.clear();
   const auto kept = loop.await(identity->credentials());
   ASSERT_TRUE(kept && *kept);
   EXPECT_EQ((*kept)->access_key, "role");
   loop.run_for(5min);  // they have ended
   EXPECT_FALSE(*loop.await(identity->credentials()));
-}
-
-TEST_F(IdentityTest, SaysWhichWayOfAProfileItDoesNotGo) {
-  const std::pair<const char*, const char*> rows[] = {
-      {"role_arn=r\nsource_profile=other\naws_access_key_id=not-this-one\n", "source_profile"},
-      {"sso_session=work\n", "sso_session"},
-      {"credential_process=/bin/keys\n", "credential_process"},
-  };
-  env = Env({{"HOME", folder.path()}});
-  for (const auto& [profile, way] : rows) {
-    write_text(folder.path() + "/.aws/config", std::string("[default]\n") + profile);
-    AwsIdentity asked({loop, env, *files, web, web});
-    const auto found = loop.await(asked.credentials());
-    ASSERT_FALSE(found) << way;
-    EXPECT_EQ(found.error().kind, Error::Kind::kUnauthorized);
-    EXPECT_THAT(found.error().message,
-                StartsWith(std::string("profile default of ~/.aws has ") + way));
-  }
 }
 
 TEST_F(IdentityTest, ExchangesAWebIdentity) {

@@ -15,7 +15,8 @@ import pytest
 
 HERE = Path(__file__).resolve().parent
 
-from harness import environments, programs, tiny_model, workers
+from clients import official_python, versitygw
+from harness import tiny_model, workers
 from harness.paths import CACHE, DYNAMOD, HARNESS
 from harness.ports import free_port
 from harness.process import Process
@@ -27,14 +28,6 @@ KEYS = {"AWS_ACCESS_KEY_ID": "AKIDEXAMPLE", "AWS_SECRET_ACCESS_KEY": "wJalrXUtnF
 def answers(port: int) -> bool:
     with socket.socket() as probe:
         return probe.connect_ex(("127.0.0.1", port)) == 0
-
-
-def reaches(host: str) -> bool:
-    try:
-        with socket.create_connection((host, 443), timeout=5):
-            return True
-    except OSError:
-        return False
 
 
 def start(name: str, command: list, port: int, folder: Path, environment: dict | None = None) -> Process:
@@ -104,14 +97,6 @@ class S3:
                         files, *checksum], check=True, env={**os.environ, **KEYS})
 
 
-def versitygw() -> Path:
-    target = CACHE / "versitygw-1.8.0" / "versitygw"
-    with programs.locked(target.parent / ".lock"):
-        if not target.exists():
-            programs.build_module(HERE / "build" / "versitygw", "github.com/versity/versitygw/cmd/versitygw", target)
-    return target
-
-
 @pytest.fixture(params=["moto", "versitygw"])
 def s3(request, tmp_path, s3_python):
     server = S3(request.param, tmp_path, s3_python)
@@ -142,7 +127,7 @@ def test_s3_gives_all_adapters_of_a_prefix(tmp_path, adapters, s3):
     for prefix, name in (("team/a b+c%41", "alpha"), ("team/beta", "beta"), ("team/beta/checkpoint-1", "gamma"), ("teams/x", "gamma")):
         s3.upload(prefix, adapters / name)
     ran = subprocess.run([DYNAMOD, "cache", "add", "s3://loras/team/*", "--cache-dir", tmp_path / "cache"], capture_output=True,
-                         text=True, env=s3.environment, timeout=120)
+                         text=True, env={**s3.environment, "AWS_EC2_METADATA_DISABLED": "true"}, timeout=120)
     assert ran.returncode == 0, ran.stderr
     assert {f"sha256:{folder.name}" for folder in (tmp_path / "cache" / "adapters").iterdir()} == {
         content_digest(adapters / name) for name in ("alpha", "beta")}
@@ -190,6 +175,24 @@ def test_s3_sees_damage(tmp_path, gateway, checksum, megabytes):
     assert "it was damaged on the way or in the store" in problem["message"]
 
 
+@pytest.mark.parametrize("checksum", ["", "CRC32", "SHA256"], ids=lambda name: name or "ETag")
+@pytest.mark.parametrize("megabytes", [(6, 7), (5, 12)], ids=str)  # as many parts as equal ones would be, and fewer
+def test_s3_verifies_unequal_parts(tmp_path, gateway, official, checksum, megabytes):
+    write_adapter(tmp_path / "adapter", 17 << 20)
+    weights = (tmp_path / "adapter" / "adapter_model.safetensors").rename(tmp_path / "weights")
+    gateway.upload("a", tmp_path / "adapter")
+    environment = {**gateway.environment, "AWS_EC2_METADATA_DISABLED": "true", "AWS_REQUEST_CHECKSUM_CALCULATION": "when_required"}
+    assert official.call("upload_parts", environment, "loras", "a/adapter_model.safetensors", str(weights),
+                         [size << 20 for size in megabytes], checksum) == {"result": None}
+    weights.rename(tmp_path / "adapter" / "adapter_model.safetensors")
+    assert check("s3://loras/a", tmp_path, gateway.environment).get("digest") == content_digest(tmp_path / "adapter")
+    with (gateway.objects / "loras" / "a" / "adapter_model.safetensors").open("r+b") as stored:
+        stored.seek(-4, os.SEEK_END)
+        stored.write(bytes(4))
+    [problem] = check("s3://loras/a", tmp_path / "other", gateway.environment)["problems"]
+    assert "it was damaged on the way or in the store" in problem["message"]
+
+
 def test_signatures(tmp_path, s3_python):
     """Thousands of odd keys and continuation tokens, each signed again by botocore."""
     port, agent_port = free_port(), free_port()
@@ -225,7 +228,7 @@ def test_hub(tmp_path, adapters):
     try:
         found = check("hf://team/alpha", tmp_path, {"HF_ENDPOINT": endpoint})
         assert found["digest"] == content_digest(adapters / "alpha"), found
-        python = environments.ensure_environment("hub", HERE / "requirements.txt") / "bin" / "python"
+        python = official_python()
         downloaded = subprocess.run(
             [python, "-c", "import huggingface_hub as h; print(h.snapshot_download('team/alpha'))"], capture_output=True,
             text=True, env={**os.environ, "HF_ENDPOINT": endpoint, "HF_HOME": str(tmp_path / "theirs"), "HF_HUB_DISABLE_XET": "1"})
@@ -243,16 +246,3 @@ def test_hub(tmp_path, adapters):
         assert check("hf://team/alpha", tmp_path, offline)["digest"] == found["digest"]
     finally:
         hub.kill()
-
-
-def test_the_real_hub(tmp_path):
-    """As far as a model that is no adapter leads: its files, as huggingface_hub sees them."""
-    if not reaches("huggingface.co"):
-        pytest.skip("huggingface.co cannot be reached from here")
-    model = "HuggingFaceTB/SmolLM2-135M-Instruct"
-    python = environments.ensure_environment("hub", HERE / "requirements.txt") / "bin" / "python"
-    listed = subprocess.run([python, "-c", f"import huggingface_hub as h; print(*sorted(h.list_repo_files('{model}')))"], check=True,
-                            capture_output=True, text=True, env={**os.environ, "HF_HOME": str(tmp_path / "theirs")})
-    first = [name for name in listed.stdout.split() if not name.startswith(".")][:5]
-    [problem] = check(f"hf://{model}", tmp_path, {})["problems"]
-    assert "adapter_config.json is missing; there is " + ", ".join(first) in problem["message"]

@@ -201,7 +201,7 @@ Respelling from_text_without_scheme(std::string_view text) {
   if (segments.size() < 2) return {};
   if (is_hub_host(segments[0])) return from_web("https", text);
   if (segments.size() > 2) return {};
-  return {from_hub_uri(text).uri, ", if it is a repository of Hugging Face"};
+  return {from_hub_uri(text).uri, ", or s3:// for a bucket"};
 }
 
 }  // namespace
@@ -215,6 +215,7 @@ Respelling respell_source(std::string_view text) {
   const std::string scheme = lower(text.substr(0, colon));
   std::string_view rest = text.substr(colon + 1);
   if (scheme == "file" || scheme == "local") return from_path(rest);
+  if (rest.starts_with("///")) return {};  // most likely an empty variable in the bucket's place
   rest.remove_prefix(std::min(rest.find_first_not_of('/'), rest.size()));
   if (scheme == "hf" || scheme == "huggingface") return from_hub_uri(rest);
   if (scheme == "http" || scheme == "https") return from_web(scheme, rest);

@@ -70,14 +70,26 @@ TEST(SourceUriAdvice, DoesNotRefuseAValidUri) {
 }
 
 TEST(SourceUriAdvice, IsSilentOnWhatWorksAndOnWhatMayHoldASecret) {
-  for (const char* text :
-       {"hf://org/m", "hf://org/m@feature/x", "hf://org/m@refs/pr/1", "hf://org/m/a/",
-        "hf://org/m/tree/x@main", "hf://models/m", "s3://b/k/?region=x", "file:///a/",
-        "https://h/a.zip?signature=x", "https://huggingface.co/org/m/resolve/main",
-        "https://huggingface.co/org/m/resolve/main/a.zip",
-        "https://b.s3.amazonaws.com/a.zip?X-Amz-Signature=x", "s3a://key:secret@b/k",
-        "s3://key:12/secret@b/k", "gs://key/secret@b/k", "hf://user:secret@org/m",
-        "huggingface://secret@org/m", "ftp://h/a", "word"}) {
+  for (const char* text : {"hf://org/m",
+                           "hf://org/m@feature/x",
+                           "hf://org/m@refs/pr/1",
+                           "hf://org/m/a/",
+                           "hf://org/m/tree/x@main",
+                           "hf://models/m",
+                           "s3://b/k/?region=x",
+                           "file:///a/",
+                           "https://h/a.zip?signature=x",
+                           "https://huggingface.co/org/m/resolve/main",
+                           "https://huggingface.co/org/m/resolve/main/a.zip",
+                           "https://b.s3.amazonaws.com/a.zip?X-Amz-Signature=x",
+                           "s3a://key:secret@b/k",
+                           "s3://key:12/secret@b/k",
+                           "gs://key/secret@b/k",
+                           "hf://user:secret@org/m",
+                           "huggingface://secret@org/m",
+                           "ftp://h/a",
+                           "s3:///a/b",
+                           "word"}) {
     EXPECT_EQ(source_uri_advice(text), "") << text;
   }
 }

@@ -199,6 +199,7 @@ Async<std::string> BaseConfigFinder::read_config(BasePlace place) {
 }
 
 Async<std::string> BaseConfigFinder::download_config(BasePlace place, adapter::HubAccess access) {
+  if (!access.unsupported.empty()) co_return fail(Error::Kind::kUnauthorized, access.unsupported);
   CO_TRY(Url url, parse_url(fmt::format("{}/{}/resolve/{}/config.json", access.endpoint, place.name,
                                         place.revision)));
   adapter::WebRequest request{.url = std::move(url)};

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "cli/adapters/adapter_world.h"
+#include "cli/adapters/store_transport.h"
 #include "protocol/engines/engine_traits.h"
 
 namespace dynamod::cli {
@@ -36,7 +37,8 @@ adapter::EngineLimits engine_limits(const AgentFlags& flags) {
 BaseSearch::BaseSearch(const Services& services, const AgentFlags& flags,
                        const std::string& engine_url, adapter::Inspector& inspector) {
   if (!flags.base_dir.empty() || flags.no_base_search) return;
-  hub_ = http::make_curl_transport(services.executor, services.clock, web_options(services.env));
+  hub_ = make_store_transport(services.executor, services.clock, services.env,
+                              web_options(services.env));
   finder_.emplace(
       agent::BaseConfigFinder::Services{services.context(), services.offload, *files_,
                                         services.engine, *hub_},

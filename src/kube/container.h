@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "base/text/text.h"
 #include "kube/fields.h"
 
 namespace dynamod::kube {
@@ -22,17 +23,34 @@ struct ContainerPort {
   friend bool operator==(const ContainerPort&, const ContainerPort&) = default;
 };
 
+// `value` is empty for a variable that has a valueFrom.
+struct EnvVar {
+  Text name = {};
+  Text value = {};
+
+  static constexpr void fields(auto&& field) {
+    field("name", &EnvVar::name, kRequired);
+    field("value", &EnvVar::value);
+  }
+
+  friend bool operator==(const EnvVar&, const EnvVar&) = default;
+};
+
 struct Container {
   std::string name = {};
   std::vector<std::string> command = {};
   std::vector<std::string> args = {};
   std::vector<ContainerPort> ports = {};
+  std::vector<EnvVar> env = {};
+  std::string restart_policy = {};  // "Always" makes an init container a native sidecar
 
   static constexpr void fields(auto&& field) {
     field("name", &Container::name, kRequired);
     field("command", &Container::command);
     field("args", &Container::args);
     field("ports", &Container::ports);
+    field("env", &Container::env);
+    field("restartPolicy", &Container::restart_policy);
   }
 
   friend bool operator==(const Container&, const Container&) = default;

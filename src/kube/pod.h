@@ -25,10 +25,12 @@ struct PodReadinessGate {
 struct PodSpec {
   std::vector<Container> containers = {};
   std::vector<PodReadinessGate> readiness_gates = {};
+  std::vector<Container> init_containers = {};
 
   static constexpr void fields(auto&& field) {
     field("containers", &PodSpec::containers);
     field("readinessGates", &PodSpec::readiness_gates);
+    field("initContainers", &PodSpec::init_containers);
   }
 
   friend bool operator==(const PodSpec&, const PodSpec&) = default;
@@ -69,6 +71,7 @@ struct PodStatus {
   std::vector<PodIp> pod_ips = {};
   std::vector<PodCondition> conditions = {};
   std::vector<ContainerStatus> container_statuses = {};
+  std::vector<ContainerStatus> init_container_statuses = {};
 
   static constexpr void fields(auto&& field) {
     field("phase", &PodStatus::phase);
@@ -78,6 +81,7 @@ struct PodStatus {
     field("podIPs", &PodStatus::pod_ips);
     field("conditions", &PodStatus::conditions);
     field("containerStatuses", &PodStatus::container_statuses);
+    field("initContainerStatuses", &PodStatus::init_container_statuses);
   }
 
   friend bool operator==(const PodStatus&, const PodStatus&) = default;

@@ -1,4 +1,6 @@
 // The CRDs of graphs as the embedded API server takes them, and the manifests they must take.
+#include <sstream>
+
 #include <fmt/format.h>
 #include <gmock/gmock.h>
 
@@ -64,6 +66,35 @@ TEST(GraphCrds, NameTheServiceThatConverts) {
     EXPECT_EQ(encode_json(*find_json(crd, "spec.conversion.webhook.clientConfig.service")),
               R"({"name":"hooks","namespace":"ops","path":"/convert","port":443})");
   }
+}
+
+// Whether the schema keeps the field at `path`, as in "spec.services.*.replicas".
+bool keeps_field(const json::object& schema, std::string_view path) {
+  if (path.empty()) return !schema.empty();
+  const std::string_view step = path.substr(0, path.find('.'));
+  const json::object& below =
+      step != "*" ? object_in(object_in(schema, "properties"), step)
+                  : object_in(schema, schema.contains("items") ? "items" : "additionalProperties");
+  if (below.empty()) return true_in(schema, "x-kubernetes-preserve-unknown-fields");
+  return keeps_field(below, path.substr(std::min(path.size(), step.size() + 1)));
+}
+
+TEST(GraphCrds, HaveEveryFieldOfDynamosV1alpha1) {
+  const auto crds = graph_crds(GraphConversion::kInProcess);
+  const json::object& alpha = array_at(crds[0].as_object(), "spec.versions").front().as_object();
+  const json::object& schema = object_at(alpha, "schema.openAPIV3Schema");
+  std::istringstream lines(
+      make_real_files()->read("testdata/graphs/dynamo_v1alpha1_fields.txt").value());
+  int fields = 0;
+  for (std::string line; std::getline(lines, line);) {
+    if (line.starts_with('#')) continue;
+    const std::string parent = line.substr(0, line.find(':'));
+    std::istringstream names(line.substr(parent.size() + 1));
+    for (std::string name; names >> name; ++fields)
+      EXPECT_TRUE(keeps_field(schema, parent + "." + name)) << parent << "." << name;
+  }
+  EXPECT_GT(fields, 150);
+  EXPECT_FALSE(keeps_field(schema, "spec.services.*.failover.other"));
 }
 
 class Manifests : public ::testing::Test {

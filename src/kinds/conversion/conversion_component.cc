@@ -19,7 +19,10 @@ constexpr std::string_view kSame[] = {"runtimeVersionOverride",
                                       "eppConfig",
                                       "topologyConstraint",
                                       "multinode",
-                                      "providerOverride"};
+                                      "providerOverride",
+                                      "extraPodSpecMergeStrategy",
+                                      "roles",
+                                      "lpx"};
 
 struct ModeName {
   std::string_view alpha;

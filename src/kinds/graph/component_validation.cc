@@ -45,6 +45,15 @@ constexpr Unsupported kUnsupported[] = {
     {"type", [](const Component& c) { return c.type == kEpp; },
      "dynamod runs no endpoint picker: use a frontend, or run this graph with Dynamo's own "
      "operator"},
+    {"type", [](const Component& c) { return c.type == kLpx; }, kNeedsLpx},
+    {"lpx", [](const Component& c) { return !c.lpx.is_null(); }, kNeedsLpx},
+    {"roles", [](const Component& c) { return !c.roles.empty(); },
+     "dynamod runs each replica as one pod: remove it, or run this graph with Dynamo's own "
+     "operator"},
+    {"extraPodSpecMergeStrategy",
+     [](const Component& c) { return c.extra_pod_spec_merge_strategy == "strategic"; },
+     "dynamod has only the strategy \"override\", in which each field replaces its default: remove "
+     "it, or run this graph with Dynamo's own operator"},
     {"experimental.gpuMemoryService",
      [](const Component& c) { return experimental_of(c).gpu_memory_service.has_value(); },
      kPreview},
@@ -67,8 +76,8 @@ void refuse_unsupported(const Component& component, const std::string& path, Ver
 }
 
 void check_type(const Component& component, const std::string& path, Verdict& verdict) {
-  constexpr std::string_view kTypes[] = {"", kFrontend, kWorker, kPrefill, kDecode, kPlanner, kEpp};
-  if (std::ranges::find(kTypes, component.type) != std::end(kTypes)) return;
+  const std::string& type = component.type;
+  if (type.empty() || has_defaults(type) || type == kEpp || type == kLpx) return;
   verdict.warnings.push_back(
       fmt::format("{}.type: {} is no type Dynamo knows, so the component gets no command, ports or "
                   "probes by default; known are frontend, worker, prefill, decode and planner",

@@ -14,6 +14,10 @@ namespace dynamod::kinds {
 void check_component(const Component& component, const std::string& path,
                      std::string_view framework, kube::Verdict& verdict);
 
+inline constexpr std::string_view kNeedsLpx =
+    "needs Dynamo's LPX support, which dynamod does not have: remove it, or run this graph with "
+    "Dynamo's own operator";
+
 // A value that is not allowed where it stands.
 [[nodiscard]] kube::Problem forbidden(std::string path, std::string detail);
 

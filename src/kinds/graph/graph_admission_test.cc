@@ -90,6 +90,29 @@ TEST(GraphAdmission, ChecksWhatOnlyTheOldVersionHas) {
               HasSubstr(R"(a container named "sidecar-frontend" already exists)"));
 }
 
+TEST(GraphAdmission, SaysWhichFieldsAreUnsupported) {
+  const auto admit = [](std::string_view fields, std::string_view of_graph = "") {
+    return admit_graph_deployment(create(alpha(
+        fmt::format("{{{}services: {{A: {{{}, extraPodSpec: {{mainContainer: {{image: x}}}}}}}}}}",
+                    of_graph, fields))));
+  };
+  EXPECT_THAT(fields_of(admit("componentType: lpx, lpx: {buildId: b}, roles: [{name: leader}], "
+                              "extraPodSpecMergeStrategy: strategic, failover: {enabled: true}",
+                              "scheduling: {}, ")),
+              ElementsAre("spec.scheduling", "spec.services[A].componentType",
+                          "spec.services[A].lpx", "spec.services[A].roles",
+                          "spec.services[A].extraPodSpecMergeStrategy",
+                          "spec.services[A].failover"));
+  const auto off = admit("extraPodSpecMergeStrategy: override, failover: {enabled: false}");
+  EXPECT_TRUE(off.allowed);
+  EXPECT_THAT(off.warnings, IsEmpty());
+  EXPECT_THAT(
+      admit("failover: {}, ingress: {enabled: true, host: h, useVirtualService: true}").warnings,
+      ElementsAre(HasSubstr("failover: has no effect"), HasSubstr("creates no VirtualService")));
+  EXPECT_THAT(admit("ingress: {enabled: true, host: h}").warnings,
+              ElementsAre(HasSubstr("so no Ingress is created")));
+}
+
 TEST(GraphAdmission, LetsTheOperatorAndThePlannerScale) {
   const auto scaled = [](int replicas) {
     return alpha(

@@ -23,6 +23,7 @@ inline constexpr std::string_view kPrefill = "prefill";
 inline constexpr std::string_view kDecode = "decode";
 inline constexpr std::string_view kPlanner = "planner";
 inline constexpr std::string_view kEpp = "epp";
+inline constexpr std::string_view kLpx = "lpx";
 
 // Values of backendFramework; the module that runs an engine is dynamo.<its name>.
 inline constexpr std::string_view kBackendFrameworks = R"({"enum":["sglang","vllm","trtllm"]})";
@@ -30,6 +31,11 @@ inline constexpr std::string_view kBackendFrameworks = R"({"enum":["sglang","vll
 // Runs an engine.
 [[nodiscard]] constexpr bool is_worker_type(std::string_view type) {
   return type == kWorker || type == kPrefill || type == kDecode;
+}
+
+// Has a default command, ports and probes.
+[[nodiscard]] constexpr bool has_defaults(std::string_view type) {
+  return type == kFrontend || type == kPlanner || is_worker_type(type);
 }
 
 struct ModelRef {
@@ -90,6 +96,9 @@ struct Component {
   std::optional<ProviderOverride> provider_override = {};
   std::optional<EppConfig> epp_config = {};
   std::optional<ComponentExperimental> experimental = {};
+  std::string extra_pod_spec_merge_strategy = {};
+  std::vector<ComponentRole> roles = {};
+  json::value lpx = {};
 
   static constexpr kube::SchemaRule kRules[] = {
       {"!has(self.eppConfig) || (has(self.type) && self.type == 'epp')",
@@ -113,7 +122,8 @@ constexpr void Component::fields(auto&& field) {
         {.pattern = kComponentNamePattern, .length_min = 1, .length_max = 63});
   field("type", &Component::type, kube::kOptional,
         "What it does: decides its default command, ports and probes.",
-        {.more_json = R"({"enum":["frontend","worker","prefill","decode","planner","epp"]})"});
+        {.more_json = R"({"enum":["frontend","worker","prefill","decode","planner","epp","lpx",
+                                  "default","main"]})"});
   field("runtimeVersionOverride", &Component::runtime_version_override, kube::kOptional,
         "The version of Dynamo in the image, when the image's tag does not say it.",
         {.pattern = kRuntimeVersionPattern});
@@ -140,6 +150,10 @@ constexpr void Component::fields(auto&& field) {
   field("providerOverride", &Component::provider_override, kube::kOptional, "Grove only.");
   field("eppConfig", &Component::epp_config, kube::kOptional, "For the type `epp`.");
   field("experimental", &Component::experimental, kube::kOptional, "Previews.");
+  field("extraPodSpecMergeStrategy", &Component::extra_pod_spec_merge_strategy, kube::kOptional,
+        "Only `override` is supported.", {.more_json = kMergeStrategies});
+  field("roles", &Component::roles, kube::kOptional, "The pods of a multinode replica.");
+  field("lpx", &Component::lpx, kube::kOptional, "For the type `lpx`.", {.more_json = kFreeObject});
 }
 
 }  // namespace dynamod::kinds

@@ -50,6 +50,11 @@ struct EppConfig {
 };
 
 inline constexpr std::string_view kGpuMemoryModes = R"({"enum":["IntraPod","InterPod"]})";
+inline constexpr std::string_view kClientPods =
+    R"({"type":"array","x-kubernetes-preserve-unknown-fields":null,
+      "x-kubernetes-list-type":"map","x-kubernetes-list-map-keys":["name"],
+      "items":{"type":"object","required":["name"],"properties":{"name":{"type":"string"}},
+               "x-kubernetes-preserve-unknown-fields":true}})";
 
 struct GpuMemoryService {
   std::string mode = {};
@@ -77,10 +82,7 @@ struct GpuMemoryService {
           {.more_json = R"({"x-kubernetes-list-type":"set","items":{"maxLength":63,
                             "pattern":"^[a-z0-9]([-a-z0-9]*[a-z0-9])?$"}})"});
     field("extraClientPods", &GpuMemoryService::extra_client_pods, kube::kOptional, "Reserved.",
-          {.more_json = R"({"type":"array","x-kubernetes-preserve-unknown-fields":null,
-             "x-kubernetes-list-type":"map","x-kubernetes-list-map-keys":["name"],
-             "items":{"type":"object","required":["name"],"properties":{"name":{"type":"string"}},
-                      "x-kubernetes-preserve-unknown-fields":true}})"});
+          {.more_json = kClientPods});
   }
 
   friend bool operator==(const GpuMemoryService&, const GpuMemoryService&) = default;

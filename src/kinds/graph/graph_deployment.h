@@ -78,6 +78,7 @@ struct GraphDeploymentSpec {
   std::optional<TopologyConstraint> topology_constraint = {};
   std::optional<ProviderOverride> provider_override = {};
   std::optional<GraphExperimental> experimental = {};
+  json::value scheduling = {};
 
   static constexpr kube::SchemaRule kRules[] = {
       {"oldSelf.hasValue() || !has(self.restart)",
@@ -113,6 +114,8 @@ struct GraphDeploymentSpec {
     field("providerOverride", &GraphDeploymentSpec::provider_override, kube::kOptional,
           "Grove only.");
     field("experimental", &GraphDeploymentSpec::experimental, kube::kOptional, "Previews.");
+    field("scheduling", &GraphDeploymentSpec::scheduling, kube::kOptional,
+          "For components of the type `lpx`.", {.more_json = kFreeObject});
   }
 
   friend bool operator==(const GraphDeploymentSpec&, const GraphDeploymentSpec&) = default;

@@ -75,6 +75,24 @@ std::string component_place(const json::object& component, std::string_view path
   return replaced(kPlaces, path);
 }
 
+// Warnings only: graphs with these fields have always been admitted, and their pods run.
+void warn_of_idle_fields(const json::object& service, const std::string& path,
+                         kube::Verdict& verdict) {
+  const auto warn = [&](std::string_view field, std::string_view detail) {
+    verdict.warnings.push_back(fmt::format("{}.{}: {}", path, field, detail));
+  };
+  for (const std::string_view preview : {"gpuMemoryService", "failover"})
+    if (value_in(service, preview) && !value_in(object_in(service, preview), "enabled"))
+      warn(preview, "has no effect without `enabled`, and dynamod does not support it: remove it");
+  const json::object& ingress = object_in(service, "ingress");
+  if (!true_in(ingress, "enabled")) return;
+  if (true_in(ingress, "useVirtualService"))
+    warn("ingress.useVirtualService",
+         "dynamod creates no VirtualService: route to the component's Service yourself");
+  else if (text_in(ingress, "ingressControllerClassName").empty())
+    warn("ingress.ingressControllerClassName", "is not set, so no Ingress is created");
+}
+
 }  // namespace
 
 void check_leftovers(const json::object& service, const std::string& path, kube::Verdict& verdict) {
@@ -87,6 +105,7 @@ void check_leftovers(const json::object& service, const std::string& path, kube:
   if (true_in(ingress, "enabled") && text_in(ingress, "host").empty())
     verdict.problems.push_back(
         kube::required(path + ".ingress.host", "is required when ingress is enabled"));
+  warn_of_idle_fields(service, path, verdict);
   const json::array& containers = array_in(object_in(service, "extraPodSpec"), "containers");
   const bool taken = std::ranges::any_of(containers, [](const json::value& container) {
     return container.is_object() && text_in(container.get_object(), "name") == kGeneratedSidecar;

@@ -34,6 +34,25 @@ struct ProviderOverride {
   friend bool operator==(const ProviderOverride&, const ProviderOverride&) = default;
 };
 
+inline constexpr std::string_view kMergeStrategies = R"({"enum":["override","strategic"]})";
+
+struct ComponentRole {
+  std::string name = {};
+  std::optional<std::int32_t> replicas = {};
+  json::value pod_template = {};
+  std::optional<ProviderOverride> provider_override = {};
+
+  static constexpr void fields(auto&& field) {
+    field("name", &ComponentRole::name, kube::kRequired, "Such as `leader` or `worker`.");
+    field("replicas", &ComponentRole::replicas, kube::kOptional, "Pods in each replica.");
+    field("podTemplate", &ComponentRole::pod_template, kube::kOptional, "Those pods.",
+          {.more_json = kFreeObject});
+    field("providerOverride", &ComponentRole::provider_override, kube::kOptional, "Grove only.");
+  }
+
+  friend bool operator==(const ComponentRole&, const ComponentRole&) = default;
+};
+
 struct MultinodeRole {
   std::optional<ProviderOverride> provider_override = {};
 

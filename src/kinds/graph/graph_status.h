@@ -42,6 +42,9 @@ struct ReplicaStatus {
   std::optional<std::int32_t> ready_replicas = {};
   std::optional<std::int32_t> available_replicas = {};
   std::optional<std::int32_t> scheduled_replicas = {};
+  std::optional<std::int64_t> gpus_per_engine = {};
+  std::optional<std::int64_t> gpus_per_replica = {};
+  std::optional<bool> ready = {};
 
   static constexpr void fields(auto&& field) {
     field("componentKind", &ReplicaStatus::component_kind, kube::kRequired, "What runs the pods.");
@@ -58,6 +61,11 @@ struct ReplicaStatus {
           "Pods that have been ready for long enough.", {.minimum = 0});
     field("scheduledReplicas", &ReplicaStatus::scheduled_replicas, kube::kOptional,
           "Pods that have a node.", {.minimum = 0});
+    field("gpusPerEngine", &ReplicaStatus::gpus_per_engine, kube::kOptional,
+          "Written by Dynamo's operator alone.", {.minimum = 0});
+    field("gpusPerReplica", &ReplicaStatus::gpus_per_replica, kube::kOptional,
+          "Written by Dynamo's operator alone.", {.minimum = 0});
+    field("ready", &ReplicaStatus::ready, kube::kOptional, "Written by Dynamo's operator alone.");
   }
 
   friend bool operator==(const ReplicaStatus&, const ReplicaStatus&) = default;
@@ -121,6 +129,7 @@ struct GraphDeploymentStatus {
   std::optional<RollingUpdateStatus> rolling_update = {};
   json::value checkpoints = {};  // of Dynamo's operator; never written
   json::value placement = {};    // the same
+  json::value lpx = {};          // the same
 
   static constexpr void fields(auto&& field);
 
@@ -151,6 +160,8 @@ constexpr void GraphDeploymentStatus::fields(auto&& field) {
         {.more_json = R"({"type":"object","x-kubernetes-preserve-unknown-fields":null,
            "properties":{"score":{"type":"number","minimum":0,"maximum":1},
              "state":{"type":"string","enum":["Reported","Partial","Unsupported","Unknown"]}}})"});
+  field("lpx", &GraphDeploymentStatus::lpx, kube::kOptional, "Written by Dynamo's operator alone.",
+        {.more_json = R"({"type":"object"})"});
 }
 
 }  // namespace dynamod::kinds

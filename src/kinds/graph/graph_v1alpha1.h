@@ -46,6 +46,9 @@ struct Component {
   std::optional<Checkpoint> checkpoint = {};
   std::optional<GpuMemoryService> gpu_memory_service = {};
   std::optional<Failover> failover = {};
+  std::string extra_pod_spec_merge_strategy = {};
+  std::vector<ComponentRole> roles = {};
+  json::value lpx = {};
 
   static constexpr kube::SchemaRule kRules[] = {kinds::Component::kRules[1],
                                                 kinds::Component::kRules[2]};
@@ -100,9 +103,14 @@ constexpr void Component::fields(auto&& field) {
   field("topologyConstraint", &Component::topology_constraint, kube::kOptional, "Grove only.");
   field("providerOverride", &Component::provider_override, kube::kOptional, "Grove only.");
   field("eppConfig", &Component::epp_config, kube::kOptional, "For the type `epp`.");
-  field("checkpoint", &Component::checkpoint, kube::kOptional, "A preview.");
+  field("checkpoint", &Component::checkpoint, kube::kOptional, "A preview.",
+        {.more_json = R"({"required":null,"properties":{"enabled":{"default":false}}})"});
   field("gpuMemoryService", &Component::gpu_memory_service, kube::kOptional, "A preview.");
   field("failover", &Component::failover, kube::kOptional, "A preview.");
+  field("extraPodSpecMergeStrategy", &Component::extra_pod_spec_merge_strategy, kube::kOptional,
+        "Only `override` is supported.", {.more_json = kMergeStrategies});
+  field("roles", &Component::roles, kube::kOptional, "The pods of a multinode replica.");
+  field("lpx", &Component::lpx, kube::kOptional, "For the type `lpx`.", {.more_json = kFreeObject});
 }
 
 struct GraphSpec {
@@ -117,6 +125,7 @@ struct GraphSpec {
   std::optional<TopologyConstraint> topology_constraint = {};
   std::optional<ProviderOverride> provider_override = {};
   std::optional<GraphExperimental> experimental = {};
+  json::value scheduling = {};
 
   static constexpr auto& kRules = GraphDeploymentSpec::kRules;
 
@@ -141,6 +150,8 @@ struct GraphSpec {
     field("topologyConstraint", &GraphSpec::topology_constraint, kube::kOptional, "Grove only.");
     field("providerOverride", &GraphSpec::provider_override, kube::kOptional, "Grove only.");
     field("experimental", &GraphSpec::experimental, kube::kOptional, "Previews.");
+    field("scheduling", &GraphSpec::scheduling, kube::kOptional,
+          "For components of the type `lpx`.", {.more_json = kFreeObject});
   }
 };
 

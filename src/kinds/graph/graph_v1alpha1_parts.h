@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "base/document/json.h"
+#include "kinds/graph/graph_component_preview.h"
 #include "kube/fields.h"
 
 namespace dynamod::kinds::v1alpha1 {
@@ -125,6 +126,44 @@ struct Switch {
 
   static constexpr void fields(auto&& field) {
     field("enabled", &Switch::enabled, kube::kOptional, "Whether there is one.");
+  }
+};
+
+// Dynamo spells the modes in lower case here; earlier versions of dynamod stored the others.
+inline constexpr std::string_view kPreviewModes =
+    R"({"enum":["intraPod","interPod","IntraPod","InterPod"]})";
+
+struct GpuMemoryService {
+  bool enabled = false;
+  std::string mode = {};
+  std::string device_class_name = {};
+  std::vector<std::string> extra_client_containers = {};
+  json::value extra_client_pods = {};
+
+  static constexpr void fields(auto&& field) {
+    field("enabled", &GpuMemoryService::enabled, kube::kOptional, "Only `false` is supported.");
+    field("mode", &GpuMemoryService::mode, kube::kOptional, "As in v1beta1.",
+          {.default_json = R"("intraPod")", .more_json = kPreviewModes});
+    field("deviceClassName", &GpuMemoryService::device_class_name, kube::kOptional,
+          "As in v1beta1.", {.default_json = R"("gpu.nvidia.com")"});
+    field("extraClientContainers", &GpuMemoryService::extra_client_containers, kube::kOptional,
+          "As in v1beta1.", {.more_json = kStringSet});
+    field("extraClientPods", &GpuMemoryService::extra_client_pods, kube::kOptional, "Reserved.",
+          {.more_json = kClientPods});
+  }
+};
+
+struct Failover {
+  bool enabled = false;
+  std::string mode = {};
+  std::int32_t num_shadows = 1;
+
+  static constexpr void fields(auto&& field) {
+    field("enabled", &Failover::enabled, kube::kOptional, "Only `false` is supported.");
+    field("mode", &Failover::mode, kube::kOptional, "As in v1beta1.",
+          {.default_json = R"("intraPod")", .more_json = kPreviewModes});
+    field("numShadows", &Failover::num_shadows, kube::kOptional, "As in v1beta1.",
+          {.default_json = "1", .minimum = 1});
   }
 };
 

@@ -117,6 +117,8 @@ void refuse_unsupported(const GraphDeploymentSpec& spec, Verdict& verdict) {
   refuse(spec.provider_override.has_value(), "spec.providerOverride");
   refuse(spec.experimental && spec.experimental->kv_transfer_policy,
          "spec.experimental.kvTransferPolicy");
+  if (!spec.scheduling.is_null())
+    verdict.problems.push_back(forbidden("spec.scheduling", std::string(kNeedsLpx)));
 }
 
 void check_restart(const GraphDeploymentSpec& spec, Verdict& verdict) {

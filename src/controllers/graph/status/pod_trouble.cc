@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "protocol/lora/log_excerpt.h"
 #include "protocol/lora/worker_text.h"
 
 namespace dynamod::controllers::graph {
@@ -13,20 +14,14 @@ namespace {
 
 using PodPtr = std::shared_ptr<const kube::Pod>;
 
-// Of several lines the last one says it: a traceback ends with its error.
-std::string_view last_line(std::string_view text) {
-  while (!text.empty() && (text.back() == '\n' || text.back() == ' ')) text.remove_suffix(1);
-  const auto newline = text.rfind('\n');
-  return newline == std::string_view::npos ? text : text.substr(newline + 1);
-}
-
 std::string end_text(const kube::ContainerStatus& container,
                      const kube::ContainerStateDetail& ended) {
   std::string text = fmt::format("container {} ended", container.name);
   if (ended.exit_code) text += fmt::format(" with exit code {}", *ended.exit_code);
   if (!ended.reason.empty() && ended.reason != "Error")
     text.append(" (").append(ended.reason) += ')';
-  const std::string message = lora::worker_text(last_line(ended.message));
+  // The kernel gives no warning, so the log of such a container is about something else.
+  const std::string message = ended.reason == "OOMKilled" ? "" : lora::log_excerpt(ended.message);
   return message.empty() ? text : text + ": " + message;
 }
 
@@ -53,6 +48,11 @@ std::string trouble_of(const kube::Pod& pod) {
   const kube::PodCondition* scheduled = kube::find_condition(pod, "PodScheduled");
   if (scheduled != nullptr && scheduled->status == kube::ConditionStatus::kFalse)
     return "cannot be scheduled: " + lora::worker_text(scheduled->message);
+  for (const auto& container : pod.status.init_container_statuses) {
+    const auto& ended = container.state.terminated;
+    if (ended && ended->exit_code == 0) continue;
+    if (std::string text = container_trouble(container); !text.empty()) return text;
+  }
   for (const auto& container : pod.status.container_statuses)
     if (std::string text = container_trouble(container); !text.empty()) return text;
   return kube::ended(pod) ? lora::worker_text(kube::unready_text(pod)) : "";

@@ -168,6 +168,17 @@ TEST(PodTrouble, IsThePodsOwnReason) {
             "");
 }
 
+TEST(PodTrouble, QuotesTheErrorOfAnyContainerAsPlainText) {
+  EXPECT_EQ(trouble(R"({"initContainerStatuses":[
+              {"name":"done","state":{"terminated":{"exitCode":0,"reason":"Completed"}}},
+              {"name":"fetch","state":{"terminated":{"exitCode":1,
+               "message":"\u001b[31mOSError: gated\u001b[0m\nINFO goodbye\n"}}}]})"),
+            "pod p: container fetch ended with exit code 1: OSError: gated");
+  EXPECT_EQ(trouble(R"({"containerStatuses":[{"name":"main","state":{"terminated":{
+              "exitCode":137,"reason":"OOMKilled","message":"Loading shard 3"}}}]})"),
+            "pod p: container main ended with exit code 137 (OOMKilled)");
+}
+
 TEST(RegistryHosts, AreAsImagesNameThem) {
   EXPECT_THAT(registry_hosts(R"({"auths":{"https://index.docker.io/v1/":{},"nvcr.io":{}}})"),
               ElementsAre("docker.io", "nvcr.io"));

@@ -1,0 +1,61 @@
+// Logs of crashed workers, and the line that explains each.
+#include "protocol/lora/log_excerpt.h"
+
+#include <gmock/gmock.h>
+
+#include "protocol/lora/worker_text.h"
+
+namespace dynamod::lora {
+namespace {
+
+struct LogCase {
+  const char* name;
+  const char* log;
+  const char* excerpt;
+};
+
+constexpr LogCase kLogCases[] = {
+    {"nothing", "\n \n", ""},
+    {"a message written on purpose", "the licence has expired\n", "the licence has expired"},
+    {"colours", "\x1b[2m12:00:01\x1b[0m \x1b[1;31mERROR\x1b[0m no route to etcd\x1b[K",
+     "12:00:01 ERROR no route to etcd"},
+    {"a link and a character set", "\x1b]8;;http://x\x1b\\fatal\x1b]8;;\a \x1b(Bend\x1b",
+     "fatal end"},
+    {"shutdown lines after the exception",
+     "Traceback (most recent call last):\n  File \"a.py\", line 1\n    raise ValueError(x)\n"
+     "ValueError: no such model\n\x1b[32m INFO\x1b[0m runtime: shutdown after error\n"
+     "[rank0]:[W101] Warning: destroy_process_group() was not called\n",
+     "ValueError: no such model"},
+    {"the last of chained exceptions", "KeyError: 'a'\nDuring handling\nOSError: gated repo\nbye",
+     "OSError: gated repo"},
+    {"an exception without a message", "starting\nAssertionError\nbye", "AssertionError"},
+    {"vLLM refers to the cause",
+     "(EngineCore pid=7) torch.OutOfMemoryError: CUDA out of memory\n"
+     "RuntimeError: Engine core initialization failed. See root cause above.",
+     "(EngineCore pid=7) torch.OutOfMemoryError: CUDA out of memory"},
+    {"the cause was cut off", "a\nRuntimeError: it failed. See root cause above.\nb",
+     "RuntimeError: it failed. See root cause above."},
+    {"a destructor fails at exit",
+     "ImportError: libcuda.so.1\nException ignored in: <function __del__>\n"
+     "AttributeError: no attribute x\n",
+     "ImportError: libcuda.so.1"},
+    {"a Rust panic", "thread 'main' panicked at a.rs:1:2:\nport in use\nnote: run with a backtrace",
+     "thread 'main' panicked at a.rs:1:2: port in use"},
+    {"argparse", "usage: x [-h]\nx: error: unrecognized arguments: --y\n",
+     "x: error: unrecognized arguments: --y"},
+    {"a progress bar", "Loading 10%\rLoading 20%\r", "last log line: Loading 20%"},
+    {"control characters", "error \x07\xff", "error \uFFFD\uFFFD"},
+};
+
+TEST(LogExcerpt, IsTheLineThatExplainsTheCrash) {
+  for (const auto& [name, log, excerpt] : kLogCases) EXPECT_EQ(log_excerpt(log), excerpt) << name;
+}
+
+TEST(LogExcerpt, IsBoundedAndRedacted) {
+  EXPECT_LE(log_excerpt(std::string(1 << 20, 'x')).size(), kWorkerTextMax);
+  EXPECT_THAT(log_excerpt("OSError: GET https://user:hunter2@host/a failed"),
+              ::testing::Not(::testing::HasSubstr("hunter2")));
+}
+
+}  // namespace
+}  // namespace dynamod::lora

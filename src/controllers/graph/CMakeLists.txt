@@ -2,6 +2,7 @@ dynamod_layer(controllers/graph
   USES base kinds kube kube/client kube/runtime protocol/engines protocol/lora
   SOURCES
     adapter_controller.cc caches.cc component_controller.cc graph_controller.cc graph_operator.cc names.cc
+    admission/admission_plan.cc admission/dry_run.cc admission/field_names.cc admission/pod_rules.cc
     apply/applier.cc apply/children.cc apply/documents.cc apply/past.cc apply/pod_upkeep.cc apply/restart.cc
     apply/upkeep.cc render/accounts.cc render/agent_sidecar.cc render/container.cc render/engine.cc render/env.cc
     render/labels.cc render/leftovers.cc render/pod_parts.cc render/pod_template.cc render/pull_secrets.cc
@@ -10,6 +11,6 @@ dynamod_layer(controllers/graph
   TESTS
     graph_operator_test.cc operator_fixture.cc apply/documents_test.cc apply/restart_test.cc apply/upkeep_test.cc
     render/dynamo_objects_test.cc render/engine_test.cc render/render_fixture.cc render/render_property_test.cc
-    render/render_test.cc status/report_test.cc
+    render/render_test.cc status/report_test.cc admission/dry_run_test.cc render/completion_test.cc
   TEST_USES local/apiserver testing
   TEST_LIBRARIES rapidcheck)

@@ -41,6 +41,18 @@ PodSource source_of(const DynamoComponentDeployment& component) {
           .adopt = component.status.observed_generation == component.metadata.generation};
 }
 
+// A Service that loses its last port must be headless, and its cluster IP cannot be changed.
+ChildPtr service_to_replace(const Children& children, const DynamoComponentDeployment& component,
+                            const std::vector<Wanted>& wanted) {
+  const auto service = std::ranges::find(wanted, kServices, &Wanted::type);
+  if (service == wanted.end() || string_at(service->object, "spec.clusterIP") != "None")
+    return nullptr;
+  ChildPtr live = children.find(kServices, service->key());
+  if (!live || string_at(live->spec, "clusterIP") == "None") return nullptr;
+  const kube::OwnerReference* owner = live->metadata.controller_owner();
+  return owner != nullptr && owner->uid == component.metadata.uid ? live : nullptr;
+}
+
 }  // namespace
 
 Async<runtime::Requeue> ComponentController::reconcile(kube::ObjectKey key) {
@@ -120,6 +132,8 @@ Async<ComponentController::Rendered> ComponentController::render(ComponentPtr co
 Async<> ComponentController::apply_all(ComponentPtr component, Rendered rendered,
                                        ComponentOutcome* outcome, Tally* tally) {
   std::vector<Wanted> wanted = rendered.objects;
+  if (const ChildPtr service = service_to_replace(services_.caches.children, *component, wanted))
+    CO_CHECK(co_await services_.applier.remove(kServices, service->metadata));
   CO_TRY(const auto objects,
          co_await services_.applier.apply(std::move(wanted), owner_of(*component)));
   for (const AppliedObject& object : objects) {

@@ -1,6 +1,8 @@
 // Names that follow from other names.
 #include "controllers/graph/names.h"
 
+#include "base/text/hash.h"
+
 namespace dynamod::controllers::graph {
 
 Place place_of(const kinds::DynamoComponentDeployment& deployment) {
@@ -26,6 +28,13 @@ std::string object_name(std::string_view graph, std::string_view component) {
   for (const char c : component)
     name += c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
   return name;
+}
+
+std::string short_name(std::string_view name) {
+  constexpr std::size_t kSizeMax = 63;
+  if (name.size() <= kSizeMax) return std::string(name);
+  const std::string tail = "-" + sha256_hex(name).substr(0, 8);
+  return std::string(name.substr(0, kSizeMax - tail.size())) + tail;
 }
 
 }  // namespace dynamod::controllers::graph

@@ -42,6 +42,9 @@ inline constexpr std::string_view kAgent = "dynamod.dev/agent";
 // --- ours, for ourselves ---
 // Hash of what a user wrote for a component: pods are made anew only when it changes.
 inline constexpr std::string_view kSource = "dynamod.dev/source";
+// On a component of a graph: a type without defaults. v1alpha1 allows any text there, and the
+// v1beta1 schema in which the component is written does not.
+inline constexpr std::string_view kCustomType = "dynamod.dev/type";
 // On a component that Dynamo's operator made: the source that its pods were made from.
 inline constexpr std::string_view kAdopted = "dynamod.dev/adopted-source";
 // On a Deployment: the pod template as we wrote it, for the time when we would write another.
@@ -70,5 +73,8 @@ struct Place {
 
 // "<graph>-<component in lower case>"
 [[nodiscard]] std::string object_name(std::string_view graph, std::string_view component);
+
+// Label values and volume names have at most 63 characters. A longer name is cut, and gets a hash.
+[[nodiscard]] std::string short_name(std::string_view name);
 
 }  // namespace dynamod::controllers::graph

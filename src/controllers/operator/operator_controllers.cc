@@ -36,8 +36,17 @@ ModelOperatorOptions model_options(const OperatorOptions& flags) {
 }
 
 GraphOperatorOptions graph_options(const OperatorOptions& flags) {
+  const controllers::graph::RenderOptions render = render_options(flags);
   return {.name_space = flags.name_space,
-          .infrastructure = {.nats_server = flags.nats_server,
+          .infrastructure = render.infrastructure,
+          .ingress = render.ingress,
+          .agent_image = render.agent_image};
+}
+
+}  // namespace
+
+controllers::graph::RenderOptions render_options(const OperatorOptions& flags) {
+  return {.infrastructure = {.nats_server = flags.nats_server,
                              .etcd_endpoints = flags.etcd_endpoints,
                              .model_express_url = flags.model_express_url,
                              .prometheus_endpoint = flags.prometheus_endpoint},
@@ -46,8 +55,6 @@ GraphOperatorOptions graph_options(const OperatorOptions& flags) {
                       .tls_secret = flags.ingress_tls_secret},
           .agent_image = flags.agent_image};
 }
-
-}  // namespace
 
 OperatorControllers::OperatorControllers(Services services, const OperatorOptions& options,
                                          const std::string& instance)

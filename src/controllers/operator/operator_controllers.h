@@ -57,6 +57,9 @@ class OperatorControllers {
   TaskGroup tasks_;
 };
 
+// How graphs are rendered with these flags.
+[[nodiscard]] controllers::graph::RenderOptions render_options(const OperatorOptions& flags);
+
 // Of the transport for workers: never a proxy, and no limit of its own.
 [[nodiscard]] http::CurlOptions worker_connection_options();
 

@@ -3,6 +3,7 @@
 
 #include <utility>
 
+#include "controllers/operator/operator_controllers.h"
 #include "http/server/listener.h"
 #include "install/install_names.h"
 #include "install/manifests_rbac.h"
@@ -39,6 +40,7 @@ OperatorServers::OperatorServers(Services services, const OperatorOptions& optio
       plain_server_(services.executor, services.clock, observability_),
       offload_(make_thread_offload(services.executor, 1)),
       conversions_(*offload_, services.metrics, kinds::convert_graph_object),
+      dry_runs_(services.executor, services.clock, services.client, render_options(options)),
       webhooks_(services.clock, services.log, services.metrics),
       webhook_server_(services.executor, services.clock, webhooks_) {
   observability_.add_ready_check("caches", [this] -> Result<> {
@@ -46,10 +48,11 @@ OperatorServers::OperatorServers(Services services, const OperatorOptions& optio
     return fail(Error::Kind::kUnavailable, "the first lists have not ended");
   });
   webhooks_.add(std::string(kModelWebhookPath), "DynamoModel", kinds::admit_dynamo_model);
+  const auto dry_run = std::bind_front(&controllers::graph::DryRunAdmission::admit, &dry_runs_);
   webhooks_.add(std::string(kGraphWebhookPath), "DynamoGraphDeployment",
-                kinds::admit_graph_deployment);
+                kinds::admit_graph_deployment, dry_run);
   webhooks_.add(std::string(kComponentWebhookPath), "DynamoComponentDeployment",
-                kinds::admit_component_deployment);
+                kinds::admit_component_deployment, dry_run);
   webhooks_.add(std::string(kGraphDefaultsPath), "DynamoGraphDeployment",
                 kinds::complete_graph_deployment);
   webhooks_.add(std::string(kComponentDefaultsPath), "DynamoComponentDeployment",
@@ -100,6 +103,7 @@ Task<> OperatorServers::stop() {
   if (certificates_) co_await certificates_->stop();
   co_await plain_server_.stop(kServerGrace);
   co_await webhook_server_.stop(kServerGrace);
+  co_await dry_runs_.stop();
 }
 
 }  // namespace dynamod::cli

@@ -7,6 +7,7 @@
 #include <string>
 
 #include "base/context.h"
+#include "controllers/graph/admission/dry_run.h"
 #include "controllers/operator/operator_settings.h"
 #include "http/server/observability.h"
 #include "http/server/server.h"
@@ -47,6 +48,7 @@ class OperatorServers {
   http::Server plain_server_;
   std::unique_ptr<Offload> offload_;  // conversions
   runtime::ConversionHandler conversions_;
+  controllers::graph::DryRunAdmission dry_runs_;
   runtime::WebhookHandler webhooks_;
   http::Server webhook_server_;
   std::shared_ptr<http::ServerTls> webhook_tls_;

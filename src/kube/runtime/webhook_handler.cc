@@ -18,8 +18,10 @@ http::Response webhook_refusal(Error::Kind kind, const std::string& message) {
 
 }  // namespace
 
-void WebhookHandler::add(std::string path, std::string resource_type, AdmissionFunction function) {
-  routes_.emplace(std::move(path), Route{std::move(resource_type), std::move(function)});
+void WebhookHandler::add(std::string path, std::string resource_type, AdmissionFunction function,
+                         AdmissionCheck check) {
+  routes_.emplace(std::move(path),
+                  Route{std::move(resource_type), std::move(function), std::move(check)});
 }
 
 void WebhookHandler::add(std::string path, http::Handler& handler) {
@@ -38,7 +40,13 @@ Async<http::Response> WebhookHandler::handle(http::Request request) {
   if (!body) co_return webhook_refusal(body.error().kind, body.error().message);
   const auto review = kube::parse_admission_review(*body);
   if (!review) co_return webhook_refusal(review.error().kind, review.error().message);
-  const kube::AdmissionResponse response = route->second.function(*review);
+  kube::AdmissionResponse response = route->second.function(*review);
+  if (response.allowed && route->second.check) {
+    CO_TRY(kube::AdmissionResponse checked, co_await route->second.check(*review));
+    checked.warnings.insert(checked.warnings.begin(), response.warnings.begin(),
+                            response.warnings.end());
+    response = std::move(checked);
+  }
   count(route->second, *review, response, clock_.now() - started);
   co_return http::json_response(200, kube::encode_admission_review(review->uid, response));
 }

@@ -19,6 +19,8 @@ inline constexpr std::size_t kAdmissionReviewMax = std::size_t{8} << 20;
 
 // Pure: decides from the request alone.
 using AdmissionFunction = std::function<kube::AdmissionResponse(const kube::AdmissionRequest&)>;
+// A second step that may wait. It runs for requests that the first step has allowed.
+using AdmissionCheck = std::function<Async<kube::AdmissionResponse>(kube::AdmissionRequest)>;
 
 // Metrics (names of Dynamo's operator):
 // dynamo_operator_webhook_duration_seconds{resource_type,operation},
@@ -32,7 +34,8 @@ class WebhookHandler final : public http::Handler {
 
   // POST `path` answers with `function`; `resource_type` ("DynamoModel") is the label of the
   // metrics.
-  void add(std::string path, std::string resource_type, AdmissionFunction function);
+  void add(std::string path, std::string resource_type, AdmissionFunction function,
+           AdmissionCheck check = {});
   // `path` is answered by another handler, which outlives this one.
   void add(std::string path, http::Handler& handler);
 
@@ -44,6 +47,7 @@ class WebhookHandler final : public http::Handler {
   struct Route {
     std::string resource_type;
     AdmissionFunction function;
+    AdmissionCheck check;
   };
 
   void count(const Route& route, const kube::AdmissionRequest& request,

@@ -19,6 +19,7 @@
 #include "kinds/model/dynamo_model.h"
 #include "kinds/model/dynamo_model_admission.h"
 #include "local/apiserver/identity/user.h"
+#include "local/up/rendered_admission.h"
 
 namespace dynamod::cli {
 
@@ -29,8 +30,13 @@ namespace {
 kube::AdmissionResponse admit_graph(const kube::AdmissionRequest& request) {
   const auto& groups = request.user_info.groups;
   const bool masters = std::ranges::find(groups, apiserver::kMastersGroup) != groups.end();
-  return masters ? kinds::admit_graph_deployment_of(kinds::GraphWriter::kScaler, request)
-                 : kinds::admit_graph_deployment(request);
+  return admit_rendered(
+      request, masters ? kinds::admit_graph_deployment_of(kinds::GraphWriter::kScaler, request)
+                       : kinds::admit_graph_deployment(request));
+}
+
+kube::AdmissionResponse admit_component(const kube::AdmissionRequest& request) {
+  return admit_rendered(request, kinds::admit_component_deployment(request));
 }
 
 // A kind that is kept, and that nothing here acts on: whoever makes one is told.
@@ -97,7 +103,7 @@ apiserver::Admissions served_admissions() {
   return {
       {kinds::DynamoModel::kType.resource_name(), kinds::admit_dynamo_model},
       {kinds::DynamoGraphDeployment::kType.resource_name(), admit_graph},
-      {kinds::DynamoComponentDeployment::kType.resource_name(), kinds::admit_component_deployment}};
+      {kinds::DynamoComponentDeployment::kType.resource_name(), admit_component}};
 }
 
 apiserver::Admissions server_warnings() {

@@ -94,6 +94,17 @@ TEST_F(ServedKindsTest, RefuseWhatMakesNoSense) {
               HasSubstr("spec.services[W].extraPodSpec.mainContainer: Required value"));
 }
 
+TEST_F(ServedKindsTest, RefuseAGraphWhoseDeploymentWouldBeInvalid) {
+  const auto refused =
+      ask("POST", graphs("v1alpha1"),
+          R"({"apiVersion":"nvidia.com/v1alpha1","kind":"DynamoGraphDeployment",)"
+          R"("metadata":{"name":"x"},"spec":{"services":{"W":{"labels":{"model":"Qwen/Qwen3"},)"
+          R"("extraPodSpec":{"mainContainer":{"image":"x"}}}}}})");
+  EXPECT_EQ(refused.status, 422);
+  EXPECT_THAT(refused.at("message"),
+              HasSubstr("spec.services[W]: Forbidden: Kubernetes refuses its Deployment x-w"));
+}
+
 TEST_F(ServedKindsTest, JudgeAModelByMoreThanItsSchema) {
   const auto refused =
       ask("POST", "/apis/nvidia.com/v1alpha1/namespaces/default/dynamomodels",

@@ -1,21 +1,11 @@
 // The rules, and the three objects that carry them.
 #include "controllers/graph/render/accounts.h"
 
-#include "base/text/hash.h"
 #include "controllers/graph/names.h"
 
 namespace dynamod::controllers::graph {
 
 namespace {
-
-constexpr std::size_t kLabelMax = 63;
-
-// A name that is too long for a label is cut, and told apart by its hash.
-std::string label_value(const std::string& name) {
-  if (name.size() <= kLabelMax) return name;
-  const std::string tail = "-" + sha256_hex(name).substr(0, 8);
-  return name.substr(0, kLabelMax - tail.size()) + tail;
-}
 
 json::array words(const std::vector<std::string_view>& list) {
   json::array result;
@@ -26,7 +16,7 @@ json::array words(const std::vector<std::string_view>& list) {
 std::vector<Wanted> account(const kube::ObjectKey& key, const std::vector<AccountRule>& rules) {
   const kube::Labels labels = {{"app.kubernetes.io/managed-by", "dynamo-operator"},
                                {"app.kubernetes.io/component", "rbac"},
-                               {"app.kubernetes.io/name", label_value(key.name)}};
+                               {"app.kubernetes.io/name", short_name(key.name)}};
   const kube::ObjectKey role_key{key.ns, key.name + "-role"};
   Wanted service_account = wanted_object(kServiceAccounts, key, labels);
   Wanted role = wanted_object(kRoles, role_key, labels);

@@ -72,10 +72,12 @@ json::array merge_ports(const json::array& written, std::span<const Port> defaul
   json::array ports;
   for (const Port& port : defaults) {
     const std::int64_t number = served_number(port, env);
+    const auto has_number = [&](const json::value& other) {
+      return integer_in(fields_of(other), "containerPort") == number;
+    };
     const bool taken = named(written, port.name) != nullptr ||
-                       std::ranges::any_of(written, [&](const json::value& other) {
-                         return integer_in(fields_of(other), "containerPort") == number;
-                       });
+                       std::ranges::any_of(written, has_number) ||
+                       std::ranges::any_of(ports, has_number);
     if (!taken)
       ports.push_back(
           json::object{{"containerPort", number}, {"name", port.name}, {"protocol", "TCP"}});
@@ -99,6 +101,20 @@ json::object probe_json(const Probe& probe, json::value port) {
       {"failureThreshold", probe.failures}};
   if (probe.delay_s > 0) written["initialDelaySeconds"] = probe.delay_s;
   return written;
+}
+
+// A probe of which the user wrote only the timing, such as a longer time to start, keeps the
+// default request.
+void complete_probe_handlers(json::object& container, std::string_view liveness_path,
+                             const json::value& port) {
+  for (const std::string_view name : {"livenessProbe", "readinessProbe", "startupProbe"}) {
+    if (value_in(container, name) == nullptr) continue;
+    json::object& probe = make_object(container, name);
+    const auto is_set = [&](std::string_view key) { return value_in(probe, key) != nullptr; };
+    if (is_set("exec") || is_set("httpGet") || is_set("tcpSocket") || is_set("grpc")) continue;
+    const std::string_view path = name == "readinessProbe" ? "/health" : liveness_path;
+    probe["httpGet"] = json::object{{"path", path}, {"port", port}, {"scheme", "HTTP"}};
+  }
 }
 
 // A frontend's own start, unless the user gave another program; for others a text for a shell.
@@ -153,11 +169,14 @@ json::object complete_container(const json::object& written, const ContainerCont
       is_dynamo ? default_ports(context.type) : std::span<const Port>();
   json::array ports = merge_ports(array_in(written, "ports"), own_ports, env);
   const MainPort main = main_port(context.type);
+  const json::value probed =
+      is_dynamo ? port_reference(ports, main, env) : json::value(*context.engine_port);
+  if (kinds::has_defaults(context.type))
+    complete_probe_handlers(container, is_dynamo ? "/live" : "/health", probed);
   for (Probe probe : default_probes(context.type)) {
     if (value_in(container, probe.name) != nullptr) continue;
     if (!is_dynamo) probe.path = "/health";
-    container[probe.name] = probe_json(
-        probe, is_dynamo ? port_reference(ports, main, env) : json::value(*context.engine_port));
+    container[probe.name] = probe_json(probe, probed);
   }
   if (!ports.empty()) container["ports"] = std::move(ports);
   container["env"] = std::move(env);

@@ -34,7 +34,7 @@ ComponentLabels component_labels(const kinds::DynamoComponentDeployment& deploym
   if (component.type == kinds::kPrefill || component.type == kinds::kDecode)
     set(result.deployment, kinds::kSubComponentTypeLabel, component.type);
   set(result.deployment, kComponentLabel, place.component);
-  set(result.deployment, kDynamoNamespaceLabel, place.dynamo_namespace);
+  set(result.deployment, kDynamoNamespaceLabel, short_name(place.dynamo_namespace));
   set(result.deployment, kinds::kGraphDeploymentLabel, place.graph);
 
   result.service = result.deployment;
@@ -51,7 +51,7 @@ ComponentLabels component_labels(const kinds::DynamoComponentDeployment& deploym
   }
 
   set(result.selector, kComponentLabel, place.component);
-  set(result.selector, kDynamoNamespaceLabel, place.dynamo_namespace);
+  set(result.selector, kDynamoNamespaceLabel, short_name(place.dynamo_namespace));
   if (!component.type.empty()) set(result.selector, kinds::kComponentTypeLabel, component.type);
   return result;
 }

@@ -55,4 +55,12 @@ const json::object* named(const json::array& list, std::string_view name) {
   return nullptr;
 }
 
+void for_each_container(json::object& pod_spec, const std::function<void(json::object&)>& visit) {
+  for (const std::string_view list : {"initContainers", "containers"}) {
+    if (array_in(pod_spec, list).empty()) continue;
+    for (json::value& container : make_array(pod_spec, list))
+      if (container.is_object()) visit(container.get_object());
+  }
+}
+
 }  // namespace dynamod::controllers::graph

@@ -2,6 +2,7 @@
 // its names in kinds/graph/pod_template.h.)
 #pragma once
 
+#include <functional>
 #include <string_view>
 
 #include "base/document/json.h"
@@ -24,5 +25,8 @@ void set_annotation(json::value& pod_template, std::string_view key, std::string
 [[nodiscard]] const json::object& fields_of(const json::value& value);
 // An element of a list by its `name`; null when there is none.
 [[nodiscard]] const json::object* named(const json::array& list, std::string_view name);
+
+// Calls `visit` with each init container, and then with each container.
+void for_each_container(json::object& pod_spec, const std::function<void(json::object&)>& visit);
 
 }  // namespace dynamod::controllers::graph

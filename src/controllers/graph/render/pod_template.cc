@@ -94,6 +94,17 @@ Result<> complete_containers(json::object& pod_spec,
   return {};
 }
 
+// Kubernetes refuses a request for GPUs, other devices or huge pages without an equal limit.
+void limit_devices(json::object& container) {
+  const json::object requests = object_at(container, "resources.requests");
+  for (const auto& [name, amount] : requests) {
+    const std::string_view resource = name;
+    const bool is_device = resource.contains('/') && !resource.contains("kubernetes.io/");
+    if (is_device || resource.starts_with("hugepages-"))
+      make_object(make_object(container, "resources"), "limits").emplace(resource, amount);
+  }
+}
+
 void complete_pod(json::object& pod_spec, const kinds::Component& component, const Place& place,
                   const kube::Labels& annotations) {
   pod_spec.emplace("terminationGracePeriodSeconds", kGraceSeconds);
@@ -127,6 +138,7 @@ Result<json::object> render_pod_template(const kinds::DynamoComponentDeployment&
     CHECK_OK(add_agent(pod_spec, component, options.agent_image));
   }
   add_claimed_volumes(pod_spec);
+  for_each_container(pod_spec, limit_devices);
   complete_pod(pod_spec, component, place, labels.annotations);
   if (!says(labels.annotations, kNoPullSecretSearch, "true"))
     add_pull_secrets(pod_spec, options.pull_secrets);

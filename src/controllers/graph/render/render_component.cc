@@ -5,6 +5,7 @@
 #include <optional>
 
 #include "base/document/json_fields.h"
+#include "base/text/ascii.h"
 #include "controllers/graph/render/agent_sidecar.h"
 #include "controllers/graph/render/container.h"
 #include "controllers/graph/render/leftovers.h"
@@ -68,7 +69,25 @@ json::object service_port(std::string_view name, std::int64_t port, json::value 
   return result;
 }
 
-// The well-known port of its type; without a type, the ports that the user declared. Behind an
+// Unless the Service has that port already.
+void add_declared_port(json::array& ports, const json::object& declared) {
+  const std::int64_t number = integer_in(declared, "containerPort");
+  std::string_view protocol = text_in(declared, "protocol");
+  if (protocol.empty()) protocol = "TCP";
+  const bool is_there = std::ranges::any_of(ports, [&](const json::value& other) {
+    return integer_in(fields_of(other), "port") == number &&
+           text_in(fields_of(other), "protocol") == protocol;
+  });
+  if (is_there) return;
+  std::string name(text_in(declared, "name"));
+  if (name.empty() || named(ports, name) != nullptr)
+    name = (protocol == "TCP" ? "port" : lower(protocol)) + "-" + std::to_string(number);
+  json::object port = service_port(name, number, number);
+  port["protocol"] = protocol;
+  ports.push_back(std::move(port));
+}
+
+// The well-known port of its type; without defaults, the ports that the user declared. Behind an
 // agent there is also the engine, which answers its clients by itself.
 json::array service_ports(const kinds::ComponentDeploymentSpec& component,
                           const json::object& main) {
@@ -80,18 +99,12 @@ json::array service_ports(const kinds::ComponentDeploymentSpec& component,
     ports.push_back(service_port("http", kHttpPort, *engine));
     return ports;
   }
-  if (const MainPort port = main_port(type); !port.name.empty()) {
+  if (const MainPort port = main_port(type); !port.name.empty())
     ports.push_back(service_port(port.name, port.number, target_port(main, type)));
-    return ports;
-  }
-  for (const json::value& port : array_in(main, "ports")) {
-    const json::object& written = fields_of(port);
-    const std::int64_t number = integer_in(written, "containerPort");
-    const std::string_view name = text_in(written, "name");
-    ports.push_back(
-        service_port(name.empty() ? std::to_string(number).insert(0, "port-") : std::string(name),
-                     number, number));
-  }
+  if (kinds::has_defaults(type)) return ports;
+  for (const json::value& port : array_in(main, "ports")) add_declared_port(ports, fields_of(port));
+  // Older manifests give their frontend this type.
+  if (type == "main") add_declared_port(ports, {{"containerPort", kHttpPort}});
   return ports;
 }
 
@@ -159,14 +172,18 @@ std::optional<Wanted> render_ingress(const kinds::DynamoComponentDeployment& com
   Wanted wanted = wanted_object(kIngresses, {place.ns, place.object}, labels.service);
   for (const auto& [key, value] : object_in(written, "annotations"))
     make_object(make_object(wanted.object, "metadata"), "annotations")[key] = value;
+  for (const auto& [key, value] : object_in(written, "labels"))
+    make_object(make_object(wanted.object, "metadata"), "labels").emplace(key, value);
   wanted.object["spec"] = std::move(spec);
   return wanted;
 }
 
 }  // namespace
 
-Result<std::vector<Wanted>> render_component(const kinds::DynamoComponentDeployment& deployment,
+Result<std::vector<Wanted>> render_component(kinds::DynamoComponentDeployment deployment,
                                              const RenderOptions& options) {
+  if (deployment.spec.type.empty())
+    deployment.spec.type = deployment.metadata.annotation(kCustomType);
   const Place place = place_of(deployment);
   const ComponentLabels labels = component_labels(deployment, place);
   TRY(json::object pod_template, render_pod_template(deployment, place, labels, options));

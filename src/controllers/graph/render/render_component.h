@@ -10,6 +10,6 @@ namespace dynamod::controllers::graph {
 
 // Pure. Error kInvalid says what its user has to change.
 [[nodiscard]] Result<std::vector<Wanted>> render_component(
-    const kinds::DynamoComponentDeployment& deployment, const RenderOptions& options);
+    kinds::DynamoComponentDeployment deployment, const RenderOptions& options);
 
 }  // namespace dynamod::controllers::graph

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <array>
+#include <utility>
 
 #include <fmt/format.h>
 
@@ -12,6 +13,7 @@
 #include "controllers/graph/render/env.h"
 #include "controllers/graph/render/leftovers.h"
 #include "controllers/graph/render/pod_parts.h"
+#include "controllers/graph/render/volumes.h"
 #include "kinds/conversion/conversion.h"
 #include "kinds/graph/graph_scaling_adapter.h"
 #include "kinds/graph/pod_template.h"
@@ -53,10 +55,12 @@ void inherit(Component& component, const DynamoGraphDeployment& graph,
   add_below(pod_template, "labels", graph.spec.labels);
   add_below(pod_template, "annotations", inherited_annotations(graph));
   add_below(pod_template, "annotations", graph.spec.annotations);
+  drop_repeated_mounts(pod_template);
   const json::array* env = graph.spec.env.if_array();
   if (env == nullptr || env->empty()) return;
   json::object& main = make_main_container(pod_template);
-  main["env"] = overlay_env(*env, array_in(main, "env"));
+  // The graph's list may name a variable twice, a container's may not. The last one counts.
+  main["env"] = overlay_env(overlay_env({}, *env), array_in(main, "env"));
 }
 
 // All of it decides how pods look; how many there are does not.
@@ -76,8 +80,9 @@ kube::Labels component_deployment_labels(const DynamoGraphDeployment& graph,
                                          const Component& component) {
   kube::Labels labels = kinds::template_labels(component.pod_template);
   labels.insert_or_assign(std::string(kComponentLabel), component.name);
-  labels.insert_or_assign(std::string(kDynamoNamespaceLabel),
-                          dynamo_namespace(graph.metadata.ns, graph.metadata.name, component));
+  labels.insert_or_assign(
+      std::string(kDynamoNamespaceLabel),
+      short_name(dynamo_namespace(graph.metadata.ns, graph.metadata.name, component)));
   labels.insert_or_assign(std::string(kinds::kGraphDeploymentLabel), graph.metadata.name);
   return labels;
 }
@@ -125,6 +130,8 @@ RenderedComponent render_one(const Component& written, const Shared& shared,
   if (!past.restarted_by.empty()) set_annotation(spec.pod_template, kRestartAt, past.restarted_by);
 
   kube::Labels annotations = {{std::string(kSource), source}};
+  if (!spec.type.empty() && !kinds::has_defaults(spec.type))
+    annotations.emplace(kCustomType, std::exchange(spec.type, ""));
   if (past.adopt) annotations.emplace(kAdopted, source);
   if (!past.adopted_source.empty()) annotations.emplace(kAdopted, past.adopted_source);
   if (const auto* ingress = value_in(leftovers, "ingress"))

@@ -2,11 +2,16 @@
 #include "controllers/graph/render/volumes.h"
 
 #include <algorithm>
+#include <set>
+#include <utility>
 
 #include <fmt/format.h>
 
 #include "base/document/json_fields.h"
+#include "base/text/hash.h"
+#include "controllers/graph/names.h"
 #include "controllers/graph/render/pod_parts.h"
+#include "kinds/graph/pod_template.h"
 #include "kube/quantity.h"
 
 namespace dynamod::controllers::graph {
@@ -23,6 +28,15 @@ void erase_where(json::array& list, std::string_view field, std::string_view val
     return text_in(fields_of(element), field) == value;
   };
   list.erase(std::ranges::remove_if(list, is_it).begin(), list.end());
+}
+
+// The name of a claim may have dots and 253 characters, that of a volume may not.
+std::string volume_name(std::string claim) {
+  if (claim.contains('.')) {
+    claim += "-" + sha256_hex(claim).substr(0, 8);
+    std::ranges::replace(claim, '.', '-');
+  }
+  return short_name(claim);
 }
 
 }  // namespace
@@ -75,18 +89,33 @@ void mount_shared_memory(json::object& pod_spec, json::object& main,
                    {"emptyDir", json::object{{"medium", "Memory"}, {"sizeLimit", size}}}});
 }
 
+void drop_repeated_mounts(json::value& pod_template) {
+  const json::array& written = array_in(kinds::main_container(pod_template), "volumeMounts");
+  std::set<std::pair<std::string_view, std::string_view>> seen;
+  json::array mounts;
+  for (const json::value& mount : written) {
+    const json::object& fields = fields_of(mount);
+    const bool is_new = seen.emplace(text_in(fields, "name"), text_in(fields, "mountPath")).second;
+    if (is_new) mounts.push_back(mount);
+  }
+  if (mounts.size() < written.size())
+    make_main_container(pod_template)["volumeMounts"] = std::move(mounts);
+}
+
 void add_claimed_volumes(json::object& pod_spec) {
   json::array volumes = array_in(pod_spec, "volumes");
-  for (const std::string_view list : {"initContainers", "containers"}) {
-    for (const json::value& container : array_in(pod_spec, list)) {
-      for (const json::value& mount : array_in(fields_of(container), "volumeMounts")) {
-        const std::string_view name = text_in(fields_of(mount), "name");
-        if (name.empty() || named(volumes, name) != nullptr) continue;
-        volumes.push_back(json::object{
-            {"name", name}, {"persistentVolumeClaim", json::object{{"claimName", name}}}});
-      }
+  for_each_container(pod_spec, [&](json::object& container) {
+    if (array_in(container, "volumeMounts").empty()) return;
+    for (json::value& mount : make_array(container, "volumeMounts")) {
+      const std::string claim(text_in(fields_of(mount), "name"));
+      if (claim.empty() || named(volumes, claim) != nullptr) continue;
+      const std::string name = volume_name(claim);
+      mount.get_object()["name"] = name;
+      if (named(volumes, name) != nullptr) continue;
+      volumes.push_back(json::object{
+          {"name", name}, {"persistentVolumeClaim", json::object{{"claimName", claim}}}});
     }
-  }
+  });
   if (!volumes.empty()) pod_spec["volumes"] = std::move(volumes);
 }
 

@@ -17,7 +17,12 @@ namespace dynamod::controllers::graph {
 void mount_shared_memory(json::object& pod_spec, json::object& main,
                          const json::value& shared_memory_size);
 
-// A mount without a volume is of the PersistentVolumeClaim of that name.
+// v1alpha1 has two lists of mounts for `main`, and manifests often write a mount in both. The first
+// one stays.
+void drop_repeated_mounts(json::value& pod_template);
+
+// A mount without a volume is of the PersistentVolumeClaim of that name. If a volume cannot have
+// that name, the volume and its mounts get a similar one.
 void add_claimed_volumes(json::object& pod_spec);
 
 }  // namespace dynamod::controllers::graph

@@ -1,0 +1,154 @@
+// Renders the new and the stored spec as the controllers do, and compares them.
+#include "controllers/graph/admission/admission_plan.h"
+
+#include <algorithm>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "base/document/json_fields.h"
+#include "controllers/graph/admission/field_names.h"
+#include "controllers/graph/admission/pod_rules.h"
+#include "controllers/graph/apply/pod_upkeep.h"
+#include "controllers/graph/render/render_component.h"
+#include "controllers/graph/render/render_graph.h"
+#include "kinds/conversion/conversion.h"
+#include "kinds/graph/component_validation.h"
+#include "kube/decode.h"
+
+namespace dynamod::controllers::graph {
+
+namespace {
+
+using kinds::DynamoComponentDeployment;
+using kinds::DynamoGraphDeployment;
+
+// What one component, or the list of claims, is rendered to.
+struct Part {
+  std::string key;  // the same in the new and the stored spec
+  std::string path;
+  Result<std::vector<Wanted>> objects;
+};
+
+template <class T>
+T read_leniently(const json::value& object) {
+  std::vector<kube::Problem> ignored;
+  return kube::from_json<T>(object, ignored);
+}
+
+Result<std::vector<Wanted>> render_workload(DynamoComponentDeployment component,
+                                            const RenderOptions& options) {
+  CHECK_OK(check_component_template(component.spec.pod_template));
+  component.spec.replicas.reset();
+  (void)complete_worker(component.spec, component.spec.backend_framework);
+  TRY(std::vector<Wanted> objects, render_component(std::move(component), options));
+  CHECK_OK(check_pod_rules(object_at(objects.front().object, "spec.template")));
+  // The copy of the template in an annotation counts toward the size limit of annotations.
+  (void)keep_pods(objects.front(), nullptr, PodSource{});
+  return objects;
+}
+
+std::vector<Part> graph_parts(const DynamoGraphDeployment& graph, std::string_view api_version,
+                              const RenderOptions& options) {
+  RenderedGraph rendered = render_graph(graph, GraphContext{});
+  std::vector<Part> parts;
+  for (const RenderedComponent& component : rendered.components) {
+    std::string path = api_version.ends_with("/v1alpha1")
+                           ? fmt::format("spec.services[{}]", component.name)
+                           : fmt::format("spec.components[{}]", parts.size());
+    parts.push_back(
+        {component.name, std::move(path),
+         render_workload(read_leniently<DynamoComponentDeployment>(component.object.object),
+                         options)});
+  }
+  std::erase_if(rendered.first, [](const Wanted& object) { return object.type != kClaims; });
+  parts.push_back({"", "spec.pvcs", std::move(rendered.first)});
+  return parts;
+}
+
+std::vector<Part> parts_of(const json::value& written, const std::string& ns,
+                           const RenderOptions& options) {
+  if (!written.is_object()) return {};
+  json::object object = written.get_object();
+  make_object(object, "metadata")["namespace"] = ns;
+  const auto converted = kinds::convert_graph_object(object, "nvidia.com/v1beta1");
+  if (!converted || !text_at(object, "metadata.deletionTimestamp").empty()) return {};
+  if (text_in(object, "kind") == DynamoGraphDeployment::kType.kind) {
+    return graph_parts(read_leniently<DynamoGraphDeployment>(object),
+                       string_at(written, "apiVersion"), options);
+  }
+  auto component = read_leniently<DynamoComponentDeployment>(object);
+  if (!component.metadata.annotation(kSource).empty()) return {};  // checked with its graph
+  return {{"", "spec", render_workload(std::move(component), options)}};
+}
+
+// `stored` is null for a new graph.
+void plan_part(Part part, const Part* stored, AdmissionPlan& plan) {
+  const bool failed_before = stored != nullptr && !stored->objects;
+  if (!part.objects) {
+    const std::string& message = part.objects.error().message;
+    if (failed_before)
+      plan.verdict.warnings.push_back(part.path + ": " + message);
+    else
+      plan.verdict.problems.push_back(kinds::forbidden(part.path, message));
+    return;
+  }
+  for (Wanted& object : *part.objects) {
+    PlannedObject planned{.path = part.path, .failed_before = failed_before};
+    if (stored != nullptr && stored->objects) {
+      const auto before = std::ranges::find_if(*stored->objects, [&](const Wanted& other) {
+        return other.type == object.type && other.key() == object.key();
+      });
+      if (before != stored->objects->end()) planned.before = *before;
+    }
+    if (planned.before && planned.before->object == object.object) continue;
+    planned.object = std::move(object);
+    plan.objects.push_back(std::move(planned));
+  }
+}
+
+}  // namespace
+
+AdmissionPlan plan_admission(const kube::AdmissionRequest& request, const RenderOptions& options) {
+  const bool is_graph = string_at(request.object, "kind") == DynamoGraphDeployment::kType.kind;
+  AdmissionPlan plan{
+      .type = is_graph ? DynamoGraphDeployment::kType : DynamoComponentDeployment::kType,
+      .name = string_at(request.object, "metadata.name")};
+  if (!request.sub_resource.empty()) return plan;
+  const std::vector<Part> stored = parts_of(request.old_object, request.ns, options);
+  for (Part& part : parts_of(request.object, request.ns, options)) {
+    const auto before = std::ranges::find(stored, part.key, &Part::key);
+    plan_part(std::move(part), before == stored.end() ? nullptr : &*before, plan);
+  }
+  return plan;
+}
+
+kube::AdmissionResponse conclude_admission(const AdmissionPlan& plan,
+                                           std::span<const ObjectCheck> checks) {
+  using State = ObjectCheck::State;
+  DYN_ASSERT(checks.size() == plan.objects.size());
+  kube::Verdict verdict = plan.verdict;
+  bool warned_of_unchecked = false;
+  for (std::size_t i = 0; i < checks.size(); ++i) {
+    const PlannedObject& planned = plan.objects[i];
+    const auto& [state, message] = checks[i];
+    if (state == State::kValid) continue;
+    const std::string object =
+        fmt::format("its {} {}", planned.object.type.kind, planned.object.key().name);
+    if (state == State::kUnchecked) {
+      if (!std::exchange(warned_of_unchecked, true))
+        verdict.warnings.push_back(
+            fmt::format("{}: {} could not be validated: {}", planned.path, object, message));
+      continue;
+    }
+    std::string detail = fmt::format("Kubernetes refuses {}: {}", object,
+                                     name_list_elements(message, planned.object.object));
+    if (state == State::kStillInvalid || planned.failed_before)
+      verdict.warnings.push_back(planned.path + ": " + detail);
+    else
+      verdict.problems.push_back(kinds::forbidden(planned.path, std::move(detail)));
+  }
+  return kube::admission_response(plan.type, plan.name, verdict);
+}
+
+}  // namespace dynamod::controllers::graph

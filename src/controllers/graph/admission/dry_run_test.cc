@@ -1,0 +1,108 @@
+// Admission by dry runs, against the embedded API server.
+#include "controllers/graph/admission/dry_run.h"
+
+#include <fmt/format.h>
+#include <gmock/gmock.h>
+
+#include "base/document/json_fields.h"
+#include "controllers/graph/operator_fixture.h"
+
+namespace dynamod::controllers::graph {
+namespace {
+
+using ::testing::ElementsAre;
+using ::testing::HasSubstr;
+using ::testing::IsEmpty;
+
+// `main` and `service` are further fields, each with a comma at its end.
+json::value alpha_graph(std::string_view main, std::string_view service = "") {
+  return decode_yaml(fmt::format("{{apiVersion: nvidia.com/v1alpha1, kind: DynamoGraphDeployment, "
+                                 "metadata: {{name: g}}, spec: {{services: {{W: {{{} "
+                                 "extraPodSpec: {{mainContainer: {{{} image: x}}}}}}}}}}}}",
+                                 service, main))
+      .value();
+}
+
+class DryRunTest : public GraphOperatorTest {
+ protected:
+  kube::AdmissionResponse admit(json::value object, json::value stored = nullptr) {
+    const auto transport = net_.client("webhook");
+    client::ClusterAccess access;
+    access.server = {.scheme = "http", .host = "api", .port = 80, .target = "/"};
+    access.credentials = client::fixed_token(std::string(apiserver::kAdminToken));
+    client::KubeClient client(*transport, loop_, access);
+    DryRunAdmission admission(loop_.executor(), loop_, client, {.agent_image = "dynamod"});
+    auto response = loop_.await(admission.admit(
+        {.ns = "default", .object = std::move(object), .old_object = std::move(stored)}));
+    loop_.await(admission.stop());
+    return std::move(response).value();
+  }
+
+  std::string refusal(json::value object, json::value stored = nullptr) {
+    return string_at(admit(std::move(object), std::move(stored)).status, "message");
+  }
+};
+
+constexpr std::string_view kTwoValues =
+    "env: [{name: TOKEN, value: a, valueFrom: {secretKeyRef: {name: s, key: k}}}],";
+
+TEST_F(DryRunTest, AllowsAValidGraphAndCreatesNothing) {
+  install_kinds();
+  const auto response = admit(alpha_graph("", "componentType: worker,"));
+  EXPECT_TRUE(response.allowed);
+  EXPECT_THAT(response.warnings, IsEmpty());
+  EXPECT_THAT(objects(), IsEmpty());
+}
+
+TEST_F(DryRunTest, NamesTheComponentTheObjectAndTheField) {
+  EXPECT_THAT(refusal(alpha_graph(kTwoValues)),
+              ::testing::EndsWith(
+                  "spec.services[W]: Forbidden: Kubernetes refuses its Deployment g-w: "
+                  "spec.template.spec.containers[main].env[TOKEN].valueFrom: Invalid value: \"\": "
+                  "may not be specified when `value` is not empty"));
+}
+
+TEST_F(DryRunTest, RefusesWhatADeploymentAloneWouldNotShow) {
+  EXPECT_THAT(refusal(alpha_graph("", "volumeMounts: [{name: c, useAsCompilationCache: true}],")),
+              HasSubstr("compilationCache.mountPath is required"));
+  EXPECT_THAT(refusal(alpha_graph("", "frontendSidecar: {image: 'y '},")),
+              HasSubstr("leading or trailing whitespace"));
+  EXPECT_THAT(refusal(alpha_graph("volumeMounts: [{name: a, mountPath: /dev/shm}],",
+                                  "volumeMounts: [{name: b, mountPoint: /dev/shm}],")),
+              HasSubstr(R"(two volumes are mounted at "/dev/shm")"));
+  EXPECT_THAT(
+      refusal(alpha_graph("", "annotations: {nvidia.com/vllm-distributed-executor-backend: uni},")),
+      HasSubstr(R"(must be "mp" or "ray")"));
+}
+
+TEST_F(DryRunTest, LetsAStoredInvalidGraphBeChangedAndDeleted) {
+  const json::value stored = alpha_graph(kTwoValues);
+  const auto edited = admit(alpha_graph(kTwoValues, "labels: {a: b},"), stored);
+  EXPECT_TRUE(edited.allowed);
+  EXPECT_THAT(edited.warnings, ElementsAre(HasSubstr("Kubernetes refuses its Deployment g-w")));
+  EXPECT_THAT(admit(alpha_graph(kTwoValues, "replicas: 3,"), stored).warnings, IsEmpty());
+  json::value deleted = stored;
+  deleted.at("metadata").as_object()["deletionTimestamp"] = "2026-01-01T00:00:00Z";
+  EXPECT_TRUE(admit(deleted, alpha_graph("")).allowed);
+  EXPECT_FALSE(admit(stored, alpha_graph("")).allowed);
+}
+
+TEST_F(DryRunTest, ChecksAComponentUnlessAGraphMadeIt) {
+  json::value component = decode_yaml(R"({apiVersion: nvidia.com/v1beta1,
+    kind: DynamoComponentDeployment, metadata: {name: c},
+    spec: {podTemplate: {spec: {restartPolicy: Never, containers: [{name: main, image: x}]}}}})")
+                              .value();
+  EXPECT_THAT(refusal(component), HasSubstr("spec.template.spec.restartPolicy"));
+  make_object(component.at("metadata").as_object(), "annotations")[kSource] = "hash";
+  EXPECT_TRUE(admit(component).allowed);
+}
+
+TEST_F(DryRunTest, WarnsAndAllowsWhenTheApiServerDoesNotAnswer) {
+  net_.set_fault(kApiAddress, {.kind = testing::SimFault::Kind::kHang});
+  const auto response = admit(alpha_graph(kTwoValues));
+  EXPECT_TRUE(response.allowed);
+  EXPECT_THAT(response.warnings, ElementsAre(HasSubstr("could not be validated")));
+}
+
+}  // namespace
+}  // namespace dynamod::controllers::graph

@@ -1,0 +1,15 @@
+// Rules for a pod template that validating its Deployment does not cover: Kubernetes applies them
+// only to pods, or they are in the schema of the DynamoComponentDeployment that a graph creates.
+#pragma once
+
+#include "base/document/json.h"
+#include "base/result.h"
+
+namespace dynamod::controllers::graph {
+
+// Of a rendered Deployment. Error kInvalid names the first problem.
+[[nodiscard]] Result<> check_pod_rules(const json::value& pod_template);
+// The same of a component, with what it inherits from its graph.
+[[nodiscard]] Result<> check_component_template(const json::value& pod_template);
+
+}  // namespace dynamod::controllers::graph

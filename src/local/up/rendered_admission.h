@@ -1,0 +1,13 @@
+// The embedded API server's counterpart of the webhook's dry runs: it validates the objects of a
+// graph or a component with its own rules for built-in kinds.
+#pragma once
+
+#include "kube/wire/admission.h"
+
+namespace dynamod::cli {
+
+// Returns `first`, the response of the kind's own rules, if that is a refusal.
+[[nodiscard]] kube::AdmissionResponse admit_rendered(const kube::AdmissionRequest& request,
+                                                     kube::AdmissionResponse first);
+
+}  // namespace dynamod::cli

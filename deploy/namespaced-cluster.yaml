@@ -209,6 +209,10 @@ spec:
                 type: integer
                 format: int64
                 description: The metadata.generation this status is about.
+              outdatedEndpoints:
+                type: integer
+                format: int32
+                description: How many endpoints still serve the old source during an update.
               readyEndpoints:
                 type: integer
                 format: int32
@@ -286,6 +290,9 @@ spec:
                       - decode
                       - planner
                       - epp
+                      - lpx
+                      - default
+                      - main
                     runtimeVersionOverride:
                       type: string
                       pattern: ^(0|[1-9][0-9]{0,3})\.(0|[1-9][0-9]{0,3})\.(0|[1-9][0-9]{0,3})$
@@ -4043,6 +4050,43 @@ spec:
                           properties:
                             forceScalingGroup:
                               type: boolean
+                    extraPodSpecMergeStrategy:
+                      type: string
+                      enum:
+                      - override
+                      - strategic
+                    roles:
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          name:
+                            type: string
+                          replicas:
+                            type: integer
+                            format: int32
+                          podTemplate:
+                            x-kubernetes-preserve-unknown-fields: true
+                            type: object
+                          providerOverride:
+                            type: object
+                            properties:
+                              apiVersion:
+                                type: string
+                                minLength: 1
+                              target:
+                                type: string
+                              value:
+                                x-kubernetes-preserve-unknown-fields: true
+                                type: object
+                            required:
+                            - apiVersion
+                            - value
+                        required:
+                        - name
+                    lpx:
+                      x-kubernetes-preserve-unknown-fields: true
+                      type: object
                   x-kubernetes-validations:
                   - rule: '!has(self.eppConfig) || (has(self.type) && self.type == ''epp'')'
                     message: eppConfig may only be set when type is epp
@@ -4239,6 +4283,9 @@ spec:
                       message: preferredWeight is required when enforcement is preferred
                     - rule: '!has(self.preferredWeight) || (has(self.enforcement) && self.enforcement == ''preferred'')'
                       message: preferredWeight may only be set when enforcement is preferred
+              scheduling:
+                x-kubernetes-preserve-unknown-fields: true
+                type: object
             x-kubernetes-validations:
             - rule: oldSelf.hasValue() || !has(self.restart)
               message: spec.restart must be unset on create; set spec.restart.id after creation to request a restart
@@ -4334,6 +4381,16 @@ spec:
                       type: integer
                       format: int32
                       minimum: 0
+                    gpusPerEngine:
+                      type: integer
+                      format: int64
+                      minimum: 0
+                    gpusPerReplica:
+                      type: integer
+                      format: int64
+                      minimum: 0
+                    ready:
+                      type: boolean
                   required:
                   - componentKind
                   - replicas
@@ -4397,6 +4454,9 @@ spec:
                     - Partial
                     - Unsupported
                     - Unknown
+              lpx:
+                x-kubernetes-preserve-unknown-fields: true
+                type: object
             required:
             - state
   conversion:
@@ -4476,6 +4536,9 @@ spec:
                 - decode
                 - planner
                 - epp
+                - lpx
+                - default
+                - main
               runtimeVersionOverride:
                 type: string
                 pattern: ^(0|[1-9][0-9]{0,3})\.(0|[1-9][0-9]{0,3})\.(0|[1-9][0-9]{0,3})$
@@ -8047,6 +8110,38 @@ spec:
                     pattern: ^[a-z0-9]([a-z0-9-]*[a-z0-9])?$
                 required:
                 - packDomain
+              lpx:
+                x-kubernetes-preserve-unknown-fields: true
+                type: object
+              eppConfig:
+                type: object
+                properties:
+                  configMapRef:
+                    type: object
+                    properties:
+                      name:
+                        type: string
+                        default: ""
+                      key:
+                        type: string
+                      optional:
+                        type: boolean
+                    required:
+                    - key
+                  config:
+                    x-kubernetes-preserve-unknown-fields: true
+                    properties:
+                      plugins:
+                        x-kubernetes-preserve-unknown-fields: true
+                      schedulingProfiles:
+                        x-kubernetes-preserve-unknown-fields: true
+                    type: object
+                    required:
+                    - plugins
+                    - schedulingProfiles
+                x-kubernetes-validations:
+                - rule: has(self.configMapRef) != has(self.config)
+                  message: exactly one of configMapRef or config must be specified
               experimental:
                 type: object
                 properties:
@@ -8155,35 +8250,40 @@ spec:
                     properties:
                       forceScalingGroup:
                         type: boolean
-              eppConfig:
-                type: object
-                properties:
-                  configMapRef:
-                    type: object
-                    properties:
-                      name:
-                        type: string
-                        default: ""
-                      key:
-                        type: string
-                      optional:
-                        type: boolean
-                    required:
-                    - key
-                  config:
-                    x-kubernetes-preserve-unknown-fields: true
-                    properties:
-                      plugins:
-                        x-kubernetes-preserve-unknown-fields: true
-                      schedulingProfiles:
-                        x-kubernetes-preserve-unknown-fields: true
-                    type: object
-                    required:
-                    - plugins
-                    - schedulingProfiles
-                x-kubernetes-validations:
-                - rule: has(self.configMapRef) != has(self.config)
-                  message: exactly one of configMapRef or config must be specified
+              extraPodSpecMergeStrategy:
+                type: string
+                enum:
+                - override
+                - strategic
+              roles:
+                type: array
+                items:
+                  type: object
+                  properties:
+                    name:
+                      type: string
+                    replicas:
+                      type: integer
+                      format: int32
+                    podTemplate:
+                      x-kubernetes-preserve-unknown-fields: true
+                      type: object
+                    providerOverride:
+                      type: object
+                      properties:
+                        apiVersion:
+                          type: string
+                          minLength: 1
+                        target:
+                          type: string
+                        value:
+                          x-kubernetes-preserve-unknown-fields: true
+                          type: object
+                      required:
+                      - apiVersion
+                      - value
+                  required:
+                  - name
             x-kubernetes-validations:
             - rule: '!has(self.eppConfig) || (has(self.type) && self.type == ''epp'')'
               message: eppConfig may only be set when type is epp
@@ -8272,6 +8372,16 @@ spec:
                     type: integer
                     format: int32
                     minimum: 0
+                  gpusPerEngine:
+                    type: integer
+                    format: int64
+                    minimum: 0
+                  gpusPerReplica:
+                    type: integer
+                    format: int64
+                    minimum: 0
+                  ready:
+                    type: boolean
                 required:
                 - componentKind
                 - replicas

@@ -209,6 +209,10 @@ spec:
                 type: integer
                 format: int64
                 description: The metadata.generation this status is about.
+              outdatedEndpoints:
+                type: integer
+                format: int32
+                description: How many endpoints still serve the old source during an update.
               readyEndpoints:
                 type: integer
                 format: int32
@@ -5284,6 +5288,7 @@ spec:
                       properties:
                         enabled:
                           type: boolean
+                          default: false
                         mode:
                           type: string
                           enum:
@@ -5320,20 +5325,22 @@ spec:
                             podTemplate:
                               x-kubernetes-preserve-unknown-fields: true
                               type: object
-                      required:
-                      - enabled
                       x-kubernetes-validations:
                       - rule: '!has(self.job) || !has(self.checkpointRef) || size(self.checkpointRef) == 0'
                         message: checkpoint.job cannot be set when checkpointRef is specified
                     gpuMemoryService:
                       type: object
                       properties:
+                        enabled:
+                          type: boolean
                         mode:
                           type: string
                           enum:
+                          - intraPod
+                          - interPod
                           - IntraPod
                           - InterPod
-                          default: IntraPod
+                          default: intraPod
                         deviceClassName:
                           type: string
                           default: gpu.nvidia.com
@@ -5341,8 +5348,6 @@ spec:
                           type: array
                           items:
                             type: string
-                            maxLength: 63
-                            pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                           x-kubernetes-list-type: set
                         extraClientPods:
                           type: array
@@ -5357,28 +5362,61 @@ spec:
                           x-kubernetes-list-type: map
                           x-kubernetes-list-map-keys:
                           - name
-                      x-kubernetes-validations:
-                      - rule: '!has(self.extraClientContainers) || size(self.extraClientContainers) == 0 || self.mode == ''IntraPod'''
-                        message: extraClientContainers is only supported with mode=IntraPod
-                      - rule: '!has(self.extraClientPods) || size(self.extraClientPods) == 0 || self.mode == ''InterPod'''
-                        message: extraClientPods is only supported with mode=InterPod
-                      - rule: '!has(self.extraClientPods) || size(self.extraClientPods) == 0'
-                        message: extraClientPods is reserved for inter-pod GMS and is not implemented yet
                     failover:
                       type: object
                       properties:
+                        enabled:
+                          type: boolean
                         mode:
                           type: string
                           enum:
+                          - intraPod
+                          - interPod
                           - IntraPod
                           - InterPod
-                          default: IntraPod
+                          default: intraPod
                         numShadows:
                           type: integer
                           format: int32
-                          maximum: 1
-                          default: 1
                           minimum: 1
+                          default: 1
+                    extraPodSpecMergeStrategy:
+                      type: string
+                      enum:
+                      - override
+                      - strategic
+                    roles:
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          name:
+                            type: string
+                          replicas:
+                            type: integer
+                            format: int32
+                          podTemplate:
+                            x-kubernetes-preserve-unknown-fields: true
+                            type: object
+                          providerOverride:
+                            type: object
+                            properties:
+                              apiVersion:
+                                type: string
+                                minLength: 1
+                              target:
+                                type: string
+                              value:
+                                x-kubernetes-preserve-unknown-fields: true
+                                type: object
+                            required:
+                            - apiVersion
+                            - value
+                        required:
+                        - name
+                    lpx:
+                      x-kubernetes-preserve-unknown-fields: true
+                      type: object
                   x-kubernetes-validations:
                   - rule: '!has(self.minAvailable) || (has(self.replicas) && self.replicas == 0) || self.minAvailable <= (has(self.replicas) ? self.replicas : 1)'
                     message: minAvailable must be less than or equal to replicas unless replicas is 0
@@ -5580,6 +5618,9 @@ spec:
                       message: preferredWeight is required when enforcement is preferred
                     - rule: '!has(self.preferredWeight) || (has(self.enforcement) && self.enforcement == ''preferred'')'
                       message: preferredWeight may only be set when enforcement is preferred
+              scheduling:
+                x-kubernetes-preserve-unknown-fields: true
+                type: object
             x-kubernetes-validations:
             - rule: oldSelf.hasValue() || !has(self.restart)
               message: spec.restart must be unset on create; set spec.restart.id after creation to request a restart
@@ -5637,20 +5678,9 @@ spec:
                 x-kubernetes-list-map-keys:
                 - type
                 x-kubernetes-list-type: map
-              placement:
+              lpx:
+                x-kubernetes-preserve-unknown-fields: true
                 type: object
-                properties:
-                  score:
-                    type: number
-                    minimum: 0
-                    maximum: 1
-                  state:
-                    type: string
-                    enum:
-                    - Reported
-                    - Partial
-                    - Unsupported
-                    - Unknown
               restart:
                 type: object
                 properties:
@@ -5696,6 +5726,20 @@ spec:
                       type: string
                     ready:
                       type: boolean
+              placement:
+                type: object
+                properties:
+                  score:
+                    type: number
+                    minimum: 0
+                    maximum: 1
+                  state:
+                    type: string
+                    enum:
+                    - Reported
+                    - Partial
+                    - Unsupported
+                    - Unknown
               services:
                 type: object
                 additionalProperties:
@@ -5734,6 +5778,16 @@ spec:
                       type: integer
                       format: int32
                       minimum: 0
+                    gpusPerEngine:
+                      type: integer
+                      format: int64
+                      minimum: 0
+                    gpusPerReplica:
+                      type: integer
+                      format: int64
+                      minimum: 0
+                    ready:
+                      type: boolean
                     componentName:
                       type: string
                   required:
@@ -5789,6 +5843,9 @@ spec:
                       - decode
                       - planner
                       - epp
+                      - lpx
+                      - default
+                      - main
                     runtimeVersionOverride:
                       type: string
                       pattern: ^(0|[1-9][0-9]{0,3})\.(0|[1-9][0-9]{0,3})\.(0|[1-9][0-9]{0,3})$
@@ -9546,6 +9603,43 @@ spec:
                           properties:
                             forceScalingGroup:
                               type: boolean
+                    extraPodSpecMergeStrategy:
+                      type: string
+                      enum:
+                      - override
+                      - strategic
+                    roles:
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          name:
+                            type: string
+                          replicas:
+                            type: integer
+                            format: int32
+                          podTemplate:
+                            x-kubernetes-preserve-unknown-fields: true
+                            type: object
+                          providerOverride:
+                            type: object
+                            properties:
+                              apiVersion:
+                                type: string
+                                minLength: 1
+                              target:
+                                type: string
+                              value:
+                                x-kubernetes-preserve-unknown-fields: true
+                                type: object
+                            required:
+                            - apiVersion
+                            - value
+                        required:
+                        - name
+                    lpx:
+                      x-kubernetes-preserve-unknown-fields: true
+                      type: object
                   x-kubernetes-validations:
                   - rule: '!has(self.eppConfig) || (has(self.type) && self.type == ''epp'')'
                     message: eppConfig may only be set when type is epp
@@ -9742,6 +9836,9 @@ spec:
                       message: preferredWeight is required when enforcement is preferred
                     - rule: '!has(self.preferredWeight) || (has(self.enforcement) && self.enforcement == ''preferred'')'
                       message: preferredWeight may only be set when enforcement is preferred
+              scheduling:
+                x-kubernetes-preserve-unknown-fields: true
+                type: object
             x-kubernetes-validations:
             - rule: oldSelf.hasValue() || !has(self.restart)
               message: spec.restart must be unset on create; set spec.restart.id after creation to request a restart
@@ -9837,6 +9934,16 @@ spec:
                       type: integer
                       format: int32
                       minimum: 0
+                    gpusPerEngine:
+                      type: integer
+                      format: int64
+                      minimum: 0
+                    gpusPerReplica:
+                      type: integer
+                      format: int64
+                      minimum: 0
+                    ready:
+                      type: boolean
                   required:
                   - componentKind
                   - replicas
@@ -9900,6 +10007,9 @@ spec:
                     - Partial
                     - Unsupported
                     - Unknown
+              lpx:
+                x-kubernetes-preserve-unknown-fields: true
+                type: object
             required:
             - state
   conversion:
@@ -14888,21 +14998,9 @@ spec:
                     pattern: ^[a-z0-9]([a-z0-9-]*[a-z0-9])?$
                 required:
                 - packDomain
-              failover:
+              lpx:
+                x-kubernetes-preserve-unknown-fields: true
                 type: object
-                properties:
-                  mode:
-                    type: string
-                    enum:
-                    - IntraPod
-                    - InterPod
-                    default: IntraPod
-                  numShadows:
-                    type: integer
-                    format: int32
-                    maximum: 1
-                    default: 1
-                    minimum: 1
               eppConfig:
                 type: object
                 properties:
@@ -14937,6 +15035,7 @@ spec:
                 properties:
                   enabled:
                     type: boolean
+                    default: false
                   mode:
                     type: string
                     enum:
@@ -14973,20 +15072,22 @@ spec:
                       podTemplate:
                         x-kubernetes-preserve-unknown-fields: true
                         type: object
-                required:
-                - enabled
                 x-kubernetes-validations:
                 - rule: '!has(self.job) || !has(self.checkpointRef) || size(self.checkpointRef) == 0'
                   message: checkpoint.job cannot be set when checkpointRef is specified
               gpuMemoryService:
                 type: object
                 properties:
+                  enabled:
+                    type: boolean
                   mode:
                     type: string
                     enum:
+                    - intraPod
+                    - interPod
                     - IntraPod
                     - InterPod
-                    default: IntraPod
+                    default: intraPod
                   deviceClassName:
                     type: string
                     default: gpu.nvidia.com
@@ -14994,8 +15095,6 @@ spec:
                     type: array
                     items:
                       type: string
-                      maxLength: 63
-                      pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                     x-kubernetes-list-type: set
                   extraClientPods:
                     type: array
@@ -15010,13 +15109,58 @@ spec:
                     x-kubernetes-list-type: map
                     x-kubernetes-list-map-keys:
                     - name
-                x-kubernetes-validations:
-                - rule: '!has(self.extraClientContainers) || size(self.extraClientContainers) == 0 || self.mode == ''IntraPod'''
-                  message: extraClientContainers is only supported with mode=IntraPod
-                - rule: '!has(self.extraClientPods) || size(self.extraClientPods) == 0 || self.mode == ''InterPod'''
-                  message: extraClientPods is only supported with mode=InterPod
-                - rule: '!has(self.extraClientPods) || size(self.extraClientPods) == 0'
-                  message: extraClientPods is reserved for inter-pod GMS and is not implemented yet
+              failover:
+                type: object
+                properties:
+                  enabled:
+                    type: boolean
+                  mode:
+                    type: string
+                    enum:
+                    - intraPod
+                    - interPod
+                    - IntraPod
+                    - InterPod
+                    default: intraPod
+                  numShadows:
+                    type: integer
+                    format: int32
+                    minimum: 1
+                    default: 1
+              extraPodSpecMergeStrategy:
+                type: string
+                enum:
+                - override
+                - strategic
+              roles:
+                type: array
+                items:
+                  type: object
+                  properties:
+                    name:
+                      type: string
+                    replicas:
+                      type: integer
+                      format: int32
+                    podTemplate:
+                      x-kubernetes-preserve-unknown-fields: true
+                      type: object
+                    providerOverride:
+                      type: object
+                      properties:
+                        apiVersion:
+                          type: string
+                          minLength: 1
+                        target:
+                          type: string
+                        value:
+                          x-kubernetes-preserve-unknown-fields: true
+                          type: object
+                      required:
+                      - apiVersion
+                      - value
+                  required:
+                  - name
             x-kubernetes-validations:
             - rule: '!has(self.minAvailable) || (has(self.replicas) && self.replicas == 0) || self.minAvailable <= (has(self.replicas) ? self.replicas : 1)'
               message: minAvailable must be less than or equal to replicas unless replicas is 0
@@ -15103,6 +15247,16 @@ spec:
                     type: integer
                     format: int32
                     minimum: 0
+                  gpusPerEngine:
+                    type: integer
+                    format: int64
+                    minimum: 0
+                  gpusPerReplica:
+                    type: integer
+                    format: int64
+                    minimum: 0
+                  ready:
+                    type: boolean
                   componentName:
                     type: string
                 required:
@@ -15161,6 +15315,9 @@ spec:
                 - decode
                 - planner
                 - epp
+                - lpx
+                - default
+                - main
               runtimeVersionOverride:
                 type: string
                 pattern: ^(0|[1-9][0-9]{0,3})\.(0|[1-9][0-9]{0,3})\.(0|[1-9][0-9]{0,3})$
@@ -18732,6 +18889,38 @@ spec:
                     pattern: ^[a-z0-9]([a-z0-9-]*[a-z0-9])?$
                 required:
                 - packDomain
+              lpx:
+                x-kubernetes-preserve-unknown-fields: true
+                type: object
+              eppConfig:
+                type: object
+                properties:
+                  configMapRef:
+                    type: object
+                    properties:
+                      name:
+                        type: string
+                        default: ""
+                      key:
+                        type: string
+                      optional:
+                        type: boolean
+                    required:
+                    - key
+                  config:
+                    x-kubernetes-preserve-unknown-fields: true
+                    properties:
+                      plugins:
+                        x-kubernetes-preserve-unknown-fields: true
+                      schedulingProfiles:
+                        x-kubernetes-preserve-unknown-fields: true
+                    type: object
+                    required:
+                    - plugins
+                    - schedulingProfiles
+                x-kubernetes-validations:
+                - rule: has(self.configMapRef) != has(self.config)
+                  message: exactly one of configMapRef or config must be specified
               experimental:
                 type: object
                 properties:
@@ -18840,35 +19029,40 @@ spec:
                     properties:
                       forceScalingGroup:
                         type: boolean
-              eppConfig:
-                type: object
-                properties:
-                  configMapRef:
-                    type: object
-                    properties:
-                      name:
-                        type: string
-                        default: ""
-                      key:
-                        type: string
-                      optional:
-                        type: boolean
-                    required:
-                    - key
-                  config:
-                    x-kubernetes-preserve-unknown-fields: true
-                    properties:
-                      plugins:
-                        x-kubernetes-preserve-unknown-fields: true
-                      schedulingProfiles:
-                        x-kubernetes-preserve-unknown-fields: true
-                    type: object
-                    required:
-                    - plugins
-                    - schedulingProfiles
-                x-kubernetes-validations:
-                - rule: has(self.configMapRef) != has(self.config)
-                  message: exactly one of configMapRef or config must be specified
+              extraPodSpecMergeStrategy:
+                type: string
+                enum:
+                - override
+                - strategic
+              roles:
+                type: array
+                items:
+                  type: object
+                  properties:
+                    name:
+                      type: string
+                    replicas:
+                      type: integer
+                      format: int32
+                    podTemplate:
+                      x-kubernetes-preserve-unknown-fields: true
+                      type: object
+                    providerOverride:
+                      type: object
+                      properties:
+                        apiVersion:
+                          type: string
+                          minLength: 1
+                        target:
+                          type: string
+                        value:
+                          x-kubernetes-preserve-unknown-fields: true
+                          type: object
+                      required:
+                      - apiVersion
+                      - value
+                  required:
+                  - name
             x-kubernetes-validations:
             - rule: '!has(self.eppConfig) || (has(self.type) && self.type == ''epp'')'
               message: eppConfig may only be set when type is epp
@@ -18957,6 +19151,16 @@ spec:
                     type: integer
                     format: int32
                     minimum: 0
+                  gpusPerEngine:
+                    type: integer
+                    format: int64
+                    minimum: 0
+                  gpusPerReplica:
+                    type: integer
+                    format: int64
+                    minimum: 0
+                  ready:
+                    type: boolean
                 required:
                 - componentKind
                 - replicas

@@ -4974,21 +4974,9 @@ spec:
                     pattern: ^[a-z0-9]([a-z0-9-]*[a-z0-9])?$
                 required:
                 - packDomain
-              failover:
+              lpx:
+                x-kubernetes-preserve-unknown-fields: true
                 type: object
-                properties:
-                  mode:
-                    type: string
-                    enum:
-                    - IntraPod
-                    - InterPod
-                    default: IntraPod
-                  numShadows:
-                    type: integer
-                    format: int32
-                    maximum: 1
-                    default: 1
-                    minimum: 1
               eppConfig:
                 type: object
                 properties:
@@ -5023,6 +5011,7 @@ spec:
                 properties:
                   enabled:
                     type: boolean
+                    default: false
                   mode:
                     type: string
                     enum:
@@ -5059,20 +5048,22 @@ spec:
                       podTemplate:
                         x-kubernetes-preserve-unknown-fields: true
                         type: object
-                required:
-                - enabled
                 x-kubernetes-validations:
                 - rule: '!has(self.job) || !has(self.checkpointRef) || size(self.checkpointRef) == 0'
                   message: checkpoint.job cannot be set when checkpointRef is specified
               gpuMemoryService:
                 type: object
                 properties:
+                  enabled:
+                    type: boolean
                   mode:
                     type: string
                     enum:
+                    - intraPod
+                    - interPod
                     - IntraPod
                     - InterPod
-                    default: IntraPod
+                    default: intraPod
                   deviceClassName:
                     type: string
                     default: gpu.nvidia.com
@@ -5080,8 +5071,6 @@ spec:
                     type: array
                     items:
                       type: string
-                      maxLength: 63
-                      pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                     x-kubernetes-list-type: set
                   extraClientPods:
                     type: array
@@ -5096,13 +5085,58 @@ spec:
                     x-kubernetes-list-type: map
                     x-kubernetes-list-map-keys:
                     - name
-                x-kubernetes-validations:
-                - rule: '!has(self.extraClientContainers) || size(self.extraClientContainers) == 0 || self.mode == ''IntraPod'''
-                  message: extraClientContainers is only supported with mode=IntraPod
-                - rule: '!has(self.extraClientPods) || size(self.extraClientPods) == 0 || self.mode == ''InterPod'''
-                  message: extraClientPods is only supported with mode=InterPod
-                - rule: '!has(self.extraClientPods) || size(self.extraClientPods) == 0'
-                  message: extraClientPods is reserved for inter-pod GMS and is not implemented yet
+              failover:
+                type: object
+                properties:
+                  enabled:
+                    type: boolean
+                  mode:
+                    type: string
+                    enum:
+                    - intraPod
+                    - interPod
+                    - IntraPod
+                    - InterPod
+                    default: intraPod
+                  numShadows:
+                    type: integer
+                    format: int32
+                    minimum: 1
+                    default: 1
+              extraPodSpecMergeStrategy:
+                type: string
+                enum:
+                - override
+                - strategic
+              roles:
+                type: array
+                items:
+                  type: object
+                  properties:
+                    name:
+                      type: string
+                    replicas:
+                      type: integer
+                      format: int32
+                    podTemplate:
+                      x-kubernetes-preserve-unknown-fields: true
+                      type: object
+                    providerOverride:
+                      type: object
+                      properties:
+                        apiVersion:
+                          type: string
+                          minLength: 1
+                        target:
+                          type: string
+                        value:
+                          x-kubernetes-preserve-unknown-fields: true
+                          type: object
+                      required:
+                      - apiVersion
+                      - value
+                  required:
+                  - name
             x-kubernetes-validations:
             - rule: '!has(self.minAvailable) || (has(self.replicas) && self.replicas == 0) || self.minAvailable <= (has(self.replicas) ? self.replicas : 1)'
               message: minAvailable must be less than or equal to replicas unless replicas is 0
@@ -5189,6 +5223,16 @@ spec:
                     type: integer
                     format: int32
                     minimum: 0
+                  gpusPerEngine:
+                    type: integer
+                    format: int64
+                    minimum: 0
+                  gpusPerReplica:
+                    type: integer
+                    format: int64
+                    minimum: 0
+                  ready:
+                    type: boolean
                   componentName:
                     type: string
                 required:
@@ -5247,6 +5291,9 @@ spec:
                 - decode
                 - planner
                 - epp
+                - lpx
+                - default
+                - main
               runtimeVersionOverride:
                 type: string
                 pattern: ^(0|[1-9][0-9]{0,3})\.(0|[1-9][0-9]{0,3})\.(0|[1-9][0-9]{0,3})$
@@ -8818,6 +8865,38 @@ spec:
                     pattern: ^[a-z0-9]([a-z0-9-]*[a-z0-9])?$
                 required:
                 - packDomain
+              lpx:
+                x-kubernetes-preserve-unknown-fields: true
+                type: object
+              eppConfig:
+                type: object
+                properties:
+                  configMapRef:
+                    type: object
+                    properties:
+                      name:
+                        type: string
+                        default: ""
+                      key:
+                        type: string
+                      optional:
+                        type: boolean
+                    required:
+                    - key
+                  config:
+                    x-kubernetes-preserve-unknown-fields: true
+                    properties:
+                      plugins:
+                        x-kubernetes-preserve-unknown-fields: true
+                      schedulingProfiles:
+                        x-kubernetes-preserve-unknown-fields: true
+                    type: object
+                    required:
+                    - plugins
+                    - schedulingProfiles
+                x-kubernetes-validations:
+                - rule: has(self.configMapRef) != has(self.config)
+                  message: exactly one of configMapRef or config must be specified
               experimental:
                 type: object
                 properties:
@@ -8926,35 +9005,40 @@ spec:
                     properties:
                       forceScalingGroup:
                         type: boolean
-              eppConfig:
-                type: object
-                properties:
-                  configMapRef:
-                    type: object
-                    properties:
-                      name:
-                        type: string
-                        default: ""
-                      key:
-                        type: string
-                      optional:
-                        type: boolean
-                    required:
-                    - key
-                  config:
-                    x-kubernetes-preserve-unknown-fields: true
-                    properties:
-                      plugins:
-                        x-kubernetes-preserve-unknown-fields: true
-                      schedulingProfiles:
-                        x-kubernetes-preserve-unknown-fields: true
-                    type: object
-                    required:
-                    - plugins
-                    - schedulingProfiles
-                x-kubernetes-validations:
-                - rule: has(self.configMapRef) != has(self.config)
-                  message: exactly one of configMapRef or config must be specified
+              extraPodSpecMergeStrategy:
+                type: string
+                enum:
+                - override
+                - strategic
+              roles:
+                type: array
+                items:
+                  type: object
+                  properties:
+                    name:
+                      type: string
+                    replicas:
+                      type: integer
+                      format: int32
+                    podTemplate:
+                      x-kubernetes-preserve-unknown-fields: true
+                      type: object
+                    providerOverride:
+                      type: object
+                      properties:
+                        apiVersion:
+                          type: string
+                          minLength: 1
+                        target:
+                          type: string
+                        value:
+                          x-kubernetes-preserve-unknown-fields: true
+                          type: object
+                      required:
+                      - apiVersion
+                      - value
+                  required:
+                  - name
             x-kubernetes-validations:
             - rule: '!has(self.eppConfig) || (has(self.type) && self.type == ''epp'')'
               message: eppConfig may only be set when type is epp
@@ -9043,6 +9127,16 @@ spec:
                     type: integer
                     format: int32
                     minimum: 0
+                  gpusPerEngine:
+                    type: integer
+                    format: int64
+                    minimum: 0
+                  gpusPerReplica:
+                    type: integer
+                    format: int64
+                    minimum: 0
+                  ready:
+                    type: boolean
                 required:
                 - componentKind
                 - replicas

@@ -5062,6 +5062,7 @@ spec:
                       properties:
                         enabled:
                           type: boolean
+                          default: false
                         mode:
                           type: string
                           enum:
@@ -5098,20 +5099,22 @@ spec:
                             podTemplate:
                               x-kubernetes-preserve-unknown-fields: true
                               type: object
-                      required:
-                      - enabled
                       x-kubernetes-validations:
                       - rule: '!has(self.job) || !has(self.checkpointRef) || size(self.checkpointRef) == 0'
                         message: checkpoint.job cannot be set when checkpointRef is specified
                     gpuMemoryService:
                       type: object
                       properties:
+                        enabled:
+                          type: boolean
                         mode:
                           type: string
                           enum:
+                          - intraPod
+                          - interPod
                           - IntraPod
                           - InterPod
-                          default: IntraPod
+                          default: intraPod
                         deviceClassName:
                           type: string
                           default: gpu.nvidia.com
@@ -5119,8 +5122,6 @@ spec:
                           type: array
                           items:
                             type: string
-                            maxLength: 63
-                            pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                           x-kubernetes-list-type: set
                         extraClientPods:
                           type: array
@@ -5135,28 +5136,61 @@ spec:
                           x-kubernetes-list-type: map
                           x-kubernetes-list-map-keys:
                           - name
-                      x-kubernetes-validations:
-                      - rule: '!has(self.extraClientContainers) || size(self.extraClientContainers) == 0 || self.mode == ''IntraPod'''
-                        message: extraClientContainers is only supported with mode=IntraPod
-                      - rule: '!has(self.extraClientPods) || size(self.extraClientPods) == 0 || self.mode == ''InterPod'''
-                        message: extraClientPods is only supported with mode=InterPod
-                      - rule: '!has(self.extraClientPods) || size(self.extraClientPods) == 0'
-                        message: extraClientPods is reserved for inter-pod GMS and is not implemented yet
                     failover:
                       type: object
                       properties:
+                        enabled:
+                          type: boolean
                         mode:
                           type: string
                           enum:
+                          - intraPod
+                          - interPod
                           - IntraPod
                           - InterPod
-                          default: IntraPod
+                          default: intraPod
                         numShadows:
                           type: integer
                           format: int32
-                          maximum: 1
-                          default: 1
                           minimum: 1
+                          default: 1
+                    extraPodSpecMergeStrategy:
+                      type: string
+                      enum:
+                      - override
+                      - strategic
+                    roles:
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          name:
+                            type: string
+                          replicas:
+                            type: integer
+                            format: int32
+                          podTemplate:
+                            x-kubernetes-preserve-unknown-fields: true
+                            type: object
+                          providerOverride:
+                            type: object
+                            properties:
+                              apiVersion:
+                                type: string
+                                minLength: 1
+                              target:
+                                type: string
+                              value:
+                                x-kubernetes-preserve-unknown-fields: true
+                                type: object
+                            required:
+                            - apiVersion
+                            - value
+                        required:
+                        - name
+                    lpx:
+                      x-kubernetes-preserve-unknown-fields: true
+                      type: object
                   x-kubernetes-validations:
                   - rule: '!has(self.minAvailable) || (has(self.replicas) && self.replicas == 0) || self.minAvailable <= (has(self.replicas) ? self.replicas : 1)'
                     message: minAvailable must be less than or equal to replicas unless replicas is 0
@@ -5358,6 +5392,9 @@ spec:
                       message: preferredWeight is required when enforcement is preferred
                     - rule: '!has(self.preferredWeight) || (has(self.enforcement) && self.enforcement == ''preferred'')'
                       message: preferredWeight may only be set when enforcement is preferred
+              scheduling:
+                x-kubernetes-preserve-unknown-fields: true
+                type: object
             x-kubernetes-validations:
             - rule: oldSelf.hasValue() || !has(self.restart)
               message: spec.restart must be unset on create; set spec.restart.id after creation to request a restart
@@ -5415,20 +5452,9 @@ spec:
                 x-kubernetes-list-map-keys:
                 - type
                 x-kubernetes-list-type: map
-              placement:
+              lpx:
+                x-kubernetes-preserve-unknown-fields: true
                 type: object
-                properties:
-                  score:
-                    type: number
-                    minimum: 0
-                    maximum: 1
-                  state:
-                    type: string
-                    enum:
-                    - Reported
-                    - Partial
-                    - Unsupported
-                    - Unknown
               restart:
                 type: object
                 properties:
@@ -5474,6 +5500,20 @@ spec:
                       type: string
                     ready:
                       type: boolean
+              placement:
+                type: object
+                properties:
+                  score:
+                    type: number
+                    minimum: 0
+                    maximum: 1
+                  state:
+                    type: string
+                    enum:
+                    - Reported
+                    - Partial
+                    - Unsupported
+                    - Unknown
               services:
                 type: object
                 additionalProperties:
@@ -5512,6 +5552,16 @@ spec:
                       type: integer
                       format: int32
                       minimum: 0
+                    gpusPerEngine:
+                      type: integer
+                      format: int64
+                      minimum: 0
+                    gpusPerReplica:
+                      type: integer
+                      format: int64
+                      minimum: 0
+                    ready:
+                      type: boolean
                     componentName:
                       type: string
                   required:
@@ -5567,6 +5617,9 @@ spec:
                       - decode
                       - planner
                       - epp
+                      - lpx
+                      - default
+                      - main
                     runtimeVersionOverride:
                       type: string
                       pattern: ^(0|[1-9][0-9]{0,3})\.(0|[1-9][0-9]{0,3})\.(0|[1-9][0-9]{0,3})$
@@ -9324,6 +9377,43 @@ spec:
                           properties:
                             forceScalingGroup:
                               type: boolean
+                    extraPodSpecMergeStrategy:
+                      type: string
+                      enum:
+                      - override
+                      - strategic
+                    roles:
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          name:
+                            type: string
+                          replicas:
+                            type: integer
+                            format: int32
+                          podTemplate:
+                            x-kubernetes-preserve-unknown-fields: true
+                            type: object
+                          providerOverride:
+                            type: object
+                            properties:
+                              apiVersion:
+                                type: string
+                                minLength: 1
+                              target:
+                                type: string
+                              value:
+                                x-kubernetes-preserve-unknown-fields: true
+                                type: object
+                            required:
+                            - apiVersion
+                            - value
+                        required:
+                        - name
+                    lpx:
+                      x-kubernetes-preserve-unknown-fields: true
+                      type: object
                   x-kubernetes-validations:
                   - rule: '!has(self.eppConfig) || (has(self.type) && self.type == ''epp'')'
                     message: eppConfig may only be set when type is epp
@@ -9520,6 +9610,9 @@ spec:
                       message: preferredWeight is required when enforcement is preferred
                     - rule: '!has(self.preferredWeight) || (has(self.enforcement) && self.enforcement == ''preferred'')'
                       message: preferredWeight may only be set when enforcement is preferred
+              scheduling:
+                x-kubernetes-preserve-unknown-fields: true
+                type: object
             x-kubernetes-validations:
             - rule: oldSelf.hasValue() || !has(self.restart)
               message: spec.restart must be unset on create; set spec.restart.id after creation to request a restart
@@ -9615,6 +9708,16 @@ spec:
                       type: integer
                       format: int32
                       minimum: 0
+                    gpusPerEngine:
+                      type: integer
+                      format: int64
+                      minimum: 0
+                    gpusPerReplica:
+                      type: integer
+                      format: int64
+                      minimum: 0
+                    ready:
+                      type: boolean
                   required:
                   - componentKind
                   - replicas
@@ -9678,6 +9781,9 @@ spec:
                     - Partial
                     - Unsupported
                     - Unknown
+              lpx:
+                x-kubernetes-preserve-unknown-fields: true
+                type: object
             required:
             - state
   conversion:

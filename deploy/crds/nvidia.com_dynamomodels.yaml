@@ -209,6 +209,10 @@ spec:
                 type: integer
                 format: int64
                 description: The metadata.generation this status is about.
+              outdatedEndpoints:
+                type: integer
+                format: int32
+                description: How many endpoints still serve the old source during an update.
               readyEndpoints:
                 type: integer
                 format: int32

@@ -54,7 +54,7 @@ void add_duration(CLI::App& command, const std::string& flag, Duration& target,
   add_text(command, flag, std::move(set), duration_text(target), help);
 }
 
-void add_port(CLI::App& command, const std::string& flag, std::uint16_t& target,
+void add_port(CLI::App& command, const std::string& flag, std::optional<std::uint16_t>& target,
               const std::string& help) {
   auto set = [&target](const std::string& text) {
     int port = 0;
@@ -65,7 +65,7 @@ void add_port(CLI::App& command, const std::string& flag, std::uint16_t& target,
     target = static_cast<std::uint16_t>(port);
     return std::string();
   };
-  add_text(command, flag, std::move(set), std::to_string(target), help);
+  add_text(command, flag, std::move(set), "", help);
 }
 
 void add_switch(CLI::App& command, const std::string& flag, LeaderElect& target,
@@ -156,7 +156,8 @@ void add_operator_flags(CLI::App& command, OperatorOptions& options) {
              "HOST:PORT of /healthz and /readyz; 0 disables them");
   add_string(command, "webhook-bind-address", options.webhook_bind_address,
              "HOST:PORT of the admission and conversion webhooks (HTTPS); 0 disables them");
-  add_port(command, "worker-port", options.worker_port, "port on which workers serve /v1/loras");
+  add_port(command, "worker-port", options.worker_port,
+           "port on which all workers serve /v1/loras; default: DYN_SYSTEM_PORT of a pod, or 9090");
   add_duration(command, "load-timeout", options.load_timeout,
                "how long a worker may take to load an adapter");
   add_duration(command, "unload-timeout", options.unload_timeout,

@@ -63,6 +63,7 @@ class Kube:
         data = None if body is None else json.dumps(body)
         headers = self._identity | ({} if body is None else {"Content-Type": content_type})
         response, text = self._send(method, path, data, headers)
+        self._local.warnings = response.headers.get_all("Warning", [])
         try:
             answer = json.loads(text)
         except ValueError:
@@ -70,6 +71,10 @@ class Kube:
         if response.status >= 400:
             raise ApiError(response.status, answer)
         return answer
+
+    def warnings(self) -> list[str]:
+        """The Warning headers of this thread's last response."""
+        return self._local.warnings
 
     def _send(self, method: str, path: str, data: str | None, headers: dict):
         for last in (False, True):

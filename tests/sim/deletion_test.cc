@@ -76,6 +76,34 @@ TEST_P(DeletionSim, WhileItLoads) {
   ASSERT_CONVERGES(5s);
 }
 
+TEST_P(DeletionSim, AModelThatReachedNoWorkerGoesAtOnceEvenAfterARestart) {
+  cluster.add_pods(1);
+  set_fault("w-0", Fault::kHang);
+  cluster.start_operator();
+  cluster.apply_lora("my-lora");
+  cluster.run_for(10s + cluster.random_duration(1min));
+  if (cluster.toss()) {
+    cluster.kill_operator();
+    cluster.start_operator();
+  }
+  cluster.delete_model("my-lora");
+  ASSERT_TRUE(wait_gone("my-lora", 10s));
+  EXPECT_EQ(cluster.posts(), 0u);
+  EXPECT_THAT(debts("w-0"), IsEmpty());
+}
+
+TEST_P(DeletionSim, AWorkerThatNeverAnsweredDoesNotDelayIt) {
+  cluster.add_pods(2);
+  set_fault("w-0", Fault::kHang);
+  cluster.start_operator();
+  cluster.apply_lora("my-lora");
+  ASSERT_TRUE(cluster.run_until([&] { return cluster.ready_of_total("my-lora") == "1/2"; }, 1min));
+  cluster.delete_model("my-lora");
+  ASSERT_TRUE(wait_gone("my-lora", 10s));
+  set_fault("w-0", Fault::kNone);
+  ASSERT_CONVERGES(30s);
+}
+
 TEST_P(DeletionSim, AHungWorkerHoldsItFiveMinutesAndThenOwes) {
   quick_start();
   set_fault("w-0", Fault::kHang);

@@ -35,6 +35,18 @@ class EverydaySim : public SimTest {
   }
 };
 
+TEST_P(EverydaySim, AModelWithoutEndpointsNamesWhatIsServedNow) {
+  cluster.start_operator();
+  cluster.apply_lora("my-lora", {.base = "acme/other"});
+  const auto says = [&](const std::string& text) {
+    return cluster.run_until([&] { return cluster.message("my-lora", "Ready").contains(text); },
+                             10s);
+  };
+  EXPECT_TRUE(says("base model acme/other; no worker in this namespace has a modelRef"));
+  cluster.add_pods(1);
+  EXPECT_TRUE(says("; workers in this namespace serve \"" + std::string(kBase)));
+}
+
 TEST_P(EverydaySim, QuickStartLoadsEachWorkerOnceAndThenRests) {
   cluster.start_operator();
   cluster.add_pods(2, loading_for(cluster.random_duration(3s)));
@@ -160,13 +172,16 @@ TEST_P(EverydaySim, ManyModelsAreReadyAsSoonAsTheirWorkersAre) {
   cluster.apply_lora("first", {.name = "first"});  // now the Service is there
   ASSERT_CONVERGES(10s);
   const std::size_t writes = cluster.status_writes();
+  const std::size_t patches = cluster.api.count("patch dynamomodels");
+  EXPECT_LE(patches, 2u) << "the finalizer, and the first load if the model had to wait for it";
   for (std::size_t i = 0; i < kModels; ++i) {
     const std::string name = "lora-" + std::to_string(i);
     cluster.apply_lora(name, {.name = name, .uri = "s3://adapters/" + name});
   }
   ASSERT_CONVERGES(2500ms);
   EXPECT_EQ(cluster.posts(), 4 * (kModels + 1));
-  EXPECT_EQ(cluster.api.count("patch dynamomodels"), kModels + 1) << "one finalizer patch each";
+  EXPECT_EQ(cluster.api.count("patch dynamomodels"), patches + kModels)
+      << "one finalizer patch each";
   EXPECT_LE(cluster.status_writes() - writes, 2 * kModels);
 }
 

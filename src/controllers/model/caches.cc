@@ -28,6 +28,11 @@ std::vector<std::string> by_label(const T& object) {
   return {base_key(object.metadata)};
 }
 
+template <class T>
+std::vector<std::string> by_namespace(const T& object) {
+  return {object.metadata.ns};
+}
+
 }  // namespace
 
 std::string base_key(const std::string& name_space, const std::string& hash) {
@@ -103,6 +108,11 @@ Caches::Caches(runtime::InformerServices all, const std::string& name_space)
   });
   models.add_index(kBySlug, slug_keys);
   users.add_index(kByBase, [](const ModelUser& user) { return std::vector{base_key(user)}; });
+  models.add_index(kByNoEndpoints, [](const kinds::DynamoModel& model) {
+    return model.status.total_endpoints == 0 ? by_namespace(model) : std::vector<std::string>{};
+  });
+  users.add_index(kByNamespace, by_namespace<ModelUser>);
+  pods.add_index(kByNamespace, by_namespace<kube::Pod>);
   pods.add_index(kByBase, by_label<kube::Pod>);
   pods.add_index(kByClosedGate, [](const kube::Pod& pod) {
     return has_closed_gate(pod) ? std::vector{base_key(pod.metadata)} : std::vector<std::string>{};

@@ -18,6 +18,10 @@ namespace dynamod::controllers::model {
 inline constexpr const char* kByBase = "base";
 // Values: as kByBase, of pods whose adapter gate is not open.
 inline constexpr const char* kByClosedGate = "closed gate";
+// Values: the namespace.
+inline constexpr const char* kByNamespace = "namespace";
+// Values: the namespace of models whose stored status has no endpoint.
+inline constexpr const char* kByNoEndpoints = "no endpoints";
 // Values: "<namespace>/<modelName>" of loras.
 inline constexpr const char* kByName = "name";
 // Values: "<namespace>/<base model hash>/<slug>", for the wanted name of a lora and for every name
@@ -47,8 +51,14 @@ struct ModelUser {
 
   struct Spec {
     kinds::ModelRef model_ref = {};
+    std::string type = {};
 
-    static constexpr void fields(auto&& field) { field("modelRef", &Spec::model_ref); }
+    static constexpr void fields(auto&& field) {
+      field("modelRef", &Spec::model_ref);
+      field("type", &Spec::type);
+    }
+
+    friend bool operator==(const Spec&, const Spec&) = default;
   };
 
   kube::ObjectMeta metadata = {};

@@ -32,7 +32,8 @@ Async<runtime::Requeue> ModelController::reconcile(kube::ObjectKey key) {
     count_models(key, std::nullopt);
     co_return runtime::Requeue{};
   }
-  const ModelWorld world = services_.observer.observe(model);
+  ModelWorld world = services_.observer.observe(model);
+  world.known_since_creation = memory_of(*model).known_since_creation;
   tell_oddities(*model);
   const PlanTime now{services_.clock.now(), services_.clock.wall()};
   const ModelPlan plan = plan_model(world, now, options_.plan);
@@ -68,7 +69,10 @@ ModelController::ModelPtr ModelController::current(const kube::ObjectKey& key) {
 // A new object may have the name of one that is gone.
 ModelController::Memory& ModelController::memory_of(const DynamoModel& model) {
   Memory& memory = memory_[model.metadata.key()];
-  if (memory.uid != model.metadata.uid) memory = Memory{.uid = model.metadata.uid};
+  if (memory.uid == model.metadata.uid) return memory;
+  memory = Memory{.uid = model.metadata.uid};
+  memory.known_since_creation =
+      !model.metadata.has_finalizer(kinds::kFinalizer) && !applied_of(model);
   return memory;
 }
 

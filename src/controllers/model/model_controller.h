@@ -62,6 +62,7 @@ class ModelController final : public runtime::Reconciler {
     PrunedStatus pruned = {};
     std::optional<SteadyTime> changed_at = {};  // the first change that is not written yet
     std::optional<Announced> announced = {};
+    bool known_since_creation = false;  // see ModelWorld
   };
 
   ModelPtr current(const kube::ObjectKey& key);

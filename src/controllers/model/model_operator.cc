@@ -34,7 +34,7 @@ runtime::ControllerOptions named(std::string resource_type) {
 }
 
 // What of a pod concerns the models of its base.
-bool concerns_models(const kube::Pod& before, const kube::Pod& now, std::uint16_t port) {
+bool concerns_models(const kube::Pod& before, const kube::Pod& now, PortOverride port) {
   return identify(before, port) != identify(now, port) ||
          kube::is_ready(before) != kube::is_ready(now) ||
          kube::terminating(before) != kube::terminating(now) ||
@@ -77,6 +77,8 @@ void ModelOperator::connect() {
   caches_.slices.on_change(
       [this](const SlicePtr& before, const SlicePtr& now) { slice_changed(before, now); });
   caches_.users.on_change([this](const auto& before, const auto& now) {
+    if (!before || !now || before->spec != now->spec)
+      served_changed((now ? now : before)->metadata.ns);
     for (const auto& side : {before, now}) {
       if (!side || side->spec.model_ref.name.empty()) continue;
       model_services_.queue().add(
@@ -158,6 +160,8 @@ void ModelOperator::pod_changed(const PodPtr& before, const PodPtr& now) {
   for (const PodPtr& side : {before, now}) {
     if (side) observer_.forget(base_key(side->metadata));
   }
+  if (!before || !now || before->metadata.annotations != now->metadata.annotations)
+    served_changed(pod.metadata.ns);
   if (now && !debts_of(*now).empty()) debts_.queue().add(now->metadata.key());
   if (now && has_gate(*now)) gates_.queue().add(now->metadata.key());
   if (before && now && !concerns_models(*before, *now, options_.observe.worker_port)) return;
@@ -183,6 +187,13 @@ void ModelOperator::wake_slug(const std::string& slug, Duration delay) {
 void ModelOperator::wake_base(const std::string& base) {
   for (const ModelPtr& model : caches_.models.by_index(kByBase, base))
     models_.queue().add(model->metadata.key());
+}
+
+// Models without endpoints say in their status what their namespace serves.
+void ModelOperator::served_changed(const std::string& name_space) {
+  observer_.forget_served(name_space);
+  for (const ModelPtr& model : caches_.models.by_index(kByNoEndpoints, name_space))
+    models_.queue().add_after(model->metadata.key(), kPartialNewsPause);
 }
 
 void ModelOperator::worker_changed(const WorkerIdentity& worker,

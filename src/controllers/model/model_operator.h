@@ -64,6 +64,7 @@ class ModelOperator {
   void slice_changed(const SlicePtr& before, const SlicePtr& now);
   void wake_slug(const std::string& slug, Duration delay = Duration::zero());
   void wake_base(const std::string& base);
+  void served_changed(const std::string& name_space);
   void worker_changed(const WorkerIdentity& worker, const std::vector<std::string>& names);
 
   Services services_;

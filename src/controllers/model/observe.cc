@@ -90,6 +90,24 @@ const Members& Observer::members(const std::string& name_space, const std::strin
       .first->second;
 }
 
+std::shared_ptr<const ServedModels> Observer::served_in(const std::string& name_space) {
+  std::shared_ptr<const ServedModels>& known = served_[name_space];
+  if (known) return known;
+  ServedModels served;
+  for (const auto& user : caches_.users.by_index(kByNamespace, name_space)) {
+    if (!user->spec.model_ref.name.empty())
+      served.base_models.insert(user->spec.model_ref.name);
+    else if (kinds::is_worker_type(user->spec.type))
+      served.without_ref.insert(user->metadata.name);
+  }
+  for (const PodPtr& pod : caches_.pods.by_index(kByNamespace, name_space)) {
+    const std::string_view base = pod->metadata.annotation(kinds::kBaseModelAnnotation);
+    if (!base.empty()) served.base_models.emplace(base);
+  }
+  known = std::make_shared<const ServedModels>(std::move(served));
+  return known;
+}
+
 void Observer::observe_owners(ModelWorld& world) const {
   const std::string base = base_key(*world.model);
   for (const std::string& name : names_of(world)) {
@@ -194,6 +212,8 @@ ModelWorld Observer::observe(std::shared_ptr<const DynamoModel> model) {
     world.endpoints.push_back(observe_member(world, member, names));
   }
   if (lora && !deleting && !world.conflict_owner) observe_id_owner(world);
+  if (!deleting && std::ranges::none_of(world.endpoints, &EndpointView::is_endpoint))
+    world.served = served_in(world.model->metadata.ns);
   return world;
 }
 

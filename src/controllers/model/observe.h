@@ -17,7 +17,7 @@
 namespace dynamod::controllers::model {
 
 struct ObserveOptions {
-  std::uint16_t worker_port = kWorkerPort;
+  PortOverride worker_port = std::nullopt;
   Duration contact_limit =
       std::chrono::seconds(60);  // out of contact for longer: discovery has failed
 };
@@ -36,12 +36,16 @@ class Observer {
 
   void forget(const std::string& base) { members_.erase(base); }
 
+  // A component or a labelled pod of the namespace came, went or changed its base model.
+  void forget_served(const std::string& name_space) { served_.erase(name_space); }
+
   // Why what the caches say of pods, and of pods and slices, must not be relied on; nothing while
   // it may.
   [[nodiscard]] std::optional<DiscoveryFailure> pods_failure() const;
   [[nodiscard]] std::optional<DiscoveryFailure> discovery_failure() const;
 
  private:
+  [[nodiscard]] std::shared_ptr<const ServedModels> served_in(const std::string& name_space);
   void observe_owners(ModelWorld& world) const;
   void observe_id_owner(ModelWorld& world) const;
   void observe_same_name(ModelWorld& world) const;
@@ -54,6 +58,7 @@ class Observer {
   ObserveOptions options_;
   std::map<std::string, std::map<std::string, Members>>
       members_;  // by base key, then base model name
+  std::map<std::string, std::shared_ptr<const ServedModels>> served_;  // by namespace
 };
 
 }  // namespace dynamod::controllers::model

@@ -3,6 +3,7 @@
 #include "controllers/model/plan.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "controllers/model/recovery/witness.h"
@@ -164,6 +165,16 @@ void plan_old_names(const ModelWorld& world, Applied& applied, ModelPlan& plan, 
   });
 }
 
+// Whether the annotation may say that the model has not reached any worker.
+bool stays_unsent(const ModelWorld& world, const Applied& next, const ModelPlan& plan) {
+  const bool is_new = !world.model->metadata.has_finalizer(kinds::kFinalizer);
+  if (!(world.applied ? world.applied->unsent : is_new) || !plan.actions.empty()) return false;
+  return std::ranges::none_of(world.endpoints, [&](const EndpointView& endpoint) {
+    return std::ranges::any_of(
+        next.names, [&](const std::string& name) { return endpoint.adapter(name).listed; });
+  });
+}
+
 void plan_present(const ModelWorld& world, ModelPlan& plan, PlanTime now) {
   Wanted wanted{world.model->spec.model_name, world.model->spec.source->uri, next_applied(world)};
   for (const EndpointView& endpoint : world.endpoints) {
@@ -180,6 +191,7 @@ void plan_present(const ModelWorld& world, ModelPlan& plan, PlanTime now) {
   plan_loads(world, wanted, plan, now);
   plan_old_names(world, wanted.applied, plan, now.steady);
   wanted.applied.unsure = unsure_names(world, wanted.applied);
+  wanted.applied.unsent = stays_unsent(world, wanted.applied, plan);
   if (world.applied != wanted.applied) plan.write_applied = wanted.applied;
   if (!world.model->metadata.has_finalizer(kinds::kFinalizer))
     plan.finalizer = FinalizerChange::kAdd;
@@ -223,11 +235,23 @@ Verdict judge_unloading(const std::vector<std::string>& names, const EndpointVie
   return verdict;
 }
 
+// No operator has sent the name to this pod, so a deletion does not need its answer.
+bool never_received(const ModelWorld& world, const std::string& name,
+                    const EndpointView& endpoint) {
+  const AdapterView& adapter = endpoint.adapter(name);
+  if (adapter.listed || adapter.running) return false;
+  if (world.applied && world.applied->unsent) return true;
+  // A worker gets no load before it has answered a list.
+  return !endpoint.has_answered && (!endpoint.predates_process || world.known_since_creation);
+}
+
 void plan_deletion(const ModelWorld& world, ModelPlan& plan, PlanTime now,
                    const PlanOptions& options) {
   if (!world.model->metadata.has_finalizer(kinds::kFinalizer)) return;
   // What was seen last may be old: no worker is called, and none counts as done.
   const bool is_blind = world.discovery_failure.has_value();
+  const bool is_unsent = world.applied && world.applied->unsent;
+  std::set<Text> skipped;     // pod uids
   std::map<Text, Debt> debts;  // by pod uid
   for (const std::string& name : world.owned_names) {
     NameUnload unload = plan_unload(name, world.endpoints, now.steady);
@@ -235,6 +259,10 @@ void plan_deletion(const ModelWorld& world, ModelPlan& plan, PlanTime now,
     wake_at(plan, unload.recheck_at);
     for (const EndpointView& endpoint : world.endpoints) {
       if (surely_absent(name, endpoint)) continue;
+      if (never_received(world, name, endpoint)) {
+        skipped.insert(endpoint.pod_uid);
+        continue;
+      }
       Debt& debt = debts[endpoint.pod_uid];
       debt.pod_name = endpoint.pod_name;
       debt.pod_uid = endpoint.pod_uid;
@@ -245,7 +273,8 @@ void plan_deletion(const ModelWorld& world, ModelPlan& plan, PlanTime now,
     plan.verdicts.push_back(judge_unloading(world.owned_names, endpoint));
     if (debts.contains(endpoint.pod_uid)) plan.unloading.push_back(endpoint.pod_name);
   }
-  if (debts.empty() && !is_blind) {
+  if (debts.empty() && (!is_blind || is_unsent)) {
+    plan.never_reached = skipped.size();
     plan.finalizer = FinalizerChange::kRemove;
     return;
   }

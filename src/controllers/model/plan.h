@@ -54,6 +54,7 @@ struct ModelPlan {
   std::vector<Verdict> verdicts;  // one for each of world.endpoints
   std::optional<Roll> roll;
   std::vector<Text> unloading;  // pods that a deleted model is still on
+  std::size_t never_reached = 0;  // silent pods that a deletion does not wait for
   bool gave_up = false;         // of a deletion: debts remain
   // The debts are from a look that may be old: one that cannot be written holds nothing up.
   bool debts_are_guessed = false;

@@ -19,6 +19,49 @@ using namespace std::chrono_literals;
 const std::string kOld = "s3://b/old";
 const std::string kNew = "s3://b/new";
 
+// --- models that have reached no worker ---
+
+EndpointBuilder silent_worker(const std::string& pod) {
+  return worker(pod).with([](EndpointView& view) {
+    view.listed_once = false;
+    view.contact = Failure{EndpointReason::kUnreachable, "connection refused"};
+  });
+}
+
+TEST(PlanModel, RecordsThatNothingWasSentUntilTheFirstLoad) {
+  const auto fresh = lora("x").without_finalizer();
+  const auto first = plan_model(world_of(fresh, {}, {silent_worker("w-0")}), kPlanTime);
+  ASSERT_TRUE(first.write_applied->unsent);
+  EXPECT_EQ(decode_applied(encode_applied(*first.write_applied)), *first.write_applied);
+  for (const auto& answering : {worker("w-0"), worker("w-0").lists("x")}) {
+    const auto next = plan_model(world_of(lora("x"), first.write_applied, {answering}), kPlanTime);
+    EXPECT_FALSE(next.write_applied->unsent);
+  }
+  const auto taken_over = plan_model(world_of(lora("x"), {}, {silent_worker("w-0")}), kPlanTime);
+  EXPECT_FALSE(taken_over.write_applied->unsent);
+}
+
+TEST(PlanModel, WaitsOnlyForSilentWorkersThatMayHaveGotALoad) {
+  struct Case {
+    bool unsent, predates_process, known_since_creation, has_answered, waits;
+  };
+
+  constexpr Case kCases[] = {{false, true, false, false, true},  {true, true, false, true, false},
+                             {false, false, false, false, false}, {false, true, true, false, false},
+                             {false, false, true, true, true}};
+  for (const Case& c : kCases) {
+    const auto model = lora("x").deleted_at(kWall);
+    ModelWorld world = world_of(model, applied_for(model), {silent_worker("w-0")});
+    world.applied->unsent = c.unsent;
+    world.known_since_creation = c.known_since_creation;
+    world.endpoints[0].predates_process = c.predates_process;
+    world.endpoints[0].has_answered = c.has_answered;
+    const ModelPlan plan = plan_model(world, kPlanTime);
+    EXPECT_EQ(plan.finalizer == FinalizerChange::kKeep, c.waits) << &c - kCases;
+    EXPECT_THAT(plan.debts, IsEmpty());
+  }
+}
+
 // --- loading ---
 
 TEST(PlanModel, LoadsOnEveryWorkerThatDoesNotListTheAdapter) {

@@ -109,8 +109,9 @@ Headline counted(const ModelWorld& world, const ModelPlan& plan,
                  const kinds::DynamoModelStatus& status) {
   const std::string& base = world.model->spec.base_model_name;
   if (status.total_endpoints == 0) {
-    return {ConditionStatus::kFalse, "NoEndpoints",
-            "No endpoint slices found for base model " + base};
+    std::string message = "No endpoint slices found for base model " + base;
+    if (world.served) message += "; " + explain_no_endpoints(base, *world.served);
+    return {ConditionStatus::kFalse, "NoEndpoints", std::move(message)};
   }
   if (status.ready_endpoints + status.lora_fallback_covered_endpoints == status.total_endpoints &&
       status.ready_endpoints > 0) {
@@ -127,6 +128,8 @@ Headline counted(const ModelWorld& world, const ModelPlan& plan,
     headline.message += fmt::format("{} of {} updated", plan.roll->updated, plan.roll->total);
     headline.message += plan.roll->paused ? ", paused: " + *plan.roll->paused + "; " : "; ";
   }
+  if (status.outdated_endpoints > 0)
+    headline.message += fmt::format("{} still serve the old source; ", status.outdated_endpoints);
   headline.message += first_unready(status.endpoints);
   return headline;
 }
@@ -209,6 +212,7 @@ kinds::DynamoModelStatus make_status(const ModelWorld& world, const ModelPlan& p
     // What was seen last stays, and with it the generation that it is about; the condition says
     // that it is not known any more.
     status.endpoints = world.model->status.endpoints;
+    status.outdated_endpoints = world.model->status.outdated_endpoints;
     status.observed_generation = world.model->status.observed_generation;
   } else {
     const auto& source = world.model->spec.source;
@@ -220,6 +224,7 @@ kinds::DynamoModelStatus make_status(const ModelWorld& world, const ModelPlan& p
       if (world.model->metadata.deleting() ? !owes : !view.is_endpoint) continue;
       const ModelEndpoint* seen = find_seen(world.model->status, view);
       status.endpoints.push_back(report_endpoint(wanted, view, plan.verdicts[i], seen, now));
+      if (plan.verdicts[i].loaded == Loaded::kOther) ++status.outdated_endpoints;
     }
   }
   for (const ModelEndpoint& endpoint : status.endpoints) {
@@ -404,7 +409,8 @@ class Announcer {
                                 pods));
     } else if (plan_.finalizer == FinalizerChange::kRemove && !world_.owned_names.empty()) {
       say("LoRAUnloaded", false,
-          fmt::format("Unloaded LoRA from {} endpoint(s)", world_.endpoints.size()));
+          fmt::format("Unloaded LoRA from {} endpoint(s)",
+                      world_.endpoints.size() - plan_.never_reached));
     }
   }
 

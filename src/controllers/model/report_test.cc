@@ -165,6 +165,23 @@ TEST(ReportModel, SaysWhereARollIsPaused) {
               HasSubstr("1 of 3 updated, paused: w-0: RankTooHigh: it said no"));
 }
 
+TEST(ReportModel, CountsTheWorkersThatStillServeTheOldSource) {
+  const auto model = lora("x").from("s3://b/new").generation(2);
+  const auto failed = [](const std::string& pod) {
+    return worker(pod).failed(Operation::Kind::kReload, "x", "s3://b/new",
+                              EndpointReason::kRankTooHigh);
+  };
+  // A stock worker has lost the old adapter when the load fails, and an agent has kept it.
+  const auto report = report_of(
+      world_of(model, applied_for(model, "s3://b/x"),
+               {failed("w-0"), failed("w-1").lists("x", "s3://b/x"),
+                worker("w-2").lists("x", "s3://b/x"), worker("w-3").lists("x", "s3://b/new")}));
+  EXPECT_EQ(report.status.outdated_endpoints, 2);
+  EXPECT_THAT(condition(report, kinds::kReadyCondition).message,
+              HasSubstr("1 of 4 updated, paused: w-0: RankTooHigh: it said no; 2 still serve the "
+                        "old source; w-0: "));
+}
+
 TEST(ReportModel, APausedRollSaysWhyAlsoWhileItTriesAgain) {
   const auto model = lora("x").from("s3://b/new").generation(2);
   const auto retrying =

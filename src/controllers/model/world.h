@@ -14,6 +14,7 @@
 #include "controllers/model/operation.h"
 #include "controllers/model/pending_load.h"
 #include "controllers/model/recovery/applied.h"
+#include "controllers/model/served_models.h"
 #include "kinds/model/dynamo_model.h"
 #include "kube/validation.h"
 #include "protocol/lora/endpoint_reason.h"
@@ -49,6 +50,8 @@ struct EndpointView {
   std::string pod_message;         // why it is not ready, from the pod
   bool listed_once = false;        // answered a list in this incarnation
   std::optional<Failure> contact;  // why its last lists failed; nothing while they work
+  bool predates_process = true;    // an earlier process may have called it
+  bool has_answered = false;       // a list of this process, in any incarnation
   // A vLLM prefill worker of a disaggregated graph: its group; and whether a sibling there serves
   // the adapter.
   std::optional<std::string> prefill_group;
@@ -87,6 +90,9 @@ struct ModelWorld {
   std::optional<DiscoveryFailure> discovery_failure;
   std::size_t services = 0;
   std::vector<EndpointView> endpoints;  // by pod name
+  std::shared_ptr<const ServedModels> served;  // in its namespace; null while it has endpoints
+  // This process saw the object before any operator had written to it.
+  bool known_since_creation = false;
 };
 
 }  // namespace dynamod::controllers::model

@@ -30,7 +30,8 @@ TEST(StatusPatch, TakesAwayWhatTheNewStatusLeavesOut) {
   status.observed_generation = 2;
   EXPECT_EQ(encode_json(status_patch(status)),
             R"({"status":{"conditions":null,"endpoints":null,"loraFallbackCoveredEndpoints":null,)"
-            R"("observedGeneration":2,"readyEndpoints":0,"totalEndpoints":0}})");
+            R"("observedGeneration":2,"outdatedEndpoints":null,"readyEndpoints":0,)"
+            R"("totalEndpoints":0}})");
 }
 
 }  // namespace

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 
 #include "base/log.h"
@@ -21,8 +22,8 @@ struct OperatorOptions {
   LeaderElect leader_elect = LeaderElect::kYes;
   std::string metrics_bind_address = ":8080";
   std::string health_probe_bind_address = ":8081";
-  std::string webhook_bind_address = "0";  // "0" serves none
-  std::uint16_t worker_port = 9090;
+  std::string webhook_bind_address = "0";    // "0" serves none
+  std::optional<std::uint16_t> worker_port;  // unset: each pod says
   Duration load_timeout = std::chrono::hours(1);
   Duration unload_timeout = std::chrono::minutes(1);
   Duration list_timeout = std::chrono::seconds(5);

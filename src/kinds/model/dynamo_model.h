@@ -117,6 +117,7 @@ struct DynamoModelStatus {
   std::int32_t lora_fallback_covered_endpoints = 0;
   std::int64_t observed_generation = 0;
   std::vector<kube::Condition> conditions = {};
+  std::int32_t outdated_endpoints = 0;
 
   static constexpr void fields(auto&& field) {
     field("conditions", &DynamoModelStatus::conditions, kube::kOptional,
@@ -127,6 +128,8 @@ struct DynamoModelStatus {
           kube::kOptional, "How many endpoints are covered by a sibling.");
     field("observedGeneration", &DynamoModelStatus::observed_generation, kube::kOptional,
           "The metadata.generation this status is about.");
+    field("outdatedEndpoints", &DynamoModelStatus::outdated_endpoints, kube::kOptional,
+          "How many endpoints still serve the old source during an update.");
     field("readyEndpoints", &DynamoModelStatus::ready_endpoints, kube::kRequired,
           "How many endpoints are ready.");
     field("totalEndpoints", &DynamoModelStatus::total_endpoints, kube::kRequired,

@@ -19,7 +19,7 @@ struct CompletionCase {
 };
 
 constexpr CompletionCase kCompletionCases[] = {
-    {"type: default,", "", "DynamoComponentDeployment", "spec.type", "null"},
+    {"type: default,", "", "DynamoComponentDeployment", "spec.type", "absent"},
     {"type: default,", "", "Deployment", "spec.template.spec.containers[0].env[4]",
      "{name: DYN_COMPONENT, value: default}"},
     {"type: main,", "", "Service", "spec.ports[1]",
@@ -54,7 +54,7 @@ TEST(Completion, MakesTheClearIntentValid) {
     ASSERT_NE(object, objects.end()) << text;
     const json::value whole = object->object;
     const json::value* found = find_json(whole, c.path);
-    const json::value actual = found == nullptr ? json::value() : *found;
+    const json::value actual = found == nullptr ? json::value("absent") : *found;
     EXPECT_TRUE(equal_json(actual, decode_yaml(c.expected).value())) << text << ": " << actual;
   }
 }

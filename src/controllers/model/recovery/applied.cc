@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/document/json.h"
+#include "base/document/json_fields.h"
 #include "base/text/hash.h"
 
 namespace dynamod::controllers::model {
@@ -40,6 +40,7 @@ std::string encode_applied(const Applied& applied) {
   if (applied.from) object["from"] = *applied.from;
   if (!applied.unsure.empty())
     object["unsure"] = json::array(applied.unsure.begin(), applied.unsure.end());
+  if (applied.unsent) object["unsent"] = true;
   return encode_json(object);
 }
 
@@ -63,6 +64,7 @@ Result<Applied> decode_applied(std::string_view annotation) {
     if (!listed) return std::unexpected(malformed());
     applied.unsure = *std::move(listed);
   }
+  applied.unsent = true_in(*object, "unsent");
   return applied;
 }
 

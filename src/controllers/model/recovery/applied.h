@@ -23,14 +23,17 @@ struct Applied {
   // Of the names: those that a load may still bring where the status does not tell of it
   // (witness.h).
   std::vector<std::string> unsure;
+  // No worker was asked to load any of the names, and none has listed one. It is cleared before the
+  // first load is sent.
+  bool unsent = false;
 
   [[nodiscard]] bool holds(std::string_view name) const;
 
   friend bool operator==(const Applied&, const Applied&) = default;
 };
 
-// {"names":["a"],"source":"<hex>","from":"<hex>","unsure":["a"]}; the last two only when they are
-// set.
+// {"names":["a"],"source":"<hex>","from":"<hex>","unsure":["a"],"unsent":true}; the last three only
+// when they are set.
 [[nodiscard]] std::string encode_applied(const Applied& applied);
 // Error kInvalid for anything else; the caller treats the model as taken over from another
 // operator.

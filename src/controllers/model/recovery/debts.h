@@ -39,7 +39,7 @@ class DebtReconciler final : public runtime::Reconciler {
     client::KubeClient& client;
     const Caches& caches;
     WorkerPool& pool;
-    std::uint16_t worker_port;
+    PortOverride worker_port;
   };
 
   explicit DebtReconciler(Services services) : services_(services) {}

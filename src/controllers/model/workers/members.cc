@@ -8,6 +8,7 @@
 
 #include "controllers/model/recovery/debt_record.h"
 #include "kinds/model/dynamo_model.h"
+#include "protocol/lora/log_excerpt.h"
 
 namespace dynamod::controllers::model {
 
@@ -41,14 +42,18 @@ bool runs_vllm(const kube::Pod& pod) {
          std::ranges::any_of(main->args, names_vllm);
 }
 
-// Injected, or written by hand as `dynamod agent`.
-bool is_agent(const kube::Container& container) {
-  const auto has_word = [](const std::vector<std::string>& words) {
-    return std::ranges::any_of(words, [](const std::string& word) {
-      return word == "agent" || word.contains("dynamod agent");
-    });
-  };
-  return has_word(container.command) || has_word(container.args);
+// The text of a container that has ended has the tail of its log at the end.
+std::string unready_message(const kube::Pod& pod) {
+  std::string text = kube::unready_text(pod);
+  for (const auto* list : {&pod.status.init_container_statuses, &pod.status.container_statuses}) {
+    for (const kube::ContainerStatus& container : *list) {
+      const auto& ended = container.state.terminated;
+      if (!ended || ended->message.empty() || !text.ends_with(ended->message)) continue;
+      text.resize(text.size() - ended->message.size());
+      return text + lora::log_excerpt(ended->message);
+    }
+  }
+  return text;
 }
 
 // Pod uid -> addresses that slices give it, and the names of the Services.
@@ -94,14 +99,15 @@ std::optional<std::string> prefill_group(const kube::Pod& pod) {
   return owner == nullptr ? std::nullopt : std::optional("workload:" + owner->name);
 }
 
-std::string container_id_of(const kube::Pod& pod, std::uint16_t port) {
-  const auto* status = status_of(pod, serving_container(pod, port));
+std::string container_id_of(const kube::Pod& pod, PortOverride fixed) {
+  const auto* status = status_of(pod, serving_container(pod, worker_port_of(pod, fixed)));
   // Between two crashes the pod still tells the last one, which holds nothing any more.
   const bool runs = status != nullptr && !status->state.waiting && !status->state.terminated;
   return runs ? status->container_id : "";
 }
 
-WorkerIdentity identify(const kube::Pod& pod, std::uint16_t port) {
+WorkerIdentity identify(const kube::Pod& pod, PortOverride fixed) {
+  const std::uint16_t port = worker_port_of(pod, fixed);
   WorkerIdentity identity;
   identity.name_space = pod.metadata.ns;
   identity.pod_name = pod.metadata.name;
@@ -123,18 +129,18 @@ WorkerIdentity identify(const kube::Pod& pod, std::uint16_t port) {
 }
 
 Members join_members(const std::string& base_model, const std::vector<PodPtr>& pods,
-                     const std::vector<SlicePtr>& slices, std::uint16_t port) {
+                     const std::vector<SlicePtr>& slices, PortOverride fixed) {
   const SliceIndex index = index_slices(slices);
   Members members;
   members.services = index.services.size();
   for (const PodPtr& pod : pods) {
     Member member;
-    member.identity = identify(*pod, port);
+    member.identity = identify(*pod, fixed);
     if (!member.identity.address.host.empty()) member.address = member.identity.address.origin();
-    member.container_id = container_id_of(*pod, port);
+    member.container_id = container_id_of(*pod, fixed);
     member.ready = kube::is_ready(*pod);
     member.terminating = kube::terminating(*pod);
-    member.message = kube::unready_text(*pod);
+    member.message = unready_message(*pod);
     member.prefill_group = prefill_group(*pod);
     member.debts = debts_of(*pod);
     const auto listed = index.addresses.find(pod->metadata.uid);

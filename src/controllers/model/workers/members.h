@@ -7,14 +7,12 @@
 #include <string>
 #include <vector>
 
+#include "controllers/model/workers/worker_port.h"
 #include "controllers/model/workers/worker_queue.h"
 #include "kube/pod.h"
 #include "kube/service.h"
 
 namespace dynamod::controllers::model {
-
-inline constexpr std::uint16_t kWorkerPort =
-    9090;  // where Dynamo's workers listen: reference "Operator -> worker HTTP"
 
 using PodPtr = std::shared_ptr<const kube::Pod>;
 using SlicePtr = std::shared_ptr<const kube::EndpointSlice>;
@@ -48,13 +46,13 @@ struct Members {
 };
 
 [[nodiscard]] Members join_members(const std::string& base_model, const std::vector<PodPtr>& pods,
-                                   const std::vector<SlicePtr>& slices, std::uint16_t port);
+                                   const std::vector<SlicePtr>& slices, PortOverride fixed);
 
 // What a pod says as a worker, whatever slices say.
-[[nodiscard]] WorkerIdentity identify(const kube::Pod& pod, std::uint16_t port);
+[[nodiscard]] WorkerIdentity identify(const kube::Pod& pod, PortOverride fixed);
 
 // The container that serves adapters; "" until it has started.
-[[nodiscard]] std::string container_id_of(const kube::Pod& pod, std::uint16_t port);
+[[nodiscard]] std::string container_id_of(const kube::Pod& pod, PortOverride fixed);
 
 // The group in which a vLLM prefill worker is covered by a sibling; nothing for other pods
 // (reference "G2 prefill fallback").

@@ -55,6 +55,16 @@ Members join(const std::vector<kube::Pod>& pods, const std::vector<kube::Endpoin
   return join_members("qwen", shared_pods, shared_slices, kWorkerPort);
 }
 
+TEST(JoinMembers, QuotesOnlyTheErrorOfACrashedContainer) {
+  kube::Pod crashed = pod("w-0");
+  crashed.status.conditions.clear();
+  crashed.status.container_statuses[0].state.terminated = {
+      .reason = "Error", .message = "a\n\x1b[31mOSError: gated\x1b[0m\nb\n", .exit_code = 1};
+  const Members members = join_members("qwen", {std::make_shared<kube::Pod>(crashed)}, {}, {});
+  EXPECT_EQ(members.all.at(0).message,
+            "container main ended with exit code 1: Error: OSError: gated");
+}
+
 TEST(JoinMembers, OneEntryForEachPodThatASliceNames) {
   const auto a = pod("w-1");
   const auto b = pod("w-0", "10.0.0.2");

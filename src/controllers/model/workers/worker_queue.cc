@@ -37,6 +37,7 @@ Transition WorkerQueue::apply(AdapterRecord& record, const RecordEvent& event, S
 }
 
 void WorkerQueue::inherit(SteadyTime now, Duration load_limit) {
+  inherited_ = true;
   inherited_at_ = now;
   inherited_until_ = now + load_limit;
 }
@@ -103,6 +104,7 @@ WorkerQueue::ListChange WorkerQueue::listed(std::uint64_t epoch, std::uint64_t t
   if (epoch != epoch_) return {};
   ListChange change{.contact = !state_.listed_once || state_.contact, .names = {}};
   state_.listed_once = true;
+  has_answered_ = true;
   state_.resident = names.size();
   state_.list_failures = 0;
   state_.contact.reset();
@@ -181,6 +183,8 @@ void WorkerQueue::show(EndpointView& view, const std::vector<std::string>& names
   view.contact = state_.contact;
   view.is_dynamo = state_.lora_ids.has_value();
   if (!names.empty()) view.id_twin = listed_id_twin(names.front());
+  view.predates_process = inherited_;
+  view.has_answered = has_answered_;
   for (const std::string& name : names) {
     if (const auto found = state_.records.find(name); found != state_.records.end()) {
       AdapterView& adapter = view.adapters[name] = view_of(found->second, now, inherited_until_);

@@ -149,6 +149,8 @@ class WorkerQueue {
   std::uint64_t ticket_ = 0;
   std::uint64_t last_call_id_ = 0;
   bool has_agent_ = false;
+  bool inherited_ = false;
+  bool has_answered_ = false;  // in any incarnation
 };
 
 }  // namespace dynamod::controllers::model

@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "base/document/json_fields.h"
+#include "base/text/ascii.h"
 #include "kube/decode.h"
 #include "kube/pod.h"
 
@@ -68,14 +69,27 @@ ObjectState of_pod(const json::object& object) {
   return {Progress::kWaiting, kube::unready_text(pod)};
 }
 
+// Kubernetes' own message gives only the length of the back-off.
+std::string crash_text(const json::object& container) {
+  const json::object& last = object_at(container, "lastState.terminated");
+  std::string text = fmt::format("CrashLoopBackOff: container {} ended with exit code {}",
+                                 text_in(container, "name"), integer_in(last, "exitCode"));
+  for (const std::string_view detail :
+       {text_in(last, "reason"), trimmed(text_in(last, "message"))}) {
+    if (!detail.empty() && detail != "Error") text.append(": ").append(detail);
+  }
+  return text;
+}
+
 ObjectState with_restarts(ObjectState state, const json::object& pod) {
   for (const std::string_view list : {"initContainerStatuses", "containerStatuses"}) {
     for (const json::value& entry : array_in(status_of(pod), list)) {
       if (!entry.is_object()) continue;
       const json::object& container = entry.get_object();
       state.restarts += integer_in(container, "restartCount");
-      if (text_at(container, "state.waiting.reason") == "CrashLoopBackOff")
-        state.crashing_container = text_in(container, "name");
+      if (text_at(container, "state.waiting.reason") != "CrashLoopBackOff") continue;
+      state.crashing_container = text_in(container, "name");
+      if (find_in(container, "lastState.terminated")) state.text = crash_text(container);
     }
   }
   return state;

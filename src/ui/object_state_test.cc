@@ -53,9 +53,11 @@ TEST(ObjectState, APodSaysWhatItWaitsFor) {
 TEST(ObjectState, APodNamesTheContainerThatCrashes) {
   const auto pod =
       state(R"({"kind":"Pod","status":{"containerStatuses":[{"name":"a","restartCount":1}],
-      "initContainerStatuses":[{"name":"b","restartCount":2,"state":{"waiting":{"reason":"CrashLoopBackOff"}}}]}})");
+      "initContainerStatuses":[{"name":"b","restartCount":2,"state":{"waiting":{"reason":"CrashLoopBackOff"}},
+      "lastState":{"terminated":{"exitCode":137,"reason":"OOMKilled"}}}]}})");
   EXPECT_EQ(pod.restarts, 3);
   EXPECT_EQ(pod.crashing_container, "b");
+  EXPECT_EQ(pod.text, "CrashLoopBackOff: container b ended with exit code 137: OOMKilled");
 }
 
 TEST(ObjectState, StatefulSetsAndDaemonSetsWaitForTheirPods) {

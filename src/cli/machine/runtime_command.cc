@@ -53,7 +53,7 @@ void add_runtime_flags(CLI::App& command, RuntimeFlags& flags) {
             std::vector<std::string>(local::kRuntimeNames.begin(), local::kRuntimeNames.end())));
     return child;
   };
-  command.require_subcommand(1);
+  command.require_subcommand(0, 1);  // without one it lists the runtimes
   command.footer(
       "Runtimes are kept in $DYNAMOD_RUNTIME_DIR, by default ~/.local/share/dynamod/runtimes.");
   CLI::App* const install =

@@ -58,7 +58,7 @@ void add_up_flags(CLI::App& command, UpOptions& options, const Env& env) {
       ->excludes(detach);
   auto set_timeout = [&options](const CLI::results_t& values) {
     const auto parsed = parse_duration(values.front());
-    if (!parsed) throw CLI::ValidationError(parsed.error().message);
+    if (!parsed) throw CLI::ValidationError("--ready-timeout", parsed.error().message);
     options.ready_timeout = *parsed;
     return true;
   };

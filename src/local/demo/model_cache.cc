@@ -55,7 +55,7 @@ Async<> check_hub(http::Transport& transport, const Env& env, std::string model)
   const std::string offline = env.get("HF_HUB_OFFLINE", "0");
   if (offline.find_first_of("1tTyY") == 0 || offline == "on" || offline == "ON")
     co_return fail(Error::Kind::kUnavailable,
-                   "HF_HUB_OFFLINE is set and " + model + " is not cached");
+                   "HF_HUB_OFFLINE is set and " + model + " is not cached: unset it for one run");
   auto url = parse_url(fmt::format("{}/{}/resolve/main/config.json", hub_endpoint(env), model));
   if (!url) co_return std::unexpected(std::move(url).error().within("HF_ENDPOINT"));
   http::Request request{.method = "HEAD", .target = url->target};
@@ -65,8 +65,10 @@ Async<> check_hub(http::Transport& transport, const Env& env, std::string model)
   if (response && (response->status < 400 || response->status == 401)) co_return Result<>();
   co_return fail(
       Error::Kind::kUnavailable,
-      fmt::format("the hub {} does not serve {}: {}", url->origin(), model,
-                  response ? fmt::format("HTTP {}", response->status) : response.error().message));
+      fmt::format(
+          "the hub {} does not serve {}: {}; check the network, or name a mirror in HF_ENDPOINT",
+          url->origin(), model,
+          response ? fmt::format("HTTP {}", response->status) : response.error().message));
 }
 
 Async<> download_model(ToolRunner& tools, std::string runtime, std::string cache,

@@ -155,12 +155,23 @@ Result<> check_indentation(std::string_view text) {
   return {};
 }
 
+// For text that does not parse: the parser's own message rarely names these causes.
+std::string likely_cause(std::string_view text) {
+  if (text.contains("{{") && text.contains(".Values"))
+    return ". For a Helm chart: helm template CHART | dynamod up -f -";
+  if (trimmed(text).starts_with("```")) return ". Remove the Markdown fence (```) around the text";
+  if (trimmed(text).starts_with("//") || trimmed(text).starts_with("/*"))
+    return ". Remove the comment at the start: YAML comments start with #, and JSON has none";
+  if (const std::size_t at = text.find("\u00A0"); at != std::string_view::npos)
+    return fmt::format(". Line {} has a no-break space: make it a plain one", line_at(text, at));
+  return "";
+}
+
 Result<LenientYaml> decode_yaml_documents(std::string_view text) {
   CHECK_OK(check_indentation(text));
   auto stream =
       decode_yaml_stream_lenient(text, {.size_bytes_max = text.size(), .nodes_max = kValuesMax});
-  if (!stream && text.contains("{{") && text.contains(".Values"))
-    stream.error().message += ". For a Helm chart: helm template CHART | dynamod up -f -";
+  if (!stream) stream.error().message += likely_cause(text);
   return stream;
 }
 

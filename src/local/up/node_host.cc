@@ -188,6 +188,10 @@ Async<node::NodeOptions> NodeHost::look_at_machine(NodeFlags flags, ApiPlace api
   options.machine_variables = env_.all();
   for (const std::string& folder : own_image().path)
     options.machine_variables["PATH"] += ":" + folder;
+  // The program may have another name, such as that of a downloaded release.
+  CO_CHECK(folders_->make(flags.folder + "/bin"));
+  CO_CHECK(folders_->link(own_image().entrypoint.front(), flags.folder + "/bin/dynamod"));
+  options.machine_variables["PATH"] += ":" + flags.folder + "/bin";
   options.cpus = std::max(1L, ::sysconf(_SC_NPROCESSORS_ONLN));
   options.memory_bytes = std::int64_t{::sysconf(_SC_PHYS_PAGES)} * ::sysconf(_SC_PAGE_SIZE);
   const std::int64_t found = count_gpus(*folders_);

@@ -91,10 +91,10 @@ class UpProcess {
   Async<> start() {
     if (guide_ != nullptr) CO_CHECK(guide_->start(doors_));
     Result<> started = co_await machine_.start();
-    if (!started && !plan_.reused_flags.empty() && started.error().message.starts_with("--")) {
+    if (!started && is_about_a_reused_flag(started.error())) {
       started.error().message +=
-          "\nremembered from an earlier start: " + plan_.reused_flags +
-          "\ngive a flag again to change it, or drop all with --forget-flags";
+          "\nthis flag is remembered from an earlier start: give it again to change it, or drop "
+          "all with --forget-flags";
     }
     CO_CHECK(std::move(started));
     CO_CHECK(write_running_file(*doors_.files, running_file(options_.data_dir)));
@@ -108,6 +108,12 @@ class UpProcess {
     for (local::Manifest& manifest : plan_.manifests.objects)
       CO_CHECK(co_await apply(std::move(manifest)));
     co_return Result<>();
+  }
+
+  // Errors about a flag start with its name.
+  [[nodiscard]] bool is_about_a_reused_flag(const Error& error) const {
+    const std::string flag = error.message.substr(0, error.message.find(' '));
+    return flag.starts_with("--") && plan_.reused_flags.contains(flag + " ");
   }
 
   Result<> greet() {
@@ -223,12 +229,12 @@ class UpProcess {
                                         });
     if (pod != objects.end()) {
       const ObjectWatch::Key key = pod->first;
-      const std::string container = pod->second.state.crashing_container;
-      const auto log = co_await machine_.container_log(key.second, container);
+      const ObjectState state = pod->second.state;
+      const auto log = co_await machine_.container_log(key.second, state.crashing_container);
       const std::string excerpt = crash_excerpt(log.value_or(""));
-      text +=
-          fmt::format("  container {} of {} {}{}", container, object_name(key, own_namespace_),
-                      excerpt.empty() ? "crashed without output\n" : "crashed with:\n", excerpt);
+      // The state's further lines are the end of the same log.
+      text += fmt::format("  {}: {}\n{}", object_name(key, own_namespace_),
+                          state.text.substr(0, state.text.find('\n')), excerpt);
     }
     text += "the log is " + log_file(options_.data_dir) + "\n";
     text += guide_ != nullptr

@@ -38,7 +38,7 @@ def kill_up(machine):
 def test_a_plain_up_brings_back_what_down_stopped(machine, run):
     first = run("up", f"--port={machine.port}", *QUICKSTART, "--exit-when-ready")
     assert first.returncode == 0, first.stdout + first.stderr
-    assert not re.findall(r"level=error.*|.*: not found.*|.*404.*error=.*", (machine.data / "dynamod.log").read_text())
+    assert not re.findall(r"level=error.*|.*does not serve.*", (machine.data / "dynamod.log").read_text())
 
     second = run("up", "--detach")
     assert second.returncode == 0, second.stdout + second.stderr
@@ -68,7 +68,7 @@ def test_detach_fails_for_a_stored_object_that_is_not_ready(machine, run):
     machine.stop()
     done = run("up", "--detach", "--ready-timeout=200ms")
     assert done.returncode == 1
-    assert "--ready-timeout" in done.stderr
+    assert "not everything was ready within --ready-timeout" in done.stderr
 
 
 def test_status_and_down_find_the_pods_of_a_killed_up(machine, run):
@@ -107,7 +107,7 @@ def test_two_users_run_the_quick_start_at_once():
     with tempfile.TemporaryDirectory() as directory:
         shared = Path(directory)
         shared.chmod(0o1777)
-        shutil.copy(DYNAMOD, shared / "dynamod")
+        program = shutil.copy(DYNAMOD, shared / "dynamod-linux-amd64")  # pods must still find `dynamod`
         shutil.copytree(EXAMPLES / "mock", shared / "mock")
         shutil.copytree(EXAMPLES / "quickstart", shared / "quickstart")
         with (shared / "mock" / "images.yaml").open("a") as images:
@@ -121,7 +121,7 @@ def test_two_users_run_the_quick_start_at_once():
                 "KUBECONFIG": home / ".local/state/dynamod/kubeconfig",
             }
             return subprocess.run(
-                [shared / "dynamod", *words],
+                [program, *words],
                 user=user,
                 group=user,
                 extra_groups=[],

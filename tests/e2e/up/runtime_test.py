@@ -66,7 +66,7 @@ def test_pods_name_the_command_and_use_the_runtime_once_it_is_installed(machine)
     eventually(lambda: machine.kubectl("logs", "cpu") == f"vllm serve --model base --host {address}\n", "the engine")
 
     machine.stop()
-    machine.start()
+    machine.start("--gpus=-1")  # drops the remembered 0
     machine.kubectl("wait", "--for=condition=Ready", "--timeout=120s", "pod/gpu")
 
 

@@ -108,7 +108,7 @@ class Engine:
 def discovery(folder: Path) -> dict:
     (folder / "store").mkdir(exist_ok=True)
     return {"DYN_DISCOVERY_BACKEND": "file", "DYN_FILE_KV": str(folder / "store"), "DYN_REQUEST_PLANE": "tcp",
-            "DYN_EVENT_PLANE": "zmq", "DYN_TCP_RPC_HOST": "127.0.0.1", "DYN_TCP_RESPONSE_STREAM_HOST": "127.0.0.1",
+            "DYN_EVENT_PLANE": "zmq", "DYN_TCP_RPC_HOST": "127.0.0.1", "DYN_TCP_RESPONSE_STREAM_HOST": "lo",
             "DYN_EVENT_PLANE_HOST": "127.0.0.1"}
 
 

@@ -95,7 +95,7 @@ class Fleet:
         return self.start_worker(address, *options)
 
     def start_frontend(self) -> Process:
-        environment = {**self._discovery("127.0.0.1"), "DYN_LORA_ENABLED": "true"}
+        environment = {**self._discovery("127.0.0.1"), "DYN_LORA_ENABLED": "true", "DYN_LORA_ALLOCATION_ENABLED": "false"}
         self.frontend = Process("frontend", [self._python, "-m", "dynamo.frontend", "--http-host", "127.0.0.1",
                                              "--http-port", _FRONTEND_PORT],
                                 self.folder / "frontend.log", environment)

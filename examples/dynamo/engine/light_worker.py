@@ -81,6 +81,8 @@ class LightWorker:
         """Publishes a model card for the frontend: the base model's, or an adapter's."""
         if "worker_type" in register_model.__text_signature__:
             card["worker_type"] = core.WorkerType.Aggregated
+        if "max_gpu_lora_count" in register_model.__text_signature__:
+            card["max_gpu_lora_count"] = 4  # the frontend's LoRA allocation considers only workers that publish slots
         config = core.ModelRuntimeConfig()
         config.total_kv_blocks, config.max_num_seqs, config.max_num_batched_tokens = 4096, 8, 2048
         await register_model(core.ModelInput.Tokens, core.ModelType.Chat | core.ModelType.Completions,

@@ -1,4 +1,4 @@
 dynamod_layer(protocol/engines
   USES base
-  SOURCES engine_traits.cc
-  TESTS engine_traits_test.cc)
+  SOURCES command_line.cc engine_environment.cc engine_options.cc engine_traits.cc shell_words.cc words.cc
+  TESTS command_line_test.cc engine_environment_test.cc engine_traits_test.cc)

@@ -1,0 +1,142 @@
+// Finds where the engine's arguments start: after wrappers such as tini, or in a shell's text.
+#include "protocol/engines/command_line.h"
+
+#include <algorithm>
+#include <array>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "base/document/json_fields.h"
+#include "base/text/ascii.h"
+#include "protocol/engines/shell_words.h"
+
+namespace dynamod::engines {
+
+namespace {
+
+constexpr std::array<std::string_view, 6> kShells = {"sh", "bash", "dash", "ash", "ksh", "zsh"};
+
+std::string_view program_name(const Word& word) {
+  return word.is_known ? std::string_view(word.text).substr(word.text.rfind('/') + 1) : "";
+}
+
+struct Invocation {
+  EngineKind engine;
+  Launcher launcher;
+};
+
+// Whether words[i] and words[i + 1] start an engine, whose arguments then follow.
+std::optional<Invocation> invocation_at(std::span<const Word> words, std::size_t i) {
+  if (i + 1 >= words.size() || !words[i + 1].is_known) return std::nullopt;
+  const std::string_view next = words[i + 1].text;
+  for (const EngineKind engine : {EngineKind::kVllm, EngineKind::kSglang}) {
+    const std::string name(traits_of(engine).name);
+    const std::string_view program = program_name(words[i]);
+    if (next == "serve" && (program == name || program.starts_with(name + ".")))
+      return Invocation{engine, Launcher::kServe};
+    if (!words[i].is("-m")) continue;
+    if (next == "dynamo." + name || next.starts_with("dynamo." + name + "."))
+      return Invocation{engine, Launcher::kDynamo};
+    const bool is_cli = i + 2 < words.size() && words[i + 2].is("serve");
+    if (next.starts_with(name + ".") && !is_cli) return Invocation{engine, Launcher::kModule};
+  }
+  return std::nullopt;
+}
+
+// Reads the engine's options into `line` if it is started at words[i].
+bool read_invocation(std::span<const Word> words, std::size_t i, CommandLine& line) {
+  const auto invocation = invocation_at(words, i);
+  if (!invocation) return false;
+  line.engine = invocation->engine;
+  line.launcher = invocation->launcher;
+  const bool takes_model = line.launcher == Launcher::kServe ||
+                           (line.launcher == Launcher::kModule && line.engine == EngineKind::kVllm);
+  line.options =
+      read_options(words, i + 2, takes_model ? FirstWord::kModel : FirstWord::kOption, line.engine);
+  return true;
+}
+
+// The index of the text of `sh -c`, given that of the shell. Empty if the shell runs a file.
+std::optional<std::size_t> shell_text_at(std::span<const Word> words, std::size_t shell) {
+  bool runs_text = false;
+  std::size_t i = shell + 1;
+  for (; i < words.size() && words[i].text.starts_with('-'); ++i) {
+    const std::string& option = words[i].text;
+    if (option.starts_with("--")) continue;
+    runs_text = runs_text || option.contains('c');
+    if (option.ends_with('o')) ++i;  // -o pipefail
+  }
+  return runs_text && i < words.size() ? std::optional(i) : std::nullopt;
+}
+
+void read_shell_text(std::string_view text, std::span<const Word> arguments, CommandLine& line) {
+  const std::vector<ShellCommand> commands = split_shell_script(text, arguments, line.variables);
+  std::size_t invocations = 0;
+  for (const ShellCommand& command : commands) {
+    if (command.front().is("echo") || command.front().is("printf")) continue;
+    std::size_t i = 0;
+    while (i < command.size() && !read_invocation(command, i, line)) ++i;
+    if (i < command.size()) ++invocations;
+  }
+  line.form = invocations == 1 ? CommandForm::kShell : CommandForm::kScript;
+  if (invocations > 0) return;
+  // A script may pass its own arguments on.
+  std::vector<Word> all;
+  for (const ShellCommand& command : commands)
+    all.insert(all.end(), command.begin(), command.end());
+  line.options = read_options(all, 0, FirstWord::kOption, line.engine);
+}
+
+// Whether the first element of `args` is a command for the image's shell or Dynamo's default one.
+bool is_shell_text(std::string_view argument) {
+  return !argument.starts_with('-') && trimmed(argument).find_first_of(" \n") != std::string::npos;
+}
+
+}  // namespace
+
+bool CommandLine::has_one_batch_slot() const {
+  const OptionValue* enabled = options.find(Option::kEnableLora);
+  if (enabled == nullptr || !enabled->word.is("true") || form == CommandForm::kScript) return false;
+  if (options.has(Option::kBatchSlots)) return options.number(Option::kBatchSlots) == 1;
+  return engine == EngineKind::kVllm && is_complete();
+}
+
+CommandLine read_command_line(const json::object& container, EngineKind assumed) {
+  CommandLine line{.engine = assumed, .variables = Variables(container)};
+  std::vector<std::string> written = texts_in(container, "command");
+  const bool has_command = !written.empty();
+  for (std::string& argument : texts_in(container, "args")) written.push_back(std::move(argument));
+  std::vector<Word> expanded;
+  for (const std::string& text : written) expanded.push_back(line.variables.expand(text));
+  const std::span<const Word> words = expanded;
+  if (!has_command && !written.empty() && is_shell_text(written.front())) {
+    read_shell_text(written.front(), {}, line);
+    return line;
+  }
+
+  std::size_t program = 0;  // after the wrappers that end in `exec "$@"`
+  bool runs_file = false;
+  for (std::size_t i = 0; i < words.size(); ++i) {
+    if (read_invocation(words, i, line)) return line;
+    if (runs_file || std::ranges::find(kShells, program_name(words[i])) == kShells.end()) continue;
+    const auto text = shell_text_at(words, i);
+    runs_file = !text;
+    if (!text) continue;
+    program = std::min(*text + 2, words.size());
+    if (!trimmed(written[*text]).ends_with("exec \"$@\"")) {
+      read_shell_text(written[*text], words.subspan(program), line);
+      return line;
+    }
+    (void)split_shell_script(written[*text], {}, line.variables);
+    i = program - 1;
+  }
+  if (runs_file || (program < words.size() && program_name(words[program]).ends_with(".sh")))
+    line.form = CommandForm::kScript;
+  line.options = has_command || program > 0
+                     ? read_options(words, program + 1, FirstWord::kOption, line.engine)
+                     : read_options(words, 0, FirstWord::kModel, line.engine);
+  return line;
+}
+
+}  // namespace dynamod::engines

@@ -1,0 +1,47 @@
+// What a container's `command`, `args` and `env` say about the engine that it starts. Pure. It
+// reports what it cannot read instead of guessing.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+
+#include "base/document/json.h"
+#include "protocol/engines/engine_options.h"
+
+namespace dynamod::engines {
+
+enum class Launcher : std::uint8_t {
+  kUnnamed,  // the image's entrypoint, or a program of the user's
+  kServe,    // vllm serve, sglang serve
+  kModule,   // python -m vllm.entrypoints..., python -m sglang.launch_server
+  kDynamo,   // python -m dynamo.vllm, python -m dynamo.sglang
+};
+
+enum class CommandForm : std::uint8_t {
+  kDirect,  // the engine receives the container's arguments
+  kShell,   // it is started in the text of `sh -c`
+  kScript,  // it is started by a script that the container's specification does not show
+};
+
+struct CommandLine {
+  EngineKind engine = EngineKind::kVllm;  // kVllm or kSglang, also inside a Dynamo worker
+  Launcher launcher = Launcher::kUnnamed;
+  CommandForm form = CommandForm::kDirect;
+  // In the direct form, positions are indexes into `command` followed by `args`.
+  Options options = {};
+  Variables variables = {};  // including the assignments in a shell's text
+
+  // Whether an option that is not given has its default.
+  [[nodiscard]] bool is_complete() const {
+    return form != CommandForm::kScript && options.is_complete();
+  }
+
+  // True only if it is certain that LoRA is on and a batch can use only one adapter.
+  [[nodiscard]] bool has_one_batch_slot() const;
+};
+
+// `assumed` is the engine whose options are read if the command names none. Any container is
+// accepted, in time linear in its size.
+[[nodiscard]] CommandLine read_command_line(const json::object& container, EngineKind assumed);
+
+}  // namespace dynamod::engines

@@ -1,0 +1,33 @@
+// The variables that an agent adopts, in groups.
+#include "protocol/engines/engine_environment.h"
+
+#include <algorithm>
+#include <initializer_list>
+
+namespace dynamod::engines {
+
+EnvironmentMap adopted_engine_variables(const EnvironmentMap& environment) {
+  using Names = std::initializer_list<std::string_view>;
+  const auto has_any = [&environment](Names names) {
+    return std::ranges::any_of(
+        names, [&](std::string_view name) { return environment.contains(std::string(name)); });
+  };
+  EnvironmentMap adopted;
+  const auto adopt = [&](Names group) {
+    if (has_any(group)) return;
+    for (const std::string_view name : group) {
+      const auto found = environment.find(std::string(kEngineVariablePrefix).append(name));
+      if (found != environment.end()) adopted.emplace(name, found->second);
+    }
+  };
+  adopt({kVllmApiKeyVariable});
+  adopt({kSglangApiKeyVariable});
+  adopt({kSglangAdminKeyVariable});
+  // With one of these the agent has its own cache or token file.
+  if (has_any({"HF_HOME", "HF_TOKEN_PATH"})) return adopted;
+  adopt({kHubCacheVariable});
+  adopt({kHubEndpointVariable, kHubTokenVariables[0], kHubTokenVariables[1]});
+  return adopted;
+}
+
+}  // namespace dynamod::engines

@@ -1,0 +1,29 @@
+// The engine's environment as an injected agent sees it. Injection copies the engine's `envFrom`
+// and its Hugging Face settings under a prefix, so that none of them can replace a setting of the
+// agent. The agent then adopts the few variables that it needs.
+#pragma once
+
+#include <array>
+#include <map>
+#include <string>
+#include <string_view>
+
+namespace dynamod::engines {
+
+inline constexpr std::string_view kEngineVariablePrefix = "DYNAMOD_ENGINE_ENV_";
+
+inline constexpr std::string_view kVllmApiKeyVariable = "VLLM_API_KEY";
+inline constexpr std::string_view kSglangApiKeyVariable = "SGLANG_API_KEY";
+inline constexpr std::string_view kSglangAdminKeyVariable = "SGLANG_ADMIN_API_KEY";
+inline constexpr std::string_view kHubCacheVariable = "HF_HUB_CACHE";
+inline constexpr std::string_view kHubEndpointVariable = "HF_ENDPOINT";
+inline constexpr std::array<std::string_view, 2> kHubTokenVariables = {"HF_TOKEN",
+                                                                       "HUGGING_FACE_HUB_TOKEN"};
+
+using EnvironmentMap = std::map<std::string, std::string>;
+
+// The variables that the agent adds to its `environment`. Its own settings take precedence. The
+// hub's address and token are adopted together or not at all, so a token never goes to another hub.
+[[nodiscard]] EnvironmentMap adopted_engine_variables(const EnvironmentMap& environment);
+
+}  // namespace dynamod::engines

@@ -1,0 +1,33 @@
+// Which of its engine's variables an agent adopts.
+#include "protocol/engines/engine_environment.h"
+
+#include <gmock/gmock.h>
+
+namespace dynamod::engines {
+namespace {
+
+using ::testing::ElementsAre;
+using ::testing::IsEmpty;
+using ::testing::Pair;
+
+TEST(AdoptedEngineVariables, AreOnlyKeysAndHubSettings) {
+  EXPECT_THAT(adopted_engine_variables({{"DYNAMOD_ENGINE_ENV_VLLM_API_KEY", "key"},
+                                        {"DYNAMOD_ENGINE_ENV_HF_TOKEN", "token"},
+                                        {"DYNAMOD_ENGINE_ENV_HF_HUB_OFFLINE", "1"},
+                                        {"DYNAMOD_ENGINE_ENV_AWS_ACCESS_KEY_ID", "id"},
+                                        {"DYNAMOD_ENGINE_ENV_DYN_SYSTEM_PORT", "1"}}),
+              ElementsAre(Pair("HF_TOKEN", "token"), Pair("VLLM_API_KEY", "key")));
+}
+
+TEST(AdoptedEngineVariables, NeverMixTheAgentsHubWithTheEngines) {
+  for (const char* own : {"HF_ENDPOINT", "HF_TOKEN", "HUGGING_FACE_HUB_TOKEN", "HF_TOKEN_PATH"}) {
+    EXPECT_THAT(adopted_engine_variables({{own, "own"},
+                                          {"DYNAMOD_ENGINE_ENV_HF_ENDPOINT", "http://mirror"},
+                                          {"DYNAMOD_ENGINE_ENV_HF_TOKEN", "token"}}),
+                IsEmpty())
+        << own;
+  }
+}
+
+}  // namespace
+}  // namespace dynamod::engines

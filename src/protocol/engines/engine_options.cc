@@ -1,0 +1,197 @@
+// The spellings of each option, and the parser. tests/e2e/engines/injection_test.py compares
+// them with the engines' own parsers.
+#include "protocol/engines/engine_options.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "base/text/ascii.h"
+
+namespace dynamod::engines {
+
+namespace {
+
+enum class Arity : std::uint8_t { kValue, kOn, kOff };
+
+struct Spelling {
+  std::string_view name;
+  Option option;
+  Arity arity = Arity::kValue;
+};
+
+constexpr Spelling kVllmSpellings[] = {
+    {"--api-key", Option::kApiKey},
+    {"--api-server-count", Option::kApiServerCount},
+    {"-asc", Option::kApiServerCount},
+    {"--config", Option::kConfig},
+    {"--data-parallel-external-lb", Option::kExternalBalancer, Arity::kOn},
+    {"-dpe", Option::kExternalBalancer, Arity::kOn},
+    {"--no-data-parallel-external-lb", Option::kExternalBalancer, Arity::kOff},
+    {"--data-parallel-rank", Option::kDataParallelRank},
+    {"-dpn", Option::kDataParallelRank},
+    {"--data-parallel-size", Option::kDataParallelSize},
+    {"-dp", Option::kDataParallelSize},
+    {"--data-parallel-size-local", Option::kDataParallelSizeLocal},
+    {"-dpl", Option::kDataParallelSizeLocal},
+    {"--download-dir", Option::kDownloadDir},
+    {"--enable-lora", Option::kEnableLora, Arity::kOn},
+    {"--no-enable-lora", Option::kEnableLora, Arity::kOff},
+    {"--headless", Option::kHeadless, Arity::kOn},
+    {"--host", Option::kHost},
+    {"--max-lora-rank", Option::kMaxLoraRank},
+    {"--max-loras", Option::kBatchSlots},
+    {"--model", Option::kModel},
+    {"--port", Option::kPort},
+    {"--ssl-certfile", Option::kCertificate},
+    {"--uds", Option::kUnixSocket}};
+
+constexpr Spelling kSglangSpellings[] = {
+    {"--admin-api-key", Option::kAdminKey},
+    {"--api-key", Option::kApiKey},
+    {"--config", Option::kConfig},
+    {"--data-parallel-size", Option::kDataParallelSize},
+    {"--dp-size", Option::kDataParallelSize},
+    {"--disagg-config", Option::kConfig},  // of dynamo.sglang
+    {"--download-dir", Option::kDownloadDir},
+    {"--enable-lora", Option::kEnableLora, Arity::kOn},
+    // SGLang has no such flag, but whoever writes it does not want LoRA.
+    {"--no-enable-lora", Option::kEnableLora, Arity::kOff},
+    {"--grpc-port", Option::kGrpcPort},
+    {"--host", Option::kHost},
+    {"--lora-paths", Option::kLoraPaths},
+    {"--lora-target-modules", Option::kLoraTargetModules},
+    {"--max-device-loras", Option::kBatchSlots},
+    {"--max-lora-rank", Option::kMaxLoraRank},
+    {"--max-loras-per-batch", Option::kBatchSlots},
+    {"--model-path", Option::kModel},
+    {"--port", Option::kPort},
+    {"--ssl-certfile", Option::kCertificate}};
+
+// argparse accepts any unambiguous prefix. One that also matches a flag missing from our tables
+// stops the engine, so the tables alone decide.
+const Spelling* find_spelling(std::string_view name, EngineKind engine) {
+  const auto spellings = engine == EngineKind::kVllm ? std::span<const Spelling>(kVllmSpellings)
+                                                     : std::span<const Spelling>(kSglangSpellings);
+  const auto exact = std::ranges::find(spellings, name, &Spelling::name);
+  if (exact != spellings.end()) return &*exact;
+  const Spelling* found = nullptr;
+  for (const Spelling& spelling : spellings) {
+    if (name == "-" || !spelling.name.starts_with(name)) continue;
+    if (found != nullptr && found->option != spelling.option) return nullptr;
+    found = &spelling;
+  }
+  return found;
+}
+
+// The engines have hundreds of flags. These take no value, so a word after one is an option itself.
+bool is_switch(std::string_view name) {
+  for (const std::string_view prefix : {"--enable-", "--disable-", "--no-", "--skip-", "--trust-",
+                                        "--enforce-", "--use-", "--async-scheduling"}) {
+    if (name.starts_with(prefix)) return true;
+  }
+  return false;
+}
+
+bool looks_like_flag(const Word& word) {
+  if (!word.text.starts_with('-') || word.is("-")) return false;
+  const bool is_negative_number = word.text.size() > 1 && is_digit(word.text[1]);
+  return !is_negative_number &&
+         !std::string_view(word.text).substr(0, word.text.find('=')).contains(' ');
+}
+
+class OptionReader {
+ public:
+  OptionReader(std::span<const Word> words, EngineKind engine) : words_(words), engine_(engine) {}
+
+  Options read(std::size_t first, FirstWord first_word) {
+    at_ = first;
+    if (first_word == FirstWord::kModel && has_value()) {
+      set(Option::kModel, words_[at_]);
+      ++at_;
+    }
+    for (; at_ < words_.size() && !words_[at_].is("--"); ++at_) {
+      const Word& word = words_[at_];
+      if (looks_like_flag(word)) {
+        last_flag_ = at_;
+        read_flag(word);
+      } else if (!word.is_known && word.text.empty()) {
+        mark_unreadable();
+      }
+    }
+    if (!options_.has_unreadable_word) options_.insert_at = std::min(at_, words_.size());
+    return std::move(options_);
+  }
+
+ private:
+  [[nodiscard]] bool has_value() const {
+    return at_ < words_.size() && !looks_like_flag(words_[at_]);
+  }
+
+  void set(Option option, Word value) {
+    options_.values[option] = {.word = std::move(value), .position = at_};
+  }
+
+  void mark_unreadable() {
+    // The word may also be one more value of the flag before it.
+    if (!std::exchange(options_.has_unreadable_word, true))
+      options_.insert_at = last_flag_.value_or(at_);
+    for (auto& [option, value] : options_.values) value.is_final = false;
+  }
+
+  // Leaves `at_` on the last word that it consumed.
+  void read_flag(const Word& word) {
+    const std::size_t equals = word.text.find('=');
+    const bool is_inline = equals != std::string::npos;
+    if (!is_inline && !word.is_known) return mark_unreadable();
+    std::string name = word.text.substr(0, equals);
+    if (engine_ == EngineKind::kVllm) {
+      // --a.b VALUE sets a field of a JSON option, and takes the next word whatever it is.
+      if (name.contains('.')) {
+        if (!is_inline) ++at_;
+        return;
+      }
+      if (name.starts_with("--")) std::ranges::replace(name, '_', '-');
+    }
+    const Spelling* spelling = find_spelling(name, engine_);
+    if (spelling != nullptr && spelling->arity != Arity::kValue)
+      return set(spelling->option, {.text = spelling->arity == Arity::kOn ? "true" : "false"});
+    Word value;
+    if (is_inline) {
+      value = word.from(equals + 1);
+    } else if (!is_switch(name) && at_ + 1 < words_.size() && !looks_like_flag(words_[at_ + 1])) {
+      value = words_[++at_];
+    }
+    if (spelling != nullptr) set(spelling->option, std::move(value));
+  }
+
+  std::span<const Word> words_;
+  EngineKind engine_;
+  std::size_t at_ = 0;
+  std::optional<std::size_t> last_flag_;
+  Options options_;
+};
+
+}  // namespace
+
+const OptionValue* Options::find(Option option) const {
+  const auto found = values.find(option);
+  return found == values.end() ? nullptr : &found->second;
+}
+
+std::optional<std::int64_t> Options::number(Option option) const {
+  const OptionValue* value = find(option);
+  return value != nullptr && value->is_final ? value->word.number() : std::nullopt;
+}
+
+Options read_options(std::span<const Word> words, std::size_t first, FirstWord first_word,
+                     EngineKind engine) {
+  return OptionReader(words, engine).read(first, first_word);
+}
+
+std::optional<Option> option_named(std::string_view name, EngineKind engine) {
+  const Spelling* spelling = find_spelling(name, engine);
+  return spelling == nullptr ? std::nullopt : std::optional(spelling->option);
+}
+
+}  // namespace dynamod::engines

@@ -1,0 +1,79 @@
+// Reads the options that dynamod depends on from an engine's arguments, as the engine's parser
+// does: Python's argparse for SGLang, and vLLM's FlexibleArgumentParser on top of it.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <span>
+#include <string_view>
+
+#include "protocol/engines/engine_traits.h"
+#include "protocol/engines/words.h"
+
+namespace dynamod::engines {
+
+enum class Option : std::uint8_t {
+  kAdminKey,
+  kApiKey,
+  kApiServerCount,
+  kBatchSlots,  // how many adapters one batch may use
+  kCertificate,
+  kConfig,
+  kDataParallelRank,
+  kDataParallelSize,
+  kDataParallelSizeLocal,
+  kDownloadDir,
+  kEnableLora,
+  kExternalBalancer,
+  kGrpcPort,
+  kHeadless,
+  kHost,
+  kLoraPaths,
+  kLoraTargetModules,
+  kMaxLoraRank,
+  kModel,
+  kPort,
+  kUnixSocket,
+};
+
+struct OptionValue {
+  Word word = {};            // of a list, the first element; of a switch, "true" or "false"
+  std::size_t position = 0;  // the index of the word that holds the value
+  bool is_final = true;      // false if a later word that cannot be read may replace it
+};
+
+struct Options {
+  std::map<Option, OptionValue> values = {};  // the last occurrence of each
+  // A word may be any option, such as a variable from a ConfigMap.
+  bool has_unreadable_word = false;
+  // Where further flags can go without replacing or splitting the user's: at the end, or before
+  // `--` or an unreadable word, since the last occurrence of an option wins.
+  std::size_t insert_at = 0;
+
+  // Null if the option is not given.
+  [[nodiscard]] const OptionValue* find(Option option) const;
+
+  [[nodiscard]] bool has(Option option) const { return values.contains(option); }
+
+  // Empty unless the option is given, final and a number.
+  [[nodiscard]] std::optional<std::int64_t> number(Option option) const;
+
+  // Whether an option that is not given has its default: no configuration file or unreadable word
+  // can set it.
+  [[nodiscard]] bool is_complete() const { return !has_unreadable_word && !has(Option::kConfig); }
+};
+
+// Whether the program takes the model as its first argument.
+enum class FirstWord : std::uint8_t { kModel, kOption };
+
+// Reads `words` from index `first` on. `engine` is kVllm or kSglang. The result is unspecified for
+// arguments that the engine rejects.
+[[nodiscard]] Options read_options(std::span<const Word> words, std::size_t first,
+                                   FirstWord first_word, EngineKind engine);
+
+// The option that the flag `name` sets; empty for a flag that dynamod does not depend on.
+[[nodiscard]] std::optional<Option> option_named(std::string_view name, EngineKind engine);
+
+}  // namespace dynamod::engines

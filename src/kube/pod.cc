@@ -63,6 +63,11 @@ std::string unready_text(const Pod& pod) {
   if (ended(pod))
     return with_message(fmt::format("the pod has ended ({})", pod.status.phase),
                         pod.status.message);
+  // While an init container or a native sidecar fails, the others only say that they wait.
+  for (const auto& container : pod.status.init_container_statuses) {
+    if (container.ready || !container.last_state.terminated) continue;
+    if (std::string text = container_text(container); !text.empty()) return text;
+  }
   for (const auto& container : pod.status.container_statuses)
     if (std::string text = container_text(container); !text.empty()) return text;
   for (const std::string_view type : {"PodScheduled", "Initialized", "ContainersReady", "Ready"}) {

@@ -45,7 +45,10 @@ std::string flag_value(const std::vector<std::string>& words, const std::string&
 
 // The agent's flags say where its engine listens. Nothing for a pod that needs a frontend.
 std::optional<std::uint16_t> plain_engine_port(const kube::Pod& pod) {
-  for (const kube::Container& container : pod.spec.containers) {
+  std::vector<kube::Container> containers = pod.spec.containers;
+  containers.insert(containers.end(), pod.spec.init_containers.begin(),
+                    pod.spec.init_containers.end());  // the agent may be a native sidecar
+  for (const kube::Container& container : containers) {
     std::vector<std::string> words = container.command;
     words.insert(words.end(), container.args.begin(), container.args.end());
     if (std::ranges::find(words, "agent") == words.end()) continue;

@@ -81,6 +81,12 @@ TEST(PlanRoutes, AsksAPlainEngineThatHoldsTheAdapter) {
   }
 }
 
+TEST(PlanRoutes, FindsAnAgentThatIsANativeSidecar) {
+  kube::Pod worker = pod("w1", "");
+  worker.spec.init_containers.push_back({.name = "a", .args = {"agent", "--engine=sglang"}});
+  EXPECT_EQ(planned("pirate", {worker}), "pirate: w1:30000");
+}
+
 TEST(PlanRoutes, SaysWhyThereIsNoPodToAsk) {
   const kube::Pod starting = pod("p", "g", "{name: main}", "False");
   EXPECT_THAT(planned("x", {}), HasSubstr("no pod serves base model x. `kubectl get"));

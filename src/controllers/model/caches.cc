@@ -101,6 +101,11 @@ Caches::Caches(runtime::InformerServices all, const std::string& name_space)
       services(all, labelled(name_space)) {
   models.add_index(kByBase,
                    [](const kinds::DynamoModel& model) { return std::vector{base_key(model)}; });
+  models.add_index(kAdaptersByBase, [](const kinds::DynamoModel& model) {
+    const bool counts =
+        model.spec.model_type == kinds::ModelType::kLora && !model.metadata.deleting();
+    return counts ? std::vector{base_key(model)} : std::vector<std::string>{};
+  });
   models.add_index(kByName, [](const kinds::DynamoModel& model) {
     const bool is_lora = model.spec.model_type == kinds::ModelType::kLora;
     return is_lora ? std::vector{model.metadata.ns + "/" + model.spec.model_name}

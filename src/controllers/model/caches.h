@@ -16,6 +16,8 @@ namespace dynamod::controllers::model {
 
 // Values: "<namespace>/<base model hash>".
 inline constexpr const char* kByBase = "base";
+// Values: as kByBase, of loras that are not being deleted.
+inline constexpr const char* kAdaptersByBase = "adapters by base";
 // Values: as kByBase, of pods whose adapter gate is not open.
 inline constexpr const char* kByClosedGate = "closed gate";
 // Values: the namespace.

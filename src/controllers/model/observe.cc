@@ -207,6 +207,8 @@ ModelWorld Observer::observe(std::shared_ptr<const DynamoModel> model) {
   const Members& members =
       this->members(world.model->metadata.ns, world.model->spec.base_model_name);
   world.services = members.services;
+  world.shares_batch_slot = lora && members.has_one_batch_slot &&
+                            caches_.models.count(kAdaptersByBase, base_key(*world.model)) > 1;
   const std::vector<std::string> names = names_of(world);
   for (const Member& member : members.all) {
     world.endpoints.push_back(observe_member(world, member, names));

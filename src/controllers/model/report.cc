@@ -304,6 +304,7 @@ class Announcer {
     if (world_.model->metadata.deleting()) return announce_deletion();
     announce_stall();
     announce_same_name();
+    announce_shared_batch_slot();
     const Condition& ready =
         *kube::find_condition(report_.status.conditions, kinds::kEndpointsReadyCondition);
     if (ready.status == ConditionStatus::kTrue) {
@@ -378,6 +379,17 @@ class Announcer {
                       *other, world_.model->spec.model_name));
     }
     report_.announced.same_name = other.has_value();
+  }
+
+  void announce_shared_batch_slot() {
+    if (world_.shares_batch_slot && !report_.announced.shared_batch_slot) {
+      say("OneBatchSlot", true,
+          fmt::format("Base model {} has several adapters, but its engine runs one per batch, so "
+                      "their requests wait for each other: raise --max-loras (vLLM, default 1) or "
+                      "--max-loras-per-batch (SGLang)",
+                      world_.model->spec.base_model_name));
+    }
+    report_.announced.shared_batch_slot = world_.shares_batch_slot;
   }
 
   void announce_unready(const Condition& ready) {

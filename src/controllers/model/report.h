@@ -31,6 +31,7 @@ struct Announced {
   bool partial_failure = false;
   bool stalled = false;
   bool same_name = false;  // that another base model has an adapter of this name
+  bool shared_batch_slot = false;
 
   [[nodiscard]] static Announced from_status(const kinds::DynamoModel& model, WallTime now);
   friend bool operator==(const Announced&, const Announced&) = default;

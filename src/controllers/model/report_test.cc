@@ -403,6 +403,16 @@ TEST(ReportModel, TheSameNameOnAnotherBaseIsAWarningOnce) {
   EXPECT_THAT(report_of(world, report.announced).events, IsEmpty());
 }
 
+TEST(ReportModel, ASharedBatchSlotIsAWarningOnce) {
+  const auto model = lora("x");
+  auto world = world_of(model, applied_for(model), {worker("w-0").lists("x")});
+  world.shares_batch_slot = true;
+  const auto report = report_of(world);
+  EXPECT_THAT(report.events, ElementsAre(Field(&ModelEvent::reason, "OneBatchSlot"),
+                                         Field(&ModelEvent::reason, "EndpointsReady")));
+  EXPECT_THAT(report_of(world, report.announced).events, IsEmpty());
+}
+
 TEST(ReportModel, ADeletionTellsHowItEnded) {
   const auto model = lora("x").deleted_at(kWall);
   auto report = report_of(world_of(model, applied_for(lora("x")), {worker("w-0"), worker("w-1")}));

@@ -89,6 +89,7 @@ struct ModelWorld {
   std::vector<std::string> owned_names;  // of applied.names: those this object still owns
   std::optional<DiscoveryFailure> discovery_failure;
   std::size_t services = 0;
+  bool shares_batch_slot = false;  // with other adapters, on an engine that has only one
   std::vector<EndpointView> endpoints;  // by pod name
   std::shared_ptr<const ServedModels> served;  // in its namespace; null while it has endpoints
   // This process saw the object before any operator had written to it.

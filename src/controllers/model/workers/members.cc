@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "controllers/model/recovery/debt_record.h"
+#include "controllers/model/workers/batch_slots.h"
 #include "kinds/model/dynamo_model.h"
 #include "protocol/lora/log_excerpt.h"
 
@@ -21,16 +22,25 @@ const kube::Container* serving_container(const kube::Pod& pod, std::uint16_t por
       if (declared.container_port == port) return &container;
     }
   }
+  // An agent that is a native sidecar.
+  for (const kube::Container& container : pod.spec.init_containers) {
+    const auto& ports = container.ports;
+    if (std::ranges::find(ports, port, &kube::ContainerPort::container_port) != ports.end())
+      return &container;
+  }
   const auto main = std::ranges::find(containers, "main", &kube::Container::name);
   if (main != containers.end()) return &*main;
   return containers.empty() ? nullptr : &containers.front();
 }
 
 const kube::ContainerStatus* status_of(const kube::Pod& pod, const kube::Container* container) {
-  const auto& statuses = pod.status.container_statuses;
   if (container == nullptr) return nullptr;
-  const auto found = std::ranges::find(statuses, container->name, &kube::ContainerStatus::name);
-  return found == statuses.end() ? nullptr : &*found;
+  for (const auto* statuses :
+       {&pod.status.container_statuses, &pod.status.init_container_statuses}) {
+    const auto found = std::ranges::find(*statuses, container->name, &kube::ContainerStatus::name);
+    if (found != statuses->end()) return &*found;
+  }
+  return nullptr;
 }
 
 // "dynamo.vllm" in the command or the arguments of the container `main`.
@@ -123,7 +133,8 @@ WorkerIdentity identify(const kube::Pod& pod, PortOverride fixed) {
   identity.callable = !identity.address.host.empty() && kube::containers_ready(pod) && !ended;
   identity.has_unready_agent = !identity.callable && !identity.address.host.empty() &&
                                pod.status.phase == "Running" && !pod.metadata.deleting() &&
-                               std::ranges::any_of(pod.spec.containers, is_agent);
+                               (std::ranges::any_of(pod.spec.containers, is_agent) ||
+                                std::ranges::any_of(pod.spec.init_containers, is_agent));
   identity.runs_vllm = runs_vllm(pod);
   return identity;
 }
@@ -133,6 +144,7 @@ Members join_members(const std::string& base_model, const std::vector<PodPtr>& p
   const SliceIndex index = index_slices(slices);
   Members members;
   members.services = index.services.size();
+  members.has_one_batch_slot = any_has_one_batch_slot(pods);
   for (const PodPtr& pod : pods) {
     Member member;
     member.identity = identify(*pod, fixed);

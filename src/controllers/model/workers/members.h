@@ -43,6 +43,7 @@ struct Members {
   std::vector<Member> all;   // by pod name
   std::size_t services = 0;  // distinct Services whose slices name the base model
   std::vector<MemberWarning> warnings;
+  bool has_one_batch_slot = false;  // some engine runs one adapter per batch
 };
 
 [[nodiscard]] Members join_members(const std::string& base_model, const std::vector<PodPtr>& pods,

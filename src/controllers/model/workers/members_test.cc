@@ -133,6 +133,29 @@ TEST(Identify, LooksAtTheContainerThatDeclaresThePort) {
   EXPECT_EQ(identify(p, kWorkerPort).incarnation, "engine-id#0");
 }
 
+TEST(Identify, FollowsAnAgentThatIsANativeSidecar) {
+  auto p = pod("w-0");
+  p.spec.init_containers.push_back({.name = "agent", .ports = {{.container_port = 9090}}});
+  p.status.init_container_statuses.push_back(
+      {.name = "agent", .container_id = "agent-id", .restart_count = 2});
+  EXPECT_EQ(identify(p, kWorkerPort).incarnation, "agent-id#2");
+}
+
+TEST(JoinMembers, FindsAnEngineWithOneBatchSlot) {
+  const auto has_one_slot = [](std::vector<std::string> args, std::vector<std::string> agent = {}) {
+    auto p = pod("w-1");
+    p.spec.containers[0].args = std::move(args);
+    p.spec.init_containers.push_back({.name = "agent", .args = std::move(agent)});
+    return join({pod("w-0"), p}, {}).has_one_batch_slot;
+  };
+  EXPECT_TRUE(has_one_slot({"python3", "-m", "dynamo.vllm", "--enable-lora"}));
+  EXPECT_FALSE(has_one_slot({"python3", "-m", "dynamo.vllm", "--enable-lora", "--max_loras=4"}));
+  EXPECT_TRUE(has_one_slot({"m", "--enable-lora"}, {"agent", "--engine=vllm"}));
+  EXPECT_TRUE(has_one_slot({"m", "--enable-lora"}, {"agent", "--engine", "vllm"}));
+  EXPECT_FALSE(has_one_slot({"--enable-lora"}, {"agent", "--engine=sglang"}));
+  EXPECT_FALSE(has_one_slot({"m", "--enable-lora"}));
+}
+
 TEST(Identify, IsCallableWhenItsContainersAreReadyNotBefore) {
   auto p = pod("w-0");
   p.status.conditions[0].status =

@@ -1,0 +1,54 @@
+// Reads the command lines of a pod's containers.
+#include "controllers/model/workers/batch_slots.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "protocol/engines/command_line.h"
+
+namespace dynamod::controllers::model {
+
+namespace {
+
+bool is_agent_of_vllm(const kube::Container& container) {
+  std::string text;
+  for (const auto* words : {&container.command, &container.args}) {
+    for (const std::string& word : *words) text.append(word).append(" ");
+  }
+  return text.contains("--engine=vllm ") || text.contains("--engine vllm ");
+}
+
+bool has_one_batch_slot(const kube::PodSpec& spec) {
+  // If the image's entrypoint starts the engine, only the agent's flags name it.
+  const bool is_vllm = std::ranges::any_of(spec.containers, is_agent_of_vllm) ||
+                       std::ranges::any_of(spec.init_containers, is_agent_of_vllm);
+  const auto assumed = is_vllm ? engines::EngineKind::kVllm : engines::EngineKind::kSglang;
+  return std::ranges::any_of(spec.containers, [assumed](const kube::Container& container) {
+    json::array env;
+    for (const kube::EnvVar& variable : container.env) {
+      // An empty value may come from a valueFrom. Left out, it reads as unknown.
+      if (!variable.value.empty())
+        env.push_back(json::object{{"name", variable.name.str()}, {"value", variable.value.str()}});
+    }
+    const json::object fields{
+        {"env", std::move(env)},
+        {"command", json::array(container.command.begin(), container.command.end())},
+        {"args", json::array(container.args.begin(), container.args.end())}};
+    return engines::read_command_line(fields, assumed).has_one_batch_slot();
+  });
+}
+
+}  // namespace
+
+bool any_has_one_batch_slot(const std::vector<std::shared_ptr<const kube::Pod>>& pods) {
+  const kube::PodSpec* previous = nullptr;
+  for (const auto& pod : pods) {
+    // The replicas of a workload are neighbours, so most specifications are read only once.
+    if (previous != nullptr && *previous == pod->spec) continue;
+    if (has_one_batch_slot(pod->spec)) return true;
+    previous = &pod->spec;
+  }
+  return false;
+}
+
+}  // namespace dynamod::controllers::model

@@ -1,0 +1,16 @@
+// Finds engines that run one adapter per batch. Requests for different adapters then wait for each
+// other, although every adapter is loaded and ready.
+#pragma once
+
+#include <memory>
+#include <vector>
+
+#include "kube/pod.h"
+
+namespace dynamod::controllers::model {
+
+// True only if the command line of some pod's engine makes it certain.
+[[nodiscard]] bool any_has_one_batch_slot(
+    const std::vector<std::shared_ptr<const kube::Pod>>& pods);
+
+}  // namespace dynamod::controllers::model

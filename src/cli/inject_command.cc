@@ -37,6 +37,8 @@ Result<> run_inject(const InjectFlags& flags) {
   auto injected = install::inject_agent(yaml, flags.options);
   if (!injected) return std::unexpected(std::move(injected).error().within(path));
   for (const std::string& note : injected->notes) std::fprintf(stderr, "%s\n", note.c_str());
+  for (const std::string& warning : injected->warnings)
+    std::fprintf(stderr, "Warning: %s\n", warning.c_str());
   std::fputs(
       "Credentials for adapter sources (AWS_*, HF_TOKEN) go into the env of container "
       "dynamod-agent.\n",

@@ -30,6 +30,7 @@
 #include "install/version.h"
 #include "local/shim/pod_shim.h"
 #include "local/up/up_command.h"
+#include "protocol/engines/engine_environment.h"
 #include "ui/console.h"
 #include "ui/terminal_text.h"
 
@@ -172,7 +173,14 @@ void drop_service_links(const Env& env) {
   }
 }
 
+// An injected agent takes some of its engine's settings. The flags are parsed afterwards.
+void adopt_engine_variables() {
+  for (const auto& [name, value] : engines::adopted_engine_variables(Env::of_process().all()))
+    ::setenv(name.c_str(), value.c_str(), 0);
+}
+
 int run(int argc, const char* const* argv) {
+  adopt_engine_variables();
   const Env env = Env::of_process();
   drop_service_links(env);
   CLI::App app("dynamod manages machine-learning models and LoRA adapters as Kubernetes objects.",

@@ -33,7 +33,7 @@ std::vector<std::size_t> engine_candidates(const json::array& containers,
   for (std::size_t i = 0; i < containers.size(); ++i) {
     const json::object& container = graph::fields_of(containers[i]);
     const std::string_view name = name_of(containers[i]);
-    if (container.empty() || name == kinds::kAgentContainer) continue;
+    if (container.empty() || graph::is_agent_container(container)) continue;
     if (!options.container.empty() && name != options.container) continue;
     const bool is_engine = graph::runs_plain_engine(container) || graph::runs_dynamo(container);
     (is_engine ? engines : others).push_back(i);
@@ -41,9 +41,14 @@ std::vector<std::size_t> engine_candidates(const json::array& containers,
   return engines.empty() && !options.engine.empty() ? others : engines;
 }
 
-Result<> check_port_is_free(const json::array& containers) {
+Result<> check_port_is_free(const json::object& spec) {
+  json::array containers = array_in(spec, "containers");
+  for (const json::value& container : array_in(spec, "initContainers")) {
+    if (text_in(graph::fields_of(container), "restartPolicy") == "Always")
+      containers.push_back(container);
+  }
   for (const json::value& container : containers) {
-    if (name_of(container) == kinds::kAgentContainer) continue;
+    if (graph::is_agent_container(graph::fields_of(container))) continue;
     for (const json::value& port : array_in(graph::fields_of(container), "ports")) {
       const json::object& fields = graph::fields_of(port);
       if (integer_in(fields, "containerPort") != engines::kSystemPort &&
@@ -75,7 +80,7 @@ Result<> label_base_model(json::object& pod_template, const std::string& base_mo
 
 // Returns what the graph renderer reports about its additions; "" if it made them before.
 Result<std::string> inject_pod(json::object& pod_template, std::size_t engine_index,
-                               const InjectOptions& options) {
+                               const InjectOptions& options, std::vector<std::string>& warnings) {
   json::object& spec = make_object(pod_template, "spec");
   json::array& containers = make_array(spec, "containers");
   json::object engine = containers[engine_index].get_object();
@@ -83,7 +88,7 @@ Result<std::string> inject_pod(json::object& pod_template, std::size_t engine_in
     return fail(Error::Kind::kInvalid,
                 "it runs Dynamo's own worker, which loads adapters without an agent");
   }
-  CHECK_OK(check_port_is_free(containers));
+  CHECK_OK(check_port_is_free(spec));
   const std::string name(text_in(engine, "name"));
   engine["name"] = kinds::kMainContainer;
 
@@ -94,6 +99,7 @@ Result<std::string> inject_pod(json::object& pod_template, std::size_t engine_in
   view["containers"] = json::array{std::move(engine)};
   view["volumes"] = array_in(spec, "volumes");
   const std::vector<graph::Addition> additions = graph::complete_engine(component, options.engine);
+  warnings = graph::engine_warnings(component, options.engine);
 
   containers[engine_index] = kinds::main_container(component.pod_template);
   containers[engine_index].get_object()["name"] = name;
@@ -106,14 +112,13 @@ Result<std::string> inject_pod(json::object& pod_template, std::size_t engine_in
 }
 
 // Adds one note for each workload that has the agent afterwards.
-Result<> inject_document(json::value& document, const InjectOptions& options,
-                         std::vector<std::string>& notes) {
+Result<> inject_document(json::value& document, const InjectOptions& options, Injected& injected) {
   if (!document.is_object()) return {};
   json::object& object = document.get_object();
   const std::string kind(text_in(object, "kind"));
   if (kind.ends_with("List") && object.contains("items")) {
     for (json::value& item : make_array(object, "items"))
-      CHECK_OK(inject_document(item, options, notes));
+      CHECK_OK(inject_document(item, options, injected));
     return {};
   }
   if (kind != "Deployment" && kind != "StatefulSet") return {};
@@ -125,10 +130,12 @@ Result<> inject_document(json::value& document, const InjectOptions& options,
     return fail(Error::Kind::kInvalid,
                 what + ": more than one container may be the engine: name it with --container");
   }
-  auto added =
-      inject_pod(make_object(make_object(object, "spec"), "template"), candidates.front(), options);
+  std::vector<std::string> warnings;
+  auto added = inject_pod(make_object(make_object(object, "spec"), "template"), candidates.front(),
+                          options, warnings);
   if (!added) return std::unexpected(std::move(added).error().within(what));
-  notes.push_back(what + ": " + (added->empty() ? "already has the agent" : *added));
+  injected.notes.push_back(what + ": " + (added->empty() ? "already has the agent" : *added));
+  for (const std::string& warning : warnings) injected.warnings.push_back(what + ": " + warning);
   return {};
 }
 
@@ -140,7 +147,7 @@ Result<Injected> inject_agent(std::string_view yaml, const InjectOptions& option
   TRY(std::vector<json::value> documents, decode_yaml_stream(yaml));
   Injected injected;
   for (json::value& document : documents) {
-    CHECK_OK(inject_document(document, options, injected.notes));
+    CHECK_OK(inject_document(document, options, injected));
     injected.yaml += "---\n" + encode_yaml(document);
   }
   if (!injected.notes.empty()) return injected;

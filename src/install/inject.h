@@ -19,7 +19,8 @@ struct InjectOptions {
 
 struct Injected {
   std::string yaml = {};
-  std::vector<std::string> notes = {};  // what was added, and what the user still has to do
+  std::vector<std::string> notes = {};     // what was added
+  std::vector<std::string> warnings = {};  // what the user still has to do
 };
 
 // Changes every Deployment and StatefulSet of the YAML stream that runs an engine and passes all

@@ -110,7 +110,7 @@ TEST(Inject, SaysWhichFlagsAShellCommandNeeds) {
       workload("{name: e, command: [sh, -c], args: ['python3 -m sglang.launch_server']}"),
       options());
   ASSERT_TRUE(injected);
-  EXPECT_THAT(injected->notes, ElementsAre(HasSubstr("write --host 0.0.0.0 --enable-lora")));
+  EXPECT_THAT(injected->warnings, ElementsAre(HasSubstr("write --host 0.0.0.0 --enable-lora")));
 }
 
 TEST(Inject, TakesTheEngineAndItsContainerFromTheUser) {
@@ -121,6 +121,22 @@ TEST(Inject, TakesTheEngineAndItsContainerFromTheUser) {
       pod_of(inject_agent(yaml, {.base_model = "m", .container = "b", .engine = "sglang"}));
   EXPECT_EQ(string_at(pod, "spec.containers[1].args[0]"), "--host");
   EXPECT_EQ(string_at(pod, "spec.containers[2].args[1]"), "--engine=sglang");
+}
+
+TEST(Inject, RecognisesNativeSidecars) {
+  const auto with_sidecar = [](std::string_view fields) {
+    return workload(kVllm) +
+           fmt::format(
+               "      initContainers: [{{restartPolicy: Always, ports: [{{containerPort: "
+               "9090}}], {}}}]\n",
+               fields);
+  };
+  const json::value pod =
+      pod_of(inject_agent(with_sidecar("name: dynamod-agent, image: ours"), options()));
+  EXPECT_EQ(array_at(pod.as_object(), "spec.containers").size(), 1U);
+  EXPECT_EQ(string_at(pod, "spec.initContainers[0].args[1]"), "--engine=vllm");
+  EXPECT_THAT(error_of(with_sidecar("name: metrics")),
+              HasSubstr("container metrics has port 9090"));
 }
 
 TEST(Inject, RefusesWhatCannotWork) {

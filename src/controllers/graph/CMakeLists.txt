@@ -8,7 +8,9 @@ dynamod_layer(controllers/graph
     render/labels.cc render/leftovers.cc render/pod_parts.cc render/pod_template.cc render/pull_secrets.cc
     render/render_component.cc render/render_graph.cc render/volumes.cc render/wanted.cc status/managed_pods.cc
     status/pod_trouble.cc status/report_component.cc status/report_graph.cc status/rolling_update.cc status/tally.cc
+    injection/agent_access.cc injection/engine_flags.cc injection/engine_keys.cc
   TESTS
+    injection/injection_test.cc
     graph_operator_test.cc operator_fixture.cc apply/documents_test.cc apply/restart_test.cc apply/upkeep_test.cc
     render/dynamo_objects_test.cc render/engine_test.cc render/render_fixture.cc render/render_property_test.cc
     render/render_test.cc status/report_test.cc admission/dry_run_test.cc render/completion_test.cc

@@ -111,6 +111,9 @@ Async<ComponentController::Rendered> ComponentController::render(ComponentPtr co
   DynamoComponentDeployment completed = *component;
   // A graph has completed its components already.
   result.additions = complete_worker(completed.spec, completed.spec.backend_framework);
+  if (auto warning = review_worker(completed.spec, completed.spec.backend_framework);
+      warning && graph_of(*component) == nullptr)
+    result.additions.push_back(*std::move(warning));
   const PodSource source = source_of(*component);
   const ChildPtr live = services_.caches.children.find(kDeployments, component->metadata.key());
   RenderOptions options = options_;
@@ -142,7 +145,9 @@ Async<> ComponentController::apply_all(ComponentPtr component, Rendered rendered
     outcome->current = object.is_current();
     if (object.applied != Applied::kWritten) continue;
     for (const Addition& addition : rendered.additions)
-      record(*component, runtime::EventType::kNormal, addition.reason, addition.message);
+      record(*component,
+             addition.is_warning ? runtime::EventType::kWarning : runtime::EventType::kNormal,
+             addition.reason, addition.message);
   }
   if (rendered.upkeep == PodUpkeep::kOutdated) tell_outdated(*component);
   outcome->deployment = services_.caches.children.find(kDeployments, component->metadata.key());

@@ -113,7 +113,9 @@ Async<> GraphController::apply_all(GraphPtr graph, RenderedGraph rendered, Graph
                                    .current = object.is_current()});
     if (object.applied != Applied::kWritten) continue;
     for (const Addition& addition : rendered.components[i].additions)
-      record(*graph, runtime::EventType::kNormal, addition.reason, addition.message);
+      record(*graph,
+             addition.is_warning ? runtime::EventType::kWarning : runtime::EventType::kNormal,
+             addition.reason, addition.message);
   }
   co_return Result<>{};
 }

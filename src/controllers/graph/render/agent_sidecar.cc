@@ -2,12 +2,13 @@
 #include "controllers/graph/render/agent_sidecar.h"
 
 #include <algorithm>
-#include <charconv>
 
 #include <fmt/format.h>
 
 #include "base/document/json_fields.h"
-#include "base/text/ascii.h"
+#include "controllers/graph/injection/agent_access.h"
+#include "controllers/graph/injection/engine_flags.h"
+#include "controllers/graph/injection/engine_keys.h"
 #include "controllers/graph/render/env.h"
 #include "controllers/graph/render/pod_parts.h"
 #include "kinds/graph/pod_template.h"
@@ -26,6 +27,9 @@ using engines::EngineTraits;
 // By the program: "vllm serve", "python3 -m sglang.launch_server", "python3 -m dynamo.vllm"; else
 // by the image's name, whose own program runs; else what the user says. Null for anything else.
 const EngineTraits* program_of(const json::object& main, std::string_view framework) {
+  const engines::CommandLine line = engines::read_command_line(main, EngineKind::kVllm);
+  if (line.launcher == engines::Launcher::kDynamo) return &engines::traits_of(EngineKind::kDynamo);
+  if (line.launcher != engines::Launcher::kUnnamed) return &engines::traits_of(line.engine);
   for (const std::string& word : words_of(main)) {
     if (word.starts_with("--")) break;
     const std::string program = word.substr(word.rfind('/') + 1);
@@ -40,55 +44,47 @@ const EngineTraits* program_of(const json::object& main, std::string_view framew
   return named != nullptr && named->is_standalone ? named : nullptr;
 }
 
-// "--port 8001" and "--port=8001"; "" when it is absent or no number.
-std::string number_after(const std::vector<std::string>& words, std::string_view flag) {
-  std::string value;
-  for (std::size_t i = 0; i < words.size(); ++i) {
-    if (words[i] == flag && i + 1 < words.size()) value = words[i + 1];
-    if (words[i].starts_with(flag) && words[i].substr(flag.size()).starts_with('='))
-      value = words[i].substr(flag.size() + 1);
+// A port that an unreadable word may replace is still more likely than the default.
+std::optional<std::int64_t> written_port(const engines::CommandLine& line) {
+  const engines::OptionValue* port = line.options.find(engines::Option::kPort);
+  const std::int64_t number = port == nullptr ? 0 : port->word.number().value_or(0);
+  return number > 0 && number <= 65535 ? std::optional(number) : std::nullopt;
+}
+
+// A number from a ConfigMap is not known here, but the agent can read it from there as well.
+void share_numbers(json::object& agent, const json::object& main,
+                   const engines::CommandLine& line) {
+  for (const auto& [option, name] :
+       {std::pair(engines::Option::kPort, "DYNAMOD_ENGINE_PORT"),
+        std::pair(engines::Option::kMaxLoraRank, "DYNAMOD_MAX_LORA_RANK")}) {
+    const engines::OptionValue* value = line.options.find(option);
+    if (value == nullptr || !value->is_final ||
+        !value->word.comes_from(engines::Origin::Kind::kVariable))
+      continue;
+    // Not from envFrom: the agent would not start if the variable were missing there.
+    const std::string& variable = value->word.origin.name;
+    if (has_env(array_in(main, "env"), variable) && is_shareable_variable(main, variable))
+      share_variable(agent, name, main, variable);
   }
-  return std::ranges::all_of(value, is_digit) ? value : "";
 }
 
-bool speaks_of(const std::vector<std::string>& words, std::string_view flag) {
-  return std::ranges::any_of(
-      words, [&](const std::string& word) { return word.substr(0, word.find('=')) == flag; });
-}
-
-std::vector<engines::Flag> missing_flags(const json::object& main, const EngineTraits& engine) {
-  const std::vector<std::string> words = words_of(main);
-  std::vector<engines::Flag> missing;
-  // By itself it listens where neither probes nor clients come.
-  if (engine.listens_on_loopback && !speaks_of(words, "--host"))
-    missing.push_back({"--host", "0.0.0.0"});
-  // Refused; or SGLang learns all of it from the adapters that it starts with.
-  if (speaks_of(words, "--no-enable-lora") || speaks_of(words, "--lora-paths")) return missing;
-  for (const engines::Flag& flag : engine.lora_flags)
-    if (!speaks_of(words, flag.name)) missing.push_back(flag);
-  return missing;
-}
-
-// Further arguments would be the shell's.
-bool runs_shell(const json::object& main) {
-  const std::vector<std::string> command = texts_in(main, "command");
-  return !command.empty() && command.front().ends_with("sh");
-}
-
-// "" when it has them.
-std::string add_flags(json::object& main, const EngineTraits& engine) {
-  std::string text;
-  const std::vector<engines::Flag> missing = missing_flags(main, engine);
-  for (const engines::Flag& flag : missing) {
-    text += fmt::format(" {}{}{}", flag.name, flag.value.empty() ? "" : " ", flag.value);
-    if (runs_shell(main)) continue;
-    json::array& args = make_array(main, "args");
-    args.emplace_back(flag.name);
-    if (!flag.value.empty()) args.emplace_back(flag.value);
+// The agent that the user wrote, as a container or as a native sidecar; else a new container.
+json::object& make_agent_container(json::object& pod_spec) {
+  for (const std::string_view list : {"containers", "initContainers"}) {
+    const json::array& containers = array_in(pod_spec, list);
+    const auto found = std::ranges::find_if(containers, [](const json::value& container) {
+      return is_agent_container(fields_of(container));
+    });
+    if (found == containers.end()) continue;
+    const auto index = static_cast<std::size_t>(found - containers.begin());
+    json::object& agent = make_array(pod_spec, list)[index].get_object();
+    // Otherwise the engine would wait forever for the agent to finish.
+    if (list == "initContainers") agent.emplace("restartPolicy", "Always");
+    return agent;
   }
-  if (text.empty()) return "";
-  return runs_shell(main) ? "; write" + text + " into its shell's text, if it is not in a script"
-                          : ", and the engine gets" + text;
+  return make_array(pod_spec, "containers")
+      .emplace_back(json::object{{"name", kAgentContainer}})
+      .get_object();
 }
 
 // Where the engine sees the adapters; the agent must have them at the same path.
@@ -106,15 +102,14 @@ bool mount_cache(json::object& container, std::string_view path) {
 }
 
 json::array agent_args(const kinds::Component& component, const json::object& main,
-                       const EngineTraits& engine) {
-  const std::vector<std::string> words = words_of(main);
-  json::array args{"agent", fmt::format("--engine={}", engine.name)};
-  if (const std::string port = number_after(words, "--port"); !port.empty())
-    args.emplace_back(fmt::format("--engine-port={}", port));
+                       const engines::CommandLine& line) {
+  json::array args{"agent", fmt::format("--engine={}", engines::traits_of(line.engine).name)};
+  if (const auto port = written_port(line))
+    args.emplace_back(fmt::format("--engine-port={}", *port));
   if (component.model_ref)
     args.emplace_back(fmt::format("--base-model={}", component.model_ref->name));
-  if (const std::string rank = number_after(words, "--max-lora-rank"); !rank.empty())
-    args.emplace_back(fmt::format("--max-lora-rank={}", rank));
+  if (const auto rank = line.options.number(engines::Option::kMaxLoraRank))
+    args.emplace_back(fmt::format("--max-lora-rank={}", *rank));
   args.emplace_back(fmt::format("--cache-dir={}", cache_path(main)));
   return args;
 }
@@ -170,6 +165,15 @@ bool runs_dynamo(const json::object& container) {
   return program_of(container, "") == &engines::traits_of(EngineKind::kDynamo);
 }
 
+bool is_agent_container(const json::object& container) {
+  if (text_in(container, "name") == kAgentContainer) return true;
+  const std::vector<std::string> words = words_of(container);
+  return std::ranges::any_of(std::ranges::find(words, "agent"), words.end(),
+                             [](const std::string& word) {
+                               return word == "--engine" || word.starts_with("--engine=");
+                             });
+}
+
 bool has_agent(const kinds::Component& component) {
   const kube::Labels annotations = kinds::template_annotations(component.pod_template);
   const auto choice = annotations.find(kAgent);
@@ -180,32 +184,47 @@ bool has_agent(const kinds::Component& component) {
 std::optional<std::int64_t> engine_port(const kinds::ComponentDeploymentSpec& component) {
   if (!has_agent(component)) return std::nullopt;
   const json::object& main = kinds::main_container(component.pod_template);
-  const std::string port = number_after(words_of(main), "--port");
-  std::int64_t number = 0;
-  std::from_chars(port.data(), port.data() + port.size(), number);
-  if (number > 0 && number <= 65535) return number;
   const EngineTraits* engine = program_of(main, component.backend_framework);
   const bool is_driven = engine != nullptr && engine->is_standalone;
-  return (is_driven ? *engine : engines::traits_of(EngineKind::kVllm)).port;
+  const EngineKind kind = is_driven ? engine->kind : EngineKind::kVllm;
+  return written_port(engines::read_command_line(main, kind))
+      .value_or(engines::traits_of(kind).port);
 }
 
 std::vector<Addition> complete_engine(kinds::Component& component, std::string_view framework) {
   const EngineTraits* engine = program_of(kinds::main_container(component.pod_template), framework);
   if (engine == nullptr || !engine->is_standalone) return {};
-  json::array& volumes = make_array(make_template_spec(component.pod_template), "volumes");
+  json::object& main = make_main_container(component.pod_template);
+  json::array volumes = array_in(kinds::template_spec(component.pod_template), "volumes");
   if (named(volumes, kCacheVolume) == nullptr)
     volumes.push_back(json::object{{"name", kCacheVolume}, {"emptyDir", json::object{}}});
-  json::object& main = make_main_container(component.pod_template);
   const bool is_new = mount_cache(main, kCachePath);
-  const std::string_view variable = engine->lora_variable;
-  if (!variable.empty() && !has_env(array_in(main, "env"), variable))
-    make_array(main, "env").push_back(json::object{{"name", variable}, {"value", "True"}});
-  const std::string flags = add_flags(main, *engine);
+  const std::string flags = add_missing_flags(main, engines::read_command_line(main, engine->kind),
+                                              AdapterServer::kAgent);
+  const engines::CommandLine line = engines::read_command_line(main, engine->kind);
+  if (!engine->lora_variable.empty() && !may_run_several_api_servers(line))
+    default_variable(main, engine->lora_variable, "True");
+  prepare_keys(main, volumes, engine->kind);
+  make_template_spec(component.pod_template)["volumes"] = std::move(volumes);
   if (!is_new) return {};
-  return {
-      {"AgentInjected",
-       fmt::format("{} has the annotation {}: inject: the container {} loads adapters into {}{}",
-                   component.name, kAgent, kAgentContainer, engine->name, flags)}};
+  std::string message =
+      fmt::format("{} has the annotation {}: inject: the container {} loads adapters into {}",
+                  component.name, kAgent, kAgentContainer, engine->name);
+  if (!flags.empty()) message += ", and the engine gets " + flags;
+  if (line.has_one_batch_slot() && !line.options.has(engines::Option::kBatchSlots))
+    message += "; it runs one adapter per batch, so set --max-loras if it is to serve several";
+  return {{"AgentInjected", std::move(message)}};
+}
+
+std::vector<std::string> engine_warnings(const kinds::Component& component,
+                                         std::string_view framework) {
+  const json::object& main = kinds::main_container(component.pod_template);
+  const EngineTraits* engine = program_of(main, framework);
+  if (engine == nullptr || !engine->is_standalone) return {};
+  const engines::CommandLine line = engines::read_command_line(main, engine->kind);
+  std::vector<std::string> warnings = flag_warnings(line, AdapterServer::kAgent);
+  std::ranges::move(key_warnings(main, line), std::back_inserter(warnings));
+  return warnings;
 }
 
 Result<> add_agent(json::object& pod_spec, const kinds::ComponentDeploymentSpec& component,
@@ -224,15 +243,11 @@ Result<> add_agent(json::object& pod_spec, const kinds::ComponentDeploymentSpec&
                             "neither its command nor its image names one: set backendFramework to "
                             "vllm or sglang, or remove the annotation",
                             component.name, kAgent));
-  json::array& containers = make_array(pod_spec, "containers");
-  auto place = std::ranges::find_if(containers, [](const json::value& container) {
-    return text_in(fields_of(container), "name") == kAgentContainer;
-  });
-  if (place == containers.end())
-    place = containers.insert(containers.end(), json::object{{"name", kAgentContainer}});
-  json::object& agent = place->get_object();
+  const engines::CommandLine line = engines::read_command_line(main, engine->kind);
+  json::object& agent = make_agent_container(pod_spec);
   agent.emplace("image", image);
-  agent.emplace("args", agent_args(component, main, *engine));
+  if (std::ranges::count(texts_in(agent, "command"), "agent") == 0)
+    agent.emplace("args", agent_args(component, main, line));
   agent.emplace("ports", json::array{json::object{{"containerPort", engines::kSystemPort},
                                                   {"name", "system"},
                                                   {"protocol", "TCP"}}});
@@ -243,6 +258,10 @@ Result<> add_agent(json::object& pod_spec, const kinds::ComponentDeploymentSpec&
   if (json::object resources = agent_resources(main); !resources.empty())
     agent.emplace("resources", std::move(resources));
   mount_cache(agent, cache_path(main));
+  share_variable_sources(agent, main);
+  share_keys(agent, main, line);
+  share_numbers(agent, main, line);
+  share_base_model(agent, main, line);
   return {};
 }
 

@@ -20,6 +20,8 @@ using kinds::kAgentContainer;
 [[nodiscard]] bool runs_plain_engine(const json::object& container);
 // Whether its command starts one of Dynamo's own programs.
 [[nodiscard]] bool runs_dynamo(const json::object& container);
+// Whether it is named dynamod-agent, or runs `agent --engine` under another name.
+[[nodiscard]] bool is_agent_container(const json::object& container);
 
 // A worker with the annotation; other components of an annotated graph have no agent.
 [[nodiscard]] bool has_agent(const kinds::Component& component);
@@ -33,6 +35,10 @@ using kinds::kAgentContainer;
 // time there is nothing to add; nor for an engine that add_agent() refuses.
 [[nodiscard]] std::vector<Addition> complete_engine(kinds::Component& component,
                                                     std::string_view framework);
+
+// What the user must still do for the completed engine to load adapters, one sentence each.
+[[nodiscard]] std::vector<std::string> engine_warnings(const kinds::Component& component,
+                                                       std::string_view framework);
 
 // The container `dynamod-agent` in `pod_spec`, under what the user wrote for it. Error kInvalid
 // when the component runs no engine that the agent drives.

@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "base/document/json_fields.h"
+#include "controllers/graph/injection/engine_flags.h"
 #include "controllers/graph/render/agent_sidecar.h"
 #include "controllers/graph/render/env.h"
 #include "controllers/graph/render/pod_parts.h"
@@ -29,35 +30,8 @@ std::string_view engine_of_module(std::string_view module) {
   return found == kEngines.end() ? std::string_view() : *found;
 }
 
-// Whether further arguments reach the engine: not through the text of a shell.
-bool arguments_reach_engine(const json::object& container) {
-  std::vector<std::string> words = texts_in(container, "command");
-  for (std::string& argument : texts_in(container, "args")) words.push_back(std::move(argument));
-  return std::ranges::any_of(
-      words, [](const std::string& word) { return !engine_of_module(word).empty(); });
-}
-
-bool mentions_lora(const json::object& container) {
-  return std::ranges::any_of(words_of(container), [](const std::string& word) {
-    return word.starts_with("--") && word.contains("lora");
-  });
-}
-
 void append(json::object& container, std::string_view list, json::value value) {
   make_array(container, list).push_back(std::move(value));
-}
-
-// Gives them as they are written.
-std::string add_flags(json::object& container, std::span<const engines::Flag> flags) {
-  std::string text;
-  for (const auto& [name, value] : flags) {
-    for (const std::string_view word : {name, value}) {
-      if (word.empty()) continue;
-      append(container, "args", json::string(word));
-      text.append(text.empty() ? "" : " ").append(word);
-    }
-  }
-  return text;
 }
 
 bool enable_in_env(json::object& container) {
@@ -118,12 +92,10 @@ std::vector<Addition> complete_worker(kinds::Component& component, std::string_v
   }
   if (!takes_adapters(component)) return additions;
   std::string added = enable_in_env(main) ? "DYN_LORA_ENABLED=true" : "";
-  std::span<const engines::Flag> flags;
-  if (const auto* engine = engines::find_engine(engine_in_command(component)))
-    flags = engine->lora_flags.first(engine->dynamo_flag_count);
-  if (!flags.empty() && !mentions_lora(main) && arguments_reach_engine(main)) {
-    added += added.empty() ? "" : " and ";
-    added += add_flags(main, flags);
+  const engines::CommandLine line = engines::read_command_line(main, engines::EngineKind::kVllm);
+  if (line.launcher == engines::Launcher::kDynamo) {
+    const std::string flags = add_missing_flags(main, line, AdapterServer::kDynamoWorker);
+    added += (added.empty() || flags.empty() ? "" : " and ") + flags;
   }
   if (added.empty()) return additions;
   additions.push_back(
@@ -132,6 +104,23 @@ std::vector<Addition> complete_worker(kinds::Component& component, std::string_v
                    "{}: \"false\" on it turns that off)",
                    component.name, added, kLora)});
   return additions;
+}
+
+std::optional<Addition> review_worker(const kinds::Component& component,
+                                      std::string_view framework) {
+  std::vector<std::string> warnings;
+  if (has_agent(component)) {
+    warnings = engine_warnings(component, framework);
+  } else if (takes_adapters(component)) {
+    const engines::CommandLine line = engines::read_command_line(
+        kinds::main_container(component.pod_template), engines::EngineKind::kVllm);
+    if (line.launcher == engines::Launcher::kDynamo)
+      warnings = flag_warnings(line, AdapterServer::kDynamoWorker);
+  }
+  if (warnings.empty()) return std::nullopt;
+  return Addition{.reason = "CheckEngineSettings",
+                  .message = fmt::format("{}: {}", component.name, fmt::join(warnings, "; ")),
+                  .is_warning = true};
 }
 
 std::vector<Addition> complete_frontend(kinds::Component& component) {

@@ -2,6 +2,7 @@
 // asked for (a command, LoRA), added before anything is rendered.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -17,10 +18,11 @@ namespace dynamod::controllers::graph {
 // Command and arguments, a shell's text taken apart at its spaces.
 [[nodiscard]] std::vector<std::string> words_of(const json::object& container);
 
-// Something that was added to what the user wrote; becomes a Normal event.
+// Something that was added to what the user wrote; becomes a Normal event, unless it is a warning.
 struct Addition {
   std::string reason = {};
   std::string message = {};
+  bool is_warning = false;
 
   friend bool operator==(const Addition&, const Addition&) = default;
 };
@@ -33,6 +35,11 @@ struct Addition {
 //     "false".
 //   - A plain engine with an agent gets what agent_sidecar.h says, and nothing of the above.
 [[nodiscard]] std::vector<Addition> complete_worker(kinds::Component& component,
+                                                    std::string_view framework);
+
+// What the user must still do for a completed worker to load adapters, as one Warning. Empty if
+// there is nothing.
+[[nodiscard]] std::optional<Addition> review_worker(const kinds::Component& component,
                                                     std::string_view framework);
 
 // DynamoModels will load adapters on this component.

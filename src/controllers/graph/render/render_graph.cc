@@ -118,6 +118,8 @@ RenderedComponent render_one(const Component& written, const Shared& shared,
 
   result.additions = beside_adapters ? complete_frontend(spec)
                                      : complete_worker(spec, graph.spec.backend_framework);
+  if (auto warning = review_worker(spec, shared.framework))
+    result.additions.push_back(*std::move(warning));
   if (const auto ignored = text_in(leftovers, "dynamoNamespace"); !ignored.empty())
     result.additions.push_back(
         {"FieldIgnored",

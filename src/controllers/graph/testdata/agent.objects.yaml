@@ -1,4 +1,4 @@
-# AgentInjected: Vllm has the annotation dynamod.dev/agent: inject: the container dynamod-agent loads adapters into vllm, and the engine gets --enable-lora --max-lora-rank 16
+# AgentInjected: Vllm has the annotation dynamod.dev/agent: inject: the container dynamod-agent loads adapters into vllm, and the engine gets --enable-lora --max-lora-rank 16; it runs one adapter per batch, so set --max-loras if it is to serve several
 # AgentInjected: Sglang has the annotation dynamod.dev/agent: inject: the container dynamod-agent loads adapters into sglang, and the engine gets --host 0.0.0.0 --enable-lora --lora-target-modules all
 ---
 apiVersion: v1
@@ -195,11 +195,20 @@ spec:
   type: worker
   podTemplate:
     spec:
-      volumes: [{name: dynamod-adapters, hostPath: {path: /var/cache/dynamod, type: DirectoryOrCreate}}]
+      volumes:
+      - {name: dynamod-adapters, hostPath: {path: /var/cache/dynamod, type: DirectoryOrCreate}}
+      - {name: dynamod-keys, emptyDir: {medium: Memory, sizeLimit: 1Mi}}
       containers:
       - name: main
         image: "lmsysorg/sglang:v0.5.6"
-        command: [python3, -m, sglang.launch_server]
+        command:
+        - /bin/sh
+        - -c
+        - 'set -e; : "${SGLANG_ADMIN_API_KEY:=`od -An -N32 -v -tx1 /dev/urandom | tr -d '' \n''`}"; export SGLANG_ADMIN_API_KEY; (umask 022; printenv SGLANG_ADMIN_API_KEY >/dynamod/keys/admin-api-key); exec "$@"'
+        - sh
+        - python3
+        - -m
+        - sglang.launch_server
         args:
         - --model-path
         - Qwen/Qwen3-0.6B
@@ -210,7 +219,9 @@ spec:
         - --enable-lora
         - --lora-target-modules
         - all
-        volumeMounts: [{name: dynamod-adapters, mountPath: /dynamod/adapters}]
+        volumeMounts:
+        - {name: dynamod-adapters, mountPath: /dynamod/adapters}
+        - {name: dynamod-keys, mountPath: /dynamod/keys}
       - name: dynamod-agent
         image: "example.test/dynamod:0.1.0"
         envFrom: [{secretRef: {name: s3-credentials}}]
@@ -248,11 +259,19 @@ spec:
     spec:
       volumes:
       - {name: dynamod-adapters, hostPath: {path: /var/cache/dynamod, type: DirectoryOrCreate}}
+      - {name: dynamod-keys, emptyDir: {medium: Memory, sizeLimit: 1Mi}}
       - {name: shared-memory, emptyDir: {medium: Memory, sizeLimit: 8Gi}}
       containers:
       - name: main
         image: "lmsysorg/sglang:v0.5.6"
-        command: [python3, -m, sglang.launch_server]
+        command:
+        - /bin/sh
+        - -c
+        - 'set -e; : "${SGLANG_ADMIN_API_KEY:=`od -An -N32 -v -tx1 /dev/urandom | tr -d '' \n''`}"; export SGLANG_ADMIN_API_KEY; (umask 022; printenv SGLANG_ADMIN_API_KEY >/dynamod/keys/admin-api-key); exec "$@"'
+        - sh
+        - python3
+        - -m
+        - sglang.launch_server
         args:
         - --model-path
         - Qwen/Qwen3-0.6B
@@ -263,7 +282,10 @@ spec:
         - --enable-lora
         - --lora-target-modules
         - all
-        volumeMounts: [{name: dynamod-adapters, mountPath: /dynamod/adapters}, {name: shared-memory, mountPath: /dev/shm}]
+        volumeMounts:
+        - {name: dynamod-adapters, mountPath: /dynamod/adapters}
+        - {name: dynamod-keys, mountPath: /dynamod/keys}
+        - {name: shared-memory, mountPath: /dev/shm}
         livenessProbe:
           httpGet: {path: /health, port: 30000, scheme: HTTP}
           periodSeconds: 5
@@ -310,7 +332,10 @@ spec:
           failureThreshold: 3
         terminationMessagePolicy: FallbackToLogsOnError
         securityContext: {allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}
-        volumeMounts: [{name: dynamod-adapters, mountPath: /dynamod/adapters}]
+        volumeMounts:
+        - {name: dynamod-adapters, mountPath: /dynamod/adapters}
+        - {name: dynamod-keys, mountPath: /dynamod/keys, readOnly: true}
+        env: [{name: DYNAMOD_ENGINE_ADMIN_KEY_FILE, value: /dynamod/keys/admin-api-key}]
       terminationGracePeriodSeconds: 60
       restartPolicy: Always
       securityContext: {fsGroup: 1000}

@@ -1,0 +1,182 @@
+// The flags that LoRA needs, and the settings that prevent it.
+#include "controllers/graph/injection/engine_flags.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "base/document/json_fields.h"
+#include "base/text/ascii.h"
+
+namespace dynamod::controllers::graph {
+
+namespace {
+
+using engines::CommandForm;
+using engines::CommandLine;
+using engines::EngineKind;
+using engines::Flag;
+using engines::Option;
+
+bool turns_lora_off(const CommandLine& line) {
+  const engines::OptionValue* enabled = line.options.find(Option::kEnableLora);
+  return enabled != nullptr && enabled->word.is("false");
+}
+
+bool forbids_runtime_loading(const CommandLine& line) {
+  const engines::Word* value = line.variables.find(engines::traits_of(line.engine).lora_variable);
+  if (value == nullptr || !value->is_known) return false;
+  const std::string text = lower(trimmed(value->text));
+  return text != "1" && text != "true";
+}
+
+bool may_exceed_one(const CommandLine& line, Option option) {
+  const engines::OptionValue* value = line.options.find(option);
+  return value != nullptr && value->word.number().value_or(2) > 1;
+}
+
+std::vector<Flag> absent_flags(const CommandLine& line, AdapterServer server) {
+  const engines::EngineTraits& engine = engines::traits_of(line.engine);
+  const bool has_agent = server == AdapterServer::kAgent;
+  std::vector<Flag> absent;
+  if (has_agent && engine.listens_on_loopback && !line.options.has(Option::kHost))
+    absent.push_back({"--host", "0.0.0.0"});
+  // With --lora-paths, SGLang derives all of its settings from those adapters.
+  if (turns_lora_off(line) || line.options.has(Option::kLoraPaths)) return absent;
+  // The flags beyond those of a Dynamo worker only state a default for the agent, and a default
+  // does not apply where another value may be hidden.
+  const bool states_defaults = has_agent && line.is_complete() && line.form == CommandForm::kDirect;
+  const std::size_t count = states_defaults ? engine.lora_flags.size() : engine.dynamo_flag_count;
+  for (const Flag& flag : engine.lora_flags.first(count)) {
+    if (!line.options.has(*engines::option_named(flag.name, line.engine))) absent.push_back(flag);
+  }
+  if (has_agent && may_run_several_api_servers(line) &&
+      !line.options.has(Option::kApiServerCount) && !forbids_runtime_loading(line))
+    absent.push_back({"--api-server-count", "1"});
+  return absent;
+}
+
+std::string flags_text(const std::vector<Flag>& flags) {
+  std::string text;
+  for (const auto& [name, value] : flags)
+    text += fmt::format("{}{}{}{}", text.empty() ? "" : " ", name, value.empty() ? "" : " ", value);
+  return text;
+}
+
+// `position` counts through `command` and then `args`.
+void insert_words(json::object& container, std::size_t position, const json::array& words) {
+  const std::size_t command_size = array_in(container, "command").size();
+  const bool is_in_command = position < command_size;
+  json::array& list = make_array(container, is_in_command ? "command" : "args");
+  const std::size_t index = std::min(position - (is_in_command ? 0 : command_size), list.size());
+  list.insert(list.begin() + index, words.begin(), words.end());
+}
+
+std::string absent_flags_warning(const CommandLine& line, AdapterServer server) {
+  const std::string flags = flags_text(absent_flags(line, server));
+  if (flags.empty()) return "";
+  switch (line.form) {
+    case CommandForm::kShell:
+      return fmt::format("a shell starts the engine: write {} into its shell's text", flags);
+    case CommandForm::kScript:
+      return fmt::format("a script starts the engine: write {} into it, unless it has them", flags);
+    case CommandForm::kDirect:
+      break;
+  }
+  return fmt::format("a configuration file (--config) cannot be read: set {} in it or in args",
+                     flags);
+}
+
+bool listens_on_localhost(const CommandLine& line) {
+  const engines::OptionValue* host = line.options.find(Option::kHost);
+  if (host == nullptr) return true;
+  return std::ranges::any_of(
+      std::initializer_list<const char*>{"", "0.0.0.0", "::", "127.0.0.1", "localhost"},
+      [host](const char* name) { return host->word.is(name); });
+}
+
+void add_agent_warnings(const CommandLine& line, std::vector<std::string>& warnings) {
+  const engines::Options& options = line.options;
+  const bool is_vllm = line.engine == EngineKind::kVllm;
+  if (!line.is_complete()) {
+    warnings.push_back(fmt::format(
+        "settings in a --config file, a script or an unresolved variable are not read: if they "
+        "include --port, --max-lora-rank{} or a key, write those on the engine's command line as "
+        "well",
+        is_vllm ? ", --data-parallel-size" : ""));
+  }
+  if (const auto* port = options.find(Option::kPort); port != nullptr && !port->word.number()) {
+    warnings.emplace_back(
+        "the value of --port cannot be read, and a graph's probes and Service assume the default: "
+        "write a number");
+  }
+  if (options.has(Option::kHeadless)) {
+    warnings.emplace_back(
+        "with --headless vLLM has no API server, so the agent never becomes ready: add the agent "
+        "only to the pods that have one");
+  }
+  if (options.has(Option::kCertificate) || options.has(Option::kUnixSocket) ||
+      !listens_on_localhost(line)) {
+    warnings.emplace_back(
+        "the agent calls the engine by plain HTTP on 127.0.0.1, which --host, --uds or "
+        "--ssl-certfile may prevent: remove that flag, or set DYNAMOD_ENGINE_URL for the agent");
+  }
+  if (options.has(Option::kApiServerCount) && may_run_several_api_servers(line)) {
+    warnings.emplace_back(
+        "vLLM loads adapters at run time only with one API server: write --api-server-count 1");
+  }
+  if (forbids_runtime_loading(line)) {
+    warnings.push_back(fmt::format("{} is off, so no adapter can be loaded: remove the variable",
+                                   engines::traits_of(line.engine).lora_variable));
+  }
+}
+
+}  // namespace
+
+bool may_run_several_api_servers(const CommandLine& line) {
+  // Only `vllm serve` starts more than one, by default one for each data-parallel rank.
+  if (line.engine != EngineKind::kVllm || line.launcher == engines::Launcher::kModule ||
+      line.options.has(Option::kHeadless))
+    return false;
+  if (line.options.has(Option::kApiServerCount))
+    return may_exceed_one(line, Option::kApiServerCount);
+  const engines::OptionValue* external = line.options.find(Option::kExternalBalancer);
+  if (line.options.has(Option::kDataParallelRank) ||
+      (external != nullptr && external->word.is("true")))
+    return false;
+  return may_exceed_one(line, Option::kDataParallelSize) ||
+         may_exceed_one(line, Option::kDataParallelSizeLocal);
+}
+
+std::string add_missing_flags(json::object& container, const CommandLine& line,
+                              AdapterServer server) {
+  if (line.form != CommandForm::kDirect) return "";
+  // Any flag overrides the configuration file, and SGLang needs flags that have values.
+  if (line.options.has(Option::kConfig) && line.engine == EngineKind::kSglang) return "";
+  const std::vector<Flag> flags = absent_flags(line, server);
+  if (flags.empty()) return "";
+  json::array words;
+  for (const auto& [name, value] : flags) {
+    words.emplace_back(name);
+    if (!value.empty()) words.emplace_back(value);
+  }
+  insert_words(container, line.options.insert_at, words);
+  return flags_text(flags);
+}
+
+std::vector<std::string> flag_warnings(const CommandLine& line, AdapterServer server) {
+  std::vector<std::string> warnings;
+  if (std::string absent = absent_flags_warning(line, server); !absent.empty())
+    warnings.push_back(std::move(absent));
+  if (turns_lora_off(line))
+    warnings.emplace_back("with --no-enable-lora no adapter can be loaded: remove the flag");
+  if (line.engine == EngineKind::kSglang && line.options.number(Option::kDataParallelSize) > 1) {
+    warnings.emplace_back(
+        "SGLang may refuse to load adapters at run time with --dp-size above 1: use more replicas "
+        "instead");
+  }
+  if (server == AdapterServer::kAgent) add_agent_warnings(line, warnings);
+  return warnings;
+}
+
+}  // namespace dynamod::controllers::graph

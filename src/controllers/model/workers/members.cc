@@ -25,7 +25,8 @@ const kube::Container* serving_container(const kube::Pod& pod, std::uint16_t por
   // An agent that is a native sidecar.
   for (const kube::Container& container : pod.spec.init_containers) {
     const auto& ports = container.ports;
-    if (std::ranges::find(ports, port, &kube::ContainerPort::container_port) != ports.end())
+    if (is_agent(container) ||
+        std::ranges::find(ports, port, &kube::ContainerPort::container_port) != ports.end())
       return &container;
   }
   const auto main = std::ranges::find(containers, "main", &kube::Container::name);

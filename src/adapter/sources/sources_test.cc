@@ -184,8 +184,11 @@ TEST_F(SourcesTest, ASizeThatNoAdapterHasIsRefused) {
   for (const auto& [uri, said] : rows) {
     size = said;
     const std::string answer = fetch(uri);
-    EXPECT_THAT(answer, StartsWith("InvalidAdapter: the source says that ")) << uri;
-    EXPECT_THAT(answer, HasSubstr(size + " bytes: no adapter is that large"));
+    // A config has a smaller limit of its own.
+    const bool is_archive = std::string_view(uri).ends_with(".tar");
+    EXPECT_THAT(answer, StartsWith("InvalidAdapter: ")) << uri;
+    EXPECT_THAT(answer, HasSubstr(size + (is_archive ? " bytes: no adapter is that large"
+                                                     : " bytes, more than the limit")));
   }
 }
 

@@ -198,7 +198,7 @@ class CredentialPlanner {
     const bool is_from_environment = !config_.env().get("AWS_ACCESS_KEY_ID").empty() ||
                                      std::holds_alternative<WebIdentity>(plan_.source) ||
                                      std::holds_alternative<ContainerEndpoint>(plan_.source);
-    if (!is_from_environment) return deny(std::move(problem));
+    if (!is_from_environment && variable.value != "default") return deny(std::move(problem));
     plan_.warnings.push_back(std::move(problem));
     return {};
   }

@@ -156,6 +156,7 @@ TEST(PlanCredentials, WarnsWhereReleasedVersionsAcceptedMore) {
   stray_profile["AWS_PROFILE"] = "typo";
   const std::string keys = "[default]\n" + keys_named("k");
   expect_plans({
+      {{{"AWS_PROFILE", "default"}}, "", "http://169.254.169.254/; AWS_PROFILE names the profile*"},
       {stray_profile, "", "key env; AWS_PROFILE names the profile typo*"},
       {{{"AWS_PROFILE", "a"}},
        "[a]\n" + keys_named("a"),

@@ -84,8 +84,10 @@ Async<WebAnswer> S3Source::get(std::string bucket, std::string target, http::Hea
   const S3Refusal refused = parse_s3_refusal(text);
   std::string other = answer.response.headers.get("x-amz-bucket-region");
   if (other.empty()) other = refused.region;
-  // The region becomes part of a host name, which must stay one of AWS's.
-  const bool has_moved = is_elsewhere(status, refused) && is_region_name(other);
+  // At AWS the region becomes part of a host name; other stores may call theirs anything.
+  const bool has_moved = is_elsewhere(status, refused) && !other.empty() &&
+                         server_text(other) == other &&
+                         bucket_endpoint(identity_.config(), bucket, other).has_value();
   const bool has_expired = refused.code == "ExpiredToken";
   if (has_moved) regions_[bucket] = other;
   if (has_expired) identity_.forget();

@@ -107,6 +107,18 @@ TEST_F(S3SourceTest, AReportedRegionCannotNameAnotherHost) {
   EXPECT_THAT(web.calls, ::testing::ElementsAre(std::string(kBucket) + "/"));
 }
 
+TEST_F(S3SourceTest, AnotherStoreMayReportAnyRegion) {
+  auto variables = env.all();
+  variables["AWS_ENDPOINT_URL"] = "http://store.test";
+  env = Env(variables);
+  web.faults = {
+      {.kind = WebFault::Kind::kStatus,
+       .status = 400,
+       .body = "<Error><Code>AuthorizationHeaderMalformed</Code><Region>rack_1</Region></Error>"}};
+  EXPECT_THAT(fetch("s3://bucket/a"), HasSubstr("404"));
+  EXPECT_THAT(web.headers.back().get("Authorization"), HasSubstr("/rack_1/s3/"));
+}
+
 TEST_F(S3SourceTest, EscapesWhatTheServerSays) {
   serve_everywhere();
   web.look_faults = {{.kind = WebFault::Kind::kStatus,

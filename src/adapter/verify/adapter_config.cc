@@ -96,6 +96,12 @@ Result<AdapterConfig> parse_adapter_config(std::string_view text) {
   config.use_dora = is_truthy(value_in(object, "use_dora"));
   config.use_rslora = is_truthy(value_in(object, "use_rslora"));
   config.has_rank_pattern = is_truthy(value_in(object, "rank_pattern"));
+  const json::object& ranks = object_in(object, "rank_pattern");
+  for (const auto& entry : ranks) {
+    const auto own = std::min<std::uint64_t>(size_at(ranks, entry.key()), kRankMax);
+    config.pattern_rank_max = std::max(config.pattern_rank_max, static_cast<unsigned>(own));
+  }
+  config.init_method = lower(text_in(object, "init_lora_weights"));
   config.options = options_in_use(object, config);
   return config;
 }

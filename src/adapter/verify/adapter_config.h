@@ -30,6 +30,8 @@ struct AdapterConfig {
   bool lists_targets = true;  // target_modules is a list
   bool has_float_rank = false;  // as in 8.0
   bool has_rank_pattern = false;
+  unsigned pattern_rank_max = 0;  // the largest value of rank_pattern
+  std::string init_method;  // init_lora_weights in lower case, if it is a string
   std::string peft_type = "LORA";    // "" if the file has none
   std::string task_type;             // "CAUSAL_LM"
   std::vector<std::string> options;  // see options_in_use() in lora_options.h

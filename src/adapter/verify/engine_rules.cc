@@ -1,4 +1,4 @@
-// The rules of vLLM 0.31, then those of SGLang 0.5.23.
+// The rules of vLLM, then those of SGLang.
 #include "adapter/verify/engine_rules.h"
 
 #include <algorithm>
@@ -52,7 +52,7 @@ void check_vllm_config(const AdapterConfig& config, const SortedTensors& tensors
       saved, [](const std::string& name) { return name != "score" && name != "classifier"; });
   if (other != saved.end() && *other == "pre_classifier" && tensors.others.empty()) {
     findings.refuse_by_default(
-        "vLLM 0.31 refuses \"pre_classifier\" in modules_to_save, where PEFT lists it for every "
+        "vLLM refuses \"pre_classifier\" in modules_to_save, where PEFT lists it for every "
         "classifier: remove it from adapter_config.json; the adapter has no weights for it");
   } else if (other != saved.end()) {
     findings.refuse(
@@ -102,7 +102,7 @@ void check_vllm_outer_modules(const SortedTensors& tensors, const Architecture& 
         (model.vocabulary == VocabularySupport::kEmbedding && leaf_of(path) == "lm_head");
     if (!is_vocabulary(path) || !is_unsupported) continue;
     findings.refuse_by_default(
-        fmt::format("vLLM 0.31 takes no LoRA for {} of a {} model: leave it out of target_modules",
+        fmt::format("vLLM takes no LoRA for {} of a {} model: leave it out of target_modules",
                     leaf_of(path), model.base.type));
   }
   if (classifies && !model.is_pooling && !model.base.class_name.empty()) {

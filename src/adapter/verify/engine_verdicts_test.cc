@@ -158,10 +158,25 @@ TEST(VllmVerdicts, NotesAnIgnoredKeyAndDoesNotRefuseForIt) {
   });
 }
 
+TEST(VllmVerdicts, FollowsTheKeysThatVersion032Reads) {
+  const std::vector<PairSpec> pairs = {query_at("model.")};
+  expect_verdicts({{"", pairs, "note: .*0.32 and later honour it", R"("alpha_pattern":{"q":1})"},
+                   {"", pairs, "note: .*0.32 and later refuse it", R"("use_qalora":true)"}});
+  expect_verdicts(
+      {
+          {"", pairs, "served", R"("alpha_pattern":{"q":1},"init_lora_weights":"eva")"},
+          {"", pairs, "refused: LoRA rank 32", R"("rank_pattern":{"other":32})"},
+          {"", pairs, "refused: vLLM 0.32 refuses init_lora", R"("init_lora_weights":"pissa")"},
+          {"", pairs, "refused: .*set init_lora_weights to true", R"("init_lora_weights":"nora")"},
+          {"", pairs, "note: vLLM ignores init_lora", R"("init_lora_weights":"lora_ga")"},
+      },
+      {.rank_max = 16, .vllm_release = EngineLimits::VllmRelease::kSince032});
+}
+
 TEST(VllmVerdicts, LeavesToTheEngineWhatDependsOnItsVersion) {
-  VerdictRow row{text_model("mistral"), {{"lm_head", 64, 256}}, "refused: vLLM 0.31 takes no LoRA"};
+  VerdictRow row{text_model("mistral"), {{"lm_head", 64, 256}}, "refused: vLLM takes no LoRA"};
   expect_verdicts({row});
-  row.verdict = "note: vLLM 0.31 takes no LoRA";
+  row.verdict = "note: vLLM takes no LoRA";
   expect_verdicts({row}, {.setup = EngineLimits::Setup::kUnknown});
 }
 

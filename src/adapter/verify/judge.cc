@@ -40,21 +40,40 @@ void check_dtypes(const std::set<std::string>& dtypes, Findings& findings) {
   }
 }
 
-void note_ignored_options(const AdapterConfig& config, const SortedTensors& tensors,
-                          Findings& findings) {
-  const bool is_vllm = findings.engine().loader == Loader::kVllm;
-  std::vector<std::string> keys = config.options;
-  if (!tensors.biases.empty()) keys.emplace_back("lora_bias");
-  for (const std::string& key : keys) {
-    const LoraOption* option = find_lora_option(key);
-    if (option != nullptr && (is_vllm ? option->vllm : option->sglang) == Treatment::kHonoured) {
-      continue;
+void report_option(const LoraOption& option, const AdapterConfig& config, Findings& findings) {
+  const EngineLimits& engine = findings.engine();
+  const bool is_vllm = engine.loader == Loader::kVllm;
+  if ((is_vllm ? option.vllm : option.sglang) == Treatment::kHonoured) return;
+  if (is_vllm && option.key == "modules_to_save") return;  // a classification head
+  const Treatment later = treatment_since_vllm_032(option, config);
+  std::string_view versions;
+  if (is_vllm && later != option.vllm) {
+    const bool is_honoured = later == Treatment::kHonoured;
+    if (engine.vllm_release == EngineLimits::VllmRelease::kSince032) {
+      if (is_honoured) return;
+      return findings.refuse(fmt::format("vLLM 0.32 refuses {}, because otherwise {}", option.key, option.consequence));
     }
-    if (is_vllm && key == "modules_to_save") continue;  // a classification head
-    findings.note(fmt::format("{} ignores {}: {}", findings.engine_name(), excerpt(key),
-                              option != nullptr ? option->consequence
-                                                : "if it changes the computation, the adapter is "
-                                                  "not served as it was trained"));
+    versions = is_honoured ? " (vLLM 0.32 and later honour it)" : " (vLLM 0.32 and later refuse it)";
+  }
+  findings.note(fmt::format("{} ignores {}: {}{}", findings.engine_name(), option.key, option.consequence, versions));
+}
+
+void check_options(const AdapterConfig& config, const SortedTensors& tensors, Findings& findings) {
+  std::vector<std::string> keys = config.options;
+  if (!tensors.biases.empty() && !config.uses("lora_bias")) keys.emplace_back("lora_bias");
+  for (const std::string& key : keys) {
+    if (const LoraOption* option = find_lora_option(key)) {
+      report_option(*option, config, findings);
+    } else {
+      findings.note(fmt::format("{} ignores {}: if it changes the computation, the adapter is not "
+                                "served as it was trained", findings.engine_name(), excerpt(key)));
+    }
+  }
+  constexpr std::string_view kInit = "init_lora_weights";
+  if (findings.engine().vllm_release == EngineLimits::VllmRelease::kSince032 && !config.uses(kInit) &&
+      treatment_since_vllm_032(*find_lora_option(kInit), config) == Treatment::kRefused) {
+    findings.refuse(fmt::format("vLLM 0.32 does not know the initialisation \"{}\": set {} to true",
+                                excerpt(config.init_method), kInit));
   }
 }
 
@@ -119,7 +138,7 @@ AdapterReport judge_adapter(AdapterConfig config, const std::vector<Tensor>& ten
     findings.refuse("no tensor in it is a LoRA weight (lora_A, lora_B): nothing would change");
   }
   if (report.problems.empty()) {
-    note_ignored_options(report.config, sorted, findings);
+    check_options(report.config, sorted, findings);
     note_other_targets(report.config, sorted, findings);
     if (report.rank != 0 && report.rank != report.config.rank && !report.config.has_rank_pattern) {
       findings.note(fmt::format("adapter_config.json says r={}, the largest module has {}",

@@ -24,9 +24,13 @@ struct EngineLimits {
     kUnknown,  // what depends on version or flags is a note, and the engine decides
   };
 
+  // vLLM 0.32 began to read keys that earlier versions ignore.
+  enum class VllmRelease : std::uint8_t { kUpTo031, kSince032 };
+
   unsigned rank_max = 0;  // 0: not known
   Loader loader = Loader::kVllm;
   Setup setup = Setup::kDefault;
+  VllmRelease vllm_release = VllmRelease::kUpTo031;
 };
 
 struct Expected {

@@ -7,7 +7,6 @@
 
 #include "adapter/verify/python_json.h"
 #include "base/document/json_fields.h"
-#include "base/text/ascii.h"
 
 namespace dynamod::adapter {
 
@@ -38,8 +37,8 @@ constexpr auto kLoraOptions = [] {
       {"rank_pattern", kIgnored, kRefused, kOneScale},
       {"alpha_pattern", kIgnored, kIgnored, kOneScale},
       {"init_lora_weights", kIgnored, kIgnored,
-       "this initialisation changed the base weights, so the adapter is only right on that changed "
-       "model. Save it with path_initial_model_for_weight_conversion, or serve the changed model"},
+       "the adapter meets other base weights than those that this initialisation left for "
+       "training. Save it with path_initial_model_for_weight_conversion, or merge it"},
       {"alora_invocation_tokens", kIgnored, kIgnored,
        "the adapter is applied to the whole prompt, not only from the invocation on"},
       {"lora_bias", kIgnored, kIgnored,
@@ -85,8 +84,7 @@ constexpr auto kLoraOptions = [] {
 bool changes_base_weights(std::string_view method) {
   constexpr std::array<std::string_view, 6> kMethods = {"pissa", "olora",   "corda",
                                                         "astra", "lora_ga", "loftq"};
-  const std::string lowered = lower(method);
-  return std::ranges::any_of(kMethods, [&](auto name) { return lowered.starts_with(name); });
+  return std::ranges::any_of(kMethods, [&](auto name) { return method.starts_with(name); });
 }
 
 // Whether `pattern` gives some module another scale than the rest. A rank and an alpha that grow
@@ -112,7 +110,7 @@ bool changes_scale(const json::object& object, std::string_view pattern,
 
 bool is_in_use(std::string_view key, const json::object& object, const AdapterConfig& config) {
   if (key == "rank_pattern" || key == "alpha_pattern") return changes_scale(object, key, config);
-  if (key == "init_lora_weights") return changes_base_weights(text_in(object, key));
+  if (key == "init_lora_weights") return changes_base_weights(config.init_method);
   if (key == "bias") return config.bias != "none";
   if (key == "use_rslora") return config.use_rslora && config.rank > 1;
   return is_truthy(value_in(object, key));
@@ -127,6 +125,17 @@ std::span<const LoraOption> lora_options() {
 const LoraOption* find_lora_option(std::string_view key) {
   const auto* found = std::ranges::find(kLoraOptions, key, &LoraOption::key);
   return found == kLoraOptions.end() ? nullptr : found;
+}
+
+Treatment treatment_since_vllm_032(const LoraOption& option, const AdapterConfig& config) {
+  if (option.vllm != Treatment::kIgnored || option.key == "arrow_config") return option.vllm;
+  if (option.key.ends_with("_pattern")) return Treatment::kHonoured;
+  // It has a list of the methods that it accepts, so it also refuses harmless newer ones.
+  constexpr std::array<std::string_view, 6> kAccepted = {"",           "gaussian", "eva",
+                                                         "orthogonal", "mica",     "lora_ga"};
+  const bool is_accepted = option.key == "init_lora_weights" &&
+                           std::ranges::find(kAccepted, config.init_method) != kAccepted.end();
+  return is_accepted ? Treatment::kIgnored : Treatment::kRefused;
 }
 
 std::vector<std::string> options_in_use(const json::object& object, const AdapterConfig& config) {

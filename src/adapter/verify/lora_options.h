@@ -1,4 +1,4 @@
-// Every key of PEFT's LoraConfig (0.22), and what vLLM 0.31 and SGLang 0.5.23 do with it. Pure.
+// Every key of PEFT's LoraConfig (0.22), and what vLLM and SGLang do with it. Pure.
 #pragma once
 
 #include <cstdint>
@@ -21,7 +21,7 @@ enum class Treatment : std::uint8_t {
 
 struct LoraOption {
   std::string_view key;
-  Treatment vllm = Treatment::kIrrelevant;
+  Treatment vllm = Treatment::kIrrelevant;  // up to 0.31
   Treatment sglang = Treatment::kIrrelevant;
   std::string_view consequence = {};  // of ignoring it, and what to do
   std::string_view tensor_mark = {};  // is in the names of the tensors that it adds
@@ -30,6 +30,10 @@ struct LoraOption {
 [[nodiscard]] std::span<const LoraOption> lora_options();
 // Null for a key that this version of PEFT does not have.
 [[nodiscard]] const LoraOption* find_lora_option(std::string_view key);
+
+// What vLLM 0.32 does with an option that `config` uses.
+[[nodiscard]] Treatment treatment_since_vllm_032(const LoraOption& option,
+                                                 const AdapterConfig& config);
 
 // The keys of `object` whose values make the adapter something other than a plain LoRA with the
 // scale of `config`. Includes unknown keys that are named like PEFT's variants.

@@ -183,7 +183,10 @@ class ModuleRules {
   // Engines look at r even where rank_pattern gives every module another rank.
   void check_rank() {
     const unsigned limit = findings_.engine().rank_max;
-    const unsigned rank = std::max(report_.rank, config_.rank);
+    const bool reads_pattern =
+        findings_.engine().vllm_release == EngineLimits::VllmRelease::kSince032;
+    const unsigned rank =
+        std::max({report_.rank, config_.rank, reads_pattern ? config_.pattern_rank_max : 0});
     if (limit == 0 || rank <= limit) return;
     const auto* enough = std::ranges::lower_bound(kEngineRanks, rank);
     findings_.refuse(

@@ -31,6 +31,13 @@ struct Work {
   }
 };
 
+// The cache serves any engine. The store has applied vLLM's rules, and SGLang takes other names.
+bool sglang_serves(const adapter::CachedAdapter& cached) {
+  adapter::Inspector inspector({.engine = {.loader = adapter::Loader::kSglang}});
+  const auto report = inspector.inspect(cached.folder, "");
+  return report && report->problems.empty();
+}
+
 Async<> run_lane(Work* work) {
   while (!work->candidates.empty()) {
     adapter::Candidate candidate = std::move(work->candidates.front());
@@ -40,7 +47,7 @@ Async<> run_lane(Work* work) {
     const auto fetched = co_await work->store.fetch_candidate(std::move(candidate), watch);
     if (!fetched) {
       work->report(uri, fetched.error().message);
-    } else if (!fetched->report.problems.empty()) {
+    } else if (!fetched->report.problems.empty() && !sglang_serves(fetched->adapter)) {
       work->report(uri, fetched->report.problems.front().message);
     } else {
       ++work->added;

@@ -1,6 +1,7 @@
 // Fetches into the cache, with progress on a terminal.
 #include "cli/adapters/check_command.h"
 
+#include <charconv>
 #include <cstdio>
 #include <utility>
 
@@ -33,11 +34,27 @@ Async<> show_progress(Clock* clock, std::shared_ptr<adapter::Watch> watch) {
   }
 }
 
+Result<adapter::EngineLimits> checked_engine(const CheckFlags& flags) {
+  adapter::EngineLimits engine{.rank_max = flags.rank_max};
+  if (flags.engine == "sglang") engine.loader = adapter::Loader::kSglang;
+  if (flags.engine_version.empty()) return engine;
+  const std::string& text = flags.engine_version;
+  const char* end = text.data() + text.size();
+  std::pair<unsigned, unsigned> version;
+  const auto first = std::from_chars(text.data() + (text.starts_with('v') ? 1 : 0), end, version.first);
+  if (first.ec != std::errc{} || *first.ptr != '.' ||
+      std::from_chars(first.ptr + 1, end, version.second).ec != std::errc{}) {
+    return fail(Error::Kind::kInvalid, "--engine-version is no version: write it as 0.32 or 0.32.0");
+  }
+  if (engine.loader == adapter::Loader::kVllm && version >= std::pair(0U, 32U)) {
+    engine.vllm_release = adapter::EngineLimits::VllmRelease::kSince032;
+  }
+  return engine;
+}
+
 Async<> check(AdapterDoors* doors, const CheckFlags* flags,
               std::optional<adapter::BaseModel> base) {
-  const adapter::EngineLimits engine{
-      .rank_max = flags->rank_max,
-      .loader = flags->engine == "sglang" ? adapter::Loader::kSglang : adapter::Loader::kVllm};
+  CO_TRY(const adapter::EngineLimits engine, checked_engine(*flags));
   adapter::Store store(
       doors->services(), make_sources(*doors),
       {.cache = {.root = cache_root(flags->cache, doors->env),
@@ -76,6 +93,8 @@ void add_check_flags(CLI::App& command, CheckFlags& flags) {
   add_flag(command, "engine", flags.engine,
            "the engine whose rules apply; dynamo and mock have those of vllm")
       ->check(CLI::IsMember(engines::engine_names()));
+  add_flag(command, "engine-version", flags.engine_version,
+           "version of vLLM or SGLang; without it, notes say where versions differ");
   add_flag(command, "max-lora-rank", flags.rank_max, "the engine's rank limit; 0 is unknown");
   command.add_option("-o,--output", flags.output, "table or json")
       ->check(CLI::IsMember({"table", "json"}))

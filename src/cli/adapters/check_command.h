@@ -9,6 +9,7 @@ struct CheckFlags {
   std::string uri;
   std::string base_dir;
   std::string engine = "vllm";
+  std::string engine_version;
   unsigned rank_max = 0;
   std::string output = "table";
   CacheFlags cache;

@@ -13,7 +13,7 @@ from pathlib import Path
 import pytest
 
 import environment
-from engines_test import Engine, end, ready
+from engines_test import KEYS, Engine, end, ready
 from harness import tiny_model, workers
 from harness.paths import CACHE, DYNAMOD, REPOSITORY
 from harness.ports import free_port
@@ -94,7 +94,7 @@ def check(adapter: Path, base: Path, cache: Path, *flags: str) -> dict:
     return report
 
 
-def disagreement(engine: str, name: str, verdict: str, report: dict) -> str | None:
+def disagreement(engine: str, version: str, name: str, verdict: str, report: dict) -> str | None:
     notes = "\n".join(report.get("notes", []))
     problems = "\n".join(problem["message"] for problem in report["problems"])
     if name in NONSENSE[engine]:
@@ -102,7 +102,8 @@ def disagreement(engine: str, name: str, verdict: str, report: dict) -> str | No
     elif name in NEEDS_FLAG[engine]:
         agrees = verdict == "refused" and report["ok"] and NEEDS_FLAG[engine][name] in notes
     elif verdict == "changed":
-        ignored = [IGNORED[engine][name]] if name in IGNORED[engine] else []
+        is_honoured = version == environment.NEWEST_VLLM and name.endswith("-pattern")
+        ignored = [IGNORED[engine][name]] if name in IGNORED[engine] and not is_honoured else []
         agrees = report["ok"] and report["hasEffect"] and re.findall(r"ignores (\w+):", notes) == ignored
     elif verdict == "unchanged":
         agrees = not report.get("hasEffect", True) and (not report["ok"] or "changes nothing" in notes)
@@ -111,33 +112,40 @@ def disagreement(engine: str, name: str, verdict: str, report: dict) -> str | No
     return None if agrees else f"{name}: {verdict} by {engine}; problems: {problems!r}; notes: {notes!r}"
 
 
-def compare(engine: str, bases: list[Path], cache: Path) -> None:
+def compare(engine: str, version: str, bases: list[Path], cache: Path) -> None:
     verdicts, wrong = [], []
+    flags = ["--engine", engine, "--engine-version", version, "--max-lora-rank", "16"]
     for base in bases:
-        for name, answer in json.loads((base / f"{engine}.json").read_text()).items():
-            report = check(base / "adapters" / name, base / "model", cache, "--engine", engine, "--max-lora-rank", "16")
+        for name, answer in json.loads((base / f"{engine}-{version}.json").read_text()).items():
+            report = check(base / "adapters" / name, base / "model", cache, *flags)
             verdicts.append(answer["verdict"])
-            if text := disagreement(engine, f"{base.name}/{name}", answer["verdict"], report):
+            if text := disagreement(engine, version, f"{base.name}/{name}", answer["verdict"], report):
                 wrong.append(f"{text}; {answer.get('error', '')}")
     counts = {verdict: verdicts.count(verdict) for verdict in ("changed", "unchanged", "refused")}
-    print(f"{engine}: {len(verdicts)} adapters on {len(bases)} models, {counts}")
+    print(f"{engine} {version}: {len(verdicts)} adapters on {len(bases)} models, {counts}")
     assert not wrong, "\n".join(wrong)
     assert len(verdicts) >= 60
     assert all(counts.values())
 
 
-def test_check_agrees_with_vllm(data, tmp_path):
+@pytest.mark.parametrize("version", [environment.VLLM, environment.NEWEST_VLLM])
+def test_check_agrees_with_vllm(version, data, tmp_path):
     bases = sorted(model.parent for model in data.glob("*/model"))
-    if missing := [base for base in bases if not (base / "vllm.json").exists()]:
-        run_script(environment.ensure(), "ask_vllm.py", *missing)
-    compare("vllm", bases, tmp_path)
+    if version == environment.NEWEST_VLLM:  # one model of each kind, to save time
+        bases = [data / name for name in ("llama", "classifier", "gemma3", "gpt_oss")]
+    file = f"vllm-{version}.json"
+    if missing := [base for base in bases if not (base / file).exists()]:
+        run_script(environment.ensure_vllm(version), "ask_vllm.py", file, *missing)
+    compare("vllm", version, bases, tmp_path)
 
 
-def test_check_agrees_with_sglang(data, tmp_path):
-    if not (data / "llama" / "sglang.json").exists():
+@pytest.mark.parametrize("version", [environment.SGLANG, environment.NEWEST_SGLANG])
+def test_check_agrees_with_sglang(version, data, tmp_path):
+    file = f"sglang-{version}.json"
+    if not (data / "llama" / file).exists():
         kernels = {"PYTHONPATH": str(SCRIPTS.parent / "sglang_cpu")}
-        run_script(environment.ensure_sglang(), "ask_sglang.py", data / "llama", variables=kernels)
-    compare("sglang", [data / "llama"], tmp_path)
+        run_script(environment.ensure_sglang(version), "ask_sglang.py", file, data / "llama", variables=kernels)
+    compare("sglang", version, [data / "llama"], tmp_path)
 
 
 def test_every_key_of_peft_is_classified_and_documented(data):
@@ -167,7 +175,8 @@ def test_agent_finds_the_base_model_by_asking_the_engine(kind, data, tmp_path):
     engine = Engine(kind, tmp_path / kind, data / "llama" / "model")
     port = free_port()
     command = [DYNAMOD, "agent", "--engine", kind, "--engine-url", engine.url, "--host", "127.0.0.1", "--port", port]
-    agent = Process("agent", [*command, "--cache-dir", tmp_path / "cache"], tmp_path / "agent.log", environment.CPU)
+    variables = environment.CPU | KEYS[kind]
+    agent = Process("agent", [*command, "--cache-dir", tmp_path / "cache"], tmp_path / "agent.log", variables)
     url = f"http://127.0.0.1:{port}"
 
     def load(name: str) -> dict:
@@ -177,11 +186,11 @@ def test_agent_finds_the_base_model_by_asking_the_engine(kind, data, tmp_path):
     try:
         agent.wait_until(lambda: ready(f"{url}/health"), 60, "health")
         agent.wait_until(lambda: "another base model" in load("narrower")["message"], 60, "refusal by shape")
-        assert load("pissa")["status"] == "success"
+        assert load("alpha-pattern")["status"] == "success"
         listed = json.loads(workers.call("GET", f"{url}/v1/loras")[1])["adapters"]
         notes = {adapter["name"]: adapter.get("notes") for adapter in listed}
-        assert "ignores init_lora_weights" in notes["pissa"][0]
-        assert "ignores init_lora_weights" in agent.log.read_text()
+        assert "ignores alpha_pattern" in notes["alpha-pattern"][0]
+        assert "ignores alpha_pattern" in agent.log.read_text()
     finally:
         end(agent)
         end(engine.process)

@@ -1,4 +1,4 @@
-"""ask_sglang.py BASE: what SGLang does with each adapter in BASE/adapters, written to BASE/sglang.json.
+"""ask_sglang.py FILE BASE: what SGLang does with each adapter in BASE/adapters, written to BASE/FILE.
 
 Runs in SGLang's environment. The verdicts are those of ask_vllm.py.
 
@@ -33,7 +33,7 @@ def load_and_copy(manager: LoRAManager, reference) -> None:
 LoRAManager.load_lora_weights = load_and_copy  # the scheduler's process imports this file, too
 
 
-def judge(base: Path) -> None:
+def judge(base: Path, file: str) -> None:
     engine = sglang.Engine(
         model_path=str(base / "model"),
         enable_lora=True,
@@ -73,9 +73,9 @@ def judge(base: Path) -> None:
         is_same = all(math.isclose(a, b, abs_tol=1e-5) for a, b in zip(output(folder.name), plain, strict=True))
         verdicts[folder.name] = {"verdict": "unchanged" if is_same else "changed"}
         engine.unload_lora_adapter(folder.name)
-    (base / "sglang.json").write_text(json.dumps(verdicts, indent=1))
+    (base / file).write_text(json.dumps(verdicts, indent=1))
     engine.shutdown()
 
 
 if __name__ == "__main__":
-    judge(Path(sys.argv[1]))
+    judge(Path(sys.argv[2]), sys.argv[1])

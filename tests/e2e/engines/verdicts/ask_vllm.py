@@ -1,4 +1,4 @@
-"""ask_vllm.py BASE...: what vLLM does with each adapter in BASE/adapters, written to BASE/vllm.json.
+"""ask_vllm.py FILE BASE...: what vLLM does with each adapter in BASE/adapters, written to BASE/FILE.
 
 Runs in vLLM's environment. A verdict is "refused", "unchanged" or "changed", with the engine's error if it has one.
 
@@ -35,7 +35,7 @@ def slot_has_weights(model: torch.nn.Module, number: int) -> bool:
     return False
 
 
-def judge(base: Path) -> None:
+def judge(base: Path, file: str) -> None:
     config = json.loads((base / "model" / "config.json").read_text())
     classifies = config["architectures"][0].endswith("Classification")
     computes = "num_experts_per_tok" not in config
@@ -83,13 +83,13 @@ def judge(base: Path) -> None:
         engine.llm_engine.remove_lora(number)
     if computes:
         assert output(None) == plain, "an adapter has changed the base model"
-    (base / "vllm.json").write_text(json.dumps(verdicts, indent=1))
+    (base / file).write_text(json.dumps(verdicts, indent=1))
 
 
 if __name__ == "__main__":
     failed = False
-    for argument in sys.argv[1:]:  # a process for each engine; forking saves the imports
-        child = multiprocessing.get_context("fork").Process(target=judge, args=(Path(argument),))
+    for argument in sys.argv[2:]:  # a process for each engine; forking saves the imports
+        child = multiprocessing.get_context("fork").Process(target=judge, args=(Path(argument), sys.argv[1]))
         child.start()
         child.join()
         failed = failed or child.exitcode != 0

@@ -56,8 +56,9 @@ class ModuleRules {
         std::max(report_.rank, findings_.engine().rank_max) * width_ * kSlotBytesPerWeight;
     if (loader_ == Loader::kVllm && !tensors.head.empty()) report_.has_effect = true;
     if (!report_.problems.empty()) return;
+    const bool is_zero = !report_.has_effect;
     report_skipped(tensors.modules.size());
-    if (applied_ != 0 && !report_.has_effect) {
+    if (applied_ != 0 && is_zero) {
       findings_.note(config_.alpha == 0
                          ? "lora_alpha is 0, so the adapter changes nothing"
                          : "lora_A or lora_B is all zeros in every module, so the adapter changes "
@@ -230,6 +231,7 @@ class ModuleRules {
     if (pooling_only_.count != applied_ || config_.task_type == "FEATURE_EXTRACTION") {
       return findings_.note(message);
     }
+    report_.has_effect = false;
     if (config_.task_type == "CAUSAL_LM") return findings_.refuse(message);
     findings_.refuse_by_default(message);
   }

@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 
 #include "adapter/verify/lora_options.h"
+#include "adapter/verify/module_match.h"
 
 namespace dynamod::adapter {
 
@@ -184,7 +185,6 @@ void check_sglang_config(const AdapterConfig& config, Findings& findings) {
 // SGLang stacks q, k and v into one module, and gate and up. It fills in only k and up.
 void check_sglang_stacks(const SortedTensors& tensors, const Architecture* model,
                          Findings& findings) {
-  const bool is_gated = model != nullptr && model->modules.contains("mlp.gate_proj");
   for (const auto& [path, pair] : tensors.modules) {
     if (is_fused_experts(path)) {
       return findings.refuse(fmt::format(
@@ -192,29 +192,26 @@ void check_sglang_stacks(const SortedTensors& tensors, const Architecture* model
           "of target_parameters",
           excerpt(path)));
     }
-    const std::string_view leaf = leaf_of(path);
-    const auto lacks = [&](std::string_view other) {
-      return !tensors.modules.contains(fmt::format("{}.{}", parent_of(path), other));
-    };
     const auto message = [&](std::string_view other) {
       return fmt::format("SGLang cannot serve {} without {}: add it to target_modules",
                          excerpt(path), other);
     };
-    if (leaf == "q_proj" && lacks("v_proj")) return findings.refuse_by_default(message("v_proj"));
-    // These load, and the first request ends the server.
-    if ((leaf == "k_proj" || leaf == "v_proj") && lacks("q_proj")) {
-      return findings.refuse(message("q_proj"));
+    if (leaf_of(path) == "q_proj" &&
+        !tensors.modules.contains(fmt::format("{}.v_proj", parent_of(path)))) {
+      return findings.refuse_by_default(message("v_proj"));
     }
-    if (leaf == "up_proj" && is_gated && lacks("gate_proj")) {
-      return findings.refuse(message("gate_proj"));
-    }
+    // Before 1.0 these load, and the first request ends the server.
+    const std::string_view head = missing_stack_head(path, tensors, model);
+    if (!head.empty() && !findings.is_newer(Loader::kSglang)) return findings.refuse(message(head));
   }
 }
 
 void check_for_sglang(const AdapterConfig& config, const SortedTensors& tensors,
                       const Architecture* model, Findings& findings) {
-  // Outside the layers, it drops what it does not know.
-  const auto in_layer = std::ranges::find_if(tensors.others, [](const Tensor* tensor) {
+  // Outside the layers, it drops what it does not know; since 1.0 also inside, if no projection has
+  // it.
+  const auto in_layer = std::ranges::find_if(tensors.others, [&](const Tensor* tensor) {
+    if (findings.is_newer(Loader::kSglang) && !tensor->name.contains("_proj")) return false;
     return split_at(tensor->name, "layers.").has_value();
   });
   if (in_layer != tensors.others.end()) {

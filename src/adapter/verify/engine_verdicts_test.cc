@@ -170,7 +170,7 @@ TEST(VllmVerdicts, FollowsTheKeysThatVersion032Reads) {
           {"", pairs, "refused: .*set init_lora_weights to true", R"("init_lora_weights":"nora")"},
           {"", pairs, "note: vLLM ignores init_lora", R"("init_lora_weights":"lora_ga")"},
       },
-      {.rank_max = 16, .vllm_release = EngineLimits::VllmRelease::kSince032});
+      {.rank_max = 16, .release = EngineLimits::Release::kNewer});
 }
 
 TEST(VllmVerdicts, LeavesToTheEngineWhatDependsOnItsVersion) {
@@ -203,6 +203,11 @@ TEST(SglangVerdicts, GoesByLayerAndModuleName) {
           {"", {{"transformer.h.0.attn.c_attn"}}, "refused: .*apply nothing"},
       },
       {.loader = Loader::kSglang});
+  const PairSpec value = attention("model.").back();
+  expect_verdicts(
+      {{llama, {value}, "refused: SGLang skips 1 of its 1"},
+       {llama, {value, {"model.layers.0.self_attn.o_proj"}}, "note: SGLang skips 1 of its 2"}},
+      {.loader = Loader::kSglang, .release = EngineLimits::Release::kNewer});
 }
 
 }  // namespace

@@ -23,6 +23,10 @@ class Findings {
 
   [[nodiscard]] const EngineLimits& engine() const { return engine_; }
 
+  [[nodiscard]] bool is_newer(Loader loader) const {
+    return engine_.loader == loader && engine_.release == EngineLimits::Release::kNewer;
+  }
+
   // "vLLM" or "SGLang".
   [[nodiscard]] std::string_view engine_name() const;
 

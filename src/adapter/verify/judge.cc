@@ -49,7 +49,7 @@ void report_option(const LoraOption& option, const AdapterConfig& config, Findin
   std::string_view versions;
   if (is_vllm && later != option.vllm) {
     const bool is_honoured = later == Treatment::kHonoured;
-    if (engine.vllm_release == EngineLimits::VllmRelease::kSince032) {
+    if (engine.release == EngineLimits::Release::kNewer) {
       if (is_honoured) return;
       return findings.refuse(fmt::format("vLLM 0.32 refuses {}, because otherwise {}", option.key, option.consequence));
     }
@@ -70,7 +70,7 @@ void check_options(const AdapterConfig& config, const SortedTensors& tensors, Fi
     }
   }
   constexpr std::string_view kInit = "init_lora_weights";
-  if (findings.engine().vllm_release == EngineLimits::VllmRelease::kSince032 && !config.uses(kInit) &&
+  if (findings.is_newer(Loader::kVllm) && !config.uses(kInit) &&
       treatment_since_vllm_032(*find_lora_option(kInit), config) == Treatment::kRefused) {
     findings.refuse(fmt::format("vLLM 0.32 does not know the initialisation \"{}\": set {} to true",
                                 excerpt(config.init_method), kInit));

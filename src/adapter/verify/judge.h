@@ -24,13 +24,15 @@ struct EngineLimits {
     kUnknown,  // what depends on version or flags is a note, and the engine decides
   };
 
-  // vLLM 0.32 began to read keys that earlier versions ignore.
-  enum class VllmRelease : std::uint8_t { kUpTo031, kSince032 };
+  enum class Release : std::uint8_t {
+    kOlder,
+    kNewer,  // since vLLM 0.32, which reads more keys, and SGLang 1.0, which skips unknown weights
+  };
 
   unsigned rank_max = 0;  // 0: not known
   Loader loader = Loader::kVllm;
   Setup setup = Setup::kDefault;
-  VllmRelease vllm_release = VllmRelease::kUpTo031;
+  Release release = Release::kOlder;
 };
 
 struct Expected {

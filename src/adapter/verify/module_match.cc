@@ -4,8 +4,6 @@
 #include <algorithm>
 #include <array>
 
-#include "adapter/verify/tensor_names.h"
-
 namespace dynamod::adapter {
 
 namespace {
@@ -128,6 +126,18 @@ ModuleMatch match_module(std::string_view path, const Architecture* model, Loade
       split_at(path, "layers.") || is_vocabulary(path) || leaf_of(path) == "unembed_tokens";
   if (loader == Loader::kSglang && !has_place) match.fate = Fate::kUnmatched;
   return match;
+}
+
+std::string_view missing_stack_head(std::string_view path, const SortedTensors& tensors,
+                                    const Architecture* model) {
+  const std::string_view leaf = leaf_of(path);
+  const bool is_gated = model != nullptr && model->modules.contains("mlp.gate_proj");
+  std::string_view head;
+  if (leaf == "k_proj" || leaf == "v_proj") head = "q_proj";
+  if (leaf == "up_proj" && is_gated) head = "gate_proj";
+  if (head.empty()) return head;
+  return tensors.modules.contains(std::string(parent_of(path)) + "." + std::string(head)) ? ""
+                                                                                          : head;
 }
 
 std::string_view trainer_residue(std::string_view path) {

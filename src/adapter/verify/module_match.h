@@ -5,7 +5,7 @@
 #include <string_view>
 
 #include "adapter/verify/architectures.h"
-#include "adapter/verify/judge.h"
+#include "adapter/verify/tensor_names.h"
 
 namespace dynamod::adapter {
 
@@ -27,6 +27,12 @@ struct ModuleMatch {
 // `model` is null if the base model is not known.
 [[nodiscard]] ModuleMatch match_module(std::string_view path, const Architecture* model,
                                        Loader loader);
+
+// SGLang stacks k and v under q, and up under gate. Returns the name of that first module if the
+// adapter lacks it, else "".
+[[nodiscard]] std::string_view missing_stack_head(std::string_view path,
+                                                  const SortedTensors& tensors,
+                                                  const Architecture* model);
 
 // The part of `path` that a wrapper such as torch.compile or FSDP has left, or "".
 [[nodiscard]] std::string_view trainer_residue(std::string_view path);

@@ -49,7 +49,12 @@ class ModuleRules {
 
   void check(const SortedTensors& tensors) {
     for (const auto& [path, pair] : tensors.modules) {
-      if (const auto shape = shape_of(path, pair)) check_pair(path, pair, *shape);
+      if (findings_.is_newer(Loader::kSglang) &&
+          !missing_stack_head(path, tensors, model_).empty()) {
+        unstacked_.add(path);
+      } else if (const auto shape = shape_of(path, pair)) {
+        check_pair(path, pair, *shape);
+      }
     }
     check_rank();
     report_.slot_bytes =
@@ -184,8 +189,7 @@ class ModuleRules {
   // Engines look at r even where rank_pattern gives every module another rank.
   void check_rank() {
     const unsigned limit = findings_.engine().rank_max;
-    const bool reads_pattern =
-        findings_.engine().vllm_release == EngineLimits::VllmRelease::kSince032;
+    const bool reads_pattern = findings_.is_newer(Loader::kVllm);
     const unsigned rank =
         std::max({report_.rank, config_.rank, reads_pattern ? config_.pattern_rank_max : 0});
     if (limit == 0 || rank <= limit) return;
@@ -221,6 +225,15 @@ class ModuleRules {
       findings_.note(fmt::format("{} skips {} of its {} modules: none is named like {}; {}", engine,
                                  unmatched_.count, total, excerpt(unmatched_.first),
                                  renaming_advice()));
+    }
+    if (unstacked_.count != 0) {
+      const std::string message = fmt::format(
+          "SGLang skips {} of its {} modules, such as {}: it applies k_proj and v_proj only with "
+          "q_proj, "
+          "and up_proj only with gate_proj",
+          unstacked_.count, total, excerpt(unstacked_.first));
+      if (applied_ == 0) return findings_.refuse(message);
+      findings_.note(message);
     }
     if (towers_.count != 0) report_towers(total);
     if (pooling_only_.count == 0) return;
@@ -260,6 +273,7 @@ class ModuleRules {
   std::size_t applied_ = 0;
   std::uint64_t width_ = 0;  // inputs and outputs of all applied modules
   PathCount unmatched_;
+  PathCount unstacked_;
   PathCount towers_;
   PathCount pooling_only_;
   PathCount uncompared_;

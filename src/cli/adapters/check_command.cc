@@ -46,9 +46,8 @@ Result<adapter::EngineLimits> checked_engine(const CheckFlags& flags) {
       std::from_chars(first.ptr + 1, end, version.second).ec != std::errc{}) {
     return fail(Error::Kind::kInvalid, "--engine-version is no version: write it as 0.32 or 0.32.0");
   }
-  if (engine.loader == adapter::Loader::kVllm && version >= std::pair(0U, 32U)) {
-    engine.vllm_release = adapter::EngineLimits::VllmRelease::kSince032;
-  }
+  const auto newer = engine.loader == adapter::Loader::kVllm ? std::pair(0U, 32U) : std::pair(1U, 0U);
+  if (version >= newer) engine.release = adapter::EngineLimits::Release::kNewer;
   return engine;
 }
 
@@ -94,7 +93,7 @@ void add_check_flags(CLI::App& command, CheckFlags& flags) {
            "the engine whose rules apply; dynamo and mock have those of vllm")
       ->check(CLI::IsMember(engines::engine_names()));
   add_flag(command, "engine-version", flags.engine_version,
-           "version of vLLM or SGLang; without it, notes say where versions differ");
+           "version of vLLM or SGLang; default: 0.31 or 0.5");
   add_flag(command, "max-lora-rank", flags.rank_max, "the engine's rank limit; 0 is unknown");
   command.add_option("-o,--output", flags.output, "table or json")
       ->check(CLI::IsMember({"table", "json"}))

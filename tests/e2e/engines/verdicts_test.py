@@ -57,6 +57,7 @@ IGNORED = {
         "llama/json-null-bias": "bias",
         "llama/rslora": "use_rslora",
         "llama/saved-head": "modules_to_save",
+        "llama/saved-norm": "modules_to_save",  # since 1.0
         "llama/trainable-tokens": "trainable_token_indices",
     },
 }

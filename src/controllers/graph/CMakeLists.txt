@@ -14,5 +14,6 @@ dynamod_layer(controllers/graph
     graph_operator_test.cc operator_fixture.cc apply/documents_test.cc apply/restart_test.cc apply/upkeep_test.cc
     render/dynamo_objects_test.cc render/engine_test.cc render/render_fixture.cc render/render_property_test.cc
     render/render_test.cc status/report_test.cc admission/dry_run_test.cc render/completion_test.cc
+    admission/pod_rules_test.cc
   TEST_USES local/apiserver testing
   TEST_LIBRARIES rapidcheck)

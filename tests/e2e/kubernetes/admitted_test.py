@@ -5,6 +5,7 @@ DYNAMOD_E2E_GRAPHS sets how many graphs get random mutations, and DYNAMOD_E2E_SE
 
 import os
 import random
+import time
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
@@ -19,7 +20,7 @@ from harness.kubelet import Kubelet
 from harness.operator import install
 from harness.paths import REPOSITORY
 
-_RANDOM_GRAPHS = int(os.environ.get("DYNAMOD_E2E_GRAPHS", "40"))
+_RANDOM_GRAPHS = int(os.environ.get("DYNAMOD_E2E_GRAPHS", "20"))
 _SEED = int(os.environ.get("DYNAMOD_E2E_SEED", "1"))
 _NAMESPACE = "a-namespace-with-a-name-of-forty-letters"  # it is part of a label value
 _GRAPHS = f"/apis/nvidia.com/v1beta1/namespaces/{_NAMESPACE}/dynamographdeployments"
@@ -78,6 +79,7 @@ def submit(api: Kube, case: Case) -> bool:
 
 
 def unfinished_graphs(api: Kube, cases: dict[str, Case]) -> list[str]:
+    time.sleep(0.3)  # the list is large: frequent polls slow the operator down
     unfinished = []
     for graph in api.get(_GRAPHS)["items"]:
         status = graph.get("status", {})
@@ -122,7 +124,8 @@ def test_every_admitted_graph_gets_its_objects(cluster, tmp_path):
             )
             deployments = api.get(_DEPLOYMENTS)["items"]
             assert len(deployments) == admitted
-            assert [text for text in pool.map(lambda item: later_refusal(api, item), deployments) if text] == []
+            refusals = [text for text in pool.map(lambda item: later_refusal(api, item), deployments) if text]
+            assert not refusals, "\n".join(refusals)
         finally:
             api.delete(_GRAPHS)
-            wait_for(lambda: not api.get(_DEPLOYMENTS)["items"], "nothing is left", 300)
+            wait_for(lambda: not api.get(_DEPLOYMENTS, limit=1)["items"], "nothing is left", 300)

@@ -164,6 +164,10 @@ DOUBTFUL: dict[str, Mutation] = {
     "image with a blank": on_main(image="worker:1 "),
     "restart policy": on_pod(restartPolicy="Never"),
     "node and gates": on_pod(nodeName="n", schedulingGates=[{"name": "example.com/gate"}]),
+    "priority": on_pod(priority=5),
+    "preemption": on_pod(preemptionPolicy="Never"),
+    "overhead": on_pod(overhead={"cpu": "1"}),
+    "image volume": on_pod(volumes=[{"name": "weights", "image": {}}]),
     "ingress host": _ingress("My_Host"),
     "access mode": _claim("RWX"),
 }

@@ -56,6 +56,30 @@ Result<> check_scheduling_gates(const json::object& spec) {
   return fail(Error::Kind::kInvalid, "a pod cannot have both nodeName and schedulingGates");
 }
 
+// Kubernetes copies these fields from a class, and refuses a pod that has other values.
+Result<> check_class_fields(const json::object& spec) {
+  const bool has_priority =
+      integer_in(spec, "priority") != 0 || text_in(spec, "preemptionPolicy") == "Never";
+  if (has_priority && text_in(spec, "priorityClassName").empty())
+    return fail(Error::Kind::kInvalid,
+                "a pod gets priority and preemptionPolicy from its PriorityClass: set "
+                "priorityClassName instead");
+  if (!object_in(spec, "overhead").empty() && text_in(spec, "runtimeClassName").empty())
+    return fail(Error::Kind::kInvalid,
+                "a pod gets overhead from its RuntimeClass: set runtimeClassName instead");
+  return {};
+}
+
+Result<> check_image_volumes(const json::object& spec) {
+  for (const json::value& element : array_in(spec, "volumes")) {
+    const json::object& volume = fields_of(element);
+    if (!value_in(volume, "image") || !text_at(volume, "image.reference").empty()) continue;
+    return fail(Error::Kind::kInvalid, fmt::format("the volume {} needs an image.reference",
+                                                   kube::quote(text_in(volume, "name"))));
+  }
+  return {};
+}
+
 Result<> check_mount_paths(const json::object& main) {
   std::set<std::string_view> paths;
   for (const json::value& mount : array_in(main, "volumeMounts")) {
@@ -82,6 +106,8 @@ Result<> check_pod_rules(const json::value& pod_template) {
   const json::object& spec = kinds::template_spec(pod_template);
   CHECK_OK(check_images(spec));
   CHECK_OK(check_host_ports(spec));
+  CHECK_OK(check_class_fields(spec));
+  CHECK_OK(check_image_volumes(spec));
   return check_scheduling_gates(spec);
 }
 

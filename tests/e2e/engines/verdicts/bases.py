@@ -16,7 +16,7 @@ SIZES = {
     "num_attention_heads": 4,
     "num_key_value_heads": 2,
     "head_dim": 32,
-    "max_position_embeddings": 256,
+    "max_position_embeddings": 1024,
     "initializer_range": 0.1,
     "pad_token_id": 0,
     "bos_token_id": 1,
@@ -49,7 +49,7 @@ def make(name: str, **sizes) -> tf.PreTrainedModel:
         case "qwen2":
             return tf.Qwen2ForCausalLM(tf.Qwen2Config(**derived, tie_word_embeddings=True))
         case "phi3":
-            return tf.Phi3ForCausalLM(tf.Phi3Config(**derived, original_max_position_embeddings=256))
+            return tf.Phi3ForCausalLM(tf.Phi3Config(**derived, original_max_position_embeddings=1024))
         case "classifier":
             return tf.Qwen3ForSequenceClassification(tf.Qwen3Config(**own, num_labels=3))
         case "gemma3":

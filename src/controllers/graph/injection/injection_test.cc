@@ -289,6 +289,7 @@ TEST(Injection, CompletesAnAgentOfAnotherName) {
   const InjectedPod pod = injected("args: [m]", "{name: ours, args: [agent, --engine, vllm]}");
   EXPECT_EQ(array_in(pod.spec, "containers").size(), 2U);
   EXPECT_EQ(text_in(pod.agent, "image"), "dynamod:1");
+  EXPECT_EQ(integer_in(fields_of(array_in(pod.agent, "ports").at(0)), "containerPort"), 9090);
 }
 
 }  // namespace

@@ -248,7 +248,8 @@ Result<> add_agent(json::object& pod_spec, const kinds::ComponentDeploymentSpec&
   agent.emplace("image", image);
   if (std::ranges::count(texts_in(agent, "command"), "agent") == 0)
     agent.emplace("args", agent_args(component, main, line));
-  agent.emplace("ports", json::array{json::object{{"containerPort", engines::kSystemPort},
+  const std::int64_t port = engines::kSystemPort;  // integer_in() does not read unsigned numbers
+  agent.emplace("ports", json::array{json::object{{"containerPort", port},
                                                   {"name", "system"},
                                                   {"protocol", "TCP"}}});
   agent.emplace("livenessProbe", agent_probe("/metrics"));

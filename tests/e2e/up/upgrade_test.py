@@ -66,7 +66,8 @@ class StockWorker(BaseHTTPRequestHandler):
 
     def do_POST(self):
         self.rfile.read(int(self.headers.get("Content-Length", 0)))
-        self.server.changes.append(self.command)
+        if self.path.startswith("/v1/loras"):  # A reload also resets the prefix cache.
+            self.server.changes.append(self.command)
         self.answer(message="done")
 
     do_DELETE = do_POST

@@ -156,6 +156,7 @@ def sglang_graph(data: Path, port: int, api_key: str) -> dict:
         "image": "lmsysorg/sglang",
         "command": COMMANDS["sglang"],
         "args": flags.split() + (["--api-key", api_key] if api_key else []),
+        "env": [{"name": "POD_IP", "valueFrom": {"fieldRef": {"fieldPath": "status.podIP"}}}],
         "volumeMounts": [{"name": "models", "mountPath": "/models"}],
         "livenessProbe": {"tcpSocket": {"port": port}},
     }
@@ -231,7 +232,9 @@ def test_injected_sglang_loads_an_adapter_with_its_keys(version, api_key, tmp_pa
         message = kubectl("get", "dynamomodel", name, "-o", "jsonpath={.status.endpoints[0].message}")
         assert message.startswith("proven: ")
 
-        pod = json.loads(kubectl("get", "pods", "-o", "json"))["items"][0]
+        pod = json.loads(kubectl("get", "pods", "-l", "nvidia.com/dynamo-component-type=worker", "-o", "json"))[
+            "items"
+        ][0]
         admin_key = kubectl(
             "exec", pod["metadata"]["name"], "-c", "main", "--", "cat", "/dynamod/keys/admin-api-key"
         ).strip()

@@ -59,6 +59,8 @@ std::int64_t integer_in(const json::object& object, std::string_view name, std::
   const json::value* const value = value_in(object, name);
   if (value == nullptr) return otherwise;
   if (value->is_int64()) return value->get_int64();
+  if (value->is_uint64() && std::in_range<std::int64_t>(value->get_uint64()))
+    return static_cast<std::int64_t>(value->get_uint64());
   if (!value->is_double()) return otherwise;
   constexpr double kEnd = 9223372036854775808.0;  // 2^63, the first that does not fit
   const double number = value->get_double();

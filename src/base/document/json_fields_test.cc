@@ -30,6 +30,7 @@ TEST(JsonFields, WhatIsThereIsRead) {
   EXPECT_TRUE(true_in(object, "b"));
   EXPECT_EQ(integer_in(object, "i"), 3);
   EXPECT_EQ(integer_in(object, "f"), 2);
+  EXPECT_EQ(integer_in(json::object{{"port", 9090U}}, "port"), 9090);
   EXPECT_EQ(texts_in(object, "l"), (std::vector<std::string>{"a", "b"}));
   EXPECT_EQ(text_in(object_in(object, "o"), "k"), "v");
 }

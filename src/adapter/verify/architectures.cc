@@ -152,7 +152,7 @@ constexpr auto kDefaultSizes = std::to_array<DefaultSizes>({
 });
 
 template <class Table>
-const typename Table::value_type* row_of_type(const Table& table, std::string_view type) {
+const Table::value_type* row_of_type(const Table& table, std::string_view type) {
   const auto* found = std::ranges::find(table, type, &Table::value_type::type);
   return found == table.end() ? nullptr : found;
 }

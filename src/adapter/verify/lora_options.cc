@@ -144,10 +144,11 @@ std::vector<std::string> options_in_use(const json::object& object, const Adapte
   for (const auto& member : object) {
     const std::string_view key = member.key();
     if (!is_in_use(key, object, config)) continue;
+    const bool names_variant = key.starts_with("use_") || key.ends_with("_config");
     if (const LoraOption* option = find_lora_option(key)) {
       if (!option->consequence.empty()) keys.emplace_back(key);
-    } else if (key.starts_with("use_") || key.ends_with("_config")) {
-      if (++unknown <= kUnknownOptionsMax) keys.emplace_back(key);
+    } else if (names_variant && ++unknown <= kUnknownOptionsMax) {
+      keys.emplace_back(key);
     }
   }
   return keys;

@@ -98,7 +98,7 @@ std::string log_excerpt(std::string_view message) {
     if (best.contains("panicked at") && i + 1 < lines.size()) best += " " + lines[i + 1];
   }
   const bool is_guess = best_rank == LineRank::kOther && lines.size() > 1;
-  return worker_text(is_guess ? "last log line: " + best : best);
+  return worker_text(is_guess ? best + " (last log line)" : best);
 }
 
 }  // namespace dynamod::lora

@@ -10,7 +10,7 @@ namespace dynamod::lora {
 // Returns one line as worker_text() cleans it, without terminal escape sequences: the last
 // exception or panic, else the last line that reports an error. Shutdown noise and errors that only
 // refer to an earlier one rank below those. If no line is an error, returns a message of one line
-// as it is, and otherwise "last log line: ...". Reads only the last 16 KiB.
+// as it is, and otherwise "... (last log line)". Reads only the last 16 KiB.
 [[nodiscard]] std::string log_excerpt(std::string_view message);
 
 }  // namespace dynamod::lora

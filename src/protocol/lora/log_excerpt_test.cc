@@ -43,7 +43,7 @@ constexpr LogCase kLogCases[] = {
      "thread 'main' panicked at a.rs:1:2: port in use"},
     {"argparse", "usage: x [-h]\nx: error: unrecognized arguments: --y\n",
      "x: error: unrecognized arguments: --y"},
-    {"a progress bar", "Loading 10%\rLoading 20%\r", "last log line: Loading 20%"},
+    {"a progress bar", "Loading 10%\rLoading 20%\r", "Loading 20% (last log line)"},
     {"control characters", "error \x07\xff", "error \uFFFD\uFFFD"},
 };
 

@@ -27,7 +27,11 @@ ObjectCheck check_of(const Error& error) {
   if (error.kind == Error::Kind::kAlreadyExists) return {.state = State::kValid};
   const bool undecodable =
       error.kind == Error::Kind::kBadRequest && error.message.contains("cannot be handled as");
-  if (error.kind == Error::Kind::kInvalid || undecodable)
+  // Admission policies and webhooks may deny with 422 too. Their verdict can change while the graph
+  // stays the same, so it belongs in the graph's status.
+  const bool is_denial =
+      error.message.contains(" denied request") || error.message.contains(" denied the request");
+  if ((error.kind == Error::Kind::kInvalid && !is_denial) || undecodable)
     return {.state = State::kInvalid, .message = problems_in(error.message)};
   return {.state = State::kUnchecked, .message = error.message};
 }

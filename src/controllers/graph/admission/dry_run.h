@@ -1,5 +1,5 @@
 // Validates the objects of an admission plan with server-side dry runs, so the rules are those of
-// the cluster's own version and policies.
+// the cluster's own version.
 #pragma once
 
 #include <memory>

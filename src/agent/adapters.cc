@@ -246,9 +246,9 @@ void Adapters::drop_expired_failures() {
 }
 
 std::optional<Refusal> Adapters::check_name(const std::string& name) const {
-  if (const auto twins = lora_ids_.find(lora::lora_id(name)); twins != lora_ids_.end()) {
-    for (const std::string& twin : twins->second) {
-      if (twin != name) return id_conflict(name, twin);
+  if (const auto found = lora_ids_.find(lora::lora_id(name)); found != lora_ids_.end()) {
+    for (const std::string& other : found->second) {
+      if (other != name) return id_conflict(name, other);
     }
   }
   const auto users = slugs_.find(lora::discovery_slug(name));

@@ -114,11 +114,11 @@ std::optional<Refusal> name_conflict(const std::string& name, const std::string&
       fmt::format("Failed to register LoRA '{}' in discovery registry: {}", name, cause)};
 }
 
-Refusal id_conflict(const std::string& name, const std::string& twin) {
+Refusal id_conflict(const std::string& name, const std::string& other) {
   return {lora::EndpointReason::kNameConflict,
           fmt::format("LoRA '{}' has the same lora_id as '{}', which this worker holds: choose "
                       "another name",
-                      name, twin)};
+                      name, other)};
 }
 
 }  // namespace dynamod::agent

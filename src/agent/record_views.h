@@ -30,7 +30,7 @@ enum class Occupancy : std::uint8_t { kNone, kPending, kHeld };
 [[nodiscard]] std::optional<Refusal> name_conflict(const std::string& name,
                                                    const std::string& base_model,
                                                    bool slug_is_taken);
-// A Dynamo worker would answer for `name` with the weights of `twin`, which has the same lora_id.
-[[nodiscard]] Refusal id_conflict(const std::string& name, const std::string& twin);
+// A Dynamo worker would answer for `name` with the weights of `other`, which has the same lora_id.
+[[nodiscard]] Refusal id_conflict(const std::string& name, const std::string& other);
 
 }  // namespace dynamod::agent

@@ -38,13 +38,13 @@ TEST_P(ConflictSim, TheIncumbentWinsAndTheLoserLoadsNothing) {
 }
 
 // Both have the lora_id 484376596.
-constexpr const char* kIdTwin = "adapter-36748";
-constexpr const char* kOtherIdTwin = "adapter-51988";
+constexpr const char* kFirstName = "adapter-36748";
+constexpr const char* kSecondName = "adapter-51988";
 
 TEST_P(ConflictSim, NamesWithOneLoraIdAreNeverLoadedTogether) {
   quick_start();
-  cluster.apply_lora("a", {.name = kIdTwin, .uri = "s3://adapters/a"});
-  cluster.apply_lora("b", {.name = kOtherIdTwin, .uri = "s3://adapters/b"});
+  cluster.apply_lora("a", {.name = kFirstName, .uri = "s3://adapters/a"});
+  cluster.apply_lora("b", {.name = kSecondName, .uri = "s3://adapters/b"});
   ASSERT_TRUE(stalls("b"));
   cluster.run_for(1min);
   EXPECT_THAT(cluster.message("b", "Stalled"), HasSubstr("same lora_id as \"adapter-36748\""));
@@ -52,18 +52,18 @@ TEST_P(ConflictSim, NamesWithOneLoraIdAreNeverLoadedTogether) {
   EXPECT_EQ(cluster.posts(), 4u);
   cluster.delete_model("a");
   ASSERT_CONVERGES(1min);
-  EXPECT_EQ(uri_on("w-0", kOtherIdTwin), "s3://adapters/b");
+  EXPECT_EQ(uri_on("w-0", kSecondName), "s3://adapters/b");
 }
 
 TEST_P(ConflictSim, AnUnmanagedAdapterWithTheSameLoraIdBlocksItsWorker) {
   quick_start();
-  cluster.nodes.pod("w-0").worker->fake().put(kIdTwin, "s3://adapters/by-hand");
+  cluster.nodes.pod("w-0").worker->fake().put(kFirstName, "s3://adapters/by-hand");
   cluster.run_for(30s);
-  cluster.apply_lora("b", {.name = kOtherIdTwin, .uri = "s3://adapters/b"});
+  cluster.apply_lora("b", {.name = kSecondName, .uri = "s3://adapters/b"});
   cluster.run_for(1min);
   EXPECT_EQ(cluster.ready_of_total("b"), "1/2");
   EXPECT_THAT(cluster.message("b", "EndpointsReady"), HasSubstr("NameConflict"));
-  cluster.nodes.pod("w-0").worker->fake().drop(kIdTwin);
+  cluster.nodes.pod("w-0").worker->fake().drop(kFirstName);
   ASSERT_CONVERGES(1min);
 }
 

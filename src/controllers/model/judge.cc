@@ -187,9 +187,9 @@ Verdict judge_endpoint(const Wanted& wanted, const EndpointView& endpoint,
         EndpointReason::kReloading,
         "waits until " + *twin + ", its former name, is unloaded: Dynamo takes both for one name");
   }
-  if (endpoint.id_twin) {
+  if (endpoint.id_collision) {
     return unready(EndpointReason::kNameConflict,
-                   "the worker holds " + lora::worker_text(*endpoint.id_twin) +
+                   "the worker holds " + lora::worker_text(*endpoint.id_collision) +
                        ", which has the same lora_id and would answer in its place: choose another "
                        "modelName, or unload that adapter");
   }

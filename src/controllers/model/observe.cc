@@ -135,20 +135,20 @@ void Observer::observe_id_owner(ModelWorld& world) const {
   if (!std::ranges::any_of(world.endpoints, &EndpointView::is_dynamo) && (holds_name || !is_unknown))
     return;
   std::vector<Claim> claims = {claim_of(model, id_text)};
-  std::vector<std::string> twins = {name};
+  std::vector<std::string> rival_names = {name};
   for (const auto& rival : caches_.models.by_index(kBySlug, id_key(base_key(model), name))) {
-    // A rival that only has yet to unload a twin blocks each worker that lists it; see id_twin.
+    // A colliding name that a rival is still unloading is handled per worker; see id_collision.
     const std::string& other = rival->spec.model_name;
     if (rival->metadata.name == model.metadata.name || other == name ||
         id_text(other) != claims.front().slug)
       continue;
     claims.push_back(claim_of(*rival, id_text));
-    twins.push_back(other);
+    rival_names.push_back(other);
   }
   const std::size_t owner = owner_of(claims.front().slug, claims).value_or(0);
   if (owner == 0) return;
   world.conflict_owner = claims[owner].object;
-  world.conflict_id_twin = twins[owner];
+  world.conflict_name = rival_names[owner];
 }
 
 // The first in key order, so that what is said does not jump about.

@@ -148,12 +148,12 @@ std::optional<Headline> stalled(const ModelWorld& world) {
     return Headline{ConditionStatus::kTrue, "InvalidSpec", kube::problems_text(world.problems)};
   }
   if (!world.conflict_owner) return std::nullopt;
-  if (world.conflict_id_twin) {
+  if (world.conflict_name) {
     return Headline{
         ConditionStatus::kTrue, "NameConflict",
         fmt::format("modelName \"{}\" has the same lora_id as \"{}\" of DynamoModel {}, so Dynamo's "
                     "workers would answer both with one adapter: choose another modelName",
-                    world.model->spec.model_name, *world.conflict_id_twin, *world.conflict_owner)};
+                    world.model->spec.model_name, *world.conflict_name, *world.conflict_owner)};
   }
   return Headline{
       ConditionStatus::kTrue, "NameConflict",

@@ -60,7 +60,7 @@ struct EndpointView {
   std::optional<std::string> blocking_debt;
   bool is_dynamo = false;  // by its list; such a worker tells adapters apart by lora::lora_id()
   // Another listed name with the wanted name's lora_id, while the wanted one is not listed.
-  std::optional<std::string> id_twin;
+  std::optional<std::string> id_collision;
   std::map<std::string, AdapterView> adapters;  // by name: the wanted one and those held
 
   // This process has asked it, and got an answer or none: until then nothing new is known of it.
@@ -85,7 +85,7 @@ struct ModelWorld {
   std::optional<std::string>
       conflict_owner;                    // the object that owns the wanted name instead of this one
   // That object's name for its adapter, if the conflict is over the lora_id and not the name.
-  std::optional<std::string> conflict_id_twin;
+  std::optional<std::string> conflict_name;
   std::vector<std::string> owned_names;  // of applied.names: those this object still owns
   std::optional<DiscoveryFailure> discovery_failure;
   std::size_t services = 0;

@@ -149,7 +149,7 @@ void WorkerQueue::index_ids(std::uint64_t epoch, const std::vector<std::string>*
   std::ranges::sort(ids);
 }
 
-std::optional<std::string> WorkerQueue::listed_id_twin(const std::string& name) const {
+std::optional<std::string> WorkerQueue::listed_id_collision(const std::string& name) const {
   if (!state_.lora_ids || lists(name)) return std::nullopt;
   const std::uint32_t id = lora::lora_id(name);
   if (!std::ranges::binary_search(*state_.lora_ids, id)) return std::nullopt;
@@ -182,7 +182,7 @@ void WorkerQueue::show(EndpointView& view, const std::vector<std::string>& names
   view.listed_once = state_.listed_once;
   view.contact = state_.contact;
   view.is_dynamo = state_.lora_ids.has_value();
-  if (!names.empty()) view.id_twin = listed_id_twin(names.front());
+  if (!names.empty()) view.id_collision = listed_id_collision(names.front());
   view.predates_process = inherited_;
   view.has_answered = has_answered_;
   for (const std::string& name : names) {

@@ -136,7 +136,7 @@ class WorkerQueue {
 
   Transition apply(AdapterRecord& record, const RecordEvent& event, SteadyTime now = {},
                    Duration load_limit = {});
-  [[nodiscard]] std::optional<std::string> listed_id_twin(const std::string& name) const;
+  [[nodiscard]] std::optional<std::string> listed_id_collision(const std::string& name) const;
   [[nodiscard]] AdapterRecord* find_call(const Operation& started);
 
   WorkerIdentity identity_;

@@ -33,6 +33,11 @@ inline constexpr std::string_view kAdapterDebtCondition = "dynamod.dev/AdapterDe
 inline constexpr std::string_view kAdapterGateAnnotation = "dynamod.dev/adapter-gate";
 inline constexpr std::string_view kAdaptersLoadedCondition = "dynamod.dev/AdaptersLoaded";
 
+// "true" on a graph: it gets a gateway, and its workers get agents that carry requests.
+inline constexpr std::string_view kGatewayAnnotation = "dynamod.dev/gateway";
+// On a worker pod without an agent: how many adapters its engine can hold in memory.
+inline constexpr std::string_view kHostSlotsAnnotation = "dynamod.dev/host-slots";
+
 inline constexpr std::string_view kEndpointsReadyCondition = "EndpointsReady";
 inline constexpr std::string_view kServicesFoundCondition = "ServicesFound";
 inline constexpr std::string_view kReadyCondition = "Ready";

@@ -282,6 +282,7 @@ bool tells_failed_load(const ModelEndpoint& endpoint) {
   switch (*reason) {
     case EndpointReason::kSourceNotFound:
     case EndpointReason::kSourceDenied:
+    case EndpointReason::kSourceChanged:
     case EndpointReason::kSourceUnavailable:
     case EndpointReason::kInvalidAdapter:
     case EndpointReason::kRankTooHigh:

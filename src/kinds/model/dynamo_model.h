@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "base/text/text.h"
+#include "kinds/model/placement.h"
 #include "kinds/names.h"
 #include "kube/condition.h"
 #include "kube/metadata.h"
@@ -46,6 +47,7 @@ struct DynamoModelSpec {
   std::string base_model_name = {};
   ModelType model_type = ModelType::kBase;
   std::optional<ModelSource> source = {};
+  std::optional<Placement> placement = {};
 
   static constexpr void fields(auto&& field) {
     field(
@@ -60,6 +62,8 @@ struct DynamoModelSpec {
           {.default_json = "\"base\"", .immutable = kImmutableText});
     field("source", &DynamoModelSpec::source, kube::kOptional,
           "Where to get a lora from; required when modelType is lora.");
+    field("placement", &DynamoModelSpec::placement, kube::kOptional,
+          "On which workers a lora is loaded. Without it: on every worker.");
   }
 
   friend bool operator==(const DynamoModelSpec&, const DynamoModelSpec&) = default;
@@ -118,8 +122,12 @@ struct DynamoModelStatus {
   std::int64_t observed_generation = 0;
   std::vector<kube::Condition> conditions = {};
   std::int32_t outdated_endpoints = 0;
+  std::optional<AcceptedVersion> accepted = {};
+  std::string selector = {};
 
   static constexpr void fields(auto&& field) {
+    field("accepted", &DynamoModelStatus::accepted, kube::kOptional,
+          "The version that gateways serve.");
     field("conditions", &DynamoModelStatus::conditions, kube::kOptional,
           "EndpointsReady, ServicesFound, Ready and Stalled.");
     field("endpoints", &DynamoModelStatus::endpoints, kube::kOptional,
@@ -132,6 +140,8 @@ struct DynamoModelStatus {
           "How many endpoints still serve the old source during an update.");
     field("readyEndpoints", &DynamoModelStatus::ready_endpoints, kube::kRequired,
           "How many endpoints are ready.");
+    field("selector", &DynamoModelStatus::selector, kube::kOptional,
+          "Label selector of the base model's worker pods, for the scale subresource.");
     field("totalEndpoints", &DynamoModelStatus::total_endpoints, kube::kRequired,
           "How many endpoints there are.");
   }

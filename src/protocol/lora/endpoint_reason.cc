@@ -13,8 +13,9 @@ using enum EndpointReason;
 constexpr std::array kAll = {
     kLoaded,         kLoading,          kReloading,         kUnloading,      kPodNotReady,
     kWorkerStarting, kUnreachable,      kTimeout,           kLoraDisabled,   kCoveredByPeer,
-    kSourceNotFound, kSourceDenied,     kSourceUnavailable, kInvalidAdapter, kNoEffect,
-    kRankTooHigh,    kCapacityExceeded, kNameConflict,      kEngineDenied,   kLoadFailed,
+    kSourceNotFound, kSourceDenied,     kSourceUnavailable, kSourceChanged,  kInvalidAdapter,
+    kNoEffect,       kRankTooHigh,      kCapacityExceeded,  kNameConflict,   kEngineDenied,
+    kLoadFailed,
 };
 
 }  // namespace
@@ -51,6 +52,8 @@ std::string_view to_string(EndpointReason reason) {
       return "SourceDenied";
     case kSourceUnavailable:
       return "SourceUnavailable";
+    case kSourceChanged:
+      return "SourceChanged";
     case kInvalidAdapter:
       return "InvalidAdapter";
     case kNoEffect:

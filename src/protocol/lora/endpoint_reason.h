@@ -24,6 +24,7 @@ enum class EndpointReason : std::uint8_t {
   kSourceDenied,       // the source refused the worker's credentials
   kSourceUnavailable,  // absent, unsupported scheme, no access or no network: stock workers do not
                        // say which
+  kSourceChanged,      // the source no longer has the revision that the status records
   kInvalidAdapter,     // fetched, and the engine cannot use the files
   kNoEffect,           // asked for proof, the engine answers the same with and without the adapter
   kRankTooHigh,

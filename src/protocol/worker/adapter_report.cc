@@ -46,6 +46,7 @@ json::object encode_adapter(const AdapterReport& adapter) {
   };
   put("uri", adapter.uri);
   put("source", adapter.source);
+  put("uid", adapter.uid);
   put("revision", adapter.revision);
   put("digest", adapter.digest);
   object["state"] = to_string(adapter.state);
@@ -97,7 +98,8 @@ std::vector<AdapterReport> read_adapters(const json::object& answer) {
                         .bytes_total = bytes_in(*object, "bytesTotal"),
                         .bytes_per_second = bytes_in(*object, "bytesPerSecond"),
                         .message = std::string(text_in(*object, "message")),
-                        .warning = std::string(text_in(*object, "warning"))});
+                        .warning = std::string(text_in(*object, "warning")),
+                        .uid = std::string(text_in(*object, "uid"))});
   }
   std::ranges::sort(adapters, {}, &AdapterReport::name);
   return adapters;

@@ -37,6 +37,7 @@ struct AdapterReport {
   std::string message;
   std::string warning = {};  // about an adapter that is served
   std::vector<std::string> notes = {};  // of its verification; the operator does not read them
+  std::string uid = {};                 // of the DynamoModel that it was loaded for, if known
 
   friend bool operator==(const AdapterReport&, const AdapterReport&) = default;
 };

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/document/json.h"
+#include "base/document/json_fields.h"
 #include "base/text/url.h"
 
 namespace dynamod::worker {
@@ -94,11 +95,18 @@ bool is_dot_segment(std::string_view name) {
   return name == "." || name == "..";
 }
 
+std::uint32_t slots_of(const json::object& object, std::string_view name) {
+  const std::uint64_t slots = number_of(object, name).value_or(0);
+  return static_cast<std::uint32_t>(std::min<std::uint64_t>(slots, UINT32_MAX));
+}
+
 }  // namespace
 
 std::string encode_load_request(const LoadRequest& request) {
   json::object body{{"lora_name", request.name}, {"source", {{"uri", request.uri}}}};
   if (request.probe) body["probe"] = true;
+  if (!request.uid.empty()) body["uid"] = request.uid;
+  if (!request.revision.empty()) body["revision"] = request.revision;
   return encode_json(body);
 }
 
@@ -130,7 +138,12 @@ Result<LoraAnswer> parse_lora_answer(std::string_view body) {
                     .reason = text_of(object, "reason"),
                     .names = names_of(object),
                     .adapters = read_adapters(object),
-                    .engine = text_of(object, "engine")};
+                    .engine = text_of(object, "engine"),
+                    .capabilities = texts_in(object, "capabilities"),
+                    .slots = {.host = slots_of(object, "hostSlots"),
+                              .batch = slots_of(object, "batchSlots")},
+                    .has_gateway = true_in(object, "gateway"),
+                    .revision = text_of(object, "revision")};
 }
 
 Result<Health> parse_health(std::string_view body) {

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "base/result.h"
+#include "protocol/placement/slots.h"
 #include "protocol/worker/adapter_report.h"
 
 namespace dynamod::worker {
@@ -26,11 +27,13 @@ struct LoadRequest {
   std::string name;
   std::string uri;
   bool probe = false;  // of our agent: refuse the adapter when it changes no answer
+  std::string uid = {};       // for our agent: the DynamoModel's UID
+  std::string revision = {};  // for our agent: the revision to load; "" for the current one
 
   friend bool operator==(const LoadRequest&, const LoadRequest&) = default;
 };
 
-// {"lora_name":"...","source":{"uri":"..."}}, and "probe":true when it is asked for.
+// {"lora_name":"...","source":{"uri":"..."}}, and "probe", "uid" and "revision" when they are set.
 [[nodiscard]] std::string encode_load_request(const LoadRequest& request);
 
 // "/v1/loras/" and the name, every byte but unreserved ones escaped ("/" too, and "." where it
@@ -54,6 +57,10 @@ struct LoraAnswer {
   std::optional<std::vector<std::string>> names;
   std::vector<AdapterReport> adapters;  // of a list by our agent
   std::string engine = {};              // likewise
+  std::vector<std::string> capabilities = {};  // likewise; see protocol/placement/capabilities.h
+  placement::Slots slots = {};                 // likewise: "hostSlots" and "batchSlots"
+  bool has_gateway = false;   // likewise: a gateway has followed its holdings in the last minutes
+  std::string revision = {};  // of POST /v1/resolve
 };
 
 // Error kBadRequest when it is no JSON object.

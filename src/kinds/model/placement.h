@@ -1,0 +1,69 @@
+// A DynamoModel's spec.placement and status.accepted.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string>
+
+#include "kube/fields.h"
+
+namespace dynamod::kinds {
+
+enum class PlacementPolicy : std::uint8_t { kAll, kReplicas, kOnDemand };
+
+inline constexpr kube::EnumName<PlacementPolicy> kPlacementPolicyNames[] = {
+    {PlacementPolicy::kAll, "All"},
+    {PlacementPolicy::kReplicas, "Replicas"},
+    {PlacementPolicy::kOnDemand, "OnDemand"}};
+
+constexpr std::span<const kube::EnumName<PlacementPolicy>> enum_names(PlacementPolicy /*policy*/) {
+  return kPlacementPolicyNames;
+}
+
+struct Placement {
+  PlacementPolicy policy = PlacementPolicy::kAll;
+  std::optional<std::int32_t> replicas = {};
+  std::optional<std::int32_t> max_replicas = {};
+
+  // The number of copies that are always loaded. Not meaningful for kAll.
+  [[nodiscard]] std::int32_t kept_copies() const {
+    return replicas.value_or(policy == PlacementPolicy::kReplicas ? 1 : 0);
+  }
+
+  static constexpr void fields(auto&& field) {
+    field("maxReplicas", &Placement::max_replicas, kube::kOptional,
+          "For OnDemand: the most copies that requests may cause. Default: no limit.",
+          {.minimum = 1});
+    field("policy", &Placement::policy, kube::kOptional,
+          "All: on every worker. Replicas: on a number of workers. OnDemand: also wherever "
+          "requests need it.",
+          {.default_json = "\"All\""});
+    field("replicas", &Placement::replicas, kube::kOptional,
+          "How many copies are always loaded. Default: 1 for Replicas, 0 for OnDemand.",
+          {.minimum = 0});
+  }
+
+  friend bool operator==(const Placement&, const Placement&) = default;
+};
+
+// The version of an adapter that the operator has validated. Gateways never serve a bare spec.
+struct AcceptedVersion {
+  std::string model_name = {};
+  std::string source_hash = {};
+  std::string revision = {};
+
+  static constexpr void fields(auto&& field) {
+    field("modelName", &AcceptedVersion::model_name, kube::kRequired,
+          "The name under which it is served.");
+    field("revision", &AcceptedVersion::revision, kube::kOptional,
+          "The revision that every worker loads: the hub's commit, or a hash of the source's file "
+          "list. Set for OnDemand.");
+    field("sourceHash", &AcceptedVersion::source_hash, kube::kRequired,
+          "SHA-256 of the source's URI.");
+  }
+
+  friend bool operator==(const AcceptedVersion&, const AcceptedVersion&) = default;
+};
+
+}  // namespace dynamod::kinds

@@ -1,0 +1,35 @@
+// What an agent can do, as `capabilities` in GET /v1/loras and in its holdings lists it, and the
+// routes that come with it. Callers test these words, never a version or an engine's name.
+#pragma once
+
+#include <string_view>
+
+namespace dynamod::placement {
+
+// It streams its holdings (holdings.h).
+inline constexpr std::string_view kCanStreamHoldings = "holdings";
+// It forwards inference requests that have the headers of version.h to its engine.
+inline constexpr std::string_view kCanCarry = "carry";
+// It loads and evicts copies for requests.
+inline constexpr std::string_view kCanLoadOnDemand = "on-demand";
+// It holds two versions of one name side by side.
+inline constexpr std::string_view kCanHoldVersions = "versioned-names";
+// It has the route of that name.
+inline constexpr std::string_view kCanResolve = "resolve";
+inline constexpr std::string_view kCanRevoke = "revoke";
+inline constexpr std::string_view kCanEnsure = "ensure";
+
+// POST {"source":{"uri":"..."}}: resolves and checks a source without downloading its weights.
+// Answers as POST /v1/loras does, with "revision" on success and "reason" on failure.
+inline constexpr std::string_view kResolvePath = "/v1/resolve";
+// POST {"uids":["..."]}: the agent refuses these models from now on, and drops their copies when
+// they are idle.
+inline constexpr std::string_view kRevocationsPath = "/v1/revocations";
+// POST with the headers of a carried request and no body, where requests bypass the agent: loads
+// the version if needed and counts as a use. Answers 200 with kLoadHeader, or with a refusal.
+inline constexpr std::string_view kEnsurePath = "/v1/ensure";
+// GET, for a preStop hook: returns when the operator has released the kept copies and no request
+// is in flight, or at a time limit.
+inline constexpr std::string_view kDrainPath = "/v1/drain";
+
+}  // namespace dynamod::placement

@@ -1,0 +1,103 @@
+// Updates as JSON. Members that are false, 0 or empty are left out.
+#include "protocol/placement/holdings.h"
+
+#include <algorithm>
+
+#include "base/document/json_fields.h"
+
+namespace dynamod::placement {
+
+namespace {
+
+// Larger counts are cut, so that a gateway's sums cannot overflow.
+constexpr std::int64_t kCountMax = 1'000'000;
+
+std::string_view state_word(CopyState state) {
+  if (state == CopyState::kLoading) return "loading";
+  return state == CopyState::kLoaded ? "loaded" : "gone";
+}
+
+CopyState parse_state(std::string_view word) {
+  if (word == "loading") return CopyState::kLoading;
+  return word == "loaded" ? CopyState::kLoaded : CopyState::kGone;
+}
+
+template <class T>
+void put_unless_default(json::object& object, std::string_view name, const T& value) {
+  if (value != T{}) object[name] = value;
+}
+
+std::uint32_t count_in(const json::object& object, std::string_view name) {
+  return static_cast<std::uint32_t>(
+      std::clamp<std::int64_t>(integer_in(object, name), 0, kCountMax));
+}
+
+json::object encode_copy(const Copy& copy) {
+  json::object object{{"name", copy.name}, {"uid", copy.version.uid}};
+  put_unless_default(object, "source", copy.version.source);
+  put_unless_default(object, "revision", copy.version.revision);
+  object["state"] = state_word(copy.state);
+  put_unless_default(object, "kept", copy.is_kept);
+  put_unless_default(object, "requests", copy.requests);
+  return object;
+}
+
+Copy read_copy(const json::object& object) {
+  return {.version = {.uid = std::string(text_in(object, "uid")),
+                      .source = std::string(text_in(object, "source")),
+                      .revision = std::string(text_in(object, "revision"))},
+          .name = std::string(text_in(object, "name")),
+          .state = parse_state(text_in(object, "state")),
+          .is_kept = true_in(object, "kept"),
+          .requests = count_in(object, "requests")};
+}
+
+}  // namespace
+
+std::string encode_update(const HoldingsUpdate& update) {
+  json::object object{{"epoch", update.epoch}, {"sequence", update.sequence}};
+  put_unless_default(object, "snapshot", update.is_snapshot);
+  put_unless_default(object, "ready", update.is_ready);
+  put_unless_default(object, "draining", update.is_draining);
+  put_unless_default(object, "hostSlots", update.slots.host);
+  put_unless_default(object, "batchSlots", update.slots.batch);
+  put_unless_default(object, "requests", update.requests);
+  put_unless_default(object, "kept", update.kept_adapters);
+  for (const std::string& word : update.capabilities) {
+    make_array(object, "capabilities").emplace_back(word);
+  }
+  for (const Copy& copy : update.copies) {
+    make_array(object, "copies").emplace_back(encode_copy(copy));
+  }
+  return encode_json(json::value(std::move(object))) + '\n';
+}
+
+Result<HoldingsUpdate> parse_update(std::string_view line) {
+  TRY(const json::value value,
+      decode_json(line, {.size_bytes_max = kUpdateSizeMax}, JsonMemory::kShortLived));
+  const json::object* object = value.if_object();
+  if (object == nullptr || text_in(*object, "epoch").empty()) {
+    return fail(Error::Kind::kBadRequest, "a holdings update must be a JSON object with an epoch");
+  }
+  HoldingsUpdate update{
+      .epoch = std::string(text_in(*object, "epoch")),
+      .sequence =
+          static_cast<std::uint64_t>(std::max<std::int64_t>(integer_in(*object, "sequence"), 0)),
+      .is_snapshot = true_in(*object, "snapshot"),
+      .is_ready = true_in(*object, "ready"),
+      .is_draining = true_in(*object, "draining"),
+      .slots = {.host = count_in(*object, "hostSlots"), .batch = count_in(*object, "batchSlots")},
+      .requests = count_in(*object, "requests"),
+      .kept_adapters = count_in(*object, "kept"),
+      .capabilities = texts_in(*object, "capabilities")};
+  for (const json::value& item : array_in(*object, "copies")) {
+    const json::object* copy = item.if_object();
+    if (copy == nullptr || text_in(*copy, "uid").empty()) {
+      return fail(Error::Kind::kBadRequest, "a copy in a holdings update has no uid");
+    }
+    update.copies.push_back(read_copy(*copy));
+  }
+  return update;
+}
+
+}  // namespace dynamod::placement

@@ -1,0 +1,60 @@
+// The stream in which an agent tells gateways what it holds and how busy it is. Each line of the
+// response is one update, as JSON. The first is a snapshot; the others hold what has changed.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/result.h"
+#include "protocol/placement/slots.h"
+#include "protocol/placement/version.h"
+
+namespace dynamod::placement {
+
+inline constexpr std::string_view kHoldingsPath = "/v1/holdings";
+// An agent sends an update at least this often, so that silence means that it is unreachable.
+inline constexpr Duration kHeartbeatInterval = std::chrono::seconds(2);
+// A snapshot of 10,000 copies fits.
+inline constexpr std::size_t kUpdateSizeMax = std::size_t{8} << 20;
+
+enum class CopyState : std::uint8_t { kLoading, kLoaded, kGone };
+
+// One version of an adapter on the worker. Its version is the key.
+struct Copy {
+  Version version = {};
+  std::string name = {};  // the clients' name
+  CopyState state = CopyState::kLoaded;
+  bool is_kept = false;        // by the operator; it is not evicted
+  std::uint32_t requests = 0;  // in flight, or waiting for the load
+
+  friend bool operator==(const Copy&, const Copy&) = default;
+};
+
+struct HoldingsUpdate {
+  std::string epoch = {};      // differs for each start of the agent
+  std::uint64_t sequence = 0;  // increases by one with each line of a stream
+  bool is_snapshot = false;    // `copies` is complete, and replaces what the reader knows
+
+  // Every update has these in full.
+  bool is_ready = false;     // the engine answers
+  bool is_draining = false;  // the pod is terminating: it serves, and loads nothing new
+  Slots slots = {};
+  std::uint32_t requests = 0;       // including those for the base model
+  std::uint32_t kept_adapters = 0;  // including those without a UID, which `copies` leaves out
+
+  std::vector<std::string> capabilities = {};  // in a snapshot; see capabilities.h
+  std::vector<Copy> copies = {};
+
+  friend bool operator==(const HoldingsUpdate&, const HoldingsUpdate&) = default;
+};
+
+// Ends with a newline.
+[[nodiscard]] std::string encode_update(const HoldingsUpdate& update);
+// Errors: kBadRequest and kTooLarge. Unknown members are ignored, and a copy in an unknown state
+// reads as kGone, so that a newer agent works with an older gateway.
+[[nodiscard]] Result<HoldingsUpdate> parse_update(std::string_view line);
+
+}  // namespace dynamod::placement

@@ -1,0 +1,49 @@
+// The identity of an adapter's weights, and the headers of a request that an agent carries.
+#pragma once
+
+#include <compare>
+#include <string>
+#include <string_view>
+
+namespace dynamod::placement {
+
+// One version of one DynamoModel, as its status.accepted names it. A recreated model has another
+// UID, so it never gets the weights of its predecessor.
+struct Version {
+  std::string uid = {};       // of the DynamoModel
+  std::string source = {};    // SHA-256 of the URI, in hexadecimal
+  std::string revision = {};  // "" if none is pinned
+
+  // Whether a copy of version `held` may answer a request for this one.
+  [[nodiscard]] bool is_served_by(const Version& held) const;
+
+  friend auto operator<=>(const Version&, const Version&) = default;
+};
+
+// From a gateway to an agent. Values are percent-encoded. A request without kUidHeader is for the
+// base model.
+inline constexpr std::string_view kModelHeader = "x-dynamod-model";  // the client's name
+inline constexpr std::string_view kUidHeader = "x-dynamod-uid";
+inline constexpr std::string_view kSourceHeader = "x-dynamod-source";
+inline constexpr std::string_view kRevisionHeader = "x-dynamod-revision";
+// Absent if the agent must not fetch: the model is not OnDemand, or its spec has moved on.
+inline constexpr std::string_view kUriHeader = "x-dynamod-uri";
+// How long the agent may hold the request while the adapter loads, in milliseconds.
+inline constexpr std::string_view kHoldHeader = "x-dynamod-hold-ms";
+
+// From an agent, through the gateway, to the client.
+inline constexpr std::string_view kWorkerHeader = "x-dynamod-worker";  // set by the gateway
+inline constexpr std::string_view kDigestHeader = "x-dynamod-digest";
+inline constexpr std::string_view kLoadHeader = "x-dynamod-load";  // hit, disk or fetch
+
+// On an error that the agent made itself, so that no engine has answered. Its value is one of the
+// words below. The body is an error in the API's shape, which the gateway may pass on.
+inline constexpr std::string_view kRefusalHeader = "x-dynamod-refusal";
+inline constexpr std::string_view kRefusalLoading = "loading";  // 503: the hold has ended
+inline constexpr std::string_view kRefusalBusy = "busy";        // 429: the queue is full
+// 503: this worker cannot serve the version now, and another one may.
+inline constexpr std::string_view kRefusalElsewhere = "elsewhere";
+inline constexpr std::string_view kRefusalFailed = "failed";    // 502: it cannot be loaded
+inline constexpr std::string_view kRefusalRevoked = "revoked";  // 404: the model is deleted
+
+}  // namespace dynamod::placement

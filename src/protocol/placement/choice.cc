@@ -68,8 +68,8 @@ HolderRank rank_holder(const WorkerLoad& worker, const Holder& holder, double bo
 enum class Room : std::uint8_t { kRequired, kIgnored };
 
 // The less busy of the first two eligible workers in the adapter's rendezvous order.
-std::optional<std::size_t> choose_new_holder(std::span<const WorkerLoad> workers,
-                                             std::uint64_t key, double bound, Room room) {
+std::optional<std::size_t> choose_new_holder(std::span<const WorkerLoad> workers, std::uint64_t key,
+                                             double bound, Room room) {
   struct Candidate {
     std::uint64_t score = 0;
     std::optional<std::size_t> worker = {};

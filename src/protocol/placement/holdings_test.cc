@@ -1,1 +1,51 @@
-// Tests.
+// Updates on the wire.
+#include "protocol/placement/holdings.h"
+
+#include <algorithm>
+
+#include <gtest/gtest.h>
+
+namespace dynamod::placement {
+namespace {
+
+TEST(Holdings, AnUpdateIsOneLineAndReadsBack) {
+  const HoldingsUpdate update{
+      .epoch = "e",
+      .sequence = 7,
+      .is_snapshot = true,
+      .is_ready = true,
+      .is_draining = true,
+      .slots = {32, 8},
+      .requests = 5,
+      .kept_adapters = 1,
+      .capabilities = {"carry"},
+      .copies = {{{"u1", "s1", "r1"}, "line\nbreak", CopyState::kLoaded, true, 2},
+                 {{"u2", "s2", ""}, "b", CopyState::kLoading, false, 1},
+                 {{"u3", "s3", "r3"}, "c", CopyState::kGone, false, 0}}};
+  const std::string line = encode_update(update);
+  EXPECT_EQ(std::ranges::count(line, '\n'), 1);
+  EXPECT_EQ(parse_update(line), update);
+}
+
+TEST(Holdings, ToleratesANewerAgent) {
+  const auto update = parse_update(R"({"epoch":"e","new":1,"copies":[{"uid":"u","state":"x"}]})");
+  ASSERT_TRUE(update);
+  EXPECT_EQ(update->copies.at(0).state, CopyState::kGone);
+}
+
+TEST(Holdings, LimitsCounts) {
+  const auto update = parse_update(R"({"epoch":"e","requests":-1,"kept":4294967296})");
+  ASSERT_TRUE(update);
+  EXPECT_EQ(update->requests, 0U);
+  EXPECT_EQ(update->kept_adapters, 1'000'000U);
+}
+
+TEST(Holdings, RefusesWhatIsNoUpdate) {
+  for (const char* line : {"", "[]", "{}", "{", R"({"epoch":"e","copies":[1]})",
+                           R"({"epoch":"e","copies":[{"name":"a"}]})"}) {
+    EXPECT_FALSE(parse_update(line)) << line;
+  }
+}
+
+}  // namespace
+}  // namespace dynamod::placement

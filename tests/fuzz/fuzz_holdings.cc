@@ -1,0 +1,14 @@
+// Any bytes as a line of an agent's holdings: what is read can be written and read again.
+#include <cstddef>
+#include <cstdint>
+#include <string_view>
+
+#include "protocol/placement/holdings.h"
+
+extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
+  namespace placement = dynamod::placement;
+  const std::string_view line(reinterpret_cast<const char*>(data), size);
+  const auto update = placement::parse_update(line);
+  if (update) DYN_ASSERT(placement::parse_update(placement::encode_update(*update)) == *update);
+  return 0;
+}

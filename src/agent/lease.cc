@@ -1,0 +1,103 @@
+// The headers of a carried request, and the words of its answer.
+#include "agent/lease.h"
+
+#include <algorithm>
+#include <charconv>
+
+#include <fmt/format.h>
+
+#include "base/text/hash.h"
+#include "base/text/url.h"
+#include "base/text/utf8.h"
+
+namespace dynamod::agent {
+
+namespace {
+
+// Names, UIDs and revisions are stored for each copy and sent to every gateway.
+constexpr std::size_t kIdentifierSizeMax = 1024;
+constexpr std::size_t kCarriedUriSizeMax = std::size_t{16} << 10;
+
+std::unexpected<Error> bad_header(std::string_view name, std::string_view cause) {
+  return fail(Error::Kind::kBadRequest, fmt::format("header {}: {}", name, cause));
+}
+
+Result<std::string> decoded_header(const http::Headers& headers, std::string_view name,
+                                   std::size_t size_max = kIdentifierSizeMax) {
+  Result<std::string> value = percent_decode(headers.find(name).value_or(""));
+  if (!value) return bad_header(name, "it is not percent-encoded");
+  if (value->size() > size_max) return bad_header(name, fmt::format("over {} bytes", size_max));
+  if (find_invalid_utf8(*value) != std::string::npos) return bad_header(name, "it is not UTF-8");
+  return value;
+}
+
+Result<Duration> hold_in(const http::Headers& headers) {
+  const std::optional<std::string_view> text = headers.find(placement::kHoldHeader);
+  if (!text) return kHoldDefault;
+  std::uint32_t milliseconds = 0;
+  const char* const end = text->data() + text->size();
+  const auto [rest, error] = std::from_chars(text->data(), end, milliseconds);
+  if (error != std::errc() || rest != end) {
+    return bad_header(placement::kHoldHeader, "it is not a number of milliseconds");
+  }
+  return std::min<Duration>(std::chrono::milliseconds(milliseconds), kHoldMax);
+}
+
+}  // namespace
+
+Result<CarriedRequest> read_carried_request(const http::Headers& headers) {
+  CarriedRequest request;
+  TRY(request.model, decoded_header(headers, placement::kModelHeader));
+  TRY(request.hold, hold_in(headers));
+  TRY(request.version.uid, decoded_header(headers, placement::kUidHeader));
+  if (request.version.uid.empty()) return request;
+  TRY(request.version.source, decoded_header(headers, placement::kSourceHeader));
+  TRY(request.version.revision, decoded_header(headers, placement::kRevisionHeader));
+  TRY(request.uri, decoded_header(headers, placement::kUriHeader, kCarriedUriSizeMax));
+  if (request.model.empty()) return bad_header(placement::kModelHeader, "a UID needs it");
+  if (request.version.source.empty()) return bad_header(placement::kSourceHeader, "a UID needs it");
+  if (!request.uri.empty() && sha256_hex(request.uri) != request.version.source) {
+    return bad_header(placement::kSourceHeader, "it is not the SHA-256 of the URI");
+  }
+  return request;
+}
+
+int CarryRefusal::status() const {
+  switch (kind) {
+    case Kind::kBusy:
+      return 429;
+    case Kind::kFailed:
+      return 502;
+    case Kind::kRevoked:
+    case Kind::kUnknown:
+      return 404;
+    case Kind::kLoading:
+    case Kind::kElsewhere:
+      break;
+  }
+  return 503;
+}
+
+std::string_view CarryRefusal::word() const {
+  switch (kind) {
+    case Kind::kLoading:
+      return placement::kRefusalLoading;
+    case Kind::kBusy:
+      return placement::kRefusalBusy;
+    case Kind::kFailed:
+      return placement::kRefusalFailed;
+    case Kind::kRevoked:
+      return placement::kRefusalRevoked;
+    case Kind::kElsewhere:
+    case Kind::kUnknown:
+      break;
+  }
+  return placement::kRefusalElsewhere;
+}
+
+std::string_view to_string(LoadKind kind) {
+  if (kind == LoadKind::kHit) return "hit";
+  return kind == LoadKind::kDisk ? "disk" : "fetch";
+}
+
+}  // namespace dynamod::agent

@@ -1,0 +1,116 @@
+// The right to send one request to the engine. While a lease exists, its copy is neither evicted
+// nor replaced, and the request counts as in flight.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <expected>
+#include <functional>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "base/async.h"
+#include "http/message.h"
+#include "protocol/lora/endpoint_reason.h"
+#include "protocol/placement/version.h"
+
+namespace dynamod::agent {
+
+inline constexpr Duration kHoldDefault = std::chrono::seconds(30);
+inline constexpr Duration kHoldMax = std::chrono::minutes(10);
+
+// With a UID, it asks for that version. Without one, `model` is the name of a kept copy or of the
+// base model, and "" is the base model too.
+struct CarriedRequest {
+  std::string model = {};  // the client's name
+  placement::Version version = {};
+  std::string uri = {};          // "" if the agent must not fetch
+  Duration hold = kHoldDefault;  // how long it may wait for a load
+
+  friend bool operator==(const CarriedRequest&, const CarriedRequest&) = default;
+};
+
+// From the headers of protocol/placement/version.h; absent ones leave their defaults. Error
+// kBadRequest for a malformed value, a UID without a name or source, or a URI with another hash.
+[[nodiscard]] Result<CarriedRequest> read_carried_request(const http::Headers& headers);
+
+struct CarryRefusal {
+  enum class Kind : std::uint8_t {
+    kLoading,
+    kBusy,
+    kElsewhere,
+    kFailed,
+    kRevoked,
+    kUnknown,  // a request without a UID names neither a kept copy nor the base model
+  };
+
+  Kind kind = Kind::kElsewhere;
+  std::string message = {};                                         // for the client
+  lora::EndpointReason reason = lora::EndpointReason::kLoadFailed;  // of kFailed
+
+  [[nodiscard]] int status() const;
+  // The value of placement::kRefusalHeader. kUnknown is a 404 with kRefusalElsewhere.
+  [[nodiscard]] std::string_view word() const;
+};
+
+// What the request had to wait for.
+enum class LoadKind : std::uint8_t { kHit, kDisk, kFetch };
+// The value of placement::kLoadHeader.
+[[nodiscard]] std::string_view to_string(LoadKind kind);
+
+class Lease {
+ public:
+  struct Terms {
+    // The adapter's name in the engine, without SGLang's "base:". "" for the base model.
+    std::string engine_name = {};
+    std::string digest = {};  // "sha256:<hex>"; "" for the base model, and if it is unknown
+    LoadKind load = LoadKind::kHit;
+  };
+
+  // `release` runs once, when the lease is destroyed.
+  Lease(Terms terms, std::function<void()> release)
+      : terms_(std::move(terms)), release_(std::move(release)) {}
+
+  Lease(Lease&& other) noexcept
+      : terms_(std::move(other.terms_)), release_(std::exchange(other.release_, nullptr)) {}
+
+  Lease& operator=(Lease&& other) noexcept {
+    std::swap(terms_, other.terms_);
+    std::swap(release_, other.release_);
+    return *this;
+  }
+
+  ~Lease() {
+    if (release_) release_();
+  }
+
+  [[nodiscard]] const std::string& engine_name() const { return terms_.engine_name; }
+
+  [[nodiscard]] const std::string& digest() const { return terms_.digest; }
+
+  [[nodiscard]] LoadKind load() const { return terms_.load; }
+
+ private:
+  Terms terms_;
+  std::function<void()> release_;
+};
+
+using LeaseResult = std::expected<Lease, CarryRefusal>;
+
+// It outlives its leases.
+class LeaseSource {
+ public:
+  virtual ~LeaseSource() = default;
+
+  // Waits for a load for at most `request.hold`. The load continues after that, and after a
+  // cancellation.
+  [[nodiscard]] virtual Task<LeaseResult> acquire(CarriedRequest request) = 0;
+
+  // Call when the engine was unreachable, or answered that it does not know the adapter: it may
+  // have restarted since the last poll. Ends the lease and polls the engine. Returns true if the
+  // engine is not ready or has lost the copy; then acquire() loads it again or refuses.
+  [[nodiscard]] virtual Task<bool> recheck(Lease lease) = 0;
+};
+
+}  // namespace dynamod::agent

@@ -30,6 +30,7 @@ enum class Option : std::uint8_t {
   kGrpcPort,
   kHeadless,
   kHost,
+  kHostSlots,  // how many adapters the engine keeps in memory
   kLoraPaths,
   kLoraTargetModules,
   kMaxLoraRank,

@@ -1,0 +1,23 @@
+// How many adapters an engine can hold, as its command line states it. Pure.
+#pragma once
+
+#include <cstdint>
+
+#include "protocol/engines/command_line.h"
+#include "protocol/placement/slots.h"
+
+namespace dynamod::engines {
+
+// Larger values are read as this one. No engine has the memory for them.
+inline constexpr std::uint32_t kSlotsMax = 100'000;
+
+// The slots that are available to adapters, in a plain engine or a Dynamo worker. A count is 0 (no
+// limit) if its flag is absent or its value cannot be read.
+[[nodiscard]] placement::Slots stated_slots(const CommandLine& line);
+
+// How many of the slots in the engine's batch flag the base model takes: one in SGLang.
+[[nodiscard]] constexpr std::uint32_t base_model_batch_slots(EngineKind engine) {
+  return engine == EngineKind::kSglang ? 1 : 0;
+}
+
+}  // namespace dynamod::engines

@@ -1,0 +1,132 @@
+// Two small state machines: one for the lines of an event stream, and one that follows the nesting
+// of the JSON in them. After the name, the rest of an event is only searched for its end.
+#include "protocol/inference/model_rewriter.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/document/json.h"
+#include "protocol/inference/byte_search.h"
+
+namespace dynamod::inference {
+
+namespace {
+
+constexpr std::string_view kDataField = "data:";
+// One more than the longest key that matters, so that a longer string matches none.
+constexpr std::size_t kKeyBytesKept = std::string_view("response").size() + 1;
+
+}  // namespace
+
+// One call of put(). Nothing is copied unless the piece has a name in it.
+struct ModelRewriter::Pass {
+  std::string_view input;
+  std::size_t at = 0;
+  std::size_t copied = 0;  // the input before this is in `output`, or dropped
+  std::string output = {};
+};
+
+ModelRewriter::ModelRewriter(std::string_view name, AnswerFormat format)
+    : quoted_name_(encode_json(json::string(name))),
+      format_(format),
+      line_(format == AnswerFormat::kJson ? Line::kData : Line::kStart) {}
+
+std::string ModelRewriter::put(std::string piece) {
+  Pass pass{piece};
+  while (pass.at < piece.size()) {
+    if (line_ != Line::kData && line_ != Line::kIgnored) {
+      read_line_start(pass);
+    } else if (is_line_end(piece[pass.at])) {
+      end_line(pass);
+    } else if (line_ == Line::kIgnored || document_.token == Token::kDone) {
+      skip_line(pass);
+    } else if (document_.token == Token::kStructure) {
+      read_structure(pass);
+    } else {
+      read_string(pass);
+    }
+  }
+  if (pass.copied == 0) return piece;
+  pass.output.append(piece, pass.copied);
+  return std::move(pass.output);
+}
+
+void ModelRewriter::read_line_start(Pass& pass) {
+  const char c = pass.input[pass.at];
+  if (line_ == Line::kAfterCarriageReturn && c == '\n') {
+    line_ = Line::kStart;
+    ++pass.at;
+  } else if (is_line_end(c)) {
+    if (line_ != Line::kFieldName) document_ = {};  // an empty line ends the event
+    end_line(pass);
+  } else if (c == kDataField[field_bytes_]) {
+    ++pass.at;
+    line_ = ++field_bytes_ == kDataField.size() ? Line::kData : Line::kFieldName;
+  } else {
+    line_ = Line::kIgnored;
+  }
+}
+
+void ModelRewriter::read_structure(Pass& pass) {
+  Document& json = document_;
+  const char c = pass.input[pass.at++];
+  if (c == ' ' || c == '\t' || c == '\n' || c == '\r') return;
+  const Member member = std::exchange(json.member, Member::kOther);
+  if (c == '"' && member == Member::kModel) {
+    json.token = Token::kReplacedString;
+    if (pass.copied == 0) pass.output.reserve(pass.input.size() + quoted_name_.size());
+    pass.output.append(pass.input, pass.copied, pass.at - 1 - pass.copied).append(quoted_name_);
+    pass.copied = pass.at;
+  } else if (c == '"') {
+    json.token = Token::kString;
+    json.key.clear();
+  } else if (c == ':' && json.depth == json.model_depth) {
+    const std::string_view key = json.key;
+    if (key == "model") json.member = Member::kModel;
+    const bool may_be_envelope = format_ == AnswerFormat::kEvents && json.depth == 1;
+    if (may_be_envelope && (key == "message" || key == "response")) json.member = Member::kEnvelope;
+  } else if (c == '{' || c == '[') {
+    ++json.depth;
+    if (member == Member::kEnvelope) json.model_depth = 2;
+  } else if ((c == '}' || c == ']') && json.depth > 0) {
+    if (--json.depth < 2) json.model_depth = 1;
+  }
+}
+
+void ModelRewriter::read_string(Pass& pass) {
+  Document& json = document_;
+  const bool is_replaced = json.token == Token::kReplacedString;
+  const std::size_t start = pass.at;
+  const char c = pass.input[pass.at++];
+  const bool is_escaped = std::exchange(json.is_escaped, false);
+  if (c == '"' && !is_escaped) {
+    json.token = is_replaced ? Token::kDone : Token::kStructure;
+  } else {
+    json.is_escaped = c == '\\' && !is_escaped;
+    if (!json.is_escaped) pass.at = find_byte<ByteClass::kQuoteOrBackslash>(pass.input, pass.at);
+    if (json.depth == json.model_depth) {
+      json.key.append(pass.input, start,
+                      std::min(pass.at - start, kKeyBytesKept - json.key.size()));
+    }
+  }
+  if (is_replaced) pass.copied = pass.at;
+}
+
+void ModelRewriter::skip_line(Pass& pass) {
+  pass.at = format_ == AnswerFormat::kJson
+                ? pass.input.size()
+                : find_byte<ByteClass::kControl>(pass.input, pass.at + 1);
+}
+
+// A string cannot continue on the next line, so what follows a broken one is left alone.
+void ModelRewriter::end_line(Pass& pass) {
+  line_ = pass.input[pass.at++] == '\r' ? Line::kAfterCarriageReturn : Line::kStart;
+  field_bytes_ = 0;
+  if (document_.token != Token::kStructure) document_.token = Token::kDone;
+}
+
+bool ModelRewriter::is_line_end(char c) const {
+  return format_ == AnswerFormat::kEvents && (c == '\n' || c == '\r');
+}
+
+}  // namespace dynamod::inference

@@ -1,0 +1,56 @@
+// Puts the client's name for a model back into an engine's answer, as its bytes pass through.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+namespace dynamod::inference {
+
+enum class AnswerFormat : std::uint8_t { kJson, kEvents };
+
+// Replaces the string value of the top-level `model` in a JSON answer or in each event. In events
+// it also knows `message.model` (Messages) and `response.model` (Responses). All other bytes are
+// unchanged. It holds no bytes back, its memory is constant, and it accepts any input.
+class ModelRewriter {
+ public:
+  ModelRewriter(std::string_view name, AnswerFormat format);
+
+  // Returns "" if all of `piece` belongs to a name that is being replaced.
+  [[nodiscard]] std::string put(std::string piece);
+
+ private:
+  // Where in a line of an event stream the next byte is. A JSON answer stays at kData.
+  enum class Line : std::uint8_t { kStart, kAfterCarriageReturn, kFieldName, kData, kIgnored };
+  // Where in the JSON text. kDone lasts until the end of the event.
+  enum class Token : std::uint8_t { kStructure, kString, kReplacedString, kDone };
+  // The member whose value comes next.
+  enum class Member : std::uint8_t { kOther, kModel, kEnvelope };
+
+  struct Document {
+    Token token = Token::kStructure;
+    Member member = Member::kOther;
+    bool is_escaped = false;  // the last byte was the backslash of an escape
+    std::size_t depth = 0;
+    std::size_t model_depth = 1;  // 2 inside `message` or `response`
+    std::string key = {};         // the start of the last string
+  };
+
+  struct Pass;
+
+  void read_line_start(Pass& pass);
+  void read_structure(Pass& pass);
+  void read_string(Pass& pass);
+  void skip_line(Pass& pass);
+  void end_line(Pass& pass);
+  [[nodiscard]] bool is_line_end(char c) const;
+
+  std::string quoted_name_;
+  AnswerFormat format_;
+  Line line_;
+  std::size_t field_bytes_ = 0;  // how much of "data:" the line has matched
+  Document document_;
+};
+
+}  // namespace dynamod::inference

@@ -1,0 +1,59 @@
+// Any bytes as an engine's answer: the rewriter's and the framer's output does not depend on where
+// the input is split, and of valid JSON only the top-level `model` changes.
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "base/document/json.h"
+#include "protocol/inference/event_framer.h"
+#include "protocol/inference/model_rewriter.h"
+
+namespace {
+
+using namespace dynamod;
+using namespace dynamod::inference;
+
+template <class Filter>
+std::string in_pieces(Filter& filter, std::string_view input, std::size_t size) {
+  std::string output;
+  for (std::size_t at = 0; at < input.size(); at += size) {
+    output += filter.put(std::string(input.substr(at, size)));
+  }
+  return output;
+}
+
+void check_splitting(std::string_view input, std::size_t size) {
+  for (const AnswerFormat format : {AnswerFormat::kJson, AnswerFormat::kEvents}) {
+    ModelRewriter split("new", format);
+    DYN_ASSERT(in_pieces(split, input, size) ==
+               ModelRewriter("new", format).put(std::string(input)));
+  }
+  EventFramer framer;
+  const std::string events = in_pieces(framer, input, size);
+  DYN_ASSERT(events == EventFramer().put(std::string(input)));
+  DYN_ASSERT(events + framer.finish() == input);
+}
+
+void compare_with_decoder(std::string_view input) {
+  // No engine escapes the letters of a key, and the rewriter does not decode them.
+  auto expected = decode_json(input);
+  if (!expected || input.contains("\\u006")) return;
+  json::value* model =
+      expected->is_object() ? expected->get_object().if_contains("model") : nullptr;
+  if (model != nullptr && model->is_string()) *model = "new";
+  const auto actual =
+      decode_json(ModelRewriter("new", AnswerFormat::kJson).put(std::string(input)));
+  DYN_ASSERT(actual && equal_json(*actual, *expected));
+}
+
+}  // namespace
+
+extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
+  const std::string_view input(reinterpret_cast<const char*>(data), size);
+  if (size > EventFramer::kHeldBytesMax) return 0;
+  check_splitting(input, 1);
+  check_splitting(input, 2 + size % 23);
+  compare_with_decoder(input);
+  return 0;
+}

@@ -1,5 +1,6 @@
 """What is measured: each scenario gets a fresh arena, repeats its runs in turn, and gives lines of text."""
 
+import json
 import os
 import re
 import statistics
@@ -18,6 +19,7 @@ _WORKERS = 10
 _FEW_WORKERS = 2
 _RESTART_WINDOW_SECONDS = 15
 _IDLE_SECONDS = 60
+_PACING_SECONDS = 40  # until paced statuses are written
 
 
 @dataclass
@@ -257,6 +259,34 @@ def roll(folder: Path, _runs: int) -> list[str]:
     return [f"{posts} POSTs (needed: {models * base.count}), most of one pair {most}; {_per_model(requests, models)}"]
 
 
+def churn(folder: Path, _runs: int) -> list[str]:
+    """Twenty of 200 pods that hold 100 adapters restart, one every 5 s, once: the bytes that statuses write."""
+    models, workers, restarts = 100, 200, 20
+    with Arena(folder, {BASE: workers}) as arena:
+        base = arena.bases[BASE]
+        operator = arena.start_operator()
+        arena.create_models(base, models)
+        time.sleep(5)  # the last status and events are written
+        arena.farm.tell("clear")
+        mark = arena.mark()
+        for number in range(restarts):
+            arena.kubelet.set_ready(base.pod(number), False, containers_ready=False)
+            time.sleep(2)
+            arena.farm.tell("restart", first=base.first + number, count=1)
+            arena.kubelet.restart_container(base.pod(number), ready=False)
+            arena.kubelet.set_ready(base.pod(number))
+            time.sleep(3)
+        time.sleep(_PACING_SECONDS)
+        _finish(arena.watch_models(base, models, workers))
+        writes = arena.requests_since(mark).get("patch dynamomodels/status", 0)
+        one = arena.cluster.api.get(f"/apis/nvidia.com/v1alpha1/namespaces/{BENCH}/dynamomodels", limit=1)["items"][0]
+        size = len(json.dumps(one, separators=(",", ":")))
+        posts = arena.farm.calls("POST")
+        operator.process.stop()
+    return [f"{writes} status writes of {size / 1e3:.0f} kB: {writes * size / 1e6:.1f} MB; "
+            f"{posts} POSTs (needed: {models * restarts})"]
+
+
 def idle(folder: Path, _runs: int) -> list[str]:
     """What 1,000 ready models on 10 workers cost in a minute in which nothing happens."""
     with Arena(folder, {BASE: _WORKERS}) as arena:
@@ -305,8 +335,8 @@ def beside(folder: Path, others: int, runs: int) -> list[str]:
     ]
 
 
-NAMED = {"hung": hung, "flip": flip, "restart": restart, "roll": roll, "idle": idle}
-DEFAULT = ("1x2", "1x200", "100x10", "100x10@0.5", "1000x10", "hung", "flip", "restart", "roll", "idle",
+NAMED = {"hung": hung, "flip": flip, "restart": restart, "roll": roll, "churn": churn, "idle": idle}
+DEFAULT = ("1x2", "1x200", "100x10", "100x10@0.5", "1000x10", "hung", "flip", "restart", "roll", "churn", "idle",
            "scripted:1000x10")
 
 

@@ -77,8 +77,8 @@ ModelCluster::~ModelCluster() {
 
 SimOperator& ModelCluster::start_operator(Elect elect) {
   const std::string name = fmt::format("op-{}", operators_.size() + 1);
-  operators_.push_back(
-      std::make_unique<SimOperator>(SimOperator::World{loop, net, log_}, name, elect));
+  operators_.push_back(std::make_unique<SimOperator>(SimOperator::World{loop, net, log_}, name,
+                                                     elect, operator_options));
   operators_.back()->start();
   return *operators_.back();
 }

@@ -40,6 +40,7 @@ class ModelCluster {
   testing::SimNet net;
   PlayedNodes nodes;
   Invariants invariants;
+  controllers::model::ModelOperatorOptions operator_options;  // for operators started from now on
 
   // Operators. One at a time unless they elect a leader.
   SimOperator& start_operator(Elect elect = Elect::kNo);

@@ -28,10 +28,12 @@ void SimOperator::KillingFaults::at(std::string_view /*place*/) {
   life_.close();
 }
 
-SimOperator::SimOperator(World world, std::string name, Elect elect)
+SimOperator::SimOperator(World world, std::string name, Elect elect,
+                         controllers::model::ModelOperatorOptions options)
     : world_(world),
       name_(std::move(name)),
       elect_(elect),
+      options_(std::move(options)),
       life_(world.loop),
       gate_(world.loop),
       faults_(life_),
@@ -92,7 +94,7 @@ Task<> SimOperator::lead() {
        client_,
        events,
        workers_},
-      {});
+      options_);
   events.start();
   models.start();
   while (gate_.open() && !told_to_stop_) co_await changed_.wait();

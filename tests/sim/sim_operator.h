@@ -30,7 +30,8 @@ class SimOperator {
   };
 
   // `name` is its name in the net ("op-1"), and its identity on the lease.
-  SimOperator(World world, std::string name, Elect elect);
+  SimOperator(World world, std::string name, Elect elect,
+              controllers::model::ModelOperatorOptions options = {});
 
   void start();
   // SIGTERM: it has ended when this returns.
@@ -69,6 +70,7 @@ class SimOperator {
   World world_;
   std::string name_;
   Elect elect_;
+  controllers::model::ModelOperatorOptions options_;
   Metrics metrics_;
   runtime::LeaderGate life_;  // closed by a kill, never opened again
   runtime::LeaderGate gate_;

@@ -6,6 +6,7 @@
 
 #include "controllers/model/recovery/debt_record.h"
 #include "controllers/model/writes.h"
+#include "kube/condition.h"
 #include "kube/decode.h"
 
 namespace dynamod::controllers::model {
@@ -20,6 +21,11 @@ constexpr Duration kFirstStatusPause = std::chrono::milliseconds(100);
 std::optional<SteadyTime> earliest(std::optional<SteadyTime> a, std::optional<SteadyTime> b) {
   if (!a || !b) return a ? a : b;
   return std::min(*a, *b);
+}
+
+bool has_ready_condition(const kinds::DynamoModelStatus& status) {
+  const kube::Condition* ready = kube::find_condition(status.conditions, kinds::kReadyCondition);
+  return ready != nullptr && ready->status == kube::ConditionStatus::kTrue;
 }
 
 }  // namespace
@@ -48,7 +54,8 @@ Async<runtime::Requeue> ModelController::reconcile(kube::ObjectKey key) {
     record(*model, report);
     co_return runtime::Requeue{};
   }
-  CO_TRY(const std::optional<SteadyTime> write_at, co_await write_status(model, &report));
+  CO_TRY(const std::optional<SteadyTime> write_at,
+         co_await write_status(model, &plan, &report));
   record(*model, report);
   count_models(key, report.status.total_endpoints > 0 &&
                         report.status.ready_endpoints == report.status.total_endpoints);
@@ -107,21 +114,48 @@ Duration ModelController::pause_before(const ModelReport& report) const {
   return report.urgent ? Duration::zero() : options_.status_period;
 }
 
+// When a status that differs from the stored one is to be written.
+SteadyTime ModelController::status_due(const DynamoModel& model, const ModelPlan& plan,
+                                       const ModelReport& report, SteadyTime now) {
+  if (hurried_) return now;
+  Memory& memory = memory_of(model);
+  if (!memory.changed_at) memory.changed_at = now;
+  const SteadyTime due = *memory.changed_at + pause_before(report);
+  // `kubectl wait` and rollouts wait for this write after each change of the spec.
+  const bool becomes_ready =
+      has_ready_condition(report.status) && memory.ready_generation != model.metadata.generation;
+  if (now < due || plan.awaits_witness || becomes_ready || !is_paced(model, report.status))
+    return due;
+  return pacer_.due(memory.ticket, report.status, now);
+}
+
+void ModelController::status_is_current(const DynamoModel& model) {
+  Memory& memory = memory_of(model);
+  memory.changed_at.reset();
+  StatusPacer::finish(memory.ticket, services_.clock.now());
+  unwritten_.erase(model.metadata.key());
+}
+
 // Gives when to come back for a write that had to wait.
 Async<std::optional<SteadyTime>> ModelController::write_status(ModelPtr model,
+                                                               const ModelPlan* plan,
                                                                const ModelReport* report) {
   const kube::ObjectKey key = model->metadata.key();
-  Memory& waiting = memory_of(*model);
-  if (report->premature || report->status == model->status) {
-    waiting.changed_at.reset();
+  if (has_ready_condition(model->status))
+    memory_of(*model).ready_generation = model->status.observed_generation;
+  if (report->premature) {
+    // The ticket stays: a model does not lose its turn because a worker has restarted.
+    memory_of(*model).changed_at.reset();
     unwritten_.erase(key);
     co_return std::nullopt;
   }
+  if (report->status == model->status) {
+    status_is_current(*model);
+    co_return std::nullopt;
+  }
   const SteadyTime now = services_.clock.now();
-  const SteadyTime changed_at = waiting.changed_at.value_or(now);
-  const SteadyTime due = changed_at + pause_before(*report);
+  const SteadyTime due = status_due(*model, *plan, *report, now);
   if (now < due) {
-    waiting.changed_at = changed_at;
     unwritten_.insert(key);
     co_return due;
   }
@@ -133,10 +167,8 @@ Async<std::optional<SteadyTime>> ModelController::write_status(ModelPtr model,
                                                status_patch(report->status), options));
   services_.faults.at("model.after_status");
   const ModelPtr stored = services_.caches.models.note_write(written);
-  Memory& memory = memory_of(*model);
-  memory.pruned.note(report->status, stored->status);
-  memory.changed_at.reset();
-  unwritten_.erase(key);
+  memory_of(*model).pruned.note(report->status, stored->status);
+  status_is_current(*model);
   show_model(*model, report->status);
   co_return std::nullopt;
 }

@@ -14,6 +14,7 @@
 #include "controllers/model/plan.h"
 #include "controllers/model/recovery/pruned_status.h"
 #include "controllers/model/report.h"
+#include "controllers/model/status_pacing.h"
 #include "controllers/model/workers/worker_pool.h"
 #include "kube/client/kube_client.h"
 #include "kube/runtime/controller.h"
@@ -25,6 +26,7 @@ struct ModelControllerOptions {
   PlanOptions plan;
   Duration status_period =
       std::chrono::seconds(1);  // a change waits so long for others, unless a condition changes
+  StatusPacingOptions pacing;
 };
 
 class ModelController final : public runtime::Reconciler {
@@ -40,7 +42,7 @@ class ModelController final : public runtime::Reconciler {
   };
 
   ModelController(Services services, ModelControllerOptions options)
-      : services_(services), options_(options) {}
+      : services_(services), options_(options), pacer_(options.pacing) {}
 
   [[nodiscard]] Async<runtime::Requeue> reconcile(kube::ObjectKey key) override;
 
@@ -51,7 +53,7 @@ class ModelController final : public runtime::Reconciler {
   // Takes its models out of the metrics: it is about to be destroyed.
   void uncount();
 
-  void hurry() { options_.status_period = Duration::zero(); }
+  void hurry() { hurried_ = true; }
 
  private:
   using ModelPtr = PrunedStatus::ModelPtr;
@@ -63,12 +65,18 @@ class ModelController final : public runtime::Reconciler {
     std::optional<SteadyTime> changed_at = {};  // the first change that is not written yet
     std::optional<Announced> announced = {};
     bool known_since_creation = false;  // see ModelWorld
+    std::int64_t ready_generation = 0;  // the last one whose stored status was Ready
+    StatusPacer::Ticket ticket = {};
   };
 
   ModelPtr current(const kube::ObjectKey& key);
   Async<> write_intent(ModelPtr model, const ModelPlan* plan);
   [[nodiscard]] Duration pause_before(const ModelReport& report) const;
-  Async<std::optional<SteadyTime>> write_status(ModelPtr model, const ModelReport* report);
+  [[nodiscard]] SteadyTime status_due(const kinds::DynamoModel& model, const ModelPlan& plan,
+                                      const ModelReport& report, SteadyTime now);
+  void status_is_current(const kinds::DynamoModel& model);
+  Async<std::optional<SteadyTime>> write_status(ModelPtr model, const ModelPlan* plan,
+                                                const ModelReport* report);
   Async<> let_go(ModelPtr model, const ModelPlan* plan);
   Async<> write_debt(ModelPtr model, Debt debt);
   void submit(const kinds::DynamoModel& model, const ModelPlan& plan);
@@ -82,6 +90,8 @@ class ModelController final : public runtime::Reconciler {
 
   Services services_;
   ModelControllerOptions options_;
+  StatusPacer pacer_;
+  bool hurried_ = false;
   std::map<kube::ObjectKey, Memory> memory_;
   std::set<kube::ObjectKey> unwritten_;
   std::set<MemberWarning> told_;  // oddities of pods that were told already

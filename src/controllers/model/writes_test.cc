@@ -29,9 +29,10 @@ TEST(StatusPatch, TakesAwayWhatTheNewStatusLeavesOut) {
   kinds::DynamoModelStatus status;
   status.observed_generation = 2;
   EXPECT_EQ(encode_json(status_patch(status)),
-            R"({"status":{"conditions":null,"endpoints":null,"loraFallbackCoveredEndpoints":null,)"
+            R"({"status":{"accepted":null,"conditions":null,)"
+            R"("endpoints":null,"loraFallbackCoveredEndpoints":null,)"
             R"("observedGeneration":2,"outdatedEndpoints":null,"readyEndpoints":0,)"
-            R"("totalEndpoints":0}})");
+            R"("selector":null,"totalEndpoints":0}})");
 }
 
 }  // namespace

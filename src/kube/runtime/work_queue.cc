@@ -24,6 +24,7 @@ WorkQueue::WorkQueue(Clock& clock, Rng& rng, Metrics& metrics, WorkQueueOptions 
 
 WorkQueue::~WorkQueue() {
   if (timer_) clock_.cancel(timer_->second);
+  if (background_timer_) clock_.cancel(*background_timer_);
 }
 
 void WorkQueue::add(const kube::ObjectKey& key) {
@@ -32,6 +33,25 @@ void WorkQueue::add(const kube::ObjectKey& key) {
 
 void WorkQueue::add_after(const kube::ObjectKey& key, Duration delay) {
   put(key, clock_.now() + delay);
+}
+
+void WorkQueue::add_background(const kube::ObjectKey& key) {
+  if (shut_down_ || !background_numbers_.emplace(key, ++last_number_).second) return;
+  background_.emplace(last_number_, key);
+  arm_background();
+}
+
+void WorkQueue::arm_background() {
+  if (background_timer_ || background_.empty() || shut_down_) return;
+  background_timer_ = clock_.at(clock_.now() + options_.background_period, [this] {
+    background_timer_.reset();
+    if (due_.empty() && !background_.empty()) {
+      const auto first = background_.extract(background_.begin());
+      background_numbers_.erase(first.mapped());
+      add(first.mapped());
+    }
+    arm_background();
+  });
 }
 
 Duration WorkQueue::retry(const kube::ObjectKey& key, Duration at_least) {
@@ -103,6 +123,7 @@ Task<std::optional<kube::ObjectKey>> WorkQueue::take() {
   if (shut_down_) co_return std::nullopt;
   kube::ObjectKey key = std::move(due_.extract(due_.begin()).mapped());
   places_.erase(key);
+  if (const auto waiting = background_numbers_.extract(key)) background_.erase(waiting.mapped());
   busy_.insert(key);
   show_depth();
   co_return key;

@@ -23,6 +23,8 @@ struct WorkQueueOptions {
   // a lost race for a resourceVersion is over by then
   Duration backoff_base = std::chrono::milliseconds(50);
   Duration backoff_max = std::chrono::seconds(30);
+  // Between two keys of add_background(): 10,000 take 200 s.
+  Duration background_period = std::chrono::milliseconds(20);
 };
 
 class WorkQueue {
@@ -35,6 +37,9 @@ class WorkQueue {
   void add(const kube::ObjectKey& key);
   // Due after `delay`, unless it is due earlier already.
   void add_after(const kube::ObjectKey& key, Duration delay);
+  // Low priority: such keys become due in order, one in each background period, and only while no
+  // other key is due. A key that is taken earlier for another reason is not taken again.
+  void add_background(const kube::ObjectKey& key);
   // Due after the key's back-off (with jitter), which doubles until forget(), and not before
   // `at_least`. Gives the delay.
   Duration retry(const kube::ObjectKey& key, Duration at_least = Duration::zero());
@@ -61,6 +66,7 @@ class WorkQueue {
   void put(const kube::ObjectKey& key, SteadyTime when);
   void promote_due();
   void arm();
+  void arm_background();
   void show_depth();
 
   Clock& clock_;
@@ -74,6 +80,9 @@ class WorkQueue {
   std::set<kube::ObjectKey> busy_;
   std::map<kube::ObjectKey, SteadyTime> again_;  // wanted while busy
   std::map<kube::ObjectKey, unsigned> failures_;
+  std::map<std::uint64_t, kube::ObjectKey> background_;  // by order of arrival
+  std::map<kube::ObjectKey, std::uint64_t> background_numbers_;
+  std::optional<Clock::TimerId> background_timer_;
   std::uint64_t last_number_ = 0;
   std::optional<std::pair<SteadyTime, Clock::TimerId>> timer_;
   Broadcast ready_;

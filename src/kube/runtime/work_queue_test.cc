@@ -41,6 +41,45 @@ TEST_F(WorkQueueTest, GivesKeysInTheOrderTheyBecameDue) {
   EXPECT_EQ(take_now(), "b");
 }
 
+TEST_F(WorkQueueTest, BackgroundKeysBecomeDueInOrderAtABoundedRate) {
+  for (const auto& key : {kB, kA, kB, kC}) queue.add_background(key);
+  loop.run_for(1ms);
+  for (const char* name : {"b", "a", "c", ""}) {
+    EXPECT_EQ(take_now(), "");
+    loop.run_for(20ms);
+    EXPECT_EQ(take_now(), name);
+  }
+}
+
+TEST_F(WorkQueueTest, BackgroundKeysWaitWhileOtherKeysAreDue) {
+  queue.add_background(kA);
+  queue.add(kB);
+  loop.run_for(1s);
+  queue.add(kC);
+  EXPECT_EQ(take_now(), "b");
+  EXPECT_EQ(take_now(), "c");
+  loop.run_for(21ms);
+  EXPECT_EQ(take_now(), "a");
+}
+
+TEST_F(WorkQueueTest, ABackgroundKeyThatIsTakenEarlierIsNotTakenAgain) {
+  queue.add_background(kA);
+  queue.add(kA);
+  EXPECT_EQ(take_now(), "a");
+  queue.done(kA);
+  loop.run_for(1s);
+  EXPECT_EQ(take_now(), "");
+}
+
+TEST_F(WorkQueueTest, AKeyAddedInTheBackgroundWhileItIsBusyComesBack) {
+  queue.add(kA);
+  EXPECT_EQ(take_now(), "a");
+  queue.add_background(kA);
+  loop.run_for(1s);
+  queue.done(kA);
+  EXPECT_EQ(take_now(), "a");
+}
+
 TEST_F(WorkQueueTest, KeepsThePlaceOfAKeyThatIsDueAlready) {
   queue.add(kA);
   queue.add(kB);

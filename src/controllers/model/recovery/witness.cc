@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "controllers/model/status_pacing.h"
 #include "kube/condition.h"
 
 namespace dynamod::controllers::model {
@@ -53,9 +54,11 @@ bool admits_load(const kinds::DynamoModelStatus& status, const EndpointView& end
   if (says_nothing(status)) return true;
   // An older CRD keeps the names of the pods, and neither their uids nor our reasons.
   const kinds::ModelEndpoint* seen = find_named(status, endpoint.pod_name);
-  if (seen == nullptr) return false;
+  // Listing each new pod before its loads would rewrite every large status for every pod.
+  const bool admits_unlisted = status.endpoints.size() >= kLargeStatusEndpoints;
+  if (seen == nullptr) return admits_unlisted;
   if (seen->pod_uid.empty()) return true;
-  if (seen->pod_uid != endpoint.pod_uid) return false;
+  if (seen->pod_uid != endpoint.pod_uid) return admits_unlisted;
   return seen->container_id != endpoint.container_id || !is_at_rest(*seen);
 }
 

@@ -15,7 +15,8 @@ namespace dynamod::controllers::model {
                                                     const EndpointView& endpoint);
 
 // True when, by the stored status, a load of the model's wanted adapter may be under way on this
-// worker: the status says nothing yet, or lists the pod, and not as one that is at rest.
+// worker: the status says nothing yet, or lists the pod, and not as one that is at rest. A large
+// status (status_pacing.h) also admits loads on the pods that it does not list.
 [[nodiscard]] bool admits_load(const kinds::DynamoModelStatus& status,
                                const EndpointView& endpoint);
 

@@ -144,8 +144,19 @@ void WorkerQueue::index_ids(std::uint64_t epoch, const std::vector<std::string>*
   if (epoch != epoch_) return;
   state_.lora_ids.reset();
   if (names == nullptr) return;
-  auto& ids = state_.lora_ids.emplace(names->size());
-  std::ranges::transform(*names, ids.begin(), lora::lora_id);
+  auto& ids = state_.lora_ids.emplace();
+  ids.reserve(names->size());
+  // Both are sorted. A name is hashed once for as long as it has a record.
+  auto entry = state_.records.begin();
+  for (const std::string& name : *names) {
+    while (entry != state_.records.end() && entry->first < name) ++entry;
+    if (entry == state_.records.end() || entry->first != name) {
+      ids.push_back(lora::lora_id(name));
+      continue;
+    }
+    if (entry->second.lora_id == 0) entry->second.lora_id = lora::lora_id(name);
+    ids.push_back(entry->second.lora_id);
+  }
   std::ranges::sort(ids);
 }
 
@@ -154,7 +165,7 @@ std::optional<std::string> WorkerQueue::listed_id_collision(const std::string& n
   const std::uint32_t id = lora::lora_id(name);
   if (!std::ranges::binary_search(*state_.lora_ids, id)) return std::nullopt;
   for (const auto& [other, record] : state_.records) {
-    if (record.listed && lora::lora_id(other.str()) == id) return other.str();
+    if (record.listed && record.lora_id == id) return other.str();
   }
   return std::nullopt;
 }

@@ -1,0 +1,78 @@
+// Limits the bytes that large statuses write to etcd, which stores the whole object for each write.
+// Changes of a few endpoints are merged while the workers keep changing, and written once they
+// stop. Pure: the caller passes the time.
+#pragma once
+
+#include <cstddef>
+#include <optional>
+
+#include "base/system/clock.h"
+#include "kinds/model/dynamo_model.h"
+
+namespace dynamod::controllers::model {
+
+// A status with fewer endpoints (about 11 kB) is never paced.
+inline constexpr std::size_t kLargeStatusEndpoints = 32;
+
+struct ByteRate {
+  std::size_t bytes_per_second = 0;
+  std::size_t burst_bytes = 0;
+};
+
+// The rates are shared by all models.
+struct StatusPacingOptions {
+  // While endpoints keep changing. The burst lets one model on 200 workers write 30 times.
+  ByteRate changing = {.bytes_per_second = 20 << 10, .burst_bytes = 2 << 20};
+  // For models whose endpoints have not changed for `quiet_period`.
+  ByteRate quiet = {.bytes_per_second = 512 << 10, .burst_bytes = 512 << 10};
+  Duration quiet_period = std::chrono::seconds(20);
+};
+
+// Whether the change from the model's stored status to `next` may wait for the budget. It may if
+// `next` is large, and only less than a quarter of the endpoints have become ready or unready.
+[[nodiscard]] bool is_paced(const kinds::DynamoModel& model, const kinds::DynamoModelStatus& next);
+
+// The approximate size of an object with this status.
+[[nodiscard]] std::size_t stored_bytes(const kinds::DynamoModelStatus& status);
+
+// A token bucket that serves reservations in order of arrival.
+class ByteBudget {
+ public:
+  explicit ByteBudget(ByteRate rate) : rate_(rate) {}
+
+  // Returns when `bytes` may be written: `now` or later.
+  [[nodiscard]] SteadyTime reserve(std::size_t bytes, SteadyTime now);
+
+ private:
+  [[nodiscard]] Duration time_for(std::size_t bytes) const;
+
+  ByteRate rate_;
+  SteadyTime full_at_ = SteadyTime::min();
+};
+
+class StatusPacer {
+ public:
+  // One model's reservations. It holds at most one in each budget, which bounds the wait of all.
+  struct Ticket {
+    std::optional<SteadyTime> changing_at = {};
+    std::optional<SteadyTime> quiet_at = {};
+    std::optional<SteadyTime> unchanged_since = {};  // set while a status waits
+    std::size_t endpoints_hash = 0;
+  };
+
+  explicit StatusPacer(StatusPacingOptions options)
+      : changing_(options.changing), quiet_(options.quiet), quiet_period_(options.quiet_period) {}
+
+  // Write `status` if the result is not after `now`. Otherwise ask again then, or on a change.
+  [[nodiscard]] SteadyTime due(Ticket& ticket, const kinds::DynamoModelStatus& status,
+                               SteadyTime now);
+  // The stored status is current. A reservation in the future is kept for the next change.
+  static void finish(Ticket& ticket, SteadyTime now);
+
+ private:
+  ByteBudget changing_;
+  ByteBudget quiet_;
+  Duration quiet_period_;
+};
+
+}  // namespace dynamod::controllers::model

@@ -1,0 +1,338 @@
+// An agent's counts include this gateway's requests. Each update therefore yields the requests of
+// others, as its count minus ours at that moment, and the load is that plus our current count.
+#include "gateway/routing/fleet.h"
+
+#include <algorithm>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "protocol/placement/rendezvous.h"
+
+namespace dynamod::gateway {
+
+namespace {
+
+using placement::CopyState;
+
+// The first update may have been on its way before the agent saw the request.
+constexpr std::uint8_t kUpdatesUntilReported = 2;
+
+std::uint32_t others_of(std::uint32_t reported, std::uint32_t own) {
+  return reported > own ? reported - own : 0;
+}
+
+template <class Range, class Value>
+bool has_element(const Range& range, const Value& value) {
+  return std::ranges::find(range, value) != range.end();
+}
+
+}  // namespace
+
+// Hides workers from the choice while it exists.
+class Fleet::Exclusion {
+ public:
+  Exclusion(Fleet& fleet, std::span<const WorkerId> excluded) : fleet_(fleet), excluded_(excluded) {
+    for (const WorkerId id : excluded_) fleet_.loads_[id].is_available = false;
+  }
+
+  Exclusion(const Exclusion&) = delete;
+  Exclusion& operator=(const Exclusion&) = delete;
+
+  ~Exclusion() {
+    for (const WorkerId id : excluded_) fleet_.refresh(id);
+  }
+
+ private:
+  Fleet& fleet_;
+  std::span<const WorkerId> excluded_;
+};
+
+// Every change of a copy goes through here, which maintains the worker's sets and counts. It adds
+// the copy if needed, and erases one that is gone and idle, and then perhaps `held` itself.
+template <class Change>
+void Fleet::change_copy(WorkerId id, HeldVersion& held, Change change) {
+  WorkerState& worker = workers_[id];
+  auto copy = std::ranges::find(held.copies, id, &HeldCopy::worker);
+  if (copy == held.copies.end()) {
+    copy = held.copies.insert(copy, {.worker = id});
+    worker.held.insert(&held);
+  }
+  const auto is_running = [&copy] { return copy->others + copy->own > 0; };
+  const auto is_active = [&copy] { return copy->reported > 0 || copy->updates_left > 0; };
+  const bool was_running = is_running();
+  const bool was_active = is_active();
+  change(*copy);
+  if (copy->state == CopyState::kGone) *copy = {.worker = id, .own = copy->own};
+  if (is_running() && !was_running) ++loads_[id].active_adapters;
+  if (!is_running() && was_running) --loads_[id].active_adapters;
+  if (is_active() && !was_active) worker.active.insert(&held);
+  if (!is_active() && was_active) worker.active.erase(&held);
+  if (copy->state != CopyState::kGone || copy->own > 0) return;
+  held.copies.erase(copy);
+  worker.held.erase(&held);
+  if (held.copies.empty()) erase(held);
+}
+
+WorkerId Fleet::add_worker(std::string_view pod_uid) {
+  const auto free = std::ranges::find_if(workers_, [](const WorkerState& worker) {
+    return worker.phase == Phase::kRemoved && worker.own == 0;
+  });
+  const auto id = static_cast<WorkerId>(free - workers_.begin());
+  workers_.resize(std::max(workers_.size(), id + 1));
+  loads_.resize(workers_.size());
+  workers_[id] = {};
+  loads_[id] = {.key = placement::rendezvous_key(pod_uid), .is_available = false};
+  return id;
+}
+
+void Fleet::set_terminating(WorkerId id) {
+  workers_[id].is_terminating = true;
+  refresh(id);
+}
+
+void Fleet::remove_worker(WorkerId id) {
+  drop_copies(id);
+  workers_[id].phase = Phase::kRemoved;
+  refresh(id);
+}
+
+void Fleet::disconnect(WorkerId id) {
+  DYN_ASSERT(workers_[id].phase != Phase::kRemoved);
+  workers_[id].phase = Phase::kDisconnected;
+  refresh(id);
+}
+
+Result<> Fleet::apply(WorkerId id, const placement::HoldingsUpdate& update) {
+  WorkerState& worker = workers_[id];
+  DYN_ASSERT(worker.phase != Phase::kRemoved);
+  if (update.is_snapshot) {
+    drop_copies(id);
+    worker.phase = Phase::kConnected;
+    worker.epoch = update.epoch;
+    worker.is_capable = has_element(update.capabilities, capability_);
+    loads_[id].takes_loads = has_element(update.capabilities, placement::kCanLoadOnDemand);
+  } else if (worker.phase != Phase::kConnected || update.epoch != worker.epoch ||
+             update.sequence != worker.sequence + 1) {
+    disconnect(id);
+    return fail(Error::Kind::kBadRequest,
+                fmt::format("update {} does not follow the previous one", update.sequence));
+  }
+  for (const placement::Copy& copy : update.copies) {
+    apply_copy(id, copy);
+    if (worker.held.size() <= kCopiesPerWorkerMax) continue;
+    drop_copies(id);
+    disconnect(id);
+    return fail(Error::Kind::kTooLarge,
+                fmt::format("the agent reports more than {} copies", kCopiesPerWorkerMax));
+  }
+  recount_active(id);
+  worker.sequence = update.sequence;
+  worker.is_ready = update.is_ready;
+  worker.is_draining = update.is_draining;
+  worker.others = others_of(update.requests, worker.own);
+  loads_[id].slots = update.slots;
+  loads_[id].kept_adapters = update.kept_adapters;
+  refresh(id);
+  return {};
+}
+
+void Fleet::apply_copy(WorkerId id, const placement::Copy& copy) {
+  // The version is the key, so the copy may be known under the model's previous name.
+  const auto [first, last] = versions_.equal_range(copy.version.uid);
+  for (auto entry = first; entry != last; ++entry) {
+    HeldVersion& held = entry->second;
+    if (held.name == copy.name || held.version != copy.version) continue;
+    const auto known = std::ranges::find(held.copies, id, &HeldCopy::worker);
+    if (known == held.copies.end() || known->state == CopyState::kGone) continue;
+    change_copy(id, held, [](HeldCopy& old) { old.state = CopyState::kGone; });
+    break;
+  }
+  change_copy(id, find_or_add(copy.version, copy.name), [&copy](HeldCopy& known) {
+    known.state = copy.state;
+    known.is_kept = copy.is_kept;
+    known.updates_left = 0;
+    known.reported = copy.requests;
+    known.others = others_of(known.reported, known.own);
+  });
+}
+
+// An update that leaves a copy out confirms its count, while ours may have changed.
+void Fleet::recount_active(WorkerId id) {
+  const auto& active = workers_[id].active;
+  for (auto next = active.begin(); next != active.end();) {
+    HeldVersion& held = **next++;
+    change_copy(id, held, [](HeldCopy& copy) {
+      copy.others = others_of(copy.reported, copy.own);
+      if (copy.updates_left == 0 || copy.own > 0) return;
+      if (--copy.updates_left == 0) copy.state = CopyState::kGone;
+    });
+  }
+}
+
+void Fleet::drop_copies(WorkerId id) {
+  const auto& all = workers_[id].held;
+  for (auto next = all.begin(); next != all.end();) {
+    HeldVersion& held = **next++;
+    change_copy(id, held, [](HeldCopy& copy) { copy.state = CopyState::kGone; });
+  }
+}
+
+std::optional<Fleet::Route> Fleet::route(const Wanted& wanted, std::span<const WorkerId> excluded) {
+  const Exclusion exclusion(*this, excluded);
+  const std::optional<Route> leaving = collect_holders(wanted, excluded);
+  // A terminating holder serves while its replacement loads, but not instead of starting one.
+  if (leaving && !holders_.empty() &&
+      std::ranges::all_of(holders_, &placement::Holder::is_loading)) {
+    return open(*leaving);
+  }
+  placement::Demand demand = wanted.demand;
+  if (wanted.holders == Holders::kLoadedOnly) demand.copies_max = 0;
+  const std::optional<placement::Choice> choice =
+      placement::choose_worker(loads_, holders_, demand);
+  if (!choice) return leaving ? std::optional(open(*leaving)) : std::nullopt;
+  const auto holder = std::ranges::find(holders_, choice->worker, &placement::Holder::worker);
+  if (holder != holders_.end()) {
+    return open({.worker = choice->worker,
+                 .is_loading = holder->is_loading,
+                 .held = holder_versions_[static_cast<std::size_t>(holder - holders_.begin())]});
+  }
+  return open({.worker = choice->worker,
+               .adds_copy = true,
+               .is_loading = true,
+               .held = &find_or_add(wanted.version, wanted.name)});
+}
+
+// Fills holders_ with the copies on available workers. Returns the least loaded terminating worker
+// that has a loaded copy.
+std::optional<Fleet::Route> Fleet::collect_holders(const Wanted& wanted,
+                                                   std::span<const WorkerId> excluded) {
+  holders_.clear();
+  holder_versions_.clear();
+  std::optional<Route> leaving;
+  const auto [first, last] = versions_.equal_range(wanted.version.uid);
+  for (auto entry = first; entry != last; ++entry) {
+    HeldVersion& held = entry->second;
+    if (!wanted.version.is_served_by(held.version)) continue;
+    for (const HeldCopy& copy : held.copies) {
+      const bool is_loading = copy.state == CopyState::kLoading;
+      if (copy.state == CopyState::kGone) continue;
+      if (is_loading && wanted.holders == Holders::kLoadedOnly) continue;
+      const WorkerId id = copy.worker;
+      if (loads_[id].is_available) {
+        holders_.push_back({id, copy.others + copy.own, is_loading});
+        holder_versions_.push_back(&held);
+      } else if (!is_loading && workers_[id].is_usable && !has_element(excluded, id) &&
+                 (!leaving || loads_[id].requests < loads_[leaving->worker].requests)) {
+        leaving = Route{.worker = id, .held = &held};
+      }
+    }
+  }
+  return leaving;
+}
+
+std::optional<Fleet::Route> Fleet::route_base(std::span<const WorkerId> excluded) {
+  const Exclusion exclusion(*this, excluded);
+  std::optional<WorkerId> best = placement::choose_for_base(loads_, base_turn_++);
+  if (best) return open({.worker = *best});
+  for (WorkerId id = 0; id < workers_.size(); ++id) {
+    if (!workers_[id].is_usable || has_element(excluded, id)) continue;
+    if (!best || loads_[id].requests < loads_[*best].requests) best = id;
+  }
+  return best ? std::optional(open({.worker = *best})) : std::nullopt;
+}
+
+Fleet::Route Fleet::open(Route route) {
+  ++workers_[route.worker].own;
+  ++loads_[route.worker].requests;
+  if (route.held == nullptr) return route;
+  change_copy(route.worker, *route.held, [](HeldCopy& copy) {
+    ++copy.own;
+    if (copy.state != CopyState::kGone) return;
+    copy.state = CopyState::kLoading;
+    copy.updates_left = kUpdatesUntilReported;
+  });
+  return route;
+}
+
+void Fleet::confirm(const Route& route) {
+  if (route.held == nullptr) return;
+  change_copy(route.worker, *route.held, [](HeldCopy& copy) {
+    if (copy.state == CopyState::kLoading) copy.state = CopyState::kLoaded;
+  });
+}
+
+void Fleet::finish(const Route& route, Ending ending) {
+  DYN_ASSERT(workers_[route.worker].own > 0);
+  --workers_[route.worker].own;
+  --loads_[route.worker].requests;
+  if (route.held == nullptr) return;
+  change_copy(route.worker, *route.held, [ending](HeldCopy& copy) {
+    --copy.own;
+    const bool is_unreported = copy.updates_left > 0;
+    if (ending == Ending::kRefused && is_unreported && copy.own == 0) copy.state = CopyState::kGone;
+  });
+}
+
+std::vector<WorkerId> Fleet::conflicts(const Wanted& wanted) const {
+  std::vector<WorkerId> found;
+  const auto [first, last] = by_name_.equal_range(wanted.name);
+  for (auto entry = first; entry != last; ++entry) {
+    const HeldVersion& held = *entry->second;
+    if (wanted.version.is_served_by(held.version)) continue;
+    const bool is_other_model = held.version.uid != wanted.version.uid;
+    for (const HeldCopy& copy : held.copies) {
+      if (copy.state == CopyState::kGone) continue;
+      if (is_other_model || (!copy.is_kept && wanted.demand.copies_max > 0)) {
+        found.push_back(copy.worker);
+      }
+    }
+  }
+  std::ranges::sort(found);
+  return found;
+}
+
+std::vector<WorkerId> Fleet::take_use_reports(const Route& route, SteadyTime now,
+                                              Duration interval) {
+  std::vector<WorkerId> found;
+  if (route.held == nullptr || now < route.held->next_use_report) return found;
+  route.held->next_use_report = now + interval;
+  for (const HeldCopy& copy : route.held->copies) {
+    if (copy.state == CopyState::kLoaded && !copy.is_kept && workers_[copy.worker].is_usable) {
+      found.push_back(copy.worker);
+    }
+  }
+  return found;
+}
+
+Fleet::HeldVersion& Fleet::find_or_add(const placement::Version& version, std::string_view name) {
+  const auto [first, last] = versions_.equal_range(version.uid);
+  for (auto entry = first; entry != last; ++entry) {
+    if (entry->second.name == name && entry->second.version == version) return entry->second;
+  }
+  HeldVersion& added =
+      versions_.emplace(version.uid, HeldVersion{version, std::string(name)})->second;
+  by_name_.emplace(added.name, &added);
+  return added;
+}
+
+void Fleet::erase(const HeldVersion& held) {
+  auto named = by_name_.equal_range(held.name).first;
+  while (named->second != &held) ++named;
+  by_name_.erase(named);
+  auto entry = versions_.equal_range(held.version.uid).first;
+  while (&entry->second != &held) ++entry;
+  versions_.erase(entry);
+}
+
+void Fleet::refresh(WorkerId id) {
+  WorkerState& worker = workers_[id];
+  const bool is_usable = worker.phase == Phase::kConnected && worker.is_ready && worker.is_capable;
+  if (is_usable && !worker.is_usable) ++usable_workers_;
+  if (!is_usable && worker.is_usable) --usable_workers_;
+  worker.is_usable = is_usable;
+  loads_[id].is_available = is_usable && !worker.is_draining && !worker.is_terminating;
+  loads_[id].requests = worker.others + worker.own;
+}
+
+}  // namespace dynamod::gateway

@@ -1,0 +1,158 @@
+// One gateway's view of the workers of a base model: what their agents have reported, combined
+// with the requests that this gateway has in flight. It does no I/O and takes no lock.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <unordered_map>
+#include <unordered_set>
+#include <vector>
+
+#include "base/system/clock.h"
+#include "protocol/placement/capabilities.h"
+#include "protocol/placement/choice.h"
+#include "protocol/placement/holdings.h"
+
+namespace dynamod::gateway {
+
+// An id is reused once its worker is removed and its last route has finished.
+using WorkerId = std::size_t;
+
+// Far more than an engine holds; it bounds what one faulty agent can cost.
+inline constexpr std::size_t kCopiesPerWorkerMax = 20'000;
+
+enum class Holders : std::uint8_t { kAny, kLoadedOnly };
+
+struct Wanted {
+  const placement::Version& version;
+  std::string_view name;
+  placement::Demand demand = {};
+  Holders holders = Holders::kAny;  // kLoadedOnly adds no copy
+};
+
+// kRefused: the worker did not take the request, so a copy that it has not reported does not exist.
+enum class Ending : std::uint8_t { kAccepted, kRefused };
+
+class Fleet {
+  struct HeldVersion;
+
+ public:
+  // A request that counts as in flight until it is passed to finish().
+  struct Route {
+    WorkerId worker = 0;
+    bool adds_copy = false;
+    bool is_loading = false;      // also true if it adds a copy
+    HeldVersion* held = nullptr;  // null for the base model
+  };
+
+  // A worker is used only if its snapshot lists `capability`. It gets new copies only if it also
+  // lists kCanLoadOnDemand.
+  explicit Fleet(std::string_view capability = placement::kCanCarry) : capability_(capability) {}
+
+  Fleet(const Fleet&) = delete;
+  Fleet& operator=(const Fleet&) = delete;
+
+  // The worker gets no request before its first snapshot.
+  [[nodiscard]] WorkerId add_worker(std::string_view pod_uid);
+  // From now on it gets only the requests that no other worker is ready to answer.
+  void set_terminating(WorkerId id);
+  // Its open routes must still be finished.
+  void remove_worker(WorkerId id);
+
+  // Error kBadRequest if the update does not follow the previous one, and kTooLarge beyond
+  // kCopiesPerWorkerMax. The worker is then disconnected.
+  [[nodiscard]] Result<> apply(WorkerId id, const placement::HoldingsUpdate& update);
+  // The worker gets no request until its next snapshot.
+  void disconnect(WorkerId id);
+
+  // Both return nothing if no worker outside `excluded` can answer. A copy that a route adds counts
+  // as loading at once, so that a burst causes one load.
+  [[nodiscard]] std::optional<Route> route(const Wanted& wanted,
+                                           std::span<const WorkerId> excluded = {});
+  [[nodiscard]] std::optional<Route> route_base(std::span<const WorkerId> excluded = {});
+  // The worker has answered from the route's copy, perhaps before reporting it as loaded.
+  void confirm(const Route& route);
+  void finish(const Route& route, Ending ending = Ending::kAccepted);
+
+  // The number of workers that can take a request.
+  [[nodiscard]] std::size_t usable_workers() const { return usable_workers_; }
+
+  // As the choice sees the workers, indexed by id.
+  [[nodiscard]] std::span<const placement::WorkerLoad> loads() const { return loads_; }
+
+  // For a router that knows adapters only by name: the workers on which it would find other weights
+  // under wanted.name. These hold another model's copy or, if `wanted` may add copies, an outdated
+  // copy that is not kept. Disconnected workers count with their last report.
+  [[nodiscard]] std::vector<WorkerId> conflicts(const Wanted& wanted) const;
+  // Where requests bypass the agents: the holders that could evict the route's version. Returns
+  // them once in each `interval`, and otherwise none.
+  [[nodiscard]] std::vector<WorkerId> take_use_reports(const Route& route, SteadyTime now,
+                                                       Duration interval);
+
+ private:
+  struct HeldCopy {
+    WorkerId worker = 0;
+    placement::CopyState state = placement::CopyState::kGone;  // kGone: only `own` keeps it here
+    bool is_kept = false;
+    // Above 0 for a copy that this gateway asked for and the agent has not reported. It is
+    // forgotten after this many more updates without a request.
+    std::uint8_t updates_left = 0;
+    std::uint32_t reported = 0;  // the agent's count of requests
+    std::uint32_t others = 0;    // of those, the ones from other gateways and clients
+    std::uint32_t own = 0;
+  };
+
+  struct HeldVersion {
+    placement::Version version;
+    std::string name;
+    std::vector<HeldCopy> copies = {};
+    SteadyTime next_use_report = SteadyTime::min();
+  };
+
+  enum class Phase : std::uint8_t { kDisconnected, kConnected, kRemoved };
+
+  struct WorkerState {
+    Phase phase = Phase::kDisconnected;
+    std::string epoch = {};
+    std::uint64_t sequence = 0;
+    bool is_ready = false;
+    bool is_draining = false;     // says the agent
+    bool is_terminating = false;  // says the pod
+    bool is_capable = false;
+    bool is_usable = false;  // follows from the phase, is_ready and is_capable
+    std::uint32_t others = 0;
+    std::uint32_t own = 0;
+    std::unordered_set<HeldVersion*> held = {};
+    std::unordered_set<HeldVersion*> active = {};  // with reported requests, or unreported
+  };
+
+  class Exclusion;
+
+  [[nodiscard]] std::optional<Route> collect_holders(const Wanted& wanted,
+                                                     std::span<const WorkerId> excluded);
+  [[nodiscard]] Route open(Route route);
+  void apply_copy(WorkerId id, const placement::Copy& copy);
+  void recount_active(WorkerId id);
+  void drop_copies(WorkerId id);
+  template <class Change>
+  void change_copy(WorkerId id, HeldVersion& held, Change change);
+  [[nodiscard]] HeldVersion& find_or_add(const placement::Version& version, std::string_view name);
+  void erase(const HeldVersion& held);
+  void refresh(WorkerId id);
+
+  std::string capability_;
+  std::vector<WorkerState> workers_;
+  std::vector<placement::WorkerLoad> loads_;                         // parallel to workers_
+  std::unordered_multimap<std::string, HeldVersion> versions_;       // by the model's UID
+  std::unordered_multimap<std::string_view, HeldVersion*> by_name_;  // keys point into the values
+  std::size_t usable_workers_ = 0;
+  std::size_t base_turn_ = 0;
+  // Members only so that route() allocates nothing.
+  std::vector<placement::Holder> holders_;
+  std::vector<HeldVersion*> holder_versions_;  // parallel to holders_
+};
+
+}  // namespace dynamod::gateway

@@ -2,6 +2,7 @@
 #include "base/metrics.h"
 
 #include <algorithm>
+#include <mutex>
 #include <unordered_map>
 
 #include <prometheus/counter.h>
@@ -43,14 +44,16 @@ struct Metrics::Families {
   using ByName = std::unordered_map<std::string, prometheus::Family<Metric>*>;
 
   template <class Metric, class Builder>
-  static prometheus::Family<Metric>& find(ByName<Metric>& known, prometheus::Registry& registry,
-                                          Builder builder, const std::string& name,
-                                          const std::string& help) {
+  prometheus::Family<Metric>& find(ByName<Metric>& known, prometheus::Registry& registry,
+                                   Builder builder, const std::string& name,
+                                   const std::string& help) {
+    const std::scoped_lock lock(mutex);
     auto& family = known[name];
     if (!family) family = &builder.Name(name).Help(help).Register(registry);
     return *family;
   }
 
+  std::mutex mutex;  // for these maps; prometheus-cpp guards everything else
   ByName<prometheus::Counter> counters;
   ByName<prometheus::Gauge> gauges;
   ByName<prometheus::Histogram> histograms;
@@ -65,21 +68,21 @@ Metrics::~Metrics() = default;
 CounterMetric Metrics::counter(const std::string& name, const std::string& help,
                                const MetricLabels& labels) {
   return CounterMetric(
-      Families::find(families_->counters, *registry_, prometheus::BuildCounter(), name, help)
+      families_->find(families_->counters, *registry_, prometheus::BuildCounter(), name, help)
           .Add(labels));
 }
 
 GaugeMetric Metrics::gauge(const std::string& name, const std::string& help,
                            const MetricLabels& labels) {
   return GaugeMetric(
-      Families::find(families_->gauges, *registry_, prometheus::BuildGauge(), name, help)
+      families_->find(families_->gauges, *registry_, prometheus::BuildGauge(), name, help)
           .Add(labels));
 }
 
 HistogramMetric Metrics::histogram(const std::string& name, const std::string& help,
                                    const std::vector<double>& buckets, const MetricLabels& labels) {
   return HistogramMetric(
-      Families::find(families_->histograms, *registry_, prometheus::BuildHistogram(), name, help)
+      families_->find(families_->histograms, *registry_, prometheus::BuildHistogram(), name, help)
           .Add(labels, buckets));
 }
 

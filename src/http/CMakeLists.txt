@@ -8,9 +8,12 @@ dynamod_layer(http
     server/listener.cc server/observability.cc server/pour.cc server/request_parser.cc server/response_head.cc
     server/server.cc server/server_connection.cc server/socket_stream.cc server/tls.cc server/watchdog.cc
     streams/byte_queue.cc streams/spdy_frames.cc streams/spdy_session.cc streams/web_socket.cc
+    buffered_body.cc pool/pooled_connection.cc client/pooled_transport.cc pool/request_head.cc
+    client/resolving_dialer.cc pool/response_reader.cc server/shared_listener.cc
   TESTS
     certificate_test.cc message_test.cc client/curl_limits_test.cc client/curl_network_test.cc
     client/curl_transport_test.cc client/handler_transport_test.cc client/parsed_answer_test.cc
     server/observability_test.cc server/request_parser_test.cc server/response_head_test.cc server/server_test.cc
     server/tls_test.cc streams/spdy_test.cc streams/web_socket_test.cc
+    buffered_body_test.cc client/pooled_transport_test.cc client/resolving_dialer_test.cc server/shared_listener_test.cc
   TEST_USES testing)

@@ -90,7 +90,7 @@ DOORS = (
               "the network and signals come from http and cli"),
     Forbidden(r"\bthis_thread::sleep_\w+|\b(usleep|nanosleep)\b", r"http/.*_test\.cc",
               "nothing sleeps: wait on a Clock"),
-    Forbidden(r"\bco_spawn\s*\(", r"base/(task_group|interruptible)\.(cc|h)|base/system/process_doors\.cc|base/.*_test\.cc|testing/.*|cli/.*",
+    Forbidden(r"\bco_spawn\s*\(", r"base/(task_group|interruptible)\.(cc|h)|base/system/(process_doors|loop_thread)\.cc|base/.*_test\.cc|testing/.*|cli/.*",
               "work is started with TaskGroup::spawn"),
     Forbidden(r"\bnet::detached\b|\basio::detached\b", r"(?!)", "detached swallows exceptions: use a TaskGroup"),
     Forbidden(r"\b(class|struct)\s+(?!UserInfo\b)\w*(Manager|Helper|Utils?|Info)\b", r"(?!)",

@@ -13,6 +13,19 @@ namespace dynamod::http {
 
 namespace {
 
+// Small writes leave at once. Keep-alive probes end a connection after 30 s if the peer's machine
+// has vanished, which a long wait for an answer would never notice.
+void tune(TcpSocket& socket) {
+  const auto set = [&socket](int level, int name, int value) {
+    ::setsockopt(socket.native_handle(), level, name, &value, sizeof value);
+  };
+  set(IPPROTO_TCP, TCP_NODELAY, 1);
+  set(SOL_SOCKET, SO_KEEPALIVE, 1);
+  set(IPPROTO_TCP, TCP_KEEPIDLE, 15);
+  set(IPPROTO_TCP, TCP_KEEPINTVL, 5);
+  set(IPPROTO_TCP, TCP_KEEPCNT, 3);
+}
+
 class TcpDialer final : public Dialer {
  public:
   explicit TcpDialer(Executor executor) : executor_(std::move(executor)) {}
@@ -29,6 +42,7 @@ class TcpDialer final : public Dialer {
       co_return fail(Error::Kind::kUnavailable,
                      "dial tcp " + join_host_port(address, port) + ": connect: " + error.message());
     }
+    tune(socket);
     co_return make_tcp_stream(std::move(socket));
   }
 

@@ -8,14 +8,12 @@
 #include <boost/asio/redirect_error.hpp>
 
 #include "base/text/url.h"
-#include "http/server/socket_stream.h"
+#include "http/server/acceptor.h"
 #include "http/server/tls.h"
 
 namespace dynamod::http {
 
 namespace {
-
-using Acceptor = net::basic_socket_acceptor<net::ip::tcp, Executor>;
 
 class TcpListener final : public Listener {
  public:
@@ -32,10 +30,7 @@ class TcpListener final : public Listener {
       co_return fail(Error::Kind::kCancelled, "the listener " + address_ + " is closed");
     if (error)
       co_return fail(Error::Kind::kUnavailable, "accept on " + address_ + ": " + error.message());
-    socket.set_option(net::ip::tcp::no_delay(true),
-                      error);  // may be gone again: the first read tells
-    if (!tls_) co_return make_tcp_stream(std::move(socket));
-    co_return make_tls_stream(std::move(socket), tls_->context());
+    co_return make_accepted_stream(std::move(socket), tls_.get());
   }
 
   [[nodiscard]] std::string address() const override { return address_; }
@@ -76,9 +71,8 @@ boost::system::error_code open_at(Acceptor& acceptor, const net::ip::tcp::endpoi
 
 }  // namespace
 
-Result<std::unique_ptr<Listener>> make_tcp_listener(Executor executor, const std::string& host,
-                                                    std::uint16_t port,
-                                                    std::shared_ptr<ServerTls> tls) {
+Result<Acceptor> open_acceptor(const Executor& executor, const std::string& host,
+                               std::uint16_t port) {
   TRY(const net::ip::address address, address_of(host));
   Acceptor acceptor(executor);
   boost::system::error_code error = open_at(acceptor, {address, port});
@@ -90,6 +84,20 @@ Result<std::unique_ptr<Listener>> make_tcp_listener(Executor executor, const std
     return fail(Error::Kind::kUnavailable,
                 "cannot listen on " + join_host_port(host, port) + ": " + error.message());
   }
+  return acceptor;
+}
+
+std::unique_ptr<Stream> make_accepted_stream(TcpSocket socket, const ServerTls* tls) {
+  boost::system::error_code ignored;  // may be gone again: the first read tells
+  socket.set_option(net::ip::tcp::no_delay(true), ignored);
+  if (!tls) return make_tcp_stream(std::move(socket));
+  return make_tls_stream(std::move(socket), tls->context());
+}
+
+Result<std::unique_ptr<Listener>> make_tcp_listener(Executor executor, const std::string& host,
+                                                    std::uint16_t port,
+                                                    std::shared_ptr<ServerTls> tls) {
+  TRY(Acceptor acceptor, open_acceptor(executor, host, port));
   return std::make_unique<TcpListener>(std::move(acceptor), std::move(tls));
 }
 

@@ -155,7 +155,7 @@ void ServerConnection::parse() {
   input_.erase(0, *used);
   if (!had_head && parser_->has_head()) {
     answering_ = true;
-    read_watchdog_.disarm();
+    read_watchdog_.pause();
   } else if (!had_begun && request_number_ > 0) {
     await_request(options_.head_limit);
   }
@@ -290,7 +290,7 @@ Async<std::optional<std::string>> ServerConnection::next_body_piece() {
           {408, fmt::format("nothing of the request's body came for {} ms", milliseconds(limit))});
     });
     co_await parsed_.wait();
-    read_watchdog_.disarm();
+    read_watchdog_.pause();
   }
   std::string piece = parser_->take_body();
   room_.notify();
@@ -352,7 +352,7 @@ Async<> ServerConnection::write(std::string bytes) {
   if (closed_) co_return fail(Error::Kind::kUnavailable, "the caller went away");
   write_watchdog_.arm(options_.write_limit, [this] { abort(); });
   Result<> written = co_await stream_->write(std::move(bytes));
-  write_watchdog_.disarm();
+  write_watchdog_.pause();
   co_return written;
 }
 

@@ -71,7 +71,13 @@ Result<std::shared_ptr<ServerTls>> ServerTls::make(ServerTlsOptions options) {
   return tls;
 }
 
+std::shared_ptr<ServerTls::Context> ServerTls::context() const {
+  const std::scoped_lock lock(mutex_);
+  return context_;
+}
+
 Result<> ServerTls::reload(std::string certificate_pem, std::string key_pem) {
+  const std::scoped_lock lock(mutex_);
   ServerTlsOptions next = options_;
   next.certificate_pem = std::move(certificate_pem);
   next.key_pem = std::move(key_pem);

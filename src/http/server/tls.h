@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <mutex>
 #include <string>
 
 #include "base/stream.h"
@@ -25,7 +26,7 @@ struct ServerTlsOptions {
 };
 
 // TLS 1.2 and 1.3, HTTP/1.1 by ALPN. Shared by listeners, connections and whoever renews the
-// certificate.
+// certificate, also across threads.
 class ServerTls {
  public:
   // Errors: kInvalid for PEM that does not parse or a key that is not the certificate's; never with
@@ -38,11 +39,12 @@ class ServerTls {
 
   struct Context;
 
-  [[nodiscard]] std::shared_ptr<Context> context() const { return context_; }
+  [[nodiscard]] std::shared_ptr<Context> context() const;
 
  private:
   explicit ServerTls(ServerTlsOptions options);
 
+  mutable std::mutex mutex_;
   ServerTlsOptions options_;
   std::shared_ptr<Context> context_;
 };

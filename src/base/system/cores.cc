@@ -1,0 +1,63 @@
+// The affinity mask, and CPU quotas from /sys/fs/cgroup.
+#include "base/system/cores.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <limits>
+#include <sstream>
+#include <string>
+#include <thread>
+
+#include <sched.h>
+
+namespace dynamod::base {
+
+namespace {
+
+constexpr std::string_view kCgroupRoot = "/sys/fs/cgroup";
+
+// Version 2 has "QUOTA PERIOD" in one file, and "max" for no quota. Version 1 has two files and -1.
+std::optional<unsigned> quota_in(const Files& files, const std::string& directory) {
+  const auto text = [&](const char* name) { return files.read(directory + name).value_or(""); };
+  std::istringstream numbers(text("/cpu.max") + text("/cpu.cfs_quota_us") + " " +
+                             text("/cpu.cfs_period_us"));
+  std::int64_t quota = 0;
+  std::int64_t period = 0;
+  if (!(numbers >> quota >> period) || quota <= 0 || period <= 0) return std::nullopt;
+  return static_cast<unsigned>(
+      std::min<std::int64_t>((quota - 1) / period + 1, std::numeric_limits<unsigned>::max()));
+}
+
+}  // namespace
+
+// Each line is "ID:CONTROLLERS:PATH". A container without a cgroup namespace sees the host's path
+// there, but its own group at the root of the mount, so the walk goes all the way up.
+std::optional<unsigned> cgroup_cores(const Files& files) {
+  std::optional<unsigned> lowest;
+  std::istringstream lines(files.read("/proc/self/cgroup").value_or(""));
+  std::string id;
+  std::string controllers;
+  std::string path;
+  while (std::getline(lines, id, ':') && std::getline(lines, controllers, ':') &&
+         std::getline(lines, path)) {
+    if (!controllers.empty() && !("," + controllers + ",").contains(",cpu,")) continue;
+    const std::string mount = std::string(kCgroupRoot) + (controllers.empty() ? "" : "/cpu");
+    if (path == "/") path.clear();
+    for (;; path.resize(path.rfind('/'))) {
+      const std::optional<unsigned> quota = quota_in(files, mount + path);
+      if (quota && (!lowest || *quota < *lowest)) lowest = quota;
+      if (!path.contains('/')) break;
+    }
+  }
+  return lowest;
+}
+
+unsigned usable_cores(const Files& files) {
+  cpu_set_t mask;
+  const unsigned allowed = ::sched_getaffinity(0, sizeof mask, &mask) == 0
+                               ? static_cast<unsigned>(CPU_COUNT(&mask))
+                               : std::thread::hardware_concurrency();
+  return std::max(1U, std::min(allowed, cgroup_cores(files).value_or(allowed)));
+}
+
+}  // namespace dynamod::base

@@ -1,0 +1,17 @@
+// How many cores this process may use.
+#pragma once
+
+#include <optional>
+
+#include "base/system/files.h"
+
+namespace dynamod::base {
+
+// The number of CPUs in the affinity mask, or the cgroup's quota if that is lower. At least 1.
+[[nodiscard]] unsigned usable_cores(const Files& files);
+
+// The lowest CPU quota of the process's cgroup (v1 or v2) and its ancestors, rounded up to whole
+// cores. Returns nothing if there is no quota or it cannot be read.
+[[nodiscard]] std::optional<unsigned> cgroup_cores(const Files& files);
+
+}  // namespace dynamod::base

@@ -1,0 +1,178 @@
+// Writing a request and reading its response, within the limits of the exchange.
+#include "http/pool/pooled_connection.h"
+
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "http/server/response_head.h"
+
+namespace dynamod::http {
+
+namespace {
+
+// With this much of a response waiting for its caller, the connection is not read.
+constexpr std::size_t kUnreadBytesMax = std::size_t{64} << 10;
+
+}  // namespace
+
+PooledConnection::PooledConnection(const Executor& executor, Clock& clock, std::string address,
+                                   std::unique_ptr<Stream> stream)
+    : clock_(clock),
+      address_(std::move(address)),
+      stream_(std::move(stream)),
+      watchdog_(clock),
+      progress_(executor),
+      room_(executor) {}
+
+Task<> PooledConnection::read_until_closed() {
+  while (!closed_) {
+    if (buffer_full()) {
+      co_await room_.wait();
+      continue;
+    }
+    const Result<std::string> bytes = co_await stream_->read();
+    if (!closed_) receive(bytes);
+  }
+}
+
+bool PooledConnection::buffer_full() const {
+  return response_ && !response_->done() && response_->body_bytes() >= kUnreadBytesMax;
+}
+
+void PooledConnection::receive(const Result<std::string>& bytes) {
+  // Between responses, bytes mean the same as the end: the peer is giving up the connection.
+  if (!response_ || response_->done()) return close();
+  if (!bytes) return fail_with({Error::Kind::kMayHaveArrived, bytes.error().message});
+  const bool had_head = response_->has_head();
+  Result<> parsed = bytes->empty() ? response_->put_end() : response_->put(*bytes);
+  if (!parsed) return fail_with(std::move(parsed).error());
+  if (bytes->empty()) return close();
+  if (!response_->has_head()) return;
+  if (!had_head) watch(limits_.start, std::nullopt);
+  if (upload_ && (response_->status() >= 300 || response_->done() || buffer_full()))
+    upload_->interrupt();
+  progress_.notify();
+}
+
+void PooledConnection::begin(std::string_view method, const ExchangeLimits& limits) {
+  DYN_ASSERT(phase_ == Phase::kIdle && !closed_);
+  phase_ = Phase::kSending;
+  limits_ = limits;
+  response_.emplace(method);
+  bytes_taken_ = 0;
+  watch(limits_.start, limits_.head);
+}
+
+Task<> PooledConnection::write_request(std::string bytes) {
+  const Result<> written = co_await stream_->write(std::move(bytes));
+  if (written) phase_ = Phase::kSent;
+}
+
+Async<> PooledConnection::upload(std::string head, std::unique_ptr<Body> body,
+                                 std::optional<std::uint64_t> length) {
+  const auto interruption = std::make_shared<Interruption>();
+  upload_ = interruption;
+  std::optional<Result<>> result = co_await interruptible<void>(
+      interruption, write_pieces(std::move(head), std::move(body), length));
+  upload_ = nullptr;
+  if (interruption->interrupted()) co_return Result<>{};
+  co_return *std::move(result);
+}
+
+Async<> PooledConnection::write_pieces(std::string out, std::unique_ptr<Body> body,
+                                       std::optional<std::uint64_t> length) {
+  std::uint64_t count = 0;
+  for (;;) {
+    const Result<> written = co_await stream_->write(std::exchange(out, {}));
+    if (!written) co_return Result<>{};
+    // The peer may answer at once, so the body's end is not awaited first.
+    if (count == length) break;
+    CO_TRY(std::optional<std::string> piece, co_await body->next());
+    if (piece) count += piece->size();
+    if (length && (!piece || count > *length)) {
+      co_return fail(
+          Error::Kind::kInvalid,
+          fmt::format("the request's body does not have its declared {} bytes", *length));
+    }
+    if (!piece) {
+      co_await write_request(std::string(kLastChunk));
+      co_return Result<>{};
+    }
+    if (length) {
+      out = *std::move(piece);
+    } else {
+      append_chunk(out, *piece);
+    }
+  }
+  phase_ = Phase::kSent;
+  co_return Result<>{};
+}
+
+Async<Response> PooledConnection::head() {
+  while (!response_->has_head() && !failure_) co_await progress_.wait();
+  if (!response_->has_head()) co_return std::unexpected(*failure_);
+  co_return Response{.status = response_->status(), .headers = response_->take_headers()};
+}
+
+Async<std::optional<std::string>> PooledConnection::next_piece() {
+  while (response_->body_bytes() == 0 && !response_->done()) {
+    if (failure_) co_return std::unexpected(*failure_);
+    if (limits_.silence) watch(clock_.now(), limits_.silence);
+    co_await progress_.wait();
+    if (limits_.silence) watch(limits_.start, std::nullopt);
+  }
+  if (response_->body_bytes() == 0) co_return std::nullopt;
+  if (response_->body_bytes() > limits_.response_bytes_max - bytes_taken_) {
+    close();
+    co_return fail(
+        Error::Kind::kTooLarge,
+        fmt::format("the answer is larger than the {} bytes allowed", limits_.response_bytes_max));
+  }
+  if (buffer_full()) room_.notify();
+  bytes_taken_ += response_->body_bytes();
+  co_return response_->take_body();
+}
+
+void PooledConnection::watch(SteadyTime since, std::optional<Duration> limit) {
+  if (limits_.deadline && (!limit || limits_.start + *limits_.deadline < since + *limit)) {
+    since = limits_.start;
+    limit = limits_.deadline;
+  }
+  if (!limit || closed_) return watchdog_.pause();
+  watchdog_.arm_at(since + *limit, [this, passed = *limit] { time_out(passed); });
+}
+
+void PooledConnection::time_out(Duration limit) {
+  const auto ms = std::chrono::duration_cast<std::chrono::milliseconds>(limit).count();
+  const std::string_view what = response_->has_head() ? "the answer did not go on" : "no answer";
+  fail_with({Error::Kind::kTimeout, fmt::format("{} within {} ms", what, ms)});
+}
+
+bool PooledConnection::rest(Duration idle_limit) {
+  if (closed_ || phase_ != Phase::kSent || !response_->reusable()) {
+    close();
+    return false;
+  }
+  phase_ = Phase::kIdle;
+  response_.reset();
+  watchdog_.arm(idle_limit, [this] { close(); });
+  return true;
+}
+
+void PooledConnection::fail_with(Error error) {
+  if (!failure_) failure_ = std::move(error);
+  close();
+}
+
+void PooledConnection::close() {
+  if (std::exchange(closed_, true)) return;
+  if (!failure_) failure_ = Error{Error::Kind::kMayHaveArrived, "the connection was closed"};
+  watchdog_.disarm();
+  stream_->close();
+  if (upload_) upload_->interrupt();
+  progress_.notify();
+  room_.notify();
+}
+
+}  // namespace dynamod::http

@@ -1,0 +1,93 @@
+// Turns the bytes of a connection into one response, without any I/O. The pooled transport and its
+// fuzzer feed it.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include <boost/beast/http/basic_parser.hpp>
+
+#include "http/message.h"
+
+namespace dynamod::http {
+
+// For the head with any interim responses before it, and for a chunk's header or the trailer.
+inline constexpr std::size_t kResponseHeadBytesMax = std::size_t{64} << 10;
+
+// Interim responses (1xx) are skipped. All errors are kMayHaveArrived, and final; body bytes that
+// were parsed before an error can still be taken.
+class ResponseReader {
+ public:
+  // `method` is the request's: the response to HEAD has no body.
+  explicit ResponseReader(std::string_view method);
+
+  [[nodiscard]] Result<> put(std::string_view bytes);
+  // The connection has ended. That is an error unless the response is complete or ends with it.
+  [[nodiscard]] Result<> put_end();
+
+  [[nodiscard]] bool has_head() const { return parser_->is_header_done() && !parser_->interim(); }
+
+  [[nodiscard]] bool done() const { return has_head() && parser_->is_done(); }
+
+  // True if the response is complete, nothing followed it, and the peer keeps the connection open.
+  [[nodiscard]] bool reusable() const { return done() && !surplus_ && parser_->keep_alive(); }
+
+  // These need has_head().
+  [[nodiscard]] int status() const { return parser_->status; }
+
+  [[nodiscard]] Headers take_headers() { return std::move(parser_->headers); }
+
+  [[nodiscard]] std::optional<std::uint64_t> bytes_left() const;
+
+  // The body bytes that were parsed and not yet taken.
+  [[nodiscard]] std::size_t body_bytes() const { return parser_->body.size(); }
+
+  [[nodiscard]] std::string take_body() { return std::exchange(parser_->body, {}); }
+
+ private:
+  struct Parser final : boost::beast::http::basic_parser<false> {
+    using Code = boost::beast::error_code;
+    using View = boost::beast::string_view;
+
+    explicit Parser(bool head_only);
+
+    [[nodiscard]] bool interim() const { return status / 100 == 1; }
+
+    void on_request_impl(boost::beast::http::verb, View, View, int, Code&) override {}
+
+    void on_response_impl(int code, View, int, Code&) override { status = code; }
+
+    void on_field_impl(boost::beast::http::field, View name, View value, Code&) override;
+
+    void on_header_impl(Code&) override {}
+
+    void on_body_init_impl(const boost::optional<std::uint64_t>&, Code&) override {}
+
+    std::size_t on_body_impl(View bytes, Code&) override;
+
+    void on_chunk_header_impl(std::uint64_t, View, Code&) override {}
+
+    std::size_t on_chunk_body_impl(std::uint64_t, View bytes, Code& error) override {
+      return on_body_impl(bytes, error);
+    }
+
+    void on_finish_impl(Code&) override {}
+
+    int status = 0;
+    Headers headers;
+    std::string body;
+  };
+
+  // Returns how many of the bytes were used.
+  [[nodiscard]] Result<std::size_t> parse(std::string_view bytes);
+
+  bool head_only_;
+  std::optional<Parser> parser_;  // never empty; replaced after an interim response
+  std::string unparsed_;
+  std::size_t head_bytes_ = 0;
+  bool surplus_ = false;
+};
+
+}  // namespace dynamod::http

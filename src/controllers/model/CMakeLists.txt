@@ -1,11 +1,11 @@
 dynamod_layer(controllers/model
-  USES base kinds kube kube/client kube/runtime protocol/engines protocol/lora protocol/worker
+  USES base kinds kinds/worker kube kube/client kube/runtime protocol/engines protocol/lora protocol/worker
   SOURCES
     caches.cc judge.cc model_controller.cc model_operator.cc model_service.cc observe.cc ownership.cc plan.cc
     report.cc unload_plan.cc writes.cc gate/adapter_gate.cc recovery/applied.cc recovery/debt_record.cc
     recovery/debts.cc recovery/pruned_status.cc recovery/witness.cc workers/adapter_record.cc workers/members.cc
     status_pacing.cc
-    workers/batch_slots.cc workers/worker_pool.cc workers/worker_queue.cc served_models.cc workers/worker_port.cc
+    workers/batch_slots.cc workers/worker_pool.cc workers/worker_queue.cc served_models.cc
   TESTS
     model_service_test.cc ownership_test.cc plan_test.cc report_test.cc writes_test.cc gate/adapter_gate_test.cc
     recovery/applied_test.cc recovery/debts_test.cc recovery/pruned_status_test.cc recovery/witness_test.cc

@@ -7,12 +7,17 @@
 #include <string>
 #include <vector>
 
-#include "controllers/model/workers/worker_port.h"
 #include "controllers/model/workers/worker_queue.h"
+#include "kinds/worker/worker_port.h"
 #include "kube/pod.h"
 #include "kube/service.h"
 
 namespace dynamod::controllers::model {
+
+using kinds::is_agent;
+using kinds::kWorkerPort;
+using kinds::PortOverride;
+using kinds::worker_port_of;
 
 using PodPtr = std::shared_ptr<const kube::Pod>;
 using SlicePtr = std::shared_ptr<const kube::EndpointSlice>;

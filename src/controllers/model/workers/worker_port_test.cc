@@ -1,5 +1,5 @@
 // Pods as people write them, and the port that the operator calls.
-#include "controllers/model/workers/worker_port.h"
+#include "kinds/worker/worker_port.h"
 
 #include <gtest/gtest.h>
 

@@ -6,7 +6,7 @@
 
 #include "kube/pod.h"
 
-namespace dynamod::controllers::model {
+namespace dynamod::kinds {
 
 inline constexpr std::uint16_t kWorkerPort = 9090;  // the default of Dynamo's operator
 
@@ -20,4 +20,4 @@ using PortOverride = std::optional<std::uint16_t>;
 // variable counts: the worker behind it has moved its port to make room.
 [[nodiscard]] std::uint16_t worker_port_of(const kube::Pod& pod, PortOverride fixed);
 
-}  // namespace dynamod::controllers::model
+}  // namespace dynamod::kinds

@@ -1,5 +1,5 @@
 // Finds the container that answers, and reads its environment.
-#include "controllers/model/workers/worker_port.h"
+#include "kinds/worker/worker_port.h"
 
 #include <algorithm>
 #include <charconv>
@@ -10,7 +10,7 @@
 #include "kinds/graph/pod_template.h"
 #include "kinds/names.h"
 
-namespace dynamod::controllers::model {
+namespace dynamod::kinds {
 
 namespace {
 
@@ -56,7 +56,7 @@ std::uint16_t port_in_env(const Container& container) {
 std::vector<const Container*> running_containers(const kube::Pod& pod) {
   std::vector<const Container*> all;
   for (const Container& container : pod.spec.containers)
-    all.insert(container.name == kinds::kMainContainer ? all.begin() : all.end(), &container);
+    all.insert(container.name == kMainContainer ? all.begin() : all.end(), &container);
   for (const Container& container : pod.spec.init_containers)
     if (container.restart_policy == "Always") all.push_back(&container);
   return all;
@@ -65,7 +65,7 @@ std::vector<const Container*> running_containers(const kube::Pod& pod) {
 }  // namespace
 
 bool is_agent(const Container& container) {
-  if (container.name == kinds::kAgentContainer || mentions(container, "dynamod agent")) return true;
+  if (container.name == kAgentContainer || mentions(container, "dynamod agent")) return true;
   // The image's entrypoint is dynamod, so the command may be absent.
   const std::vector<std::string>& command = container.command;
   if (!command.empty() && !command.front().contains("dynamod")) return false;
@@ -93,4 +93,4 @@ std::uint16_t worker_port_of(const kube::Pod& pod, PortOverride fixed) {
   return is_fronted ? kWorkerPort : port_in_env(**worker);
 }
 
-}  // namespace dynamod::controllers::model
+}  // namespace dynamod::kinds

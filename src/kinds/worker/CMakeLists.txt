@@ -1,0 +1,3 @@
+dynamod_layer(kinds/worker
+  USES base kinds kube
+  SOURCES worker_port.cc)

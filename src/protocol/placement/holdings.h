@@ -17,6 +17,8 @@ namespace dynamod::placement {
 inline constexpr std::string_view kHoldingsPath = "/v1/holdings";
 // An agent sends an update at least this often, so that silence means that it is unreachable.
 inline constexpr Duration kHeartbeatInterval = std::chrono::seconds(2);
+// Changes of request counts alone are reported together, after this delay.
+inline constexpr Duration kCountsInterval = std::chrono::milliseconds(100);
 // A snapshot of 10,000 copies fits.
 inline constexpr std::size_t kUpdateSizeMax = std::size_t{8} << 20;
 

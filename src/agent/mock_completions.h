@@ -1,5 +1,5 @@
-// The OpenAI routes of the mock engine. No model runs: each answer says so, and names the adapter
-// and its digest, so that a client can see which files would have answered.
+// The inference routes of the mock engine. No model runs: each answer says so, and names the
+// adapter and its digest, so that a client can see which files would have answered.
 #pragma once
 
 #include <cstdint>
@@ -10,6 +10,7 @@
 #include "base/document/json.h"
 #include "base/system/clock.h"
 #include "http/handler.h"
+#include "protocol/inference/routes.h"
 
 namespace dynamod::agent {
 
@@ -18,6 +19,8 @@ inline constexpr std::string_view kCompletionsPath = "/v1/completions";
 inline constexpr std::string_view kModelsPath = "/v1/models";
 inline constexpr std::size_t kCompletionRequestMax = std::size_t{2} << 20;
 
+// Null unless the mock engine serves `path`.
+[[nodiscard]] const inference::Route* find_mock_route(std::string_view path);
 // An error in the shape of OpenAI's API.
 [[nodiscard]] http::Response openai_error(int status, std::string_view message);
 // The answer of GET /v1/models.
@@ -26,17 +29,17 @@ inline constexpr std::size_t kCompletionRequestMax = std::size_t{2} << 20;
 class MockCompletions final : public http::Handler {
  public:
   // All references outlive the handler. `others` gets every request for another route.
-  MockCompletions(const Clock& clock, const engine::MockEngine& engine, std::string base_model,
+  MockCompletions(const Clock& clock, engine::MockEngine& engine, std::string base_model,
                   http::Handler& others);
 
   [[nodiscard]] Async<http::Response> handle(http::Request request) override;
 
  private:
   [[nodiscard]] http::Response list() const;
-  [[nodiscard]] http::Response complete(std::string_view path, std::string_view body);
+  Task<http::Response> answer(inference::Route route, json::object request);
 
   const Clock& clock_;
-  const engine::MockEngine& engine_;
+  engine::MockEngine& engine_;
   std::string base_model_;
   http::Handler& others_;
   std::uint64_t answers_ = 0;

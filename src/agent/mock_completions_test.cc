@@ -54,6 +54,27 @@ TEST_F(MockCompletionsTest, StreamsOneWordPerEventUpToTheLimit) {
   EXPECT_THAT(events, EndsWith("\n\ndata: [DONE]\n\n"));
 }
 
+TEST_F(MockCompletionsTest, NamesTheWeightsOnEveryRoute) {
+  const std::string body = R"({"model":"pirate","messages":[{"content":"a b"}],"input":"c"})";
+  for (const auto& [path, member] : {std::pair{"/v1/messages", "content[0].text"},
+                                     {"/v1/responses", "output[0].content[0].text"},
+                                     {"/v1/embeddings", "mock"}}) {
+    const auto answer = decode_json(call("POST", path, body));
+    EXPECT_THAT(string_at(*answer, member), HasSubstr("sha256:abc123")) << path;
+    EXPECT_EQ(string_at(*answer, "model"), "pirate");
+  }
+  EXPECT_EQ(call("POST", "/v1/messages/count_tokens", body), R"({"input_tokens":3})");
+  EXPECT_THAT(call("POST", "/v1/messages", R"({"model":"x","messages":[{}]})"),
+              HasSubstr("not_found_error"));
+}
+
+TEST_F(MockCompletionsTest, RepeatsItsTextUpToTheLimitWithIgnoreEos) {
+  const auto answer =
+      decode_json(call("POST", kCompletionsPath,
+                       R"({"model":"base","prompt":"","max_tokens":14,"ignore_eos":true})"));
+  EXPECT_THAT(string_at(*answer, "choices[0].text"), EndsWith("no model runs. This is"));
+}
+
 TEST_F(MockCompletionsTest, ListsWhatItServesAndForgetsUnloadedAdapters) {
   EXPECT_EQ(string_at(*decode_json(call("GET", kModelsPath)), "data[1].id"), "pirate");
   ASSERT_TRUE(loop.await(engine.unload("pirate")));

@@ -47,6 +47,9 @@ class KeyedTransport final : public http::Transport {
   [[nodiscard]] Async<http::Response> send(Url peer, http::Request request,
                                            http::SendOptions options) override;
 
+  // The key that the engine last accepted on a route that takes the API key; "" if it needed none.
+  [[nodiscard]] const std::string& accepted_api_key() const { return accepted_api_key_; }
+
  private:
   struct Key {
     std::string text = {};     // "" if there is none

@@ -166,7 +166,7 @@ class AgentProcess {
 
  private:
   std::unique_ptr<http::Handler> make_mock_completions() {
-    const auto* mock = dynamic_cast<const engine::MockEngine*>(engine_.get());
+    auto* mock = dynamic_cast<engine::MockEngine*>(engine_.get());
     if (mock == nullptr) return nullptr;
     return std::make_unique<agent::MockCompletions>(*doors_.clock, *mock, flags_.base_model,
                                                     handler_);

@@ -21,6 +21,11 @@ http::SendOptions worker_limits() {
   return {.deadline = std::chrono::seconds(10)};
 }
 
+// A worker with a token rate or a full batch takes its time.
+http::SendOptions answer_limits() {
+  return {.deadline = std::chrono::minutes(10)};
+}
+
 }  // namespace
 
 MockFrontend::MockFrontend(client::KubeClient& client, http::Transport& workers,
@@ -31,7 +36,7 @@ Async<http::Response> MockFrontend::handle(http::Request request) {
   const std::string path(request.path());
   if (path == "/health" || path == "/live")
     co_return http::json_response(200, R"({"status":"ready","frontend":"mock"})");
-  if (path != agent::kChatPath && path != agent::kCompletionsPath && path != agent::kModelsPath)
+  if (path != agent::kModelsPath && agent::find_mock_route(path) == nullptr)
     co_return agent::openai_error(404, "Route not found");
   auto workers = co_await find_workers();
   if (!workers) co_return agent::openai_error(503, workers.error().message);
@@ -88,7 +93,7 @@ Async<http::Response> MockFrontend::forward(std::vector<Url> workers, http::Requ
                        .target = std::string(request.path()),
                        .headers = {{"Content-Type", "application/json"}},
                        .body = http::text_body(*body)};
-    auto response = co_await workers_.send(worker, std::move(copy), worker_limits());
+    auto response = co_await workers_.send(worker, std::move(copy), answer_limits());
     if (!response) continue;
     answer = {.status = response->status,
               .headers = {{"Content-Type", response->headers.get("Content-Type")}},

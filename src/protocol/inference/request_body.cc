@@ -51,13 +51,14 @@ ScanResult scan_request(const Route& route, const http::Headers& headers, std::s
   return scan_json(body);
 }
 
+std::string encode_model(const Route& route, std::string_view name) {
+  if (route.format == BodyFormat::kMultipart) return std::string(name);
+  return encode_json(json::string(name));
+}
+
 void replace_model(const Route& route, const ModelField& field, std::string_view name,
                    std::string& body) {
-  if (route.format == BodyFormat::kMultipart) {
-    body.replace(field.offset, field.size, name);
-  } else {
-    body.replace(field.offset, field.size, encode_json(json::string(name)));
-  }
+  body.replace(field.offset, field.size, encode_model(route, name));
 }
 
 // Servers written in Go match keys without regard to case.

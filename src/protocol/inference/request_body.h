@@ -37,6 +37,9 @@ using ScanResult = std::expected<std::optional<ModelField>, ApiError>;
 [[nodiscard]] ScanResult scan_request(const Route& route, const http::Headers& headers,
                                       std::string_view body);
 
+// The bytes that take the place of a ModelField's.
+[[nodiscard]] std::string encode_model(const Route& route, std::string_view name);
+
 // `field` is what scan_request() found in `body`.
 void replace_model(const Route& route, const ModelField& field, std::string_view name,
                    std::string& body);

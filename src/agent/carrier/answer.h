@@ -1,0 +1,25 @@
+// Turns the engine's answer into the caller's: the client's name goes back in, and the lease lasts
+// as long as the body.
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "agent/lease.h"
+#include "http/message.h"
+#include "protocol/inference/routes.h"
+
+namespace dynamod::agent {
+
+struct AnswerOptions {
+  std::string client_name = {};  // "" if the engine was sent the client's name
+  // Set for a direct caller, whose stream ends with an error event if the engine's breaks. A
+  // gateway gets the break itself, so that it knows of the failure.
+  std::optional<inference::Route> error_event_route = std::nullopt;
+};
+
+// Adds the digest and load headers.
+[[nodiscard]] http::Response relay_answer(http::Response answer, Lease lease,
+                                          const AnswerOptions& options);
+
+}  // namespace dynamod::agent

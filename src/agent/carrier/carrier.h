@@ -1,0 +1,71 @@
+// Carries inference requests to the engine: gets a lease for the model, sends the request under the
+// engine's name for it, and returns the answer under the client's.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <string>
+
+#include "agent/carrier/body_budget.h"
+#include "agent/lease.h"
+#include "base/system/clock.h"
+#include "http/handler.h"
+#include "http/transport.h"
+#include "protocol/engines/engine_traits.h"
+#include "protocol/inference/routes.h"
+
+namespace dynamod::agent {
+
+inline constexpr std::string_view kEngineHealthPath = "/engine/health";
+inline constexpr std::string_view kEngineMetricsPath = "/engine/metrics";
+
+// The longest wait for an answer's head, which comes last if it is not streamed, and the right
+// silence_limit for the transport. It is well above the SDKs' own ten minutes.
+inline constexpr Duration kEngineAnswerLimit = std::chrono::minutes(30);
+
+// Whether inference requests without a gateway's headers are served, and GET /v1/models.
+enum class DirectCalls : std::uint8_t { kLeftToNext, kServed };
+
+struct CarrierOptions {
+  Url engine = {};
+  engines::EngineKind kind = engines::EngineKind::kVllm;
+  DirectCalls direct_calls = DirectCalls::kLeftToNext;
+  // The engine's API key, or "". It is added to a gateway's requests only: direct callers bring
+  // their own, as they would without an agent.
+  std::function<std::string()> api_key = {};
+  // A quarter of the memory limit that the agent's container gets by default.
+  std::size_t buffered_bytes_max = std::size_t{128} << 20;
+};
+
+// The lease is held until the answer's body has ended or is destroyed. Cancelling handle(), or
+// destroying the body, closes the request to the engine.
+class Carrier final : public http::Handler {
+ public:
+  // All of them, and the carrier, outlive its calls and their bodies.
+  struct Services {
+    const Clock& clock;
+    LeaseSource& leases;
+    http::Transport& engine;  // must not add keys or buffer bodies, as KeyedTransport does
+    http::Handler& next;      // for all other paths; must serve GET /v1/loras
+  };
+
+  Carrier(Services services, CarrierOptions options);
+
+  [[nodiscard]] Async<http::Response> handle(http::Request request) override;
+
+ private:
+  struct Call;
+
+  Async<http::Response> carry(const inference::Route& route, http::Request request);
+  Task<http::Response> forward(Call call);
+  Task<LeaseResult> acquire_for_direct_call(CarriedRequest wanted);
+  Async<http::Response> send(const Call& call, const std::string& engine_model);
+  Async<http::Response> pass_on(std::string path, http::Headers headers);
+  Async<http::Response> list_models(http::Headers headers);
+
+  Services services_;
+  CarrierOptions options_;
+  BodyBudget budget_;
+};
+
+}  // namespace dynamod::agent

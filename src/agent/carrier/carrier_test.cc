@@ -1,0 +1,256 @@
+// The carrier between scripted leases and a scripted engine.
+#include "agent/carrier/carrier.h"
+
+#include <deque>
+
+#include <fmt/format.h>
+#include <gmock/gmock.h>
+
+#include "protocol/inference/request_body.h"
+#include "testing/sim_loop.h"
+
+namespace dynamod::agent {
+namespace {
+
+using engines::EngineKind;
+using ::testing::EndsWith;
+using ::testing::HasSubstr;
+using ::testing::Not;
+
+// Breaks after its text.
+class BreakingBody final : public http::Body {
+ public:
+  explicit BreakingBody(std::string text) : text_(std::move(text)) {}
+
+  Async<std::optional<std::string>> next() override {
+    if (text_.empty()) co_return fail(Error::Kind::kMayHaveArrived, "reset");
+    co_return std::exchange(text_, {});
+  }
+
+ private:
+  std::string text_;
+};
+
+// It knows the adapter "pirate" and the base model "base".
+class CarrierTest : public ::testing::Test,
+                    public LeaseSource,
+                    public http::Transport,
+                    public http::Handler {
+ protected:
+  Task<LeaseResult> acquire(CarriedRequest request) override {
+    ++acquired;
+    if (refusal) co_return std::unexpected(*refusal);
+    const bool is_adapter = request.model == "pirate";
+    if (!is_adapter && request.model != "base" && !request.model.empty()) {
+      co_return std::unexpected(CarryRefusal{CarryRefusal::Kind::kUnknown, "unknown"});
+    }
+    ++leases;
+    const Lease::Terms adapter{"pirate@1", "sha256:1", LoadKind::kDisk};
+    co_return Lease(is_adapter ? adapter : Lease::Terms{}, [this] { --leases; });
+  }
+
+  Task<bool> recheck(Lease /*lease*/) override { co_return has_restarted; }
+
+  Async<http::Response> send(Url /*peer*/, http::Request request,
+                             http::SendOptions /*options*/) override {
+    CO_TRY(sent_body, co_await http::read_all(std::move(request.body), SIZE_MAX));
+    sent = std::move(request);
+    if (answers.empty()) co_return fail(Error::Kind::kUnavailable, "connection refused");
+    http::Response answer = std::move(answers.front());
+    answers.pop_front();
+    co_return answer;
+  }
+
+  Async<http::Response> handle(http::Request request) override {
+    if (request.target == "/v1/loras") {
+      co_return http::json_response(200, R"({"loras":{"pirate":1}})");
+    }
+    co_return http::text_response(418, "next");
+  }
+
+  void start(EngineKind kind = EngineKind::kVllm, DirectCalls direct = DirectCalls::kServed) {
+    carrier.emplace(Carrier::Services{loop, *this, *this, *this},
+                    CarrierOptions{.kind = kind,
+                                   .direct_calls = direct,
+                                   .api_key = [] { return "engine-key"; },
+                                   .buffered_bytes_max = 1000});
+  }
+
+  http::Response post(const std::string& body, http::Headers headers,
+                      const char* path = "/v1/completions") {
+    if (!carrier) start();
+    return *loop.await(carrier->handle({"POST", path, std::move(headers), http::text_body(body)}));
+  }
+
+  http::Response carry(const char* path = "/v1/completions") {
+    return post(kPirate, gateway_headers(), path);
+  }
+
+  http::Response get(const char* path) { return *loop.await(carrier->handle({.target = path})); }
+
+  // "STATUS REFUSAL BODY"
+  std::string read(http::Response response) {
+    const auto body = loop.await(http::read_all(std::move(response.body), SIZE_MAX));
+    return fmt::format("{} {} {}", response.status,
+                       response.headers.find(placement::kRefusalHeader).value_or("-"),
+                       body.value_or("broken"));
+  }
+
+  static http::Headers gateway_headers() {
+    return {{"x-dynamod-model", "pirate"}, {"x-dynamod-uid", "u"}, {"x-dynamod-source", "s"}};
+  }
+
+  void answer(int status, std::string body) {
+    answers.push_back(http::json_response(status, std::move(body)));
+  }
+
+  void answer_with_broken_stream() {
+    answers.push_back({.headers = {{"Content-Type", "text/event-stream"}},
+                       .body = std::make_unique<BreakingBody>(
+                           "data: {\"model\":\"pirate@1\"}\n\ndata: {\"half")});
+  }
+
+  static constexpr const char* kPirate = R"({"prompt":"pirate","model":"pirate"})";
+
+  testing::SimLoop loop;
+  std::optional<CarryRefusal> refusal;
+  bool has_restarted = false;
+  int acquired = 0;
+  int leases = 0;
+  std::deque<http::Response> answers;
+  http::Request sent;
+  std::string sent_body;
+  std::optional<Carrier> carrier;
+};
+
+TEST_F(CarrierTest, SwapsTheNamesAndHoldsTheLeaseUntilTheAnswerEnds) {
+  answer(200, R"({"model":"pirate@1","text":"pirate@1"})");
+  answers.back().headers.add("x-dynamod-refusal", "forged");
+  http::Headers headers = gateway_headers();
+  headers.add("Accept-Encoding", "gzip");
+  headers.add("Authorization", "Bearer client-key");
+  http::Response response = post(kPirate, headers);
+  EXPECT_EQ(sent_body, R"({"prompt":"pirate","model":"pirate@1"})");
+  EXPECT_THAT(sent.headers.fields(),
+              ::testing::ElementsAre(::testing::Pair("Authorization", "Bearer engine-key")));
+  EXPECT_EQ(response.headers.get(placement::kDigestHeader), "sha256:1");
+  EXPECT_EQ(response.headers.get(placement::kLoadHeader), "disk");
+  EXPECT_EQ(leases, 1);
+  EXPECT_EQ(read(std::move(response)), R"(200 - {"model":"pirate","text":"pirate@1"})");
+  EXPECT_EQ(leases, 0);
+}
+
+TEST_F(CarrierTest, ACallerThatLeavesEndsTheLease) {
+  answer_with_broken_stream();
+  carry();
+  EXPECT_EQ(leases, 0);
+}
+
+TEST_F(CarrierTest, TheBodyMustAgreeWithTheHeaders) {
+  for (const char* body : {R"({"model":"base"})", "{}", R"({"model":"pirate","model":"base"})"}) {
+    EXPECT_THAT(read(post(body, gateway_headers())), HasSubstr("invalid_model")) << body;
+  }
+  EXPECT_EQ(post(R"({"model":"pirate@1"})", {{"x-dynamod-model", "base"}}).status, 400);
+  EXPECT_THAT(read(post(kPirate, {{"x-dynamod-uid", "u"}})), HasSubstr("invalid_header"));
+  EXPECT_EQ(acquired, 0);
+}
+
+TEST_F(CarrierTest, SglangGetsItsPrefixAndNoRequestThatItWouldAnswerWithTheBase) {
+  start(EngineKind::kSglang);
+  answer(200, "{}");
+  EXPECT_EQ(carry("/v1/messages").status, 200);
+  EXPECT_THAT(sent_body, HasSubstr(R"("model":"base:pirate@1")"));
+  EXPECT_THAT(read(carry("/v1/responses")), HasSubstr("unsupported_path"));
+  EXPECT_EQ(acquired, 1);
+  EXPECT_THAT(read(post(kPirate, {}, "/v1/rerank")), HasSubstr("unsupported_path"));
+
+  answer(200, "{}");
+  EXPECT_EQ(post(R"({"model":"base"})", {}, "/v1/responses").status, 200);
+  answer(200, R"({"model":"base:pirate@1"})");
+  EXPECT_EQ(read(post(R"({"model":"q:pirate"})", {})), R"(200 - {"model":"q:pirate"})");
+  EXPECT_EQ(post(R"({"model":"q:"})", {}).status, 404);
+}
+
+TEST_F(CarrierTest, RefusalsHaveTheirWordAndTheirRetryHint) {
+  refusal = {CarryRefusal::Kind::kLoading, "still loading"};
+  EXPECT_EQ(carry().headers.get("Retry-After"), "1");
+  EXPECT_THAT(read(carry("/v1/messages")), HasSubstr(R"(503 loading {"type":"error")"));
+  refusal = {CarryRefusal::Kind::kFailed, "no such file", lora::EndpointReason::kSourceNotFound};
+  EXPECT_EQ(carry().headers.get("x-should-retry"), "false");
+  EXPECT_THAT(read(carry()), HasSubstr(R"("code":"SourceNotFound")"));
+}
+
+TEST_F(CarrierTest, AnEngineThatCannotServeSendsTheRequestElsewhere) {
+  EXPECT_THAT(read(carry()), HasSubstr("503 elsewhere"));
+  for (const auto& [status, text] : {std::pair{404, "The model `pirate@1` does not exist."},
+                                     {400, "Got LoRA adapter that has never been loaded: pirate@1"},
+                                     {401, "Unauthorized"}}) {
+    answer(status, text);
+    EXPECT_THAT(read(carry()), HasSubstr("503 elsewhere")) << text;
+  }
+  EXPECT_EQ(leases, 0);
+}
+
+TEST_F(CarrierTest, ARestartedEngineGetsOneMoreAttempt) {
+  has_restarted = true;
+  answer(404, "The model `pirate@1` does not exist.");
+  answer(200, "{}");
+  EXPECT_EQ(read(carry()), "200 - {}");
+  EXPECT_THAT(sent_body, HasSubstr("pirate@1"));
+  EXPECT_THAT(read(carry()), HasSubstr("503 elsewhere"));
+  EXPECT_EQ(acquired, 4);
+}
+
+TEST_F(CarrierTest, PassesOnTheEnginesErrorsWithoutItsKey) {
+  answer(400, R"({"error":"too long; Bearer engine-key"})");
+  EXPECT_EQ(read(carry()), R"(400 - {"error":"too long; *****************"})");
+}
+
+TEST_F(CarrierTest, ABrokenStreamBreaksForAGatewayAndEndsWithAnEventForOthers) {
+  answer_with_broken_stream();
+  EXPECT_EQ(read(carry()), "200 - broken");
+  answer_with_broken_stream();
+  const std::string direct = read(post(kPirate, {}));
+  EXPECT_THAT(direct, HasSubstr("data: {\"model\":\"pirate\"}\n\nevent: error\ndata: {\"error\""));
+  EXPECT_THAT(direct, EndsWith("}\n\n"));
+}
+
+TEST_F(CarrierTest, DirectCallersBringTheirOwnKey) {
+  answer(401, "{}");
+  EXPECT_EQ(post(kPirate, {}).status, 401);
+  EXPECT_FALSE(sent.headers.find("Authorization"));
+  answer(200, "{}");
+  EXPECT_EQ(post("{}", {{"Authorization", "Bearer mine"}}).status, 200);
+  EXPECT_EQ(sent.headers.get("Authorization"), "Bearer mine");
+
+  start(EngineKind::kVllm, DirectCalls::kLeftToNext);
+  EXPECT_EQ(post(kPirate, {}).status, 418);
+  EXPECT_EQ(get("/v1/models").status, 418);
+}
+
+TEST_F(CarrierTest, BodiesHaveALimitAndABudget) {
+  const auto padded = [](std::size_t size) { return std::string(size - 2, ' ') + "{}"; };
+  EXPECT_THAT(read(post(padded(inference::kRequestBytesMax + 1), {})), HasSubstr("32 MiB"));
+  EXPECT_THAT(read(post(padded(kUnchargedBodyBytes + 1001), {})), HasSubstr("429 busy"));
+  for (int round = 0; round < 2; ++round) {
+    answer(200, "{}");
+    EXPECT_EQ(post(padded(kUnchargedBodyBytes + 1000), {}).status, 200);
+  }
+}
+
+TEST_F(CarrierTest, StandsInForTheEnginesGetRoutes) {
+  start();
+  EXPECT_EQ(get("/engine/health").status, 503);
+  answer(200, "vllm:up 1");
+  EXPECT_EQ(read(get("/engine/metrics")), "200 - vllm:up 1");
+  EXPECT_EQ(sent.target, "/metrics");
+  answer(200, R"({"data":[{"id":"base","parent":null},{"id":"pirate@1","parent":"base"}]})");
+  const std::string models = read(get("/v1/models"));
+  EXPECT_THAT(models, HasSubstr(R"([{"id":"base","parent":null},{"id":"pirate",)"));
+  EXPECT_THAT(models, Not(HasSubstr("pirate@1")));
+  EXPECT_EQ(get("/v1/completions").status, 405);
+  EXPECT_EQ(post("{}", gateway_headers(), "/v1/load_lora_adapter").status, 418);
+}
+
+}  // namespace
+}  // namespace dynamod::agent

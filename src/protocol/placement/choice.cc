@@ -102,16 +102,16 @@ std::optional<Choice> choose_worker(std::span<const WorkerLoad> workers,
   const double bound = load_bound(workers);
   std::optional<HolderRank> best;
   std::uint32_t copies = 0;
-  bool is_any_loading = false;
+  bool is_any_loaded = false;
   for (const Holder& holder : holders) {
     const WorkerLoad& worker = workers[holder.worker];
     if (!worker.is_available) continue;
     ++copies;
-    is_any_loading = is_any_loading || holder.is_loading;
+    is_any_loaded = is_any_loaded || !holder.is_loading;
     const HolderRank rank = rank_holder(worker, holder, bound);
     if (!best || rank < *best) best = rank;
   }
-  const bool may_add = copies < demand.copies_max && !is_any_loading;
+  const bool may_add = copies < demand.copies_max && (copies == 0 || is_any_loaded);
   if (may_add && (!best || best->is_busy)) {
     // No holder is chosen here: one with room would not be busy.
     auto worker = choose_new_holder(workers, demand.key, bound, Room::kRequired);

@@ -45,7 +45,8 @@ struct Choice {
 // In this order:
 //   1. A loaded holder that is not overloaded and has room in its batch; one that already runs the
 //      adapter first, then the least loaded.
-//   2. A holder that is loading, so that a burst for a cold adapter causes one load.
+//   2. A holder that is loading and has room. The first copy counts even without room, so that a
+//      burst for a cold adapter causes one load.
 //   3. A new copy, on the less busy of the first two workers with room in rendezvous order.
 //   4. The best holder, although it is busy.
 // Returns nothing if no available worker holds the adapter or can load it.

@@ -24,3 +24,4 @@ dynamod_bench_program(scripted_api_server SOURCES scripted_api_server.cc USES dy
 dynamod_bench_program(http_bench SOURCES http_bench.cc USES dynamod_testing)
 dynamod_bench_program(store_bench SOURCES store_bench.cc USES dynamod_testing dynamod_local_apiserver_store)
 dynamod_bench_program(api_load SOURCES api_load.cc)
+dynamod_bench_program(fleet_sim SOURCES fleet/fleet_sim.cc fleet/policies.cc fleet/workers.cc USES dynamod_gateway_routing)

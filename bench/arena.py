@@ -107,11 +107,11 @@ class Actors:
                                    60, "first lists")
         return started
 
-    def start_bare(self, base: Base, namespace: str = BENCH) -> Process:
+    def start_bare(self, base: Base, namespace: str = BENCH, flags: tuple[str, ...] = ()) -> Process:
         self._runs += 1
         process = Process("bare_client", [
             TOOLS / "bare_client", "act", "--kubeconfig", self.kubeconfig, "--namespace", namespace,
-            "--first", base.address(0), "--workers", base.count], self.folder / f"bare-{self._runs}.log")
+            "--first", base.address(0), "--workers", base.count, *flags], self.folder / f"bare-{self._runs}.log")
         process.wait_until(lambda: '"watching"' in process.log.read_text(), 30, "watch")
         return process
 
@@ -167,8 +167,14 @@ class Arena(Actors):
         return self
 
     def __exit__(self, *_) -> None:
-        self.farm.process.stop()
+        self._stop_workers()
         self.cluster.stop()
+
+    def _start_workers(self, count: int) -> None:
+        self.farm = Farm(self.folder, count)
+
+    def _stop_workers(self) -> None:
+        self.farm.process.stop()
 
     def _prepare(self) -> None:
         self.user = self.cluster.kubeconfig
@@ -178,7 +184,7 @@ class Arena(Actors):
         self.cluster.api.call("DELETE", "/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations")
         self.kubelet = Kubelet(self.cluster.api, BENCH)
         self.kubelet.prepare()
-        self.farm = Farm(self.folder, sum(self._wanted.values()))
+        self._start_workers(sum(self._wanted.values()))
         first = 0
         for name, count in self._wanted.items():
             self.bases[name] = Base(name, first, count)
@@ -225,7 +231,7 @@ class Arena(Actors):
     def mark(self) -> int:
         return (self.cluster.folder / "log" / "audit.log").stat().st_size
 
-    def requests_since(self, mark: int) -> dict[str, int]:
+    def requests_since(self, mark: int, user: str = ACCOUNT) -> dict[str, int]:
         """What the actor asked of the API server since that mark, a size of its audit log."""
         time.sleep(_AUDIT_DELAY_SECONDS)
         counts: dict[str, int] = {}
@@ -233,7 +239,7 @@ class Arena(Actors):
             log.seek(mark)
             for line in log:
                 entry = json.loads(line)
-                if entry["user"]["username"] != ACCOUNT:
+                if entry["user"]["username"] != user:
                     continue
                 place = entry.get("objectRef", {})
                 what = "/".join(filter(None, [place.get("resource"), place.get("subresource")]))

@@ -2,6 +2,7 @@
 // takes is compared with what these take on the same machine in the same minutes.
 //   bare_client act   for each model that appears: patch of finalizer and annotation, loads on all
 //                     workers, first status, lists, last status, event
+//                     With --on-demand: the patch, one resolve on an agent, one status.
 //   bare_client flip  after a line on standard input: one status patch for each model that is there
 #include <cstdio>
 #include <deque>
@@ -21,6 +22,8 @@
 #include "kinds/model/dynamo_model.h"
 #include "kube/encode.h"
 #include "kube/event.h"
+#include "protocol/placement/capabilities.h"
+#include "protocol/worker/lora_api.h"
 
 namespace dynamod::bench {
 
@@ -40,6 +43,7 @@ struct BareOptions {
   std::size_t workers = 1;
   std::uint16_t port = 9090;
   std::size_t ready = 0;  // of a flip
+  std::string on_demand;  // the directory URI of OnDemand models' sources; "" for All
 };
 
 std::vector<Url> worker_urls(const BareOptions& options) {
@@ -82,6 +86,21 @@ std::string status_body(const std::vector<Url>& workers, std::size_t ready, Wall
       {std::string(kinds::kServicesFoundCondition), kube::ConditionStatus::kTrue, 1, now,
        "ServicesFound", "Found 1 service(s)"},
       {std::string(kinds::kReadyCondition), main, 1, now, reason, message}};
+  return encode_json({{"status", kube::to_json(status)}});
+}
+
+// The status of an OnDemand model without kept copies.
+std::string on_demand_status_body(const std::string& adapter, const std::string& revision,
+                                  WallTime now) {
+  kinds::DynamoModelStatus status;
+  status.observed_generation = 1;
+  status.accepted = {adapter, std::string(64, 'a'), revision};
+  status.selector = "nvidia.com/dynamo-base-model-hash=00000000";
+  for (const std::string_view type :
+       {kinds::kEndpointsReadyCondition, kinds::kServicesFoundCondition, kinds::kReadyCondition}) {
+    status.conditions.push_back({std::string(type), kube::ConditionStatus::kTrue, 1, now,
+                                 "OnDemand", "Loaded on the first request"});
+  }
   return encode_json({{"status", kube::to_json(status)}});
 }
 
@@ -181,6 +200,7 @@ class BareClient {
                       {{"finalizers", json::array{kinds::kFinalizer}},
                        {"annotations", {{kinds::kAppliedAnnotation, applied}}}}}});
     CO_CHECK(co_await api_.call("PATCH", path_of(name), intent));
+    if (!options_.on_demand.empty()) co_return co_await resolve(name);
     const auto load = std::make_shared<BareLoad>(program_.executor, adapter, workers_.size());
     for (const auto& worker : workers_) worker->submit(load);
     CO_CHECK(co_await api_.call("PATCH", path_of(name) + "/status", loading_));
@@ -190,6 +210,24 @@ class BareClient {
     const std::string events = "/apis/events.k8s.io/v1/namespaces/" + options_.ns + "/events";
     CO_CHECK(co_await api_.call("POST", events, event));
     co_return Result<>{};
+  }
+
+  Async<> resolve(std::string name) {
+    const Url& agent = urls_[resolves_++ % urls_.size()];
+    const json::value body = {{"source", {{"uri", options_.on_demand + "/" + name}}}};
+    http::Request request{.method = "POST",
+                          .target = std::string(placement::kResolvePath),
+                          .headers = {{"Content-Type", "application/json"}},
+                          .body = http::text_body(encode_json(body))};
+    const http::SendOptions send;
+    CO_TRY(http::Response response, co_await transport_->send(agent, std::move(request), send));
+    CO_TRY(const std::string text,
+           co_await http::read_all(std::move(response.body), worker::kAnswerSizeMax));
+    CO_TRY(const worker::LoraAnswer answer, worker::parse_lora_answer(text));
+    if (answer.revision.empty()) co_return fail(Error::Kind::kInternal, text);
+    const std::string status =
+        on_demand_status_body("adapters/" + name, answer.revision, program_.clock->wall());
+    co_return co_await api_.call("PATCH", path_of(name) + "/status", status);
   }
 
   [[nodiscard]] std::string event_body(const std::string& name) {
@@ -221,6 +259,7 @@ class BareClient {
   std::string loaded_;
   std::set<std::string> served_;
   std::size_t loaded_on_workers_ = 0;
+  std::size_t resolves_ = 0;
   std::vector<std::unique_ptr<BareWorker>> workers_;
   TaskGroup tasks_;
 };
@@ -246,6 +285,7 @@ int run_bare(int argc, const char* const* argv) {
   app.add_option("--workers", options.workers)->check(CLI::Range(kWorkersMax));
   app.add_option("--port", options.port);
   app.add_option("--ready", options.ready, "flip: the readyEndpoints to write");
+  app.add_option("--on-demand", options.on_demand, "act: the URI that the sources are below");
   CLI11_PARSE(app, argc, argv);
   Program program;
   return program.run(carry_out(&program, &options));

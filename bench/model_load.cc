@@ -39,6 +39,7 @@ struct LoadOptions {
   std::size_t ready = 1;  // endpoints
   std::size_t total = 1;
   double limit_seconds = 300;
+  std::string on_demand;  // the directory URI of OnDemand models' sources; "" for All
 };
 
 std::string model_name(const LoadOptions& options, std::size_t number) {
@@ -50,6 +51,17 @@ std::int64_t number_at(const json::value& object, std::string_view path) {
   return number != nullptr && number->is_int64() ? number->get_int64() : 0;
 }
 
+json::object model_spec(const LoadOptions& options, const std::string& name) {
+  const bool is_on_demand = !options.on_demand.empty();
+  const std::string directory = is_on_demand ? options.on_demand : "s3://bucket/adapters";
+  json::object spec{{"modelName", "adapters/" + name},
+                    {"baseModelName", options.base},
+                    {"modelType", "lora"},
+                    {"source", {{"uri", directory + "/" + name}}}};
+  if (is_on_demand) spec["placement"] = {{"policy", "OnDemand"}};
+  return spec;
+}
+
 // What one model's status says as a whole.
 bool is_as_wanted(const json::value& model, const LoadOptions& options) {
   const auto total = static_cast<std::int64_t>(options.total);
@@ -59,8 +71,10 @@ bool is_as_wanted(const json::value& model, const LoadOptions& options) {
   const json::value* conditions = find_json(model, "status.conditions");
   if (conditions == nullptr || !conditions->is_array()) return false;
   const std::int64_t generation = number_at(model, "metadata.generation");
+  const std::string_view type =
+      options.on_demand.empty() ? kinds::kEndpointsReadyCondition : kinds::kReadyCondition;
   return std::ranges::any_of(conditions->get_array(), [&](const json::value& condition) {
-    return string_at(condition, "type") == kinds::kEndpointsReadyCondition &&
+    return string_at(condition, "type") == type &&
            (string_at(condition, "status") == "True") == (ready == total) &&
            number_at(condition, "observedGeneration") == generation;
   });
@@ -145,11 +159,7 @@ class Load {
           encode_json({{"apiVersion", DynamoModel::kType.api_version()},
                        {"kind", DynamoModel::kType.kind},
                        {"metadata", {{"name", name}}},
-                       {"spec",
-                        {{"modelName", "adapters/" + name},
-                         {"baseModelName", options_.base},
-                         {"modelType", "lora"},
-                         {"source", {{"uri", "s3://bucket/adapters/" + name}}}}}});
+                       {"spec", model_spec(options_, name)}});
       models_[name].made = program_.clock->now();
       const Result<> made = co_await api_.call("POST", models_path(options_.ns), body);
       if (!made) {
@@ -252,6 +262,7 @@ int run_load(int argc, const char* const* argv) {
   app.add_option("--ready", options.ready, "readyEndpoints to wait for");
   app.add_option("--total", options.total, "totalEndpoints to wait for");
   app.add_option("--limit", options.limit_seconds, "seconds to wait");
+  app.add_option("--on-demand", options.on_demand, "create OnDemand models with sources below URI");
   CLI11_PARSE(app, argc, argv);
   Program program;
   return program.run(carry_out(&program, &options));

@@ -2,9 +2,9 @@ dynamod_layer(adapter
   USES base http protocol/lora
   LIBRARIES OpenSSL::Crypto LibArchive::LibArchive pugixml::pugixml
   SOURCES
-    store.cc cache/cache.cc cache/cache_room.cc cache/digest.cc cache/disk.cc cache/disk_space.cc
+    revision.cc store.cc cache/cache.cc cache/cache_room.cc cache/digest.cc cache/disk.cc cache/disk_space.cc
     download/archive.cc download/archive_layout.cc download/block_buffer.cc download/download.cc
-    download/file_limits.cc download/range_reader.cc download/small_file.cc download/stream_count.cc
+    download/file_limits.cc download/outline.cc download/range_reader.cc download/small_file.cc download/stream_count.cc
     sources/aws/aws_config.cc sources/aws/aws_credentials.cc sources/aws/aws_endpoints.cc sources/aws/config_file.cc
     sources/aws/credential_fetcher.cc sources/aws/credential_plan.cc sources/aws/s3_digest.cc
     sources/aws/s3_source.cc sources/aws/s3_xml.cc sources/aws/sigv4.cc sources/expand_path.cc
@@ -14,7 +14,7 @@ dynamod_layer(adapter
     verify/inspector.cc verify/judge.cc verify/lora_options.cc verify/module_match.cc verify/module_rules.cc
     verify/python_json.cc verify/safetensors.cc verify/tensor_names.cc verify/weight_scan.cc
   TESTS
-    store_test.cc cache/cache_test.cc cache/disk_space_test.cc download/archive_layout_test.cc
+    revision_test.cc store_test.cc cache/cache_test.cc cache/disk_space_test.cc download/archive_layout_test.cc
     download/archive_test.cc download/block_buffer_test.cc download/stream_count_test.cc
     sources/aws/aws_credentials_test.cc sources/aws/aws_endpoints_test.cc sources/aws/config_file_test.cc
     sources/aws/credential_plan_test.cc sources/aws/s3_digest_test.cc sources/aws/s3_source_test.cc

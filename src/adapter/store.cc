@@ -10,6 +10,7 @@
 
 #include "adapter/download/archive.h"
 #include "adapter/download/file_limits.h"
+#include "adapter/download/outline.h"
 #include "adapter/verify/inspect.h"
 #include "base/notifier.h"
 #include "base/text/hash.h"
@@ -95,11 +96,12 @@ struct Store::Arrival {
 };
 
 // From another loop.
+template <class T>
 struct Store::Call {
   explicit Call(Executor caller) : home(std::move(caller)), came(home) {}
 
   Executor home;
-  std::optional<Result<Fetched>> fetched;
+  std::optional<Result<T>> result;
   Notifier came;
 };
 
@@ -120,27 +122,42 @@ Store::Store(Services services, Sources sources, StoreOptions options)
       cache_(options_.cache),
       tasks_(services_.executor) {}
 
-// Each loop touches only what is its own: the result goes home in a post.
 Async<Fetched> Store::fetch(std::string uri, std::shared_ptr<Watch> watch) {
-  Candidate candidate{std::move(uri)};
-  const Executor home = co_await net::this_coro::executor;
-  if (home == services_.executor) {
-    co_return co_await fetch_candidate(std::move(candidate), std::move(watch));
-  }
-  const auto call = std::make_shared<Call>(home);
-  net::post(services_.executor,
-            [this, call, candidate = std::move(candidate), watch = std::move(watch)] {
-              tasks_.spawn("fetch for another loop", answer(call, candidate, watch));
-            });
-  while (!call->fetched) co_await call->came.wait();
-  co_return *std::move(call->fetched);
+  return fetch(std::move(uri), Pin(), std::move(watch));
 }
 
-Async<> Store::answer(std::shared_ptr<Call> call, Candidate candidate,
-                      std::shared_ptr<Watch> watch) {
-  Result<Fetched> fetched = co_await fetch_candidate(std::move(candidate), std::move(watch));
-  net::post(call->home, [call, fetched = std::move(fetched)] mutable {
-    call->fetched = std::move(fetched);
+Async<Fetched> Store::fetch(std::string uri, Pin pin, std::shared_ptr<Watch> watch) {
+  return on_own_loop<Fetched>(uri, [this, uri, pin = std::move(pin), watch = std::move(watch)] {
+    return pin.revision.empty() ? resolve_and_fetch({uri}, watch) : fetch_pinned(uri, pin, watch);
+  });
+}
+
+Async<Resolved> Store::resolve(std::string uri) {
+  return on_own_loop<Resolved>(uri, [this, uri] { return resolve_here(uri); });
+}
+
+// Each loop touches only what is its own: the result goes home in a post.
+template <class T>
+Async<T> Store::on_own_loop(std::string uri, std::function<Async<T>()> start) {
+  const Executor home = co_await net::this_coro::executor;
+  const auto call = std::make_shared<Call<T>>(home);
+  if (home == services_.executor) {
+    call->result = co_await start();
+  } else {
+    net::post(services_.executor, [this, call, start = std::move(start)] {
+      tasks_.spawn("work for another loop", answer<T>(call, start()));
+    });
+  }
+  while (!call->result) co_await call->came.wait();
+  if (*call->result) co_return *std::move(call->result);
+  co_return std::unexpected(explain_fetch_error(std::move(*call->result).error(), uri));
+}
+
+template <class T>
+Async<> Store::answer(std::shared_ptr<Call<T>> call, Async<T> work) {
+  Result<T> result = co_await std::move(work);
+  net::post(call->home, [call, result = std::move(result)] mutable {
+    call->result = std::move(result);
     call->came.notify();
   });
   co_return Result<>();
@@ -217,6 +234,65 @@ Async<T> Store::ask(Async<T> (Source::*question)(lora::SourceUri), lora::SourceU
     co_await services_.clock.sleep_for(std::max(asked, services_.rng.jitter(pause, 0.3)));
     pause *= 2;
   }
+}
+
+Async<Fetched> Store::fetch_pinned(std::string uri, Pin pin, std::shared_ptr<Watch> watch) {
+  const std::string fingerprint = fingerprint_of_pin(uri, pin);
+  auto find = [this, fingerprint] -> Result<std::optional<Fetched>> {
+    TRY(std::optional<CachedAdapter> cached, cache_.find(fingerprint));
+    if (!cached) return std::nullopt;
+    TRY(AdapterReport report, inspector_.inspect(cached->folder, weights_sha256(*cached)));
+    return Fetched{*std::move(cached), std::move(report), true};
+  };
+  CO_TRY(std::optional<Fetched> fetched, co_await offload(services_.offload, std::move(find)));
+  if (!fetched) {
+    CO_TRY(const lora::SourceUri parsed, parse(uri));
+    CO_TRY(Snapshot snapshot, co_await look_for(parsed, pin.revision));
+    std::string found = revision_of(parsed.scheme, snapshot);
+    if (!found.empty() && found != pin.revision) co_return source_changed(uri, pin.revision, found);
+    Candidate candidate{uri, std::move(snapshot)};
+    CO_TRY(fetched, co_await resolve_and_fetch(std::move(candidate), std::move(watch)));
+    if (found.empty()) found = content_revision(fetched->adapter.digest);
+    if (found != pin.revision) co_return source_changed(uri, pin.revision, found);
+    auto alias = [this, fingerprint, digest = fetched->adapter.digest] {
+      return cache_.alias(fingerprint, digest);
+    };
+    (void)co_await offload(services_.offload, std::move(alias));  // else the source is asked again
+  }
+  fetched->adapter.revision = pin.revision;
+  co_return *std::move(fetched);
+}
+
+// Only the hub keeps earlier revisions. Returns the current one if it has lost this one.
+Async<Snapshot> Store::look_for(lora::SourceUri uri, std::string revision) {
+  if (uri.scheme == lora::SourceScheme::kHf && is_commit(revision)) {
+    lora::SourceUri pinned = uri;
+    pinned.revision = std::move(revision);
+    Result<Snapshot> found = co_await ask(&Source::look, std::move(pinned));
+    if (found || found.error().kind != Error::Kind::kNotFound) co_return found;
+  }
+  co_return co_await ask(&Source::look, std::move(uri));
+}
+
+Async<Resolved> Store::resolve_here(std::string uri) {
+  CO_TRY(const lora::SourceUri parsed, parse(uri));
+  CO_TRY(Snapshot snapshot, co_await ask(&Source::look, parsed));
+  CO_CHECK(size_of(snapshot));
+  Resolved resolved{revision_of(parsed.scheme, snapshot)};
+  if (resolved.revision.empty()) {
+    Candidate candidate{std::move(uri), std::move(snapshot)};
+    CO_TRY(Fetched whole,
+           co_await resolve_and_fetch(std::move(candidate), std::make_shared<Watch>()));
+    co_return Resolved{content_revision(whole.adapter.digest), std::move(whole.report.problems)};
+  }
+  RemoteFile remote{*sources_.at(parsed.scheme), services_.clock, services_.rng, parsed, {},
+                    std::make_shared<Progress>()};
+  CO_TRY(auto outline, co_await download_outline(std::move(remote), std::move(snapshot)));
+  if (!outline) co_return resolved;
+  auto job = [this, read = *std::move(outline)] { return inspector_.inspect_outline(read); };
+  CO_TRY(AdapterReport report, co_await offload(services_.offload, std::move(job)));
+  resolved.problems = std::move(report.problems);
+  co_return resolved;
 }
 
 Async<> Store::fly(FlightPtr flight) {
@@ -324,7 +400,7 @@ Result<Fetched> Store::publish(const Flight& flight, const Partial& partial, Arr
 Async<Fetched> Store::inspect(CachedAdapter adapter) {
   auto job = [this, adapter] { return inspector_.inspect(adapter.folder, weights_sha256(adapter)); };
   CO_TRY(AdapterReport report, co_await offload(services_.offload, std::move(job)));
-  co_return Fetched{std::move(adapter), std::move(report)};
+  co_return Fetched{std::move(adapter), std::move(report), true};
 }
 
 }  // namespace dynamod::adapter

@@ -5,6 +5,7 @@
 #pragma once
 
 #include <atomic>
+#include <functional>
 #include <map>
 #include <memory>
 #include <string>
@@ -12,6 +13,7 @@
 #include "adapter/cache/cache.h"
 #include "adapter/download/download.h"
 #include "adapter/download/small_file.h"
+#include "adapter/revision.h"
 #include "adapter/verify/inspector.h"
 #include "base/broadcast.h"
 
@@ -33,6 +35,12 @@ struct Watch {
 struct Fetched {
   CachedAdapter adapter;  // held in the cache until it is released there
   AdapterReport report;
+  bool was_cached = false;  // nothing was downloaded
+};
+
+struct Resolved {
+  std::string revision;
+  std::vector<Problem> problems = {};  // none: as far as is known, the engine can serve it
 };
 
 class Store {
@@ -57,6 +65,12 @@ class Store {
   // kTooLarge when it does not fit into the cache. What the engine cannot serve is in the report.
   // Cancelling leaves the fetch itself running. From any loop, which outlives the call's end.
   [[nodiscard]] Async<Fetched> fetch(std::string uri, std::shared_ptr<Watch> watch);
+  // As above, for exactly the pinned revision. If the cache has it, the source is not contacted.
+  // Error kGone if the source has another revision.
+  [[nodiscard]] Async<Fetched> fetch(std::string uri, Pin pin, std::shared_ptr<Watch> watch);
+  // The current revision, and the problems that the config and the safetensors header show. The
+  // weights are fetched only if the source does not identify their version. Otherwise as fetch().
+  [[nodiscard]] Async<Resolved> resolve(std::string uri);
 
   // What `pattern` stands for: with "/*" at its end the adapters in the folders there, else itself.
   // Both on the store's own loop.
@@ -70,11 +84,18 @@ class Store {
 
  private:
   struct Arrival;
+  template <class T>
   struct Call;
   struct Flight;
   using FlightPtr = std::shared_ptr<Flight>;
 
-  Async<> answer(std::shared_ptr<Call> call, Candidate candidate, std::shared_ptr<Watch> watch);
+  template <class T>
+  Async<T> on_own_loop(std::string uri, std::function<Async<T>()> start);
+  template <class T>
+  Async<> answer(std::shared_ptr<Call<T>> call, Async<T> work);
+  Async<Fetched> fetch_pinned(std::string uri, Pin pin, std::shared_ptr<Watch> watch);
+  Async<Snapshot> look_for(lora::SourceUri uri, std::string revision);
+  Async<Resolved> resolve_here(std::string uri);
   Async<Fetched> resolve_and_fetch(Candidate candidate, std::shared_ptr<Watch> watch);
   [[nodiscard]] Result<lora::SourceUri> parse(const std::string& uri) const;
   template <class T>

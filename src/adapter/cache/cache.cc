@@ -197,6 +197,11 @@ Result<std::optional<CachedAdapter>> Cache::find(const std::string& fingerprint)
   return take(*digest);
 }
 
+// find() takes a file that was cut short for none.
+Result<> Cache::alias(const std::string& fingerprint, const std::string& digest) const {
+  return write_whole(place("sources", fingerprint), digest);
+}
+
 Result<std::optional<Partial>> Cache::begin(const std::string& fingerprint, std::uint64_t bytes) {
   const std::string folder = place("partial", fingerprint);
   TRY(auto taken, lock_partial(folder));

@@ -92,6 +92,8 @@ class Cache {
 
   // What was fetched under this fingerprint (a SHA-256 too), now held by us.
   [[nodiscard]] Result<std::optional<CachedAdapter>> find(const std::string& fingerprint);
+  // Makes find() return the adapter with `digest` for one more fingerprint.
+  [[nodiscard]] Result<> alias(const std::string& fingerprint, const std::string& digest) const;
   // The adapter with this content, now held by us.
   [[nodiscard]] Result<std::optional<CachedAdapter>> take(const std::string& digest);
   // Nothing when another process is fetching the same. Makes room for `bytes` first; kTooLarge when

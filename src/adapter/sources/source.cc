@@ -59,6 +59,8 @@ lora::EndpointReason source_reason(Error::Kind kind) {
       return kInvalidAdapter;
     case Error::Kind::kTooLarge:
       return kCapacityExceeded;
+    case Error::Kind::kGone:
+      return kSourceChanged;
     default:
       return kSourceUnavailable;
   }

@@ -12,6 +12,7 @@ namespace dynamod::adapter {
 inline constexpr std::string_view kWeightsFile = "adapter_model.safetensors";
 inline constexpr std::string_view kPickleFile = "adapter_model.bin";  // PEFT's older form of them
 inline constexpr std::string_view kNewEmbeddingsFile = "new_embeddings.safetensors";
+inline constexpr std::string_view kAddedTokensFile = "added_tokens.json";
 
 // Whether an engine reads it. Everything else of a repository or prefix (checkpoints, optimizers,
 // pictures) is left where it is.

@@ -99,7 +99,40 @@ void check_added_tokens(std::string_view text, const BaseModel& base, Findings& 
   }
 }
 
+void refuse_new_embeddings(Findings& findings) {
+  findings.refuse(fmt::format(
+      "it adds to the vocabulary ({}), which no engine serves: train it without new tokens",
+      kNewEmbeddingsFile));
+}
+
+Result<std::vector<Tensor>> tensors_in(const AdapterOutline& outline) {
+  const std::string_view start = outline.weights_start;
+  TRY(const std::uint64_t header_size,
+      safetensors_header_size(start.substr(0, kSafetensorsPrefix), outline.weights_size));
+  return parse_safetensors_header(start.substr(kSafetensorsPrefix, header_size),
+                                  outline.weights_size - kSafetensorsPrefix - header_size);
+}
+
 }  // namespace
+
+Expected Inspector::expected() {
+  const std::scoped_lock lock(mutex_);
+  return expected_;
+}
+
+Result<AdapterReport> Inspector::inspect_outline(const AdapterOutline& outline) {
+  auto config = parse_adapter_config(outline.config);
+  if (!config) return error_in_file(config.error(), kAdapterConfigFile, "");
+  const auto tensors = tensors_in(outline);
+  if (!tensors) return error_in_file(tensors.error(), kWeightsFile, "");
+  const Expected expected = this->expected();
+  AdapterReport report = judge_adapter(*std::move(config), *tensors, expected);
+  Findings findings(report, expected.engine);
+  if (outline.has_new_embeddings) refuse_new_embeddings(findings);
+  if (expected.engine.loader == Loader::kSglang && expected.base)
+    check_added_tokens(outline.added_tokens, *expected.base, findings);
+  return report;
+}
 
 void Inspector::set_base(std::optional<BaseModel> base) {
   const std::scoped_lock lock(mutex_);
@@ -115,19 +148,12 @@ Result<AdapterReport> Inspector::inspect(const std::string& directory,
   }
   const auto tensors = read_tensors(directory, weights_sha256, known);
   if (!tensors) return error_in_file(tensors.error(), kWeightsFile, "");
-  const Expected expected = [this] {
-    const std::scoped_lock lock(mutex_);
-    return expected_;
-  }();
+  const Expected expected = this->expected();
   AdapterReport report = judge_adapter(*std::move(config), *tensors, expected);
   Findings findings(report, expected.engine);
-  if (AdapterFile::open(directory, kNewEmbeddingsFile, known)) {
-    findings.refuse(fmt::format(
-        "it adds to the vocabulary ({}), which no engine serves: train it without new tokens",
-        kNewEmbeddingsFile));
-  }
+  if (AdapterFile::open(directory, kNewEmbeddingsFile, known)) refuse_new_embeddings(findings);
   if (expected.engine.loader == Loader::kSglang && expected.base) {
-    const auto text = read_json_text(directory, "added_tokens.json", known);
+    const auto text = read_json_text(directory, kAddedTokensFile, known);
     if (text) check_added_tokens(*text, *expected.base, findings);
   }
   return report;

@@ -17,6 +17,15 @@ namespace dynamod::adapter {
 // The contents of some of the directory's files, by name, if the caller has them in memory.
 using KnownFiles = std::map<std::string_view, std::string_view>;
 
+// What can be checked of an adapter without its weights.
+struct AdapterOutline {
+  std::string config = {};
+  std::string weights_start = {};  // up to the end of the safetensors header, at least
+  std::uint64_t weights_size = 0;
+  std::string added_tokens = {};  // "" without that file
+  bool has_new_embeddings = false;
+};
+
 class Inspector {
  public:
   explicit Inspector(Expected expected) : expected_(std::move(expected)) {}
@@ -30,8 +39,11 @@ class Inspector {
   [[nodiscard]] Result<AdapterReport> inspect(const std::string& directory,
                                               const std::string& weights_sha256,
                                               const KnownFiles& known = {});
+  // The same checks, but for those of the weights' values.
+  [[nodiscard]] Result<AdapterReport> inspect_outline(const AdapterOutline& outline);
 
  private:
+  [[nodiscard]] Expected expected();
   [[nodiscard]] Result<std::vector<Tensor>> read_tensors(const std::string& directory,
                                                          const std::string& sha256,
                                                          const KnownFiles& known);

@@ -1,0 +1,58 @@
+// Revisions are stored in the status of models, so their values must not change between releases.
+#include "adapter/revision.h"
+
+#include <algorithm>
+#include <vector>
+
+#include <fmt/format.h>
+
+#include "base/text/hash.h"
+
+namespace dynamod::adapter {
+
+namespace {
+
+constexpr std::size_t kRevisionDigits = 32;
+constexpr std::size_t kCommitDigits = 40;
+
+}  // namespace
+
+std::string revision_of(lora::SourceScheme scheme, const Snapshot& snapshot) {
+  if (!snapshot.revision.empty()) return snapshot.revision;
+  std::vector<std::string> lines;
+  for (const SourceFile& file : snapshot.files) {
+    std::string_view version = file.version.empty() ? file.sha256 : file.version;
+    if (version.empty()) return "";
+    // The version of a local file ends with its inode, which differs between machines.
+    if (scheme == lora::SourceScheme::kFile) version = version.substr(0, version.rfind('-'));
+    lines.push_back(fmt::format("{}\t{}\t{}\n", file.name, file.size, version));
+  }
+  std::ranges::sort(lines);
+  std::string text;
+  for (const std::string& line : lines) text += line;
+  return "files-" + sha256_hex(text).substr(0, kRevisionDigits);
+}
+
+std::string content_revision(std::string_view digest) {
+  return fmt::format("sha256-{}", digest.substr(0, kRevisionDigits));
+}
+
+bool is_commit(std::string_view revision) {
+  return revision.size() >= kCommitDigits &&
+         revision.find_first_not_of("0123456789abcdef") == std::string_view::npos;
+}
+
+std::string fingerprint_of_pin(std::string_view uri, const Pin& pin) {
+  return sha256_hex(
+      fmt::format("pin {} {} {}", sha256_hex(uri), sha256_hex(pin.owner), pin.revision));
+}
+
+std::unexpected<Error> source_changed(std::string_view uri, std::string_view wanted,
+                                      std::string_view found) {
+  return fail(Error::Kind::kGone,
+              fmt::format("{} has revision {}, and the model was accepted with {}: restore the "
+                          "files, or give the new content a new URI",
+                          lora::source_text(uri), found, wanted));
+}
+
+}  // namespace dynamod::adapter

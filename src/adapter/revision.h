@@ -1,0 +1,34 @@
+// The revision of a source: one word for its content, on which all workers agree. Pure.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "adapter/sources/source.h"
+
+namespace dynamod::adapter {
+
+// The revision that a fetch must return.
+struct Pin {
+  std::string revision = {};  // "" for the current one
+  // The UID of the model. A modification time can repeat, so one model's cached revision is not
+  // used for another without asking the source.
+  std::string owner = {};
+};
+
+// The hub's commit, else a hash of the files' names, sizes, and ETags or modification times.
+// Returns "" if the source has none of these; then content_revision() applies.
+[[nodiscard]] std::string revision_of(lora::SourceScheme scheme, const Snapshot& snapshot);
+[[nodiscard]] std::string content_revision(std::string_view digest);
+
+// Whether the hub can be asked for exactly this revision.
+[[nodiscard]] bool is_commit(std::string_view revision);
+
+// The cache's fingerprint for a pinned fetch. No secret of the URI can be read from it.
+[[nodiscard]] std::string fingerprint_of_pin(std::string_view uri, const Pin& pin);
+
+// Error kGone, whose reason is SourceChanged.
+[[nodiscard]] std::unexpected<Error> source_changed(std::string_view uri, std::string_view wanted,
+                                                    std::string_view found);
+
+}  // namespace dynamod::adapter

@@ -42,6 +42,10 @@ spec:
       type: string
       jsonPath: .spec.modelType
       priority: 1
+    - name: Placement
+      type: string
+      jsonPath: .spec.placement.policy
+      priority: 1
     - name: Reason
       type: string
       jsonPath: .status.conditions[?(@.type=="Ready")].reason
@@ -60,6 +64,10 @@ spec:
       priority: 1
     subresources:
       status: {}
+      scale:
+        specReplicasPath: .spec.placement.replicas
+        statusReplicasPath: .status.replicas
+        labelSelectorPath: .status.selector
     schema:
       openAPIV3Schema:
         type: object
@@ -91,7 +99,7 @@ spec:
                 - base
                 - lora
                 - adapter
-                description: What this model is. lora is loaded on every worker of the base model; base and adapter are only tracked.
+                description: What this model is. lora is loaded on the workers of the base model; base and adapter are only tracked.
                 default: base
                 x-kubernetes-validations:
                 - rule: self == oldSelf
@@ -105,13 +113,61 @@ spec:
                 required:
                 - uri
                 description: Where to get a lora from; required when modelType is lora.
+              placement:
+                type: object
+                properties:
+                  maxReplicas:
+                    type: integer
+                    format: int32
+                    description: 'For OnDemand: the most copies that requests may cause. Default: no limit.'
+                    minimum: 1
+                  policy:
+                    type: string
+                    enum:
+                    - All
+                    - Replicas
+                    - OnDemand
+                    description: 'All: on every worker. Replicas: on a number of workers. OnDemand: also wherever requests need it.'
+                    default: All
+                  replicas:
+                    type: integer
+                    format: int32
+                    description: 'How many copies are always loaded. Default: 1 for Replicas, 0 for OnDemand.'
+                    minimum: 0
+                x-kubernetes-validations:
+                - rule: '!has(self.replicas) || (has(self.policy) && self.policy != ''All'')'
+                  message: replicas needs policy Replicas or OnDemand
+                - rule: '!has(self.maxReplicas) || (has(self.policy) && self.policy == ''OnDemand'')'
+                  message: maxReplicas needs policy OnDemand
+                - rule: '!has(self.maxReplicas) || !has(self.replicas) || self.replicas <= self.maxReplicas'
+                  message: replicas must not exceed maxReplicas
+                description: 'On which workers a lora is loaded. Without it: on every worker.'
             required:
             - baseModelName
             - modelName
+            x-kubernetes-validations:
+            - rule: '!has(self.placement) || (has(self.modelType) && self.modelType == ''lora'')'
+              message: placement is allowed only when modelType is lora
             description: What is wanted.
           status:
             type: object
             properties:
+              accepted:
+                type: object
+                properties:
+                  modelName:
+                    type: string
+                    description: The name under which it is served.
+                  revision:
+                    type: string
+                    description: 'The revision that every worker loads: the hub''s commit, or a hash of the source''s file list. Set for OnDemand.'
+                  sourceHash:
+                    type: string
+                    description: SHA-256 of the source's URI.
+                required:
+                - modelName
+                - sourceHash
+                description: The version that gateways serve.
               conditions:
                 type: array
                 items:
@@ -200,7 +256,7 @@ spec:
                   required:
                   - address
                   - ready
-                description: One entry for each worker pod of the base model, by pod name.
+                description: 'One entry for each worker pod of the base model, by pod name. With Replicas and OnDemand: for each copy that the operator keeps.'
               loraFallbackCoveredEndpoints:
                 type: integer
                 format: int32
@@ -217,6 +273,13 @@ spec:
                 type: integer
                 format: int32
                 description: How many endpoints are ready.
+              replicas:
+                type: integer
+                format: int32
+                description: 'For the scale subresource: how many copies are kept, on each role of a prefill/decode graph.'
+              selector:
+                type: string
+                description: For the scale subresource. It selects no pod, because autoscalers that select the same pods disable each other.
               totalEndpoints:
                 type: integer
                 format: int32

@@ -16,6 +16,7 @@ constexpr Column kModelColumns[] = {
     {"Model", "string", ".spec.modelName", true},
     {"BaseModel", "string", ".spec.baseModelName", true},
     {"Type", "string", ".spec.modelType", true},
+    {"Placement", "string", ".spec.placement.policy", true},
     {"Reason", "string", R"(.status.conditions[?(@.type=="Ready")].reason)", true},
     // A table shows one value: that of the first endpoint, or of the first that is not ready.
     {"Revision", "string", ".status.endpoints[*].revision", true},
@@ -31,7 +32,11 @@ json::value dynamo_model_crd() {
   std::vector<CrdVersion> versions;
   versions.push_back(
       {.name = DynamoModel::kType.version, .schema = std::move(schema), .columns = kModelColumns});
-  return make_crd({.type = DynamoModel::kType, .singular = "dynamomodel", .short_name = "dm"},
+  return make_crd({.type = DynamoModel::kType,
+                   .singular = "dynamomodel",
+                   .short_name = "dm",
+                   .subresources = Subresources::kStatusAndScale,
+                   .replicas_path = ".spec.placement.replicas"},
                   std::move(versions));
 }
 

@@ -17,10 +17,10 @@ json::array columns_json(std::span<const Column> list) {
   return columns;
 }
 
-json::object subresources_json(Subresources kind) {
+json::object subresources_json(const CrdNames& names) {
   json::object subresources{{"status", json::object()}};
-  if (kind == Subresources::kStatusAndScale)
-    subresources["scale"] = json::object{{"specReplicasPath", ".spec.replicas"},
+  if (names.subresources == Subresources::kStatusAndScale)
+    subresources["scale"] = json::object{{"specReplicasPath", names.replicas_path},
                                          {"statusReplicasPath", ".status.replicas"},
                                          {"labelSelectorPath", ".status.selector"}};
   return subresources;
@@ -30,7 +30,7 @@ json::object version_json(const CrdNames& names, CrdVersion version) {
   json::object out{{"name", version.name}, {"served", true}, {"storage", version.stored}};
   out["additionalPrinterColumns"] = columns_json(version.columns);
   if (names.subresources != Subresources::kNone)
-    out["subresources"] = subresources_json(names.subresources);
+    out["subresources"] = subresources_json(names);
   out["schema"] = json::object{{"openAPIV3Schema", std::move(version.schema)}};
   return out;
 }

@@ -33,6 +33,7 @@ struct CrdNames {
   std::string_view singular;
   std::string_view short_name;
   Subresources subresources = Subresources::kStatus;
+  std::string_view replicas_path = ".spec.replicas";  // of the scale subresource
 };
 
 [[nodiscard]] json::object make_crd(const CrdNames& names, std::vector<CrdVersion> versions);

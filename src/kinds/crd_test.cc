@@ -49,8 +49,15 @@ TEST(DynamoModelCrd, PrintsTheDocumentedColumns) {
   for (const auto& column : version_of(crd).at("additionalPrinterColumns").as_array())
     (column.as_object().contains("priority") ? wide : narrow).push_back(string_at(column, "name"));
   EXPECT_THAT(narrow, ElementsAre("Total", "Ready", "Age"));
-  EXPECT_THAT(wide,
-              ElementsAre("Model", "BaseModel", "Type", "Reason", "Revision", "Digest", "Message"));
+  EXPECT_THAT(wide, ElementsAre("Model", "BaseModel", "Type", "Placement", "Reason", "Revision",
+                                "Digest", "Message"));
+}
+
+TEST(DynamoModelCrd, ScalesTheKeptCopies) {
+  const auto crd = dynamo_model_crd();
+  EXPECT_EQ(encode_json(*find_json(version_of(crd), "subresources.scale")),
+            R"({"specReplicasPath":".spec.placement.replicas",)"
+            R"("statusReplicasPath":".status.replicas","labelSelectorPath":".status.selector"})");
 }
 
 TEST(DynamoModelCrd, KeepsTypeAndBaseByCel) {

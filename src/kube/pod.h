@@ -26,11 +26,13 @@ struct PodSpec {
   std::vector<Container> containers = {};
   std::vector<PodReadinessGate> readiness_gates = {};
   std::vector<Container> init_containers = {};
+  std::string node_name = {};
 
   static constexpr void fields(auto&& field) {
     field("containers", &PodSpec::containers);
     field("readinessGates", &PodSpec::readiness_gates);
     field("initContainers", &PodSpec::init_containers);
+    field("nodeName", &PodSpec::node_name);
   }
 
   friend bool operator==(const PodSpec&, const PodSpec&) = default;

@@ -32,7 +32,7 @@ TEST(StatusPatch, TakesAwayWhatTheNewStatusLeavesOut) {
             R"({"status":{"accepted":null,"conditions":null,)"
             R"("endpoints":null,"loraFallbackCoveredEndpoints":null,)"
             R"("observedGeneration":2,"outdatedEndpoints":null,"readyEndpoints":0,)"
-            R"("selector":null,"totalEndpoints":0}})");
+            R"("replicas":null,"selector":null,"totalEndpoints":0}})");
 }
 
 }  // namespace

@@ -49,6 +49,14 @@ struct DynamoModelSpec {
   std::optional<ModelSource> source = {};
   std::optional<Placement> placement = {};
 
+  static constexpr kube::SchemaRule kRules[] = {
+      {"!has(self.placement) || (has(self.modelType) && self.modelType == 'lora')",
+       "placement is allowed only when modelType is lora"}};
+
+  [[nodiscard]] PlacementPolicy policy() const {
+    return placement && model_type == ModelType::kLora ? placement->policy : PlacementPolicy::kAll;
+  }
+
   static constexpr void fields(auto&& field) {
     field(
         "baseModelName", &DynamoModelSpec::base_model_name, kube::kRequired,
@@ -57,7 +65,7 @@ struct DynamoModelSpec {
     field("modelName", &DynamoModelSpec::model_name, kube::kRequired,
           "The name clients use, loaded on the workers as it is; for example my-org/my-adapter.");
     field("modelType", &DynamoModelSpec::model_type, kube::kOptional,
-          "What this model is. lora is loaded on every worker of the base model; base and adapter "
+          "What this model is. lora is loaded on the workers of the base model; base and adapter "
           "are only tracked.",
           {.default_json = "\"base\"", .immutable = kImmutableText});
     field("source", &DynamoModelSpec::source, kube::kOptional,
@@ -124,6 +132,7 @@ struct DynamoModelStatus {
   std::int32_t outdated_endpoints = 0;
   std::optional<AcceptedVersion> accepted = {};
   std::string selector = {};
+  std::int32_t replicas = 0;
 
   static constexpr void fields(auto&& field) {
     field("accepted", &DynamoModelStatus::accepted, kube::kOptional,
@@ -131,7 +140,8 @@ struct DynamoModelStatus {
     field("conditions", &DynamoModelStatus::conditions, kube::kOptional,
           "EndpointsReady, ServicesFound, Ready and Stalled.");
     field("endpoints", &DynamoModelStatus::endpoints, kube::kOptional,
-          "One entry for each worker pod of the base model, by pod name.");
+          "One entry for each worker pod of the base model, by pod name. With Replicas and "
+          "OnDemand: for each copy that the operator keeps.");
     field("loraFallbackCoveredEndpoints", &DynamoModelStatus::lora_fallback_covered_endpoints,
           kube::kOptional, "How many endpoints are covered by a sibling.");
     field("observedGeneration", &DynamoModelStatus::observed_generation, kube::kOptional,
@@ -140,8 +150,12 @@ struct DynamoModelStatus {
           "How many endpoints still serve the old source during an update.");
     field("readyEndpoints", &DynamoModelStatus::ready_endpoints, kube::kRequired,
           "How many endpoints are ready.");
+    field("replicas", &DynamoModelStatus::replicas, kube::kOptional,
+          "For the scale subresource: how many copies are kept, on each role of a prefill/decode "
+          "graph.");
     field("selector", &DynamoModelStatus::selector, kube::kOptional,
-          "Label selector of the base model's worker pods, for the scale subresource.");
+          "For the scale subresource. It selects no pod, because autoscalers that select the same "
+          "pods disable each other.");
     field("totalEndpoints", &DynamoModelStatus::total_endpoints, kube::kRequired,
           "How many endpoints there are.");
   }

@@ -19,6 +19,7 @@ constexpr std::string_view kModelNamePath = "spec.modelName";
 constexpr std::string_view kBaseModelNamePath = "spec.baseModelName";
 constexpr std::string_view kModelTypePath = "spec.modelType";
 constexpr std::string_view kSourcePath = "spec.source";
+constexpr std::string_view kPlacementPath = "spec.placement";
 constexpr std::string_view kUriPath = "spec.source.uri";
 
 struct NameRule {
@@ -105,6 +106,25 @@ void check_lora_source(const std::optional<ModelSource>& source, Verdict& verdic
   }
 }
 
+void check_placement(const Placement& placement, Verdict& verdict) {
+  const auto refuse = [&](std::string_view field, std::int32_t value, std::string detail) {
+    verdict.problems.push_back(kube::invalid(std::string(kPlacementPath) + "." + std::string(field),
+                                             std::to_string(value), std::move(detail)));
+  };
+  if (const auto replicas = placement.replicas) {
+    if (placement.policy == PlacementPolicy::kAll)
+      refuse("replicas", *replicas, "needs policy Replicas or OnDemand");
+    else if (*replicas < 0)
+      refuse("replicas", *replicas, "must not be negative");
+  }
+  if (const auto most = placement.max_replicas) {
+    if (placement.policy != PlacementPolicy::kOnDemand)
+      refuse("maxReplicas", *most, "needs policy OnDemand");
+    else if (*most < std::max(1, placement.kept_copies()))
+      refuse("maxReplicas", *most, "must be at least 1, and at least spec.placement.replicas");
+  }
+}
+
 void refuse_change(std::string_view path, std::string_view value, std::string_view warning,
                    Verdict& verdict) {
   verdict.problems.push_back(
@@ -142,10 +162,15 @@ Verdict validate_spec(const DynamoModelSpec& spec) {
   if (spec.model_type != ModelType::kLora) {
     if (spec.source)
       verdict.warnings.emplace_back(R"(spec.source is not used unless spec.modelType is "lora")");
+    if (spec.placement)
+      verdict.problems.push_back({.path = std::string(kPlacementPath),
+                                  .kind = Problem::Kind::kForbidden,
+                                  .detail = R"(is allowed only when spec.modelType is "lora")"});
     return verdict;
   }
   if (name_ok) check_lora_name(spec, verdict);
   check_lora_source(spec.source, verdict);
+  if (spec.placement) check_placement(*spec.placement, verdict);
   return verdict;
 }
 

@@ -45,6 +45,35 @@ TEST(ValidateSpec, SaysEveryProblemAtOnce) {
                   R"(spec.source: Required value: is required when spec.modelType is "lora")"));
 }
 
+TEST(ValidateSpec, ChecksThePlacement) {
+  using enum PlacementPolicy;
+  const std::string at_least = "must be at least 1, and at least spec.placement.replicas";
+  const std::pair<Placement, std::string> cases[] = {
+      {{kAll}, ""},
+      {{kReplicas}, ""},
+      {{kReplicas, 0}, ""},
+      {{kOnDemand, 2, 2}, ""},
+      {{kAll, 3}, "replicas: Invalid value: 3: needs policy Replicas or OnDemand"},
+      {{kReplicas, -1}, "replicas: Invalid value: -1: must not be negative"},
+      {{kReplicas, 1, 4}, "maxReplicas: Invalid value: 4: needs policy OnDemand"},
+      {{kOnDemand, 3, 2}, "maxReplicas: Invalid value: 2: " + at_least},
+      {{kOnDemand, std::nullopt, 0}, "maxReplicas: Invalid value: 0: " + at_least},
+  };
+  for (const auto& [placement, problem] : cases) {
+    DynamoModelSpec spec = lora("a", "s3://b/a");
+    spec.placement = placement;
+    EXPECT_EQ(kube::problems_text(validate_spec(spec).problems),
+              problem.empty() ? kube::problems_text({}) : "spec.placement." + problem);
+  }
+}
+
+TEST(ValidateSpec, AllowsPlacementOnlyForALora) {
+  const DynamoModelSpec base{.model_name = "a", .base_model_name = "b", .placement = Placement{}};
+  EXPECT_THAT(
+      problems_of(base),
+      ElementsAre(R"(spec.placement: Forbidden: is allowed only when spec.modelType is "lora")"));
+}
+
 TEST(ValidateSpec, RefusesSourcesWithoutShowingThem) {
   const struct {
     std::string uri;

@@ -26,6 +26,15 @@ struct Placement {
   std::optional<std::int32_t> replicas = {};
   std::optional<std::int32_t> max_replicas = {};
 
+  // The scale subresource bypasses the webhook and the defaults, so `policy` may be absent.
+  static constexpr kube::SchemaRule kRules[] = {
+      {"!has(self.replicas) || (has(self.policy) && self.policy != 'All')",
+       "replicas needs policy Replicas or OnDemand"},
+      {"!has(self.maxReplicas) || (has(self.policy) && self.policy == 'OnDemand')",
+       "maxReplicas needs policy OnDemand"},
+      {"!has(self.maxReplicas) || !has(self.replicas) || self.replicas <= self.maxReplicas",
+       "replicas must not exceed maxReplicas"}};
+
   // The number of copies that are always loaded. Not meaningful for kAll.
   [[nodiscard]] std::int32_t kept_copies() const {
     return replicas.value_or(policy == PlacementPolicy::kReplicas ? 1 : 0);

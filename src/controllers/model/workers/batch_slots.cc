@@ -44,7 +44,9 @@ bool any_has_one_batch_slot(const std::vector<std::shared_ptr<const kube::Pod>>&
   const kube::PodSpec* previous = nullptr;
   for (const auto& pod : pods) {
     // The replicas of a workload are neighbours, so most specifications are read only once.
-    if (previous != nullptr && *previous == pod->spec) continue;
+    if (previous != nullptr && previous->containers == pod->spec.containers &&
+        previous->init_containers == pod->spec.init_containers)
+      continue;
     if (has_one_batch_slot(pod->spec)) return true;
     previous = &pod->spec;
   }

@@ -47,6 +47,7 @@ json::object encode_adapter(const AdapterReport& adapter) {
   put("uri", adapter.uri);
   put("source", adapter.source);
   put("uid", adapter.uid);
+  if (adapter.moves) object["moves"] = true;
   put("revision", adapter.revision);
   put("digest", adapter.digest);
   object["state"] = to_string(adapter.state);
@@ -99,7 +100,8 @@ std::vector<AdapterReport> read_adapters(const json::object& answer) {
                         .bytes_per_second = bytes_in(*object, "bytesPerSecond"),
                         .message = std::string(text_in(*object, "message")),
                         .warning = std::string(text_in(*object, "warning")),
-                        .uid = std::string(text_in(*object, "uid"))});
+                        .uid = std::string(text_in(*object, "uid")),
+                        .moves = true_in(*object, "moves")});
   }
   std::ranges::sort(adapters, {}, &AdapterReport::name);
   return adapters;

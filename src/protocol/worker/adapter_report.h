@@ -38,6 +38,7 @@ struct AdapterReport {
   std::string warning = {};  // about an adapter that is served
   std::vector<std::string> notes = {};  // of its verification; the operator does not read them
   std::string uid = {};                 // of the DynamoModel that it was loaded for, if known
+  bool moves = false;                   // as LoadRequest::moves of its last load
 
   friend bool operator==(const AdapterReport&, const AdapterReport&) = default;
 };

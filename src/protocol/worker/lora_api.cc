@@ -107,6 +107,7 @@ std::string encode_load_request(const LoadRequest& request) {
   if (request.probe) body["probe"] = true;
   if (!request.uid.empty()) body["uid"] = request.uid;
   if (!request.revision.empty()) body["revision"] = request.revision;
+  if (request.moves) body["moves"] = true;
   return encode_json(body);
 }
 

@@ -29,11 +29,12 @@ struct LoadRequest {
   bool probe = false;  // of our agent: refuse the adapter when it changes no answer
   std::string uid = {};       // for our agent: the DynamoModel's UID
   std::string revision = {};  // for our agent: the revision to load; "" for the current one
+  bool moves = false;  // for our agent: the operator releases this copy when the pod terminates
 
   friend bool operator==(const LoadRequest&, const LoadRequest&) = default;
 };
 
-// {"lora_name":"...","source":{"uri":"..."}}, and "probe", "uid" and "revision" when they are set.
+// {"lora_name":"...","source":{"uri":"..."}}, and the other fields when they are set.
 [[nodiscard]] std::string encode_load_request(const LoadRequest& request);
 
 // "/v1/loras/" and the name, every byte but unreserved ones escaped ("/" too, and "." where it

@@ -6,16 +6,21 @@
 
 #include <fmt/format.h>
 
+#include "protocol/placement/capabilities.h"
+
 namespace dynamod::worker {
 
 namespace {
 
-http::Request load_request(const LoadRequest& load) {
+// A revision is a commit or a hash. It goes into the status and into a request header.
+constexpr std::size_t kRevisionBytesMax = 128;
+
+http::Request post_request(std::string_view path, std::string body) {
   http::Request request;
   request.method = "POST";
-  request.target = kLorasPath;
+  request.target = path;
   request.headers.set("Content-Type", "application/json");
-  request.body = http::text_body(encode_load_request(load));
+  request.body = http::text_body(std::move(body));
   return request;
 }
 
@@ -32,7 +37,7 @@ Result<Health> health_of(const Result<Answer>& answer) {
 
 Task<Outcome> WorkerClient::load(Url worker, LoadRequest wanted) {
   const Question question{Call::kLoad, wanted.name, wanted.uri};
-  http::Request request = load_request(wanted);
+  http::Request request = post_request(kLorasPath, encode_load_request(wanted));
   Result<Answer> answer = co_await call(worker, std::move(request), limits_.load);
   Outcome outcome = co_await outcome_of(worker, question, std::move(answer));
   co_return outcome;
@@ -58,10 +63,33 @@ Task<ListOutcome> WorkerClient::list(Url worker) {
     list.names = std::move(*answer->said->names);
     list.adapters = std::move(answer->said->adapters);
     list.is_dynamo = answer->said->engine.empty() || answer->said->engine == "dynamo";
+    list.traits = traits_of(*answer->said);
   }
   Outcome outcome = co_await outcome_of(std::move(worker), std::move(question), std::move(answer));
   if (!outcome.ok()) co_return ListOutcome{std::move(outcome), {}, {}};
   co_return list;
+}
+
+Task<ResolveOutcome> WorkerClient::resolve(Url worker, std::string uri) {
+  const Question question{Call::kLoad, "", uri};
+  const json::object body{{"source", json::object{{"uri", uri}}}};
+  http::Request request = post_request(placement::kResolvePath, encode_json(body));
+  Result<Answer> answer = co_await call(worker, std::move(request), limits_.resolve);
+  std::string revision = answer && answer->said ? answer->said->revision : "";
+  Outcome outcome = co_await outcome_of(std::move(worker), question, std::move(answer));
+  if (outcome.ok() && (revision.empty() || revision.size() > kRevisionBytesMax))
+    outcome = {.message = "the agent resolved the source, but reported no usable revision"};
+  if (!outcome.ok()) co_return ResolveOutcome{std::move(outcome), ""};
+  co_return ResolveOutcome{std::nullopt, std::move(revision)};
+}
+
+Task<Outcome> WorkerClient::revoke(Url worker, std::vector<std::string> uids) {
+  const Question question{Call::kLoad, "", ""};
+  const json::object body{{"uids", json::array(uids.begin(), uids.end())}};
+  http::Request request = post_request(placement::kRevocationsPath, encode_json(body));
+  Result<Answer> answer = co_await call(worker, std::move(request), limits_.list);
+  Outcome outcome = co_await outcome_of(std::move(worker), question, std::move(answer));
+  co_return outcome;
 }
 
 Task<HealthOutcome> WorkerClient::health(Url worker) {

@@ -13,6 +13,7 @@
 #include "http/transport.h"
 #include "protocol/worker/meaning.h"
 #include "protocol/worker/prefix_cache.h"
+#include "protocol/worker/worker_traits.h"
 
 namespace dynamod::worker {
 
@@ -23,6 +24,7 @@ struct WorkerLimits {
   Duration unload = std::chrono::minutes(1);
   Duration list = std::chrono::seconds(5);  // /health too
   std::size_t answer_bytes_max = kAnswerSizeMax;
+  Duration resolve = std::chrono::minutes(3);  // the agent retries a failing source for 2 minutes
 };
 
 struct ListOutcome {
@@ -31,6 +33,12 @@ struct ListOutcome {
   std::vector<AdapterReport> adapters;  // by our agent
   // A stock worker, or our agent beside one. Such an engine knows adapters by lora::lora_id().
   bool is_dynamo = false;
+  WorkerTraits traits = {};
+};
+
+struct ResolveOutcome {
+  std::optional<Outcome> failure;
+  std::string revision;  // not empty unless it failed
 };
 
 struct HealthOutcome {
@@ -52,6 +60,9 @@ class WorkerClient {
   [[nodiscard]] Task<Outcome> load(Url worker, LoadRequest wanted);
   [[nodiscard]] Task<Outcome> unload(Url worker, std::string name);
   [[nodiscard]] Task<ListOutcome> list(Url worker);
+  // For agents that list the capability; see protocol/placement/capabilities.h.
+  [[nodiscard]] Task<ResolveOutcome> resolve(Url worker, std::string uri);
+  [[nodiscard]] Task<Outcome> revoke(Url worker, std::vector<std::string> uids);
   [[nodiscard]] Task<HealthOutcome> health(Url worker);
   [[nodiscard]] Async<CacheMetrics> cache_metrics(Url worker);
   // Resets the prefix cache of a worker that is affected and idle. The result has a warning only if

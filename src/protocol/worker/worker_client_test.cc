@@ -65,6 +65,48 @@ TEST_F(WorkerClientTest, LoadsListsAndUnloadsOnEveryVersion) {
   }
 }
 
+// Answers every request with one body, and keeps the last request.
+struct CannedAgent final : http::Handler {
+  Async<http::Response> handle(http::Request request) override {
+    CO_TRY(const std::string body, co_await http::read_all(std::move(request.body), 1 << 20));
+    asked = request.method + " " + request.target + " " + body;
+    http::Response response;
+    response.body = http::text_body(answer);
+    co_return response;
+  }
+
+  std::string answer;
+  std::string asked;
+};
+
+TEST_F(WorkerClientTest, ResolvesAndRevokesThroughAnAgent) {
+  CannedAgent agent;
+  net.listen("10.0.1.6:9090", agent);
+  url.host = "10.0.1.6";
+  agent.answer = R"({"status":"success","revision":"abc"})";
+  EXPECT_EQ(loop.await(client.resolve(url, "s3://b/p")).revision, "abc");
+  EXPECT_EQ(agent.asked, R"(POST /v1/resolve {"source":{"uri":"s3://b/p"}})");
+
+  agent.answer = R"({"status":"error","reason":"SourceNotFound","message":"no such key"})";
+  EXPECT_EQ(loop.await(client.resolve(url, "s3://b/p")).failure->reason, kSourceNotFound);
+
+  agent.answer = R"({"status":"success"})";
+  EXPECT_THAT(loop.await(client.resolve(url, "s3://b/p")).failure->message,
+              HasSubstr("no usable revision"));
+  EXPECT_TRUE(loop.await(client.revoke(url, {"a", "b"})).ok());
+  EXPECT_EQ(agent.asked, R"(POST /v1/revocations {"uids":["a","b"]})");
+
+  agent.answer = R"({"status":"success","loras":{},"hostSlots":4,"gateway":true,)"
+                 R"("capabilities":["resolve","on-demand","novel"]})";
+  const WorkerTraits traits{.host_slots = 4,
+                            .reads_uids = true,
+                            .loads_on_demand = true,
+                            .resolves = true,
+                            .has_gateway = true};
+  EXPECT_EQ(list().traits, traits);
+  net.close("10.0.1.6:9090");
+}
+
 TEST_F(WorkerClientTest, TakesAnyName) {
   const std::string names[] = {
       "org/x", "a b",   "a%2Fb", "/lead",    "a//b",  "trail/", "a/../b", "..",

@@ -29,6 +29,8 @@ void add_inject_flags(CLI::App& command, InjectFlags& flags) {
       "the engine's container; default: found by its command or image");
   add("--engine", flags.options.engine, "the engine, if neither command nor image names it")
       ->check(CLI::IsMember(engines::standalone_engine_names()));
+  command.add_flag("--gateway", flags.options.for_gateway,
+                   "prepare the pods for a gateway: slots, versioned names and a preStop hook");
 }
 
 Result<> run_inject(const InjectFlags& flags) {

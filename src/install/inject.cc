@@ -25,6 +25,13 @@ std::string_view name_of(const json::value& container) {
   return text_in(graph::fields_of(container), "name");
 }
 
+// Such programs of Dynamo are often in one file with its workers, and in the same image.
+bool serves_no_model(const json::object& container) {
+  return std::ranges::any_of(graph::words_of(container), [](const std::string& word) {
+    return word == "dynamo.frontend" || word == "dynamo.planner" || word == "dynamo.router";
+  });
+}
+
 // The indexes of the containers that may be the engine.
 std::vector<std::size_t> engine_candidates(const json::array& containers,
                                            const InjectOptions& options) {
@@ -36,6 +43,7 @@ std::vector<std::size_t> engine_candidates(const json::array& containers,
     if (container.empty() || graph::is_agent_container(container)) continue;
     if (!options.container.empty() && name != options.container) continue;
     const bool is_engine = graph::runs_plain_engine(container) || graph::runs_dynamo(container);
+    if (options.for_gateway && serves_no_model(container)) continue;
     (is_engine ? engines : others).push_back(i);
   }
   return engines.empty() && !options.engine.empty() ? others : engines;
@@ -84,31 +92,46 @@ Result<std::string> inject_pod(json::object& pod_template, std::size_t engine_in
   json::object& spec = make_object(pod_template, "spec");
   json::array& containers = make_array(spec, "containers");
   json::object engine = containers[engine_index].get_object();
-  if (graph::runs_dynamo(engine)) {
+  const bool is_dynamo = graph::runs_dynamo(engine);
+  if (is_dynamo && !options.for_gateway) {
     return fail(Error::Kind::kInvalid,
-                "it runs Dynamo's own worker, which loads adapters without an agent");
+                "it runs Dynamo's own worker, which loads adapters without an agent; behind a "
+                "gateway it needs one: add --gateway");
   }
-  CHECK_OK(check_port_is_free(spec));
   const std::string name(text_in(engine, "name"));
   engine["name"] = kinds::kMainContainer;
 
   kinds::ComponentDeploymentSpec component;
   component.backend_framework = options.engine;
   component.model_ref = kinds::ModelRef{.name = options.base_model};
+  component.name = name;
+  component.type = kinds::kWorker;
+  graph::set_annotation(component.pod_template, graph::kAgent, "inject");
+  if (options.for_gateway)
+    graph::set_annotation(component.pod_template, kinds::kGatewayAnnotation, "true");
   json::object& view = graph::make_template_spec(component.pod_template);
   view["containers"] = json::array{std::move(engine)};
   view["volumes"] = array_in(spec, "volumes");
-  const std::vector<graph::Addition> additions = graph::complete_engine(component, options.engine);
-  warnings = graph::engine_warnings(component, options.engine);
+  const std::vector<graph::Addition> additions = graph::complete_worker(component, options.engine);
+  warnings = graph::worker_warnings(component, options.engine);
 
   containers[engine_index] = kinds::main_container(component.pod_template);
   containers[engine_index].get_object()["name"] = name;
   spec["volumes"] = array_in(kinds::template_spec(component.pod_template), "volumes");
+  if (options.for_gateway) {
+    graph::prepare_for_gateway(spec, make_array(spec, "containers")[engine_index].get_object(),
+                               graph::agent_role(component));
+  }
+  CHECK_OK(check_port_is_free(spec));
   CHECK_OK(graph::add_agent(spec, component, options.image));
   CHECK_OK(label_base_model(pod_template, options.base_model));
+  if (options.for_gateway)
+    make_object(make_object(pod_template, "metadata"), "annotations")
+        .insert_or_assign(kinds::kGatewayAnnotation, "true");
   if (additions.empty()) return "";
-  const std::string& message = additions.front().message;
-  return message.substr(message.find("the container"));
+  const std::string& message = additions.back().message;
+  const std::size_t start = message.find("the container");
+  return start == std::string::npos ? message : message.substr(start);
 }
 
 // Adds one note for each workload that has the agent afterwards.

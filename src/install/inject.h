@@ -15,6 +15,7 @@ struct InjectOptions {
   std::string image = {};       // of the agent
   std::string container = {};   // the engine's container; "" finds it by command and image
   std::string engine = {};      // "vllm" or "sglang", for a container that does not show it
+  bool for_gateway = false;     // as in a graph with a gateway; Dynamo's workers are then accepted
 };
 
 struct Injected {

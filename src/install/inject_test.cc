@@ -139,6 +139,35 @@ TEST(Inject, RecognisesNativeSidecars) {
               HasSubstr("container metrics has port 9090"));
 }
 
+TEST(Inject, PreparesAPlainEngineForAGateway) {
+  InjectOptions given = options();
+  given.for_gateway = true;
+  const auto injected = inject_agent(workload(kVllm), given);
+  const json::object pod = pod_of(injected);
+  EXPECT_EQ(texts_in(array_at(pod, "spec.containers").at(0).as_object(), "args").back(), "32");
+  EXPECT_EQ(encode_json(array_at(pod, "spec.containers").at(1).at("env")),
+            R"([{"name":"DYNAMOD_HOST_SLOTS","value":"32"},)"
+            R"({"name":"DYNAMOD_BATCH_SLOTS","value":"8"},)"
+            R"({"name":"DYNAMOD_VERSIONED_NAMES","value":"true"}])");
+  for (const json::value& container : array_at(pod, "spec.containers"))
+    EXPECT_EQ(string_at(container, "lifecycle.preStop.httpGet.path"), "/v1/drain");
+  EXPECT_EQ(inject_agent(injected->yaml, given).value().yaml, injected->yaml);
+}
+
+TEST(Inject, PutsTheAgentBesideDynamosWorkerForAGateway) {
+  InjectOptions given = options();
+  given.for_gateway = true;
+  const auto injected = inject_agent(
+      workload("{name: f, command: [python3, -m, dynamo.frontend]}, {name: w, command: [python3, "
+               "-m, dynamo.vllm], ports: [{name: system, containerPort: 9090}]}"),
+      given);
+  const json::value pod = pod_of(injected);
+  EXPECT_EQ(encode_json(*find_json(pod, "spec.containers[1].ports")),
+            R"([{"containerPort":9091,"name":"worker","protocol":"TCP"}])");
+  EXPECT_EQ(string_at(pod, "spec.containers[2].args[1]"), "--engine=dynamo");
+  EXPECT_EQ(inject_agent(injected->yaml, given).value().yaml, injected->yaml);
+}
+
 TEST(Inject, RefusesWhatCannotWork) {
   EXPECT_THAT(error_of(""), HasSubstr("no Deployment or StatefulSet"));
   EXPECT_THAT(error_of("a: [b"), HasSubstr("line"));

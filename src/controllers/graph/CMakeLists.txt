@@ -1,5 +1,5 @@
 dynamod_layer(controllers/graph
-  USES base kinds kube kube/client kube/runtime protocol/engines protocol/lora
+  USES base kinds kube kube/client kube/runtime protocol/engines protocol/lora protocol/placement
   SOURCES
     adapter_controller.cc caches.cc component_controller.cc graph_controller.cc graph_operator.cc names.cc
     admission/admission_plan.cc admission/dry_run.cc admission/field_names.cc admission/pod_rules.cc
@@ -9,8 +9,10 @@ dynamod_layer(controllers/graph
     render/render_component.cc render/render_graph.cc render/volumes.cc render/wanted.cc status/managed_pods.cc
     status/pod_trouble.cc status/report_component.cc status/report_graph.cc status/rolling_update.cc status/tally.cc
     injection/agent_access.cc injection/engine_flags.cc injection/engine_keys.cc
+    injection/agent_role.cc injection/dynamo_port.cc injection/slot_flags.cc injection/worker_drain.cc
+    gateway/gateway_applier.cc gateway/gateway_plan.cc gateway/render_gateway.cc
   TESTS
-    injection/injection_test.cc
+    injection/injection_test.cc gateway/gateway_applier_test.cc gateway/render_gateway_test.cc
     graph_operator_test.cc operator_fixture.cc apply/documents_test.cc apply/restart_test.cc apply/upkeep_test.cc
     render/dynamo_objects_test.cc render/engine_test.cc render/render_fixture.cc render/render_property_test.cc
     render/render_test.cc status/report_test.cc admission/dry_run_test.cc render/completion_test.cc

@@ -84,10 +84,20 @@ Async<runtime::Requeue> GraphController::bring_about(GraphPtr graph) {
   const RestartPlan restart = plan_restart(*graph, progress_of(*graph, past));
   const GraphContext context = context_of(services_.caches, *graph, past, restart);
   RenderedGraph rendered = render_graph(*graph, context);
+  if (!rendered.gateway) {
+    GraphOutcome refused{.invalid = rendered.gateway.error().message};
+    co_return co_await report(graph, std::move(refused));
+  }
+  std::optional<GatewayPlan> gateway = *std::move(rendered.gateway);
 
   GraphOutcome outcome{.restart = restart.status};
   Tally tally;
   CO_CHECK(co_await apply_all(graph, std::move(rendered), &outcome, &tally));
+  if (gateway) {
+    CO_TRY(outcome.gateway, co_await gateways_.ensure(graph, *std::move(gateway), &tally));
+  } else {
+    CO_CHECK(co_await gateways_.remove(graph));
+  }
   if (!tally.error) CO_CHECK(co_await remove_surplus(graph, &past, &outcome));
   outcome.foreign = tally.foreign;
   if (tally.error) outcome.error = tally.error->message;

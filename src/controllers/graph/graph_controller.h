@@ -5,6 +5,7 @@
 #include "base/context.h"
 #include "controllers/graph/apply/applier.h"
 #include "controllers/graph/apply/past.h"
+#include "controllers/graph/gateway/gateway_applier.h"
 #include "controllers/graph/status/report_graph.h"
 #include "controllers/graph/status/status_writer.h"
 #include "controllers/graph/status/tally.h"
@@ -23,8 +24,11 @@ struct ReconcilerServices : Context {
 
 class GraphController final : public runtime::Reconciler {
  public:
-  explicit GraphController(ReconcilerServices services)
+  GraphController(ReconcilerServices services, std::string gateway_image)
       : services_(services),
+        gateways_(services.caches, services.applier,
+                  PullSecrets(services.client, services.clock, services.log),
+                  {.agent_image = std::move(gateway_image)}),
         statuses_(services.clock, services.client, services.caches.graphs,
                   [&applier = services.applier] { return applier.busy(); }) {}
 
@@ -39,6 +43,7 @@ class GraphController final : public runtime::Reconciler {
               std::string reason, std::string note);
 
   ReconcilerServices services_;
+  GatewayApplier gateways_;
   StatusWriter<kinds::DynamoGraphDeployment> statuses_;
 };
 

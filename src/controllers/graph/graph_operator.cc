@@ -29,7 +29,8 @@ GraphOperator::GraphOperator(Services services, GraphOperatorOptions options)
     : services_(services),
       caches_(informer_services(services), options.name_space),
       applier_({services.executor, services.faults, services.client, caches_}),
-      graph_reconciler_({services.context(), services.client, services.events, caches_, applier_}),
+      graph_reconciler_({services.context(), services.client, services.events, caches_, applier_},
+                        options.agent_image),
       component_reconciler_(
           {services.context(), services.client, services.events, caches_, applier_},
           {.infrastructure = std::move(options.infrastructure),
@@ -59,7 +60,9 @@ void GraphOperator::connect() {
                                     const ChildPtr& now) { child_changed(type, before, now); });
   caches_.children.pods.on_change([this](const auto& before, const auto& now) {
     const kube::ObjectMeta& meta = (now ? now : before)->metadata;
-    components_.queue().add({meta.ns, std::string(meta.label(kinds::kSelectorLabel))});
+    const kube::ObjectKey workload{meta.ns, std::string(meta.label(kinds::kSelectorLabel))};
+    components_.queue().add(workload);
+    if (const auto graph = graph_of_gateway(workload)) graphs_.queue().add(*graph);
     managed_pods_.changed(before ? &before->metadata : nullptr, now ? &now->metadata : nullptr);
   });
   caches_.graphs.on_contact([this](const auto& /*contact*/) { contact_changed_.notify_all(); });
@@ -132,6 +135,8 @@ void GraphOperator::wake_owners(const kube::ObjectMeta& meta) {
       graphs_.queue().add({meta.ns, owner.name});
     if (owner.kind == kinds::DynamoComponentDeployment::kType.kind)
       components_.queue().add({meta.ns, owner.name});
+    if (owner.kind != kDeployments.kind) continue;
+    if (const auto graph = graph_of_gateway({meta.ns, owner.name})) graphs_.queue().add(*graph);
   }
 }
 

@@ -1,6 +1,8 @@
 // Names that follow from other names.
 #include "controllers/graph/names.h"
 
+#include <algorithm>
+
 #include "base/text/hash.h"
 
 namespace dynamod::controllers::graph {
@@ -28,6 +30,11 @@ std::string object_name(std::string_view graph, std::string_view component) {
   for (const char c : component)
     name += c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
   return name;
+}
+
+std::string service_name(std::string object) {
+  std::ranges::replace(object, '.', '-');
+  return object;
 }
 
 std::string short_name(std::string_view name) {

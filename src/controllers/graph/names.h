@@ -38,6 +38,13 @@ inline constexpr std::string_view kLora = "dynamod.dev/lora";
 // "inject" on a graph or a component: workers are plain engines, with the dynamod agent beside
 // them.
 inline constexpr std::string_view kAgent = "dynamod.dev/agent";
+// On a graph with a gateway (kinds::kGatewayAnnotation): its settings.
+inline constexpr std::string_view kGatewayReplicas = "dynamod.dev/gateway-replicas";
+inline constexpr std::string_view kGatewayResources = "dynamod.dev/gateway-resources";
+inline constexpr std::string_view kGatewayTlsSecret = "dynamod.dev/gateway-tls-secret";
+inline constexpr std::string_view kGatewayApiKeysSecret = "dynamod.dev/gateway-api-keys-secret";
+// On a graph or a worker: how long a terminating worker without a gateway keeps running.
+inline constexpr std::string_view kDrainSeconds = "dynamod.dev/drain-seconds";
 
 // --- ours, for ourselves ---
 // Hash of what a user wrote for a component: pods are made anew only when it changes.
@@ -73,6 +80,9 @@ struct Place {
 
 // "<graph>-<component in lower case>"
 [[nodiscard]] std::string object_name(std::string_view graph, std::string_view component);
+
+// A Service has no dots in its name.
+[[nodiscard]] std::string service_name(std::string object);
 
 // Label values and volume names have at most 63 characters. A longer name is cut, and gets a hash.
 [[nodiscard]] std::string short_name(std::string_view name);

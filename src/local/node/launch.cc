@@ -151,8 +151,8 @@ Variables Launcher::given_variables(const PodObject& pod, const ContainerSpec& c
   variables["KUBERNETES_SERVICE_PORT"] = port;
   variables["KUBERNETES_SERVICE_PORT_HTTPS"] = port;
   variables["KUBERNETES_PORT"] = address;
-  for (const auto* name :
-       {"DYN_SYSTEM_HOST", "DYN_TCP_RPC_HOST", "DYN_EVENT_PLANE_HOST", "DYN_HTTP_HOST"}) {
+  for (const auto* name : {"DYN_SYSTEM_HOST", "DYN_TCP_RPC_HOST", "DYN_EVENT_PLANE_HOST",
+                           "DYN_HTTP_HOST", "DYNAMOD_HOST"}) {
     variables[name] = place_.pod_ip;
   }
   if (options_.gpus > 0) variables["CUDA_VISIBLE_DEVICES"] = gpus;

@@ -32,6 +32,7 @@ std::size_t pods_of(const json::object& graph) {
   };
   std::ranges::for_each(array_at(graph, "spec.components"), add);
   for (const auto& service : object_at(graph, "spec.services")) add(service.value());
+  if (text_in(object_at(graph, "metadata.annotations"), kinds::kGatewayAnnotation) == "true") ++sum;
   return static_cast<std::size_t>(std::max<std::int64_t>(sum, 0));
 }
 

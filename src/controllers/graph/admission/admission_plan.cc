@@ -10,6 +10,7 @@
 #include "controllers/graph/admission/field_names.h"
 #include "controllers/graph/admission/pod_rules.h"
 #include "controllers/graph/apply/pod_upkeep.h"
+#include "controllers/graph/gateway/render_gateway.h"
 #include "controllers/graph/render/render_component.h"
 #include "controllers/graph/render/render_graph.h"
 #include "kinds/conversion/conversion.h"
@@ -48,6 +49,13 @@ Result<std::vector<Wanted>> render_workload(DynamoComponentDeployment component,
   return objects;
 }
 
+Part gateway_part(const Result<std::optional<GatewayPlan>>& plan, const RenderOptions& options) {
+  Part part{"/gateway", fmt::format("metadata.annotations[{}]", kinds::kGatewayAnnotation), {}};
+  if (!plan) part.objects = std::unexpected(plan.error());
+  if (plan && *plan) part.objects = render_gateway(**plan, options);
+  return part;
+}
+
 std::vector<Part> graph_parts(const DynamoGraphDeployment& graph, std::string_view api_version,
                               const RenderOptions& options) {
   RenderedGraph rendered = render_graph(graph, GraphContext{});
@@ -63,6 +71,7 @@ std::vector<Part> graph_parts(const DynamoGraphDeployment& graph, std::string_vi
   }
   std::erase_if(rendered.first, [](const Wanted& object) { return object.type != kClaims; });
   parts.push_back({"", "spec.pvcs", std::move(rendered.first)});
+  parts.push_back(gateway_part(rendered.gateway, options));
   return parts;
 }
 

@@ -63,15 +63,6 @@ std::string flags_text(const std::vector<Flag>& flags) {
   return text;
 }
 
-// `position` counts through `command` and then `args`.
-void insert_words(json::object& container, std::size_t position, const json::array& words) {
-  const std::size_t command_size = array_in(container, "command").size();
-  const bool is_in_command = position < command_size;
-  json::array& list = make_array(container, is_in_command ? "command" : "args");
-  const std::size_t index = std::min(position - (is_in_command ? 0 : command_size), list.size());
-  list.insert(list.begin() + index, words.begin(), words.end());
-}
-
 std::string absent_flags_warning(const CommandLine& line, AdapterServer server) {
   const std::string flags = flags_text(absent_flags(line, server));
   if (flags.empty()) return "";
@@ -132,6 +123,14 @@ void add_agent_warnings(const CommandLine& line, std::vector<std::string>& warni
 }
 
 }  // namespace
+
+void insert_words(json::object& container, std::size_t position, const json::array& words) {
+  const std::size_t command_size = array_in(container, "command").size();
+  const bool is_in_command = position < command_size;
+  json::array& list = make_array(container, is_in_command ? "command" : "args");
+  const std::size_t index = std::min(position - (is_in_command ? 0 : command_size), list.size());
+  list.insert(list.begin() + index, words.begin(), words.end());
+}
 
 bool may_run_several_api_servers(const CommandLine& line) {
   // Only `vllm serve` starts more than one, by default one for each data-parallel rank.

@@ -18,6 +18,9 @@ enum class AdapterServer : std::uint8_t { kAgent, kDynamoWorker };
 std::string add_missing_flags(json::object& container, const engines::CommandLine& line,
                               AdapterServer server);
 
+// `position` counts through `command` and then `args`.
+void insert_words(json::object& container, std::size_t position, const json::array& words);
+
 // Whether vLLM may run several API servers. It then refuses to start with
 // VLLM_ALLOW_RUNTIME_LORA_UPDATING.
 [[nodiscard]] bool may_run_several_api_servers(const engines::CommandLine& line);

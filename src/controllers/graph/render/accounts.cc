@@ -63,6 +63,12 @@ std::vector<Wanted> discovery_account(const std::string& ns, const std::string& 
   return account({ns, place.service_account()}, discovery_rules());
 }
 
+// The model controller has these permissions in every installation, so the operator can grant them.
+std::vector<Wanted> gateway_account(const kube::ObjectKey& key) {
+  return account(
+      key, {{kinds::kGroup, "dynamomodels", {"list", "watch"}}, {"", "pods", {"list", "watch"}}});
+}
+
 std::vector<Wanted> planner_account(const std::string& ns,
                                     std::vector<kube::OwnerReference> graphs) {
   std::vector<Wanted> objects = account({ns, std::string(kPlannerServiceAccount)}, planner_rules());

@@ -18,6 +18,9 @@ namespace dynamod::controllers::graph {
 [[nodiscard]] std::vector<Wanted> planner_account(const std::string& ns,
                                                   std::vector<kube::OwnerReference> graphs);
 
+// The account of a gateway, named `key`.
+[[nodiscard]] std::vector<Wanted> gateway_account(const kube::ObjectKey& key);
+
 // What the accounts may do. The operator itself needs these rights to give them away.
 struct AccountRule {
   std::string_view group = {};

@@ -7,8 +7,11 @@
 
 #include "base/document/json_fields.h"
 #include "controllers/graph/injection/agent_access.h"
+#include "controllers/graph/injection/dynamo_port.h"
 #include "controllers/graph/injection/engine_flags.h"
 #include "controllers/graph/injection/engine_keys.h"
+#include "controllers/graph/injection/slot_flags.h"
+#include "controllers/graph/injection/worker_drain.h"
 #include "controllers/graph/render/env.h"
 #include "controllers/graph/render/pod_parts.h"
 #include "kinds/graph/pod_template.h"
@@ -20,6 +23,7 @@ namespace {
 
 constexpr std::string_view kCacheVolume = "dynamod-adapters";
 constexpr std::string_view kCachePath = "/dynamod/adapters";
+constexpr std::string_view kVersionedNames = "DYNAMOD_VERSIONED_NAMES";
 
 using engines::EngineKind;
 using engines::EngineTraits;
@@ -68,6 +72,13 @@ void share_numbers(json::object& agent, const json::object& main,
   }
 }
 
+// The annotation that the component has its agent from, with its value.
+std::string agent_annotation(const kinds::Component& component) {
+  if (serves_gateway(agent_role(component)))
+    return fmt::format("{}: \"true\"", kinds::kGatewayAnnotation);
+  return fmt::format("{}: inject", kAgent);
+}
+
 // The agent that the user wrote, as a container or as a native sidecar; else a new container.
 json::object& make_agent_container(json::object& pod_spec) {
   for (const std::string_view list : {"containers", "initContainers"}) {
@@ -101,10 +112,20 @@ bool mount_cache(json::object& container, std::string_view path) {
   return true;
 }
 
+// False when the container had it.
+bool share_cache(json::value& pod_template) {
+  json::array& volumes = make_array(make_template_spec(pod_template), "volumes");
+  if (named(volumes, kCacheVolume) == nullptr)
+    volumes.push_back(json::object{{"name", kCacheVolume}, {"emptyDir", json::object{}}});
+  return mount_cache(make_main_container(pod_template), kCachePath);
+}
+
 json::array agent_args(const kinds::Component& component, const json::object& main,
-                       const engines::CommandLine& line) {
-  json::array args{"agent", fmt::format("--engine={}", engines::traits_of(line.engine).name)};
-  if (const auto port = written_port(line))
+                       const engines::CommandLine& line, AgentRole role) {
+  const bool is_dynamo = role == AgentRole::kBesideDynamo;
+  const EngineTraits& engine = engines::traits_of(is_dynamo ? EngineKind::kDynamo : line.engine);
+  json::array args{"agent", fmt::format("--engine={}", engine.name)};
+  if (const auto port = is_dynamo ? moved_system_port(main) : written_port(line))
     args.emplace_back(fmt::format("--engine-port={}", *port));
   if (component.model_ref)
     args.emplace_back(fmt::format("--base-model={}", component.model_ref->name));
@@ -135,7 +156,7 @@ json::object agent_security_context(const json::object& main) {
 }
 
 // A ResourceQuota refuses a pod unless every container states the resources that it counts.
-json::object agent_resources(const json::object& main) {
+json::object agent_resources(const json::object& main, AgentRole role) {
   struct Amounts {
     const char* resource;
     const char* request;
@@ -145,13 +166,40 @@ json::object agent_resources(const json::object& main) {
   const json::object& limits = object_at(main, "resources.limits");
   const json::object& requests = object_at(main, "resources.requests");
   json::object resources;
-  for (const Amounts& amounts : {Amounts{"cpu", "10m", "2"}, Amounts{"memory", "64Mi", "512Mi"}}) {
+  // On a busy node the request is a container's share, and a carrier is on every token's path.
+  const char* cpu = role == AgentRole::kCarrier ? "250m" : "10m";
+  for (const Amounts& amounts : {Amounts{"cpu", cpu, "2"}, Amounts{"memory", "64Mi", "512Mi"}}) {
     if (limits.contains(amounts.resource) || requests.contains(amounts.resource))
       make_object(resources, "requests")[amounts.resource] = amounts.request;
     if (limits.contains(amounts.resource))
       make_object(resources, "limits")[amounts.resource] = amounts.limit;
   }
   return resources;
+}
+
+void declare_system_port(json::object& agent) {
+  const std::int64_t port = engines::kSystemPort;  // integer_in() does not read unsigned numbers
+  agent.emplace("ports", json::array{json::object{{"containerPort", port},
+                                                  {"name", "system"},
+                                                  {"protocol", "TCP"}}});
+}
+
+Result<EngineKind> plain_engine_of(const kinds::ComponentDeploymentSpec& component) {
+  const EngineTraits* engine =
+      program_of(kinds::main_container(component.pod_template), component.backend_framework);
+  if (engine != nullptr && !engine->is_standalone)
+    return fail(
+        Error::Kind::kInvalid,
+        fmt::format("component {}: it runs Dynamo's own worker, which takes adapters without "
+                    "an agent: set its annotation {} to \"false\"",
+                    component.name, kAgent));
+  if (engine == nullptr)
+    return fail(Error::Kind::kInvalid,
+                fmt::format("component {}: the annotation {} needs vLLM or SGLang, and "
+                            "neither its command nor its image names one: set backendFramework to "
+                            "vllm or sglang, or remove the annotation",
+                            component.name, agent_annotation(component)));
+  return engine->kind;
 }
 
 }  // namespace
@@ -175,14 +223,13 @@ bool is_agent_container(const json::object& container) {
 }
 
 bool has_agent(const kinds::Component& component) {
-  const kube::Labels annotations = kinds::template_annotations(component.pod_template);
-  const auto choice = annotations.find(kAgent);
-  return kinds::is_worker_type(component.type) && choice != annotations.end() &&
-         choice->second == "inject";
+  return agent_role(component) != AgentRole::kNone;
 }
 
 std::optional<std::int64_t> engine_port(const kinds::ComponentDeploymentSpec& component) {
-  if (!has_agent(component)) return std::nullopt;
+  const AgentRole role = agent_role(component);
+  if (role == AgentRole::kNone || role == AgentRole::kBesideDynamo) return std::nullopt;
+  if (serves_gateway(role)) return engines::kSystemPort;
   const json::object& main = kinds::main_container(component.pod_template);
   const EngineTraits* engine = program_of(main, component.backend_framework);
   const bool is_driven = engine != nullptr && engine->is_standalone;
@@ -194,13 +241,15 @@ std::optional<std::int64_t> engine_port(const kinds::ComponentDeploymentSpec& co
 std::vector<Addition> complete_engine(kinds::Component& component, std::string_view framework) {
   const EngineTraits* engine = program_of(kinds::main_container(component.pod_template), framework);
   if (engine == nullptr || !engine->is_standalone) return {};
+  const bool is_new = share_cache(component.pod_template);
   json::object& main = make_main_container(component.pod_template);
   json::array volumes = array_in(kinds::template_spec(component.pod_template), "volumes");
-  if (named(volumes, kCacheVolume) == nullptr)
-    volumes.push_back(json::object{{"name", kCacheVolume}, {"emptyDir", json::object{}}});
-  const bool is_new = mount_cache(main, kCachePath);
-  const std::string flags = add_missing_flags(main, engines::read_command_line(main, engine->kind),
-                                              AdapterServer::kAgent);
+  std::string flags = add_missing_flags(main, engines::read_command_line(main, engine->kind),
+                                        AdapterServer::kAgent);
+  if (serves_gateway(agent_role(component))) {
+    const std::string slots = add_slot_flags(main, engines::read_command_line(main, engine->kind));
+    flags += (flags.empty() || slots.empty() ? "" : " ") + slots;
+  }
   const engines::CommandLine line = engines::read_command_line(main, engine->kind);
   if (!engine->lora_variable.empty() && !may_run_several_api_servers(line))
     default_variable(main, engine->lora_variable, "True");
@@ -208,12 +257,36 @@ std::vector<Addition> complete_engine(kinds::Component& component, std::string_v
   make_template_spec(component.pod_template)["volumes"] = std::move(volumes);
   if (!is_new) return {};
   std::string message =
-      fmt::format("{} has the annotation {}: inject: the container {} loads adapters into {}",
-                  component.name, kAgent, kAgentContainer, engine->name);
+      fmt::format("{} has the annotation {}: the container {} loads adapters into {}",
+                  component.name, agent_annotation(component), kAgentContainer, engine->name);
   if (!flags.empty()) message += ", and the engine gets " + flags;
   if (line.has_one_batch_slot() && !line.options.has(engines::Option::kBatchSlots))
     message += "; it runs one adapter per batch, so set --max-loras if it is to serve several";
   return {{"AgentInjected", std::move(message)}};
+}
+
+std::vector<Addition> complete_dynamo_worker(kinds::Component& component) {
+  const bool is_new = share_cache(component.pod_template);
+  json::object& main = make_main_container(component.pod_template);
+  const engines::CommandLine line = engines::read_command_line(main, EngineKind::kVllm);
+  const std::string flags =
+      line.launcher == engines::Launcher::kDynamo ? add_slot_flags(main, line) : "";
+  if (!is_new) return {};
+  return {{"AgentInjected",
+           fmt::format("{} has the annotation {}: the container {} loads adapters into Dynamo's "
+                       "worker, whose system port is {}{}{}",
+                       component.name, agent_annotation(component), kAgentContainer,
+                       moved_system_port(main), flags.empty() ? "" : ", and the engine gets ",
+                       flags)}};
+}
+
+void prepare_for_gateway(json::object& pod_spec, json::object& engine, AgentRole role) {
+  if (role == AgentRole::kBesideDynamo) move_system_port(engine);
+  if (role == AgentRole::kMain) {
+    declare_system_port(engine);
+    default_variable(engine, kVersionedNames, "true");
+  }
+  wait_for_agent_drain(pod_spec, engine);
 }
 
 std::vector<std::string> engine_warnings(const kinds::Component& component,
@@ -224,45 +297,42 @@ std::vector<std::string> engine_warnings(const kinds::Component& component,
   const engines::CommandLine line = engines::read_command_line(main, engine->kind);
   std::vector<std::string> warnings = flag_warnings(line, AdapterServer::kAgent);
   std::ranges::move(key_warnings(main, line), std::back_inserter(warnings));
+  if (serves_gateway(agent_role(component)))
+    std::ranges::move(slot_warnings(line), std::back_inserter(warnings));
   return warnings;
 }
 
 Result<> add_agent(json::object& pod_spec, const kinds::ComponentDeploymentSpec& component,
                    const std::string& image) {
+  const AgentRole role = agent_role(component);
+  if (role == AgentRole::kMain) return {};
   const json::object& main = kinds::main_container(component.pod_template);
-  const EngineTraits* engine = program_of(main, component.backend_framework);
-  if (engine != nullptr && !engine->is_standalone)
-    return fail(
-        Error::Kind::kInvalid,
-        fmt::format("component {}: it runs Dynamo's own worker, which takes adapters without "
-                    "an agent: set its annotation {} to \"false\"",
-                    component.name, kAgent));
-  if (engine == nullptr)
-    return fail(Error::Kind::kInvalid,
-                fmt::format("component {}: the annotation {}: inject needs vLLM or SGLang, and "
-                            "neither its command nor its image names one: set backendFramework to "
-                            "vllm or sglang, or remove the annotation",
-                            component.name, kAgent));
-  const engines::CommandLine line = engines::read_command_line(main, engine->kind);
+  EngineKind assumed = EngineKind::kVllm;
+  if (role != AgentRole::kBesideDynamo) {
+    TRY(assumed, plain_engine_of(component));
+  }
+  const engines::CommandLine line = engines::read_command_line(main, assumed);
   json::object& agent = make_agent_container(pod_spec);
   agent.emplace("image", image);
   if (std::ranges::count(texts_in(agent, "command"), "agent") == 0)
-    agent.emplace("args", agent_args(component, main, line));
-  const std::int64_t port = engines::kSystemPort;  // integer_in() does not read unsigned numbers
-  agent.emplace("ports", json::array{json::object{{"containerPort", port},
-                                                  {"name", "system"},
-                                                  {"protocol", "TCP"}}});
+    agent.emplace("args", agent_args(component, main, line, role));
+  declare_system_port(agent);
   agent.emplace("livenessProbe", agent_probe("/metrics"));
   agent.emplace("readinessProbe", agent_probe("/health"));
   agent.emplace("terminationMessagePolicy", "FallbackToLogsOnError");
   agent.emplace("securityContext", agent_security_context(main));
-  if (json::object resources = agent_resources(main); !resources.empty())
+  if (json::object resources = agent_resources(main, role); !resources.empty())
     agent.emplace("resources", std::move(resources));
   mount_cache(agent, cache_path(main));
   share_variable_sources(agent, main);
-  share_keys(agent, main, line);
-  share_numbers(agent, main, line);
+  if (role != AgentRole::kBesideDynamo) {
+    share_keys(agent, main, line);
+    share_numbers(agent, main, line);
+  }
   share_base_model(agent, main, line);
+  share_slots(agent, line, role);
+  if (role == AgentRole::kCarrier) default_variable(agent, kVersionedNames, "true");
+  if (serves_gateway(role)) wait_for_agent_drain(pod_spec, agent);
   return {};
 }
 

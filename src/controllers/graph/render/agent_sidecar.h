@@ -9,6 +9,7 @@
 #include <string_view>
 #include <vector>
 
+#include "controllers/graph/injection/agent_role.h"
 #include "controllers/graph/render/engine.h"
 #include "kinds/names.h"
 
@@ -23,10 +24,11 @@ using kinds::kAgentContainer;
 // Whether it is named dynamod-agent, or runs `agent --engine` under another name.
 [[nodiscard]] bool is_agent_container(const json::object& container);
 
-// A worker with the annotation; other components of an annotated graph have no agent.
+// A worker with that annotation or a gateway; other components of its graph have no agent.
 [[nodiscard]] bool has_agent(const kinds::Component& component);
 
-// Where the engine beside an agent answers, by its arguments; nothing without an agent.
+// Where clients reach the plain engine beside an agent: at its own port, or at that of an agent that
+// carries requests. Empty without an agent, and for Dynamo's worker.
 [[nodiscard]] std::optional<std::int64_t> engine_port(
     const kinds::ComponentDeploymentSpec& component);
 
@@ -35,6 +37,13 @@ using kinds::kAgentContainer;
 // time there is nothing to add; nor for an engine that add_agent() refuses.
 [[nodiscard]] std::vector<Addition> complete_engine(kinds::Component& component,
                                                     std::string_view framework);
+
+// The same for Dynamo's worker beside an agent, whose LoRA flags are already there.
+[[nodiscard]] std::vector<Addition> complete_dynamo_worker(kinds::Component& component);
+
+// What the engine's container needs behind a gateway, once it has its defaults. `engine` is one of
+// the pod's containers.
+void prepare_for_gateway(json::object& pod_spec, json::object& engine, AgentRole role);
 
 // What the user must still do for the completed engine to load adapters, one sentence each.
 [[nodiscard]] std::vector<std::string> engine_warnings(const kinds::Component& component,

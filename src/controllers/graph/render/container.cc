@@ -30,6 +30,9 @@ constexpr Probe kWorkerProbes[] = {{"livenessProbe", "/live", 0, 5, 4, 3},
                                    {"readinessProbe", "/health", 0, 10, 4, 3},
                                    {"startupProbe", "/live", 0, 10, 5, 720}};
 
+// A minute, so that an agent can restart without taking its engine with it.
+constexpr int kFailuresThroughAgent = 12;
+
 struct Port {
   std::string_view name;
   std::int64_t number;
@@ -106,13 +109,13 @@ json::object probe_json(const Probe& probe, json::value port) {
 // A probe of which the user wrote only the timing, such as a longer time to start, keeps the
 // default request.
 void complete_probe_handlers(json::object& container, std::string_view liveness_path,
-                             const json::value& port) {
+                             std::string_view readiness_path, const json::value& port) {
   for (const std::string_view name : {"livenessProbe", "readinessProbe", "startupProbe"}) {
     if (value_in(container, name) == nullptr) continue;
     json::object& probe = make_object(container, name);
     const auto is_set = [&](std::string_view key) { return value_in(probe, key) != nullptr; };
     if (is_set("exec") || is_set("httpGet") || is_set("tcpSocket") || is_set("grpc")) continue;
-    const std::string_view path = name == "readinessProbe" ? "/health" : liveness_path;
+    const std::string_view path = name == "readinessProbe" ? readiness_path : liveness_path;
     probe["httpGet"] = json::object{{"path", path}, {"port", port}, {"scheme", "HTTP"}};
   }
 }
@@ -131,7 +134,8 @@ void complete_command(json::object& container, std::string_view type) {
   }
 }
 
-// Written as the API server will write it: a number becomes text.
+}  // namespace
+
 void normalize_quantities(json::object& container) {
   if (value_in(container, "resources") == nullptr) return;
   json::object& resources = make_object(container, "resources");
@@ -144,8 +148,6 @@ void normalize_quantities(json::object& container) {
     }
   }
 }
-
-}  // namespace
 
 MainPort main_port(std::string_view type) {
   if (type == kinds::kFrontend) return {"http", 8000};
@@ -171,11 +173,14 @@ json::object complete_container(const json::object& written, const ContainerCont
   const MainPort main = main_port(context.type);
   const json::value probed =
       is_dynamo ? port_reference(ports, main, env) : json::value(*context.engine_port);
+  const std::string_view health = context.engine_health_path;
   if (kinds::has_defaults(context.type))
-    complete_probe_handlers(container, is_dynamo ? "/live" : "/health", probed);
+    complete_probe_handlers(container, is_dynamo ? "/live" : health, health, probed);
   for (Probe probe : default_probes(context.type)) {
     if (value_in(container, probe.name) != nullptr) continue;
-    if (!is_dynamo) probe.path = "/health";
+    if (!is_dynamo) probe.path = health;
+    if (health == kEngineHealthPath && probe.name == "livenessProbe")
+      probe.failures = kFailuresThroughAgent;
     container[probe.name] = probe_json(probe, probed);
   }
   if (!ports.empty()) container["ports"] = std::move(ports);

@@ -11,6 +11,9 @@
 
 namespace dynamod::controllers::graph {
 
+// Where an agent that carries requests passes on its engine's /health.
+inline constexpr std::string_view kEngineHealthPath = "/engine/health";
+
 struct ContainerContext {
   std::string_view type = {};  // of the component, "" for none; a frontend beside it is a frontend
   const Place& place;
@@ -19,6 +22,7 @@ struct ContainerContext {
   // Of a plain engine: it starts as its image does, and an agent beside it serves the port where
   // workers are asked.
   std::optional<std::int64_t> engine_port = {};
+  std::string_view engine_health_path = "/health";  // on that port
 };
 
 // `written` over the defaults of the type: its command, ports, three probes and environment. What
@@ -26,6 +30,9 @@ struct ContainerContext {
 // ports: those the defaults rely on stay beside the user's.
 [[nodiscard]] json::object complete_container(const json::object& written,
                                               const ContainerContext& context);
+
+// Writes the amounts in `resources` as the API server will: a number becomes text.
+void normalize_quantities(json::object& container);
 
 // What Services and probes call the port that a type serves at: "http" or "system".
 struct MainPort {

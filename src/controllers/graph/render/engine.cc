@@ -8,6 +8,7 @@
 
 #include "base/document/json_fields.h"
 #include "controllers/graph/injection/engine_flags.h"
+#include "controllers/graph/injection/slot_flags.h"
 #include "controllers/graph/render/agent_sidecar.h"
 #include "controllers/graph/render/env.h"
 #include "controllers/graph/render/pod_parts.h"
@@ -38,6 +39,37 @@ bool enable_in_env(json::object& container) {
   if (has_env(array_in(container, "env"), kLoraEnabled)) return false;
   append(container, "env", json::object{{"name", kLoraEnabled}, {"value", "true"}});
   return true;
+}
+
+std::vector<Addition> complete_stock_worker(kinds::Component& component,
+                                            std::string_view framework) {
+  std::vector<Addition> additions;
+  json::object& main = make_main_container(component.pod_template);
+  const std::vector<std::string> args = texts_in(main, "args");
+  const bool only_options =
+      array_in(main, "command").empty() && !args.empty() && args.front().starts_with('-');
+  if (only_options && !framework.empty()) {
+    const std::string module = std::string(kModulePrefix) + std::string(framework);
+    main["command"] = json::array{"python3", "-m", module};
+    additions.push_back(
+        {"CommandAdded", fmt::format("{} has arguments and no command: it runs python3 -m {}, as "
+                                     "backendFramework says",
+                                     component.name, module)});
+  }
+  if (!takes_adapters(component)) return additions;
+  std::string added = enable_in_env(main) ? "DYN_LORA_ENABLED=true" : "";
+  const engines::CommandLine line = engines::read_command_line(main, engines::EngineKind::kVllm);
+  if (line.launcher == engines::Launcher::kDynamo) {
+    const std::string flags = add_missing_flags(main, line, AdapterServer::kDynamoWorker);
+    added += (added.empty() || flags.empty() ? "" : " and ") + flags;
+  }
+  if (added.empty()) return additions;
+  additions.push_back(
+      {"LoRAEnabled",
+       fmt::format("{} has a modelRef, so adapters may be loaded on it: it gets {} (the annotation "
+                   "{}: \"false\" on it turns that off)",
+                   component.name, added, kLora)});
+  return additions;
 }
 
 }  // namespace
@@ -75,48 +107,37 @@ bool takes_adapters(const kinds::Component& component) {
 }
 
 std::vector<Addition> complete_worker(kinds::Component& component, std::string_view framework) {
-  std::vector<Addition> additions;
-  if (!kinds::is_worker_type(component.type)) return additions;
-  if (has_agent(component)) return complete_engine(component, framework);
-  json::object& main = make_main_container(component.pod_template);
-  const std::vector<std::string> args = texts_in(main, "args");
-  const bool only_options =
-      array_in(main, "command").empty() && !args.empty() && args.front().starts_with('-');
-  if (only_options && !framework.empty()) {
-    const std::string module = std::string(kModulePrefix) + std::string(framework);
-    main["command"] = json::array{"python3", "-m", module};
-    additions.push_back(
-        {"CommandAdded", fmt::format("{} has arguments and no command: it runs python3 -m {}, as "
-                                     "backendFramework says",
-                                     component.name, module)});
-  }
-  if (!takes_adapters(component)) return additions;
-  std::string added = enable_in_env(main) ? "DYN_LORA_ENABLED=true" : "";
-  const engines::CommandLine line = engines::read_command_line(main, engines::EngineKind::kVllm);
-  if (line.launcher == engines::Launcher::kDynamo) {
-    const std::string flags = add_missing_flags(main, line, AdapterServer::kDynamoWorker);
-    added += (added.empty() || flags.empty() ? "" : " and ") + flags;
-  }
-  if (added.empty()) return additions;
-  additions.push_back(
-      {"LoRAEnabled",
-       fmt::format("{} has a modelRef, so adapters may be loaded on it: it gets {} (the annotation "
-                   "{}: \"false\" on it turns that off)",
-                   component.name, added, kLora)});
+  const AgentRole role = agent_role(component);
+  if (!kinds::is_worker_type(component.type) || role == AgentRole::kMain) return {};
+  if (role == AgentRole::kLoader || role == AgentRole::kCarrier)
+    return complete_engine(component, framework);
+  std::vector<Addition> additions = complete_stock_worker(component, framework);
+  if (role == AgentRole::kBesideDynamo)
+    std::ranges::move(complete_dynamo_worker(component), std::back_inserter(additions));
   return additions;
 }
 
-std::optional<Addition> review_worker(const kinds::Component& component,
-                                      std::string_view framework) {
+std::vector<std::string> worker_warnings(const kinds::Component& component,
+                                         std::string_view framework) {
   std::vector<std::string> warnings;
-  if (has_agent(component)) {
+  const AgentRole role = agent_role(component);
+  if (role == AgentRole::kLoader || role == AgentRole::kCarrier) {
     warnings = engine_warnings(component, framework);
   } else if (takes_adapters(component)) {
     const engines::CommandLine line = engines::read_command_line(
         kinds::main_container(component.pod_template), engines::EngineKind::kVllm);
-    if (line.launcher == engines::Launcher::kDynamo)
+    if (line.launcher == engines::Launcher::kDynamo) {
       warnings = flag_warnings(line, AdapterServer::kDynamoWorker);
+      if (role == AgentRole::kBesideDynamo)
+        std::ranges::move(slot_warnings(line), std::back_inserter(warnings));
+    }
   }
+  return warnings;
+}
+
+std::optional<Addition> review_worker(const kinds::Component& component,
+                                      std::string_view framework) {
+  const std::vector<std::string> warnings = worker_warnings(component, framework);
   if (warnings.empty()) return std::nullopt;
   return Addition{.reason = "CheckEngineSettings",
                   .message = fmt::format("{}: {}", component.name, fmt::join(warnings, "; ")),

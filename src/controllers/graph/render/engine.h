@@ -34,11 +34,14 @@ struct Addition {
 //     LoRA needs: DynamoModels will load adapters on it. Not with the annotation dynamod.dev/lora:
 //     "false".
 //   - A plain engine with an agent gets what agent_sidecar.h says, and nothing of the above.
+//   - Dynamo's worker behind a gateway gets both.
 [[nodiscard]] std::vector<Addition> complete_worker(kinds::Component& component,
                                                     std::string_view framework);
 
-// What the user must still do for a completed worker to load adapters, as one Warning. Empty if
-// there is nothing.
+// What the user must still do for a completed worker to load adapters, one sentence each.
+[[nodiscard]] std::vector<std::string> worker_warnings(const kinds::Component& component,
+                                                       std::string_view framework);
+// The same as one Warning. Empty if there is nothing.
 [[nodiscard]] std::optional<Addition> review_worker(const kinds::Component& component,
                                                     std::string_view framework);
 

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "base/document/json_fields.h"
+#include "controllers/graph/injection/worker_drain.h"
 #include "controllers/graph/render/agent_sidecar.h"
 #include "controllers/graph/render/container.h"
 #include "controllers/graph/render/engine.h"
@@ -50,21 +51,6 @@ std::string registry_of(std::string_view image) {
   const bool is_host = slash != std::string_view::npos &&
                        (first.contains('.') || first.contains(':') || first == "localhost");
   return is_host ? std::string(first) : "docker.io";
-}
-
-void add_pull_secrets(json::object& pod_spec, const std::vector<PullSecret>& secrets) {
-  json::array wanted = array_in(pod_spec, "imagePullSecrets");
-  for (const std::string_view list : {"initContainers", "containers"}) {
-    for (const json::value& container : array_in(pod_spec, list)) {
-      const std::string host = registry_of(text_in(fields_of(container), "image"));
-      for (const PullSecret& secret : secrets) {
-        const bool fits = std::ranges::find(secret.hosts, host) != secret.hosts.end();
-        if (fits && named(wanted, secret.name) == nullptr)
-          wanted.push_back(json::object{{"name", secret.name}});
-      }
-    }
-  }
-  if (!wanted.empty()) pod_spec["imagePullSecrets"] = std::move(wanted);
 }
 
 // `main` stands first; the others stay in the order they were written.
@@ -123,18 +109,41 @@ void complete_pod(json::object& pod_spec, const kinds::Component& component, con
 
 }  // namespace
 
+void add_pull_secrets(json::object& pod_spec, const std::vector<PullSecret>& secrets) {
+  json::array wanted = array_in(pod_spec, "imagePullSecrets");
+  for (const std::string_view list : {"initContainers", "containers"}) {
+    for (const json::value& container : array_in(pod_spec, list)) {
+      const std::string host = registry_of(text_in(fields_of(container), "image"));
+      for (const PullSecret& secret : secrets) {
+        const bool fits = std::ranges::find(secret.hosts, host) != secret.hosts.end();
+        if (fits && named(wanted, secret.name) == nullptr)
+          wanted.push_back(json::object{{"name", secret.name}});
+      }
+    }
+  }
+  if (!wanted.empty()) pod_spec["imagePullSecrets"] = std::move(wanted);
+}
+
 Result<json::object> render_pod_template(const kinds::DynamoComponentDeployment& deployment,
                                          const Place& place, const ComponentLabels& labels,
                                          const RenderOptions& options) {
   const kinds::ComponentDeploymentSpec& component = deployment.spec;
   json::object pod_spec = kinds::template_spec(component.pod_template);
-  const ContainerContext context{.type = component.type,
-                                 .place = place,
-                                 .discovery = discovery_of(labels.annotations),
-                                 .infrastructure = options.infrastructure,
-                                 .engine_port = engine_port(component)};
+  const AgentRole role = agent_role(component);
+  ContainerContext context{.type = component.type,
+                           .place = place,
+                           .discovery = discovery_of(labels.annotations),
+                           .infrastructure = options.infrastructure,
+                           .engine_port = engine_port(component)};
+  if (role == AgentRole::kCarrier) context.engine_health_path = kEngineHealthPath;
   CHECK_OK(complete_containers(pod_spec, component, context));
-  if (has_agent(component)) {
+  json::object& main = make_array(pod_spec, "containers").front().get_object();
+  if (serves_gateway(role)) {
+    prepare_for_gateway(pod_spec, main, role);
+  } else if (kinds::is_worker_type(component.type)) {
+    CHECK_OK(wait_for_drain_seconds(pod_spec, main, labels.annotations));
+  }
+  if (role != AgentRole::kNone) {
     CHECK_OK(add_agent(pod_spec, component, options.agent_image));
   }
   add_claimed_volumes(pod_spec);

@@ -30,6 +30,9 @@ struct RenderOptions {
   std::string agent_image = {};               // of the agent beside plain engines
 };
 
+// Adds those of `secrets` that are for the registry of one of the pod's images.
+void add_pull_secrets(json::object& pod_spec, const std::vector<PullSecret>& secrets);
+
 // Error kInvalid with the field and what to do.
 [[nodiscard]] Result<json::object> render_pod_template(
     const kinds::DynamoComponentDeployment& deployment, const Place& place,

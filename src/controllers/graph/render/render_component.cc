@@ -56,13 +56,6 @@ Wanted render_deployment(const kinds::DynamoComponentDeployment& component, cons
   return wanted;
 }
 
-// A Service has no dots in its name.
-std::string service_name(const Place& place) {
-  std::string name = place.object;
-  std::ranges::replace(name, '.', '-');
-  return name;
-}
-
 json::object service_port(std::string_view name, std::int64_t port, json::value target) {
   json::object result{{"port", port}, {"protocol", "TCP"}, {"targetPort", std::move(target)}};
   if (!name.empty()) result["name"] = name;
@@ -93,10 +86,11 @@ json::array service_ports(const kinds::ComponentDeploymentSpec& component,
                           const json::object& main) {
   const std::string_view type = component.type;
   json::array ports;
-  if (const auto engine = engine_port(component)) {
+  if (has_agent(component)) {
     const std::int64_t system = main_port(type).number;
     ports.push_back(service_port("system", system, system));
-    ports.push_back(service_port("http", kHttpPort, *engine));
+    if (const auto engine = engine_port(component))
+      ports.push_back(service_port("http", kHttpPort, *engine));
     return ports;
   }
   if (const MainPort port = main_port(type); !port.name.empty())
@@ -114,8 +108,8 @@ std::optional<Wanted> render_service(const kinds::ComponentDeploymentSpec& compo
                                      const json::object& main) {
   const bool discovered = discovery_of(labels.annotations) != Discovery::kNone;
   if (component.type != kinds::kFrontend && !discovered) return std::nullopt;
-  Wanted wanted =
-      wanted_object(kServices, {place.ns, service_name(place)}, labels.service, labels.annotations);
+  Wanted wanted = wanted_object(kServices, {place.ns, service_name(place.object)}, labels.service,
+                                labels.annotations);
   json::object spec{{"selector", kube::to_json(labels.selector)}};
   // Nobody calls a component without a port by the Service; discovery still finds its pods there.
   if (json::array ports = service_ports(component, main); !ports.empty()) {
@@ -161,7 +155,7 @@ std::optional<Wanted> render_ingress(const kinds::DynamoComponentDeployment& com
   const MainPort port = main_port(component.spec.type);
   if (port.name.empty()) return std::nullopt;
   const std::string host = ingress_host(written);
-  json::object backend{{"service", json::object{{"name", service_name(place)},
+  json::object backend{{"service", json::object{{"name", service_name(place.object)},
                                                 {"port", json::object{{"number", port.number}}}}}};
   json::object path{{"path", "/"}, {"pathType", "Prefix"}, {"backend", std::move(backend)}};
   json::object rule{{"host", host},

@@ -7,6 +7,8 @@
 #include "base/document/yaml.h"
 #include "base/system/files.h"
 #include "controllers/graph/apply/ownership.h"
+#include "controllers/graph/gateway/render_gateway.h"
+#include "controllers/graph/render/accounts.h"
 #include "controllers/graph/render/render_component.h"
 #include "kinds/conversion/conversion.h"
 #include "kube/decode.h"
@@ -40,6 +42,12 @@ std::vector<Wanted> all_objects(const kinds::DynamoGraphDeployment& graph) {
     if (made) objects.insert(objects.end(), made->begin(), made->end());
   }
   objects.insert(objects.end(), rendered.adapters.begin(), rendered.adapters.end());
+  EXPECT_TRUE(rendered.gateway) << rendered.gateway.error().message;
+  if (const auto plan = rendered.gateway.value_or(std::nullopt)) {
+    std::ranges::move(render_gateway(*plan, {.agent_image = "dynamod:0.1.0"}),
+                      std::back_inserter(objects));
+    std::ranges::move(gateway_account(plan->key), std::back_inserter(objects));
+  }
   return objects;
 }
 

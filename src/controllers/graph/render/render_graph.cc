@@ -55,6 +55,11 @@ void inherit(Component& component, const DynamoGraphDeployment& graph,
   add_below(pod_template, "labels", graph.spec.labels);
   add_below(pod_template, "annotations", inherited_annotations(graph));
   add_below(pod_template, "annotations", graph.spec.annotations);
+  inherit_gateway(component, graph);
+  const std::string_view drain_seconds = graph.metadata.annotation(kDrainSeconds);
+  if (!drain_seconds.empty() && kinds::is_worker_type(component.type))
+    add_below(pod_template, "annotations",
+              {{std::string(kDrainSeconds), std::string(drain_seconds)}});
   drop_repeated_mounts(pod_template);
   const json::array* env = graph.spec.env.if_array();
   if (env == nullptr || env->empty()) return;
@@ -200,9 +205,11 @@ RenderedGraph render_graph(const DynamoGraphDeployment& graph, const GraphContex
   Shared shared{.graph = graph,
                 .leftovers = object_in(leftovers, "services"),
                 .framework = framework_of(graph)};
+  std::vector<GraphMember> members;
   for (Component component : graph.spec.components) {
     inherit(component, graph, object_in(shared.leftovers, component.name));
     shared.takes_adapters = shared.takes_adapters || takes_adapters(component);
+    members.push_back({.component = std::move(component)});
   }
 
   RenderedGraph result;
@@ -212,6 +219,9 @@ RenderedGraph render_graph(const DynamoGraphDeployment& graph, const GraphContex
         render_one(component, shared, past == context.past.end() ? ComponentPast{} : past->second));
     if (component.scaling_adapter) result.adapters.push_back(render_adapter(graph, component));
   }
+  for (std::size_t i = 0; i < members.size(); ++i)
+    members[i].object = result.components[i].object.key().name;
+  result.gateway = plan_gateway(graph, members);
   if (graph.metadata.annotation(kDiscoveryBackend) != "etcd")
     append(result.first, discovery_account(graph.metadata.ns, graph.metadata.name));
   if (has_planner(graph))

@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "controllers/graph/gateway/gateway_plan.h"
 #include "controllers/graph/render/engine.h"
 #include "controllers/graph/render/wanted.h"
 #include "kinds/graph/graph_deployment.h"
@@ -36,6 +37,8 @@ struct RenderedGraph {
   std::vector<Wanted> first = {};  // what pods need to be made: accounts and volumes
   std::vector<RenderedComponent> components = {};
   std::vector<Wanted> adapters = {};
+  // Empty without a gateway. With an error, nothing of the graph may be applied.
+  Result<std::optional<GatewayPlan>> gateway = {};
 };
 
 [[nodiscard]] RenderedGraph render_graph(const kinds::DynamoGraphDeployment& graph,

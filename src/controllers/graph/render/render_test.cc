@@ -33,7 +33,8 @@ TEST_P(Golden, IsRenderedAsCommitted) {
 }
 
 INSTANTIATE_TEST_SUITE_P(Graphs, Golden,
-                         ::testing::Values("lora", "disagg", "mocker", "page", "planner", "agent"));
+                         ::testing::Values("lora", "disagg", "mocker", "page", "planner", "agent",
+                                           "gateway", "gateway_dynamo"));
 
 class StockManifest : public ::testing::TestWithParam<const char*> {};
 

@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "controllers/graph/names.h"
 #include "controllers/graph/status/report_component.h"
 #include "controllers/graph/status/rolling_update.h"
 
@@ -53,6 +54,8 @@ GraphVerdict judge(const GraphOutcome& outcome, bool is_rolling) {
     if (const std::string text = unready_text(component); !text.empty())
       unready.push_back(component.object + ": " + text);
   }
+  if (outcome.gateway && outcome.gateway->unready)
+    unready.push_back(outcome.gateway->object + ": " + *outcome.gateway->unready);
   std::ranges::sort(unready);
   if (!outcome.foreign.empty()) unready.push_back(outcome.foreign);
   if (unready.empty())
@@ -96,6 +99,17 @@ kinds::GraphDeploymentStatus report_graph(const kinds::DynamoGraphDeployment& gr
     set(kOwnershipCondition, ConditionStatus::kTrue, "ForeignObject", outcome.foreign);
   else if (conflicted)
     set(kOwnershipCondition, ConditionStatus::kFalse, "NoConflict", "All objects are its own");
+  if (!outcome.gateway) {
+    // Also for an invalid graph, whose gateway is not observed.
+    std::erase_if(status.conditions, [](const kube::Condition& condition) {
+      return condition.type == kGatewayReadyCondition;
+    });
+  } else if (const auto& unready = outcome.gateway->unready) {
+    set(kGatewayReadyCondition, ConditionStatus::kFalse, "DeploymentNotReady", *unready);
+  } else {
+    set(kGatewayReadyCondition, ConditionStatus::kTrue, "DeploymentReady",
+        "The gateway is at the Service " + service_name(outcome.gateway->object));
+  }
 
   if (!outcome.components.empty()) status.components.clear();
   for (const ComponentState& component : outcome.components) {

@@ -16,9 +16,17 @@ struct ComponentState {
   bool current = false;          // it is as it was rendered now
 };
 
+inline constexpr std::string_view kGatewayReadyCondition = "GatewayReady";
+
+struct GatewayState {
+  std::string object = {};                  // of its Deployment
+  std::optional<std::string> unready = {};  // why not all of its pods are current and ready
+};
+
 struct GraphOutcome {
   std::vector<ComponentState> components = {};
   std::optional<kinds::RestartStatus> restart = {};
+  std::optional<GatewayState> gateway = {};
   std::string invalid = {};  // what its user has to change; "" for nothing
   std::string error = {};    // why reconciling failed; "" if it did not
   std::string foreign = {};  // the objects of others that are in the way; "" for none

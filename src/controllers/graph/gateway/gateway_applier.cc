@@ -1,0 +1,83 @@
+// The Deployment comes first, because the account's owner reference needs its UID.
+#include "controllers/graph/gateway/gateway_applier.h"
+
+#include <vector>
+
+#include "controllers/graph/apply/ownership.h"
+#include "controllers/graph/apply/pod_upkeep.h"
+#include "controllers/graph/gateway/render_gateway.h"
+#include "controllers/graph/render/accounts.h"
+#include "controllers/graph/status/pod_trouble.h"
+#include "controllers/graph/status/report_component.h"
+
+namespace dynamod::controllers::graph {
+
+namespace {
+
+// Without blockOwnerDeletion, which would need a permission on deployments/finalizers.
+kube::OwnerReference reference_to_deployment(const Child& deployment) {
+  return {.api_version = kDeployments.api_version(),
+          .kind = std::string(kDeployments.kind),
+          .name = deployment.metadata.name,
+          .uid = deployment.metadata.uid,
+          .controller = true};
+}
+
+}  // namespace
+
+std::optional<kube::ObjectKey> graph_of_gateway(const kube::ObjectKey& gateway) {
+  const std::string suffix = gateway_key({}).name;
+  if (!gateway.name.ends_with(suffix)) return std::nullopt;
+  return kube::ObjectKey{gateway.ns, gateway.name.substr(0, gateway.name.size() - suffix.size())};
+}
+
+Async<GatewayState> GatewayApplier::ensure(GraphPtr graph, GatewayPlan plan, Tally* tally) {
+  const PodSource source{.source = gateway_source(plan)};
+  const ChildPtr before = caches_.children.find(kDeployments, plan.key);
+  RenderOptions options = options_;
+  if (!before || before->metadata.annotation(kSource) != source.source)
+    options.pull_secrets = co_await pull_secrets_.of(plan.key.ns);
+  std::vector<Wanted> workload = render_gateway(plan, options);
+  (void)keep_pods(workload.front(), before.get(), source);
+  CO_TRY(std::vector<AppliedObject> objects,
+         co_await applier_.apply(std::move(workload), owner_of(*graph)));
+
+  const ChildPtr deployment = find_owned(kDeployments, plan.key, *graph);
+  if (deployment && !deployment->metadata.deleting()) {
+    CO_TRY(const auto account, co_await applier_.apply(gateway_account(plan.key),
+                                                       reference_to_deployment(*deployment)));
+    objects.insert(objects.end(), account.begin(), account.end());
+  }
+
+  GatewayState state{.object = plan.key.name};
+  for (const AppliedObject& object : objects) {
+    tally->count(object);
+    if (!object.is_current() && !state.unready)
+      state.unready = "its " + std::string(object.type.kind) + " is not up to date";
+  }
+  if (state.unready) co_return state;
+  state.unready = deployment ? unready_deployment(*deployment) : "not created yet";
+  if (!state.unready) co_return state;
+  std::string trouble = pod_trouble(caches_.children.pods.by_index(kByComponent, plan.key.text()));
+  if (!trouble.empty()) state.unready = std::move(trouble);
+  if (state.unready->empty()) state.unready = "Deployment is not ready";
+  co_return state;
+}
+
+Async<> GatewayApplier::remove(GraphPtr graph) {
+  const kube::ObjectKey key = gateway_key(graph->metadata.key());
+  if (const ChildPtr service = find_owned(kServices, {key.ns, service_name(key.name)}, *graph))
+    CO_CHECK(co_await applier_.remove(kServices, service->metadata));
+  if (const ChildPtr deployment = find_owned(kDeployments, key, *graph))
+    CO_CHECK(co_await applier_.remove(kDeployments, deployment->metadata));
+  co_return Result<>();
+}
+
+ChildPtr GatewayApplier::find_owned(const kube::ResourceType& type, const kube::ObjectKey& key,
+                                    const kinds::DynamoGraphDeployment& graph) const {
+  ChildPtr live = caches_.children.find(type, key);
+  const kube::OwnerReference* owner = live ? live->metadata.controller_owner() : nullptr;
+  return owner != nullptr && owner->uid == graph.metadata.uid ? live : nullptr;
+}
+
+}  // namespace dynamod::controllers::graph

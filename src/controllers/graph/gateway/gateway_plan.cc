@@ -1,0 +1,168 @@
+// Reads the annotations, then the workers.
+#include "controllers/graph/gateway/gateway_plan.h"
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "base/document/json_fields.h"
+#include "base/text/ascii.h"
+#include "controllers/graph/injection/agent_role.h"
+#include "controllers/graph/render/container.h"
+#include "controllers/graph/render/engine.h"
+#include "controllers/graph/render/pod_parts.h"
+#include "kinds/gateway_pod.h"
+#include "kinds/graph/pod_template.h"
+#include "kube/validation.h"
+#include "protocol/engines/words.h"
+
+namespace dynamod::controllers::graph {
+
+namespace {
+
+constexpr std::size_t kServiceNameMax = 63;
+constexpr std::size_t kSecretNameMax = 253;
+// Each gateway holds a stream to every agent.
+constexpr std::int64_t kGatewayReplicasMax = 100;
+
+auto bad_annotation(std::string_view name, std::string_view value, std::string_view expected) {
+  return fail(Error::Kind::kInvalid, fmt::format("the annotation {} must be {}, not {}", name,
+                                                 expected, kube::quote(value)));
+}
+
+Result<std::string> secret_named_by(const kube::ObjectMeta& graph, std::string_view annotation) {
+  const std::string_view name = graph.annotation(annotation);
+  const auto is_allowed = [](char c) { return is_alphanumeric(c) || c == '-' || c == '.'; };
+  if (name.size() > kSecretNameMax || name != lower(name) || !std::ranges::all_of(name, is_allowed))
+    return bad_annotation(annotation, name, "the name of a Secret in the graph's namespace");
+  return std::string(name);
+}
+
+Result<> read_gateway_settings(const kube::ObjectMeta& graph, GatewayPlan& plan) {
+  TRY(plan.tls_secret, secret_named_by(graph, kGatewayTlsSecret));
+  TRY(plan.api_keys_secret, secret_named_by(graph, kGatewayApiKeysSecret));
+  if (const std::string_view text = graph.annotation(kGatewayReplicas); !text.empty()) {
+    const auto replicas = engines::Word{.text = std::string(text)}.number();
+    if (!replicas || *replicas > kGatewayReplicasMax)
+      return bad_annotation(kGatewayReplicas, text,
+                            fmt::format("a number from 0 to {}", kGatewayReplicasMax));
+    plan.replicas = static_cast<std::int32_t>(*replicas);
+  }
+  if (const std::string_view text = graph.annotation(kGatewayResources); !text.empty()) {
+    const auto resources = decode_json(text);
+    const auto is_list = [](const auto& field) {
+      return (field.key() == "requests" || field.key() == "limits") && field.value().is_object();
+    };
+    if (!resources || !resources->is_object() ||
+        !std::ranges::all_of(resources->get_object(), is_list))
+      return bad_annotation(kGatewayResources, text, R"(JSON such as {"limits":{"cpu":"2"}})");
+    plan.resources = resources->get_object();
+  }
+  return {};
+}
+
+Result<> check_gateway_name(const std::string& name, std::span<const GraphMember> members) {
+  if (name.size() > kServiceNameMax) {
+    return fail(Error::Kind::kInvalid,
+                fmt::format("the gateway's Service {} would be longer than {} characters: shorten "
+                            "the name of the graph",
+                            name, kServiceNameMax));
+  }
+  const auto namesake = std::ranges::find(members, name, &GraphMember::object);
+  if (namesake == members.end()) return {};
+  return fail(Error::Kind::kInvalid,
+              fmt::format("the gateway and component {} would both be named {}: create the graph "
+                          "with another name for that component",
+                          namesake->component.name, name));
+}
+
+Result<std::string> frontend_url_for(const kinds::Component& worker,
+                                     std::span<const GraphMember> members) {
+  for (const GraphMember& member : members) {
+    if (member.component.type != kinds::kFrontend) continue;
+    return fmt::format("http://{}:{}", service_name(member.object),
+                       main_port(kinds::kFrontend).number);
+  }
+  return fail(Error::Kind::kInvalid,
+              fmt::format("component {} runs Dynamo's worker, which the gateway reaches through a "
+                          "frontend: create the graph with a component of type frontend",
+                          worker.name));
+}
+
+Result<> read_gateway_workers(std::span<const GraphMember> members, GatewayPlan& plan) {
+  const kinds::Component* dynamo = nullptr;
+  const kinds::Component* plain = nullptr;
+  std::set<std::string> base_models;
+  std::set<std::string> pull_secrets;
+  for (const GraphMember& member : members) {
+    const kinds::Component& component = member.component;
+    const AgentRole role = agent_role(component);
+    if (!serves_gateway(role)) continue;
+    (role == AgentRole::kBesideDynamo ? dynamo : plain) = &component;
+    base_models.emplace(component.model_ref->name);
+    for (const json::value& secret :
+         array_in(kinds::template_spec(component.pod_template), "imagePullSecrets"))
+      pull_secrets.emplace(text_in(fields_of(secret), "name"));
+  }
+  if (base_models.empty()) {
+    return fail(Error::Kind::kInvalid,
+                fmt::format("a gateway needs a worker that takes adapters: give one a modelRef, "
+                            "and neither {} nor {} the value \"false\"",
+                            kLora, kAgent));
+  }
+  if (dynamo != nullptr && plain != nullptr) {
+    return fail(Error::Kind::kInvalid,
+                fmt::format("one gateway cannot serve both Dynamo's worker ({}) and a plain engine "
+                            "({}): put them into separate graphs",
+                            dynamo->name, plain->name));
+  }
+  if (dynamo != nullptr) {
+    TRY(plan.frontend_url, frontend_url_for(*dynamo, members));
+  }
+  plan.base_models.assign(base_models.begin(), base_models.end());
+  plan.pull_secrets.assign(pull_secrets.begin(), pull_secrets.end());
+  return {};
+}
+
+}  // namespace
+
+bool wants_gateway(const kinds::DynamoGraphDeployment& graph) {
+  return graph.metadata.annotation(kinds::kGatewayAnnotation) == "true";
+}
+
+kube::ObjectKey gateway_key(const kube::ObjectKey& graph) {
+  return {graph.ns, object_name(graph.name, kinds::kGatewayType)};
+}
+
+void inherit_gateway(kinds::Component& component, const kinds::DynamoGraphDeployment& graph) {
+  if (!wants_gateway(graph) || !takes_adapters(component)) return;
+  kube::Labels annotations{{std::string(kinds::kGatewayAnnotation), "true"}};
+  // A container without a command may be either kind of worker, and Dynamo's need a frontend.
+  const auto& components = graph.spec.components;
+  const bool has_frontend =
+      std::ranges::find(components, kinds::kFrontend, &kinds::Component::type) != components.end();
+  const json::object& main = kinds::main_container(component.pod_template);
+  if (!has_frontend && !text_in(main, "image").contains("/ai-dynamo/"))
+    annotations.emplace(kAgent, "inject");
+  add_below(component.pod_template, "annotations", annotations);
+}
+
+Result<std::optional<GatewayPlan>> plan_gateway(const kinds::DynamoGraphDeployment& graph,
+                                                std::span<const GraphMember> members) {
+  const std::string_view choice = graph.metadata.annotation(kinds::kGatewayAnnotation);
+  if (choice.empty() || choice == "false") return std::nullopt;
+  if (choice != "true")
+    return bad_annotation(kinds::kGatewayAnnotation, choice, R"("true" or "false")");
+  GatewayPlan plan{.key = gateway_key(graph.metadata.key()), .graph = graph.metadata.name};
+  CHECK_OK(check_gateway_name(plan.key.name, members));
+  CHECK_OK(read_gateway_settings(graph.metadata, plan));
+  CHECK_OK(read_gateway_workers(members, plan));
+  // The status remembers the last restart, so that removing spec.restart restarts nothing.
+  if (graph.status.restart) plan.restart_id = graph.status.restart->observed_id;
+  if (graph.spec.restart) plan.restart_id = graph.spec.restart->id;
+  return plan;
+}
+
+}  // namespace dynamod::controllers::graph

@@ -1,0 +1,45 @@
+// What the gateway annotations of a graph ask for, and whether that can work. Pure.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "kinds/graph/graph_deployment.h"
+
+namespace dynamod::controllers::graph {
+
+struct GatewayPlan {
+  kube::ObjectKey key = {};  // of the Deployment
+  std::string graph = {};
+  std::vector<std::string> base_models = {};  // sorted
+  std::string frontend_url = {};              // "" unless the workers are Dynamo's
+  std::optional<std::int32_t> replicas = {};  // empty leaves them to an autoscaler
+  std::string tls_secret = {};
+  std::string api_keys_secret = {};
+  json::object resources = {};                 // empty for the defaults
+  std::vector<std::string> pull_secrets = {};  // those of the workers, which run the same image
+  std::string restart_id = {};
+};
+
+// A component with what it inherits from its graph, and the name of its objects.
+struct GraphMember {
+  kinds::Component component = {};
+  std::string object = {};
+};
+
+[[nodiscard]] bool wants_gateway(const kinds::DynamoGraphDeployment& graph);
+
+// Exists for every graph, so that a gateway can be found after its annotation is removed.
+[[nodiscard]] kube::ObjectKey gateway_key(const kube::ObjectKey& graph);
+
+// Passes the graph's annotation on to a component if it is a worker that takes adapters.
+void inherit_gateway(kinds::Component& component, const kinds::DynamoGraphDeployment& graph);
+
+// Empty if the graph wants no gateway. Error kInvalid says what the user has to change.
+[[nodiscard]] Result<std::optional<GatewayPlan>> plan_gateway(
+    const kinds::DynamoGraphDeployment& graph, std::span<const GraphMember> members);
+
+}  // namespace dynamod::controllers::graph

@@ -1,0 +1,20 @@
+// The objects of a graph's gateway. Pure.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "controllers/graph/gateway/gateway_plan.h"
+#include "controllers/graph/render/pod_template.h"
+#include "controllers/graph/render/wanted.h"
+
+namespace dynamod::controllers::graph {
+
+// The Deployment, then the Service.
+[[nodiscard]] std::vector<Wanted> render_gateway(const GatewayPlan& plan,
+                                                 const RenderOptions& options);
+
+// Hash of what the user wrote for the gateway's pods. They are replaced only when it changes.
+[[nodiscard]] std::string gateway_source(const GatewayPlan& plan);
+
+}  // namespace dynamod::controllers::graph

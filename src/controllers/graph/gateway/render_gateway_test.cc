@@ -1,0 +1,197 @@
+// What the gateway annotations refuse, and what they do to workers. testdata/gateway*.yaml has
+// whole graphs.
+#include "controllers/graph/gateway/render_gateway.h"
+
+#include <fmt/format.h>
+#include <gmock/gmock.h>
+
+#include "base/document/json_fields.h"
+#include "base/document/yaml.h"
+#include "controllers/graph/admission/admission_plan.h"
+#include "controllers/graph/render/pod_parts.h"
+#include "controllers/graph/render/render_fixture.h"
+#include "kube/decode.h"
+
+namespace dynamod::controllers::graph {
+namespace {
+
+constexpr std::string_view kGatewayOn = R"(dynamod.dev/gateway: "true")";
+constexpr std::string_view kFrontendYaml =
+    "{name: Frontend, type: frontend, podTemplate: {spec: {containers: [{name: main, image: i}]}}}";
+
+std::string worker_yaml(std::string_view container, std::string_view name = "Worker") {
+  return fmt::format(
+      "{{name: {}, type: worker, modelRef: {{name: m}}, podTemplate: {{spec: {{containers: "
+      "[{{name: main, image: i, {}}}]}}}}}}",
+      name, container);
+}
+
+json::value graph_document(std::string_view annotations, std::string_view components,
+                           std::string_view name = "g") {
+  return decode_yaml(fmt::format("{{apiVersion: nvidia.com/v1beta1, kind: DynamoGraphDeployment, "
+                                 "metadata: {{name: {}, namespace: demo, annotations: {{{}}}}}, "
+                                 "spec: {{components: [{}]}}}}",
+                                 name, annotations, components))
+      .value();
+}
+
+kinds::DynamoGraphDeployment typed_graph(const json::value& document) {
+  return kube::from_json<kinds::DynamoGraphDeployment>(document).value();
+}
+
+// Of the Deployment g-worker.
+json::object worker_pod_spec(const json::value& document) {
+  for (const Wanted& object : all_objects(typed_graph(document))) {
+    if (object.type == kDeployments && object.key().name == "g-worker")
+      return object_at(object.object, "spec.template.spec");
+  }
+  return {};
+}
+
+const json::object& container_at(const json::object& pod_spec, std::size_t index) {
+  return array_in(pod_spec, "containers").at(index).as_object();
+}
+
+std::string variable_of(const json::object& container, std::string_view name) {
+  return literal_env(array_in(container, "env"), name).value_or("-");
+}
+
+std::string admission_problems(json::value document) {
+  kube::AdmissionRequest request;
+  request.ns = "demo";
+  request.object = std::move(document);
+  const AdmissionPlan plan = plan_admission(request, {.agent_image = "dynamod"});
+  return plan.verdict.problems.empty() ? "" : kube::problems_text(plan.verdict.problems);
+}
+
+TEST(PlanGateway, RefusesWhatCannotWork) {
+  struct Row {
+    std::string annotation;
+    std::string components;
+    std::string problem;
+    std::string name = "g";
+  };
+
+  const std::string plain = worker_yaml("command: [vllm, serve, m]");
+  const std::string dynamo = worker_yaml("command: [python3, -m, dynamo.vllm]", "Stock");
+  const Row rows[] = {
+      {"dynamod.dev/gateway-replicas: many", plain, "must be a number from 0 to 100"},
+      {"dynamod.dev/gateway-replicas: '101'", plain, "must be a number from 0 to 100"},
+      {"dynamod.dev/gateway-tls-secret: other/tls", plain, "must be the name of a Secret"},
+      {"dynamod.dev/gateway-api-keys-secret: Keys", plain, "must be the name of a Secret"},
+      {R"(dynamod.dev/gateway-resources: '{"cpu":2}')", plain, "must be JSON such as"},
+      {"dynamod.dev/agent: 'false'", plain, "a gateway needs a worker that takes adapters"},
+      {"a: b", std::string(kFrontendYaml), "a gateway needs a worker that takes adapters"},
+      {"a: b", dynamo, "create the graph with a component of type frontend"},
+      {"a: b", fmt::format("{}, {}, {}", kFrontendYaml, plain, dynamo), "separate graphs"},
+      {"a: b", worker_yaml("command: [vllm, serve, m]", "Gateway"), "both be named g-gateway"},
+      {"a: b", worker_yaml("command: [serve]"), "set backendFramework to vllm or sglang"},
+      {"a: b", plain, "shorten the name of the graph", std::string(56, 'g')}};
+  for (const auto& [annotation, components, problem, name] : rows) {
+    const std::string annotations = fmt::format("{}, {}", kGatewayOn, annotation);
+    EXPECT_THAT(admission_problems(graph_document(annotations, components, name)),
+                ::testing::HasSubstr(problem));
+  }
+  EXPECT_THAT(admission_problems(graph_document("dynamod.dev/gateway: 'yes'", plain)),
+              ::testing::HasSubstr(R"(must be "true" or "false", not "yes")"));
+  EXPECT_EQ(admission_problems(graph_document(kGatewayOn, plain)), "");
+  EXPECT_EQ(admission_problems(graph_document("dynamod.dev/gateway: 'false'", dynamo)), "");
+}
+
+TEST(GatewayWorker, GetsTheSlotsThatItsUserLeftOut) {
+  struct Row {
+    const char* command;
+    const char* added;  // the end of the engine's arguments
+    const char* agent;  // its host and batch slots
+  };
+
+  const Row rows[] = {
+      {"vllm, serve, m", "--max-loras 8 --max-cpu-loras 32", "32 8"},
+      {"vllm, serve, m, --max-cpu-loras=4", "16 --max-loras 4", "4 4"},
+      {"vllm, serve, m, --max-loras=2", "16 --max-cpu-loras 32", "32 2"},
+      {"vllm, serve, m, --max-loras=64", "16 --max-cpu-loras 64", "64 64"},
+      {"vllm, serve, m, --max-loras=2, --max-cpu-loras=3", "--max-lora-rank 16", "3 2"},
+      {"vllm, serve, m, --max-loras=$(UNKNOWN)", "--max-lora-rank 16", "32 -"},
+      {"vllm, serve, m, --config, c.yaml", "--enable-lora", "32 -"},
+      {"sh, -c, 'vllm serve m'", "", "32 1"},
+      {"sglang, serve, m", "--max-loras-per-batch 9 --max-loaded-loras 32", "32 8"},
+      {"sglang, serve, m, --max-host-loras=4", "all --max-loras-per-batch 4", "4 3"},
+      {"python3, -m, dynamo.vllm", "--enable-lora --max-loras 8 --max-cpu-loras 32", "32 8"}};
+  for (const auto& [command, added, agent] : rows) {
+    const std::string worker = worker_yaml(fmt::format("command: [{}]", command));
+    const json::object pod =
+        worker_pod_spec(graph_document(kGatewayOn, fmt::format("{}, {}", kFrontendYaml, worker)));
+    EXPECT_THAT(fmt::format("{}", fmt::join(texts_in(container_at(pod, 0), "args"), " ")),
+                ::testing::EndsWith(added))
+        << command;
+    EXPECT_EQ(variable_of(container_at(pod, 1), "DYNAMOD_HOST_SLOTS") + " " +
+                  variable_of(container_at(pod, 1), "DYNAMOD_BATCH_SLOTS"),
+              agent)
+        << command;
+  }
+}
+
+TEST(GatewayWorker, IsToldWhichSlotFlagsToWriteIntoAShellsText) {
+  const auto graph =
+      typed_graph(graph_document(kGatewayOn, worker_yaml("command: [sh, -c, 'vllm serve m']")));
+  const Addition warning = render_graph(graph, {}).components.at(0).additions.back();
+  EXPECT_TRUE(warning.is_warning);
+  EXPECT_THAT(warning.message, ::testing::HasSubstr("write --max-loras 8 --max-cpu-loras 32"));
+}
+
+TEST(GatewayWorker, MayBeTheAgentItself) {
+  const json::object pod =
+      worker_pod_spec(graph_document(kGatewayOn, worker_yaml("args: [agent, --engine=mock]")));
+  ASSERT_EQ(array_in(pod, "containers").size(), 1U);
+  const json::object& main = container_at(pod, 0);
+  EXPECT_THAT(texts_in(main, "args"), ::testing::ElementsAre("agent", "--engine=mock"));
+  EXPECT_FALSE(main.contains("command"));
+  EXPECT_EQ(variable_of(main, "DYNAMOD_VERSIONED_NAMES"), "true");
+  EXPECT_EQ(text_at(main, "lifecycle.preStop.httpGet.path"), "/v1/drain");
+}
+
+TEST(GatewayWorker, KeepsItsOwnHookAndSystemPort) {
+  const std::string worker = worker_yaml(
+      "command: [python3, -m, dynamo.vllm], env: [{name: DYN_SYSTEM_PORT, value: '8081'}], "
+      "lifecycle: {preStop: {exec: {command: [mine]}}}");
+  const json::object pod =
+      worker_pod_spec(graph_document(kGatewayOn, fmt::format("{}, {}", kFrontendYaml, worker)));
+  EXPECT_EQ(encode_json(object_at(container_at(pod, 0), "lifecycle.preStop")),
+            R"({"exec":{"command":["mine"]}})");
+  EXPECT_EQ(variable_of(container_at(pod, 0), "DYN_SYSTEM_PORT"), "8081");
+  EXPECT_THAT(texts_in(container_at(pod, 1), "args"), ::testing::Contains("--engine-port=8081"));
+}
+
+TEST(InjectedAgent, WithoutAGatewayGetsOnlyTheStatedSlots) {
+  const json::object pod = worker_pod_spec(graph_document(
+      "dynamod.dev/agent: inject", worker_yaml("command: [vllm, serve, m, --max-loras=4]")));
+  const json::object& agent = container_at(pod, 1);
+  EXPECT_EQ(variable_of(agent, "DYNAMOD_BATCH_SLOTS"), "4");
+  EXPECT_EQ(variable_of(agent, "DYNAMOD_HOST_SLOTS"), "-");
+  EXPECT_EQ(variable_of(agent, "DYNAMOD_VERSIONED_NAMES"), "-");
+  EXPECT_FALSE(agent.contains("lifecycle"));
+  EXPECT_EQ(texts_in(container_at(pod, 0), "args").back(), "16");
+}
+
+TEST(StockWorker, WaitsBeforeItStopsOnlyWithTheAnnotation) {
+  const std::string worker = worker_yaml("command: [python3, -m, dynamo.vllm]");
+  EXPECT_FALSE(
+      container_at(worker_pod_spec(graph_document("a: b", worker)), 0).contains("lifecycle"));
+  const json::object pod =
+      worker_pod_spec(graph_document("dynamod.dev/drain-seconds: '20'", worker));
+  EXPECT_EQ(encode_json(object_at(container_at(pod, 0), "lifecycle.preStop")),
+            R"({"exec":{"command":["sleep","20"]}})");
+  EXPECT_EQ(integer_in(pod, "terminationGracePeriodSeconds"), 80);
+  EXPECT_THAT(admission_problems(graph_document("dynamod.dev/drain-seconds: 20s", worker)),
+              ::testing::HasSubstr("must be a number from 0 to 3600"));
+}
+
+TEST(RenderGateway, KeepsTheKubeletFromExpandingAModelsName) {
+  const GatewayPlan plan{.key = {"demo", "g-gateway"}, .base_models = {"a$(HOME)"}};
+  EXPECT_EQ(string_at(render_gateway(plan, {}).front().object,
+                      "spec.template.spec.containers[0].args[2]"),
+            "--base-model=a$$(HOME)");
+}
+
+}  // namespace
+}  // namespace dynamod::controllers::graph

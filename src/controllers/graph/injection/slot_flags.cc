@@ -1,0 +1,118 @@
+// Both engines refuse to start if their host flag is below their batch flag.
+#include "controllers/graph/injection/slot_flags.h"
+
+#include <algorithm>
+#include <cstdint>
+
+#include <fmt/format.h>
+
+#include "base/document/json_fields.h"
+#include "controllers/graph/injection/agent_access.h"
+#include "controllers/graph/injection/engine_flags.h"
+#include "controllers/graph/render/engine.h"
+#include "controllers/graph/render/env.h"
+#include "protocol/engines/engine_slots.h"
+
+namespace dynamod::controllers::graph {
+
+namespace {
+
+constexpr std::uint32_t kDefaultBatchSlots = 8;
+constexpr std::uint32_t kDefaultHostSlots = 32;
+constexpr std::string_view kHostSlotsVariable = "DYNAMOD_HOST_SLOTS";
+constexpr std::string_view kBatchSlotsVariable = "DYNAMOD_BATCH_SLOTS";
+
+struct SlotFlags {
+  std::string_view host;
+  std::string_view batch;
+  std::uint32_t batch_if_absent;  // for adapters
+};
+
+// SGLang's older names work in every supported version.
+SlotFlags slot_flags_of(engines::EngineKind engine) {
+  if (engine == engines::EngineKind::kSglang)
+    return {"--max-loaded-loras", "--max-loras-per-batch", 7};
+  return {"--max-cpu-loras", "--max-loras", 1};
+}
+
+bool is_unreadable(const engines::CommandLine& line, engines::Option option) {
+  return line.options.has(option) && !line.options.number(option);
+}
+
+bool has_unreadable_slots(const engines::CommandLine& line) {
+  return is_unreadable(line, engines::Option::kHostSlots) ||
+         is_unreadable(line, engines::Option::kBatchSlots);
+}
+
+// Each flag, then its value.
+std::vector<std::string> missing_slot_flags(const engines::CommandLine& line) {
+  const SlotFlags flags = slot_flags_of(line.engine);
+  const auto host = line.options.number(engines::Option::kHostSlots);
+  const std::int64_t usual = kDefaultBatchSlots + engines::base_model_batch_slots(line.engine);
+  const std::int64_t batch = line.options.number(engines::Option::kBatchSlots)
+                                 .value_or(std::min(usual, host.value_or(usual)));
+  std::vector<std::string> words;
+  if (!line.options.has(engines::Option::kBatchSlots))
+    words.insert(words.end(), {std::string(flags.batch), std::to_string(batch)});
+  if (!line.options.has(engines::Option::kHostSlots)) {
+    words.insert(words.end(), {std::string(flags.host),
+                               std::to_string(std::max<std::int64_t>(kDefaultHostSlots, batch))});
+  }
+  return words;
+}
+
+bool has_own_slots(const json::object& agent) {
+  const auto is_flag = [](const std::string& word) {
+    return word.starts_with("--host-slots") || word.starts_with("--batch-slots");
+  };
+  const json::array& env = array_in(agent, "env");
+  return std::ranges::any_of(words_of(agent), is_flag) || has_env(env, kHostSlotsVariable) ||
+         has_env(env, kBatchSlotsVariable);
+}
+
+}  // namespace
+
+std::string add_slot_flags(json::object& container, const engines::CommandLine& line) {
+  const engines::OptionValue* enabled = line.options.find(engines::Option::kEnableLora);
+  if (line.form != engines::CommandForm::kDirect || !line.is_complete() ||
+      has_unreadable_slots(line) || (enabled != nullptr && enabled->word.is("false")))
+    return "";
+  const std::vector<std::string> words = missing_slot_flags(line);
+  if (words.empty()) return "";
+  insert_words(container, line.options.insert_at, json::array(words.begin(), words.end()));
+  return fmt::format("{}", fmt::join(words, " "));
+}
+
+std::vector<std::string> slot_warnings(const engines::CommandLine& line) {
+  if (has_unreadable_slots(line)) {
+    const SlotFlags flags = slot_flags_of(line.engine);
+    return {
+        fmt::format("the value of {} or {} cannot be read: write numbers, or set {} and {} for "
+                    "the agent",
+                    flags.host, flags.batch, kHostSlotsVariable, kBatchSlotsVariable)};
+  }
+  const std::vector<std::string> words = missing_slot_flags(line);
+  if (words.empty()) return {};
+  return {
+      fmt::format("the gateway needs to know the engine's slots: write {} or your own numbers "
+                  "on its command line",
+                  fmt::join(words, " "))};
+}
+
+void share_slots(json::object& agent, const engines::CommandLine& line, AgentRole role) {
+  if (has_own_slots(agent)) return;
+  placement::Slots slots = engines::stated_slots(line);
+  if (serves_gateway(role)) {
+    if (line.is_complete() && !line.options.has(engines::Option::kBatchSlots))
+      slots.batch = slot_flags_of(line.engine).batch_if_absent;
+    // Demand must not load without a limit. An engine with fewer slots reads adapters again.
+    if (slots.host == 0) slots.host = std::max(kDefaultHostSlots, slots.batch);
+  }
+  if (slots.host != 0) {
+    slots.batch = std::min(slots.batch, slots.host);
+    default_variable(agent, kHostSlotsVariable, std::to_string(slots.host));
+  }
+  if (slots.batch != 0) default_variable(agent, kBatchSlotsVariable, std::to_string(slots.batch));
+}
+
+}  // namespace dynamod::controllers::graph

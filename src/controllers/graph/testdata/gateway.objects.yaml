@@ -1,0 +1,293 @@
+# AgentInjected: Worker has the annotation dynamod.dev/gateway: "true": the container dynamod-agent loads adapters into vllm, and the engine gets --enable-lora --max-lora-rank 16 --max-loras 8 --max-cpu-loras 32
+---
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: fleet-k8s-service-discovery
+  namespace: demo
+  labels:
+    app.kubernetes.io/component: rbac
+    app.kubernetes.io/managed-by: dynamo-operator
+    app.kubernetes.io/name: fleet-k8s-service-discovery
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: fleet-k8s-service-discovery-role
+  namespace: demo
+  labels:
+    app.kubernetes.io/component: rbac
+    app.kubernetes.io/managed-by: dynamo-operator
+    app.kubernetes.io/name: fleet-k8s-service-discovery
+rules:
+- {apiGroups: [""], resources: [endpoints], verbs: [get, list, watch]}
+- {apiGroups: [""], resources: [pods], verbs: [get, list, watch]}
+- {apiGroups: [discovery.k8s.io], resources: [endpointslices], verbs: [get, list, watch]}
+- apiGroups: [nvidia.com]
+  resources: [dynamoworkermetadatas]
+  verbs: [create, get, list, watch, update, patch, delete]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: fleet-k8s-service-discovery-binding
+  namespace: demo
+  labels:
+    app.kubernetes.io/component: rbac
+    app.kubernetes.io/managed-by: dynamo-operator
+    app.kubernetes.io/name: fleet-k8s-service-discovery
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: fleet-k8s-service-discovery-role}
+subjects: [{kind: ServiceAccount, name: fleet-k8s-service-discovery, namespace: demo}]
+---
+apiVersion: nvidia.com/v1beta1
+kind: DynamoComponentDeployment
+metadata:
+  name: fleet-worker
+  namespace: demo
+  labels:
+    nvidia.com/dynamo-component: Worker
+    nvidia.com/dynamo-graph-deployment-name: fleet
+    nvidia.com/dynamo-namespace: demo-fleet
+  annotations: {dynamod.dev/source: 1b92aa83b5a9cf90}
+spec:
+  name: Worker
+  type: worker
+  podTemplate:
+    spec:
+      imagePullSecrets: [{name: registry}]
+      containers:
+      - name: main
+        image: "vllm/vllm-openai:v0.31.0"
+        args: [Qwen/Qwen3-0.6B, --enable-lora, --max-lora-rank, "16", --max-loras, "8", --max-cpu-loras, "32"]
+        resources: {requests: {cpu: "4"}}
+        volumeMounts: [{name: dynamod-adapters, mountPath: /dynamod/adapters}]
+        env: [{name: VLLM_ALLOW_RUNTIME_LORA_UPDATING, value: "True"}]
+      volumes: [{name: dynamod-adapters, emptyDir: {}}]
+    metadata: {annotations: {dynamod.dev/agent: inject, dynamod.dev/gateway: "true"}}
+  replicas: 2
+  modelRef: {name: Qwen/Qwen3-0.6B}
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: fleet-worker
+  namespace: demo
+  labels:
+    nvidia.com/dynamo-base-model-hash: fb68f5a6
+    nvidia.com/dynamo-component: Worker
+    nvidia.com/dynamo-graph-deployment-name: fleet
+    nvidia.com/dynamo-namespace: demo-fleet
+  annotations: {dynamod.dev/agent: inject, dynamod.dev/gateway: "true", nvidia.com/dynamo-base-model: Qwen/Qwen3-0.6B}
+spec:
+  selector: {matchLabels: {nvidia.com/selector: fleet-worker}}
+  strategy: {type: RollingUpdate, rollingUpdate: {maxSurge: 25%, maxUnavailable: 25%}}
+  template:
+    metadata:
+      labels:
+        nvidia.com/dynamo-base-model-hash: fb68f5a6
+        nvidia.com/dynamo-component: Worker
+        nvidia.com/dynamo-component-type: worker
+        nvidia.com/dynamo-discovery-backend: kubernetes
+        nvidia.com/dynamo-discovery-enabled: "true"
+        nvidia.com/dynamo-graph-deployment-name: fleet
+        nvidia.com/dynamo-namespace: demo-fleet
+        nvidia.com/metrics-enabled: "true"
+        nvidia.com/selector: fleet-worker
+      annotations:
+        dynamod.dev/agent: inject
+        dynamod.dev/gateway: "true"
+        nvidia.com/dynamo-base-model: Qwen/Qwen3-0.6B
+    spec:
+      imagePullSecrets: [{name: registry}]
+      containers:
+      - name: main
+        image: "vllm/vllm-openai:v0.31.0"
+        args: [Qwen/Qwen3-0.6B, --enable-lora, --max-lora-rank, "16", --max-loras, "8", --max-cpu-loras, "32"]
+        resources: {requests: {cpu: "4"}}
+        volumeMounts: [{name: dynamod-adapters, mountPath: /dynamod/adapters}, {name: shared-memory, mountPath: /dev/shm}]
+        env:
+        - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
+        - {name: POD_NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
+        - {name: POD_UID, valueFrom: {fieldRef: {fieldPath: metadata.uid}}}
+        - {name: DYN_NAMESPACE, value: demo-fleet}
+        - {name: DYN_PARENT_DGD_K8S_NAME, value: fleet}
+        - {name: DYN_PARENT_DGD_K8S_NAMESPACE, value: demo}
+        - {name: DYN_DISCOVERY_BACKEND, value: kubernetes}
+        - {name: VLLM_ALLOW_RUNTIME_LORA_UPDATING, value: "True"}
+        livenessProbe:
+          httpGet: {path: /engine/health, port: 9090, scheme: HTTP}
+          periodSeconds: 5
+          timeoutSeconds: 4
+          failureThreshold: 12
+        readinessProbe:
+          httpGet: {path: /engine/health, port: 9090, scheme: HTTP}
+          periodSeconds: 10
+          timeoutSeconds: 4
+          failureThreshold: 3
+        startupProbe:
+          httpGet: {path: /engine/health, port: 9090, scheme: HTTP}
+          periodSeconds: 10
+          timeoutSeconds: 5
+          failureThreshold: 720
+        terminationMessagePolicy: FallbackToLogsOnError
+        lifecycle: {preStop: {httpGet: {path: /v1/drain, port: 9090, scheme: HTTP}}}
+      - name: dynamod-agent
+        image: "dynamod:0.1.0"
+        args:
+        - agent
+        - --engine=vllm
+        - --base-model=Qwen/Qwen3-0.6B
+        - --max-lora-rank=16
+        - --cache-dir=/dynamod/adapters
+        ports: [{containerPort: 9090, name: system, protocol: TCP}]
+        livenessProbe:
+          httpGet: {path: /metrics, port: system, scheme: HTTP}
+          periodSeconds: 10
+          timeoutSeconds: 4
+          failureThreshold: 3
+        readinessProbe:
+          httpGet: {path: /health, port: system, scheme: HTTP}
+          periodSeconds: 10
+          timeoutSeconds: 4
+          failureThreshold: 3
+        terminationMessagePolicy: FallbackToLogsOnError
+        securityContext: {allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}
+        resources: {requests: {cpu: 250m}}
+        volumeMounts: [{name: dynamod-adapters, mountPath: /dynamod/adapters}]
+        env:
+        - {name: DYNAMOD_HOST_SLOTS, value: "32"}
+        - {name: DYNAMOD_BATCH_SLOTS, value: "8"}
+        - {name: DYNAMOD_VERSIONED_NAMES, value: "true"}
+        lifecycle: {preStop: {httpGet: {path: /v1/drain, port: 9090, scheme: HTTP}}}
+      volumes:
+      - {name: dynamod-adapters, emptyDir: {}}
+      - {name: shared-memory, emptyDir: {medium: Memory, sizeLimit: 8Gi}}
+      terminationGracePeriodSeconds: 120
+      restartPolicy: Always
+      securityContext: {fsGroup: 1000}
+      serviceAccountName: fleet-k8s-service-discovery
+  replicas: 2
+---
+apiVersion: v1
+kind: Service
+metadata:
+  name: fleet-worker
+  namespace: demo
+  labels:
+    nvidia.com/dynamo-base-model-hash: fb68f5a6
+    nvidia.com/dynamo-component: Worker
+    nvidia.com/dynamo-discovery-backend: kubernetes
+    nvidia.com/dynamo-discovery-enabled: "true"
+    nvidia.com/dynamo-graph-deployment-name: fleet
+    nvidia.com/dynamo-namespace: demo-fleet
+  annotations: {dynamod.dev/agent: inject, dynamod.dev/gateway: "true", nvidia.com/dynamo-base-model: Qwen/Qwen3-0.6B}
+spec:
+  selector:
+    nvidia.com/dynamo-component: Worker
+    nvidia.com/dynamo-component-type: worker
+    nvidia.com/dynamo-namespace: demo-fleet
+  ports:
+  - {port: 9090, protocol: TCP, targetPort: 9090, name: system}
+  - {port: 8000, protocol: TCP, targetPort: 9090, name: http}
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: fleet-gateway
+  namespace: demo
+  labels: {nvidia.com/dynamo-component: gateway, nvidia.com/dynamo-graph-deployment-name: fleet}
+spec:
+  selector: {matchLabels: {nvidia.com/selector: fleet-gateway}}
+  strategy: {type: RollingUpdate, rollingUpdate: {maxSurge: 25%, maxUnavailable: 0}}
+  template:
+    metadata:
+      labels:
+        nvidia.com/dynamo-component: gateway
+        nvidia.com/dynamo-component-type: gateway
+        nvidia.com/dynamo-graph-deployment-name: fleet
+        nvidia.com/selector: fleet-gateway
+    spec:
+      serviceAccountName: fleet-gateway
+      enableServiceLinks: false
+      terminationGracePeriodSeconds: 75
+      securityContext: {runAsNonRoot: true, seccompProfile: {type: RuntimeDefault}}
+      volumes:
+      - name: tls
+        secret: {secretName: fleet-tls, items: [{key: tls.crt, path: tls.crt}, {key: tls.key, path: tls.key}]}
+      - {name: api-keys, secret: {secretName: fleet-keys, items: [{key: keys, path: keys}]}}
+      containers:
+      - name: gateway
+        image: "dynamod:0.1.0"
+        args:
+        - gateway
+        - --namespace=demo
+        - --base-model=Qwen/Qwen3-0.6B
+        - --tls-cert-file=/dynamod/tls/tls.crt
+        - --tls-key-file=/dynamod/tls/tls.key
+        - --api-keys-file=/dynamod/api-keys/keys
+        ports:
+        - {containerPort: 8000, name: http, protocol: TCP}
+        - {containerPort: 8080, name: metrics, protocol: TCP}
+        livenessProbe:
+          httpGet: {path: /livez, port: metrics, scheme: HTTP}
+          periodSeconds: 20
+          timeoutSeconds: 4
+          failureThreshold: 3
+        readinessProbe:
+          httpGet: {path: /readyz, port: metrics, scheme: HTTP}
+          periodSeconds: 2
+          timeoutSeconds: 4
+          failureThreshold: 3
+        resources: {limits: {cpu: "2"}}
+        securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
+        terminationMessagePolicy: FallbackToLogsOnError
+        volumeMounts:
+        - {name: tls, mountPath: /dynamod/tls, readOnly: true}
+        - {name: api-keys, mountPath: /dynamod/api-keys, readOnly: true}
+      imagePullSecrets: [{name: registry}]
+  replicas: 2
+---
+apiVersion: v1
+kind: Service
+metadata:
+  name: fleet-gateway
+  namespace: demo
+  labels: {nvidia.com/dynamo-component: gateway, nvidia.com/dynamo-graph-deployment-name: fleet}
+spec:
+  selector: {nvidia.com/selector: fleet-gateway}
+  ports: [{name: https, port: 8000, protocol: TCP, targetPort: http}]
+---
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: fleet-gateway
+  namespace: demo
+  labels:
+    app.kubernetes.io/component: rbac
+    app.kubernetes.io/managed-by: dynamo-operator
+    app.kubernetes.io/name: fleet-gateway
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: fleet-gateway-role
+  namespace: demo
+  labels:
+    app.kubernetes.io/component: rbac
+    app.kubernetes.io/managed-by: dynamo-operator
+    app.kubernetes.io/name: fleet-gateway
+rules:
+- {apiGroups: [nvidia.com], resources: [dynamomodels], verbs: [list, watch]}
+- {apiGroups: [""], resources: [pods], verbs: [list, watch]}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: fleet-gateway-binding
+  namespace: demo
+  labels:
+    app.kubernetes.io/component: rbac
+    app.kubernetes.io/managed-by: dynamo-operator
+    app.kubernetes.io/name: fleet-gateway
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: fleet-gateway-role}
+subjects: [{kind: ServiceAccount, name: fleet-gateway, namespace: demo}]

@@ -3,16 +3,18 @@
 
 #include <algorithm>
 #include <array>
+#include <charconv>
 #include <iterator>
 
 #include <boost/beast/core/string.hpp>
-#include <fmt/format.h>
 
 #include "http/client/content_length.h"
 
 namespace dynamod::http {
 
 namespace {
+
+constexpr std::size_t kUsualResponseBytes = 1000;  // a head and a short body, in one allocation
 
 std::optional<std::uint64_t> length_of(const Response& response) {
   if (!response.body) return 0;
@@ -23,14 +25,16 @@ std::optional<std::uint64_t> length_of(const Response& response) {
 bool is_ours(std::string_view name) {
   constexpr std::array<std::string_view, 4> kOurs = {"Content-Length", "Transfer-Encoding",
                                                      "Connection", "Keep-Alive"};
-  return std::ranges::any_of(
-      kOurs, [name](std::string_view ours) { return boost::beast::iequals(name, ours); });
+  return std::ranges::any_of(kOurs, [name](std::string_view ours) {
+    return name.size() == ours.size() && boost::beast::iequals(name, ours);
+  });
 }
 
 void append_clean(std::string& out, std::string_view text) {
-  std::ranges::replace_copy_if(
-      text, std::back_inserter(out), [](char c) { return c == '\r' || c == '\n' || c == '\0'; },
-      ' ');
+  out += text;
+  std::replace_if(
+      out.end() - std::ssize(text), out.end(),
+      [](char c) { return c == '\r' || c == '\n' || c == '\0'; }, ' ');
 }
 
 }  // namespace
@@ -56,8 +60,10 @@ Framing frame_response(const Response& response, std::string_view method, bool h
 }
 
 std::string response_head(const Response& response, const Framing& framing) {
-  std::string head =
-      fmt::format("HTTP/1.1 {} {}\r\n", response.status, reason_phrase(response.status));
+  std::string head;
+  head.reserve(kUsualResponseBytes);
+  head.append("HTTP/1.1 ").append(std::to_string(response.status)).append(" ");
+  head.append(reason_phrase(response.status)).append("\r\n");
   for (const auto& [name, value] : response.headers.fields()) {
     if (is_ours(name)) continue;
     append_clean(head, name);
@@ -66,7 +72,7 @@ std::string response_head(const Response& response, const Framing& framing) {
     head += "\r\n";
   }
   if (framing.says_length) {
-    fmt::format_to(std::back_inserter(head), "Content-Length: {}\r\n", framing.length);
+    head.append("Content-Length: ").append(std::to_string(framing.length)).append("\r\n");
   } else if (framing.end == Framing::End::kChunks) {
     head += "Transfer-Encoding: chunked\r\n";
   }
@@ -80,9 +86,10 @@ std::string response_head(const Response& response, const Framing& framing) {
 }
 
 void append_chunk(std::string& out, std::string_view piece) {
-  fmt::format_to(std::back_inserter(out), "{:x}\r\n", piece.size());
-  out += piece;
-  out += "\r\n";
+  std::array<char, 16> digits{};
+  char* const end = std::to_chars(digits.begin(), digits.end(), piece.size(), 16).ptr;
+  out.reserve(out.size() + digits.size() + piece.size() + 4);
+  out.append(digits.begin(), end).append("\r\n").append(piece).append("\r\n");
 }
 
 }  // namespace dynamod::http

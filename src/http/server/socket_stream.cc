@@ -17,6 +17,10 @@ namespace dynamod::http {
 
 namespace {
 
+// These two bound how long a writer with a fast peer keeps other connections waiting.
+constexpr unsigned kWritesPerTurnMax = 16;
+constexpr std::size_t kDirectWriteBytesMax = std::size_t{32} << 10;
+
 // co_await that gives its error instead of throwing it.
 auto into(boost::system::error_code& error) {
   return net::redirect_error(net::use_awaitable_t<Executor>(), error);
@@ -67,7 +71,17 @@ class TcpStream final : public Stream {
 
   Async<std::string> read() override { return read_from(&socket_, &buffer_); }
 
-  Async<> write(std::string bytes) override { return write_to(&socket_, std::move(bytes)); }
+  // Most writes fit the socket's buffer and need no turn of the event loop. The rest, and errors,
+  // go through Asio.
+  Async<> write(std::string bytes) override {
+    if (++writes_ % kWritesPerTurnMax != 0 && bytes.size() <= kDirectWriteBytesMax) {
+      const ssize_t sent =
+          ::send(socket_.native_handle(), bytes.data(), bytes.size(), MSG_DONTWAIT | MSG_NOSIGNAL);
+      if (sent > 0) bytes.erase(0, static_cast<std::size_t>(sent));
+      if (bytes.empty()) co_return Result<>{};
+    }
+    co_return co_await write_to(&socket_, std::move(bytes));
+  }
 
   void close_write() override {
     boost::system::error_code ignored;
@@ -81,6 +95,7 @@ class TcpStream final : public Stream {
  private:
   TcpSocket socket_;
   std::string peer_;
+  unsigned writes_ = 0;
   std::array<char, kStreamReadMax> buffer_;
 };
 

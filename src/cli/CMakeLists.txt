@@ -1,7 +1,7 @@
 dynamod_layer(cli
   USES
     adapter agent agent/engine base controllers/operator http install kinds kube kube/client kube/runtime local/mock
-    local/node local/shim local/up protocol/engines ui
+    local/node local/shim local/up protocol/engines ui gateway
   LIBRARIES CLI11::CLI11
   SOURCES
     ask_command.cc cluster_session.cc command_help.cc inject_command.cc manifests_command.cc operator_command.cc
@@ -10,6 +10,7 @@ dynamod_layer(cli
     adapters/adapter_argument.cc
     adapters/agent_options.cc adapters/cache_add.cc adapters/cache_command.cc adapters/check_command.cc
     adapters/store_transport.cc
+    gateway_command.cc gateway_options.cc
     machine/apiserver_command.cc machine/apiserver_options.cc machine/demo_command.cc machine/envtest_command.cc
     machine/mock_frontend_command.cc machine/node_command.cc machine/runtime_command.cc machine/status_command.cc
     machine/up_options.cc

@@ -4,12 +4,13 @@
 #include <algorithm>
 #include <cctype>
 #include <memory>
-#include <numeric>
 #include <utility>
 
 #include <CLI/CLI.hpp>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
+
+#include "base/text/edit_distance.h"
 
 namespace dynamod::cli {
 
@@ -54,21 +55,6 @@ std::vector<const CLI::App*> visible_commands(const CLI::App& parent) {
 std::vector<const CLI::Option*> visible_options(const CLI::App& command) {
   return command.get_options(
       [](const CLI::Option* option) { return !option->get_group().empty(); });
-}
-
-// Levenshtein distance.
-std::size_t edit_distance(std::string_view from, std::string_view to) {
-  std::vector<std::size_t> row(to.size() + 1);
-  std::iota(row.begin(), row.end(), std::size_t{0});
-  for (const char letter : from) {
-    std::size_t diagonal = row[0]++;
-    for (std::size_t i = 1; i < row.size(); ++i) {
-      const std::size_t replaced = diagonal + (letter == to[i - 1] ? 0 : 1);
-      diagonal = row[i];
-      row[i] = std::min({replaced, row[i] + 1, row[i - 1] + 1});
-    }
-  }
-  return row.back();
 }
 
 // CLI11 shows the values that IsMember allows as "{a,b}" in the name of the type.

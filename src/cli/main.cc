@@ -15,6 +15,7 @@
 #include "cli/adapters/check_command.h"
 #include "cli/ask_command.h"
 #include "cli/command_help.h"
+#include "cli/gateway_command.h"
 #include "cli/inject_command.h"
 #include "cli/machine/apiserver_command.h"
 #include "cli/machine/demo_command.h"
@@ -91,6 +92,9 @@ void add_commands(Commands& commands, const Env& env) {
   commands.add<AgentFlags>(
       "agent", "serve /v1/loras beside an inference engine: fetch, verify and load adapters",
       add_agent_flags, with_env(run_agent));
+  commands.add<GatewayFlags>("gateway",
+                             "serve all adapters at one endpoint, and load them on demand",
+                             add_gateway_flags, with_env(run_gateway));
   commands.add<ApiServerFlags>("apiserver", "run the embedded Kubernetes API server alone",
                                add_apiserver_flags, run_apiserver);
   commands.add<ManifestOptions>("manifests", "print the manifests that install the operator",

@@ -1,0 +1,204 @@
+// The main thread runs discovery and the metrics port. Each further thread has its own server,
+// connection pool and request handler on the one client port.
+#include "cli/gateway_command.h"
+
+#include <algorithm>
+#include <list>
+#include <utility>
+
+#include "base/system/cores.h"
+#include "base/system/loop_thread.h"
+#include "cli/cluster_session.h"
+#include "gateway/gateway.h"
+#include "gateway/reloaded_files.h"
+#include "gateway/requests/request_handler.h"
+#include "http/client/pooled_transport.h"
+#include "http/client/resolving_dialer.h"
+#include "http/server/server.h"
+#include "http/server/shared_listener.h"
+#include "http/server/tls.h"
+
+namespace dynamod::cli {
+
+namespace {
+
+// A pod without a CPU limit sees all the cores of its node.
+constexpr unsigned kThreadsWithoutQuotaMax = 16;
+constexpr Duration kScrapeGrace = std::chrono::seconds(1);
+
+unsigned serving_threads(const GatewayFlags& flags, const Files& files) {
+  if (flags.threads > 0) return flags.threads;
+  const unsigned cores = usable_cores(files);
+  return cgroup_cores(files) ? cores : std::min(cores, kThreadsWithoutQuotaMax);
+}
+
+// The handler limits bodies itself, to refuse them in the API's shape.
+http::ServerOptions client_server_options() {
+  return {.request = {.body_bytes_max = UINT64_MAX}, .body_limit = gateway::kUploadGrace};
+}
+
+class ServingThread {
+ public:
+  [[nodiscard]] Executor executor() { return thread_.executor(); }
+
+  // `doors` and `shared` outlive the thread.
+  Async<> start(ProcessDoors* doors, gateway::SharedState* shared,
+                std::unique_ptr<http::Listener> listener) {
+    return thread_.run(start_here(doors, shared, std::move(listener)));
+  }
+
+  // Requests that run may take `limit`.
+  Async<> stop(Duration limit) { return thread_.run(stop_here(limit)); }
+
+ private:
+  // Created, used and destroyed on the thread.
+  struct Parts {
+    Parts(LoopThread& thread, ProcessDoors& doors, gateway::SharedState& shared)
+        : rng(random_seed()),
+          dialer(http::make_resolving_dialer(thread.executor(), thread.clock())),
+          transport(thread.executor(), thread.clock(), *dialer,
+                    {.silence_limit = gateway::kUpstreamSilenceLimit}),
+          handler({thread.executor(), thread.clock(), rng, doors.log, doors.metrics}, shared,
+                  transport),
+          server(thread.executor(), thread.clock(), handler, client_server_options()) {}
+
+    Rng rng;
+    std::unique_ptr<http::Dialer> dialer;
+    http::PooledTransport transport;
+    gateway::RequestHandler handler;
+    http::Server server;
+  };
+
+  Async<> start_here(ProcessDoors* doors, gateway::SharedState* shared,
+                     std::unique_ptr<http::Listener> listener) {
+    parts_ = std::make_unique<Parts>(thread_, *doors, *shared);
+    parts_->server.listen(std::move(listener));
+    co_return Result<>();
+  }
+
+  Async<> stop_here(Duration limit) {
+    co_await parts_->server.stop(limit);
+    co_await parts_->handler.stop();
+    co_await parts_->transport.stop();
+    parts_.reset();
+    co_return Result<>();
+  }
+
+  LoopThread thread_;
+  std::unique_ptr<Parts> parts_;
+};
+
+class GatewayProcess {
+ public:
+  // All outlive the process.
+  GatewayProcess(ProcessDoors& doors, const GatewayFlags& flags, client::KubeClient& client)
+      : doors_(doors),
+        flags_(flags),
+        dialer_(http::make_tcp_dialer(doors.executor)),
+        agents_(doors.executor, *doors.clock, *dialer_),
+        gateway_({doors.context(), client, agents_}, flags.options),
+        metrics_server_(doors.executor, *doors.clock, gateway_),
+        threads_(serving_threads(flags, *doors.files)),
+        tasks_(doors.executor) {}
+
+  Async<> run() {
+    CO_CHECK(load_secrets());
+    std::vector<Executor> executors;
+    for (ServingThread& thread : threads_) executors.push_back(thread.executor());
+    CO_TRY(auto metrics,
+           http::make_tcp_listener(doors_.executor, flags_.host, flags_.metrics_port));
+    CO_TRY(auto listeners, http::make_shared_listeners(executors, flags_.host, flags_.port, tls_));
+    doors_.log.info("Serving", {{"address", listeners.front()->address()},
+                                {"metrics", metrics->address()},
+                                {"namespace", flags_.options.name_space},
+                                {"threads", std::to_string(threads_.size())}});
+    metrics_server_.listen(std::move(metrics));
+    gateway_.start();
+    for (gateway::ReloadedFiles& files : secrets_) tasks_.spawn("reload a Secret", files.run());
+    for (std::size_t index = 0; index < threads_.size(); ++index) {
+      const Result<> started =
+          co_await threads_[index].start(&doors_, &gateway_.shared(), std::move(listeners[index]));
+      DYN_ASSERT(started);
+    }
+    co_await doors_.stop->wait();
+    co_await drain();
+    doors_.log.info("Stopped");
+    co_return Result<>();
+  }
+
+ private:
+  Result<> load_secrets() {
+    if (!flags_.api_keys_file.empty()) {
+      secrets_.emplace_back(doors_.context(), *doors_.files, std::vector{flags_.api_keys_file},
+                            [this](const auto& contents) { return apply_keys(contents[0]); });
+    }
+    if (!flags_.tls_cert_file.empty()) {
+      secrets_.emplace_back(
+          doors_.context(), *doors_.files, std::vector{flags_.tls_cert_file, flags_.tls_key_file},
+          [this](const auto& contents) { return apply_certificate(contents[0], contents[1]); });
+    }
+    for (gateway::ReloadedFiles& files : secrets_) {
+      CHECK_OK(files.load());
+    }
+    return {};
+  }
+
+  Result<> apply_keys(const std::string& text) {
+    TRY(const std::size_t count, gateway_.shared().keys.replace(text));
+    if (count == 0) {
+      doors_.log.warning("The file has no API key, so every request is refused",
+                         {{"file", flags_.api_keys_file}});
+    }
+    return {};
+  }
+
+  Result<> apply_certificate(const std::string& certificate, const std::string& key) {
+    if (tls_) return tls_->reload(certificate, key);
+    TRY(tls_, http::ServerTls::make({.certificate_pem = certificate, .key_pem = key}));
+    return {};
+  }
+
+  // Load balancers learn late that a pod is not ready, so the port stays open for a while.
+  Task<> drain() {
+    doors_.log.info("Draining on a signal");
+    gateway_.begin_drain();
+    co_await doors_.clock->sleep_for(flags_.drain_delay);
+    TaskGroup stops(doors_.executor);
+    for (ServingThread& thread : threads_) stops.spawn("drain", thread.stop(flags_.drain_limit));
+    co_await stops.wait_idle();
+    co_await tasks_.stop();
+    co_await metrics_server_.stop(kScrapeGrace);
+    co_await gateway_.stop();
+    co_await agents_.stop();
+  }
+
+  ProcessDoors& doors_;
+  const GatewayFlags& flags_;
+  std::unique_ptr<http::Dialer> dialer_;
+  http::PooledTransport agents_;
+  gateway::Gateway gateway_;
+  http::Server metrics_server_;
+  std::shared_ptr<http::ServerTls> tls_;
+  std::list<gateway::ReloadedFiles> secrets_;
+  std::vector<ServingThread> threads_;
+  TaskGroup tasks_;
+};
+
+Async<> serve_gateway(ProcessDoors* doors, const Env* env, GatewayFlags flags) {
+  ClusterSession session(*doors, *env);
+  const client::KubeClientOptions client_options;
+  CO_CHECK(co_await session.open(flags.cluster, client_options));
+  std::string& name_space = flags.options.name_space;
+  if (name_space.empty()) name_space = session.access().default_namespace;
+  GatewayProcess process(*doors, flags, session.client());
+  co_return co_await process.run();
+}
+
+}  // namespace
+
+Result<> run_gateway(const GatewayFlags& flags, const Env& env) {
+  ProcessDoors doors(flags.log_level);
+  return run_to_end(doors, serve_gateway(&doors, &env, flags));
+}
+
+}  // namespace dynamod::cli

@@ -1,0 +1,10 @@
+dynamod_layer(gateway
+  USES
+    base gateway/routing http kinds kinds/worker kube kube/client kube/runtime protocol/inference protocol/lora
+    protocol/placement
+  SOURCES
+    discovery.cc gateway.cc reloaded_files.cc router.cc catalogue/catalogue.cc catalogue/model.cc
+    workers/followers.cc workers/worker_pod.cc requests/adapter_usage.cc requests/agent_dispatcher.cc
+    requests/answer_body.cc requests/attempts.cc requests/body_budget.cc requests/body_reader.cc
+    requests/client_keys.cc requests/errors.cc requests/frontend_dispatcher.cc requests/headers.cc
+    requests/model_list.cc requests/request_handler.cc requests/request_record.cc requests/upstream_client.cc)

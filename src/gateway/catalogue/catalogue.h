@@ -1,0 +1,62 @@
+// The adapters that a gateway knows, by their clients' names. It takes no lock.
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <set>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "gateway/catalogue/model.h"
+
+namespace dynamod::gateway {
+
+using ModelPtr = std::shared_ptr<const Model>;
+
+// Several models may have one name, on different base models. An accepted one wins, then the
+// oldest, then the one with the smaller object name, so all gateways agree. Every call is
+// logarithmic in the number of models.
+class Catalogue {
+ public:
+  // Either may be null. While the spec of an OnDemand model is ahead of its status, the model keeps
+  // the URI of the accepted version.
+  void replace(const ModelPtr& before, ModelPtr now);
+
+  // Null for an unknown name.
+  [[nodiscard]] ModelPtr find(std::string_view name) const;
+  // Up to `count` served models whose names follow `after`, in order.
+  [[nodiscard]] std::vector<ModelPtr> page(std::string_view after, std::size_t count) const;
+  // A few served names that share the longest prefix or suffix with `name`. A name that differs by
+  // one typo shares one of them.
+  [[nodiscard]] std::vector<std::string> neighbours(std::string_view name) const;
+
+  [[nodiscard]] std::size_t accepted() const { return by_suffix_.size(); }
+
+ private:
+  struct ByName {
+    using is_transparent = void;  // NOLINT(readability-identifier-naming): the standard's name
+    bool operator()(const ModelPtr& a, const ModelPtr& b) const;
+
+    bool operator()(const ModelPtr& a, std::string_view b) const { return a->name < b; }
+
+    bool operator()(std::string_view a, const ModelPtr& b) const { return a < b->name; }
+  };
+
+  // From the last byte to the first, ignoring case.
+  struct BySuffix {
+    using is_transparent = void;  // NOLINT(readability-identifier-naming): the standard's name
+    bool operator()(const Model* a, const Model* b) const;
+    bool operator()(const Model* a, std::string_view b) const;
+  };
+
+  std::set<ModelPtr, ByName> by_name_;
+  std::set<const Model*, BySuffix> by_suffix_;  // the accepted ones of by_name_
+};
+
+// The candidate that is most like `name`, ignoring case, if one is close enough to be meant.
+[[nodiscard]] std::optional<std::string> near_match(std::string_view name,
+                                                    std::span<const std::string> candidates);
+
+}  // namespace dynamod::gateway

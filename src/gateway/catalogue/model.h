@@ -1,0 +1,40 @@
+// What a gateway keeps of a DynamoModel. There may be 100,000, so it is little.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "base/document/json.h"
+#include "base/system/clock.h"
+#include "base/text/text.h"
+#include "base/text/text_pool.h"
+#include "protocol/placement/choice.h"
+#include "protocol/placement/version.h"
+
+namespace dynamod::gateway {
+
+struct Model {
+  std::string name = {};  // the clients' name
+  Text base = {};
+  Text object = {};  // metadata.name
+  WallTime created = {};
+  bool is_accepted = false;  // if not, it is known only to explain why it is not served
+  bool is_on_demand = false;
+  bool has_ready_endpoint = false;
+  std::uint32_t copies_max = UINT32_MAX;
+  std::uint64_t rendezvous_key = 0;
+  placement::Version version = {};
+  // Of the accepted version of an OnDemand model, if it is known. It may contain secrets.
+  Text uri = {};
+  Text failure = {};  // the reason why no worker has loaded it, if waiting will not help
+
+  [[nodiscard]] placement::Demand demand() const {
+    return {.key = rendezvous_key, .copies_max = uri.empty() ? 0 : copies_max};
+  }
+};
+
+// Returns nothing for an object that is not a lora or is being deleted.
+[[nodiscard]] std::optional<Model> read_model(const json::object& object, TextPool& texts);
+
+}  // namespace dynamod::gateway

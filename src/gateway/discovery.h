@@ -1,0 +1,47 @@
+// Keeps the router current: watches DynamoModels and worker pods, and follows the workers' agents.
+// While the API server is unreachable, the router keeps what it has.
+#pragma once
+
+#include "gateway/options.h"
+#include "gateway/router.h"
+#include "gateway/workers/followers.h"
+#include "kube/pod.h"
+#include "kube/runtime/informer.h"
+
+namespace dynamod::gateway {
+
+class Discovery {
+ public:
+  // `workers` and `router` outlive it.
+  Discovery(const runtime::InformerServices& services, http::Transport& workers, Router& router,
+            const GatewayOptions& options);
+
+  void start();
+  Task<> stop();
+
+  // Calls `handler` whenever synced() may have changed. Before start().
+  void on_contact(const std::function<void()>& handler);
+  // Succeeds from the end of the first lists on. Until then the error says what is missing.
+  [[nodiscard]] Result<> synced() const;
+  // Both watches are being answered.
+  [[nodiscard]] bool is_connected() const;
+
+  [[nodiscard]] std::size_t untried_workers() const { return followers_.untried(); }
+
+ private:
+  void model_changed(const runtime::ErasedObject& before, const runtime::ErasedObject& now);
+  void pod_changed(const kube::Pod& pod);
+
+  Log& log_;
+  Router& router_;
+  Upstream upstream_;
+  Followers followers_;
+  runtime::InformerCore models_;
+  runtime::Informer<kube::Pod> pods_;
+};
+
+[[nodiscard]] inline Upstream upstream_of(const GatewayOptions& options) {
+  return options.frontend ? Upstream::kFrontend : Upstream::kAgents;
+}
+
+}  // namespace dynamod::gateway

@@ -1,0 +1,75 @@
+// Assembly, readiness, and the metrics that are computed for each scrape.
+#include "gateway/gateway.h"
+
+#include <utility>
+
+#include <fmt/format.h>
+
+namespace dynamod::gateway {
+
+Gateway::Gateway(const GatewayServices& services, const GatewayOptions& options)
+    : context_(services.context()),
+      shared_{.options = options,
+              .router = Router(upstream_of(options), options.base_models),
+              .bodies = BodyBudget(options.body_memory_bytes)},
+      discovery_({services.context(), services.client}, services.workers, shared_.router, options),
+      observability_(services.metrics),
+      tasks_(services.executor) {
+  discovery_.on_contact([this] { shared_.is_synced = discovery_.synced().has_value(); });
+  observability_.add_ready_check("gateway", [this] { return readiness(); });
+}
+
+void Gateway::start() {
+  discovery_.start();
+  tasks_.spawn("age the adapters' usage", age_usage());
+}
+
+Task<> Gateway::stop() {
+  co_await tasks_.stop();
+  co_await discovery_.stop();
+}
+
+Result<> Gateway::readiness() {
+  if (shared_.is_draining) return fail(Error::Kind::kUnavailable, "the gateway is stopping");
+  if (was_ready_) return {};
+  CHECK_OK(discovery_.synced());
+  if (const std::size_t untried = discovery_.untried_workers(); untried > 0) {
+    return fail(Error::Kind::kUnavailable, fmt::format("connecting to {} worker(s)", untried));
+  }
+  was_ready_ = true;
+  return {};
+}
+
+Async<http::Response> Gateway::handle(http::Request request) {
+  const bool is_scrape = request.path() == "/metrics";
+  if (is_scrape) update_gauges();
+  CO_TRY(http::Response response, co_await observability_.handle(std::move(request)));
+  if (is_scrape && response.status == 200) {
+    CO_TRY(const std::string text, co_await http::read_all(std::move(response.body), SIZE_MAX));
+    response.body = http::text_body(text + shared_.usage.metrics_text());
+  }
+  co_return response;
+}
+
+Async<> Gateway::age_usage() {
+  for (;;) {
+    co_await context_.clock.sleep_for(AdapterUsage::kAgingInterval);
+    shared_.usage.age();
+  }
+}
+
+void Gateway::update_gauges() {
+  const auto set = [this](const char* name, const char* help, std::size_t value) {
+    context_.metrics.gauge(name, help).set(static_cast<double>(value));
+  };
+  const Router::Counts counts = shared_.router.counts();
+  set("dynamod_gateway_models", "Accepted adapters in the catalogue.", counts.models);
+  set("dynamod_gateway_workers", "Worker pods.", counts.workers);
+  set("dynamod_gateway_usable_workers", "Workers whose agent is connected and ready.",
+      counts.usable_workers);
+  set("dynamod_gateway_body_bytes", "Memory reserved for request bodies.", shared_.bodies.used());
+  set("dynamod_gateway_api_server_connected", "1 while the API server answers the watches.",
+      discovery_.is_connected() ? 1 : 0);
+}
+
+}  // namespace dynamod::gateway

@@ -1,0 +1,49 @@
+// A gateway without its request path: discovery, readiness and metrics, on one thread. Each thread
+// that serves requests has a RequestHandler (requests/request_handler.h) on shared().
+#pragma once
+
+#include "base/task_group.h"
+#include "gateway/discovery.h"
+#include "gateway/shared_state.h"
+#include "http/server/observability.h"
+
+namespace dynamod::gateway {
+
+// All outlive the gateway.
+struct GatewayServices : Context {
+  client::KubeClient& client;
+  http::Transport& workers;  // for the holdings streams
+};
+
+// As a Handler it serves the paths of http/server/observability.h. It is ready once it has listed
+// models and pods and tried each agent, and stays ready while the API server is down.
+class Gateway final : public http::Handler {
+ public:
+  Gateway(const GatewayServices& services, const GatewayOptions& options);
+
+  void start();
+
+  // Readiness fails from now on. Requests are still served.
+  void begin_drain() { shared_.is_draining = true; }
+
+  // Stop the request handlers first.
+  Task<> stop();
+
+  [[nodiscard]] SharedState& shared() { return shared_; }
+
+  [[nodiscard]] Result<> readiness();
+  [[nodiscard]] Async<http::Response> handle(http::Request request) override;
+
+ private:
+  Async<> age_usage();
+  void update_gauges();
+
+  Context context_;
+  SharedState shared_;
+  Discovery discovery_;
+  http::Observability observability_;
+  bool was_ready_ = false;
+  TaskGroup tasks_;
+};
+
+}  // namespace dynamod::gateway

@@ -1,0 +1,36 @@
+// Files of a mounted Secret, which the kubelet replaces when the Secret changes.
+#pragma once
+
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "base/context.h"
+#include "base/system/files.h"
+
+namespace dynamod::gateway {
+
+class ReloadedFiles {
+ public:
+  static constexpr Duration kInterval = std::chrono::seconds(2);
+
+  // Takes the contents in the order of the paths. On an error it must keep the previous ones.
+  using Apply = std::function<Result<>(const std::vector<std::string>& contents)>;
+
+  // `files` outlives it.
+  ReloadedFiles(Context context, const Files& files, std::vector<std::string> paths, Apply apply);
+
+  // Reads the files, and applies them if they have changed. The error names the files.
+  [[nodiscard]] Result<> load();
+  // Calls load() every kInterval, and logs each change and each new error.
+  Async<> run();
+
+ private:
+  Context context_;
+  const Files& files_;
+  std::vector<std::string> paths_;
+  Apply apply_;
+  std::vector<std::string> applied_;
+};
+
+}  // namespace dynamod::gateway

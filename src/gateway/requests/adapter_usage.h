@@ -1,0 +1,50 @@
+// Metrics by adapter, for the busiest ones only. Safe to use from any thread.
+#pragma once
+
+#include <atomic>
+#include <chrono>
+#include <cstdint>
+#include <memory>
+#include <mutex>
+#include <string>
+#include <unordered_map>
+
+#include "base/result.h"
+
+namespace dynamod::gateway {
+
+class AdapterUsage {
+ public:
+  static constexpr std::size_t kReportedMax = 100;
+  // Bounds the memory and the cost of a scrape. Further adapters wait for the next age().
+  static constexpr std::size_t kTrackedMax = 4096;
+  static constexpr Duration kAgingInterval = std::chrono::seconds(15);
+
+  struct Counters {
+    std::atomic<std::uint64_t> requests = 0;
+    std::atomic<std::uint64_t> errors = 0;
+    std::atomic<std::uint64_t> misses = 0;
+    std::atomic<std::uint64_t> in_flight = 0;
+  };
+
+  // Counts a request, also as in flight; the caller counts its end. Null if it is not tracked.
+  [[nodiscard]] std::shared_ptr<Counters> begin(const std::string& name);
+
+  // Call every kAgingInterval. Halves the weight of past requests and, if more than half of
+  // kTrackedMax are tracked, forgets the least used adapters that are idle.
+  void age();
+
+  // The series of the kReportedMax adapters with the most recent and running requests.
+  [[nodiscard]] std::string metrics_text() const;
+
+ private:
+  struct Entry {
+    std::shared_ptr<Counters> counters;
+    double recent = 0;
+  };
+
+  mutable std::mutex mutex_;
+  std::unordered_map<std::string, Entry> entries_;
+};
+
+}  // namespace dynamod::gateway

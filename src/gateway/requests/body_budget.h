@@ -1,0 +1,62 @@
+// The memory that all threads together may use for request bodies. A body reserves its whole length
+// before it is read, so two uploads never wait for each other.
+#pragma once
+
+#include <array>
+#include <atomic>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+
+namespace dynamod::gateway {
+
+// A body of this size needs no reservation: its connection buffers as much anyway.
+inline constexpr std::size_t kSmallBodyBytesMax = std::size_t{64} << 10;
+inline constexpr std::size_t kMediumBodyBytesMax = std::size_t{1} << 20;
+
+// Each class has its own share, so that large uploads cannot delay long prompts.
+enum class BodyClass : std::uint8_t { kMedium, kLarge };
+
+[[nodiscard]] constexpr BodyClass body_class(std::size_t bytes) {
+  return bytes <= kMediumBodyBytesMax ? BodyClass::kMedium : BodyClass::kLarge;
+}
+
+// Returns its bytes to the budget when it is destroyed.
+class Reservation {
+ public:
+  Reservation() = default;
+  Reservation(Reservation&& other) noexcept;
+  Reservation& operator=(Reservation&& other) noexcept;
+
+  ~Reservation() { shrink_to(0); }
+
+  void shrink_to(std::size_t bytes);
+
+  [[nodiscard]] std::size_t bytes() const { return bytes_; }
+
+ private:
+  friend class BodyBudget;
+
+  Reservation(std::atomic<std::size_t>& used, std::size_t bytes) : used_(&used), bytes_(bytes) {}
+
+  std::atomic<std::size_t>* used_ = nullptr;
+  std::size_t bytes_ = 0;
+};
+
+// It outlives its reservations.
+class BodyBudget {
+ public:
+  // A quarter is for medium bodies, and the rest for large ones.
+  explicit BodyBudget(std::size_t bytes) : limits_{bytes / 4, bytes - (bytes / 4)} {}
+
+  // Returns nothing if the class has no room now. A class that is unused admits any one body.
+  [[nodiscard]] std::optional<Reservation> try_reserve(std::size_t bytes);
+
+  [[nodiscard]] std::size_t used() const { return used_[0] + used_[1]; }
+
+ private:
+  std::array<std::size_t, 2> limits_;  // by BodyClass
+  std::array<std::atomic<std::size_t>, 2> used_ = {};
+};
+
+}  // namespace dynamod::gateway

@@ -1,0 +1,54 @@
+// Reads request bodies into memory, within the budget. One for each thread.
+#pragma once
+
+#include <array>
+#include <list>
+#include <memory>
+#include <string>
+
+#include "base/context.h"
+#include "base/notifier.h"
+#include "gateway/requests/body_budget.h"
+#include "http/message.h"
+
+namespace dynamod::gateway {
+
+// An upload gets this long, plus the time that its bytes so far take at the minimal rate. The
+// server must end one that sends nothing for as long.
+inline constexpr Duration kUploadGrace = std::chrono::seconds(10);
+inline constexpr std::size_t kUploadBytesPerSecondMin = std::size_t{64} << 10;
+
+struct ReadBody {
+  Reservation reservation;  // keep it as long as the bytes
+  std::string bytes;
+};
+
+class BodyReader {
+ public:
+  // `budget` outlives it. A body waits for at most `wait_limit` for each reservation.
+  BodyReader(const Context& context, BodyBudget& budget, Duration wait_limit)
+      : executor_(context.executor),
+        clock_(context.clock),
+        budget_(budget),
+        wait_limit_(wait_limit) {}
+
+  // `length` is the Content-Length, if there is one. Errors: kTooLarge beyond
+  // inference::kRequestBytesMax, kRateLimited if no memory became free, kTimeout for a slow upload,
+  // and those of the body.
+  [[nodiscard]] Async<ReadBody> read(std::unique_ptr<http::Body> body,
+                                     std::optional<std::uint64_t> length);
+
+ private:
+  class Turn;
+
+  Async<Reservation> reserve(std::size_t bytes);
+  Async<Reservation> reserve_in_turn(std::size_t bytes);
+
+  Executor executor_;
+  Clock& clock_;
+  BodyBudget& budget_;
+  Duration wait_limit_;
+  std::array<std::list<Notifier>, 2> queues_;  // by BodyClass
+};
+
+}  // namespace dynamod::gateway

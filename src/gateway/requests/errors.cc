@@ -1,0 +1,134 @@
+// Messages are for clients: they name models and pods, but no addresses or URIs.
+#include "gateway/requests/errors.h"
+
+#include <fmt/format.h>
+
+#include "base/text/utf8.h"
+
+namespace dynamod::gateway {
+
+namespace {
+
+using inference::Retry;
+
+constexpr std::size_t kQuotedBytesMax = 256;
+constexpr Duration kRetryAfter = std::chrono::seconds(1);
+constexpr std::string_view kLoadFailedCode = "adapter_load_failed";
+
+std::string in_quotes(std::string_view text) {
+  const std::string_view start = cut_utf8(text, kQuotedBytesMax);
+  return fmt::format("`{}{}`", start, start.size() < text.size() ? "..." : "");
+}
+
+}  // namespace
+
+http::Response respond(inference::Api api, const ApiError& error) {
+  http::Response response = inference::error_response(api, error);
+  if (error.code == kLoadFailedCode) {
+    response.headers.set(placement::kRefusalHeader, std::string(placement::kRefusalFailed));
+  }
+  return response;
+}
+
+ApiError unauthorized() {
+  return {
+      401, "invalid_api_key",
+      "The API key is missing or wrong. Send it as `Authorization: Bearer KEY` or `x-api-key`."};
+}
+
+ApiError unknown_path(std::string_view path) {
+  return {
+      404, "unknown_url",
+      fmt::format("The gateway does not serve {}. It serves /v1/models and inference paths such "
+                  "as /v1/chat/completions.",
+                  in_quotes(path))};
+}
+
+ApiError wrong_method(std::string_view path, std::string_view allowed) {
+  return {405, "method_not_allowed", fmt::format("Use {} for {}.", allowed, in_quotes(path))};
+}
+
+ApiError not_ready(std::string_view why) {
+  return {.status = 503,
+          .code = "gateway_not_ready",
+          .message = fmt::format("The gateway is {}. Try again.", why),
+          .retry_after = kRetryAfter};
+}
+
+ApiError unreadable_body(const Error& error) {
+  switch (error.kind) {
+    case Error::Kind::kTooLarge:
+      return {413, "request_too_large", error.message};
+    case Error::Kind::kTimeout:
+      return {408, "request_timeout", error.message};
+    case Error::Kind::kRateLimited:
+      return {.status = 429,
+              .code = "queue_full",
+              .message = error.message,
+              .retry_after = kRetryAfter};
+    default:
+      return {400, "invalid_body", "The request body cannot be read: " + error.message};
+  }
+}
+
+ApiError unknown_model(std::string_view name, const std::optional<std::string>& suggestion) {
+  if (name.empty()) {
+    return {400, "model_required",
+            "The request names no model, and the gateway does not have exactly one base model. "
+            "GET /v1/models lists the models.",
+            "model"};
+  }
+  const std::string hint = suggestion ? fmt::format("Did you mean `{}`? ", *suggestion) : "";
+  return {404, "model_not_found",
+          fmt::format("The model {} does not exist. {}GET /v1/models lists the models.",
+                      in_quotes(name), hint),
+          "model"};
+}
+
+ApiError unusable_model(const Model& model) {
+  const std::string see =
+      fmt::format("See `kubectl describe dynamomodel {}`.", model.object.view());
+  if (model.failure.empty()) {
+    return {404, "model_not_found",
+            fmt::format("The model {} is declared, but the operator has not accepted it yet. {}",
+                        in_quotes(model.name), see),
+            "model"};
+  }
+  return {.status = 502,
+          .code = std::string(kLoadFailedCode),
+          .message = fmt::format("The adapter {} cannot be loaded: {}. {}", in_quotes(model.name),
+                                 model.failure.view(), see),
+          .retry = Retry::kNever};
+}
+
+ApiError hold_ended(std::string_view name, Duration limit, std::string_view cause) {
+  return {
+      .status = 503,
+      .code = "model_not_ready",
+      .message = fmt::format("No worker could serve {} within {:g} s: {}. Try again.",
+                             in_quotes(name), std::chrono::duration<double>(limit).count(),
+                             cause.empty() ? "none is ready that holds it or can load it" : cause),
+      .retry_after = kRetryAfter};
+}
+
+ApiError too_many_held() {
+  return {.status = 429,
+          .code = "queue_full",
+          .message = "Too many requests are waiting for a worker. Try again later.",
+          .retry_after = kRetryAfter};
+}
+
+ApiError upstream_failed(std::string_view cause) {
+  return {502, "worker_failed",
+          fmt::format("The request failed several times before its answer began: {}.", cause)};
+}
+
+ApiError upstream_timed_out() {
+  return {504, "worker_timeout", "The worker did not answer in time."};
+}
+
+ApiError stream_broken() {
+  return {502, "worker_failed", "The worker failed during the answer, which is incomplete."};
+}
+
+}  // namespace dynamod::gateway

@@ -1,0 +1,39 @@
+// The errors that a gateway makes itself. Pure.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "gateway/catalogue/model.h"
+#include "protocol/inference/api_error.h"
+
+namespace dynamod::gateway {
+
+using inference::ApiError;
+
+// Like inference::error_response(). A failed load has the header of an agent's refusal, so that
+// both are counted alike.
+[[nodiscard]] http::Response respond(inference::Api api, const ApiError& error);
+
+[[nodiscard]] ApiError unauthorized();
+[[nodiscard]] ApiError unknown_path(std::string_view path);
+[[nodiscard]] ApiError wrong_method(std::string_view path, std::string_view allowed);
+[[nodiscard]] ApiError not_ready(std::string_view why);
+// Of BodyReader::read().
+[[nodiscard]] ApiError unreadable_body(const Error& error);
+
+// `name` is "" if the request names no model.
+[[nodiscard]] ApiError unknown_model(std::string_view name,
+                                     const std::optional<std::string>& suggestion);
+// For a model that is not accepted, or has a failure.
+[[nodiscard]] ApiError unusable_model(const Model& model);
+
+// `cause` is that of the last attempt, or "".
+[[nodiscard]] ApiError hold_ended(std::string_view name, Duration limit, std::string_view cause);
+[[nodiscard]] ApiError too_many_held();
+[[nodiscard]] ApiError upstream_failed(std::string_view cause);
+[[nodiscard]] ApiError upstream_timed_out();
+[[nodiscard]] ApiError stream_broken();
+
+}  // namespace dynamod::gateway

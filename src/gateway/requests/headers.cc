@@ -1,0 +1,98 @@
+// Hop-by-hop headers are those of RFC 9110, section 7.6.1.
+#include "gateway/requests/headers.h"
+
+#include <algorithm>
+#include <array>
+#include <string>
+#include <vector>
+
+#include "base/text/ascii.h"
+
+namespace dynamod::gateway {
+
+namespace {
+
+constexpr std::array<std::string_view, 9> kHopByHop = {"connection",
+                                                       "keep-alive",
+                                                       "proxy-authenticate",
+                                                       "proxy-authorization",
+                                                       "proxy-connection",
+                                                       "te",
+                                                       "trailer",
+                                                       "transfer-encoding",
+                                                       "upgrade"};
+// The transport sets the first three. Answers are rewritten, so they must not be compressed.
+constexpr std::array<std::string_view, 8> kNotForwarded = {
+    "host",          "content-length", "expect",  "accept-encoding",
+    "authorization", "x-api-key",      "api-key", "cookie"};
+constexpr std::string_view kOwnPrefix = "x-dynamod-";
+constexpr std::string_view kVersionHeader = "x-dynamod-version";
+
+bool is_same_name(std::string_view a, std::string_view b) {
+  const auto fold = [](char c) { return c >= 'A' && c <= 'Z' ? c - 'A' + 'a' : int{c}; };
+  return a.size() == b.size() && std::ranges::equal(a, b, {}, fold, fold);
+}
+
+template <class Names>
+bool is_listed(std::string_view name, const Names& names) {
+  return std::ranges::any_of(names, [name](auto listed) { return is_same_name(name, listed); });
+}
+
+// The headers that Connection declares as hop-by-hop, beyond the usual ones.
+std::vector<std::string_view> connection_options(const http::Headers& headers) {
+  std::vector<std::string_view> names;
+  for (const auto& [name, value] : headers.fields()) {
+    if (!is_same_name(name, "connection")) continue;
+    // Real clients name one or two. The limit keeps the comparison with each header linear.
+    constexpr std::size_t kOptionsMax = 16;
+    for (std::string_view rest = value; !rest.empty() && names.size() < kOptionsMax;) {
+      const std::size_t end = std::min(rest.find(','), rest.size());
+      const std::string_view option = trimmed(rest.substr(0, end));
+      if (!is_listed(option, kHopByHop)) names.push_back(option);
+      rest.remove_prefix(std::min(end + 1, rest.size()));
+    }
+  }
+  return names;
+}
+
+}  // namespace
+
+http::Headers forwarded_headers(const http::Headers& from_client) {
+  const std::vector<std::string_view> options = connection_options(from_client);
+  http::Headers headers;
+  for (const auto& [name, value] : from_client.fields()) {
+    if (is_listed(name, kHopByHop) || is_listed(name, kNotForwarded) || is_listed(name, options)) {
+      continue;
+    }
+    const bool is_own =
+        is_same_name(std::string_view(name).substr(0, kOwnPrefix.size()), kOwnPrefix);
+    if (!is_own || is_same_name(name, kVersionHeader)) headers.add(name, value);
+  }
+  return headers;
+}
+
+void add_carry_headers(http::Headers& headers, const Target& target, Fetch fetch, Duration hold) {
+  const auto add = [&headers](std::string_view name, std::string_view value) {
+    headers.add(std::string(name), percent_encode(value));
+  };
+  add(placement::kModelHeader, target.name());
+  if (!target.model) return;
+  const Model& model = *target.model;
+  add(placement::kUidHeader, model.version.uid);
+  add(placement::kSourceHeader, model.version.source);
+  if (!model.version.revision.empty()) add(placement::kRevisionHeader, model.version.revision);
+  if (fetch == Fetch::kAllowed && !model.uri.empty()) add(placement::kUriHeader, model.uri);
+  headers.add(std::string(placement::kHoldHeader),
+              std::to_string(std::chrono::ceil<std::chrono::milliseconds>(hold).count()));
+}
+
+void remove_hop_by_hop(http::Headers& headers) {
+  const std::vector<std::string_view> options = connection_options(headers);
+  std::vector<std::string> names;
+  for (const auto& [name, value] : headers.fields()) {
+    if (is_listed(name, kHopByHop) || is_listed(name, options)) names.push_back(name);
+  }
+  for (const std::string& name : names) headers.remove(name);
+}
+
+}  // namespace dynamod::gateway

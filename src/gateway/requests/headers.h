@@ -1,0 +1,22 @@
+// Which headers pass the gateway, and which it adds. Pure.
+#pragma once
+
+#include "gateway/router.h"
+#include "http/message.h"
+
+namespace dynamod::gateway {
+
+// The client's headers without hop-by-hop headers, credentials, Accept-Encoding, and x-dynamod-*
+// other than x-dynamod-version.
+[[nodiscard]] http::Headers forwarded_headers(const http::Headers& from_client);
+
+// Whether the agent may fetch the adapter. It is told the URI only if the model has one.
+enum class Fetch : std::uint8_t { kAllowed, kNever };
+
+// Adds the headers of protocol/placement/version.h.
+void add_carry_headers(http::Headers& headers, const Target& target, Fetch fetch, Duration hold);
+
+// Removes the hop-by-hop headers of an upstream response.
+void remove_hop_by_hop(http::Headers& headers);
+
+}  // namespace dynamod::gateway

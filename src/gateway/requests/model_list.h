@@ -1,0 +1,15 @@
+// GET /v1/models and /v1/models/{id}, in OpenAI's shape with vLLM's `parent`.
+#pragma once
+
+#include "gateway/router.h"
+#include "http/message.h"
+
+namespace dynamod::gateway {
+
+// Base models, then adapters by name. The body reads the catalogue in pages, so it is never in
+// memory at once. `router` outlives the response.
+[[nodiscard]] http::Response list_models(const Router& router);
+
+[[nodiscard]] http::Response describe_model(const Target& target);
+
+}  // namespace dynamod::gateway

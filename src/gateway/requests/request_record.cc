@@ -1,0 +1,138 @@
+// The log line has no query, headers or body, which may hold keys and prompts.
+#include "gateway/requests/request_record.h"
+
+#include <algorithm>
+#include <array>
+
+#include <fmt/format.h>
+
+#include "base/text/utf8.h"
+
+namespace dynamod::gateway {
+
+namespace {
+
+constexpr std::array<std::string_view, 10> kOutcomeWords = {
+    "ok",          "invalid",     "unauthorized", "not_found",   "busy",
+    "unavailable", "load_failed", "worker_error", "interrupted", "cancelled"};
+constexpr std::array<std::string_view, 3> kLoadWords = {"hit", "disk", "fetch"};
+constexpr std::size_t kLoggedBytesMax = 256;
+
+std::vector<double> latency_buckets() {
+  return {0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30, 60, 120, 300};
+}
+
+double seconds_of(Duration duration) {
+  return std::chrono::duration<double>(duration).count();
+}
+
+std::string loggable(std::string_view text) {
+  return std::string(cut_utf8(text, kLoggedBytesMax));
+}
+
+}  // namespace
+
+std::string_view to_string(Outcome outcome) {
+  return kOutcomeWords.at(static_cast<std::size_t>(outcome));
+}
+
+Outcome outcome_of(int status, std::string_view refusal) {
+  if (status < 400) return Outcome::kOk;
+  if (refusal == placement::kRefusalFailed) return Outcome::kLoadFailed;
+  switch (status) {
+    case 401:
+      return Outcome::kUnauthorized;
+    case 404:
+      return Outcome::kNotFound;
+    case 429:
+    case 529:  // Dynamo's and Anthropic's word for overload
+      return Outcome::kBusy;
+    case 503:
+      return Outcome::kUnavailable;
+    default:
+      return status < 500 ? Outcome::kInvalid : Outcome::kWorkerError;
+  }
+}
+
+RequestMetrics::RequestMetrics(Metrics& metrics)
+    : retries(metrics.counter("dynamod_gateway_retries_total",
+                              "Attempts that failed or were refused before the first byte.")),
+      in_flight(metrics.gauge("dynamod_gateway_in_flight", "Requests that are held or running.")),
+      duration(metrics.histogram("dynamod_gateway_request_duration_seconds",
+                                 "Time until the end of a successful answer.", latency_buckets())),
+      first_byte(metrics.histogram("dynamod_gateway_first_byte_seconds",
+                                   "Time until the first byte of a successful answer's body.",
+                                   latency_buckets())) {
+  for (const std::string_view word : kOutcomeWords) {
+    requests.push_back(metrics.counter("dynamod_gateway_requests_total", "Finished requests.",
+                                       {{"result", std::string(word)}}));
+  }
+  for (const std::string_view word : kLoadWords) {
+    loads.push_back(metrics.counter("dynamod_gateway_lookups_total",
+                                    "Answered requests, by where their adapter was found.",
+                                    {{"load", std::string(word)}}));
+  }
+}
+
+RequestRecord::RequestRecord(const Context& context, SharedState& shared, RequestMetrics& metrics,
+                             const http::Request& request)
+    : context_(context), shared_(shared), metrics_(metrics), started_(context.clock.now()) {
+  metrics_.in_flight.add(1);
+  if (!shared_.options.access_log) return;
+  line_ = std::make_unique<LogLine>(
+      LogLine{request.peer, loggable(request.method), loggable(request.path())});
+}
+
+RequestRecord::~RequestRecord() {
+  const Duration duration = context_.clock.now() - started_;
+  metrics_.in_flight.add(-1);
+  metrics_.requests[static_cast<std::size_t>(outcome_)].add();
+  if (outcome_ == Outcome::kOk) metrics_.duration.observe(seconds_of(duration));
+  if (adapter_) {
+    --adapter_->in_flight;
+    if (outcome_ != Outcome::kOk && outcome_ != Outcome::kCancelled) ++adapter_->errors;
+  }
+  if (line_) log(duration);
+}
+
+void RequestRecord::name_model(std::string_view name, const Target* target) {
+  is_adapter_ = target != nullptr && target->model;
+  if (is_adapter_) adapter_ = shared_.usage.begin(target->model->name);
+  if (line_) line_->model = loggable(name);
+}
+
+void RequestRecord::begin_answer(const http::Response& response) {
+  const http::Headers& headers = response.headers;
+  first_byte_ = context_.clock.now() - started_;
+  answered_ = outcome_of(response.status, headers.find(placement::kRefusalHeader).value_or(""));
+  if (answered_ == Outcome::kOk) metrics_.first_byte.observe(seconds_of(first_byte_));
+  const std::string_view load = headers.find(placement::kLoadHeader).value_or("");
+  const auto index =
+      static_cast<std::size_t>(std::ranges::find(kLoadWords, load) - kLoadWords.begin());
+  if (is_adapter_ && index < kLoadWords.size()) {
+    metrics_.loads[index].add();
+    if (adapter_ && index > 0) ++adapter_->misses;
+  }
+  if (!line_) return;
+  line_->status = response.status;
+  line_->worker = headers.get(placement::kWorkerHeader);
+  line_->load = loggable(load);
+}
+
+void RequestRecord::log(Duration duration) const {
+  const auto milliseconds = [](Duration time) {
+    return fmt::format("{:.1f}", 1000 * seconds_of(time));
+  };
+  context_.log.info("Request", {{"client", line_->client},
+                                {"method", line_->method},
+                                {"path", line_->path},
+                                {"model", line_->model},
+                                {"status", std::to_string(line_->status)},
+                                {"result", std::string(to_string(outcome_))},
+                                {"worker", line_->worker},
+                                {"load", line_->load},
+                                {"first_byte_ms", milliseconds(first_byte_)},
+                                {"duration_ms", milliseconds(duration)}});
+}
+
+}  // namespace dynamod::gateway

@@ -1,0 +1,24 @@
+// What the threads of one gateway share. Every member may be used from any of them.
+#pragma once
+
+#include <atomic>
+
+#include "gateway/options.h"
+#include "gateway/requests/adapter_usage.h"
+#include "gateway/requests/body_budget.h"
+#include "gateway/requests/client_keys.h"
+#include "gateway/router.h"
+
+namespace dynamod::gateway {
+
+struct SharedState {
+  const GatewayOptions options;
+  Router router;
+  BodyBudget bodies;
+  AdapterUsage usage = {};
+  ClientKeys keys = {};
+  std::atomic<bool> is_synced = false;  // until then, no name is known to be unknown
+  std::atomic<bool> is_draining = false;
+};
+
+}  // namespace dynamod::gateway

@@ -1,0 +1,145 @@
+// One task for each worker: connect, read lines, and reconnect with backoff.
+#include "gateway/workers/followers.h"
+
+#include <algorithm>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "base/with_timeout.h"
+#include "kube/wire/item_splitter.h"
+
+namespace dynamod::gateway {
+
+namespace {
+
+constexpr Duration kReconnectPauseMin = std::chrono::milliseconds(20);
+// A worker that has started is used within this time.
+constexpr Duration kReconnectPauseMax = std::chrono::seconds(1);
+constexpr Duration kNoAgentPause = std::chrono::seconds(30);
+constexpr double kReconnectJitter = 0.25;
+constexpr Duration kAgentConnectLimit = std::chrono::seconds(2);
+
+}  // namespace
+
+Followers::Followers(Context context, http::Transport& transport, Router& router, Upstream upstream)
+    : context_(std::move(context)),
+      transport_(transport),
+      router_(router),
+      upstream_(upstream),
+      reconnects_(context_.metrics.counter("dynamod_gateway_holdings_breaks_total",
+                                           "Holdings streams that ended or fell silent.")),
+      tasks_(context_.executor) {}
+
+void Followers::set(const std::string& name, std::optional<WorkerPod> pod) {
+  const bool is_terminating = pod && std::exchange(pod->is_terminating, false);
+  auto known = followers_.find(name);
+  if (known != followers_.end() && known->second->worker->pod != pod) {
+    const FollowerPtr removed = std::move(known->second);
+    followers_.erase(known);
+    known = followers_.end();
+    router_.remove_worker(*removed->worker);
+    removed->removal->interrupt();
+  }
+  if (!pod) return;
+  if (known == followers_.end()) {
+    std::shared_ptr<Worker> worker = router_.add_worker(*std::move(pod));
+    if (!worker) return;
+    known = followers_.emplace(name, std::make_shared<Follower>(Follower{std::move(worker)})).first;
+    tasks_.spawn("follow " + name, run(known->second));
+  }
+  if (is_terminating) router_.set_terminating(*known->second->worker);
+}
+
+std::size_t Followers::untried() const {
+  return static_cast<std::size_t>(std::ranges::count_if(
+      followers_, [](const auto& entry) { return entry.second->contact == Contact::kUntried; }));
+}
+
+Async<> Followers::run(FollowerPtr follower) {
+  co_await interruptible(follower->removal, reconnect_forever(follower));
+  co_return Result<>();
+}
+
+Async<> Followers::reconnect_forever(FollowerPtr follower) {
+  Duration pause = kReconnectPauseMin;
+  for (;;) {
+    const SteadyTime started = context_.clock.now();
+    const Result<> ended = co_await follow(follower);
+    router_.disconnect(*follower->worker);
+    note_failure(*follower, ended.error());
+    if (context_.clock.now() - started >= kReconnectPauseMax) pause = kReconnectPauseMin;
+    const Duration wait = follower->contact == Contact::kNoAgent ? kNoAgentPause : pause;
+    co_await context_.clock.sleep_for(context_.rng.jitter(wait, kReconnectJitter));
+    pause = std::min(2 * pause, kReconnectPauseMax);
+  }
+}
+
+// Always returns an error: kNotFound if the server has no such stream.
+Async<> Followers::follow(FollowerPtr follower) {
+  http::Request request{.target = std::string(placement::kHoldingsPath)};
+  const http::SendOptions options{.connect_limit = kAgentConnectLimit,
+                                  .head_limit = kAgentSilenceLimit,
+                                  .response_bytes_max = SIZE_MAX};
+  CO_TRY(const http::Response response,
+         co_await transport_.send(follower->worker->pod.address, std::move(request), options));
+  if (response.status != 200 || !response.body) {
+    co_return fail(response.status == 404 ? Error::Kind::kNotFound : Error::Kind::kUnavailable,
+                   fmt::format("GET {}: status {}", placement::kHoldingsPath, response.status));
+  }
+  kube::LineSplitter splitter(placement::kUpdateSizeMax);
+  SteadyTime silent_at = context_.clock.now() + kAgentSilenceLimit;
+  for (;;) {
+    const Duration left = std::max(silent_at - context_.clock.now(), Duration::zero());
+    CO_TRY(const std::optional<std::string> piece,
+           co_await with_timeout(context_.clock, left, "holdings", response.body->next()));
+    if (!piece) co_return fail(Error::Kind::kUnavailable, "the agent ended the stream");
+    CO_TRY(const std::vector<std::string> lines, splitter.feed(*piece));
+    for (const std::string& line : lines) {
+      CO_CHECK(apply(*follower, line));
+    }
+    if (!lines.empty()) silent_at = context_.clock.now() + kAgentSilenceLimit;
+  }
+}
+
+Result<> Followers::apply(Follower& follower, std::string_view line) {
+  TRY(const placement::HoldingsUpdate update, placement::parse_update(line));
+  const SteadyTime now = context_.clock.now();
+  if (update.is_ready) follower.ready_at = now;
+  follower.worker->lost_at =
+      std::min(now + kAgentSilenceLimit, follower.ready_at + kEngineUnreadyLimit);
+  CHECK_OK(router_.apply(*follower.worker, update));
+  if (std::exchange(follower.contact, Contact::kConnected) == Contact::kConnected) return {};
+
+  const std::string& pod = follower.worker->pod.name;
+  const std::string_view needed =
+      upstream_ == Upstream::kAgents ? placement::kCanCarry : placement::kCanEnsure;
+  if (std::ranges::find(update.capabilities, needed) != update.capabilities.end()) {
+    context_.log.info("Following a worker", {{"pod", pod}});
+  } else {
+    context_.log.warning(
+        "A worker's agent lacks a capability; use --frontend-url only with Dynamo workers",
+        {{"pod", pod}, {"capability", std::string(needed)}});
+  }
+  return {};
+}
+
+void Followers::note_failure(Follower& follower, const Error& error) {
+  const Contact now = error.kind == Error::Kind::kNotFound ? Contact::kNoAgent : Contact::kFailing;
+  const Contact before = std::exchange(follower.contact, now);
+  if (before == now) return;
+  const std::string& pod = follower.worker->pod.name;
+  if (before == Contact::kConnected) {
+    reconnects_.add();
+    context_.log.warning("Lost contact with a worker", {{"pod", pod}, {"error", error.message}});
+  } else if (now == Contact::kFailing) {
+    context_.log.info("Waiting for a worker's agent", {{"pod", pod}, {"error", error.message}});
+  } else if (upstream_ == Upstream::kAgents) {
+    context_.log.warning(
+        "A worker has no agent that streams its holdings, and gets no requests; add one with the "
+        "annotation dynamod.dev/gateway, or use --frontend-url",
+        {{"pod", pod}});
+  }
+}
+
+}  // namespace dynamod::gateway

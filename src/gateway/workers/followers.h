@@ -1,0 +1,63 @@
+// Follows the holdings stream of each worker's agent, and passes its updates to the router.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "base/context.h"
+#include "base/interruptible.h"
+#include "base/task_group.h"
+#include "gateway/router.h"
+#include "http/transport.h"
+
+namespace dynamod::gateway {
+
+// Three missed heartbeats.
+inline constexpr Duration kAgentSilenceLimit = 3 * placement::kHeartbeatInterval;
+// How long requests keep waiting for an engine that its agent reports as not ready. A busy engine
+// may miss a probe and still answer.
+inline constexpr Duration kEngineUnreadyLimit = std::chrono::seconds(30);
+
+class Followers {
+ public:
+  // `transport` and `router` outlive it.
+  Followers(Context context, http::Transport& transport, Router& router, Upstream upstream);
+
+  // Adds, updates or, without `pod`, removes the worker with this pod name.
+  void set(const std::string& name, std::optional<WorkerPod> pod);
+
+  // The number of workers whose first connection has neither succeeded nor failed.
+  [[nodiscard]] std::size_t untried() const;
+
+  Task<> stop() { return tasks_.stop(); }
+
+ private:
+  enum class Contact : std::uint8_t { kUntried, kConnected, kFailing, kNoAgent };
+
+  struct Follower {
+    std::shared_ptr<Worker> worker;
+    std::shared_ptr<Interruption> removal = std::make_shared<Interruption>();
+    Contact contact = Contact::kUntried;
+    SteadyTime ready_at = {};  // of the last update that said so
+  };
+
+  using FollowerPtr = std::shared_ptr<Follower>;
+
+  Async<> run(FollowerPtr follower);
+  Async<> reconnect_forever(FollowerPtr follower);
+  Async<> follow(FollowerPtr follower);
+  [[nodiscard]] Result<> apply(Follower& follower, std::string_view line);
+  void note_failure(Follower& follower, const Error& error);
+
+  Context context_;
+  http::Transport& transport_;
+  Router& router_;
+  Upstream upstream_;
+  CounterMetric reconnects_;
+  std::map<std::string, FollowerPtr> followers_;
+  TaskGroup tasks_;
+};
+
+}  // namespace dynamod::gateway

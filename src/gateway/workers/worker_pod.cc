@@ -1,0 +1,33 @@
+// The same labels and port as the operator uses.
+#include "gateway/workers/worker_pod.h"
+
+#include "kinds/names.h"
+#include "kinds/worker/worker_port.h"
+
+namespace dynamod::gateway {
+
+std::optional<WorkerPod> read_worker_pod(const kube::Pod& pod, Upstream upstream) {
+  const kube::ObjectMeta& metadata = pod.metadata;
+  const std::string_view type = metadata.label(kinds::kComponentTypeLabel);
+  if (pod.status.pod_ip.empty() || kube::ended(pod) || type == "frontend") return std::nullopt;
+  if (upstream == Upstream::kFrontend && (metadata.deleting() || !kube::is_ready(pod))) {
+    return std::nullopt;
+  }
+  const std::string_view base = metadata.annotation(kinds::kBaseModelAnnotation);
+  if (!base.empty() && lora::base_model_hash(base) != metadata.label(kinds::kBaseModelHashLabel)) {
+    return std::nullopt;
+  }
+  const bool is_prefill =
+      type == "prefill" || metadata.label(kinds::kSubComponentTypeLabel) == "prefill";
+  return WorkerPod{.name = metadata.name,
+                   .uid = metadata.uid,
+                   .base = std::string(base),
+                   .role = is_prefill ? Role::kPrefill : Role::kDecode,
+                   .address = {.scheme = "http",
+                               .host = pod.status.pod_ip,
+                               .port = kinds::worker_port_of(pod, std::nullopt),
+                               .target = "/"},
+                   .is_terminating = metadata.deleting()};
+}
+
+}  // namespace dynamod::gateway

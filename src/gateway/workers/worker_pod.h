@@ -1,0 +1,34 @@
+// What a gateway needs to know about a worker's pod. Pure.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "base/text/url.h"
+#include "kube/pod.h"
+
+namespace dynamod::gateway {
+
+// Where inference requests go.
+enum class Upstream : std::uint8_t { kAgents, kFrontend };
+
+// An adapter must be loaded on a worker of each role. Aggregated workers count as kDecode.
+enum class Role : std::uint8_t { kDecode, kPrefill };
+
+struct WorkerPod {
+  std::string name = {};
+  std::string uid = {};
+  std::string base = {};  // "" if the pod has only the hash of the name
+  Role role = Role::kDecode;
+  Url address = {};
+  bool is_terminating = false;
+
+  friend bool operator==(const WorkerPod&, const WorkerPod&) = default;
+};
+
+// Returns nothing for a pod that cannot get requests. An agent reports its own readiness, while
+// Dynamo's frontend uses only pods that are ready and not terminating.
+[[nodiscard]] std::optional<WorkerPod> read_worker_pod(const kube::Pod& pod, Upstream upstream);
+
+}  // namespace dynamod::gateway

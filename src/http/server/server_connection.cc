@@ -5,6 +5,8 @@
 
 #include <fmt/format.h>
 
+#include "http/client/content_length.h"
+
 namespace dynamod::http {
 
 namespace {
@@ -43,19 +45,24 @@ long long milliseconds(Duration limit) {
 // body beyond its request finds it ended.
 class ServerConnection::RequestBody final : public Body {
  public:
-  explicit RequestBody(ServerConnection& connection)
-      : connection_(connection), request_number_(connection.request_number_) {}
+  RequestBody(ServerConnection& connection, std::optional<std::uint64_t> length)
+      : connection_(connection), request_number_(connection.request_number_), left_(length) {}
 
   Async<std::optional<std::string>> next() override {
     if (connection_.request_number_ != request_number_) {
       co_return fail(Error::Kind::kInternal, "the request of this body is over");
     }
-    co_return co_await connection_.next_body_piece();
+    CO_TRY(std::optional<std::string> piece, co_await connection_.next_body_piece());
+    if (piece && left_) *left_ -= piece->size();
+    co_return piece;
   }
+
+  [[nodiscard]] std::optional<std::uint64_t> size() const override { return left_; }
 
  private:
   ServerConnection& connection_;
   std::uint64_t request_number_;
+  std::optional<std::uint64_t> left_;
 };
 
 // The connection without HTTP, with what was read behind the request.
@@ -220,7 +227,8 @@ Async<bool> ServerConnection::answer_one() {
   }
   if (response.upgrade && !parser_->done())
     response = text_response(400, "a request that upgrades its connection has no body\n");
-  const bool keeps_alive = parser_->keeps_alive() && parser_->done() && !refusal_ && !draining_;
+  const bool closes = refusal_ || draining_ || response.headers.find("Connection") == "close";
+  const bool keeps_alive = parser_->keeps_alive() && parser_->done() && !closes;
   const Framing framing = frame_response(response, method, parser_->speaks_http_1_1(), keeps_alive);
   if (response.upgrade) {
     CO_CHECK(co_await run_upgrade(std::move(response), framing));
@@ -257,7 +265,7 @@ Request ServerConnection::take_request() {
   request.peer = stream_->peer();
   request.peer_certificates_pem = stream_->peer_certificates_pem();
   if (!parser_->done()) {
-    request.body = std::make_unique<RequestBody>(*this);
+    request.body = std::make_unique<RequestBody>(*this, content_length(request.headers));
   } else if (parser_->body_bytes() > 0) {
     request.body = text_body(parser_->take_body());
   }

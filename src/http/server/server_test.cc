@@ -77,6 +77,13 @@ class TestHandler final : public Handler {
     if (path == "/error") co_return fail(Error::Kind::kInternal, "it broke");
     if (path == "/wait") co_return co_await wait();
     if (path == "/ignore") co_return text_response(404, "no");
+    if (path == "/last") co_return Response{.headers = {{"Connection", "close"}}};
+    if (path == "/sizes") {
+      const std::uint64_t before = request.body->size().value_or(0);
+      CO_CHECK(co_await request.body->next());
+      const std::uint64_t after = request.body->size().value_or(0);
+      co_return text_response(200, std::to_string(before) + " " + std::to_string(after));
+    }
     if (path == "/stream") {
       co_return Response{.body = std::make_unique<TestBody>(2, "piece")};
     }
@@ -178,6 +185,18 @@ TEST_F(ServerTest, AnswersAndKeepsTheConnection) {
   write(client, "POST /b HTTP/1.1\r\nHost: x\r\nContent-Length: 3\r\n\r\nabc");
   EXPECT_THAT(client.received, EndsWith("\r\n\r\nPOST /b abc"));
   EXPECT_FALSE(client.ended);
+}
+
+TEST_F(ServerTest, AHandlerMayCloseTheConnection) {
+  const Client& client = exchange("GET /last HTTP/1.1\r\nHost: x\r\n\r\n");
+  EXPECT_EQ(client.received, "HTTP/1.1 200 OK\r\nContent-Length: 0\r\nConnection: close\r\n\r\n");
+  EXPECT_TRUE(client.ended);
+}
+
+TEST_F(ServerTest, ABodyThatIsStillArrivingKnowsItsSize) {
+  const Client& client =
+      exchange("POST /sizes HTTP/1.1\r\nHost: x\r\nContent-Length: 9\r\n\r\nabc");
+  EXPECT_THAT(client.received, EndsWith("\r\n\r\n9 6"));
 }
 
 TEST_F(ServerTest, AnswersPipelinedRequestsInOrder) {

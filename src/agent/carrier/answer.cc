@@ -13,19 +13,33 @@ namespace dynamod::agent {
 
 namespace {
 
+constexpr std::size_t kShortAnswerBytesMax = std::size_t{64} << 10;
+
 class RelayedBody final : public http::Body {
  public:
   RelayedBody(http::Response& answer, Lease lease, const AnswerOptions& options)
-      : lease_(std::move(lease)), upstream_(std::move(answer.body)) {
+      : lease_(std::move(lease)),
+        upstream_(std::move(answer.body)),
+        is_stream_(inference::is_event_stream(answer.headers)) {
     using inference::AnswerFormat;
-    const bool is_stream = inference::is_event_stream(answer.headers);
     // A transcription may be plain text, all of it generated.
     const bool is_json = answer.headers.find("content-type").value_or("").contains("json");
-    if (!options.client_name.empty() && (is_stream || is_json)) {
+    if (!options.client_name.empty() && (is_stream_ || is_json)) {
       rewriter_.emplace(options.client_name,
-                        is_stream ? AnswerFormat::kEvents : AnswerFormat::kJson);
+                        is_stream_ ? AnswerFormat::kEvents : AnswerFormat::kJson);
     }
-    if (is_stream) route_ = options.error_event_route;
+    if (is_stream_) route_ = options.error_event_route;
+  }
+
+  // An answer of unknown length takes three writes: head, chunk and end. With a length it takes
+  // one.
+  Async<> rewrite_if_short() {
+    const std::optional<std::uint64_t> length = upstream_ ? upstream_->size() : std::nullopt;
+    if (!rewriter_ || is_stream_ || !length || *length > kShortAnswerBytesMax) co_return Result<>{};
+    CO_TRY(std::string text, co_await read_all(std::move(upstream_), kShortAnswerBytesMax));
+    upstream_ = http::text_body(rewriter_->put(std::move(text)));
+    rewriter_.reset();
+    co_return Result<>{};
   }
 
   Async<std::optional<std::string>> next() override {
@@ -66,6 +80,7 @@ class RelayedBody final : public http::Body {
 
   std::optional<Lease> lease_;  // before upstream_, so that the engine's request is closed first
   std::unique_ptr<http::Body> upstream_;  // null after its end
+  bool is_stream_;
   std::optional<inference::ModelRewriter> rewriter_;
   std::optional<inference::Route> route_;  // set if framer_ is used
   inference::EventFramer framer_;
@@ -73,14 +88,16 @@ class RelayedBody final : public http::Body {
 
 }  // namespace
 
-http::Response relay_answer(http::Response answer, Lease lease, const AnswerOptions& options) {
+Async<http::Response> relay_answer(http::Response answer, Lease lease, AnswerOptions options) {
   http::Response response{.status = answer.status, .headers = headers_for_caller(answer.headers)};
   if (!lease.digest().empty()) {
     response.headers.add(std::string(placement::kDigestHeader), lease.digest());
   }
   response.headers.add(std::string(placement::kLoadHeader), std::string(to_string(lease.load())));
-  response.body = std::make_unique<RelayedBody>(answer, std::move(lease), options);
-  return response;
+  auto body = std::make_unique<RelayedBody>(answer, std::move(lease), options);
+  CO_CHECK(co_await body->rewrite_if_short());
+  response.body = std::move(body);
+  co_return response;
 }
 
 }  // namespace dynamod::agent

@@ -18,8 +18,9 @@ struct AnswerOptions {
   std::optional<inference::Route> error_event_route = std::nullopt;
 };
 
-// Adds the digest and load headers.
-[[nodiscard]] http::Response relay_answer(http::Response answer, Lease lease,
-                                          const AnswerOptions& options);
+// Adds the digest and load headers. A short answer that needs rewriting is read whole first, and
+// the error is that of reading it.
+[[nodiscard]] Async<http::Response> relay_answer(http::Response answer, Lease lease,
+                                                 AnswerOptions options);
 
 }  // namespace dynamod::agent

@@ -65,6 +65,11 @@ http::Response engine_timed_out(inference::Api api, const Error& error) {
                                     .message = "The engine does not answer: " + error.message});
 }
 
+http::Response engine_failed(inference::Api api, const Error& error) {
+  return refusal_response(
+      api, {CarryRefusal::Kind::kElsewhere, "The worker's engine cannot answer: " + error.message});
+}
+
 http::Response engine_unreachable(const Error& error) {
   return inference::error_response(inference::Api::kOpenAi,
                                    {.status = 503,
@@ -199,18 +204,15 @@ Task<http::Response> Carrier::forward(Call call) {
       AnswerOptions options;
       if (model != call.wanted.model) options.client_name = call.wanted.model;
       if (call.is_direct) options.error_event_route = call.route;
-      co_return relay_answer(*std::move(answer), *std::move(lease), options);
+      answer = co_await relay_answer(*std::move(answer), *std::move(lease), std::move(options));
+      co_return answer ? *std::move(answer) : engine_failed(call.route.api, answer.error());
     }
     // Another worker would take as long.
     if (services_.clock.now() - sent_at >= kEngineAnswerLimit) {
       co_return engine_timed_out(call.route.api, answer.error());
     }
     const bool has_changed = co_await services_.leases.recheck(*std::move(lease));
-    if (!has_changed || !may_retry) {
-      co_return refusal_response(call.route.api,
-                                 {CarryRefusal::Kind::kElsewhere,
-                                  "The worker's engine cannot answer: " + answer.error().message});
-    }
+    if (!has_changed || !may_retry) co_return engine_failed(call.route.api, answer.error());
     call.wanted.hold = std::max(hold_end - services_.clock.now(), Duration::zero());
   }
 }

@@ -20,7 +20,10 @@ using ::testing::Not;
 // Breaks after its text.
 class BreakingBody final : public http::Body {
  public:
-  explicit BreakingBody(std::string text) : text_(std::move(text)) {}
+  explicit BreakingBody(std::string text, std::optional<std::uint64_t> size = std::nullopt)
+      : text_(std::move(text)), size_(size) {}
+
+  [[nodiscard]] std::optional<std::uint64_t> size() const override { return size_; }
 
   Async<std::optional<std::string>> next() override {
     if (text_.empty()) co_return fail(Error::Kind::kMayHaveArrived, "reset");
@@ -29,6 +32,7 @@ class BreakingBody final : public http::Body {
 
  private:
   std::string text_;
+  std::optional<std::uint64_t> size_;
 };
 
 // It knows the adapter "pirate" and the base model "base".
@@ -137,6 +141,20 @@ TEST_F(CarrierTest, SwapsTheNamesAndHoldsTheLeaseUntilTheAnswerEnds) {
   EXPECT_EQ(response.headers.get(placement::kLoadHeader), "disk");
   EXPECT_EQ(leases, 1);
   EXPECT_EQ(read(std::move(response)), R"(200 - {"model":"pirate","text":"pirate@1"})");
+  EXPECT_EQ(leases, 0);
+}
+
+TEST_F(CarrierTest, AShortAnswerHasItsRewrittenLengthAndALongOneIsStreamed) {
+  answer(200, R"({"model":"pirate@1"})");
+  EXPECT_EQ(carry().body->size(), std::string_view(R"({"model":"pirate"})").size());
+  answer(200, R"({"model":"pirate@1"})" + std::string(100'000, ' '));
+  EXPECT_EQ(carry().body->size(), std::nullopt);
+}
+
+TEST_F(CarrierTest, AShortAnswerThatIsCutOffIsLeftToAnotherWorker) {
+  answer(200, "");
+  answers.back().body = std::make_unique<BreakingBody>(R"({"model")", 20);
+  EXPECT_THAT(read(carry()), ::testing::StartsWith("503 elsewhere"));
   EXPECT_EQ(leases, 0);
 }
 

@@ -42,6 +42,29 @@ env: []
 volumes: []
 volumeMounts: []
 
+# A gateway for workers outside graphs (`dynamod inject --gateway`). A graph gets its own by annotation.
+# It shares the image, the pod settings and the security contexts above.
+gateway:
+  enabled: false
+  namespace: ""  # Where it runs, and whose models and workers it serves. Empty: the release's.
+  baseModels: []  # Empty: all.
+  frontendUrl: ""  # Of Dynamo's frontend, if the workers are Dynamo's.
+  replicas: 2  # null leaves them to an autoscaler.
+  resources:
+    requests: {cpu: 100m, memory: 64Mi}
+    limits: {memory: 1Gi}
+  tlsSecret: ""  # Has tls.crt and tls.key.
+  apiKeysSecret: ""  # Has `keys`, with one key on each line.
+  drainSeconds: 60  # How long requests may go on when a pod stops.
+  extraArgs: []  # Further flags of `dynamod gateway`, such as --access-log.
+  service:
+    type: ClusterIP
+    port: 8000
+    annotations: {}
+  podDisruptionBudget:
+    enabled: true
+    maxUnavailable: 1
+
 # The flags of `dynamod operator`: loadTimeout is --load-timeout. An empty value leaves the program's default.
 # --namespace and --operator-namespace follow from `namespaced` and the release's namespace.
 operator:

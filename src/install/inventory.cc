@@ -126,13 +126,27 @@ class Survey {
       inventory_.operator_objects.push_back(object);
     }
     if (release_.empty()) co_return Result<>();
-    // What the Helm chart adds: a disruption budget, and Helm's record of the release.
+    // What the Helm chart adds: a disruption budget, a gateway, and Helm's record of the release.
     const client::ListQuery budgets{.ns = installation_.ns,
                                     .label_selector = "app.kubernetes.io/name=" + application_};
     CO_CHECK(co_await add_matching(kBudgets, budgets, &inventory_.operator_objects));
+    CO_CHECK(co_await find_gateway());
     const client::ListQuery records{.ns = installation_.ns,
                                     .label_selector = "owner=helm,name=" + release_};
     co_return co_await add_matching(kube::Secret::kType, records, &inventory_.operator_objects);
+  }
+
+  // It may be in any namespace that the operator serves.
+  Async<> find_gateway() {
+    const client::ListQuery query{
+        .ns = installation_.served_ns,
+        .label_selector = "app.kubernetes.io/name=dynamod-gateway,dynamod.dev/operator-namespace=" +
+                          installation_.ns};
+    for (const kube::ResourceType& type : kOperatorTypes) {
+      if (type.namespaced)
+        CO_CHECK(co_await add_matching(type, query, &inventory_.operator_objects));
+    }
+    co_return co_await add_matching(kBudgets, query, &inventory_.operator_objects);
   }
 
   Result<> inspect(const kube::ResourceType& type, const json::value& live) {

@@ -170,6 +170,67 @@ def test_no_metrics_means_no_metrics_port():
     assert [port["name"] for port in container["ports"]] == ["health", "webhook"]
 
 
+def gateway_objects(gateway):
+    objects = render({"crds": {"install": False}, "gateway": {"enabled": True, **gateway}})
+    return {kind: item for (kind, name), item in objects.items() if name == "dynamod-gateway"}
+
+
+def test_gateway_may_only_list_and_watch_models_and_pods():
+    objects = gateway_objects({"namespace": "team"})
+    assert objects.keys() == {"ServiceAccount", "Role", "RoleBinding", "Service", "PodDisruptionBudget", "Deployment"}
+    assert {item["metadata"]["namespace"] for item in objects.values()} == {"team"}
+    assert permissions(objects["Role"]["rules"]) == {
+        (group, resource, "", verb)
+        for group, resource in (("nvidia.com", "dynamomodels"), ("", "pods"))
+        for verb in ("list", "watch")
+    }
+    labels = objects["Deployment"]["spec"]["template"]["metadata"]["labels"]
+    assert objects["Service"]["spec"]["selector"].items() <= labels.items()
+    assert objects["PodDisruptionBudget"]["spec"]["selector"]["matchLabels"].items() <= labels.items()
+    assert not operator_deployment({})["spec"]["selector"]["matchLabels"].items() <= labels.items()
+
+
+def test_gateway_values_become_flags_that_the_program_has():
+    objects = gateway_objects(
+        {
+            "baseModels": ["a/b", "c"],
+            "frontendUrl": "http://frontend:8000",
+            "tlsSecret": "tls",
+            "apiKeysSecret": "keys",
+            "drainSeconds": 300,
+            "extraArgs": ["--access-log"],
+            "replicas": None,
+            "service": {"type": "LoadBalancer", "port": 443, "annotations": {"a": "b"}},
+            "podDisruptionBudget": {"enabled": False},
+        }
+    )
+    pod = objects["Deployment"]["spec"]["template"]["spec"]
+    [container] = pod["containers"]
+    assert container["args"] == [
+        "gateway",
+        f"--namespace={NAMESPACE}",
+        "--drain-limit=300s",
+        "--base-model=a/b",
+        "--base-model=c",
+        "--frontend-url=http://frontend:8000",
+        "--tls-cert-file=/dynamod/tls/tls.crt",
+        "--tls-key-file=/dynamod/tls/tls.key",
+        "--api-keys-file=/dynamod/api-keys/keys",
+        "--access-log",
+    ]
+    known = set(re.findall(r"^\s+(--[a-z-]+)", dynamod("gateway", "--help"), re.M))
+    assert {word.partition("=")[0] for word in container["args"][1:]} <= known
+    secrets = {volume["name"]: volume["secret"]["secretName"] for volume in pod["volumes"]}
+    mounted = {mount["mountPath"]: secrets[mount["name"]] for mount in container["volumeMounts"]}
+    assert mounted == {"/dynamod/tls": "tls", "/dynamod/api-keys": "keys"}
+    assert pod["terminationGracePeriodSeconds"] > 300
+    assert "replicas" not in objects["Deployment"]["spec"]
+    assert "PodDisruptionBudget" not in objects
+    service = objects["Service"]
+    assert (service["spec"]["type"], service["metadata"]["annotations"]) == ("LoadBalancer", {"a": "b"})
+    assert [(port["name"], port["port"]) for port in service["spec"]["ports"]] == [("https", 443)]
+
+
 @pytest.mark.parametrize(
     ("values", "message"),
     [
@@ -178,6 +239,9 @@ def test_no_metrics_means_no_metrics_port():
         ({"operator": {"controllers": ["graph"]}}, "controllers"),
         ({"operator": {"webhookBindAddress": "0"}}, "webhookBindAddress"),
         ({"replicas": 2, "operator": {"leaderElect": False}}, "leaderElect=true"),
+        ({"gateway": {"frontendUrl": "frontend:8000"}}, "frontendUrl"),
+        ({"gateway": {"baseModels": "one"}}, "baseModels"),
+        ({"namespaced": True, "gateway": {"enabled": True, "namespace": "team"}}, "gateway.namespace"),
     ],
 )
 def test_wrong_values_are_refused(values, message):

@@ -3,9 +3,12 @@
 images:
   - pattern: "nvcr.io/nvidia/ai-dynamo/*"
     path: [runtime]
-    env:
+    env: &store
       AWS_ENDPOINT_URL: http://store.dynamo-system:9000 # store.yaml
       HF_ENDPOINT: http://store.dynamo-system:9000
       AWS_ACCESS_KEY_ID: mock
       AWS_SECRET_ACCESS_KEY: mock
       AWS_REGION: us-east-1
+  - pattern: "dynamod*" # agents, and the gateway
+    entrypoint: [dynamod]
+    env: *store

@@ -1,6 +1,7 @@
 // Chooses the transport, and prints the answer as it arrives.
 #include "cli/ask_command.h"
 
+#include <algorithm>
 #include <cstdio>
 #include <utility>
 
@@ -37,9 +38,11 @@ class AskProcess {
     };
     auto asked = co_await ui::ask(*transport_, *doors_.clock, routes, flags_.question, print);
     if (!asked) asked.error().message += advice_for(asked.error());
-    CO_TRY(const std::string reason, std::move(asked));
+    CO_TRY(const ui::Answer answer, std::move(asked));
     end_line();
-    if (reason == "length")
+    if (const std::string origin = ui::origin_text(answer); !origin.empty())
+      std::fprintf(stderr, "%s\n", origin.c_str());
+    if (answer.finish_reason == "length")
       std::fputs("(the answer was cut off; --max-tokens allows a longer one)\n", stderr);
     co_return Result<>();
   }
@@ -51,6 +54,8 @@ class AskProcess {
  private:
   [[nodiscard]] std::string advice_for(const Error& error) const {
     if (error.kind == Error::Kind::kTimeout) return "\n--timeout allows a longer silence";
+    if (error.kind == Error::Kind::kUnauthorized && error.message.contains("HTTP 401:"))
+      return "\nput the server's API key into DYNAMOD_API_KEY";
     if (error.kind == Error::Kind::kUnavailable || error.kind == Error::Kind::kMayHaveArrived) {
       return flags_.url.empty() ? "\n`kubectl logs` of that pod may say why"
                                 : "\ncheck --url, and that the server is running";
@@ -113,6 +118,7 @@ void add_ask_flags(CLI::App& command, AskFlags& flags) {
   add_cluster_flags(command, flags.cluster);
   command.add_option("-n,--namespace", flags.ns, "default: the kubeconfig's")->type_name("");
   add_flag(command, "url", flags.url, "ask this OpenAI-compatible server instead of a pod");
+  add_flag(command, "api-key", flags.question.api_key, "the server's API key; prefer the variable");
   add_flag(command, "max-tokens", flags.question.max_tokens, "longest answer")
       ->check(CLI::Range(1, kTokensMax));
   add_flag(command, "temperature", flags.question.temperature, "0 gives the same answer each time")
@@ -123,6 +129,8 @@ void add_ask_flags(CLI::App& command, AskFlags& flags) {
 
 Result<> run_ask(const AskFlags& flags, const Env& env) {
   AskFlags complete = flags;
+  if (!std::ranges::all_of(flags.question.api_key, [](char c) { return c > ' ' && c <= '~'; }))
+    return fail(Error::Kind::kInvalid, "--api-key: a key has only visible ASCII characters");
   if (flags.question.prompt == "-") {
     auto prompt = read_standard_input(kPromptBytesMax);
     if (!prompt) return std::unexpected(std::move(prompt).error().within("standard input"));

@@ -7,6 +7,7 @@
 
 #include "base/text/utf8.h"
 #include "base/with_timeout.h"
+#include "protocol/placement/version.h"
 #include "ui/chat_stream.h"
 #include "ui/terminal_text.h"
 
@@ -25,10 +26,23 @@ http::Request chat_request(const Url& peer, const std::string& model, const Ques
                           {"max_tokens", question.max_tokens},
                           {"temperature", question.temperature},
                           {"stream", true}};
-  return {.method = "POST",
-          .target = prefix + "/chat/completions",
-          .headers = {{"Content-Type", "application/json"}},
-          .body = http::text_body(encode_json(body))};
+  http::Request request{.method = "POST",
+                        .target = prefix + "/chat/completions",
+                        .headers = {{"Content-Type", "application/json"}},
+                        .body = http::text_body(encode_json(body))};
+  if (!question.api_key.empty()) request.headers.set("Authorization", "Bearer " + question.api_key);
+  return request;
+}
+
+Answer origin_of(const http::Headers& headers) {
+  constexpr std::size_t kNameBytesMax = 253;
+  constexpr std::size_t kDigestBytes = 19;  // "sha256:" and twelve digits
+  const auto field = [&headers](std::string_view name, std::size_t bytes_max) {
+    return terminal_text(cut_utf8(headers.get(name), bytes_max));
+  };
+  return {.worker = field(placement::kWorkerHeader, kNameBytesMax),
+          .digest = field(placement::kDigestHeader, kDigestBytes),
+          .load = field(placement::kLoadHeader, kNameBytesMax)};
 }
 
 Async<std::string> read_whole(Clock& clock, Duration limit, http::Response response) {
@@ -45,6 +59,7 @@ Async<http::Response> start_answer(http::Transport& transport, Clock& clock, Url
   if (status == 200) co_return response;
   const auto body = co_await read_whole(clock, limit, std::move(response));
   Error::Kind kind = Error::Kind::kInvalid;
+  if (status == 401) kind = Error::Kind::kUnauthorized;
   if (status == 404) kind = Error::Kind::kNotFound;
   if (status == 503) kind = Error::Kind::kUnavailable;
   co_return fail(kind, fmt::format("HTTP {}: {}", status, refusal_text(body.value_or(""))));
@@ -74,8 +89,18 @@ Async<std::string> read_answer(Clock& clock, Duration limit, http::Response resp
 
 }  // namespace
 
-Async<std::string> ask(http::Transport& transport, Clock& clock, ModelRoutes routes,
-                       Question question, AnswerSink sink) {
+std::string origin_text(const Answer& answer) {
+  std::vector<std::string> parts;
+  if (answer.load == "hit") parts.emplace_back("hit: the adapter was loaded already");
+  if (answer.load == "disk") parts.emplace_back("miss: loaded from the worker's disk");
+  if (answer.load == "fetch") parts.emplace_back("miss: fetched from its source and loaded");
+  if (!answer.worker.empty()) parts.push_back("worker " + answer.worker);
+  if (!answer.digest.empty()) parts.push_back(answer.digest);
+  return parts.empty() ? "" : fmt::format("({})", fmt::join(parts, "; "));
+}
+
+Async<Answer> ask(http::Transport& transport, Clock& clock, ModelRoutes routes, Question question,
+                  AnswerSink sink) {
   DYN_ASSERT(!routes.peers.empty());
   const Duration limit = question.silence_limit;
   Error last;
@@ -84,9 +109,11 @@ Async<std::string> ask(http::Transport& transport, Clock& clock, ModelRoutes rou
     http::Request request = chat_request(peer, routes.model, question);
     auto response = co_await start_answer(transport, clock, peer, std::move(request), limit);
     if (response) {
+      Answer answer = origin_of(response->headers);
       auto finished = co_await read_answer(clock, limit, *std::move(response), std::move(sink));
       if (!finished) co_return std::unexpected(std::move(finished).error().within(what));
-      co_return finished;
+      answer.finish_reason = *std::move(finished);
+      co_return answer;
     }
     last = std::move(response).error().within(what);
     if (last.kind != Error::Kind::kNotFound && last.kind != Error::Kind::kUnavailable) break;

@@ -16,15 +16,27 @@ struct Question {
   std::int32_t max_tokens = 256;
   double temperature = 0;  // greedy, so that a difference between answers comes from the weights
   Duration silence_limit = std::chrono::minutes(5);  // before the first piece, and between two
+  std::string api_key = {};                          // "" for none
 };
+
+struct Answer {
+  std::string finish_reason = {};
+  // From a gateway's response headers, and safe for a terminal. Each is "" if it sent none.
+  std::string worker = {};
+  std::string digest = {};
+  std::string load = {};  // hit, disk or fetch
+};
+
+// One line that says who answered and whether the adapter was loaded; "" without a gateway.
+[[nodiscard]] std::string origin_text(const Answer& answer);
 
 // Receives each piece of the answer, escaped for a terminal. An error ends the answer.
 using AnswerSink = std::function<Result<>(const std::string& text)>;
 
-// Tries the peers in order until one knows the model, and returns the finish reason. A request that
-// may have reached a model is never sent again. Error kNotFound if no peer knows the model,
-// kUnavailable if the last one could not be reached or is not ready.
-[[nodiscard]] Async<std::string> ask(http::Transport& transport, Clock& clock, ModelRoutes routes,
-                                     Question question, AnswerSink sink);
+// Tries the peers in order until one knows the model. A request that may have reached a model is
+// never sent again. Error kNotFound if no peer knows the model, kUnavailable if the last one could
+// not be reached or is not ready, kUnauthorized if it wants another API key.
+[[nodiscard]] Async<Answer> ask(http::Transport& transport, Clock& clock, ModelRoutes routes,
+                                Question question, AnswerSink sink);
 
 }  // namespace dynamod::ui

@@ -24,15 +24,17 @@ class AskTest : public ::testing::Test, public http::Handler {
   Async<http::Response> handle(http::Request request) override {
     CO_TRY(const std::string body, co_await http::read_all(std::move(request.body), 1 << 20));
     received = request.target + " " + body;
-    co_return http::text_response(200, std::string(kPiece) + "data: [DONE]\n\n",
-                                  "text/event-stream; charset=utf-8");
+    http::Response response = http::text_response(200, std::string(kPiece) + "data: [DONE]\n\n",
+                                                  "text/event-stream; charset=utf-8");
+    for (const auto& [name, value] : headers) response.headers.set(name, value);
+    co_return response;
   }
 
   void answer(const char* address, int status, const char* type, const char* body) {
     net.set_fault(address, {.kind = FaultKind::kAnswer, .answer = {status, type, body, ""}});
   }
 
-  Result<std::string> ask_both() {
+  Result<Answer> ask_both() {
     const ModelRoutes routes{"m", {{"http", "a", 80, "/"}, {"http", "b", 80, "/x/v1/"}}, "a hint"};
     return loop.await(
         ask(net, loop, routes, {.prompt = "Hi \"there\""}, [this](const std::string& piece) {
@@ -43,6 +45,7 @@ class AskTest : public ::testing::Test, public http::Handler {
 
   testing::SimLoop loop;
   testing::SimNet net{loop};
+  std::map<std::string, std::string> headers;  // of the response
   std::string received;
   std::string text;
 };
@@ -53,6 +56,15 @@ TEST_F(AskTest, GoesOnToThePeerThatKnowsTheModel) {
   EXPECT_EQ(text, "Arr\\x1b");
   EXPECT_EQ(received, R"(/x/v1/chat/completions {"model":"m","messages":[{"role":"user","content":)"
                       R"("Hi \"there\""}],"max_tokens":256,"temperature":0,"stream":true})");
+}
+
+TEST_F(AskTest, SaysWhoAnsweredOnlyIfAGatewayDid) {
+  EXPECT_EQ(origin_text(ask_both().value()), "");
+  headers = {{"x-dynamod-worker", "w-1"},
+             {"x-dynamod-digest", "sha256:0123456789abcdef"},
+             {"x-dynamod-load", "disk"}};
+  EXPECT_EQ(origin_text(ask_both().value()),
+            "(miss: loaded from the worker's disk; worker w-1; sha256:0123456789ab)");
 }
 
 TEST_F(AskTest, AddsTheHintWhenNoPeerKnowsTheModel) {
@@ -77,7 +89,7 @@ TEST_F(AskTest, AStreamWithoutItsEndIsAnError) {
 TEST_F(AskTest, TakesAnAnswerThatIsNotStreamedButNoOtherDocument) {
   answer("a:80", 200, "application/json",
          R"({"choices":[{"message":{"content":"whole"},"finish_reason":"length"}]})");
-  EXPECT_EQ(ask_both(), "length");
+  EXPECT_EQ(ask_both().value().finish_reason, "length");
   EXPECT_EQ(text, "whole");
   answer("a:80", 200, "application/json", R"({"status":"ok"})");
   EXPECT_THAT(ask_both().error().message, HasSubstr("not a chat completion"));

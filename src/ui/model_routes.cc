@@ -8,6 +8,7 @@
 
 #include <fmt/format.h>
 
+#include "kinds/gateway_pod.h"
 #include "kinds/names.h"
 #include "protocol/engines/engine_traits.h"
 
@@ -54,6 +55,8 @@ std::optional<std::uint16_t> plain_engine_port(const kube::Pod& pod) {
     if (std::ranges::find(words, "agent") == words.end()) continue;
     const auto* engine = engines::find_engine(flag_value(words, "--engine"));
     if (engine == nullptr || engine->kind == engines::EngineKind::kDynamo) continue;
+    // The engine then knows adapters by other names.
+    if (pod.metadata.annotation(kinds::kGatewayAnnotation) == "true") return engines::kSystemPort;
     if (const auto url = parse_url(flag_value(words, "--engine-url"))) return url->port;
     const std::string text = flag_value(words, "--engine-port");
     std::uint16_t port = 0;
@@ -63,12 +66,27 @@ std::optional<std::uint16_t> plain_engine_port(const kube::Pod& pod) {
   return std::nullopt;
 }
 
+// A gateway without --base-model serves all.
+bool is_plain_gateway_for(const kube::Container& container, const std::string& base) {
+  const std::vector<std::string>& args = container.args;
+  if (args.empty() || args.front() != "gateway" || !flag_value(args, "--tls-cert-file").empty())
+    return false;
+  return flag_value(args, "--base-model").empty() ||
+         std::ranges::find(args, "--base-model=" + base) != args.end();
+}
+
+bool is_on_demand(const NamedModel& model) {
+  if (model.adapter == nullptr || !model.adapter->spec.placement) return false;
+  return model.adapter->spec.placement->policy == kinds::PlacementPolicy::kOnDemand;
+}
+
 std::string hint_for(const NamedModel& model) {
   if (model.adapter == nullptr)
     return "`kubectl get dynamomodel -o wide` lists the adapters and their base models";
   const auto& conditions = model.adapter->status.conditions;
-  const auto ready =
-      std::ranges::find(conditions, kinds::kEndpointsReadyCondition, &kube::Condition::type);
+  const std::string_view type =
+      is_on_demand(model) ? kinds::kReadyCondition : kinds::kEndpointsReadyCondition;
+  const auto ready = std::ranges::find(conditions, type, &kube::Condition::type);
   const std::string state =
       ready == conditions.end() ? "has no status yet" : "says: " + std::string(ready->message);
   return fmt::format("DynamoModel {} {}", model.adapter->metadata.name, state);
@@ -85,6 +103,8 @@ std::string why_no_peer(const NamedModel& model, const std::vector<kube::Pod>& w
     return fmt::format("worker {} is not ready: {}", workers.front().metadata.name,
                        kube::unready_text(workers.front()));
   }
+  if (is_on_demand(model))
+    return "only a gateway loads it, and none without TLS is ready; name one with --url";
   if (plain_engine_port(workers.front())) return "no worker has loaded it";
   return "its workers have no frontend; add one to the graph, or name one with --url";
 }
@@ -135,12 +155,29 @@ Result<ModelRoutes> plan_routes(const NamedModel& model, const std::vector<kube:
   return fail(Error::Kind::kNotFound, why_no_peer(model, workers, related) + ". " + routes.hint);
 }
 
+std::optional<ModelRoutes> gateway_routes(const NamedModel& model,
+                                          const std::vector<kube::Pod>& gateways) {
+  ModelRoutes routes{.model = model.name, .hint = hint_for(model)};
+  const auto fits = [&model](const kube::Container& container) {
+    return is_plain_gateway_for(container, model.base);
+  };
+  for (const kube::Pod& pod : gateways) {
+    if (serves(pod) && routes.peers.size() < kPeersMax &&
+        std::ranges::any_of(pod.spec.containers, fits))
+      routes.peers.push_back(peer_of(pod, frontend_port(pod)));
+  }
+  return routes.peers.empty() ? std::nullopt : std::optional(std::move(routes));
+}
+
 Async<ModelRoutes> find_routes(client::KubeClient& client, std::string ns, std::string word) {
   client::ListQuery query{.ns = ns};
   auto models = co_await client.list<kinds::DynamoModel>(query);
   if (!models && models.error().kind == Error::Kind::kNotFound) models.emplace();  // no CRD
   if (!models) co_return std::unexpected(models.error());
   const NamedModel model = name_model(word, *models);
+  query.label_selector = fmt::format("{}={}", kinds::kComponentTypeLabel, kinds::kGatewayType);
+  CO_TRY(const auto gateways, co_await client.list<kube::Pod>(query));
+  if (auto routes = gateway_routes(model, gateways)) co_return *std::move(routes);
   query.label_selector =
       fmt::format("{}={}", kinds::kBaseModelHashLabel, lora::base_model_hash(model.base));
   CO_TRY(const auto workers, co_await client.list<kube::Pod>(query));

@@ -1,6 +1,7 @@
 // Which pods of a namespace answer requests for a model.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -35,7 +36,12 @@ struct ModelRoutes {
                                               const std::vector<kube::Pod>& workers,
                                               const std::vector<kube::Pod>& frontends);
 
-// Reads the namespace and applies both functions.
+// The ready gateways that serve the model's base, without those that need TLS, which a port-forward
+// does not speak. Empty if there is none.
+[[nodiscard]] std::optional<ModelRoutes> gateway_routes(const NamedModel& model,
+                                                        const std::vector<kube::Pod>& gateways);
+
+// Reads the namespace and applies these functions. A gateway is preferred.
 [[nodiscard]] Async<ModelRoutes> find_routes(client::KubeClient& client, std::string ns,
                                              std::string word);
 

@@ -57,6 +57,23 @@ TEST(NameModel, PrefersTheNameThatClientsSend) {
   }
 }
 
+TEST(GatewayRoutes, TakesTheReadyGatewaysOfTheBaseModel) {
+  const auto all = models();
+  const std::vector<kube::Pod> gateways{
+      pod("other", "g", "{name: g, args: [gateway, --base-model=c]}"),
+      pod("tls", "g", "{name: g, args: [gateway, --tls-cert-file=/c]}"),
+      pod("starting", "g", "{name: g, args: [gateway]}", "False"),
+      pod("namesake", "g", "{name: main, args: [serve]}"),
+      pod("both", "g", "{name: g, args: [gateway, --base-model=c, --base-model=b]}"),
+      pod("all", "", "{name: g, args: [gateway]}")};
+  const auto routes = gateway_routes(name_model("pirate", all), gateways);
+  ASSERT_TRUE(routes);
+  ASSERT_EQ(routes->peers.size(), 2U);
+  EXPECT_EQ(routes->peers[0].origin(), "http://both:8000");
+  EXPECT_EQ(routes->peers[1].host, "all");
+  EXPECT_FALSE(gateway_routes(name_model("pirate", all), {gateways[0]}));
+}
+
 TEST(PlanRoutes, TakesTheReadyFrontendsOfTheWorkersGraph) {
   const std::vector<kube::Pod> frontends = {
       pod("other", "h"), pod("starting", "g", "{name: main}", "False"),

@@ -8,6 +8,7 @@
 #include <sys/ioctl.h>
 #include <unistd.h>
 
+#include "ui/model_summary.h"
 #include "ui/terminal_text.h"
 #include "ui/view_text.h"
 
@@ -67,7 +68,7 @@ void UpView::keep() {
 void UpView::continue_in_lines() {
   if (!std::exchange(terminal_, false)) return;
   keep();
-  for (const auto& [key, object] : watch_.objects()) told_[key] = object.state;
+  for (const auto& [key, object] : summarize_models(watch_.objects())) told_[key] = object.state;
 }
 
 void UpView::end() {
@@ -77,7 +78,8 @@ void UpView::end() {
 
 void UpView::print_changes() {
   std::string text;
-  for (const auto& [key, object] : watch_.objects()) {
+  const ObjectWatch::Objects shown = summarize_models(watch_.objects());
+  for (const auto& [key, object] : shown) {
     const auto [told, first] = told_.try_emplace(key);
     const bool same =
         told->second.progress == object.state.progress && told->second.text == object.state.text;
@@ -86,15 +88,17 @@ void UpView::print_changes() {
     text += change_text(object_name(key, own_namespace_), object.state);
   }
   std::erase_if(told_, [&](const auto& entry) {
-    if (watch_.objects().contains(entry.first)) return false;
-    text += object_name(entry.first, own_namespace_) + ": gone\n";
+    if (shown.contains(entry.first)) return false;
+    if (!watch_.objects().contains(entry.first))
+      text += object_name(entry.first, own_namespace_) + ": gone\n";
     return true;
   });
   if (!text.empty()) print(ui::terminal_text(text));
 }
 
 void UpView::draw() {
-  const auto lines = view_lines(watch_.objects(), own_namespace_, clock_.now(), screen_size());
+  const auto lines =
+      view_lines(summarize_models(watch_.objects()), own_namespace_, clock_.now(), screen_size());
   std::string text;
   for (const std::string& line : lines) text += line + "\n";
   drawn_ = lines.size();

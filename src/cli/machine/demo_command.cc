@@ -23,7 +23,8 @@ constexpr Duration kDemoReadyLimit = std::chrono::minutes(20);
 std::string data_dir_for(const DemoFlags& flags, const local::Scenario& scenario, const Env& env) {
   if (!flags.up.data_dir.empty()) return std::filesystem::absolute(flags.up.data_dir);
   return std::filesystem::absolute(
-      fmt::format("{}-demo/{}", default_data_dir(env), scenario.engine));
+      fmt::format("{}-demo/{}{}", default_data_dir(env), scenario.engine,
+                  flags.on_demand ? "-on-demand" : ""));
 }
 
 Async<local::DemoSetup> prepare_engine(DemoPreparation* preparation, const Env* env,
@@ -31,7 +32,8 @@ Async<local::DemoSetup> prepare_engine(DemoPreparation* preparation, const Env* 
   const local::Scenario& scenario = local::scenario(engine);
   const std::string data_dir = data_dir_for(*flags, scenario, *env);
   CO_CHECK(check_not_running(data_dir));
-  CO_TRY(local::DemoSetup setup, co_await preparation->prepare(scenario, data_dir));
+  CO_TRY(local::DemoSetup setup,
+         co_await preparation->prepare(scenario, data_dir, flags->on_demand));
   flags->up.data_dir = data_dir;
   co_return setup;
 }
@@ -72,6 +74,8 @@ void add_demo_flags(CLI::App& command, DemoFlags& flags, const Env& env) {
                   "what answers; default: vllm, or mock if this machine cannot run vllm")
       ->type_name("")
       ->check(CLI::IsMember(engines));
+  command.add_flag("--on-demand", flags.on_demand,
+                   "declare 1,000 adapters behind a gateway, which loads them on demand");
   add_up_flags(command, flags.up, env);
   flags.up.data_dir.clear();
   flags.up.ready_timeout = kDemoReadyLimit;

@@ -5,8 +5,9 @@ dynamod_embed(dynamod_bundled_files
   examples/demo/robot.yaml
   examples/dynamo/engine/dynamo/vllm/__init__.py examples/dynamo/engine/dynamo/vllm/__main__.py
   examples/dynamo/engine/light_worker.py examples/dynamo/engine/tiny_model.py
-  examples/mock/runtime/python3
+  examples/mock/my-fleet.yaml examples/mock/runtime/python3
   examples/mocker/agg.yaml examples/mocker/hf-token-secret.yaml
+  examples/on-demand/my-fleet.yaml
   examples/plain-vllm/my-engine.yaml examples/plain-vllm/my-lora.yaml
   examples/quickstart/my-deployment.yaml examples/quickstart/my-lora.yaml
   src/local/runtimes/alias_vllm.py

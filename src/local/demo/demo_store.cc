@@ -12,6 +12,7 @@
 #include "base/text/hash.h"
 #include "base/text/url.h"
 #include "local/bundle/bundle.h"
+#include "local/demo/on_demand.h"
 
 namespace dynamod::local {
 
@@ -45,6 +46,15 @@ DemoStore::DemoStore() {
           file.content, fmt::format("\"{}\"", sha256_hex(file.content).substr(0, kEtagDigits))};
     }
   }
+  // Copying the entries saves hashing the same files a thousand times.
+  for (int number = 1; number <= kOnDemandAdapters; ++number) {
+    const auto* original = std::ranges::find(kAdapters, on_demand_weights(number),
+                                             [](const auto& entry) { return entry.second; });
+    for (const char* file : {"adapter_config.json", "adapter_model.safetensors"}) {
+      objects_[fmt::format("{}/{}", on_demand_prefix(number), file)] =
+          objects_.at(fmt::format("{}/{}", original->first, file));
+    }
+  }
 }
 
 Async<http::Response> DemoStore::handle(http::Request request) {
@@ -73,8 +83,9 @@ http::Response DemoStore::list_bucket(std::string_view query) const {
     if (name == "prefix") prefix = value;
   }
   std::string xml = "<ListBucketResult><IsTruncated>false</IsTruncated>";
-  for (const auto& [key, object] : objects_) {
-    if (!key.starts_with(prefix)) continue;
+  for (auto entry = objects_.lower_bound(prefix); entry != objects_.end(); ++entry) {
+    const auto& [key, object] = *entry;
+    if (!key.starts_with(prefix)) break;
     xml += fmt::format(
         "<Contents><Key>{}</Key><ETag>{}</ETag><Size>{}</Size>"
         "<LastModified>{}</LastModified></Contents>",

@@ -8,6 +8,7 @@
 #include "base/document/yaml.h"
 #include "local/bundle/bundle.h"
 #include "local/demo/model_cache.h"
+#include "local/demo/on_demand.h"
 #include "local/runtimes/catalog.h"
 
 namespace dynamod::local {
@@ -62,6 +63,26 @@ void fit_to_machine(json::object& spec, const DemoSetup& setup) {
   }
 }
 
+json::value fitted_manifest(std::string_view yaml, const DemoSetup& setup) {
+  json::value object = decode_yaml(yaml).value();
+  replace_model(object, setup.scenario->base_model);
+  if (json::value* spec = object.as_object().if_contains("spec"))
+    fit_to_machine(spec->as_object(), setup);
+  return object;
+}
+
+std::vector<DemoManifest> on_demand_manifests(const DemoSetup& setup) {
+  const Scenario& chosen = *setup.scenario;
+  std::string path = std::string(kQuickStart) + "/my-deployment.yaml";
+  if (chosen.engine == "plain-vllm") path = "examples/on-demand/my-fleet.yaml";
+  if (chosen.weights == Weights::kNone) path = "examples/mock/my-fleet.yaml";
+  json::value graph = fitted_manifest(bundled_file(path), setup);
+  make_object(make_object(graph.as_object(), "metadata"), "annotations")["dynamod.dev/gateway"] =
+      "true";
+  return {{path.substr(path.rfind('/') + 1), encode_yaml(graph)},
+          {"customers.yaml", on_demand_models(chosen.base_model)}};
+}
+
 Variables store_variables(const DemoSetup& setup) {
   return {{"AWS_ENDPOINT", setup.store_url},  // Dynamo's name for the next one
           {"AWS_ENDPOINT_URL", setup.store_url}, {"AWS_ALLOW_HTTP", "true"},
@@ -102,17 +123,14 @@ const Scenario& scenario(std::string_view engine) {
 }
 
 std::vector<DemoManifest> demo_manifests(const DemoSetup& setup) {
+  if (setup.on_demand) return on_demand_manifests(setup);
   std::vector<BundledFile> files = bundled_directory(setup.scenario->examples);
   if (setup.scenario->has_adapters)
     std::ranges::copy(bundled_directory("examples/demo"), std::back_inserter(files));
   std::vector<DemoManifest> manifests;
-  for (const BundledFile& file : files) {
-    json::value object = decode_yaml(file.content).value();
-    replace_model(object, setup.scenario->base_model);
-    if (json::value* spec = object.as_object().if_contains("spec"))
-      fit_to_machine(spec->as_object(), setup);
-    manifests.push_back({std::string(file.path), encode_yaml(object)});
-  }
+  for (const BundledFile& file : files)
+    manifests.push_back(
+        {std::string(file.path), encode_yaml(fitted_manifest(file.content, setup))});
   return manifests;
 }
 
@@ -125,6 +143,7 @@ std::vector<node::ImageMapping> demo_images(const DemoSetup& setup,
     if (!is_own && (chosen.runtime.empty() || !image.virtualenv.ends_with(chosen.runtime)))
       continue;
     Variables variables = is_own ? store_variables(setup) : engine_variables(setup);
+    if (is_own && !setup.can_mount) variables["KUBECONFIG"] = setup.kubeconfig;  // for the gateway
     variables.merge(image.variables);
     image.variables = std::move(variables);
     // These scenarios run the quick start's vLLM image without vLLM.

@@ -36,6 +36,7 @@ struct Scenario {
 
 struct DemoSetup {
   const Scenario* scenario = nullptr;
+  bool on_demand = false;  // a gateway, and the adapters of on_demand.h
   int workers = 2;
   bool can_mount = true;       // whether pods can have volumes
   std::string directory = {};  // for the demo's generated files

@@ -44,6 +44,21 @@ TEST(DemoManifests, RealEnginesGetTheRealModelAndThePlannedWorkers) {
   }
 }
 
+TEST(DemoManifests, OnDemandHasAGatewayAndAThousandModels) {
+  for (const char* engine : {"vllm", "plain-vllm", "dynamo", "mock"}) {
+    DemoSetup setup = setup_of(engine);
+    setup.on_demand = true;
+    const auto manifests = demo_manifests(setup);
+    ASSERT_EQ(manifests.size(), 2U);
+    EXPECT_THAT(manifests[0].yaml, HasSubstr(R"(dynamod.dev/gateway: "true")"));
+    EXPECT_THAT(manifests[0].yaml, HasSubstr(setup.scenario->base_model));
+    const std::string& models = manifests[1].yaml;
+    const json::value last = decode_yaml(models.substr(models.rfind("---"))).value();
+    EXPECT_EQ(string_at(last, "spec.modelName"), "customer-1000");
+    EXPECT_EQ(string_at(last, "spec.baseModelName"), setup.scenario->base_model);
+  }
+}
+
 TEST(Scenarios, SayMockExactlyWhenNoRealModelAnswers) {
   for (const Scenario& each : scenarios())
     EXPECT_EQ(each.label.contains("MOCK"), each.weights != Weights::kReal) << each.engine;

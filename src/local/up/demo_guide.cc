@@ -10,6 +10,7 @@
 #include "install/install_names.h"
 #include "kube/client/curl_options.h"
 #include "kube/client/port_forward.h"
+#include "local/demo/on_demand.h"
 
 namespace dynamod::cli {
 
@@ -22,6 +23,15 @@ constexpr Duration kDiscoveryLimit = std::chrono::minutes(2);
 constexpr Duration kDiscoveryPeriod = std::chrono::milliseconds(250);
 constexpr std::int32_t kTinyModelTokens = 8;  // random weights never end an answer
 constexpr std::int32_t kDemoTokensMax = 64;
+constexpr int kFirstAsked = 417;
+constexpr int kSecondAsked = 802;
+static_assert(local::on_demand_weights(kFirstAsked) != local::on_demand_weights(kSecondAsked));
+
+auto not_its_own(const std::string& model) {
+  return fail(
+      Error::Kind::kInternal,
+      "the answer of " + model + " is empty or not its own: see `kubectl logs` of the workers");
+}
 
 }  // namespace
 
@@ -45,27 +55,57 @@ Result<> DemoGuide::start(MachineDoors& doors) {
 }
 
 Async<> DemoGuide::when_ready(OneMachine& machine, Say say) {
-  const local::Scenario& scenario = *setup_.scenario;
-  const bool is_tiny = scenario.weights == local::Weights::kTiny;
-  const ui::Question question{.prompt = kDemoQuestion,
-                              .max_tokens = is_tiny ? kTinyModelTokens : kDemoTokensMax};
-  std::set<std::string> answers;
-  for (const std::string& model : local::demo_models(scenario)) {
-    say(fmt::format("$ dynamod ask {} '{}'", model, question.prompt));
-    CO_TRY(const std::string answer, co_await answer_of(machine, model, question));
-    say(answer + "\n");
-    if (scenario.has_adapters && (answer.empty() || !answers.insert(answer).second)) {
-      co_return fail(
-          Error::Kind::kInternal,
-          "the answer of " + model + " is empty or not its own: see `kubectl logs` of the workers");
-    }
+  if (setup_.on_demand) {
+    CO_CHECK(co_await ask_on_demand(machine, say));
+  } else {
+    CO_CHECK(co_await ask_each_model(machine, say));
   }
-  say(fmt::format("Answered by {}.\n", scenario.label));
+  say(fmt::format("Answered by {}.\n", setup_.scenario->label));
   co_return Result<>();
 }
 
-Async<std::string> DemoGuide::answer_of(OneMachine& machine, std::string model,
-                                        ui::Question question) {
+Async<> DemoGuide::ask_each_model(OneMachine& machine, Say say) {
+  const local::Scenario& scenario = *setup_.scenario;
+  std::set<std::string> answers;
+  for (const std::string& model : local::demo_models(scenario)) {
+    CO_TRY(const Reply reply, co_await show_answer(machine, model, say));
+    if (scenario.has_adapters && (reply.text.empty() || !answers.insert(reply.text).second))
+      co_return not_its_own(model);
+  }
+  co_return Result<>();
+}
+
+Async<> DemoGuide::ask_on_demand(OneMachine& machine, Say say) {
+  const std::string model = local::on_demand_name(kFirstAsked);
+  say(fmt::format("{} adapters are declared, and none is loaded. The first request loads one:\n",
+                  local::kOnDemandAdapters));
+  CO_CHECK(co_await show_answer(machine, model, say));
+  say("The next request finds it:\n");
+  CO_TRY(const Reply again, co_await show_answer(machine, model, say));
+  if (again.answer.load != "hit") {
+    co_return fail(Error::Kind::kInternal,
+                   model + " was not found loaded: see `kubectl logs` of the gateway");
+  }
+  say("Another name has other weights:\n");
+  const std::string other_model = local::on_demand_name(kSecondAsked);
+  CO_TRY(const Reply other, co_await show_answer(machine, other_model, say));
+  if (other.text.empty() || other.text == again.text) co_return not_its_own(other_model);
+  co_return Result<>();
+}
+
+Async<DemoGuide::Reply> DemoGuide::show_answer(OneMachine& machine, std::string model, Say say) {
+  const bool is_tiny = setup_.scenario->weights == local::Weights::kTiny;
+  const ui::Question question{.prompt = kDemoQuestion,
+                              .max_tokens = is_tiny ? kTinyModelTokens : kDemoTokensMax};
+  say(fmt::format("$ dynamod ask {} '{}'", model, question.prompt));
+  CO_TRY(Reply reply, co_await answer_of(machine, model, question));
+  const std::string origin = ui::origin_text(reply.answer);
+  say(reply.text + "\n" + (origin.empty() ? "" : origin + "\n"));
+  co_return reply;
+}
+
+Async<DemoGuide::Reply> DemoGuide::answer_of(OneMachine& machine, std::string model,
+                                             ui::Question question) {
   Clock& clock = *doors_->clock;
   const std::string ns(kDefaultNamespace);
   const client::ClusterAccess access = machine.plane().access();
@@ -81,11 +121,11 @@ Async<std::string> DemoGuide::answer_of(OneMachine& machine, std::string model,
   for (;;) {
     answer.clear();
     const auto routes = co_await ui::find_routes(machine.client(), ns, model);
-    Result<std::string> asked;
+    Result<ui::Answer> asked;
     if (routes) asked = co_await ui::ask(transport, clock, *routes, question, collect);
     if (routes && asked && answer.empty() && !setup_.scenario->has_adapters)
-      co_return fmt::format("(tokens that the vocabulary lacks; finish reason: {})", *asked);
-    if (routes && asked) co_return answer;
+      answer = "(tokens that the vocabulary lacks; finish reason: " + asked->finish_reason + ")";
+    if (routes && asked) co_return Reply{answer, *asked};
     const Error& error = routes ? asked.error() : routes.error();
     const bool may_pass =
         error.kind == Error::Kind::kNotFound || error.kind == Error::Kind::kUnavailable;
@@ -96,6 +136,16 @@ Async<std::string> DemoGuide::answer_of(OneMachine& machine, std::string model,
 
 std::string DemoGuide::next_steps() const {
   const local::Scenario& scenario = *setup_.scenario;
+  const std::string manifests =
+      fmt::format("  # The manifests are in {}/manifests\n", setup_.directory);
+  if (setup_.on_demand) {
+    return fmt::format(
+        "  dynamod ask {0} 'Who wrote Hamlet?'\n"
+        "  # Keep one copy of it loaded:\n"
+        "  kubectl scale dynamomodel/{0} --replicas=1\n"
+        "  kubectl get dynamomodel/{0} -o wide\n{1}",
+        local::on_demand_name(1), manifests);
+  }
   std::string text = fmt::format("  dynamod ask {} 'Who wrote Hamlet?'\n",
                                  scenario.has_adapters ? "my-custom-lora" : scenario.base_model);
   text += "  kubectl get dynamomodel,pods\n";
@@ -105,7 +155,7 @@ std::string DemoGuide::next_steps() const {
         "  kubectl patch dynamomodel my-lora --type merge -p "
         "'{\"spec\":{\"source\":{\"uri\":\"s3://my-bucket/loras/my-lora-v2\"}}}'\n";
   }
-  return text + fmt::format("  # The manifests are in {}/manifests\n", setup_.directory);
+  return text + manifests;
 }
 
 Task<> DemoGuide::stop() {

@@ -21,13 +21,23 @@ class DemoGuide final : public UpGuide {
   explicit DemoGuide(local::DemoSetup setup) : setup_(std::move(setup)) {}
 
   Result<> start(MachineDoors& doors) override;
-  // Fails unless every model answers, each with its own text.
+  // Fails unless every model answers, each with its own text, and an adapter that was loaded on
+  // demand is found by the next request.
   Async<> when_ready(OneMachine& machine, Say say) override;
   [[nodiscard]] std::string next_steps() const override;
   Task<> stop() override;
 
  private:
-  Async<std::string> answer_of(OneMachine& machine, std::string model, ui::Question question);
+  struct Reply {
+    std::string text;
+    ui::Answer answer;
+  };
+
+  Async<> ask_each_model(OneMachine& machine, Say say);
+  Async<> ask_on_demand(OneMachine& machine, Say say);
+  // Prints the command and its output.
+  Async<Reply> show_answer(OneMachine& machine, std::string model, Say say);
+  Async<Reply> answer_of(OneMachine& machine, std::string model, ui::Question question);
 
   local::DemoSetup setup_;
   MachineDoors* doors_ = nullptr;

@@ -30,8 +30,14 @@ std::string absolute_hub_cache(const Env& env) {
 }  // namespace
 
 Async<local::DemoSetup> DemoPreparation::prepare(const local::Scenario& scenario,
-                                                 std::string data_dir) {
+                                                 std::string data_dir, bool on_demand) {
+  if (on_demand && !scenario.has_adapters) {
+    co_return fail(Error::Kind::kInvalid,
+                   fmt::format("--on-demand: the engine {} loads no adapters; choose another",
+                               scenario.engine));
+  }
   local::DemoSetup setup{.scenario = &scenario,
+                         .on_demand = on_demand,
                          .directory = data_dir + "/demo",
                          .store_url = demo_store_url(data_dir).origin(),
                          .kubeconfig = data_dir + "/kubeconfig",
@@ -49,6 +55,11 @@ Async<local::DemoSetup> DemoPreparation::prepare(const local::Scenario& scenario
   CO_TRY(const node::MountSupport mounts,
          co_await check_mounts(*processes, tools_.folders(), env_, setup.directory + "/check"));
   setup.can_mount = mounts.available;
+  if (!setup.can_mount && on_demand && !scenario.runtime.empty()) {
+    co_return fail(Error::Kind::kUnavailable,
+                   "the agent and the engine share a volume, and this machine allows no user "
+                   "namespaces for pods");
+  }
   if (!setup.can_mount && scenario.engine == "plain-vllm") {
     co_return fail(Error::Kind::kUnavailable,
                    "the agent and vLLM share a volume, and this machine allows no user namespaces "

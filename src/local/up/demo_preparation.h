@@ -17,7 +17,7 @@ class DemoPreparation {
 
   // Downloads nothing if the machine cannot run the scenario; the error says why not.
   [[nodiscard]] Async<local::DemoSetup> prepare(const local::Scenario& scenario,
-                                                std::string data_dir);
+                                                std::string data_dir, bool on_demand);
 
   // For `dynamod up`, after prepare().
   [[nodiscard]] std::vector<node::ImageMapping> images(const local::DemoSetup& setup);

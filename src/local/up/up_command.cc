@@ -23,6 +23,7 @@
 #include "local/up/runtime_tools.h"
 #include "local/up/settings/remembered_flags.h"
 #include "local/up/up_guide.h"
+#include "ui/model_summary.h"
 #include "ui/object_watch.h"
 #include "ui/readiness.h"
 #include "ui/tables.h"
@@ -49,6 +50,20 @@ enum class WaitEnd : std::uint8_t { kReady, kStopped, kFailed, kCrashLoop };
 
 void print_warning(const std::string& text) {
   std::fprintf(stderr, "warning: %s\n", ui::terminal_text(text).c_str());
+}
+
+bool is_model(const local::Manifest& manifest) {
+  return text_in(manifest.object, "kind") == kinds::DynamoModel::kType.kind;
+}
+
+// A table of many models is cut to its heading and a few rows.
+std::string shortened_table(std::string table) {
+  constexpr std::size_t kRowsShown = 5;
+  const auto rows = static_cast<std::size_t>(std::ranges::count(table, '\n')) - 1;
+  if (rows <= kListedModelsMax) return table;
+  std::size_t end = 0;
+  for (std::size_t line = 0; line <= kRowsShown; ++line) end = table.find('\n', end) + 1;
+  return fmt::format("{}and {} more\n", table.substr(0, end), rows - kRowsShown);
 }
 
 class UpProcess {
@@ -105,8 +120,11 @@ class UpProcess {
     view_ = std::make_unique<UpView>(*doors_.clock, *watch_, own_namespace_);
     watch_->start();
     CO_CHECK(greet());
+    const auto models = std::ranges::count_if(plan_.manifests.objects, is_model);
+    lists_models_ = std::cmp_less_equal(models, kListedModelsMax);
     for (local::Manifest& manifest : plan_.manifests.objects)
       CO_CHECK(co_await apply(std::move(manifest)));
+    if (!lists_models_) say(fmt::format("{} dynamomodels applied", models));
     co_return Result<>();
   }
 
@@ -145,13 +163,14 @@ class UpProcess {
   Async<> apply(local::Manifest manifest) {
     const ApplyDoors doors{*doors_.clock, machine_.transport(), machine_.plane().access(),
                            machine_.registry()};
+    const bool is_listed = lists_models_ || !is_model(manifest);
     CO_TRY(const AppliedManifest applied,
            co_await apply_manifest(doors, std::move(manifest), own_namespace_));
     const json::value& stored = applied.stored;
     watch_->note_write(stored);
     ObjectWatch::Key key(string_at(stored, "kind"), {.ns = string_at(stored, "metadata.namespace"),
                                                      .name = string_at(stored, "metadata.name")});
-    say(object_name(key, own_namespace_) + " applied");
+    if (is_listed || !applied.warnings.empty()) say(object_name(key, own_namespace_) + " applied");
     for (const std::string& warning : applied.warnings) say("  warning: " + warning);
     if (is_watched(key.first)) applied_.insert(std::move(key));
     co_return Result<>();
@@ -205,6 +224,9 @@ class UpProcess {
       if (guide_ != nullptr && !crash_looping_pods(watch_->objects()).empty())
         co_return WaitEnd::kCrashLoop;
       co_await changed_.wait();
+      // Each pass reads all objects, so one for each change would take quadratic time.
+      if (watch_->objects().size() > kListedModelsMax)
+        co_await doors_.clock->sleep_for(kTellPeriod);
     }
   }
 
@@ -276,7 +298,7 @@ class UpProcess {
                                                         kinds::DynamoModel::kType, own_namespace_));
     if (!models.empty()) {
       view_->keep();
-      say("\n$ kubectl get dynamomodel\n" + models);
+      say("\n$ kubectl get dynamomodel\n" + shortened_table(models));
     }
     co_return Result<>();
   }
@@ -301,6 +323,7 @@ class UpProcess {
   std::unique_ptr<ObjectWatch> watch_;
   std::unique_ptr<UpView> view_;
   ObjectKeys applied_;
+  bool lists_models_ = true;
   Broadcast changed_;  // an object, or the stop signal
   std::shared_ptr<Interruption> stopping_ = std::make_shared<Interruption>();
   TaskGroup tasks_;

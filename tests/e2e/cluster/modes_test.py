@@ -52,14 +52,17 @@ def test_namespaced_by_the_owner_of_the_namespace(namespace, cluster, store_env)
     installation.install(namespace, as_owner, "--set=namespaced=true,crds.install=false")
     assert installation.cluster_objects() == with_definitions
     apply("default", workloads.model())
-    apply(namespace, workloads.graph(store_env), workloads.model())
+    apply(namespace, workloads.graph(store_env), workloads.model(), *workloads.graph_with_gateway(store_env))
     workloads.wait_for_adapter(namespace, endpoints=2)
     assert ask(namespace, ADAPTER) == ADAPTER_ANSWER
     assert "finalizers" not in get("default", f"dynamomodel/{ADAPTER}")["metadata"]
+    # This operator may grant only what its Role has, and the namespace admits only restricted pods.
+    kubectl("wait", "-n", namespace, "--for=condition=Ready", TIMEOUT, "dgd/fleet", "dynamomodel/rare")
 
     helm("uninstall", installation.RELEASE, "-n", namespace, as_owner, TIMEOUT)
     eventually(lambda: not installation.operator_pods(namespace), "the operator gone")
     assert ask(namespace, ADAPTER) == ADAPTER_ANSWER
+    assert ask(namespace, "rare") == ADAPTER_ANSWER  # The gateway loads it without an operator.
     kubectl("delete", "-n", namespace, f"dynamomodel/{ADAPTER}", TIMEOUT)
 
     dynamod("uninstall", "--yes", "--namespaced", "--namespace", namespace, as_owner)

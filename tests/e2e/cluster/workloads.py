@@ -62,6 +62,19 @@ def graph_with_default_agent() -> Object:
     return _graph("defaults", "other-base", pod, replicas=1)
 
 
+def graph_with_gateway(store_env: list[Object]) -> list[Object]:
+    """Returns a graph of another base model with a gateway, and an OnDemand model for it."""
+    pod = engine_pod()
+    pod["containers"][0]["args"] = ["fleet-base"]
+    pod["containers"].append(_agent_container(store_env))
+    fleet = _graph("fleet", "fleet-base", pod, replicas=1)
+    fleet["metadata"]["annotations"] = {"dynamod.dev/gateway": "true"}
+    rare = model()
+    rare["metadata"]["name"] = "rare"
+    rare["spec"] |= {"modelName": "rare", "baseModelName": "fleet-base", "placement": {"policy": "OnDemand"}}
+    return [fleet, rare]
+
+
 def _graph(name: str, base_model: str, pod: Object, replicas: int) -> Object:
     worker = {
         "name": "Worker",

@@ -25,6 +25,7 @@ def commands_of(page):
     [
         ("README.md", "mock answer from adapter captain"),
         ("docs/one-machine.md", "mock answer from adapter my-custom-lora"),
+        ("docs/placement.md", "mock answer from adapter rare"),
     ],
 )
 def test_the_commands_of_a_page_work(machine, page, answer):

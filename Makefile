@@ -120,7 +120,7 @@ bench-fetch: release-for-tests ## Measure how adapters come, beside curl, s5cmd,
 bench-placement: release-for-tests ## Measure routing on 200 simulated workers, and 10,000 OnDemand models on kube-apiserver (TRACES=DIR)
 	@tools/bootstrap plot
 	@cmake --build $(RELEASE) --target fleet_sim model_load bare_client
-	@$(PYTHON) bench/placement --plot build/placement.svg $(if $(TRACES),--traces $(TRACES))
+	@$(PYTHON) -B bench/placement --plot build/placement.svg $(if $(TRACES),--traces $(TRACES))
 
 clean: ## Remove what was built here (the cache folder of Kubernetes programs stays)
 	@rm -rf build dist

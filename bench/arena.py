@@ -11,6 +11,7 @@ import urllib.request
 from dataclasses import dataclass
 from ipaddress import IPv4Address
 from pathlib import Path
+from typing import Self
 
 REPOSITORY = Path(__file__).resolve().parents[1]
 
@@ -157,7 +158,7 @@ class Arena(Actors):
         self.cluster = Cluster(folder / "cluster", ClusterOptions(etcd_fsync=True, audit_log=True))
         self._wanted = bases
 
-    def __enter__(self) -> "Arena":
+    def __enter__(self) -> Self:
         self.cluster.__enter__()
         try:
             self._prepare()

@@ -1,0 +1,182 @@
+// In front of Dynamo: what the agents are asked, and when the frontend gets the request.
+#include "gateway/requests/frontend_dispatcher.h"
+
+#include "gateway/gateway_fixture.h"
+
+namespace dynamod::gateway {
+namespace {
+
+class FrontendDispatchTest : public GatewayTest {
+ protected:
+  FrontendDispatchTest() : agent_(add_worker()) {
+    options_.frontend = parse_url("http://frontend:8000").value();
+    net.listen("frontend:8000", frontend_);
+    frontend_.usual.headers = {};
+    declare("a");
+  }
+
+  static Reply loaded(Duration delay = {}) {
+    return {.headers = {{"x-dynamod-load", "fetch"}}, .delay = delay};
+  }
+
+  static Reply status(int code) { return {.status = code, .headers = {}}; }
+
+  ScriptedAgent frontend_{loop};
+  ScriptedAgent& agent_;
+};
+
+TEST_F(FrontendDispatchTest, LoadsOnEachRoleBeforeForwardingTheRequestUnchanged) {
+  ScriptedAgent& prefill = add_worker(
+      parsed(R"({"metadata":{"labels":{"nvidia.com/dynamo-component-type":"prefill"}}})"));
+  agent_.usual = prefill.usual = loaded(seconds(1));
+  start();
+  ClientCall& call = begin(chat("a"));
+  loop.run_for(milliseconds(900));
+  EXPECT_TRUE(frontend_.seen.empty());
+  EXPECT_EQ(finish(call).status, 200);
+  for (const ScriptedAgent* agent : {&agent_, &prefill}) {
+    ASSERT_EQ(agent->seen.size(), 1);
+    EXPECT_EQ(agent->seen[0].target, "/v1/ensure");
+    EXPECT_EQ(agent->seen[0].headers.get("x-dynamod-uri"), percent_encode(uri_of("a")));
+  }
+  EXPECT_EQ(frontend_.seen.at(0).body, R"({"messages":["a prompt"],"model":"a"})");
+  EXPECT_TRUE(frontend_.seen.at(0).headers.fields().empty());
+  EXPECT_THAT(call.headers.fields(),
+              ::testing::ElementsAre(::testing::Pair("x-dynamod-load", "fetch")));
+}
+
+TEST_F(FrontendDispatchTest, RetriesTheFrontends404ForTwoSecondsAfterALoad) {
+  agent_.replies = {loaded(seconds(5))};
+  frontend_.replies = {status(404), status(404)};
+  start();
+  EXPECT_EQ(send(chat("a")).status, 200);
+
+  frontend_.usual = status(404);
+  const ClientCall& call = send(chat("a"));
+  EXPECT_EQ(call.status, 404);
+  EXPECT_GE(call.took, kFrontendLagLimit);
+  EXPECT_LT(call.took, kFrontendLagLimit + milliseconds(500));
+}
+
+TEST_F(FrontendDispatchTest, LoadsAgainIfTheCopyWasEvictedMeanwhile) {
+  agent_.state.copies = {copy_of("a")};
+  agent_.state.copies[0].is_kept = true;  // no use reports
+  start();
+  for (const int code : {404, 400, 500}) {
+    agent_.replies = {loaded(seconds(3))};
+    frontend_.replies = {status(code), status(404)};
+    const ClientCall& call = send(chat("a"));
+    EXPECT_EQ(call.status, 200) << code;
+    EXPECT_EQ(call.headers.get("x-dynamod-load"), "fetch");
+  }
+}
+
+TEST_F(FrontendDispatchTest, ABadRequestIsRepeatedOnlyOnce) {
+  frontend_.usual = status(400);
+  start();
+  EXPECT_EQ(send(chat("a")).status, 400);
+  EXPECT_EQ(frontend_.seen.size(), 2);
+  EXPECT_EQ(send(chat("base")).status, 400);
+  EXPECT_EQ(frontend_.seen.size(), 3);
+}
+
+TEST_F(FrontendDispatchTest, ReportsUseToAllHoldersAtABoundedRate) {
+  ScriptedAgent& other = add_worker();
+  agent_.state.copies = other.state.copies = {copy_of("a")};
+  start();
+  for (int count = 0; count < 30; ++count) {
+    EXPECT_EQ(send(chat("a")).took, seconds(0));
+    loop.run_for(milliseconds(100));
+  }
+  for (const ScriptedAgent* agent : {&agent_, &other}) {
+    ASSERT_EQ(agent->seen.size(), 3);
+    EXPECT_FALSE(agent->seen[0].headers.find("x-dynamod-uri"));
+  }
+}
+
+TEST_F(FrontendDispatchTest, AHotAdapterGainsACopyWithoutDelayingRequests) {
+  ScriptedAgent& other = add_worker();
+  agent_.state.copies = {copy_of("a")};
+  other.usual = loaded(seconds(10));
+  frontend_.usual.delay = seconds(1);
+  start();
+  for (int count = 0; count < 20; ++count) begin(chat("a"));
+  loop.settle();
+  EXPECT_EQ(frontend_.seen.size(), 20);
+  ASSERT_EQ(other.seen.size(), 1);
+  EXPECT_TRUE(other.seen[0].headers.find("x-dynamod-uri"));
+}
+
+TEST_F(FrontendDispatchTest, LoadsAreBudgeted) {
+  for (int index = 0; index < 30; ++index) declare(fmt::format("cold{}", index));
+  agent_.usual = loaded();
+  start();
+  for (int index = 0; index < 30; ++index) begin(chat(fmt::format("cold{}", index)));
+  loop.settle();
+  EXPECT_EQ(agent_.seen.size(), 20);
+  loop.run_for(seconds(1));
+  EXPECT_LE(agent_.seen.size(), 25);
+  loop.run_for(seconds(2));
+  EXPECT_EQ(frontend_.seen.size(), 30);
+}
+
+TEST_F(FrontendDispatchTest, DoesNotForwardWhileAWorkerHasOtherWeightsUnderTheName) {
+  ScriptedAgent& stale = add_worker();
+  agent_.state.copies = {copy_of("a")};
+  stale.state.copies = {{.version = {"deleted-uid", "source", "r1"}, .name = "a"}};
+  stale.usual = refusal(503, "elsewhere");
+  start();
+  EXPECT_THAT(send(chat("a")).error("message"), HasSubstr("worker w1"));
+  EXPECT_TRUE(frontend_.seen.empty());
+  EXPECT_EQ(stale.seen.at(0).headers.get("x-dynamod-uid"), copy_of("a").version.uid);
+
+  ClientCall& call = begin(chat("a"));
+  propagate();
+  stale.state.copies[0].state = placement::CopyState::kGone;
+  EXPECT_EQ(finish(call).status, 200);
+}
+
+TEST_F(FrontendDispatchTest, AnAgentsRefusalReachesTheClientInItsApisShape) {
+  agent_.usual = refusal(502, "failed");
+  start();
+  const ClientCall& call = send(post(R"({"model":"a"})", "/v1/messages"));
+  EXPECT_EQ(call.status, 502);
+  EXPECT_EQ(call.error("type"), "api_error");
+  EXPECT_EQ(call.error("message"), "agent says failed");
+  EXPECT_EQ(call.headers.get("x-should-retry"), "false");
+  EXPECT_TRUE(frontend_.seen.empty());
+}
+
+TEST_F(FrontendDispatchTest, APodThatTheFrontendDoesNotUseIsNoHolder) {
+  ScriptedAgent& unready = add_worker(parsed(R"({"status":{"conditions":[]}})"));
+  unready.state.copies = {copy_of("a")};
+  start();
+  EXPECT_EQ(send(chat("a")).status, 200);
+  EXPECT_TRUE(agent_.seen.at(0).headers.find("x-dynamod-uri"));
+}
+
+TEST_F(FrontendDispatchTest, KeptModelsOnStockWorkersPassThrough) {
+  agent_.has_holdings = false;
+  declare("all", parsed(R"({"spec":{"placement":null},"status":{"readyEndpoints":1}})"));
+  declare("loading", parsed(R"({"spec":{"placement":null}})"));
+  start();
+  EXPECT_EQ(send(chat("all")).status, 200);
+  EXPECT_EQ(send(chat("base")).status, 200);
+  frontend_.usual = status(404);
+  const ClientCall& held = send(chat("loading"));
+  EXPECT_EQ(held.status, 503);
+  EXPECT_EQ(held.took, seconds(30));
+  EXPECT_TRUE(agent_.seen.empty());
+  EXPECT_EQ(lines_with("has no agent"), 0);
+}
+
+TEST_F(FrontendDispatchTest, WaitsForAFrontendThatIsRestarting) {
+  start();
+  net.set_fault("frontend:8000", {.kind = runtime::Fault::kRefuse, .times = 5});
+  EXPECT_EQ(send(chat("base")).status, 200);
+  frontend_.usual = events({"data: 1\n\n"}, ScriptedBody::End::kBreak);
+  EXPECT_THAT(send(chat("base")).body, HasSubstr("event: error"));
+}
+
+}  // namespace
+}  // namespace dynamod::gateway

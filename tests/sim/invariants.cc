@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "controllers/model/caches.h"
+#include "controllers/model/placement/placement_view.h"
 #include "controllers/model/recovery/debt_record.h"
 #include "kube/decode.h"
 
@@ -122,7 +123,8 @@ void Invariants::check_unload(const PlayedPod& pod, const WorkerAsk& ask) {
     const auto model = stored_model(api_, key.substr(0, key.rfind('/')));
     const auto applied = model ? applied_of(*model) : std::nullopt;
     const bool is_owner = applied && applied->holds(ask.name);
-    if (is_owner && !applied->from) {
+    // placement_test.cc checks when a placed model may lose a copy.
+    if (is_owner && !applied->from && !controllers::model::is_placed(*model)) {
       add(fmt::format("{} unloads {} from {}, which {} wants there", ask.client, ask.name, pod.name,
                       model->metadata.name));
     }

@@ -2,7 +2,9 @@
 #include "controllers/model/caches.h"
 
 #include <algorithm>
+#include <utility>
 
+#include "controllers/model/placement/placement_view.h"
 #include "controllers/model/recovery/applied.h"
 #include "protocol/lora/base_model.h"
 #include "protocol/lora/discovery_slug.h"
@@ -16,6 +18,21 @@ client::ListQuery labelled(const std::string& name_space) {
   return {.ns = name_space,
           .label_selector = std::string(kinds::kBaseModelHashLabel),
           .field_selector = ""};
+}
+
+client::ListQuery frontends_in(const std::string& name_space) {
+  return {.ns = name_space,
+          .label_selector =
+              std::string(kinds::kComponentTypeLabel) + "=" + std::string(kinds::kFrontend),
+          .field_selector = ""};
+}
+
+// A placed model may keep no copy although there are workers.
+bool found_no_worker(const kinds::DynamoModel& model) {
+  if (!is_placed(model)) return model.status.total_endpoints == 0;
+  const kube::Condition* ready =
+      kube::find_condition(model.status.conditions, kinds::kEndpointsReadyCondition);
+  return ready != nullptr && ready->reason == "NoEndpoints";
 }
 
 bool has_closed_gate(const kube::Pod& pod) {
@@ -51,6 +68,10 @@ std::string base_key(const kube::ObjectMeta& labelled) {
 std::string base_key(const ModelUser& user) {
   const std::string& name = user.spec.model_ref.name;
   return name.empty() ? "" : base_key(user.metadata.ns, lora::base_model_hash(name));
+}
+
+std::string policy_key(const std::string& base, kinds::PlacementPolicy policy) {
+  return base + "/" + std::string(kube::enum_text(policy));
 }
 
 std::string slug_key(const std::string& base, const std::string& name) {
@@ -98,13 +119,18 @@ Caches::Caches(runtime::InformerServices all, const std::string& name_space)
       users(all, {.ns = name_space, .label_selector = "", .field_selector = ""}),
       pods(all, labelled(name_space)),
       slices(all, labelled(name_space)),
-      services(all, labelled(name_space)) {
+      services(all, labelled(name_space)),
+      frontends(all, frontends_in(name_space)) {
   models.add_index(kByBase,
                    [](const kinds::DynamoModel& model) { return std::vector{base_key(model)}; });
   models.add_index(kAdaptersByBase, [](const kinds::DynamoModel& model) {
     const bool counts =
         model.spec.model_type == kinds::ModelType::kLora && !model.metadata.deleting();
     return counts ? std::vector{base_key(model)} : std::vector<std::string>{};
+  });
+  models.add_index(kByPolicy, [](const kinds::DynamoModel& model) {
+    const bool is_lora = model.spec.model_type == kinds::ModelType::kLora;
+    return std::vector{is_lora ? policy_key(base_key(model), model.spec.policy()) : base_key(model)};
   });
   models.add_index(kByName, [](const kinds::DynamoModel& model) {
     const bool is_lora = model.spec.model_type == kinds::ModelType::kLora;
@@ -114,7 +140,7 @@ Caches::Caches(runtime::InformerServices all, const std::string& name_space)
   models.add_index(kBySlug, slug_keys);
   users.add_index(kByBase, [](const ModelUser& user) { return std::vector{base_key(user)}; });
   models.add_index(kByNoEndpoints, [](const kinds::DynamoModel& model) {
-    return model.status.total_endpoints == 0 ? by_namespace(model) : std::vector<std::string>{};
+    return found_no_worker(model) ? by_namespace(model) : std::vector<std::string>{};
   });
   users.add_index(kByNamespace, by_namespace<ModelUser>);
   pods.add_index(kByNamespace, by_namespace<kube::Pod>);
@@ -124,6 +150,7 @@ Caches::Caches(runtime::InformerServices all, const std::string& name_space)
   });
   slices.add_index(kByBase, by_label<kube::EndpointSlice>);
   services.add_index(kByBase, by_label<kube::Service>);
+  frontends.add_index(kByNamespace, by_namespace<kube::Pod>);
 }
 
 void Caches::start(ComponentWatch components) {
@@ -135,18 +162,26 @@ void Caches::start(ComponentWatch components) {
   services.start();
 }
 
+bool Caches::watch_frontends() {
+  if (std::exchange(watches_frontends_, true)) return false;
+  frontends.start();
+  return true;
+}
+
 Task<> Caches::stop() {
   co_await models.stop();
   co_await users.stop();
   co_await pods.stop();
   co_await slices.stop();
   co_await services.stop();
+  co_await frontends.stop();
 }
 
 Async<> Caches::wait_workers_answered() {
   co_await pods.wait_answered();
   co_await slices.wait_answered();
   co_await services.wait_answered();
+  if (watches_frontends_) co_await frontends.wait_answered();
   co_return Result<>{};
 }
 

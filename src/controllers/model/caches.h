@@ -18,11 +18,13 @@ namespace dynamod::controllers::model {
 inline constexpr const char* kByBase = "base";
 // Values: as kByBase, of loras that are not being deleted.
 inline constexpr const char* kAdaptersByBase = "adapters by base";
+// Values: policy_key() of a lora. For other models, as kByBase.
+inline constexpr const char* kByPolicy = "policy";
 // Values: as kByBase, of pods whose adapter gate is not open.
 inline constexpr const char* kByClosedGate = "closed gate";
 // Values: the namespace.
 inline constexpr const char* kByNamespace = "namespace";
-// Values: the namespace of models whose stored status has no endpoint.
+// Values: the namespace of models whose stored status has found no worker.
 inline constexpr const char* kByNoEndpoints = "no endpoints";
 // Values: "<namespace>/<modelName>" of loras.
 inline constexpr const char* kByName = "name";
@@ -34,6 +36,7 @@ inline constexpr const char* kBySlug = "slug";
 [[nodiscard]] std::string base_key(const kinds::DynamoModel& model);
 // By the label; "" when the object has none.
 [[nodiscard]] std::string base_key(const kube::ObjectMeta& labelled);
+[[nodiscard]] std::string policy_key(const std::string& base, kinds::PlacementPolicy policy);
 [[nodiscard]] std::string slug_key(const std::string& base, const std::string& name);
 // The key of the name's lora_id, in the same index.
 [[nodiscard]] std::string id_key(const std::string& base, const std::string& name);
@@ -85,6 +88,8 @@ class Caches {
   Caches(runtime::InformerServices services, const std::string& name_space);
 
   void start(ComponentWatch components = ComponentWatch::kOn);
+  // Starts the watch of frontend pods, which only placed models need. False if it runs already.
+  bool watch_frontends();
   Task<> stop();
   // Pods, slices and Services are known, or refused.
   Async<> wait_workers_answered();
@@ -97,9 +102,11 @@ class Caches {
   runtime::Informer<kube::Pod> pods;
   runtime::Informer<kube::EndpointSlice> slices;
   runtime::Informer<kube::Service> services;
+  runtime::Informer<kube::Pod> frontends;
 
  private:
   ComponentWatch components_ = ComponentWatch::kOn;
+  bool watches_frontends_ = false;
 };
 
 }  // namespace dynamod::controllers::model

@@ -200,7 +200,7 @@ Verdict judge_endpoint(const Wanted& wanted, const EndpointView& endpoint,
       adapter.failed && adapter.failed->operation.source == wanted.applied.source &&
       adapter.failed->failure.reason != EndpointReason::kUnreachable && !adapter.unload_may_run;
   Verdict verdict;
-  if (adapter.running) {
+  if (adapter.running && !(adapter.running->amends && loaded == Loaded::kWanted)) {
     verdict = judge_running(adapter, loaded);
   } else if (loaded != Loaded::kNo) {
     verdict = judge_listed(loaded, endpoint, adapter, model);

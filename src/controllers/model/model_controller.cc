@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "controllers/model/placement/terms.h"
 #include "controllers/model/recovery/debt_record.h"
 #include "controllers/model/writes.h"
 #include "kube/condition.h"
@@ -40,9 +41,11 @@ Async<runtime::Requeue> ModelController::reconcile(kube::ObjectKey key) {
   }
   ModelWorld world = services_.observer.observe(model);
   world.known_since_creation = memory_of(*model).known_since_creation;
+  services_.placer.record(world);
   tell_oddities(*model);
   const PlanTime now{services_.clock.now(), services_.clock.wall()};
   const ModelPlan plan = plan_model(world, now, options_.plan);
+  if (plan.resolves) services_.placer.resolve(*model);
   CO_CHECK(co_await write_intent(model, &plan));
   submit(*model, plan);
 
@@ -57,8 +60,9 @@ Async<runtime::Requeue> ModelController::reconcile(kube::ObjectKey key) {
   CO_TRY(const std::optional<SteadyTime> write_at,
          co_await write_status(model, &plan, &report));
   record(*model, report);
-  count_models(key, report.status.total_endpoints > 0 &&
-                        report.status.ready_endpoints == report.status.total_endpoints);
+  const bool all_are_ready = report.status.total_endpoints > 0 &&
+                             report.status.ready_endpoints == report.status.total_endpoints;
+  count_models(key, world.placement ? has_ready_condition(report.status) : all_are_ready);
   const auto next = earliest(earliest(plan.recheck_at, report.recheck_at), write_at);
   if (plan.awaits_witness && !report.premature) co_return runtime::Requeue{Duration::zero()};
   if (!next) co_return runtime::Requeue{};
@@ -103,9 +107,17 @@ void ModelController::submit(const DynamoModel& model, const ModelPlan& plan) {
   const bool probe = wants_proof(model);
   const Text wanted_by = model.metadata.key().text();
   TextPool& texts = services_.client.texts();  // the orders of one model are alike on all workers
+  const CopyTerms terms = copy_terms(model, plan);
   for (const Operation& action : plan.actions) {
-    services_.pool.submit({action.pod_uid, action.kind, texts.get(action.name),
-                           texts.get(action.uri), texts.get(action.source), wanted_by, probe});
+    services_.pool.submit({.pod_uid = action.pod_uid,
+                           .kind = action.kind,
+                           .name = texts.get(action.name),
+                           .uri = texts.get(action.uri),
+                           .source = texts.get(action.source),
+                           .model = wanted_by,
+                           .probe = probe,
+                           .terms = action.loads() ? terms : CopyTerms{},
+                           .amends = action.amends});
   }
 }
 
@@ -124,8 +136,8 @@ SteadyTime ModelController::status_due(const DynamoModel& model, const ModelPlan
   // `kubectl wait` and rollouts wait for this write after each change of the spec.
   const bool becomes_ready =
       has_ready_condition(report.status) && memory.ready_generation != model.metadata.generation;
-  if (now < due || plan.awaits_witness || becomes_ready || !is_paced(model, report.status))
-    return due;
+  const bool is_awaited = plan.awaits_witness || plan.awaits_status || becomes_ready;
+  if (now < due || is_awaited || !is_paced(model, report.status)) return due;
   return pacer_.due(memory.ticket, report.status, now);
 }
 

@@ -39,6 +39,7 @@ class ModelController final : public runtime::Reconciler {
     Caches& caches;
     Observer& observer;
     WorkerPool& pool;
+    Placer& placer;
   };
 
   ModelController(Services services, ModelControllerOptions options)

@@ -53,14 +53,17 @@ ModelOperator::ModelOperator(Services services, ModelOperatorOptions options)
             [this](const WorkerIdentity& worker, const std::vector<std::string>& names) {
               worker_changed(worker, names);
             }),
-      observer_(services.clock, caches_, pool_, options_.observe),
+      placer_({services.context(), caches_, pool_, services.workers, options_.observe.worker_port},
+              [this](const kube::ObjectKey& model, Priority priority) { enqueue(model, priority); }),
+      observer_(services.clock, caches_, pool_, placer_, options_.observe),
       model_reconciler_({services.context(), services.faults, services.client, services.events,
-                         caches_, observer_, pool_},
+                         caches_, observer_, pool_, placer_},
                         options_.controller),
       service_reconciler_(services.client, caches_, services.log),
-      debt_reconciler_(
-          {services.context(), services.client, caches_, pool_, options_.observe.worker_port}),
-      gate_reconciler_({services.context(), services.client, services.events, caches_, pool_}),
+      debt_reconciler_({services.context(), services.client, caches_, pool_,
+                        options_.observe.worker_port, placer_}),
+      gate_reconciler_(
+          {services.context(), services.client, services.events, caches_, pool_, placer_}),
       models_(services.context(), model_reconciler_, named("DynamoModel")),
       model_services_(services.context(), service_reconciler_, named("ModelService")),
       debts_(services.context(), debt_reconciler_, named("AdapterDebt")),
@@ -76,6 +79,9 @@ void ModelOperator::connect() {
       [this](const PodPtr& before, const PodPtr& now) { pod_changed(before, now); });
   caches_.slices.on_change(
       [this](const SlicePtr& before, const SlicePtr& now) { slice_changed(before, now); });
+  caches_.frontends.on_change([this](const PodPtr& before, const PodPtr& now) {
+    placer_.frontends_changed((now ? now : before)->metadata.ns);
+  });
   caches_.users.on_change([this](const auto& before, const auto& now) {
     if (!before || !now || before->spec != now->spec)
       served_changed((now ? now : before)->metadata.ns);
@@ -122,6 +128,7 @@ Async<> ModelOperator::begin() {
 
 void ModelOperator::model_changed(const ModelPtr& before, const ModelPtr& now) {
   const kinds::DynamoModel& model = now ? *now : *before;
+  placer_.model_changed(before, now);
   models_.queue().add(model.metadata.key());
   // Rivals for a name hear of every change of a claim on it.
   const auto slugs_before = before ? slug_keys(*before) : std::vector<std::string>{};
@@ -184,16 +191,33 @@ void ModelOperator::wake_slug(const std::string& slug, Duration delay) {
     models_.queue().add_after(model->metadata.key(), delay);
 }
 
+// The placer decides which of the placed models a change of the workers concerns.
 void ModelOperator::wake_base(const std::string& base) {
-  for (const ModelPtr& model : caches_.models.by_index(kByBase, base))
-    models_.queue().add(model->metadata.key());
+  placer_.workers_changed(base);
+  for (const std::string& key : {base, policy_key(base, kinds::PlacementPolicy::kAll)}) {
+    for (const ModelPtr& model : caches_.models.by_index(kByPolicy, key))
+      models_.queue().add(model->metadata.key());
+  }
+}
+
+void ModelOperator::enqueue(const kube::ObjectKey& model, Priority priority) {
+  if (priority == Priority::kBackground) {
+    models_.queue().add_background(model);
+  } else {
+    models_.queue().add(model);
+  }
 }
 
 // Models without endpoints say in their status what their namespace serves.
 void ModelOperator::served_changed(const std::string& name_space) {
   observer_.forget_served(name_space);
-  for (const ModelPtr& model : caches_.models.by_index(kByNoEndpoints, name_space))
-    models_.queue().add_after(model->metadata.key(), kPartialNewsPause);
+  for (const ModelPtr& model : caches_.models.by_index(kByNoEndpoints, name_space)) {
+    if (is_placed(*model)) {
+      models_.queue().add_background(model->metadata.key());
+    } else {
+      models_.queue().add_after(model->metadata.key(), kPartialNewsPause);
+    }
+  }
 }
 
 void ModelOperator::worker_changed(const WorkerIdentity& worker,
@@ -222,7 +246,10 @@ Async<> ModelOperator::watch_contact() {
     if (pods_failed == pods_failed_ && failed == discovery_failed_) continue;
     pods_failed_ = pods_failed;
     discovery_failed_ = failed;
-    for (const ModelPtr& model : caches_.models.all()) models_.queue().add(model->metadata.key());
+    for (const ModelPtr& model : caches_.models.all()) {
+      const bool can_wait = is_on_demand(*model) && model->status.endpoints.empty();
+      enqueue(model->metadata.key(), can_wait ? Priority::kBackground : Priority::kNormal);
+    }
   }
 }
 
@@ -255,6 +282,7 @@ Task<> ModelOperator::stop() {
   co_await model_services_.stop();
   co_await debts_.stop();
   co_await gates_.stop();
+  co_await placer_.stop();
   co_await pool_.stop();
   co_await caches_.stop();
 }

@@ -64,6 +64,7 @@ class ModelOperator {
   void slice_changed(const SlicePtr& before, const SlicePtr& now);
   void wake_slug(const std::string& slug, Duration delay = Duration::zero());
   void wake_base(const std::string& base);
+  void enqueue(const kube::ObjectKey& model, Priority priority);
   void served_changed(const std::string& name_space);
   void worker_changed(const WorkerIdentity& worker, const std::vector<std::string>& names);
 
@@ -71,6 +72,7 @@ class ModelOperator {
   ModelOperatorOptions options_;
   Caches caches_;
   WorkerPool pool_;
+  Placer placer_;
   Observer observer_;
   ModelController model_reconciler_;
   ServiceReconciler service_reconciler_;

@@ -9,6 +9,7 @@
 #include "base/text/timestamp.h"
 #include "controllers/model/ownership.h"
 #include "controllers/model/recovery/witness.h"
+#include "controllers/model/unload_plan.h"
 #include "kinds/model/dynamo_model_validation.h"
 #include "protocol/lora/base_model.h"
 #include "protocol/lora/discovery_slug.h"
@@ -127,13 +128,14 @@ void Observer::observe_owners(ModelWorld& world) const {
 
 // Only Dynamo's workers confuse names with one lora_id. Until a worker has said what it is, a model
 // that holds its name keeps it, and one that does not waits.
-void Observer::observe_id_owner(ModelWorld& world) const {
+void Observer::observe_id_owner(ModelWorld& world, bool has_dynamo, bool has_answer) const {
   const DynamoModel& model = *world.model;
+  if (model.spec.model_type != kinds::ModelType::kLora || model.metadata.deleting() ||
+      world.conflict_owner)
+    return;
   const std::string& name = model.spec.model_name;
   const bool holds_name = world.applied && world.applied->holds(name);
-  const bool is_unknown = std::ranges::none_of(world.endpoints, &EndpointView::listed_once);
-  if (!std::ranges::any_of(world.endpoints, &EndpointView::is_dynamo) && (holds_name || !is_unknown))
-    return;
+  if (!has_dynamo && (holds_name || has_answer)) return;
   std::vector<Claim> claims = {claim_of(model, id_text)};
   std::vector<std::string> rival_names = {name};
   for (const auto& rival : caches_.models.by_index(kBySlug, id_key(base_key(model), name))) {
@@ -191,6 +193,42 @@ EndpointView Observer::observe_member(const ModelWorld& world, const Member& mem
   return view;
 }
 
+void Observer::observe_all_workers(ModelWorld& world) {
+  const DynamoModel& model = *world.model;
+  const Members& members = this->members(model.metadata.ns, model.spec.base_model_name);
+  world.services = members.services;
+  world.shares_batch_slot = model.spec.model_type == kinds::ModelType::kLora &&
+                            members.has_one_batch_slot &&
+                            caches_.models.count(kAdaptersByBase, base_key(model)) > 1;
+  const std::vector<std::string> names = names_of(world);
+  for (const Member& member : members.all) {
+    world.endpoints.push_back(observe_member(world, member, names));
+  }
+  observe_id_owner(world, std::ranges::any_of(world.endpoints, &EndpointView::is_dynamo),
+                   std::ranges::any_of(world.endpoints, &EndpointView::listed_once));
+}
+
+void Observer::observe_copies(ModelWorld& world) {
+  const DynamoModel& model = *world.model;
+  const PlacedBase& base = placer_.base_of(model);
+  world.services = base.services;
+  world.shares_batch_slot = !is_on_demand(model) && base.has_one_batch_slot &&
+                            caches_.models.count(kAdaptersByBase, base.key) > 1;
+  observe_id_owner(world, base.summary.has_dynamo, base.summary.has_answer);
+  // A copy under a name that another model owns is that model's.
+  std::vector<std::string> ours = world.owned_names;
+  if (!world.conflict_owner && !model.metadata.deleting()) ours.push_back(model.spec.model_name);
+  const std::vector<std::string> names = names_of(world);
+  for (const Site& site : placer_.assign(world, ours)) {
+    EndpointView view = observe_member(world, site.worker->member, names);
+    view.group = site.worker->group;
+    view.should_hold = site.is_assigned;
+    const auto is_absent = [&](const std::string& name) { return surely_absent(name, view); };
+    view.is_endpoint = site.is_assigned || !std::ranges::all_of(ours, is_absent);
+    world.endpoints.push_back(std::move(view));
+  }
+}
+
 ModelWorld Observer::observe(std::shared_ptr<const DynamoModel> model) {
   ModelWorld world;
   world.model = std::move(model);
@@ -204,18 +242,15 @@ ModelWorld Observer::observe(std::shared_ptr<const DynamoModel> model) {
     observe_owners(world);
     observe_same_name(world);
   }
-  const Members& members =
-      this->members(world.model->metadata.ns, world.model->spec.base_model_name);
-  world.services = members.services;
-  world.shares_batch_slot = lora && members.has_one_batch_slot &&
-                            caches_.models.count(kAdaptersByBase, base_key(*world.model)) > 1;
-  const std::vector<std::string> names = names_of(world);
-  for (const Member& member : members.all) {
-    world.endpoints.push_back(observe_member(world, member, names));
+  if (is_placed(*world.model)) {
+    observe_copies(world);
+  } else {
+    observe_all_workers(world);
   }
-  if (lora && !deleting && !world.conflict_owner) observe_id_owner(world);
-  if (!deleting && std::ranges::none_of(world.endpoints, &EndpointView::is_endpoint))
-    world.served = served_in(world.model->metadata.ns);
+  const bool has_workers = world.placement
+                               ? !world.placement->groups.empty()
+                               : std::ranges::any_of(world.endpoints, &EndpointView::is_endpoint);
+  if (!deleting && !has_workers) world.served = served_in(world.model->metadata.ns);
   return world;
 }
 

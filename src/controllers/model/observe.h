@@ -10,6 +10,7 @@
 
 #include "base/system/clock.h"
 #include "controllers/model/caches.h"
+#include "controllers/model/placement/placer.h"
 #include "controllers/model/workers/members.h"
 #include "controllers/model/workers/worker_pool.h"
 #include "controllers/model/world.h"
@@ -25,8 +26,9 @@ struct ObserveOptions {
 class Observer {
  public:
   // All outlive the observer.
-  Observer(const Clock& clock, const Caches& caches, const WorkerPool& pool, ObserveOptions options)
-      : clock_(clock), caches_(caches), pool_(pool), options_(options) {}
+  Observer(const Clock& clock, const Caches& caches, const WorkerPool& pool, Placer& placer,
+           ObserveOptions options)
+      : clock_(clock), caches_(caches), pool_(pool), placer_(placer), options_(options) {}
 
   [[nodiscard]] ModelWorld observe(std::shared_ptr<const kinds::DynamoModel> model);
 
@@ -47,7 +49,9 @@ class Observer {
  private:
   [[nodiscard]] std::shared_ptr<const ServedModels> served_in(const std::string& name_space);
   void observe_owners(ModelWorld& world) const;
-  void observe_id_owner(ModelWorld& world) const;
+  void observe_id_owner(ModelWorld& world, bool has_dynamo, bool has_answer) const;
+  void observe_all_workers(ModelWorld& world);
+  void observe_copies(ModelWorld& world);
   void observe_same_name(ModelWorld& world) const;
   [[nodiscard]] EndpointView observe_member(const ModelWorld& world, const Member& member,
                                             const std::vector<std::string>& names) const;
@@ -55,6 +59,7 @@ class Observer {
   const Clock& clock_;
   const Caches& caches_;
   const WorkerPool& pool_;
+  Placer& placer_;
   ObserveOptions options_;
   std::map<std::string, std::map<std::string, Members>>
       members_;  // by base key, then base model name

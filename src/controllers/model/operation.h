@@ -11,6 +11,15 @@
 
 namespace dynamod::controllers::model {
 
+// What a load tells an agent beside the name and the source; see worker::LoadRequest.
+struct CopyTerms {
+  Text uid = {};
+  Text revision = {};
+  bool moves = false;
+
+  friend bool operator==(const CopyTerms&, const CopyTerms&) = default;
+};
+
 struct Operation {
   enum class Kind : std::uint8_t {
     kLoad,
@@ -27,6 +36,9 @@ struct Operation {
   bool probe = false;  // the adapter must change what the engine answers
   // Set when the call starts. It tells the answer from that of a call that was abandoned.
   std::uint64_t call_id = 0;
+  CopyTerms terms = {};
+  // A load of what the agent already serves, sent only to change the terms.
+  bool amends = false;
 
   [[nodiscard]] bool loads() const { return kind != Kind::kUnload; }
 

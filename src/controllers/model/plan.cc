@@ -6,6 +6,8 @@
 #include <set>
 #include <utility>
 
+#include "controllers/model/placement/handover.h"
+#include "controllers/model/placement/terms.h"
 #include "controllers/model/recovery/witness.h"
 #include "controllers/model/unload_plan.h"
 
@@ -18,10 +20,8 @@ using lora::EndpointReason;
 constexpr std::size_t kRollDivisor = 4;  // 25 % of the endpoints at a time, at least one
 // A roll waits so long for a load of an endpoint that serves nothing; the worker may hang in it.
 constexpr Duration kFirstLoadLimit = std::chrono::minutes(5);
-
-void wake_at(ModelPlan& plan, std::optional<SteadyTime> when) {
-  if (when) plan.recheck_at = std::min(plan.recheck_at.value_or(*when), *when);
-}
+// By then an agent has confirmed a deletion or failed to, and the status can name it.
+constexpr Duration kRevocationRecheck = std::chrono::seconds(10);
 
 // Prefill workers without LoRA handlers are covered by a sibling of their group that serves the
 // adapter.
@@ -112,13 +112,15 @@ void plan_roll(const ModelWorld& world, ModelPlan& plan, std::vector<std::size_t
     others_first = true;
     wake_at(plan, now.steady + left);
   }
-  const std::size_t budget = std::max<std::size_t>(1, roll.total / kRollDivisor);
+  const bool has_one_spare = world.placement && !world.placement->replaces_in_place;
+  const std::size_t budget = std::max<std::size_t>(1, has_one_spare ? 1 : roll.total / kRollDivisor);
   for (const std::size_t i : candidates) {
     if (plan.verdicts[i].not_before > now.steady) continue;
     const EndpointView& endpoint = world.endpoints[i];
     const bool is_begun = endpoint.adapter(world.model->spec.model_name).unload_may_run;
     const bool is_retry = plan.verdicts[i].failure || is_begun;
     if (!is_retry && (roll.paused || others_first || in_progress >= budget)) continue;
+    if (!is_begun && delays_reload(world, plan, i, now)) continue;
     if (!is_begun) ++in_progress;
     const std::string& uri = world.model->spec.source->uri;
     plan.actions.push_back({endpoint.pod_uid, Operation::Kind::kReload,
@@ -139,7 +141,10 @@ void plan_loads(const ModelWorld& world, const Wanted& wanted, ModelPlan& plan, 
     if (!endpoint.should_hold || !verdict.step) continue;
     if (verdict.not_before > now.steady) wake_at(plan, verdict.not_before);
     // With `from` in the annotation the next process trusts nothing anyway.
-    const bool has_witness = wanted.applied.from || admits_load(world.model->status, endpoint);
+    // For a placed model it examines only the pods in the status.
+    const bool is_examined = !world.placement || find_seen(world.model->status, endpoint) != nullptr;
+    const bool has_witness =
+        (wanted.applied.from && is_examined) || admits_load(world.model->status, endpoint);
     if (!has_witness) plan.awaits_witness = true;
     if (!has_witness) continue;
     if (verdict.step == Operation::Kind::kReload) to_reload.push_back(i);
@@ -158,6 +163,7 @@ void plan_old_names(const ModelWorld& world, Applied& applied, ModelPlan& plan, 
   std::erase_if(applied.names, [&](const std::string& name) {
     if (name == world.model->spec.model_name && !world.conflict_owner) return false;
     if (std::ranges::find(world.owned_names, name) == world.owned_names.end()) return true;
+    if (serves_until_renamed(world, name)) return false;
     NameUnload unload = plan_unload(name, world.endpoints, now);
     std::ranges::move(unload.actions, std::back_inserter(plan.actions));
     wake_at(plan, unload.recheck_at);
@@ -181,6 +187,7 @@ void plan_present(const ModelWorld& world, ModelPlan& plan, PlanTime now) {
     plan.verdicts.push_back(judge_endpoint(wanted, endpoint, *world.model));
   }
   cover_by_peers(world, plan.verdicts);
+  if (is_on_demand(*world.model)) plan_resolution(world, plan, now.steady);
   bool settled = true;
   for (std::size_t i = 0; i < world.endpoints.size(); ++i) {
     settled = settled && source_is_settled(wanted, world.endpoints[i], plan.verdicts[i]);
@@ -189,6 +196,8 @@ void plan_present(const ModelWorld& world, ModelPlan& plan, PlanTime now) {
   if (settled && world.applied && world.applied->from == wanted.applied.from)
     wanted.applied.from.reset();
   plan_loads(world, wanted, plan, now);
+  if (!wanted.applied.from) plan_amendments(world, plan, now.steady);
+  if (world.placement) plan_releases(world, plan, now);
   plan_old_names(world, wanted.applied, plan, now.steady);
   wanted.applied.unsure = unsure_names(world, wanted.applied);
   wanted.applied.unsent = stays_unsent(world, wanted.applied, plan);
@@ -212,27 +221,6 @@ void plan_stalled(const ModelWorld& world, ModelPlan& plan, SteadyTime now) {
   plan_old_names(world, applied, plan, now);
   applied.unsure = unsure_names(world, applied);
   if (applied != *world.applied) plan.write_applied = std::move(applied);
-}
-
-Verdict judge_unloading(const std::vector<std::string>& names, const EndpointView& endpoint) {
-  Verdict verdict;
-  verdict.reason = EndpointReason::kUnloading;
-  verdict.message = "the model is being deleted";
-  for (const std::string& name : names) {
-    const AdapterView& adapter = endpoint.adapter(name);
-    if (endpoint.contact) {
-      verdict.reason = endpoint.contact->reason;
-      verdict.message = endpoint.contact->message;
-    } else if (adapter.failed && adapter.failed->operation.kind == Operation::Kind::kUnload) {
-      verdict.reason = adapter.failed->failure.reason;
-      verdict.message = adapter.failed->failure.message;
-    } else if (adapter.load.may_run() && (!adapter.load.deadline() || !adapter.listed)) {
-      // The word stays Loading: it is what tells the next process of this operator about the load.
-      verdict.reason = EndpointReason::kLoading;
-      verdict.message = "a load that was sent may still be running there";
-    }
-  }
-  return verdict;
 }
 
 // No operator has sent the name to this pod, so a deletion does not need its answer.
@@ -270,10 +258,16 @@ void plan_deletion(const ModelWorld& world, ModelPlan& plan, PlanTime now,
     }
   }
   for (const EndpointView& endpoint : world.endpoints) {
-    plan.verdicts.push_back(judge_unloading(world.owned_names, endpoint));
+    plan.verdicts.push_back(
+        judge_unloading(world.owned_names, endpoint, "the model is being deleted"));
     if (debts.contains(endpoint.pod_uid)) plan.unloading.push_back(endpoint.pod_name);
   }
-  if (debts.empty() && (!is_blind || is_unsent)) {
+  const bool is_revoked = !world.placement || !world.placement->unrevoked;
+  if (!is_revoked && world.placement->unrevoked->empty())
+    wake_at(plan, now.steady + kRevocationRecheck);
+  // An OnDemand model reaches workers without the operator sending it.
+  const bool is_nowhere = is_unsent && !is_on_demand(*world.model);
+  if (debts.empty() && is_revoked && (!is_blind || is_nowhere)) {
     plan.never_reached = skipped.size();
     plan.finalizer = FinalizerChange::kRemove;
     return;
@@ -291,6 +285,10 @@ void plan_deletion(const ModelWorld& world, ModelPlan& plan, PlanTime now,
 }
 
 }  // namespace
+
+void wake_at(ModelPlan& plan, std::optional<SteadyTime> when) {
+  if (when) plan.recheck_at = std::min(plan.recheck_at.value_or(*when), *when);
+}
 
 ModelPlan plan_model(const ModelWorld& world, PlanTime now, const PlanOptions& options) {
   ModelPlan plan;

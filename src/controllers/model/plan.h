@@ -49,6 +49,9 @@ struct ModelPlan {
   // Some load waits until the status that comes of this plan is stored: it is the witness for the
   // next process (witness.h). Then the next look sends it.
   bool awaits_witness = false;
+  bool awaits_status = false;  // an unload or a reload waits until a new copy is in the status
+  bool resolves = false;       // an agent is to resolve the source
+  std::string revision;        // that loads carry; "" unless the model is OnDemand and resolved
   std::optional<SteadyTime> recheck_at;  // nothing else will wake us for what is then due
 
   std::vector<Verdict> verdicts;  // one for each of world.endpoints
@@ -59,6 +62,9 @@ struct ModelPlan {
   // The debts are from a look that may be old: one that cannot be written holds nothing up.
   bool debts_are_guessed = false;
 };
+
+// Makes the plan's recheck_at no later than `when`.
+void wake_at(ModelPlan& plan, std::optional<SteadyTime> when);
 
 [[nodiscard]] ModelPlan plan_model(const ModelWorld& world, PlanTime now,
                                    const PlanOptions& options = {});

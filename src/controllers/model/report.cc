@@ -6,6 +6,8 @@
 
 #include <fmt/format.h>
 
+#include "controllers/model/placement/accepted.h"
+#include "controllers/model/placement/placed_status.h"
 #include "controllers/model/recovery/witness.h"
 #include "kube/condition.h"
 #include "protocol/lora/source_uri.h"
@@ -108,7 +110,7 @@ struct Headline {
 Headline counted(const ModelWorld& world, const ModelPlan& plan,
                  const kinds::DynamoModelStatus& status) {
   const std::string& base = world.model->spec.base_model_name;
-  if (status.total_endpoints == 0) {
+  if (status.total_endpoints == 0 || (world.placement && world.placement->groups.empty())) {
     std::string message = "No endpoint slices found for base model " + base;
     if (world.served) message += "; " + explain_no_endpoints(base, *world.served);
     return {ConditionStatus::kFalse, "NoEndpoints", std::move(message)};
@@ -138,6 +140,10 @@ Headline headline_of(const ModelWorld& world, const ModelPlan& plan,
                      const kinds::DynamoModelStatus& status) {
   if (world.discovery_failure) {
     return {ConditionStatus::kUnknown, "EndpointDiscoveryFailed", world.discovery_failure->message};
+  }
+  if (const auto placed = world.placement ? placed_condition(world, plan) : std::nullopt) {
+    return {placed->is_ready ? ConditionStatus::kTrue : ConditionStatus::kFalse, placed->reason,
+            placed->message};
   }
   return counted(world, plan, status);
 }
@@ -232,6 +238,8 @@ kinds::DynamoModelStatus make_status(const ModelWorld& world, const ModelPlan& p
     status.lora_fallback_covered_endpoints += endpoint.lora_fallback_covered ? 1 : 0;
   }
   status.total_endpoints = static_cast<std::int32_t>(status.endpoints.size());
+  status.accepted = accepted_version(world, plan);
+  if (world.placement) set_scale_fields(world, status);
   put_conditions(world, plan, now, status);
   return status;
 }
@@ -308,12 +316,13 @@ class Announcer {
     announce_shared_batch_slot();
     const Condition& ready =
         *kube::find_condition(report_.status.conditions, kinds::kEndpointsReadyCondition);
+    if (world_.placement && announce_placed(ready)) return;
     if (ready.status == ConditionStatus::kTrue) {
       announce_ready(ready);
     } else if (ready.reason == "EndpointDiscoveryFailed") {
       once("EndpointDiscoveryFailed", true, ready.message);
     } else if (ready.reason == "NoEndpoints") {
-      announce_no_endpoints(ready);
+      announce_lasting("NoEndpointsFound", ready);
     } else if (!stalled(world_)) {
       announce_unready(ready);
     }
@@ -355,13 +364,29 @@ class Announcer {
     once("EndpointsReady", false, ready.message);
   }
 
-  void announce_no_endpoints(const Condition& ready) {
+  // Returns false if the events of an All model apply. There are thousands of OnDemand models, so
+  // they have no event for becoming ready, nor for what concerns them all.
+  bool announce_placed(const Condition& ready) {
+    const bool on_demand = is_on_demand(*world_.model);
+    if (world_.discovery_failure || world_.placement->groups.empty()) return on_demand;
+    const auto placed = placed_condition(world_, plan_);
+    if (!placed || (placed->is_ready && !on_demand)) return false;
+    if (placed->is_ready) {
+      report_.announced.endpoints.clear();
+      report_.announced.partial_failure = false;
+    }
+    if (placed->scope == Scope::kModel) once("NotReady", true, ready.message);
+    if (placed->scope == Scope::kBase && !on_demand) announce_lasting("NotReady", ready);
+    return true;
+  }
+
+  void announce_lasting(const std::string& reason, const Condition& ready) {
     const Duration stood = now_.wall - ready.last_transition_time;
     if (report_.announced.endpoints.empty() && stood < kNoEndpointsQuietFor) {
       report_.recheck_at = now_.steady + (kNoEndpointsQuietFor - stood);
       return;
     }
-    once("NoEndpointsFound", true, ready.message);
+    once(reason, true, ready.message);
   }
 
   void announce_stall() {
@@ -413,6 +438,7 @@ class Announcer {
     if (plan_.gave_up) {
       std::string pods;
       for (const Debt& debt : plan_.debts) pods += (pods.empty() ? "" : ", ") + debt.pod_name.str();
+      if (pods.empty() && world_.placement) pods = unrevoked_text(world_);
       const auto& failure = world_.discovery_failure;
       say("LoRAUnloadFailed", true,
           failure ? fmt::format("Failed to unload LoRA: {}; last seen on: {}", failure->message,
@@ -420,10 +446,13 @@ class Announcer {
                   : fmt::format("Failed to unload LoRA from some endpoints, which keep it until "
                                 "they answer again: {}",
                                 pods));
-    } else if (plan_.finalizer == FinalizerChange::kRemove && !world_.owned_names.empty()) {
+    } else if (plan_.finalizer == FinalizerChange::kRemove && !world_.owned_names.empty() &&
+               !is_on_demand(*world_.model)) {
+      // A placed model's last reconcile no longer sees the workers that it has left.
       say("LoRAUnloaded", false,
-          fmt::format("Unloaded LoRA from {} endpoint(s)",
-                      world_.endpoints.size() - plan_.never_reached));
+          world_.placement ? "Unloaded LoRA from every worker that kept it"
+                           : fmt::format("Unloaded LoRA from {} endpoint(s)",
+                                         world_.endpoints.size() - plan_.never_reached));
     }
   }
 
@@ -479,13 +508,18 @@ ModelReport report_model(const ModelWorld& world, const ModelPlan& plan, PlanTim
   const bool is_first = world.model->status.conditions.empty();
   report.just_began =
       is_first && !plan.awaits_witness && only_loads_are_missing(report.status.endpoints);
-  report.urgent = plan.awaits_witness || is_first ||
+  report.urgent = plan.awaits_witness || plan.awaits_status || is_first ||
+                  world.model->status.accepted != report.status.accepted ||
                   world.model->status.observed_generation != report.status.observed_generation ||
                   turned(world.model->status.conditions, report.status.conditions);
   const bool all_asked = std::ranges::all_of(world.endpoints, &EndpointView::asked);
   const bool loads = world.model->spec.model_type == kinds::ModelType::kLora;
   report.premature =
       loads && !all_asked && !world.model->status.conditions.empty() && !world.discovery_failure;
+  if (world.placement && !world.discovery_failure && !world.model->metadata.deleting()) {
+    report.recheck_at = awaits_resolution(world, now.steady);
+    report.premature |= report.recheck_at || world.placement->is_provisional;
+  }
   if (!report.premature) Announcer(world, plan, now, report).announce();
   return report;
 }

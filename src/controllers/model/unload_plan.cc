@@ -62,4 +62,26 @@ NameUnload plan_unload(const std::string& name, const std::vector<EndpointView>&
   return unload;
 }
 
+Verdict judge_unloading(const std::vector<std::string>& names, const EndpointView& endpoint,
+                        std::string_view why) {
+  Verdict verdict;
+  verdict.reason = lora::EndpointReason::kUnloading;
+  verdict.message = why;
+  for (const std::string& name : names) {
+    const AdapterView& adapter = endpoint.adapter(name);
+    if (endpoint.contact) {
+      verdict.reason = endpoint.contact->reason;
+      verdict.message = endpoint.contact->message;
+    } else if (adapter.failed && adapter.failed->operation.kind == Operation::Kind::kUnload) {
+      verdict.reason = adapter.failed->failure.reason;
+      verdict.message = adapter.failed->failure.message;
+    } else if (adapter.load.may_run() && (!adapter.load.deadline() || !adapter.listed)) {
+      // The word stays Loading: it is what tells the next process of this operator about the load.
+      verdict.reason = lora::EndpointReason::kLoading;
+      verdict.message = "a load that was sent may still be running there";
+    }
+  }
+  return verdict;
+}
+
 }  // namespace dynamod::controllers::model

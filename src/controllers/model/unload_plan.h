@@ -23,4 +23,9 @@ struct NameUnload {
 // True when the name is certainly not, and cannot come to be, on this worker.
 [[nodiscard]] bool surely_absent(const std::string& name, const EndpointView& endpoint);
 
+// The verdict of a worker from which the names are being unloaded. `why` is its message, unless
+// something is in the way.
+[[nodiscard]] Verdict judge_unloading(const std::vector<std::string>& names,
+                                      const EndpointView& endpoint, std::string_view why);
+
 }  // namespace dynamod::controllers::model

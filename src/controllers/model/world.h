@@ -13,12 +13,14 @@
 #include "base/text/text.h"
 #include "controllers/model/operation.h"
 #include "controllers/model/pending_load.h"
+#include "controllers/model/placement/placement_view.h"
 #include "controllers/model/recovery/applied.h"
 #include "controllers/model/served_models.h"
 #include "kinds/model/dynamo_model.h"
 #include "kube/validation.h"
 #include "protocol/lora/endpoint_reason.h"
 #include "protocol/worker/adapter_report.h"
+#include "protocol/worker/worker_traits.h"
 
 namespace dynamod::controllers::model {
 
@@ -34,6 +36,7 @@ struct AdapterView {
   std::optional<worker::AdapterReport> told;  // by our agent
   std::string warning;                        // about the adapter that the worker serves
   bool owed = false;  // the pod's debt names it (or its slug twin): what is there is not trusted
+  std::optional<CopyTerms> amended;  // the terms that the agent has last agreed to change to
 };
 
 // A worker as its pod and its last answers show it.
@@ -62,6 +65,8 @@ struct EndpointView {
   // Another listed name with the wanted name's lora_id, while the wanted one is not listed.
   std::optional<std::string> id_collision;
   std::map<std::string, AdapterView> adapters;  // by name: the wanted one and those held
+  worker::WorkerTraits traits;
+  std::uint64_t group = 0;  // for a placed model; see FleetWorker
 
   // This process has asked it, and got an answer or none: until then nothing new is known of it.
   [[nodiscard]] bool asked() const { return !callable || listed_once || contact.has_value(); }
@@ -90,7 +95,9 @@ struct ModelWorld {
   std::optional<DiscoveryFailure> discovery_failure;
   std::size_t services = 0;
   bool shares_batch_slot = false;  // with other adapters, on an engine that has only one
-  std::vector<EndpointView> endpoints;  // by pod name
+  // By pod name. For a placed model, only the workers that have, may have or are to get a copy.
+  std::vector<EndpointView> endpoints;
+  std::optional<PlacementView> placement;  // if is_placed(*model)
   std::shared_ptr<const ServedModels> served;  // in its namespace; null while it has endpoints
   // This process saw the object before any operator had written to it.
   bool known_since_creation = false;

@@ -76,9 +76,13 @@ std::vector<std::string> GateReconciler::missing_on(const kube::Pod& pod) const 
   const std::string base = base_key(pod.metadata);
   const auto others = services_.caches.pods.by_index(kByBase, base);
   std::vector<std::string> missing;
-  for (const auto& model : services_.caches.models.by_index(kByBase, base)) {
+  auto models =
+      services_.caches.models.by_index(kByPolicy, policy_key(base, kinds::PlacementPolicy::kAll));
+  for (const kube::ObjectKey& key : services_.placer.models_for(pod))
+    models.push_back(services_.caches.models.find(key));
+  for (const auto& model : models) {
+    if (!model || model->metadata.deleting()) continue;
     const std::string& name = model->spec.model_name;
-    if (model->spec.model_type != kinds::ModelType::kLora || model->metadata.deleting()) continue;
     if (services_.pool.holds(pod.metadata.uid, name)) continue;
     const bool is_held = std::ranges::any_of(
         others, [&](const auto& other) { return services_.pool.holds(other->metadata.uid, name); });

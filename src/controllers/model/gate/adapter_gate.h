@@ -1,6 +1,6 @@
 // The readiness gate of pods whose component asks for it (dynamod.dev/adapter-gate): a new worker
 // counts as ready when it holds every adapter that another worker of its base model holds, so that
-// a rollout never takes an adapter away.
+// a rollout never takes an adapter away. Of placed models, only those assigned to it count.
 #pragma once
 
 #include <optional>
@@ -9,6 +9,7 @@
 
 #include "base/context.h"
 #include "controllers/model/caches.h"
+#include "controllers/model/placement/placer.h"
 #include "controllers/model/workers/worker_pool.h"
 #include "kube/client/kube_client.h"
 #include "kube/runtime/controller.h"
@@ -54,6 +55,7 @@ class GateReconciler final : public runtime::Reconciler {
     runtime::EventRecorder& events;
     const Caches& caches;
     const WorkerPool& pool;
+    Placer& placer;
   };
 
   explicit GateReconciler(Services services) : services_(services) {}

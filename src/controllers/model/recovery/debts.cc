@@ -36,6 +36,7 @@ std::optional<std::string> DebtReconciler::wanted_source(const kube::Pod& pod,
   std::optional<std::string> source;
   for (const auto& model : services_.caches.models.by_index(kBySlug, slug)) {
     if (model->metadata.deleting() || model->spec.model_name != name) continue;
+    if (is_placed(*model) && !services_.placer.is_assigned(*model, pod.metadata.uid)) continue;
     const auto applied = applied_of(*model);
     const bool is_owner = applied && applied->holds(name);
     if (is_owner) return applied->source;

@@ -8,6 +8,7 @@
 
 #include "base/context.h"
 #include "controllers/model/caches.h"
+#include "controllers/model/placement/placer.h"
 #include "controllers/model/workers/members.h"
 #include "controllers/model/workers/worker_pool.h"
 #include "kube/client/kube_client.h"
@@ -40,6 +41,7 @@ class DebtReconciler final : public runtime::Reconciler {
     const Caches& caches;
     WorkerPool& pool;
     PortOverride worker_port;
+    Placer& placer;
   };
 
   explicit DebtReconciler(Services services) : services_(services) {}

@@ -38,6 +38,7 @@ bool says_nothing(const kinds::DynamoModelStatus& status) {
 
 // Sent, or about to be: what waits in the queue may start at any moment.
 bool is_loading(const AdapterView& adapter) {
+  if (adapter.running && adapter.running->amends) return false;  // it brings nothing new
   const bool runs = adapter.running && adapter.running->kind != Operation::Kind::kUnload;
   return runs || adapter.load.may_run();
 }
@@ -50,12 +51,18 @@ const kinds::ModelEndpoint* find_seen(const kinds::DynamoModelStatus& status,
   return seen != nullptr && seen->pod_uid == endpoint.pod_uid ? seen : nullptr;
 }
 
+// Listing each new pod before its loads would rewrite every large status for every pod. The status
+// of a placed model, which has a selector, is the only record of where its copies are.
+bool admits_load_anywhere(const kinds::DynamoModelStatus& status) {
+  return says_nothing(status) ||
+         (status.endpoints.size() >= kLargeStatusEndpoints && status.selector.empty());
+}
+
 bool admits_load(const kinds::DynamoModelStatus& status, const EndpointView& endpoint) {
   if (says_nothing(status)) return true;
   // An older CRD keeps the names of the pods, and neither their uids nor our reasons.
   const kinds::ModelEndpoint* seen = find_named(status, endpoint.pod_name);
-  // Listing each new pod before its loads would rewrite every large status for every pod.
-  const bool admits_unlisted = status.endpoints.size() >= kLargeStatusEndpoints;
+  const bool admits_unlisted = admits_load_anywhere(status);
   if (seen == nullptr) return admits_unlisted;
   if (seen->pod_uid.empty()) return true;
   if (seen->pod_uid != endpoint.pod_uid) return admits_unlisted;

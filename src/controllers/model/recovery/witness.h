@@ -20,6 +20,9 @@ namespace dynamod::controllers::model {
 [[nodiscard]] bool admits_load(const kinds::DynamoModelStatus& status,
                                const EndpointView& endpoint);
 
+// Whether the stored status admits loads on pods that it does not list.
+[[nodiscard]] bool admits_load_anywhere(const kinds::DynamoModelStatus& status);
+
 // True when a process that wrote this annotation and this status may have sent a load of `name` to
 // this worker without knowing its end.
 [[nodiscard]] bool may_have_sent_load(const ModelWorld& world, const std::string& name,

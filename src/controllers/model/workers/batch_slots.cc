@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "protocol/engines/command_line.h"
+#include "protocol/engines/engine_slots.h"
 
 namespace dynamod::controllers::model {
 
@@ -18,23 +19,28 @@ bool is_agent_of_vllm(const kube::Container& container) {
   return text.contains("--engine=vllm ") || text.contains("--engine vllm ");
 }
 
+engines::CommandLine command_line_of(const kube::Container& container,
+                                     engines::EngineKind assumed) {
+  json::array env;
+  for (const kube::EnvVar& variable : container.env) {
+    // An empty value may come from a valueFrom. Left out, it reads as unknown.
+    if (!variable.value.empty())
+      env.push_back(json::object{{"name", variable.name.str()}, {"value", variable.value.str()}});
+  }
+  const json::object fields{
+      {"env", std::move(env)},
+      {"command", json::array(container.command.begin(), container.command.end())},
+      {"args", json::array(container.args.begin(), container.args.end())}};
+  return engines::read_command_line(fields, assumed);
+}
+
 bool has_one_batch_slot(const kube::PodSpec& spec) {
   // If the image's entrypoint starts the engine, only the agent's flags name it.
   const bool is_vllm = std::ranges::any_of(spec.containers, is_agent_of_vllm) ||
                        std::ranges::any_of(spec.init_containers, is_agent_of_vllm);
   const auto assumed = is_vllm ? engines::EngineKind::kVllm : engines::EngineKind::kSglang;
   return std::ranges::any_of(spec.containers, [assumed](const kube::Container& container) {
-    json::array env;
-    for (const kube::EnvVar& variable : container.env) {
-      // An empty value may come from a valueFrom. Left out, it reads as unknown.
-      if (!variable.value.empty())
-        env.push_back(json::object{{"name", variable.name.str()}, {"value", variable.value.str()}});
-    }
-    const json::object fields{
-        {"env", std::move(env)},
-        {"command", json::array(container.command.begin(), container.command.end())},
-        {"args", json::array(container.args.begin(), container.args.end())}};
-    return engines::read_command_line(fields, assumed).has_one_batch_slot();
+    return command_line_of(container, assumed).has_one_batch_slot();
   });
 }
 
@@ -51,6 +57,17 @@ bool any_has_one_batch_slot(const std::vector<std::shared_ptr<const kube::Pod>>&
     previous = &pod->spec;
   }
   return false;
+}
+
+std::uint32_t stated_host_slots(const kube::PodSpec& spec) {
+  for (const kube::Container& container : spec.containers) {
+    // The engines' flags have different names, so a wrong assumption finds nothing.
+    for (const auto assumed : {engines::EngineKind::kVllm, engines::EngineKind::kSglang}) {
+      const std::uint32_t slots = engines::stated_slots(command_line_of(container, assumed)).host;
+      if (slots != 0) return slots;
+    }
+  }
+  return 0;
 }
 
 }  // namespace dynamod::controllers::model

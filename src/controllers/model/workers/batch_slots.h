@@ -2,6 +2,7 @@
 // other, although every adapter is loaded and ready.
 #pragma once
 
+#include <cstdint>
 #include <memory>
 #include <vector>
 
@@ -12,5 +13,8 @@ namespace dynamod::controllers::model {
 // True only if the command line of some pod's engine makes it certain.
 [[nodiscard]] bool any_has_one_batch_slot(
     const std::vector<std::shared_ptr<const kube::Pod>>& pods);
+
+// The host slots that the command line of the pod's engine states; 0 if it states none.
+[[nodiscard]] std::uint32_t stated_host_slots(const kube::PodSpec& spec);
 
 }  // namespace dynamod::controllers::model

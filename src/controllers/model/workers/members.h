@@ -34,6 +34,8 @@ struct Member {
   std::string message;  // why it is not ready
   std::optional<std::string> prefill_group;
   std::vector<std::string> debts;  // adapter names that deleted models left on it
+
+  friend bool operator==(const Member&, const Member&) = default;
 };
 
 // Something odd that an object's owner should hear of once.

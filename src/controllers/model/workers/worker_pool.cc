@@ -95,6 +95,7 @@ void WorkerPool::set(WorkerIdentity identity) {
   auto& worker = workers_[identity.pod_uid];
   if (!worker) {
     worker = std::make_shared<Worker>(identity, options_, services_.rng, services_.executor);
+    worker->queue.count_names_in(&listed_names_);
     worker->list_at = services_.clock.now();
     polls_.spawn("poll worker " + identity.pod_name.str(), poll(worker));
     return;
@@ -121,6 +122,7 @@ void WorkerPool::remove(const Text& pod_uid) {
   const WorkerPtr worker = place->second;
   workers_.erase(place);
   worker->removed = true;
+  worker->queue.count_names_in(nullptr);
   in_all_ -= worker->counted;
   worker->counted = 0;
   count_resident(*worker);
@@ -145,6 +147,11 @@ void WorkerPool::show(const Text& pod_uid, EndpointView& view,
 bool WorkerPool::holds(const Text& pod_uid, const std::string& name) const {
   const auto place = workers_.find(pod_uid);
   return place != workers_.end() && place->second->queue.lists(name);
+}
+
+std::vector<Text> WorkerPool::listed_by(const Text& pod_uid) const {
+  const auto place = workers_.find(pod_uid);
+  return place == workers_.end() ? std::vector<Text>() : place->second->queue.listed_names();
 }
 
 bool WorkerPool::works_on(const std::string& name, const Text& pod_uid) const {
@@ -245,7 +252,13 @@ Task<worker::Outcome> WorkerPool::carry_out(WorkerPtr worker, Operation order) {
     count_worker(*worker);
   }
   services_.faults.at("worker.before_load");
-  const worker::LoadRequest wanted{order.name.str(), order.uri.str(), order.probe};
+  const CopyTerms terms = worker->queue.traits().reads_uids ? order.terms : CopyTerms{};
+  const worker::LoadRequest wanted{.name = order.name.str(),
+                                   .uri = order.uri.str(),
+                                   .probe = order.probe,
+                                   .uid = terms.uid.str(),
+                                   .revision = terms.revision.str(),
+                                   .moves = terms.moves};
   worker::Outcome loaded = co_await services_.client.load(address, wanted);
   services_.faults.at("worker.after_load");
   co_return loaded;
@@ -314,6 +327,7 @@ SteadyTime WorkerPool::next_list(const Worker& worker) {
   if (failures == 0 && worker.queue.unconfirmed()) return now + list_pause();
   const bool tells_progress = failures == 0 && worker.queue.reports_progress();
   Duration wait = tells_progress ? options_.progress_period : options_.list_period;
+  if (worker.queue.expects_gateway()) wait = std::min(wait, kFirstListRetry);
   if (failures > 0)
     wait = std::min(wait, kFirstListRetry * (1U << std::min(failures - 1, kListDoublingsMax)));
   return now + services_.rng.jitter(wait, options_.list_spread);
@@ -338,6 +352,7 @@ Async<> WorkerPool::list_once(WorkerPtr worker) {
   }
   auto change = worker->queue.listed(epoch, ticket, list.names, services_.clock.now());
   std::ranges::move(worker->queue.reported(epoch, list.adapters), std::back_inserter(change.names));
+  change.contact |= worker->queue.described(epoch, list.traits);
   if (change.contact || !change.names.empty())
     worker->queue.index_ids(epoch, list.is_dynamo ? &list.names : nullptr);
   count_resident(*worker);

@@ -44,8 +44,8 @@ class WorkerPool {
     worker::WorkerClient& client;
   };
 
-  // `names` changed on that worker; none means that its contact changed, which concerns every model
-  // of its base.
+  // `names` changed on that worker; none means that its contact or its traits changed, which
+  // concerns every model of its base.
   using OnChange =
       std::function<void(const WorkerIdentity& worker, const std::vector<std::string>& names)>;
 
@@ -74,6 +74,13 @@ class WorkerPool {
 
   // Its last list names the adapter.
   [[nodiscard]] bool holds(const Text& pod_uid, const std::string& name) const;
+
+  [[nodiscard]] std::vector<Text> listed_by(const Text& pod_uid) const;
+
+  // False if no worker's last list names the adapter. It takes constant time.
+  [[nodiscard]] bool may_be_listed(const std::string& name) const {
+    return listed_names_.may_contain(name);
+  }
 
   // Some worker that answers has an order for the adapter under way. Quick while many have: it
   // looks at the workers behind `pod_uid` first, so that not all askers begin with the same.
@@ -114,6 +121,7 @@ class WorkerPool {
   Services services_;
   WorkerPoolOptions options_;
   OnChange on_change_;
+  ListedNames listed_names_;
   std::map<Text, WorkerPtr> workers_;          // by pod uid
   std::deque<std::weak_ptr<Worker>> starved_;  // have orders waiting for one of the shared places
   std::size_t in_all_ = 0;                     // orders in flight on workers that answer

@@ -15,6 +15,8 @@ constexpr unsigned kUnreportedListFailures = 1;
 constexpr std::size_t kDrainingMax = 256;  // each holds a socket
 // A pod's status reports a restart late, so an earlier process may have called the new container.
 constexpr Duration kPodStatusLag = std::chrono::seconds(30);
+// A gateway connects soon after the pod is ready. An agent gets this many quick lists to show it.
+constexpr std::size_t kListsAwaitingGateway = 15;
 
 bool is_in_progress(const worker::AdapterReport& report) {
   return report.state != worker::AdapterState::kLoaded &&
@@ -36,6 +38,14 @@ Transition WorkerQueue::apply(AdapterRecord& record, const RecordEvent& event, S
   return next;
 }
 
+void WorkerQueue::count_names_in(ListedNames* names) {
+  for (const auto& [name, record] : state_.records) {
+    if (record.listed && listed_names_ != nullptr) listed_names_->remove(name);
+    if (record.listed && names != nullptr) names->add(name);
+  }
+  listed_names_ = names;
+}
+
 void WorkerQueue::inherit(SteadyTime now, Duration load_limit) {
   inherited_ = true;
   inherited_at_ = now;
@@ -50,7 +60,10 @@ bool WorkerQueue::update(WorkerIdentity identity, SteadyTime now) {
   if (!restarted) return false;
   if (now > inherited_at_ + kPodStatusLag) inherited_until_ = {};
   ++epoch_;
+  ListedNames* names = listed_names_;
+  count_names_in(nullptr);
   state_ = {};
+  count_names_in(names);
   return true;
 }
 
@@ -94,6 +107,8 @@ bool WorkerQueue::finish(const Operation& started, const worker::Outcome& outcom
                          Duration load_limit) {
   AdapterRecord* record = find_call(started);
   if (record == nullptr) return false;
+  state_.amended.erase(started.name);
+  if (started.amends && outcome.ok()) state_.amended.emplace(started.name, started.terms);
   if (record->phase == Phase::kLoading && outcome.kind != worker::Outcome::Kind::kFailed)
     state_.prefix_cache.loaded(started.name.str(), "");
   return apply(*record, event::Returned{outcome, ticket_}, now, load_limit).repaired;
@@ -104,6 +119,7 @@ WorkerQueue::ListChange WorkerQueue::listed(std::uint64_t epoch, std::uint64_t t
   if (epoch != epoch_) return {};
   ListChange change{.contact = !state_.listed_once || state_.contact, .names = {}};
   state_.listed_once = true;
+  ++state_.lists;
   has_answered_ = true;
   state_.resident = names.size();
   state_.list_failures = 0;
@@ -116,6 +132,8 @@ WorkerQueue::ListChange WorkerQueue::listed(std::uint64_t epoch, std::uint64_t t
       entry = records.emplace_hint(entry, *name, AdapterRecord{});
     const bool present = name != names.end() && *name == entry->first;
     if (present) ++name;
+    if (listed_names_ != nullptr && present != entry->second.listed)
+      present ? listed_names_->add(entry->first) : listed_names_->remove(entry->first);
     const event::Listed list{present, ticket, draining() < kDrainingMax};
     if (apply(entry->second, list, now).changed) change.names.push_back(entry->first.str());
     entry =
@@ -138,6 +156,16 @@ std::vector<std::string> WorkerQueue::reported(std::uint64_t epoch,
     if (apply(record, reported).changed) changed.push_back(name.str());
   }
   return changed;
+}
+
+bool WorkerQueue::described(std::uint64_t epoch, const worker::WorkerTraits& traits) {
+  return epoch == epoch_ && std::exchange(state_.traits, traits) != traits;
+}
+
+bool WorkerQueue::expects_gateway() const {
+  const worker::WorkerTraits& traits = state_.traits;
+  const bool is_set_up = traits.holds_versions || (traits.loads_on_demand && state_.lora_ids);
+  return is_set_up && !traits.has_gateway && state_.lists < kListsAwaitingGateway;
 }
 
 void WorkerQueue::index_ids(std::uint64_t epoch, const std::vector<std::string>* names) {
@@ -194,12 +222,15 @@ void WorkerQueue::show(EndpointView& view, const std::vector<std::string>& names
   view.contact = state_.contact;
   view.is_dynamo = state_.lora_ids.has_value();
   if (!names.empty()) view.id_collision = listed_id_collision(names.front());
+  view.traits = state_.traits;
   view.predates_process = inherited_;
   view.has_answered = has_answered_;
   for (const std::string& name : names) {
     if (const auto found = state_.records.find(name); found != state_.records.end()) {
       AdapterView& adapter = view.adapters[name] = view_of(found->second, now, inherited_until_);
       adapter.warning = adapter.told ? adapter.told->warning : state_.prefix_cache.warning(name);
+      if (const auto terms = state_.amended.find(name); terms != state_.amended.end())
+        adapter.amended = terms->second;
     } else if (now < inherited_until_) {
       view.adapters[name] = view_of({}, now, inherited_until_);
     }
@@ -209,6 +240,14 @@ void WorkerQueue::show(EndpointView& view, const std::vector<std::string>& names
 bool WorkerQueue::lists(const std::string& name) const {
   const auto found = state_.records.find(name);
   return found != state_.records.end() && found->second.listed;
+}
+
+std::vector<Text> WorkerQueue::listed_names() const {
+  std::vector<Text> names;
+  for (const auto& [name, record] : state_.records) {
+    if (record.listed) names.push_back(name);
+  }
+  return names;
 }
 
 bool WorkerQueue::works_on(const std::string& name) const {

@@ -13,6 +13,7 @@
 #include "base/system/rng.h"
 #include "base/text/url.h"
 #include "controllers/model/workers/adapter_record.h"
+#include "controllers/model/workers/listed_names.h"
 #include "protocol/worker/prefix_cache.h"
 
 namespace dynamod::controllers::model {
@@ -40,6 +41,9 @@ class WorkerQueue {
 
   // Identifies the incarnation. Results of lists that began in another epoch are ignored.
   [[nodiscard]] std::uint64_t epoch() const { return epoch_; }
+
+  // Moves the count of the listed names to `names`, which outlives the queue. Null ends it.
+  void count_names_in(ListedNames* names);
 
   // The worker is older than this process, whose predecessor's loads may run for `load_limit`.
   void inherit(SteadyTime now, Duration load_limit);
@@ -72,6 +76,8 @@ class WorkerQueue {
   // The agent's reports of the same list, sorted by name. Returns the names whose report changed.
   std::vector<std::string> reported(std::uint64_t epoch,
                                     const std::vector<worker::AdapterReport>& reports);
+  // What the same list says about the worker. Returns true if that has changed.
+  bool described(std::uint64_t epoch, const worker::WorkerTraits& traits);
   // The names of the same list if the worker is Dynamo's, else null.
   void index_ids(std::uint64_t epoch, const std::vector<std::string>* names);
   // Returns true if models must be told. A single failure after an answer is not reported.
@@ -88,11 +94,17 @@ class WorkerQueue {
   void show(EndpointView& view, const std::vector<std::string>& names, SteadyTime now) const;
 
   [[nodiscard]] bool lists(const std::string& name) const;
+  [[nodiscard]] std::vector<Text> listed_names() const;
   // Whether an operation for the name is queued, in flight or unconfirmed.
   [[nodiscard]] bool works_on(const std::string& name) const;
 
   // The agent replaces an adapter in one call.
   [[nodiscard]] bool has_agent() const { return has_agent_; }
+
+  [[nodiscard]] const worker::WorkerTraits& traits() const { return state_.traits; }
+
+  // A new agent that is set up for a gateway, to which none has connected yet.
+  [[nodiscard]] bool expects_gateway() const;
 
   [[nodiscard]] bool reports_progress() const { return state_.reports_progress; }
 
@@ -125,6 +137,9 @@ class WorkerQueue {
     std::optional<std::vector<std::uint32_t>> lora_ids;  // of listed names, sorted; Dynamo only
     std::optional<Failure> contact;  // why lists fail, once models have been told
     worker::PrefixCacheLedger prefix_cache;
+    std::map<Text, CopyTerms, std::less<>> amended;  // see AdapterView
+    worker::WorkerTraits traits;
+    std::size_t lists = 0;
     unsigned list_failures = 0;
     bool listed_once = false;
     bool reports_progress = false;
@@ -143,6 +158,7 @@ class WorkerQueue {
   RetryTimes retry_;
   Rng& rng_;
   Incarnation state_;
+  ListedNames* listed_names_ = nullptr;
   SteadyTime inherited_at_{};
   SteadyTime inherited_until_{};
   std::uint64_t epoch_ = 1;

@@ -1,0 +1,18 @@
+// Which version of a model gateways serve: status.accepted. Pure.
+#pragma once
+
+#include <optional>
+
+#include "controllers/model/plan.h"
+
+namespace dynamod::controllers::model {
+
+// The version in the spec, unless the stored one must stay:
+//   - while the spec is invalid, the workers are unknown, or an OnDemand source is unresolved;
+//   - during an update or a rename, until as many kept copies serve the new version as the old one,
+//     and at least one. A model that keeps no copies changes at once.
+// A model that is being deleted, has lost its name, or is not a lora has none.
+[[nodiscard]] std::optional<kinds::AcceptedVersion> accepted_version(const ModelWorld& world,
+                                                                     const ModelPlan& plan);
+
+}  // namespace dynamod::controllers::model

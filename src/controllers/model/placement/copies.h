@@ -1,0 +1,43 @@
+// Which workers keep a model's copies, and how many copies a worker has room for. Pure.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <span>
+#include <vector>
+
+namespace dynamod::controllers::model {
+
+// A worker that has room for the model, or already has its copy.
+struct Candidate {
+  std::uint64_t key = 0;  // placement::rendezvous_key() of the pod's UID
+  std::uint64_t node = 0;
+  std::uint64_t group = 0;  // each group gets the full number of copies
+  bool is_usable = true;    // others are chosen last, so that the status can say what they lack
+};
+
+// Returns indexes into `candidates`, ascending. Within a group, workers are taken in the model's
+// rendezvous order, and no node gets another copy while a node with fewer has a candidate left. The
+// result does not depend on the order of the candidates, and removing one that was not chosen does
+// not change it.
+[[nodiscard]] std::vector<std::size_t> place_copies(std::uint64_t model_key, std::size_t copies,
+                                                    std::span<const Candidate> candidates);
+
+// What uses host slots on every worker of a base model.
+struct SlotDemand {
+  std::size_t all_models = 0;
+  bool has_on_demand = false;
+};
+
+struct SlotShares {
+  std::size_t all = 0;       // for All models, which are never refused
+  std::size_t reserved = 0;  // for copies that requests cause
+  std::size_t kept = 0;      // for the copies that the operator places
+
+  friend bool operator==(const SlotShares&, const SlotShares&) = default;
+};
+
+// `host_slots` 0 means no limit.
+[[nodiscard]] SlotShares share_slots(std::uint32_t host_slots, SlotDemand demand);
+
+}  // namespace dynamod::controllers::model

@@ -1,0 +1,172 @@
+// Reads placement's inputs from pods, and turns a fleet into candidates.
+#include "controllers/model/placement/fleet.h"
+
+#include <algorithm>
+#include <charconv>
+#include <set>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "controllers/model/workers/batch_slots.h"
+#include "kinds/graph/graph_component.h"
+#include "protocol/placement/rendezvous.h"
+
+namespace dynamod::controllers::model {
+
+namespace {
+
+bool has_prefill_role(const kube::Pod& pod) {
+  return pod.metadata.label(kinds::kComponentTypeLabel) == kinds::kPrefill ||
+         pod.metadata.label(kinds::kSubComponentTypeLabel) == kinds::kPrefill;
+}
+
+// Empty unless the annotation is a positive number.
+std::optional<std::uint32_t> annotated_host_slots(const kube::Pod& pod) {
+  const std::string_view text = pod.metadata.annotation(kinds::kHostSlotsAnnotation);
+  std::uint32_t slots = 0;
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), slots);
+  if (error != std::errc() || end != text.data() + text.size() || slots == 0) return std::nullopt;
+  return slots;
+}
+
+Candidate candidate_of(const FleetWorker& worker, bool is_usable) {
+  return {.key = worker.key, .node = worker.node, .group = worker.group, .is_usable = is_usable};
+}
+
+// A holder keeps its copy while its first answer is awaited, so a restarted operator moves nothing.
+bool stays_usable(const FleetWorker& worker) {
+  return worker.member.is_endpoint && worker.list_state != ListState::kNone;
+}
+
+Obstacle capacity_exceeded(const Occupancy& occupancy, const FleetWorker& full, std::size_t placed,
+                           std::size_t wanted) {
+  const SlotShares shares = occupancy.shares(full);
+  return {"CapacityExceeded",
+          fmt::format("{} of {} copies are placed, because the other workers are full. Of a "
+                      "worker's {} host slots, All models take {}, {} are reserved for OnDemand "
+                      "models, and {} are for kept copies: add workers, raise their host slots, or "
+                      "keep fewer copies",
+                      placed, wanted, full.host_slots, shares.all, shares.reserved, shares.kept)};
+}
+
+std::optional<Obstacle> find_shortage(const Occupancy& occupancy, const Assignment& assignment,
+                                      std::size_t wanted) {
+  const std::vector<FleetWorker>& workers = occupancy.fleet.workers();
+  for (const auto& [group, endpoints] : occupancy.fleet.groups()) {
+    const auto is_in_group = [&](std::size_t index) { return workers[index].group == group; };
+    const auto placed =
+        static_cast<std::size_t>(std::ranges::count_if(assignment.workers, is_in_group));
+    if (placed >= wanted) continue;
+    const auto full = std::ranges::find_if(assignment.full, is_in_group);
+    if (full != assignment.full.end())
+      return capacity_exceeded(occupancy, workers[*full], placed, wanted);
+    return Obstacle{
+        "NotEnoughWorkers",
+        fmt::format("{} copies are wanted, but {} has {} worker(s): add workers, or "
+                    "lower spec.placement.replicas",
+                    wanted, group == 0 ? "the base model" : "a role of the graph", endpoints)};
+  }
+  return std::nullopt;
+}
+
+}  // namespace
+
+std::vector<FleetWorker> describe_workers(const Members& members, const std::vector<PodPtr>& pods) {
+  std::map<std::string_view, const kube::Pod*> by_uid;
+  std::set<std::string_view> graphs_with_prefill;
+  for (const PodPtr& pod : pods) {
+    by_uid.emplace(pod->metadata.uid, pod.get());
+    if (has_prefill_role(*pod))
+      graphs_with_prefill.insert(pod->metadata.label(kinds::kGraphDeploymentLabel));
+  }
+  std::vector<FleetWorker> workers;
+  const kube::Pod* previous = nullptr;
+  std::uint32_t stated = 0;
+  for (const Member& member : members.all) {
+    const kube::Pod& pod = *by_uid.at(member.identity.pod_uid.view());
+    // The replicas of a workload are neighbours, so most command lines are read only once.
+    if (previous == nullptr || previous->spec.containers != pod.spec.containers)
+      stated = stated_host_slots(pod.spec);
+    previous = &pod;
+    FleetWorker worker{.member = member,
+                       .key = placement::rendezvous_key(pod.metadata.uid),
+                       .node = placement::rendezvous_key(pod.spec.node_name),
+                       .graph = std::string(pod.metadata.label(kinds::kGraphDeploymentLabel)),
+                       .host_slots = annotated_host_slots(pod).value_or(stated)};
+    if (graphs_with_prefill.contains(worker.graph)) {
+      worker.group = placement::rendezvous_key(worker.graph +
+                                               (has_prefill_role(pod) ? "/prefill" : "/decode"));
+    }
+    workers.push_back(std::move(worker));
+  }
+  return workers;
+}
+
+Fleet::Fleet(std::vector<FleetWorker> workers) : workers_(std::move(workers)) {
+  for (std::size_t i = 0; i < workers_.size(); ++i) {
+    indexes_.emplace(workers_[i].pod_uid(), i);
+    if (workers_[i].member.is_endpoint) ++groups_[workers_[i].group];
+  }
+}
+
+std::optional<std::size_t> Fleet::index_of(const Text& pod_uid) const {
+  const auto found = indexes_.find(pod_uid);
+  return found == indexes_.end() ? std::nullopt : std::optional(found->second);
+}
+
+SlotShares Occupancy::shares(const FleetWorker& worker) const {
+  return share_slots(worker.host_slots,
+                     {.all_models = demand.all_models,
+                      .has_on_demand = demand.has_on_demand && worker.traits.loads_on_demand});
+}
+
+bool Occupancy::has_room(const FleetWorker& worker) const {
+  return worker.host_slots == 0 || ledger.slots_taken(worker.pod_uid()) < shares(worker).kept;
+}
+
+Assignment assign_copies(const Occupancy& occupancy, const CopiesWanted& wanted) {
+  Assignment assignment;
+  if (wanted.copies == 0) return assignment;
+  const std::vector<FleetWorker>& workers = occupancy.fleet.workers();
+  std::vector<Candidate> candidates;
+  std::vector<std::size_t> indexes;
+  for (std::size_t i = 0; i < workers.size(); ++i) {
+    const FleetWorker& worker = workers[i];
+    if (!worker.member.is_endpoint) continue;
+    const bool is_own = std::ranges::binary_search(wanted.own, i);
+    if (!is_own && !occupancy.has_room(worker)) {
+      assignment.full.push_back(i);
+      continue;
+    }
+    candidates.push_back(candidate_of(worker, is_own ? stays_usable(worker) : worker.is_usable()));
+    indexes.push_back(i);
+  }
+  for (const std::size_t chosen :
+       place_copies(wanted.model_key, wanted.copies + wanted.spares, candidates))
+    assignment.workers.push_back(indexes[chosen]);
+  assignment.shortage = find_shortage(occupancy, assignment, wanted.copies);
+  return assignment;
+}
+
+bool would_move(const Fleet& fleet, const LedgerEntry& entry,
+                std::span<const std::size_t> offered) {
+  std::vector<Candidate> candidates;
+  std::vector<std::size_t> assigned;
+  for (const KeptCopy& copy : entry.copies) {
+    const auto index = copy.is_assigned ? fleet.index_of(copy.pod_uid) : std::nullopt;
+    if (!index) continue;
+    const FleetWorker& worker = fleet.workers()[*index];
+    candidates.push_back(candidate_of(worker, stays_usable(worker)));
+    assigned.push_back(*index);
+  }
+  std::ranges::sort(assigned);
+  for (const std::size_t index : offered) {
+    if (!std::ranges::binary_search(assigned, index))
+      candidates.push_back(candidate_of(fleet.workers()[index], true));
+  }
+  const std::vector<std::size_t> chosen = place_copies(entry.model_key, entry.wanted, candidates);
+  return !chosen.empty() && chosen.back() >= assigned.size();
+}
+
+}  // namespace dynamod::controllers::model

@@ -1,0 +1,103 @@
+// The workers of one base model as placement sees them, and the copies that it assigns there. Pure.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "controllers/model/placement/copies.h"
+#include "controllers/model/placement/ledger.h"
+#include "controllers/model/placement/placement_view.h"
+#include "controllers/model/workers/members.h"
+
+namespace dynamod::controllers::model {
+
+enum class ListState : std::uint8_t {
+  kNone,     // it cannot be called, or its lists fail
+  kAwaited,  // its first list is on its way
+  kListed,
+};
+
+struct FleetWorker {
+  Member member = {};
+  std::uint64_t key = 0;  // placement::rendezvous_key() of the pod's UID
+  std::uint64_t node = 0;
+  // Each role of a graph with prefill workers is a group. All other workers are group 0.
+  std::uint64_t group = 0;
+  std::string graph = {};
+  std::uint32_t host_slots = 0;  // 0 means no limit
+  worker::WorkerTraits traits = {};
+  ListState list_state = ListState::kNone;
+  std::optional<Failure> contact = {};  // why its lists fail
+  bool is_dynamo = false;
+  // It has an agent and predates this process, but has not told this process what it can do.
+  bool is_unknown_agent = false;
+
+  [[nodiscard]] const Text& pod_uid() const { return member.identity.pod_uid; }
+
+  [[nodiscard]] bool is_usable() const {
+    return member.is_endpoint && list_state == ListState::kListed;
+  }
+
+  friend bool operator==(const FleetWorker&, const FleetWorker&) = default;
+};
+
+// One for each member, from its pod. The fields that come from a worker's answers are left unset.
+[[nodiscard]] std::vector<FleetWorker> describe_workers(const Members& members,
+                                                        const std::vector<PodPtr>& pods);
+
+class Fleet {
+ public:
+  Fleet() = default;
+  // `workers` are sorted by pod name.
+  explicit Fleet(std::vector<FleetWorker> workers);
+
+  [[nodiscard]] const std::vector<FleetWorker>& workers() const { return workers_; }
+
+  // The number of endpoints in each group that has any.
+  [[nodiscard]] const std::map<std::uint64_t, std::size_t>& groups() const { return groups_; }
+
+  [[nodiscard]] std::optional<std::size_t> index_of(const Text& pod_uid) const;
+
+ private:
+  std::vector<FleetWorker> workers_;
+  std::map<Text, std::size_t> indexes_;
+  std::map<std::uint64_t, std::size_t> groups_;
+};
+
+// A fleet and what uses its slots.
+struct Occupancy {
+  const Fleet& fleet;
+  const Ledger& ledger;
+  SlotDemand demand;
+
+  [[nodiscard]] SlotShares shares(const FleetWorker& worker) const;
+  // For one more kept copy.
+  [[nodiscard]] bool has_room(const FleetWorker& worker) const;
+};
+
+struct CopiesWanted {
+  std::uint64_t model_key = 0;
+  std::size_t copies = 0;             // in each group
+  std::size_t spares = 0;             // in addition, where there is room
+  std::vector<std::size_t> own = {};  // sorted indexes of workers where the model has a slot
+};
+
+struct Assignment {
+  std::vector<std::size_t> workers = {};  // sorted indexes
+  std::vector<std::size_t> full = {};     // endpoints that were passed over for lack of room
+  std::optional<Obstacle> shortage = {};
+};
+
+// A model never loses a slot that it has, even on a worker that is overfull.
+[[nodiscard]] Assignment assign_copies(const Occupancy& occupancy, const CopiesWanted& wanted);
+
+// Whether one of the workers `offered`, if usable and with room, would get a copy of the model. The
+// cost depends on the copies and the offer, not on the size of the fleet.
+[[nodiscard]] bool would_move(const Fleet& fleet, const LedgerEntry& entry,
+                              std::span<const std::size_t> offered);
+
+}  // namespace dynamod::controllers::model

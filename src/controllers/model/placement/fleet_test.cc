@@ -1,0 +1,206 @@
+// What placement reads from pods, how it counts slots, and what it requires of a fleet.
+#include "controllers/model/placement/fleet.h"
+
+#include <gmock/gmock.h>
+
+#include "controllers/model/placement/fleet_summary.h"
+#include "protocol/placement/rendezvous.h"
+
+namespace dynamod::controllers::model {
+namespace {
+
+FleetWorker fleet_worker(const std::string& name, std::uint32_t host_slots = 0) {
+  FleetWorker made{.key = placement::rendezvous_key(name),
+                   .graph = "g",
+                   .host_slots = host_slots,
+                   .list_state = ListState::kListed};
+  made.member.identity.pod_uid = name;
+  made.member.is_endpoint = true;
+  made.member.ready = true;
+  return made;
+}
+
+std::shared_ptr<kube::Pod> fleet_pod(const std::string& name, const std::string& graph,
+                                     const std::string& type) {
+  auto pod = std::make_shared<kube::Pod>();
+  pod->metadata.name = name;
+  pod->metadata.uid = name;
+  pod->metadata.labels[std::string(kinds::kGraphDeploymentLabel)] = graph;
+  pod->metadata.labels[std::string(kinds::kComponentTypeLabel)] = type;
+  pod->spec.containers.push_back({.name = "main"});
+  return pod;
+}
+
+std::vector<FleetWorker> described(const std::vector<PodPtr>& pods) {
+  return describe_workers(join_members("base", pods, {}, std::nullopt), pods);
+}
+
+TEST(DescribeWorkers, ReadsHostSlotsFromTheAnnotationOrTheArguments) {
+  const struct {
+    std::vector<std::string> command;
+    std::string annotation;
+    std::uint32_t slots;
+  } cases[] = {
+      {{"python3", "-m", "dynamo.vllm", "--max-loras", "4"}, "", 0},
+      {{"python3", "-m", "dynamo.vllm", "--max-cpu-loras", "16"}, "", 16},
+      {{"python3", "-m", "dynamo.sglang", "--max-loaded-loras=9"}, "", 9},
+      {{"python3", "-m", "dynamo.vllm", "--max-cpu-loras", "16"}, "5", 5},
+      {{"python3", "-m", "dynamo.vllm", "--max-cpu-loras", "16"}, "many", 16},
+      {{"/start.sh"}, "-3", 0},
+  };
+
+  for (const auto& one : cases) {
+    const auto pod = fleet_pod("w", "g", "worker");
+    pod->spec.containers[0].command = one.command;
+    pod->metadata.annotations[std::string(kinds::kHostSlotsAnnotation)] = one.annotation;
+    EXPECT_EQ(described({pod}).at(0).host_slots, one.slots) << one.command.back();
+  }
+}
+
+TEST(DescribeWorkers, GroupsTheRolesOfADisaggregatedGraph) {
+  const auto workers =
+      described({fleet_pod("a", "split", "prefill"), fleet_pod("b", "split", "decode"),
+                 fleet_pod("c", "split", "decode"), fleet_pod("d", "one", "worker"),
+                 fleet_pod("e", "other", "decode")});
+  EXPECT_NE(workers[0].group, workers[1].group);
+  EXPECT_EQ(workers[1].group, workers[2].group);
+  EXPECT_NE(workers[1].group, 0U);
+  EXPECT_EQ(workers[3].group, 0U);
+  EXPECT_EQ(workers[4].group, 0U);
+}
+
+TEST(Ledger, CountsSlotsUntilTheCopyIsGone) {
+  Ledger ledger;
+  const kube::ObjectKey model{"ns", "a"};
+  const LedgerEntry moving{.wanted = 1, .copies = {{"w-0", false}, {"w-1", true, false}}};
+  EXPECT_TRUE(ledger.set(model, moving));
+  EXPECT_FALSE(ledger.set(model, moving));
+  EXPECT_EQ(ledger.slots_taken("w-0"), 1U);
+  EXPECT_EQ(ledger.slots_taken("w-1"), 0U);
+  EXPECT_THAT(ledger.models_on("w-1"), ::testing::ElementsAre(model));
+  EXPECT_TRUE(ledger.set(model, {}));
+  EXPECT_EQ(ledger.slots_taken("w-0"), 0U);
+  EXPECT_THAT(ledger.entries(), ::testing::IsEmpty());
+}
+
+TEST(AssignCopies, PassesOverFullWorkersButKeepsItsOwnSlot) {
+  const Fleet fleet({fleet_worker("w-0", 3), fleet_worker("w-1", 4)});
+  Ledger ledger;
+  ledger.set({"ns", "other"}, {.copies = {{"w-0"}, {"w-1"}}});
+  const Occupancy occupancy{fleet, ledger, {.all_models = 2}};
+
+  const Assignment refused = assign_copies(occupancy, {.copies = 2});
+  EXPECT_THAT(refused.workers, ::testing::ElementsAre(1));
+  EXPECT_THAT(refused.full, ::testing::ElementsAre(0));
+  EXPECT_EQ(refused.shortage->reason, "CapacityExceeded");
+  EXPECT_THAT(refused.shortage->message,
+              ::testing::StartsWith("1 of 2 copies are placed, because the other workers are full. "
+                                    "Of a worker's 3 host slots, All models take 2, 0 are reserved "
+                                    "for OnDemand models, and 1 are for kept copies"));
+
+  EXPECT_EQ(assign_copies(occupancy, {.copies = 2, .spares = 1, .own = {0}}).shortage,
+            std::nullopt);
+  EXPECT_EQ(assign_copies(occupancy, {.copies = 3, .own = {0}}).shortage->reason,
+            "NotEnoughWorkers");
+}
+
+TEST(AssignCopies, KeepsAHolderWhoseFirstAnswerIsAwaited) {
+  for (std::uint64_t key = 0; key < 20; ++key) {
+    std::vector<FleetWorker> workers = {fleet_worker("w-0"), fleet_worker("w-1")};
+    const Ledger ledger;
+    const auto before = assign_copies({Fleet(workers), ledger, {}}, {key, 1}).workers;
+    workers[before.at(0)].list_state = ListState::kAwaited;
+    EXPECT_EQ(assign_copies({Fleet(workers), ledger, {}}, {key, 1, 0, before}).workers, before);
+    workers[before.at(0)].list_state = ListState::kNone;
+    EXPECT_NE(assign_copies({Fleet(workers), ledger, {}}, {key, 1, 0, before}).workers, before);
+  }
+}
+
+TEST(WouldMove, AgreesWithAFullAssignment) {
+  std::vector<FleetWorker> workers;
+  for (std::uint64_t i = 0; i < 7; ++i) {
+    workers.push_back(fleet_worker("w-" + std::to_string(i)));
+    workers.back().node = i % 2;
+  }
+  const Fleet grown(workers);
+  workers.pop_back();
+  const Fleet fleet(workers);
+  const Ledger ledger;
+  const std::size_t added[] = {6};
+  for (std::uint64_t key = 0; key < 200; ++key) {
+    LedgerEntry entry{.model_key = key, .wanted = 1 + (key % 7)};
+    const CopiesWanted wanted{key, entry.wanted};
+    for (const std::size_t index : assign_copies({fleet, ledger, {}}, wanted).workers)
+      entry.copies.push_back({workers[index].pod_uid()});
+    EXPECT_EQ(would_move(grown, entry, added),
+              assign_copies({grown, ledger, {}}, wanted).workers.back() == 6);
+  }
+}
+
+PodPtr frontend_with(std::vector<kube::EnvVar> env, const std::string& graph = "g") {
+  const auto pod = fleet_pod("frontend", graph, "frontend");
+  pod->spec.containers[0].env = std::move(env);
+  return pod;
+}
+
+TEST(SummarizeFleet, NamesWhatEachPolicyLacks) {
+  const kube::EnvVar lora_on{"DYN_LORA_ENABLED", "True"};
+  const PodPtr good = frontend_with({lora_on, {"DYN_LORA_ALLOCATION_ENABLED", "0"}});
+  const PodPtr from_config_map = frontend_with({lora_on, {"DYN_LORA_ALLOCATION_ENABLED", ""}});
+  const PodPtr allocating = frontend_with({lora_on});
+  const PodPtr foreign = frontend_with({}, "another graph");
+  const worker::WorkerTraits stock;
+  const worker::WorkerTraits agent{.loads_on_demand = true};
+  const worker::WorkerTraits followed{.loads_on_demand = true, .has_gateway = true};
+
+  const struct {
+    bool is_dynamo;
+    worker::WorkerTraits traits;
+    std::vector<PodPtr> frontends;
+    Routing routing;
+    std::string replicas, on_demand;
+  } cases[] = {
+      {true, stock, {good}, Routing::kPresent, "", "NoGateway"},
+      {true, stock, {from_config_map}, Routing::kPresent, "", "NoGateway"},
+      {true, stock, {foreign}, Routing::kAssumed, "", "NoGateway"},
+      {true, stock, {good, allocating}, Routing::kMissing, "FrontendMisconfigured", "NoGateway"},
+      {true, followed, {good}, Routing::kPresent, "", ""},
+      {true,
+       followed,
+       {allocating},
+       Routing::kMissing,
+       "FrontendMisconfigured",
+       "FrontendMisconfigured"},
+      {false, agent, {}, Routing::kMissing, "NoGateway", "NoGateway"},
+      {false, followed, {allocating}, Routing::kPresent, "", ""},
+  };
+
+  const Ledger ledger;
+  for (const auto& one : cases) {
+    SCOPED_TRACE(&one - cases);
+    FleetWorker only = fleet_worker("w-0");
+    only.is_dynamo = one.is_dynamo;
+    only.traits = one.traits;
+    const FleetSummary summary = summarize_fleet({Fleet({only}), ledger, {}}, one.frontends);
+    EXPECT_EQ(summary.replicas_routing, one.routing);
+    EXPECT_EQ(summary.replicas_obstacle.value_or(Obstacle{}).reason, one.replicas);
+    EXPECT_EQ(summary.on_demand_obstacle.value_or(Obstacle{}).reason, one.on_demand);
+  }
+}
+
+TEST(SummarizeFleet, NeedsAReadyAgentWithAFreeSlotForDemand) {
+  FleetWorker only = fleet_worker("w-0", 2);
+  only.traits = {.loads_on_demand = true, .has_gateway = true};
+  const Ledger ledger;
+  const auto obstacle = [&](std::size_t all_models) {
+    const Fleet fleet({only});
+    return summarize_fleet({fleet, ledger, {all_models}}, std::nullopt).on_demand_obstacle;
+  };
+  EXPECT_EQ(obstacle(1), std::nullopt);
+  EXPECT_EQ(obstacle(2)->reason, "CapacityExceeded");
+  only.member.ready = false;
+  EXPECT_EQ(obstacle(1)->reason, "NoReadyEndpoints");
+}
+
+}  // namespace
+}  // namespace dynamod::controllers::model

@@ -1,0 +1,202 @@
+// Assigning one model's copies. placer_refresh.cc keeps the fleets up to date.
+#include "controllers/model/placement/placer.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "controllers/model/recovery/witness.h"
+#include "protocol/placement/rendezvous.h"
+
+namespace dynamod::controllers::model {
+
+namespace {
+
+// Freed slots are offered in batches, because each offer examines every model with kept copies.
+constexpr Duration kSlotOfferPause = std::chrono::seconds(1);
+
+// Whether the copies stay where they are, because the spec or the list of workers is unreliable.
+bool is_frozen(const ModelWorld& world) {
+  return world.discovery_failure || !world.problems.empty();
+}
+
+// An update takes a copy out of service on workers that cannot hold two versions.
+std::size_t spares_for(const ModelWorld& world) {
+  const PlacementView& view = *world.placement;
+  if (view.replaces_in_place || !world.applied) return 0;
+  if (is_on_demand(*world.model) && view.resolution.revision.empty()) return 0;
+  const Applied& applied = *world.applied;
+  const bool is_updating = applied.source != source_hash(world.model->spec.source->uri) ||
+                           (applied.from && !applied.from->empty());
+  return is_updating ? 1 : 0;
+}
+
+}  // namespace
+
+Placer::Placer(Services services, Enqueue enqueue)
+    : services_(services),
+      enqueue_(std::move(enqueue)),
+      resolver_(services.context(), services.workers,
+                [this](const kube::ObjectKey& model) { enqueue_(model, Priority::kNormal); }),
+      revoker_(services.context(), services.workers,
+               [this](const kube::ObjectKey& model) {
+                 if (services_.caches.models.find(model)) enqueue_(model, Priority::kNormal);
+               }),
+      tasks_(services.executor) {}
+
+void Placer::model_changed(const ModelPtr& before, const ModelPtr& now) {
+  const bool is_same = before && now && before->metadata.uid == now->metadata.uid &&
+                       before->spec.base_model_name == now->spec.base_model_name;
+  const bool was_placed = before && is_placed(*before);
+  const bool stays_placed = is_same && was_placed && is_placed(*now);
+  if (was_placed && !stays_placed) {
+    find_or_add(*before).ledger.set(before->metadata.key(), {});
+    resolver_.forget(before->metadata.key());
+  }
+  if (now && is_placed(*now) && !stays_placed) {
+    find_or_add(*now).ledger.set(now->metadata.key(), stored_entry(*now));
+    if (services_.caches.watch_frontends()) tasks_.spawn("await frontends", await_frontends());
+  }
+  const auto revoke = [this](const kinds::DynamoModel& model) {
+    if (model.spec.model_type == kinds::ModelType::kLora)
+      revoker_.revoke(find_or_add(model).id, model.metadata.key(), model.metadata.uid);
+  };
+  if (before && (!now || before->metadata.uid != now->metadata.uid)) revoke(*before);
+  if (now && now->metadata.deleting()) revoke(*now);
+  if (is_same && before->spec.policy() == now->spec.policy()) return;
+  // The number of models of each policy decides how many slots are left for kept copies.
+  for (PlacedBase* base : bases_with_prefix(base_key(now ? *now : *before) + "/"))
+    schedule(*base, kSlotOfferPause);
+}
+
+PlacementView Placer::view_of(const PlacedBase& base, const ModelWorld& world) {
+  const kinds::DynamoModel& model = *world.model;
+  const FleetSummary& summary = base.summary;
+  const bool on_demand = is_on_demand(model);
+  PlacementView view{
+      .copies = static_cast<std::size_t>(std::max(model.spec.placement->kept_copies(), 0)),
+      .routing = on_demand ? summary.on_demand_routing : summary.replicas_routing,
+      .obstacle = on_demand ? summary.on_demand_obstacle : summary.replicas_obstacle,
+      .is_provisional = summary.is_provisional,
+      .replaces_in_place = summary.holds_versions};
+  for (const auto& [group, endpoints] : base.fleet.groups()) view.groups.push_back(group);
+  if (model.metadata.deleting()) view.unrevoked = revoker_.unconfirmed(base.id, model.metadata.uid);
+
+  // The stored status has the revision, so a source is not resolved again after a restart.
+  const auto& accepted = model.status.accepted;
+  if (on_demand && accepted && model.spec.source &&
+      accepted->source_hash == source_hash(model.spec.source->uri))
+    view.resolution.revision = accepted->revision;
+  if (on_demand && view.resolution.revision.empty()) {
+    view.resolution = resolver_.find(model);
+  } else {
+    resolver_.forget(model.metadata.key());
+  }
+  return view;
+}
+
+// The workers that list one of the names.
+std::set<std::size_t> Placer::holders(const PlacedBase& base,
+                                      const std::vector<std::string>& names) const {
+  std::set<std::size_t> found;
+  const std::vector<FleetWorker>& workers = base.fleet.workers();
+  for (const std::string& name : names) {
+    if (!services_.pool.may_be_listed(name)) continue;
+    for (std::size_t i = 0; i < workers.size(); ++i) {
+      if (services_.pool.holds(workers[i].pod_uid(), name)) found.insert(i);
+    }
+  }
+  return found;
+}
+
+std::vector<Site> Placer::assign(ModelWorld& world, const std::vector<std::string>& names) {
+  const kinds::DynamoModel& model = *world.model;
+  PlacedBase& base = current(model);
+  const std::vector<FleetWorker>& workers = base.fleet.workers();
+  world.placement = view_of(base, world);
+
+  std::set<std::size_t> own = holders(base, names);
+  std::map<std::size_t, bool> assigned;  // by index of the worker
+  for (const std::size_t index : own) assigned.emplace(index, false);
+  for (const KeptCopy& copy : base.ledger.find(model.metadata.key()).copies) {
+    const auto index = base.fleet.index_of(copy.pod_uid);
+    if (!index) continue;
+    assigned[*index] = copy.is_assigned && is_frozen(world);
+    if (copy.takes_slot) own.insert(*index);
+  }
+  if (model.metadata.deleting()) {
+    const bool is_unsent = world.applied && world.applied->unsent;
+    if (!is_unsent && admits_load_anywhere(model.status)) {
+      for (std::size_t i = 0; i < workers.size(); ++i) assigned.emplace(i, false);
+    }
+  } else if (!is_frozen(world) && !world.conflict_owner) {
+    const CopiesWanted wanted{.model_key = placement::rendezvous_key(model.spec.model_name),
+                              .copies = world.placement->copies,
+                              .spares = spares_for(world),
+                              .own = {own.begin(), own.end()}};
+    Assignment assignment = assign_copies(occupancy_of(base), wanted);
+    for (const std::size_t index : assignment.workers) assigned[index] = true;
+    for (const std::size_t index : assignment.full)
+      base.passed_over.insert(workers[index].pod_uid());
+    world.placement->shortage = std::move(assignment.shortage);
+  }
+  std::vector<Site> sites;
+  for (const auto& [index, is_assigned] : assigned) sites.push_back({&workers[index], is_assigned});
+  return sites;
+}
+
+void Placer::record(const ModelWorld& world) {
+  if (!world.placement || world.discovery_failure) return;
+  const kinds::DynamoModel& model = *world.model;
+  PlacedBase& base = find_or_add(model);
+  std::set<Text> had_slot;
+  for (const KeptCopy& copy : base.ledger.find(model.metadata.key()).copies) {
+    if (copy.takes_slot) had_slot.insert(copy.pod_uid);
+  }
+  const bool wants = !model.metadata.deleting() && !world.conflict_owner && !is_frozen(world);
+  LedgerEntry entry{.model_key = placement::rendezvous_key(model.spec.model_name),
+                    .wanted = wants ? world.placement->copies : 0,
+                    .is_short = world.placement->shortage.has_value()};
+  for (const EndpointView& endpoint : world.endpoints) {
+    if (!endpoint.is_endpoint) continue;
+    const bool answers = endpoint.callable && endpoint.listed_once && !endpoint.contact;
+    entry.copies.push_back({.pod_uid = endpoint.pod_uid,
+                            .is_assigned = endpoint.should_hold,
+                            .takes_slot = answers || had_slot.contains(endpoint.pod_uid)});
+  }
+  if (base.ledger.set(model.metadata.key(), std::move(entry))) schedule(base, kSlotOfferPause);
+}
+
+bool Placer::is_assigned(const kinds::DynamoModel& model, const Text& pod_uid) {
+  const auto& copies = find_or_add(model).ledger.find(model.metadata.key()).copies;
+  const auto copy = std::ranges::find(copies, pod_uid, &KeptCopy::pod_uid);
+  return copy != copies.end() && copy->is_assigned;
+}
+
+std::vector<kube::ObjectKey> Placer::models_for(const kube::Pod& pod) {
+  std::vector<kube::ObjectKey> models;
+  const Text pod_uid = pod.metadata.uid;
+  for (PlacedBase* base : bases_with_prefix(base_key(pod.metadata) + "/")) {
+    if (base->is_stale) refresh(*base);
+    const auto index = base->fleet.index_of(pod_uid);
+    if (!index) continue;
+    const bool has_room = occupancy_of(*base).has_room(base->fleet.workers()[*index]);
+    for (const auto& [model, entry] : base->ledger.entries()) {
+      const auto copy = std::ranges::find(entry.copies, pod_uid, &KeptCopy::pod_uid);
+      const bool is_here = copy != entry.copies.end() && copy->is_assigned;
+      if (is_here || (has_room && would_move(base->fleet, entry, std::span(&*index, 1))))
+        models.push_back(model);
+    }
+  }
+  return models;
+}
+
+Task<> Placer::stop() {
+  stopped_ = true;
+  if (timer_) services_.clock.cancel(timer_->second);
+  timer_.reset();
+  co_await tasks_.stop();
+  co_await resolver_.stop();
+  co_await revoker_.stop();
+}
+
+}  // namespace dynamod::controllers::model

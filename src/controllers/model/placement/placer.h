@@ -1,0 +1,113 @@
+// Keeps the fleet and the ledger of each base model that has Replicas or OnDemand models, assigns
+// their copies, and enqueues only the models that a change of a worker concerns.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "controllers/model/caches.h"
+#include "controllers/model/placement/fleet_summary.h"
+#include "controllers/model/placement/resolver.h"
+#include "controllers/model/placement/revoker.h"
+#include "controllers/model/workers/worker_pool.h"
+
+namespace dynamod::controllers::model {
+
+enum class Priority : std::uint8_t { kNormal, kBackground };
+
+// The state of one base model in one namespace.
+struct PlacedBase {
+  std::string id;  // its key, a slash, and its name
+  std::string key;
+  std::string name_space;
+  std::string name;
+  Fleet fleet = {};
+  FleetSummary summary = {};
+  Ledger ledger = {};
+  std::size_t services = 0;
+  bool has_one_batch_slot = false;
+  std::set<Text> passed_over = {};  // pods that some model found full
+  bool is_stale = true;             // `fleet` must be rebuilt before it is used
+};
+
+// A worker that has, may have, or is to get a copy. The pointer is valid until the next await.
+struct Site {
+  const FleetWorker* worker = nullptr;
+  bool is_assigned = false;
+};
+
+class Placer {
+ public:
+  // All outlive the placer.
+  struct Services : Context {
+    Caches& caches;
+    const WorkerPool& pool;
+    worker::WorkerClient& workers;
+    PortOverride worker_port;
+  };
+
+  using Enqueue = std::function<void(const kube::ObjectKey& model, Priority priority)>;
+  using ModelPtr = std::shared_ptr<const kinds::DynamoModel>;
+
+  Placer(Services services, Enqueue enqueue);
+
+  void model_changed(const ModelPtr& before, const ModelPtr& now);
+  // A pod or a slice with this base key has changed, or what a worker says about itself.
+  void workers_changed(const std::string& base);
+  void frontends_changed(const std::string& name_space);
+
+  // Up to date, and valid until the next await.
+  [[nodiscard]] const PlacedBase& base_of(const kinds::DynamoModel& model) {
+    return current(model);
+  }
+
+  // Sets world.placement, and returns the workers that the reconcile must examine, by pod name.
+  // `names` are the adapter names that the model may have on workers.
+  [[nodiscard]] std::vector<Site> assign(ModelWorld& world, const std::vector<std::string>& names);
+  // Enters the observed copies in the ledger. No await may come between assign() and this.
+  void record(const ModelWorld& world);
+
+  // Starts to resolve the source of an OnDemand model.
+  void resolve(const kinds::DynamoModel& model) { resolver_.submit(current(model).id, model); }
+
+  [[nodiscard]] bool is_assigned(const kinds::DynamoModel& model, const Text& pod_uid);
+  // The models that are assigned to the pod, or will be once its worker is usable.
+  [[nodiscard]] std::vector<kube::ObjectKey> models_for(const kube::Pod& pod);
+
+  Task<> stop();
+
+ private:
+  PlacedBase& find_or_add(const kinds::DynamoModel& model);
+  PlacedBase& current(const kinds::DynamoModel& model);
+  [[nodiscard]] std::vector<PlacedBase*> bases_with_prefix(const std::string& prefix);
+  [[nodiscard]] bool has_placed_models(const PlacedBase& base) const;
+  [[nodiscard]] Occupancy occupancy_of(const PlacedBase& base) const;
+  [[nodiscard]] PlacementView view_of(const PlacedBase& base, const ModelWorld& world);
+  [[nodiscard]] std::set<std::size_t> holders(const PlacedBase& base,
+                                              const std::vector<std::string>& names) const;
+  void schedule(PlacedBase& base, Duration delay);
+  void refresh_scheduled();
+  void refresh(PlacedBase& base);
+  [[nodiscard]] std::vector<std::size_t> rebuild(PlacedBase& base);
+  void publish_agents(const PlacedBase& base);
+  void enqueue_listed(const PlacedBase& base, const FleetWorker& worker);
+  void enqueue_all(const PlacedBase& base);
+  Async<> await_frontends();
+
+  Services services_;
+  Enqueue enqueue_;
+  std::map<std::string, PlacedBase> bases_;  // by id
+  std::set<std::string> scheduled_;          // ids
+  std::optional<std::pair<SteadyTime, Clock::TimerId>> timer_;
+  bool knows_frontends_ = false;
+  bool stopped_ = false;
+  Resolver resolver_;
+  Revoker revoker_;
+  TaskGroup tasks_;
+};
+
+}  // namespace dynamod::controllers::model

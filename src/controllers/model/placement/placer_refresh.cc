@@ -1,0 +1,223 @@
+// The part of Placer that follows the workers: it rebuilds a fleet after a change, compares it with
+// the one before, and enqueues the models that are concerned.
+#include <algorithm>
+#include <ranges>
+#include <utility>
+
+#include "controllers/model/placement/placer.h"
+
+namespace dynamod::controllers::model {
+
+namespace {
+
+using kinds::PlacementPolicy;
+
+bool has_agent_container(const kube::Pod& pod) {
+  return std::ranges::any_of(pod.spec.containers, is_agent) ||
+         std::ranges::any_of(pod.spec.init_containers, is_agent);
+}
+
+void add_answers(FleetWorker& worker, const WorkerPool& pool, const Caches& caches) {
+  const WorkerIdentity& identity = worker.member.identity;
+  EndpointView view;
+  pool.show(identity.pod_uid, view, {});
+  if (identity.callable && !view.contact)
+    worker.list_state = view.listed_once ? ListState::kListed : ListState::kAwaited;
+  worker.contact = view.contact;
+  worker.traits = view.traits;
+  worker.is_dynamo = view.is_dynamo;
+  if (view.traits.host_slots != 0) worker.host_slots = view.traits.host_slots;
+  if (!view.predates_process || view.has_answered) return;
+  const bool has_no_lora =
+      view.contact && view.contact->reason == lora::EndpointReason::kLoraDisabled;
+  const PodPtr pod = caches.pods.find({identity.name_space.str(), identity.pod_name.str()});
+  worker.is_unknown_agent = !has_no_lora && pod && has_agent_container(*pod);
+}
+
+}  // namespace
+
+PlacedBase& Placer::find_or_add(const kinds::DynamoModel& model) {
+  const std::string key = base_key(model);
+  const std::string id = key + "/" + model.spec.base_model_name;
+  if (const auto found = bases_.find(id); found != bases_.end()) return found->second;
+  PlacedBase base{
+      .id = id, .key = key, .name_space = model.metadata.ns, .name = model.spec.base_model_name};
+  PlacedBase& added = bases_.emplace(id, std::move(base)).first->second;
+  schedule(added, Duration::zero());
+  return added;
+}
+
+PlacedBase& Placer::current(const kinds::DynamoModel& model) {
+  PlacedBase& base = find_or_add(model);
+  if (base.is_stale) refresh(base);
+  return base;
+}
+
+std::vector<PlacedBase*> Placer::bases_with_prefix(const std::string& prefix) {
+  std::vector<PlacedBase*> found;
+  for (auto base = bases_.lower_bound(prefix);
+       base != bases_.end() && base->first.starts_with(prefix); ++base)
+    found.push_back(&base->second);
+  return found;
+}
+
+Occupancy Placer::occupancy_of(const PlacedBase& base) const {
+  const auto count = [&](PlacementPolicy policy) {
+    return services_.caches.models.count(kByPolicy, policy_key(base.key, policy));
+  };
+  return {base.fleet,
+          base.ledger,
+          {.all_models = count(PlacementPolicy::kAll),
+           .has_on_demand = count(PlacementPolicy::kOnDemand) > 0}};
+}
+
+bool Placer::has_placed_models(const PlacedBase& base) const {
+  const auto& models = services_.caches.models;
+  return models.count(kByPolicy, policy_key(base.key, PlacementPolicy::kReplicas)) > 0 ||
+         models.count(kByPolicy, policy_key(base.key, PlacementPolicy::kOnDemand)) > 0;
+}
+
+void Placer::workers_changed(const std::string& base) {
+  for (PlacedBase* placed : bases_with_prefix(base + "/")) {
+    placed->is_stale = true;
+    schedule(*placed, Duration::zero());
+  }
+}
+
+void Placer::frontends_changed(const std::string& name_space) {
+  for (PlacedBase* base : bases_with_prefix(name_space + "/")) schedule(*base, Duration::zero());
+}
+
+// If pods may not be listed, the workers' own watch reports that.
+Async<> Placer::await_frontends() {
+  co_await services_.caches.frontends.wait_answered();
+  knows_frontends_ = true;
+  for (auto& [id, base] : bases_) {
+    base.is_stale = true;
+    schedule(base, Duration::zero());
+  }
+  co_return Result<>{};
+}
+
+void Placer::schedule(PlacedBase& base, Duration delay) {
+  scheduled_.insert(base.id);
+  const SteadyTime when = services_.clock.now() + delay;
+  if (stopped_ || (timer_ && timer_->first <= when)) return;
+  if (timer_) services_.clock.cancel(timer_->second);
+  timer_.emplace(when, services_.clock.at(when, [this] { refresh_scheduled(); }));
+}
+
+void Placer::refresh_scheduled() {
+  timer_.reset();
+  for (const std::string& id : std::exchange(scheduled_, {})) {
+    PlacedBase& base = bases_.at(id);
+    refresh(base);
+    if (has_placed_models(base) || !revoker_.forget_if_idle(id)) continue;
+    resolver_.forget_fleet(id);
+    bases_.erase(id);
+  }
+}
+
+void Placer::refresh(PlacedBase& base) {
+  const std::size_t services = base.services;
+  std::vector<std::size_t> offered;
+  if (std::exchange(base.is_stale, false)) offered = rebuild(base);
+  const Occupancy occupancy = occupancy_of(base);
+  std::erase_if(base.passed_over, [&](const Text& pod_uid) {
+    const auto index = base.fleet.index_of(pod_uid);
+    if (!index) return true;
+    const FleetWorker& worker = base.fleet.workers()[*index];
+    if (!worker.is_usable() || !occupancy.has_room(worker)) return false;
+    if (std::ranges::find(offered, *index) == offered.end()) offered.push_back(*index);
+    return true;
+  });
+  if (!offered.empty()) {
+    for (const auto& [model, entry] : base.ledger.entries()) {
+      if (would_move(base.fleet, entry, offered)) enqueue_(model, Priority::kNormal);
+    }
+  }
+  std::optional<std::vector<PodPtr>> frontends;
+  if (knows_frontends_)
+    frontends = services_.caches.frontends.by_index(kByNamespace, base.name_space);
+  FleetSummary summary = summarize_fleet(occupancy, frontends);
+  if (summary == base.summary && services == base.services) return;
+  base.summary = std::move(summary);
+  enqueue_all(base);
+}
+
+// Returns the workers that have become usable.
+std::vector<std::size_t> Placer::rebuild(PlacedBase& base) {
+  const Caches& caches = services_.caches;
+  const std::vector<PodPtr> pods = caches.pods.by_index(kByBase, base.key);
+  const Members members = join_members(base.name, pods, caches.slices.by_index(kByBase, base.key),
+                                       services_.worker_port);
+  std::vector<FleetWorker> workers = describe_workers(members, pods);
+  for (FleetWorker& worker : workers) add_answers(worker, services_.pool, caches);
+  const Fleet before = std::exchange(base.fleet, Fleet(std::move(workers)));
+  base.services = members.services;
+  base.has_one_batch_slot = members.has_one_batch_slot;
+  publish_agents(base);
+
+  const auto enqueue_models_on = [&](const Text& pod_uid) {
+    for (const kube::ObjectKey& model : base.ledger.models_on(pod_uid))
+      enqueue_(model, Priority::kNormal);
+  };
+  for (const FleetWorker& worker : before.workers()) {
+    if (!base.fleet.index_of(worker.pod_uid())) enqueue_models_on(worker.pod_uid());
+  }
+  std::vector<std::size_t> opened;
+  for (std::size_t i = 0; i < base.fleet.workers().size(); ++i) {
+    const FleetWorker& worker = base.fleet.workers()[i];
+    const auto index = before.index_of(worker.pod_uid());
+    const FleetWorker* old = index ? &before.workers()[*index] : nullptr;
+    if (old != nullptr && *old == worker) continue;
+    enqueue_models_on(worker.pod_uid());
+    const bool was_usable = old != nullptr && old->is_usable() && old->group == worker.group;
+    if (worker.is_usable() && !was_usable) opened.push_back(i);
+    enqueue_listed(base, worker);
+  }
+  if (before.groups() == base.fleet.groups()) return opened;
+  // A new role needs copies of every model, and a short model reports the number of workers.
+  const bool has_other_roles =
+      !std::ranges::equal(std::views::keys(before.groups()), std::views::keys(base.fleet.groups()));
+  for (const auto& [model, entry] : base.ledger.entries()) {
+    if (entry.is_short || has_other_roles) enqueue_(model, Priority::kBackground);
+  }
+  return opened;
+}
+
+void Placer::publish_agents(const PlacedBase& base) {
+  std::vector<Url> resolvers;
+  std::vector<Revoker::Recipient> recipients;
+  for (const FleetWorker& worker : base.fleet.workers()) {
+    const WorkerIdentity& identity = worker.member.identity;
+    const bool answers = worker.list_state == ListState::kListed;
+    if (answers && worker.traits.resolves && !worker.member.terminating)
+      resolvers.push_back(identity.address);
+    if (identity.callable && (worker.traits.revokes || worker.is_unknown_agent))
+      recipients.push_back({identity, answers});
+  }
+  resolver_.set_agents(base.id, resolvers);
+  revoker_.set_recipients(base.id, recipients);
+}
+
+// A worker that was away may come back with copies that the ledger does not have.
+void Placer::enqueue_listed(const PlacedBase& base, const FleetWorker& worker) {
+  if (!has_placed_models(base)) return;
+  for (const Text& name : services_.pool.listed_by(worker.pod_uid())) {
+    for (const ModelPtr& model :
+         services_.caches.models.by_index(kBySlug, slug_key(base.key, name.str()))) {
+      if (is_placed(*model)) enqueue_(model->metadata.key(), Priority::kNormal);
+    }
+  }
+}
+
+void Placer::enqueue_all(const PlacedBase& base) {
+  for (const PlacementPolicy policy : {PlacementPolicy::kReplicas, PlacementPolicy::kOnDemand}) {
+    for (const ModelPtr& model :
+         services_.caches.models.by_index(kByPolicy, policy_key(base.key, policy)))
+      enqueue_(model->metadata.key(), Priority::kBackground);
+  }
+}
+
+}  // namespace dynamod::controllers::model

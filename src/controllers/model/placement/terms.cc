@@ -1,0 +1,51 @@
+// Compares what agents report with what the model wants.
+#include "controllers/model/placement/terms.h"
+
+namespace dynamod::controllers::model {
+
+CopyTerms copy_terms(const kinds::DynamoModel& model, const ModelPlan& plan) {
+  return {.uid = model.metadata.uid, .revision = plan.revision, .moves = is_placed(model)};
+}
+
+void plan_resolution(const ModelWorld& world, ModelPlan& plan, SteadyTime now) {
+  const Resolution& resolution = world.placement->resolution;
+  plan.revision = resolution.revision;
+  if (!plan.revision.empty()) return;
+  plan.resolves = !resolution.is_running && resolution.retry_at <= now;
+  if (resolution.retry_at > now) wake_at(plan, resolution.retry_at);
+  for (Verdict& verdict : plan.verdicts) {
+    if (!verdict.step) continue;
+    verdict.step.reset();
+    verdict.message = "waits until the source is resolved";
+  }
+}
+
+void plan_amendments(const ModelWorld& world, ModelPlan& plan, SteadyTime now) {
+  const kinds::DynamoModel& model = *world.model;
+  if (is_on_demand(model) && plan.revision.empty()) return;
+  const CopyTerms terms = copy_terms(model, plan);
+  for (std::size_t i = 0; i < world.endpoints.size(); ++i) {
+    const EndpointView& endpoint = world.endpoints[i];
+    if (!endpoint.traits.reads_uids || !endpoint.should_hold ||
+        plan.verdicts[i].loaded != Loaded::kWanted)
+      continue;
+    const AdapterView& adapter = endpoint.adapter(model.spec.model_name);
+    const auto& told = adapter.told;
+    if (adapter.running || !told || told->state != worker::AdapterState::kLoaded) continue;
+    const bool agrees = terms.uid == told->uid && terms.moves == told->moves &&
+                        (terms.revision.empty() || terms.revision == told->revision);
+    if (agrees || adapter.amended == terms) continue;
+    if (adapter.failed && adapter.failed->retry_at > now) {
+      wake_at(plan, adapter.failed->retry_at);
+      continue;
+    }
+    const std::string& uri = model.spec.source->uri;
+    plan.actions.push_back({.pod_uid = endpoint.pod_uid,
+                            .name = model.spec.model_name,
+                            .uri = uri,
+                            .source = source_hash(uri),
+                            .amends = true});
+  }
+}
+
+}  // namespace dynamod::controllers::model

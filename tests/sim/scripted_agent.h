@@ -1,0 +1,49 @@
+// Adds the agent's routes for placement to a fake worker, so that tests of the operator can script
+// and count them.
+#pragma once
+
+#include <map>
+#include <set>
+#include <string>
+
+#include "base/document/json.h"
+#include "base/system/clock.h"
+#include "http/handler.h"
+
+namespace dynamod::sim {
+
+// Shared by the agents of a test.
+struct AgentScript {
+  bool has_gateway = true;
+  bool holds_versions = true;
+  std::int64_t host_slots = 0;
+  Duration resolve_time = std::chrono::milliseconds(50);
+  std::set<std::string> missing_uris;
+  std::string revision = "r1";
+};
+
+class ScriptedAgent final : public http::Handler {
+ public:
+  // All outlive the agent. `worker` answers /v1/loras as an agent.
+  ScriptedAgent(Clock& clock, const AgentScript& script, http::Handler& worker)
+      : clock_(clock), script_(script), worker_(worker) {}
+
+  [[nodiscard]] Async<http::Response> handle(http::Request request) override;
+
+  std::size_t resolves = 0;
+  std::size_t resolves_at_once_max = 0;
+  std::size_t revocation_calls = 0;
+  std::set<std::string> revoked;
+  std::map<std::string, json::object> loads;  // the last body of POST /v1/loras, by name
+
+ private:
+  Async<http::Response> resolve(std::string uri);
+  Async<http::Response> list(http::Request request);
+
+  Clock& clock_;
+  const AgentScript& script_;
+  http::Handler& worker_;
+  std::size_t resolving_ = 0;
+};
+
+}  // namespace dynamod::sim

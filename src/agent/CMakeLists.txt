@@ -4,7 +4,11 @@ dynamod_layer(agent
     carrier/answer.cc carrier/body_budget.cc carrier/carrier.cc carrier/rules.cc mock_answers.cc
     adapter_record.cc adapters.cc answers.cc cache_holds.cc effects.cc engine_watch.cc journal.cc journal_file.cc
     lora_server.cc mock_completions.cc record_views.cc storage.cc base_config.cc
-    lease.cc
+    agent.cc lease.cc
+    copies/copy_index.cc copies/demand_names.cc copies/engine_names.cc copies/engine_slots.cc copies/engine_slots_demand.cc
+    copies/engine_slots_list.cc copies/eviction.cc copies/resident_table.cc copies/wait.cc
+    demand/demand_loader.cc demand/drain.cc demand/holdings_feed.cc demand/leases.cc demand/placement_server.cc
   TESTS adapter_record_test.cc agent_test.cc answers_test.cc engine_trouble_test.cc journal_test.cc mock_completions_test.cc
     base_config_test.cc carrier/carrier_test.cc
+    copies/copies_test.cc demand/churn_test.cc demand/demand_test.cc demand/placement_server_test.cc
   TEST_USES testing)

@@ -28,19 +28,6 @@ bool may_work_later(const Error& error) {
   return adapter::is_worth_a_try(error) || engine::is_denied(error);
 }
 
-Refusal engine_refusal(const std::string& name, const Error& error) {
-  const std::string prefix = fmt::format("Failed to add LoRA '{}': ", name);
-  // A Dynamo worker's own message has the prefix.
-  std::string message = error.message.starts_with(prefix) ? error.message : prefix + error.message;
-  if (engine::is_denied(error)) return {Reason::kEngineDenied, std::move(message)};
-  if (error.kind == Error::Kind::kTimeout) return {Reason::kTimeout, std::move(message)};
-  if (error.kind == Error::Kind::kUnavailable || is_unanswered(error))
-    return {Reason::kUnreachable, std::move(message)};
-  const Reason reason =
-      worker::find_text_row(worker::Said::kError, worker::Call::kLoad, message, name).reason;
-  return {reason, std::move(message)};
-}
-
 bool is_copy_of(const event::EngineCopy& copy, const Version& version) {
   return version.digest.empty() ? version.folder == copy.folder : version.digest == copy.digest;
 }
@@ -64,7 +51,9 @@ class Machine {
     DYN_ASSERT(record_.phase == Phase::kIdle);
     change_ = {.uri = lora::source_text(request.uri),
                .source = sha256_hex(request.uri),
-               .probe = request.probe};
+               .probe = request.probe,
+               .placement = request.placement,
+               .replacement = request.replacement};
     record_.failure.reset();
     record_.phase = Phase::kFetching;
   }
@@ -81,6 +70,7 @@ class Machine {
     const event::Content& content = *fetched.content;
     Version version{change_.uri, change_.source, content.digest, content.revision};
     version.notes = content.notes;
+    place(version);
     if (is_served() && record_.held->digest == content.digest) return keep(std::move(version));
     if (content.problem) {
       return fail_load({content.problem->reason, fmt::format("Failed to add LoRA '{}': {}", name_,
@@ -228,12 +218,29 @@ class Machine {
     record_.phase = Phase::kUnloading;
   }
 
+  // Whether the load asks for the held version, as far as that is known without its source.
+  [[nodiscard]] bool asks_for_held() const {
+    const Placement& wanted = change_.placement;
+    const std::optional<Version>& held = record_.held;
+    return held && held->source == change_.source &&
+           (wanted.uid.empty() || held->uid.empty() || wanted.uid == held->uid) &&
+           (wanted.revision.empty() || wanted.revision == held->revision);
+  }
+
+  // A caller that sends no UID, such as curl, leaves the model's copy what it is.
+  void place(Version& version) const {
+    const bool inherits = change_.placement.uid.empty() && asks_for_held();
+    version.moves = inherits ? record_.held->moves : change_.placement.moves;
+    version.uid = inherits ? record_.held->uid : change_.placement.uid;
+  }
+
   // An adapter stays when its source cannot be read, but bad new content at the source is reported.
   void on_fetch_error(const Error& error) {
     const Reason reason = adapter::source_reason(error.kind);
     Refusal refusal{reason, "Failed to download LoRA: Download failed: " + error.message};
-    if (!is_served() || record_.held->source != change_.source || reason == Reason::kInvalidAdapter)
+    if (!is_served() || !asks_for_held() || reason == Reason::kInvalidAdapter)
       return fail_load(std::move(refusal), Outcome::kFetchFailed);
+    place(*record_.held);
     change_.refusal = std::move(refusal);
     finish(Outcome::kAlreadyLoaded);
   }
@@ -258,7 +265,8 @@ class Machine {
   void after_intent(const Result<>& written) {
     if (!written) return abandon_next({Reason::kLoadFailed, written.error().message});
     const bool has_old = record_.held && record_.presence != Presence::kLost;
-    record_.phase = has_old ? Phase::kUnloadingOld : Phase::kLoading;
+    const bool unloads_first = has_old && change_.replacement == Replacement::kInPlace;
+    record_.phase = unloads_first ? Phase::kUnloadingOld : Phase::kLoading;
   }
 
   void after_unloading_old(const Result<>& unloaded) {
@@ -383,6 +391,19 @@ void assert_invariants(const AdapterRecord& record) {
 }
 
 }  // namespace
+
+Refusal engine_refusal(const std::string& name, const Error& error) {
+  const std::string prefix = fmt::format("Failed to add LoRA '{}': ", name);
+  // A Dynamo worker's own message has the prefix.
+  std::string message = error.message.starts_with(prefix) ? error.message : prefix + error.message;
+  if (engine::is_denied(error)) return {Reason::kEngineDenied, std::move(message)};
+  if (error.kind == Error::Kind::kTimeout) return {Reason::kTimeout, std::move(message)};
+  if (error.kind == Error::Kind::kUnavailable || is_unanswered(error))
+    return {Reason::kUnreachable, std::move(message)};
+  const Reason reason =
+      worker::find_text_row(worker::Said::kError, worker::Call::kLoad, message, name).reason;
+  return {reason, std::move(message)};
+}
 
 Transition transition(const std::string& name, AdapterRecord record, const RecordEvent& event,
                       SteadyTime now) {

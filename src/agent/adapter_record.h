@@ -70,6 +70,21 @@ enum class Outcome : std::uint8_t {
   return error.kind == Error::Kind::kTimeout || error.kind == Error::Kind::kMayHaveArrived;
 }
 
+// How a failed call to the engine is reported.
+[[nodiscard]] Refusal engine_refusal(const std::string& name, const Error& error);
+
+enum class Replacement : std::uint8_t {
+  kInPlace,     // the old version is unloaded first
+  kSideBySide,  // it serves until the new one is held
+};
+
+// What an operator adds to a load; see worker::LoadRequest.
+struct Placement {
+  std::string uid = {};
+  std::string revision = {};
+  bool moves = false;
+};
+
 // The work in progress; in kIdle, the last work and how it ended.
 struct Change {
   std::string uri = {};  // redacted
@@ -79,6 +94,8 @@ struct Change {
   std::optional<Version> earlier_next = {};  // an unanswered load that may still arrive
   Outcome outcome = Outcome::kNone;
   Refusal refusal = {};  // of a failed outcome
+  Placement placement = {};
+  Replacement replacement = Replacement::kInPlace;
 };
 
 struct AdapterRecord {
@@ -110,6 +127,8 @@ namespace event {
 struct LoadRequested {
   std::string uri;  // as it was sent
   bool probe = false;
+  Placement placement = {};
+  Replacement replacement = Replacement::kInPlace;
 };
 
 struct UnloadRequested {};

@@ -8,6 +8,7 @@
 
 #include "protocol/lora/discovery_slug.h"
 #include "protocol/lora/lora_id.h"
+#include "protocol/placement/capabilities.h"
 
 namespace dynamod::agent {
 
@@ -19,6 +20,24 @@ constexpr std::size_t kBusyNamesMax = 10'000;
 constexpr std::size_t kFailedNamesMax = 2 * kBusyNamesMax;
 // The operator repeats a failed load every 30 seconds for as long as its model exists.
 constexpr Duration kFailureLifetime = std::chrono::minutes(15);
+// The operator concludes from this that there is a gateway, also while that restarts.
+constexpr Duration kGatewayRemembered = std::chrono::minutes(5);
+
+json::array spares_as_json(const ResidentTable& table) {
+  json::array spares;
+  for (const auto& [engine_name, spare] : table.spares()) {
+    if (spare->state != ResidentState::kLoaded) continue;
+    json::object entry{{"name", spare->name}};
+    if (!spare->versions.empty()) {
+      entry["uid"] = spare->versions.back().uid;
+      entry["revision"] = spare->versions.back().revision;
+    }
+    if (!spare->weights.digest.empty()) entry["digest"] = "sha256:" + spare->weights.digest;
+    entry["requests"] = spare->leases;
+    spares.push_back(std::move(entry));
+  }
+  return spares;
+}
 
 }  // namespace
 
@@ -26,8 +45,10 @@ Adapters::Adapters(Services services, AdaptersOptions options)
     : services_(std::move(services)),
       options_(std::move(options)),
       journal_(services_, services_.storage),
-      effects_(services_.clock, services_.faults, services_.storage, services_.engine, journal_),
       holds_(services_.clock, services_.storage, [this] { return digests_in_use(); }),
+      slots_({services_.context(), services_.storage, services_.engine, holds_}, options_.slots,
+             options_.naming),
+      effects_(services_.clock, services_.faults, services_.storage, slots_, journal_),
       ready_metric_(services_.metrics.gauge("dynamod_agent_ready",
                                             "1 while the engine answers and takes adapters")),
       held_metric_(
@@ -42,9 +63,16 @@ Async<> Adapters::start() {
   for (auto& [name, entry] : journal) {
     entries_[name].record = record_from(std::move(entry));
     reindex(name, Occupancy::kNone, occupancy_of(entries_[name].record));
+    slots_.table().set_claim(name, claim_of(entries_[name].record, services_.storage));
   }
+  CO_CHECK(co_await slots_.start());
   tasks_.spawn("poll the engine", watch_engine());
   co_return Result<>();
+}
+
+Task<> Adapters::stop() {
+  co_await tasks_.stop();
+  co_await slots_.stop();
 }
 
 Task<Reply> Adapters::load(worker::LoadRequest wanted, Wait wait) {
@@ -54,7 +82,10 @@ Task<Reply> Adapters::load(worker::LoadRequest wanted, Wait wait) {
         std::nullopt);
   }
   if (readiness_ != Readiness::kReady) co_return unavailable("load_lora", wanted.name);
-  const event::LoadRequested request{std::move(wanted.uri), wanted.probe || options_.probe};
+  const event::LoadRequested request{
+      std::move(wanted.uri), wanted.probe || options_.probe,
+      {std::move(wanted.uid), std::move(wanted.revision), wanted.moves},
+      options_.naming == Naming::kVersioned ? Replacement::kSideBySide : Replacement::kInPlace};
   co_return co_await submit(std::move(wanted.name), request, wait);
 }
 
@@ -119,7 +150,7 @@ Task<Reply> Adapters::serve(std::string name, RecordEvent event) {
     co_return refused(*conflict, name);
   }
   apply(name, event);
-  if (load != nullptr) co_await fetch(name, load->uri);
+  if (load != nullptr) co_await fetch(name, *load);
   co_await run_to_idle(name);
   const Change change = entries_.at(name).record.change;
   if (change.outcome == Outcome::kWasAbsent) co_return not_loaded(name, listed_names());
@@ -129,17 +160,18 @@ Task<Reply> Adapters::serve(std::string name, RecordEvent event) {
     if (health.state == engine::EngineState::kStarting)
       set_readiness(Readiness::kStarting, health.message);
   }
-  const std::string warning = is_failure(change.outcome) ? "" : services_.engine.warning(name);
+  const std::string warning = is_failure(change.outcome) ? "" : slots_.warning(name);
   if (warning.empty()) co_return reply_of(name, change);
   services_.log.warning("Loaded LoRA with a warning", {{"lora", name}, {"warning", warning}});
   co_return with_warning(reply_of(name, change), warning);
 }
 
-Task<> Adapters::fetch(std::string name, std::string uri) {
+Task<> Adapters::fetch(std::string name, event::LoadRequested request) {
   const auto watch = std::make_shared<adapter::Watch>();
   entries_.at(name).progress = {watch};
   co_await holds_.begin_fetch();
-  Result<event::Content> content = co_await effects_.fetch(std::move(uri), watch);
+  const adapter::Pin pin{request.placement.revision, request.placement.uid};
+  Result<event::Content> content = co_await effects_.fetch(std::move(request.uri), pin, watch);
   holds_.end_fetch();
   apply(name, event::Fetched{std::move(content), check_name(name)});
 }
@@ -165,8 +197,9 @@ void Adapters::apply(const std::string& name, const RecordEvent& event) {
   Transition next = transition(name, std::move(record), event, services_.clock.now());
   record = std::move(next.record);
   reindex(name, before, occupancy_of(record));
+  slots_.table().set_claim(name, claim_of(record, services_.storage));
   for (const Retention& files : next.retained)
-    holds_.retain(files.digest, std::max(files.at_least, services_.engine.lingers()));
+    holds_.retain(files.digest, std::max(files.at_least, slots_.lingers()));
 }
 
 void Adapters::reindex(const std::string& name, Occupancy before, Occupancy after) {
@@ -180,7 +213,7 @@ void Adapters::reindex(const std::string& name, Occupancy before, Occupancy afte
     if (index[key].empty()) index.erase(key);
   };
   update(slugs_, lora::discovery_slug(name));
-  if (services_.engine.kind() == "dynamo") update(lora_ids_, lora::lora_id(name));
+  if (services_.engine.traits().derives_ids) update(lora_ids_, lora::lora_id(name));
 }
 
 void Adapters::count_change(Outcome outcome) const {
@@ -264,6 +297,7 @@ CacheHolds::Digests Adapters::digests_in_use() const {
       if (*version) digests.insert((*version)->digest);
     }
   }
+  for (const auto& [name, resident] : slots_.table().all()) digests.insert(resident->weights.digest);
   return digests;
 }
 
@@ -281,7 +315,7 @@ Reply Adapters::list() const {
   for (const auto& [name, entry] : entries_) {
     std::optional<worker::AdapterReport> report = report_of(name, entry.record);
     if (!report) continue;
-    report->warning = services_.engine.warning(name);
+    report->warning = slots_.warning(name);
     if (const auto fetched = entry.progress ? entry.progress->watch->progress.load() : nullptr) {
       report->bytes_done = fetched->done_bytes;
       report->bytes_total = fetched->total_bytes;
@@ -289,7 +323,28 @@ Reply Adapters::list() const {
     }
     reports.push_back(*std::move(report));
   }
-  return listed(listed_names(), reports, services_.engine.kind());
+  const bool has_gateway =
+      gateway_seen_at_ && services_.clock.now() < *gateway_seen_at_ + kGatewayRemembered;
+  return listed(listed_names(), reports,
+                {services_.engine.kind(), capabilities(), options_.slots, has_gateway,
+                 spares_as_json(slots_.table())});
+}
+
+std::vector<std::string> Adapters::capabilities() const {
+  std::vector<std::string> words;
+  for (const std::string_view word :
+       {placement::kCanStreamHoldings, placement::kCanLoadOnDemand, placement::kCanResolve,
+        placement::kCanRevoke, placement::kCanEnsure}) {
+    words.emplace_back(word);
+  }
+  if (!services_.engine.traits().has_frontend) words.emplace_back(placement::kCanCarry);
+  if (options_.naming == Naming::kVersioned) words.emplace_back(placement::kCanHoldVersions);
+  return words;
+}
+
+bool Adapters::is_base_name(const std::string& name) const {
+  const std::vector<std::string>& served = services_.engine.base_names();
+  return name == options_.base_model || std::ranges::find(served, name) != served.end();
 }
 
 }  // namespace dynamod::agent

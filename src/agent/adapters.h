@@ -1,4 +1,4 @@
-// The adapters of one engine. Requests for one name run one at a time, in the order of their
+// The kept adapters of one engine. Requests for one name run one at a time, in the order of their
 // arrival, whether or not their callers wait. adapter_record.h makes the decisions and effects.h
 // does the I/O; this class connects them, and polls the engine.
 #pragma once
@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "agent/cache_holds.h"
+#include "agent/copies/engine_slots.h"
 #include "agent/effects.h"
 #include "agent/record_views.h"
 #include "base/context.h"
@@ -22,6 +23,8 @@ namespace dynamod::agent {
 struct AdaptersOptions {
   std::string base_model;  // no adapter may have its name; "" if it is unknown
   bool probe = false;      // of every load, whatever its request says
+  placement::Slots slots = {};
+  Naming naming = Naming::kUnchanged;
 };
 
 class Adapters {
@@ -38,7 +41,7 @@ class Adapters {
   // Reads the journal and starts polling the engine. Requests are refused until the engine answers.
   [[nodiscard]] Async<> start();
 
-  Task<> stop() { return tasks_.stop(); }
+  Task<> stop();
 
   enum class Wait : std::uint8_t { kForTheEnd, kNot };
 
@@ -51,6 +54,28 @@ class Adapters {
 
   // Set while the engine answers the agent with 401 or 403.
   [[nodiscard]] const std::optional<Refusal>& denial() const { return denial_; }
+
+  // The answer of `handler` while the engine is not ready.
+  [[nodiscard]] Reply unavailable(std::string_view handler,
+                                  const std::optional<std::string>& name) const;
+  [[nodiscard]] std::vector<std::string> capabilities() const;
+  [[nodiscard]] bool is_base_name(const std::string& name) const;
+
+  [[nodiscard]] const AdaptersOptions& options() const { return options_; }
+
+  [[nodiscard]] EngineSlots& slots() { return slots_; }
+
+  [[nodiscard]] const EngineSlots& slots() const { return slots_; }
+
+  [[nodiscard]] CacheHolds& holds() { return holds_; }
+
+  // The next poll of the engine comes early, but not more than ten times a second.
+  void request_poll();
+  // Also waits for the result of that poll.
+  Task<> poll_soon();
+
+  // A gateway is following the holdings.
+  void note_gateway() { gateway_seen_at_ = services_.clock.now(); }
 
  private:
   struct Request {
@@ -80,7 +105,7 @@ class Adapters {
   void start_task(const std::string& name, Entry& entry);
   Async<> run_entry(std::string name);
   Task<Reply> serve(std::string name, RecordEvent event);
-  Task<> fetch(std::string name, std::string uri);
+  Task<> fetch(std::string name, event::LoadRequested request);
   Task<> run_to_idle(std::string name);
   void apply(const std::string& name, const RecordEvent& event);
   void reindex(const std::string& name, Occupancy before, Occupancy after);
@@ -88,8 +113,6 @@ class Adapters {
   void count_change(Outcome outcome) const;
   void drop_unused(const std::string& name);
   void drop_expired_failures();
-  [[nodiscard]] Reply unavailable(std::string_view handler,
-                                  const std::optional<std::string>& name) const;
   [[nodiscard]] std::optional<Refusal> check_name(const std::string& name) const;
   [[nodiscard]] std::vector<std::string> listed_names() const;
   [[nodiscard]] CacheHolds::Digests digests_in_use() const;
@@ -107,12 +130,13 @@ class Adapters {
   Services services_;
   AdaptersOptions options_;
   JournalFile journal_;
-  Effects effects_;
   CacheHolds holds_;
+  EngineSlots slots_;  // the engine, as the records see it
+  Effects effects_;
   std::map<std::string, Entry> entries_;
   // Derived from the records by reindex(): the names that occupy each discovery slug.
   std::map<std::string, std::set<std::string>> slugs_;
-  // Likewise for each lora_id, beside a Dynamo worker only: other engines number adapters themselves.
+  // Likewise for each lora_id, if the engine derives its ids from names.
   std::map<std::uint32_t, std::set<std::string>> lora_ids_;
   std::size_t held_count_ = 0;
   std::size_t running_tasks_ = 0;
@@ -121,6 +145,11 @@ class Adapters {
   Readiness readiness_ = Readiness::kStarting;
   std::optional<Refusal> denial_;
   bool has_adopted_ = false;
+  std::uint64_t started_polls_ = 0;
+  std::uint64_t finished_polls_ = 0;
+  std::uint64_t requested_poll_ = 0;  // its number
+  Broadcast polls_changed_;
+  std::optional<SteadyTime> gateway_seen_at_;
   GaugeMetric ready_metric_;
   GaugeMetric held_metric_;
   TaskGroup tasks_;

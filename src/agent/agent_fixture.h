@@ -12,7 +12,7 @@
 
 #include "adapter/adapter_fixture.h"
 #include "adapter/sources/file_source.h"
-#include "agent/lora_server.h"
+#include "agent/agent.h"
 #include "protocol/worker/lora_api.h"
 #include "testing/sim_loop.h"
 
@@ -23,6 +23,12 @@ class ScriptedEngine final : public engine::Engine {
   explicit ScriptedEngine(Clock& clock) : clock_(clock) {}
 
   [[nodiscard]] std::string_view kind() const override { return engine_kind; }
+
+  [[nodiscard]] engine::Traits traits() const override {
+    return {.derives_ids = engine_kind == "dynamo", .has_frontend = engine_kind == "dynamo"};
+  }
+
+  [[nodiscard]] const std::vector<std::string>& base_names() const override { return bases; }
 
   [[nodiscard]] Duration lingers() const override { return lingering; }
 
@@ -67,6 +73,7 @@ class ScriptedEngine final : public engine::Engine {
   }
 
   std::string denial;
+  std::vector<std::string> bases;
   std::map<std::string, std::string> warnings;
   std::string engine_kind = "scripted";
   std::map<std::string, std::string> held;
@@ -101,6 +108,7 @@ class CountedFiles final : public adapter::Source {
   explicit CountedFiles(Offload& offload) : files_(offload) {}
 
   [[nodiscard]] Async<adapter::Snapshot> look(lora::SourceUri uri) override {
+    ++looks;
     return files_.look(std::move(uri));
   }
 
@@ -110,6 +118,7 @@ class CountedFiles final : public adapter::Source {
     return files_.open(std::move(uri), std::move(file), range);
   }
 
+  std::size_t looks = 0;
   std::size_t reads = 0;
 
  private:
@@ -134,22 +143,21 @@ class AgentTest : public ::testing::Test {
                               .expected = {.engine = {.rank_max = 16}}});
     ASSERT_TRUE(store->open());
     storage = make_disk_storage(*store, loop);
-    adapters = std::make_unique<Adapters>(
+    whole = std::make_unique<Agent>(
         Adapters::Services{
             {loop.executor(), loop, loop.rng(), log, metrics}, faults, *storage, engine},
-        AdaptersOptions{"tiny"});
-    ASSERT_TRUE(loop.await(adapters->start()));
-    server = std::make_unique<LoraServer>(loop, metrics, *adapters);
+        options);
+    adapters = &whole->adapters();
+    ASSERT_TRUE(loop.await(whole->start()));
     loop.run_for(std::chrono::milliseconds(1));
   }
 
   // As SIGKILL leaves it: what is on disk and in the engine.
   void stop() {
-    if (!adapters) return;
-    loop.await(adapters->stop());
+    if (!whole) return;
+    loop.await(whole->stop());
     loop.await(store->stop());
-    server.reset();
-    adapters.reset();
+    whole.reset();
     storage.reset();
     store.reset();
   }
@@ -176,7 +184,7 @@ class AgentTest : public ::testing::Test {
       request.body = http::text_body(body);
     }
     if (!prefer.empty()) request.headers.set("Prefer", prefer);
-    auto response = loop.await(server->handle(std::move(request)));
+    auto response = loop.await(whole->handler().handle(std::move(request)));
     EXPECT_TRUE(response);
     return {response->status, *loop.await(http::read_all(std::move(response->body), 1 << 20))};
   }
@@ -204,8 +212,9 @@ class AgentTest : public ::testing::Test {
   std::shared_ptr<CountedFiles> files = std::make_shared<CountedFiles>(loop);
   std::unique_ptr<adapter::Store> store;
   std::unique_ptr<Storage> storage;
-  std::unique_ptr<Adapters> adapters;
-  std::unique_ptr<LoraServer> server;
+  AdaptersOptions options{"tiny"};
+  std::unique_ptr<Agent> whole;
+  Adapters* adapters = nullptr;  // of `whole`
 };
 
 }  // namespace dynamod::agent

@@ -73,7 +73,7 @@ TEST_F(AgentTest, TenCallersAreOneLoad) {
                     const Reply reply = co_await to->load(wanted, Adapters::Wait::kForTheEnd);
                     into->push_back(reply.body);
                     co_return Result<>();
-                  }(adapters.get(), uri("one"), &answers));
+                  }(adapters, uri("one"), &answers));
   }
   loop.await(callers.wait_idle());
   EXPECT_THAT(engine.calls, ElementsAre("load a"));
@@ -100,7 +100,7 @@ TEST_F(AgentTest, ALoadGoesOnWithoutItsCaller) {
     const worker::LoadRequest wanted{"a", std::move(from)};
     (void)co_await to->load(wanted, Adapters::Wait::kForTheEnd);
     co_return Result<>();
-  }(adapters.get(), uri("one")));
+  }(adapters, uri("one")));
   loop.run_for(1s);
   loop.await(caller.stop());
   loop.run_for(2min);

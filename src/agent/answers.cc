@@ -7,6 +7,7 @@
 
 #include <fmt/format.h>
 
+#include "agent/lease.h"
 #include "base/document/json.h"
 #include "base/document/json_fields.h"
 #include "protocol/lora/lora_id.h"
@@ -120,14 +121,20 @@ Reply no_handler(std::string_view handler, const std::optional<std::string>& nam
 }
 
 Reply listed(const std::vector<std::string>& served,
-             const std::vector<worker::AdapterReport>& adapters, std::string_view engine) {
+             const std::vector<worker::AdapterReport>& adapters, ListExtras extras) {
   json::object loras;
+  json::array capabilities(extras.capabilities.begin(), extras.capabilities.end());
   for (const std::string& name : served) loras[name] = lora::lora_id(name);
   return {200, encode_json(json::object{{"status", "success"},
                                         {"loras", std::move(loras)},
                                         {"count", served.size()},
                                         {"adapters", worker::encode_adapters(adapters)},
-                                        {"engine", engine}})};
+                                        {"engine", extras.engine},
+                                        {"capabilities", std::move(capabilities)},
+                                        {"hostSlots", extras.slots.host},
+                                        {"batchSlots", extras.slots.batch},
+                                        {"gateway", extras.has_gateway},
+                                        {"resident", std::move(extras.resident)}})};
 }
 
 Reply health(Readiness readiness, Duration uptime, const std::optional<Refusal>& denial) {
@@ -181,8 +188,19 @@ std::expected<worker::LoadRequest, Reply> read_load_request(std::string_view con
   if (uri == nullptr || !uri->is_string()) {
     return wrong_type("source: missing field `uri`", body.substr(0, body.size() - 1));
   }
-  return worker::LoadRequest{std::string(name->get_string()), std::string(uri->get_string()),
-                             true_in(object, "probe")};
+  for (const char* field : {"uid", "revision"}) {
+    const json::value* value = value_in(object, field);
+    if (value == nullptr || (value->is_string() && value->get_string().size() <= kIdentifierSizeMax))
+      continue;
+    return wrong_type(
+        fmt::format("{}: expected a string of at most {} bytes", field, kIdentifierSizeMax), body);
+  }
+  return worker::LoadRequest{.name = std::string(name->get_string()),
+                             .uri = std::string(uri->get_string()),
+                             .probe = true_in(object, "probe"),
+                             .uid = std::string(text_in(object, "uid")),
+                             .revision = std::string(text_in(object, "revision")),
+                             .moves = true_in(object, "moves")};
 }
 
 }  // namespace dynamod::agent

@@ -42,10 +42,19 @@ struct Refusal {
 // "list_loras".
 [[nodiscard]] Reply no_handler(std::string_view handler, const std::optional<std::string>& name);
 
-// `served` are the names that the engine answers to; "adapters" and "engine" are the agent's own.
+// What only an agent lists, beside "adapters".
+struct ListExtras {
+  std::string_view engine = {};
+  std::vector<std::string> capabilities = {};
+  placement::Slots slots = {};
+  bool has_gateway = false;
+  json::array resident = {};  // the adapters in the engine that are not kept
+};
+
+// `served` are the kept names that the engine answers to.
 [[nodiscard]] Reply listed(const std::vector<std::string>& served,
                            const std::vector<worker::AdapterReport>& adapters,
-                           std::string_view engine);
+                           ListExtras extras);
 
 enum class Readiness : std::uint8_t { kStarting, kReady, kWithoutLora };
 // `denial` is why the engine denies the agent; its "reason" and "message" are the agent's own

@@ -18,8 +18,12 @@ void CacheHolds::retain(const std::string& digest, Duration duration) {
   until = std::max(until, clock_.now() + duration);
 }
 
-Task<> CacheHolds::begin_fetch() {
+Task<> CacheHolds::wait_for_update() {
   while (is_updating_) co_await updated_.wait();
+}
+
+Task<> CacheHolds::begin_fetch() {
+  co_await wait_for_update();
   ++fetches_;
 }
 
@@ -35,10 +39,12 @@ Async<> CacheHolds::update() {
   if (std::exchange(changes_, 0) == 0) co_return Result<>();
   Digests wanted = in_use_();
   for (const auto& [digest, until] : retained_) wanted.insert(digest);
+  wanted.insert(pinned_.begin(), pinned_.end());
   wanted.erase("");  // an adapter outside the cache
   is_updating_ = true;
   Result<> updated = co_await storage_.hold_only(std::move(wanted));
   is_updating_ = false;
+  ++finished_updates_;
   updated_.notify_all();
   if (!updated) ++changes_;
   co_return updated;

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <functional>
 #include <map>
 #include <set>
@@ -21,6 +22,25 @@ class CacheHolds {
   CacheHolds(const Clock& clock, Storage& storage, std::function<Digests()> in_use)
       : clock_(clock), storage_(storage), in_use_(std::move(in_use)) {}
 
+  // Holds a digest that neither a record nor a resident names yet.
+  class Pin {
+   public:
+    Pin(CacheHolds& holds, const std::string& digest)
+        : holds_(holds), entry_(holds.pinned_.insert(digest)) {}
+
+    Pin(const Pin&) = delete;
+    Pin& operator=(const Pin&) = delete;
+
+    ~Pin() {
+      holds_.pinned_.erase(entry_);
+      holds_.note_change();
+    }
+
+   private:
+    CacheHolds& holds_;
+    std::multiset<std::string>::iterator entry_;
+  };
+
   void retain(const std::string& digest, Duration duration);
 
   // A fetch holds a digest that no record names yet, so nothing is released between these two.
@@ -28,6 +48,16 @@ class CacheHolds {
   Task<> begin_fetch();
 
   void end_fetch() { --fetches_; }
+
+  // For a fetch without begin_fetch(): an update that ran during it may have released its digest.
+  [[nodiscard]] bool is_updating() const { return is_updating_; }
+
+  [[nodiscard]] std::uint64_t finished_updates() const { return finished_updates_; }
+
+  Task<> wait_for_update();
+
+  // The next update() has something to do.
+  void note_change() { ++changes_; }
 
   // A record has finished a change. An update reads every record, so it runs only once in a number
   // of changes that grows with `records`, which keeps the cost of one change constant.
@@ -41,7 +71,9 @@ class CacheHolds {
   std::function<Digests()> in_use_;
   std::map<std::string, SteadyTime> retained_;  // until when
   std::size_t changes_ = 1;                     // since the last update; the first one is due
+  std::multiset<std::string> pinned_;
   std::size_t fetches_ = 0;
+  std::uint64_t finished_updates_ = 0;
   bool is_updating_ = false;
   Broadcast updated_;
 };

@@ -22,8 +22,10 @@ bool may_appear(const Error& error) {
 
 }  // namespace
 
-Async<event::Content> Effects::fetch(std::string uri, std::shared_ptr<adapter::Watch> watch) {
-  CO_TRY(const adapter::Fetched fetched, co_await storage_.fetch(std::move(uri), std::move(watch)));
+Async<event::Content> Effects::fetch(std::string uri, adapter::Pin pin,
+                                     std::shared_ptr<adapter::Watch> watch) {
+  CO_TRY(const adapter::Fetched fetched,
+         co_await storage_.fetch(std::move(uri), std::move(pin), std::move(watch)));
   event::Content content{fetched.adapter.digest, fetched.adapter.revision};
   if (!fetched.report.problems.empty()) {
     const adapter::Problem& problem = fetched.report.problems.front();

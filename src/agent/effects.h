@@ -19,7 +19,8 @@ class Effects {
           JournalFile& journal)
       : clock_(clock), faults_(faults), storage_(storage), engine_(engine), journal_(journal) {}
 
-  [[nodiscard]] Async<event::Content> fetch(std::string uri, std::shared_ptr<adapter::Watch> watch);
+  [[nodiscard]] Async<event::Content> fetch(std::string uri, adapter::Pin pin,
+                                            std::shared_ptr<adapter::Watch> watch);
   // For every phase but kIdle and kFetching.
   [[nodiscard]] Task<RecordEvent> perform(std::string name, AdapterRecord record);
 

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "agent/adapters.h"
+#include "agent/copies/wait.h"
 #include "agent/engine/keyed_transport.h"
 
 namespace dynamod::agent {
@@ -11,12 +12,16 @@ namespace {
 
 constexpr Duration kStartingPeriod = std::chrono::seconds(1);
 constexpr Duration kReadyPeriod = std::chrono::seconds(5);
+constexpr Duration kPollPauseMin = std::chrono::milliseconds(100);
 
 }  // namespace
 
 Async<> Adapters::watch_engine() {
   for (;;) {
+    ++started_polls_;
     co_await poll_engine();
+    ++finished_polls_;
+    polls_changed_.notify_all();
     measure_progress();
     drop_expired_failures();
     Result<> done = co_await services_.storage.keep_alive();
@@ -27,9 +32,22 @@ Async<> Adapters::watch_engine() {
       done = co_await journal_.compact();
       warn_if_failed("catch up with the journal", done);
     }
-    co_await services_.clock.sleep_for(readiness_ == Readiness::kReady ? kReadyPeriod
-                                                                       : kStartingPeriod);
+    const Duration period = readiness_ == Readiness::kReady ? kReadyPeriod : kStartingPeriod;
+    co_await services_.clock.sleep_for(kPollPauseMin);
+    auto is_requested = [this] { return requested_poll_ > started_polls_; };
+    (void)co_await wait_for(services_.clock, polls_changed_, period - kPollPauseMin, is_requested);
   }
+}
+
+void Adapters::request_poll() {
+  if (std::exchange(requested_poll_, started_polls_ + 1) <= started_polls_)
+    polls_changed_.notify_all();
+}
+
+Task<> Adapters::poll_soon() {
+  request_poll();
+  const std::uint64_t wanted = requested_poll_;
+  while (finished_polls_ < wanted) co_await polls_changed_.wait();
 }
 
 void Adapters::warn_if_failed(const char* what, const Result<>& result) const {
@@ -64,6 +82,8 @@ void Adapters::set_readiness(Readiness readiness, const std::string& message) {
   if (std::exchange(readiness_, readiness) != readiness) {
     services_.log.info(is_ready ? "The engine is ready" : "The engine is not ready",
                        {{"engine", std::string(services_.engine.kind())}, {"message", message}});
+    slots_.table().copies().announce(Urgency::kHoldings);
+    slots_.table().notify();
   }
   ready_metric_.set(is_ready ? 1 : 0);
 }
@@ -85,7 +105,7 @@ Async<> Adapters::adopt() {
       entries_, [](const auto& entry) { return entry.second.record.next.has_value(); });
   for (const std::string& digest : earlier_holds)
     holds_.retain(digest,
-                  std::max(services_.engine.lingers(), was_loading ? kLateLoadLimit : Duration()));
+                  std::max(slots_.lingers(), was_loading ? kLateLoadLimit : Duration()));
   CO_CHECK(co_await observe(true));
   while (running_tasks_ > 0) co_await task_finished_.wait();
   has_adopted_ = true;
@@ -94,7 +114,7 @@ Async<> Adapters::adopt() {
 
 Async<> Adapters::observe(bool at_startup) {
   const std::uint64_t finished_before = finished_tasks_;
-  CO_TRY(const auto listed, co_await services_.engine.list());
+  CO_TRY(const auto listed, co_await slots_.list());
   if (finished_tasks_ != finished_before) co_return Result<>();  // the list may be out of date
   std::map<std::string, event::EngineCopy> copies;
   for (const engine::HeldAdapter& held : listed) {

@@ -30,6 +30,8 @@ json::value encode(const std::optional<Version>& version) {
   if (!version->notes.empty()) {
     object["notes"] = json::array(version->notes.begin(), version->notes.end());
   }
+  if (!version->uid.empty()) object["uid"] = version->uid;
+  if (version->moves) object["moves"] = true;
   return object;
 }
 
@@ -52,7 +54,8 @@ std::optional<Version> decode(const json::object& version) {
     return std::string(text_in(version, name));
   };
   return Version{text("uri"),           text("source"), text("digest"), text("revision"),
-                 decode_proof(version), text("proof"),  text("folder"), texts_in(version, "notes")};
+                 decode_proof(version), text("proof"),  text("folder"), texts_in(version, "notes"),
+                 text("uid"),           true_in(version, "moves")};
 }
 
 void apply_change(Journal& journal, const std::string& name, const json::object& change) {

@@ -34,6 +34,8 @@ struct Version {
   std::string proof_message = {};  // for the user; never compared
   std::string folder = {};         // as the engine names it, if it is not in the cache
   std::vector<std::string> notes = {};  // of the adapter's verification
+  std::string uid = {};                 // of the DynamoModel, if the operator has sent it
+  bool moves = false;                   // see worker::LoadRequest
 
   friend bool operator==(const Version&, const Version&) = default;
 };

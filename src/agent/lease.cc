@@ -14,8 +14,6 @@ namespace dynamod::agent {
 
 namespace {
 
-// Names, UIDs and revisions are stored for each copy and sent to every gateway.
-constexpr std::size_t kIdentifierSizeMax = 1024;
 constexpr std::size_t kCarriedUriSizeMax = std::size_t{16} << 10;
 
 std::unexpected<Error> bad_header(std::string_view name, std::string_view cause) {

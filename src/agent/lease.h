@@ -19,6 +19,8 @@ namespace dynamod::agent {
 
 inline constexpr Duration kHoldDefault = std::chrono::seconds(30);
 inline constexpr Duration kHoldMax = std::chrono::minutes(10);
+// Of names, UIDs and revisions, which are stored for each copy and sent to every gateway.
+inline constexpr std::size_t kIdentifierSizeMax = 1024;
 
 // With a UID, it asks for that version. Without one, `model` is the name of a kept copy or of the
 // base model, and "" is the base model too.
@@ -66,6 +68,7 @@ class Lease {
     std::string engine_name = {};
     std::string digest = {};  // "sha256:<hex>"; "" for the base model, and if it is unknown
     LoadKind load = LoadKind::kHit;
+    std::uint64_t serial = 0;  // tells this load of the adapter from a later one
   };
 
   // `release` runs once, when the lease is destroyed.
@@ -90,6 +93,8 @@ class Lease {
   [[nodiscard]] const std::string& digest() const { return terms_.digest; }
 
   [[nodiscard]] LoadKind load() const { return terms_.load; }
+
+  [[nodiscard]] std::uint64_t serial() const { return terms_.serial; }
 
  private:
   Terms terms_;

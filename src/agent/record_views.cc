@@ -47,6 +47,29 @@ Occupancy occupancy_of(const AdapterRecord& record) {
   return record.next ? Occupancy::kPending : Occupancy::kNone;
 }
 
+Claim claim_of(const AdapterRecord& record, const Storage& storage) {
+  const auto weights_of = [&storage](const Version& version) {
+    return Weights{version.digest.empty() ? version.folder : storage.folder_of(version.digest),
+                   version.digest};
+  };
+  const Phase phase = record.phase;
+  Claim claim{.is_confirmed = record.held && record.presence == Presence::kServed && !record.next,
+              .is_changing = phase != Phase::kIdle};
+  if (record.held && phase != Phase::kUnloading && record.presence != Presence::kLeaving) {
+    claim.held = weights_of(*record.held);
+    claim.version = {record.held->uid, record.held->source, record.held->revision};
+    claim.moves = record.held->moves;
+  }
+  if (record.next) claim.next = weights_of(*record.next);
+  if (phase == Phase::kRestoring) claim.incoming = claim.version;
+  if (phase == Phase::kFetching || phase == Phase::kWritingIntent ||
+      phase == Phase::kUnloadingOld || phase == Phase::kLoading || phase == Phase::kProbing) {
+    const Change& change = record.change;
+    claim.incoming = {change.placement.uid, change.source, change.placement.revision};
+  }
+  return claim;
+}
+
 // A name stays listed for the moment in which one version replaces another.
 bool is_listed(const AdapterRecord& record) {
   return record.held && (record.presence != Presence::kLost || record.phase == Phase::kRollingBack);
@@ -63,6 +86,8 @@ std::optional<worker::AdapterReport> report_of(const std::string& name,
     report.uri = record.held->uri;
     report.source = record.held->source;
     report.revision = record.held->revision;
+    report.uid = record.held->uid;
+    report.moves = record.held->moves;
     if (!record.held->digest.empty()) report.digest = "sha256:" + record.held->digest;
     report.notes = record.held->notes;
     if (!activity) report.message = record.held->proof_message;

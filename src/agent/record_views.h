@@ -5,6 +5,8 @@
 #include <string>
 
 #include "agent/adapter_record.h"
+#include "agent/copies/resident_table.h"
+#include "agent/storage.h"
 #include "protocol/worker/adapter_report.h"
 
 namespace dynamod::agent {
@@ -15,6 +17,9 @@ namespace dynamod::agent {
 // Whether the record claims its name in the engine.
 enum class Occupancy : std::uint8_t { kNone, kPending, kHeld };
 [[nodiscard]] Occupancy occupancy_of(const AdapterRecord& record);
+
+// What the engine's slots need to know of it.
+[[nodiscard]] Claim claim_of(const AdapterRecord& record, const Storage& storage);
 
 // Whether the list names it among the adapters that the engine serves.
 [[nodiscard]] bool is_listed(const AdapterRecord& record);

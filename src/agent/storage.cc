@@ -45,11 +45,18 @@ class DiskStorage final : public Storage {
       : store_(store),
         offload_(offload),
         before_fetch_(std::move(before_fetch)),
-        journal_(store.cache().agent_file("journal.json")) {}
+        journal_(store.cache().agent_file("journal.json")),
+        demand_names_(store.cache().agent_file("demand.json")) {}
 
-  Async<adapter::Fetched> fetch(std::string uri, std::shared_ptr<adapter::Watch> watch) override {
+  Async<adapter::Fetched> fetch(std::string uri, adapter::Pin pin,
+                                std::shared_ptr<adapter::Watch> watch) override {
     if (before_fetch_) co_await before_fetch_();
-    co_return co_await store_.fetch(std::move(uri), std::move(watch));
+    co_return co_await store_.fetch(std::move(uri), std::move(pin), std::move(watch));
+  }
+
+  Async<adapter::Resolved> resolve(std::string uri) override {
+    if (before_fetch_) co_await before_fetch_();
+    co_return co_await store_.resolve(std::move(uri));
   }
 
   Async<bool> is_intact(std::string digest) override {
@@ -81,13 +88,7 @@ class DiskStorage final : public Storage {
     return store_.cache().digest_of(folder);
   }
 
-  Async<std::string> read_journal() override {
-    return offload(offload_, [this] -> Result<std::string> {
-      Result<std::string> text = files_->read(journal_, kJournalSizeMax);
-      if (!text && text.error().kind == Error::Kind::kNotFound) return "";
-      return text;
-    });
-  }
+  Async<std::string> read_journal() override { return read_if_present(journal_); }
 
   Async<> replace_journal(std::string text) override {
     return offload(offload_,
@@ -99,11 +100,28 @@ class DiskStorage final : public Storage {
                    [this, text = std::move(text)] { return append_durably(journal_, text); });
   }
 
+  Async<std::string> read_demand_names() override { return read_if_present(demand_names_); }
+
+  Async<> write_demand_names(std::string text) override {
+    return offload(offload_, [this, text = std::move(text)] {
+      return adapter::write_small(demand_names_, text);
+    });
+  }
+
  private:
+  Async<std::string> read_if_present(std::string path) {
+    return offload(offload_, [this, path = std::move(path)] -> Result<std::string> {
+      Result<std::string> text = files_->read(path, kJournalSizeMax);
+      if (!text && text.error().kind == Error::Kind::kNotFound) return "";
+      return text;
+    });
+  }
+
   adapter::Store& store_;
   Offload& offload_;
   std::function<Task<>()> before_fetch_;
   std::string journal_;
+  std::string demand_names_;
   std::unique_ptr<Files> files_ = make_real_files();
 };
 

@@ -20,9 +20,11 @@ class Storage {
   virtual ~Storage() = default;
 
   // As adapter::Store::fetch(). The cache holds the result until hold_only() leaves it out.
-  [[nodiscard]] virtual Async<adapter::Fetched> fetch(std::string uri,
+  [[nodiscard]] virtual Async<adapter::Fetched> fetch(std::string uri, adapter::Pin pin,
                                                       std::shared_ptr<adapter::Watch> watch) = 0;
-  // Whether the cached files are still whole.
+  // As adapter::Store::resolve().
+  [[nodiscard]] virtual Async<adapter::Resolved> resolve(std::string uri) = 0;
+  // Whether the cached files are still whole. If so, the cache holds them as after a fetch.
   [[nodiscard]] virtual Async<bool> is_intact(std::string digest) = 0;
   // The digests that the cache keeps for this agent, including those of its last run.
   [[nodiscard]] virtual Async<std::set<std::string>> holds() = 0;
@@ -41,6 +43,11 @@ class Storage {
   [[nodiscard]] virtual Async<> replace_journal(std::string text) = 0;
   // Durable. After an error or a crash, any prefix of `text` may have been written.
   [[nodiscard]] virtual Async<> append_journal(std::string text) = 0;
+
+  // The file of copies/demand_names.h. Returns "" if there is none.
+  [[nodiscard]] virtual Async<std::string> read_demand_names() = 0;
+  // Atomic, and not synced.
+  [[nodiscard]] virtual Async<> write_demand_names(std::string text) = 0;
 };
 
 // Both outlive the storage. The journal is journal.json beside the agent's holds. Each fetch awaits

@@ -6,7 +6,7 @@ dynamod_layer(cli
   SOURCES
     ask_command.cc cluster_session.cc command_help.cc inject_command.cc manifests_command.cc operator_command.cc
     operator_options.cc uninstall_command.cc adapters/adapter_world.cc adapters/agent_command.cc
-    adapters/agent_checks.cc adapters/agent_keys.cc
+    adapters/agent_checks.cc adapters/agent_handler.cc adapters/agent_keys.cc
     adapters/adapter_argument.cc
     adapters/agent_options.cc adapters/cache_add.cc adapters/cache_command.cc adapters/check_command.cc
     adapters/store_transport.cc

@@ -30,6 +30,8 @@ class DynamoEngine final : public Engine {
 
   [[nodiscard]] std::string_view kind() const override { return "dynamo"; }
 
+  [[nodiscard]] Traits traits() const override { return {.derives_ids = true, .has_frontend = true}; }
+
   // Versions before 1.6 do not wait for streams with the adapter.
   [[nodiscard]] Duration lingers() const override { return std::chrono::hours(1); }
 

@@ -45,6 +45,14 @@ enum class ResetMode : std::uint8_t {
   kPreempt,  // running requests are paused and computed again, if the engine can do that
 };
 
+// What restricts the adapters of an engine.
+struct Traits {
+  // It knows an adapter by lora::lora_id() of its name, so two names may be one adapter to it.
+  bool derives_ids = false;
+  // Requests reach it through Dynamo's frontend, which tracks each adapter by its discovery slug.
+  bool has_frontend = false;
+};
+
 // An Error's message is the engine's own text where it has one. kUnavailable: it was not reached;
 // kTimeout, kMayHaveArrived: list() tells what happened; anything else: it refused.
 class Engine {
@@ -52,6 +60,14 @@ class Engine {
   virtual ~Engine() = default;
   // "vllm"
   [[nodiscard]] virtual std::string_view kind() const = 0;
+
+  [[nodiscard]] virtual Traits traits() const { return {}; }
+
+  // The names of its base model in the last list(); none if it does not say.
+  [[nodiscard]] virtual const std::vector<std::string>& base_names() const {
+    static const std::vector<std::string> kNone;
+    return kNone;
+  }
 
   // How long it may read an adapter's files after unload() has returned.
   [[nodiscard]] virtual Duration lingers() const { return Duration::zero(); }

@@ -74,8 +74,9 @@ Result<ServedModels> read_models(std::string_view body) {
     if (!text_in(entry.get_object(), "parent").empty()) {
       models.adapters.push_back(
           {std::move(name), std::string(text_in(entry.get_object(), "root"))});
-    } else if (models.base.empty()) {
-      models.base = std::move(name);
+    } else {
+      if (models.base.empty()) models.base = name;
+      models.base_names.push_back(std::move(name));
     }
   }
   return models;

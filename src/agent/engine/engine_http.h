@@ -57,6 +57,7 @@ inline constexpr const char* kModelsPath = "/v1/models";
 struct ServedModels {
   std::string base;                   // the first that is no adapter
   std::vector<HeldAdapter> adapters;  // those with a parent
+  std::vector<std::string> base_names = {};  // all others
 };
 
 // Error kInvalid when `body` is no OpenAI list of models.

@@ -50,6 +50,7 @@ Async<std::vector<HeldAdapter>> OpenAiEngine::resident() {
     co_return fail(Error::Kind::kUnavailable, "/v1/models: " + error_text(answer));
   }
   CO_TRY(ServedModels models, read_models(answer.body));
+  base_names_ = std::move(models.base_names);
   co_return std::move(models.adapters);
 }
 

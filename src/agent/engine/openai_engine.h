@@ -11,6 +11,8 @@ class OpenAiEngine : public Engine {
  public:
   [[nodiscard]] std::string_view kind() const override { return traits_.name; }
 
+  [[nodiscard]] const std::vector<std::string>& base_names() const override { return base_names_; }
+
   [[nodiscard]] Duration lingers() const override { return traits_.reads_after_unload; }
 
   [[nodiscard]] Async<> load(std::string name, std::string folder) override;
@@ -36,6 +38,9 @@ class OpenAiEngine : public Engine {
   EngineHttp http_;
   const engines::EngineTraits& traits_;
   EngineLimits limits_;
+
+ private:
+  std::vector<std::string> base_names_;
 };
 
 }  // namespace dynamod::engine

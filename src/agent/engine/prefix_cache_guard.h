@@ -27,6 +27,12 @@ class PrefixCacheGuard final : public Engine {
 
   [[nodiscard]] std::string_view kind() const override { return engine_->kind(); }
 
+  [[nodiscard]] Traits traits() const override { return engine_->traits(); }
+
+  [[nodiscard]] const std::vector<std::string>& base_names() const override {
+    return engine_->base_names();
+  }
+
   [[nodiscard]] Duration lingers() const override { return engine_->lingers(); }
 
   [[nodiscard]] Async<> load(std::string name, std::string folder) override;

@@ -10,22 +10,22 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
-#include "agent/adapters.h"
+#include "agent/agent.h"
 #include "agent/engine/dynamo_engine.h"
 #include "agent/engine/mock_engine.h"
 #include "agent/engine/prefix_cache_guard.h"
 #include "agent/engine/sglang_engine.h"
 #include "agent/engine/vllm_engine.h"
-#include "agent/lora_server.h"
-#include "agent/mock_completions.h"
 #include "base/system/folders.h"
 #include "base/system/process_doors.h"
 #include "cli/adapters/adapter_world.h"
 #include "cli/adapters/agent_checks.h"
+#include "cli/adapters/agent_handler.h"
 #include "cli/adapters/agent_keys.h"
 #include "http/server/listener.h"
 #include "http/server/server.h"
 #include "protocol/engines/engine_traits.h"
+#include "protocol/inference/request_body.h"
 
 namespace dynamod::cli {
 
@@ -72,6 +72,22 @@ std::string default_engine_url(const AgentFlags& flags) {
   return fmt::format("http://{}:{}", host, flags.engine_port == 0 ? usual : flags.engine_port);
 }
 
+std::string engine_url(const AgentFlags& flags) {
+  return flags.engine_url.empty() ? default_engine_url(flags) : flags.engine_url;
+}
+
+agent::AdaptersOptions agent_options(const AgentFlags& flags) {
+  return {.base_model = flags.base_model,
+          .probe = flags.probe,
+          .slots = flags.slots,
+          .naming = flags.versioned_names ? agent::Naming::kVersioned : agent::Naming::kUnchanged};
+}
+
+// The carrier applies its own limit first, so that its 413 has the API's shape.
+http::ServerOptions server_options() {
+  return {.request = {.body_bytes_max = 2 * inference::kRequestBytesMax}};
+}
+
 engine::SglangPaths sglang_paths(const AgentFlags& flags, const AgentDoors& doors) {
   const adapter::Cache cache(
       {.root = cache_root(flags.cache, doors.env), .agent = agent_name(flags)});
@@ -83,9 +99,11 @@ Result<std::unique_ptr<engine::Engine>> make_driver(const AgentFlags& flags, Age
   http::Transport& direct = doors.keyed;
   using engines::EngineKind;
   const EngineKind kind = engines::find_engine(flags.engine)->kind;
-  if (kind == EngineKind::kMock) return std::make_unique<engine::MockEngine>();
-  const std::string url = flags.engine_url.empty() ? default_engine_url(flags) : flags.engine_url;
-  auto parsed = parse_url(url);
+  if (kind == EngineKind::kMock) {
+    return std::make_unique<engine::MockEngine>(
+        *doors.clock, engine::MockOptions{flags.slots, flags.mock_load_time, flags.mock_token_rate});
+  }
+  auto parsed = parse_url(engine_url(flags));
   if (!parsed) return std::unexpected(std::move(parsed).error().within("--engine-url"));
   if (kind == EngineKind::kVllm) return std::make_unique<engine::VllmEngine>(direct, *parsed);
   if (kind == EngineKind::kSglang) {
@@ -102,6 +120,12 @@ Result<std::unique_ptr<engine::Engine>> make_driver(const AgentFlags& flags, Age
 
 Result<std::unique_ptr<engine::Engine>> make_engine(const AgentFlags& flags, AgentDoors& doors) {
   TRY(auto driver, make_driver(flags, doors));
+  if (flags.versioned_names && driver->traits().has_frontend) {
+    return fail(Error::Kind::kInvalid,
+                "--versioned-names: Dynamo's frontend routes by the adapters' own names; leave the "
+                "flag out with --engine dynamo");
+  }
+  if (flags.versioned_names) return driver;  // no name ever gets other weights
   const engines::EngineKind kind = engines::find_engine(flags.engine)->kind;
   if (kind != engines::EngineKind::kVllm && kind != engines::EngineKind::kDynamo) return driver;
   const adapter::Cache cache(
@@ -144,20 +168,20 @@ class AgentProcess {
                           .agent = agent_name(flags)},
                 .expected = {.engine = engine_limits(flags), .base = std::move(base)}}),
         base_search_({doors.context(), *doors.offload, doors.keyed, doors.env}, flags,
-                     flags.engine_url.empty() ? default_engine_url(flags) : flags.engine_url,
-                     store_.inspector()),
+                     engine_url(flags), store_.inspector()),
         storage_(agent::make_disk_storage(store_, *doors.offload, base_search_.before_fetch())),
-        adapters_({doors.context(), faults, *storage_, *engine_},
-                  {.base_model = flags.base_model, .probe = flags.probe}),
-        handler_(*doors.clock, doors.metrics, adapters_),
-        mock_(make_mock_completions()),
-        server_(doors.executor, *doors.clock, mock_ ? *mock_ : handler_),
+        agent_({doors.context(), faults, *storage_, *engine_}, agent_options(flags)),
+        handler_({doors.context(), agent_, *engine_, *doors.direct, doors.keyed}, flags,
+                 parse_url(engine_url(flags)).value_or(Url())),
+        server_(doors.executor, *doors.clock, handler_.get(), server_options()),
         fetch_thread_(fetch_loop_) {}
 
   Async<> run() {
     const Result<> served = co_await serve();
+    co_await agent_.shut_down();
     co_await server_.stop(kServerGrace);
-    co_await adapters_.stop();
+    co_await handler_.stop();
+    co_await agent_.stop();
     co_await base_search_.stop();
     co_await net::co_spawn(fetch_loop_, store_.stop(), net::use_awaitable_t<Executor>());
     doors_.log.info("Stopped");
@@ -165,13 +189,6 @@ class AgentProcess {
   }
 
  private:
-  std::unique_ptr<http::Handler> make_mock_completions() {
-    auto* mock = dynamic_cast<engine::MockEngine*>(engine_.get());
-    if (mock == nullptr) return nullptr;
-    return std::make_unique<agent::MockCompletions>(*doors_.clock, *mock, flags_.base_model,
-                                                    handler_);
-  }
-
   Async<> serve() {
     CO_CHECK(store_.open());
     auto listener = http::make_tcp_listener(doors_.executor, flags_.host, flags_.port);
@@ -179,7 +196,7 @@ class AgentProcess {
       const std::string where = fmt::format("--host {} --port {}", flags_.host, flags_.port);
       co_return std::unexpected(std::move(listener).error().within(where));
     }
-    CO_CHECK(co_await adapters_.start());
+    CO_CHECK(co_await agent_.start());
     doors_.log.info("Serving", {{"address", (*listener)->address()},
                                 {"engine", flags_.engine},
                                 {"cache", store_.cache().root()}});
@@ -201,9 +218,8 @@ class AgentProcess {
   adapter::Store store_;
   BaseSearch base_search_;
   std::unique_ptr<agent::Storage> storage_;
-  agent::Adapters adapters_;
-  agent::LoraServer handler_;
-  std::unique_ptr<http::Handler> mock_;  // in front of handler_; null with a real engine
+  agent::Agent agent_;
+  AgentHandler handler_;
   http::Server server_;
   LoopThread fetch_thread_;  // the last: what it runs is there until it has ended
 };

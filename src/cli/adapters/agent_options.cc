@@ -5,11 +5,15 @@
 #include <cmath>
 
 #include "cli/flags.h"
+#include "cli/operator_options.h"
 #include "protocol/engines/engine_traits.h"
 
 namespace dynamod::cli {
 
 namespace {
+
+constexpr int kSlotsMax = 1'000'000;  // gateways cut larger counts
+constexpr double kTokenRateMax = 1e9;
 
 // "1.5GB" is "1500000000". CLI11 knows the units, but takes no fraction, and "-1" for a huge
 // number.
@@ -26,6 +30,25 @@ std::string bytes_of(const std::string& size) {
     throw CLI::ValidationError("\"" + size + "\" is no size: write it as 500MB, 1.5GB or 2GiB");
   }
   return std::to_string(std::llround(bytes));
+}
+
+void add_placement_flags(CLI::App& command, AgentFlags& flags) {
+  add_flag(command, "host-slots", flags.slots.host,
+           "adapters that the engine holds in memory; loads on demand stay within it; 0 is no limit")
+      ->check(CLI::Range(0, kSlotsMax));
+  add_flag(command, "batch-slots", flags.slots.batch,
+           "distinct adapters in one batch of the engine, for gateways to route by; 0 is no limit")
+      ->check(CLI::Range(0, kSlotsMax));
+  command
+      .add_flag("--versioned-names", flags.versioned_names,
+                "put each adapter's digest into its name in the engine, so that an update has no "
+                "gap; clients must then send their requests to the agent")
+      ->envname("DYNAMOD_VERSIONED_NAMES");
+  add_duration_flag(command, "mock-load-time", flags.mock_load_time,
+                    "time that the mock engine takes for each load");
+  add_flag(command, "mock-token-rate", flags.mock_token_rate,
+           "tokens per second of each answer of the mock engine; 0 answers at once")
+      ->check(CLI::Range(0.0, kTokenRateMax));
 }
 
 }  // namespace
@@ -76,6 +99,7 @@ void add_agent_flags(CLI::App& command, AgentFlags& flags) {
       ->envname("DYNAMOD_NO_BASE_SEARCH");
   add_flag(command, "max-lora-rank", flags.rank_max,
            "the engine's rank limit, to refuse larger adapters with a clear reason; 0 is unknown");
+  add_placement_flags(command, flags);
   add_flag(command, "name", flags.name,
            "identifies this agent in a shared cache and must survive restarts; default: host name, "
            "address and port")

@@ -7,6 +7,7 @@
 
 #include "base/log.h"
 #include "base/system/env.h"
+#include "protocol/placement/slots.h"
 
 namespace CLI {
 class App;
@@ -41,6 +42,10 @@ struct AgentFlags {
   unsigned rank_max = 0;   // 0: not known
   bool probe = false;      // of every load
   std::string name;        // among the agents of this cache; "" makes one
+  placement::Slots slots;
+  bool versioned_names = false;
+  Duration mock_load_time{};
+  double mock_token_rate = 0;
   CacheFlags cache;
   LogLevel log_level = LogLevel::kInfo;
 };

@@ -104,12 +104,14 @@ Task<engine::EngineHealth> SimProcess::health() {
       check_engine() ? engine::EngineState::kReady : engine::EngineState::kStarting, ""};
 }
 
-Async<adapter::Fetched> SimProcess::fetch(std::string uri,
+Async<adapter::Fetched> SimProcess::fetch(std::string uri, adapter::Pin pin,
                                           std::shared_ptr<adapter::Watch> /*watch*/) {
   co_await kill_point();
   const std::string path = uri.substr(0, uri.find('?'));
   adapter::Fetched fetched;
   fetched.adapter.digest = path.substr(path.rfind('/') + 1);
+  fetched.adapter.revision = pin.revision;
+  fetched.was_cached = machine_.holds.contains(fetched.adapter.digest);
   fetched.adapter.folder = folder_of(fetched.adapter.digest);
   if (fetched.adapter.digest == "missing") co_return fail(Error::Kind::kNotFound, "no such key");
   if (fetched.adapter.digest == "bigrank")
@@ -117,6 +119,13 @@ Async<adapter::Fetched> SimProcess::fetch(std::string uri,
   machine_.holds.insert(fetched.adapter.digest);
   co_await kill_point();
   co_return fetched;
+}
+
+Async<adapter::Resolved> SimProcess::resolve(std::string uri) {
+  co_await pause();
+  const std::string path = uri.substr(0, uri.find('?'));
+  if (path.ends_with("/missing")) co_return fail(Error::Kind::kNotFound, "no such key");
+  co_return adapter::Resolved{"of-" + path.substr(path.rfind('/') + 1)};
 }
 
 Async<bool> SimProcess::is_intact(std::string digest) {
@@ -176,6 +185,18 @@ Async<> SimProcess::append_journal(std::string text) {
   CO_CHECK(check_disk());
   machine_.journal += text.substr(torn_at);
   machine_.journal_bytes_written += text.size();
+  co_await kill_point();
+  co_return Result<>();
+}
+
+Async<std::string> SimProcess::read_demand_names() {
+  co_return machine_.demand_names;
+}
+
+Async<> SimProcess::write_demand_names(std::string text) {
+  co_await kill_point();
+  CO_CHECK(check_disk());
+  machine_.demand_names = std::move(text);
   co_await kill_point();
   co_return Result<>();
 }

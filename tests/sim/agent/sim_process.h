@@ -34,6 +34,7 @@ struct AgentMachine {
 
   std::set<std::string> holds;  // a released adapter is evicted at once
   std::string journal;
+  std::string demand_names;
   double disk_errors = 0;
   std::size_t journal_bytes_written = 0;
 
@@ -57,7 +58,9 @@ class SimProcess final : public engine::Engine, public agent::Storage {
   Async<engine::NextToken> next_token(std::string adapter) override;
   Task<engine::EngineHealth> health() override;
 
-  Async<adapter::Fetched> fetch(std::string uri, std::shared_ptr<adapter::Watch> watch) override;
+  Async<adapter::Fetched> fetch(std::string uri, adapter::Pin pin,
+                                std::shared_ptr<adapter::Watch> watch) override;
+  Async<adapter::Resolved> resolve(std::string uri) override;
   Async<bool> is_intact(std::string digest) override;
   Async<std::set<std::string>> holds() override;
   Async<> hold_only(std::set<std::string> digests) override;
@@ -67,6 +70,8 @@ class SimProcess final : public engine::Engine, public agent::Storage {
   Async<std::string> read_journal() override;
   Async<> replace_journal(std::string text) override;
   Async<> append_journal(std::string text) override;
+  Async<std::string> read_demand_names() override;
+  Async<> write_demand_names(std::string text) override;
 
  private:
   Task<> pause();

@@ -1,0 +1,148 @@
+// Versions are ordered by UID, source and revision, so each lookup is a short range of the map.
+#include "agent/copies/copy_index.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace dynamod::agent {
+
+namespace {
+
+// A URI that changes while its content does not, such as a signed one, adds a version each time.
+constexpr std::size_t kVersionsPerResidentMax = 4;
+
+bool is_kept_copy(const CopyEntry& copy) {
+  return copy.resident && copy.resident->kept_version == copy.version;
+}
+
+// A released copy is reported as gone: a gateway would otherwise use it forever.
+placement::Copy view_of(const CopyEntry& copy) {
+  using placement::CopyState;
+  const bool is_offered =
+      copy.resident && copy.resident->is_open() && copy.resident->role != Role::kReleased;
+  const CopyState otherwise = copy.loads > 0 ? CopyState::kLoading : CopyState::kGone;
+  return {.version = copy.version,
+          .name = copy.name,
+          .state = is_offered ? CopyState::kLoaded : otherwise,
+          .is_kept = is_kept_copy(copy),
+          .requests = copy.requests};
+}
+
+}  // namespace
+
+CopyPtr CopyIndex::find_open(const placement::Version& version) const {
+  CopyPtr best;
+  for (auto next = copies_.lower_bound(version);
+       next != copies_.end() && version.is_served_by(next->first); ++next) {
+    const CopyPtr& copy = next->second;
+    if (!copy->resident || !copy->resident->is_open()) continue;
+    if (!best || is_kept_copy(*copy)) best = copy;
+  }
+  return best;
+}
+
+CopyPtr CopyIndex::entry(const placement::Version& version, const std::string& name) {
+  CopyPtr& copy = copies_[version];
+  if (!copy) copy = std::make_shared<CopyEntry>(CopyEntry{version, name});
+  return copy;
+}
+
+std::vector<CopyPtr> CopyIndex::copies_of(const std::string& uid) const {
+  std::vector<CopyPtr> found;
+  for (auto next = copies_.lower_bound({uid}); next != copies_.end() && next->first.uid == uid;
+       ++next) {
+    found.push_back(next->second);
+  }
+  return found;
+}
+
+void CopyIndex::bind(const placement::Version& version, const ResidentPtr& resident) {
+  const CopyPtr copy = entry(version, resident->name);
+  if (copy->resident != resident) {
+    if (copy->resident) std::erase(copy->resident->versions, version);
+    copy->resident = resident;
+    copy->name = resident->name;
+    resident->versions.push_back(version);
+  }
+  changed(copy, Urgency::kHoldings);
+  if (resident->versions.size() <= kVersionsPerResidentMax) return;
+  const std::size_t oldest = resident->kept_version == resident->versions.front() ? 1 : 0;
+  unbind(CopyPtr(copies_.at(resident->versions[oldest])));
+}
+
+void CopyIndex::unbind(const CopyPtr& copy) {
+  if (!copy->resident) return;
+  std::erase(copy->resident->versions, copy->version);
+  copy->resident.reset();
+  changed(copy, Urgency::kHoldings);
+}
+
+void CopyIndex::unbind_all(Resident& resident) {
+  while (!resident.versions.empty()) unbind(CopyPtr(copies_.at(resident.versions.back())));
+}
+
+void CopyIndex::report(const Resident& resident) {
+  for (const placement::Version& version : resident.versions) {
+    changed(copies_.at(version), Urgency::kHoldings);
+  }
+}
+
+void CopyIndex::begin_load(const CopyPtr& copy) {
+  ++copy->loads;
+  changed(copy, Urgency::kHoldings);
+}
+
+void CopyIndex::end_load(const CopyPtr& copy) {
+  --copy->loads;
+  changed(copy, Urgency::kHoldings);
+}
+
+void CopyIndex::begin_request(const CopyPtr& copy) {
+  ++requests_;
+  if (!copy) return announce(Urgency::kCounts);
+  ++copy->requests;
+  changed(copy, Urgency::kCounts);
+}
+
+void CopyIndex::end_request(const CopyPtr& copy) {
+  if (--requests_ == 0) idle_.notify_all();
+  if (!copy) return announce(Urgency::kCounts);
+  --copy->requests;
+  changed(copy, Urgency::kCounts);
+}
+
+void CopyIndex::changed(const CopyPtr& copy, Urgency urgency) {
+  if (listener_ && !std::exchange(copy->is_unreported, true)) unreported_.push_back(copy);
+  announce(urgency);
+  if (!copy->resident && copy->loads == 0 && copy->requests == 0) copies_.erase(copy->version);
+}
+
+void CopyIndex::set_listener(std::function<void(Urgency)> listener) {
+  listener_ = std::move(listener);
+  (void)take_changes();
+}
+
+void CopyIndex::announce(Urgency urgency) const {
+  if (listener_) listener_(urgency);
+}
+
+std::vector<placement::Copy> CopyIndex::take_changes() {
+  std::vector<placement::Copy> views;
+  for (const CopyPtr& copy : unreported_) {
+    copy->is_unreported = false;
+    views.push_back(view_of(*copy));
+  }
+  unreported_.clear();
+  return views;
+}
+
+std::vector<placement::Copy> CopyIndex::snapshot() const {
+  std::vector<placement::Copy> views;
+  for (const auto& [version, copy] : copies_) {
+    placement::Copy view = view_of(*copy);
+    if (view.state != placement::CopyState::kGone) views.push_back(std::move(view));
+  }
+  return views;
+}
+
+}  // namespace dynamod::agent

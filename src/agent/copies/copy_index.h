@@ -1,0 +1,75 @@
+// The copies as gateways see them: for each version of a model, the resident that answers for it,
+// its loads and its requests. Several versions share a resident if their names and weights are
+// equal.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "agent/copies/resident.h"
+#include "base/broadcast.h"
+#include "protocol/placement/holdings.h"
+
+namespace dynamod::agent {
+
+struct CopyEntry {
+  placement::Version version = {};
+  std::string name = {};
+  ResidentPtr resident = {};
+  std::uint32_t loads = 0;
+  std::uint32_t requests = 0;  // in flight, or waiting for a load
+  bool is_unreported = false;  // take_changes() has not yet returned its last change
+};
+
+using CopyPtr = std::shared_ptr<CopyEntry>;
+
+enum class Urgency : std::uint8_t { kCounts, kHoldings };
+
+class CopyIndex {
+ public:
+  // A copy that can answer for `version` now, the kept one first; null if there is none.
+  [[nodiscard]] CopyPtr find_open(const placement::Version& version) const;
+  // Creates it if needed. It is removed when it has no resident, load or request left.
+  [[nodiscard]] CopyPtr entry(const placement::Version& version, const std::string& name);
+  [[nodiscard]] std::vector<CopyPtr> copies_of(const std::string& uid) const;
+
+  // Takes the version from the resident that had it, if any.
+  void bind(const placement::Version& version, const ResidentPtr& resident);
+  void unbind(const CopyPtr& copy);
+  void unbind_all(Resident& resident);
+  // Reports the copies of a resident whose state or role has changed.
+  void report(const Resident& resident);
+
+  void begin_load(const CopyPtr& copy);
+  void end_load(const CopyPtr& copy);
+  // `copy` is null for the base model, and for a kept copy without a UID.
+  void begin_request(const CopyPtr& copy);
+  void end_request(const CopyPtr& copy);
+
+  [[nodiscard]] std::uint32_t requests() const { return requests_; }
+
+  // Notified when the last request ends.
+  [[nodiscard]] Broadcast& idle() { return idle_; }
+
+  // Changes are recorded only while there is a listener. It must not call the index.
+  void set_listener(std::function<void(Urgency)> listener);
+  // For a change that concerns no single copy.
+  void announce(Urgency urgency) const;
+  [[nodiscard]] std::vector<placement::Copy> take_changes();
+  [[nodiscard]] std::vector<placement::Copy> snapshot() const;
+
+ private:
+  void changed(const CopyPtr& copy, Urgency urgency);
+
+  std::map<placement::Version, CopyPtr> copies_;
+  std::vector<CopyPtr> unreported_;
+  std::function<void(Urgency)> listener_;
+  std::uint32_t requests_ = 0;
+  Broadcast idle_;
+};
+
+}  // namespace dynamod::agent

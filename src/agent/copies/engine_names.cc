@@ -1,0 +1,32 @@
+// Versioned names outlive the agent in its engine, so their form must not change.
+#include "agent/copies/engine_names.h"
+
+#include <fmt/format.h>
+
+#include "base/text/url.h"
+
+namespace dynamod::agent {
+
+namespace {
+
+constexpr std::size_t kNameDigestDigits = 16;
+
+}  // namespace
+
+std::string engine_name_of(Naming naming, std::string_view name, std::string_view digest) {
+  if (naming == Naming::kUnchanged || digest.empty()) return std::string(name);
+  return fmt::format("{}@{}", percent_encode(name, "/"), digest.substr(0, kNameDigestDigits));
+}
+
+std::optional<std::string> parse_versioned_name(std::string_view engine_name,
+                                                std::string_view digest) {
+  const std::size_t mark = engine_name.find('@');
+  if (mark == std::string_view::npos || digest.empty()) return std::nullopt;
+  const Result<std::string> name = percent_decode(engine_name.substr(0, mark));
+  if (!name || engine_name_of(Naming::kVersioned, *name, digest) != engine_name) {
+    return std::nullopt;
+  }
+  return *name;
+}
+
+}  // namespace dynamod::agent

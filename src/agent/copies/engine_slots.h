@@ -1,0 +1,140 @@
+// Owns the engine's slots; every load and unload goes through it. To the records of kept names it
+// is an Engine that holds only their adapters, under the clients' names. Beside those it places the
+// copies that requests need, and evicts them.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "agent/cache_holds.h"
+#include "agent/copies/change_budget.h"
+#include "agent/copies/demand_names.h"
+#include "agent/copies/engine_names.h"
+#include "agent/copies/resident_table.h"
+#include "agent/engine/engine.h"
+#include "base/context.h"
+#include "base/task_group.h"
+#include "protocol/placement/slots.h"
+
+namespace dynamod::agent {
+
+// How long a load or an unload waits for other requests to end.
+inline constexpr Duration kSlotWaitLimit = std::chrono::minutes(5);
+
+class EngineSlots final : public engine::Engine {
+ public:
+  // All outlive the object.
+  struct Services : Context {
+    Storage& storage;
+    engine::Engine& engine;
+    CacheHolds& holds;
+  };
+
+  EngineSlots(Services services, placement::Slots slots, Naming naming);
+
+  [[nodiscard]] Async<> start();
+
+  Task<> stop() { return tasks_.stop(); }
+
+  [[nodiscard]] ResidentTable& table() { return table_; }
+
+  [[nodiscard]] const ResidentTable& table() const { return table_; }
+
+  [[nodiscard]] Weights weights_in(const std::string& directory) const;
+
+  // Whether kept copies leave a slot for demand.
+  [[nodiscard]] bool has_spare_slots() const { return table_.kept_count() < capacity(); }
+
+  struct Placed {
+    ResidentPtr resident;  // loaded
+    Lease pin;
+  };
+
+  // Loads an adapter for requests, one at a time in the order of the calls, and never beyond the
+  // host slots. Errors: kConflict if it cannot be on this worker now, else the engine's.
+  [[nodiscard]] Async<Placed> place(std::string name, Weights weights);
+
+  [[nodiscard]] std::string_view kind() const override { return services_.engine.kind(); }
+
+  [[nodiscard]] engine::Traits traits() const override { return services_.engine.traits(); }
+
+  [[nodiscard]] const std::vector<std::string>& base_names() const override {
+    return services_.engine.base_names();
+  }
+
+  [[nodiscard]] Duration lingers() const override;
+  // Keeps a resident with these weights, or loads one. It evicts idle spares to make room, and
+  // exceeds the host slots if there are none.
+  [[nodiscard]] Async<> load(std::string name, std::string folder) override;
+  // Waits for the adapter's requests. With versioned names, one that gateways know is only
+  // released.
+  [[nodiscard]] Async<> unload(std::string name) override;
+  // Also brings the table in line with the engine.
+  [[nodiscard]] Async<std::vector<engine::HeldAdapter>> list() override;
+  [[nodiscard]] Async<engine::NextToken> next_token(std::string adapter) override;
+
+  [[nodiscard]] Task<engine::EngineHealth> health() override { return services_.engine.health(); }
+
+  [[nodiscard]] std::string warning(const std::string& name) const override;
+
+ private:
+  using Listed = std::map<std::string, std::string>;  // the engine's name to its directory
+
+  // Kept names: engine_slots.cc
+  [[nodiscard]] Resident describe(const std::string& name, Weights weights) const;
+  [[nodiscard]] ResidentPtr staged(const std::string& name) const;
+  [[nodiscard]] std::string staged_name(const std::string& name) const;
+  [[nodiscard]] bool clear_way_for_kept(const Resident& wanted);
+  Async<> load_into_engine(ResidentPtr resident);
+  Async<> release(ResidentPtr resident);
+  Async<> drain_and_unload(ResidentPtr resident);
+  Async<> drop_spare(ResidentPtr resident);
+  void forget(const ResidentPtr& resident);
+
+  // The engine's list: engine_slots_list.cc
+  void note_call(const std::string& engine_name);
+  void reconcile(const Listed& listed, std::uint64_t calls_before);
+  void discover(const std::string& engine_name, const std::string& directory);
+  void restage(const std::string& name);
+
+  // Demand and eviction: engine_slots_demand.cc
+  enum class Step : std::uint8_t { kWait, kReuse, kLoad, kRefuse };
+  [[nodiscard]] std::size_t capacity() const;
+  [[nodiscard]] ResidentPtr reusable(const Resident& wanted) const;
+  [[nodiscard]] std::vector<ResidentPtr> rivals(const Resident& wanted,
+                                                const ResidentTable::Residents& among) const;
+  [[nodiscard]] Step next_step(const Resident& wanted);
+  void set_wants_slot(bool wants_slot);
+  [[nodiscard]] Placed reuse(const ResidentPtr& resident);
+  Async<Placed> place_now(Resident wanted);
+  Async<> sweep_forever();
+  [[nodiscard]] std::optional<Duration> sweep();
+  Async<> evict(ResidentPtr resident);
+
+  Services services_;
+  placement::Slots slots_;
+  Naming naming_;
+  ResidentTable table_;
+  DemandNames demand_names_;
+  ChangeBudget budget_;
+
+  std::uint64_t turns_given_ = 0;  // to calls of place()
+  std::uint64_t turns_ended_ = 0;
+  Broadcast turn_ended_;
+  bool wants_slot_ = false;  // the call whose turn it is waits for one
+  std::optional<SteadyTime> short_since_;
+
+  // A list says nothing about a name whose load or unload ended after the list began.
+  std::uint64_t calls_ = 0;
+  std::size_t running_lists_ = 0;
+  std::map<std::string, std::uint64_t> last_calls_;  // only while a list is running
+
+  GaugeMetric resident_metric_;
+  CounterMetric evictions_metric_;
+  TaskGroup tasks_;
+};
+
+}  // namespace dynamod::agent

@@ -1,0 +1,189 @@
+// Placing the copies that requests need, and the task that evicts.
+#include <algorithm>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "agent/adapter_record.h"
+#include "agent/copies/engine_slots.h"
+#include "agent/copies/eviction.h"
+#include "agent/copies/wait.h"
+
+namespace dynamod::agent {
+
+namespace {
+
+// Without --host-slots, so that requests cannot fill the engine's memory without any limit.
+constexpr std::size_t kSparesMaxDefault = 1024;
+constexpr Duration kBudgetRecheck = std::chrono::milliseconds(50);
+
+}  // namespace
+
+std::size_t EngineSlots::capacity() const {
+  return slots_.host > 0 ? slots_.host : table_.kept_count() + kSparesMaxDefault;
+}
+
+// Under an unchanged name, an unwanted resident may be in the way of a kept load.
+ResidentPtr EngineSlots::reusable(const Resident& wanted) const {
+  ResidentPtr same = table_.find(wanted.engine_name);
+  if (!same || same->weights != wanted.weights) return nullptr;
+  const bool is_revivable =
+      naming_ == Naming::kVersioned && same->state == ResidentState::kLoaded && !same->is_closed;
+  return same->is_open() || is_revivable ? same : nullptr;
+}
+
+EngineSlots::Placed EngineSlots::reuse(const ResidentPtr& resident) {
+  if (resident->role == Role::kUnwanted) table_.set_role(resident, Role::kDemand);
+  return {resident, table_.pin(resident)};
+}
+
+// The residents that cannot be in the engine together with `wanted`.
+std::vector<ResidentPtr> EngineSlots::rivals(const Resident& wanted,
+                                             const ResidentTable::Residents& among) const {
+  std::vector<ResidentPtr> found;
+  const auto same = among.find(wanted.engine_name);
+  if (same != among.end() && same->second->weights != wanted.weights) found.push_back(same->second);
+  if (wanted.slug.empty() && !wanted.lora_id) return found;
+  for (const auto& [engine_name, other] : among) {
+    const bool collides = (!wanted.slug.empty() && other->slug == wanted.slug) ||
+                          (wanted.lora_id && other->lora_id == wanted.lora_id);
+    if (collides && engine_name != wanted.engine_name) found.push_back(other);
+  }
+  return found;
+}
+
+Async<EngineSlots::Placed> EngineSlots::place(std::string name, Weights weights) {
+  Resident wanted = describe(name, std::move(weights));
+  if (const ResidentPtr same = reusable(wanted)) co_return reuse(same);
+  const std::uint64_t turn = turns_given_++;
+  while (turns_ended_ < turn) co_await turn_ended_.wait();
+  Result<Placed> placed = co_await place_now(std::move(wanted));
+  ++turns_ended_;
+  turn_ended_.notify_all();
+  co_return placed;
+}
+
+// Also dismisses spare rivals, and asks for a slot.
+EngineSlots::Step EngineSlots::next_step(const Resident& wanted) {
+  if (reusable(wanted)) return Step::kReuse;
+  if (naming_ == Naming::kUnchanged && table_.find_kept(wanted.name) != nullptr) {
+    return Step::kRefuse;
+  }
+  const std::vector<ResidentPtr> in_the_way = rivals(wanted, table_.all());
+  const auto is_kept = [](const ResidentPtr& rival) { return rival->role == Role::kKept; };
+  if (!has_spare_slots() || std::ranges::any_of(in_the_way, is_kept)) return Step::kRefuse;
+  for (const ResidentPtr& rival : in_the_way) table_.set_role(rival, Role::kUnwanted);
+  set_wants_slot(in_the_way.empty() && !table_.find(wanted.engine_name));
+  const bool may_load = wants_slot_ && table_.all().size() < capacity() &&
+                        budget_.available(services_.clock.now()) > 0;
+  return may_load ? Step::kLoad : Step::kWait;
+}
+
+void EngineSlots::set_wants_slot(bool wants_slot) {
+  if (std::exchange(wants_slot_, wants_slot) == wants_slot) return;
+  if (!wants_slot) short_since_.reset();
+  table_.notify();
+}
+
+Async<EngineSlots::Placed> EngineSlots::place_now(Resident wanted) {
+  Clock& clock = services_.clock;
+  const SteadyTime deadline = clock.now() + kSlotWaitLimit;
+  Step step = Step::kWait;
+  auto is_decided = [this, &step, &wanted] {
+    step = next_step(wanted);
+    return step != Step::kWait;
+  };
+  while (step == Step::kWait && clock.now() < deadline) {
+    (void)co_await wait_for(clock, table_.changed(), kBudgetRecheck, is_decided);
+  }
+  set_wants_slot(false);
+  if (step == Step::kWait) {
+    co_return fail(Error::Kind::kConflict, "the slots of this worker have stayed busy");
+  }
+  if (step == Step::kRefuse) {
+    co_return fail(Error::Kind::kConflict,
+                   "the copies that this worker keeps take all its slots, or the adapter's name");
+  }
+  if (step == Step::kReuse) co_return reuse(reusable(wanted));
+  const ResidentPtr resident = table_.add(wanted);
+  Placed placed{resident, table_.pin(resident)};
+  budget_.spend(clock.now());
+  if (naming_ == Naming::kUnchanged) {
+    const Result<> marked = co_await demand_names_.add(wanted.name);
+    if (!marked) {
+      forget(resident);
+      co_return fail(Error::Kind::kConflict, marked.error().message);
+    }
+  }
+  const Result<> loaded = co_await load_into_engine(resident);
+  if (loaded) co_return placed;
+  if (resident->state == ResidentState::kUnknown) {
+    table_.set_role(resident, Role::kUnwanted);
+    demand_names_.expect_late_load(wanted.name);
+    services_.holds.retain(wanted.weights.digest, kLateLoadLimit);
+  }
+  co_return std::unexpected(loaded.error());
+}
+
+Async<> EngineSlots::sweep_forever() {
+  for (;;) {
+    const std::optional<Duration> recheck_after = sweep();
+    if (!recheck_after) {
+      co_await table_.changed().wait();
+      continue;
+    }
+    auto has_changed = [this, seen = table_.generation()] { return table_.generation() != seen; };
+    (void)co_await wait_for(services_.clock, table_.changed(), *recheck_after, has_changed);
+  }
+}
+
+std::optional<Duration> EngineSlots::sweep() {
+  const SteadyTime now = services_.clock.now();
+  const std::size_t needed = table_.all().size() + (wants_slot_ ? 1 : 0);
+  const std::size_t excess = needed - std::min(needed, capacity());
+  table_.set_short_of_slots(excess > 0);
+  if (excess == 0 || table_.spares().empty()) {
+    short_since_.reset();
+  } else if (!short_since_) {
+    short_since_ = now;
+  }
+  resident_metric_.set(static_cast<double>(table_.spares().size()));
+
+  std::vector<ResidentPtr> spares;
+  std::vector<const Resident*> views;
+  for (const auto& [engine_name, spare] : table_.spares()) {
+    spares.push_back(spare);
+    views.push_back(spare.get());
+  }
+  const SlotPressure pressure{excess, now - short_since_.value_or(now), budget_.available(now)};
+  const EvictionPlan plan = plan_evictions(views, pressure, now);
+  for (const std::size_t index : plan.evict) {
+    budget_.spend(now);
+    table_.set_state(spares[index], ResidentState::kUnloading);
+    tasks_.spawn("evict an adapter", evict(spares[index]));
+  }
+  std::vector<bool> is_closed(spares.size());
+  for (const std::size_t index : plan.close) is_closed[index] = true;
+  for (std::size_t i = 0; i < spares.size(); ++i) table_.set_closed(spares[i], is_closed[i]);
+  return plan.recheck_after;
+}
+
+Async<> EngineSlots::evict(ResidentPtr resident) {
+  const Result<> unloaded = co_await services_.engine.unload(resident->engine_name);
+  note_call(resident->engine_name);
+  if (unloaded) {
+    services_.log.debug("Evicted LoRA", {{"lora", resident->name}});
+    evictions_metric_.add();
+    forget(resident);
+    co_return Result<>();
+  }
+  if (unloaded.error().kind != Error::Kind::kUnavailable) {  // the poll reports that one
+    services_.log.warning("Could not evict LoRA; will retry",
+                          {{"lora", resident->name}, {"error", unloaded.error().message}});
+  }
+  table_.set_state(resident, ResidentState::kUnknown);
+  table_.set_role(resident, Role::kUnwanted);
+  co_return Result<>();
+}
+
+}  // namespace dynamod::agent

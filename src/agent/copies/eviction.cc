@@ -1,0 +1,88 @@
+// Classifies each spare, then takes as many of each class as the excess needs.
+#include "agent/copies/eviction.h"
+
+#include <algorithm>
+#include <tuple>
+
+namespace dynamod::agent {
+
+namespace {
+
+constexpr Duration kUrgentRecheck = std::chrono::milliseconds(100);
+constexpr Duration kExpiryRecheck = std::chrono::seconds(1);
+
+enum class Standing : std::uint8_t {
+  kStaying,  // it cannot leave now
+  kLeaving,
+  kExpired,
+  kIdle,
+  kBusy,
+};
+
+Standing standing_of(const Resident& spare, SteadyTime now) {
+  const Duration in_state = now - spare.state_since;
+  if (spare.state == ResidentState::kUnloading) {
+    return in_state < kUnloadPatience ? Standing::kLeaving : Standing::kStaying;
+  }
+  if (spare.state == ResidentState::kLoading) return Standing::kStaying;
+  if (spare.state == ResidentState::kUnknown && in_state < kUnloadRetryPause) {
+    return Standing::kStaying;
+  }
+  const bool is_superseded = spare.role == Role::kSuperseded;
+  if (spare.leases > 0 || now < spare.reserved_until) {
+    return is_superseded ? Standing::kStaying : Standing::kBusy;
+  }
+  const Duration idle = now - spare.last_used;
+  if (spare.role == Role::kUnwanted) return Standing::kExpired;
+  if (spare.role == Role::kReleased && idle >= kReleasedIdleMax) return Standing::kExpired;
+  if (spare.role != Role::kDemand && idle >= kOldVersionIdleMax) return Standing::kExpired;
+  return is_superseded && idle < kSupersededIdleMin ? Standing::kStaying : Standing::kIdle;
+}
+
+std::optional<Duration> recheck_after(std::span<const Resident* const> spares,
+                                      const SlotPressure& pressure) {
+  std::optional<Duration> after;
+  for (const Resident* spare : spares) {
+    if (pressure.excess > 0 || spare->role == Role::kUnwanted) return kUrgentRecheck;
+    if (spare->role != Role::kDemand) after = kExpiryRecheck;
+  }
+  return after;
+}
+
+// Keeps the `count` indexes with the lowest keys, in order.
+template <class Key>
+void keep_lowest(std::vector<std::size_t>& indexes, std::size_t count, const Key& key) {
+  count = std::min(count, indexes.size());
+  std::ranges::partial_sort(indexes, indexes.begin() + static_cast<std::ptrdiff_t>(count), {}, key);
+  indexes.resize(count);
+}
+
+}  // namespace
+
+EvictionPlan plan_evictions(std::span<const Resident* const> spares, const SlotPressure& pressure,
+                            SteadyTime now) {
+  EvictionPlan plan{.recheck_after = recheck_after(spares, pressure)};
+  std::vector<std::size_t> idle;
+  std::size_t leaving = 0;
+  for (std::size_t i = 0; i < spares.size(); ++i) {
+    const Standing standing = standing_of(*spares[i], now);
+    if (standing == Standing::kLeaving) ++leaving;
+    if (standing == Standing::kExpired) plan.evict.push_back(i);
+    if (standing == Standing::kIdle) idle.push_back(i);
+    if (standing == Standing::kBusy) plan.close.push_back(i);
+  }
+  std::size_t needed = pressure.excess - std::min(pressure.excess, leaving + plan.evict.size());
+  keep_lowest(idle, needed, [spares](std::size_t i) {
+    return std::tuple(spares[i]->role != Role::kReleased, spares[i]->use_order);
+  });
+  needed -= idle.size();
+  plan.evict.insert(plan.evict.end(), idle.begin(), idle.end());
+  plan.evict.resize(std::min(plan.evict.size(), pressure.unloads_max));
+  // What is closed stays closed, so that it does become idle.
+  keep_lowest(plan.close, pressure.lasted < kSlotPatience ? 0 : needed, [spares](std::size_t i) {
+    return std::tuple(spares[i]->is_open(), spares[i]->leases, spares[i]->use_order);
+  });
+  return plan;
+}
+
+}  // namespace dynamod::agent

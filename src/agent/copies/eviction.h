@@ -1,0 +1,45 @@
+// Which spare residents leave the engine. Pure.
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <vector>
+
+#include "agent/copies/resident.h"
+
+namespace dynamod::agent {
+
+// Busy residents may never be idle by themselves. After this time without a slot, one is closed.
+inline constexpr Duration kSlotPatience = std::chrono::seconds(1);
+// Dynamo and SGLang finish an adapter's requests before they unload it. An unload that takes longer
+// than this no longer counts as a slot that is about to be free.
+inline constexpr Duration kUnloadPatience = std::chrono::seconds(2);
+inline constexpr Duration kUnloadRetryPause = std::chrono::seconds(1);
+// Idle times after which a resident is unloaded although its slot is not needed.
+inline constexpr Duration kReleasedIdleMax = std::chrono::seconds(10);
+inline constexpr Duration kOldVersionIdleMax = std::chrono::minutes(1);
+// No request can load a superseded version again, so it keeps its slot until it has been idle for
+// this time.
+inline constexpr Duration kSupersededIdleMin = std::chrono::seconds(10);
+
+struct SlotPressure {
+  std::size_t excess = 0;  // residents, and a load that waits for a slot, beyond the host slots
+  Duration lasted = {};
+  std::size_t unloads_max = SIZE_MAX;  // that the engine's budget allows now
+};
+
+struct EvictionPlan {
+  std::vector<std::size_t> evict = {};  // indexes of spares; none has a request in flight
+  std::vector<std::size_t> close = {};  // all others are open
+  std::optional<Duration> recheck_after = {};
+};
+
+// Evicts what has expired, then idle residents for the excess: released ones first, then the least
+// recently used. If that is not enough, it closes those with the fewest requests.
+[[nodiscard]] EvictionPlan plan_evictions(std::span<const Resident* const> spares,
+                                          const SlotPressure& pressure, SteadyTime now);
+
+}  // namespace dynamod::agent

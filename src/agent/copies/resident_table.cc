@@ -1,0 +1,203 @@
+// Keeps roles, kept names and the index of copies consistent with each other.
+#include "agent/copies/resident_table.h"
+
+#include <utility>
+
+namespace dynamod::agent {
+
+namespace {
+
+bool is_moving(const Claim& claim) {
+  return claim.held && claim.moves;
+}
+
+bool has_held_weights(const ResidentPtr& resident, const Claim& claim) {
+  return resident && resident->state == ResidentState::kLoaded && resident->weights == claim.held;
+}
+
+}  // namespace
+
+ResidentPtr ResidentTable::find(const std::string& engine_name) const {
+  const auto found = residents_.find(engine_name);
+  return found == residents_.end() ? nullptr : found->second;
+}
+
+const KeptName* ResidentTable::find_kept(const std::string& name) const {
+  const auto found = kept_.find(name);
+  return found == kept_.end() ? nullptr : &found->second;
+}
+
+ResidentPtr ResidentTable::add(Resident resident) {
+  DYN_ASSERT(resident.role != Role::kKept && !residents_.contains(resident.engine_name));
+  const auto added = std::make_shared<Resident>(std::move(resident));
+  added->serial = ++last_serial_;
+  added->state_since = clock_.now();
+  use(*added);
+  residents_[added->engine_name] = added;
+  spares_[added->engine_name] = added;
+  notify();
+  return added;
+}
+
+void ResidentTable::set_state(const ResidentPtr& resident, ResidentState state) {
+  DYN_ASSERT(resident->state != ResidentState::kGone);
+  DYN_ASSERT(state != ResidentState::kUnloading || resident->leases == 0);
+  resident->state = state;
+  resident->state_since = clock_.now();
+  if (state != ResidentState::kLoaded) copies_.unbind_all(*resident);
+  if (resident->role == Role::kKept) refresh(resident->name);
+  if (state == ResidentState::kGone) {
+    if (resident->role == Role::kKept) copies_.announce(Urgency::kHoldings);
+    spares_.erase(resident->engine_name);
+    residents_.erase(resident->engine_name);
+  }
+  notify();
+}
+
+void ResidentTable::set_role(const ResidentPtr& resident, Role role) {
+  DYN_ASSERT(resident->role != Role::kKept && role != Role::kKept);
+  assign_role(resident, role);
+}
+
+void ResidentTable::assign_role(const ResidentPtr& resident, Role role) {
+  if (resident->role == role || resident->state == ResidentState::kGone) return;
+  if (resident->role == Role::kKept || role == Role::kKept) copies_.announce(Urgency::kHoldings);
+  resident->role = role;
+  if (role == Role::kKept) {
+    spares_.erase(resident->engine_name);
+  } else {
+    spares_[resident->engine_name] = resident;
+  }
+  if (role == Role::kUnwanted) copies_.unbind_all(*resident);
+  copies_.report(*resident);
+  notify();
+}
+
+void ResidentTable::set_closed(const ResidentPtr& resident, bool is_closed) {
+  if (std::exchange(resident->is_closed, is_closed) == is_closed) return;
+  copies_.report(*resident);
+  notify();
+}
+
+void ResidentTable::set_claim(const std::string& name, Claim claim) {
+  const KeptName* known = find_kept(name);
+  if (known == nullptr ? claim == Claim() : known->claim == claim) return;
+  KeptName& kept = kept_[name];
+  if (is_moving(kept.claim)) --moving_count_;
+  if (is_moving(claim)) ++moving_count_;
+  if (claim.incoming != kept.claim.incoming) {
+    if (kept.incoming) copies_.end_load(std::exchange(kept.incoming, nullptr));
+    if (claim.incoming && !claim.incoming->uid.empty()) {
+      kept.incoming = copies_.entry(*claim.incoming, name);
+      copies_.begin_load(kept.incoming);
+    }
+  }
+  kept.claim = std::move(claim);
+  refresh(name);
+  notify();
+}
+
+void ResidentTable::stage(const std::string& name, const ResidentPtr& resident) {
+  KeptName& kept = kept_[name];
+  const ResidentPtr before = std::exchange(kept.staged, resident);
+  if (resident) {
+    assign_role(resident, Role::kKept);
+    set_closed(resident, false);
+  }
+  demote(before, kept);
+  refresh(name);
+  notify();
+}
+
+void ResidentTable::demote(const ResidentPtr& resident, const KeptName& kept) {
+  if (!resident || resident == kept.staged || resident == kept.serving) return;
+  use(*resident);  // its idle time begins now
+  assign_role(resident, resident->versions.empty() ? Role::kUnwanted : Role::kSuperseded);
+}
+
+// Derives `serving` and its version from the claim and the staged resident.
+void ResidentTable::refresh(const std::string& name) {
+  const auto entry = kept_.find(name);
+  KeptName& kept = entry->second;
+  const Claim& claim = kept.claim;
+  if (kept.staged && kept.staged->state == ResidentState::kGone) kept.staged.reset();
+  if (kept.staged && kept.staged->weights.directory.empty() && claim.held && claim.is_confirmed) {
+    kept.staged->weights = *claim.held;
+  }
+  const ResidentPtr before = kept.serving;
+  if (has_held_weights(kept.staged, claim)) kept.serving = kept.staged;
+  if (!has_held_weights(kept.serving, claim)) kept.serving.reset();
+  if (before && before != kept.serving) {
+    before->kept_version.reset();
+    copies_.report(*before);
+  }
+  if (kept.serving && kept.serving->kept_version != claim.version) {
+    kept.serving->kept_version = claim.version;
+    if (!claim.version.uid.empty()) bind(claim.version, kept.serving);
+    copies_.report(*kept.serving);
+  }
+  demote(before, kept);
+  if (claim == Claim() && !kept.staged) kept_.erase(entry);
+}
+
+void ResidentTable::bind(const placement::Version& version, const ResidentPtr& resident) {
+  for (const CopyPtr& copy : copies_.copies_of(version.uid)) {
+    const ResidentPtr& other = copy->resident;
+    if (other && other != resident && other->role == Role::kDemand) {
+      assign_role(other, Role::kOutdated);
+    }
+  }
+  copies_.bind(version, resident);
+  notify();
+}
+
+void ResidentTable::unbind_model(const std::string& uid) {
+  for (const CopyPtr& copy : copies_.copies_of(uid)) {
+    const ResidentPtr resident = copy->resident;
+    copies_.unbind(copy);
+    if (resident && resident->role != Role::kKept && resident->versions.empty()) {
+      assign_role(resident, Role::kUnwanted);
+    }
+  }
+}
+
+Lease ResidentTable::lease(CopyPtr copy, ResidentPtr resident, LoadKind load) {
+  Lease::Terms terms{.load = load};
+  if (resident) {
+    DYN_ASSERT(resident->state == ResidentState::kLoaded);
+    ++resident->leases;
+    terms.engine_name = resident->engine_name;
+    terms.serial = resident->serial;
+    if (!resident->weights.digest.empty()) terms.digest = "sha256:" + resident->weights.digest;
+  }
+  copies_.begin_request(copy);
+  return {std::move(terms), [this, copy = std::move(copy), resident = std::move(resident)] {
+            copies_.end_request(copy);
+            if (resident) release(*resident);
+          }};
+}
+
+Lease ResidentTable::pin(ResidentPtr resident) {
+  ++resident->leases;
+  return {{}, [this, resident = std::move(resident)] { release(*resident); }};
+}
+
+void ResidentTable::use(Resident& resident) {
+  resident.last_used = clock_.now();
+  resident.use_order = ++uses_;
+}
+
+void ResidentTable::release(Resident& resident) {
+  use(resident);
+  if (--resident.leases > 0) return;
+  const bool stays =
+      resident.role == Role::kKept || (resident.role == Role::kDemand && !is_short_of_slots_);
+  if (!stays || resident.is_closed) notify();
+}
+
+void ResidentTable::notify() {
+  ++generation_;
+  changed_.notify_all();
+}
+
+}  // namespace dynamod::agent

@@ -1,0 +1,173 @@
+// One load: fetch, place in the engine, bind to the version. Nothing here is journaled.
+#include "agent/demand/demand_loader.h"
+
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "protocol/lora/source_uri.h"
+
+namespace dynamod::agent {
+
+namespace {
+
+using RefusalKind = CarryRefusal::Kind;
+
+constexpr std::size_t kFailuresMax = 4096;
+// A refusal that is about this worker, not about the adapter.
+constexpr Duration kElsewhereRemembered = std::chrono::seconds(1);
+
+std::unexpected<CarryRefusal> load_refusal(const std::string& name, const Refusal& refusal) {
+  using enum lora::EndpointReason;
+  const lora::EndpointReason reason = refusal.reason;
+  const bool is_local = reason == kUnreachable || reason == kTimeout || reason == kCapacityExceeded;
+  return std::unexpected(CarryRefusal{
+      is_local ? RefusalKind::kElsewhere : RefusalKind::kFailed,
+      fmt::format("Model '{}' cannot be loaded{} ({}): {}", name, is_local ? " on this worker" : "",
+                  to_string(reason), refusal.message),
+      reason});
+}
+
+}  // namespace
+
+DemandLoader::DemandLoader(Services services)
+    : services_(std::move(services)),
+      table_(services_.adapters.slots().table()),
+      queue_metric_(services_.metrics.gauge("dynamod_agent_queued_loads",
+                                            "Loads for requests that have not yet ended.")),
+      seconds_metric_(services_.metrics.histogram(
+          "dynamod_agent_demand_load_seconds", "Duration of successful loads for requests.",
+          {0.001, 0.0025, 0.005, 0.01, 0.025, 0.1, 0.25, 1, 2.5, 10, 30, 120})),
+      tasks_(services_.executor) {}
+
+std::shared_ptr<DemandLoad> DemandLoader::find(const placement::Version& version) const {
+  const auto found = loads_.find(version);
+  return found == loads_.end() ? nullptr : found->second;
+}
+
+std::expected<std::shared_ptr<DemandLoad>, CarryRefusal> DemandLoader::start(
+    const CarriedRequest& request) {
+  const auto failure = failures_.find(request.version);
+  if (failure != failures_.end() && services_.clock.now() < failure->second.until) {
+    return std::unexpected(failure->second.refusal);
+  }
+  if (loads_.size() >= kDemandLoadsMax) {
+    return std::unexpected(CarryRefusal{
+        RefusalKind::kBusy, fmt::format("Model '{}' is not loaded, and this worker is loading {} "
+                                        "others: try again shortly",
+                                        request.model, kDemandLoadsMax)});
+  }
+  auto load = std::make_shared<DemandLoad>();
+  loads_.emplace(request.version, load);
+  queue_metric_.set(static_cast<double>(loads_.size()));
+  CopyPtr copy = table_.copies().entry(request.version, request.model);
+  table_.copies().begin_load(copy);
+  tasks_.spawn("load on demand", run(request, load, std::move(copy)));
+  return load;
+}
+
+void DemandLoader::wake_requests() {
+  for (const auto& [version, load] : loads_) load->changed.notify_all();
+}
+
+Async<> DemandLoader::run(CarriedRequest request, std::shared_ptr<DemandLoad> load, CopyPtr copy) {
+  const SteadyTime begun = services_.clock.now();
+  DemandLoad::Outcome outcome = co_await fetch_and_place(request);
+  const std::string result(outcome ? to_string(outcome->kind) : "error");
+  services_.metrics
+      .counter("dynamod_agent_demand_loads_total", "Loads that requests caused, by their result.",
+               {{"result", result}})
+      .add();
+  if (outcome) {
+    seconds_metric_.observe(std::chrono::duration<double>(services_.clock.now() - begun).count());
+    services_.log.debug("Loaded LoRA on demand", {{"lora", request.model}, {"from", result}});
+  } else {
+    remember(request, outcome.error());
+  }
+  load->outcome.emplace(std::move(outcome));
+  loads_.erase(request.version);
+  queue_metric_.set(static_cast<double>(loads_.size()));
+  table_.copies().end_load(copy);
+  load->changed.notify_all();
+  co_return Result<>();
+}
+
+Task<DemandLoad::Outcome> DemandLoader::fetch_and_place(CarriedRequest request) {
+  const std::string name = request.model;
+  const Result<adapter::Fetched> fetched = co_await fetch_held(request);
+  if (!fetched) {
+    const Error& error = fetched.error();
+    co_return load_refusal(name, {adapter::source_reason(error.kind), error.message});
+  }
+  const CacheHolds::Pin files(services_.adapters.holds(), fetched->adapter.digest);
+  if (!fetched->report.problems.empty()) {
+    const adapter::Problem& problem = fetched->report.problems.front();
+    co_return load_refusal(name, {problem.reason, problem.message});
+  }
+  if (services_.revocations.contains(request.version.uid)) {
+    co_return std::unexpected(CarryRefusal{RefusalKind::kRevoked});
+  }
+  Weights weights{services_.storage.folder_of(fetched->adapter.digest), fetched->adapter.digest};
+  auto placed = co_await services_.adapters.slots().place(name, std::move(weights));
+  if (!placed && placed.error().kind == Error::Kind::kConflict) {
+    co_return load_refusal(name, {lora::EndpointReason::kCapacityExceeded, placed.error().message});
+  }
+  if (!placed) {
+    const Refusal refusal = engine_refusal(name, placed.error());
+    if (refusal.reason == lora::EndpointReason::kUnreachable) services_.adapters.request_poll();
+    co_return load_refusal(name, refusal);
+  }
+  if (auto refusal = bind(request, placed->resident))
+    co_return std::unexpected(*std::move(refusal));
+  co_return DemandLoad::Loaded{*std::move(placed),
+                               fetched->was_cached ? LoadKind::kDisk : LoadKind::kFetch};
+}
+
+// Requests may keep some fetch running at all times, so theirs do not hold up the release of files.
+// One that overlapped with a release may have lost its hold, and takes it again.
+Async<adapter::Fetched> DemandLoader::fetch_held(CarriedRequest request) {
+  CacheHolds& holds = services_.adapters.holds();
+  const adapter::Pin pin{request.version.revision, request.version.uid};
+  const auto watch = std::make_shared<adapter::Watch>();
+  const std::uint64_t updates_before = holds.finished_updates();
+  CO_TRY(adapter::Fetched first, co_await services_.storage.fetch(request.uri, pin, watch));
+  if (!holds.is_updating() && holds.finished_updates() == updates_before) co_return first;
+  const CacheHolds::Pin files(holds, first.adapter.digest);
+  co_await holds.wait_for_update();
+  const Result<bool> is_held = co_await services_.storage.is_intact(first.adapter.digest);
+  if (is_held.value_or(false)) co_return first;
+  co_await holds.begin_fetch();
+  Result<adapter::Fetched> second = co_await services_.storage.fetch(request.uri, pin, watch);
+  holds.end_fetch();
+  co_return second;
+}
+
+std::optional<CarryRefusal> DemandLoader::bind(const CarriedRequest& request,
+                                               const ResidentPtr& resident) {
+  const bool is_spare = resident->role != Role::kKept;
+  if (services_.revocations.contains(request.version.uid)) {
+    if (is_spare && resident->versions.empty()) table_.set_role(resident, Role::kUnwanted);
+    return CarryRefusal{RefusalKind::kRevoked};
+  }
+  if (resident->role == Role::kUnwanted) {
+    return load_refusal(request.model, {lora::EndpointReason::kCapacityExceeded,
+                                        "the operator has claimed its name"})
+        .error();
+  }
+  if (is_spare) table_.set_role(resident, Role::kDemand);
+  table_.bind(request.version, resident);
+  return std::nullopt;
+}
+
+void DemandLoader::remember(const CarriedRequest& request, const CarryRefusal& refusal) {
+  if (refusal.kind == RefusalKind::kRevoked) return;
+  services_.log.warning("Failed to load LoRA on demand", {{"lora", request.model},
+                                                          {"uri", lora::source_text(request.uri)},
+                                                          {"error", refusal.message}});
+  if (failures_.size() >= kFailuresMax) failures_.clear();
+  const Duration lasts =
+      refusal.kind == RefusalKind::kFailed ? kFailureRemembered : kElsewhereRemembered;
+  failures_[request.version] = {refusal, services_.clock.now() + lasts};
+}
+
+}  // namespace dynamod::agent

@@ -1,0 +1,78 @@
+// The loads that requests cause: at most one for each version, a bounded number in all. A load
+// continues when its requests have gone, and its failure is remembered briefly.
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+#include <expected>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "agent/adapters.h"
+#include "agent/demand/revocations.h"
+#include "agent/lease.h"
+
+namespace dynamod::agent {
+
+// They fetch concurrently, then queue for the engine.
+inline constexpr std::size_t kDemandLoadsMax = 128;
+inline constexpr Duration kFailureRemembered = std::chrono::seconds(10);
+
+struct DemandLoad {
+  struct Loaded {
+    EngineSlots::Placed placed;  // pinned until the last waiting request has its lease
+    LoadKind kind = LoadKind::kFetch;
+  };
+
+  using Outcome = std::expected<Loaded, CarryRefusal>;
+
+  std::optional<Outcome> outcome;
+  Broadcast changed;
+};
+
+class DemandLoader {
+ public:
+  // All outlive the loader.
+  struct Services : Context {
+    Storage& storage;
+    Adapters& adapters;
+    const Revocations& revocations;
+  };
+
+  explicit DemandLoader(Services services);
+
+  Task<> stop() { return tasks_.stop(); }
+
+  // Null if the version is not being loaded.
+  [[nodiscard]] std::shared_ptr<DemandLoad> find(const placement::Version& version) const;
+  // The request has a URI, and its version is not being loaded.
+  [[nodiscard]] std::expected<std::shared_ptr<DemandLoad>, CarryRefusal> start(
+      const CarriedRequest& request);
+  // Makes the requests that wait for loads test their condition again.
+  void wake_requests();
+
+ private:
+  struct Failure {
+    CarryRefusal refusal;
+    SteadyTime until{};
+  };
+
+  Async<> run(CarriedRequest request, std::shared_ptr<DemandLoad> load, CopyPtr copy);
+  Task<DemandLoad::Outcome> fetch_and_place(CarriedRequest request);
+  Async<adapter::Fetched> fetch_held(CarriedRequest request);
+  [[nodiscard]] std::optional<CarryRefusal> bind(const CarriedRequest& request,
+                                                 const ResidentPtr& resident);
+  void remember(const CarriedRequest& request, const CarryRefusal& refusal);
+
+  Services services_;
+  ResidentTable& table_;
+  std::map<placement::Version, std::shared_ptr<DemandLoad>> loads_;
+  std::map<placement::Version, Failure> failures_;
+  GaugeMetric queue_metric_;
+  HistogramMetric seconds_metric_;
+  TaskGroup tasks_;
+};
+
+}  // namespace dynamod::agent

@@ -1,0 +1,56 @@
+// Two containers run the hook at once, and the kubelet may cancel either call.
+#include "agent/demand/drain.h"
+
+#include "agent/copies/wait.h"
+
+namespace dynamod::agent {
+
+namespace {
+
+constexpr Duration kDrainRecheck = std::chrono::milliseconds(100);
+
+}  // namespace
+
+class Drain::Running {
+ public:
+  explicit Running(Drain& drain) : drain_(drain) { ++drain_.drains_; }
+
+  Running(const Running&) = delete;
+  Running& operator=(const Running&) = delete;
+
+  ~Running() {
+    --drain_.drains_;
+    drain_.draining_until_ = drain_.clock_.now() + kDrainingLasts;
+  }
+
+ private:
+  Drain& drain_;
+};
+
+Task<bool> Drain::drain() {
+  const Running running(*this);
+  ResidentTable& table = adapters_.slots().table();
+  table.copies().announce(Urgency::kHoldings);
+  const SteadyTime deadline = clock_.now() + kDrainLimit;
+  co_await clock_.sleep_for(kDrainMin);
+  auto is_drained = [this, &table] {
+    return adapters_.readiness() == Readiness::kStarting ||
+           (table.moving_count() == 0 && table.copies().requests() == 0);
+  };
+  while (clock_.now() < deadline) {
+    const bool is_over =
+        co_await wait_for(clock_, table.copies().idle(), kDrainRecheck, is_drained);
+    if (is_over) co_return true;
+  }
+  co_return false;
+}
+
+Task<> Drain::shut_down() {
+  is_shutting_down_ = true;
+  CopyIndex& copies = adapters_.slots().table().copies();
+  copies.announce(Urgency::kHoldings);
+  auto is_idle = [&copies] { return copies.requests() == 0; };
+  (void)co_await wait_for(clock_, copies.idle(), kDrainLimit, is_idle);
+}
+
+}  // namespace dynamod::agent

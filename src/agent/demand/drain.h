@@ -1,0 +1,46 @@
+// The end of a pod: its preStop hook, then SIGTERM.
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+
+#include "agent/adapters.h"
+
+namespace dynamod::agent {
+
+// Gateways learn of the drain in this time, and their last requests arrive.
+inline constexpr Duration kDrainMin = std::chrono::seconds(1);
+// The pod's termination grace period usually ends a wait earlier.
+inline constexpr Duration kDrainLimit = std::chrono::minutes(5);
+// The kubelet also runs the hook before it restarts a container, and then the pod lives on.
+inline constexpr Duration kDrainingLasts = std::chrono::seconds(30);
+
+class Drain {
+ public:
+  // Both outlive the object.
+  Drain(Clock& clock, Adapters& adapters) : clock_(clock), adapters_(adapters) {}
+
+  // Waits until the operator has released the copies that it moves and no request is in flight, or
+  // until the engine is down. Returns false at the time limit.
+  [[nodiscard]] Task<bool> drain();
+  // Refuses new requests for good, and waits for those in flight.
+  Task<> shut_down();
+
+  // Nothing new is loaded.
+  [[nodiscard]] bool is_draining() const {
+    return is_shutting_down_ || drains_ > 0 || clock_.now() < draining_until_;
+  }
+
+  [[nodiscard]] bool is_shutting_down() const { return is_shutting_down_; }
+
+ private:
+  class Running;
+
+  Clock& clock_;
+  Adapters& adapters_;
+  std::size_t drains_ = 0;  // calls of drain() that have not returned
+  SteadyTime draining_until_{};
+  bool is_shutting_down_ = false;
+};
+
+}  // namespace dynamod::agent

@@ -1,0 +1,245 @@
+// A hit takes a few lookups and no suspension. Everything else goes through hold().
+#include "agent/demand/leases.h"
+
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "agent/copies/wait.h"
+
+namespace dynamod::agent {
+
+namespace {
+
+CounterMetric request_metric(Metrics& metrics, LoadKind kind) {
+  return metrics.counter("dynamod_agent_adapter_requests_total",
+                         "Requests that got an adapter, by what they had to wait for.",
+                         {{"load", std::string(to_string(kind))}});
+}
+
+CarryRefusal elsewhere(const CarriedRequest& request, std::string_view cause) {
+  return {CarryRefusal::Kind::kElsewhere,
+          fmt::format("Model '{}' is not available on this worker: {}", request.model, cause)};
+}
+
+std::unexpected<CarryRefusal> still_loading(const CarriedRequest& request) {
+  return std::unexpected(
+      CarryRefusal{CarryRefusal::Kind::kLoading,
+                   fmt::format("Model '{}' is still loading: try again shortly", request.model)});
+}
+
+}  // namespace
+
+// Counts a request while it waits.
+class Leases::Held {
+ public:
+  Held(Leases& leases, const CarriedRequest& request)
+      : leases_(leases),
+        counted_(
+            leases.table_.lease(request.version.uid.empty()
+                                    ? nullptr
+                                    : leases.table_.copies().entry(request.version, request.model),
+                                nullptr, LoadKind::kHit)) {
+    leases_.held_metric_.set(static_cast<double>(++leases_.held_));
+  }
+
+  Held(const Held&) = delete;
+  Held& operator=(const Held&) = delete;
+
+  ~Held() { leases_.held_metric_.set(static_cast<double>(--leases_.held_)); }
+
+ private:
+  Leases& leases_;
+  Lease counted_;
+};
+
+Leases::Leases(const Services& services)
+    : services_(services),
+      table_(services.adapters.slots().table()),
+      held_metric_(
+          services.metrics.gauge("dynamod_agent_held_requests", "Requests that wait for a load.")),
+      request_metrics_{request_metric(services.metrics, LoadKind::kHit),
+                       request_metric(services.metrics, LoadKind::kDisk),
+                       request_metric(services.metrics, LoadKind::kFetch)},
+      loader_({services.context(), services.storage, services.adapters, revocations_}) {}
+
+Task<LeaseResult> Leases::acquire(CarriedRequest request) {
+  std::optional<LeaseResult> result = answer_now(request, LoadKind::kHit);
+  if (!result) {
+    LeaseResult after_waiting = co_await hold(std::move(request));
+    result.emplace(std::move(after_waiting));
+  }
+  count(*result);
+  co_return *std::move(result);
+}
+
+Task<LeaseResult> Leases::ensure(CarriedRequest request) {
+  LeaseResult result = co_await acquire(std::move(request));
+  if (const ResidentPtr resident = result ? table_.find(result->engine_name()) : nullptr) {
+    resident->reserved_until = services_.clock.now() + kEnsuredFor;
+  }
+  co_return result;
+}
+
+Task<bool> Leases::recheck(Lease lease) {
+  co_await services_.adapters.poll_soon();
+  if (services_.adapters.readiness() == Readiness::kStarting) co_return true;
+  if (lease.engine_name().empty()) co_return false;
+  const ResidentPtr resident = table_.find(lease.engine_name());
+  co_return !resident || resident->serial != lease.serial();
+}
+
+void Leases::revoke(const std::vector<std::string>& uids) {
+  for (const std::string& uid : uids) {
+    revocations_.add(uid);
+    table_.unbind_model(uid);
+  }
+  wake_requests();
+}
+
+void Leases::wake_requests() {
+  table_.notify();
+  loader_.wake_requests();
+}
+
+std::optional<CarryRefusal> Leases::refusal_for(const CarriedRequest& request) const {
+  if (services_.drain.is_shutting_down()) return elsewhere(request, "it is shutting down");
+  if (request.version.uid.empty()) return std::nullopt;
+  if (revocations_.contains(request.version.uid)) {
+    return CarryRefusal{CarryRefusal::Kind::kRevoked,
+                        fmt::format("Model '{}' has been deleted", request.model)};
+  }
+  if (services_.adapters.readiness() == Readiness::kReady) return std::nullopt;
+  return elsewhere(request, "its engine is not ready for adapters");
+}
+
+std::optional<LeaseResult> Leases::answer_now(const CarriedRequest& request, LoadKind kind) {
+  if (auto refusal = refusal_for(request)) return std::unexpected(*std::move(refusal));
+  if (request.version.uid.empty()) return answer_by_name(request.model, kind);
+  const CopyPtr copy = table_.copies().find_open(request.version);
+  if (!copy) return std::nullopt;
+  // After a model is renamed, a frontend knows only the name that is in the engine.
+  const bool needs_name = services_.adapters.options().naming == Naming::kUnchanged;
+  if (needs_name && copy->name != request.model) return std::nullopt;
+  const ResidentPtr resident = copy->resident;
+  if (resident->role == Role::kReleased && !request.uri.empty()) {
+    table_.set_role(resident, Role::kDemand);
+  }
+  return table_.lease(copy, resident, kind);
+}
+
+// SGLang answers for any unknown name with the base model, so only known names reach the engine.
+std::optional<LeaseResult> Leases::answer_by_name(const std::string& name, LoadKind kind) {
+  const Adapters& adapters = services_.adapters;
+  if (name.empty() || adapters.is_base_name(name)) return table_.lease(nullptr, nullptr, kind);
+  if (adapters.readiness() == Readiness::kStarting) {
+    return std::unexpected(elsewhere({name}, "its engine is not ready"));
+  }
+  const KeptName* kept = table_.find_kept(name);
+  if (kept != nullptr && kept->serving && kept->serving->is_open()) {
+    return table_.lease(table_.copies().find_open(kept->claim.version), kept->serving, kind);
+  }
+  if (is_kept_copy_coming({name})) return std::nullopt;
+  // An engine that reports no base model, such as the mock, refuses unknown names itself.
+  if (adapters.slots().base_names().empty() && !table_.find(name)) {
+    return table_.lease(nullptr, nullptr, kind);
+  }
+  return std::unexpected(CarryRefusal{CarryRefusal::Kind::kUnknown,
+                                      fmt::format("The model '{}' does not exist", name)});
+}
+
+// The operator's load is running, or the engine has lost the copy and is about to get it back.
+bool Leases::is_kept_copy_coming(const CarriedRequest& request) const {
+  const KeptName* kept = table_.find_kept(request.model);
+  if (kept == nullptr) return false;
+  const Claim& claim = kept->claim;
+  const bool is_serving = kept->serving && kept->serving->is_open();
+  const auto is_wanted = [&request](const placement::Version& version) {
+    return request.version.uid.empty() || request.version.is_served_by(version);
+  };
+  if (claim.held && is_wanted(claim.version)) return !is_serving;
+  return claim.incoming && is_wanted(*claim.incoming);
+}
+
+std::optional<CarryRefusal> Leases::why_not_load(const CarriedRequest& request) const {
+  const Adapters& adapters = services_.adapters;
+  if (request.uri.empty()) return elsewhere(request, "this version is not loaded");
+  if (services_.drain.is_draining()) return elsewhere(request, "it is terminating");
+  if (!adapters.slots().has_spare_slots()) {
+    return elsewhere(request, "kept copies take all its host slots");
+  }
+  if (adapters.options().naming == Naming::kUnchanged && adapters.is_base_name(request.model)) {
+    return CarryRefusal{CarryRefusal::Kind::kFailed,
+                        fmt::format("Model '{}' has the name of its base model", request.model),
+                        lora::EndpointReason::kNameConflict};
+  }
+  return std::nullopt;
+}
+
+Task<LeaseResult> Leases::hold(CarriedRequest request) {
+  if (held_ >= kHeldRequestsMax) {
+    co_return std::unexpected(CarryRefusal{
+        CarryRefusal::Kind::kBusy,
+        fmt::format("{} requests are waiting for loads on this worker: try again shortly", held_)});
+  }
+  const SteadyTime deadline = services_.clock.now() + request.hold;
+  for (;;) {
+    std::optional<LeaseResult> result;
+    if (is_kept_copy_coming(request)) {
+      result = co_await wait_for_kept(request, deadline);
+    } else {
+      result = co_await wait_for_demand(request, deadline);
+    }
+    if (result) co_return *std::move(result);
+  }
+}
+
+Task<std::optional<LeaseResult>> Leases::wait_for_kept(CarriedRequest request,
+                                                       SteadyTime deadline) {
+  const Held held(*this, request);
+  const Claim& claim = table_.find_kept(request.model)->claim;
+  const bool is_restored = claim.held && (!claim.incoming || claim.incoming == claim.version);
+  auto is_over = [this, &request] {
+    return !is_kept_copy_coming(request) || refusal_for(request).has_value();
+  };
+  const Duration left = deadline - services_.clock.now();
+  const bool has_ended = co_await wait_for(services_.clock, table_.changed(), left, is_over);
+  if (!has_ended) co_return still_loading(request);
+  co_return answer_now(request, is_restored ? LoadKind::kDisk : LoadKind::kFetch);
+}
+
+Task<std::optional<LeaseResult>> Leases::wait_for_demand(CarriedRequest request,
+                                                         SteadyTime deadline) {
+  std::shared_ptr<DemandLoad> load = loader_.find(request.version);
+  if (!load) {
+    if (auto refusal = why_not_load(request)) co_return std::unexpected(*std::move(refusal));
+    CO_TRY(load, loader_.start(request));
+  }
+  const Held held(*this, request);
+  auto is_over = [this, &request, &load] {
+    return load->outcome.has_value() || refusal_for(request).has_value();
+  };
+  const Duration left = deadline - services_.clock.now();
+  const bool has_ended = co_await wait_for(services_.clock, load->changed, left, is_over);
+  if (!has_ended) co_return still_loading(request);
+  if (auto refusal = refusal_for(request)) co_return std::unexpected(*std::move(refusal));
+  const DemandLoad::Outcome& outcome = *load->outcome;
+  if (!outcome) co_return std::unexpected(outcome.error());
+  // Even if the next load has already closed it: this request was there first.
+  const ResidentPtr& resident = outcome->placed.resident;
+  if (resident->state != ResidentState::kLoaded) co_return answer_now(request, outcome->kind);
+  co_return table_.lease(table_.copies().entry(request.version, request.model), resident,
+                         outcome->kind);
+}
+
+void Leases::count(const LeaseResult& result) {
+  if (!result) {
+    return services_.metrics
+        .counter("dynamod_agent_refusals_total", "Requests that the agent refused itself.",
+                 {{"refusal", std::string(result.error().word())}})
+        .add();
+  }
+  if (!result->engine_name().empty()) request_metrics_.at(std::to_underlying(result->load())).add();
+}
+
+}  // namespace dynamod::agent

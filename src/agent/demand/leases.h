@@ -1,0 +1,67 @@
+// Decides for each request whether it is served now, waits for a load, or is refused.
+#pragma once
+
+#include <array>
+#include <cstddef>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "agent/demand/demand_loader.h"
+#include "agent/demand/drain.h"
+
+namespace dynamod::agent {
+
+// Half of the server's connections, so that held requests leave room for all others.
+inline constexpr std::size_t kHeldRequestsMax = 2048;
+// How long an ensured copy is spared. A gateway retries the frontend for 2 s after a load.
+inline constexpr Duration kEnsuredFor = std::chrono::seconds(3);
+
+class Leases final : public LeaseSource {
+ public:
+  // All outlive the object.
+  struct Services : Context {
+    Storage& storage;
+    Adapters& adapters;
+    const Drain& drain;
+  };
+
+  explicit Leases(const Services& services);
+
+  Task<> stop() { return loader_.stop(); }
+
+  [[nodiscard]] Task<LeaseResult> acquire(CarriedRequest request) override;
+  [[nodiscard]] Task<bool> recheck(Lease lease) override;
+  // As acquire(), for a request that will bypass the agent.
+  [[nodiscard]] Task<LeaseResult> ensure(CarriedRequest request);
+
+  // Refuses these models from now on. Kept copies stay until the operator releases them.
+  void revoke(const std::vector<std::string>& uids);
+  // Makes held requests test whether they are now refused.
+  void wake_requests();
+
+ private:
+  class Held;
+
+  [[nodiscard]] std::optional<CarryRefusal> refusal_for(const CarriedRequest& request) const;
+  // Nothing if the request has to wait or needs a load.
+  [[nodiscard]] std::optional<LeaseResult> answer_now(const CarriedRequest& request, LoadKind kind);
+  [[nodiscard]] std::optional<LeaseResult> answer_by_name(const std::string& name, LoadKind kind);
+  [[nodiscard]] bool is_kept_copy_coming(const CarriedRequest& request) const;
+  [[nodiscard]] std::optional<CarryRefusal> why_not_load(const CarriedRequest& request) const;
+  Task<LeaseResult> hold(CarriedRequest request);
+  // Each returns nothing if the request has to start over.
+  Task<std::optional<LeaseResult>> wait_for_kept(CarriedRequest request, SteadyTime deadline);
+  Task<std::optional<LeaseResult>> wait_for_demand(CarriedRequest request, SteadyTime deadline);
+  void count(const LeaseResult& result);
+
+  Services services_;
+  ResidentTable& table_;
+  Revocations revocations_;
+  std::size_t held_ = 0;
+  GaugeMetric held_metric_;
+  std::array<CounterMetric, 3> request_metrics_;  // by LoadKind
+  DemandLoader loader_;
+};
+
+}  // namespace dynamod::agent

@@ -1,0 +1,150 @@
+// Errors of resolve and revocations have the shape of /v1/loras; those of ensure have OpenAI's.
+#include "agent/demand/placement_server.h"
+
+#include <algorithm>
+#include <array>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "agent/carrier/rules.h"
+#include "base/document/json_fields.h"
+#include "protocol/inference/api_error.h"
+#include "protocol/placement/capabilities.h"
+
+namespace dynamod::agent {
+
+namespace {
+
+constexpr std::size_t kControlBodyMax = std::size_t{1} << 20;  // 25,000 UIDs
+constexpr std::size_t kResolvesMax = 64;                       // an operator sends 8 at once
+
+class CountGuard {
+ public:
+  explicit CountGuard(std::size_t& count) : count_(count) { ++count_; }
+
+  CountGuard(const CountGuard&) = delete;
+  CountGuard& operator=(const CountGuard&) = delete;
+
+  ~CountGuard() { --count_; }
+
+ private:
+  std::size_t& count_;
+};
+
+http::Response response_of(Reply reply) {
+  return http::text_response(reply.status, std::move(reply.body), std::move(reply.content_type));
+}
+
+http::Response error_of(int status, std::string_view message) {
+  return http::json_response(status,
+                             encode_json(json::object{{"status", "error"}, {"message", message}}));
+}
+
+http::Response bad_body(const Error& error) {
+  return error_of(error.kind == Error::Kind::kTooLarge ? 413 : 400, error.message);
+}
+
+Async<json::object> read_object(std::unique_ptr<http::Body> body) {
+  CO_TRY(const std::string text, co_await http::read_all(std::move(body), kControlBodyMax));
+  CO_TRY(json::value value, decode_json(text));
+  if (!value.is_object()) co_return fail(Error::Kind::kBadRequest, "the body is not a JSON object");
+  co_return std::move(value.get_object());
+}
+
+}  // namespace
+
+Async<http::Response> PlacementServer::handle(http::Request request) {
+  struct Route {
+    std::string_view path;
+    std::string_view method;
+    Async<http::Response> (PlacementServer::*answer)(http::Request);
+  };
+
+  static constexpr std::array kRoutes{
+      Route{placement::kHoldingsPath, "GET", &PlacementServer::holdings},
+      Route{placement::kEnsurePath, "POST", &PlacementServer::ensure},
+      Route{placement::kResolvePath, "POST", &PlacementServer::resolve},
+      Route{placement::kRevocationsPath, "POST", &PlacementServer::revoke},
+      Route{placement::kDrainPath, "GET", &PlacementServer::drain}};
+  const auto* route = std::ranges::find(kRoutes, request.path(), &Route::path);
+  if (route == kRoutes.end()) co_return co_await services_.next.handle(std::move(request));
+  if (request.method == route->method)
+    co_return co_await (this->*route->answer)(std::move(request));
+  http::Response response = error_of(405, fmt::format("{} takes {}", route->path, route->method));
+  response.headers.set("Allow", std::string(route->method));
+  co_return response;
+}
+
+Async<http::Response> PlacementServer::holdings(http::Request /*request*/) {
+  std::unique_ptr<http::Body> stream = services_.feed.follow();
+  if (!stream) {
+    co_return error_of(503, fmt::format("the agent is stopping, or already has {} readers of its "
+                                        "holdings",
+                                        kHoldingsReadersMax));
+  }
+  co_return http::Response{.headers = {{"Content-Type", "application/x-ndjson"}},
+                           .body = std::move(stream)};
+}
+
+Async<http::Response> PlacementServer::ensure(http::Request request) {
+  Result<CarriedRequest> wanted = read_carried_request(request.headers);
+  if (!wanted || wanted->version.uid.empty()) {
+    const std::string message = wanted ? fmt::format("header {} is missing", placement::kUidHeader)
+                                       : wanted.error().message;
+    co_return inference::error_response(inference::Api::kOpenAi, {.message = message});
+  }
+  const LeaseResult lease = co_await services_.leases.ensure(*std::move(wanted));
+  if (!lease) co_return refusal_response(inference::Api::kOpenAi, lease.error());
+  http::Response response = http::json_response(200, R"({"status":"success"})");
+  response.headers.set(placement::kLoadHeader, std::string(to_string(lease->load())));
+  co_return response;
+}
+
+Async<http::Response> PlacementServer::resolve(http::Request request) {
+  const Result<json::object> body = co_await read_object(std::move(request.body));
+  if (!body) co_return bad_body(body.error());
+  std::string uri(text_at(*body, "source.uri"));
+  if (uri.empty()) co_return error_of(422, "source.uri is required and must be a string");
+  // The checks need the engine's base model.
+  if (services_.adapters.readiness() != Readiness::kReady) {
+    co_return response_of(services_.adapters.unavailable("load_lora", std::nullopt));
+  }
+  if (resolving_ >= kResolvesMax) {
+    co_return error_of(429, fmt::format("{} sources are being resolved: try again", kResolvesMax));
+  }
+  const CountGuard running(resolving_);
+  const Result<adapter::Resolved> resolved = co_await services_.storage.resolve(std::move(uri));
+  services_.adapters.holds().note_change();  // it may have fetched the adapter
+  if (!resolved) {
+    const Error& error = resolved.error();
+    co_return response_of(refused({adapter::source_reason(error.kind), error.message}, {}));
+  }
+  if (!resolved->problems.empty()) {
+    const adapter::Problem& problem = resolved->problems.front();
+    co_return response_of(refused({problem.reason, problem.message}, {}));
+  }
+  co_return http::json_response(
+      200, encode_json(json::object{{"status", "success"}, {"revision", resolved->revision}}));
+}
+
+Async<http::Response> PlacementServer::revoke(http::Request request) {
+  const Result<json::object> body = co_await read_object(std::move(request.body));
+  if (!body) co_return bad_body(body.error());
+  const json::value* list = value_in(*body, "uids");
+  const std::vector<std::string> uids = texts_in(*body, "uids");
+  if (list == nullptr || !list->is_array() || list->get_array().size() != uids.size()) {
+    co_return error_of(422, "uids is required and must be an array of strings");
+  }
+  services_.leases.revoke(uids);
+  co_return http::json_response(200, R"({"status":"success"})");
+}
+
+// The kubelet reports a hook that fails as an event, so the time limit is a success too.
+Async<http::Response> PlacementServer::drain(http::Request /*request*/) {
+  const bool is_drained = co_await services_.drain.drain();
+  co_return http::json_response(
+      200, encode_json(json::object{{"status", "success"}, {"drained", is_drained}}));
+}
+
+}  // namespace dynamod::agent

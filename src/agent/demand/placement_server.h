@@ -1,0 +1,39 @@
+// The routes of protocol/placement: holdings, ensure, resolve, revocations and drain.
+#pragma once
+
+#include <cstddef>
+
+#include "agent/demand/holdings_feed.h"
+#include "agent/demand/leases.h"
+#include "http/handler.h"
+
+namespace dynamod::agent {
+
+class PlacementServer final : public http::Handler {
+ public:
+  // All outlive the server.
+  struct Services {
+    Storage& storage;
+    Adapters& adapters;
+    Leases& leases;
+    Drain& drain;
+    HoldingsFeed& feed;
+    http::Handler& next;  // for all other paths
+  };
+
+  explicit PlacementServer(Services services) : services_(services) {}
+
+  [[nodiscard]] Async<http::Response> handle(http::Request request) override;
+
+ private:
+  Async<http::Response> holdings(http::Request request);
+  Async<http::Response> ensure(http::Request request);
+  Async<http::Response> resolve(http::Request request);
+  Async<http::Response> revoke(http::Request request);
+  Async<http::Response> drain(http::Request request);
+
+  Services services_;
+  std::size_t resolving_ = 0;
+};
+
+}  // namespace dynamod::agent

@@ -1,0 +1,264 @@
+// The routes that gateways, the operator and the kubelet call.
+#include "agent/demand/demand_fixture.h"
+#include "base/text/url.h"
+#include "protocol/placement/capabilities.h"
+
+namespace dynamod::agent {
+namespace {
+
+using namespace std::chrono_literals;
+using placement::CopyState;
+using placement::HoldingsUpdate;
+using ::testing::Contains;
+using ::testing::ElementsAre;
+using ::testing::HasSubstr;
+using ::testing::IsEmpty;
+using ::testing::SizeIs;
+
+http::Headers headers_of(const CarriedRequest& request) {
+  http::Headers headers;
+  headers.set(placement::kModelHeader, percent_encode(request.model));
+  headers.set(placement::kUidHeader, percent_encode(request.version.uid));
+  headers.set(placement::kSourceHeader, request.version.source);
+  headers.set(placement::kRevisionHeader, percent_encode(request.version.revision));
+  headers.set(placement::kUriHeader, percent_encode(request.uri));
+  return headers;
+}
+
+Async<> read_updates(std::unique_ptr<http::Body> stream, std::vector<HoldingsUpdate>* updates) {
+  for (;;) {
+    CO_TRY(const std::optional<std::string> piece, co_await stream->next());
+    if (!piece) co_return Result<>();
+    for (std::size_t begin = 0; begin < piece->size();) {
+      const std::size_t end = piece->find('\n', begin) + 1;
+      updates->push_back(*placement::parse_update(piece->substr(begin, end - begin)));
+      begin = end;
+    }
+  }
+}
+
+class PlacementRoutesTest : public DemandTest {
+ protected:
+  ~PlacementRoutesTest() override { loop.await(callers.stop()); }
+
+  http::Response open_holdings() { return std::move(**begin_call({.target = "/v1/holdings"})); }
+
+  void follow() {
+    callers.spawn("follow", read_updates(open_holdings().body, &updates));
+    loop.settle();
+  }
+
+  // What a reader of all updates knows of each name.
+  [[nodiscard]] std::map<std::string, placement::Copy> view() const {
+    std::map<std::string, placement::Copy> copies;
+    for (const HoldingsUpdate& update : updates) {
+      for (const placement::Copy& copy : update.copies) copies[copy.name] = copy;
+    }
+    return copies;
+  }
+
+  auto begin_ensure(const CarriedRequest& request) {
+    return begin_call({.method = "POST", .target = "/v1/ensure", .headers = headers_of(request)});
+  }
+
+  std::vector<HoldingsUpdate> updates;
+};
+
+TEST(CarriedRequest, RefusesMalformedHeaders) {
+  const CarriedRequest good{"a b", {"u", sha256_hex("s3://b/x"), "r"}, "s3://b/x"};
+  EXPECT_EQ(read_carried_request(headers_of(good)), good);
+  EXPECT_EQ(read_carried_request({}), CarriedRequest());
+  EXPECT_EQ(read_carried_request({{"x-dynamod-hold-ms", "999999999"}})->hold, kHoldMax);
+  const std::vector<std::pair<std::string_view, std::string>> cases{
+      {placement::kModelHeader, ""},    {placement::kModelHeader, "%zz"},
+      {placement::kModelHeader, "%ff"}, {placement::kUidHeader, std::string(1025, 'u')},
+      {placement::kSourceHeader, ""},   {placement::kSourceHeader, "another"},
+      {placement::kHoldHeader, "-1"},   {placement::kHoldHeader, "1s"}};
+  for (const auto& [name, value] : cases) {
+    http::Headers headers = headers_of(good);
+    headers.set(name, value);
+    EXPECT_THAT(read_carried_request(headers).error().message, HasSubstr(name)) << value;
+  }
+}
+
+TEST_F(PlacementRoutesTest, HoldingsBeginWithASnapshotAndReportChangesAtOnce) {
+  keep(model("kept"));
+  follow();
+  ASSERT_THAT(updates, SizeIs(1));
+  EXPECT_TRUE(updates[0].is_snapshot && updates[0].is_ready);
+  EXPECT_EQ(updates[0].kept_adapters, 1U);
+  EXPECT_THAT(updates[0].capabilities, Contains("carry"));
+  EXPECT_THAT(updates[0].copies, ElementsAre(placement::Copy{model("kept").version, "kept",
+                                                             CopyState::kLoaded, true}));
+  engine.latency = 1s;
+  Pending request = begin(model("a"));
+  loop.run_for(1ms);
+  EXPECT_EQ(view().at("a").state, CopyState::kLoading);
+  EXPECT_EQ(view().at("a").requests, 1U);
+  loop.run_for(1s);
+  EXPECT_EQ(view().at("a").state, CopyState::kLoaded);
+  request.reset();
+  ask(model("b"));
+  unload("kept");
+  engine.state = engine::EngineState::kStarting;
+  loop.run_for(6s);
+  EXPECT_EQ(view().at("a").state, CopyState::kGone);
+  EXPECT_EQ(view().at("kept").state, CopyState::kGone);
+  EXPECT_FALSE(updates.back().is_ready);
+  EXPECT_EQ(updates.back().requests + updates.back().kept_adapters, 0U);
+  for (std::size_t i = 0; i < updates.size(); ++i) {
+    EXPECT_EQ(updates[i].sequence, updates[0].sequence + i);
+  }
+}
+
+TEST_F(PlacementRoutesTest, CountsAreCoalescedAndSilenceIsShort) {
+  ask(model("a"));
+  follow();
+  for (int i = 0; i < 1000; ++i) {
+    const LeaseResult lease = acquire(model("a"));
+    loop.run_for(1ms);
+  }
+  EXPECT_NEAR(static_cast<double>(updates.size()), 11, 1);
+  loop.run_for(1s);
+  updates.clear();
+  loop.run_for(5 * placement::kHeartbeatInterval);
+  EXPECT_THAT(updates, SizeIs(5));
+}
+
+TEST_F(PlacementRoutesTest, AGatewayIsRememberedForFiveMinutes) {
+  (void)open_holdings();
+  loop.run_for(4min);
+  EXPECT_TRUE(true_in(listing(), "gateway"));
+  loop.run_for(2min);
+  EXPECT_FALSE(true_in(listing(), "gateway"));
+}
+
+TEST_F(PlacementRoutesTest, ASlowReaderIsDroppedAndReadersAreLimited) {
+  CarriedRequest request = model("a");
+  request.version.uid = std::string(1000, 'u');
+  const http::Response slow = open_holdings();
+  for (int i = 0; i < 1000; ++i) {
+    ask(request);
+    loop.run_for(100ms);
+  }
+  EXPECT_FALSE(loop.await(slow.body->next()));
+  std::vector<http::Response> readers;
+  for (std::size_t i = 0; i < kHoldingsReadersMax; ++i) readers.push_back(open_holdings());
+  EXPECT_EQ(readers.back().status, 200);
+  EXPECT_EQ(open_holdings().status, 503);
+}
+
+TEST_F(PlacementRoutesTest, ARevokedModelIsRefusedAndDroppedWhenIdle) {
+  Pending running = begin(model("a"));
+  engine.latency = 5s;
+  const Pending held = begin(model("b"));
+  EXPECT_EQ(call("POST", "/v1/revocations", R"({"uids":["uid-a","uid-b"]})").first, 200);
+  loop.settle();
+  EXPECT_EQ(word_of(held), "revoked");
+  EXPECT_EQ(ask(model("a")), "revoked");
+  loop.run_for(6s);
+  EXPECT_THAT(in_engine(), ElementsAre("a"));
+  running.reset();
+  loop.run_for(1ms);
+  EXPECT_THAT(in_engine(), IsEmpty());
+}
+
+TEST(Revocations, ForgetTheOldestFirst) {
+  Revocations revocations;
+  for (std::size_t i = 0; i <= kRevocationsMax; ++i) revocations.add(std::to_string(i));
+  EXPECT_FALSE(revocations.contains("0"));
+  EXPECT_TRUE(revocations.contains("1"));
+}
+
+TEST_F(PlacementRoutesTest, ResolvesWithoutLoading) {
+  const auto resolve = [this](const std::string& name) {
+    return call("POST", "/v1/resolve", R"({"source":{"uri":")" + uri(name) + "\"}}").second;
+  };
+  const std::string revision = model("a").version.revision;
+  EXPECT_EQ(resolve("a"), R"({"status":"success","revision":")" + revision + "\"}");
+  write_adapter(folder.path() + "/big", {.rank = 64});
+  EXPECT_THAT(resolve("big"), HasSubstr(R"("reason":"RankTooHigh")"));
+  EXPECT_THAT(resolve("none"), HasSubstr(R"("reason":"SourceNotFound")"));
+  EXPECT_THAT(*store->cache().list(), IsEmpty());
+  EXPECT_THAT(engine.calls, IsEmpty());
+}
+
+TEST_F(PlacementRoutesTest, RefusesBadCalls) {
+  EXPECT_EQ(call("POST", "/v1/resolve", "{bad").first, 400);
+  EXPECT_EQ(call("POST", "/v1/resolve", "{}").first, 422);
+  EXPECT_EQ(call("POST", "/v1/revocations", R"({"uids":[1]})").first, 422);
+  EXPECT_EQ(call("POST", "/v1/revocations", std::string(2 << 20, ' ')).first, 413);
+  EXPECT_EQ(call("POST", "/v1/ensure").first, 400);
+  EXPECT_EQ(call("POST", "/v1/drain").first, 405);
+  EXPECT_EQ(call("POST", "/v1/loras", R"({"lora_name":"a","source":{"uri":"u"},"uid":1})").first,
+            422);
+}
+
+TEST_F(PlacementRoutesTest, AnEnsuredCopyIsSparedForItsRequest) {
+  configure_dynamo(1);
+  EXPECT_THAT(list(), ::testing::Not(HasSubstr("carry")));
+  EXPECT_EQ((*begin_ensure(model("a")))->headers.get(placement::kLoadHeader), "fetch");
+  const auto next = begin_ensure(model("b"));
+  loop.run_for(kEnsuredFor - 1ms);
+  EXPECT_THAT(in_engine(), ElementsAre("a"));
+  loop.run_for(1s);
+  EXPECT_EQ((*next)->status, 200);
+  EXPECT_EQ((*begin_ensure(without_uri(model("a"))))->headers.get(placement::kRefusalHeader),
+            "elsewhere");
+}
+
+TEST_F(PlacementRoutesTest, ADrainWaitsForRequestsAndForCopiesThatMove) {
+  configure(Naming::kVersioned, 4);
+  keep(model("moves"));
+  load("stays", uri("one"));
+  follow();
+  const auto drained = begin_call({.target = "/v1/drain"});
+  loop.run_for(1min);
+  EXPECT_TRUE(updates.back().is_draining);
+  EXPECT_EQ(ask(model("cold")), "elsewhere");
+  EXPECT_FALSE(*drained);
+  Pending running = begin({"stays"});
+  unload("moves");
+  loop.run_for(1min);
+  EXPECT_FALSE(*drained);
+  running.reset();
+  loop.settle();
+  EXPECT_TRUE(*drained);
+  loop.run_for(kDrainingLasts);
+  EXPECT_EQ(ask(model("cold")), "fetch");
+}
+
+TEST_F(PlacementRoutesTest, ADrainIsShortWhenNothingMovesAndAlwaysBounded) {
+  load("stays", uri("one"));
+  const auto timed = [this] {
+    const SteadyTime begun = loop.now();
+    EXPECT_EQ(call("GET", "/v1/drain").first, 200);
+    return loop.now() - begun;
+  };
+  EXPECT_EQ(timed(), kDrainMin);
+  keep(model("moves"));
+  EXPECT_EQ(timed(), kDrainLimit);
+  engine.state = engine::EngineState::kStarting;
+  EXPECT_LE(timed(), 6s);
+}
+
+TEST_F(PlacementRoutesTest, AShutdownLetsRequestsFinish) {
+  follow();
+  Pending running = begin(model("a"));
+  engine.latency = 1min;
+  const Pending held = begin(model("b"));
+  loop.at(loop.now() + 20s, [&] {
+    EXPECT_EQ(word_of(held), "elsewhere");
+    EXPECT_FALSE(updates.back().is_ready);
+    running.reset();
+  });
+  const SteadyTime begun = loop.now();
+  loop.await(whole->shut_down());
+  EXPECT_EQ(loop.now() - begun, 20s);
+  EXPECT_EQ(ask(model("a")), "elsewhere");
+  loop.settle();
+  EXPECT_EQ(callers.size(), 0U) << "the stream of holdings has ended";
+}
+
+}  // namespace
+}  // namespace dynamod::agent

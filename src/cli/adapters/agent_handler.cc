@@ -1,0 +1,40 @@
+// Chooses the transport that carries requests to each kind of engine.
+#include "cli/adapters/agent_handler.h"
+
+#include "agent/engine/mock_engine.h"
+#include "agent/mock_completions.h"
+#include "http/client/handler_transport.h"
+#include "http/client/resolving_dialer.h"
+
+namespace dynamod::cli {
+
+AgentHandler::AgentHandler(const Services& services, const AgentFlags& flags, const Url& engine_url)
+    : first_(&services.agent.handler()) {
+  if (services.engine.traits().has_frontend) return;
+  http::Transport* transport = &services.curl;
+  if (auto* mock = dynamic_cast<engine::MockEngine*>(&services.engine)) {
+    mock_ =
+        std::make_unique<agent::MockCompletions>(services.clock, *mock, flags.base_model, *first_);
+    first_ = mock_.get();
+    to_mock_ = std::make_unique<http::HandlerTransport>(services.clock, *mock_);
+    transport = to_mock_.get();
+  } else if (engine_url.scheme == "http") {
+    dialer_ = http::make_resolving_dialer(services.executor, services.clock);
+    transport = &pool_.emplace(services.executor, services.clock, *dialer_,
+                               http::PoolOptions{.silence_limit = agent::kEngineAnswerLimit});
+  }
+  first_ = &carrier_.emplace(
+      agent::Carrier::Services{services.clock, services.agent.leases(), *transport, *first_},
+      agent::CarrierOptions{
+          .engine = engine_url,
+          .kind = engines::find_engine(flags.engine)->kind,
+          .direct_calls =
+              flags.versioned_names ? agent::DirectCalls::kServed : agent::DirectCalls::kLeftToNext,
+          .api_key = [&keys = services.keys] { return keys.accepted_api_key(); }});
+}
+
+Task<> AgentHandler::stop() {
+  if (pool_) co_await pool_->stop();
+}
+
+}  // namespace dynamod::cli

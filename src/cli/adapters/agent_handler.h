@@ -1,0 +1,42 @@
+// The handler of an agent's port: request forwarding, in front of the agent's own routes.
+#pragma once
+
+#include <memory>
+#include <optional>
+
+#include "agent/agent.h"
+#include "agent/carrier/carrier.h"
+#include "agent/engine/keyed_transport.h"
+#include "cli/adapters/agent_options.h"
+#include "http/client/pooled_transport.h"
+
+namespace dynamod::cli {
+
+class AgentHandler {
+ public:
+  // All outlive the object.
+  struct Services : Context {
+    agent::Agent& agent;
+    engine::Engine& engine;
+    http::Transport& curl;  // for an engine with an https URL
+    const engine::KeyedTransport& keys;
+  };
+
+  // The mock engine has no URL.
+  AgentHandler(const Services& services, const AgentFlags& flags, const Url& engine_url);
+
+  [[nodiscard]] http::Handler& get() { return *first_; }
+
+  // Call after the server has stopped.
+  Task<> stop();
+
+ private:
+  std::unique_ptr<http::Handler> mock_;
+  std::unique_ptr<http::Transport> to_mock_;
+  std::unique_ptr<http::Dialer> dialer_;
+  std::optional<http::PooledTransport> pool_;
+  std::optional<agent::Carrier> carrier_;  // none beside a Dynamo worker
+  http::Handler* first_;
+};
+
+}  // namespace dynamod::cli

@@ -40,6 +40,18 @@ TEST(Journal, ReadsFormatOne) {
   EXPECT_EQ(journal, (Journal{{"a", expected}}));
 }
 
+TEST(Journal, TheModelsUidIsOptional) {
+  const std::string line = R"({"name":"a","held":{"uri":"u","source":"s","digest":"d","revision":"",)"
+                           R"("proofState":"","proof":"","folder":""},"next":null})"
+                           "\n";
+  Journal journal = *decode_journal("{\"format\":2}\n" + line);
+  EXPECT_EQ(journal, (Journal{{"a", {Version{"u", "s", "d"}}}}));
+  EXPECT_EQ(encode_change("a", journal["a"]), line);
+  journal["a"].held->uid = "uid";
+  journal["a"].held->moves = true;
+  EXPECT_EQ(decode_journal(encode_journal(journal)), journal);
+}
+
 TEST(Journal, TellsANewerFormatFromDamage) {
   EXPECT_EQ(decode_journal("{\"format\":3}\n").error().kind, Error::Kind::kConflict);
   EXPECT_EQ(decode_journal("[]").error().kind, Error::Kind::kInvalid);

@@ -243,8 +243,10 @@ TEST_F(DemandTest, AnUpdateHasNoGap) {
   loop.run_for(2s);
   EXPECT_NE(acquire({"a"})->engine_name(), old_name);
   for (int i = 0; i < 20; ++i) {
-    loop.run_for(9s);
-    ASSERT_EQ(acquire(without_uri(old_version))->engine_name(), old_name);
+    loop.run_for(8s);
+    const LeaseResult lease = acquire(without_uri(old_version));
+    ASSERT_TRUE(lease);
+    EXPECT_EQ(lease->engine_name(), old_name);
   }
   EXPECT_EQ(ask(without_uri(new_version)), "hit");
   loop.run_for(11s);

@@ -54,6 +54,12 @@ class InformerSink final : public client::ListSink {
   [[nodiscard]] Result<> take(std::string_view item) override {
     TRY(const auto decoded, decode_json_strict(item, {}, JsonMemory::kShortLived));
     ErasedEntry entry = core_.read(decoded.value);
+    // An unchanged object is shared with the store, so that a relist does not double the memory.
+    const ErasedEntry known = core_.store_.find(entry.meta->key());
+    if (known.meta && known.meta->resource_version == entry.meta->resource_version &&
+        known.meta->uid == entry.meta->uid) {
+      entry = known;
+    }
     kube::ObjectKey key = entry.meta->key();
     entries.insert_or_assign(std::move(key), std::move(entry));
     return {};

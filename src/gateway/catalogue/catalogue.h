@@ -16,8 +16,8 @@ namespace dynamod::gateway {
 using ModelPtr = std::shared_ptr<const Model>;
 
 // Several models may have one name, on different base models. An accepted one wins, then the
-// oldest, then the one with the smaller object name, so all gateways agree. Every call is
-// logarithmic in the number of models.
+// oldest, then the one with the smaller object name, so all gateways agree. Lookups and
+// changes are logarithmic in the number of models.
 class Catalogue {
  public:
   // Either may be null. While the spec of an OnDemand model is ahead of its status, the model keeps

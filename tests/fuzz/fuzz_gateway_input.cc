@@ -1,0 +1,49 @@
+// Any bytes as what a gateway reads besides bodies: its key file, a client's headers, an unknown
+// name, and a DynamoModel.
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "base/text/hash.h"
+#include "gateway/catalogue/catalogue.h"
+#include "gateway/requests/client_keys.h"
+#include "gateway/requests/headers.h"
+
+namespace dynamod::gateway {
+namespace {
+
+void check_headers(const std::string& text) {
+  const http::Headers headers{{"Connection", text}, {"Authorization", text}, {text, "1"}};
+  const http::Headers forwarded = forwarded_headers(headers);
+  DYN_ASSERT(!forwarded.find("authorization") && !forwarded.find(placement::kUriHeader));
+
+  ClientKeys keys;
+  const Result<std::size_t> count = keys.replace(text);
+  const bool is_admitted = keys.admits(headers);
+  DYN_ASSERT(!count || *count > 0 || !is_admitted);
+}
+
+void check_model(const std::string& text) {
+  const Result<json::value> document = decode_json(text);
+  TextPool texts;
+  std::optional<Model> model;
+  if (document && document->is_object()) model = read_model(document->get_object(), texts);
+  if (!model) model = Model{.name = text.substr(text.size() / 2), .is_accepted = true};
+  DYN_ASSERT(model->uri.empty() || sha256_hex(model->uri) == model->version.source);
+
+  Catalogue catalogue;
+  catalogue.replace(nullptr, std::make_shared<const Model>(*model));
+  const std::optional<std::string> match = near_match(text, catalogue.neighbours(text));
+  DYN_ASSERT(!match || (model->is_accepted && *match == model->name));
+}
+
+}  // namespace
+}  // namespace dynamod::gateway
+
+extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
+  const std::string text(reinterpret_cast<const char*>(data), size);
+  dynamod::gateway::check_headers(text);
+  dynamod::gateway::check_model(text);
+  return 0;
+}

@@ -14,3 +14,4 @@ add_test(NAME sim COMMAND sim_test)
 set_tests_properties(sim PROPERTIES TIMEOUT 2700)
 
 add_subdirectory(agent)
+add_subdirectory(gateway)

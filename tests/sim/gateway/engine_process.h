@@ -1,0 +1,97 @@
+// One life of a worker's engine: the mock engine behind its inference routes. The invariants about
+// slots, evictions and files are checked here, at the calls that the engine receives.
+#pragma once
+
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "agent/engine/mock_engine.h"
+#include "agent/mock_completions.h"
+#include "base/task_group.h"
+#include "sim/gateway/models.h"
+
+namespace dynamod::sim {
+
+inline constexpr placement::Slots kWorkerSlots = {.host = 6, .batch = 3};
+
+// All outlive the workers.
+struct WorkerWorld {
+  Environment& environment;
+  ObjectStore& store;
+  const Models& models;
+};
+
+class EngineProcess {
+ public:
+  // It listens at once. stop() it before it is destroyed.
+  EngineProcess(WorkerWorld world, std::string pod, std::string address, const Volume& volume);
+
+  // Breaks its connections and fails its calls.
+  void kill();
+
+  Task<> stop() { return tasks_.stop(); }
+
+  [[nodiscard]] bool is_dead() const { return is_dead_; }
+
+  [[nodiscard]] const engine::MockEngine& mock() const { return mock_; }
+
+  // As in a real engine, a load goes on when its caller is gone.
+  Async<> load(std::string name, std::string directory);
+  Async<> unload(std::string name);
+  // Also call it at any other time.
+  void check_files() const;
+
+ private:
+  class NoOtherRoute final : public http::Handler {
+    Async<http::Response> handle(http::Request /*request*/) override {
+      co_return http::text_response(404, "not found");
+    }
+  };
+
+  Async<> run_load(std::string name, std::string directory, std::shared_ptr<bool> has_ended);
+
+  WorkerWorld world_;
+  std::string pod_;
+  std::string address_;
+  const Volume& volume_;
+  engine::MockEngine mock_;
+  NoOtherRoute others_;
+  agent::MockCompletions routes_;
+  std::multiset<std::string> loading_;
+  Broadcast changed_;
+  bool is_dead_ = false;
+  TaskGroup tasks_;
+};
+
+// An agent's connection to whichever engine process is current.
+class EngineLink final : public engine::Engine {
+ public:
+  // `engines` has the current one last, and outlives the link.
+  EngineLink(Environment& environment, const std::vector<std::unique_ptr<EngineProcess>>& engines)
+      : environment_(environment), engines_(engines) {}
+
+  // From now on it has no effect.
+  void kill() { is_dead_ = true; }
+
+  [[nodiscard]] std::string_view kind() const override { return "mock"; }
+
+  [[nodiscard]] const std::vector<std::string>& base_names() const override { return base_names_; }
+
+  Async<> load(std::string name, std::string folder) override;
+  Async<> unload(std::string name) override;
+  Async<std::vector<engine::HeldAdapter>> list() override;
+  Async<engine::NextToken> next_token(std::string adapter) override;
+  Task<engine::EngineHealth> health() override;
+
+ private:
+  Task<> travel();
+  [[nodiscard]] Result<EngineProcess*> connect() const;
+
+  Environment& environment_;
+  const std::vector<std::unique_ptr<EngineProcess>>& engines_;
+  std::vector<std::string> base_names_ = {kBaseModel};
+  bool is_dead_ = false;
+};
+
+}  // namespace dynamod::sim

@@ -1,0 +1,91 @@
+// What all simulated processes share: time, the network and its partitions, the API server, the
+// log, and the list of violated invariants.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "base/broadcast.h"
+#include "base/context.h"
+#include "testing/scripted_api.h"
+#include "testing/sim_loop.h"
+#include "testing/sim_net.h"
+
+namespace dynamod::sim {
+
+inline constexpr const char* kServingNamespace = "prod";
+inline constexpr const char* kBaseModel = "acme/base";
+
+class Environment {
+ public:
+  explicit Environment(std::uint64_t seed) : loop(seed), api(loop.executor(), loop), net(loop) {}
+
+  testing::SimLoop loop;
+  testing::ScriptedApi api;
+  testing::SimNet net;
+
+  [[nodiscard]] bool chance(unsigned percent) { return loop.rng().between(1, 100) <= percent; }
+
+  [[nodiscard]] std::size_t below(std::size_t end) { return loop.rng().between(0, end - 1); }
+
+  [[nodiscard]] Duration between(Duration low, Duration high);
+
+  // Traffic between the client and the address stalls, on open connections too, and is delivered
+  // late when the partition ends. It works for servers behind a Port.
+  void partition(const std::string& client, const std::string& address);
+  void heal();
+  Task<> wait_connected(std::string peer, std::string address);
+
+  void note(const std::string& line);
+  void violate(const std::string& invariant);
+
+  [[nodiscard]] const std::deque<std::string>& lines() const { return lines_; }
+
+  [[nodiscard]] const std::vector<std::string>& violations() const { return violations_; }
+
+ private:
+  std::set<std::pair<std::string, std::string>> partitions_;  // Request::peer and address
+  Broadcast healed_;
+  std::deque<std::string> lines_;
+  std::vector<std::string> violations_;
+};
+
+// The log and the metrics of one process.
+class ProcessContext {
+ public:
+  ProcessContext(Environment& environment, const std::string& name);
+
+  [[nodiscard]] Context get() { return {loop_.executor(), loop_, loop_.rng(), log_, metrics_}; }
+
+ private:
+  testing::SimLoop& loop_;
+  Log log_;
+  Metrics metrics_;
+};
+
+// A server's address, at which partitions take effect. It outlives the responses.
+class Port final : public http::Handler {
+ public:
+  Port(Environment& environment, std::string address, http::Handler& server)
+      : environment_(environment), address_(std::move(address)), server_(server) {}
+
+  void open() { environment_.net.listen(address_, *this); }
+
+  // Breaks the open connections.
+  void close() { environment_.net.close(address_); }
+
+  [[nodiscard]] Async<http::Response> handle(http::Request request) override;
+
+ private:
+  Environment& environment_;
+  std::string address_;
+  http::Handler& server_;
+};
+
+[[nodiscard]] Url url_of(const std::string& address);
+
+}  // namespace dynamod::sim

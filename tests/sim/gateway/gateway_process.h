@@ -1,0 +1,52 @@
+// One life of a real gateway, and how old its view of the API server may be.
+#pragma once
+
+#include <memory>
+#include <string>
+
+#include "gateway/gateway.h"
+#include "gateway/requests/request_handler.h"
+#include "sim/gateway/environment.h"
+
+namespace dynamod::sim {
+
+class GatewayProcess {
+ public:
+  // It starts at once. stop() it before it is destroyed.
+  GatewayProcess(Environment& environment, const std::string& name);
+
+  // SIGTERM: readiness fails, and requests are still served.
+  void begin_drain() { core_.begin_drain(); }
+
+  // SIGKILL.
+  Task<> stop();
+
+  [[nodiscard]] bool is_dead() const { return is_dead_; }
+
+  [[nodiscard]] bool is_ready() { return !is_dead_ && core_.readiness().has_value(); }
+
+  [[nodiscard]] const std::string& name() const { return name_; }
+
+  [[nodiscard]] const std::string& address() const { return address_; }
+
+  // The API server becomes unreachable for it, and reachable again.
+  void note_outage_start();
+  void note_outage_end();
+  // It must know every change of the API server's objects before this time.
+  [[nodiscard]] SteadyTime informed_until() const;
+
+ private:
+  Environment& environment_;
+  std::string name_;
+  std::string address_;
+  ProcessContext context_;
+  std::unique_ptr<http::Transport> transport_;
+  client::KubeClient client_;
+  gateway::Gateway core_;
+  gateway::RequestHandler requests_;
+  SteadyTime outage_start_{};
+  SteadyTime recovered_at_{};  // max() during an outage
+  bool is_dead_ = false;
+};
+
+}  // namespace dynamod::sim

@@ -1,0 +1,48 @@
+// The kubelets and the EndpointSlice controller: they run worker pods, restart their containers,
+// and report to the API server a little late.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <vector>
+
+#include "sim/gateway/worker_pod.h"
+
+namespace dynamod::sim {
+
+enum class Containers : std::uint8_t { kAgent, kEngine, kBoth };
+
+class Kubelets {
+ public:
+  // stop() them before they are destroyed.
+  explicit Kubelets(WorkerWorld world) : world_(world), tasks_(world.environment.loop.executor()) {}
+
+  WorkerPod& add_pod();
+  // SIGKILL; they start again after some seconds.
+  void crash(WorkerPod& pod, Containers containers);
+  // A graceful deletion. It ends when the pod `is_gone`.
+  void delete_pod(WorkerPod& pod);
+  // The node is lost, and the pod is removed some seconds later.
+  void lose_pod(WorkerPod& pod);
+
+  // Those that are not terminating.
+  [[nodiscard]] std::vector<WorkerPod*> running() const;
+
+  // Call after a write of a Service.
+  void publish_slices_soon();
+
+  Task<> stop();
+
+ private:
+  Async<> restart(WorkerPod* pod);
+  Async<> terminate(WorkerPod* pod);
+  Async<> remove_after(WorkerPod* pod, Duration delay);
+  Async<> report(WorkerPod* pod);
+  Async<> publish_slices();
+
+  WorkerWorld world_;
+  std::vector<std::unique_ptr<WorkerPod>> pods_;
+  TaskGroup tasks_;
+};
+
+}  // namespace dynamod::sim

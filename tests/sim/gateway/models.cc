@@ -1,0 +1,167 @@
+// The history of each object, and the questions that invariants ask of it.
+#include "sim/gateway/models.h"
+
+#include <algorithm>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "base/text/hash.h"
+#include "kube/condition.h"
+#include "kube/decode.h"
+#include "kube/encode.h"
+
+namespace dynamod::sim {
+
+namespace {
+
+constexpr const char* kModelsResource = "dynamomodels";
+
+}  // namespace
+
+std::string Models::upload_new_source(const std::string& name) {
+  std::string uri = fmt::format("s3://adapters/{}/{}", name, names_by_uri_.size());
+  store_.upload(uri);
+  names_by_uri_[uri] = name;
+  last_uris_[name] = uri;
+  return uri;
+}
+
+json::value Models::placement_patch(const std::string& name, const kinds::Placement& placement) {
+  if (placement != kOnDemandOnly) kept_names_.insert(name);
+  json::value patch = kube::to_json(placement);
+  if (placement == kOnEveryWorker) return nullptr;
+  if (!placement.replicas) patch.as_object()["replicas"] = nullptr;
+  return patch;
+}
+
+void Models::create(const std::string& name, const kinds::Placement& placement) {
+  DYN_ASSERT(!is_live(name));
+  const std::string uri = last_uris_.contains(name) ? last_uris_.at(name) : upload_new_source(name);
+  // The predecessor's object may still wait for its finalizer.
+  const std::string object = stored(name) ? fmt::format("{}-{}", name, lives_.size()) : name;
+  environment_.note(fmt::format("create {} as {} from {}", name, object, uri));
+  json::object spec{{"modelName", name},
+                    {"baseModelName", kBaseModel},
+                    {"modelType", "lora"},
+                    {"source", json::object{{"uri", uri}}}};
+  if (placement != kOnDemandOnly) kept_names_.insert(name);
+  if (placement != kOnEveryWorker) spec["placement"] = kube::to_json(placement);
+  const json::value created = environment_.api.put(
+      json::object{{"apiVersion", "nvidia.com/v1alpha1"},
+                   {"kind", "DynamoModel"},
+                   {"metadata", json::object{{"namespace", kServingNamespace}, {"name", object}}},
+                   {"spec", std::move(spec)}});
+  live_[name] = lives_.size();
+  lives_.push_back({.name = name,
+                    .object = object,
+                    .uid = string_at(created, "metadata.uid"),
+                    .created_at = environment_.loop.now(),
+                    .uris = {uri}});
+}
+
+void Models::remove(const std::string& name) {
+  environment_.note("delete " + name);
+  Life& life = lives_.at(live_.at(name));
+  live_.erase(name);
+  for (Acceptance& one : life.accepted) one.until = std::min(one.until, environment_.loop.now());
+  environment_.api.remove(kModelsResource, kServingNamespace, life.object);
+}
+
+void Models::patch_spec(const std::string& name, json::object spec) {
+  environment_.note(fmt::format("patch {}: {}", name, encode_json(spec)));
+  environment_.api.patch(kModelsResource, kServingNamespace, lives_.at(live_.at(name)).object,
+                         json::object{{"spec", std::move(spec)}});
+}
+
+void Models::set_placement(const std::string& name, const kinds::Placement& placement) {
+  patch_spec(name, json::object{{"placement", placement_patch(name, placement)}});
+}
+
+void Models::update_source(const std::string& name) {
+  const std::string uri = upload_new_source(name);
+  lives_.at(live_.at(name)).uris.insert(uri);
+  patch_spec(name, json::object{{"source", json::object{{"uri", uri}}}});
+}
+
+void Models::overwrite_source(const std::string& name) {
+  environment_.note("overwrite the source of " + name);
+  store_.upload(last_uris_.at(name));
+}
+
+std::optional<kinds::DynamoModel> Models::stored(const std::string& object) const {
+  const auto document = environment_.api.find(kModelsResource, kServingNamespace, object);
+  if (!document) return std::nullopt;
+  std::vector<kube::Problem> problems;
+  return kube::from_json<kinds::DynamoModel>(*document, problems);
+}
+
+void Models::observe(const std::string& object) {
+  const auto model = stored(object);
+  if (!model || model->metadata.deleting()) return;
+  std::vector<Acceptance>& history = lives_.at(live_.at(model->spec.model_name)).accepted;
+  const std::optional<kinds::AcceptedVersion>& version = model->status.accepted;
+  if (!history.empty() && history.back().until == SteadyTime::max()) {
+    if (history.back().version == version) return;
+    history.back().until = environment_.loop.now();
+  }
+  environment_.note(fmt::format("{} accepts {}", object,
+                                version ? encode_json(kube::to_json(*version)) : "nothing"));
+  if (version) history.push_back({*version});
+}
+
+std::vector<std::string> Models::live_names() const {
+  std::vector<std::string> names;
+  for (const auto& [name, index] : live_) names.push_back(name);
+  return names;
+}
+
+std::string Models::latest_digest(const std::string& name) const {
+  return store_.current(last_uris_.at(name))->digest;
+}
+
+bool Models::owns(const Life& life, const Upload& upload) {
+  return life.uris.contains(upload.uri) && upload.replaced_at > life.created_at;
+}
+
+bool Models::may_answer(const std::string& name, const std::string& digest,
+                        SteadyTime since) const {
+  const Upload* upload = store_.with_digest(digest);
+  if (upload == nullptr) return false;
+  const std::string hash = sha256_hex(upload->uri);
+  const auto is_match = [&](const Acceptance& one) {
+    return one.until >= since && one.version.source_hash == hash &&
+           (one.version.revision.empty() || one.version.revision == upload->revision);
+  };
+  return std::ranges::any_of(lives_, [&](const Life& life) {
+    return life.name == name && owns(life, *upload) && std::ranges::any_of(life.accepted, is_match);
+  });
+}
+
+bool Models::is_of_live_model(const std::string& digest) const {
+  const Upload& upload = *store_.with_digest(digest);
+  const auto live = live_.find(names_by_uri_.at(upload.uri));
+  return live != live_.end() && owns(lives_.at(live->second), upload);
+}
+
+bool Models::may_be_kept(const std::string& digest) const {
+  return kept_names_.contains(names_by_uri_.at(store_.with_digest(digest)->uri));
+}
+
+std::string Models::unsettled() const {
+  for (const json::value& document : environment_.api.all(kModelsResource)) {
+    std::vector<kube::Problem> problems;
+    const auto model = kube::from_json<kinds::DynamoModel>(document, problems);
+    const kinds::DynamoModelStatus& status = model.status;
+    const kube::Condition* ready = kube::find_condition(status.conditions, kinds::kReadyCondition);
+    const bool is_settled = !model.metadata.deleting() && ready != nullptr &&
+                            ready->status == kube::ConditionStatus::kTrue &&
+                            status.observed_generation == model.metadata.generation &&
+                            status.accepted &&
+                            status.accepted->source_hash == sha256_hex(model.spec.source->uri);
+    if (!is_settled) return encode_json(document);
+  }
+  return "";
+}
+
+}  // namespace dynamod::sim

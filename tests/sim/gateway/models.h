@@ -1,0 +1,95 @@
+// What users do to DynamoModels, and which weights may answer for each name at each time. That is
+// derived from the users' actions and the stored objects only.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "kinds/model/dynamo_model.h"
+#include "sim/gateway/environment.h"
+#include "sim/gateway/source.h"
+
+namespace dynamod::sim {
+
+inline constexpr kinds::Placement kOnEveryWorker = {.policy = kinds::PlacementPolicy::kAll};
+inline constexpr kinds::Placement kOnDemandOnly = {.policy = kinds::PlacementPolicy::kOnDemand};
+
+[[nodiscard]] constexpr kinds::Placement replicas(int count) {
+  return {.policy = kinds::PlacementPolicy::kReplicas, .replicas = count};
+}
+
+[[nodiscard]] constexpr kinds::Placement on_demand_keeping(int count) {
+  return {.policy = kinds::PlacementPolicy::kOnDemand, .replicas = count};
+}
+
+// Models are addressed by their modelName. At most one of a name is live, that is, not deleted.
+class Models {
+ public:
+  Models(Environment& environment, ObjectStore& store) : environment_(environment), store_(store) {}
+
+  // A name that was used before gets its predecessor's last URI.
+  void create(const std::string& name, const kinds::Placement& placement);
+  void remove(const std::string& name);
+  void set_placement(const std::string& name, const kinds::Placement& placement);
+  // Changes the spec to a new URI.
+  void update_source(const std::string& name);
+  // Uploads other weights to the name's last URI.
+  void overwrite_source(const std::string& name);
+
+  // Call after each write of a DynamoModel.
+  void observe(const std::string& object);
+
+  [[nodiscard]] bool is_live(const std::string& name) const { return live_.contains(name); }
+
+  [[nodiscard]] std::vector<std::string> live_names() const;
+  // The digest of the weights at the name's last URI.
+  [[nodiscard]] std::string latest_digest(const std::string& name) const;
+
+  // Whether the weights were the accepted version of a live model of that name at some time between
+  // `since` and now, and were at their URI during that model's life.
+  [[nodiscard]] bool may_answer(const std::string& name, const std::string& digest,
+                                SteadyTime since) const;
+  // Whether the weights belong to some version of a live model.
+  [[nodiscard]] bool is_of_live_model(const std::string& digest) const;
+  // Whether the operator may ever have been asked to keep a copy of these weights.
+  [[nodiscard]] bool may_be_kept(const std::string& digest) const;
+
+  // "" if deleted objects are gone and live ones are Ready at their latest source; else the first
+  // that is not.
+  [[nodiscard]] std::string unsettled() const;
+
+ private:
+  struct Acceptance {
+    kinds::AcceptedVersion version;
+    SteadyTime until = SteadyTime::max();
+  };
+
+  struct Life {
+    std::string name;
+    std::string object;
+    std::string uid;
+    SteadyTime created_at;
+    std::set<std::string> uris;
+    std::vector<Acceptance> accepted = {};
+  };
+
+  [[nodiscard]] std::optional<kinds::DynamoModel> stored(const std::string& object) const;
+  [[nodiscard]] static bool owns(const Life& life, const Upload& upload);
+  [[nodiscard]] std::string upload_new_source(const std::string& name);
+  void patch_spec(const std::string& name, json::object spec);
+  [[nodiscard]] json::value placement_patch(const std::string& name,
+                                            const kinds::Placement& placement);
+
+  Environment& environment_;
+  ObjectStore& store_;
+  std::vector<Life> lives_;
+  std::map<std::string, std::size_t> live_;  // name to index into lives_
+  std::map<std::string, std::string> last_uris_;
+  std::map<std::string, std::string> names_by_uri_;
+  std::set<std::string> kept_names_;
+};
+
+}  // namespace dynamod::sim

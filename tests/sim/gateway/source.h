@@ -1,0 +1,84 @@
+// The object store that adapters come from, and an agent's disk. Every upload has its own digest,
+// so an answer's digest identifies the URI and the revision of its weights.
+#pragma once
+
+#include <map>
+#include <set>
+#include <string>
+
+#include "agent/storage.h"
+#include "sim/gateway/environment.h"
+
+namespace dynamod::sim {
+
+struct Upload {
+  std::string uri;
+  std::string revision;
+  std::string digest;
+  SteadyTime replaced_at = SteadyTime::max();
+};
+
+class ObjectStore {
+ public:
+  explicit ObjectStore(const Clock& clock) : clock_(clock) {}
+
+  // Replaces what is at the URI.
+  void upload(const std::string& uri);
+  // Both return null if there is none.
+  [[nodiscard]] const Upload* current(const std::string& uri) const;
+  [[nodiscard]] const Upload* with_digest(const std::string& digest) const;
+
+  std::size_t downloads = 0;
+
+ private:
+  const Clock& clock_;
+  std::map<std::string, Upload> uploads_;       // by digest
+  std::map<std::string, std::string> current_;  // URI to digest
+};
+
+// A pod's volume, which outlives its containers.
+struct Volume {
+  std::set<std::string> files;                // digests
+  std::set<std::string> holds;                // those that the cache may not remove
+  std::map<std::string, std::string> pinned;  // owner, URI and revision to digest
+  std::string journal;
+  std::string demand_names;
+};
+
+[[nodiscard]] std::string digest_in(std::string_view directory);
+
+// Follows the contract of adapter::Store, but does not merge concurrent downloads: the count of
+// downloads is that of the agent's fetches. The cache removes released files at random.
+class SimStorage final : public agent::Storage {
+ public:
+  SimStorage(Environment& environment, ObjectStore& store, Volume& volume)
+      : environment_(environment), store_(store), volume_(volume) {}
+
+  // From now on it has no effect.
+  void kill() { is_dead_ = true; }
+
+  Async<adapter::Fetched> fetch(std::string uri, adapter::Pin pin,
+                                std::shared_ptr<adapter::Watch> watch) override;
+  Async<adapter::Resolved> resolve(std::string uri) override;
+  Async<bool> is_intact(std::string digest) override;
+  Async<std::set<std::string>> holds() override;
+  Async<> hold_only(std::set<std::string> digests) override;
+  Async<> keep_alive() override;
+  [[nodiscard]] std::string folder_of(const std::string& digest) const override;
+  [[nodiscard]] std::string digest_of(std::string_view folder) const override;
+  Async<std::string> read_journal() override;
+  Async<> replace_journal(std::string text) override;
+  Async<> append_journal(std::string text) override;
+  Async<std::string> read_demand_names() override;
+  Async<> write_demand_names(std::string text) override;
+
+ private:
+  Task<> take(Duration max);
+
+  Environment& environment_;
+  ObjectStore& store_;
+  Volume& volume_;
+  bool is_dead_ = false;
+};
+
+}  // namespace dynamod::sim

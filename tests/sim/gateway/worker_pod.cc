@@ -1,0 +1,103 @@
+// The agent is assembled as `dynamod agent --versioned-names` does it.
+#include "sim/gateway/worker_pod.h"
+
+#include <utility>
+
+#include "agent/agent.h"
+#include "agent/carrier/carrier.h"
+#include "protocol/placement/capabilities.h"
+
+namespace dynamod::sim {
+
+struct WorkerPod::AgentProcess {
+  explicit AgentProcess(WorkerPod& pod)
+      : context(pod.world_.environment, pod.name_),
+        storage(pod.world_.environment, pod.world_.store, pod.volume_),
+        link(pod.world_.environment, pod.engines_),
+        transport(pod.world_.environment.net.client(pod.name_)),
+        core(
+            {context.get(), faults, storage, link},
+            {.base_model = kBaseModel, .slots = kWorkerSlots, .naming = agent::Naming::kVersioned}),
+        carrier({pod.world_.environment.loop, core.leases(), *transport, core.handler()},
+                {.engine = url_of(pod.engine_address()),
+                 .kind = engines::EngineKind::kMock,
+                 .direct_calls = agent::DirectCalls::kServed}),
+        port(pod.world_.environment, pod.address(), carrier) {}
+
+  ProcessContext context;
+  Faults faults;
+  SimStorage storage;
+  EngineLink link;
+  std::unique_ptr<http::Transport> transport;
+  agent::Agent core;
+  agent::Carrier carrier;
+  Port port;
+  bool is_dead = false;
+  Broadcast died;
+};
+
+WorkerPod::WorkerPod(WorkerWorld world, std::string name, std::string ip)
+    : world_(world),
+      name_(std::move(name)),
+      ip_(std::move(ip)),
+      tasks_(world.environment.loop.executor()) {
+  start_engine();
+  start_agent();
+}
+
+WorkerPod::~WorkerPod() = default;
+
+void WorkerPod::start_engine() {
+  engines_.push_back(std::make_unique<EngineProcess>(world_, name_, engine_address(), volume_));
+}
+
+void WorkerPod::start_agent() {
+  agents_.push_back(std::make_unique<AgentProcess>(*this));
+  tasks_.spawn("agent", run_agent(agents_.back().get()));
+}
+
+Async<> WorkerPod::run_agent(AgentProcess* process) {
+  const Result<> started = co_await process->core.start();
+  if (!started) world_.environment.violate(name_ + " cannot start: " + started.error().message);
+  if (!process->is_dead) process->port.open();
+  while (!process->is_dead) co_await process->died.wait();
+  // The broken connections cancel their handlers first.
+  co_await world_.environment.loop.sleep_for(std::chrono::microseconds(1));
+  co_await process->core.stop();
+  co_return Result<>();
+}
+
+bool WorkerPod::has_agent() const {
+  return !agents_.back()->is_dead;
+}
+
+void WorkerPod::kill_agent() {
+  AgentProcess& process = *agents_.back();
+  if (std::exchange(process.is_dead, true)) return;
+  process.storage.kill();
+  process.link.kill();
+  process.port.close();
+  process.died.notify_all();
+}
+
+Async<> WorkerPod::drain() {
+  AgentProcess* process = agents_.back().get();
+  http::Request hook{.target = std::string(placement::kDrainPath)};
+  const http::SendOptions options;
+  CO_CHECK(co_await world_.environment.net.send(url_of(address()), std::move(hook), options));
+  world_.environment.note(name_ + ": SIGTERM");
+  co_await process->core.shut_down();
+  // The server's grace period, in which the last bytes reach the gateway.
+  co_await world_.environment.loop.sleep_for(std::chrono::milliseconds(100));
+  co_return Result<>();
+}
+
+Task<> WorkerPod::stop() {
+  kill_agent();
+  kill_engine();
+  co_await tasks_.wait_idle();
+  co_await tasks_.stop();
+  for (const auto& process : engines_) co_await process->stop();
+}
+
+}  // namespace dynamod::sim

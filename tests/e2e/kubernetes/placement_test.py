@@ -1,0 +1,116 @@
+"""Replicas on stock Dynamo workers behind Dynamo's frontend, and the scale subresource on both API servers."""
+
+import json
+import subprocess
+import threading
+from collections import Counter
+from concurrent.futures import ThreadPoolExecutor
+
+import pytest
+
+from conftest import shell_environment
+from frontend_routing_test import LIMIT_SECONDS, model, status_of
+from harness import workers
+from harness.dynamo_up import DynamoUp
+from harness.paths import PROGRAMS
+
+# With three workers, the chance that one of them gets none of the 24 copies is 2 in a million.
+ADAPTERS = [f"placed-{number}" for number in range(12)]
+
+
+def placed(name: str, uri: str, **placement) -> str:
+    document = model(name, uri)
+    document["spec"]["placement"] = placement
+    return json.dumps(document)
+
+
+def holders(up: DynamoUp, copies: int) -> dict[str, set[str]] | None:
+    """The pods of each adapter, once every status has exactly that many copies, all ready."""
+    found = {}
+    for item in json.loads(up.kubectl("get", "dm", *ADAPTERS, "-o", "json"))["items"]:
+        status = item.get("status", {})
+        if (status.get("readyEndpoints"), status.get("totalEndpoints")) != (copies, copies):
+            return None
+        found[item["metadata"]["name"]] = {endpoint["podName"] for endpoint in status["endpoints"]}
+    return found
+
+
+def ask_until(stop: threading.Event) -> Counter:
+    statuses = Counter()
+    while not stop.wait(0.05):
+        statuses.update(status_of(name) for name in ADAPTERS)
+    return statuses
+
+
+def test_no_request_fails_while_copies_move(tmp_path, monkeypatch):
+    with DynamoUp(tmp_path) as up, ThreadPoolExecutor(1) as pool:
+
+        def settle(copies: int, what: str, accept=lambda pods: True) -> dict[str, set[str]]:
+            found = {}
+
+            def is_settled() -> bool:
+                found.update(now := holders(up, copies) or {})
+                return bool(now) and accept(set().union(*now.values()))
+
+            up.process.wait_until(is_settled, LIMIT_SECONDS, what)
+            return found
+
+        # The store serves any bucket. A stock worker's concurrent downloads of one URI can break each other.
+        models = [placed(name, f"s3://{name}/loras/my-lora", policy="Replicas") for name in ADAPTERS]
+        up.kubectl("apply", "-f", "-", stdin="\n".join(models))
+        settle(1, "one copy each")
+        up.kubectl("wait", "dm", "--all", "--for=condition=Ready", f"--timeout={LIMIT_SECONDS}s")
+        assert up.kubectl("get", "dm", ADAPTERS[0], "-o", "wide", "--no-headers").split()[7] == "Replicas"
+        monkeypatch.setenv("DYNAMO_FRONTEND", up.frontend_url())
+        up.process.wait_until(lambda: workers.served_models() >= set(ADAPTERS), LIMIT_SECONDS, "the frontend's models")
+        assert "could not be checked" not in up.kubectl("get", "dm", ADAPTERS[0], "-o", "jsonpath={.status}")
+
+        stop = threading.Event()
+        traffic = pool.submit(ask_until, stop)
+        try:
+            up.kubectl("scale", "dm", *ADAPTERS, "--replicas=2")
+            before = settle(2, "two copies each")
+            old_pods = set().union(*before.values())
+
+            scale = json.dumps({"spec": {"services": {"Worker": {"replicas": 3}}}})
+            up.kubectl("patch", "dynamographdeployment.v1alpha1.nvidia.com/my-deployment", "--type=merge", "-p", scale)
+            after = settle(2, "copies on the new worker", lambda pods: len(pods) == 3)
+            assert all(after[name] & old_pods <= before[name] for name in ADAPTERS)
+
+            victim = min(old_pods)
+            up.kubectl("delete", "pod", victim)
+            settle(2, "replacements", lambda pods: victim not in pods and len(pods) == 3)
+
+            up.kubectl("scale", "dm", *ADAPTERS, "--replicas=1")
+            final = settle(1, "one copy each again")
+        finally:
+            stop.set()
+        assert set(traffic.result()) == {200}, traffic.result()
+        for pod in set().union(*final.values()):
+            address = up.kubectl("get", "pod", pod, "-o", "jsonpath={.status.podIP}")
+            assert workers.adapters_on(address) - {"my-custom-lora"} == {name for name in final if pod in final[name]}
+
+
+@pytest.mark.usefixtures("installed")
+def test_kube_apiserver_scales_and_validates_a_placement(cluster):
+    environment = shell_environment(cluster.user("author", "system:masters", "default"))
+
+    def kubectl(*words: str, stdin: str = "") -> str:
+        done = subprocess.run(
+            [PROGRAMS / "kubectl", *words], env=environment, input=stdin, text=True, capture_output=True
+        )
+        return done.stdout + done.stderr
+
+    uri = "s3://bucket/adapter"
+    kubectl("apply", "-f", "-", stdin=placed("scaled", uri, policy="OnDemand", maxReplicas=4))
+    kubectl("apply", "-f", "-", stdin=json.dumps(model("everywhere", uri)))
+    try:
+        assert "scaled" in kubectl("scale", "dm/scaled", "--replicas=3")
+        assert kubectl("get", "dm/scaled", "--subresource=scale", "-o", "jsonpath={.spec.replicas}") == "3"
+        assert "must not exceed maxReplicas" in kubectl("scale", "dm/scaled", "--replicas=5")
+        assert "needs policy Replicas or OnDemand" in kubectl("scale", "dm/everywhere", "--replicas=2")
+        base = model("base", uri)
+        base["spec"] |= {"modelType": "base", "placement": {}}
+        assert "only when modelType is lora" in kubectl("apply", "-f", "-", stdin=json.dumps(base))
+    finally:
+        kubectl("delete", "dm", "scaled", "everywhere")

@@ -16,14 +16,18 @@ bool is_kept_copy(const CopyEntry& copy) {
 }
 
 // A released copy is reported as gone: a gateway would otherwise use it forever.
-placement::Copy view_of(const CopyEntry& copy) {
+bool is_offered(const Resident& resident, RequestPath path) {
+  return path == RequestPath::kAroundAgent ||
+         (resident.is_open() && resident.role != Role::kReleased);
+}
+
+placement::Copy view_of(const CopyEntry& copy, RequestPath path) {
   using placement::CopyState;
-  const bool is_offered =
-      copy.resident && copy.resident->is_open() && copy.resident->role != Role::kReleased;
+  const bool is_loaded = copy.resident && is_offered(*copy.resident, path);
   const CopyState otherwise = copy.loads > 0 ? CopyState::kLoading : CopyState::kGone;
   return {.version = copy.version,
           .name = copy.name,
-          .state = is_offered ? CopyState::kLoaded : otherwise,
+          .state = is_loaded ? CopyState::kLoaded : otherwise,
           .is_kept = is_kept_copy(copy),
           .requests = copy.requests};
 }
@@ -57,6 +61,10 @@ std::vector<CopyPtr> CopyIndex::copies_of(const std::string& uid) const {
 }
 
 void CopyIndex::bind(const placement::Version& version, const ResidentPtr& resident) {
+  if (path_ == RequestPath::kAroundAgent) {
+    if (resident->kept_version.value_or(version) != version) return;
+    unbind_all(*resident);
+  }
   const CopyPtr copy = entry(version, resident->name);
   if (copy->resident != resident) {
     if (copy->resident) std::erase(copy->resident->versions, version);
@@ -130,7 +138,7 @@ std::vector<placement::Copy> CopyIndex::take_changes() {
   std::vector<placement::Copy> views;
   for (const CopyPtr& copy : unreported_) {
     copy->is_unreported = false;
-    views.push_back(view_of(*copy));
+    views.push_back(view_of(*copy, path_));
   }
   unreported_.clear();
   return views;
@@ -139,7 +147,7 @@ std::vector<placement::Copy> CopyIndex::take_changes() {
 std::vector<placement::Copy> CopyIndex::snapshot() const {
   std::vector<placement::Copy> views;
   for (const auto& [version, copy] : copies_) {
-    placement::Copy view = view_of(*copy);
+    placement::Copy view = view_of(*copy, path_);
     if (view.state != placement::CopyState::kGone) views.push_back(std::move(view));
   }
   return views;

@@ -29,8 +29,20 @@ using CopyPtr = std::shared_ptr<CopyEntry>;
 
 enum class Urgency : std::uint8_t { kCounts, kHoldings };
 
+// How requests reach the engine.
+enum class RequestPath : std::uint8_t {
+  kThroughAgent,
+  // A frontend routes by name to whatever is in the engine. So that gateways know which weights
+  // that is, a resident is reported under exactly one version, for as long as it is loaded.
+  kAroundAgent,
+};
+
 class CopyIndex {
  public:
+  explicit CopyIndex(RequestPath path) : path_(path) {}
+
+  [[nodiscard]] RequestPath path() const { return path_; }
+
   // A copy that can answer for `version` now, the kept one first; null if there is none.
   [[nodiscard]] CopyPtr find_open(const placement::Version& version) const;
   // Creates it if needed. It is removed when it has no resident, load or request left.
@@ -65,6 +77,7 @@ class CopyIndex {
  private:
   void changed(const CopyPtr& copy, Urgency urgency);
 
+  RequestPath path_;
   std::map<placement::Version, CopyPtr> copies_;
   std::vector<CopyPtr> unreported_;
   std::function<void(Urgency)> listener_;

@@ -36,7 +36,8 @@ EngineSlots::EngineSlots(Services services, placement::Slots slots, Naming namin
     : services_(std::move(services)),
       slots_(slots),
       naming_(naming),
-      table_(services_.clock),
+      table_(services_.clock, services_.engine.traits().has_frontend ? RequestPath::kAroundAgent
+                                                                     : RequestPath::kThroughAgent),
       demand_names_(services_.clock, services_.storage),
       budget_(services_.engine.traits().has_frontend ? kFrontendChangeInterval : Duration(),
               kFrontendChangeBurst),

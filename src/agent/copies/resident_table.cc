@@ -1,6 +1,7 @@
 // Keeps roles, kept names and the index of copies consistent with each other.
 #include "agent/copies/resident_table.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace dynamod::agent {
@@ -68,7 +69,9 @@ void ResidentTable::assign_role(const ResidentPtr& resident, Role role) {
   } else {
     spares_[resident->engine_name] = resident;
   }
-  if (role == Role::kUnwanted) copies_.unbind_all(*resident);
+  if (role == Role::kUnwanted && copies_.path() == RequestPath::kThroughAgent) {
+    copies_.unbind_all(*resident);
+  }
   copies_.report(*resident);
   notify();
 }
@@ -151,11 +154,13 @@ void ResidentTable::bind(const placement::Version& version, const ResidentPtr& r
   notify();
 }
 
-void ResidentTable::unbind_model(const std::string& uid) {
+void ResidentTable::drop_model(const std::string& uid) {
   for (const CopyPtr& copy : copies_.copies_of(uid)) {
     const ResidentPtr resident = copy->resident;
-    copies_.unbind(copy);
-    if (resident && resident->role != Role::kKept && resident->versions.empty()) {
+    if (!resident) continue;
+    if (copies_.path() == RequestPath::kThroughAgent) copies_.unbind(copy);
+    const auto is_other = [&uid](const placement::Version& version) { return version.uid != uid; };
+    if (resident->role != Role::kKept && std::ranges::none_of(resident->versions, is_other)) {
       assign_role(resident, Role::kUnwanted);
     }
   }

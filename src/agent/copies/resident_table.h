@@ -39,7 +39,7 @@ class ResidentTable {
   using Residents = std::map<std::string, ResidentPtr>;  // by the engine's name
 
   // `clock` outlives the table, and the table its leases.
-  explicit ResidentTable(const Clock& clock) : clock_(clock) {}
+  ResidentTable(const Clock& clock, RequestPath path) : clock_(clock), copies_(path) {}
 
   [[nodiscard]] ResidentPtr find(const std::string& engine_name) const;
   // Null if the operator has nothing to do with the name.
@@ -71,8 +71,8 @@ class ResidentTable {
   void stage(const std::string& name, const ResidentPtr& resident);
   // The model's other versions that demand loaded become outdated.
   void bind(const placement::Version& version, const ResidentPtr& resident);
-  // Spares that then answer for no version become unwanted.
-  void unbind_model(const std::string& uid);
+  // For a deleted model. Spares that answer for no other model become unwanted.
+  void drop_model(const std::string& uid);
 
   // Counts a request. `copy` and `resident` may be null.
   [[nodiscard]] Lease lease(CopyPtr copy, ResidentPtr resident, LoadKind load);

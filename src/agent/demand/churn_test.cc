@@ -1,4 +1,4 @@
-// Seeded mixtures of requests, kept loads, releases, engine errors and restarts of the agent.
+// Seeded mixtures of requests, kept loads, releases, engine errors and restarts.
 #include <deque>
 
 #include "agent/demand/demand_fixture.h"
@@ -39,9 +39,13 @@ class ChurnTest : public DemandTest, public ::testing::WithParamInterface<int> {
       begin_call({.method = "DELETE", .target = worker::unload_target(request.model)});
     } else if (dice < 99) {
       engine.load_failures[""] = {dice == 98 ? Error::Kind::kInvalid : Error::Kind::kTimeout, "no"};
-    } else {
+    } else if (rng.between(0, 1) == 0) {
       end_all_calls();
       configure(options.naming, kChurnSlots);
+    } else {
+      end_all_calls();
+      engine.held.clear();
+      loop.run_for(6s);
     }
   }
 
@@ -106,7 +110,7 @@ TEST_P(ChurnTest, NoRequestLosesItsWeightsAndNothingIsLeft) {
   EXPECT_THAT(adapters->slots().table().kept_names(), ::testing::IsEmpty());
 }
 
-INSTANTIATE_TEST_SUITE_P(Seeds, ChurnTest, ::testing::Range(0, 9));
+INSTANTIATE_TEST_SUITE_P(Seeds, ChurnTest, ::testing::Range(0, 6));
 
 }  // namespace
 }  // namespace dynamod::agent

@@ -17,16 +17,9 @@ constexpr std::size_t kFailuresMax = 4096;
 // A refusal that is about this worker, not about the adapter.
 constexpr Duration kElsewhereRemembered = std::chrono::seconds(1);
 
-std::unexpected<CarryRefusal> load_refusal(const std::string& name, const Refusal& refusal) {
-  using enum lora::EndpointReason;
-  const lora::EndpointReason reason = refusal.reason;
-  const bool is_local = reason == kUnreachable || reason == kTimeout || reason == kCapacityExceeded;
-  return std::unexpected(CarryRefusal{
-      is_local ? RefusalKind::kElsewhere : RefusalKind::kFailed,
-      fmt::format("Model '{}' cannot be loaded{} ({}): {}", name, is_local ? " on this worker" : "",
-                  to_string(reason), refusal.message),
-      reason});
-}
+// A source's errors name buckets, paths and credentials' origins, which clients need not know.
+constexpr std::string_view kSourceErrorShown =
+    "its source could not be used; the log of the worker's agent has the details";
 
 }  // namespace
 
@@ -97,12 +90,13 @@ Task<DemandLoad::Outcome> DemandLoader::fetch_and_place(CarriedRequest request) 
   const Result<adapter::Fetched> fetched = co_await fetch_held(request);
   if (!fetched) {
     const Error& error = fetched.error();
-    co_return load_refusal(name, {adapter::source_reason(error.kind), error.message});
+    co_return refuse(request, {adapter::source_reason(error.kind), error.message},
+                     kSourceErrorShown);
   }
   const CacheHolds::Pin files(services_.adapters.holds(), fetched->adapter.digest);
   if (!fetched->report.problems.empty()) {
     const adapter::Problem& problem = fetched->report.problems.front();
-    co_return load_refusal(name, {problem.reason, problem.message});
+    co_return refuse(request, {problem.reason, problem.message});
   }
   if (services_.revocations.contains(request.version.uid)) {
     co_return std::unexpected(CarryRefusal{RefusalKind::kRevoked});
@@ -110,12 +104,12 @@ Task<DemandLoad::Outcome> DemandLoader::fetch_and_place(CarriedRequest request) 
   Weights weights{services_.storage.folder_of(fetched->adapter.digest), fetched->adapter.digest};
   auto placed = co_await services_.adapters.slots().place(name, std::move(weights));
   if (!placed && placed.error().kind == Error::Kind::kConflict) {
-    co_return load_refusal(name, {lora::EndpointReason::kCapacityExceeded, placed.error().message});
+    co_return refuse(request, {lora::EndpointReason::kCapacityExceeded, placed.error().message});
   }
   if (!placed) {
     const Refusal refusal = engine_refusal(name, placed.error());
     if (refusal.reason == lora::EndpointReason::kUnreachable) services_.adapters.request_poll();
-    co_return load_refusal(name, refusal);
+    co_return refuse(request, refusal);
   }
   if (auto refusal = bind(request, placed->resident))
     co_return std::unexpected(*std::move(refusal));
@@ -150,8 +144,8 @@ std::optional<CarryRefusal> DemandLoader::bind(const CarriedRequest& request,
     return CarryRefusal{RefusalKind::kRevoked};
   }
   if (resident->role == Role::kUnwanted) {
-    return load_refusal(request.model, {lora::EndpointReason::kCapacityExceeded,
-                                        "the operator has claimed its name"})
+    return refuse(request,
+                  {lora::EndpointReason::kCapacityExceeded, "the operator has claimed its name"})
         .error();
   }
   if (is_spare) table_.set_role(resident, Role::kDemand);
@@ -159,11 +153,25 @@ std::optional<CarryRefusal> DemandLoader::bind(const CarriedRequest& request,
   return std::nullopt;
 }
 
-void DemandLoader::remember(const CarriedRequest& request, const CarryRefusal& refusal) {
-  if (refusal.kind == RefusalKind::kRevoked) return;
+std::unexpected<CarryRefusal> DemandLoader::refuse(const CarriedRequest& request,
+                                                   const Refusal& refusal,
+                                                   std::string_view shown) const {
   services_.log.warning("Failed to load LoRA on demand", {{"lora", request.model},
                                                           {"uri", lora::source_text(request.uri)},
                                                           {"error", refusal.message}});
+  using enum lora::EndpointReason;
+  const lora::EndpointReason reason = refusal.reason;
+  const bool is_local = reason == kUnreachable || reason == kTimeout || reason == kCapacityExceeded;
+  return std::unexpected(
+      CarryRefusal{is_local ? RefusalKind::kElsewhere : RefusalKind::kFailed,
+                   fmt::format("Model '{}' cannot be loaded{} ({}): {}", request.model,
+                               is_local ? " on this worker" : "", to_string(reason),
+                               shown.empty() ? refusal.message : shown),
+                   reason});
+}
+
+void DemandLoader::remember(const CarriedRequest& request, const CarryRefusal& refusal) {
+  if (refusal.kind == RefusalKind::kRevoked) return;
   if (failures_.size() >= kFailuresMax) failures_.clear();
   const Duration lasts =
       refusal.kind == RefusalKind::kFailed ? kFailureRemembered : kElsewhereRemembered;

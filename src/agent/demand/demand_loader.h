@@ -64,6 +64,10 @@ class DemandLoader {
   Async<adapter::Fetched> fetch_held(CarriedRequest request);
   [[nodiscard]] std::optional<CarryRefusal> bind(const CarriedRequest& request,
                                                  const ResidentPtr& resident);
+  // Logs `refusal`. Clients see `shown` instead of its message, unless that is "".
+  [[nodiscard]] std::unexpected<CarryRefusal> refuse(const CarriedRequest& request,
+                                                     const Refusal& refusal,
+                                                     std::string_view shown = "") const;
   void remember(const CarriedRequest& request, const CarryRefusal& refusal);
 
   Services services_;

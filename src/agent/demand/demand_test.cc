@@ -124,6 +124,7 @@ TEST_F(DemandTest, AChangedSourceFailsUnlessItsRevisionIsCached) {
   for (const char* name : {"/a", "/b"}) write_adapter(folder.path() + name, {.rank = 4});
   EXPECT_EQ(acquire(cached)->digest(), digest);
   EXPECT_EQ(acquire(cold).error().reason, lora::EndpointReason::kSourceChanged);
+  EXPECT_THAT(acquire(cold).error().message, ::testing::Not(HasSubstr(folder.path())));
   EXPECT_THAT(keep(cold), HasSubstr(R"("reason":"SourceChanged")"));
 }
 

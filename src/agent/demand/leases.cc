@@ -92,7 +92,7 @@ Task<bool> Leases::recheck(Lease lease) {
 void Leases::revoke(const std::vector<std::string>& uids) {
   for (const std::string& uid : uids) {
     revocations_.add(uid);
-    table_.unbind_model(uid);
+    table_.drop_model(uid);
   }
   wake_requests();
 }

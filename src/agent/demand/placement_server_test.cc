@@ -207,6 +207,22 @@ TEST_F(PlacementRoutesTest, AnEnsuredCopyIsSparedForItsRequest) {
             "elsewhere");
 }
 
+TEST_F(PlacementRoutesTest, WhatAFrontendCanReachIsReportedUnderOneVersion) {
+  configure_dynamo(2);
+  const auto reported = [this] { return adapters->slots().table().copies().snapshot(); };
+  CarriedRequest recreated = model("a");
+  recreated.version.uid = "recreated";
+  begin_ensure(model("a"));
+  begin_ensure(recreated);
+  EXPECT_THAT(reported(), ElementsAre(placement::Copy{recreated.version, "a"}));
+  call("POST", "/v1/revocations", R"({"uids":["recreated"]})");
+  loop.run_for(kEnsuredFor - 1ms);
+  EXPECT_THAT(reported(), SizeIs(1));
+  loop.run_for(1s);
+  EXPECT_THAT(reported(), IsEmpty());
+  EXPECT_THAT(engine.calls, ElementsAre("load a", "unload a"));
+}
+
 TEST_F(PlacementRoutesTest, ADrainWaitsForRequestsAndForCopiesThatMove) {
   configure(Naming::kVersioned, 4);
   keep(model("moves"));

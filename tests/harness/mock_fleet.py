@@ -1,0 +1,191 @@
+"""Mock workers with agents as pods of `dynamod up`, OnDemand adapters for them, and gateways in front."""
+
+import contextlib
+import hashlib
+import http.client
+import json
+import os
+import shutil
+import signal
+import subprocess
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Self
+
+from .paths import DYNAMOD, PROGRAMS, REPOSITORY
+from .ports import free_port
+from .process import Process
+
+BASE = "base"
+WORKERS = ("worker-0", "worker-1")
+CHAT = "/v1/chat/completions"
+WAIT_SECONDS = 120  # for a build with sanitizers on a busy machine
+
+
+@dataclass
+class Answer:
+    status: int
+    headers: http.client.HTTPMessage
+    body: bytes
+
+    def json(self) -> dict:
+        return json.loads(self.body)
+
+
+class Gateway:
+    def __init__(self, kubeconfig: Path, flags: tuple[str, ...]):
+        self.port, self.metrics_port = free_port(), free_port()
+        self.url = f"http://127.0.0.1:{self.port}"
+        command = [DYNAMOD, "gateway", f"--kubeconfig={kubeconfig}", "--namespace=default", "--host=127.0.0.1"]
+        command += [f"--port={self.port}", f"--metrics-port={self.metrics_port}", *flags]
+        self.process = Process("gateway", command, kubeconfig.parents[1] / f"gateway-{self.port}.log")
+
+    def connect(self) -> http.client.HTTPConnection:
+        return http.client.HTTPConnection("127.0.0.1", self.port, timeout=WAIT_SECONDS)
+
+    def post(self, body, path: str = CHAT, headers: dict[str, str] | None = None) -> Answer:
+        """`body` is a dict, bytes, or an iterator of chunks."""
+        connection = self.connect()
+        try:
+            connection.connect()
+            content = json.dumps(body).encode() if isinstance(body, dict) else body
+            with contextlib.suppress(ConnectionError):  # a refusal may arrive before the body is sent
+                connection.request("POST", path, content, {"Content-Type": "application/json", **(headers or {})})
+            response = connection.getresponse()
+            return Answer(response.status, response.headers, response.read())
+        finally:
+            connection.close()
+
+    def wait_for_workers(self) -> None:
+        """Until each worker has answered through this gateway."""
+        seen = set()
+
+        def all_answer() -> bool:
+            try:
+                answer = self.post(chat(BASE, max_tokens=1))
+            except ConnectionError:
+                return False
+            if answer.status == 200:
+                seen.add(answer.headers["x-dynamod-worker"])
+            return seen == set(WORKERS)
+
+        self.process.wait_until(all_answer, WAIT_SECONDS, "answers from all workers")
+
+
+class MockFleet:
+    """A context manager. The adapters are team/a0, team/a1 and so on; `agent_flags` set slots and delays."""
+
+    def __init__(self, directory: Path, adapters: int, *agent_flags: str):
+        self.directory = directory
+        self.kubeconfig = directory / "data" / "kubeconfig"
+        self.names = [f"team/a{number}" for number in range(adapters)]
+        self.gateways: list[Gateway] = []
+        objects = [self._pod(name, agent_flags) for name in WORKERS] + [self._model(name) for name in self.names]
+        (directory / "objects.yaml").write_text("\n---\n".join(map(json.dumps, objects)))
+        images = [{"pattern": "dynamod*", "entrypoint": [str(DYNAMOD)]}]
+        (directory / "images.yaml").write_text(json.dumps({"images": images}))
+
+    def __enter__(self) -> Self:
+        flags = ["--data-dir=data", f"--port={free_port()}", "--image-map=images.yaml", "-f", "objects.yaml"]
+        self.up = Process("up", [DYNAMOD, "up", *flags], self.directory / "up.log", folder=self.directory)
+        try:
+            last = f"dynamomodel/a{len(self.names) - 1} in default applied"
+            self.up.wait_until(lambda: last in self.up.log.read_text(), WAIT_SECONDS, "the objects")
+            self.gateway = self.start_gateway()
+            self.up.wait_until(self._models_are_ready, WAIT_SECONDS, "ready models")
+        except BaseException:
+            self.__exit__()
+            raise
+        return self
+
+    def __exit__(self, *_) -> None:
+        for gateway in self.gateways:
+            gateway.process.kill()
+        self.up.stop(WAIT_SECONDS)
+
+    def start_gateway(self, *flags: str) -> Gateway:
+        gateway = Gateway(self.kubeconfig, flags)
+        self.gateways.append(gateway)
+        gateway.wait_for_workers()
+        return gateway
+
+    def get(self, *words: str) -> dict:
+        command = [PROGRAMS / "kubectl", "--kubeconfig", self.kubeconfig, "--namespace=default", "get", *words]
+        return json.loads(subprocess.check_output([*command, "-o", "json"]))
+
+    def digest(self, name: str) -> str:
+        """Of the adapter's files, computed without an agent."""
+        command = [DYNAMOD, "check", self._source(name), f"--cache-dir={self.directory}/check", "-o", "json"]
+        return json.loads(subprocess.check_output(command))["digest"]
+
+    def holdings(self, worker: str) -> dict:
+        """The agent's own account of its copies and requests."""
+        connection = http.client.HTTPConnection(self.get("pod", worker)["status"]["podIP"], 9090, timeout=WAIT_SECONDS)
+        try:
+            connection.request("GET", "/v1/holdings")
+            return json.loads(connection.getresponse().readline())
+        finally:
+            connection.close()
+
+    def signal_worker(self, worker: str, number: signal.Signals) -> None:
+        own_flag = self._cache_flag(worker).encode()
+        for entry in Path("/proc").glob("[0-9]*"):
+            try:
+                words = (entry / "cmdline").read_bytes().split(b"\0")
+            except OSError:
+                continue
+            if words[1:2] == [b"agent"] and own_flag in words:
+                return os.kill(int(entry.name), number)
+        raise RuntimeError(f"the agent of {worker} is not running")
+
+    def _cache_flag(self, worker: str) -> str:
+        return f"--cache-dir={self.directory}/{worker}"
+
+    def _source(self, name: str) -> Path:
+        return self.directory / "adapters" / name
+
+    def _pod(self, name: str, flags: tuple[str, ...]) -> dict:
+        arguments = ["agent", "--engine=mock", f"--base-model={BASE}", "--versioned-names", "--host=$(POD_IP)"]
+        container = {
+            "name": "main",
+            "image": "dynamod:test",
+            "args": [*arguments, self._cache_flag(name), *flags],
+            "env": [{"name": "POD_IP", "valueFrom": {"fieldRef": {"fieldPath": "status.podIP"}}}],
+            "ports": [{"name": "system", "containerPort": 9090}],
+        }
+        labels = {
+            "nvidia.com/dynamo-base-model-hash": hashlib.sha256(BASE.encode()).hexdigest()[:8],
+            "nvidia.com/dynamo-component-type": "worker",
+        }
+        annotations = {"nvidia.com/dynamo-base-model": BASE}
+        return {
+            "apiVersion": "v1",
+            "kind": "Pod",
+            "metadata": {"name": name, "namespace": "default", "labels": labels, "annotations": annotations},
+            "spec": {"containers": [container], "terminationGracePeriodSeconds": 1},
+        }
+
+    def _model(self, name: str) -> dict:
+        source = shutil.copytree(REPOSITORY / "examples/adapters/hello", self._source(name))
+        with (source / "adapter_config.json").open("a") as config:
+            config.write("\n" * self.names.index(name))  # for a digest of its own
+        spec = {"modelName": name, "baseModelName": BASE, "modelType": "lora", "source": {"uri": f"file://{source}"}}
+        return {
+            "apiVersion": "nvidia.com/v1alpha1",
+            "kind": "DynamoModel",
+            "metadata": {"name": source.name, "namespace": "default"},
+            "spec": {**spec, "placement": {"policy": "OnDemand"}},
+        }
+
+    def _models_are_ready(self) -> bool:
+        return all(
+            any(
+                each["type"] == "Ready" and each["status"] == "True"
+                for each in model.get("status", {}).get("conditions", [])
+            )
+            for model in self.get("dynamomodels")["items"]
+        )
+
+
+def chat(model: str, **members) -> dict:
+    return {"model": model, "messages": [{"role": "user", "content": "Who are you?"}], **members}

@@ -119,6 +119,9 @@ ObjectState of_model(const json::object& object) {
   if (is_true(stalled)) return {Progress::kFailed, message_of(stalled)};
   const json::object* ready = find_condition(object, "EndpointsReady");
   if (!is_true(ready)) return {Progress::kWaiting, message_of(ready)};
+  if (text_at(object, "spec.placement.policy") == "OnDemand" &&
+      integer_in(status_of(object), "totalEndpoints") == 0)
+    return {Progress::kReady, "loaded on demand"};
   return {Progress::kReady,
           fmt::format("{} of {} endpoints ready", integer_in(status_of(object), "readyEndpoints"),
                       integer_in(status_of(object), "totalEndpoints"))};

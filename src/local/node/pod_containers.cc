@@ -11,6 +11,7 @@
 #include "local/node/leftover_pods.h"
 #include "local/node/log_reader.h"
 #include "local/node/pod_worker.h"
+#include "protocol/placement/capabilities.h"
 
 namespace dynamod::node {
 
@@ -353,7 +354,9 @@ Async<> PodWorker::stop_container(std::size_t index) {
     deadline = services_.clock.now() + *state.unhealthy_grace;
   tell(Tone::kNormal, "Killing",
        state.unhealthy.empty() ? "Stopping container " + spec.name : state.unhealthy);
-  if (spec.pre_stop && deadline > services_.clock.now()) {
+  // An agent's drain waits until its adapters have moved, and none will when the whole node stops.
+  const bool is_futile = closing_ && spec.pre_stop && spec.pre_stop->path == placement::kDrainPath;
+  if (spec.pre_stop && !is_futile && deadline > services_.clock.now()) {
     const Duration limit = deadline - services_.clock.now();
     const ProbeAnswer answer = co_await shared_.prober.ask(*spec.pre_stop, target_of(index), limit);
     if (!answer.success) tell(Tone::kWarning, "FailedPreStopHook", "PreStopHook failed");

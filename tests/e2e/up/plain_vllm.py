@@ -61,6 +61,7 @@ class Vllm(BaseHTTPRequestHandler):
 
     def answer(self, code: int, text: str) -> None:
         self.send_response(code)
+        self.send_header("Content-Type", "application/json" if text.startswith("{") else "text/plain")
         self.send_header("Content-Length", str(len(text.encode())))
         self.end_headers()
         self.wfile.write(text.encode())

@@ -6,6 +6,8 @@
 #include <list>
 #include <utility>
 
+#include <malloc.h>
+
 #include "base/system/cores.h"
 #include "base/system/loop_thread.h"
 #include "cli/cluster_session.h"
@@ -35,6 +37,14 @@ unsigned serving_threads(const GatewayFlags& flags, const Files& files) {
 // The handler limits bodies itself, to refuse them in the API's shape.
 http::ServerOptions client_server_options() {
   return {.request = {.body_bytes_max = UINT64_MAX}, .body_limit = gateway::kUploadGrace};
+}
+
+// By default glibc moves large blocks into each thread's heap and keeps them there when they are
+// freed, so that every thread could come to hold the whole budget for bodies.
+void return_large_bodies_to_the_system() {
+  constexpr int kTrimThresholdBytes = 8 << 20;
+  mallopt(M_MMAP_THRESHOLD, static_cast<int>(gateway::kMediumBodyBytesMax));
+  mallopt(M_TRIM_THRESHOLD, kTrimThresholdBytes);
 }
 
 class ServingThread {
@@ -197,6 +207,11 @@ Async<> serve_gateway(ProcessDoors* doors, const Env* env, GatewayFlags flags) {
 }  // namespace
 
 Result<> run_gateway(const GatewayFlags& flags, const Env& env) {
+  if (flags.options.hold_limit > gateway::kHoldLimitMax) {
+    return fail(Error::Kind::kInvalid,
+                "--hold-limit must be at most 5m, because clients give up after 10 minutes");
+  }
+  return_large_bodies_to_the_system();
   ProcessDoors doors(flags.log_level);
   return run_to_end(doors, serve_gateway(&doors, &env, flags));
 }

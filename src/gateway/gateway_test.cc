@@ -67,6 +67,7 @@ TEST_F(GatewayTest, ServesOnlyWhatTheOperatorAccepted) {
   EXPECT_THAT(send(chat("new")).error("message"), HasSubstr("has not accepted it yet"));
   const ClientCall& bad = send(chat("bad"));
   EXPECT_THAT(bad.error("message"), HasSubstr("cannot be loaded: SourceNotFound"));
+  EXPECT_EQ(bad.error("code"), "SourceNotFound");
   EXPECT_EQ(bad.headers.get("x-should-retry"), "false");
   api.remove("dynamomodels", "ns", "a");
   propagate();

@@ -12,6 +12,9 @@
 
 namespace dynamod::gateway {
 
+// Leaves time for an answer within the 10 minutes that the gateway and the SDKs wait.
+inline constexpr Duration kHoldLimitMax = std::chrono::minutes(5);
+
 struct GatewayOptions {
   std::string name_space = {};
   std::vector<std::string> base_models = {};  // empty: all of the namespace

@@ -26,8 +26,7 @@ Duration upload_time_allowed(std::size_t bytes) {
 }
 
 // A body of unknown length reserves the most that its class allows.
-std::size_t bytes_to_reserve(std::size_t size, std::optional<std::uint64_t> length) {
-  if (length && *length >= size) return *length;
+std::size_t bytes_to_reserve(std::size_t size) {
   return size <= kMediumBodyBytesMax ? kMediumBodyBytesMax : inference::kRequestBytesMax;
 }
 
@@ -60,6 +59,10 @@ Async<ReadBody> BodyReader::read(std::unique_ptr<http::Body> body,
                                  std::optional<std::uint64_t> length) {
   if (length > inference::kRequestBytesMax) co_return too_large();
   ReadBody read;
+  if (length > kSmallBodyBytesMax) {
+    CO_TRY(read.reservation, co_await reserve(*length));
+    read.bytes.reserve(*length);
+  }
   SteadyTime started = clock_.now();
   while (body) {
     CO_TRY(std::optional<std::string> piece, co_await body->next());
@@ -73,12 +76,12 @@ Async<ReadBody> BodyReader::read(std::unique_ptr<http::Body> body,
                                  kUploadBytesPerSecondMin >> 10));
     }
     if (size > kSmallBodyBytesMax && size > read.reservation.bytes()) {
-      const std::size_t bytes = bytes_to_reserve(size, length);
+      const std::size_t bytes = bytes_to_reserve(size);
       CO_TRY(read.reservation, co_await reserve(bytes));
       read.bytes.reserve(bytes);
       started += clock_.now() - now;
     }
-    if (read.bytes.empty() && size <= kSmallBodyBytesMax) {
+    if (read.bytes.empty() && read.reservation.bytes() == 0) {
       read.bytes = *std::move(piece);
     } else {
       read.bytes += *piece;

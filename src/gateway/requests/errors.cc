@@ -13,7 +13,6 @@ using inference::Retry;
 
 constexpr std::size_t kQuotedBytesMax = 256;
 constexpr Duration kRetryAfter = std::chrono::seconds(1);
-constexpr std::string_view kLoadFailedCode = "adapter_load_failed";
 
 std::string in_quotes(std::string_view text) {
   const std::string_view start = cut_utf8(text, kQuotedBytesMax);
@@ -24,7 +23,7 @@ std::string in_quotes(std::string_view text) {
 
 http::Response respond(inference::Api api, const ApiError& error) {
   http::Response response = inference::error_response(api, error);
-  if (error.code == kLoadFailedCode) {
+  if (error.retry == Retry::kNever) {
     response.headers.set(placement::kRefusalHeader, std::string(placement::kRefusalFailed));
   }
   return response;
@@ -95,7 +94,7 @@ ApiError unusable_model(const Model& model) {
             "model"};
   }
   return {.status = 502,
-          .code = std::string(kLoadFailedCode),
+          .code = model.failure.str(),
           .message = fmt::format("The adapter {} cannot be loaded: {}. {}", in_quotes(model.name),
                                  model.failure.view(), see),
           .retry = Retry::kNever};
@@ -108,6 +107,17 @@ ApiError hold_ended(std::string_view name, Duration limit, std::string_view caus
       .message = fmt::format("No worker could serve {} within {:g} s: {}. Try again.",
                              in_quotes(name), std::chrono::duration<double>(limit).count(),
                              cause.empty() ? "none is ready that holds it or can load it" : cause),
+      .retry_after = kRetryAfter};
+}
+
+ApiError unknown_to_frontend(std::string_view name) {
+  return {
+      .status = 503,
+      .code = "model_not_ready",
+      .message = fmt::format(
+          "The adapter {} is loaded, but Dynamo's frontend does not know it. Try again; if this "
+          "lasts, check that the frontend has DYN_LORA_ENABLED=true and belongs to these workers.",
+          in_quotes(name)),
       .retry_after = kRetryAfter};
 }
 

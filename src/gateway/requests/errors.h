@@ -31,6 +31,7 @@ using inference::ApiError;
 
 // `cause` is that of the last attempt, or "".
 [[nodiscard]] ApiError hold_ended(std::string_view name, Duration limit, std::string_view cause);
+[[nodiscard]] ApiError unknown_to_frontend(std::string_view name);
 [[nodiscard]] ApiError too_many_held();
 [[nodiscard]] ApiError upstream_failed(std::string_view cause);
 [[nodiscard]] ApiError upstream_timed_out();

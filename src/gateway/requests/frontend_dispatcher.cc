@@ -20,6 +20,11 @@ http::Request ensure_request(const Target& target, Fetch fetch, Duration hold) {
   return request;
 }
 
+bool is_served_for_every_adapter(inference::Operation operation) {
+  return operation == inference::Operation::kChat ||
+         operation == inference::Operation::kCompletions;
+}
+
 // An agent answers /v1/ensure without knowing the client's API, so its error is made again.
 ApiError error_of_refusal(const Target& target, const http::Response& response,
                           std::string_view body) {
@@ -45,7 +50,7 @@ ApiError error_of_refusal(const Target& target, const http::Response& response,
 
 struct FrontendDispatcher::Progress {
   Attempts attempts;
-  inference::Api api;
+  const inference::Route& route;
   std::optional<ApiError> error = {};  // ends the request
   std::string refusal = {};            // the agent's word for `error`
   std::vector<Assignment> holders = {};
@@ -56,7 +61,7 @@ struct FrontendDispatcher::Progress {
 };
 
 Task<Answer> FrontendDispatcher::dispatch(const Inference* request, Target target) {
-  Progress progress{Attempts(services_, std::move(target)), request->route.api};
+  Progress progress{Attempts(services_, std::move(target)), request->route};
   Attempts& attempts = progress.attempts;
   const Url frontend = *services_.shared.options.frontend;
   for (;;) {
@@ -82,7 +87,7 @@ Task<Answer> FrontendDispatcher::dispatch(const Inference* request, Target targe
     if (!progress.error && !has_other_workers) progress.error = co_await attempts.pause();
     if (!progress.error) progress.error = attempts.refresh_target();
     if (!progress.error) continue;
-    Answer failed{respond(progress.api, *progress.error)};
+    Answer failed{respond(progress.route.api, *progress.error)};
     if (!progress.refusal.empty()) {
       failed.response.headers.set(placement::kRefusalHeader, progress.refusal);
     }
@@ -163,7 +168,11 @@ bool FrontendDispatcher::is_final(Progress& progress, int status) {
     const SteadyTime now = services_.clock.now();
     if (!progress.lag_end) progress.lag_end = now + kFrontendLagLimit;
     const bool is_loaded = model->is_on_demand || model->has_ready_endpoint;
-    if (is_loaded && now >= *progress.lag_end) return true;
+    if (is_loaded && now >= *progress.lag_end) {
+      // SDKs do not retry a 404. On other paths it may mean that the frontend lacks the API.
+      if (!is_served_for_every_adapter(progress.route.operation)) return true;
+      progress.error = unknown_to_frontend(model->name);
+    }
     if (!is_loaded && !model->failure.empty()) progress.error = unusable_model(*model);
     if (!is_loaded) progress.lag_end.reset();
   } else if (status == 400 || status == 500 || status == 503) {

@@ -53,9 +53,11 @@ TEST_F(FrontendDispatchTest, RetriesTheFrontends404ForTwoSecondsAfterALoad) {
 
   frontend_.usual = status(404);
   const ClientCall& call = send(chat("a"));
-  EXPECT_EQ(call.status, 404);
+  EXPECT_EQ(call.status, 503);
+  EXPECT_THAT(call.error("message"), HasSubstr("frontend does not know it"));
   EXPECT_GE(call.took, kFrontendLagLimit);
   EXPECT_LT(call.took, kFrontendLagLimit + milliseconds(500));
+  EXPECT_EQ(send(post(R"({"model":"a"})", "/v1/score")).status, 404);
 }
 
 TEST_F(FrontendDispatchTest, LoadsAgainIfTheCopyWasEvictedMeanwhile) {

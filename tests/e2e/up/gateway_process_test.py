@@ -152,7 +152,7 @@ def gateway(tmp_path):
 
 
 def test_threads_share_the_memory_for_bodies_and_refuse_oversize_ones(gateway):
-    gateway.start("--body-memory-mib=4", "--hold-limit=10m", "--drain-delay=1ms")
+    gateway.start("--body-memory-mib=4", "--hold-limit=5m", "--drain-delay=1ms")
     prompts = [str(number) * size for number in range(6) for size in (10, 100_000, 1_500_000)]
     with ThreadPoolExecutor(len(prompts)) as pool:
         answers = list(pool.map(lambda prompt: json.load(gateway.post({"prompt": prompt})), prompts))
@@ -230,6 +230,7 @@ def test_a_stream_is_cut_off_at_the_drain_limit(gateway):
         (["--api-keys-file=none"], "none"),
         (["--api-keys-file=config"], "config: line 1"),
         (["--hold-limit=30"], "is not a duration"),
+        (["--hold-limit=1h"], "at most 5m"),
     ],
 )
 def test_wrong_settings_are_refused_at_the_start(gateway, flags, message):

@@ -28,6 +28,9 @@ json::value status_patch(const kinds::DynamoModelStatus& status) {
   kube::for_each_field<kinds::DynamoModelStatus>(
       [&](const auto& field) { document[field.name] = nullptr; });
   for (auto& [name, value] : kube::to_json(status).as_object()) document[name] = std::move(value);
+  // A merge patch merges nested objects, so the last revision would stay beside a new source.
+  if (status.accepted && status.accepted->revision.empty())
+    document["accepted"].as_object()["revision"] = nullptr;
   return {{"status", std::move(document)}};
 }
 

@@ -25,6 +25,13 @@ TEST(IntentPatch, TouchesOurAnnotationAndOurFinalizerAlone) {
             R"({"metadata":{"finalizers":["other/finalizer"]}})");
 }
 
+TEST(StatusPatch, RemovesTheRevisionOfAModelThatIsNoLongerOnDemand) {
+  kinds::DynamoModelStatus status;
+  status.accepted = kinds::AcceptedVersion{.model_name = "x", .source_hash = "ab"};
+  EXPECT_EQ(encode_json(status_patch(status).at("status").at("accepted")),
+            R"({"modelName":"x","sourceHash":"ab","revision":null})");
+}
+
 TEST(StatusPatch, TakesAwayWhatTheNewStatusLeavesOut) {
   kinds::DynamoModelStatus status;
   status.observed_generation = 2;

@@ -19,6 +19,7 @@ constexpr Duration kLastStatusLimit = std::chrono::seconds(1);
 // What one worker did of many is looked at together with what others do meanwhile: a look costs as
 // much as there are workers. The last one is never waited for.
 constexpr Duration kPartialNewsPause = std::chrono::milliseconds(200);
+constexpr Duration kServiceCheckPause = std::chrono::seconds(1);
 constexpr Duration kContactCheckPeriod =
     std::chrono::seconds(5);  // how soon a lost or refused watch shows in status
 
@@ -145,7 +146,12 @@ void ModelOperator::model_changed(const ModelPtr& before, const ModelPtr& now) {
   for (const ModelPtr& side : {before, now}) {
     if (!side) continue;
     const std::string hash = lora::base_model_hash(side->spec.base_model_name);
-    model_services_.queue().add({side->metadata.ns, hash});
+    // That reconcile reads every model of the base, and rarely has work while there are several.
+    const std::string base = base_key(side->metadata.ns, hash);
+    const bool can_wait =
+        caches_.models.count(kByBase, base) > 1 && caches_.services.count(kByBase, base) > 0;
+    model_services_.queue().add_after({side->metadata.ns, hash},
+                                      can_wait ? kServiceCheckPause : Duration::zero());
   }
 }
 

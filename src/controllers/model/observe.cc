@@ -222,6 +222,7 @@ void Observer::observe_copies(ModelWorld& world) {
   for (const Site& site : placer_.assign(world, ours)) {
     EndpointView view = observe_member(world, site.worker->member, names);
     view.group = site.worker->group;
+    view.terminating_since = site.worker->terminating_since;
     view.should_hold = site.is_assigned;
     const auto is_absent = [&](const std::string& name) { return surely_absent(name, view); };
     view.is_endpoint = site.is_assigned || !std::ranges::all_of(ours, is_absent);

@@ -67,6 +67,7 @@ struct EndpointView {
   std::map<std::string, AdapterView> adapters;  // by name: the wanted one and those held
   worker::WorkerTraits traits;
   std::uint64_t group = 0;  // for a placed model; see FleetWorker
+  std::optional<SteadyTime> terminating_since;  // likewise
 
   // This process has asked it, and got an answer or none: until then nothing new is known of it.
   [[nodiscard]] bool asked() const { return !callable || listed_once || contact.has_value(); }

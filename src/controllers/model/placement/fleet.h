@@ -31,7 +31,8 @@ struct FleetWorker {
   std::uint32_t host_slots = 0;  // 0 means no limit
   worker::WorkerTraits traits = {};
   ListState list_state = ListState::kNone;
-  std::optional<Failure> contact = {};  // why its lists fail
+  std::optional<Failure> contact = {};               // why its lists fail
+  std::optional<SteadyTime> terminating_since = {};  // as far as this process has seen
   bool is_dynamo = false;
   // It has an agent and predates this process, but has not told this process what it can do.
   bool is_unknown_agent = false;

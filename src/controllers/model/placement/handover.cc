@@ -45,6 +45,21 @@ bool keeps_every_copy(const ModelWorld& world) {
   return is_on_demand(*world.model) && (!accepted || accepted->revision.empty());
 }
 
+// An agent's pod stops only when its copies are released, and is killed with its requests at the
+// end of the grace period. That wait gains nothing if no worker is going to load a replacement.
+bool waits_in_vain(const ModelWorld& world, ModelPlan& plan, std::size_t index, PlanTime now) {
+  const EndpointView& endpoint = world.endpoints[index];
+  if (!endpoint.terminating_since || !endpoint.traits.reads_uids) return false;
+  for (std::size_t i = 0; i < world.endpoints.size(); ++i) {
+    const EndpointView& other = world.endpoints[i];
+    if (other.should_hold && other.group == endpoint.group && !is_established(world, plan, i, now))
+      return false;
+  }
+  const SteadyTime limit = *endpoint.terminating_since + kReplacementWait;
+  if (now.steady < limit) wake_at(plan, limit);
+  return now.steady >= limit;
+}
+
 void release_copy(const ModelWorld& world, ModelPlan& plan, std::size_t index, SteadyTime now) {
   const EndpointView& endpoint = world.endpoints[index];
   const std::string& name = world.model->spec.model_name;
@@ -86,7 +101,7 @@ void plan_releases(const ModelWorld& world, ModelPlan& plan, PlanTime now) {
     const EndpointView& endpoint = world.endpoints[i];
     const bool is_needed = reachable[endpoint.group] < world.placement->copies ||
                            (!endpoint.terminating && keeps_every_copy(world));
-    if (!is_needed) {
+    if (!is_needed || waits_in_vain(world, plan, i, now)) {
       release_copy(world, plan, i, now.steady);
       continue;
     }

@@ -12,6 +12,8 @@ namespace dynamod::controllers::model {
 // A frontend or a gateway learns of a new copy later than the operator does: Dynamo's frontend took
 // up to 0.7 s. The stored times have whole seconds, so the actual wait is 1 to 2 s.
 inline constexpr Duration kHandoverDelay = std::chrono::seconds(2);
+// The successor of a deleted pod has an address by then, unless there is none or it has no node.
+inline constexpr Duration kReplacementWait = std::chrono::seconds(10);
 
 // Unloads the wanted adapter from workers to which it is not assigned, as far as the other copies
 // allow, and replaces those workers' verdicts. Requires world.placement and plan.verdicts.

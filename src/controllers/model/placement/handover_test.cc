@@ -79,6 +79,19 @@ TEST(PlanReleases, ComesBackWhenTheNewCopyIsEstablished) {
   EXPECT_EQ(plan_model(placed_world(1, "Jn"), kPlanTime).recheck_at, kNow + kHandoverDelay);
 }
 
+TEST(PlanReleases, LetsAnAgentStopIfNoReplacementIsComing) {
+  const auto steps = [](std::size_t copies, std::string_view workers, Duration terminating_for) {
+    ModelWorld world = placed_world(copies, workers);
+    world.endpoints[0].traits.reads_uids = true;
+    world.endpoints[0].terminating_since = kNow - terminating_for;
+    return planned_steps(world);
+  };
+  EXPECT_EQ(steps(1, "t", kReplacementWait / 2), ".");
+  EXPECT_EQ(steps(1, "t", kReplacementWait), "U");
+  EXPECT_EQ(steps(2, "tN", kReplacementWait), "U.");
+  EXPECT_EQ(steps(2, "tNE", kReplacementWait), "..L");
+}
+
 TEST(PlanReleases, CountsEachRoleByItself) {
   ModelWorld world = placed_world(1, "NnEn");
   world.endpoints[2].group = world.endpoints[3].group = 1;

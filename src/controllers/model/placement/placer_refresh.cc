@@ -152,7 +152,13 @@ std::vector<std::size_t> Placer::rebuild(PlacedBase& base) {
   const Members members = join_members(base.name, pods, caches.slices.by_index(kByBase, base.key),
                                        services_.worker_port);
   std::vector<FleetWorker> workers = describe_workers(members, pods);
-  for (FleetWorker& worker : workers) add_answers(worker, services_.pool, caches);
+  for (FleetWorker& worker : workers) {
+    add_answers(worker, services_.pool, caches);
+    if (!worker.member.terminating) continue;
+    if (const auto index = base.fleet.index_of(worker.pod_uid()))
+      worker.terminating_since = base.fleet.workers()[*index].terminating_since;
+    if (!worker.terminating_since) worker.terminating_since = services_.clock.now();
+  }
   const Fleet before = std::exchange(base.fleet, Fleet(std::move(workers)));
   base.services = members.services;
   base.has_one_batch_slot = members.has_one_batch_slot;

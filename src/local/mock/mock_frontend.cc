@@ -26,6 +26,15 @@ http::SendOptions answer_limits() {
   return {.deadline = std::chrono::minutes(10)};
 }
 
+// Beside an agent, the worker has moved to the port of this name.
+std::uint16_t mock_worker_port(const kube::Pod& pod) {
+  for (const kube::Container& container : pod.spec.containers) {
+    const auto port = std::ranges::find(container.ports, "worker", &kube::ContainerPort::name);
+    if (port != container.ports.end()) return static_cast<std::uint16_t>(port->container_port);
+  }
+  return engines::kSystemPort;
+}
+
 }  // namespace
 
 MockFrontend::MockFrontend(client::KubeClient& client, http::Transport& workers,
@@ -48,13 +57,14 @@ Async<http::Response> MockFrontend::handle(http::Request request) {
 Async<std::vector<Url>> MockFrontend::find_workers() {
   const client::ListQuery query{
       .ns = graph_.ns,
-      .label_selector = fmt::format("{}={},{}!=frontend", kinds::kGraphDeploymentLabel, graph_.name,
+      .label_selector = fmt::format("{0}={1},{2}!=frontend,{2}!=gateway",
+                                    kinds::kGraphDeploymentLabel, graph_.name,
                                     kinds::kComponentTypeLabel)};
   CO_TRY(const auto pods, co_await client_.list<kube::Pod>(query));
   std::vector<Url> workers;
   for (const kube::Pod& pod : pods) {
     if (kube::is_ready(pod) && !kube::terminating(pod))
-      workers.push_back({"http", pod.status.pod_ip, engines::kSystemPort, "/"});
+      workers.push_back({"http", pod.status.pod_ip, mock_worker_port(pod), "/"});
   }
   if (!workers.empty()) {
     const auto first = static_cast<std::ptrdiff_t>(next_worker_++ % workers.size());

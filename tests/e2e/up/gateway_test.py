@@ -15,7 +15,7 @@ from pathlib import Path
 
 import pytest
 
-from conftest import EXAMPLES, START_SECONDS, WORKERS, eventually
+from conftest import EXAMPLES, QUICKSTART, START_SECONDS, WORKERS, eventually
 from harness.paths import DYNAMOD, PROGRAMS
 
 BASE = "org/base"
@@ -204,6 +204,27 @@ def test_no_request_fails_while_workers_and_gateway_restart(machine, fleet):
         if name in traffic.answers:
             assert traffic.changes(name) == [expected]
     assert "FailedPreStopHook" not in machine.kubectl("get", "events")
+
+
+def test_a_dynamo_graph_gets_a_gateway_that_needs_an_api_key(machine, monkeypatch):
+    monkeypatch.setenv("TMPDIR", str(machine.folder))  # for the mock workers' cache
+    machine.start(*QUICKSTART)
+    eventually(lambda: "dynamomodel/my-lora applied" in machine.printed(), "applied")
+    machine.kubectl("create", "secret", "generic", "clients", "--from-literal=keys=sesame-sesame-sesame")
+    annotations = "dynamod.dev/gateway=true", "dynamod.dev/gateway-api-keys-secret=clients"
+    machine.kubectl("annotate", "dgd/my-deployment", *annotations)
+    machine.kubectl("apply", "-f", EXAMPLES / "on-demand" / "adapters.yaml")
+    machine.kubectl("wait", "--for=condition=GatewayReady", WAIT, "dgd/my-deployment")
+    machine.kubectl("wait", "--for=condition=Ready", WAIT, "dgd/my-deployment", "dm/rare", "dm/my-lora")
+
+    refused = machine.dynamod("ask", "rare", "Hello")
+    assert (refused.returncode, refused.stdout) == (1, "")
+    assert "DYNAMOD_API_KEY" in refused.stderr
+    monkeypatch.setenv("DYNAMOD_API_KEY", "sesame-sesame-sesame")
+    for name, note in (("rare", "(miss: "), ("rare", "(hit: "), ("my-custom-lora", "")):
+        done = machine.dynamod("ask", name, "Hello")
+        assert done.stderr.startswith(note)
+        assert f"mock answer from adapter {name} " in done.stdout
 
 
 def test_the_demo_loads_one_of_a_thousand_adapters_and_finds_it(machine):

@@ -8,10 +8,11 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
-from conftest import shell_environment
+from conftest import LoraModel, shell_environment, wait_for
 from frontend_routing_test import LIMIT_SECONDS, model, status_of
 from harness import workers
 from harness.dynamo_up import DynamoUp
+from harness.operator import Operator
 from harness.paths import PROGRAMS
 
 # With three workers, the chance that one of them gets none of the 24 copies is 2 in a million.
@@ -114,3 +115,29 @@ def test_kube_apiserver_scales_and_validates_a_placement(cluster):
         assert "only when modelType is lora" in kubectl("apply", "-f", "-", stdin=json.dumps(base))
     finally:
         kubectl("delete", "dm", "scaled", "everywhere")
+
+
+def test_a_crd_without_the_accepted_version_causes_no_write_loop(cluster, installed, make_stage, tmp_path):
+    path = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions/dynamomodels.nvidia.com"
+    versions = cluster.api.get(path)["spec"]["versions"]
+    older = json.loads(json.dumps(versions))
+    del older[0]["schema"]["openAPIV3Schema"]["properties"]["status"]["properties"]["accepted"]
+    cluster.api.patch(path, {"spec": {"versions": older}})
+    try:
+        stage = make_stage()
+        stage.add_worker("worker-0", "10.200.4.5")
+        lora = LoraModel(cluster, stage.kubelet.namespace)
+        with Operator(tmp_path, installed) as operator:
+            lora.create(f"file://{stage.fleet.adapter('alpha')}")
+            wait_for(lambda: lora.ready(1), "one endpoint ready")
+            stage.add_worker("worker-1", "10.200.4.6")  # a loop would go on while it starts
+            wait_for(lambda: lora.ready(2), "two endpoints ready")
+            models = cluster.api.get(f"/apis/nvidia.com/v1alpha1/namespaces/{stage.kubelet.namespace}/dynamomodels")
+            assert "accepted" not in models["items"][0]["status"]
+            lines = operator.process.log.read_text().splitlines()
+            writes = [line for line in lines if "Successfully reconciled" in line and stage.kubelet.namespace in line]
+            assert 2 <= len(writes) <= 10
+            lora.delete()
+            wait_for(lora.gone, "object gone")
+    finally:
+        cluster.api.patch(path, {"spec": {"versions": versions}})

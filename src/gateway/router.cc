@@ -241,7 +241,7 @@ FrontendPlan Router::plan(const Target& target, std::span<const WorkerPtr> tried
   const std::scoped_lock lock(mutex_);
   for (const Role role : kRoles) {
     const Pool& pool = target.base->pool(role);
-    for (const WorkerId id : pool.fleet.conflicts({model.version, model.name, model.demand()})) {
+    for (const WorkerId id : pool.fleet.conflicts(model.version, model.name)) {
       plan.conflicts.push_back(pool.workers[id]);
     }
   }

@@ -74,6 +74,15 @@ Task<LeaseResult> Leases::acquire(CarriedRequest request) {
 }
 
 Task<LeaseResult> Leases::ensure(CarriedRequest request) {
+  // A gateway is waiting, and no load will replace an outdated copy that the frontend can reach.
+  if (request.uri.empty() && request.hold > Duration::zero()) {
+    const ResidentPtr other = table_.find(request.model);
+    const auto serves = [&request](const auto& held) { return request.version.is_served_by(held); };
+    if (other && other->role == Role::kDemand && other->state == ResidentState::kLoaded &&
+        std::ranges::none_of(other->versions, serves)) {
+      table_.set_role(other, Role::kUnwanted);
+    }
+  }
   LeaseResult result = co_await acquire(std::move(request));
   if (const ResidentPtr resident = result ? table_.find(result->engine_name()) : nullptr) {
     resident->reserved_until = services_.clock.now() + kEnsuredFor;

@@ -207,6 +207,24 @@ TEST_F(PlacementRoutesTest, AnEnsuredCopyIsSparedForItsRequest) {
             "elsewhere");
 }
 
+TEST_F(PlacementRoutesTest, EnsureWithoutAUriUnloadsAnotherVersionUnlessItOnlyReportsUse) {
+  configure_dynamo(2);
+  ASSERT_TRUE(acquire(model("a")));
+  const auto ensure = [this](const CarriedRequest& request, const char* hold_ms) {
+    http::Headers headers = headers_of(without_uri(request));
+    headers.set(placement::kHoldHeader, hold_ms);
+    const auto response =
+        begin_call({.method = "POST", .target = "/v1/ensure", .headers = headers});
+    loop.run_for(10s);
+    return (*response)->status;
+  };
+  EXPECT_EQ(ensure(model("a"), "1000"), 200);
+  EXPECT_EQ(ensure(model("a", "next"), "0"), 503);
+  EXPECT_THAT(in_engine(), ElementsAre("a"));
+  EXPECT_EQ(ensure(model("a", "next"), "1000"), 503);
+  EXPECT_TRUE(in_engine().empty());
+}
+
 TEST_F(PlacementRoutesTest, WhatAFrontendCanReachIsReportedUnderOneVersion) {
   configure_dynamo(2);
   const auto reported = [this] { return adapters->slots().table().copies().snapshot(); };

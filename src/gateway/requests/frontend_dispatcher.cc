@@ -101,15 +101,15 @@ Task<bool> FrontendDispatcher::prepare(Progress* progress) {
   FrontendPlan plan = services_.shared.router.plan(target, attempts.tried(), services_.clock.now());
   start_background(target, plan);
   if (!plan.conflicts.empty()) {
-    attempts.note_refusal(nullptr, fmt::format("worker {} still has other weights under this name",
-                                               plan.conflicts.front()->pod.name));
-    if (target.model->uri.empty()) co_return false;
-    // An agent replaces the outdated copy. Its holdings then end the conflict.
+    // An agent replaces the outdated copy, or without a URI unloads it. Its holdings then end the
+    // conflict.
     for (const WorkerPtr& worker : plan.conflicts) {
-      const bool is_replaced = co_await ensure(progress, worker);
-      if (!is_replaced) break;
+      co_await ensure(progress, worker);
+      if (progress->error) break;
     }
     attempts.forget_tried();
+    attempts.note_refusal(nullptr, fmt::format("worker {} still has other weights under this name",
+                                               plan.conflicts.front()->pod.name));
     co_return false;
   }
   for (Assignment& holder : plan.holders) holder.refuse();

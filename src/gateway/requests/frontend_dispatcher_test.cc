@@ -128,13 +128,27 @@ TEST_F(FrontendDispatchTest, DoesNotForwardWhileAWorkerHasOtherWeightsUnderTheNa
   stale.state.copies = {{.version = {"deleted-uid", "source", "r1"}, .name = "a"}};
   stale.usual = refusal(503, "elsewhere");
   start();
-  EXPECT_THAT(send(chat("a")).error("message"), HasSubstr("worker w1"));
+  EXPECT_THAT(send(chat("a")).error("message"), HasSubstr("worker w1 still has other weights"));
   EXPECT_TRUE(frontend_.seen.empty());
   EXPECT_EQ(stale.seen.at(0).headers.get("x-dynamod-uid"), copy_of("a").version.uid);
 
   ClientCall& call = begin(chat("a"));
   propagate();
   stale.state.copies[0].state = placement::CopyState::kGone;
+  EXPECT_EQ(finish(call).status, 200);
+}
+
+TEST_F(FrontendDispatchTest, AKeptModelWaitsForItsOutdatedDemandCopiesToGo) {
+  declare("kept", parsed(R"({"spec":{"placement":{"policy":"Replicas"}}})"));
+  agent_.state.copies = {copy_of("kept")};
+  agent_.state.copies[0].version.source = "previous";
+  agent_.usual = refusal(503, "elsewhere");
+  start();
+  ClientCall& call = begin(chat("kept"));
+  propagate();
+  EXPECT_TRUE(frontend_.seen.empty());
+  EXPECT_FALSE(agent_.seen.at(0).headers.find("x-dynamod-uri"));
+  agent_.state.copies[0].state = placement::CopyState::kGone;
   EXPECT_EQ(finish(call).status, 200);
 }
 

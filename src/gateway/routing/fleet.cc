@@ -274,18 +274,21 @@ void Fleet::finish(const Route& route, Ending ending) {
   });
 }
 
-std::vector<WorkerId> Fleet::conflicts(const Wanted& wanted) const {
+std::vector<WorkerId> Fleet::conflicts(const placement::Version& version,
+                                       std::string_view name) const {
   std::vector<WorkerId> found;
-  const auto [first, last] = by_name_.equal_range(wanted.name);
+  const auto [first, last] = by_name_.equal_range(name);
   for (auto entry = first; entry != last; ++entry) {
     const HeldVersion& held = *entry->second;
-    if (wanted.version.is_served_by(held.version)) continue;
-    const bool is_other_model = held.version.uid != wanted.version.uid;
+    if (version.is_served_by(held.version)) continue;
+    const bool is_other_model = held.version.uid != version.uid;
+    // Without revisions neither is OnDemand: the operator is replacing one with the other.
+    if (!is_other_model && version.revision.empty() && held.version.revision.empty()) continue;
     for (const HeldCopy& copy : held.copies) {
       if (copy.state == CopyState::kGone) continue;
-      if (is_other_model || (!copy.is_kept && wanted.demand.copies_max > 0)) {
-        found.push_back(copy.worker);
-      }
+      // A version that the operator is loading may not be reported as kept yet.
+      const bool is_outdated = !copy.is_kept && copy.state == CopyState::kLoaded;
+      if (is_other_model || is_outdated) found.push_back(copy.worker);
     }
   }
   std::ranges::sort(found);

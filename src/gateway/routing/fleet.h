@@ -84,9 +84,10 @@ class Fleet {
   [[nodiscard]] std::span<const placement::WorkerLoad> loads() const { return loads_; }
 
   // For a router that knows adapters only by name: the workers on which it would find other weights
-  // under wanted.name. These hold another model's copy or, if `wanted` may add copies, an outdated
-  // copy that is not kept. Disconnected workers count with their last report.
-  [[nodiscard]] std::vector<WorkerId> conflicts(const Wanted& wanted) const;
+  // under `name`. These hold another model's copy, or another version that demand has loaded.
+  // Disconnected workers count with their last report.
+  [[nodiscard]] std::vector<WorkerId> conflicts(const placement::Version& version,
+                                                std::string_view name) const;
   // Where requests bypass the agents: the holders that could evict the route's version. Returns
   // them once in each `interval`, and otherwise none.
   [[nodiscard]] std::vector<WorkerId> take_use_reports(const Route& route, SteadyTime now,

@@ -189,10 +189,15 @@ TEST_F(FleetTest, ConflictsAreOtherModelsAndOutdatedDemandCopies) {
   const WorkerId other_model = add({{.version = {"uid-old"}, .name = "a", .is_kept = true}});
   const WorkerId outdated = add({{.version = {"uid-a", "source", "r0"}, .name = "a"}});
   add({{.version = {"uid-a", "source", "r0"}, .name = "a", .is_kept = true}});
-  EXPECT_THAT(fleet_.conflicts({version_, "a"}), ElementsAre(other_model, outdated));
-  EXPECT_THAT(fleet_.conflicts({version_, "a", kKeptOnly}), ElementsAre(other_model));
+  add({{.version = {"uid-a", "next", ""}, .name = "a", .state = CopyState::kLoading}});
+  EXPECT_THAT(fleet_.conflicts(version_, "a"), ElementsAre(other_model, outdated));
   ASSERT_TRUE(report(other_model, {.copies = {{.version = {"uid-old"}, .name = "renamed"}}}));
-  EXPECT_THAT(fleet_.conflicts({version_, "a", kKeptOnly}), IsEmpty());
+  EXPECT_THAT(fleet_.conflicts(version_, "a"), ElementsAre(outdated));
+}
+
+TEST_F(FleetTest, TheOperatorsRollingUpdateIsNoConflict) {
+  add({{.version = {"uid-a", "previous", ""}, .name = "a"}});
+  EXPECT_THAT(fleet_.conflicts({"uid-a", "source", ""}, "a"), IsEmpty());
 }
 
 TEST_F(FleetTest, UseIsReportedOncePerIntervalToHoldersThatMayEvict) {
@@ -235,7 +240,7 @@ TEST_F(FleetTest, AllCountsReturnToZeroAfterRandomEvents) {
     EXPECT_EQ(fleet_.loads()[id].requests, 0);
     EXPECT_EQ(fleet_.loads()[id].active_adapters, 0);
   }
-  EXPECT_THAT(fleet_.conflicts({Version{"none"}, "a"}), IsEmpty());
+  EXPECT_THAT(fleet_.conflicts(Version{"none"}, "a"), IsEmpty());
 }
 
 }  // namespace

@@ -164,7 +164,7 @@ def test_adapters_are_loaded_evicted_updated_and_deleted_under_traffic(machine, 
     assert service.chat("a0") == (answers["a0"], "hit")
 
     # Eight adapters do not fit into the five free slots.
-    versions = machine.kubectl("get", "dynamomodels", "--output=jsonpath={..resourceVersion}")
+    versions = machine.kubectl("get", "dynamomodels", "--output=jsonpath={.items..resourceVersion}")
     loads = Counter()
     for name in [f"a{number}" for number in range(8)] * 3:
         text, load = service.chat(name)
@@ -173,7 +173,7 @@ def test_adapters_are_loaded_evicted_updated_and_deleted_under_traffic(machine, 
     assert loads["disk"] > 0
     assert max(map(len, engine_adapters(machine))) == HOST_SLOTS
     assert service.chat("kept") == (answers["kept"], "hit")
-    assert machine.kubectl("get", "dynamomodels", "--output=jsonpath={..resourceVersion}") == versions
+    assert machine.kubectl("get", "dynamomodels", "--output=jsonpath={.items..resourceVersion}") == versions
 
     update = json.dumps({"spec": {"source": {"uri": (machine.folder / "next").as_uri()}}})
     with Traffic(service, "a0", "kept") as traffic:

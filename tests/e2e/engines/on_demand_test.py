@@ -3,6 +3,7 @@
 PEFT computes each adapter's answer beforehand, so a completion proves which weights answered.
 """
 
+import contextlib
 import json
 import os
 import random
@@ -185,10 +186,13 @@ def get_json(url: str) -> dict:
 
 
 def kill_engine(address: str) -> None:
-    """Of the pod with this address. The network namespace is the suite's own, so the listener is that pod's engine."""
+    """Of the pod with this address. The network namespace is the suite's own, so its listeners are that pod's."""
     listeners = subprocess.check_output(["ss", "-Hltnp", "src", address], text=True)
-    (pid,) = {int(pid) for name, pid in re.findall(r'\("([^"]+)",pid=(\d+)', listeners) if name != DYNAMOD.name}
-    os.kill(pid, signal.SIGKILL)
+    pids = {int(pid) for name, pid in re.findall(r'\("([^"]+)",pid=(\d+)', listeners) if name != DYNAMOD.name}
+    assert pids, listeners
+    for pid in pids:
+        with contextlib.suppress(ProcessLookupError):
+            os.kill(pid, signal.SIGKILL)
 
 
 class Traffic:

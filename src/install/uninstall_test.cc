@@ -79,6 +79,22 @@ class UninstallTest : public ::testing::Test {
   std::vector<std::string> lines;
 };
 
+TEST_F(UninstallTest, FindsTheGatewayOfItsHelmReleaseInAnyNamespace) {
+  json::value deployment = *decode_yaml(kDeployment);
+  deployment.at("metadata").as_object()["annotations"] = {{"meta.helm.sh/release-name", "r"}};
+  api.put(deployment);
+  for (const auto& [ns, owner] : {std::pair("team", "ops"), std::pair("other", "other")}) {
+    const json::object labels{{"app.kubernetes.io/name", "dynamod-gateway"},
+                              {"dynamod.dev/operator-namespace", owner}};
+    api.put({{"apiVersion", "apps/v1"},
+             {"kind", "Deployment"},
+             {"metadata", {{"name", "dynamod-gateway"}, {"namespace", ns}, {"labels", labels}}}});
+  }
+  const std::string found = objects_text(inventory().value().operator_objects);
+  EXPECT_THAT(found, HasSubstr("Deployment team/dynamod-gateway"));
+  EXPECT_THAT(found, Not(HasSubstr("other/")));
+}
+
 TEST_F(UninstallTest, KeepsTheOperatorUntilItHasUnloadedTheModels) {
   add_model("team");
   bool operator_was_there = false;

@@ -91,7 +91,7 @@ Async<std::string> read_answer(Clock& clock, Duration limit, http::Response resp
 
 std::string origin_text(const Answer& answer) {
   std::vector<std::string> parts;
-  if (answer.load == "hit") parts.emplace_back("hit: the adapter was loaded already");
+  if (answer.load == "hit") parts.emplace_back("hit: already loaded");
   if (answer.load == "disk") parts.emplace_back("miss: loaded from the worker's disk");
   if (answer.load == "fetch") parts.emplace_back("miss: fetched from its source and loaded");
   if (!answer.worker.empty()) parts.push_back("worker " + answer.worker);

@@ -23,6 +23,17 @@ kube::OwnerReference reference_to_deployment(const Child& deployment) {
           .controller = true};
 }
 
+// A pod whose Secret is missing looks like one that is starting, and the operator cannot read
+// Secrets.
+std::string starting_text(const GatewayPlan& plan) {
+  std::string text = "Deployment is not ready";
+  if (!plan.tls_secret.empty())
+    text += "; it needs tls.crt and tls.key in the Secret " + plan.tls_secret;
+  if (!plan.api_keys_secret.empty())
+    text += "; it needs keys in the Secret " + plan.api_keys_secret;
+  return text;
+}
+
 }  // namespace
 
 std::optional<kube::ObjectKey> graph_of_gateway(const kube::ObjectKey& gateway) {
@@ -60,7 +71,7 @@ Async<GatewayState> GatewayApplier::ensure(GraphPtr graph, GatewayPlan plan, Tal
   if (!state.unready) co_return state;
   std::string trouble = pod_trouble(caches_.children.pods.by_index(kByComponent, plan.key.text()));
   if (!trouble.empty()) state.unready = std::move(trouble);
-  if (state.unready->empty()) state.unready = "Deployment is not ready";
+  if (state.unready->empty()) state.unready = starting_text(plan);
   co_return state;
 }
 

@@ -101,6 +101,7 @@ TEST_F(GatewayApplierTest, LeavesTheReplicasToAnAutoscaler) {
   patch(deployment_path("g-gateway"), R"({"spec":{"replicas":5}})");
   annotate(R"("dynamod.dev/gateway-tls-secret":"tls")");
   EXPECT_EQ(integer_in(object_in(get(deployment_path("g-gateway")), "spec"), "replicas"), 5);
+  EXPECT_THAT(condition("GatewayReady"), ::testing::EndsWith("tls.key in the Secret tls"));
 }
 
 TEST_F(GatewayApplierTest, AnInvalidAnnotationChangesNothing) {

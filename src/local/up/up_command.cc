@@ -120,10 +120,21 @@ class UpProcess {
     view_ = std::make_unique<UpView>(*doors_.clock, *watch_, own_namespace_);
     watch_->start();
     CO_CHECK(greet());
+    co_return co_await apply_all();
+  }
+
+  Async<> apply_all() {
     const auto models = std::ranges::count_if(plan_.manifests.objects, is_model);
     lists_models_ = std::cmp_less_equal(models, kListedModelsMax);
-    for (local::Manifest& manifest : plan_.manifests.objects)
+    SteadyTime drawn = doors_.clock->now();
+    for (local::Manifest& manifest : plan_.manifests.objects) {
       CO_CHECK(co_await apply(std::move(manifest)));
+      if (lists_models_) continue;
+      if (doors_.stop->received()) co_return Result<>();
+      if (!view_->terminal() || doors_.clock->now() - drawn < kDrawPeriod) continue;
+      view_->update();
+      drawn = doors_.clock->now();
+    }
     if (!lists_models_) say(fmt::format("{} dynamomodels applied", models));
     co_return Result<>();
   }

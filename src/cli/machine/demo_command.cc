@@ -22,9 +22,8 @@ constexpr Duration kDemoReadyLimit = std::chrono::minutes(20);
 // Each engine has its own directory, because the objects of a run stay for the next one.
 std::string data_dir_for(const DemoFlags& flags, const local::Scenario& scenario, const Env& env) {
   if (!flags.up.data_dir.empty()) return std::filesystem::absolute(flags.up.data_dir);
-  return std::filesystem::absolute(
-      fmt::format("{}-demo/{}{}", default_data_dir(env), scenario.engine,
-                  flags.on_demand ? "-on-demand" : ""));
+  return std::filesystem::absolute(fmt::format(
+      "{}-demo/{}{}", default_data_dir(env), scenario.engine, flags.on_demand ? "-on-demand" : ""));
 }
 
 Async<local::DemoSetup> prepare_engine(DemoPreparation* preparation, const Env* env,

@@ -11,7 +11,7 @@ namespace dynamod::cli {
 struct DemoFlags {
   std::string engine;  // "": vllm, or the mock on a machine that cannot run it
   bool on_demand = false;
-  UpOptions up;        // data_dir "" is chosen by the demo
+  UpOptions up;  // data_dir "" is chosen by the demo
 };
 
 // `flags` outlives the command.

@@ -57,9 +57,9 @@ Async<http::Response> MockFrontend::handle(http::Request request) {
 Async<std::vector<Url>> MockFrontend::find_workers() {
   const client::ListQuery query{
       .ns = graph_.ns,
-      .label_selector = fmt::format("{0}={1},{2}!=frontend,{2}!=gateway",
-                                    kinds::kGraphDeploymentLabel, graph_.name,
-                                    kinds::kComponentTypeLabel)};
+      .label_selector =
+          fmt::format("{0}={1},{2}!=frontend,{2}!=gateway", kinds::kGraphDeploymentLabel,
+                      graph_.name, kinds::kComponentTypeLabel)};
   CO_TRY(const auto pods, co_await client_.list<kube::Pod>(query));
   std::vector<Url> workers;
   for (const kube::Pod& pod : pods) {

@@ -132,6 +132,8 @@ Caches::Caches(runtime::InformerServices all, const std::string& name_space)
     const bool is_lora = model.spec.model_type == kinds::ModelType::kLora;
     return std::vector{is_lora ? policy_key(base_key(model), model.spec.policy()) : base_key(model)};
   });
+  models.add_index(kByUid,
+                   [](const kinds::DynamoModel& model) { return std::vector{model.metadata.uid}; });
   models.add_index(kByName, [](const kinds::DynamoModel& model) {
     const bool is_lora = model.spec.model_type == kinds::ModelType::kLora;
     return is_lora ? std::vector{model.metadata.ns + "/" + model.spec.model_name}

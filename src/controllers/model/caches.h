@@ -28,6 +28,8 @@ inline constexpr const char* kByNamespace = "namespace";
 inline constexpr const char* kByNoEndpoints = "no endpoints";
 // Values: "<namespace>/<modelName>" of loras.
 inline constexpr const char* kByName = "name";
+// Values: the UID of a model.
+inline constexpr const char* kByUid = "uid";
 // Values: "<namespace>/<base model hash>/<slug>", for the wanted name of a lora and for every name
 // its annotation holds.
 inline constexpr const char* kBySlug = "slug";

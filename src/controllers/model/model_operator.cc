@@ -74,6 +74,12 @@ ModelOperator::ModelOperator(Services services, ModelOperatorOptions options)
 }
 
 void ModelOperator::connect() {
+  // Gateways load only what an operator has accepted, so a current cache knows every live model.
+  pool_.revoke_where([this](const std::string& uid) {
+    return caches_.models.synced() &&
+           caches_.models.contact().state == runtime::Contact::State::kConnected &&
+           caches_.models.count(kByUid, uid) == 0;
+  });
   caches_.models.on_change(
       [this](const ModelPtr& before, const ModelPtr& now) { model_changed(before, now); });
   caches_.pods.on_change(

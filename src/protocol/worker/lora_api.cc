@@ -100,6 +100,15 @@ std::uint32_t slots_of(const json::object& object, std::string_view name) {
   return static_cast<std::uint32_t>(std::min<std::uint64_t>(slots, UINT32_MAX));
 }
 
+std::vector<std::string> resident_uids_of(const json::object& object) {
+  std::vector<std::string> uids;
+  for (const json::value& copy : array_in(object, "resident")) {
+    std::string uid = copy.is_object() ? text_of(copy.get_object(), "uid") : "";
+    if (!uid.empty()) uids.push_back(std::move(uid));
+  }
+  return uids;
+}
+
 }  // namespace
 
 std::string encode_load_request(const LoadRequest& request) {
@@ -144,7 +153,8 @@ Result<LoraAnswer> parse_lora_answer(std::string_view body) {
                     .slots = {.host = slots_of(object, "hostSlots"),
                               .batch = slots_of(object, "batchSlots")},
                     .has_gateway = true_in(object, "gateway"),
-                    .revision = text_of(object, "revision")};
+                    .revision = text_of(object, "revision"),
+                    .resident_uids = resident_uids_of(object)};
 }
 
 Result<Health> parse_health(std::string_view body) {

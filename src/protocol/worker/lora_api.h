@@ -62,6 +62,7 @@ struct LoraAnswer {
   placement::Slots slots = {};                 // likewise: "hostSlots" and "batchSlots"
   bool has_gateway = false;   // likewise: a gateway has followed its holdings in the last minutes
   std::string revision = {};  // of POST /v1/resolve
+  std::vector<std::string> resident_uids = {};  // of an agent's list: models loaded on demand
 };
 
 // Error kBadRequest when it is no JSON object.

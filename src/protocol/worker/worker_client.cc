@@ -64,6 +64,7 @@ Task<ListOutcome> WorkerClient::list(Url worker) {
     list.adapters = std::move(answer->said->adapters);
     list.is_dynamo = answer->said->engine.empty() || answer->said->engine == "dynamo";
     list.traits = traits_of(*answer->said);
+    list.resident_uids = std::move(answer->said->resident_uids);
   }
   Outcome outcome = co_await outcome_of(std::move(worker), std::move(question), std::move(answer));
   if (!outcome.ok()) co_return ListOutcome{std::move(outcome), {}, {}};

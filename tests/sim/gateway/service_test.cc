@@ -125,7 +125,7 @@ TEST_P(ServiceSim, MissesAreServedWhileTheOperatorAndTheApiServerAreDown) {
 TEST_P(ServiceSim, AThousandColdRequestsCauseOneDownload) {
   create_on_demand(1);
   ASSERT_TRUE(settles(30s));
-  for (int i = 0; i < 1000; ++i) traffic.send(*gateways.front(), {"demand-0"});
+  for (std::size_t i = 0; i < 1000; ++i) traffic.send(*gateways.at(i % 2), {"demand-0"});
   expect_no_failure();
   EXPECT_EQ(traffic.answered(), 1000U);
   EXPECT_EQ(store.downloads, 1U);
@@ -139,6 +139,23 @@ TEST_P(ServiceSim, AGatewayWithAStaleViewCannotBringBackADeletedModel) {
   freeze_view(stale);
   models.remove("demand-0");
   ASSERT_TRUE(settles(30s));
+  EXPECT_THAT(traffic.ask(stale, "demand-0"), HasSubstr(": 404 "));
+  expect_deleted_models_nowhere();
+}
+
+TEST_P(ServiceSim, ADeletedModelLeavesAWorkerThatMissedItsRevocation) {
+  create_on_demand(2);
+  ASSERT_TRUE(settles(30s));
+  GatewayProcess& stale = *gateways.front();
+  freeze_view(stale);
+  models.remove("demand-0");
+  ASSERT_TRUE(settles(30s));
+  leader()->stop();
+  for (WorkerPod* pod : kubelets.running()) kubelets.crash(*pod, Containers::kBoth);
+  run_for(20s);
+  (void)traffic.ask(stale, "demand-0");  // it may be served: the gateway cannot know better
+  heal();
+  run_for(2min);
   EXPECT_THAT(traffic.ask(stale, "demand-0"), HasSubstr(": 404 "));
   expect_deleted_models_nowhere();
 }

@@ -364,7 +364,21 @@ Async<> WorkerPool::list_once(WorkerPtr worker) {
   }
   pump_starved();
   pump(worker);
+  if (is_gone_ && list.traits.revokes && !list.resident_uids.empty())
+    co_await revoke_orphans(worker, std::move(list.resident_uids));
   co_return Result<>{};
+}
+
+// After a failure, the next list shows the copies again.
+Task<> WorkerPool::revoke_orphans(WorkerPtr worker, std::vector<std::string> uids) {
+  std::erase_if(uids, [this](const std::string& uid) { return !is_gone_(uid); });
+  if (uids.empty()) co_return;
+  const WorkerIdentity identity = worker->queue.identity();
+  const worker::Outcome outcome =
+      co_await services_.client.revoke(identity.address, std::move(uids));
+  if (outcome.ok()) co_return;
+  services_.log.warning("Failed to tell an agent of deleted models",
+                        {{"pod", identity.pod_name.str()}, {"error", outcome.message}});
 }
 
 // An agent whose engine denies its key is not ready, and the pod's status does not say why.

@@ -52,6 +52,12 @@ class WorkerPool {
   WorkerPool(Services services, WorkerPoolOptions options, OnChange on_change);
   ~WorkerPool();
 
+  // Copies that requests have loaded are revoked after each list if their model is gone. A gateway
+  // with a stale view can load one on an agent that has started since the deletion.
+  void revoke_where(std::function<bool(const std::string& model_uid)> is_gone) {
+    is_gone_ = std::move(is_gone);
+  }
+
   // Adds the worker or takes in a change of it; it is polled while it is callable.
   void set(WorkerIdentity identity);
   // As set(), for a worker that was there before this process: an earlier one may have sent it
@@ -102,6 +108,7 @@ class WorkerPool {
 
   Async<> poll(WorkerPtr worker);
   Async<> list_once(WorkerPtr worker);
+  Task<> revoke_orphans(WorkerPtr worker, std::vector<std::string> uids);
   Task<> diagnose(WorkerPtr worker);
   Task<std::vector<std::string>> reset_prefix_cache(WorkerPtr worker);
   Async<> run_order(WorkerPtr worker, Operation started);
@@ -121,6 +128,7 @@ class WorkerPool {
   Services services_;
   WorkerPoolOptions options_;
   OnChange on_change_;
+  std::function<bool(const std::string&)> is_gone_;
   ListedNames listed_names_;
   std::map<Text, WorkerPtr> workers_;          // by pod uid
   std::deque<std::weak_ptr<Worker>> starved_;  // have orders waiting for one of the shared places

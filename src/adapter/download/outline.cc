@@ -6,6 +6,7 @@
 
 #include <fmt/format.h>
 
+#include "adapter/download/small_file.h"
 #include "adapter/verify/inspect.h"
 
 namespace dynamod::adapter {
@@ -15,52 +16,23 @@ namespace {
 // The header of an adapter for all linear layers of an 8B model takes about 60 kB.
 constexpr std::uint64_t kFirstReadBytes = std::uint64_t{64} << 10;
 
-// Extends `bytes`, the start of a file, to `end`.
-class PrefixSink final : public RangeSink {
- public:
-  PrefixSink(std::string bytes, std::uint64_t end) : bytes_(std::move(bytes)), end_(end) {}
-
-  [[nodiscard]] ByteRange missing() const override {
-    return {bytes_.size(), std::max<std::uint64_t>(end_, bytes_.size())};
-  }
-
-  Result<> take(std::string_view bytes) override {
-    bytes_ += bytes;
-    return {};
-  }
-
-  void start_over() override { bytes_.clear(); }
-
-  [[nodiscard]] std::string release() { return std::move(bytes_); }
-
- private:
-  std::string bytes_;
-  std::uint64_t end_;
-};
-
-Async<std::string> read_prefix(RemoteFile remote, std::string known, std::uint64_t end) {
-  PrefixSink sink(std::move(known), end);
-  CO_CHECK(co_await read_range(&remote, &sink));
-  co_return sink.release();
-}
-
 Async<std::string> read_json_file(RemoteFile remote) {
   const std::uint64_t size = remote.file.size;
   if (size > kConfigSizeMax) {
     co_return fail(Error::Kind::kInvalid, fmt::format("{} has {} bytes, and the limit is {}",
                                                       remote.file.name, size, kConfigSizeMax));
   }
-  co_return co_await read_prefix(std::move(remote), "", size);
+  co_return co_await download_prefix(std::move(remote), "", size);
 }
 
 Async<std::string> read_weights_start(RemoteFile remote) {
   const std::uint64_t size = remote.file.size;
-  CO_TRY(std::string start, co_await read_prefix(remote, "", std::min(size, kFirstReadBytes)));
+  CO_TRY(std::string start, co_await download_prefix(remote, "", std::min(size, kFirstReadBytes)));
   const Result<std::uint64_t> header_size =
       safetensors_header_size(std::string_view(start).substr(0, kSafetensorsPrefix), size);
   if (!header_size) co_return start;  // the inspector reports it
   const std::uint64_t end = kSafetensorsPrefix + *header_size;
-  co_return co_await read_prefix(std::move(remote), std::move(start), end);
+  co_return co_await download_prefix(std::move(remote), std::move(start), end);
 }
 
 }  // namespace

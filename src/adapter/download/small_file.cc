@@ -1,6 +1,7 @@
 // Only what is right is written.
 #include "adapter/download/small_file.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "adapter/cache/disk.h"
@@ -12,7 +13,8 @@ namespace {
 
 class MemorySink final : public RangeSink {
  public:
-  explicit MemorySink(std::uint64_t size_bytes) : size_bytes_(size_bytes) {
+  MemorySink(std::string known, std::uint64_t size_bytes)
+      : size_bytes_(std::max<std::uint64_t>(size_bytes, known.size())), bytes_(std::move(known)) {
     bytes_.reserve(static_cast<std::size_t>(size_bytes));
   }
 
@@ -35,9 +37,15 @@ class MemorySink final : public RangeSink {
 }  // namespace
 
 Async<SmallFile> download_small(RemoteFile remote) {
-  MemorySink sink(remote.file.size);
+  MemorySink sink("", remote.file.size);
   CO_CHECK(co_await read_range(&remote, &sink));
   co_return SmallFile{std::move(remote.file), sink.release()};
+}
+
+Async<std::string> download_prefix(RemoteFile remote, std::string known, std::uint64_t end) {
+  MemorySink sink(std::move(known), end);
+  CO_CHECK(co_await read_range(&remote, &sink));
+  co_return sink.release();
 }
 
 Result<FileDigest> keep_small(const SmallFile& small, const std::string& folder) {

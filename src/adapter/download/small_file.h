@@ -20,6 +20,9 @@ struct SmallFile {
 
 // Errors: those of read_range().
 [[nodiscard]] Async<SmallFile> download_small(RemoteFile remote);
+// Extends `known`, the start of the file, to `end` bytes. The caller limits `end`.
+[[nodiscard]] Async<std::string> download_prefix(RemoteFile remote, std::string known,
+                                                 std::uint64_t end);
 
 // Writes it into `folder`, unless it is not what the source has said (kConflict). Blocking.
 [[nodiscard]] Result<FileDigest> keep_small(const SmallFile& small, const std::string& folder);

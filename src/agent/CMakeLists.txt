@@ -10,5 +10,5 @@ dynamod_layer(agent
     demand/demand_loader.cc demand/drain.cc demand/holdings_feed.cc demand/leases.cc demand/placement_server.cc
   TESTS adapter_record_test.cc agent_test.cc answers_test.cc engine_trouble_test.cc journal_test.cc mock_completions_test.cc
     base_config_test.cc carrier/carrier_test.cc
-    copies/copies_test.cc demand/churn_test.cc demand/demand_test.cc demand/placement_server_test.cc
+    copies/copies_test.cc demand/churn_test.cc demand/demand_test.cc demand/names_test.cc demand/placement_server_test.cc
   TEST_USES testing)

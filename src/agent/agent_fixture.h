@@ -42,6 +42,7 @@ class ScriptedEngine final : public engine::Engine {
 
   Async<> unload(std::string name) override {
     calls.push_back("unload " + name);
+    if (unload_latency > Duration::zero()) co_await clock_.sleep_for(unload_latency);
     if (unload_failure) co_return std::unexpected(*unload_failure);
     held.erase(name);
     if (dies_of_unload) state = engine::EngineState::kStarting;
@@ -64,8 +65,8 @@ class ScriptedEngine final : public engine::Engine {
   }
 
   Task<engine::EngineHealth> health() override {
-    co_return engine::EngineHealth{
-        state, denial, denial.empty() ? engine::HealthCause::kOther : engine::HealthCause::kDenied};
+    co_return engine::EngineHealth{state, denial,
+                                   denial.empty() ? cause : engine::HealthCause::kDenied};
   }
 
   [[nodiscard]] std::string warning(const std::string& name) const override {
@@ -83,7 +84,9 @@ class ScriptedEngine final : public engine::Engine {
   std::optional<Error> answer_failure;
   std::set<std::string> idle;  // folders of adapters without effect
   engine::EngineState state = engine::EngineState::kReady;
+  engine::HealthCause cause = engine::HealthCause::kOther;
   Duration latency{};
+  Duration unload_latency{};
   Duration lingering{};
   bool says_folders = true;
   bool dies_of_unload = false;

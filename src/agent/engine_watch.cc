@@ -59,6 +59,7 @@ Task<> Adapters::poll_engine() {
   const engine::EngineHealth health = co_await services_.engine.health();
   std::optional<std::string> denial;
   if (health.cause == engine::HealthCause::kDenied) denial = health.message;
+  if (health.cause == engine::HealthCause::kNotListening) slots_.note_engine_ended();
   if (health.state != engine::EngineState::kReady) {
     set_denial(std::move(denial));
     const bool lacks_lora = health.state == engine::EngineState::kNoLora;

@@ -68,7 +68,7 @@ class Lease {
     std::string engine_name = {};
     std::string digest = {};  // "sha256:<hex>"; "" for the base model, and if it is unknown
     LoadKind load = LoadKind::kHit;
-    std::uint64_t serial = 0;  // tells this load of the adapter from a later one
+    std::uint64_t serial = 0;  // distinguishes this load of the adapter from a later one
   };
 
   // `release` runs once, when the lease is destroyed.

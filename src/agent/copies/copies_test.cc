@@ -115,10 +115,12 @@ TEST(ChangeBudget, AllowsABurstAndThenOneForEachInterval) {
 }
 
 TEST(DemandNames, HaveAVersionedFormat) {
-  const std::string text = R"({"format":1,"names":["a","b/c"]})";
-  EXPECT_EQ(encode_demand_names({"a", "b/c"}), text);
-  EXPECT_EQ(decode_demand_names(text), (std::set<std::string>{"a", "b/c"}));
-  for (const char* other : {"", "[]", R"({"format":2,"names":["a"]})", R"({"format":1,"na)"}) {
+  const std::string text =
+      R"({"format":1,"names":{"b/c":{"uid":"u","source":"s","revision":"r"}}})";
+  const VersionsByName names{{"b/c", {"u", "s", "r"}}};
+  EXPECT_EQ(encode_demand_names(names), text);
+  EXPECT_EQ(decode_demand_names(text), names);
+  for (const char* other : {"", "[]", R"({"format":2,"names":{"a":{}}})", R"({"format":1,"na)"}) {
     EXPECT_THAT(decode_demand_names(other), IsEmpty()) << other;
   }
 }

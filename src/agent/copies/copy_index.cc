@@ -17,8 +17,8 @@ bool is_kept_copy(const CopyEntry& copy) {
 
 // A released copy is reported as gone: a gateway would otherwise use it forever.
 bool is_offered(const Resident& resident, RequestPath path) {
-  return path == RequestPath::kAroundAgent ||
-         (resident.is_open() && resident.role != Role::kReleased);
+  if (path == RequestPath::kAroundAgent) return resident.state != ResidentState::kUnloading;
+  return resident.is_open() && resident.role != Role::kReleased;
 }
 
 placement::Copy view_of(const CopyEntry& copy, RequestPath path) {

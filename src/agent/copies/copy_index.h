@@ -33,7 +33,7 @@ enum class Urgency : std::uint8_t { kCounts, kHoldings };
 enum class RequestPath : std::uint8_t {
   kThroughAgent,
   // A frontend routes by name to whatever is in the engine. So that gateways know which weights
-  // that is, a resident is reported under exactly one version, for as long as it is loaded.
+  // that is, a resident is reported under exactly one version, for as long as it may be loaded.
   kAroundAgent,
 };
 

@@ -1,4 +1,4 @@
-// {"format":1,"names":["a","b"]}, replaced as a whole.
+// {"format":1,"names":{"a":{"uid":"...","source":"...","revision":"..."}}}, replaced as a whole.
 #include "agent/copies/demand_names.h"
 
 #include <utility>
@@ -14,30 +14,40 @@ constexpr std::int64_t kDemandNamesFormat = 1;
 
 }  // namespace
 
-std::string encode_demand_names(const std::set<std::string>& names) {
-  return encode_json(json::object{{"format", kDemandNamesFormat},
-                                  {"names", json::array(names.begin(), names.end())}});
+std::string encode_demand_names(const VersionsByName& names) {
+  json::object members;
+  for (const auto& [name, version] : names) {
+    members[name] = json::object{
+        {"uid", version.uid}, {"source", version.source}, {"revision", version.revision}};
+  }
+  return encode_json(json::object{{"format", kDemandNamesFormat}, {"names", std::move(members)}});
 }
 
-std::set<std::string> decode_demand_names(std::string_view text) {
+VersionsByName decode_demand_names(std::string_view text) {
   const Result<json::value> value = decode_json(text, {.size_bytes_max = kJournalSizeMax});
   const json::object* object = value ? value->if_object() : nullptr;
   if (object == nullptr || integer_in(*object, "format") != kDemandNamesFormat) return {};
-  const std::vector<std::string> names = texts_in(*object, "names");
-  return {names.begin(), names.end()};
+  VersionsByName names;
+  for (const auto& member : object_in(*object, "names")) {
+    const json::value& version = member.value();
+    names[std::string(member.key())] = {string_at(version, "uid"), string_at(version, "source"),
+                                        string_at(version, "revision")};
+  }
+  return names;
 }
 
 Async<> DemandNames::load() {
   CO_TRY(const std::string text, co_await storage_.read_demand_names());
+  names_ = decode_demand_names(text);
   // The last run may have ended during a load.
-  for (const std::string& name : decode_demand_names(text)) {
-    names_[name] = clock_.now() + kLateLoadLimit;
-  }
+  for (const auto& [name, version] : names_) expect_late_load(name);
   co_return Result<>();
 }
 
-Async<> DemandNames::add(std::string name) {
-  if (names_.try_emplace(std::move(name)).second) is_unwritten_ = true;
+Async<> DemandNames::add(std::string name, placement::Version version) {
+  const auto [entry, is_new] = names_.try_emplace(std::move(name));
+  if (is_new || entry->second != version) is_unwritten_ = true;
+  entry->second = std::move(version);
   return flush();
 }
 
@@ -48,24 +58,23 @@ Async<> DemandNames::remove(std::string name) {
 
 Async<> DemandNames::prune(std::function<bool(const std::string&)> in_engine) {
   const SteadyTime now = clock_.now();
+  std::erase_if(late_loads_, [now](const auto& named) { return now >= named.second; });
   const auto is_over = [&](const auto& named) {
-    return now >= named.second && !in_engine(named.first);
+    return !late_loads_.contains(named.first) && !in_engine(named.first);
   };
   if (std::erase_if(names_, is_over) > 0) is_unwritten_ = true;
   return flush();
 }
 
 void DemandNames::expect_late_load(const std::string& name) {
-  if (contains(name)) names_[name] = clock_.now() + kLateLoadLimit;
+  if (names_.contains(name)) late_loads_[name] = clock_.now() + kLateLoadLimit;
 }
 
 Async<> DemandNames::flush() {
   while (is_writing_) co_await written_.wait();
   if (!std::exchange(is_unwritten_, false)) co_return Result<>();
-  std::set<std::string> names;
-  for (const auto& [name, until] : names_) names.insert(names.end(), name);
   is_writing_ = true;
-  Result<> written = co_await storage_.write_demand_names(encode_demand_names(names));
+  Result<> written = co_await storage_.write_demand_names(encode_demand_names(names_));
   is_writing_ = false;
   written_.notify_all();
   if (!written) is_unwritten_ = true;

@@ -1,22 +1,24 @@
-// The names that demand has loaded, in a file, so that the agent's next run does not take them for
-// kept copies. Versioned names need none, since their form identifies them. The file is not synced:
-// no engine outlives its machine.
+// The names that demand has loaded and their versions, in a file, so that the agent's next run does
+// not take them for kept copies and can report them. Versioned names need none, since their form
+// identifies them. The file is not synced: no engine outlives its machine.
 #pragma once
 
 #include <functional>
 #include <map>
-#include <set>
 #include <string>
 #include <string_view>
 
 #include "agent/storage.h"
 #include "base/broadcast.h"
+#include "protocol/placement/version.h"
 
 namespace dynamod::agent {
 
-[[nodiscard]] std::string encode_demand_names(const std::set<std::string>& names);
+using VersionsByName = std::map<std::string, placement::Version>;
+
+[[nodiscard]] std::string encode_demand_names(const VersionsByName& names);
 // Returns no name for text of another format.
-[[nodiscard]] std::set<std::string> decode_demand_names(std::string_view text);
+[[nodiscard]] VersionsByName decode_demand_names(std::string_view text);
 
 class DemandNames {
  public:
@@ -25,10 +27,10 @@ class DemandNames {
 
   [[nodiscard]] Async<> load();
 
-  [[nodiscard]] bool contains(const std::string& name) const { return names_.contains(name); }
+  [[nodiscard]] const VersionsByName& all() const { return names_; }
 
   // Each returns when the file has the change.
-  [[nodiscard]] Async<> add(std::string name);
+  [[nodiscard]] Async<> add(std::string name, placement::Version version);
   [[nodiscard]] Async<> remove(std::string name);
   // Removes the names that are not `in_engine`, unless a load of them may still arrive.
   [[nodiscard]] Async<> prune(std::function<bool(const std::string&)> in_engine);
@@ -41,7 +43,8 @@ class DemandNames {
 
   const Clock& clock_;
   Storage& storage_;
-  std::map<std::string, SteadyTime> names_;  // with the time until which a load may arrive
+  VersionsByName names_;
+  std::map<std::string, SteadyTime> late_loads_;  // with the time until which each may arrive
   bool is_unwritten_ = false;
   bool is_writing_ = false;
   Broadcast written_;

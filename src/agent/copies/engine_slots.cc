@@ -56,6 +56,9 @@ EngineSlots::EngineSlots(Services services, placement::Slots slots, Naming namin
 
 Async<> EngineSlots::start() {
   CO_CHECK(co_await demand_names_.load());
+  if (traits().has_frontend) {  // gateways must know of them before the engine's first list
+    for (const auto& [name, version] : demand_names_.all()) discover(name, "");
+  }
   tasks_.spawn("evict adapters", sweep_forever());
   co_return Result<>();
 }

@@ -54,8 +54,13 @@ class EngineSlots final : public engine::Engine {
   };
 
   // Loads an adapter for requests, one at a time in the order of the calls, and never beyond the
-  // host slots. Errors: kConflict if it cannot be on this worker now, else the engine's.
-  [[nodiscard]] Async<Placed> place(std::string name, Weights weights);
+  // host slots. A call that waits for its name to be free lets later ones pass. Errors: kConflict
+  // if it cannot be on this worker now, else the engine's.
+  [[nodiscard]] Async<Placed> place(std::string name, placement::Version version, Weights weights);
+
+  // With a frontend, forgets the spares without waiting for a list: gateways hold the requests for
+  // a name while another version of it is reported.
+  void note_engine_ended();
 
   [[nodiscard]] std::string_view kind() const override { return services_.engine.kind(); }
 
@@ -101,7 +106,7 @@ class EngineSlots final : public engine::Engine {
   void restage(const std::string& name);
 
   // Demand and eviction: engine_slots_demand.cc
-  enum class Step : std::uint8_t { kWait, kReuse, kLoad, kRefuse };
+  enum class Step : std::uint8_t { kWaitForName, kWaitForSlot, kReuse, kLoad, kRefuse };
   [[nodiscard]] std::size_t capacity() const;
   [[nodiscard]] ResidentPtr reusable(const Resident& wanted) const;
   [[nodiscard]] std::vector<ResidentPtr> rivals(const Resident& wanted,
@@ -109,7 +114,8 @@ class EngineSlots final : public engine::Engine {
   [[nodiscard]] Step next_step(const Resident& wanted);
   void set_wants_slot(bool wants_slot);
   [[nodiscard]] Placed reuse(const ResidentPtr& resident);
-  Async<Placed> place_now(Resident wanted);
+  Task<Step> wait_for_slot(Resident wanted);
+  Async<Placed> load_spare(Resident wanted, placement::Version version);
   Async<> sweep_forever();
   [[nodiscard]] std::optional<Duration> sweep();
   Async<> evict(ResidentPtr resident);
@@ -130,6 +136,7 @@ class EngineSlots final : public engine::Engine {
   // A list says nothing about a name whose load or unload ended after the list began.
   std::uint64_t calls_ = 0;
   std::size_t running_lists_ = 0;
+  bool has_listed_ = false;
   std::map<std::string, std::uint64_t> last_calls_;  // only while a list is running
 
   GaugeMetric resident_metric_;

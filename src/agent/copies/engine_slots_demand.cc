@@ -52,18 +52,37 @@ std::vector<ResidentPtr> EngineSlots::rivals(const Resident& wanted,
   return found;
 }
 
-Async<EngineSlots::Placed> EngineSlots::place(std::string name, Weights weights) {
-  Resident wanted = describe(name, std::move(weights));
-  if (const ResidentPtr same = reusable(wanted)) co_return reuse(same);
-  const std::uint64_t turn = turns_given_++;
-  while (turns_ended_ < turn) co_await turn_ended_.wait();
-  Result<Placed> placed = co_await place_now(std::move(wanted));
-  ++turns_ended_;
-  turn_ended_.notify_all();
-  co_return placed;
+Async<EngineSlots::Placed> EngineSlots::place(std::string name, placement::Version version,
+                                              Weights weights) {
+  Clock& clock = services_.clock;
+  const Resident wanted = describe(name, std::move(weights));
+  const SteadyTime deadline = clock.now() + kSlotWaitLimit;
+  Step step = Step::kWaitForName;
+  auto is_name_free = [this, &step, &wanted] {
+    step = next_step(wanted);
+    return step != Step::kWaitForName;
+  };
+  while (step == Step::kWaitForName) {
+    (void)co_await wait_for(clock, table_.changed(), deadline - clock.now(), is_name_free);
+    if (step != Step::kWaitForSlot && step != Step::kLoad) break;
+    const std::uint64_t turn = turns_given_++;
+    while (turns_ended_ < turn) co_await turn_ended_.wait();
+    step = co_await wait_for_slot(wanted);
+    std::optional<Result<Placed>> placed;
+    if (step == Step::kLoad) placed = co_await load_spare(wanted, version);
+    ++turns_ended_;
+    turn_ended_.notify_all();
+    if (placed) co_return *std::move(placed);
+  }
+  if (step == Step::kReuse) co_return reuse(reusable(wanted));
+  if (step == Step::kRefuse) {
+    co_return fail(Error::Kind::kConflict,
+                   "the copies that this worker keeps take all its slots, or the adapter's name");
+  }
+  co_return fail(Error::Kind::kConflict, "the slots of this worker have stayed busy");
 }
 
-// Also dismisses spare rivals, and asks for a slot.
+// Also dismisses spare rivals. One that is loading first serves the requests that wait for it.
 EngineSlots::Step EngineSlots::next_step(const Resident& wanted) {
   if (reusable(wanted)) return Step::kReuse;
   if (naming_ == Naming::kUnchanged && table_.find_kept(wanted.name) != nullptr) {
@@ -72,11 +91,13 @@ EngineSlots::Step EngineSlots::next_step(const Resident& wanted) {
   const std::vector<ResidentPtr> in_the_way = rivals(wanted, table_.all());
   const auto is_kept = [](const ResidentPtr& rival) { return rival->role == Role::kKept; };
   if (!has_spare_slots() || std::ranges::any_of(in_the_way, is_kept)) return Step::kRefuse;
-  for (const ResidentPtr& rival : in_the_way) table_.set_role(rival, Role::kUnwanted);
-  set_wants_slot(in_the_way.empty() && !table_.find(wanted.engine_name));
-  const bool may_load = wants_slot_ && table_.all().size() < capacity() &&
-                        budget_.available(services_.clock.now()) > 0;
-  return may_load ? Step::kLoad : Step::kWait;
+  for (const ResidentPtr& rival : in_the_way) {
+    if (rival->state != ResidentState::kLoading) table_.set_role(rival, Role::kUnwanted);
+  }
+  if (!in_the_way.empty() || table_.find(wanted.engine_name)) return Step::kWaitForName;
+  const bool may_load =
+      table_.all().size() < capacity() && budget_.available(services_.clock.now()) > 0;
+  return may_load ? Step::kLoad : Step::kWaitForSlot;
 }
 
 void EngineSlots::set_wants_slot(bool wants_slot) {
@@ -85,37 +106,39 @@ void EngineSlots::set_wants_slot(bool wants_slot) {
   table_.notify();
 }
 
-Async<EngineSlots::Placed> EngineSlots::place_now(Resident wanted) {
+// Returns kWaitForSlot at the time limit.
+Task<EngineSlots::Step> EngineSlots::wait_for_slot(Resident wanted) {
   Clock& clock = services_.clock;
   const SteadyTime deadline = clock.now() + kSlotWaitLimit;
-  Step step = Step::kWait;
+  Step step = Step::kWaitForSlot;
   auto is_decided = [this, &step, &wanted] {
     step = next_step(wanted);
-    return step != Step::kWait;
+    if (step == Step::kWaitForSlot) set_wants_slot(true);
+    return step != Step::kWaitForSlot;
   };
-  while (step == Step::kWait && clock.now() < deadline) {
+  while (step == Step::kWaitForSlot && clock.now() < deadline) {
     (void)co_await wait_for(clock, table_.changed(), kBudgetRecheck, is_decided);
   }
   set_wants_slot(false);
-  if (step == Step::kWait) {
-    co_return fail(Error::Kind::kConflict, "the slots of this worker have stayed busy");
-  }
-  if (step == Step::kRefuse) {
-    co_return fail(Error::Kind::kConflict,
-                   "the copies that this worker keeps take all its slots, or the adapter's name");
-  }
-  if (step == Step::kReuse) co_return reuse(reusable(wanted));
+  co_return step;
+}
+
+Async<EngineSlots::Placed> EngineSlots::load_spare(Resident wanted, placement::Version version) {
   const ResidentPtr resident = table_.add(wanted);
   Placed placed{resident, table_.pin(resident)};
-  budget_.spend(clock.now());
+  budget_.spend(services_.clock.now());
   if (naming_ == Naming::kUnchanged) {
-    const Result<> marked = co_await demand_names_.add(wanted.name);
+    const Result<> marked = co_await demand_names_.add(wanted.name, version);
     if (!marked) {
       forget(resident);
       co_return fail(Error::Kind::kConflict, marked.error().message);
     }
   }
   const Result<> loaded = co_await load_into_engine(resident);
+  // A frontend can reach it now, even if no request is left for it.
+  if (traits().has_frontend && resident->state != ResidentState::kGone) {
+    table_.bind(version, resident);
+  }
   if (loaded) co_return placed;
   if (resident->state == ResidentState::kUnknown) {
     table_.set_role(resident, Role::kUnwanted);
@@ -126,6 +149,7 @@ Async<EngineSlots::Placed> EngineSlots::place_now(Resident wanted) {
 }
 
 Async<> EngineSlots::sweep_forever() {
+  while (!has_listed_) co_await table_.changed().wait();
   for (;;) {
     const std::optional<Duration> recheck_after = sweep();
     if (!recheck_after) {

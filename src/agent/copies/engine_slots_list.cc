@@ -1,5 +1,5 @@
 // Compares the table with the engine's list. They differ after a restart of either process, after a
-// call without an answer, and when somebody else has called the engine.
+// call without an answer, and when another client has called the engine.
 #include <utility>
 
 #include "agent/copies/engine_slots.h"
@@ -30,6 +30,15 @@ Async<std::vector<engine::HeldAdapter>> EngineSlots::list() {
   co_return kept_adapters;
 }
 
+void EngineSlots::note_engine_ended() {
+  if (!traits().has_frontend) return;
+  std::vector<ResidentPtr> settled;
+  for (const auto& [engine_name, spare] : table_.spares()) {
+    if (!spare->has_call()) settled.push_back(spare);
+  }
+  for (const ResidentPtr& spare : settled) forget(spare);
+}
+
 void EngineSlots::note_call(const std::string& engine_name) {
   ++calls_;
   if (running_lists_ > 0) last_calls_[engine_name] = calls_;
@@ -42,9 +51,7 @@ void EngineSlots::reconcile(const Listed& listed, std::uint64_t calls_before) {
   };
   std::vector<ResidentPtr> settled;
   for (const auto& [engine_name, resident] : table_.all()) {
-    const bool has_call =
-        resident->state == ResidentState::kLoading || resident->state == ResidentState::kUnloading;
-    if (!has_call && is_current(engine_name)) settled.push_back(resident);
+    if (!resident->has_call() && is_current(engine_name)) settled.push_back(resident);
   }
   for (const ResidentPtr& resident : settled) {
     const auto found = listed.find(resident->engine_name);
@@ -60,6 +67,7 @@ void EngineSlots::reconcile(const Listed& listed, std::uint64_t calls_before) {
   for (const auto& [engine_name, directory] : listed) {
     if (!table_.find(engine_name) && is_current(engine_name)) discover(engine_name, directory);
   }
+  if (!std::exchange(has_listed_, true)) table_.notify();
   if (naming_ != Naming::kVersioned) return;
   std::vector<std::string> unstaged;
   for (const auto& [name, kept] : table_.kept_names()) {
@@ -68,8 +76,9 @@ void EngineSlots::reconcile(const Listed& listed, std::uint64_t calls_before) {
   for (const std::string& name : unstaged) restage(name);
 }
 
-// An adapter that demand loaded for an unknown version is never served. With a versioned name it
-// saves a later load of the same weights; otherwise it has to go.
+// The agent never serves an adapter that demand loaded and the table has lost. With a versioned
+// name it saves a later load of the same weights. Otherwise it has to go, and until then a frontend
+// can reach it.
 void EngineSlots::discover(const std::string& engine_name, const std::string& directory) {
   const Weights weights = weights_in(directory);
   const std::optional<std::string> client_name = parse_versioned_name(engine_name, weights.digest);
@@ -79,8 +88,11 @@ void EngineSlots::discover(const std::string& engine_name, const std::string& di
   found.role = client_name && naming_ == Naming::kVersioned ? Role::kOutdated : Role::kUnwanted;
   const ResidentPtr resident = table_.add(std::move(found));
   services_.holds.note_change();
-  if (!client_name && !demand_names_.contains(engine_name) && !staged(engine_name)) {
-    table_.stage(engine_name, resident);
+  const auto demanded = demand_names_.all().find(engine_name);
+  if (demanded == demand_names_.all().end()) {
+    if (!client_name && !staged(engine_name)) table_.stage(engine_name, resident);
+  } else if (traits().has_frontend) {
+    table_.copies().bind(demanded->second, resident);
   }
 }
 

@@ -56,6 +56,10 @@ struct Resident {
   std::vector<placement::Version> versions = {};  // those that it answers for, oldest first
   std::optional<placement::Version> kept_version = {};
 
+  [[nodiscard]] bool has_call() const {
+    return state == ResidentState::kLoading || state == ResidentState::kUnloading;
+  }
+
   [[nodiscard]] bool is_open() const {
     return state == ResidentState::kLoaded && !is_closed && role != Role::kUnwanted;
   }

@@ -45,7 +45,10 @@ void ResidentTable::set_state(const ResidentPtr& resident, ResidentState state) 
   DYN_ASSERT(state != ResidentState::kUnloading || resident->leases == 0);
   resident->state = state;
   resident->state_since = clock_.now();
-  if (state != ResidentState::kLoaded) copies_.unbind_all(*resident);
+  const bool may_be_reached = copies_.path() == RequestPath::kAroundAgent &&
+                              resident->role != Role::kKept && state != ResidentState::kGone;
+  if (state != ResidentState::kLoaded && !may_be_reached) copies_.unbind_all(*resident);
+  copies_.report(*resident);
   if (resident->role == Role::kKept) refresh(resident->name);
   if (state == ResidentState::kGone) {
     if (resident->role == Role::kKept) copies_.announce(Urgency::kHoldings);
@@ -130,25 +133,37 @@ void ResidentTable::refresh(const std::string& name) {
   const ResidentPtr before = kept.serving;
   if (has_held_weights(kept.staged, claim)) kept.serving = kept.staged;
   if (!has_held_weights(kept.serving, claim)) kept.serving.reset();
-  if (before && before != kept.serving) {
-    before->kept_version.reset();
-    copies_.report(*before);
-  }
+  if (before && before != kept.serving) set_kept_version(before, std::nullopt);
   if (kept.serving && kept.serving->kept_version != claim.version) {
-    kept.serving->kept_version = claim.version;
-    if (!claim.version.uid.empty()) bind(claim.version, kept.serving);
-    copies_.report(*kept.serving);
+    set_kept_version(kept.serving, claim.version);
   }
   demote(before, kept);
   if (claim == Claim() && !kept.staged) kept_.erase(entry);
 }
 
+// The previous version passes to another resident that is kept for it, if there is one.
+void ResidentTable::set_kept_version(const ResidentPtr& resident,
+                                     std::optional<placement::Version> version) {
+  if (const auto previous = std::exchange(resident->kept_version, version)) {
+    kept_versions_.erase({*previous, resident->engine_name});
+    const auto other = kept_versions_.lower_bound({*previous, ""});
+    if (other != kept_versions_.end() && other->first == *previous) {
+      bind(*previous, residents_.at(other->second));
+    }
+  }
+  if (version && !version->uid.empty()) {
+    kept_versions_.emplace(*version, resident->engine_name);
+    bind(*version, resident);
+  }
+  copies_.report(*resident);
+}
+
 void ResidentTable::bind(const placement::Version& version, const ResidentPtr& resident) {
+  const Role outdated =
+      copies_.path() == RequestPath::kAroundAgent ? Role::kUnwanted : Role::kOutdated;
   for (const CopyPtr& copy : copies_.copies_of(version.uid)) {
     const ResidentPtr& other = copy->resident;
-    if (other && other != resident && other->role == Role::kDemand) {
-      assign_role(other, Role::kOutdated);
-    }
+    if (other && other != resident && other->role == Role::kDemand) assign_role(other, outdated);
   }
   copies_.bind(version, resident);
   notify();

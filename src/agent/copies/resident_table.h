@@ -5,7 +5,9 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "agent/copies/copy_index.h"
@@ -59,7 +61,8 @@ class ResidentTable {
 
   // Its engine name must be free, and its role must not be kKept: stage() makes it that.
   ResidentPtr add(Resident resident);
-  // kGone removes it. In every state but kLoaded it answers for no version.
+  // kGone removes it. In every state but kLoaded it loses its versions, unless it is a spare that a
+  // frontend may still reach.
   void set_state(const ResidentPtr& resident, ResidentState state);
   // For a spare.
   void set_role(const ResidentPtr& resident, Role role);
@@ -69,7 +72,8 @@ class ResidentTable {
   // A resident that is then neither staged nor serving becomes superseded, or unwanted if it
   // answers for no version. `resident` may be null.
   void stage(const std::string& name, const ResidentPtr& resident);
-  // The model's other versions that demand loaded become outdated.
+  // The model's other versions that demand loaded become outdated. With a frontend they have the
+  // model's former name, which another model may take, so they become unwanted.
   void bind(const placement::Version& version, const ResidentPtr& resident);
   // For a deleted model. Spares that answer for no other model become unwanted.
   void drop_model(const std::string& uid);
@@ -93,6 +97,7 @@ class ResidentTable {
   void assign_role(const ResidentPtr& resident, Role role);
   void demote(const ResidentPtr& resident, const KeptName& kept);
   void refresh(const std::string& name);
+  void set_kept_version(const ResidentPtr& resident, std::optional<placement::Version> version);
   void use(Resident& resident);
   void release(Resident& resident);
 
@@ -100,6 +105,8 @@ class ResidentTable {
   Residents residents_;
   Residents spares_;
   std::map<std::string, KeptName> kept_;
+  // With the engine's name of each resident that is kept for it. A rename makes that two.
+  std::set<std::pair<placement::Version, std::string>> kept_versions_;
   CopyIndex copies_;
   std::size_t moving_count_ = 0;
   std::uint64_t last_serial_ = 0;

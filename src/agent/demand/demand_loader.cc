@@ -102,7 +102,8 @@ Task<DemandLoad::Outcome> DemandLoader::fetch_and_place(CarriedRequest request) 
     co_return std::unexpected(CarryRefusal{RefusalKind::kRevoked});
   }
   Weights weights{services_.storage.folder_of(fetched->adapter.digest), fetched->adapter.digest};
-  auto placed = co_await services_.adapters.slots().place(name, std::move(weights));
+  auto placed =
+      co_await services_.adapters.slots().place(name, request.version, std::move(weights));
   if (!placed && placed.error().kind == Error::Kind::kConflict) {
     co_return refuse(request, {lora::EndpointReason::kCapacityExceeded, placed.error().message});
   }
@@ -141,11 +142,12 @@ std::optional<CarryRefusal> DemandLoader::bind(const CarriedRequest& request,
   const bool is_spare = resident->role != Role::kKept;
   if (services_.revocations.contains(request.version.uid)) {
     if (is_spare && resident->versions.empty()) table_.set_role(resident, Role::kUnwanted);
+    table_.drop_model(request.version.uid);
     return CarryRefusal{RefusalKind::kRevoked};
   }
   if (resident->role == Role::kUnwanted) {
     return refuse(request,
-                  {lora::EndpointReason::kCapacityExceeded, "the operator has claimed its name"})
+                  {lora::EndpointReason::kCapacityExceeded, "another load has claimed its name"})
         .error();
   }
   if (is_spare) table_.set_role(resident, Role::kDemand);

@@ -30,6 +30,12 @@ std::expected<std::size_t, Refusal> RequestParser::put(std::string_view bytes) {
   if (!head_done_ && bytes.size() - used > limits_.head_bytes_max) {
     return std::unexpected(refusal_of(beast_http::error::header_limit));
   }
+  // Beast has no limit for these at all.
+  if (head_done_ && !is_done() && bytes.size() - used > limits_.head_bytes_max) {
+    return std::unexpected(
+        Refusal{400, fmt::format("a chunk header or the trailer is larger than {} bytes",
+                                 limits_.head_bytes_max)});
+  }
   return used;
 }
 
@@ -60,6 +66,9 @@ void RequestParser::on_header_impl(error_code& error) {
   for (const auto& [name, value] : head_.headers.fields())
     hosts += boost::beast::iequals(name, "Host") ? 1 : 0;
   if (version_ == 11 && hosts != 1) error = beast_http::error::bad_field;
+  // RFC 9112 section 6.3. Beast would read the body of such a request as the next request.
+  if (!chunked() && head_.headers.find("Transfer-Encoding"))
+    error = beast_http::error::bad_transfer_encoding;
 }
 
 std::size_t RequestParser::on_body_impl(string_view bytes, error_code&) {

@@ -85,6 +85,9 @@ TEST(RequestParser, RefusesWhatIsNotHttp) {
       {"POST / HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\nContent-Length: 5\r\n\r\n",
        400},
       {"POST / HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\nzz\r\n", 400},
+      {"POST / HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked, gzip\r\n\r\n", 400},
+      {"POST / HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: xchunked\r\nContent-Length: 1\r\n\r\na",
+       400},
   };
   for (const auto& [text, status] : cases) EXPECT_EQ(status_of(text), status) << text;
 }
@@ -102,6 +105,17 @@ TEST(RequestParser, HoldsTheLimitsOfHeadFieldsAndBody) {
   EXPECT_EQ(status_of(start + "Content-Length: 4\r\n\r\nabcd", limits), 0);
   EXPECT_EQ(status_of(start + "Transfer-Encoding: chunked\r\n\r\n3\r\nabc\r\n2\r\nde\r\n", limits),
             413);
+}
+
+TEST(RequestParser, RefusesAnEndlessChunkHeaderOrTrailer) {
+  const RequestLimits limits{.head_bytes_max = 100};
+  const std::string head = "POST / HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n";
+  const std::string filler(200, 'x');
+  for (const char* start : {"1;", "1\r\na\r\n1;", "0\r\nTrailer: "}) {
+    EXPECT_EQ(status_of(head + start + filler, limits), 400) << start;
+  }
+  EXPECT_EQ(status_of(head + "c8\r\n" + filler + "\r\n0\r\n\r\nGET /" + filler, limits), 0)
+      << "neither data nor the next request counts";
 }
 
 TEST(RequestParser, SaysTheLimitInItsRefusal) {

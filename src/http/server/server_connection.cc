@@ -289,17 +289,19 @@ Async<std::optional<std::string>> ServerConnection::next_body_piece() {
     continue_sent_ = true;
     CO_CHECK(co_await write("HTTP/1.1 100 Continue\r\n\r\n"));
   }
-  while (parser_->body_bytes() == 0 && !parser_->done()) {
-    if (refusal_) co_return std::unexpected(error_of(*refusal_));
-    if (closed_) co_return fail(Error::Kind::kUnavailable, "the caller went away");
+  const auto is_waiting = [this] { return parser_->body_bytes() == 0 && !parser_->done(); };
+  if (is_waiting() && !closed_) {
+    // Armed once, so that chunk framing without data does not extend the limit.
     const auto limit = options_.body_limit;
     read_watchdog_.arm(limit, [this, limit] {
       refuse(
           {408, fmt::format("nothing of the request's body came for {} ms", milliseconds(limit))});
     });
-    co_await parsed_.wait();
+    while (is_waiting() && !refusal_ && !closed_) co_await parsed_.wait();
     read_watchdog_.pause();
   }
+  if (is_waiting() && refusal_) co_return std::unexpected(error_of(*refusal_));
+  if (is_waiting()) co_return fail(Error::Kind::kUnavailable, "the caller went away");
   std::string piece = parser_->take_body();
   room_.notify();
   if (piece.empty()) co_return std::nullopt;

@@ -306,6 +306,14 @@ TEST_F(ServerTest, Answers408ToABodyThatDoesNotCome) {
   EXPECT_THAT(client.received, StartsWith("HTTP/1.1 408 Request Timeout\r\n"));
 }
 
+TEST_F(ServerTest, ChunkFramingDoesNotExtendTheTimeForABody) {
+  Client& client = exchange("POST /a HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n1;");
+  loop_.run_for(20s);
+  write(client, "x");
+  loop_.run_for(11s);
+  EXPECT_THAT(client.received, StartsWith("HTTP/1.1 408 Request Timeout\r\n"));
+}
+
 TEST_F(ServerTest, ClosesAConnectionThatIsIdle) {
   Client& client = exchange("GET /a HTTP/1.1\r\nHost: x\r\n\r\n");
   client.received.clear();

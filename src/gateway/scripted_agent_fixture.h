@@ -18,7 +18,7 @@ inline constexpr Duration kNever = std::chrono::hours(1000);
 // Returns its pieces `gap` apart.
 class ScriptedBody final : public http::Body {
  public:
-  enum class End : std::uint8_t { kClean, kBreak, kHang };
+  enum class End : std::uint8_t { kClean, kBreak, kHang, kTimeout };
 
   ScriptedBody(Clock& clock, std::deque<std::string> pieces, Duration gap, End end,
                std::shared_ptr<void> token = nullptr)
@@ -28,6 +28,7 @@ class ScriptedBody final : public http::Body {
     const Duration wait = pieces_.empty() && end_ == End::kHang ? kNever : gap_;
     if (wait > Duration::zero()) co_await clock_.sleep_for(wait);
     if (pieces_.empty() && end_ == End::kClean) co_return std::nullopt;
+    if (pieces_.empty() && end_ == End::kTimeout) co_return fail(Error::Kind::kTimeout, "silence");
     if (pieces_.empty()) co_return fail(Error::Kind::kMayHaveArrived, "connection reset");
     std::string piece = std::move(pieces_.front());
     pieces_.pop_front();

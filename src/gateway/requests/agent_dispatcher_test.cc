@@ -214,6 +214,13 @@ TEST_F(AgentDispatchTest, AnEngineThatNeverAnswersGets504) {
   EXPECT_EQ(attempts(), 1);
 }
 
+TEST_F(AgentDispatchTest, AStreamThatNeverBeginsGets504) {
+  first_.usual = events({}, ScriptedBody::End::kTimeout);
+  first_.usual.gap = kUpstreamSilenceLimit;
+  EXPECT_EQ(send(chat("a")).status, 504);
+  EXPECT_EQ(attempts(), 1);
+}
+
 TEST_F(AgentDispatchTest, ATerminatingPodServesOnlyWhatNoOtherHolds) {
   api.patch("pods", "ns", "w0", parsed(R"({"metadata":{"finalizers":["grace"]}})"));
   api.remove("pods", "ns", "w0");

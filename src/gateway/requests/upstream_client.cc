@@ -84,7 +84,11 @@ Async<Answer> UpstreamClient::call(Url peer, http::Request request) {
       inference::is_event_stream(answer.response.headers) ? 1 : kBufferedAnswerBytesMax;
   while (answer.rest && answer.start.size() < enough) {
     Result<std::optional<std::string>> piece = co_await answer.rest->next();
-    if (!piece) co_return fail(Error::Kind::kMayHaveArrived, std::move(piece).error().message);
+    if (!piece) {
+      const bool is_silent = piece.error().kind == Error::Kind::kTimeout;
+      co_return fail(is_silent ? Error::Kind::kTimeout : Error::Kind::kMayHaveArrived,
+                     std::move(piece).error().message);
+    }
     if (!*piece) {
       answer.rest = nullptr;
     } else if (answer.start.empty()) {

@@ -47,6 +47,27 @@ TEST_F(GatewayTest, ServesMissesWhileTheApiServerIsDown) {
   EXPECT_EQ(agent.seen.at(0).headers.get("x-dynamod-uri"), percent_encode(uri_of("a")));
 }
 
+TEST_F(GatewayTest, DoesNotUseAWorkerOfAnotherBaseThatTookOverAnAddress) {
+  ScriptedAgent& agent = add_worker();
+  agent.state.base_model = "/models/base";
+  declare("a");
+  start();
+  api.set_stopped(true);
+  const auto restart_with = [&](const std::string& base) {
+    agent.state.epoch += "1";
+    agent.state.base_model = base;
+    loop.run_for(seconds(2));
+  };
+  restart_with("/models/base");
+  EXPECT_EQ(send(chat("a")).status, 200);
+  for (const char* base : {"other", ""}) {
+    restart_with(base);
+    EXPECT_EQ(send(chat("a")).status, 503);
+  }
+  EXPECT_EQ(agent.seen.size(), 1);
+  EXPECT_EQ(lines_with("has another base model"), 1);
+}
+
 TEST_F(GatewayTest, OnlyListsAndWatches) {
   add_worker();
   declare("a");

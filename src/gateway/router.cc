@@ -239,10 +239,15 @@ FrontendPlan Router::plan(const Target& target, std::span<const WorkerPtr> tried
   const Model& model = *target.model;
   FrontendPlan plan;
   const std::scoped_lock lock(mutex_);
-  for (const Role role : kRoles) {
-    const Pool& pool = target.base->pool(role);
-    for (const WorkerId id : pool.fleet.conflicts(model.version, model.name)) {
-      plan.conflicts.push_back(pool.workers[id]);
+  if (const ModelPtr rival = catalogue_.find_loaded_rival(model)) plan.rival_base = rival->base;
+  if (listed_.contains(model.name)) plan.rival_base = model.name;
+  if (!plan.rival_base.empty()) return plan;
+  for (const auto& [name, base] : listed_) {
+    for (const Role role : kRoles) {
+      const Pool& pool = base->pool(role);
+      for (const WorkerId id : pool.fleet.conflicts(model.version, model.name)) {
+        plan.conflicts.push_back(pool.workers[id]);
+      }
     }
   }
   if (!plan.conflicts.empty() || !model.is_on_demand) return plan;

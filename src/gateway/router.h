@@ -67,7 +67,11 @@ class Assignment {
 
 // What must happen before a request for an adapter may go to Dynamo's frontend.
 struct FrontendPlan {
-  // Workers with other weights under the name. If there are any, nothing else is planned.
+  // Another base model that has the name, or an adapter of that name; or "". The frontend could
+  // choose either. If there is one, nothing else is planned.
+  std::string rival_base;
+  // Workers of any base model with other weights under the name. If there are any, nothing else is
+  // planned.
   std::vector<WorkerPtr> conflicts;
   bool is_placed = true;                 // false: some role has no holder and cannot get one now
   std::vector<Assignment> holders;       // of an OnDemand model, one for each role

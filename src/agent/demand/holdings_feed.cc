@@ -47,6 +47,7 @@ std::unique_ptr<http::Body> HoldingsFeed::follow() {
   placement::HoldingsUpdate snapshot = summary();
   snapshot.is_snapshot = true;
   snapshot.capabilities = adapters_.capabilities();
+  snapshot.base_model = adapters_.options().base_model;
   snapshot.copies = copies_.snapshot();
   auto reader = std::make_shared<Reader>();
   reader->unread = placement::encode_update(snapshot);

@@ -87,6 +87,7 @@ TEST_F(PlacementRoutesTest, HoldingsBeginWithASnapshotAndReportChangesAtOnce) {
   ASSERT_THAT(updates, SizeIs(1));
   EXPECT_TRUE(updates[0].is_snapshot && updates[0].is_ready);
   EXPECT_EQ(updates[0].kept_adapters, 1U);
+  EXPECT_EQ(updates[0].base_model, "tiny");
   EXPECT_THAT(updates[0].capabilities, Contains("carry"));
   EXPECT_THAT(updates[0].copies, ElementsAre(placement::Copy{model("kept").version, "kept",
                                                              CopyState::kLoaded, true}));

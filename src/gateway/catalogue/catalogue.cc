@@ -94,6 +94,14 @@ ModelPtr Catalogue::find(std::string_view name) const {
   return found != by_name_.end() && (*found)->name == name ? *found : nullptr;
 }
 
+ModelPtr Catalogue::find_loaded_rival(const Model& model) const {
+  for (auto entry = by_name_.lower_bound(std::string_view(model.name));
+       entry != by_name_.end() && (*entry)->name == model.name && (*entry)->is_accepted; ++entry) {
+    if ((*entry)->base != model.base && (*entry)->has_ready_endpoint) return *entry;
+  }
+  return nullptr;
+}
+
 std::vector<ModelPtr> Catalogue::page(std::string_view after, std::size_t count) const {
   std::vector<ModelPtr> models;
   for (auto entry = by_name_.upper_bound(after); entry != by_name_.end() && models.size() < count;

@@ -26,6 +26,8 @@ class Catalogue {
 
   // Null for an unknown name.
   [[nodiscard]] ModelPtr find(std::string_view name) const;
+  // An accepted model of this name on another base model, that the operator has loaded; or null.
+  [[nodiscard]] ModelPtr find_loaded_rival(const Model& model) const;
   // Up to `count` served models whose names follow `after`, in order.
   [[nodiscard]] std::vector<ModelPtr> page(std::string_view after, std::size_t count) const;
   // A few served names that share the longest prefix or suffix with `name`. A name that differs by

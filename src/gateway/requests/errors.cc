@@ -100,6 +100,17 @@ ApiError unusable_model(const Model& model) {
           .retry = Retry::kNever};
 }
 
+ApiError ambiguous_model(const Model& model, std::string_view other_base) {
+  return {.status = 502,
+          .code = "ambiguous_model",
+          .message = fmt::format(
+              "Dynamo's frontend could answer {} with the base model {} or an adapter on it. Give "
+              "the DynamoModel {} another modelName, or use one frontend and one gateway "
+              "(--base-model) for each base model.",
+              in_quotes(model.name), in_quotes(other_base), model.object.view()),
+          .retry = Retry::kNever};
+}
+
 ApiError hold_ended(std::string_view name, Duration limit, std::string_view cause) {
   return {
       .status = 503,

@@ -28,6 +28,8 @@ using inference::ApiError;
                                      const std::optional<std::string>& suggestion);
 // For a model that is not accepted, or has a failure.
 [[nodiscard]] ApiError unusable_model(const Model& model);
+// In front of Dynamo, for an adapter whose name also leads to `other_base`.
+[[nodiscard]] ApiError ambiguous_model(const Model& model, std::string_view other_base);
 
 // `cause` is that of the last attempt, or "".
 [[nodiscard]] ApiError hold_ended(std::string_view name, Duration limit, std::string_view cause);

@@ -100,10 +100,15 @@ Task<bool> FrontendDispatcher::prepare(Progress* progress) {
   const Target target = attempts.target();
   FrontendPlan plan = services_.shared.router.plan(target, attempts.tried(), services_.clock.now());
   start_background(target, plan);
+  if (!plan.rival_base.empty()) {
+    progress->error = ambiguous_model(*target.model, plan.rival_base);
+    co_return false;
+  }
   if (!plan.conflicts.empty()) {
     // An agent replaces the outdated copy, or without a URI unloads it. Its holdings then end the
-    // conflict.
+    // conflict. A worker of another base model must not load this adapter, so it is only awaited.
     for (const WorkerPtr& worker : plan.conflicts) {
+      if (target.model->base != worker->pod.base) continue;
       co_await ensure(progress, worker);
       if (progress->error) break;
     }

@@ -138,6 +138,35 @@ TEST_F(FrontendDispatchTest, DoesNotForwardWhileAWorkerHasOtherWeightsUnderTheNa
   EXPECT_EQ(finish(call).status, 200);
 }
 
+TEST_F(FrontendDispatchTest, RefusesANameThatTheFrontendAlsoHasForAnotherBase) {
+  add_worker(json::object(), "other");
+  declare("other");
+  declare("rival", parsed(R"({"spec":{"baseModelName":"other","placement":null},
+                             "status":{"accepted":{"modelName":"a"},"readyEndpoints":1}})"));
+  start();
+  for (const char* name : {"other", "a"}) {
+    const ClientCall& call = send(chat(name));
+    EXPECT_EQ(call.error("code"), "ambiguous_model") << name;
+    EXPECT_THAT(call.error("message"), HasSubstr("base model `other`"));
+    EXPECT_EQ(call.headers.get("x-should-retry"), "false");
+  }
+  EXPECT_TRUE(frontend_.seen.empty());
+  api.remove("dynamomodels", "ns", "rival");
+  propagate();
+  EXPECT_EQ(send(chat("a")).status, 200);
+}
+
+TEST_F(FrontendDispatchTest, ANameThatMovedToAnotherBaseWaitsForItsOldCopiesToGo) {
+  ScriptedAgent& other = add_worker(json::object(), "other");
+  other.state.copies = {{.version = {"deleted-uid", "source", "r1"}, .name = "a"}};
+  start();
+  EXPECT_THAT(send(chat("a")).error("message"), HasSubstr("worker w1 still has other weights"));
+  EXPECT_TRUE(frontend_.seen.empty());
+  EXPECT_TRUE(other.seen.empty()) << "it would load the adapter on the wrong base model";
+  other.state.copies[0].state = placement::CopyState::kGone;
+  EXPECT_EQ(send(chat("a")).status, 200);
+}
+
 TEST_F(FrontendDispatchTest, AKeptModelWaitsForItsOutdatedDemandCopiesToGo) {
   declare("kept", parsed(R"({"spec":{"placement":{"policy":"Replicas"}}})"));
   agent_.state.copies = {copy_of("kept")};

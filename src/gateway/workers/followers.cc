@@ -75,7 +75,8 @@ Async<> Followers::reconnect_forever(FollowerPtr follower) {
   }
 }
 
-// Always returns an error: kNotFound if the server has no such stream.
+// Always returns an error: kNotFound if the server has no such stream, and kConflict if it is
+// another pod's.
 Async<> Followers::follow(FollowerPtr follower) {
   http::Request request{.target = std::string(placement::kHoldingsPath)};
   const http::SendOptions options{.connect_limit = kAgentConnectLimit,
@@ -104,6 +105,14 @@ Async<> Followers::follow(FollowerPtr follower) {
 
 Result<> Followers::apply(Follower& follower, std::string_view line) {
   TRY(const placement::HoldingsUpdate update, placement::parse_update(line));
+  if (update.is_snapshot) {
+    // While the view of the pods is stale, another pod may have this one's address. It would load
+    // adapters on the wrong base model. The agent's name for the base need not be the pod's.
+    if (!follower.agent_base) follower.agent_base = update.base_model;
+    if (follower.agent_base != update.base_model) {
+      return fail(Error::Kind::kConflict, "the agent's base model has changed");
+    }
+  }
   const SteadyTime now = context_.clock.now();
   if (update.is_ready) follower.ready_at = now;
   follower.worker->lost_at =
@@ -125,13 +134,20 @@ Result<> Followers::apply(Follower& follower, std::string_view line) {
 }
 
 void Followers::note_failure(Follower& follower, const Error& error) {
-  const Contact now = error.kind == Error::Kind::kNotFound ? Contact::kNoAgent : Contact::kFailing;
+  Contact now = Contact::kFailing;
+  if (error.kind == Error::Kind::kNotFound) now = Contact::kNoAgent;
+  if (error.kind == Error::Kind::kConflict) now = Contact::kOtherBase;
   const Contact before = std::exchange(follower.contact, now);
   if (before == now) return;
   const std::string& pod = follower.worker->pod.name;
   if (before == Contact::kConnected) {
     reconnects_.add();
     context_.log.warning("Lost contact with a worker", {{"pod", pod}, {"error", error.message}});
+  } else if (now == Contact::kOtherBase) {
+    context_.log.warning(
+        "The agent at a worker's address has another base model than before, and gets no requests; "
+        "check the connection to the API server, or recreate the pod",
+        {{"pod", pod}});
   } else if (now == Contact::kFailing) {
     context_.log.info("Waiting for a worker's agent", {{"pod", pod}, {"error", error.message}});
   } else if (upstream_ == Upstream::kAgents) {

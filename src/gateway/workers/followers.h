@@ -34,13 +34,14 @@ class Followers {
   Task<> stop() { return tasks_.stop(); }
 
  private:
-  enum class Contact : std::uint8_t { kUntried, kConnected, kFailing, kNoAgent };
+  enum class Contact : std::uint8_t { kUntried, kConnected, kFailing, kNoAgent, kOtherBase };
 
   struct Follower {
     std::shared_ptr<Worker> worker;
     std::shared_ptr<Interruption> removal = std::make_shared<Interruption>();
     Contact contact = Contact::kUntried;
-    SteadyTime ready_at = {};  // of the last update that said so
+    SteadyTime ready_at = {};                              // of the last update that said so
+    std::optional<std::string> agent_base = std::nullopt;  // of the first snapshot
   };
 
   using FollowerPtr = std::shared_ptr<Follower>;

@@ -63,6 +63,7 @@ std::string encode_update(const HoldingsUpdate& update) {
   put_unless_default(object, "batchSlots", update.slots.batch);
   put_unless_default(object, "requests", update.requests);
   put_unless_default(object, "kept", update.kept_adapters);
+  put_unless_default(object, "baseModel", update.base_model);
   for (const std::string& word : update.capabilities) {
     make_array(object, "capabilities").emplace_back(word);
   }
@@ -89,7 +90,8 @@ Result<HoldingsUpdate> parse_update(std::string_view line) {
       .slots = {.host = count_in(*object, "hostSlots"), .batch = count_in(*object, "batchSlots")},
       .requests = count_in(*object, "requests"),
       .kept_adapters = count_in(*object, "kept"),
-      .capabilities = texts_in(*object, "capabilities")};
+      .capabilities = texts_in(*object, "capabilities"),
+      .base_model = std::string(text_in(*object, "baseModel"))};
   for (const json::value& item : array_in(*object, "copies")) {
     const json::object* copy = item.if_object();
     if (copy == nullptr || text_in(*copy, "uid").empty()) {

@@ -49,6 +49,7 @@ struct HoldingsUpdate {
 
   std::vector<std::string> capabilities = {};  // in a snapshot; see capabilities.h
   std::vector<Copy> copies = {};
+  std::string base_model = {};  // in a snapshot: the agent's --base-model, if it has one
 
   friend bool operator==(const HoldingsUpdate&, const HoldingsUpdate&) = default;
 };

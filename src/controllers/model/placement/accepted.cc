@@ -10,7 +10,12 @@ namespace {
 bool new_version_serves(const ModelWorld& world, const ModelPlan& plan,
                         const kinds::AcceptedVersion& old) {
   if (world.placement && world.placement->copies == 0) return true;
+  if (is_on_demand(*world.model) &&
+      std::ranges::none_of(world.endpoints, &EndpointView::should_hold))
+    return true;
   const bool is_renamed = old.model_name != world.model->spec.model_name;
+  // Another model may take a name that this one has given up.
+  if (is_renamed && std::ranges::count(world.owned_names, old.model_name) == 0) return true;
   std::size_t new_copies = 0;
   std::size_t old_copies = 0;
   std::size_t assigned = 0;

@@ -166,6 +166,22 @@ TEST(AcceptedVersion, StaysForABadSpecAndGoesWithTheName) {
             "none");
 }
 
+TEST(AcceptedVersion, OfOnDemandDoesNotWaitForCopiesThatHaveNoSlot) {
+  ModelWorld world = placed_world(1, "", kFirstUri);
+  edit_model(world, [](auto& m) { m.spec.placement->policy = kinds::PlacementPolicy::kOnDemand; });
+  world.placement->resolution.revision = "r2";
+  EXPECT_EQ(accepted_version(world, plan_model(world, kPlanTime)),
+            (kinds::AcceptedVersion{"x", source_hash(kSpecUri), "r2"}));
+}
+
+TEST(AcceptedVersion, KeepsAFormerNameOnlyWhileTheModelOwnsIt) {
+  ModelWorld world = placed_world(1, "E");
+  edit_model(world, [](auto& m) { m.status.accepted->model_name = "former"; });
+  EXPECT_EQ(accepted_version(world, plan_model(world, kPlanTime))->model_name, "x");
+  world.owned_names.emplace_back("former");
+  EXPECT_EQ(accepted_version(world, plan_model(world, kPlanTime))->model_name, "former");
+}
+
 TEST(PlanResolution, LoadsNothingBeforeTheRevisionIsKnown) {
   ModelWorld world = placed_world(1, "E");
   edit_model(world, [](auto& m) {

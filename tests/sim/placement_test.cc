@@ -437,6 +437,57 @@ TEST_P(PlacementSim, ADeletionWaitsForAnAgentThatIsCutOff) {
   EXPECT_FALSE(cluster.model("m-0"));
 }
 
+TEST_P(PlacementSim, AnAgentThatMissedADeletionDropsItsCopyUnderTheNextOperator) {
+  add_agents(2);
+  start();
+  const std::size_t models = cluster.toss() ? 1 : 2;
+  declare_many(models, "OnDemand", 0);
+  cluster.run_for(2s);
+  ScriptedAgent& agent = agents.back();
+  const std::string uid = cluster.model("m-0")->metadata.uid;
+  for (std::size_t i = 0; i < models; ++i)
+    agent.demand_copies.insert(cluster.model(name_of(i))->metadata.uid);
+  const std::string address = cluster.nodes.pod("a-1").address();
+  cluster.net.set_fault(address, {.kind = testing::SimFault::Kind::kRefuse});
+  cluster.delete_model("m-0");
+  cluster.run_for(6min);
+  ASSERT_FALSE(cluster.model("m-0"));
+  cluster.kill_operator();
+  cluster.net.set_fault(address, {});
+  cluster.start_operator();
+  cluster.run_for(60s);
+  EXPECT_EQ(agent.revoked, std::set<std::string>{uid});
+  EXPECT_EQ(agent.revocation_calls, 1U);
+}
+
+TEST_P(PlacementSim, AnAllModelIsRevokedOnlyBehindAGateway) {
+  script.has_gateway = cluster.toss();
+  add_agents(1);
+  start();
+  cluster.apply_lora("everywhere");
+  cluster.run_for(5s);
+  cluster.delete_model("everywhere");
+  cluster.run_for(5s);
+  ASSERT_FALSE(cluster.model("everywhere"));
+  EXPECT_EQ(agents.front().revocation_calls, script.has_gateway ? 1U : 0U);
+}
+
+TEST_P(PlacementSim, ARestartWritesNothingWhileOnlyAWorkerWithoutAgentHasAnswered) {
+  cluster.add_pods(1);
+  add_agents(1);
+  start();
+  declare_many(2, "OnDemand", 0);
+  cluster.run_for(5s);
+  ASSERT_EQ(count_ready(2, "True OnDemand"), 2U);
+  watch_writes();
+  cluster.kill_operator();
+  cluster.net.set_latency(cluster.nodes.pod("a-0").address(), 1500ms);
+  cluster.start_operator();
+  cluster.run_for(30s);
+  written.erase("base");
+  EXPECT_EQ(written, std::set<std::string>{});
+}
+
 // Random changes of pods, specs and operators; afterwards every model has exactly its copies.
 TEST_P(PlacementSim, ConvergesAfterRandomChanges) {
   constexpr std::size_t kModels = 5;

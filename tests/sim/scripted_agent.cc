@@ -31,7 +31,10 @@ Async<http::Response> ScriptedAgent::handle(http::Request request) {
     co_return co_await resolve(string_at(body, "source.uri"));
   if (request.path() == placement::kRevocationsPath) {
     ++revocation_calls;
-    for (std::string& uid : texts_in(body.as_object(), "uids")) revoked.insert(std::move(uid));
+    for (std::string& uid : texts_in(body.as_object(), "uids")) {
+      demand_copies.erase(uid);
+      revoked.insert(std::move(uid));
+    }
     co_return agent_response({{"status", "success"}});
   }
   loads[string_at(body, "lora_name")] = body.as_object();
@@ -63,6 +66,8 @@ Async<http::Response> ScriptedAgent::list(http::Request request) {
   fields["engine"] = "mock";
   fields["gateway"] = script_.has_gateway;
   fields["hostSlots"] = script_.host_slots;
+  for (const std::string& uid : demand_copies)
+    make_array(fields, "resident").emplace_back(json::object{{"uid", uid}});
   for (json::value& adapter : make_array(fields, "adapters")) {
     const json::object& load = loads[string_at(adapter, "name")];
     for (const char* field : {"uid", "revision", "moves"}) {

@@ -34,6 +34,7 @@ class ScriptedAgent final : public http::Handler {
   std::size_t resolves_at_once_max = 0;
   std::size_t revocation_calls = 0;
   std::set<std::string> revoked;
+  std::set<std::string> demand_copies;        // model UIDs; a revocation removes them
   std::map<std::string, json::object> loads;  // the last body of POST /v1/loras, by name
 
  private:

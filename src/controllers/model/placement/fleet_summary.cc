@@ -37,6 +37,7 @@ Switch read_switch(const kube::Container& container, std::string_view name) {
 struct FleetFacts {
   std::set<std::string_view> graphs;
   bool awaits_answer = false;
+  bool awaits_old_agent = false;  // the stored statuses may depend on its earlier answers
   bool has_gateway = false;
   bool has_agent = false;        // one that loads on demand
   bool has_ready_agent = false;  // likewise
@@ -49,7 +50,9 @@ FleetFacts gather_facts(const Occupancy& occupancy, FleetSummary& summary) {
   summary.holds_versions = true;
   for (const FleetWorker& worker : occupancy.fleet.workers()) {
     if (!worker.graph.empty()) facts.graphs.insert(worker.graph);
-    facts.awaits_answer |= worker.list_state == ListState::kAwaited;
+    const bool is_awaited = worker.list_state == ListState::kAwaited;
+    facts.awaits_answer |= is_awaited;
+    facts.awaits_old_agent |= is_awaited && worker.is_unknown_agent;
     if (worker.list_state != ListState::kListed) continue;
     summary.has_answer = true;
     summary.has_dynamo |= worker.is_dynamo;
@@ -128,7 +131,8 @@ FleetSummary summarize_fleet(const Occupancy& occupancy,
   FleetSummary summary;
   const FleetFacts facts = gather_facts(occupancy, summary);
   summary.on_demand_obstacle = demand_obstacle(facts, summary);
-  summary.is_provisional = facts.awaits_answer && summary.on_demand_obstacle && !summary.has_answer;
+  summary.is_provisional = summary.on_demand_obstacle &&
+                           (facts.awaits_old_agent || (facts.awaits_answer && !summary.has_answer));
   if (!summary.has_answer) return summary;
 
   // A gateway chooses among plain engines itself, and leaves Dynamo's workers to their frontend.

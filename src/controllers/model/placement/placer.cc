@@ -57,7 +57,8 @@ void Placer::model_changed(const ModelPtr& before, const ModelPtr& now) {
     if (services_.caches.watch_frontends()) tasks_.spawn("await frontends", await_frontends());
   }
   const auto revoke = [this](const kinds::DynamoModel& model) {
-    if (model.spec.model_type == kinds::ModelType::kLora)
+    if (is_placed(model) ||
+        (model.spec.model_type == kinds::ModelType::kLora && has_gateway(model)))
       revoker_.revoke(find_or_add(model).id, model.metadata.key(), model.metadata.uid);
   };
   if (before && (!now || before->metadata.uid != now->metadata.uid)) revoke(*before);
@@ -66,6 +67,16 @@ void Placer::model_changed(const ModelPtr& before, const ModelPtr& now) {
   // The number of models of each policy decides how many slots are left for kept copies.
   for (PlacedBase* base : bases_with_prefix(base_key(now ? *now : *before) + "/"))
     schedule(*base, kSlotOfferPause);
+}
+
+// It reads the pool, because a base model with only All models has no fleet here.
+bool Placer::has_gateway(const kinds::DynamoModel& model) const {
+  const std::vector<PodPtr> pods = services_.caches.pods.by_index(kByBase, base_key(model));
+  return std::ranges::any_of(pods, [this](const PodPtr& pod) {
+    EndpointView view;
+    services_.pool.show(pod->metadata.uid, view, {});
+    return view.traits.has_gateway;
+  });
 }
 
 PlacementView Placer::view_of(const PlacedBase& base, const ModelWorld& world) {

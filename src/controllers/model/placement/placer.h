@@ -85,6 +85,7 @@ class Placer {
   PlacedBase& current(const kinds::DynamoModel& model);
   [[nodiscard]] std::vector<PlacedBase*> bases_with_prefix(const std::string& prefix);
   [[nodiscard]] bool has_placed_models(const PlacedBase& base) const;
+  [[nodiscard]] bool has_gateway(const kinds::DynamoModel& model) const;
   [[nodiscard]] Occupancy occupancy_of(const PlacedBase& base) const;
   [[nodiscard]] PlacementView view_of(const PlacedBase& base, const ModelWorld& world);
   [[nodiscard]] std::set<std::size_t> holders(const PlacedBase& base,

@@ -12,6 +12,9 @@ namespace {
 
 using kinds::PlacementPolicy;
 
+// A base model without placed models is kept until its revocations expire, which causes no event.
+constexpr Duration kUnusedBaseRecheck = std::chrono::minutes(10);
+
 bool has_agent_container(const kube::Pod& pod) {
   return std::ranges::any_of(pod.spec.containers, is_agent) ||
          std::ranges::any_of(pod.spec.init_containers, is_agent);
@@ -112,7 +115,11 @@ void Placer::refresh_scheduled() {
   for (const std::string& id : std::exchange(scheduled_, {})) {
     PlacedBase& base = bases_.at(id);
     refresh(base);
-    if (has_placed_models(base) || !revoker_.forget_if_idle(id)) continue;
+    if (has_placed_models(base)) continue;
+    if (!revoker_.forget_if_idle(id)) {
+      schedule(base, kUnusedBaseRecheck);
+      continue;
+    }
     resolver_.forget_fleet(id);
     bases_.erase(id);
   }

@@ -169,12 +169,14 @@ Async<http::Response> Carrier::carry(const inference::Route& route, http::Reques
   }
 
   const bool is_direct = !is_from_gateway(request.headers);
+  const bool adds_key =
+      !is_direct && options_.direct_calls == DirectCalls::kServed && options_.api_key;
   Call call{.route = route,
             .is_direct = is_direct,
             .wanted = *std::move(wanted),
             .field = *std::move(field),
             .headers = headers_for_engine(request.headers),
-            .added_key = is_direct || !options_.api_key ? "" : options_.api_key(),
+            .added_key = adds_key ? options_.api_key() : "",
             .body = http::BufferedBody(*std::move(body))};
   if (!call.added_key.empty()) call.headers.set("Authorization", "Bearer " + call.added_key);
   co_return co_await forward(std::move(call));

@@ -31,7 +31,8 @@ struct CarrierOptions {
   engines::EngineKind kind = engines::EngineKind::kVllm;
   DirectCalls direct_calls = DirectCalls::kLeftToNext;
   // The engine's API key, or "". It is added to a gateway's requests only: direct callers bring
-  // their own, as they would without an agent.
+  // their own, as they would without an agent. With kLeftToNext it is never added, because anyone
+  // can send a gateway's headers, and such an agent was not set up for a gateway.
   std::function<std::string()> api_key = {};
   // A quarter of the memory limit that the agent's container gets by default.
   std::size_t buffered_bytes_max = std::size_t{128} << 20;

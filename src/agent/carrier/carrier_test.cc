@@ -246,6 +246,13 @@ TEST_F(CarrierTest, DirectCallersBringTheirOwnKey) {
   EXPECT_EQ(get("/v1/models").status, 418);
 }
 
+TEST_F(CarrierTest, AnAgentThatWasNotSetUpForAGatewayNeverAddsTheKey) {
+  start(EngineKind::kVllm, DirectCalls::kLeftToNext);
+  answer(401, "{}");
+  EXPECT_EQ(post(kPirate, gateway_headers()).status, 401);
+  EXPECT_FALSE(sent.headers.find("Authorization"));
+}
+
 TEST_F(CarrierTest, BodiesHaveALimitAndABudget) {
   const auto padded = [](std::size_t size) { return std::string(size - 2, ' ') + "{}"; };
   EXPECT_THAT(read(post(padded(inference::kRequestBytesMax + 1), {})), HasSubstr("32 MiB"));

@@ -8,4 +8,5 @@ target_link_libraries(gateway_sim_test PRIVATE
   dynamod_agent dynamod_controllers_model dynamod_gateway dynamod_testing GTest::gmock_main)
 dynamod_compile(gateway_sim_test)
 add_test(NAME sim/gateway COMMAND gateway_sim_test)
-set_tests_properties(sim/gateway PROPERTIES TIMEOUT 900)
+# One seed keeps `make test` short. Run the program itself for more.
+set_tests_properties(sim/gateway PROPERTIES TIMEOUT 900 ENVIRONMENT DYNAMOD_SIM_SEEDS=1)

@@ -7,7 +7,7 @@ dynamod_layer(gateway
     workers/followers.cc workers/worker_pod.cc requests/adapter_usage.cc requests/agent_dispatcher.cc
     requests/answer_body.cc requests/attempts.cc requests/body_budget.cc requests/body_reader.cc
     requests/client_keys.cc requests/errors.cc requests/frontend_dispatcher.cc requests/headers.cc
-    requests/model_list.cc requests/request_handler.cc requests/request_record.cc requests/upstream_client.cc
+    requests/model_list.cc requests/request_handler.cc requests/request_record.cc requests/upload_pace.cc requests/upstream_client.cc
   TESTS
     gateway_test.cc catalogue/catalogue_test.cc requests/adapter_usage_test.cc requests/agent_dispatcher_test.cc
     requests/client_keys_test.cc requests/frontend_dispatcher_test.cc requests/headers_test.cc

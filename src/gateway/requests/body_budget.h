@@ -1,5 +1,5 @@
 // The memory that all threads together may use for request bodies. A body reserves its whole length
-// before it is read, so two uploads never wait for each other.
+// once it is no longer small, so uploads cannot deadlock.
 #pragma once
 
 #include <array>
@@ -7,6 +7,8 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+
+#include "base/system/clock.h"
 
 namespace dynamod::gateway {
 
@@ -54,9 +56,21 @@ class BodyBudget {
 
   [[nodiscard]] std::size_t used() const { return used_[0] + used_[1]; }
 
+  // The number of bodies that wait for room, on all threads. The waiters keep it up to date.
+  [[nodiscard]] std::atomic<std::size_t>& waiters(BodyClass kind) {
+    return waiters_[static_cast<std::size_t>(kind)];
+  }
+
+  // When an upload last lost its reservation for being slow.
+  [[nodiscard]] SteadyTime last_stall() const { return last_stall_; }
+
+  void note_stall(SteadyTime now) { last_stall_ = now; }
+
  private:
   std::array<std::size_t, 2> limits_;  // by BodyClass
   std::array<std::atomic<std::size_t>, 2> used_ = {};
+  std::array<std::atomic<std::size_t>, 2> waiters_ = {};
+  std::atomic<SteadyTime> last_stall_ = SteadyTime::min();
 };
 
 }  // namespace dynamod::gateway

@@ -5,7 +5,9 @@
 
 #include <fmt/format.h>
 
+#include "base/notifier.h"
 #include "base/with_timeout.h"
+#include "gateway/requests/upload_pace.h"
 #include "protocol/inference/request_body.h"
 
 namespace dynamod::gateway {
@@ -14,6 +16,9 @@ namespace {
 
 // Other threads free memory without telling this one, so the first in each queue polls.
 constexpr Duration kBudgetPollInterval = std::chrono::milliseconds(2);
+// After a stall the newest waiter goes first for this long. Older ones may have stalled too, and
+// each of those would hold the memory for another second.
+constexpr Duration kNewestFirstFor = std::chrono::milliseconds(500);
 
 std::unexpected<Error> too_large() {
   return fail(Error::Kind::kTooLarge,
@@ -26,46 +31,78 @@ Duration upload_time_allowed(std::size_t bytes) {
 }
 
 // A body of unknown length reserves the most that its class allows.
-std::size_t bytes_to_reserve(std::size_t size) {
+std::size_t bytes_to_reserve(std::size_t size, std::optional<std::uint64_t> length) {
+  if (length >= size) return *length;
   return size <= kMediumBodyBytesMax ? kMediumBodyBytesMax : inference::kRequestBytesMax;
 }
 
 }  // namespace
 
-// A place in a queue, while it exists.
-class BodyReader::Turn {
+// It is in its class's queue until it has its reservation or is destroyed.
+class BodyReader::Waiter {
  public:
-  Turn(std::list<Notifier>& queue, const Executor& executor)
-      : queue_(queue), entry_(queue.emplace(queue.end(), executor)) {}
-
-  Turn(const Turn&) = delete;
-  Turn& operator=(const Turn&) = delete;
-
-  ~Turn() {
-    queue_.erase(entry_);
-    if (!queue_.empty()) queue_.front().notify();
+  Waiter(BodyReader& reader, std::size_t bytes)
+      : budget_(reader.budget_),
+        queue_(reader.queues_[static_cast<std::size_t>(body_class(bytes))]),
+        bytes_(bytes),
+        changed_(reader.executor_),
+        entry_(queue_.insert(queue_.end(), this)) {
+    ++budget_.waiters(body_class(bytes_));
   }
 
-  [[nodiscard]] bool is_first() const { return entry_ == queue_.begin(); }
+  Waiter(const Waiter&) = delete;
+  Waiter& operator=(const Waiter&) = delete;
 
-  [[nodiscard]] Task<> wait() const { return entry_->wait(); }
+  ~Waiter() {
+    if (!reservation_) leave_queue();
+  }
+
+  // The first waiter polls for the whole queue.
+  Async<Reservation> wait(Clock& clock) {
+    while (!reservation_) {
+      if (queue_.front() != this) {
+        co_await changed_.wait();
+        continue;
+      }
+      const bool is_newest_first = budget_.last_stall() > clock.now() - kNewestFirstFor;
+      Waiter* const next = is_newest_first ? queue_.back() : this;
+      if (!next->try_admit()) co_await clock.sleep_for(kBudgetPollInterval);
+    }
+    co_return *std::move(reservation_);
+  }
 
  private:
-  std::list<Notifier>& queue_;
-  std::list<Notifier>::iterator entry_;
+  bool try_admit() {
+    reservation_ = budget_.try_reserve(bytes_);
+    if (!reservation_) return false;
+    leave_queue();
+    changed_.notify();
+    return true;
+  }
+
+  void leave_queue() {
+    --budget_.waiters(body_class(bytes_));
+    queue_.erase(entry_);
+    if (!queue_.empty()) queue_.front()->changed_.notify();
+  }
+
+  BodyBudget& budget_;
+  std::list<Waiter*>& queue_;
+  std::size_t bytes_;
+  Notifier changed_;
+  std::optional<Reservation> reservation_;
+  std::list<Waiter*>::iterator entry_;
 };
 
 Async<ReadBody> BodyReader::read(std::unique_ptr<http::Body> body,
                                  std::optional<std::uint64_t> length) {
   if (length > inference::kRequestBytesMax) co_return too_large();
   ReadBody read;
-  if (length > kSmallBodyBytesMax) {
-    CO_TRY(read.reservation, co_await reserve(*length));
-    read.bytes.reserve(*length);
-  }
+  std::optional<UploadPace> pace;  // while it reads into a reservation
   SteadyTime started = clock_.now();
   while (body) {
-    CO_TRY(std::optional<std::string> piece, co_await body->next());
+    auto reading = pace ? pace->next(*body) : body->next();
+    CO_TRY(std::optional<std::string> piece, co_await std::move(reading));
     if (!piece) break;
     const std::size_t size = read.bytes.size() + piece->size();
     if (size > inference::kRequestBytesMax) co_return too_large();
@@ -76,8 +113,10 @@ Async<ReadBody> BodyReader::read(std::unique_ptr<http::Body> body,
                                  kUploadBytesPerSecondMin >> 10));
     }
     if (size > kSmallBodyBytesMax && size > read.reservation.bytes()) {
-      const std::size_t bytes = bytes_to_reserve(size);
+      const std::size_t bytes = bytes_to_reserve(size, length);
+      pace.reset();
       CO_TRY(read.reservation, co_await reserve(bytes));
+      pace.emplace(clock_, budget_, body_class(bytes));
       read.bytes.reserve(bytes);
       started += clock_.now() - now;
     }
@@ -106,12 +145,8 @@ Async<Reservation> BodyReader::reserve(std::size_t bytes) {
 }
 
 Async<Reservation> BodyReader::reserve_in_turn(std::size_t bytes) {
-  const Turn turn(queues_[static_cast<std::size_t>(body_class(bytes))], executor_);
-  while (!turn.is_first()) co_await turn.wait();
-  for (;;) {
-    if (auto reservation = budget_.try_reserve(bytes)) co_return *std::move(reservation);
-    co_await clock_.sleep_for(kBudgetPollInterval);
-  }
+  Waiter waiter(*this, bytes);
+  co_return co_await waiter.wait(clock_);
 }
 
 }  // namespace dynamod::gateway

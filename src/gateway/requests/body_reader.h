@@ -7,7 +7,6 @@
 #include <string>
 
 #include "base/context.h"
-#include "base/notifier.h"
 #include "gateway/requests/body_budget.h"
 #include "http/message.h"
 
@@ -39,7 +38,7 @@ class BodyReader {
                                      std::optional<std::uint64_t> length);
 
  private:
-  class Turn;
+  class Waiter;
 
   Async<Reservation> reserve(std::size_t bytes);
   Async<Reservation> reserve_in_turn(std::size_t bytes);
@@ -48,7 +47,7 @@ class BodyReader {
   Clock& clock_;
   BodyBudget& budget_;
   Duration wait_limit_;
-  std::array<std::list<Notifier>, 2> queues_;  // by BodyClass
+  std::array<std::list<Waiter*>, 2> queues_;  // by BodyClass
 };
 
 }  // namespace dynamod::gateway

@@ -30,6 +30,13 @@ class RequestHandlerTest : public GatewayTest {
             .body = std::make_unique<ScriptedBody>(loop, std::move(pieces), gap, end)};
   }
 
+  // It declares `size` bytes, sends `sent` of them and then nothing.
+  ClientCall& stall(std::size_t size, std::size_t sent) {
+    http::Request request = upload(sent, {}, ScriptedBody::End::kHang);
+    request.headers.set("Content-Length", std::to_string(size));
+    return begin(std::move(request));
+  }
+
   ScriptedAgent& agent_;
 };
 
@@ -106,19 +113,62 @@ TEST_F(RequestHandlerTest, ABodyWithoutALengthKeepsOnlyWhatItUses) {
   EXPECT_EQ(finish(call).status, 200);
 }
 
-TEST_F(RequestHandlerTest, StalledUploadsDelayOnlyOtherLargeOnes) {
-  ClientCall& stalled = begin(upload(3 * kMiB, {}, ScriptedBody::End::kHang));
+TEST_F(RequestHandlerTest, AFullShareDelaysOnlyBodiesOfItsClass) {
+  agent_.usual.delay = seconds(60);
+  const ClientCall& held = begin(upload(3 * kMiB));
   propagate();
+  agent_.usual.delay = {};
   ClientCall& large = begin(upload(2 * kMiB));
-  ClientCall& leaving = begin(upload(2 * kMiB));
+  const ClientCall& leaving = begin(upload(2 * kMiB));
   EXPECT_EQ(send(upload(kKiB)).took, seconds(0));
   EXPECT_EQ(send(upload(kMiB)).took, seconds(0));
   propagate();
   leaving.leave->interrupt();
   EXPECT_EQ(finish(large).status, 429);
   EXPECT_EQ(large.headers.get("retry-after"), "1");
-  stalled.leave->interrupt();
+  held.leave->interrupt();
   EXPECT_EQ(send(upload(2 * kMiB)).status, 200);
+}
+
+TEST_F(RequestHandlerTest, AnUploadThatStallsEarlyReservesNothing) {
+  stall(kMiB, 64 * kKiB);
+  propagate();
+  EXPECT_EQ(gateway_->shared().bodies.used(), 0);
+  EXPECT_EQ(send(upload(kMiB)).took, seconds(0));
+}
+
+TEST_F(RequestHandlerTest, AnyNumberOfStalledUploadsDelaysANewOneForASecond) {
+  for (const std::size_t size : {kMiB, 3 * kMiB}) {
+    const ClientCall& first = stall(size, size - 1);
+    loop.run_for(milliseconds(1));
+    for (int count = 0; count < 50; ++count) stall(size, 128 * kKiB);
+    propagate();
+    const ClientCall& honest = send(upload(size));
+    EXPECT_EQ(honest.status, 200);
+    EXPECT_LE(honest.took, seconds(1));
+    EXPECT_EQ(first.status, 408);
+  }
+}
+
+TEST_F(RequestHandlerTest, ATricklingUploadIsEndedOnlyIfAnotherWaits) {
+  EXPECT_EQ(send(upload(kMiB, milliseconds(500))).status, 200);
+  const ClientCall& trickling = begin(upload(kMiB, milliseconds(500)));
+  loop.run_for(seconds(2));
+  EXPECT_LT(send(upload(kMiB)).took, milliseconds(1500));
+  EXPECT_EQ(trickling.status, 408);
+  EXPECT_THAT(trickling.error("message"), HasSubstr("other requests wait"));
+}
+
+TEST_F(RequestHandlerTest, UploadsThatKeepThePaceAreServedInOrder) {
+  std::vector<ClientCall*> calls;
+  for (int count = 0; count < 6; ++count) {
+    calls.push_back(&begin(upload(3 * kMiB, milliseconds(50))));
+    loop.run_for(milliseconds(1));
+  }
+  for (std::size_t index = 0; index < calls.size(); ++index) {
+    EXPECT_EQ(finish(*calls[index]).status, 200);
+    EXPECT_EQ(agent_.seen.size(), index + 1);
+  }
 }
 
 TEST_F(RequestHandlerTest, ASlowUploadIsEnded) {

@@ -1,0 +1,52 @@
+// Credit is spent per check, not per elapsed time, so a pause of this thread costs a client little.
+#include "gateway/requests/upload_pace.h"
+
+#include <algorithm>
+#include <utility>
+
+#include <fmt/format.h>
+
+namespace dynamod::gateway {
+
+namespace {
+
+constexpr std::size_t kChecksPerSecond = 8;
+constexpr Duration kCheckInterval = std::chrono::milliseconds(1000 / kChecksPerSecond);
+constexpr std::size_t kBytesPerCheck = kContendedBytesPerSecondMin / kChecksPerSecond;
+
+}  // namespace
+
+UploadPace::UploadPace(Clock& clock, BodyBudget& budget, BodyClass kind)
+    : clock_(clock), budget_(budget), kind_(kind) {
+  schedule_check();
+}
+
+Async<std::optional<std::string>> UploadPace::next(http::Body& body) {
+  auto piece = co_await interruptible(interruption_, body.next());
+  if (!piece) {
+    co_return fail(Error::Kind::kTimeout,
+                   fmt::format("The request body arrives more slowly than {} MiB/s while other "
+                               "requests wait for the gateway's memory. Try again.",
+                               kContendedBytesPerSecondMin >> 20));
+  }
+  if (*piece && **piece) {
+    credit_bytes_ = std::min(credit_bytes_ + (**piece)->size(), kContendedBytesPerSecondMin);
+  }
+  co_return *std::move(piece);
+}
+
+void UploadPace::schedule_check() {
+  timer_ = clock_.at(clock_.now() + kCheckInterval, [this] { check(); });
+}
+
+void UploadPace::check() {
+  if (budget_.waiters(kind_) > 0) credit_bytes_ -= std::min(credit_bytes_, kBytesPerCheck);
+  if (credit_bytes_ > 0) {
+    schedule_check();
+    return;
+  }
+  budget_.note_stall(clock_.now());
+  interruption_->interrupt();
+}
+
+}  // namespace dynamod::gateway

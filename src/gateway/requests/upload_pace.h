@@ -1,0 +1,42 @@
+// Ends an upload that holds memory and falls behind while other bodies wait for that memory.
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "base/interruptible.h"
+#include "base/system/clock.h"
+#include "gateway/requests/body_budget.h"
+#include "http/message.h"
+
+namespace dynamod::gateway {
+
+// An upload can be at most one second ahead of this rate, so one that stalls ends after a second.
+inline constexpr std::size_t kContendedBytesPerSecondMin = std::size_t{1} << 20;
+
+class UploadPace {
+ public:
+  // `clock` and `budget` outlive it. `kind` is the class of the upload's reservation.
+  UploadPace(Clock& clock, BodyBudget& budget, BodyClass kind);
+  UploadPace(const UploadPace&) = delete;
+  UploadPace& operator=(const UploadPace&) = delete;
+
+  ~UploadPace() { clock_.cancel(timer_); }
+
+  // The body's next piece, or kTimeout once the upload has fallen behind.
+  [[nodiscard]] Async<std::optional<std::string>> next(http::Body& body);
+
+ private:
+  void schedule_check();
+  void check();
+
+  Clock& clock_;
+  BodyBudget& budget_;
+  BodyClass kind_;
+  std::size_t credit_bytes_ = kContendedBytesPerSecondMin;
+  Clock::TimerId timer_ = 0;
+  std::shared_ptr<Interruption> interruption_ = std::make_shared<Interruption>();
+};
+
+}  // namespace dynamod::gateway

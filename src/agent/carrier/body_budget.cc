@@ -1,6 +1,7 @@
 // The budget's arithmetic, and the errors of reading a body.
 #include "agent/carrier/body_budget.h"
 
+#include <algorithm>
 #include <utility>
 
 #include <fmt/format.h>
@@ -40,10 +41,44 @@ std::unexpected<inference::ApiError> budget_used_up() {
 bool BodyCharge::grow_to(std::size_t body_bytes) {
   if (body_bytes <= kUnchargedBodyBytes + bytes_) return true;
   const std::size_t more = body_bytes - kUnchargedBodyBytes - bytes_;
-  if (more > budget_.free_bytes) return false;
+  const SteadyTime now = clock_.now();
+  while (more > budget_.free_bytes) {
+    if (budget_.uploads.empty() || budget_.uploads.begin()->first > now) return false;
+    BodyCharge& slowest = *budget_.uploads.begin()->second;
+    slowest.release();
+    slowest.interruption_->interrupt();
+  }
+  if (!interruption_) {
+    interruption_ = std::make_shared<Interruption>();
+    behind_at_ = now + kUploadLeadMax;
+  }
+  const std::chrono::microseconds earned(more * 1'000'000 / kUploadBytesPerSecondMin);
+  behind_at_ = std::min<SteadyTime>(behind_at_ + earned, now + kUploadLeadMax);
   budget_.free_bytes -= more;
   bytes_ += more;
   return true;
+}
+
+Async<std::optional<std::string>> BodyCharge::next_piece(http::Body& body) {
+  return interruption_ ? next_charged_piece(body) : body.next();
+}
+
+Async<std::optional<std::string>> BodyCharge::next_charged_piece(http::Body& body) {
+  waiting_ = budget_.uploads.emplace(behind_at_, this);
+  auto piece = co_await interruptible(interruption_, body.next());
+  stop_waiting();
+  if (interruption_->interrupted()) co_return fail(Error::Kind::kRateLimited, "it is too slow");
+  co_return *std::move(piece);
+}
+
+void BodyCharge::stop_waiting() {
+  if (waiting_) budget_.uploads.erase(*waiting_);
+  waiting_.reset();
+}
+
+void BodyCharge::release() {
+  stop_waiting();
+  budget_.free_bytes += std::exchange(bytes_, 0);
 }
 
 Task<std::expected<std::string, inference::ApiError>> read_charged_body(
@@ -53,7 +88,8 @@ Task<std::expected<std::string, inference::ApiError>> read_charged_body(
   const std::uint64_t declared = body->size().value_or(0);
   if (declared > inference::kRequestBytesMax) co_return body_too_large();
   for (;;) {
-    auto piece = co_await body->next();
+    auto piece = co_await charge.next_piece(*body);
+    if (!piece && piece.error().kind == Error::Kind::kRateLimited) co_return budget_used_up();
     if (!piece) co_return body_unreadable(piece.error());
     if (!*piece) co_return bytes;
     const std::size_t size = bytes.size() + (*piece)->size();

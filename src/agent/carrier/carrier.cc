@@ -153,7 +153,7 @@ Async<http::Response> Carrier::carry(const inference::Route& route, http::Reques
     response.headers.add("Allow", "POST");
     co_return response;
   }
-  BodyCharge charge(budget_);
+  BodyCharge charge(budget_, services_.clock);
   auto body = co_await read_charged_body(std::move(request.body), charge);
   if (!body && body.error().status == 429) {
     co_return refusal_response(route.api, {CarryRefusal::Kind::kBusy, body.error().message});

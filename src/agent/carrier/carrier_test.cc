@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 #include <gmock/gmock.h>
 
+#include "base/task_group.h"
 #include "protocol/inference/request_body.h"
 #include "testing/sim_loop.h"
 
@@ -34,6 +35,27 @@ class BreakingBody final : public http::Body {
   std::string text_;
   std::optional<std::uint64_t> size_;
 };
+
+// Sends `size` bytes at once, and then one byte a second without end.
+class TricklingBody final : public http::Body {
+ public:
+  TricklingBody(Clock& clock, std::size_t size) : clock_(clock), size_(size) {}
+
+  Async<std::optional<std::string>> next() override {
+    if (size_ == 1) co_await clock_.sleep_for(std::chrono::seconds(1));
+    co_return std::string(std::exchange(size_, 1), ' ');
+  }
+
+ private:
+  Clock& clock_;
+  std::size_t size_;
+};
+
+Async<> keep_status(Async<http::Response> call, int* status) {
+  CO_TRY(const http::Response response, co_await std::move(call));
+  *status = response.status;
+  co_return Result<>();
+}
 
 // It knows the adapter "pirate" and the base model "base".
 class CarrierTest : public ::testing::Test,
@@ -261,6 +283,25 @@ TEST_F(CarrierTest, BodiesHaveALimitAndABudget) {
     answer(200, "{}");
     EXPECT_EQ(post(padded(kUnchargedBodyBytes + 1000), {}).status, 200);
   }
+}
+
+TEST_F(CarrierTest, ATricklingUploadLosesItsMemoryToARequestThatNeedsIt) {
+  start();
+  const std::size_t size = kUnchargedBodyBytes + 900;
+  const std::string body = std::string(size, ' ') + "{}";
+  int status = 0;
+  TaskGroup uploads(loop.executor());
+  http::Request upload{"POST", "/v1/completions", {}, std::make_unique<TricklingBody>(loop, size)};
+  uploads.spawn("upload", keep_status(carrier->handle(std::move(upload)), &status));
+  loop.run_for(std::chrono::milliseconds(500));
+  EXPECT_EQ(post(body, {}).status, 429);
+  loop.run_for(std::chrono::seconds(5));
+  EXPECT_EQ(status, 0);
+  answer(200, "{}");
+  EXPECT_EQ(post(body, {}).status, 200);
+  loop.run_for(std::chrono::milliseconds(1));
+  EXPECT_EQ(status, 429);
+  loop.await(uploads.stop());
 }
 
 TEST_F(CarrierTest, StandsInForTheEnginesGetRoutes) {

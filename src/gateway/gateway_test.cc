@@ -111,6 +111,38 @@ TEST_F(GatewayTest, NeverSendsAUriThatIsNotAccepted) {
   EXPECT_FALSE(agent.seen.at(1).headers.find("x-dynamod-uri"));
 }
 
+// After a change of policy, the status still has what was accepted for All or Replicas.
+TEST_F(GatewayTest, LoadsNothingOnDemandUntilARevisionIsAccepted) {
+  ScriptedAgent& agent = add_worker();
+  const json::value unpinned = parsed(R"({"status":{"accepted":{"revision":null}}})");
+  declare("kept", unpinned);
+  declare("absent", unpinned);
+  agent.state.copies = {copy_of("kept")};
+  start();
+  EXPECT_EQ(send(chat("kept")).status, 200);
+  EXPECT_FALSE(agent.seen.at(0).headers.find("x-dynamod-uri"));
+  ClientCall& held = begin(chat("absent"));
+  propagate();
+  EXPECT_EQ(agent.seen.size(), 1);
+  declare("absent");
+  EXPECT_EQ(finish(held).status, 200);
+  EXPECT_EQ(agent.seen.back().headers.get("x-dynamod-revision"), "r1");
+}
+
+TEST_F(GatewayTest, StartedAfterAFailedEditItServesOnlyLoadedCopies) {
+  ScriptedAgent& agent = add_worker();
+  const json::value failed = parsed(R"({"spec":{"source":{"uri":"s3://b/missing"}},"status":{
+      "conditions":[{"type":"Ready","status":"False","reason":"SourceNotFound"}]}})");
+  declare("loaded", failed);
+  declare("evicted", failed);
+  agent.state.copies = {copy_of("loaded")};
+  start();
+  EXPECT_EQ(send(chat("loaded")).status, 200);
+  const ClientCall& call = send(chat("evicted"));
+  EXPECT_EQ(call.status, 502);
+  EXPECT_EQ(call.error("code"), "SourceNotFound");
+}
+
 TEST_F(GatewayTest, ServesEachBaseOnItsOwnWorkers) {
   add_worker();
   add_worker(json::object(), "other");

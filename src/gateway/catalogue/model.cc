@@ -83,8 +83,10 @@ std::optional<Model> read_model(const json::object& object, TextPool& texts) {
   model.created = parse_time(text_in(metadata, "creationTimestamp")).value_or(WallTime());
   model.rendezvous_key = placement::rendezvous_key(model.name);
   model.has_ready_endpoint = integer_in(status, "readyEndpoints") > 0;
-  model.is_on_demand = kube::enum_from_text<kinds::PlacementPolicy>(text_in(policy, "policy")) ==
-                       kinds::PlacementPolicy::kOnDemand;
+  // After a change of policy there is no revision at first, and loads could differ in content.
+  model.is_on_demand = !model.version.revision.empty() &&
+                       kube::enum_from_text<kinds::PlacementPolicy>(text_in(policy, "policy")) ==
+                           kinds::PlacementPolicy::kOnDemand;
   model.copies_max = static_cast<std::uint32_t>(
       std::clamp<std::int64_t>(integer_in(policy, "maxReplicas", UINT32_MAX), 1, UINT32_MAX));
   const std::string_view uri = text_at(spec, "source.uri");

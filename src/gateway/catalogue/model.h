@@ -19,8 +19,8 @@ struct Model {
   Text base = {};
   Text object = {};  // metadata.name
   WallTime created = {};
-  bool is_accepted = false;  // if not, it is known only to explain why it is not served
-  bool is_on_demand = false;
+  bool is_accepted = false;   // if not, it is known only to explain why it is not served
+  bool is_on_demand = false;  // and a revision is accepted
   bool has_ready_endpoint = false;
   std::uint32_t copies_max = UINT32_MAX;
   std::uint64_t rendezvous_key = 0;

@@ -7,7 +7,7 @@ dynamod_layer(controllers/model
     status_pacing.cc
     placement/accepted.cc placement/copies.cc placement/fleet.cc placement/fleet_summary.cc placement/handover.cc
     placement/ledger.cc placement/placed_status.cc placement/placer.cc placement/placer_refresh.cc
-    placement/resolver.cc placement/revoker.cc placement/terms.cc
+    placement/resolver.cc placement/revoker.cc placement/status_size.cc placement/terms.cc
     workers/batch_slots.cc workers/worker_pool.cc workers/worker_queue.cc served_models.cc
   TESTS
     model_service_test.cc ownership_test.cc plan_test.cc report_test.cc writes_test.cc gate/adapter_gate_test.cc
@@ -15,5 +15,5 @@ dynamod_layer(controllers/model
     workers/adapter_record_test.cc workers/members_test.cc workers/worker_pool_test.cc workers/worker_queue_test.cc
     workers/engine_state_test.cc
     status_pacing_test.cc placement/copies_test.cc placement/fleet_test.cc placement/handover_test.cc
-    served_models_test.cc workers/worker_port_test.cc
+    placement/status_size_test.cc served_models_test.cc workers/worker_port_test.cc
   TEST_USES testing)

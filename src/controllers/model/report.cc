@@ -8,6 +8,7 @@
 
 #include "controllers/model/placement/accepted.h"
 #include "controllers/model/placement/placed_status.h"
+#include "controllers/model/placement/status_size.h"
 #include "controllers/model/recovery/witness.h"
 #include "kube/condition.h"
 #include "protocol/lora/source_uri.h"
@@ -521,6 +522,8 @@ ModelReport report_model(const ModelWorld& world, const ModelPlan& plan, PlanTim
     report.premature |= report.recheck_at || world.placement->is_provisional;
   }
   if (!report.premature) Announcer(world, plan, now, report).announce();
+  // Events have the whole message, and so has an invalid spec, whose problems the user must read.
+  if (is_on_demand(*world.model) && world.problems.empty()) fit_on_demand_status(report.status);
   return report;
 }
 

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <list>
 #include <map>
 #include <memory>
@@ -51,6 +52,8 @@ class Adapters {
   [[nodiscard]] Reply list() const;
 
   [[nodiscard]] Readiness readiness() const { return readiness_; }
+
+  void on_readiness_change(std::function<void()> call) { on_readiness_change_ = std::move(call); }
 
   // Set while the engine answers the agent with 401 or 403.
   [[nodiscard]] const std::optional<Refusal>& denial() const { return denial_; }
@@ -143,6 +146,7 @@ class Adapters {
   std::uint64_t finished_tasks_ = 0;
   Broadcast task_finished_;
   Readiness readiness_ = Readiness::kStarting;
+  std::function<void()> on_readiness_change_;
   std::optional<Refusal> denial_;
   bool has_adopted_ = false;
   std::uint64_t started_polls_ = 0;

@@ -11,7 +11,9 @@ Agent::Agent(const Adapters::Services& services, AdaptersOptions options)
       leases_({services.context(), services.storage, adapters_, drain_}),
       feed_(services, adapters_, drain_),
       loras_(services.clock, services.metrics, adapters_),
-      placement_({services.storage, adapters_, leases_, drain_, feed_, loras_}) {}
+      placement_({services.storage, adapters_, leases_, drain_, feed_, loras_}) {
+  adapters_.on_readiness_change([this] { leases_.wake_requests(); });
+}
 
 Task<> Agent::shut_down() {
   leases_.wake_requests();  // they run after the next line has marked the shutdown

@@ -85,6 +85,7 @@ void Adapters::set_readiness(Readiness readiness, const std::string& message) {
                        {{"engine", std::string(services_.engine.kind())}, {"message", message}});
     slots_.table().copies().announce(Urgency::kHoldings);
     slots_.table().notify();
+    if (on_readiness_change_) on_readiness_change_();
   }
   ready_metric_.set(is_ready ? 1 : 0);
 }

@@ -347,6 +347,17 @@ TEST_F(DemandTest, ARestartedEngineGetsItsAdaptersBeforeTheirRequests) {
   EXPECT_EQ(ask(model("a")), "elsewhere");
 }
 
+TEST_F(DemandTest, AWaitingRequestGoesElsewhereWhenTheEngineEnds) {
+  configure(Naming::kVersioned, 1);
+  const LeaseResult in_flight = acquire(model("a"));
+  const Pending waiting = begin(model("b"));
+  loop.run_for(1s);
+  ASSERT_EQ(word_of(waiting), "waiting");
+  engine.state = engine::EngineState::kStarting;
+  loop.run_for(6s);
+  EXPECT_EQ(word_of(waiting), "elsewhere");
+}
+
 TEST_F(DemandTest, ALoadThatArrivesLateIsRemoved) {
   configure(Naming::kUnchanged, 2);
   engine.load_failures[""] = {Error::Kind::kTimeout, "no answer"};

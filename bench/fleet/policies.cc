@@ -32,7 +32,7 @@ class Blind final : public Policy {
 
  private:
   Workers workers_;
-  std::mt19937 chance_{1};
+  std::mt19937 chance_{1};  // NOLINT(bugprone-random-generator-seed): a repeatable run
 };
 
 class BoundedHash final : public Policy {

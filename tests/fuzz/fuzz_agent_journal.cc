@@ -19,7 +19,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   DYN_ASSERT(decode_demand_names(encode_demand_names(names)) == names);
   for (const char* header : {"x-dynamod-model", "x-dynamod-uid", "x-dynamod-hold-ms"}) {
     const auto request = read_carried_request({{header, text}});
-    if (request) DYN_ASSERT(request->hold <= kHoldMax && request->model.size() <= kIdentifierSizeMax);
+    if (request)
+      DYN_ASSERT(request->hold <= kHoldMax && request->model.size() <= kIdentifierSizeMax);
   }
   return 0;
 }

@@ -69,7 +69,7 @@ Duration EngineSlots::lingers() const {
 }
 
 Weights EngineSlots::weights_in(const std::string& directory) const {
-  std::string digest = services_.storage.digest_of(directory);
+  const std::string digest = services_.storage.digest_of(directory);
   if (digest.empty()) return {directory};
   return {services_.storage.folder_of(digest), digest};
 }
@@ -104,7 +104,7 @@ std::string EngineSlots::warning(const std::string& name) const {
 Async<> EngineSlots::load(std::string name, std::string folder) {
   Clock& clock = services_.clock;
   const Resident wanted = describe(name, weights_in(folder));
-  auto is_clear = [this, &wanted] { return clear_way_for_kept(wanted); };
+  const auto is_clear = [this, &wanted] { return clear_way_for_kept(wanted); };
   const bool may_load = co_await wait_for(clock, table_.changed(), kSlotWaitLimit, is_clear);
   ResidentPtr resident = table_.find(wanted.engine_name);
   if (!may_load) {
@@ -127,7 +127,7 @@ Async<> EngineSlots::load(std::string name, std::string folder) {
     }
   }
   if (!is_new) co_return Result<>();
-  auto has_room = [this] {
+  const auto has_room = [this] {
     const auto can_leave = [](const auto& spare) {
       return spare.second->leases == 0 && spare.second->role != Role::kSuperseded;
     };
@@ -187,7 +187,7 @@ Async<> EngineSlots::release(ResidentPtr resident) {
   table_.stage(resident->name, nullptr);
   if (resident->role == Role::kKept) co_return Result<>();  // a failed update: it is still serving
   table_.set_role(resident, Role::kReleased);
-  auto is_drained = [&resident] {
+  const auto is_drained = [&resident] {
     return resident->leases == 0 || resident->role == Role::kDemand;
   };
   (void)co_await wait_for(services_.clock, table_.changed(), kSlotWaitLimit, is_drained);
@@ -198,7 +198,7 @@ Async<> EngineSlots::drain_and_unload(ResidentPtr resident) {
   Clock& clock = services_.clock;
   table_.set_closed(resident, true);
   if (clock.now() < resident->reserved_until) co_await clock.sleep_until(resident->reserved_until);
-  auto is_idle = [&resident] { return resident->leases == 0; };
+  const auto is_idle = [&resident] { return resident->leases == 0; };
   const bool is_drained = co_await wait_for(clock, table_.changed(), kSlotWaitLimit, is_idle);
   table_.set_closed(resident, false);
   if (!is_drained) co_return requests_still_running(resident->name);
@@ -217,7 +217,7 @@ Async<> EngineSlots::drain_and_unload(ResidentPtr resident) {
 
 Async<> EngineSlots::drop_spare(ResidentPtr resident) {
   table_.set_role(resident, Role::kUnwanted);
-  auto is_gone = [&resident] { return resident->state == ResidentState::kGone; };
+  const auto is_gone = [&resident] { return resident->state == ResidentState::kGone; };
   const bool has_gone =
       co_await wait_for(services_.clock, table_.changed(), kSlotWaitLimit, is_gone);
   if (!has_gone) co_return requests_still_running(resident->name);

@@ -25,7 +25,7 @@ std::size_t EngineSlots::capacity() const {
 
 // Under an unchanged name, an unwanted resident may be in the way of a kept load.
 ResidentPtr EngineSlots::reusable(const Resident& wanted) const {
-  ResidentPtr same = table_.find(wanted.engine_name);
+  const ResidentPtr same = table_.find(wanted.engine_name);
   if (!same || same->weights != wanted.weights) return nullptr;
   const bool is_revivable =
       naming_ == Naming::kVersioned && same->state == ResidentState::kLoaded && !same->is_closed;
@@ -58,7 +58,7 @@ Async<EngineSlots::Placed> EngineSlots::place(std::string name, placement::Versi
   const Resident wanted = describe(name, std::move(weights));
   const SteadyTime deadline = clock.now() + kSlotWaitLimit;
   Step step = Step::kWaitForName;
-  auto is_name_free = [this, &step, &wanted] {
+  const auto is_name_free = [this, &step, &wanted] {
     step = next_step(wanted);
     return step != Step::kWaitForName;
   };
@@ -111,7 +111,7 @@ Task<EngineSlots::Step> EngineSlots::wait_for_slot(Resident wanted) {
   Clock& clock = services_.clock;
   const SteadyTime deadline = clock.now() + kSlotWaitLimit;
   Step step = Step::kWaitForSlot;
-  auto is_decided = [this, &step, &wanted] {
+  const auto is_decided = [this, &step, &wanted] {
     step = next_step(wanted);
     if (step == Step::kWaitForSlot) set_wants_slot(true);
     return step != Step::kWaitForSlot;
@@ -156,7 +156,9 @@ Async<> EngineSlots::sweep_forever() {
       co_await table_.changed().wait();
       continue;
     }
-    auto has_changed = [this, seen = table_.generation()] { return table_.generation() != seen; };
+    const auto has_changed = [this, seen = table_.generation()] {
+      return table_.generation() != seen;
+    };
     (void)co_await wait_for(services_.clock, table_.changed(), *recheck_after, has_changed);
   }
 }

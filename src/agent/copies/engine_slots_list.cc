@@ -23,7 +23,7 @@ Async<std::vector<engine::HeldAdapter>> EngineSlots::list() {
     const auto found = kept.staged ? listed.find(kept.staged->engine_name) : listed.end();
     if (found != listed.end()) kept_adapters.push_back({name, found->second});
   }
-  auto in_engine = [this, &listed](const std::string& name) {
+  const auto in_engine = [this, &listed](const std::string& name) {
     return listed.contains(name) || table_.find(name) != nullptr;
   };
   (void)co_await demand_names_.prune(in_engine);  // the next list tries again

@@ -33,7 +33,7 @@ Task<bool> Drain::drain() {
   table.copies().announce(Urgency::kHoldings);
   const SteadyTime deadline = clock_.now() + kDrainLimit;
   co_await clock_.sleep_for(kDrainMin);
-  auto is_drained = [this, &table] {
+  const auto is_drained = [this, &table] {
     return adapters_.readiness() == Readiness::kStarting ||
            (table.moving_count() == 0 && table.copies().requests() == 0);
   };
@@ -49,7 +49,7 @@ Task<> Drain::shut_down() {
   is_shutting_down_ = true;
   CopyIndex& copies = adapters_.slots().table().copies();
   copies.announce(Urgency::kHoldings);
-  auto is_idle = [&copies] { return copies.requests() == 0; };
+  const auto is_idle = [&copies] { return copies.requests() == 0; };
   (void)co_await wait_for(clock_, copies.idle(), kDrainLimit, is_idle);
 }
 

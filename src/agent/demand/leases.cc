@@ -208,7 +208,7 @@ Task<std::optional<LeaseResult>> Leases::wait_for_kept(CarriedRequest request,
   const Held held(*this, request);
   const Claim& claim = table_.find_kept(request.model)->claim;
   const bool is_restored = claim.held && (!claim.incoming || claim.incoming == claim.version);
-  auto is_over = [this, &request] {
+  const auto is_over = [this, &request] {
     return !is_kept_copy_coming(request) || refusal_for(request).has_value();
   };
   const Duration left = deadline - services_.clock.now();
@@ -225,7 +225,7 @@ Task<std::optional<LeaseResult>> Leases::wait_for_demand(CarriedRequest request,
     CO_TRY(load, loader_.start(request));
   }
   const Held held(*this, request);
-  auto is_over = [this, &request, &load] {
+  const auto is_over = [this, &request, &load] {
     return load->outcome.has_value() || refusal_for(request).has_value();
   };
   const Duration left = deadline - services_.clock.now();

@@ -101,15 +101,15 @@ Task<Answer> AgentDispatcher::dispatch(const Inference* request, Target target) 
       add_carry_headers(carried.headers, attempts.target(), Fetch::kAllowed, hold);
       Result<Answer> answer =
           co_await services_.upstream.call_worker(assignment->worker(), std::move(carried));
-      if (answer) {
-        const Verdict verdict =
-            verdict_of(answer->response, attempts.target(), services_.clock.now() > hold_end);
-        if (verdict == Verdict::kAnswer) {
-          co_return accepted(*std::move(answer), *std::move(assignment));
-        }
+      const bool is_after_hold = services_.clock.now() > hold_end;
+      if (!answer) {
+        error = attempts.note_failure(assignment->worker(), answer.error());
+      } else if (const Verdict verdict =
+                     verdict_of(answer->response, attempts.target(), is_after_hold);
+                 verdict != Verdict::kAnswer) {
         error = attempts.note(verdict, *std::move(answer));
       } else {
-        error = attempts.note_failure(assignment->worker(), answer.error());
+        co_return accepted(*std::move(answer), *std::move(assignment));
       }
       assignment->refuse();
     } else if (std::optional<Answer> refusal = attempts.take_refusal()) {

@@ -74,9 +74,8 @@ Task<Answer> FrontendDispatcher::dispatch(const Inference* request, Target targe
       if (!answer) {
         progress.error = attempts.note_failure(nullptr, answer.error());
       } else if (is_final(progress, answer->response.status)) {
-        if (!progress.holders.empty()) {
-          answer->response.headers.set(placement::kLoadHeader, progress.load);
-        }
+        http::Headers& headers = answer->response.headers;
+        if (!progress.holders.empty()) headers.set(placement::kLoadHeader, progress.load);
         answer->assignments = std::move(progress.holders);
         co_return *std::move(answer);
       }

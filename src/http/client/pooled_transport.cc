@@ -125,6 +125,7 @@ Async<PooledTransport::Connection> PooledTransport::connect(Url peer, Duration l
 }
 
 Async<> PooledTransport::run(std::list<Connection>::iterator entry) {
+  // NOLINTNEXTLINE(performance-unnecessary-copy-initialization): it outlives the entry
   const Connection connection = *entry;
   co_await connection->read_until_closed();
   connections_.erase(entry);

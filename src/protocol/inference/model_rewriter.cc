@@ -89,7 +89,8 @@ void ModelRewriter::read_structure(Pass& pass) {
     ++json.depth;
     if (member == Member::kEnvelope) json.model_depth = 2;
   } else if ((c == '}' || c == ']') && json.depth > 0) {
-    if (--json.depth < 2) json.model_depth = 1;
+    --json.depth;
+    if (json.depth < 2) json.model_depth = 1;
   }
 }
 

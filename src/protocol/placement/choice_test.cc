@@ -100,7 +100,7 @@ TEST(ChooseWorker, ReplacesACopyOnAnUnavailableWorker) {
 }
 
 TEST(ChooseWorker, KeepsItsPromisesForAnyFleet) {
-  std::mt19937 chance(1);  // NOLINT(cert-msc32-c,cert-msc51-cpp): a repeatable test
+  std::mt19937 chance(1);  // NOLINT(bugprone-random-generator-seed): a repeatable test
   const auto below = [&](std::uint32_t end) { return static_cast<std::uint32_t>(chance() % end); };
   for (int round = 0; round < 5000; ++round) {
     Fleet fleet = idle_fleet(1 + below(6));

@@ -86,7 +86,7 @@ Async<> GatewayApplier::remove(GraphPtr graph) {
 
 ChildPtr GatewayApplier::find_owned(const kube::ResourceType& type, const kube::ObjectKey& key,
                                     const kinds::DynamoGraphDeployment& graph) const {
-  ChildPtr live = caches_.children.find(type, key);
+  const ChildPtr live = caches_.children.find(type, key);
   const kube::OwnerReference* owner = live ? live->metadata.controller_owner() : nullptr;
   return owner != nullptr && owner->uid == graph.metadata.uid ? live : nullptr;
 }

@@ -47,7 +47,7 @@ Resolver::QueuePtr Resolver::queue_of(const std::string& fleet) {
 void Resolver::set_agents(const std::string& fleet, const std::vector<Url>& agents) {
   const QueuePtr queue = queue_of(fleet);
   std::map<std::string, std::shared_ptr<Agent>> known;
-  for (auto& agent : std::exchange(queue->agents, {})) known[agent->address.origin()] = agent;
+  for (const auto& agent : std::exchange(queue->agents, {})) known[agent->address.origin()] = agent;
   for (const Url& address : agents) {
     const auto found = known.find(address.origin());
     queue->agents.push_back(found != known.end() ? found->second

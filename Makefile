@@ -4,7 +4,7 @@ SHELL := /bin/bash
 .DEFAULT_GOAL := help
 .PHONY: help run run-kubernetes install package image image-root test test-all test-up test-kubernetes test-cluster test-packages \
   test-demo test-gateway test-oracles test-sources test-engines test-clients test-openapi test-differential test-kill test-streams fuzz lint format \
-  bench bench-apiserver bench-fetch bench-placement clean configure-dev dev release release-for-tests
+  bench bench-apiserver bench-fetch bench-gateway bench-placement clean configure-dev dev release release-for-tests
 MAKEFLAGS += --no-print-directory
 
 PYTHON := /usr/bin/python3
@@ -119,6 +119,11 @@ bench-apiserver: release-for-tests ## Measure our API server beside kube-apiserv
 bench-fetch: release-for-tests ## Measure how adapters come, beside curl, s5cmd, aws and hf (25 GB of disk, 20 of memory; GIGABYTES=1 for less)
 	@tools/bootstrap fetch
 	@$(PYTHON) bench/fetch --gigabytes $(or $(GIGABYTES),8)
+
+bench-gateway: release-for-tests ## Measure the gateway and the agent beside nginx and vllm-router (four minutes)
+	@tools/bootstrap proxies
+	@cmake --build $(RELEASE) --target instant_engine inference_load model_load
+	@$(PYTHON) bench/gateway
 
 bench-placement: release-for-tests ## Measure routing on 200 simulated workers, and 10,000 OnDemand models on kube-apiserver (TRACES=DIR)
 	@tools/bootstrap plot

@@ -25,3 +25,11 @@ dynamod_bench_program(http_bench SOURCES http_bench.cc USES dynamod_testing)
 dynamod_bench_program(store_bench SOURCES store_bench.cc USES dynamod_testing dynamod_local_apiserver_store)
 dynamod_bench_program(api_load SOURCES api_load.cc)
 dynamod_bench_program(fleet_sim SOURCES fleet/fleet_sim.cc fleet/policies.cc fleet/workers.cc USES dynamod_gateway_routing)
+
+# The backend and the client of bench/gateway need nothing of Kubernetes.
+foreach(name instant_engine inference_load)
+  add_executable(${name} EXCLUDE_FROM_ALL ${name}.cc)
+  target_link_libraries(${name} PRIVATE dynamod_http CLI11::CLI11)
+  target_precompile_headers(${name} REUSE_FROM dynamod_pch)
+  add_dependencies(bench_programs ${name})
+endforeach()

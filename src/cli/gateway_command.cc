@@ -10,6 +10,7 @@
 
 #include "base/system/cores.h"
 #include "base/system/loop_thread.h"
+#include "cli/allocator.h"
 #include "cli/cluster_session.h"
 #include "gateway/gateway.h"
 #include "gateway/reloaded_files.h"
@@ -212,6 +213,7 @@ Result<> run_gateway(const GatewayFlags& flags, const Env& env) {
                 "--hold-limit must be at most 5m, because clients give up after 10 minutes");
   }
   return_large_bodies_to_the_system();
+  disable_fast_bins();
   ProcessDoors doors(flags.log_level);
   return run_to_end(doors, serve_gateway(&doors, &env, flags));
 }

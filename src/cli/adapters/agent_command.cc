@@ -22,6 +22,7 @@
 #include "cli/adapters/agent_checks.h"
 #include "cli/adapters/agent_handler.h"
 #include "cli/adapters/agent_keys.h"
+#include "cli/allocator.h"
 #include "http/server/listener.h"
 #include "http/server/server.h"
 #include "protocol/engines/engine_traits.h"
@@ -227,6 +228,7 @@ class AgentProcess {
 }  // namespace
 
 Result<> run_agent(const AgentFlags& flags, const Env& env) {
+  disable_fast_bins();
   TRY(engine::EngineKeys keys, engine_keys(flags, env));
   AgentDoors doors(flags.log_level, env, std::move(keys));
   TRY(const auto faults, make_kill_faults(env.get("DYNAMOD_FAULTS")));

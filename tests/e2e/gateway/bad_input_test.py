@@ -2,6 +2,7 @@
 
 import gzip
 import json
+import select
 import signal
 import socket
 import struct
@@ -127,6 +128,18 @@ def test_clients_that_stall_in_their_bodies_get_408(fleet):
     for connection in stalled:
         with connection:
             assert connection.recv(4096).startswith(b"HTTP/1.1 408")
+
+
+def test_uploads_that_stall_with_reserved_memory_give_way(fleet):
+    begun = chat(GOOD, padding="x" * 70_000)
+    stalled = [raw_request(fleet, begun, missing_bytes=900_000) for _ in range(200)]
+    assert fleet.gateway.post(chat(GOOD, padding="x" * 1_000_000)).status == 200
+    answered, _, _ = select.select(stalled, [], [], WAIT_SECONDS)
+    with answered[0].makefile("rb") as answer:
+        assert answer.readline().startswith(b"HTTP/1.1 408")
+        assert any(b"other requests wait" in line for line in answer)
+    for connection in stalled:
+        connection.close()
 
 
 @pytest.mark.parametrize("stream", [True, False], ids=["streamed", "whole"])

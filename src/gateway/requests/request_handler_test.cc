@@ -154,7 +154,7 @@ TEST_F(RequestHandlerTest, ATricklingUploadIsEndedOnlyIfAnotherWaits) {
   EXPECT_EQ(send(upload(kMiB, milliseconds(500))).status, 200);
   const ClientCall& trickling = begin(upload(kMiB, milliseconds(500)));
   loop.run_for(seconds(2));
-  EXPECT_LT(send(upload(kMiB)).took, milliseconds(1500));
+  EXPECT_LT(send(upload(kMiB)).took, milliseconds(2000));
   EXPECT_EQ(trickling.status, 408);
   EXPECT_THAT(trickling.error("message"), HasSubstr("other requests wait"));
 }

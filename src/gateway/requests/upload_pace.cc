@@ -25,9 +25,9 @@ Async<std::optional<std::string>> UploadPace::next(http::Body& body) {
   auto piece = co_await interruptible(interruption_, body.next());
   if (!piece) {
     co_return fail(Error::Kind::kTimeout,
-                   fmt::format("The request body arrives more slowly than {} MiB/s while other "
+                   fmt::format("The request body arrives more slowly than {} KiB/s while other "
                                "requests wait for the gateway's memory. Try again.",
-                               kContendedBytesPerSecondMin >> 20));
+                               kContendedBytesPerSecondMin >> 10));
   }
   if (*piece && **piece) {
     credit_bytes_ = std::min(credit_bytes_ + (**piece)->size(), kContendedBytesPerSecondMin);

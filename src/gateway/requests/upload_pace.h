@@ -13,7 +13,7 @@
 namespace dynamod::gateway {
 
 // An upload can be at most one second ahead of this rate, so one that stalls ends after a second.
-inline constexpr std::size_t kContendedBytesPerSecondMin = std::size_t{1} << 20;
+inline constexpr std::size_t kContendedBytesPerSecondMin = std::size_t{256} << 10;
 
 class UploadPace {
  public:

@@ -69,8 +69,8 @@ void add_gateway_flags(CLI::App& command, GatewayFlags& flags) {
   add_duration_flag(command, "hold-limit", options.hold_limit,
                     "how long a request waits for its adapter or a worker");
   add_body_memory_flag(command, options.body_memory_bytes);
-  add_duration_flag(command, "drain-delay", flags.drain_delay,
-                    "after SIGTERM, how long to accept requests while not ready");
+  add_delay_flag(command, "drain-delay", flags.drain_delay,
+                 "after SIGTERM, how long to accept requests while not ready");
   add_duration_flag(command, "drain-limit", flags.drain_limit,
                     "after that, how long running requests may take");
   command.add_flag("--access-log", options.access_log, "log a line for each request")

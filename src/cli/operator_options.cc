@@ -139,6 +139,17 @@ void add_duration_flag(CLI::App& command, const std::string& flag, Duration& tar
   add_duration(command, flag, target, help);
 }
 
+void add_delay_flag(CLI::App& command, const std::string& flag, Duration& target,
+                    const std::string& help) {
+  auto set = [&target](const std::string& text) {
+    const auto parsed = text == "0" || text == "0s" ? Duration::zero() : parse_duration(text);
+    if (!parsed) return parsed.error().message;
+    target = *parsed;
+    return std::string();
+  };
+  add_text(command, flag, std::move(set), duration_text(target), help);
+}
+
 void add_operator_flags(CLI::App& command, OperatorOptions& options) {
   add_string(command, "kubeconfig", options.kubeconfig,
              "kubeconfig file; default: the pod's service account, $KUBECONFIG, ~/.kube/config");

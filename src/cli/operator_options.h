@@ -23,6 +23,9 @@ void add_controllers_flag(CLI::App& command, ControllerSet& target);
 // Declares a flag that takes what parse_duration() takes. The value of `target` is the default.
 void add_duration_flag(CLI::App& command, const std::string& flag, Duration& target,
                        const std::string& help);
+// The same, and "0" or "0s" for no delay.
+void add_delay_flag(CLI::App& command, const std::string& flag, Duration& target,
+                    const std::string& help);
 
 // "90s", "5m", "1h30m", "250ms". Error kInvalid with an example.
 [[nodiscard]] Result<Duration> parse_duration(const std::string& text);

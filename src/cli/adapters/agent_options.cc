@@ -33,8 +33,9 @@ std::string bytes_of(const std::string& size) {
 }
 
 void add_placement_flags(CLI::App& command, AgentFlags& flags) {
-  add_flag(command, "host-slots", flags.slots.host,
-           "adapters that the engine holds in memory; loads on demand stay within it; 0 is no limit")
+  add_flag(
+      command, "host-slots", flags.slots.host,
+      "adapters that the engine holds in memory; loads on demand stay within it; 0 is no limit")
       ->check(CLI::Range(0, kSlotsMax));
   add_flag(command, "batch-slots", flags.slots.batch,
            "distinct adapters in one batch of the engine, for gateways to route by; 0 is no limit")
@@ -44,8 +45,8 @@ void add_placement_flags(CLI::App& command, AgentFlags& flags) {
                 "put each adapter's digest into its name in the engine, so that an update has no "
                 "gap; clients must then send their requests to the agent")
       ->envname("DYNAMOD_VERSIONED_NAMES");
-  add_duration_flag(command, "mock-load-time", flags.mock_load_time,
-                    "time that the mock engine takes for each load");
+  add_delay_flag(command, "mock-load-time", flags.mock_load_time,
+                 "time that the mock engine takes for each load");
   add_flag(command, "mock-token-rate", flags.mock_token_rate,
            "tokens per second of each answer of the mock engine; 0 answers at once")
       ->check(CLI::Range(0.0, kTokenRateMax));

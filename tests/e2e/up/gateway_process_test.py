@@ -152,7 +152,7 @@ def gateway(tmp_path):
 
 
 def test_threads_share_the_memory_for_bodies_and_refuse_oversize_ones(gateway):
-    gateway.start("--body-memory-mib=4", "--hold-limit=5m", "--drain-delay=1ms")
+    gateway.start("--body-memory-mib=4", "--hold-limit=5m", "--drain-delay=0s")
     prompts = [str(number) * size for number in range(6) for size in (10, 100_000, 1_500_000)]
     with ThreadPoolExecutor(len(prompts)) as pool:
         answers = list(pool.map(lambda prompt: json.load(gateway.post({"prompt": prompt})), prompts))
@@ -204,7 +204,7 @@ def test_sigterm_fails_readiness_before_the_port_closes(gateway):
 
 
 def test_a_stream_finishes_during_the_drain(gateway):
-    gateway.start("--drain-delay=1ms", "--drain-limit=1h")
+    gateway.start("--drain-delay=0s", "--drain-limit=1h")
     stream = gateway.post({"stream": True})
     gateway.process.signal(signal.SIGTERM)
     eventually(lambda: not gateway.accepts_connections(), "a closed port")
@@ -214,7 +214,7 @@ def test_a_stream_finishes_during_the_drain(gateway):
 
 
 def test_a_stream_is_cut_off_at_the_drain_limit(gateway):
-    gateway.start("--drain-delay=1ms", "--drain-limit=1ms")
+    gateway.start("--drain-delay=0s", "--drain-limit=1ms")
     stream = gateway.post({"stream": True})
     assert gateway.process.stop(START_SECONDS) == 0
     with pytest.raises((http.client.IncompleteRead, ConnectionError)):

@@ -54,7 +54,7 @@ TEST_F(GatewayTest, DoesNotUseAWorkerOfAnotherBaseThatTookOverAnAddress) {
   start();
   api.set_stopped(true);
   const auto restart_with = [&](const std::string& base) {
-    agent.state.epoch += "1";
+    agent.state.epoch += '1';
     agent.state.base_model = base;
     loop.run_for(seconds(2));
   };

@@ -15,8 +15,8 @@ TEST(EndpointReason, HasTheWordsOfTheDesign) {
   EXPECT_EQ(words,
             "Loaded Loading Reloading Unloading PodNotReady WorkerStarting Unreachable Timeout "
             "LoraDisabled "
-            "CoveredByPeer SourceNotFound SourceDenied SourceUnavailable InvalidAdapter "
-            "NoEffect RankTooHigh CapacityExceeded "
+            "CoveredByPeer SourceNotFound SourceDenied SourceUnavailable SourceChanged "
+            "InvalidAdapter NoEffect RankTooHigh CapacityExceeded "
             "NameConflict EngineDenied LoadFailed ");
 }
 

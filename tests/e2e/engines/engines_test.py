@@ -208,6 +208,7 @@ def check(engines: list[Engine], agents: list[Agent], store: Process) -> None:
     store.stop()
     end(first.process)
     first.start()
+    agents[0].process.wait_until(lambda: ready(f"http://127.0.0.1:{agents[0].port}/health"), 120, "health")
     soon("one", beta)
     soon("two", beta)
     assert "already loaded" in agents[0].load("two", "adapters/beta")["message"]

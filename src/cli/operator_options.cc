@@ -44,9 +44,10 @@ std::string duration_text(Duration duration) {
 }
 
 void add_duration(CLI::App& command, const std::string& flag, Duration& target,
-                  const std::string& help) {
-  auto set = [&target](const std::string& text) {
-    const auto parsed = parse_duration(text);
+                  const std::string& help,
+                  Result<Duration> (*parse)(const std::string&) = parse_duration) {
+  auto set = [&target, parse](const std::string& text) {
+    const auto parsed = parse(text);
     if (!parsed) return parsed.error().message;
     target = *parsed;
     return std::string();
@@ -141,13 +142,9 @@ void add_duration_flag(CLI::App& command, const std::string& flag, Duration& tar
 
 void add_delay_flag(CLI::App& command, const std::string& flag, Duration& target,
                     const std::string& help) {
-  auto set = [&target](const std::string& text) {
-    const auto parsed = text == "0" || text == "0s" ? Duration::zero() : parse_duration(text);
-    if (!parsed) return parsed.error().message;
-    target = *parsed;
-    return std::string();
-  };
-  add_text(command, flag, std::move(set), duration_text(target), help);
+  add_duration(command, flag, target, help, [](const std::string& text) {
+    return text == "0" || text == "0s" ? Duration::zero() : parse_duration(text);
+  });
 }
 
 void add_operator_flags(CLI::App& command, OperatorOptions& options) {

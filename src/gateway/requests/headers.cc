@@ -6,11 +6,15 @@
 #include <string>
 #include <vector>
 
+#include <boost/beast/core/string.hpp>
+
 #include "base/text/ascii.h"
 
 namespace dynamod::gateway {
 
 namespace {
+
+using boost::beast::iequals;
 
 constexpr std::array<std::string_view, 9> kHopByHop = {"connection",
                                                        "keep-alive",
@@ -28,21 +32,16 @@ constexpr std::array<std::string_view, 8> kNotForwarded = {
 constexpr std::string_view kOwnPrefix = "x-dynamod-";
 constexpr std::string_view kVersionHeader = "x-dynamod-version";
 
-bool is_same_name(std::string_view a, std::string_view b) {
-  const auto fold = [](char c) { return c >= 'A' && c <= 'Z' ? c - 'A' + 'a' : int{c}; };
-  return a.size() == b.size() && std::ranges::equal(a, b, {}, fold, fold);
-}
-
 template <class Names>
 bool is_listed(std::string_view name, const Names& names) {
-  return std::ranges::any_of(names, [name](auto listed) { return is_same_name(name, listed); });
+  return std::ranges::any_of(names, [name](auto listed) { return iequals(name, listed); });
 }
 
 // The headers that Connection declares as hop-by-hop, beyond the usual ones.
 std::vector<std::string_view> connection_options(const http::Headers& headers) {
   std::vector<std::string_view> names;
   for (const auto& [name, value] : headers.fields()) {
-    if (!is_same_name(name, "connection")) continue;
+    if (!iequals(name, "connection")) continue;
     // Real clients name one or two. The limit keeps the comparison with each header linear.
     constexpr std::size_t kOptionsMax = 16;
     for (std::string_view rest = value; !rest.empty() && names.size() < kOptionsMax;) {
@@ -64,9 +63,8 @@ http::Headers forwarded_headers(const http::Headers& from_client) {
     if (is_listed(name, kHopByHop) || is_listed(name, kNotForwarded) || is_listed(name, options)) {
       continue;
     }
-    const bool is_own =
-        is_same_name(std::string_view(name).substr(0, kOwnPrefix.size()), kOwnPrefix);
-    if (!is_own || is_same_name(name, kVersionHeader)) headers.add(name, value);
+    const bool is_own = iequals(std::string_view(name).substr(0, kOwnPrefix.size()), kOwnPrefix);
+    if (!is_own || iequals(name, kVersionHeader)) headers.add(name, value);
   }
   return headers;
 }

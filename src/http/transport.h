@@ -5,6 +5,7 @@
 #include <functional>
 #include <optional>
 #include <string>
+#include <string_view>
 
 #include "base/system/clock.h"
 #include "base/text/url.h"
@@ -23,6 +24,9 @@ struct SendOptions {
   // Asked when the request is about to leave, which may be long after send(): it waits for its turn
   // and its connection. False: nothing is sent, and the call ends with kCancelled.
   std::function<bool()> still_wanted = {};
+  // Asked for each resolved IP address of the peer, before a connection to it is made or reused.
+  // If none is permitted, nothing is sent, and the call ends with kForbidden.
+  std::function<bool(std::string_view address)> permits_address = {};
 };
 
 // `peer` says where; `request.target` says what (peer.target is not used).

@@ -20,6 +20,9 @@ namespace dynamod::adapter {
 // Up to this, a file is read in one go.
 inline constexpr std::uint64_t kPartBytes = std::uint64_t{8} << 20;
 
+// The name under which model-signing writes a signature.
+inline constexpr std::string_view kSignatureName = "model.sig";
+
 // The longest wait that a server may ask for: the hub's rate limits have windows of five minutes.
 inline constexpr Duration kRetryAfterMax = std::chrono::minutes(6);
 
@@ -48,6 +51,8 @@ struct Snapshot {
   Form form = Form::kFiles;
   std::string revision = {};           // a commit or version that people know; "" without one
   std::vector<SourceFile> files = {};  // those that belong to an adapter, by name
+  // kSignatureName beside them, if the source has one. It is no part of the revision or the digest.
+  std::optional<SourceFile> signature = {};
 };
 
 // An adapter to fetch, and what a list of many has shown of it, where that is all there is to know.

@@ -297,6 +297,8 @@ bool tells_failed_load(const ModelEndpoint& endpoint) {
     case EndpointReason::kRankTooHigh:
     case EndpointReason::kCapacityExceeded:
     case EndpointReason::kEngineDenied:
+    case EndpointReason::kDigestMismatch:
+    case EndpointReason::kSignatureInvalid:
     case EndpointReason::kLoadFailed:
       return true;
     default:

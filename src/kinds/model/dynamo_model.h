@@ -11,6 +11,7 @@
 
 #include "base/text/text.h"
 #include "kinds/model/placement.h"
+#include "kinds/model/source.h"
 #include "kinds/names.h"
 #include "kube/condition.h"
 #include "kube/metadata.h"
@@ -29,25 +30,13 @@ constexpr std::span<const kube::EnumName<ModelType>> enum_names(ModelType /*type
 inline constexpr std::string_view kImmutableText =
     "is immutable and cannot be changed after creation";
 
-struct ModelSource {
-  std::string uri = {};
-
-  static constexpr void fields(auto&& field) {
-    field("uri", &ModelSource::uri, kube::kRequired,
-          "Where the adapter is: s3://bucket/path/to/model, hf://org/model@revision_sha, "
-          "file:///path on the workers, or "
-          "an http:// or https:// URL (which needs the agent on every worker).");
-  }
-
-  friend bool operator==(const ModelSource&, const ModelSource&) = default;
-};
-
 struct DynamoModelSpec {
   std::string model_name = {};
   std::string base_model_name = {};
   ModelType model_type = ModelType::kBase;
   std::optional<ModelSource> source = {};
   std::optional<Placement> placement = {};
+  bool suspend = false;
 
   static constexpr kube::SchemaRule kRules[] = {
       {"!has(self.placement) || (has(self.modelType) && self.modelType == 'lora')",
@@ -72,6 +61,8 @@ struct DynamoModelSpec {
           "Where to get a lora from; required when modelType is lora.");
     field("placement", &DynamoModelSpec::placement, kube::kOptional,
           "On which workers a lora is loaded. Without it: on every worker.");
+    field("suspend", &DynamoModelSpec::suspend, kube::kOptional,
+          "Pauses loads, updates and the interval. What is loaded keeps serving.");
   }
 
   friend bool operator==(const DynamoModelSpec&, const DynamoModelSpec&) = default;
@@ -133,6 +124,7 @@ struct DynamoModelStatus {
   std::optional<AcceptedVersion> accepted = {};
   std::string selector = {};
   std::int32_t replicas = 0;
+  std::string last_handled_reconcile_at = {};
 
   static constexpr void fields(auto&& field) {
     field("accepted", &DynamoModelStatus::accepted, kube::kOptional,
@@ -142,6 +134,8 @@ struct DynamoModelStatus {
     field("endpoints", &DynamoModelStatus::endpoints, kube::kOptional,
           "One entry for each worker pod of the base model, by pod name. With Replicas and "
           "OnDemand: for each copy that the operator keeps.");
+    field("lastHandledReconcileAt", &DynamoModelStatus::last_handled_reconcile_at, kube::kOptional,
+          "The last value of the annotation dynamod.dev/reconcile that was acted on.");
     field("loraFallbackCoveredEndpoints", &DynamoModelStatus::lora_fallback_covered_endpoints,
           kube::kOptional, "How many endpoints are covered by a sibling.");
     field("observedGeneration", &DynamoModelStatus::observed_generation, kube::kOptional,

@@ -5,6 +5,7 @@
 #include <optional>
 #include <span>
 #include <string>
+#include <vector>
 
 #include "kube/fields.h"
 
@@ -61,13 +62,23 @@ struct AcceptedVersion {
   std::string model_name = {};
   std::string source_hash = {};
   std::string revision = {};
+  std::string digest = {};
+  std::string secret_name = {};
+  std::vector<std::string> allowed_prefixes = {};
 
   static constexpr void fields(auto&& field) {
+    field("allowedPrefixes", &AcceptedVersion::allowed_prefixes, kube::kOptional,
+          "The part of the allow-list that binds the source's redirects, symbolic links and "
+          "addresses.");
+    field("digest", &AcceptedVersion::digest, kube::kOptional,
+          "The content that every worker loads, if it is pinned or its signature was verified.");
     field("modelName", &AcceptedVersion::model_name, kube::kRequired,
           "The name under which it is served.");
     field("revision", &AcceptedVersion::revision, kube::kOptional,
           "The revision that every worker loads: the hub's commit, or a hash of the source's file "
           "list. Set for OnDemand.");
+    field("secretName", &AcceptedVersion::secret_name, kube::kOptional,
+          "The Secret with which agents read the source.");
     field("sourceHash", &AcceptedVersion::source_hash, kube::kRequired,
           "SHA-256 of the source's URI.");
   }

@@ -15,7 +15,7 @@ constexpr std::array kAll = {
     kWorkerStarting, kUnreachable,      kTimeout,           kLoraDisabled,   kCoveredByPeer,
     kSourceNotFound, kSourceDenied,     kSourceUnavailable, kSourceChanged,  kInvalidAdapter,
     kNoEffect,       kRankTooHigh,      kCapacityExceeded,  kNameConflict,   kEngineDenied,
-    kLoadFailed,
+    kDigestMismatch, kSignatureInvalid, kAgentRequired,     kAgentDenied,    kLoadFailed,
 };
 
 }  // namespace
@@ -66,6 +66,14 @@ std::string_view to_string(EndpointReason reason) {
       return "NameConflict";
     case kEngineDenied:
       return "EngineDenied";
+    case kDigestMismatch:
+      return "DigestMismatch";
+    case kSignatureInvalid:
+      return "SignatureInvalid";
+    case kAgentRequired:
+      return "AgentRequired";
+    case kAgentDenied:
+      return "AgentDenied";
     case kLoadFailed:
       return "LoadFailed";
   }

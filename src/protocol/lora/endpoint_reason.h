@@ -21,7 +21,7 @@ enum class EndpointReason : std::uint8_t {
   kLoraDisabled,       // started without LoRA, or its backend has none
   kCoveredByPeer,      // a prefill worker without LoRA whose sibling serves the adapter
   kSourceNotFound,     // the worker says that nothing is there
-  kSourceDenied,       // the source refused the worker's credentials
+  kSourceDenied,       // the source refused the credentials, or a rule forbids the source
   kSourceUnavailable,  // absent, unsupported scheme, no access or no network: stock workers do not
                        // say which
   kSourceChanged,      // the source no longer has the revision that the status records
@@ -32,6 +32,10 @@ enum class EndpointReason : std::uint8_t {
   kNameConflict,  // another model or adapter holds the name, or one that discovery cannot tell from
                   // it
   kEngineDenied,  // the engine answers the agent with 401 or 403
+  kDigestMismatch,    // the content is not the pinned one
+  kSignatureInvalid,  // a required signature is missing, or does not verify
+  kAgentRequired,     // the source or its terms need an agent that this worker does not have
+  kAgentDenied,       // the agent does not accept the operator's token
   kLoadFailed,    // anything else; the message says what
 };
 

@@ -17,7 +17,7 @@ TEST(EndpointReason, HasTheWordsOfTheDesign) {
             "LoraDisabled "
             "CoveredByPeer SourceNotFound SourceDenied SourceUnavailable SourceChanged "
             "InvalidAdapter NoEffect RankTooHigh CapacityExceeded "
-            "NameConflict EngineDenied LoadFailed ");
+            "NameConflict EngineDenied DigestMismatch SignatureInvalid AgentRequired AgentDenied LoadFailed ");
 }
 
 TEST(EndpointReason, IsReadBackFromItsWord) {

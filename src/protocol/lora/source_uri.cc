@@ -250,6 +250,10 @@ Result<SourceUri> parse_as_written(std::string_view text) {
     case SourceScheme::kHttp:
     case SourceScheme::kHttps:
       return parse_web(std::move(uri), rest);
+    case SourceScheme::kOci:
+    case SourceScheme::kGs:
+    case SourceScheme::kAz:
+      break;
   }
   return invalid("has an unknown scheme");
 }
@@ -274,6 +278,12 @@ std::string_view to_string(SourceScheme scheme) {
       return "http";
     case SourceScheme::kHttps:
       return "https";
+    case SourceScheme::kOci:
+      return "oci";
+    case SourceScheme::kGs:
+      return "gs";
+    case SourceScheme::kAz:
+      return "az";
   }
   return "";
 }

@@ -10,16 +10,18 @@
 
 namespace dynamod::lora {
 
-enum class SourceScheme : std::uint8_t { kS3, kHf, kFile, kHttp, kHttps };
+enum class SourceScheme : std::uint8_t { kS3, kHf, kFile, kHttp, kHttps, kOci, kGs, kAz };
 
 // Texts are kept as they stand; nothing is percent-decoded, as stock workers decode nothing.
 //   s3://<bucket>/<path>[?<query>]    hf://<organisation>/<path>[@<revision>]    file://<path>
 //   http[s]://[<user_info>@]<authority><path>[?<query>]
+//   oci://<authority>/<path>[:<tag>][@<digest>], with the digest, else the tag, as the revision
+//   gs://<bucket>/<path>    az://<account>/<container>/<path>, with the container in the path
 struct SourceUri {
   SourceScheme scheme = SourceScheme::kS3;
   std::string authority;  // bucket; Hugging Face organisation; host with its port; "" for file
   std::string path;       // key prefix; repository's name[/directory]; else an absolute path
-  std::string revision;   // hf only; "" when none is named (main)
+  std::string revision;   // hf and oci; "" when none is named (main, latest)
   std::string user_info;  // http and https only: a secret
   std::string query;      // may be a secret (a presigned URL)
 

@@ -14,6 +14,8 @@ inline constexpr std::string_view kCanCarry = "carry";
 inline constexpr std::string_view kCanLoadOnDemand = "on-demand";
 // It holds two versions of one name side by side.
 inline constexpr std::string_view kCanHoldVersions = "versioned-names";
+// It enforces a load's terms (protocol/lora/source_terms.h), and reads oci://, gs:// and az://.
+inline constexpr std::string_view kCanEnforceTerms = "terms";
 // It has the route of that name.
 inline constexpr std::string_view kCanResolve = "resolve";
 inline constexpr std::string_view kCanRevoke = "revoke";

@@ -28,6 +28,8 @@ inline constexpr std::string_view kSourceHeader = "x-dynamod-source";
 inline constexpr std::string_view kRevisionHeader = "x-dynamod-revision";
 // Absent if the agent must not fetch: the model is not OnDemand, or its spec has moved on.
 inline constexpr std::string_view kUriHeader = "x-dynamod-uri";
+// The source's terms as JSON (protocol/lora/source_terms.h). Absent if there are none.
+inline constexpr std::string_view kTermsHeader = "x-dynamod-terms";
 // How long the agent may hold the request while the adapter loads, in milliseconds.
 inline constexpr std::string_view kHoldHeader = "x-dynamod-hold-ms";
 

@@ -39,6 +39,7 @@ struct AdapterReport {
   std::vector<std::string> notes = {};  // of its verification; the operator does not read them
   std::string uid = {};                 // of the DynamoModel that it was loaded for, if known
   bool moves = false;                   // as LoadRequest::moves of its last load
+  std::string integrity = {};           // lora::integrity_hash() of the terms that its content has met
 
   friend bool operator==(const AdapterReport&, const AdapterReport&) = default;
 };

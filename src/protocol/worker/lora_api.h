@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "base/result.h"
+#include "protocol/lora/source_terms.h"
 #include "protocol/placement/slots.h"
 #include "protocol/worker/adapter_report.h"
 
@@ -30,6 +31,7 @@ struct LoadRequest {
   std::string uid = {};       // for our agent: the DynamoModel's UID
   std::string revision = {};  // for our agent: the revision to load; "" for the current one
   bool moves = false;  // for our agent: the operator releases this copy when the pod terminates
+  lora::SourceTerms terms = {};  // for an agent with the capability: "terms", beside "source"
 
   friend bool operator==(const LoadRequest&, const LoadRequest&) = default;
 };
@@ -62,6 +64,7 @@ struct LoraAnswer {
   placement::Slots slots = {};                 // likewise: "hostSlots" and "batchSlots"
   bool has_gateway = false;   // likewise: a gateway has followed its holdings in the last minutes
   std::string revision = {};  // of POST /v1/resolve
+  std::string digest = {};    // likewise, if the terms have a digest or trust
   std::vector<std::string> resident_uids = {};  // of an agent's list: models loaded on demand
 };
 

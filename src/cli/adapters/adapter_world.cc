@@ -87,16 +87,20 @@ std::string cache_root(const CacheFlags& flags, const Env& env) {
 }
 
 adapter::Sources make_sources(AdapterDoors& doors) {
+  return make_sources(doors, {{doors.env}, *doors.web, *doors.hub, *doors.s3, doors.aws});
+}
+
+adapter::Sources make_sources(AdapterDoors& doors, const SourceSetup& setup) {
   using enum lora::SourceScheme;
   const auto files = std::make_shared<adapter::FileSource>(*doors.offload);
-  const auto web = std::make_shared<adapter::HttpSource>(*doors.web);
+  const auto web = std::make_shared<adapter::HttpSource>(setup.web);
   adapter::Sources sources;
   sources[kFile] = files;
   sources[kHttp] = web;
   sources[kHttps] = web;
-  sources[kS3] = std::make_shared<adapter::S3Source>(*doors.s3, *doors.clock, doors.aws);
+  sources[kS3] = std::make_shared<adapter::S3Source>(setup.s3, *doors.clock, setup.aws);
   auto hub = [&doors] { return adapter::hub_access(doors.env, *doors.files); };
-  sources[kHf] = std::make_shared<adapter::HfSource>(*doors.hub, std::move(hub), files);
+  sources[kHf] = std::make_shared<adapter::HfSource>(setup.hub, std::move(hub), files);
   return sources;
 }
 

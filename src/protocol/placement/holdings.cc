@@ -36,6 +36,7 @@ json::object encode_copy(const Copy& copy) {
   json::object object{{"name", copy.name}, {"uid", copy.version.uid}};
   put_unless_default(object, "source", copy.version.source);
   put_unless_default(object, "revision", copy.version.revision);
+  put_unless_default(object, "digest", copy.version.digest);
   object["state"] = state_word(copy.state);
   put_unless_default(object, "kept", copy.is_kept);
   put_unless_default(object, "requests", copy.requests);
@@ -45,7 +46,8 @@ json::object encode_copy(const Copy& copy) {
 Copy read_copy(const json::object& object) {
   return {.version = {.uid = std::string(text_in(object, "uid")),
                       .source = std::string(text_in(object, "source")),
-                      .revision = std::string(text_in(object, "revision"))},
+                      .revision = std::string(text_in(object, "revision")),
+                      .digest = std::string(text_in(object, "digest"))},
           .name = std::string(text_in(object, "name")),
           .state = parse_state(text_in(object, "state")),
           .is_kept = true_in(object, "kept"),

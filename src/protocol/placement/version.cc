@@ -5,7 +5,8 @@ namespace dynamod::placement {
 
 bool Version::is_served_by(const Version& held) const {
   return uid == held.uid && source == held.source &&
-         (revision.empty() || revision == held.revision);
+         (revision.empty() || revision == held.revision) &&
+         (digest.empty() || digest == held.digest);
 }
 
 }  // namespace dynamod::placement

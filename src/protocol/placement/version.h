@@ -13,6 +13,7 @@ struct Version {
   std::string uid = {};       // of the DynamoModel
   std::string source = {};    // SHA-256 of the URI, in hexadecimal
   std::string revision = {};  // "" if none is pinned
+  std::string digest = {};    // "sha256:<hex>" if the content is pinned or was verified, else ""
 
   // Whether a copy of version `held` may answer a request for this one.
   [[nodiscard]] bool is_served_by(const Version& held) const;

@@ -15,6 +15,14 @@ TEST(Version, IsServedOnlyByTheSameModelSourceAndRevision) {
   EXPECT_FALSE(wanted.is_served_by({"uid", "source", ""}));
 }
 
+TEST(Version, WithADigestIsServedOnlyByThatContent) {
+  const Version wanted{"uid", "source", "", "sha256:1"};
+  EXPECT_TRUE(wanted.is_served_by({"uid", "source", "r1", "sha256:1"}));
+  EXPECT_FALSE(wanted.is_served_by({"uid", "source", "r1", "sha256:2"}));
+  EXPECT_FALSE(wanted.is_served_by({"uid", "source", "r1"}));
+  EXPECT_TRUE((Version{"uid", "source"}.is_served_by(wanted)));
+}
+
 TEST(Version, WithoutARevisionIsServedByAny) {
   const Version wanted{"uid", "source", ""};
   EXPECT_TRUE(wanted.is_served_by({"uid", "source", "r1"}));

@@ -50,6 +50,7 @@ json::object encode_adapter(const AdapterReport& adapter) {
   if (adapter.moves) object["moves"] = true;
   put("revision", adapter.revision);
   put("digest", adapter.digest);
+  put("integrity", adapter.integrity);
   object["state"] = to_string(adapter.state);
   put_bytes("bytesDone", adapter.bytes_done);
   put_bytes("bytesTotal", adapter.bytes_total);
@@ -101,7 +102,8 @@ std::vector<AdapterReport> read_adapters(const json::object& answer) {
                         .message = std::string(text_in(*object, "message")),
                         .warning = std::string(text_in(*object, "warning")),
                         .uid = std::string(text_in(*object, "uid")),
-                        .moves = true_in(*object, "moves")});
+                        .moves = true_in(*object, "moves"),
+                        .integrity = std::string(text_in(*object, "integrity"))});
   }
   std::ranges::sort(adapters, {}, &AdapterReport::name);
   return adapters;

@@ -27,7 +27,8 @@ TEST(AdapterReport, SurvivesTheWire) {
                              .revision = "",
                              .digest = "sha256:11",
                              .state = AdapterState::kFailed,
-                             .message = "no such bucket"};
+                             .message = "no such bucket",
+                             .integrity = "33"};
   const json::object answer{{"status", "success"},
                             {"loras", json::object()},
                             {"adapters", encode_adapters({failed, fetching})}};

@@ -109,6 +109,10 @@ std::vector<std::string> resident_uids_of(const json::object& object) {
   return uids;
 }
 
+void add_terms(const lora::SourceTerms& terms, json::object& body) {
+  if (terms != lora::SourceTerms()) body["terms"] = lora::encode_source_terms(terms);
+}
+
 }  // namespace
 
 std::string encode_load_request(const LoadRequest& request) {
@@ -117,6 +121,13 @@ std::string encode_load_request(const LoadRequest& request) {
   if (!request.uid.empty()) body["uid"] = request.uid;
   if (!request.revision.empty()) body["revision"] = request.revision;
   if (request.moves) body["moves"] = true;
+  add_terms(request.terms, body);
+  return encode_json(body);
+}
+
+std::string encode_resolve_request(const std::string& uri, const lora::SourceTerms& terms) {
+  json::object body{{"source", json::object{{"uri", uri}}}};
+  add_terms(terms, body);
   return encode_json(body);
 }
 
@@ -154,6 +165,7 @@ Result<LoraAnswer> parse_lora_answer(std::string_view body) {
                               .batch = slots_of(object, "batchSlots")},
                     .has_gateway = true_in(object, "gateway"),
                     .revision = text_of(object, "revision"),
+                    .digest = text_of(object, "digest"),
                     .resident_uids = resident_uids_of(object)};
 }
 

@@ -38,6 +38,9 @@ struct LoadRequest {
 
 // {"lora_name":"...","source":{"uri":"..."}}, and the other fields when they are set.
 [[nodiscard]] std::string encode_load_request(const LoadRequest& request);
+// {"source":{"uri":"..."}}, and "terms" if there are any.
+[[nodiscard]] std::string encode_resolve_request(const std::string& uri,
+                                                 const lora::SourceTerms& terms);
 
 // "/v1/loras/" and the name, every byte but unreserved ones escaped ("/" too, and "." where it
 // could be a path segment of its own), so that no proxy on the way cleans it. Workers strip one

@@ -18,6 +18,8 @@ TEST(EncodeLoadRequest, IsWhatDynamosOperatorSends) {
   EXPECT_EQ(encode_load_request({"a\"b", "u"}), R"({"lora_name":"a\"b","source":{"uri":"u"}})");
   EXPECT_EQ(encode_load_request({"a", "u", true}),
             R"({"lora_name":"a","source":{"uri":"u"},"probe":true})");
+  EXPECT_EQ(encode_load_request({.name = "a", .uri = "u", .terms = {.secret = "s"}}),
+            R"({"lora_name":"a","source":{"uri":"u"},"terms":{"secret":"s"}})");
 }
 
 TEST(UnloadTarget, CarriesAnyNameThroughCleaningProxies) {

@@ -71,17 +71,22 @@ Task<ListOutcome> WorkerClient::list(Url worker) {
   co_return list;
 }
 
-Task<ResolveOutcome> WorkerClient::resolve(Url worker, std::string uri) {
+Task<ResolveOutcome> WorkerClient::resolve(Url worker, std::string uri, lora::SourceTerms terms) {
   const Question question{Call::kLoad, "", uri};
-  const json::object body{{"source", json::object{{"uri", uri}}}};
-  http::Request request = post_request(placement::kResolvePath, encode_json(body));
+  http::Request request = post_request(placement::kResolvePath, encode_resolve_request(uri, terms));
   Result<Answer> answer = co_await call(worker, std::move(request), limits_.resolve);
   std::string revision = answer && answer->said ? answer->said->revision : "";
+  const bool is_checked = !terms.digest.empty() || !terms.trust.empty();
+  std::string digest = is_checked && answer && answer->said ? answer->said->digest : "";
+  const bool has_digest =
+      lora::is_content_digest(digest) && (terms.digest.empty() || digest == terms.digest);
   Outcome outcome = co_await outcome_of(std::move(worker), question, std::move(answer));
   if (outcome.ok() && (revision.empty() || revision.size() > kRevisionBytesMax))
     outcome = {.message = "the agent resolved the source, but reported no usable revision"};
+  if (outcome.ok() && is_checked && !has_digest)
+    outcome = {.message = "the agent resolved the source, but did not confirm its digest"};
   if (!outcome.ok()) co_return ResolveOutcome{std::move(outcome), ""};
-  co_return ResolveOutcome{std::nullopt, std::move(revision)};
+  co_return ResolveOutcome{std::nullopt, std::move(revision), std::move(digest)};
 }
 
 Task<Outcome> WorkerClient::revoke(Url worker, std::vector<std::string> uids) {

@@ -39,7 +39,8 @@ struct ListOutcome {
 
 struct ResolveOutcome {
   std::optional<Outcome> failure;
-  std::string revision;  // not empty unless it failed
+  std::string revision;     // not empty unless it failed
+  std::string digest = {};  // likewise, if the terms have a digest or trust
 };
 
 struct HealthOutcome {
@@ -62,7 +63,8 @@ class WorkerClient {
   [[nodiscard]] Task<Outcome> unload(Url worker, std::string name);
   [[nodiscard]] Task<ListOutcome> list(Url worker);
   // For agents that list the capability; see protocol/placement/capabilities.h.
-  [[nodiscard]] Task<ResolveOutcome> resolve(Url worker, std::string uri);
+  [[nodiscard]] Task<ResolveOutcome> resolve(Url worker, std::string uri,
+                                             lora::SourceTerms terms = {});
   [[nodiscard]] Task<Outcome> revoke(Url worker, std::vector<std::string> uids);
   [[nodiscard]] Task<HealthOutcome> health(Url worker);
   [[nodiscard]] Async<CacheMetrics> cache_metrics(Url worker);

@@ -79,6 +79,23 @@ struct CannedAgent final : http::Handler {
   std::string asked;
 };
 
+TEST_F(WorkerClientTest, AResolveWithIntegrityTermsNeedsTheDigestInTheAnswer) {
+  CannedAgent agent;
+  net.listen("10.0.1.6:9090", agent);
+  url.host = "10.0.1.6";
+  const std::string digest = "sha256:" + std::string(64, 'a');
+  const lora::SourceTerms signed_only{.trust = {"pem"}};
+  agent.answer = R"({"status":"success","revision":"abc","digest":")" + digest + "\"}";
+  EXPECT_EQ(loop.await(client.resolve(url, "s3://b/p", signed_only)).digest, digest);
+  EXPECT_EQ(agent.asked,
+            R"(POST /v1/resolve {"source":{"uri":"s3://b/p"},"terms":{"trust":["pem"]}})");
+  const lora::SourceTerms other{.digest = "sha256:" + std::string(64, 'b')};
+  EXPECT_TRUE(loop.await(client.resolve(url, "s3://b/p", other)).failure);
+
+  agent.answer = R"({"status":"success","revision":"abc"})";
+  EXPECT_TRUE(loop.await(client.resolve(url, "s3://b/p", signed_only)).failure);
+}
+
 TEST_F(WorkerClientTest, ResolvesAndRevokesThroughAnAgent) {
   CannedAgent agent;
   net.listen("10.0.1.6:9090", agent);

@@ -129,7 +129,7 @@ TEST_P(ConflictSim, TwoAtOnceHaveOneWinnerThatStays) {
 TEST_P(ConflictSim, ABadSpecThatNoWebhookRefusedIsStalledUntilItIsMended) {
   cluster.start_operator();
   cluster.add_pods(2);
-  cluster.apply_lora("my-lora", {.uri = "gs://user:secret@bucket/x"});
+  cluster.apply_lora("my-lora", {.uri = "ftp://user:secret@bucket/x"});
   ASSERT_TRUE(cluster.run_until(
       [&] { return cluster.condition("my-lora", "Stalled") == "True InvalidSpec"; }, 30s));
   EXPECT_THAT(cluster.message("my-lora", "Stalled"), HasSubstr("must start with \"s3://\""));

@@ -80,9 +80,9 @@ TEST(ValidateSpec, RefusesSourcesWithoutShowingThem) {
     std::string problem;
   } cases[] = {
       {"", R"(spec.source.uri: Required value: must be specified when spec.modelType is "lora")"},
-      {"gs://user:secret@b/p",
+      {"ftp://user:secret@b/p",
        R"(spec.source.uri: Invalid value: "<redacted>": )"
-       R"(must start with "s3://", "hf://", "file:///", "http://" or "https://")"},
+       R"(must start with "s3://", "hf://", "file:///", "http://" or "https://", or with "oci://", "gs://" or "az://")"},
       {"s3://", R"(spec.source.uri: Invalid value: "<redacted>": )"
                 "must name a bucket: s3://bucket/path/to/adapter"},
       {"s3://secret", R"(spec.source.uri: Invalid value: "<redacted>": )"
@@ -148,7 +148,7 @@ TEST(ValidateSpec, WarnsOfWhatWillNotWorkAsMeant) {
     EXPECT_TRUE(web.ok());
     EXPECT_THAT(web.warnings, ElementsAre(HasSubstr("every worker needs the dynamod agent")));
   }
-  DynamoModelSpec base = lora("m", "gs://anything");
+  DynamoModelSpec base = lora("m", "ftp://anything");
   base.model_type = ModelType::kBase;
   const auto ignored = validate_spec(base);
   EXPECT_TRUE(ignored.ok());
@@ -191,7 +191,7 @@ TEST(ValidateUpdate, RefusesWhatMayNotChange) {
 }
 
 TEST(ValidateUpdate, LooksAtNothingWhenTheSpecIsTheSameOrTheObjectIsBeingDeleted) {
-  const DynamoModel invalid{.spec = lora("", "gs://x")};
+  const DynamoModel invalid{.spec = lora("", "ftp://x")};
   DynamoModel labelled = invalid;
   labelled.metadata.labels["a"] = "b";
   EXPECT_EQ(validate_update(invalid, labelled), kube::Verdict{});

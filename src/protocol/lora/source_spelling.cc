@@ -23,7 +23,7 @@ constexpr std::size_t kCommitDigits = 40;
 
 // Stores with S3's API that have a scheme of their own in other tools.
 constexpr auto kS3CompatibleSchemes =
-    std::to_array<std::string_view>({"gs", "gcs", "minio", "r2", "oss", "cos", "obs", "tos"});
+    std::to_array<std::string_view>({"minio", "r2", "oss", "cos", "obs", "tos"});
 
 bool is_any_of(std::string_view text, std::initializer_list<std::string_view> words) {
   return std::ranges::find(words, text) != words.end();
@@ -147,6 +147,68 @@ Respelling from_s3_console(Segments path, std::string_view query) {
   return s3_uri(path[2], key);
 }
 
+// "bucket/key"
+Respelling gs_uri(std::string_view location) {
+  return {"gs://" + std::string(without_adapter_file(location))};
+}
+
+// console.cloud.google.com/storage/browser/[_details/]<bucket>/<key>;tab=objects
+Respelling from_google_console(Segments path) {
+  if (path.size() < 3 || path[0] != "storage" || path[1] != "browser") return {};
+  const std::string location = join_path(path.subspan(path[2] == "_details" ? 3 : 2));
+  return gs_uri(decoded(location.substr(0, location.find(';'))));
+}
+
+bool is_azure_host(std::string_view host) {
+  return host.ends_with(".blob.core.windows.net") || host.ends_with(".dfs.core.windows.net");
+}
+
+// account/container/path, where the account may be its host name; or Hadoop's container@host/path.
+Respelling from_azure_uri(std::string_view rest) {
+  rest = without_adapter_file(rest.substr(0, rest.find('?')));
+  const std::string_view authority = rest.substr(0, rest.find('/'));
+  const std::string_view host = authority.substr(authority.rfind('@') + 1);
+  if (!is_azure_host(host)) return {"az://" + std::string(rest)};
+  std::string uri = "az://" + std::string(host.substr(0, host.find('.')));
+  if (host != authority) uri.append("/").append(authority.substr(0, authority.rfind('@')));
+  return {uri.append(rest.substr(authority.size()))};
+}
+
+bool is_known_registry(std::string_view host) {
+  return is_any_of(host, {"docker.io", "ghcr.io", "quay.io", "nvcr.io", "public.ecr.aws"}) ||
+         host.ends_with("-docker.pkg.dev") || host.ends_with(".azurecr.io") ||
+         host.contains(".dkr.ecr.");
+}
+
+// A reference as docker reads it: without a host, it is on Docker Hub.
+Respelling from_image_reference(std::string_view reference) {
+  reference = reference.substr(0, reference.find('?'));
+  const std::string_view first = reference.substr(0, reference.find('/'));
+  const bool has_host = first != reference && (first == "localhost" ||
+                                               first.find_first_of(".:") != std::string_view::npos);
+  return {fmt::format("oci://{}{}", has_host ? "" : "docker.io/", reference)};
+}
+
+// The web addresses of Cloud Storage, Blob Storage and registries. `path` is decoded.
+Respelling from_store_host(std::string_view host, std::string_view path) {
+  constexpr std::string_view kGoogleBucket = ".storage.googleapis.com";
+  const std::string location = fmt::format("{}/{}", host, path);
+  if (is_any_of(host, {"storage.googleapis.com", "storage.cloud.google.com"})) return gs_uri(path);
+  if (host.ends_with(kGoogleBucket)) {
+    return gs_uri(fmt::format("{}/{}", host.substr(0, host.size() - kGoogleBucket.size()), path));
+  }
+  if (is_azure_host(host)) return from_azure_uri(location);
+  for (const auto& [page, registry] : {std::pair("hub.docker.com/r/", "docker.io/"),
+                                       std::pair("quay.io/repository/", "quay.io/")}) {
+    if (!location.starts_with(page)) continue;
+    std::string_view repository = std::string_view(location).substr(std::string_view(page).size());
+    if (repository.ends_with("/tags")) repository = repository.substr(0, repository.rfind('/'));
+    return from_image_reference(registry + std::string(repository));
+  }
+  if (is_known_registry(host) && !path.starts_with("v2/")) return from_image_reference(location);
+  return from_s3_host(host, path);
+}
+
 // What follows "https://".
 Respelling from_web(std::string_view scheme, std::string_view rest) {
   rest = rest.substr(0, rest.find('#'));
@@ -166,9 +228,10 @@ Respelling from_web(std::string_view scheme, std::string_view rest) {
     return found;
   }
   if (host.ends_with("console.aws.amazon.com")) return from_s3_console(segments, query);
+  if (host == "console.cloud.google.com") return from_google_console(segments);
   // A signed URL, or one with a password, is meant as it stands.
   if (!query.empty() || authority.contains('@')) return {};
-  if (Respelling found = from_s3_host(host, decoded(path)); !found.uri.empty()) return found;
+  if (Respelling found = from_store_host(host, decoded(path)); !found.uri.empty()) return found;
   return {fmt::format("{}://{}", scheme, without_adapter_file(location))};
 }
 
@@ -200,6 +263,9 @@ Respelling from_text_without_scheme(std::string_view text) {
   const std::vector<std::string_view> segments = split_path(text);
   if (segments.size() < 2) return {};
   if (is_hub_host(segments[0])) return from_web("https", text);
+  const bool is_tagged_on_host = segments[0].find_first_of(".:") != std::string_view::npos &&
+                                 segments.back().contains(':');
+  if (is_known_registry(segments[0]) || is_tagged_on_host) return from_image_reference(text);
   if (segments.size() > 2) return {};
   return {from_hub_uri(text).uri, ", or s3:// for a bucket"};
 }
@@ -220,6 +286,12 @@ Respelling respell_source(std::string_view text) {
   if (scheme == "hf" || scheme == "huggingface") return from_hub_uri(rest);
   if (scheme == "http" || scheme == "https") return from_web(scheme, rest);
   if (is_any_of(scheme, {"s3", "s3a", "s3n"})) return from_s3_uri(rest);
+  if (scheme == "gs" || scheme == "gcs") return gs_uri(rest.substr(0, rest.find_first_of("?#")));
+  if (is_any_of(scheme, {"az", "azure", "abfs", "abfss", "wasb", "wasbs"})) {
+    return from_azure_uri(rest);
+  }
+  if (scheme == "oci" || scheme == "oras") return {"oci://" + std::string(rest.substr(0, rest.find('?')))};
+  if (scheme == "docker") return from_image_reference(rest);
   if (std::ranges::count(kS3CompatibleSchemes, scheme) > 0) {
     return {from_s3_uri(rest).uri, ", with the store's S3 endpoint in AWS_ENDPOINT_URL"};
   }

@@ -28,7 +28,7 @@ TEST(SourceUriAdvice, EndsTheErrorOfAnotherSpelling) {
       {"s3:/b/k", "s3://b/k"},
       {"arn:aws:s3:::b/k", "s3://b/k"},
       {"s3://minio:9000/b/k", "s3://b/k"},
-      {"gs://b/k", "s3://b/k"},
+      {"minio://b/k", "s3://b/k"},
       {"/models/a", "file:///models/a"},
       {"file:/models/a", "file:///models/a"},
       {"file://models/a", "file:///models/a"},

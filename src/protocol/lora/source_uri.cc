@@ -10,6 +10,7 @@
 #include "base/text/url.h"
 #include "base/text/utf8.h"
 #include "protocol/lora/source_spelling.h"
+#include "protocol/lora/store_uri.h"
 
 namespace dynamod::lora {
 
@@ -32,7 +33,8 @@ struct SchemePrefix {
 constexpr std::array kPrefixes = {
     SchemePrefix{"s3://", SourceScheme::kS3},       SchemePrefix{"hf://", SourceScheme::kHf},
     SchemePrefix{"file:///", SourceScheme::kFile},  SchemePrefix{"http://", SourceScheme::kHttp},
-    SchemePrefix{"https://", SourceScheme::kHttps},
+    SchemePrefix{"https://", SourceScheme::kHttps}, SchemePrefix{"oci://", SourceScheme::kOci},
+    SchemePrefix{"gs://", SourceScheme::kGs},       SchemePrefix{"az://", SourceScheme::kAz},
 };
 
 std::unexpected<Error> invalid(std::string message) {
@@ -182,6 +184,7 @@ Result<SourceUri> parse_web(SourceUri uri, std::string_view rest) {
 // the path, or with anything but a port after it.
 std::size_t user_info_end(std::string_view rest, std::string_view scheme) {
   constexpr auto kNone = std::string_view::npos;
+  if (scheme == "oci") rest = without_oci_digest(rest);
   const std::size_t authority_end = std::min(rest.find_first_of("/?#"), rest.size());
   const std::string_view authority = rest.substr(0, authority_end);
   const auto at = authority.rfind('@');
@@ -190,7 +193,8 @@ std::size_t user_info_end(std::string_view rest, std::string_view scheme) {
   const auto before_query = rest.substr(0, rest.find_first_of("?#")).rfind('@');
   if (at != kNone) return colon < at ? before_query : at;
   const std::string_view port = authority.substr(authority.rfind(':') + 1);
-  const bool is_port = scheme != "s3" && scheme != "hf" && std::ranges::all_of(port, is_digit);
+  const bool has_host = scheme != "s3" && scheme != "hf" && scheme != "gs" && scheme != "az";
+  const bool is_port = has_host && std::ranges::all_of(port, is_digit);
   if (is_port) return before_query == kNone ? 0 : before_query;
   const auto later_at = rest.rfind('@');
   return later_at == kNone ? authority_end : later_at;
@@ -225,14 +229,16 @@ Result<SourceUri> parse_as_written(std::string_view text) {
   const auto prefix = std::ranges::find_if(
       kPrefixes, [text](const SchemePrefix& known) { return text.starts_with(known.text); });
   if (prefix == kPrefixes.end()) {
-    return invalid(R"(must start with "s3://", "hf://", "file:///", "http://" or "https://")");
+    return invalid(R"(must start with "s3://", "hf://", "file:///", "http://" or "https://")"
+                   R"(, or with "oci://", "gs://" or "az://")");
   }
   if (find_invalid_utf8(text) != std::string_view::npos) return invalid("must be valid UTF-8");
   const std::string_view rest = text.substr(prefix->text.size());
   SourceUri uri;
   uri.scheme = prefix->scheme;
   // Names of folders and objects are taken as they stand; every other URI would have them escaped.
-  const bool is_name = uri.scheme == SourceScheme::kFile || uri.scheme == SourceScheme::kS3;
+  const bool is_name = uri.scheme == SourceScheme::kFile || uri.scheme == SourceScheme::kS3 ||
+                       uri.scheme == SourceScheme::kGs || uri.scheme == SourceScheme::kAz;
   const bool is_clean = std::ranges::none_of(rest, [is_name](char c) {
     return is_name ? is_blank_or_control(c) && c != ' ' : ends_uri(c);
   });
@@ -251,9 +257,11 @@ Result<SourceUri> parse_as_written(std::string_view text) {
     case SourceScheme::kHttps:
       return parse_web(std::move(uri), rest);
     case SourceScheme::kOci:
+      return parse_oci_location(rest);
     case SourceScheme::kGs:
+      return parse_gs_location(rest);
     case SourceScheme::kAz:
-      break;
+      return parse_az_location(rest);
   }
   return invalid("has an unknown scheme");
 }
@@ -303,7 +311,7 @@ std::string source_uri_advice(std::string_view text) {
   const auto parsed = parse_as_written(other.uri);
   // A password may be anywhere in a text that is no URI, and "@" is the only sign of one.
   const bool may_have_secret = redact_uri(other.uri) != other.uri ||
-                               (parsed && parsed->scheme != SourceScheme::kHf && other.uri.contains('@'));
+                               (parsed && parsed->revision.empty() && other.uri.contains('@'));
   if (is_same || !parsed || may_have_secret) return "";
   return "write " + other.uri + " instead" + other.note;
 }

@@ -180,8 +180,8 @@ bool FrontendDispatcher::is_final(Progress& progress, int status) {
     if (!is_loaded && !model->failure.empty()) progress.error = unusable_model(*model);
     if (!is_loaded) progress.lag_end.reset();
   } else if (status == 400 || status == 500 || status == 503) {
-    // It also answers so when its chosen worker has just evicted the adapter, or has died.
-    if (!model->is_on_demand || std::exchange(progress.has_doubted_error, true)) return true;
+    // It also answers so when its chosen worker has just unloaded the adapter, or has died.
+    if (std::exchange(progress.has_doubted_error, true)) return true;
   } else {
     return true;
   }

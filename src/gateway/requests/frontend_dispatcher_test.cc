@@ -82,6 +82,15 @@ TEST_F(FrontendDispatchTest, ABadRequestIsRepeatedOnlyOnce) {
   EXPECT_EQ(frontend_.seen.size(), 3);
 }
 
+TEST_F(FrontendDispatchTest, RepeatsARequestThatMetTheUnloadOfAKeptCopy) {
+  declare("kept", parsed(R"({"spec":{"placement":{"policy":"Replicas"}}})"));
+  frontend_.replies = {status(400)};
+  start();
+  EXPECT_EQ(send(chat("kept")).status, 200);
+  EXPECT_EQ(frontend_.seen.size(), 2);
+  EXPECT_TRUE(agent_.seen.empty());
+}
+
 TEST_F(FrontendDispatchTest, ReportsUseToAllHoldersAtABoundedRate) {
   ScriptedAgent& other = add_worker();
   agent_.state.copies = other.state.copies = {copy_of("a")};

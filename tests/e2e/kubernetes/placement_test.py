@@ -3,8 +3,9 @@
 import json
 import subprocess
 import threading
-from collections import Counter
+from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import contextmanager
 
 import pytest
 
@@ -36,15 +37,36 @@ def holders(up: DynamoUp, copies: int) -> dict[str, set[str]] | None:
     return found
 
 
-def ask_until(stop: threading.Event) -> Counter:
-    statuses = Counter()
-    while not stop.wait(0.05):
-        statuses.update(status_of(name) for name in ADAPTERS)
-    return statuses
+@contextmanager
+def traffic() -> Iterator[set[tuple[str, int]]]:
+    """Asks every adapter in turn, at least once, and collects the failures as (adapter, status)."""
+    failures, stop = set(), threading.Event()
+
+    def ask() -> None:
+        while True:
+            failures.update((name, status) for name in ADAPTERS if (status := status_of(name)) != 200)
+            if stop.wait(0.05):
+                return
+
+    with ThreadPoolExecutor(1) as pool:
+        asking = pool.submit(ask)
+        try:
+            yield failures
+        finally:
+            stop.set()
+        asking.result()
 
 
-def test_no_request_fails_while_copies_move(tmp_path, monkeypatch):
-    with DynamoUp(tmp_path) as up, ThreadPoolExecutor(1) as pool:
+def unload_refusals(before: dict[str, set[str]], after: dict[str, set[str]]) -> set[tuple[str, int]]:
+    """A Dynamo worker drops an adapter before the frontend learns of it, and answers 400 in between.
+
+    An adapter without a holder would get a 404.
+    """
+    return {(name, 400) for name in ADAPTERS if before[name] - after[name]}
+
+
+def test_every_adapter_has_a_holder_while_copies_move(tmp_path, monkeypatch):
+    with DynamoUp(tmp_path) as up:
 
         def settle(copies: int, what: str, accept=lambda pods: True) -> dict[str, set[str]]:
             found = {}
@@ -66,27 +88,27 @@ def test_no_request_fails_while_copies_move(tmp_path, monkeypatch):
         up.process.wait_until(lambda: workers.served_models() >= set(ADAPTERS), LIMIT_SECONDS, "the frontend's models")
         assert "could not be checked" not in up.kubectl("get", "dm", ADAPTERS[0], "-o", "jsonpath={.status}")
 
-        stop = threading.Event()
-        traffic = pool.submit(ask_until, stop)
-        try:
+        with traffic() as failures:
             up.kubectl("scale", "dm", *ADAPTERS, "--replicas=2")
             before = settle(2, "two copies each")
-            old_pods = set().union(*before.values())
+        assert not failures
+        old_pods = set().union(*before.values())
 
+        with traffic() as failures:
             scale = json.dumps({"spec": {"services": {"Worker": {"replicas": 3}}}})
             up.kubectl("patch", "dynamographdeployment.v1alpha1.nvidia.com/my-deployment", "--type=merge", "-p", scale)
             after = settle(2, "copies on the new worker", lambda pods: len(pods) == 3)
-            assert all(after[name] & old_pods <= before[name] for name in ADAPTERS)
+        assert all(after[name] & old_pods <= before[name] for name in ADAPTERS)
+        assert failures <= unload_refusals(before, after)
 
+        with traffic() as failures:
             victim = min(old_pods)
             up.kubectl("delete", "pod", victim)
             settle(2, "replacements", lambda pods: victim not in pods and len(pods) == 3)
-
             up.kubectl("scale", "dm", *ADAPTERS, "--replicas=1")
             final = settle(1, "one copy each again")
-        finally:
-            stop.set()
-        assert set(traffic.result()) == {200}, traffic.result()
+        assert failures <= {(name, 400) for name in ADAPTERS}  # each has lost a copy
+        up.process.wait_until(lambda: {status_of(name) for name in ADAPTERS * 3} == {200}, LIMIT_SECONDS, "answers")
         for pod in set().union(*final.values()):
             address = up.kubectl("get", "pod", pod, "-o", "jsonpath={.status.podIP}")
             assert workers.adapters_on(address) - {"my-custom-lora"} == {name for name in final if pod in final[name]}

@@ -7,8 +7,8 @@
 #include <openssl/hmac.h>
 #include <openssl/pem.h>
 
+#include "base/text/base64url.h"
 #include "http/openssl.h"
-#include "local/apiserver/identity/base64url.h"
 
 namespace dynamod::apiserver {
 

@@ -9,9 +9,9 @@
 #include <openssl/pem.h>
 #include <openssl/rand.h>
 
+#include "base/text/base64url.h"
 #include "base/text/hash.h"
 #include "http/openssl.h"
-#include "local/apiserver/identity/base64url.h"
 
 namespace dynamod::apiserver {
 

@@ -6,8 +6,8 @@
 #include <fmt/format.h>
 #include <openssl/rand.h>
 
+#include "base/text/base64url.h"
 #include "base/text/hash.h"
-#include "local/apiserver/identity/base64url.h"
 
 namespace dynamod::apiserver {
 

@@ -1,11 +1,11 @@
 // base64url by way of base64.
-#include "local/apiserver/identity/base64url.h"
+#include "base/text/base64url.h"
 
 #include <algorithm>
 
 #include "base/text/hash.h"
 
-namespace dynamod::apiserver {
+namespace dynamod::base {
 
 std::string encode_base64url(std::string_view bytes) {
   std::string text = encode_base64(bytes);
@@ -29,4 +29,4 @@ Result<std::string> decode_base64url(std::string_view text) {
   return decode_base64(padded);
 }
 
-}  // namespace dynamod::apiserver
+}  // namespace dynamod::base

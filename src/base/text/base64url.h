@@ -6,10 +6,10 @@
 
 #include "base/result.h"
 
-namespace dynamod::apiserver {
+namespace dynamod::base {
 
 [[nodiscard]] std::string encode_base64url(std::string_view bytes);
 // Error kInvalid for a character outside the alphabet, padding or an impossible length.
 [[nodiscard]] Result<std::string> decode_base64url(std::string_view text);
 
-}  // namespace dynamod::apiserver
+}  // namespace dynamod::base

@@ -66,6 +66,8 @@ void add_gateway_flags(CLI::App& command, GatewayFlags& flags) {
   key->needs(certificate);
   add_flag(command, "api-keys-file", flags.api_keys_file,
            "file of the API keys that clients must send, one on each line");
+  add_flag(command, "agent-token-file", flags.agent_token_file,
+           "file of the ServiceAccount token for agents with --agent-auth; reread when it changes");
   add_duration_flag(command, "hold-limit", options.hold_limit,
                     "how long a request waits for its adapter or a worker");
   add_body_memory_flag(command, options.body_memory_bytes);

@@ -24,6 +24,7 @@ struct GatewayFlags {
   std::string tls_cert_file = {};
   std::string tls_key_file = {};
   std::string api_keys_file = {};
+  std::string agent_token_file = {};
   Duration drain_delay = std::chrono::seconds(5);
   Duration drain_limit = std::chrono::seconds(60);
   LogLevel log_level = LogLevel::kInfo;

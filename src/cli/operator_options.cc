@@ -191,6 +191,12 @@ void add_operator_flags(CLI::App& command, OperatorOptions& options) {
              "TLS Secret for such an Ingress, in the graph's namespace");
   add_string(command, "agent-image", options.agent_image,
              "image of the agent that the annotation dynamod.dev/agent: inject adds");
+  add_string(command, "service-account", options.service_account,
+             "the operator's own ServiceAccount, whose tokens it presents to agents");
+  command
+      .add_flag("--agent-auth", options.agent_auth,
+                "make every injected agent require tokens; needs --service-account")
+      ->envname(environment_name("agent-auth"));
   add_duration(command, "leader-elect-lease-duration", options.lease_duration,
                "how long other replicas wait for a leader that does not renew the Lease");
   add_duration(command, "leader-elect-renew-deadline", options.renew_deadline,

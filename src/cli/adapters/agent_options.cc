@@ -32,6 +32,24 @@ std::string bytes_of(const std::string& size) {
   return std::to_string(std::llround(bytes));
 }
 
+void add_access_flags(CLI::App& command, AgentFlags& flags) {
+  add_flag(command, "kubeconfig", flags.cluster.kubeconfig,
+           "kubeconfig file, for Secrets and token keys; default: the pod's ServiceAccount");
+  add_flag(command, "namespace", flags.cluster.name_space,
+           "the agent's namespace; default: the pod's or the kubeconfig's");
+  command
+      .add_flag("--agent-auth", flags.auth.is_required,
+                "serve only callers with a token of --operator-account or a --gateway-account")
+      ->envname(environment_name("agent-auth"));
+  add_flag(command, "operator-account", flags.auth.operator_account,
+           "NAMESPACE/NAME of the operator's ServiceAccount; required with --agent-auth");
+  add_flag(command, "gateway-account", flags.auth.gateway_accounts,
+           "name of a gateway's ServiceAccount in the agent's namespace; may be repeated, or "
+           "separated by commas")
+      ->delimiter(',')
+      ->default_str("");
+}
+
 void add_placement_flags(CLI::App& command, AgentFlags& flags) {
   add_flag(
       command, "host-slots", flags.slots.host,
@@ -84,6 +102,7 @@ void add_agent_flags(CLI::App& command, AgentFlags& flags) {
   add_flag(command, "port", flags.port, "port to listen on")
       ->envname("DYN_SYSTEM_PORT")
       ->check(CLI::Range(1, 65535));
+  add_access_flags(command, flags);
   add_flag(command, "base-model", flags.base_model,
            "name of the model that the engine serves; no adapter may have it");
   command

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <string>
+#include <vector>
 
 #include "base/log.h"
 #include "base/system/env.h"
@@ -27,6 +28,17 @@ struct KeyFlags {
   std::string file;
 };
 
+struct AgentClusterFlags {
+  std::string kubeconfig;  // "" is the pod's in-cluster configuration
+  std::string name_space;  // "" is the pod's or the kubeconfig's
+};
+
+struct AgentAuthFlags {
+  bool is_required = false;
+  std::string operator_account;  // NAMESPACE/NAME
+  std::vector<std::string> gateway_accounts;
+};
+
 struct AgentFlags {
   std::string engine;             // vllm, sglang, dynamo or mock
   std::string engine_url;         // "" is this machine
@@ -34,6 +46,8 @@ struct AgentFlags {
   std::string frontend_url;       // of a Dynamo worker
   KeyFlags api_key;
   KeyFlags admin_key;
+  AgentClusterFlags cluster;
+  AgentAuthFlags auth;
   std::string host = "0.0.0.0";
   std::uint16_t port = 9090;
   std::string base_model;  // its name

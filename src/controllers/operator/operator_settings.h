@@ -39,6 +39,9 @@ struct OperatorOptions {
   std::string ingress_host_suffix;
   std::string ingress_tls_secret;
   std::string agent_image = default_image();  // beside plain engines in graphs
+  // Its own ServiceAccount, in `operator_namespace`, whose tokens agents accept. "" sends none.
+  std::string service_account;
+  bool agent_auth = false;  // every injected agent requires tokens, not only those with a gateway
   Duration lease_duration = std::chrono::seconds(15);
   Duration renew_deadline = std::chrono::seconds(10);
   Duration retry_period = std::chrono::seconds(2);

@@ -1,0 +1,20 @@
+// How the operator and gateways identify themselves to an agent, and how the agent refuses them.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+namespace dynamod::placement {
+
+// A ServiceAccount token, without a scheme. Authorization is left to the engine's own API key.
+inline constexpr std::string_view kTokenHeader = "x-dynamod-token";
+// Marks an answer as the agent's refusal of its caller, which an engine's 401 is not. The value
+// names the cause. The request has had no effect.
+inline constexpr std::string_view kDeniedHeader = "x-dynamod-denied";
+
+// The audience of the tokens that the agents of a namespace accept.
+[[nodiscard]] inline std::string agent_audience(std::string_view name_space) {
+  return std::string("dynamod.dev/agent/").append(name_space);
+}
+
+}  // namespace dynamod::placement

@@ -10,6 +10,7 @@ dynamod_layer(adapter
     sources/aws/s3_source.cc sources/aws/s3_xml.cc sources/aws/sigv4.cc sources/expand_path.cc
     sources/file_source.cc sources/hf_source.cc sources/http_source.cc sources/hub_access.cc
     sources/offered_digest.cc sources/rate_limit.cc sources/server_text.cc sources/source.cc sources/web.cc
+    sources/address_range.cc sources/source_guard.cc
     verify/adapter_config.cc verify/architectures.cc verify/engine_rules.cc verify/findings.cc verify/inspect.cc
     verify/inspector.cc verify/judge.cc verify/lora_options.cc verify/module_match.cc verify/module_rules.cc
     verify/python_json.cc verify/safetensors.cc verify/tensor_names.cc verify/weight_scan.cc

@@ -3,14 +3,16 @@
 #pragma once
 
 #include "adapter/sources/source.h"
+#include "adapter/sources/source_guard.h"
 #include "base/system/offload.h"
 
 namespace dynamod::adapter {
 
 class FileSource final : public Source {
  public:
-  // `offload` outlives the source.
-  explicit FileSource(Offload& offload) : offload_(offload) {}
+  // `offload` outlives the source. No link is followed out of the prefixes of `guard`.
+  explicit FileSource(Offload& offload, SourceGuard guard = {})
+      : offload_(offload), guard_(std::move(guard)) {}
 
   [[nodiscard]] Async<Snapshot> look(lora::SourceUri uri) override;
   [[nodiscard]] Async<OpenRange> open(lora::SourceUri uri, SourceFile file,
@@ -18,6 +20,7 @@ class FileSource final : public Source {
 
  private:
   Offload& offload_;
+  SourceGuard guard_;
 };
 
 }  // namespace dynamod::adapter

@@ -1,0 +1,64 @@
+// What one load may reach: the agent's own restrictions and those of the load's terms, which must
+// both hold. A store checks the URI, and builds the load's sources from the guard.
+#pragma once
+
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "adapter/sources/address_range.h"
+#include "http/transport.h"
+#include "protocol/lora/source_terms.h"
+#include "protocol/lora/source_uri.h"
+
+namespace dynamod::adapter {
+
+// From the agent's flags. The default restricts nothing.
+struct SourceRestrictions {
+  std::vector<std::string> prefixes = {};  // --allow-source; empty: any source
+  bool restrict_addresses = false;
+  std::vector<AddressRange> allowed_addresses = {};
+
+  [[nodiscard]] bool any() const { return restrict_addresses || !prefixes.empty(); }
+};
+
+// A value. Every refusal is kForbidden, names the rule, and shows nothing of the target.
+class SourceGuard {
+ public:
+  struct AllowList {
+    std::string_view rule;  // what a refusal calls it
+    std::vector<std::string> prefixes;
+
+    [[nodiscard]] std::unexpected<Error> refuse() const;
+  };
+
+  SourceGuard() = default;  // permits everything
+  // Of `terms`, it reads `allowed` and whether there is a `secret`.
+  SourceGuard(const SourceRestrictions& agent, const lora::SourceTerms& terms);
+
+  // Whether every list covers `uri`. Pure. Call it before the source or the cache is asked.
+  [[nodiscard]] Result<> check(std::string_view uri) const;
+
+  // The transport for a source of `scheme`; `inner` outlives it, and it outlives its calls.
+  //   http, https         every request must pass check() and the address rule
+  //   oci, or a Secret    every request must pass the address rule
+  //   otherwise           the endpoint is the agent's own; the rule binds where it redirects to
+  // The agent's own requests for credentials, such as to a metadata service, must not use it.
+  [[nodiscard]] std::unique_ptr<http::Transport> transport(lora::SourceScheme scheme,
+                                                           http::Transport& inner) const;
+
+  // The lists that apply; none is empty.
+  [[nodiscard]] const std::vector<AllowList>& lists() const { return lists_; }
+
+ private:
+  class GuardedTransport;
+
+  std::vector<AllowList> lists_;
+  bool has_secret_ = false;
+  bool restricts_addresses_ = false;
+  std::vector<AddressRange> allowed_addresses_;
+  std::vector<std::string> named_servers_;  // of the prefixes that can lift the address rule
+};
+
+}  // namespace dynamod::adapter

@@ -3,6 +3,8 @@
 
 #include <fmt/format.h>
 
+#include "http/chunk_guard.h"
+
 namespace dynamod::http {
 
 namespace {
@@ -33,6 +35,8 @@ Result<std::size_t> ResponseReader::parse(std::string_view bytes) {
   std::size_t used = 0;
   while (used < bytes.size() && !parser_->is_done()) {
     const bool in_head = !parser_->is_header_done();
+    const bool at_first_chunk = !in_head && parser_->chunked() && !parser_->has_chunk;
+    if (at_first_chunk && may_be_partial_empty_body(bytes.substr(used))) return used;
     boost::beast::error_code error;
     const std::size_t count = parser_->put(net::buffer(bytes.substr(used)), error);
     used += count;

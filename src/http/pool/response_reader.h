@@ -67,7 +67,7 @@ class ResponseReader {
 
     std::size_t on_body_impl(View bytes, Code&) override;
 
-    void on_chunk_header_impl(std::uint64_t, View, Code&) override {}
+    void on_chunk_header_impl(std::uint64_t, View, Code&) override { has_chunk = true; }
 
     std::size_t on_chunk_body_impl(std::uint64_t, View bytes, Code& error) override {
       return on_body_impl(bytes, error);
@@ -76,6 +76,7 @@ class ResponseReader {
     void on_finish_impl(Code&) override {}
 
     int status = 0;
+    bool has_chunk = false;
     Headers headers;
     std::string body;
   };

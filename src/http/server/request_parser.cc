@@ -5,6 +5,8 @@
 
 #include <fmt/format.h>
 
+#include "http/chunk_guard.h"
+
 namespace dynamod::http {
 
 namespace beast_http = boost::beast::http;
@@ -18,6 +20,7 @@ RequestParser::RequestParser(const RequestLimits& limits) : limits_(limits) {
 std::expected<std::size_t, Refusal> RequestParser::put(std::string_view bytes) {
   std::size_t used = 0;
   while (used < bytes.size() && !is_done()) {
+    if (head_done_ && chunked() && !has_chunk_ && may_be_partial_empty_body(bytes.substr(used))) break;
     error_code error;
     const std::size_t count = basic_parser::put(net::buffer(bytes.substr(used)), error);
     used += count;

@@ -71,7 +71,7 @@ class RequestParser : private boost::beast::http::basic_parser<true> {
 
   std::size_t on_body_impl(string_view bytes, error_code& error) override;
 
-  void on_chunk_header_impl(std::uint64_t, string_view, error_code&) override {}
+  void on_chunk_header_impl(std::uint64_t, string_view, error_code&) override { has_chunk_ = true; }
 
   std::size_t on_chunk_body_impl(std::uint64_t, string_view bytes, error_code& error) override;
 
@@ -84,6 +84,7 @@ class RequestParser : private boost::beast::http::basic_parser<true> {
   std::string body_;
   int version_ = 11;
   bool head_done_ = false;
+  bool has_chunk_ = false;
   bool wants_continue_ = false;
 };
 

@@ -27,6 +27,17 @@ int status_of(std::string_view text, const RequestLimits& limits = {}) {
   return fed ? 0 : fed.error().status;
 }
 
+TEST(RequestParser, ReadsAnEmptyChunkedBodyInAnyPieces) {
+  for (const std::string body : {"0\r\n\r\n", "00\r\n\r\n", "0\r\nT: t\r\n\r\n"}) {
+    const std::string text = "POST / HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n" + body;
+    for (std::size_t step = 1; step <= text.size(); ++step) {
+      RequestParser parser({});
+      ASSERT_TRUE(feed(parser, text, step)) << step;
+      EXPECT_TRUE(parser.done()) << step;
+    }
+  }
+}
+
 TEST(RequestParser, GivesTheSameForAnyCutOfTheBytes) {
   constexpr std::string_view kText =
       "POST /a%20b?c=d HTTP/1.1\r\nHost: x\r\nX-A:  1 \r\nTransfer-Encoding: chunked\r\n\r\n"

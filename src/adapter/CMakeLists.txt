@@ -14,6 +14,7 @@ dynamod_layer(adapter
     verify/adapter_config.cc verify/architectures.cc verify/engine_rules.cc verify/findings.cc verify/inspect.cc
     verify/inspector.cc verify/judge.cc verify/lora_options.cc verify/module_match.cc verify/module_rules.cc
     verify/python_json.cc verify/safetensors.cc verify/tensor_names.cc verify/weight_scan.cc
+    signature/bundle.cc signature/fetch_signature.cc signature/signer.cc verify/integrity.cc
   TESTS
     revision_test.cc store_test.cc cache/cache_test.cc cache/disk_space_test.cc download/archive_layout_test.cc
     download/archive_test.cc download/block_buffer_test.cc download/stream_count_test.cc

@@ -109,8 +109,31 @@ Result<::archive_entry*> next_header(Unpacking& from) {
 
 struct Contents {
   std::vector<ArchiveEntry> entries;
+  std::vector<ArchiveEntry> signatures;
   bool has_pickle = false;
 };
+
+// The one in the directory of the selected config; of a repeated path the last. Null without one.
+const ArchiveEntry* signature_entry(const Contents& contents,
+                                    const std::vector<ArchiveEntry>& selected) {
+  const auto config = std::ranges::find(selected, kAdapterConfigFile, &ArchiveEntry::name);
+  if (config == selected.end()) return nullptr;
+  const ArchiveEntry* found = nullptr;
+  for (const ArchiveEntry& entry : contents.signatures) {
+    if (entry.directory == config->directory) found = &entry;
+  }
+  return found;
+}
+
+Result<SignatureFile> take_signature(Unpacking& from, std::uint64_t size_bytes) {
+  SignatureFile signature{.size_bytes = size_bytes};
+  while (size_bytes <= kSignatureBytesMax && signature.bytes.size() < size_bytes) {
+    TRY(const std::string_view data, next_piece(from));
+    if (data.empty()) return damaged(from.reader);
+    signature.bytes += data;
+  }
+  return signature;
+}
 
 // Reads all data too, so that damage and oversize contents are found before anything is written.
 Result<Contents> list_contents(const std::string& archive, std::uint64_t bytes_max) {
@@ -127,6 +150,9 @@ Result<Contents> list_contents(const std::string& archive, std::uint64_t bytes_m
     CHECK_OK(pass_over(from));
     entry.size_bytes = from.bytes - before;
     contents.has_pickle = contents.has_pickle || is_pickle_file(entry.name);
+    if (is_plain && entry.name == kSignatureName && entry.directory.size() <= kDirectoryBytesMax) {
+      contents.signatures.push_back(entry);
+    }
     if (!is_plain || !is_adapter_file(entry.name)) continue;
     if (entry.directory.size() > kDirectoryBytesMax) {
       return invalid(fmt::format("the archive has a path of more than {} bytes: pack the adapter alone",
@@ -144,7 +170,8 @@ bool is_archive_name(std::string_view path) {
 }
 
 Result<std::vector<FileDigest>> unpack_adapter(const std::string& archive,
-                                               const std::string& folder, std::uint64_t bytes_max) {
+                                               const std::string& folder, std::uint64_t bytes_max,
+                                               SignatureFile* signature) {
   // Two passes, because the adapter's directory is known only at the end of the archive.
   TRY(Contents contents, list_contents(archive, bytes_max));
   TRY(const auto selected, select_adapter(std::move(contents.entries)));
@@ -155,9 +182,15 @@ Result<std::vector<FileDigest>> unpack_adapter(const std::string& archive,
 
   TRY(Unpacking from, open_archive(archive, bytes_max));
   std::vector<FileDigest> files;
-  for (std::size_t index = 0; files.size() < selected.size(); ++index) {
+  const ArchiveEntry* unread = signature == nullptr ? nullptr : signature_entry(contents, selected);
+  for (std::size_t index = 0; files.size() < selected.size() || unread != nullptr; ++index) {
     TRY(::archive_entry* const header, next_header(from));
     if (header == nullptr) return damaged(from.reader);
+    if (unread != nullptr && index == unread->index) {
+      TRY(*signature, take_signature(from, unread->size_bytes));
+      unread = nullptr;
+    }
+    if (files.size() == selected.size()) continue;
     const ArchiveEntry& wanted = selected[files.size()];
     if (index != wanted.index) continue;
     TRY(files.emplace_back(), take_out(from, wanted.name, folder));

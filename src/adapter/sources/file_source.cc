@@ -50,6 +50,9 @@ Result<Snapshot> look_at(const std::string& folder) {
   TRY(const auto names, list_folder(folder));
   Snapshot snapshot;
   for (const std::string& name : names) {
+    if (name == kSignatureName) {  // one that cannot be read counts as missing
+      if (auto file = describe(folder + "/" + name, name)) snapshot.signature = *std::move(file);
+    }
     if (!is_adapter_file(name)) continue;
     TRY(snapshot.files.emplace_back(), describe(folder + "/" + name, name));
   }

@@ -71,7 +71,7 @@ Result<> add_entry(const json::value& value, const EntryWords& words, HubListing
   const bool is_folder = text_in(entry, "type") == "directory" || name.contains('/');
   const std::string shown = is_folder ? name.substr(0, name.find('/')) + "/" : name;
   if (listing.names.empty() || listing.names.back() != shown) listing.names.push_back(shown);
-  if (is_folder || !is_adapter_file(name)) return {};
+  if (is_folder || (!is_adapter_file(name) && name != kSignatureName)) return {};
   const json::object& large = object_in(entry, "lfs");
   const std::int64_t size = integer_in(large, "size", integer_in(entry, "size"));
   if (size < 0) return fail(Error::Kind::kInvalid, "the hub's answer has a file below zero bytes");
@@ -84,7 +84,11 @@ Result<> add_entry(const json::value& value, const EntryWords& words, HubListing
   } else if (std::string blob = from_hex(id); blob.size() == 20) {
     file.offered = {.kind = OfferedDigest::Kind::kGitBlob, .value = std::move(blob)};
   }
-  listing.files.push_back(std::move(file));
+  if (name == kSignatureName) {
+    listing.signature = std::move(file);
+  } else {
+    listing.files.push_back(std::move(file));
+  }
   return {};
 }
 
@@ -209,10 +213,12 @@ Async<Snapshot> HfSource::look_at_hub(lora::SourceUri uri) {
   if (!listing) co_return server_fault(std::move(listing).error(), what);
   std::ranges::sort(listing->files, {}, &SourceFile::name);
   CO_CHECK(check_listing(what, *listing));
-  Snapshot snapshot{.revision = listing->commit};
+  Snapshot snapshot{.revision = listing->commit, .signature = std::move(listing->signature)};
+  const std::string directory = fmt::format("/{}/resolve/{}{}/", repository, listing->commit,
+                                            directory_target(listing->directory));
+  if (snapshot.signature) snapshot.signature->locator = directory + snapshot.signature->name;
   for (SourceFile& file : listing->files) {
-    file.locator = fmt::format("/{}/resolve/{}{}/{}", repository, listing->commit,
-                               directory_target(listing->directory), percent_encode(file.name));
+    file.locator = directory + percent_encode(file.name);
     if (file.size == 0) {
       CO_TRY(file, co_await measure(std::move(file)));
     }
@@ -254,6 +260,14 @@ Async<SourceFile> HfSource::measure(SourceFile file) {
   file.ranges = measured->ranges;
   if (file.sha256.empty()) file.sha256 = to_hex(linked_sha256(answer.first));
   co_return file;
+}
+
+Async<std::optional<SourceFile>> HfSource::find_signature(lora::SourceUri /*uri*/,
+                                                          std::optional<SourceFile> listed) {
+  if (listed && listed->size == 0 && !listed->locator.starts_with(kCachedMark)) {
+    CO_TRY(listed, co_await measure(*listed));
+  }
+  co_return listed;
 }
 
 Async<WebAnswer> HfSource::ask(SourceFile file, ByteRange range) {
@@ -314,6 +328,7 @@ Async<Snapshot> HfSource::look_in_cache(lora::SourceUri uri) {
   local.path = folder + "/snapshots/" + name + (directory.empty() ? "" : "/" + directory);
   CO_TRY(Snapshot found, co_await files_->look(std::move(local)));
   for (SourceFile& file : found.files) file.locator.insert(0, kCachedMark);
+  if (found.signature) found.signature->locator.insert(0, kCachedMark);
   found.revision = name;
   co_return found;
 }

@@ -16,6 +16,7 @@ struct HubListing {
   std::vector<SourceFile> files;   // of an adapter; a size of 0 is not known
   std::vector<std::string> names;  // of all files and directories
   std::string directory = {};      // "" for the top
+  std::optional<SourceFile> signature = {};
 };
 
 // The answer of /api/models/<repository>/revision/<revision>?expand=sha: of the hub it is the
@@ -36,6 +37,8 @@ class HfSource final : public Source {
   [[nodiscard]] Async<Snapshot> look(lora::SourceUri uri) override;
   [[nodiscard]] Async<OpenRange> open(lora::SourceUri uri, SourceFile file,
                                       ByteRange range) override;
+  [[nodiscard]] Async<std::optional<SourceFile>> find_signature(
+      lora::SourceUri uri, std::optional<SourceFile> listed) override;
 
  private:
   struct Redirect {

@@ -98,6 +98,12 @@ Async<Snapshot> HttpSource::look(lora::SourceUri uri) {
   co_return snapshot;
 }
 
+Async<std::optional<SourceFile>> HttpSource::find_signature(lora::SourceUri uri,
+                                                            std::optional<SourceFile> /*listed*/) {
+  std::string path = folder_path(uri) + std::string(kSignatureName);
+  co_return co_await look_at(std::move(uri), std::move(path));
+}
+
 Async<OpenRange> HttpSource::open(lora::SourceUri uri, SourceFile file, ByteRange range) {
   const bool whole = file.ranges == SourceFile::Ranges::kNo;
   const ByteRange asked = whole ? ByteRange{} : range;

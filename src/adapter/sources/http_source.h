@@ -14,6 +14,8 @@ class HttpSource final : public Source {
   [[nodiscard]] Async<Snapshot> look(lora::SourceUri uri) override;
   [[nodiscard]] Async<OpenRange> open(lora::SourceUri uri, SourceFile file,
                                       ByteRange range) override;
+  [[nodiscard]] Async<std::optional<SourceFile>> find_signature(
+      lora::SourceUri uri, std::optional<SourceFile> listed) override;
 
  private:
   Async<std::optional<SourceFile>> look_at(lora::SourceUri uri, std::string path);

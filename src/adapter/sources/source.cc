@@ -27,6 +27,11 @@ Async<OfferedDigest> Source::exact_digest(lora::SourceUri /*uri*/, SourceFile fi
   co_return file.offered;
 }
 
+Async<std::optional<SourceFile>> Source::find_signature(lora::SourceUri /*uri*/,
+                                                        std::optional<SourceFile> listed) {
+  co_return listed;
+}
+
 Error explain_fetch_error(Error error, std::string_view uri) {
   if (error.kind == Error::Kind::kRateLimited && error.retry_after) {
     const auto wait = std::chrono::ceil<std::chrono::seconds>(*error.retry_after);

@@ -99,6 +99,10 @@ class Source {
   // For a file that did not match `file.offered`. If that rested on a guess, such as parts of equal
   // size, returns the digest without the guess, or kNone if there is none; else `file.offered`.
   [[nodiscard]] virtual Async<OfferedDigest> exact_digest(lora::SourceUri uri, SourceFile file);
+  // The signature beside the files of `uri`, ready for open(); `listed` is Snapshot::signature.
+  // Called only if a signature is required, so this is the place for requests that look() can save.
+  [[nodiscard]] virtual Async<std::optional<SourceFile>> find_signature(
+      lora::SourceUri uri, std::optional<SourceFile> listed);
 };
 
 // `error` of a fetch of `uri`, as users see it: escaped, and with the form to write instead if `uri`

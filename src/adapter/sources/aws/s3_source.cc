@@ -47,6 +47,7 @@ bool is_elsewhere(int status, const S3Refusal& refusal) {
 struct S3Source::Listing {
   std::vector<S3Object> objects;   // of an adapter, or the archive
   std::vector<std::string> names;  // of some that are there
+  std::optional<SourceFile> signature;
 };
 
 Result<AwsEndpoint> S3Source::endpoint_of(const std::string& bucket) {
@@ -225,6 +226,7 @@ Async<S3Source::Listing> S3Source::list(std::string bucket, std::string prefix, 
       if (!object.key.starts_with(prefix)) continue;
       const std::string name = object.key.substr(prefix.size());
       if (listing.names.size() < kNamesKept && !name.empty()) listing.names.push_back(name);
+      if (name == kSignatureName) listing.signature = file_of(object);
       if (is_adapter_file(name)) listing.objects.push_back(std::move(object));
     }
     for (const std::string& folder : page.folders) {
@@ -292,7 +294,7 @@ Async<Snapshot> S3Source::look_in_folder(lora::SourceUri uri) {
     const std::string beside = co_await neighbours(uri.authority, prefix);
     co_return fail(Error::Kind::kNotFound, where + ": nothing is there" + beside);
   }
-  Snapshot snapshot;
+  Snapshot snapshot{.signature = listing.signature};
   for (const S3Object& object : listing.objects) snapshot.files.push_back(file_of(object));
   CO_CHECK(check_names(where, snapshot.files, listing.names));
   co_return snapshot;
@@ -314,7 +316,9 @@ Async<std::vector<Candidate>> S3Source::look_below(lora::SourceUri uri) {
     for (const S3Object& object : page.objects) {
       const auto slash = object.key.find('/', prefix.size() + 1);
       if (!object.key.starts_with(prefix) || slash == std::string::npos) continue;
-      if (!is_adapter_file(object.key.substr(slash + 1))) continue;
+      const std::string name = object.key.substr(slash + 1);
+      if (name == kSignatureName) folders[object.key.substr(0, slash)].signature = file_of(object);
+      if (!is_adapter_file(name)) continue;
       folders[object.key.substr(0, slash)].files.push_back(file_of(object));
     }
     next = page.next;

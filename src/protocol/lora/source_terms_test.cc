@@ -1,3 +1,4 @@
+// The wire form of terms, and what is refused.
 #include "protocol/lora/source_terms.h"
 
 #include <gtest/gtest.h>

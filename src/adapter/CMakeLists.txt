@@ -15,6 +15,8 @@ dynamod_layer(adapter
     verify/inspector.cc verify/judge.cc verify/lora_options.cc verify/module_match.cc verify/module_rules.cc
     verify/python_json.cc verify/safetensors.cc verify/tensor_names.cc verify/weight_scan.cc
     signature/bundle.cc signature/fetch_signature.cc signature/signer.cc verify/integrity.cc
+    sources/cloud/azure_identity.cc sources/cloud/google_credentials.cc sources/cloud/google_identity.cc
+    sources/cloud/token_cache.cc sources/cloud/token_client.cc
   TESTS
     revision_test.cc store_test.cc cache/cache_test.cc cache/disk_space_test.cc download/archive_layout_test.cc
     download/archive_test.cc download/block_buffer_test.cc download/stream_count_test.cc

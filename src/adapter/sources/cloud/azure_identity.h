@@ -1,0 +1,49 @@
+// Microsoft Entra access tokens: by a client secret, Workload Identity or a managed identity, in
+// the order of the SDKs' DefaultAzureCredential.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <string>
+
+#include "adapter/sources/cloud/token_client.h"
+
+namespace dynamod::adapter {
+
+inline constexpr const char* kAzureStorageScope = "https://storage.azure.com/.default";
+inline constexpr const char* kAzureRegistryScope = "https://containerregistry.azure.net/.default";
+
+class AzureIdentity {
+ public:
+  explicit AzureIdentity(CloudServices services);
+  AzureIdentity(const AzureIdentity&) = delete;
+  AzureIdentity& operator=(const AzureIdentity&) = delete;
+
+  // `scope` is a constant that ends with "/.default". Nothing if there are no credentials: requests
+  // are anonymous then. Caching and errors are those of TokenCache::get().
+  [[nodiscard]] Async<std::optional<AccessToken>> token(const std::string& scope) {
+    return cache_of(scope).get();
+  }
+
+  // Call it when a request was refused. See TokenCache::forget().
+  bool forget(const std::string& scope) { return cache_of(scope).forget(); }
+
+  // Where credentials are looked for, for messages.
+  [[nodiscard]] std::string places() const;
+
+ private:
+  TokenCache& cache_of(const std::string& scope);
+  Async<std::optional<AccessToken>> find(std::string scope);
+  [[nodiscard]] Result<TokenRequest> application_request(const std::string& scope) const;
+  Async<std::optional<AccessToken>> from_managed_identity(std::string scope);
+
+  CloudServices services_;
+  TokenClient client_;
+  TokenClient direct_;
+  std::map<std::string, TokenCache> caches_;  // by scope
+};
+
+// A variable without the newline that often ends a Secret's value; "" if it is not set.
+[[nodiscard]] std::string azure_setting(const Env& env, const std::string& name);
+
+}  // namespace dynamod::adapter

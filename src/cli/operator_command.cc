@@ -15,6 +15,7 @@
 #include "controllers/operator/operator_clients.h"
 #include "controllers/operator/operator_controllers.h"
 #include "controllers/operator/operator_servers.h"
+#include "controllers/operator/source_policy_file.h"
 #include "http/client/curl_transport.h"
 #include "install/install_names.h"
 #include "kube/client/kube_config.h"
@@ -62,11 +63,17 @@ class OperatorProcess {
                    .lease_duration = options.lease_duration,
                    .renew_deadline = options.renew_deadline,
                    .retry_period = options.retry_period}),
-        servers_({doors.context(), clients_.standing()}, options, operator_namespace()),
+        source_policy_({doors.context(), *doors.files}),
+        servers_({doors.context(), clients_.standing(), source_policy_.policy()}, options,
+                 operator_namespace()),
         tasks_(doors.executor) {}
 
   Async<> run() {
-    CO_CHECK(servers_.start());
+    CO_CHECK(source_policy_.start(options_.source_policy));
+    if (Result<> started = servers_.start(); !started) {
+      co_await source_policy_.stop();
+      co_return started;
+    }
     if (options_.leader_elect == LeaderElect::kYes) {
       election_.start();
     } else {
@@ -84,6 +91,7 @@ class OperatorProcess {
     if (options_.leader_elect == LeaderElect::kYes) co_await election_.release();
     co_await tasks_.stop();
     co_await servers_.stop();
+    co_await source_policy_.stop();
     doors_.log.info("Stopped");
     co_return Result<>{};
   }
@@ -113,8 +121,9 @@ class OperatorProcess {
   // From the moment the gate opens until it closes or we are told to stop.
   Task<> lead() {
     OperatorControllers controllers(
-        {doors_.context(), *doors_.faults, clients_.acting(), worker_client_, *workers_}, options_,
-        identity_);
+        {doors_.context(), *doors_.faults, clients_.acting(), worker_client_, *workers_,
+         source_policy_.policy()},
+        options_, identity_);
     controllers.start();
     servers_.set_ready([&controllers] { return controllers.synced(); });
     while (gate_.open() && !doors_.stop->received()) co_await changed_.wait();
@@ -133,6 +142,7 @@ class OperatorProcess {
   worker::WorkerClient worker_client_;
   std::string identity_;
   runtime::LeaderElection election_;
+  SourcePolicyFile source_policy_;
   OperatorServers servers_;
   Broadcast changed_;  // the gate or the stop signal
   TaskGroup tasks_;

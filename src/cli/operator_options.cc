@@ -176,6 +176,8 @@ void add_operator_flags(CLI::App& command, OperatorOptions& options) {
                "how often each worker's adapters are listed");
   add_duration(command, "unload-give-up", options.unload_give_up,
                "how long a deleted model waits for workers that do not answer");
+  add_string(command, "source-policy", options.source_policy,
+             "YAML file of the sources and signers that models may use; reread when it changes");
   add_string(command, "nats-server", options.nats_server, "NATS_SERVER for the pods of graphs");
   add_string(command, "etcd-endpoints", options.etcd_endpoints,
              "ETCD_ENDPOINTS for the pods of graphs");

@@ -201,6 +201,11 @@ class AgentProcess {
     doors_.log.info("Serving", {{"address", (*listener)->address()},
                                 {"engine", flags_.engine},
                                 {"cache", store_.cache().root()}});
+    if (flags_.sources.prefixes.empty()) {
+      doors_.log.warning(
+          "Callers may name any path or URL, unless the operator's source policy applies; set "
+          "--allow-source");
+    }
     if (flags_.engine == "mock") {
       doors_.log.info("Engine mock: adapters are fetched and verified, no model runs");
     }

@@ -4,9 +4,14 @@
 #include <charconv>
 #include <cmath>
 
+#include <boost/algorithm/string/classification.hpp>
+#include <boost/algorithm/string/split.hpp>
+
+#include "base/text/ascii.h"
 #include "cli/flags.h"
 #include "cli/operator_options.h"
 #include "protocol/engines/engine_traits.h"
+#include "protocol/lora/source_prefix.h"
 
 namespace dynamod::cli {
 
@@ -48,6 +53,49 @@ void add_access_flags(CLI::App& command, AgentFlags& flags) {
            "separated by commas")
       ->delimiter(',')
       ->default_str("");
+}
+
+// A list whose items `add` checks and stores. An empty item is an error: an unset variable in
+// `--allow-source "$PREFIX"` must not lift the restriction.
+void add_list_flag(CLI::App& command, const std::string& flag,
+                   std::function<Result<>(const std::string&)> add, const std::string& help) {
+  auto set = [flag, add = std::move(add)](const CLI::results_t& values) {
+    for (const std::string& value : values) {
+      std::vector<std::string> items;
+      boost::split(items, value, boost::is_any_of(","));
+      for (const std::string& item : items) {
+        const Result<> added = add(std::string(trimmed(item)));
+        if (added) continue;
+        throw CLI::ValidationError(
+            "--" + flag, "\"" + lora::redact_uri(item) + "\" " + added.error().message);
+      }
+    }
+    return true;
+  };
+  command.add_option("--" + flag, std::move(set), help + "; may be repeated, or separated by commas")
+      ->envname(environment_name(flag))
+      ->take_all()
+      ->type_name("");
+}
+
+void add_source_flags(CLI::App& command, adapter::SourceRestrictions& sources) {
+  auto add_prefix = [&sources](const std::string& prefix) {
+    sources.prefixes.push_back(prefix);
+    return lora::check_source_prefix(prefix);
+  };
+  add_list_flag(command, "allow-source", std::move(add_prefix),
+                "load only from under this URI prefix; implies --restrict-addresses");
+  command
+      .add_flag("--restrict-addresses", sources.restrict_addresses,
+                "keep models' URLs from reaching loopback, link-local and metadata addresses")
+      ->envname(environment_name("restrict-addresses"));
+  auto add_range = [&sources](const std::string& text) -> Result<> {
+    TRY(const adapter::AddressRange range, adapter::parse_address_range(text));
+    sources.allowed_addresses.push_back(range);
+    return {};
+  };
+  add_list_flag(command, "allow-address", std::move(add_range),
+                "address or CIDR range that models' URLs may reach although it is restricted");
 }
 
 void add_placement_flags(CLI::App& command, AgentFlags& flags) {
@@ -119,6 +167,7 @@ void add_agent_flags(CLI::App& command, AgentFlags& flags) {
       ->envname("DYNAMOD_NO_BASE_SEARCH");
   add_flag(command, "max-lora-rank", flags.rank_max,
            "the engine's rank limit, to refuse larger adapters with a clear reason; 0 is unknown");
+  add_source_flags(command, flags.sources);
   add_placement_flags(command, flags);
   add_flag(command, "name", flags.name,
            "identifies this agent in a shared cache and must survive restarts; default: host name, "

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "adapter/sources/source_guard.h"
 #include "base/log.h"
 #include "base/system/env.h"
 #include "protocol/placement/slots.h"
@@ -60,6 +61,7 @@ struct AgentFlags {
   bool versioned_names = false;
   Duration mock_load_time{};
   double mock_token_rate = 0;
+  adapter::SourceRestrictions sources;
   CacheFlags cache;
   LogLevel log_level = LogLevel::kInfo;
 };

@@ -14,6 +14,7 @@
 #include "controllers/model/observe.h"
 #include "controllers/model/recovery/debts.h"
 #include "controllers/model/workers/worker_pool.h"
+#include "kinds/model/source_policy.h"
 
 namespace dynamod::controllers::model {
 
@@ -23,6 +24,7 @@ struct ModelOperatorOptions {
   WorkerPoolOptions pool;
   ObserveOptions observe;
   ModelControllerOptions controller;
+  kinds::CurrentSourcePolicy* source_policy = nullptr;  // outlives it; null restricts nothing
 };
 
 class ModelOperator {

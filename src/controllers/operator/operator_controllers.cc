@@ -23,8 +23,10 @@ constexpr std::size_t kWorkerReadBytes =
 constexpr Duration kConnectionsPeriod = std::chrono::seconds(1);
 constexpr Duration kMemoryPeriod = std::chrono::seconds(30);
 
-ModelOperatorOptions model_options(const OperatorOptions& flags) {
+ModelOperatorOptions model_options(const OperatorOptions& flags,
+                                   kinds::CurrentSourcePolicy& source_policy) {
   ModelOperatorOptions options;
+  options.source_policy = &source_policy;
   options.name_space = flags.name_space;
   if (flags.controllers == ControllerSet::kModel)
     options.components = controllers::model::ComponentWatch::kOff;
@@ -63,7 +65,7 @@ OperatorControllers::OperatorControllers(Services services, const OperatorOption
       events_({services.context(), services.client},
               {.controller = "dynamod.dev/operator", .instance = instance}),
       models_({services.context(), services.faults, services.client, events_, services.workers},
-              model_options(options)),
+              model_options(options, services.source_policy)),
       tasks_(services.executor) {
   if (options.controllers == ControllerSet::kModel) return;
   graphs_ = std::make_unique<GraphOperator>(

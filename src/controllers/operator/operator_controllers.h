@@ -11,6 +11,7 @@
 #include "controllers/graph/graph_operator.h"
 #include "controllers/model/model_operator.h"
 #include "http/client/curl_transport.h"
+#include "kinds/model/source_policy.h"
 #include "kube/runtime/event_recorder.h"
 
 namespace dynamod::cli {
@@ -25,6 +26,7 @@ class OperatorControllers {
     client::KubeClient& client;
     worker::WorkerClient& workers;
     http::CurlTransport& worker_connections;  // below `workers`: one is kept for each of them
+    kinds::CurrentSourcePolicy& source_policy;
   };
 
   // `instance` tells this process from others in the events it writes.

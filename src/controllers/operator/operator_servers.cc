@@ -47,7 +47,10 @@ OperatorServers::OperatorServers(Services services, const OperatorOptions& optio
     if (!leader_ready_ || leader_ready_()) return {};
     return fail(Error::Kind::kUnavailable, "the first lists have not ended");
   });
-  webhooks_.add(std::string(kModelWebhookPath), "DynamoModel", kinds::admit_dynamo_model);
+  webhooks_.add(std::string(kModelWebhookPath), "DynamoModel",
+                [this](const kube::AdmissionRequest& request) {
+                  return kinds::admit_dynamo_model_under(services_.source_policy.get(), request);
+                });
   const auto dry_run = std::bind_front(&controllers::graph::DryRunAdmission::admit, &dry_runs_);
   webhooks_.add(std::string(kGraphWebhookPath), "DynamoGraphDeployment",
                 kinds::admit_graph_deployment, dry_run);

@@ -12,6 +12,7 @@
 #include "http/server/observability.h"
 #include "http/server/server.h"
 #include "http/server/tls.h"
+#include "kinds/model/source_policy.h"
 #include "kube/client/kube_client.h"
 #include "kube/runtime/conversion_handler.h"
 #include "kube/runtime/webhook_certificates.h"
@@ -24,6 +25,7 @@ class OperatorServers {
   // All outlive the servers. `client` does not go through the leader's gate.
   struct Services : Context {
     client::KubeClient& client;
+    const kinds::CurrentSourcePolicy& source_policy;
   };
 
   OperatorServers(Services services, const OperatorOptions& options,

@@ -28,8 +28,9 @@ ApiServerFlags plane_flags(const UpOptions& options) {
   return flags;
 }
 
-ControlPlaneExtensions extensions(kube::PodStreams& streams) {
-  return {.admissions = machine_admissions(),
+ControlPlaneExtensions extensions(kube::PodStreams& streams,
+                                  const kinds::CurrentSourcePolicy& policy) {
+  return {.admissions = machine_admissions(policy),
           .completions = served_completions(),
           .conversions = served_conversions(),
           .streams = &streams};
@@ -46,9 +47,11 @@ OneMachine::OneMachine(MachineDoors& doors, const UpOptions& options)
     : doors_(doors),
       options_(options),
       plane_flags_(plane_flags(options)),
-      plane_(doors, *doors.offload, plane_flags_, extensions(streams_)) {}
+      source_policy_({doors.context(), *doors.files}),
+      plane_(doors, *doors.offload, plane_flags_, extensions(streams_, source_policy_.policy())) {}
 
 Async<> OneMachine::start() {
+  CO_CHECK(source_policy_.start(operator_options_.source_policy));
   CO_CHECK(co_await plane_.start());
   const client::ClusterAccess access = plane_.access();
   transport_ = std::make_unique<http::HandlerTransport>(*doors_.clock, plane_.handler());
@@ -142,7 +145,7 @@ void OneMachine::make_operator() {
                                       .list = operator_options_.list_timeout});
   operator_ = std::make_unique<OperatorControllers>(
       OperatorControllers::Services{doors_.context(), doors_.faults, *client_, *worker_client_,
-                                    *workers_},
+                                    *workers_, source_policy_.policy()},
       operator_options_, "dynamod");
 }
 
@@ -155,6 +158,7 @@ Task<> OneMachine::stop() {
   if (node_) co_await node_->stop(node::PodsAfter::kEnd);
   if (controllers_) co_await controllers_->stop();
   co_await plane_.stop();
+  co_await source_policy_.stop();
 }
 
 }  // namespace dynamod::cli

@@ -8,6 +8,7 @@
 #include "base/system/faults.h"
 #include "controllers/operator/operator_controllers.h"
 #include "controllers/operator/operator_settings.h"
+#include "controllers/operator/source_policy_file.h"
 #include "http/client/handler_transport.h"
 #include "local/controllers/controllers.h"
 #include "local/up/control_plane.h"
@@ -60,6 +61,7 @@ class OneMachine {
   const UpOptions& options_;
   ApiServerFlags plane_flags_;
   OperatorOptions operator_options_;
+  SourcePolicyFile source_policy_;
   LateStreams streams_;
   ControlPlane plane_;
   std::unique_ptr<http::HandlerTransport> transport_;

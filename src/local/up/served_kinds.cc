@@ -118,8 +118,12 @@ apiserver::Admissions server_admissions() {
   return admissions;
 }
 
-apiserver::Admissions machine_admissions() {
+apiserver::Admissions machine_admissions(const kinds::CurrentSourcePolicy& policy) {
   apiserver::Admissions admissions = server_admissions();
+  admissions[kinds::DynamoModel::kType.resource_name()] =
+      [&policy](const kube::AdmissionRequest& request) {
+        return kinds::admit_dynamo_model_under(policy.get(), request);
+      };
   admissions.emplace("services", admit_service);
   add_idle(admissions, kIdleOnMachine);
   return admissions;

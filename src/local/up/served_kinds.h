@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "base/document/json.h"
+#include "kinds/model/source_policy.h"
 #include "local/apiserver/core.h"
 
 namespace dynamod::cli {
@@ -15,8 +16,9 @@ namespace dynamod::cli {
 [[nodiscard]] apiserver::Admissions server_warnings();
 // Both.
 [[nodiscard]] apiserver::Admissions server_admissions();
-// And with warnings for what one machine does otherwise than a cluster.
-[[nodiscard]] apiserver::Admissions machine_admissions();
+// And with warnings for what one machine does otherwise than a cluster, and with `policy`, which
+// outlives them.
+[[nodiscard]] apiserver::Admissions machine_admissions(const kinds::CurrentSourcePolicy& policy);
 [[nodiscard]] apiserver::Completions served_completions();
 [[nodiscard]] apiserver::Conversions served_conversions();
 // Their CustomResourceDefinitions, in both versions of graphs.

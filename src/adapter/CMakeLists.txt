@@ -18,6 +18,7 @@ dynamod_layer(adapter
     sources/cloud/azure_identity.cc sources/cloud/google_credentials.cc sources/cloud/google_identity.cc
     sources/cloud/token_cache.cc sources/cloud/token_client.cc
   TESTS
+    signature/fetch_signature_test.cc verify/integrity_test.cc
     revision_test.cc store_test.cc cache/cache_test.cc cache/disk_space_test.cc download/archive_layout_test.cc
     download/archive_test.cc download/block_buffer_test.cc download/stream_count_test.cc
     sources/aws/aws_credentials_test.cc sources/aws/aws_endpoints_test.cc sources/aws/config_file_test.cc

@@ -28,8 +28,10 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
              adapter::make_folder(into));
   const auto file = adapter::DiskFile::create(archive);
   DYN_ASSERT(file && file->write(0, {reinterpret_cast<const char*>(data), size}));
-  const auto files = adapter::unpack_adapter(archive, into, kLimit);
+  adapter::SignatureFile signature;
+  const auto files = adapter::unpack_adapter(archive, into, kLimit, &signature);
   if (!files) return 0;
+  DYN_ASSERT(signature.bytes.size() == signature.size_bytes);
   std::uint64_t bytes = 0;
   for (const adapter::FileDigest& one : *files) {
     DYN_ASSERT(fs::file_size(into + "/" + one.name) == one.size);

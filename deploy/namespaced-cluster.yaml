@@ -107,9 +107,43 @@ spec:
               source:
                 type: object
                 properties:
+                  digest:
+                    type: string
+                    description: 'The only content that may be loaded: the DIGEST that dynamod check prints. Needs the agent.'
+                  interval:
+                    type: string
+                    description: How often a moving source is resolved again, such as 10m; at least 5s. New content is rolled out. Needs the agent.
+                    pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
+                    maxLength: 32
+                  secretRef:
+                    type: object
+                    properties:
+                      name:
+                        type: string
+                        description: A Secret in the model's namespace.
+                        minLength: 1
+                        maxLength: 253
+                    required:
+                    - name
+                    description: The credentials for the source, instead of the worker's own. Needs the agent.
                   uri:
                     type: string
-                    description: 'Where the adapter is: s3://bucket/path/to/model, hf://org/model@revision_sha, file:///path on the workers, or an http:// or https:// URL (which needs the agent on every worker).'
+                    description: 'Where the adapter is: s3://bucket/path/to/model, hf://org/model@revision_sha, or file:///path on the workers. With the agent on every worker also oci://, gs://, az://, http:// and https://.'
+                  verify:
+                    type: object
+                    properties:
+                      certificateAuthority:
+                        type: string
+                        description: PEM certificates. The signer's certificate must lead to one of them.
+                        maxLength: 16000
+                      publicKey:
+                        type: string
+                        description: PEM public keys. The signature must be from one of them.
+                        maxLength: 16000
+                    x-kubernetes-validations:
+                    - rule: '!(has(self.publicKey) && self.publicKey.contains(''PRIVATE KEY'')) && !(has(self.certificateAuthority) && self.certificateAuthority.contains(''PRIVATE KEY''))'
+                      message: must not contain a private key
+                    description: Requires a valid OpenSSF model-signing signature, model.sig, beside the adapter's files. Needs the agent.
                 required:
                 - uri
                 description: Where to get a lora from; required when modelType is lora.
@@ -142,6 +176,9 @@ spec:
                 - rule: '!has(self.maxReplicas) || !has(self.replicas) || self.replicas <= self.maxReplicas'
                   message: replicas must not exceed maxReplicas
                 description: 'On which workers a lora is loaded. Without it: on every worker.'
+              suspend:
+                type: boolean
+                description: Pauses loads, updates and the interval. What is loaded keeps serving.
             required:
             - baseModelName
             - modelName
@@ -155,12 +192,32 @@ spec:
               accepted:
                 type: object
                 properties:
+                  allowedPrefixes:
+                    type: array
+                    items:
+                      type: string
+                    description: The part of the allow-list that binds the source's redirects, symbolic links and addresses.
+                  digest:
+                    type: string
+                    description: The content that every worker loads, if it is pinned or its signature was verified.
+                  integrity:
+                    type: string
+                    description: A hash of the pinned digest and the keys that the content was checked against.
+                  loadsDenied:
+                    type: boolean
+                    description: True if the source policy no longer allows this version. Gateways then use the loaded copies, and load no others.
                   modelName:
                     type: string
                     description: The name under which it is served.
                   revision:
                     type: string
-                    description: 'The revision that every worker loads: the hub''s commit, or a hash of the source''s file list. Set for OnDemand.'
+                    description: 'The revision that every worker loads: the hub''s commit, or a hash of the source''s file list. Set for OnDemand, for an interval, and for a signature without a digest.'
+                  secretName:
+                    type: string
+                    description: The Secret with which agents read the source.
+                  signersHash:
+                    type: string
+                    description: SHA-256 of the source policy's signers, if the content was checked against them.
                   sourceHash:
                     type: string
                     description: SHA-256 of the source's URI.
@@ -210,7 +267,7 @@ spec:
                   - reason
                   - status
                   - type
-                description: EndpointsReady, ServicesFound, Ready and Stalled.
+                description: EndpointsReady, ServicesFound and Ready; while they are true, also Stalled, FetchFailed and ContentDiffers.
               endpoints:
                 type: array
                 items:
@@ -257,6 +314,9 @@ spec:
                   - address
                   - ready
                 description: 'One entry for each worker pod of the base model, by pod name. With Replicas and OnDemand: for each copy that the operator keeps.'
+              lastHandledReconcileAt:
+                type: string
+                description: The last value of the annotation dynamod.dev/reconcile that was acted on.
               loraFallbackCoveredEndpoints:
                 type: integer
                 format: int32

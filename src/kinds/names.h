@@ -26,6 +26,8 @@ inline constexpr std::string_view kAgentContainer = "dynamod-agent";
 inline constexpr std::string_view kFinalizer = "nvidia.com/finalizer";
 // On the model: which adapter names it may have left on workers, and from which source.
 inline constexpr std::string_view kAppliedAnnotation = "dynamod.dev/applied";
+// On a DynamoModel: a new value resolves the source again and retries failed loads.
+inline constexpr std::string_view kReconcileAnnotation = "dynamod.dev/reconcile";
 // On a pod: the condition that names adapters still to be unloaded there.
 inline constexpr std::string_view kAdapterDebtCondition = "dynamod.dev/AdapterDebt";
 // "true" on a component: its pods get a readiness gate with the condition below, which the model
@@ -42,5 +44,7 @@ inline constexpr std::string_view kEndpointsReadyCondition = "EndpointsReady";
 inline constexpr std::string_view kServicesFoundCondition = "ServicesFound";
 inline constexpr std::string_view kReadyCondition = "Ready";
 inline constexpr std::string_view kStalledCondition = "Stalled";
+inline constexpr std::string_view kFetchFailedCondition = "FetchFailed";
+inline constexpr std::string_view kContentDiffersCondition = "ContentDiffers";
 
 }  // namespace dynamod::kinds

@@ -130,7 +130,8 @@ struct DynamoModelStatus {
     field("accepted", &DynamoModelStatus::accepted, kube::kOptional,
           "The version that gateways serve.");
     field("conditions", &DynamoModelStatus::conditions, kube::kOptional,
-          "EndpointsReady, ServicesFound, Ready and Stalled.");
+          "EndpointsReady, ServicesFound and Ready; while they are true, also Stalled, "
+          "FetchFailed and ContentDiffers.");
     field("endpoints", &DynamoModelStatus::endpoints, kube::kOptional,
           "One entry for each worker pod of the base model, by pod name. With Replicas and "
           "OnDemand: for each copy that the operator keeps.");

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "base/text/text.h"
 #include "kube/fields.h"
 
 namespace dynamod::kinds {
@@ -65,6 +66,9 @@ struct AcceptedVersion {
   std::string digest = {};
   std::string secret_name = {};
   std::vector<std::string> allowed_prefixes = {};
+  Text integrity = {};
+  Text signers_hash = {};
+  bool loads_denied = false;
 
   static constexpr void fields(auto&& field) {
     field("allowedPrefixes", &AcceptedVersion::allowed_prefixes, kube::kOptional,
@@ -72,13 +76,20 @@ struct AcceptedVersion {
           "addresses.");
     field("digest", &AcceptedVersion::digest, kube::kOptional,
           "The content that every worker loads, if it is pinned or its signature was verified.");
+    field("integrity", &AcceptedVersion::integrity, kube::kOptional,
+          "A hash of the pinned digest and the keys that the content was checked against.");
+    field("loadsDenied", &AcceptedVersion::loads_denied, kube::kOptional,
+          "True if the source policy no longer allows this version. Gateways then use the loaded "
+          "copies, and load no others.");
     field("modelName", &AcceptedVersion::model_name, kube::kRequired,
           "The name under which it is served.");
     field("revision", &AcceptedVersion::revision, kube::kOptional,
           "The revision that every worker loads: the hub's commit, or a hash of the source's file "
-          "list. Set for OnDemand.");
+          "list. Set for OnDemand, for an interval, and for a signature without a digest.");
     field("secretName", &AcceptedVersion::secret_name, kube::kOptional,
           "The Secret with which agents read the source.");
+    field("signersHash", &AcceptedVersion::signers_hash, kube::kOptional,
+          "SHA-256 of the source policy's signers, if the content was checked against them.");
     field("sourceHash", &AcceptedVersion::source_hash, kube::kRequired,
           "SHA-256 of the source's URI.");
   }

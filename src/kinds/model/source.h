@@ -23,6 +23,12 @@ struct SourceVerify {
   std::string public_key = {};
   std::string certificate_authority = {};
 
+  // The API server checks this even while the webhook is unreachable, so the key is never stored.
+  static constexpr kube::SchemaRule kRules[] = {
+      {"!(has(self.publicKey) && self.publicKey.contains('PRIVATE KEY')) && "
+       "!(has(self.certificateAuthority) && self.certificateAuthority.contains('PRIVATE KEY'))",
+       "must not contain a private key"}};
+
   static constexpr void fields(auto&& field) {
     field("certificateAuthority", &SourceVerify::certificate_authority, kube::kOptional,
           "PEM certificates. The signer's certificate must lead to one of them.",
@@ -46,8 +52,8 @@ struct ModelSource {
           "The only content that may be loaded: the DIGEST that dynamod check prints. Needs the "
           "agent.");
     field("interval", &ModelSource::interval, kube::kOptional,
-          "How often a moving source is resolved again, such as 10m. New content is rolled out. "
-          "Needs the agent.",
+          "How often a moving source is resolved again, such as 10m; at least 5s. New content is "
+          "rolled out. Needs the agent.",
           {.pattern = R"(^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$)", .length_max = 32});
     field("secretRef", &ModelSource::secret_ref, kube::kOptional,
           "The credentials for the source, instead of the worker's own. Needs the agent.");

@@ -15,7 +15,8 @@ constexpr std::array kAll = {
     kWorkerStarting, kUnreachable,      kTimeout,           kLoraDisabled,   kCoveredByPeer,
     kSourceNotFound, kSourceDenied,     kSourceUnavailable, kSourceChanged,  kInvalidAdapter,
     kNoEffect,       kRankTooHigh,      kCapacityExceeded,  kNameConflict,   kEngineDenied,
-    kDigestMismatch, kSignatureInvalid, kAgentRequired,     kAgentDenied,    kLoadFailed,
+    kDigestMismatch, kSignatureInvalid, kAgentRequired,     kAgentDenied,    kSuspended,
+    kLoadFailed,
 };
 
 }  // namespace
@@ -74,6 +75,8 @@ std::string_view to_string(EndpointReason reason) {
       return "AgentRequired";
     case kAgentDenied:
       return "AgentDenied";
+    case kSuspended:
+      return "Suspended";
     case kLoadFailed:
       return "LoadFailed";
   }

@@ -36,6 +36,7 @@ enum class EndpointReason : std::uint8_t {
   kSignatureInvalid,  // a required signature is missing, or does not verify
   kAgentRequired,     // the source or its terms need an agent that this worker does not have
   kAgentDenied,       // the agent does not accept the operator's token
+  kSuspended,         // a load is due, and spec.suspend holds it back
   kLoadFailed,    // anything else; the message says what
 };
 

@@ -17,7 +17,8 @@ TEST(EndpointReason, HasTheWordsOfTheDesign) {
             "LoraDisabled "
             "CoveredByPeer SourceNotFound SourceDenied SourceUnavailable SourceChanged "
             "InvalidAdapter NoEffect RankTooHigh CapacityExceeded "
-            "NameConflict EngineDenied DigestMismatch SignatureInvalid AgentRequired AgentDenied LoadFailed ");
+            "NameConflict EngineDenied DigestMismatch SignatureInvalid AgentRequired AgentDenied "
+            "Suspended LoadFailed ");
 }
 
 TEST(EndpointReason, IsReadBackFromItsWord) {

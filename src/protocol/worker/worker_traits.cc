@@ -17,7 +17,8 @@ WorkerTraits traits_of(const LoraAnswer& list) {
           .holds_versions = can(placement::kCanHoldVersions),
           .resolves = can(placement::kCanResolve),
           .revokes = can(placement::kCanRevoke),
-          .has_gateway = list.has_gateway};
+          .has_gateway = list.has_gateway,
+          .enforces_terms = can(placement::kCanEnforceTerms)};
 }
 
 }  // namespace dynamod::worker

@@ -16,6 +16,7 @@ struct WorkerTraits {
   bool resolves = false;
   bool revokes = false;
   bool has_gateway = false;
+  bool enforces_terms = false;
 
   friend bool operator==(const WorkerTraits&, const WorkerTraits&) = default;
 };

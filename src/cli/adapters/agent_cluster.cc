@@ -22,6 +22,7 @@ Async<AgentCluster::Connection> AgentCluster::connect() {
     CO_TRY(const client::ClusterAccess access, co_await find_access());
     // Another call may have finished while a kubeconfig's exec plugin ran.
     if (!client_) {
+      if (flags_.name_space.empty()) flags_.name_space = env_.get("POD_NAMESPACE");
       if (flags_.name_space.empty()) flags_.name_space = access.default_namespace;
       transport_ = http::make_curl_transport(executor_, clock_, client::curl_options(access));
       client_ = std::make_unique<client::KubeClient>(*transport_, clock_, access);

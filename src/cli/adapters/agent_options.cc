@@ -41,7 +41,7 @@ void add_access_flags(CLI::App& command, AgentFlags& flags) {
   add_flag(command, "kubeconfig", flags.cluster.kubeconfig,
            "kubeconfig file, for Secrets and token keys; default: the pod's ServiceAccount");
   add_flag(command, "namespace", flags.cluster.name_space,
-           "the agent's namespace; default: the pod's or the kubeconfig's");
+           "the agent's namespace; default: $POD_NAMESPACE, then the pod's or the kubeconfig's");
   command
       .add_flag("--agent-auth", flags.auth.is_required,
                 "serve only callers with a token of --operator-account or a --gateway-account")

@@ -31,7 +31,7 @@ struct KeyFlags {
 
 struct AgentClusterFlags {
   std::string kubeconfig;  // "" is the pod's in-cluster configuration
-  std::string name_space;  // "" is the pod's or the kubeconfig's
+  std::string name_space;  // "" is $POD_NAMESPACE, then the pod's or the kubeconfig's
 };
 
 struct AgentAuthFlags {

@@ -109,7 +109,7 @@ TEST(WorkerCacheReset, DependsOnTheMetricsAndTheRoute) {
     net.listen("10.0.0.1:9090", routes);
     WorkerClient client(net);
     const CacheReset reset =
-        loop.await(client.reset_prefix_cache({"http", "10.0.0.1", 9090, "/"}, row.assumed));
+        loop.await(client.reset_prefix_cache(Url{"http", "10.0.0.1", 9090, "/"}, row.assumed));
     EXPECT_EQ(reset.kind, row.kind);
     EXPECT_EQ(routes.flushes, row.flushes);
     EXPECT_EQ(reset.warning.contains("prefix cache"), row.warns);

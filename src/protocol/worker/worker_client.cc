@@ -35,7 +35,7 @@ Result<Health> health_of(const Result<Answer>& answer) {
 
 }  // namespace
 
-Task<Outcome> WorkerClient::load(Url worker, LoadRequest wanted) {
+Task<Outcome> WorkerClient::load(WorkerAddress worker, LoadRequest wanted) {
   const Question question{Call::kLoad, wanted.name, wanted.uri};
   http::Request request = post_request(kLorasPath, encode_load_request(wanted));
   Result<Answer> answer = co_await call(worker, std::move(request), limits_.load);
@@ -43,7 +43,7 @@ Task<Outcome> WorkerClient::load(Url worker, LoadRequest wanted) {
   co_return outcome;
 }
 
-Task<Outcome> WorkerClient::unload(Url worker, std::string name) {
+Task<Outcome> WorkerClient::unload(WorkerAddress worker, std::string name) {
   const Question question{Call::kUnload, name, ""};
   http::Request request;
   request.method = "DELETE";
@@ -53,7 +53,7 @@ Task<Outcome> WorkerClient::unload(Url worker, std::string name) {
   co_return outcome;
 }
 
-Task<ListOutcome> WorkerClient::list(Url worker) {
+Task<ListOutcome> WorkerClient::list(WorkerAddress worker) {
   Question question{Call::kList, "", ""};
   http::Request request;
   request.target = kLorasPath;
@@ -71,7 +71,8 @@ Task<ListOutcome> WorkerClient::list(Url worker) {
   co_return list;
 }
 
-Task<ResolveOutcome> WorkerClient::resolve(Url worker, std::string uri, lora::SourceTerms terms) {
+Task<ResolveOutcome> WorkerClient::resolve(WorkerAddress worker, std::string uri,
+                                           lora::SourceTerms terms) {
   const Question question{Call::kLoad, "", uri};
   http::Request request = post_request(placement::kResolvePath, encode_resolve_request(uri, terms));
   Result<Answer> answer = co_await call(worker, std::move(request), limits_.resolve);
@@ -89,7 +90,7 @@ Task<ResolveOutcome> WorkerClient::resolve(Url worker, std::string uri, lora::So
   co_return ResolveOutcome{std::nullopt, std::move(revision), std::move(digest)};
 }
 
-Task<Outcome> WorkerClient::revoke(Url worker, std::vector<std::string> uids) {
+Task<Outcome> WorkerClient::revoke(WorkerAddress worker, std::vector<std::string> uids) {
   const Question question{Call::kLoad, "", ""};
   const json::object body{{"uids", json::array(uids.begin(), uids.end())}};
   http::Request request = post_request(placement::kRevocationsPath, encode_json(body));
@@ -98,21 +99,21 @@ Task<Outcome> WorkerClient::revoke(Url worker, std::vector<std::string> uids) {
   co_return outcome;
 }
 
-Task<HealthOutcome> WorkerClient::health(Url worker) {
+Task<HealthOutcome> WorkerClient::health(WorkerAddress worker) {
   const Question question{Call::kHealth, "", ""};
   Result<Health> health = co_await ask_health(std::move(worker));
   if (!health) co_return HealthOutcome{meaning_of_error(question, health.error()), {}};
   co_return HealthOutcome{std::nullopt, *std::move(health)};
 }
 
-Async<CacheMetrics> WorkerClient::cache_metrics(Url worker) {
+Async<CacheMetrics> WorkerClient::cache_metrics(WorkerAddress worker) {
   http::Request request{.target = "/metrics"};
   CO_TRY(const Answer answer, co_await call(std::move(worker), std::move(request), limits_.list));
   co_return read_cache_metrics(answer.body);
 }
 
 // The route answers "ok" even if vLLM has refused because requests are running.
-Task<CacheReset> WorkerClient::reset_prefix_cache(Url worker, Backend assumed) {
+Task<CacheReset> WorkerClient::reset_prefix_cache(WorkerAddress worker, Backend assumed) {
   const Result<CacheMetrics> metrics = co_await cache_metrics(worker);
   if (metrics && metrics->is_unaffected) co_return CacheReset{CacheReset::Kind::kNotNeeded};
   CacheReset reset{CacheReset::Kind::kPending,
@@ -132,26 +133,28 @@ Task<CacheReset> WorkerClient::reset_prefix_cache(Url worker, Backend assumed) {
   co_return reset;
 }
 
-Async<Health> WorkerClient::ask_health(Url worker) {
+Async<Health> WorkerClient::ask_health(WorkerAddress worker) {
   http::Request request;
   request.target = kHealthPath;
   const Result<Answer> answer = co_await call(std::move(worker), std::move(request), limits_.list);
   co_return health_of(answer);
 }
 
-Task<Outcome> WorkerClient::outcome_of(Url worker, Question question, Result<Answer> answer) {
+Task<Outcome> WorkerClient::outcome_of(WorkerAddress worker, Question question,
+                                       Result<Answer> answer) {
   if (!answer) co_return meaning_of_error(question, answer.error());
   if (!lacks_handlers(*answer)) co_return meaning_of_answer(question, *answer);
   const Result<Health> health = co_await ask_health(std::move(worker));
   co_return meaning_without_handlers(question, health);
 }
 
-Async<Answer> WorkerClient::call(Url worker, http::Request request, Duration limit) {
+Async<Answer> WorkerClient::call(WorkerAddress worker, http::Request request, Duration limit) {
   http::SendOptions options;
   options.deadline = limit;
   options.response_bytes_max = limits_.answer_bytes_max;
+  if (!worker.name_space.empty()) request.headers.set(kNamespaceHeader, worker.name_space);
   CO_TRY(http::Response response,
-         co_await transport_.send(std::move(worker), std::move(request), options));
+         co_await transport_.send(std::move(worker.origin), std::move(request), options));
   CO_TRY(std::string body,
          co_await http::read_all(std::move(response.body), limits_.answer_bytes_max));
   co_return read_answer(response.status, response.headers.get("Content-Type"), std::move(body));

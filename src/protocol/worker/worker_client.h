@@ -6,6 +6,8 @@
 #include <chrono>
 #include <optional>
 #include <string>
+#include <string_view>
+#include <utility>
 #include <vector>
 
 #include "base/async.h"
@@ -51,31 +53,42 @@ struct HealthOutcome {
 // Whether a worker is taken to run vLLM when its metrics do not say.
 enum class Backend : std::uint8_t { kUnknown, kVllm };
 
-// `worker` is its origin ("http://10.0.1.5:9090"). Cancelling abandons the call: the worker may go
-// on with it.
+// Names the namespace of the called pod to a Transport that adds tokens, which removes it.
+inline constexpr std::string_view kNamespaceHeader = "x-dynamod-namespace";
+
+struct WorkerAddress {
+  // Without a namespace, the call never has a token.
+  WorkerAddress(Url url, std::string pod_namespace = {})
+      : origin(std::move(url)), name_space(std::move(pod_namespace)) {}
+
+  Url origin;  // "http://10.0.1.5:9090"
+  std::string name_space;
+};
+
+// Cancelling abandons the call: the worker may go on with it.
 class WorkerClient {
  public:
   // `transport` outlives the client, the client its calls.
   explicit WorkerClient(http::Transport& transport, WorkerLimits limits = {})
       : transport_(transport), limits_(limits) {}
 
-  [[nodiscard]] Task<Outcome> load(Url worker, LoadRequest wanted);
-  [[nodiscard]] Task<Outcome> unload(Url worker, std::string name);
-  [[nodiscard]] Task<ListOutcome> list(Url worker);
+  [[nodiscard]] Task<Outcome> load(WorkerAddress worker, LoadRequest wanted);
+  [[nodiscard]] Task<Outcome> unload(WorkerAddress worker, std::string name);
+  [[nodiscard]] Task<ListOutcome> list(WorkerAddress worker);
   // For agents that list the capability; see protocol/placement/capabilities.h.
-  [[nodiscard]] Task<ResolveOutcome> resolve(Url worker, std::string uri,
+  [[nodiscard]] Task<ResolveOutcome> resolve(WorkerAddress worker, std::string uri,
                                              lora::SourceTerms terms = {});
-  [[nodiscard]] Task<Outcome> revoke(Url worker, std::vector<std::string> uids);
-  [[nodiscard]] Task<HealthOutcome> health(Url worker);
-  [[nodiscard]] Async<CacheMetrics> cache_metrics(Url worker);
+  [[nodiscard]] Task<Outcome> revoke(WorkerAddress worker, std::vector<std::string> uids);
+  [[nodiscard]] Task<HealthOutcome> health(WorkerAddress worker);
+  [[nodiscard]] Async<CacheMetrics> cache_metrics(WorkerAddress worker);
   // Resets the prefix cache of a worker that is affected and idle. The result has a warning only if
   // the worker runs vLLM.
-  [[nodiscard]] Task<CacheReset> reset_prefix_cache(Url worker, Backend assumed);
+  [[nodiscard]] Task<CacheReset> reset_prefix_cache(WorkerAddress worker, Backend assumed);
 
  private:
-  Async<Answer> call(Url worker, http::Request request, Duration limit);
-  Async<Health> ask_health(Url worker);
-  Task<Outcome> outcome_of(Url worker, Question question, Result<Answer> answer);
+  Async<Answer> call(WorkerAddress worker, http::Request request, Duration limit);
+  Async<Health> ask_health(WorkerAddress worker);
+  Task<Outcome> outcome_of(WorkerAddress worker, Question question, Result<Answer> answer);
 
   http::Transport& transport_;
   WorkerLimits limits_;

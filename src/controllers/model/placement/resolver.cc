@@ -27,7 +27,7 @@ constexpr ResolveBackoff kSourceBackoff{std::chrono::seconds(30), std::chrono::m
 bool is_agent_failure(lora::EndpointReason reason) {
   using enum lora::EndpointReason;
   return reason == kUnreachable || reason == kTimeout || reason == kWorkerStarting ||
-         reason == kCapacityExceeded;
+         reason == kCapacityExceeded || reason == kAgentDenied;
 }
 
 }  // namespace
@@ -103,7 +103,8 @@ void Resolver::start_calls(const QueuePtr& queue) {
 }
 
 Async<> Resolver::call(QueuePtr queue, std::shared_ptr<Agent> agent, std::shared_ptr<Job> job) {
-  worker::ResolveOutcome outcome = co_await client_.resolve(agent->address, job->uri);
+  const worker::WorkerAddress address(agent->address, job->model.ns);
+  worker::ResolveOutcome outcome = co_await client_.resolve(address, job->uri);
   --queue->calls;
   --agent->calls;
   job->resolution.is_running = false;

@@ -112,7 +112,7 @@ Async<> Revoker::send(JournalPtr journal, std::shared_ptr<Cursor> cursor) {
     for (std::uint64_t position = begin; position < end; ++position)
       uids.push_back(journal->log[position - journal->first].uid);
     const worker::Outcome outcome =
-        co_await client_.revoke(cursor->recipient.identity.address, std::move(uids));
+        co_await client_.revoke(cursor->recipient.identity.worker_address(), std::move(uids));
     cursor->has_failed = !outcome.ok();
     if (outcome.ok()) {
       cursor->next = std::max(cursor->next, end);

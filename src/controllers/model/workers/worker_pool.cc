@@ -237,7 +237,7 @@ Async<> WorkerPool::run_order(WorkerPtr worker, Operation started) {
 }
 
 Task<worker::Outcome> WorkerPool::carry_out(WorkerPtr worker, Operation order) {
-  const Url address = worker->queue.identity().address;
+  const worker::WorkerAddress address = worker->queue.identity().worker_address();
   // An agent serves the old adapter until the new one is there.
   const bool swaps = order.kind == Operation::Kind::kReload && worker->queue.has_agent();
   if (swaps && !worker->queue.unloaded(order)) co_return worker::Outcome{};
@@ -340,7 +340,8 @@ Async<> WorkerPool::list_once(WorkerPtr worker) {
   // After the ticket, so that no load is confirmed before the reset that it needs was tried.
   const std::vector<std::string> warned = co_await reset_prefix_cache(worker);
   if (!warned.empty() && !worker->removed) on_change_(worker->queue.identity(), warned);
-  worker::ListOutcome list = co_await services_.client.list(worker->queue.identity().address);
+  worker::ListOutcome list =
+      co_await services_.client.list(worker->queue.identity().worker_address());
   if (worker->removed) co_return Result<>{};
   if (list.failure) {
     const bool changed =
@@ -375,7 +376,7 @@ Task<> WorkerPool::revoke_orphans(WorkerPtr worker, std::vector<std::string> uid
   if (uids.empty()) co_return;
   const WorkerIdentity identity = worker->queue.identity();
   const worker::Outcome outcome =
-      co_await services_.client.revoke(identity.address, std::move(uids));
+      co_await services_.client.revoke(identity.worker_address(), std::move(uids));
   if (outcome.ok()) co_return;
   services_.log.warning("Failed to tell an agent of deleted models",
                         {{"pod", identity.pod_name.str()}, {"error", outcome.message}});

@@ -15,6 +15,7 @@
 #include "controllers/model/workers/adapter_record.h"
 #include "controllers/model/workers/listed_names.h"
 #include "protocol/worker/prefix_cache.h"
+#include "protocol/worker/worker_client.h"
 
 namespace dynamod::controllers::model {
 
@@ -28,6 +29,10 @@ struct WorkerIdentity {
   bool callable = false;  // its containers are ready
   bool has_unready_agent = false;  // it is not callable, but its agent may say why
   bool runs_vllm = false;          // as a Dynamo worker
+
+  [[nodiscard]] worker::WorkerAddress worker_address() const {
+    return {address, name_space.str()};
+  }
 
   friend bool operator==(const WorkerIdentity&, const WorkerIdentity&) = default;
 };

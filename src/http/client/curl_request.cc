@@ -111,6 +111,12 @@ void CurlRequest::apply_method(CURL* easy) const {
     curl_easy_setopt(easy, CURLOPT_NOBODY, 1L);
     return;
   }
+  if (streamed_bytes_ > 0) {
+    curl_easy_setopt(easy, CURLOPT_POST, 1L);
+    curl_easy_setopt(easy, CURLOPT_POSTFIELDSIZE_LARGE, static_cast<curl_off_t>(streamed_bytes_));
+    curl_easy_setopt(easy, CURLOPT_CUSTOMREQUEST, method_.c_str());
+    return;
+  }
   if (body_) {
     curl_easy_setopt(easy, CURLOPT_POST, 1L);
     curl_easy_setopt(easy, CURLOPT_POSTFIELDSIZE_LARGE, static_cast<curl_off_t>(body_->size()));

@@ -20,6 +20,9 @@ class CurlRequest {
   static Result<CurlRequest> make(const Url& peer, const Request& request,
                                   std::optional<std::string> body, const std::string& server_name);
 
+  // Instead of a gathered body: libcurl takes this many bytes from its read callback.
+  void stream_body(std::uint64_t size_bytes) { streamed_bytes_ = size_bytes; }
+
   // Sets all that differs between two requests on `easy`; the object must not move until libcurl is
   // done.
   void apply(CURL* easy);
@@ -36,6 +39,7 @@ class CurlRequest {
   std::string url_;
   std::string connect_to_;  // where url_'s host really is; "": there
   std::optional<std::string> body_;
+  std::uint64_t streamed_bytes_ = 0;
   std::vector<std::string> lines_;
   std::vector<curl_slist> line_nodes_;
   curl_slist connect_to_node_{};

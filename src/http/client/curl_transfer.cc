@@ -39,6 +39,8 @@ void Transfer::attach(CURL* easy) {
   curl_easy_setopt(easy, CURLOPT_CONNECTTIMEOUT_MS,
                    static_cast<long>(std::max(connect_ms, decltype(connect_ms){1})));
   curl_easy_setopt(easy, CURLOPT_ERRORBUFFER, error_text_.data());
+  curl_easy_setopt(easy, CURLOPT_READFUNCTION, &Transfer::on_read);
+  curl_easy_setopt(easy, CURLOPT_READDATA, this);
   curl_easy_setopt(easy, CURLOPT_HEADERFUNCTION, &Transfer::on_header);
   curl_easy_setopt(easy, CURLOPT_HEADERDATA, this);
   curl_easy_setopt(easy, CURLOPT_WRITEFUNCTION, &Transfer::on_body);
@@ -93,6 +95,23 @@ void Transfer::fail(Error error) {
   finished_ = true;
   if (!error_) error_ = std::move(error);
   changed_.notify();
+}
+
+Async<bool> Transfer::send_piece(std::string piece) {
+  outgoing_ = std::move(piece);
+  outgoing_taken_ = 0;
+  if (std::exchange(awaits_outgoing_, false)) resume();
+  while (outgoing_taken_ < outgoing_.size() && !has_head_ && !finished_) co_await changed_.wait();
+  co_return !has_head_ && !finished_;
+}
+
+std::size_t Transfer::on_read(char* data, std::size_t size, std::size_t count, void* self) {
+  Transfer& transfer = *static_cast<Transfer*>(self);
+  const std::size_t taken = transfer.outgoing_.copy(data, size * count, transfer.outgoing_taken_);
+  transfer.outgoing_taken_ += taken;
+  if (transfer.outgoing_taken_ == transfer.outgoing_.size()) transfer.changed_.notify();
+  transfer.awaits_outgoing_ = taken == 0;
+  return taken == 0 ? CURL_READFUNC_PAUSE : taken;
 }
 
 Async<> Transfer::head() {

@@ -45,6 +45,10 @@ class Transfer {
   // the answer still in the kernel. Plain HTTP alone; under TLS those bytes are lost.
   void look_for_early_answer(curl_socket_t fd);
 
+  // Hands `piece` of a streamed body to libcurl, and waits until it has been taken. Returns false if
+  // the exchange has ended or been answered first.
+  Async<bool> send_piece(std::string piece);
+
   // Waits for the head; its Error is send()'s.
   Async<> head();
 
@@ -69,6 +73,7 @@ class Transfer {
   static std::size_t on_header(char* data, std::size_t size, std::size_t count, void* self);
   static std::size_t on_body(char* data, std::size_t size, std::size_t count, void* self);
   static int on_send(void* self, char* peer_ip, char* local_ip, int peer_port, int local_port);
+  static std::size_t on_read(char* data, std::size_t size, std::size_t count, void* self);
 
   class Pouring;
 
@@ -90,6 +95,10 @@ class Transfer {
       bytes_before_request_;  // what a proxy was told; set once the connection stands
 
   std::string early_answer_;  // as it stands on the wire
+
+  std::string outgoing_;  // a piece of a streamed body
+  std::size_t outgoing_taken_ = 0;
+  bool awaits_outgoing_ = false;  // libcurl has paused for it
 
   int status_ = 0;
   Headers headers_;

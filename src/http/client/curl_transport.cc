@@ -54,6 +54,9 @@ class PooledTransport final : public CurlTransport, private CurlTransfers {
   };
 
   void begin(Exchange& exchange, const SendOptions& options);
+  void limit_head(Exchange& exchange, std::optional<Duration> limit);
+  Async<> stream_body(Exchange* exchange, std::unique_ptr<Body> body,
+                      std::optional<Duration> head_limit);
   void start(Exchange& exchange);
   void end(Exchange& exchange);
   void leave_lane(Exchange& exchange);
@@ -122,13 +125,19 @@ PooledTransport::PooledTransport(Executor executor, Clock& clock, CurlOptions op
 
 Async<Response> PooledTransport::send(Url peer, Request request, SendOptions options) {
   std::optional<std::string> body;
-  if (request.body) {
+  const std::uint64_t size_bytes = request.body ? request.body->size().value_or(0) : 0;
+  const bool is_streamed = size_bytes > kRequestBodyBytesMax;
+  if (request.body && !is_streamed) {
     CO_TRY(body, co_await read_all(std::move(request.body), kRequestBodyBytesMax));
   }
   CO_TRY(CurlRequest prepared,
          CurlRequest::make(peer, request, std::move(body), options_.tls.server_name));
+  if (is_streamed) prepared.stream_body(size_bytes);
   auto exchange = std::make_unique<Exchange>(*this, std::move(prepared), options, peer.host);
   begin(*exchange, options);
+  if (is_streamed) {
+    CO_CHECK(co_await stream_body(exchange.get(), std::move(request.body), options.head_limit));
+  }
   CO_CHECK(co_await exchange->transfer.head());
   Response response{.status = exchange->transfer.status(),
                     .headers = exchange->transfer.take_headers()};
@@ -140,11 +149,7 @@ void PooledTransport::begin(Exchange& exchange, const SendOptions& options) {
   if (const auto limit = options.deadline) {
     exchange.deadline.arm(*limit, [this, &exchange, limit] { expire(exchange, *limit); });
   }
-  if (const auto limit = options.head_limit) {
-    exchange.head_limit.arm(*limit, [this, &exchange, limit] {
-      if (!exchange.transfer.has_head()) expire(exchange, *limit);
-    });
-  }
+  limit_head(exchange, options.head_limit);
   if (options.deadline && options_.max_connections > 0) {
     exchange.lane = &lanes_[exchange.transfer.origin()];
     if (exchange.lane->running >= options_.max_connections) {
@@ -154,6 +159,30 @@ void PooledTransport::begin(Exchange& exchange, const SendOptions& options) {
     ++exchange.lane->running;
   }
   start(exchange);
+}
+
+void PooledTransport::limit_head(Exchange& exchange, std::optional<Duration> limit) {
+  if (!limit) return;
+  exchange.head_limit.arm(*limit, [this, &exchange, limit] {
+    if (!exchange.transfer.has_head()) expire(exchange, *limit);
+  });
+}
+
+// For a body that knows its size and is too large for memory. Each piece restarts `head_limit`.
+Async<> PooledTransport::stream_body(Exchange* exchange, std::unique_ptr<Body> body,
+                                     std::optional<Duration> head_limit) {
+  std::uint64_t left = body->size().value_or(0);
+  while (left > 0) {
+    CO_TRY(std::optional<std::string> piece, co_await body->next());
+    if (!piece || piece->size() > left) {
+      co_return fail(Error::Kind::kInvalid, "the request's body does not have its stated size");
+    }
+    left -= piece->size();
+    CO_TRY(const bool wants_more, co_await exchange->transfer.send_piece(*std::move(piece)));
+    if (!wants_more) break;
+    limit_head(*exchange, head_limit);
+  }
+  co_return Result<>();
 }
 
 void PooledTransport::start(Exchange& exchange) {

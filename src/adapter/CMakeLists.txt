@@ -10,7 +10,7 @@ dynamod_layer(adapter
     sources/aws/s3_source.cc sources/aws/s3_xml.cc sources/aws/sigv4.cc sources/expand_path.cc
     sources/file_source.cc sources/hf_source.cc sources/http_source.cc sources/hub_access.cc
     sources/offered_digest.cc sources/rate_limit.cc sources/server_text.cc sources/source.cc sources/web.cc
-    sources/address_range.cc sources/source_guard.cc
+    sources/address_range.cc sources/confined_tree.cc sources/source_guard.cc
     verify/adapter_config.cc verify/architectures.cc verify/engine_rules.cc verify/findings.cc verify/inspect.cc
     verify/inspector.cc verify/judge.cc verify/lora_options.cc verify/module_match.cc verify/module_rules.cc
     verify/python_json.cc verify/safetensors.cc verify/tensor_names.cc verify/weight_scan.cc
@@ -19,6 +19,7 @@ dynamod_layer(adapter
     sources/cloud/token_cache.cc sources/cloud/token_client.cc
   TESTS
     signature/fetch_signature_test.cc verify/integrity_test.cc
+    sources/address_range_test.cc sources/confined_tree_test.cc sources/source_guard_test.cc
     revision_test.cc store_test.cc cache/cache_test.cc cache/disk_space_test.cc download/archive_layout_test.cc
     download/archive_test.cc download/block_buffer_test.cc download/stream_count_test.cc
     sources/aws/aws_credentials_test.cc sources/aws/aws_endpoints_test.cc sources/aws/config_file_test.cc

@@ -123,9 +123,25 @@ std::shared_ptr<http::HandlerCall> SimNet::connect(Host& host, const http::SendO
   return connection;
 }
 
+Result<std::string> SimNet::resolve(const Url& peer, const http::SendOptions& options) const {
+  const auto permits = [&options](std::string_view ip) {
+    return !options.permits_address || options.permits_address(ip);
+  };
+  if (const auto name = names_.find(peer.host); name != names_.end()) {
+    const auto ip = std::ranges::find_if(name->second, permits);
+    if (ip != name->second.end()) return join_host_port(*ip, peer.port);
+  } else {
+    const bool is_ip =
+        peer.host.contains(':') || peer.host.find_first_not_of("0123456789.") == std::string::npos;
+    const std::string_view of_name = peer.host == "localhost" ? "127.0.0.1" : "192.0.2.1";
+    if (permits(is_ip ? peer.host : of_name)) return join_host_port(peer.host, peer.port);
+  }
+  return fail(Error::Kind::kForbidden, "connect: the peer's address is not permitted");
+}
+
 Async<http::Response> SimNet::send_as(std::string client, Url peer, http::Request request,
                                       http::SendOptions options) {
-  const std::string address = join_host_port(peer.host, peer.port);
+  CO_TRY(const std::string address, resolve(peer, options));
   const auto host = hosts_.find(address);
   if (host == hosts_.end()) co_return fail(Error::Kind::kUnavailable, "connect: no route to host");
   const SimFault fault = take_fault(host->second, client);

@@ -10,6 +10,7 @@
 #include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "base/system/clock.h"
 #include "http/client/handler_call.h"
@@ -53,6 +54,12 @@ class SimNet final : public http::Transport {
   // From now on `handler` answers there; it outlives its place in the net.
   void listen(const std::string& address, http::Handler& handler) {
     hosts_[address].handler = &handler;
+  }
+
+  // From now on `name` resolves to these IP addresses, and a call goes to the first that it
+  // permits. Any other name is a host of its own, with a public address.
+  void set_name(const std::string& name, std::vector<std::string> ips) {
+    names_[name] = std::move(ips);
   }
 
   // Refuses from now on, and breaks what is under way: as when a process dies.
@@ -99,11 +106,13 @@ class SimNet final : public http::Transport {
                                 http::SendOptions options);
   Async<http::Response> exchange(std::string address, SimFault fault, http::Request request);
   Async<> never();
+  [[nodiscard]] Result<std::string> resolve(const Url& peer, const http::SendOptions& options) const;
   SimFault take_fault(Host& host, const std::string& client);
   std::shared_ptr<http::HandlerCall> connect(Host& host, const http::SendOptions& options);
 
   Clock& clock_;
   std::map<std::string, Host> hosts_;
+  std::map<std::string, std::vector<std::string>> names_;
 };
 
 }  // namespace dynamod::testing

@@ -42,6 +42,10 @@ Result<DiskFile> DiskFile::open(const std::string& path) {
   // Without O_NONBLOCK a pipe of that name would hold the thread for ever.
   UniqueFd file(::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK));
   if (!file.valid()) return disk_error("read", path, errno);
+  return adopt(path, std::move(file));
+}
+
+Result<DiskFile> DiskFile::adopt(const std::string& path, UniqueFd file) {
   struct stat status{};
   if (::fstat(file.get(), &status) != 0) return disk_error("read", path, errno);
   if (!S_ISREG(status.st_mode)) {

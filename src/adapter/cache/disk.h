@@ -21,6 +21,8 @@ namespace dynamod::adapter {
 class DiskFile {
  public:
   [[nodiscard]] static Result<DiskFile> open(const std::string& path);
+  // As open(), for a descriptor that the caller has opened; `path` is for messages.
+  [[nodiscard]] static Result<DiskFile> adopt(const std::string& path, UniqueFd file);
   // Opens for writing, made when it is not there.
   enum class Content : std::uint8_t { kStays, kGoes };
   [[nodiscard]] static Result<DiskFile> create(const std::string& path,

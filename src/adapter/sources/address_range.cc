@@ -73,7 +73,10 @@ bool is_permitted_address(std::string_view address, std::span<const AddressRange
   const auto has_target = [&target](const AddressRange& range) {
     return range_contains(range, target);
   };
-  return std::ranges::any_of(allowed, has_target) ||
+  const auto allows = [&](const AddressRange& range) {
+    return has_target(range) || range_contains(range, *parsed);
+  };
+  return std::ranges::any_of(allowed, allows) ||
          std::ranges::none_of(kRestrictedRanges, has_target,
                               [](std::string_view text) { return *parse_address_range(text); });
 }

@@ -9,6 +9,7 @@
 
 #include "adapter/cache/disk.h"
 #include "adapter/download/archive.h"
+#include "adapter/sources/confined_tree.h"
 #include "adapter/verify/inspect.h"
 
 namespace dynamod::adapter {
@@ -18,9 +19,9 @@ namespace {
 constexpr std::size_t kReadStep = std::size_t{1} << 20;
 
 // Size, time of change and inode: a file that was replaced or written to has another one.
-Result<SourceFile> describe(const std::string& path, const std::string& name) {
-  struct stat status{};
-  if (::stat(path.c_str(), &status) != 0) return disk_error("read", path, errno);
+Result<SourceFile> describe(const ConfinedTree& tree, const std::string& path,
+                            const std::string& name) {
+  TRY(const struct stat status, tree.status(path));
   if (!S_ISREG(status.st_mode)) {
     return fail(Error::Kind::kInvalid, fmt::format("{} is no plain file", path));
   }
@@ -32,29 +33,29 @@ Result<SourceFile> describe(const std::string& path, const std::string& name) {
                     .locator = path};
 }
 
-Result<Snapshot> look_at(const std::string& folder) {
-  struct stat status{};
-  if (::stat(folder.c_str(), &status) != 0) {
-    if (errno != ENOENT && errno != ENOTDIR) return disk_error("read", folder, errno);
+Result<Snapshot> look_at(const ConfinedTree& tree, const std::string& folder) {
+  const Result<struct stat> found = tree.status(folder);
+  if (!found) {
+    if (found.error().kind != Error::Kind::kNotFound) return std::unexpected(found.error());
     return fail(Error::Kind::kNotFound, fmt::format("Local LoRA not found: file://{}", folder));
   }
-  if (S_ISREG(status.st_mode) && is_archive_name(folder)) {
-    TRY(SourceFile archive, describe(folder, folder.substr(folder.rfind('/') + 1)));
+  if (S_ISREG(found->st_mode) && is_archive_name(folder)) {
+    TRY(SourceFile archive, describe(tree, folder, folder.substr(folder.rfind('/') + 1)));
     return Snapshot{.form = Snapshot::Form::kArchive, .files = {std::move(archive)}};
   }
-  if (!S_ISDIR(status.st_mode)) {
+  if (!S_ISDIR(found->st_mode)) {
     return fail(
         Error::Kind::kInvalid,
         fmt::format("LoRA path is not a directory: {}: name the adapter's directory", folder));
   }
-  TRY(const auto names, list_folder(folder));
+  TRY(const auto names, tree.list(folder));
   Snapshot snapshot;
   for (const std::string& name : names) {
     if (name == kSignatureName) {  // one that cannot be read counts as missing
-      if (auto file = describe(folder + "/" + name, name)) snapshot.signature = *std::move(file);
+      if (auto file = describe(tree, folder + "/" + name, name)) snapshot.signature = *std::move(file);
     }
     if (!is_adapter_file(name)) continue;
-    TRY(snapshot.files.emplace_back(), describe(folder + "/" + name, name));
+    TRY(snapshot.files.emplace_back(), describe(tree, folder + "/" + name, name));
   }
   // The errors name no other file: a model's author reads them, and may not read this directory.
   if (!has_file(snapshot.files, kAdapterConfigFile)) {
@@ -101,14 +102,17 @@ class FileBody final : public http::Body {
 }  // namespace
 
 Async<Snapshot> FileSource::look(lora::SourceUri uri) {
-  auto job = [folder = std::move(uri.path)] { return look_at(folder); };
+  auto job = [guard = guard_, folder = std::move(uri.path)] {
+    return look_at(ConfinedTree(guard), folder);
+  };
   co_return co_await offload(offload_, std::move(job));
 }
 
 Async<OpenRange> FileSource::open(lora::SourceUri /*uri*/, SourceFile file, ByteRange range) {
-  auto job = [file = std::move(file)] -> Result<DiskFile> {
-    TRY(DiskFile opened, DiskFile::open(file.locator));
-    TRY(const SourceFile now, describe(file.locator, file.name));
+  auto job = [guard = guard_, file = std::move(file)] -> Result<DiskFile> {
+    const ConfinedTree tree(guard);
+    TRY(DiskFile opened, tree.open(file.locator));
+    TRY(const SourceFile now, describe(tree, file.locator, file.name));
     if (now.version == file.version && now.size == file.size) return opened;
     return fail(Error::Kind::kConflict,
                 fmt::format("{} changed while it was fetched", file.locator));

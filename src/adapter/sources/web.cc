@@ -141,6 +141,9 @@ Async<WebAnswer> Web::send(WebRequest request) {
   for (int hop = 0; hop <= kRedirectsMax; ++hop) {
     const bool is_home = url.origin() == request.url.origin();
     auto sent = co_await transport_.send(url, to_request(request, url, is_home), options);
+    if (!sent && sent.error().kind == Error::Kind::kForbidden) {  // a guard's: it shows no target
+      co_return server_fault(std::move(sent).error(), hop == 0 ? "refused" : "refused a redirect");
+    }
     if (!sent) co_return server_fault(std::move(sent).error(), url.origin());
     const std::string location = sent->headers.get("Location");
     const bool follows = request.redirects == WebRequest::Redirects::kFollow;

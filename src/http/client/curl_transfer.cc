@@ -28,12 +28,17 @@ std::string_view trim(std::string_view text) {
 }  // namespace
 
 Transfer::Transfer(const Executor& executor, CurlRequest request, const SendOptions& options,
-                   std::string host)
-    : request_(std::move(request)), options_(options), host_(std::move(host)), changed_(executor) {}
+                   const Url& peer)
+    : request_(std::move(request)),
+      options_(options),
+      host_(peer.host),
+      addresses_(options.permits_address, peer.port),
+      changed_(executor) {}
 
 void Transfer::attach(CURL* easy) {
   easy_ = easy;
   request_.apply(easy);
+  addresses_.attach(easy);
   const auto connect_ms =
       std::chrono::ceil<std::chrono::milliseconds>(options_.connect_limit).count();
   curl_easy_setopt(easy, CURLOPT_CONNECTTIMEOUT_MS,
@@ -58,7 +63,9 @@ void Transfer::finish(CURLcode code) {
   finished_ = true;
   changed_.notify();
   if (error_) return;
-  if (code != CURLE_OK && (has_head_ || !adopt_early_answer())) {
+  if (addresses_.refused_all()) {
+    error_ = AddressCheck::refusal();
+  } else if (code != CURLE_OK && (has_head_ || !adopt_early_answer())) {
     long os_errno = 0;
     curl_easy_getinfo(easy_, CURLINFO_OS_ERRNO, &os_errno);
     error_ = curl_error({.code = code,
@@ -187,8 +194,12 @@ bool Transfer::sent() const {
 // libcurl calls this before each sending of a request, and sends again on its own when a reused
 // connection closes without a byte of an answer (Curl_retry_request). Refusing to rewind a body
 // would stop that only for bodies of which something was sent; this stops it for all.
-bool Transfer::may_send() {
+bool Transfer::may_send(std::string_view peer_ip, int peer_port) {
   if (sent()) return false;
+  if (!addresses_.permits(peer_ip, peer_port)) {  // a connection that another request opened
+    error_ = AddressCheck::refusal();
+    return false;
+  }
   if (options_.still_wanted && !options_.still_wanted()) {
     error_ = Error{Error::Kind::kCancelled, "nothing was sent: it is not wanted any more"};
     return false;
@@ -197,8 +208,9 @@ bool Transfer::may_send() {
   return true;
 }
 
-int Transfer::on_send(void* self, char*, char*, int, int) {
-  return static_cast<Transfer*>(self)->may_send() ? CURL_PREREQFUNC_OK : CURL_PREREQFUNC_ABORT;
+int Transfer::on_send(void* self, char* peer_ip, char*, int peer_port, int) {
+  const bool may = static_cast<Transfer*>(self)->may_send(peer_ip, peer_port);
+  return may ? CURL_PREREQFUNC_OK : CURL_PREREQFUNC_ABORT;
 }
 
 std::size_t Transfer::on_header(char* data, std::size_t size, std::size_t count, void* self) {

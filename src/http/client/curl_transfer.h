@@ -12,6 +12,7 @@
 #include <curl/curl.h>
 
 #include "base/notifier.h"
+#include "http/client/curl_address.h"
 #include "http/client/curl_request.h"
 #include "http/server/pour.h"
 #include "http/transport.h"
@@ -24,7 +25,7 @@ inline constexpr std::size_t kHeadBytesMax = std::size_t{256} << 10;
 class Transfer {
  public:
   Transfer(const Executor& executor, CurlRequest request, const SendOptions& options,
-           std::string host);
+           const Url& peer);
   Transfer(const Transfer&) = delete;
   Transfer& operator=(const Transfer&) = delete;
 
@@ -80,7 +81,7 @@ class Transfer {
   bool take_header_line(std::string_view line);
   bool hand_over(std::string_view bytes);
   std::size_t take_body(std::string_view bytes);
-  bool may_send();
+  bool may_send(std::string_view peer_ip, int peer_port);
   void resume();
   [[nodiscard]] long bytes_sent() const;
   void refuse(std::string message);
@@ -89,6 +90,7 @@ class Transfer {
   CurlRequest request_;
   SendOptions options_;
   std::string host_;
+  AddressCheck addresses_;
   CURL* easy_ = nullptr;
   std::array<char, CURL_ERROR_SIZE> error_text_{};
   std::optional<long>

@@ -82,9 +82,9 @@ class PooledTransport final : public CurlTransport, private CurlTransfers {
 // Destroying it aborts what is not finished.
 struct PooledTransport::Exchange {
   Exchange(PooledTransport& owner, CurlRequest request, const SendOptions& options,
-           std::string host)
+           const Url& peer)
       : transport(owner),
-        transfer(owner.executor_, std::move(request), options, std::move(host)),
+        transfer(owner.executor_, std::move(request), options, peer),
         deadline(owner.clock_),
         head_limit(owner.clock_) {
     ++transport.exchanges_;
@@ -124,6 +124,7 @@ PooledTransport::PooledTransport(Executor executor, Clock& clock, CurlOptions op
 }
 
 Async<Response> PooledTransport::send(Url peer, Request request, SendOptions options) {
+  CO_CHECK(AddressCheck::check_host(options.permits_address, peer.host));
   std::optional<std::string> body;
   const std::uint64_t size_bytes = request.body ? request.body->size().value_or(0) : 0;
   const bool is_streamed = size_bytes > kRequestBodyBytesMax;
@@ -133,7 +134,7 @@ Async<Response> PooledTransport::send(Url peer, Request request, SendOptions opt
   CO_TRY(CurlRequest prepared,
          CurlRequest::make(peer, request, std::move(body), options_.tls.server_name));
   if (is_streamed) prepared.stream_body(size_bytes);
-  auto exchange = std::make_unique<Exchange>(*this, std::move(prepared), options, peer.host);
+  auto exchange = std::make_unique<Exchange>(*this, std::move(prepared), options, peer);
   begin(*exchange, options);
   if (is_streamed) {
     CO_CHECK(co_await stream_body(exchange.get(), std::move(request.body), options.head_limit));

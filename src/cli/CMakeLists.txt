@@ -1,7 +1,7 @@
 dynamod_layer(cli
   USES
     adapter agent agent/engine base controllers/operator http install kinds kube kube/client kube/runtime local/mock
-    local/node local/shim local/up protocol/engines protocol/inference protocol/placement ui gateway
+    local/node local/shim local/up protocol/engines protocol/inference protocol/lora protocol/placement ui gateway
   LIBRARIES CLI11::CLI11
   SOURCES
     ask_command.cc cluster_session.cc command_help.cc inject_command.cc manifests_command.cc operator_command.cc

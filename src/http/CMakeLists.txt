@@ -10,9 +10,9 @@ dynamod_layer(http
     streams/byte_queue.cc streams/spdy_frames.cc streams/spdy_session.cc streams/web_socket.cc
     buffered_body.cc pool/pooled_connection.cc client/pooled_transport.cc pool/request_head.cc
     client/resolving_dialer.cc pool/response_reader.cc server/shared_listener.cc
-    client/curl_address.cc
+    address/curl_address.cc
   TESTS
-    client/curl_address_test.cc
+    address/curl_address_test.cc
     certificate_test.cc message_test.cc client/curl_limits_test.cc client/curl_network_test.cc
     client/curl_transport_test.cc client/handler_transport_test.cc client/parsed_answer_test.cc
     client/curl_upload_test.cc

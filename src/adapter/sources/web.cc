@@ -190,12 +190,13 @@ Result<> check_range(const http::Response& response, const SourceFile& file, Byt
   }
   if (response.status == 412 || response.status == 416) return changed(file);
   const auto got = parse_content_range(response.headers.get("Content-Range"));
+  if (response.status == 206 && got && got->total != file.size) return changed(file);
   if (response.status != 206 || !got || got->range.begin != range.begin ||
       got->range.end != range.end) {
     return fail(Error::Kind::kConflict,
                 fmt::format("{}: the server gives another range than was asked", file.name));
   }
-  return got->total == file.size ? Result<>() : changed(file);
+  return {};
 }
 
 Result<SourceFile> describe_file(const http::Response& response) {

@@ -1,6 +1,6 @@
 dynamod_layer(adapter
   USES base http protocol/lora
-  LIBRARIES OpenSSL::Crypto LibArchive::LibArchive pugixml::pugixml
+  LIBRARIES OpenSSL::Crypto LibArchive::LibArchive pugixml::pugixml ZLIB::ZLIB
   SOURCES
     revision.cc store.cc cache/cache.cc cache/cache_room.cc cache/digest.cc cache/disk.cc cache/disk_space.cc
     download/archive.cc download/archive_layout.cc download/block_buffer.cc download/download.cc
@@ -16,7 +16,9 @@ dynamod_layer(adapter
     verify/python_json.cc verify/safetensors.cc verify/tensor_names.cc verify/weight_scan.cc
     signature/bundle.cc signature/fetch_signature.cc signature/signer.cc verify/integrity.cc
     sources/cloud/azure_identity.cc sources/cloud/google_credentials.cc sources/cloud/google_identity.cc
-    sources/cloud/token_cache.cc sources/cloud/token_client.cc
+    sources/cloud/token_cache.cc sources/cloud/token_client.cc sources/cloud/azure_account.cc
+    sources/cloud/azure_source.cc sources/cloud/cloud_listings.cc sources/cloud/cloud_source.cc
+    sources/cloud/gcs_source.cc sources/cloud/gzip_body.cc sources/object_store_source.cc
   TESTS
     signature/fetch_signature_test.cc verify/integrity_test.cc
     sources/address_range_test.cc sources/confined_tree_test.cc sources/source_guard_test.cc
@@ -27,4 +29,5 @@ dynamod_layer(adapter
     sources/aws/sigv4_test.cc sources/hf_source_test.cc sources/offered_digest_test.cc sources/source_faults_test.cc
     sources/sources_test.cc verify/adapter_config_test.cc verify/engine_verdicts_test.cc verify/inspector_test.cc
     verify/judge_test.cc verify/lora_options_test.cc verify/python_json_test.cc verify/safetensors_test.cc
+    sources/cloud/cloud_identity_test.cc sources/cloud/cloud_source_test.cc
   TEST_USES testing)

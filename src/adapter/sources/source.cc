@@ -20,7 +20,8 @@ constexpr std::size_t kMessageMax = std::size_t{16} << 10;  // the longest URI, 
 Async<std::vector<Candidate>> Source::look_below(lora::SourceUri uri) {
   co_return fail(
       Error::Kind::kBadRequest,
-      fmt::format("\"/*\" is for s3:// alone: name each adapter of {}://", to_string(uri.scheme)));
+      fmt::format("\"/*\" is for s3://, gs:// and az://: name each adapter of {}://",
+                  to_string(uri.scheme)));
 }
 
 Async<OfferedDigest> Source::exact_digest(lora::SourceUri /*uri*/, SourceFile file) {

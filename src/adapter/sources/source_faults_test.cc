@@ -24,6 +24,7 @@ using ::testing::StartsWith;
 struct Place {
   std::string uri;
   std::string weights;  // of web.files, or of the disk
+  std::string digest = "SHA-256";  // that the source offers, and Answers name
 
   [[nodiscard]] bool is_folder() const { return uri.starts_with("file:"); }
 };
@@ -44,7 +45,9 @@ class SourceFaultsTest : public ::testing::Test, public SourceWorld {
     return {{"http://w.test/a", "w.test/a" + name},
             {"s3://bucket/a", std::string(kBucket) + "/a" + name},
             {"hf://org/a", kStorage + name},
-            {"file://" + folder.path() + "/a", folder.path() + "/a" + name}};
+            {"file://" + folder.path() + "/a", folder.path() + "/a" + name},
+            {"gs://bucket/a", gcs_place("a" + name), "MD5"},
+            {"az://account/box/a", azure_place("a" + name), "MD5"}};
   }
 
   void heal() {
@@ -137,7 +140,7 @@ struct Trouble {
 // it cannot happen.
 struct Answers {
   const char* http;
-  const char* s3;
+  const char* s3;  // gs:// and az:// too
   const char* hf;
   const char* file;
 };
@@ -277,7 +280,10 @@ class EveryFaultTest : public SourceFaultsTest {
     return answer(*fetched);
   }
 
-  void expect(const FaultRow& row, const Place& place, std::string_view expected) {
+  void expect(const FaultRow& row, const Place& place, std::string expected) {
+    if (const auto at = expected.find("SHA-256"); at != std::string::npos) {
+      expected.replace(at, std::string_view("SHA-256").size(), place.digest);
+    }
     SCOPED_TRACE(place.uri + ": " + row.name);
     forget_everything();
     const SteadyTime start = loop.now();
@@ -288,8 +294,8 @@ class EveryFaultTest : public SourceFaultsTest {
       EXPECT_EQ(said, "");
     } else {
       const auto gap = expected.find("... ");
-      EXPECT_THAT(said, StartsWith(std::string(expected.substr(0, gap))));
-      EXPECT_THAT(said, HasSubstr(std::string(expected.substr(gap + 4))));
+      EXPECT_THAT(said, StartsWith(expected.substr(0, gap)));
+      EXPECT_THAT(said, HasSubstr(expected.substr(gap + 4)));
       EXPECT_THAT(visible(), IsEmpty());
       // A full disk is nobody's to keep.
       if (expected.starts_with("CapacityExceeded")) EXPECT_THAT(partial(), IsEmpty());
@@ -302,7 +308,7 @@ class EveryFaultTest : public SourceFaultsTest {
     const std::vector<Place> from = places();
     for (const FaultRow& row : rows) {
       const char* const answers[] = {row.answers.http, row.answers.s3, row.answers.hf,
-                                     row.answers.file};
+                                     row.answers.file, row.answers.s3, row.answers.s3};
       for (std::size_t i = 0; i < from.size(); ++i) {
         if (answers[i] != nullptr) expect(row, from[i], answers[i]);
       }

@@ -16,6 +16,9 @@
 #include "adapter/adapter_fixture.h"
 #include "adapter/sources/aws/aws_fixture.h"
 #include "adapter/sources/aws/s3_source.h"
+#include "adapter/sources/cloud/azure_source.h"
+#include "adapter/sources/cloud/cloud_fixture.h"
+#include "adapter/sources/cloud/gcs_source.h"
 #include "adapter/sources/file_source.h"
 #include "adapter/sources/hf_source.h"
 #include "adapter/sources/http_source.h"
@@ -148,6 +151,9 @@ struct SourceWorld {
     sources[lora::SourceScheme::kHttps] = sources[lora::SourceScheme::kHttp];
     sources[lora::SourceScheme::kS3] =
         std::make_shared<S3Source>(web, loop, identity, options.part_bytes);
+    const CloudServices cloud{loop, {cloud_env}, *files, web, web};
+    sources[lora::SourceScheme::kGs] = std::make_shared<GcsSource>(cloud);
+    sources[lora::SourceScheme::kAz] = std::make_shared<AzureSource>(cloud);
     sources[lora::SourceScheme::kFile] = local;
     sources[lora::SourceScheme::kHf] =
         std::make_shared<HfSource>(web, [this] { return hub; }, local);
@@ -162,8 +168,12 @@ struct SourceWorld {
     serve("w.test/a");
     serve(std::string(kBucket) + "/a");
     serve(kStorage);
+    serve(azure_place("a"));
+    web.files[gcs_place("a/adapter_config.json")] = config;
+    web.files[gcs_place("a/adapter_model.safetensors")] = weights;
     web.custom = [this](const std::string& place, const http::Request&) {
       auto answer = answer_as_hub(web, place);
+      if (!answer) answer = answer_as_clouds(web, place);
       return answer ? std::move(answer) : list_bucket(web, place);
     };
   }
@@ -204,6 +214,7 @@ struct SourceWorld {
   std::string weights;
   ScriptedWeb web{loop};
   Env env{{{"AWS_ACCESS_KEY_ID", "AKIDEXAMPLE"}, {"AWS_SECRET_ACCESS_KEY", "secret"}}};
+  Env cloud_env{{{"NO_GCE_CHECK", "true"}, {"AZURE_TOKEN_CREDENTIALS", "dev"}, {"HOME", folder.path()}}};
   std::unique_ptr<Files> files = make_real_files();
   ScriptedProcesses processes;
   std::vector<std::string> warnings;

@@ -317,7 +317,7 @@ TEST_F(SourcesTest, WhatAListDoesNotSayIsLookedAt) {
   EXPECT_EQ(loop.await(store->expand("s3://bucket/a/*")).error().message,
             "s3://bucket/a/: no directory there has an adapter_config.json");
   EXPECT_THAT(loop.await(store->expand("http://w.test/*")).error().message,
-              HasSubstr("is for s3:// alone"));
+              HasSubstr("is for s3://, gs:// and az://"));
 }
 
 TEST_F(SourcesTest, S3sOwnChecksumIsCompared) {

@@ -1,15 +1,12 @@
 // Lists the prefix, then reads ranges of the objects whose ETag it saw.
 #include "adapter/sources/aws/s3_source.h"
 
-#include <algorithm>
 #include <utility>
 
 #include <fmt/format.h>
 
-#include "adapter/download/archive.h"
 #include "adapter/sources/aws/s3_digest.h"
 #include "adapter/sources/server_text.h"
-#include "adapter/verify/inspect.h"
 #include "base/text/hash.h"
 #include "http/client/content_length.h"
 
@@ -18,19 +15,13 @@ namespace dynamod::adapter {
 namespace {
 
 constexpr std::uint64_t kUploadPartsMax = 10'000;  // S3's own limit
-constexpr int kPagesMax = 200;  // of 1,000 objects; an adapter's folder has ten
-constexpr std::size_t kNamesKept = 100;
 
 std::string escaped_key(std::string_view key) {
   return percent_encode(key, "/");
 }
 
-std::string place(const std::string& bucket, const std::string& key) {
-  return fmt::format("s3://{}/{}", bucket, key);
-}
-
 SourceFile file_of(const S3Object& object) {
-  return {.name = object.key.substr(object.key.rfind('/') + 1),
+  return {.name = object_name(object.key),
           .size = object.size,
           .version = object.etag,
           .locator = object.key};
@@ -43,12 +34,6 @@ bool is_elsewhere(int status, const S3Refusal& refusal) {
 }
 
 }  // namespace
-
-struct S3Source::Listing {
-  std::vector<S3Object> objects;   // of an adapter, or the archive
-  std::vector<std::string> names;  // of some that are there
-  std::optional<SourceFile> signature;
-};
 
 Result<AwsEndpoint> S3Source::endpoint_of(const std::string& bucket) {
   const auto known = regions_.find(bucket);
@@ -115,7 +100,12 @@ Async<http::Headers> S3Source::describe(std::string bucket, std::string target) 
   co_return http::Headers();
 }
 
-Async<SourceFile> S3Source::with_digest(std::string bucket, SourceFile file) {
+// The GET of a smaller file returns its digest.
+bool S3Source::needs_details(const SourceFile& file) const {
+  return file.size > whole_bytes_;
+}
+
+Async<SourceFile> S3Source::with_details(std::string bucket, SourceFile file) {
   const std::string target = escaped_key(file.locator);
   CO_TRY(const http::Headers headers, co_await describe(bucket, target));
   file.offered = s3_digest(headers, file.size, 0);
@@ -194,8 +184,8 @@ Task<Error> S3Source::refusal(std::string what, int status, http::Headers header
   co_return error;
 }
 
-Async<S3Page> S3Source::list_page(std::string bucket, std::string prefix, Depth depth,
-                                  std::string next) {
+Async<ObjectPage> S3Source::list_page(std::string bucket, std::string prefix, Depth depth,
+                                      std::string next) {
   std::vector<std::pair<std::string, std::string>> query = {
       {"encoding-type", "url"}, {"list-type", "2"}, {"prefix", prefix}};
   if (depth == Depth::kTop) query.emplace(query.begin(), "delimiter", "/");
@@ -213,38 +203,9 @@ Async<S3Page> S3Source::list_page(std::string bucket, std::string prefix, Depth 
   if (!body) co_return server_fault(std::move(body).error(), place(bucket, prefix));
   auto page = parse_s3_page(*body);
   if (!page) co_return server_fault(std::move(page).error(), answer.url.origin());
-  co_return page;
-}
-
-Async<S3Source::Listing> S3Source::list(std::string bucket, std::string prefix, int pages_max) {
-  Listing listing;
-  std::string next;
-  for (int page_number = 0; page_number < pages_max; ++page_number) {
-    CO_TRY(S3Page page, co_await list_page(bucket, prefix, Depth::kTop, next));
-    // Some servers list more than they are asked for.
-    for (S3Object& object : page.objects) {
-      if (!object.key.starts_with(prefix)) continue;
-      const std::string name = object.key.substr(prefix.size());
-      if (listing.names.size() < kNamesKept && !name.empty()) listing.names.push_back(name);
-      if (name == kSignatureName) listing.signature = file_of(object);
-      if (is_adapter_file(name)) listing.objects.push_back(std::move(object));
-    }
-    for (const std::string& folder : page.folders) {
-      if (!folder.starts_with(prefix)) continue;
-      if (listing.names.size() < kNamesKept) listing.names.push_back(folder.substr(prefix.size()));
-    }
-    next = page.next;
-    if (next.empty()) co_return listing;
-  }
-  co_return listing;  // what was found may be all; if it is not, the message says what is missing
-}
-
-Task<std::string> S3Source::neighbours(std::string bucket, std::string prefix) {
-  prefix.pop_back();
-  const std::string parent = prefix.substr(0, prefix.rfind('/') + 1);
-  const auto listing = co_await list(bucket, parent, 1);
-  if (!listing || listing->names.empty()) co_return "";
-  co_return fmt::format("; {} has {}", place(bucket, parent), names_text(listing->names));
+  ObjectPage listed{{}, std::move(page->folders), std::move(page->next)};
+  for (const S3Object& object : page->objects) listed.objects.push_back({object.key, file_of(object)});
+  co_return listed;
 }
 
 Async<Snapshot> S3Source::look(lora::SourceUri uri) {
@@ -253,89 +214,23 @@ Async<Snapshot> S3Source::look(lora::SourceUri uri) {
                    "source.uri names a versionId, which is not supported: copy that version to a "
                    "key of its own");
   }
-  Snapshot snapshot;
-  if (is_archive_name(uri.path)) {
-    CO_TRY(snapshot, co_await look_at_archive(uri));
-  } else {
-    CO_TRY(snapshot, co_await look_in_folder(uri));
-  }
-  for (SourceFile& file : snapshot.files) {
-    if (file.size <= whole_bytes_) continue;  // its GET tells the digest
-    CO_TRY(file, co_await with_digest(uri.authority, std::move(file)));
-  }
-  co_return snapshot;
+  co_return co_await ObjectStoreSource::look(std::move(uri));
 }
 
-Async<Snapshot> S3Source::look_at_archive(lora::SourceUri uri) {
+Async<SourceFile> S3Source::describe_object(std::string bucket, std::string key) {
   http::Headers first;
   first.set("Range", "bytes=0-0");
-  CO_TRY(WebAnswer answer, co_await get(uri.authority, escaped_key(uri.path), std::move(first)));
+  CO_TRY(WebAnswer answer, co_await get(bucket, escaped_key(key), std::move(first)));
   if (answer.response.status >= 400) {
     const auto body = co_await http::read_all(std::move(answer.response.body), kErrorTextMax);
-    Error error = co_await refusal(place(uri.authority, uri.path), answer.response.status,
+    Error error = co_await refusal(place(bucket, key), answer.response.status,
                                    answer.response.headers, body.value_or(""));
     co_return std::unexpected(std::move(error));
   }
   CO_TRY(SourceFile file, describe_file(answer.response));
-  file.name = uri.path.substr(uri.path.rfind('/') + 1);
-  file.locator = uri.path;
-  Snapshot snapshot{.form = Snapshot::Form::kArchive};
-  snapshot.files.push_back(std::move(file));
-  co_return snapshot;
-}
-
-Async<Snapshot> S3Source::look_in_folder(lora::SourceUri uri) {
-  std::string prefix = uri.path;
-  while (prefix.ends_with('/')) prefix.pop_back();
-  prefix += '/';
-  CO_TRY(const Listing listing, co_await list(uri.authority, prefix, kPagesMax));
-  const std::string where = place(uri.authority, prefix);
-  if (listing.names.empty()) {
-    const std::string beside = co_await neighbours(uri.authority, prefix);
-    co_return fail(Error::Kind::kNotFound, where + ": nothing is there" + beside);
-  }
-  Snapshot snapshot{.signature = listing.signature};
-  for (const S3Object& object : listing.objects) snapshot.files.push_back(file_of(object));
-  CO_CHECK(check_names(where, snapshot.files, listing.names));
-  co_return snapshot;
-}
-
-// One request for a thousand objects, where a look at each adapter takes one of its own.
-Async<std::vector<Candidate>> S3Source::look_below(lora::SourceUri uri) {
-  const std::string prefix = uri.path.substr(0, uri.path.size() - 1);
-  const std::string where = place(uri.authority, prefix);
-  std::map<std::string, Snapshot> folders;
-  std::string next;
-  for (int pages = 0; pages == 0 || !next.empty(); ++pages) {
-    if (pages == kPagesMax) {
-      co_return fail(Error::Kind::kBadRequest,
-                     fmt::format("{} has more than {} pages of objects: name a longer prefix",
-                                 where, kPagesMax));
-    }
-    CO_TRY(const S3Page page, co_await list_page(uri.authority, prefix, Depth::kAll, next));
-    for (const S3Object& object : page.objects) {
-      const auto slash = object.key.find('/', prefix.size() + 1);
-      if (!object.key.starts_with(prefix) || slash == std::string::npos) continue;
-      const std::string name = object.key.substr(slash + 1);
-      if (name == kSignatureName) folders[object.key.substr(0, slash)].signature = file_of(object);
-      if (!is_adapter_file(name)) continue;
-      folders[object.key.substr(0, slash)].files.push_back(file_of(object));
-    }
-    next = page.next;
-  }
-  std::vector<Candidate> candidates;
-  for (auto& [folder, snapshot] : folders) {
-    const std::vector<SourceFile>& files = snapshot.files;
-    if (!has_file(files, kAdapterConfigFile)) continue;
-    // Else look() asks for the digests of large files, or says what is wrong.
-    const bool says_all = has_file(files, kWeightsFile) &&
-                          std::ranges::max(files, {}, &SourceFile::size).size <= whole_bytes_;
-    candidates.push_back({place(uri.authority, folder)});
-    if (says_all) candidates.back().snapshot = std::move(snapshot);
-  }
-  if (!candidates.empty()) co_return candidates;
-  co_return fail(Error::Kind::kNotFound,
-                 fmt::format("{}: no directory there has an {}", where, kAdapterConfigFile));
+  file.name = object_name(key);
+  file.locator = std::move(key);
+  co_return file;
 }
 
 Async<OpenRange> S3Source::open(lora::SourceUri uri, SourceFile file, ByteRange range) {

@@ -21,16 +21,6 @@ namespace {
 
 constexpr std::string_view kAlgorithm = "AWS4-HMAC-SHA256";
 
-std::string hmac(std::string_view key, std::string_view data) {
-  std::array<unsigned char, EVP_MAX_MD_SIZE> digest{};
-  unsigned size = 0;
-  const auto* made =
-      HMAC(EVP_sha256(), key.data(), static_cast<int>(key.size()),
-           reinterpret_cast<const unsigned char*>(data.data()), data.size(), digest.data(), &size);
-  DYN_ASSERT(made != nullptr);
-  return {reinterpret_cast<const char*>(digest.data()), size};
-}
-
 std::string canonical_query(std::string_view target) {
   const auto mark = target.find('?');
   if (mark == std::string_view::npos) return "";
@@ -64,6 +54,16 @@ std::string trimmed(std::string_view text) {
 
 }  // namespace
 
+std::string hmac_sha256(std::string_view key, std::string_view data) {
+  std::array<unsigned char, EVP_MAX_MD_SIZE> digest{};
+  unsigned size = 0;
+  const auto* made =
+      HMAC(EVP_sha256(), key.data(), static_cast<int>(key.size()),
+           reinterpret_cast<const unsigned char*>(data.data()), data.size(), digest.data(), &size);
+  DYN_ASSERT(made != nullptr);
+  return {reinterpret_cast<const char*>(digest.data()), size};
+}
+
 std::string amz_date(WallTime time) {
   const std::time_t seconds =
       std::chrono::duration_cast<std::chrono::seconds>(time.time_since_epoch()).count();
@@ -80,7 +80,7 @@ const std::string& RequestSigner::key_of(const std::string& secret_key, const st
   derived_from_ = std::move(from);
   key_ = "AWS4" + secret_key;
   for (const std::string& part : {day, scope.region, scope.service, std::string("aws4_request")}) {
-    key_ = hmac(key_, part);
+    key_ = hmac_sha256(key_, part);
   }
   return key_;
 }
@@ -119,7 +119,8 @@ void RequestSigner::sign(http::Headers& headers, const RequestToSign& request,
   const std::string& key = key_of(credentials.secret_key, day, scope);
   headers.set("Authorization",
               fmt::format("{} Credential={}/{},SignedHeaders={},Signature={}", kAlgorithm,
-                          credentials.access_key, place, names, to_hex(hmac(key, to_sign))));
+                          credentials.access_key, place, names,
+                          to_hex(hmac_sha256(key, to_sign))));
 }
 
 }  // namespace dynamod::adapter

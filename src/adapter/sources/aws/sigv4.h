@@ -32,6 +32,9 @@ struct RequestToSign {
   std::string_view body = {};
 };
 
+// 32 bytes. Azure signs with it too.
+[[nodiscard]] std::string hmac_sha256(std::string_view key, std::string_view data);
+
 // "20130524T000000Z"
 [[nodiscard]] std::string amz_date(WallTime time);
 

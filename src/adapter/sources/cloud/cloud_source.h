@@ -1,0 +1,58 @@
+// The authorized requests of gs:// and az://, and errors that name the identity that was refused.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "adapter/sources/cloud/token_client.h"
+#include "adapter/sources/object_store_source.h"
+
+namespace dynamod::adapter {
+
+class CloudSource : public ObjectStoreSource {
+ protected:
+  struct Query {
+    std::string bucket;
+    std::string key;   // or prefix; for messages
+    std::string path;  // below the endpoint, percent-encoded
+    FormFields parameters = {};
+    http::Headers headers = {};
+  };
+
+  struct Authorized {
+    WebRequest web;
+    std::string identity = {};  // completes "Asked ...": "as the managed identity"
+    std::string secret = {};    // is removed from what the server quotes
+    bool may_renew = false;     // the credentials, or their absence, come from a TokenCache
+  };
+
+  struct Refusal {
+    std::string explanation;  // the server's, after ": "; or ""
+    bool is_denial = false;   // other credentials may help, whatever the status is
+  };
+
+  // `transport` outlives the source.
+  CloudSource(lora::SourceScheme scheme, http::Transport& transport)
+      : ObjectStoreSource(scheme), web_(transport) {}
+
+  // Returns a success, or the 412 or 416 that check_range() explains. Follows no redirect. A
+  // denied request is repeated once if there may be newer credentials.
+  Async<http::Response> get(Query query);
+  // The whole body of get().
+  Async<std::string> get_text(Query query);
+
+  // Adds the token, or says in `identity` that there is none in `places`.
+  static void use_token(Authorized& request, const std::optional<AccessToken>& token,
+                        const std::string& places);
+
+  virtual Async<Authorized> authorize(Query query) = 0;
+  // See TokenCache::forget().
+  virtual bool forget_token() = 0;
+  [[nodiscard]] virtual Refusal read_refusal(std::string_view body,
+                                             const Authorized& request) const = 0;
+
+ private:
+  Web web_;
+};
+
+}  // namespace dynamod::adapter

@@ -1,0 +1,64 @@
+// What S3, Cloud Storage and Blob Storage share: an adapter is the objects directly under a prefix,
+// or one archive, and "/*" stands for the directories under a prefix.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "adapter/sources/source.h"
+
+namespace dynamod::adapter {
+
+struct StoredObject {
+  std::string key;  // as a URI's path names it
+  SourceFile file;
+};
+
+struct ObjectPage {
+  std::vector<StoredObject> objects;
+  std::vector<std::string> directories;  // common prefixes, which end with "/"
+  std::string next;                      // continuation token; "" on the last page
+};
+
+// What follows the last "/".
+[[nodiscard]] std::string object_name(const std::string& key);
+
+// A bucket is a URI's authority, and keys and prefixes are in terms of its path.
+class ObjectStoreSource : public Source {
+ public:
+  [[nodiscard]] Async<Snapshot> look(lora::SourceUri uri) override;
+  [[nodiscard]] Async<std::vector<Candidate>> look_below(lora::SourceUri uri) override;
+  [[nodiscard]] Async<std::optional<SourceFile>> find_signature(
+      lora::SourceUri uri, std::optional<SourceFile> listed) override;
+
+ protected:
+  enum class Depth : std::uint8_t { kTop, kAll };
+
+  explicit ObjectStoreSource(lora::SourceScheme scheme) : scheme_(scheme) {}
+
+  // "s3://bucket/key"
+  [[nodiscard]] std::string place(const std::string& bucket, const std::string& key) const;
+
+  // Up to 1,000 entries. `next` is that of the previous page; "" for the first.
+  virtual Async<ObjectPage> list_page(std::string bucket, std::string prefix, Depth depth,
+                                      std::string next) = 0;
+  // One object, without the permission to list.
+  virtual Async<SourceFile> describe_object(std::string bucket, std::string key) = 0;
+  // Whether a listed or described file needs with_details() before it is read. By default none
+  // does.
+  [[nodiscard]] virtual bool needs_details(const SourceFile& file) const;
+  virtual Async<SourceFile> with_details(std::string bucket, SourceFile file);
+
+ private:
+  struct Listing;
+
+  Async<Snapshot> look_in_directory(lora::SourceUri uri);
+  Async<Listing> list(std::string bucket, std::string prefix, int pages_max);
+  // For the error of an empty prefix: what its parent directory has.
+  Task<std::string> neighbours(std::string bucket, std::string prefix);
+
+  lora::SourceScheme scheme_;
+};
+
+}  // namespace dynamod::adapter

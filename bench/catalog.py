@@ -15,6 +15,7 @@ from pathlib import Path
 from arena import ACCOUNT, BENCH, TOOLS, Arena, Base, peak_mib
 
 from harness import tiny_model
+from harness.metadata import NO_METADATA
 from harness.paths import DYNAMOD
 from harness.process import Process
 
@@ -61,7 +62,7 @@ class Fleet(Arena):
         return self._start("gateway", "gateway", f"--kubeconfig={kubeconfig}", *flags)
 
     def _start(self, name: str, *words: str) -> Process:
-        variables = {"AWS_EC2_METADATA_DISABLED": "true"}
+        variables = NO_METADATA
         self.processes.append(Process(name, [DYNAMOD, *words], self.folder / f"{name}.log", variables))
         return self.processes[-1]
 

@@ -18,6 +18,7 @@ from arena import BENCH, TOOLS, Base
 from harness import environments
 from harness.kube import Kube
 from harness.kubelet import HASH_LABEL, Kubelet, base_model_hash
+from harness.metadata import NO_METADATA
 from harness.paths import DYNAMOD, REPOSITORY
 from harness.process import Process
 
@@ -114,7 +115,7 @@ class Site(ExitStack):
         self.kubeconfig = directory / "apiserver" / "kubeconfig"
 
     def start(self, name: str, *command: str | Path) -> Process:
-        variables = {"AWS_EC2_METADATA_DISABLED": "true"}
+        variables = NO_METADATA
         process = Process(name, list(command), self.directory / f"{name}.log", variables, self.directory)
         self.callback(process.stop)
         return process

@@ -6,6 +6,7 @@ from pathlib import Path
 from typing import Self
 
 from . import tiny_model, workers
+from .metadata import NO_METADATA
 from .paths import CACHE, DYNAMOD, PROGRAMS, REPOSITORY
 from .ports import free_port
 from .process import Process
@@ -25,7 +26,7 @@ class DynamoUp:
             "DYNAMOD_LOAD_SECONDS": str(load_seconds),
             "DYN_LORA_PATH": "adapters",  # in each pod's working directory
             "HF_HUB_OFFLINE": "1",
-            "AWS_EC2_METADATA_DISABLED": "true",
+            **NO_METADATA,
             "AWS_ENDPOINT": "http://store.dynamo-system:9000",
             "AWS_ALLOW_HTTP": "true",
             "AWS_ACCESS_KEY_ID": "any",

@@ -9,6 +9,7 @@ import pytest
 import installation
 from commands import TIMEOUT, CommandError, Object, get, kubectl
 from harness.cluster import Cluster
+from harness.metadata import NO_METADATA
 from harness.paths import REPOSITORY
 from node import Node
 
@@ -50,7 +51,7 @@ def store_env(node: Node) -> list[Object]:
         "AWS_ACCESS_KEY_ID": "test",
         "AWS_SECRET_ACCESS_KEY": "test",
         "AWS_REGION": "us-east-1",
-        "AWS_EC2_METADATA_DISABLED": "true",
+        **NO_METADATA,
     }
     return [{"name": name, "value": value} for name, value in variables.items()]
 

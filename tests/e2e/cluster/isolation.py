@@ -5,6 +5,7 @@ import os
 import subprocess
 from pathlib import Path
 
+from harness.metadata import NO_METADATA
 from harness.namespace import GATEWAY
 
 API_SERVICE_ADDRESS = "10.96.0.1"
@@ -24,7 +25,7 @@ _KUBELET_SYSCTLS = {
 def run(command: list[str], scratch: Path) -> int:
     """Runs the command as process 1 of new namespaces and returns its exit status."""
     environment = {name: value for name, value in os.environ.items() if not name.lower().endswith("_proxy")}
-    environment |= {_SCRATCH: str(scratch), "AWS_EC2_METADATA_DISABLED": "true"}
+    environment |= {_SCRATCH: str(scratch), **NO_METADATA}
     unshare = ["unshare", "--net", "--mount", "--pid", "--mount-proc", "--kill-child"]
     before = _container_cgroups()
     try:

@@ -12,6 +12,7 @@ import pytest
 
 import environment
 from harness import programs, tiny_model
+from harness.metadata import NO_METADATA
 from harness.paths import CACHE, DYNAMOD, PROGRAMS
 from harness.ports import free_port
 from harness.process import Process
@@ -211,7 +212,7 @@ def test_injected_sglang_loads_an_adapter_with_its_keys(version, api_key, tmp_pa
     offline = {
         "pattern": "dynamod*",
         "entrypoint": [str(DYNAMOD)],
-        "env": {"HF_HUB_OFFLINE": "1", "AWS_EC2_METADATA_DISABLED": "true"},
+        "env": {"HF_HUB_OFFLINE": "1", **NO_METADATA},
     }
     (tmp_path / "images.yaml").write_text(json.dumps({"images": [image, offline]}))
     (tmp_path / "objects.yaml").write_text(

@@ -23,6 +23,7 @@ import pytest
 
 import environment
 from harness import tiny_model
+from harness.metadata import NO_METADATA
 from harness.paths import DYNAMOD, PROGRAMS
 from harness.ports import free_port
 from harness.process import Process
@@ -108,7 +109,7 @@ def model(number: int, uri: str) -> dict:
 
 
 def image_map(kind: str) -> dict:
-    variables = {**environment.CPU, "DYN_LORA_PATH": "adapters", "AWS_EC2_METADATA_DISABLED": "true"}
+    variables = {**environment.CPU, "DYN_LORA_PATH": "adapters", **NO_METADATA}
     if kind == "sglang":
         programs = environment.ensure_sglang(environment.NEWEST_SGLANG)
         variables["PYTHONPATH"] = str(HERE / "sglang_cpu")

@@ -68,4 +68,5 @@ class Root:
             *("--perms", "1777", "--tmpfs", "/dev/shm", "--unshare-pid", "--die-with-parent", "--chdir", home),
             *("--clearenv", "--setenv", "HOME", home, "--setenv", "PATH", f"{home}/bin:/usr/sbin:/usr/bin"),
             *("--setenv", "AWS_EC2_METADATA_DISABLED", "true"),
+            *("--setenv", "NO_GCE_CHECK", "true", "--setenv", "AZURE_TOKEN_CREDENTIALS", "dev"),
         ]

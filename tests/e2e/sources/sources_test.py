@@ -17,6 +17,7 @@ HERE = Path(__file__).resolve().parent
 
 from clients import official_python, versitygw
 from harness import tiny_model, workers
+from harness.metadata import NO_METADATA
 from harness.paths import CACHE, DYNAMOD, HARNESS
 from harness.ports import free_port
 from harness.process import Process
@@ -39,7 +40,7 @@ def start(name: str, command: list, port: int, folder: Path, environment: dict |
 def check(uri: str, folder: Path, environment: dict) -> dict:
     """What `dynamod check` says, with a cache of its own."""
     ran = subprocess.run([DYNAMOD, "check", uri, "-o", "json", "--cache-dir", folder / "cache"], capture_output=True, text=True,
-                         env={"HOME": str(folder), "AWS_EC2_METADATA_DISABLED": "true", **environment})
+                         env={"HOME": str(folder), **NO_METADATA, **environment})
     assert ran.stdout, ran.stderr
     found = json.loads(ran.stdout)
     assert (ran.returncode == 0) == found["ok"]
@@ -127,7 +128,7 @@ def test_s3_gives_all_adapters_of_a_prefix(tmp_path, adapters, s3):
     for prefix, name in (("team/a b+c%41", "alpha"), ("team/beta", "beta"), ("team/beta/checkpoint-1", "gamma"), ("teams/x", "gamma")):
         s3.upload(prefix, adapters / name)
     ran = subprocess.run([DYNAMOD, "cache", "add", "s3://loras/team/*", "--cache-dir", tmp_path / "cache"], capture_output=True,
-                         text=True, env={**s3.environment, "AWS_EC2_METADATA_DISABLED": "true"}, timeout=120)
+                         text=True, env={**s3.environment, **NO_METADATA}, timeout=120)
     assert ran.returncode == 0, ran.stderr
     assert {f"sha256:{folder.name}" for folder in (tmp_path / "cache" / "adapters").iterdir()} == {
         content_digest(adapters / name) for name in ("alpha", "beta")}
@@ -181,7 +182,7 @@ def test_s3_verifies_unequal_parts(tmp_path, gateway, official, checksum, megaby
     write_adapter(tmp_path / "adapter", 17 << 20)
     weights = (tmp_path / "adapter" / "adapter_model.safetensors").rename(tmp_path / "weights")
     gateway.upload("a", tmp_path / "adapter")
-    environment = {**gateway.environment, "AWS_EC2_METADATA_DISABLED": "true", "AWS_REQUEST_CHECKSUM_CALCULATION": "when_required"}
+    environment = {**gateway.environment, **NO_METADATA, "AWS_REQUEST_CHECKSUM_CALCULATION": "when_required"}
     assert official.call("upload_parts", environment, "loras", "a/adapter_model.safetensors", str(weights),
                          [size << 20 for size in megabytes], checksum) == {"result": None}
     weights.rename(tmp_path / "adapter" / "adapter_model.safetensors")

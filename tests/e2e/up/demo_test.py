@@ -9,6 +9,7 @@ import urllib.request
 import pytest
 
 from conftest import eventually
+from harness.metadata import NO_METADATA
 
 
 @pytest.fixture(autouse=True)
@@ -18,7 +19,8 @@ def no_hub(tmp_path, monkeypatch):
         closed.bind(("127.0.0.1", 0))
         monkeypatch.setenv("HF_ENDPOINT", f"http://127.0.0.1:{closed.getsockname()[1]}")
         monkeypatch.setenv("HF_HUB_CACHE", str(tmp_path / "hub"))
-        monkeypatch.setenv("AWS_EC2_METADATA_DISABLED", "true")
+        for name, value in NO_METADATA.items():
+            monkeypatch.setenv(name, value)
         yield
 
 

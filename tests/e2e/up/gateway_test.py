@@ -16,6 +16,7 @@ from pathlib import Path
 import pytest
 
 from conftest import EXAMPLES, QUICKSTART, START_SECONDS, WORKERS, eventually
+from harness.metadata import NO_METADATA
 from harness.paths import DYNAMOD, PROGRAMS
 
 BASE = "org/base"
@@ -25,7 +26,8 @@ WAIT = f"--timeout={START_SECONDS}s"
 
 @pytest.fixture(autouse=True)
 def no_metadata_service(monkeypatch):
-    monkeypatch.setenv("AWS_EC2_METADATA_DISABLED", "true")
+    for name, value in NO_METADATA.items():
+        monkeypatch.setenv(name, value)
 
 
 def write_adapter(directory: Path, number: int) -> str:

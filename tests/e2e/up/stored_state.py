@@ -8,6 +8,7 @@ import urllib.request
 from pathlib import Path
 from typing import Any
 
+from harness.metadata import NO_METADATA
 from harness.paths import DYNAMOD, PROGRAMS
 from harness.ports import free_port
 from harness.process import Process
@@ -32,7 +33,7 @@ def store_environment(url: str) -> dict[str, str]:
         "AWS_ACCESS_KEY_ID": "any",
         "AWS_SECRET_ACCESS_KEY": "any",
         "AWS_REGION": "us-east-1",
-        "AWS_EC2_METADATA_DISABLED": "true",
+        **NO_METADATA,
     }
 
 

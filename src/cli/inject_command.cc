@@ -30,7 +30,23 @@ void add_inject_flags(CLI::App& command, InjectFlags& flags) {
   add("--engine", flags.options.engine, "the engine, if neither command nor image names it")
       ->check(CLI::IsMember(engines::standalone_engine_names()));
   command.add_flag("--gateway", flags.options.for_gateway,
-                   "prepare the pods for a gateway: slots, versioned names and a preStop hook");
+                   "prepare the pods for a gateway: slots, versioned names, a preStop hook, an "
+                   "engine on loopback, and --agent-auth");
+  command.add_flag("--agent-auth", flags.options.agent_auth,
+                   "make the agent serve only the operator and gateways, by their tokens");
+  const auto imply_auth = [&flags](const std::string& /*account*/) {
+    flags.options.agent_auth = true;
+  };
+  add("--operator-account", flags.options.operator_account,
+      "NAMESPACE/NAME of the operator's ServiceAccount; implies --agent-auth")
+      ->each(imply_auth)
+      ->capture_default_str();
+  command
+      .add_option("--gateway-account", flags.options.gateway_accounts,
+                  "name of a gateway's ServiceAccount; may be repeated; implies --agent-auth")
+      ->each(imply_auth)
+      ->default_str(flags.options.gateway_accounts.front())
+      ->type_name("");
 }
 
 Result<> run_inject(const InjectFlags& flags) {
@@ -45,6 +61,14 @@ Result<> run_inject(const InjectFlags& flags) {
       "Credentials for adapter sources (AWS_*, HF_TOKEN) go into the env of container "
       "dynamod-agent.\n",
       stderr);
+  if (flags.options.agent_auth || flags.options.for_gateway) {
+    std::fprintf(stderr,
+                 "The agent accepts only the operator %s and gateways (--operator-account, "
+                 "--gateway-account).\n",
+                 flags.options.operator_account.c_str());
+  }
+  if (flags.options.for_gateway)
+    std::fputs("Clients must call the gateway, not a Service of these pods.\n", stderr);
   return write_output(injected->yaml);
 }
 

@@ -97,10 +97,7 @@ class OperatorProcess {
   }
 
  private:
-  [[nodiscard]] std::string operator_namespace() const {
-    if (!options_.operator_namespace.empty()) return options_.operator_namespace;
-    return options_.name_space.empty() ? access_.default_namespace : options_.name_space;
-  }
+  [[nodiscard]] std::string operator_namespace() const { return options_.operator_namespace; }
 
   Async<> wait_for_stop() {
     co_await doors_.stop->wait();
@@ -155,13 +152,20 @@ Async<> run_all(Doors* doors, const OperatorOptions* options) {
   doors->log.info("Starting",
                   {{"server", access.server.origin()},
                    {"namespace", options->name_space.empty() ? "(all)" : options->name_space}});
-  OperatorProcess process(*doors, *options, std::move(access));
+  OperatorOptions resolved = *options;
+  if (resolved.operator_namespace.empty())
+    resolved.operator_namespace =
+        options->name_space.empty() ? access.default_namespace : options->name_space;
+  OperatorProcess process(*doors, resolved, std::move(access));
   co_return co_await process.run();
 }
 
 }  // namespace
 
 Result<> run_operator(const OperatorOptions& options, const Env& env) {
+  if (options.agent_auth && options.service_account.empty())
+    return fail(Error::Kind::kInvalid,
+                "--agent-auth needs --service-account, the name of the operator's ServiceAccount");
   Doors doors(options, env);
   TRY(doors.faults, make_kill_faults(env.get("DYNAMOD_FAULTS")));
   return run_to_end(doors, run_all(&doors, &options));

@@ -9,6 +9,8 @@
 
 #include "base/document/json_fields.h"
 #include "base/document/yaml.h"
+#include "controllers/graph/injection/agent_auth.h"
+#include "controllers/graph/names.h"
 #include "controllers/graph/render/agent_sidecar.h"
 #include "controllers/graph/render/pod_parts.h"
 #include "kinds/graph/pod_template.h"
@@ -86,6 +88,26 @@ Result<> label_base_model(json::object& pod_template, const std::string& base_mo
   return {};
 }
 
+// The annotations of a pod that the graph renderer reads or changes for its engine.
+void copy_engine_annotations(const json::object& from, json::object& to) {
+  for (const std::string_view name :
+       {graph::kEngineLoopback, graph::kScrapePort, graph::kScrapePath}) {
+    if (const json::value* value = value_in(object_at(from, "metadata.annotations"), name))
+      make_object(make_object(to, "metadata"), "annotations")[name] = *value;
+  }
+}
+
+Result<> require_tokens(json::object& spec, const InjectOptions& options,
+                        std::vector<std::string>& warnings) {
+  if (!options.agent_auth && !options.for_gateway) return {};
+  const graph::AgentCallers callers{options.operator_account,
+                                    fmt::format("{}", fmt::join(options.gateway_accounts, ","))};
+  TRY(const std::vector<std::string> kept, graph::require_tokens(spec, callers));
+  for (const std::string& name : kept)
+    warnings.push_back(fmt::format("the agent keeps its own {}: remove it to change it", name));
+  return {};
+}
+
 // Returns what the graph renderer reports about its additions; "" if it made them before.
 Result<std::string> inject_pod(json::object& pod_template, std::size_t engine_index,
                                const InjectOptions& options, std::vector<std::string>& warnings) {
@@ -109,6 +131,7 @@ Result<std::string> inject_pod(json::object& pod_template, std::size_t engine_in
   graph::set_annotation(component.pod_template, graph::kAgent, "inject");
   if (options.for_gateway)
     graph::set_annotation(component.pod_template, kinds::kGatewayAnnotation, "true");
+  copy_engine_annotations(pod_template, component.pod_template.get_object());
   json::object& view = graph::make_template_spec(component.pod_template);
   view["containers"] = json::array{std::move(engine)};
   view["volumes"] = array_in(spec, "volumes");
@@ -124,6 +147,8 @@ Result<std::string> inject_pod(json::object& pod_template, std::size_t engine_in
   }
   CHECK_OK(check_port_is_free(spec));
   CHECK_OK(graph::add_agent(spec, component, options.image));
+  CHECK_OK(require_tokens(spec, options, warnings));
+  copy_engine_annotations(component.pod_template.get_object(), pod_template);
   CHECK_OK(label_base_model(pod_template, options.base_model));
   if (options.for_gateway)
     make_object(make_object(pod_template, "metadata"), "annotations")

@@ -16,6 +16,10 @@ struct InjectOptions {
   std::string container = {};   // the engine's container; "" finds it by command and image
   std::string engine = {};      // "vllm" or "sglang", for a container that does not show it
   bool for_gateway = false;     // as in a graph with a gateway; Dynamo's workers are then accepted
+  bool agent_auth = false;      // the agent requires tokens; implied by `for_gateway`
+  // Whose tokens it accepts: NAMESPACE/NAME, and names in its own namespace.
+  std::string operator_account = "dynamo-system/dynamo-operator";
+  std::vector<std::string> gateway_accounts = {"dynamod-gateway"};
 };
 
 struct Injected {

@@ -148,10 +148,50 @@ TEST(Inject, PreparesAPlainEngineForAGateway) {
   EXPECT_EQ(encode_json(array_at(pod, "spec.containers").at(1).at("env")),
             R"([{"name":"DYNAMOD_HOST_SLOTS","value":"32"},)"
             R"({"name":"DYNAMOD_BATCH_SLOTS","value":"8"},)"
-            R"({"name":"DYNAMOD_VERSIONED_NAMES","value":"true"}])");
+            R"({"name":"DYNAMOD_VERSIONED_NAMES","value":"true"},)"
+            R"({"name":"DYNAMOD_AGENT_AUTH","value":"true"},)"
+            R"({"name":"DYNAMOD_OPERATOR_ACCOUNT","value":"dynamo-system/dynamo-operator"},)"
+            R"({"name":"DYNAMOD_GATEWAY_ACCOUNT","value":"dynamod-gateway"},)"
+            R"({"name":"DYNAMOD_RESTRICT_ADDRESSES","value":"true"}])");
   for (const json::value& container : array_at(pod, "spec.containers"))
     EXPECT_EQ(string_at(container, "lifecycle.preStop.httpGet.path"), "/v1/drain");
   EXPECT_EQ(inject_agent(injected->yaml, given).value().yaml, injected->yaml);
+}
+
+TEST(Inject, ScrapesAnEngineOnLoopbackThroughItsAgent) {
+  json::value document = decode_yaml(workload(kVllm)).value();
+  document.at("spec").at("template").at("metadata").as_object()["annotations"] =
+      json::object{{"prometheus.io/port", "8001"}};
+  const json::object pod =
+      pod_of(inject_agent(encode_json(document), {.base_model = "m", .for_gateway = true}));
+  EXPECT_THAT(texts_in(array_at(pod, "spec.containers").at(0).as_object(), "args"),
+              ::testing::Contains("127.0.0.1"));
+  const json::object& annotations = object_at(pod, "metadata.annotations");
+  EXPECT_EQ(text_in(annotations, "prometheus.io/port"), "9090");
+  EXPECT_EQ(text_in(annotations, "prometheus.io/path"), "/engine/metrics");
+}
+
+TEST(Inject, GivesOnlyTheAgentApiAccessAndTheNamedAccounts) {
+  InjectOptions given = options();
+  given.agent_auth = true;
+  given.gateway_accounts = {"a", "b"};
+  const auto injected =
+      inject_agent(workload(kVllm) + "      automountServiceAccountToken: false\n", given);
+  const json::value pod = pod_of(injected);
+  EXPECT_EQ(string_at(pod, "spec.containers[1].env[2].value"), "a,b");
+  EXPECT_EQ(string_at(pod, "spec.containers[1].volumeMounts[1].mountPath"),
+            "/var/run/secrets/kubernetes.io/serviceaccount");
+  EXPECT_EQ(string_at(pod, "spec.volumes[2].projected.sources[0].serviceAccountToken.path"),
+            "token");
+  EXPECT_EQ(pod.at("spec").at("containers").at(0).at("volumeMounts").as_array().size(), 1U);
+
+  given.operator_account = "ops/other";
+  EXPECT_THAT(inject_agent(injected->yaml, given).value().warnings,
+              ElementsAre(HasSubstr("keeps its own DYNAMOD_OPERATOR_ACCOUNT")));
+  for (const char* account : {"name", "a/b/c", "/b", "a/$(B)"}) {
+    given.operator_account = account;
+    EXPECT_THAT(error_of(workload(kVllm), given), HasSubstr("must be NAMESPACE/NAME"));
+  }
 }
 
 TEST(Inject, PutsTheAgentBesideDynamosWorkerForAGateway) {

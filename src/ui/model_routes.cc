@@ -44,6 +44,19 @@ std::string flag_value(const std::vector<std::string>& words, const std::string&
   return "";
 }
 
+// Its engine is on loopback, and its agent refuses a caller without a token.
+bool serves_only_gateways(const kube::Pod& pod) {
+  const auto requires_tokens = [](const kube::Container& container) {
+    return std::ranges::any_of(container.env, [](const kube::EnvVar& variable) {
+      return std::string_view(variable.name) == "DYNAMOD_AGENT_AUTH" &&
+             std::string_view(variable.value) == "true";
+    });
+  };
+  return pod.metadata.annotation(kinds::kGatewayAnnotation) == "true" &&
+         (std::ranges::any_of(pod.spec.containers, requires_tokens) ||
+          std::ranges::any_of(pod.spec.init_containers, requires_tokens));
+}
+
 // The agent's flags say where its engine listens. Nothing for a pod that needs a frontend.
 std::optional<std::uint16_t> plain_engine_port(const kube::Pod& pod) {
   std::vector<kube::Container> containers = pod.spec.containers;
@@ -105,6 +118,8 @@ std::string why_no_peer(const NamedModel& model, const std::vector<kube::Pod>& w
   }
   if (is_on_demand(model))
     return "only a gateway loads it, and none without TLS is ready; name one with --url";
+  if (serves_only_gateways(workers.front()) && plain_engine_port(workers.front()))
+    return "its workers serve only a gateway, and none without TLS is ready; name one with --url";
   if (plain_engine_port(workers.front())) return "no worker has loaded it";
   return "its workers have no frontend; add one to the graph, or name one with --url";
 }
@@ -148,7 +163,8 @@ Result<ModelRoutes> plan_routes(const NamedModel& model, const std::vector<kube:
   for (const kube::Pod& pod : workers) {
     const auto port = plain_engine_port(pod);
     const bool holds = model.adapter == nullptr || holders.contains(pod.metadata.name);
-    if (port && holds && serves(pod)) routes.peers.push_back(peer_of(pod, *port));
+    if (port && holds && serves(pod) && !serves_only_gateways(pod))
+      routes.peers.push_back(peer_of(pod, *port));
   }
   routes.peers.resize(std::min(routes.peers.size(), kPeersMax));
   if (!routes.peers.empty()) return routes;

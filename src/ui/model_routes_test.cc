@@ -104,6 +104,15 @@ TEST(PlanRoutes, FindsAnAgentThatIsANativeSidecar) {
   EXPECT_EQ(planned("pirate", {worker}), "pirate: w1:30000");
 }
 
+TEST(PlanRoutes, LeavesAnAgentThatRequiresTokensToItsGateway) {
+  kube::Pod worker = pod("w1", "",
+                         "{name: a, args: [agent, --engine=vllm], "
+                         "env: [{name: DYNAMOD_AGENT_AUTH, value: 'true'}]}");
+  EXPECT_EQ(planned("pirate", {worker}), "pirate: w1:8000");
+  worker.metadata.annotations["dynamod.dev/gateway"] = "true";
+  EXPECT_THAT(planned("pirate", {worker}), HasSubstr("its workers serve only a gateway"));
+}
+
 TEST(PlanRoutes, SaysWhyThereIsNoPodToAsk) {
   const kube::Pod starting = pod("p", "g", "{name: main}", "False");
   EXPECT_THAT(planned("x", {}), HasSubstr("no pod serves base model x. `kubectl get"));

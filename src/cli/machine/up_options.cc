@@ -45,6 +45,9 @@ void add_up_flags(CLI::App& command, UpOptions& options, const Env& env) {
            "number of nvidia.com/gpu that the node offers; -1 detects them; remembered")
       ->check(CLI::Range(-1, kGpusMax))
       ->each(remember(RememberedFlag::kGpus));
+  add_flag(command, "source-policy", options.source_policy,
+           "file that says where adapters may come from; reloaded when it changes; remembered")
+      ->each(remember(RememberedFlag::kSourcePolicy));
   command.add_flag("--forget-flags", options.forget_flags,
                    "drop the flags that the data directory remembers from earlier starts");
   command.add_flag("--merge-kubeconfig", options.merge_kubeconfig,

@@ -10,6 +10,7 @@ dynamod_layer(controllers/graph
     status/pod_trouble.cc status/report_component.cc status/report_graph.cc status/rolling_update.cc status/tally.cc
     injection/agent_access.cc injection/engine_flags.cc injection/engine_keys.cc
     injection/agent_role.cc injection/dynamo_port.cc injection/slot_flags.cc injection/worker_drain.cc
+    injection/agent_auth.cc injection/engine_loopback.cc
     gateway/gateway_applier.cc gateway/gateway_plan.cc gateway/render_gateway.cc
   TESTS
     injection/injection_test.cc gateway/gateway_applier_test.cc gateway/render_gateway_test.cc

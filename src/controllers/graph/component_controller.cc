@@ -7,6 +7,7 @@
 #include "controllers/graph/apply/documents.h"
 #include "controllers/graph/apply/finalizer.h"
 #include "controllers/graph/apply/ownership.h"
+#include "controllers/graph/injection/agent_role.h"
 #include "controllers/graph/render/accounts.h"
 #include "controllers/graph/render/render_component.h"
 #include "controllers/graph/status/pod_trouble.h"
@@ -114,6 +115,13 @@ Async<ComponentController::Rendered> ComponentController::render(ComponentPtr co
   if (auto warning = review_worker(completed.spec, completed.spec.backend_framework);
       warning && graph_of(*component) == nullptr)
     result.additions.push_back(*std::move(warning));
+  if (options_.agent_auth.operator_account.empty() && serves_gateway(agent_role(completed.spec)))
+    result.additions.push_back(
+        {.reason = "AgentAuthUnavailable",
+         .message = "its agents accept every caller, because the operator has no "
+                    "--service-account: apply the current `dynamod manifests` or chart, then "
+                    "restart the graph",
+         .is_warning = true});
   const PodSource source = source_of(*component);
   const ChildPtr live = services_.caches.children.find(kDeployments, component->metadata.key());
   RenderOptions options = options_;

@@ -35,7 +35,8 @@ GraphOperator::GraphOperator(Services services, GraphOperatorOptions options)
           {services.context(), services.client, services.events, caches_, applier_},
           {.infrastructure = std::move(options.infrastructure),
            .ingress = std::move(options.ingress),
-           .agent_image = std::move(options.agent_image)}),
+           .agent_image = std::move(options.agent_image),
+           .agent_auth = std::move(options.agent_auth)}),
       adapter_reconciler_(
           {services.context(), services.client, services.events, caches_, applier_}),
       graphs_(services.context(), graph_reconciler_, named("DynamoGraphDeployment", "graph")),

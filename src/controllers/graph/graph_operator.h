@@ -19,6 +19,7 @@ struct GraphOperatorOptions {
   InfrastructureEnv infrastructure = {};
   FrontendIngress ingress = {};
   std::string agent_image = {};
+  AgentAuthOptions agent_auth = {};
 };
 
 class GraphOperator {

@@ -32,6 +32,10 @@ inline constexpr std::string_view kMaxSurge = "nvidia.com/deployment-rolling-upd
 inline constexpr std::string_view kMaxUnavailable =
     "nvidia.com/deployment-rolling-update-max-unavailable";
 
+// --- Prometheus' conventional annotations ---
+inline constexpr std::string_view kScrapePort = "prometheus.io/port";
+inline constexpr std::string_view kScrapePath = "prometheus.io/path";
+
 // --- ours, for users ---
 // "false" on a component: adapters will not be managed on it, whatever its modelRef says.
 inline constexpr std::string_view kLora = "dynamod.dev/lora";
@@ -43,6 +47,10 @@ inline constexpr std::string_view kGatewayReplicas = "dynamod.dev/gateway-replic
 inline constexpr std::string_view kGatewayResources = "dynamod.dev/gateway-resources";
 inline constexpr std::string_view kGatewayTlsSecret = "dynamod.dev/gateway-tls-secret";
 inline constexpr std::string_view kGatewayApiKeysSecret = "dynamod.dev/gateway-api-keys-secret";
+// On a graph or a worker: the ServiceAccounts of the gateways that its agents accept.
+inline constexpr std::string_view kGatewayAccounts = "dynamod.dev/gateway-accounts";
+// "false" on a graph or a worker: a plain engine behind a gateway keeps its own --host.
+inline constexpr std::string_view kEngineLoopback = "dynamod.dev/engine-loopback";
 // On a graph or a worker: how long a terminating worker without a gateway keeps running.
 inline constexpr std::string_view kDrainSeconds = "dynamod.dev/drain-seconds";
 

@@ -42,12 +42,15 @@ GraphOperatorOptions graph_options(const OperatorOptions& flags) {
   return {.name_space = flags.name_space,
           .infrastructure = render.infrastructure,
           .ingress = render.ingress,
-          .agent_image = render.agent_image};
+          .agent_image = render.agent_image,
+          .agent_auth = render.agent_auth};
 }
 
 }  // namespace
 
 controllers::graph::RenderOptions render_options(const OperatorOptions& flags) {
+  const std::string account =
+      flags.service_account.empty() ? "" : flags.operator_namespace + "/" + flags.service_account;
   return {.infrastructure = {.nats_server = flags.nats_server,
                              .etcd_endpoints = flags.etcd_endpoints,
                              .model_express_url = flags.model_express_url,
@@ -55,7 +58,8 @@ controllers::graph::RenderOptions render_options(const OperatorOptions& flags) {
           .ingress = {.class_name = flags.ingress_class,
                       .host_suffix = flags.ingress_host_suffix,
                       .tls_secret = flags.ingress_tls_secret},
-          .agent_image = flags.agent_image};
+          .agent_image = flags.agent_image,
+          .agent_auth = {.operator_account = account, .for_all_agents = flags.agent_auth}};
 }
 
 OperatorControllers::OperatorControllers(Services services, const OperatorOptions& options,

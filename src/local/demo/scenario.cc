@@ -143,7 +143,10 @@ std::vector<node::ImageMapping> demo_images(const DemoSetup& setup,
     if (!is_own && (chosen.runtime.empty() || !image.virtualenv.ends_with(chosen.runtime)))
       continue;
     Variables variables = is_own ? store_variables(setup) : engine_variables(setup);
-    if (is_own && !setup.can_mount) variables["KUBECONFIG"] = setup.kubeconfig;  // for the gateway
+    if (is_own && !setup.can_mount) {
+      variables["KUBECONFIG"] = setup.kubeconfig;          // for the gateway
+      variables["DYNAMOD_KUBECONFIG"] = setup.kubeconfig;  // for agents
+    }
     variables.merge(image.variables);
     image.variables = std::move(variables);
     // These scenarios run the quick start's vLLM image without vLLM.

@@ -9,7 +9,9 @@
 #include "base/document/json_fields.h"
 #include "base/text/url.h"
 #include "kube/quantity.h"
+#include "local/node/shared_loopback.h"
 #include "local/node/shared_ports.h"
+#include "protocol/placement/agent_token.h"
 
 namespace dynamod::node {
 
@@ -33,6 +35,18 @@ Result<> check_mounts(std::vector<shim::Mount>& mounts, const MountSupport& supp
                           "namespaces (sysctl kernel.apparmor_restrict_unprivileged_userns=0), "
                           "run dynamod as root, or use a hostPath that is its own mountPath",
                           mounts.front().target, support.problem));
+}
+
+// Without mounts, a gateway reads its token where the node keeps it.
+void unmount_gateway_token(std::vector<shim::Mount>& mounts, std::vector<std::string>& command) {
+  const std::string_view directory = placement::kGatewayTokenDirectory;
+  const auto mount = std::ranges::find(mounts, directory, &shim::Mount::target);
+  if (mount == mounts.end()) return;
+  for (std::string& word : command) {
+    if (const std::size_t at = word.find(directory); at != std::string::npos)
+      word.replace(at, directory.size(), mount->source);
+  }
+  mounts.erase(mount);
 }
 
 // A volume at the same path hides what the image has there.
@@ -90,6 +104,8 @@ Task<Launch> Launcher::prepare(LaunchInput input) {
   auto mounts = volumes_.mounts(*input.pod, container, *variables);
   if (!mounts) co_return refused("CreateContainerConfigError", mounts.error().message);
   add_image_folders(mapping, *mounts);
+  separate_loopback(*line, input.pod->metadata, place_.pod_ip);
+  if (!options_.mounts.available) unmount_gateway_token(*mounts, *line);
   if (const auto allowed = check_mounts(*mounts, options_.mounts); !allowed)
     co_return refused("", allowed.error().message);
 
@@ -155,6 +171,8 @@ Variables Launcher::given_variables(const PodObject& pod, const ContainerSpec& c
                            "DYN_HTTP_HOST", "DYNAMOD_HOST"}) {
     variables[name] = place_.pod_ip;
   }
+  // Stores run on this machine too, and every pod's address is on loopback.
+  variables["DYNAMOD_ALLOW_ADDRESS"] = "127.0.0.0/8,::1/128";
   if (options_.gpus > 0) variables["CUDA_VISIBLE_DEVICES"] = gpus;
   return variables;
 }

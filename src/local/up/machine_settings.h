@@ -17,7 +17,7 @@ inline constexpr std::uint16_t kUsualApiPort = 6443;
 enum class BusyPort : std::uint8_t { kFail, kTakeAnother };
 
 // The flags of `dynamod up` that describe the machine, which its data directory keeps.
-enum class RememberedFlag : std::uint8_t { kPort, kImageMap, kGpus, kLogLevel };
+enum class RememberedFlag : std::uint8_t { kPort, kImageMap, kGpus, kLogLevel, kSourcePolicy };
 
 struct ApiServerFlags {
   std::string data_dir;
@@ -43,6 +43,7 @@ struct UpOptions {
   std::string image_map;                   // file; "" for none
   std::vector<node::ImageMapping> images;  // after those of the file; no flag sets them
   int gpus = -1;                           // -1: those found
+  std::string source_policy;               // file; "" for none
   bool merge_kubeconfig = false;
   bool detach = false;
   bool exit_when_ready = false;

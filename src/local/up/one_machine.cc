@@ -28,6 +28,14 @@ ApiServerFlags plane_flags(const UpOptions& options) {
   return flags;
 }
 
+OperatorOptions machine_operator_options(const UpOptions& options) {
+  OperatorOptions result;
+  result.operator_namespace = kDefaultNamespace;
+  result.service_account = kOperatorName;
+  result.source_policy = options.source_policy;
+  return result;
+}
+
 ControlPlaneExtensions extensions(kube::PodStreams& streams,
                                   const kinds::CurrentSourcePolicy& policy) {
   return {.admissions = machine_admissions(policy),
@@ -47,6 +55,7 @@ OneMachine::OneMachine(MachineDoors& doors, const UpOptions& options)
     : doors_(doors),
       options_(options),
       plane_flags_(plane_flags(options)),
+      operator_options_(machine_operator_options(options)),
       source_policy_({doors.context(), *doors.files}),
       plane_(doors, *doors.offload, plane_flags_, extensions(streams_, source_policy_.policy())) {}
 
@@ -116,6 +125,11 @@ Async<> OneMachine::install() {
                     {"kind", "Namespace"},
                     {"metadata", {{"name", std::string(kDefaultNamespace)}}}};
   CO_CHECK(co_await client_->apply(kube::kNamespaces, std::move(ns), options));
+  // Agents recognise the operator by tokens of this account.
+  const kube::ResourceType& accounts = controllers::graph::kServiceAccounts;
+  const kube::ObjectKey key{std::string(kDefaultNamespace), std::string(kOperatorName)};
+  json::value account = controllers::graph::wanted_object(accounts, key, {}).object;
+  CO_CHECK(co_await client_->apply(accounts, std::move(account), options));
   co_return Result<>();
 }
 

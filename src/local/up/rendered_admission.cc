@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "controllers/graph/admission/admission_plan.h"
+#include "install/install_names.h"
 #include "install/version.h"
 #include "kube/builtin/canonical.h"
 #include "local/apiserver/builtin/defaults.h"
@@ -42,7 +43,9 @@ ObjectCheck check_object(const controllers::graph::PlannedObject& planned) {
 kube::AdmissionResponse admit_rendered(const kube::AdmissionRequest& request,
                                        kube::AdmissionResponse first) {
   if (!first.allowed) return first;
-  const auto plan = controllers::graph::plan_admission(request, {.agent_image = default_image()});
+  const std::string account = std::string(kDefaultNamespace).append("/").append(kOperatorName);
+  const auto plan = controllers::graph::plan_admission(
+      request, {.agent_image = default_image(), .agent_auth = {.operator_account = account}});
   std::vector<ObjectCheck> checks;
   for (const auto& planned : plan.objects) checks.push_back(check_object(planned));
   kube::AdmissionResponse response = controllers::graph::conclude_admission(plan, checks);

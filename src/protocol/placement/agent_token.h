@@ -12,6 +12,9 @@ inline constexpr std::string_view kTokenHeader = "x-dynamod-token";
 // names the cause. The request has had no effect.
 inline constexpr std::string_view kDeniedHeader = "x-dynamod-denied";
 
+// Where a rendered gateway has its projected token, in the file `token`.
+inline constexpr std::string_view kGatewayTokenDirectory = "/dynamod/agent-token";
+
 // The audience of the tokens that the agents of a namespace accept.
 [[nodiscard]] inline std::string agent_audience(std::string_view name_space) {
   return std::string("dynamod.dev/agent/").append(name_space);

@@ -68,4 +68,5 @@ class Vllm(BaseHTTPRequestHandler):
 
 
 port = int(sys.argv[sys.argv.index("--port") + 1]) if "--port" in sys.argv else 8000
-ThreadingHTTPServer((os.environ["DYN_SYSTEM_HOST"], port), Vllm).serve_forever()
+host = sys.argv[sys.argv.index("--host") + 1] if "--host" in sys.argv else os.environ["DYN_SYSTEM_HOST"]
+ThreadingHTTPServer((host, port), Vllm).serve_forever()

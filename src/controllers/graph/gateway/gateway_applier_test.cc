@@ -96,6 +96,22 @@ TEST_F(GatewayApplierTest, AnotherVersionReplacesNoPodUntilARestart) {
   EXPECT_EQ(image_of_gateway(), "dynamod:2");
 }
 
+TEST_F(GatewayApplierTest, AgentsRequireTokensFromTheRestartAfterTheOperatorHasAnAccount) {
+  const auto worker_pods = [this] {
+    return encode_json(object_at(get(deployment_path("g-worker")), "spec.template"));
+  };
+  start_with_graph();
+  EXPECT_THAT(events(), ::testing::Contains(::testing::HasSubstr("AgentAuthUnavailable")));
+  const std::string before = worker_pods();
+  EXPECT_FALSE(before.contains("DYNAMOD_AGENT_AUTH"));
+  start({.agent_image = "dynamod:1", .agent_auth = {"ops/operator", true}});
+  run();
+  EXPECT_EQ(worker_pods(), before);
+  patch(graph_path("g"), R"({"spec":{"restart":{"id":"1"}}})");
+  run();
+  EXPECT_TRUE(worker_pods().contains("ops/operator"));
+}
+
 TEST_F(GatewayApplierTest, LeavesTheReplicasToAnAutoscaler) {
   start_with_graph();
   patch(deployment_path("g-gateway"), R"({"spec":{"replicas":5}})");

@@ -7,6 +7,7 @@
 
 #include "base/document/json_fields.h"
 #include "controllers/graph/apply/documents.h"
+#include "controllers/graph/injection/agent_auth.h"
 #include "controllers/graph/render/container.h"
 #include "kinds/gateway_pod.h"
 #include "kube/encode.h"
@@ -113,6 +114,7 @@ json::object gateway_pod_spec(const GatewayPlan& plan, const RenderOptions& opti
   json::object container = gateway_container(plan, options.agent_image);
   mount_secret(spec, container, {"tls", plan.tls_secret, kTlsDirectory, {"tls.crt", "tls.key"}});
   mount_secret(spec, container, {"api-keys", plan.api_keys_secret, kApiKeysDirectory, {"keys"}});
+  add_gateway_token(spec, container, plan.key.ns);
   make_array(spec, "containers").push_back(std::move(container));
   for (const std::string& name : plan.pull_secrets)
     make_array(spec, "imagePullSecrets").push_back(json::object{{"name", name}});

@@ -9,6 +9,7 @@
 #include "base/document/yaml.h"
 #include "controllers/graph/admission/admission_plan.h"
 #include "controllers/graph/render/pod_parts.h"
+#include "controllers/graph/render/render_component.h"
 #include "controllers/graph/render/render_fixture.h"
 #include "kube/decode.h"
 
@@ -60,7 +61,8 @@ std::string admission_problems(json::value document) {
   kube::AdmissionRequest request;
   request.ns = "demo";
   request.object = std::move(document);
-  const AdmissionPlan plan = plan_admission(request, {.agent_image = "dynamod"});
+  const AdmissionPlan plan =
+      plan_admission(request, {.agent_image = "dynamod", .agent_auth = {"a/b"}});
   return plan.verdict.problems.empty() ? "" : kube::problems_text(plan.verdict.problems);
 }
 
@@ -80,6 +82,7 @@ TEST(PlanGateway, RefusesWhatCannotWork) {
       {"dynamod.dev/gateway-tls-secret: other/tls", plain, "must be the name of a Secret"},
       {"dynamod.dev/gateway-api-keys-secret: Keys", plain, "must be the name of a Secret"},
       {R"(dynamod.dev/gateway-resources: '{"cpu":2}')", plain, "must be JSON such as"},
+      {"dynamod.dev/gateway-accounts: 'a,$(B)'", plain, "must be names of ServiceAccounts"},
       {"dynamod.dev/agent: 'false'", plain, "a gateway needs a worker that takes adapters"},
       {"a: b", std::string(kFrontendYaml), "a gateway needs a worker that takes adapters"},
       {"a: b", dynamo, "create the graph with a component of type frontend"},
@@ -139,6 +142,89 @@ TEST(GatewayWorker, IsToldWhichSlotFlagsToWriteIntoAShellsText) {
   EXPECT_THAT(warning.message, ::testing::HasSubstr("write --max-loras 8 --max-cpu-loras 32"));
 }
 
+TEST(GatewayWorker, ListensOnLoopbackOrIsToldWhatToWrite) {
+  struct Row {
+    const char* container;
+    const char* words;    // a part of its command and arguments
+    const char* warning;  // "" for none about its host
+  };
+
+  const Row rows[] = {
+      {"command: [vllm, serve, m]", "m --host 127.0.0.1 --enable-lora", ""},
+      {"command: [sglang, serve, m]", "m --host 127.0.0.1 --enable-lora", ""},
+      {"command: [vllm, serve, m, --host, 0.0.0.0]", "m --host 127.0.0.1 --enable-lora", ""},
+      {"command: [vllm, serve], args: [m, '--ho=::']", "m --host=127.0.0.1 --enable-lora", ""},
+      {"command: [vllm, serve, m, --host, $(POD_IP)]", "m --host 127.0.0.1 --enable-lora", ""},
+      {"command: [vllm, serve, m, --config, c]", "c --host 127.0.0.1", ""},
+      {"command: [vllm, serve, m, $(MORE)]", "127.0.0.1 $(MORE)", "at the end of its arguments"},
+      {"command: [vllm, serve, m, $(A)], env: [{name: A, value: '--host=::'}]", "m $(A) --enable",
+       "at the end of its arguments"},
+      {"command: [sh, -c, 'vllm serve m']", "vllm serve m", "in the shell"},
+      {"command: [sh, -c, 'sglang serve m --host 0.0.0.0']", "--host 0.0.0.0", "in the shell"},
+      {"command: [sh, -c, 'vllm serve m --host 127.0.0.1']", "--host 127.0.0.1", ""},
+      {"command: [sh, -c, 'sglang serve m']", "sglang serve m", ""}};
+  for (const auto& [container, words, warning] : rows) {
+    SCOPED_TRACE(container);
+    const json::value graph = graph_document(kGatewayOn, worker_yaml(container));
+    const json::object pod = worker_pod_spec(graph);
+    EXPECT_THAT(fmt::format("{}", fmt::join(words_of(container_at(pod, 0)), " ")),
+                ::testing::HasSubstr(words));
+    const Addition last = render_graph(typed_graph(graph), {}).components.at(0).additions.back();
+    EXPECT_EQ(last.message.contains("write --host"), *warning != '\0') << last.message;
+    EXPECT_THAT(last.message, ::testing::HasSubstr(warning));
+  }
+}
+
+TEST(GatewayWorker, IsProbedThroughItsAgentUnlessItKeepsItsHost) {
+  const std::string worker = worker_yaml(
+      "command: [vllm, serve, m, --port=81, '--host=::'], ports: [{name: web, containerPort: 81}], "
+      "startupProbe: {tcpSocket: {port: 81}, periodSeconds: 2}, "
+      "readinessProbe: {httpGet: {port: web, path: /v1/models}}, "
+      "livenessProbe: {httpGet: {port: 82}}");
+  const json::object main = container_at(worker_pod_spec(graph_document(kGatewayOn, worker)), 0);
+  const std::string handler = R"("httpGet":{"path":"/engine/health","port":9090,"scheme":"HTTP"})";
+  EXPECT_EQ(encode_json(main.at("startupProbe")), R"({"periodSeconds":2,)" + handler + "}");
+  EXPECT_EQ(encode_json(main.at("readinessProbe")), "{" + handler + "}");
+  EXPECT_EQ(encode_json(main.at("livenessProbe")), R"({"httpGet":{"port":82}})");
+
+  const std::string open = fmt::format("{}, dynamod.dev/engine-loopback: 'false'", kGatewayOn);
+  const json::object kept = container_at(worker_pod_spec(graph_document(open, worker)), 0);
+  EXPECT_THAT(texts_in(kept, "command"), ::testing::Contains("--host=::"));
+  EXPECT_EQ(text_at(kept, "readinessProbe.httpGet.port"), "web");
+}
+
+TEST(InjectedAgent, AcceptsTheOperatorAndItsOwnGateway) {
+  struct Row {
+    std::string annotations;
+    AgentAuthOptions auth;
+    const char* callers;
+  };
+
+  const std::string gateway(kGatewayOn);
+  const Row rows[] = {
+      {gateway, {"ops/op"}, "true ops/op g-gateway"},
+      {gateway + ", dynamod.dev/gateway-accounts: 'a,b'", {"ops/op"}, "true ops/op a,b"},
+      {gateway, {}, "- - -"},
+      {"dynamod.dev/agent: inject", {"ops/op"}, "- - -"},
+      {"dynamod.dev/agent: inject", {"ops/op", true}, "true ops/op dynamod-gateway"}};
+  for (const auto& [annotations, auth, callers] : rows) {
+    const auto graph =
+        typed_graph(graph_document(annotations, worker_yaml("command: [vllm, serve, m]")));
+    const auto component = kube::from_json<kinds::DynamoComponentDeployment>(
+        render_graph(graph, {}).components.at(0).object.object);
+    const auto objects = render_component(component.value(), {.agent_auth = auth}).value();
+    const json::object& pod = object_at(objects.front().object, "spec.template.spec");
+    const json::object& agent = container_at(pod, 1);
+    EXPECT_EQ(fmt::format("{} {} {}", variable_of(agent, "DYNAMOD_AGENT_AUTH"),
+                          variable_of(agent, "DYNAMOD_OPERATOR_ACCOUNT"),
+                          variable_of(agent, "DYNAMOD_GATEWAY_ACCOUNT")),
+              callers)
+        << annotations;
+    // Users name this account in the Role for their Secrets.
+    EXPECT_EQ(text_in(pod, "serviceAccountName"), "g-k8s-service-discovery");
+  }
+}
+
 TEST(GatewayWorker, MayBeTheAgentItself) {
   const json::object pod =
       worker_pod_spec(graph_document(kGatewayOn, worker_yaml("args: [agent, --engine=mock]")));
@@ -146,6 +232,7 @@ TEST(GatewayWorker, MayBeTheAgentItself) {
   const json::object& main = container_at(pod, 0);
   EXPECT_THAT(texts_in(main, "args"), ::testing::ElementsAre("agent", "--engine=mock"));
   EXPECT_FALSE(main.contains("command"));
+  EXPECT_EQ(variable_of(main, "DYNAMOD_AGENT_AUTH"), "true");
   EXPECT_EQ(variable_of(main, "DYNAMOD_VERSIONED_NAMES"), "true");
   EXPECT_EQ(text_at(main, "lifecycle.preStop.httpGet.path"), "/v1/drain");
 }

@@ -37,9 +37,10 @@ bool may_exceed_one(const CommandLine& line, Option option) {
 
 std::vector<Flag> absent_flags(const CommandLine& line, AdapterServer server) {
   const engines::EngineTraits& engine = engines::traits_of(line.engine);
-  const bool has_agent = server == AdapterServer::kAgent;
+  const bool has_agent = server != AdapterServer::kDynamoWorker;
   std::vector<Flag> absent;
-  if (has_agent && engine.listens_on_loopback && !line.options.has(Option::kHost))
+  if (server == AdapterServer::kAgent && engine.listens_on_loopback &&
+      !line.options.has(Option::kHost))
     absent.push_back({"--host", "0.0.0.0"});
   // With --lora-paths, SGLang derives all of its settings from those adapters.
   if (turns_lora_off(line) || line.options.has(Option::kLoraPaths)) return absent;
@@ -174,7 +175,7 @@ std::vector<std::string> flag_warnings(const CommandLine& line, AdapterServer se
         "SGLang may refuse to load adapters at run time with --dp-size above 1: use more replicas "
         "instead");
   }
-  if (server == AdapterServer::kAgent) add_agent_warnings(line, warnings);
+  if (server != AdapterServer::kDynamoWorker) add_agent_warnings(line, warnings);
   return warnings;
 }
 

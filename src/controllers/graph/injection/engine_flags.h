@@ -11,7 +11,11 @@
 namespace dynamod::controllers::graph {
 
 // Who receives the operator's requests.
-enum class AdapterServer : std::uint8_t { kAgent, kDynamoWorker };
+enum class AdapterServer : std::uint8_t {
+  kAgent,
+  kSoleAgent,  // the engine has no other client, and listens on loopback
+  kDynamoWorker,
+};
 
 // Adds the missing flags to the container that `line` was read from, and returns them as text.
 // Returns "" if nothing is missing or can be added.

@@ -10,6 +10,7 @@
 #include "controllers/graph/injection/dynamo_port.h"
 #include "controllers/graph/injection/engine_flags.h"
 #include "controllers/graph/injection/engine_keys.h"
+#include "controllers/graph/injection/engine_loopback.h"
 #include "controllers/graph/injection/slot_flags.h"
 #include "controllers/graph/injection/worker_drain.h"
 #include "controllers/graph/render/env.h"
@@ -184,6 +185,25 @@ void declare_system_port(json::object& agent) {
                                                   {"protocol", "TCP"}}});
 }
 
+AdapterServer adapter_server(const kinds::Component& component) {
+  return wants_loopback(component) ? AdapterServer::kSoleAgent : AdapterServer::kAgent;
+}
+
+// Returns the flags that the plain engine in `main` has got, as text.
+std::string add_engine_flags(kinds::Component& component, const EngineTraits& engine) {
+  json::object& main = make_main_container(component.pod_template);
+  const auto line = [&] { return engines::read_command_line(main, engine.kind); };
+  std::vector<std::string> flags;
+  if (wants_loopback(component)) {
+    flags.push_back(listen_on_loopback(main, line()));
+    observe_through_agent(component.pod_template, written_port(line()).value_or(engine.port));
+  }
+  flags.push_back(add_missing_flags(main, line(), adapter_server(component)));
+  if (serves_gateway(agent_role(component))) flags.push_back(add_slot_flags(main, line()));
+  std::erase(flags, "");
+  return fmt::format("{}", fmt::join(flags, " "));
+}
+
 Result<EngineKind> plain_engine_of(const kinds::ComponentDeploymentSpec& component) {
   const EngineTraits* engine =
       program_of(kinds::main_container(component.pod_template), component.backend_framework);
@@ -242,14 +262,9 @@ std::vector<Addition> complete_engine(kinds::Component& component, std::string_v
   const EngineTraits* engine = program_of(kinds::main_container(component.pod_template), framework);
   if (engine == nullptr || !engine->is_standalone) return {};
   const bool is_new = share_cache(component.pod_template);
+  const std::string flags = add_engine_flags(component, *engine);
   json::object& main = make_main_container(component.pod_template);
   json::array volumes = array_in(kinds::template_spec(component.pod_template), "volumes");
-  std::string flags = add_missing_flags(main, engines::read_command_line(main, engine->kind),
-                                        AdapterServer::kAgent);
-  if (serves_gateway(agent_role(component))) {
-    const std::string slots = add_slot_flags(main, engines::read_command_line(main, engine->kind));
-    flags += (flags.empty() || slots.empty() ? "" : " ") + slots;
-  }
   const engines::CommandLine line = engines::read_command_line(main, engine->kind);
   if (!engine->lora_variable.empty() && !may_run_several_api_servers(line))
     default_variable(main, engine->lora_variable, "True");
@@ -295,10 +310,12 @@ std::vector<std::string> engine_warnings(const kinds::Component& component,
   const EngineTraits* engine = program_of(main, framework);
   if (engine == nullptr || !engine->is_standalone) return {};
   const engines::CommandLine line = engines::read_command_line(main, engine->kind);
-  std::vector<std::string> warnings = flag_warnings(line, AdapterServer::kAgent);
+  std::vector<std::string> warnings = flag_warnings(line, adapter_server(component));
   std::ranges::move(key_warnings(main, line), std::back_inserter(warnings));
   if (serves_gateway(agent_role(component)))
     std::ranges::move(slot_warnings(line), std::back_inserter(warnings));
+  if (wants_loopback(component))
+    std::ranges::move(loopback_warnings(line), std::back_inserter(warnings));
   return warnings;
 }
 

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "base/document/json_fields.h"
+#include "controllers/graph/injection/agent_auth.h"
 #include "controllers/graph/injection/worker_drain.h"
 #include "controllers/graph/render/agent_sidecar.h"
 #include "controllers/graph/render/container.h"
@@ -107,6 +108,16 @@ void complete_pod(json::object& pod_spec, const kinds::Component& component, con
         .push_back(json::object{{"conditionType", kinds::kAdaptersLoadedCondition}});
 }
 
+Result<> authenticate_callers(json::object& pod_spec, AgentRole role,
+                              const kube::Labels& annotations, const AgentAuthOptions& auth) {
+  if (auth.operator_account.empty() || !(auth.for_all_agents || serves_gateway(role))) return {};
+  AgentCallers callers{auth.operator_account, std::string(kChartGatewayAccount)};
+  if (const auto written = annotations.find(kGatewayAccounts); written != annotations.end())
+    callers.gateway_accounts = written->second;
+  CHECK_OK(require_tokens(pod_spec, callers));
+  return {};
+}
+
 }  // namespace
 
 void add_pull_secrets(json::object& pod_spec, const std::vector<PullSecret>& secrets) {
@@ -145,6 +156,7 @@ Result<json::object> render_pod_template(const kinds::DynamoComponentDeployment&
   }
   if (role != AgentRole::kNone) {
     CHECK_OK(add_agent(pod_spec, component, options.agent_image));
+    CHECK_OK(authenticate_callers(pod_spec, role, labels.annotations, options.agent_auth));
   }
   add_claimed_volumes(pod_spec);
   for_each_container(pod_spec, limit_devices);

@@ -22,12 +22,19 @@ struct FrontendIngress {
   std::string tls_secret = {};   // in the namespace of the graph; "" for none
 };
 
+// Which injected agents require tokens.
+struct AgentAuthOptions {
+  std::string operator_account = {};  // NAMESPACE/NAME; "": the operator has no tokens, so none do
+  bool for_all_agents = false;        // otherwise only those behind a gateway
+};
+
 // What an installation gives to all components.
 struct RenderOptions {
   InfrastructureEnv infrastructure = {};
   FrontendIngress ingress = {};
   std::vector<PullSecret> pull_secrets = {};  // of the component's namespace
   std::string agent_image = {};               // of the agent beside plain engines
+  AgentAuthOptions agent_auth = {};
 };
 
 // Adds those of `secrets` that are for the registry of one of the pod's images.

@@ -37,7 +37,8 @@ std::vector<Wanted> all_objects(const kinds::DynamoGraphDeployment& graph) {
     objects.push_back(component.object);
     const auto deployment =
         kube::from_json<kinds::DynamoComponentDeployment>(component.object.object);
-    const auto made = render_component(*deployment, {.agent_image = "dynamod:0.1.0"});
+    const auto made = render_component(
+        *deployment, {.agent_image = "dynamod:0.1.0", .agent_auth = {"ops/dynamo-operator"}});
     EXPECT_TRUE(made) << made.error().message;
     if (made) objects.insert(objects.end(), made->begin(), made->end());
   }

@@ -28,7 +28,7 @@ using kinds::DynamoGraphDeployment;
 
 // Annotations of a graph that are meant for its pods.
 constexpr std::array kInherited = {kEnableMetrics, kDiscoveryBackend, kDiscoveryMode, kVllmExecutor,
-                                   kAgent};
+                                   kAgent,         kGatewayAccounts,  kEngineLoopback};
 
 kube::Labels inherited_annotations(const DynamoGraphDeployment& graph) {
   kube::Labels inherited;
@@ -134,6 +134,10 @@ RenderedComponent render_one(const Component& written, const Shared& shared,
                      dynamo_namespace(graph.metadata.ns, graph.metadata.name, spec))});
   if (!spec.replicas) spec.replicas = 1;
   spec.backend_framework = shared.framework;
+  // After the source is computed, because it is nothing that the user wrote.
+  if (wants_gateway(graph) && takes_adapters(spec))
+    add_below(spec.pod_template, "annotations",
+              {{std::string(kGatewayAccounts), gateway_key(graph.metadata.key()).name}});
   if (!past.restarted_by.empty()) set_annotation(spec.pod_template, kRestartAt, past.restarted_by);
 
   kube::Labels annotations = {{std::string(kSource), source}};

@@ -1,4 +1,4 @@
-# AgentInjected: Worker has the annotation dynamod.dev/gateway: "true": the container dynamod-agent loads adapters into vllm, and the engine gets --enable-lora --max-lora-rank 16 --max-loras 8 --max-cpu-loras 32
+# AgentInjected: Worker has the annotation dynamod.dev/gateway: "true": the container dynamod-agent loads adapters into vllm, and the engine gets --host 127.0.0.1 --enable-lora --max-lora-rank 16 --max-loras 8 --max-cpu-loras 32
 ---
 apiVersion: v1
 kind: ServiceAccount
@@ -58,12 +58,23 @@ spec:
       containers:
       - name: main
         image: "vllm/vllm-openai:v0.31.0"
-        args: [Qwen/Qwen3-0.6B, --enable-lora, --max-lora-rank, "16", --max-loras, "8", --max-cpu-loras, "32"]
+        args:
+        - Qwen/Qwen3-0.6B
+        - --host
+        - 127.0.0.1
+        - --enable-lora
+        - --max-lora-rank
+        - "16"
+        - --max-loras
+        - "8"
+        - --max-cpu-loras
+        - "32"
         resources: {requests: {cpu: "4"}}
         volumeMounts: [{name: dynamod-adapters, mountPath: /dynamod/adapters}]
         env: [{name: VLLM_ALLOW_RUNTIME_LORA_UPDATING, value: "True"}]
       volumes: [{name: dynamod-adapters, emptyDir: {}}]
-    metadata: {annotations: {dynamod.dev/agent: inject, dynamod.dev/gateway: "true"}}
+    metadata:
+      annotations: {dynamod.dev/agent: inject, dynamod.dev/gateway: "true", dynamod.dev/gateway-accounts: fleet-gateway}
   replicas: 2
   modelRef: {name: Qwen/Qwen3-0.6B}
 ---
@@ -77,7 +88,11 @@ metadata:
     nvidia.com/dynamo-component: Worker
     nvidia.com/dynamo-graph-deployment-name: fleet
     nvidia.com/dynamo-namespace: demo-fleet
-  annotations: {dynamod.dev/agent: inject, dynamod.dev/gateway: "true", nvidia.com/dynamo-base-model: Qwen/Qwen3-0.6B}
+  annotations:
+    dynamod.dev/agent: inject
+    dynamod.dev/gateway: "true"
+    dynamod.dev/gateway-accounts: fleet-gateway
+    nvidia.com/dynamo-base-model: Qwen/Qwen3-0.6B
 spec:
   selector: {matchLabels: {nvidia.com/selector: fleet-worker}}
   strategy: {type: RollingUpdate, rollingUpdate: {maxSurge: 25%, maxUnavailable: 25%}}
@@ -96,13 +111,24 @@ spec:
       annotations:
         dynamod.dev/agent: inject
         dynamod.dev/gateway: "true"
+        dynamod.dev/gateway-accounts: fleet-gateway
         nvidia.com/dynamo-base-model: Qwen/Qwen3-0.6B
     spec:
       imagePullSecrets: [{name: registry}]
       containers:
       - name: main
         image: "vllm/vllm-openai:v0.31.0"
-        args: [Qwen/Qwen3-0.6B, --enable-lora, --max-lora-rank, "16", --max-loras, "8", --max-cpu-loras, "32"]
+        args:
+        - Qwen/Qwen3-0.6B
+        - --host
+        - 127.0.0.1
+        - --enable-lora
+        - --max-lora-rank
+        - "16"
+        - --max-loras
+        - "8"
+        - --max-cpu-loras
+        - "32"
         resources: {requests: {cpu: "4"}}
         volumeMounts: [{name: dynamod-adapters, mountPath: /dynamod/adapters}, {name: shared-memory, mountPath: /dev/shm}]
         env:
@@ -153,15 +179,27 @@ spec:
         terminationMessagePolicy: FallbackToLogsOnError
         securityContext: {allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}
         resources: {requests: {cpu: 250m}}
-        volumeMounts: [{name: dynamod-adapters, mountPath: /dynamod/adapters}]
+        volumeMounts:
+        - {name: dynamod-adapters, mountPath: /dynamod/adapters}
+        - {name: dynamod-api-access, mountPath: /var/run/secrets/kubernetes.io/serviceaccount, readOnly: true}
         env:
         - {name: DYNAMOD_HOST_SLOTS, value: "32"}
         - {name: DYNAMOD_BATCH_SLOTS, value: "8"}
         - {name: DYNAMOD_VERSIONED_NAMES, value: "true"}
+        - {name: DYNAMOD_AGENT_AUTH, value: "true"}
+        - {name: DYNAMOD_OPERATOR_ACCOUNT, value: ops/dynamo-operator}
+        - {name: DYNAMOD_GATEWAY_ACCOUNT, value: fleet-gateway}
+        - {name: DYNAMOD_RESTRICT_ADDRESSES, value: "true"}
         lifecycle: {preStop: {httpGet: {path: /v1/drain, port: 9090, scheme: HTTP}}}
       volumes:
       - {name: dynamod-adapters, emptyDir: {}}
       - {name: shared-memory, emptyDir: {medium: Memory, sizeLimit: 8Gi}}
+      - name: dynamod-api-access
+        projected:
+          sources:
+          - {serviceAccountToken: {path: token, expirationSeconds: 14400}}
+          - {configMap: {name: kube-root-ca.crt, items: [{key: ca.crt, path: ca.crt}]}}
+          - {downwardAPI: {items: [{path: namespace, fieldRef: {fieldPath: metadata.namespace}}]}}
       terminationGracePeriodSeconds: 120
       restartPolicy: Always
       securityContext: {fsGroup: 1000}
@@ -180,7 +218,11 @@ metadata:
     nvidia.com/dynamo-discovery-enabled: "true"
     nvidia.com/dynamo-graph-deployment-name: fleet
     nvidia.com/dynamo-namespace: demo-fleet
-  annotations: {dynamod.dev/agent: inject, dynamod.dev/gateway: "true", nvidia.com/dynamo-base-model: Qwen/Qwen3-0.6B}
+  annotations:
+    dynamod.dev/agent: inject
+    dynamod.dev/gateway: "true"
+    dynamod.dev/gateway-accounts: fleet-gateway
+    nvidia.com/dynamo-base-model: Qwen/Qwen3-0.6B
 spec:
   selector:
     nvidia.com/dynamo-component: Worker
@@ -215,6 +257,9 @@ spec:
       - name: tls
         secret: {secretName: fleet-tls, items: [{key: tls.crt, path: tls.crt}, {key: tls.key, path: tls.key}]}
       - {name: api-keys, secret: {secretName: fleet-keys, items: [{key: keys, path: keys}]}}
+      - name: agent-token
+        projected:
+          sources: [{serviceAccountToken: {path: token, expirationSeconds: 14400, audience: dynamod.dev/agent/demo}}]
       containers:
       - name: gateway
         image: "dynamod:0.1.0"
@@ -225,6 +270,7 @@ spec:
         - --tls-cert-file=/dynamod/tls/tls.crt
         - --tls-key-file=/dynamod/tls/tls.key
         - --api-keys-file=/dynamod/api-keys/keys
+        - --agent-token-file=/dynamod/agent-token/token
         ports:
         - {containerPort: 8000, name: http, protocol: TCP}
         - {containerPort: 8080, name: metrics, protocol: TCP}
@@ -244,6 +290,7 @@ spec:
         volumeMounts:
         - {name: tls, mountPath: /dynamod/tls, readOnly: true}
         - {name: api-keys, mountPath: /dynamod/api-keys, readOnly: true}
+        - {name: agent-token, mountPath: /dynamod/agent-token, readOnly: true}
       imagePullSecrets: [{name: registry}]
   replicas: 2
 ---

@@ -172,7 +172,7 @@ spec:
         env: [{name: DYN_LORA_ENABLED, value: "true"}]
         volumeMounts: [{name: dynamod-adapters, mountPath: /dynamod/adapters}]
       volumes: [{name: dynamod-adapters, emptyDir: {}}]
-    metadata: {annotations: {dynamod.dev/gateway: "true"}}
+    metadata: {annotations: {dynamod.dev/gateway: "true", dynamod.dev/gateway-accounts: fleet-gateway}}
   replicas: 1
   modelRef: {name: Qwen/Qwen3-0.6B}
 ---
@@ -186,7 +186,10 @@ metadata:
     nvidia.com/dynamo-component: Worker
     nvidia.com/dynamo-graph-deployment-name: fleet
     nvidia.com/dynamo-namespace: demo-fleet
-  annotations: {dynamod.dev/gateway: "true", nvidia.com/dynamo-base-model: Qwen/Qwen3-0.6B}
+  annotations:
+    dynamod.dev/gateway: "true"
+    dynamod.dev/gateway-accounts: fleet-gateway
+    nvidia.com/dynamo-base-model: Qwen/Qwen3-0.6B
 spec:
   selector: {matchLabels: {nvidia.com/selector: fleet-worker}}
   strategy: {type: RollingUpdate, rollingUpdate: {maxSurge: 25%, maxUnavailable: 25%}}
@@ -202,7 +205,10 @@ spec:
         nvidia.com/dynamo-namespace: demo-fleet
         nvidia.com/metrics-enabled: "true"
         nvidia.com/selector: fleet-worker
-      annotations: {dynamod.dev/gateway: "true", nvidia.com/dynamo-base-model: Qwen/Qwen3-0.6B}
+      annotations:
+        dynamod.dev/gateway: "true"
+        dynamod.dev/gateway-accounts: fleet-gateway
+        nvidia.com/dynamo-base-model: Qwen/Qwen3-0.6B
     spec:
       containers:
       - name: main
@@ -265,12 +271,26 @@ spec:
           failureThreshold: 3
         terminationMessagePolicy: FallbackToLogsOnError
         securityContext: {allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}
-        volumeMounts: [{name: dynamod-adapters, mountPath: /dynamod/adapters}]
-        env: [{name: DYNAMOD_HOST_SLOTS, value: "4"}, {name: DYNAMOD_BATCH_SLOTS, value: "4"}]
+        volumeMounts:
+        - {name: dynamod-adapters, mountPath: /dynamod/adapters}
+        - {name: dynamod-api-access, mountPath: /var/run/secrets/kubernetes.io/serviceaccount, readOnly: true}
+        env:
+        - {name: DYNAMOD_HOST_SLOTS, value: "4"}
+        - {name: DYNAMOD_BATCH_SLOTS, value: "4"}
+        - {name: DYNAMOD_AGENT_AUTH, value: "true"}
+        - {name: DYNAMOD_OPERATOR_ACCOUNT, value: ops/dynamo-operator}
+        - {name: DYNAMOD_GATEWAY_ACCOUNT, value: fleet-gateway}
+        - {name: DYNAMOD_RESTRICT_ADDRESSES, value: "true"}
         lifecycle: {preStop: {httpGet: {path: /v1/drain, port: 9090, scheme: HTTP}}}
       volumes:
       - {name: dynamod-adapters, emptyDir: {}}
       - {name: shared-memory, emptyDir: {medium: Memory, sizeLimit: 8Gi}}
+      - name: dynamod-api-access
+        projected:
+          sources:
+          - {serviceAccountToken: {path: token, expirationSeconds: 14400}}
+          - {configMap: {name: kube-root-ca.crt, items: [{key: ca.crt, path: ca.crt}]}}
+          - {downwardAPI: {items: [{path: namespace, fieldRef: {fieldPath: metadata.namespace}}]}}
       terminationGracePeriodSeconds: 120
       restartPolicy: Always
       securityContext: {fsGroup: 1000}
@@ -289,7 +309,10 @@ metadata:
     nvidia.com/dynamo-discovery-enabled: "true"
     nvidia.com/dynamo-graph-deployment-name: fleet
     nvidia.com/dynamo-namespace: demo-fleet
-  annotations: {dynamod.dev/gateway: "true", nvidia.com/dynamo-base-model: Qwen/Qwen3-0.6B}
+  annotations:
+    dynamod.dev/gateway: "true"
+    dynamod.dev/gateway-accounts: fleet-gateway
+    nvidia.com/dynamo-base-model: Qwen/Qwen3-0.6B
 spec:
   selector:
     nvidia.com/dynamo-component: Worker
@@ -318,6 +341,10 @@ spec:
       enableServiceLinks: false
       terminationGracePeriodSeconds: 75
       securityContext: {runAsNonRoot: true, seccompProfile: {type: RuntimeDefault}}
+      volumes:
+      - name: agent-token
+        projected:
+          sources: [{serviceAccountToken: {path: token, expirationSeconds: 14400, audience: dynamod.dev/agent/demo}}]
       containers:
       - name: gateway
         image: "dynamod:0.1.0"
@@ -326,6 +353,7 @@ spec:
         - --namespace=demo
         - --base-model=Qwen/Qwen3-0.6B
         - "--frontend-url=http://fleet-frontend:8000"
+        - --agent-token-file=/dynamod/agent-token/token
         ports:
         - {containerPort: 8000, name: http, protocol: TCP}
         - {containerPort: 8080, name: metrics, protocol: TCP}
@@ -342,6 +370,7 @@ spec:
         resources: {requests: {cpu: 100m, memory: 64Mi}, limits: {memory: 1Gi}}
         securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
         terminationMessagePolicy: FallbackToLogsOnError
+        volumeMounts: [{name: agent-token, mountPath: /dynamod/agent-token, readOnly: true}]
 ---
 apiVersion: v1
 kind: Service

@@ -45,10 +45,19 @@ Result<RememberedFlags> decode_flags(std::string_view text) {
   TRY(const auto last_port, optional_number<std::uint16_t>(stored, "lastPort", 1));
   flags.last_port = last_port.value_or(kUsualApiPort);
   if (stored.contains("imageMap")) flags.image_map = text_in(stored, "imageMap");
+  if (stored.contains("sourcePolicy")) flags.source_policy = text_in(stored, "sourcePolicy");
   if (stored.contains("logLevel")) {
     TRY(flags.log_level, parse_log_level(text_in(stored, "logLevel")));
   }
   return flags;
+}
+
+// A pipe, as from the shell's <(...), is gone by the next start.
+std::optional<std::string> lasting_path(const std::string& path) {
+  if (path.empty() || path.starts_with("/dev/fd/") || path == "/dev/stdin" ||
+      path.starts_with("/proc/self/"))
+    return std::nullopt;
+  return std::filesystem::absolute(path).string();
 }
 
 }  // namespace
@@ -70,6 +79,7 @@ Result<> write_remembered_flags(Files& files, const std::string& data_dir,
   json::object stored{{"format", kFlagsFormat}, {"lastPort", flags.last_port}};
   if (flags.port) stored["port"] = *flags.port;
   if (flags.image_map) stored["imageMap"] = *flags.image_map;
+  if (flags.source_policy) stored["sourcePolicy"] = *flags.source_policy;
   if (flags.gpus) stored["gpus"] = *flags.gpus;
   if (flags.log_level) stored["logLevel"] = to_string(*flags.log_level);
   return files.write(flags_file(data_dir), encode_json(stored) + "\n");
@@ -80,14 +90,10 @@ RememberedFlags with_given_flags(RememberedFlags flags, const UpOptions& options
   if (options.given.contains(RememberedFlag::kLogLevel)) flags.log_level = options.log_level;
   if (options.given.contains(RememberedFlag::kGpus))
     flags.gpus = options.gpus < 0 ? std::nullopt : std::optional(options.gpus);
-  if (options.given.contains(RememberedFlag::kImageMap)) {
-    // A pipe, as from the shell's <(...), is gone by the next start.
-    const std::string& path = options.image_map;
-    const bool lasts = !path.empty() && !path.starts_with("/dev/fd/") && path != "/dev/stdin" &&
-                       !path.starts_with("/proc/self/");
-    flags.image_map.reset();
-    if (lasts) flags.image_map = std::filesystem::absolute(path).string();
-  }
+  if (options.given.contains(RememberedFlag::kImageMap))
+    flags.image_map = lasting_path(options.image_map);
+  if (options.given.contains(RememberedFlag::kSourcePolicy))
+    flags.source_policy = lasting_path(options.source_policy);
   return flags;
 }
 
@@ -99,12 +105,14 @@ std::string use_remembered_flags(const RememberedFlags& flags, UpOptions& option
   };
   note(RememberedFlag::kPort, "port", flags.port);
   note(RememberedFlag::kImageMap, "image-map", flags.image_map);
+  note(RememberedFlag::kSourcePolicy, "source-policy", flags.source_policy);
   note(RememberedFlag::kGpus, "gpus", flags.gpus);
   note(RememberedFlag::kLogLevel, "log-level",
        flags.log_level ? std::optional(to_string(*flags.log_level)) : std::nullopt);
   options.port = flags.port.value_or(flags.last_port);
   options.busy_port = flags.port ? BusyPort::kFail : BusyPort::kTakeAnother;
   options.image_map = flags.image_map.value_or(options.image_map);
+  options.source_policy = flags.source_policy.value_or(options.source_policy);
   options.gpus = flags.gpus.value_or(options.gpus);
   options.log_level = flags.log_level.value_or(options.log_level);
   return fmt::format("{}", fmt::join(used, " "));

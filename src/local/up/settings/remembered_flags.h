@@ -15,6 +15,7 @@ struct RememberedFlags {
   std::optional<std::string> image_map = {};  // an absolute path
   std::optional<int> gpus = {};
   std::optional<LogLevel> log_level = {};
+  std::optional<std::string> source_policy = {};  // an absolute path
   // The port of the last run. Without --port it is tried first, so that kubeconfigs stay valid.
   std::uint16_t last_port = kUsualApiPort;
 
@@ -27,8 +28,7 @@ struct RememberedFlags {
 [[nodiscard]] Result<> write_remembered_flags(Files& files, const std::string& data_dir,
                                               const RememberedFlags& flags);
 
-// `flags` with those that were given in their place. `--image-map ""` and `--gpus -1` remove
-// theirs.
+// `flags` with those that were given in their place. An empty path and `--gpus -1` remove theirs.
 [[nodiscard]] RememberedFlags with_given_flags(RememberedFlags flags, const UpOptions& options);
 
 // Sets the options from `flags`. Returns those that were not given, as a command line; "" if none.

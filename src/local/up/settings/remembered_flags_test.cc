@@ -49,6 +49,20 @@ TEST_F(RememberedFlagsTest, ADirectoryWithoutFlagsUsesTheDefaultsAndAnyFreePort)
   EXPECT_EQ(options.gpus, -1);
 }
 
+TEST_F(RememberedFlagsTest, ASourcePolicyHoldsUntilItIsDropped) {
+  UpOptions first;
+  first.source_policy = "/etc/policy.yaml";
+  first.given = {RememberedFlag::kSourcePolicy};
+  EXPECT_EQ(start(first), "");
+  UpOptions second;
+  EXPECT_EQ(start(second), "--source-policy /etc/policy.yaml");
+  EXPECT_EQ(second.source_policy, "/etc/policy.yaml");
+  UpOptions third;
+  third.given = {RememberedFlag::kSourcePolicy};
+  EXPECT_EQ(start(third), "");
+  EXPECT_EQ(third.source_policy, "");
+}
+
 TEST_F(RememberedFlagsTest, TheNextStartUsesThem) {
   start_with_all_flags();
   UpOptions options;

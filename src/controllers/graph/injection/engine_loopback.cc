@@ -1,0 +1,102 @@
+// The kubelet and Prometheus call the pod's address, where such an engine does not listen.
+#include "controllers/graph/injection/engine_loopback.h"
+
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "base/document/json_fields.h"
+#include "controllers/graph/injection/agent_role.h"
+#include "controllers/graph/injection/engine_flags.h"
+#include "controllers/graph/names.h"
+#include "controllers/graph/render/container.h"
+#include "controllers/graph/render/pod_parts.h"
+#include "kinds/graph/pod_template.h"
+
+namespace dynamod::controllers::graph {
+
+namespace {
+
+constexpr std::string_view kLoopbackHost = "127.0.0.1";
+constexpr std::string_view kEngineMetricsPath = "/engine/metrics";
+
+bool has_loopback_host(const engines::CommandLine& line) {
+  const engines::OptionValue* host = line.options.find(engines::Option::kHost);
+  return host != nullptr && host->word.is(kLoopbackHost);
+}
+
+// `position` counts through `command` and then `args`, and holds VALUE or --host=VALUE.
+void replace_host(json::object& container, std::size_t position) {
+  const std::size_t command_size = array_in(container, "command").size();
+  json::array& list = make_array(container, position < command_size ? "command" : "args");
+  const std::size_t index = position < command_size ? position : position - command_size;
+  if (index >= list.size() || !list[index].is_string()) return;
+  const bool is_inline = list[index].get_string().starts_with('-');
+  list[index] = fmt::format("{}{}", is_inline ? "--host=" : "", kLoopbackHost);
+}
+
+bool names_port(const json::object& container, const json::object& handler, std::int64_t port) {
+  if (!text_in(handler, "host").empty()) return false;
+  const std::string_view name = text_in(handler, "port");
+  if (name.empty()) return integer_in(handler, "port") == port;
+  const json::object* declared = named(array_in(container, "ports"), name);
+  return declared != nullptr && integer_in(*declared, "containerPort") == port;
+}
+
+void probe_through_agent(json::object& container, std::int64_t port) {
+  for (const char* name : {"livenessProbe", "readinessProbe", "startupProbe"}) {
+    const json::object& written = object_in(container, name);
+    if (!names_port(container, object_in(written, "httpGet"), port) &&
+        !names_port(container, object_in(written, "tcpSocket"), port))
+      continue;
+    json::object& probe = make_object(container, name);
+    probe.erase("tcpSocket");
+    probe["httpGet"] = json::object{{"path", kEngineHealthPath},
+                                    {"port", std::int64_t{engines::kSystemPort}},
+                                    {"scheme", "HTTP"}};
+  }
+}
+
+}  // namespace
+
+bool wants_loopback(const kinds::Component& component) {
+  const kube::ObjectMeta pod{.annotations = kinds::template_annotations(component.pod_template)};
+  return agent_role(component) == AgentRole::kCarrier && pod.annotation(kEngineLoopback) != "false";
+}
+
+std::string listen_on_loopback(json::object& container, const engines::CommandLine& line) {
+  if (line.form != engines::CommandForm::kDirect || has_loopback_host(line)) return "";
+  json::object changed = container;
+  if (const engines::OptionValue* host = line.options.find(engines::Option::kHost)) {
+    replace_host(changed, host->position);
+  } else {
+    insert_words(changed, line.options.insert_at, {"--host", kLoopbackHost});
+  }
+  // The replaced word may have been a variable that held the flag as well as its value.
+  if (!has_loopback_host(engines::read_command_line(changed, line.engine))) return "";
+  container = std::move(changed);
+  return fmt::format("--host {}", kLoopbackHost);
+}
+
+void observe_through_agent(json::value& pod_template, std::int64_t engine_port) {
+  probe_through_agent(make_main_container(pod_template), engine_port);
+  const kube::ObjectMeta pod{.annotations = kinds::template_annotations(pod_template)};
+  if (pod.annotation(kScrapePort) != std::to_string(engine_port)) return;
+  set_annotation(pod_template, kScrapePort, std::to_string(engines::kSystemPort));
+  set_annotation(pod_template, kScrapePath, kEngineMetricsPath);
+}
+
+std::vector<std::string> loopback_warnings(const engines::CommandLine& line) {
+  const engines::OptionValue* host = line.options.find(engines::Option::kHost);
+  const bool is_closed =
+      host == nullptr ? line.is_complete() && engines::traits_of(line.engine).listens_on_loopback
+                      : host->is_final && (has_loopback_host(line) || host->word.is("localhost"));
+  if (is_closed) return {};
+  std::string_view place = "at the end of its arguments";
+  if (line.form == engines::CommandForm::kShell) place = "at the end of its command in the shell";
+  if (line.form == engines::CommandForm::kScript) place = "into its script, unless it has that";
+  return {fmt::format("other pods may reach the engine's own load routes: write --host {} {}",
+                      kLoopbackHost, place)};
+}
+
+}  // namespace dynamod::controllers::graph

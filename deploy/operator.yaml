@@ -19998,6 +19998,14 @@ rules:
   - patch
   resourceNames:
   - dynamod-operator
+- apiGroups:
+  - ""
+  resources:
+  - serviceaccounts/token
+  verbs:
+  - create
+  resourceNames:
+  - dynamo-operator
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
@@ -20065,6 +20073,7 @@ spec:
         - --metrics-bind-address=:8080
         - --health-probe-bind-address=:8081
         - --agent-image=dynamod:0.1.0
+        - --service-account=dynamo-operator
         - --webhook-bind-address=:9443
         env:
         - name: POD_NAME

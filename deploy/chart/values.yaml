@@ -22,6 +22,27 @@ crds:
   # Install and upgrade the CRDs with the release. They are never deleted with it.
   install: true
 
+# Where adapters may come from (docs/security.md). A change needs no restart. null allows every source.
+sourcePolicy:
+  # URI prefixes; {namespace} stands for the model's namespace. file:// and http:// are left out.
+  allow: ["s3://", "hf://", "gs://", "az://", "oci://", "https://"]
+  # requireSignature: true
+  # signers: PEM
+  # namespaces: {NAME: {allow: [...], requireSignature: ..., signers: ...}}
+
+# Lets workers read the Secrets that models name in spec.source.secretRef. One Role for each entry:
+# - {namespace: team-a, secrets: [s3-credentials], graphs: [my-fleet], serviceAccounts: [vllm]}
+secretAccess: []
+
+# Closes the workers' ports to other pods, for stock Dynamo workers, which cannot check tokens.
+networkPolicy:
+  namespaces: []  # Each gets one NetworkPolicy, and must exist.
+  systemPorts: {first: 9090, last: 9091}
+  # Peers that may reach the system ports beside the operator and the namespace's gateways and frontends.
+  scrapers: []
+  # Peers that may reach all other ports: by default every pod of the workers' namespace.
+  clients: [{podSelector: {}}]
+
 nodeSelector: {}
 tolerations: []
 affinity: {}
@@ -66,10 +87,11 @@ gateway:
     maxUnavailable: 1
 
 # The flags of `dynamod operator`: loadTimeout is --load-timeout. An empty value leaves the program's default.
-# --namespace and --operator-namespace follow from `namespaced` and the release's namespace.
+# --namespace, --operator-namespace, --service-account and --source-policy follow from the values above.
 operator:
   controllers: [model, graph]  # Or [model]: no graph CRDs, permissions or webhooks.
   agentImage: ""  # Empty: the operator's image.
+  agentAuth: true  # Every injected agent requires tokens. Those behind a gateway always do.
   logLevel: ""
 
   metricsBindAddress: ":8080"  # "0" serves no metrics.

@@ -7,10 +7,25 @@
 #include <CLI/CLI.hpp>
 #include <fmt/format.h>
 
+#include "base/system/files.h"
 #include "cli/operator_options.h"
+#include "kinds/model/source_policy_yaml.h"
 #include "ui/console.h"
 
 namespace dynamod::cli {
+
+namespace {
+
+// A policy that the operator would refuse must not reach the cluster.
+std::string read_policy(const std::string& path) {
+  const auto text = make_real_files()->read(path, kinds::kSourcePolicyBytesMax);
+  if (!text) throw CLI::ValidationError("--source-policy", text.error().message);
+  if (const auto policy = kinds::parse_source_policy(*text); !policy)
+    throw CLI::ValidationError("--source-policy", path + ": " + policy.error().message);
+  return *text;
+}
+
+}  // namespace
 
 void add_manifests_flags(CLI::App& command, ManifestOptions& options) {
   const std::map<std::string, InstallPart> parts = {{"all", InstallPart::kAll},
@@ -33,6 +48,14 @@ void add_manifests_flags(CLI::App& command, ManifestOptions& options) {
       ->check(CLI::IsMember({"all", "cluster", "namespace"}))
       ->default_str("all");
   add_controllers_flag(command, options.controllers);
+  command.add_flag("--agent-auth", options.agent_auth,
+                   "make every injected agent require tokens, as the Helm chart does");
+  command
+      .add_option_function<std::string>(
+          "--source-policy",
+          [&options](const std::string& path) { options.source_policy = read_policy(path); },
+          "file of the source policy, to be installed as a ConfigMap")
+      ->type_name("");
 }
 
 std::string manifests_output(const ManifestOptions& options) {

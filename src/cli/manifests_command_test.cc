@@ -39,7 +39,8 @@ TEST(ManifestsCommand, InstallsForTheClusterByDefault) {
 
 TEST(ManifestsCommand, RefusesWrongUsage) {
   for (const std::string arguments :
-       {"--part half", "--replicas 0", "--replicas many", "--unknown"})
+       {"--part half", "--replicas 0", "--replicas many", "--unknown",
+        "--source-policy absent.yaml", "--source-policy CMakeLists.txt"})
     EXPECT_THROW(parse_manifests(arguments), CLI::ParseError) << arguments;
 }
 

@@ -13,6 +13,7 @@ inline constexpr std::string_view kDeploymentName =
 inline constexpr std::string_view kOperatorName =
     "dynamo-operator";  // ServiceAccount, roles and bindings
 inline constexpr std::string_view kLeaseName = "dynamod-operator";
+inline constexpr std::string_view kSourcePolicyName = "dynamod-source-policy";  // a ConfigMap
 
 inline constexpr std::string_view kWebhookServiceName = "dynamo-operator-webhook-service";
 inline constexpr std::string_view kWebhookConfigurationName = "dynamo-operator-validating";

@@ -11,6 +11,7 @@
 
 #include "base/document/json_fields.h"
 #include "base/text/timestamp.h"
+#include "install/install_names.h"
 #include "kinds/graph/graph_component_deployment.h"
 #include "kinds/graph/graph_deployment.h"
 #include "kinds/graph/graph_scaling_adapter.h"
@@ -29,6 +30,7 @@ constexpr kube::ResourceType kClusterBindings{kRbac, "v1", "clusterrolebindings"
                                               "ClusterRoleBinding", false};
 constexpr kube::ResourceType kBudgets{"policy", "v1", "poddisruptionbudgets",
                                       "PodDisruptionBudget"};
+constexpr kube::ResourceType kPolicyMaps{"", "v1", "configmaps", "ConfigMap"};
 
 // The order of deletion. The permissions go right after the Deployment, so that a pod that is still
 // stopping cannot recreate anything.
@@ -42,6 +44,11 @@ constexpr std::array kOperatorTypes{
     kube::kValidatingWebhooks,
     kube::kMutatingWebhooks,
     kube::Service::kType};
+
+constexpr std::array kWorkerAccessTypes{
+    kube::ResourceType{kRbac, "v1", "rolebindings", "RoleBinding"},
+    kube::ResourceType{kRbac, "v1", "roles", "Role"},
+    kube::ResourceType{"networking.k8s.io", "v1", "networkpolicies", "NetworkPolicy"}};
 
 // Four times the default lease duration, which leaves room for clock skew.
 constexpr Duration kLeaseAgeMax = std::chrono::minutes(1);
@@ -119,6 +126,7 @@ class Survey {
       std::ranges::move(rendered(installation_, type), std::back_inserter(expected));
     expected.push_back({kube::Lease::kType, installation_.lease});
     expected.push_back({kube::Secret::kType, installation_.webhook_secret});
+    expected.push_back({kPolicyMaps, {installation_.ns, std::string(cli::kSourcePolicyName)}});
     for (const ObjectRef& object : expected) {
       CO_TRY(const auto found, co_await find(object));
       if (!found) continue;
@@ -126,11 +134,13 @@ class Survey {
       inventory_.operator_objects.push_back(object);
     }
     if (release_.empty()) co_return Result<>();
-    // What the Helm chart adds: a disruption budget, a gateway, and Helm's record of the release.
+    // What the Helm chart adds: a disruption budget, a gateway, what it renders for workers, and
+    // Helm's record of the release.
     const client::ListQuery budgets{.ns = installation_.ns,
                                     .label_selector = "app.kubernetes.io/name=" + application_};
     CO_CHECK(co_await add_matching(kBudgets, budgets, &inventory_.operator_objects));
     CO_CHECK(co_await find_gateway());
+    CO_CHECK(co_await find_worker_access());
     const client::ListQuery records{.ns = installation_.ns,
                                     .label_selector = "owner=helm,name=" + release_};
     co_return co_await add_matching(kube::Secret::kType, records, &inventory_.operator_objects);
@@ -147,6 +157,17 @@ class Survey {
         CO_CHECK(co_await add_matching(type, query, &inventory_.operator_objects));
     }
     co_return co_await add_matching(kBudgets, query, &inventory_.operator_objects);
+  }
+
+  // The NetworkPolicies and the permissions on Secrets.
+  Async<> find_worker_access() {
+    const client::ListQuery query{
+        .ns = installation_.served_ns,
+        .label_selector = "app.kubernetes.io/name=dynamod-workers,dynamod.dev/operator-namespace=" +
+                          installation_.ns};
+    for (const kube::ResourceType& type : kWorkerAccessTypes)
+      CO_CHECK(co_await add_matching(type, query, &inventory_.operator_objects));
+    co_return Result<>();
   }
 
   Result<> inspect(const kube::ResourceType& type, const json::value& live) {

@@ -7,6 +7,7 @@
 
 #include <fmt/format.h>
 
+#include "base/document/json_fields.h"
 #include "base/document/yaml.h"
 #include "install/manifests_rbac.h"
 #include "kinds/crd.h"
@@ -22,6 +23,8 @@ constexpr std::string_view kRbacGroup = "rbac.authorization.k8s.io";
 constexpr std::int64_t kNonRootUser = 65532;  // "nonroot" of the usual minimal base images
 // A clean stop takes up to 10 s: calls end, the last status is written, the Lease is released.
 constexpr std::int32_t kStopSeconds = 15;
+constexpr std::string_view kPolicyDirectory = "/dynamod/source-policy";
+constexpr std::string_view kPolicyFile = "policy.yaml";
 
 bool has_graphs(const ManifestOptions& options) {
   return options.controllers == ControllerSet::kModelAndGraph;
@@ -166,7 +169,8 @@ json::array operator_args(const ManifestOptions& options) {
   json::array args{"operator", "--leader-elect",
                    fmt::format("--metrics-bind-address=:{}", kMetricsPort),
                    fmt::format("--health-probe-bind-address=:{}", kHealthPort),
-                   fmt::format("--agent-image={}", options.image)};
+                   fmt::format("--agent-image={}", options.image),
+                   fmt::format("--service-account={}", kOperatorName)};
   if (everywhere) {
     args.emplace_back(fmt::format("--webhook-bind-address=:{}", kWebhookPort));
   } else {
@@ -174,6 +178,9 @@ json::array operator_args(const ManifestOptions& options) {
     args.emplace_back(fmt::format("--namespace={}", options.ns));
   }
   if (!has_graphs(options)) args.emplace_back("--controllers=model");
+  if (!options.source_policy.empty())
+    args.emplace_back(fmt::format("--source-policy={}/{}", kPolicyDirectory, kPolicyFile));
+  if (options.agent_auth) args.emplace_back("--agent-auth=true");
   return args;
 }
 
@@ -210,6 +217,22 @@ json::object operator_container(const ManifestOptions& options) {
                         {"capabilities", json::object{{"drop", json::array{"ALL"}}}}}}};
 }
 
+json::value source_policy_map(const ManifestOptions& options) {
+  json::object map = object_of("v1", "ConfigMap", kSourcePolicyName, options.ns);
+  make_object(map, "data")[kPolicyFile] = options.source_policy;
+  return map;
+}
+
+// The whole directory is mounted, because the kubelet does not update a subPath.
+void mount_source_policy(json::object& pod_spec) {
+  json::object volume{{"name", "source-policy"}};
+  make_object(volume, "configMap")["name"] = kSourcePolicyName;
+  make_array(pod_spec, "volumes").push_back(std::move(volume));
+  make_array(make_array(pod_spec, "containers").front().get_object(), "volumeMounts")
+      .push_back(json::object{
+          {"name", "source-policy"}, {"mountPath", kPolicyDirectory}, {"readOnly", true}});
+}
+
 json::value deployment(const ManifestOptions& options) {
   const json::object labels{{"app.kubernetes.io/name", kOperatorName}};
   json::object pod_spec{
@@ -221,6 +244,7 @@ json::value deployment(const ManifestOptions& options) {
                     {"runAsUser", kNonRootUser},
                     {"seccompProfile", json::object{{"type", "RuntimeDefault"}}}}},
       {"containers", json::array{operator_container(options)}}};
+  if (!options.source_policy.empty()) mount_source_policy(pod_spec);
   json::object object = object_of("apps/v1", "Deployment", kDeploymentName, options.ns);
   object["spec"] =
       json::object{{"replicas", options.replicas},
@@ -255,8 +279,10 @@ void add_namespace_part(std::vector<json::value>& out, const ManifestOptions& op
   json::array rules = everywhere ? webhook_secret_rules() : work_rules();
   if (!everywhere && has_graphs(options)) append(rules, graph_rules());
   append(rules, lease_rules());
+  append(rules, token_rules());
   add_role(out, kOperatorName, options.ns, options.ns, std::move(rules));
   if (everywhere) out.push_back(webhook_service(options));
+  if (!options.source_policy.empty()) out.push_back(source_policy_map(options));
   out.push_back(deployment(options));
 }
 

@@ -30,6 +30,8 @@ struct ManifestOptions {
   InstallScope scope = InstallScope::kCluster;
   InstallPart part = InstallPart::kAll;
   ControllerSet controllers = ControllerSet::kModelAndGraph;
+  bool agent_auth = false;         // every injected agent requires tokens
+  std::string source_policy = {};  // the text of the policy; "" for none
 };
 
 // In the order in which they can be created.

@@ -105,6 +105,14 @@ json::array lease_rules() {
           rule_for(kube::Lease::kType, kLeaseName, {"get", "patch"})};
 }
 
+json::array token_rules() {
+  json::object tokens = rule(controllers::graph::kServiceAccounts, "token", {"create"});
+  tokens["resourceNames"] = array_of({kOperatorName});
+  json::array rules;
+  rules.push_back(std::move(tokens));
+  return rules;
+}
+
 json::array webhook_secret_rules() {
   return {rule(kube::Secret::kType, {"create"}),
           rule_for(kube::Secret::kType, kWebhookSecretName, {"get", "patch"})};

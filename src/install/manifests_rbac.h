@@ -20,6 +20,8 @@ namespace dynamod::cli {
 
 // In its own namespace: the Lease of the leader.
 [[nodiscard]] json::array lease_rules();
+// In its own namespace: tokens of its own ServiceAccount, which it presents to agents.
+[[nodiscard]] json::array token_rules();
 // In its own namespace: the Secret that holds the webhook's certificate authority.
 [[nodiscard]] json::array webhook_secret_rules();
 // In the cluster: the webhook's configuration, and the definitions whose objects it converts, to

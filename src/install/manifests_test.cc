@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 #include <gmock/gmock.h>
 
+#include "base/document/json_fields.h"
 #include "base/document/yaml.h"
 #include "install/manifests_rbac.h"
 #include "testing/golden.h"
@@ -90,7 +91,8 @@ TEST(Manifests, NeedNoClusterRightInNamespacedMode) {
       encode_json(
           *find_json(the("Deployment", manifests), "spec.template.spec.containers[0].args")),
       R"(["operator","--leader-elect","--metrics-bind-address=:8080","--health-probe-bind-address=:8081",)"
-      R"("--agent-image=dynamod:0.1.0","--webhook-bind-address=0","--namespace=team-a"])");
+      R"("--agent-image=dynamod:0.1.0","--service-account=dynamo-operator",)"
+      R"("--webhook-bind-address=0","--namespace=team-a"])");
 }
 
 TEST(Manifests, GiveTheRightsThatGraphsNeed) {
@@ -135,7 +137,7 @@ TEST(Manifests, GiveTheLeastRights) {
   everywhere.merge(rights_of(graph_rules()));  // its own test says what they are
   std::set<std::string> own = everywhere;
   own.insert({"coordination.k8s.io/leases create", "coordination.k8s.io/leases get",
-              "coordination.k8s.io/leases patch"});
+              "coordination.k8s.io/leases patch", "/serviceaccounts/token create"});
   EXPECT_EQ(rights_in(render_manifests({.scope = InstallScope::kNamespace})), own);
 
   std::set<std::string> cluster = everywhere;
@@ -167,6 +169,32 @@ TEST(Manifests, LimitSecretsLeasesAndWebhooksByName) {
       if (by_name && !creates) EXPECT_NE(string_at(rule, "resourceNames[0]"), "") << resource;
     }
   }
+}
+
+TEST(Manifests, AllowTokensOnlyOfTheOperatorsOwnAccount) {
+  for (const InstallScope scope : {InstallScope::kCluster, InstallScope::kNamespace}) {
+    std::vector<std::string> found;
+    for (const json::value& manifest : render_manifests({.scope = scope})) {
+      for (const json::value& rule : array_in(manifest.as_object(), "rules")) {
+        if (string_at(rule, "resources[0]") == "serviceaccounts/token")
+          found.push_back(string_at(manifest, "kind") + encode_json(rule.at("resourceNames")));
+      }
+    }
+    EXPECT_THAT(found, ElementsAre(R"(Role["dynamo-operator"])"));
+  }
+}
+
+TEST(Manifests, AreStrictOnlyOnRequest) {
+  const std::string usual = encode_json(the("Deployment", render_manifests({})));
+  EXPECT_FALSE(usual.contains("--agent-auth") || usual.contains("source-policy"));
+  const auto manifests = render_manifests({.agent_auth = true, .source_policy = "allow: []\n"});
+  EXPECT_EQ(encode_json(the("ConfigMap", manifests).at("data")), R"({"policy.yaml":"allow: []\n"})");
+  const json::value pod = the("Deployment", manifests).at("spec").at("template").at("spec");
+  EXPECT_EQ(string_at(pod, "volumes[0].configMap.name"), "dynamod-source-policy");
+  const std::string directory = string_at(pod, "containers[0].volumeMounts[0].mountPath");
+  EXPECT_THAT(texts_in(pod.at("containers").at(0).as_object(), "args"),
+              ::testing::IsSupersetOf({std::string("--agent-auth=true"),
+                                       "--source-policy=" + directory + "/policy.yaml"}));
 }
 
 TEST(Manifests, KeepReadsOfSecretsOutOfTheClusterRole) {

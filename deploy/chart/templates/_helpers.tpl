@@ -43,6 +43,19 @@ securityContext: {{ toJson .Values.podSecurityContext }}
 {{- end }}
 {{- end }}
 
+{{/*
+The metadata of an object for workers, from (list ROOT NAME NAMESPACE). `dynamod uninstall` finds it by its labels.
+*/}}
+{{- define "dynamod.workerMetadata" -}}
+{{- $root := index . 0 }}
+{{- $namespace := index . 2 }}
+{{- if and $root.Values.namespaced (ne $namespace $root.Release.Namespace) }}
+{{- fail (print "with namespaced=true the operator serves only the release's namespace: remove " $namespace " from secretAccess and networkPolicy.namespaces") }}
+{{- end }}
+{{- $own := dict "app.kubernetes.io/name" "dynamod-workers" "dynamod.dev/operator-namespace" $root.Release.Namespace }}
+{{- dict "name" (index . 1) "namespace" $namespace "labels" (merge $own (include "dynamod.labels" $root | fromYaml)) | toYaml }}
+{{- end }}
+
 {{/* The CRDs that have two versions and use the conversion webhook. */}}
 {{- define "dynamod.convertedDefinitions" -}}
 - dynamographdeployments.nvidia.com

@@ -4,6 +4,12 @@
 {{- end }}
 {{- $metricsPort := include "dynamod.port" $operator.metricsBindAddress }}
 {{- $healthPort := include "dynamod.port" $operator.healthProbeBindAddress }}
+{{- $volumes := .Values.volumes | default list }}
+{{- $mounts := .Values.volumeMounts | default list }}
+{{- if .Values.sourcePolicy }}
+{{- $volumes = append $volumes (dict "name" "source-policy" "configMap" (dict "name" "dynamod-source-policy")) }}
+{{- $mounts = append $mounts (dict "name" "source-policy" "mountPath" "/dynamod/source-policy" "readOnly" true) }}
+{{- end }}
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -31,7 +37,7 @@ spec:
       {{- with .Values.topologySpreadConstraints }}
       topologySpreadConstraints: {{- toYaml . | nindent 6 }}
       {{- end }}
-      {{- with .Values.volumes }}
+      {{- with $volumes }}
       volumes: {{- toYaml . | nindent 6 }}
       {{- end }}
       containers:
@@ -44,6 +50,7 @@ spec:
         - {{ print "--metrics-bind-address=" $operator.metricsBindAddress | quote }}
         - {{ print "--health-probe-bind-address=" $operator.healthProbeBindAddress | quote }}
         - {{ print "--agent-image=" ($operator.agentImage | default (include "dynamod.image" .)) | quote }}
+        - --service-account=dynamo-operator
         {{- if .Values.namespaced }}
         - --webhook-bind-address=0
         - --namespace={{ .Release.Namespace }}
@@ -52,6 +59,9 @@ spec:
         {{- end }}
         {{- if not (include "dynamod.graphs" .) }}
         - --controllers=model
+        {{- end }}
+        {{- if .Values.sourcePolicy }}
+        - --source-policy=/dynamod/source-policy/policy.yaml
         {{- end }}
         {{- range $name, $value := omit $operator "leaderElect" "metricsBindAddress" "healthProbeBindAddress"
           "agentImage" "webhookBindAddress" "controllers" }}
@@ -81,6 +91,6 @@ spec:
           periodSeconds: 5
         resources: {{ toJson .Values.resources }}
         securityContext: {{ toJson .Values.securityContext }}
-        {{- with .Values.volumeMounts }}
+        {{- with $mounts }}
         volumeMounts: {{- toYaml . | nindent 8 }}
         {{- end }}

@@ -76,8 +76,11 @@ spec:
         topologyKey: kubernetes.io/hostname
         whenUnsatisfiable: ScheduleAnyway
         labelSelector: {matchLabels: {{ toJson $selector }}}
-      {{- if or $gateway.tlsSecret $gateway.apiKeysSecret }}
       volumes:
+      - name: agent-token
+        projected:
+          sources:
+          - serviceAccountToken: {path: token, expirationSeconds: 14400, audience: {{ print "dynamod.dev/agent/" $namespace | quote }}}
       {{- with $gateway.tlsSecret }}
       - name: tls
         secret: {secretName: {{ quote . }}, items: [{key: tls.crt, path: tls.crt}, {key: tls.key, path: tls.key}]}
@@ -85,7 +88,6 @@ spec:
       {{- with $gateway.apiKeysSecret }}
       - name: api-keys
         secret: {secretName: {{ quote . }}, items: [{key: keys, path: keys}]}
-      {{- end }}
       {{- end }}
       containers:
       - name: gateway
@@ -95,6 +97,7 @@ spec:
         - gateway
         - --namespace={{ $namespace }}
         - --drain-limit={{ $gateway.drainSeconds }}s
+        - --agent-token-file=/dynamod/agent-token/token
         {{- range $gateway.baseModels }}
         - {{ print "--base-model=" . | replace "$" "$$" | quote }}
         {{- end }}
@@ -125,13 +128,12 @@ spec:
         resources: {{ toJson $gateway.resources }}
         securityContext: {{ toJson .Values.securityContext }}
         terminationMessagePolicy: FallbackToLogsOnError
-        {{- if or $gateway.tlsSecret $gateway.apiKeysSecret }}
         volumeMounts:
+        - {name: agent-token, mountPath: /dynamod/agent-token, readOnly: true}
         {{- if $gateway.tlsSecret }}
         - {name: tls, mountPath: /dynamod/tls, readOnly: true}
         {{- end }}
         {{- if $gateway.apiKeysSecret }}
         - {name: api-keys, mountPath: /dynamod/api-keys, readOnly: true}
-        {{- end }}
         {{- end }}
 {{- end }}

@@ -14,6 +14,7 @@ metadata:
 rules:
 - {apiGroups: [coordination.k8s.io], resources: [leases], verbs: [create]}
 - {apiGroups: [coordination.k8s.io], resources: [leases], resourceNames: [dynamod-operator], verbs: [get, patch]}
+- {apiGroups: [""], resources: [serviceaccounts/token], resourceNames: [dynamo-operator], verbs: [create]}
 {{- if .Values.namespaced }}
 {{ include "dynamod.controllerRules" . }}
 {{- else }}

@@ -9,13 +9,15 @@ import re
 import pytest
 
 import installation
+import network_policy
 from commands import CHART, CommandError, dynamod, helm, parse_manifests
 
 NAMESPACE = "ops"
 IMAGE = "registry.example/dynamod:1"
 HELM_LABELS = ("instance", "version", "managed-by")
-# Flags that follow from the release's namespace and the value `namespaced`.
-NAMESPACE_FLAGS = {"--namespace", "--operator-namespace"}
+# Flags that follow from the release and from values outside `operator`.
+DERIVED_FLAGS = {"--namespace", "--operator-namespace", "--service-account", "--source-policy"}
+LENIENT = {"sourcePolicy": None, "operator": {"agentAuth": False}}
 
 
 def template(values):
@@ -61,23 +63,32 @@ def comparable(item):
     return item
 
 
-@pytest.mark.parametrize("controllers", ["model,graph", "model"])
-@pytest.mark.parametrize("scope", ["cluster", "namespaced"])
-def test_chart_and_manifests_have_the_same_objects(scope, controllers):
+@pytest.mark.parametrize(
+    ("scope", "controllers", "is_strict"),
+    [
+        ("cluster", "model,graph", True),
+        ("cluster", "model", False),
+        ("namespaced", "model,graph", False),
+        ("namespaced", "model", True),
+    ],
+)
+def test_chart_and_manifests_have_the_same_objects(scope, controllers, is_strict):
     flags = ["--namespace", NAMESPACE, "--image", IMAGE, "--replicas=2"]
     flags += [f"--controllers={controllers}", *(["--namespaced"] if scope == "namespaced" else [])]
     printed = {
         (item["kind"], item["metadata"]["name"]): item
-        for item in parse_manifests(dynamod("manifests", *flags))
+        for item in parse_manifests(installation.strict_manifests(*flags) if is_strict else dynamod("manifests", *flags))
         if item["kind"] != "Namespace"  # Helm has --create-namespace.
     }
     repository, tag = IMAGE.split(":")
+    strictness = {"operator": {}} if is_strict else LENIENT
     rendered = render(
         {
+            **strictness,
             "image": {"repository": repository, "tag": tag},
             "replicas": 2,
             "namespaced": scope == "namespaced",
-            "operator": {"controllers": controllers.split(",")},
+            "operator": strictness["operator"] | {"controllers": controllers.split(",")},
         }
     )
     assert rendered.keys() == printed.keys()
@@ -96,7 +107,7 @@ def test_chart_passes_helm_lint():
 
 def test_every_operator_flag_has_a_value():
     flags = set(re.findall(r"^\s+(--[a-z-]+)", dynamod("operator", "--help"), re.M))
-    flags -= NAMESPACE_FLAGS | {"--help", "--help-all"}
+    flags -= DERIVED_FLAGS | {"--help", "--help-all"}
     schema = json.loads((CHART / "values.schema.json").read_text())
     names = schema["properties"]["operator"]["properties"]
     by_flag = {"--" + re.sub("[A-Z]", r"-\g<0>", name).lower(): name for name in names}
@@ -110,13 +121,14 @@ def test_every_operator_flag_has_a_value():
     expected = {f"{flag}={values[name]}" for flag, name in by_flag.items()}
     for flag, value, text in (
         ("--leader-elect", False, "false"),
+        ("--agent-auth", True, "true"),
         ("--controllers", ["model"], "model"),
     ):
         expected.remove(f"{flag}={values[by_flag[flag]]}")
         expected.add(f"{flag}={text}")
         values[by_flag[flag]] = value
-    container = operator_container({"operator": values})
-    assert set(container["args"]) == {"operator", *expected}
+    container = operator_container({"operator": values, "sourcePolicy": None})
+    assert set(container["args"]) == {"operator", "--service-account=dynamo-operator", *expected}
     assert {port["name"]: f":{port['containerPort']}" for port in container["ports"]} == {
         "metrics": values["metricsBindAddress"],
         "health": values["healthProbeBindAddress"],
@@ -159,8 +171,8 @@ def test_operator_takes_volumes_and_environment():
     }
     pod = operator_deployment(values)["spec"]["template"]["spec"]
     assert pod["topologySpreadConstraints"] == values["topologySpreadConstraints"]
-    assert pod["volumes"] == values["volumes"]
-    assert pod["containers"][0]["volumeMounts"] == values["volumeMounts"]
+    assert pod["volumes"][:-1] == values["volumes"]
+    assert pod["containers"][0]["volumeMounts"][:-1] == values["volumeMounts"]
     assert pod["containers"][0]["env"][-1:] == values["env"]
 
 
@@ -210,6 +222,7 @@ def test_gateway_values_become_flags_that_the_program_has():
         "gateway",
         f"--namespace={NAMESPACE}",
         "--drain-limit=300s",
+        "--agent-token-file=/dynamod/agent-token/token",
         "--base-model=a/b",
         "--base-model=c",
         "--frontend-url=http://frontend:8000",
@@ -220,8 +233,8 @@ def test_gateway_values_become_flags_that_the_program_has():
     ]
     known = set(re.findall(r"^\s+(--[a-z-]+)", dynamod("gateway", "--help"), re.M))
     assert {word.partition("=")[0] for word in container["args"][1:]} <= known
-    secrets = {volume["name"]: volume["secret"]["secretName"] for volume in pod["volumes"]}
-    mounted = {mount["mountPath"]: secrets[mount["name"]] for mount in container["volumeMounts"]}
+    secrets = {volume["name"]: volume["secret"]["secretName"] for volume in pod["volumes"][1:]}
+    mounted = {mount["mountPath"]: secrets[mount["name"]] for mount in container["volumeMounts"][1:]}
     assert mounted == {"/dynamod/tls": "tls", "/dynamod/api-keys": "keys"}
     assert pod["terminationGracePeriodSeconds"] > 300
     assert "replicas" not in objects["Deployment"]["spec"]
@@ -229,6 +242,20 @@ def test_gateway_values_become_flags_that_the_program_has():
     service = objects["Service"]
     assert (service["spec"]["type"], service["metadata"]["annotations"]) == ("LoadBalancer", {"a": "b"})
     assert [(port["name"], port["port"]) for port in service["spec"]["ports"]] == [("https", 443)]
+
+
+def test_network_policy_admits_the_chosen_scrapers_and_clients():
+    def policy(**values):
+        objects = render({"crds": {"install": False}, "networkPolicy": {"namespaces": ["team"], **values}})
+        return objects["NetworkPolicy", "dynamod-workers"]
+
+    def ports_open_to(policy, namespace):
+        return [port for port in (8000, 9090, 9091, 9092) if network_policy.admits(policy, namespace, {}, port)]
+
+    monitoring = {"namespaceSelector": {"matchLabels": {"kubernetes.io/metadata.name": "monitoring"}}}
+    assert ports_open_to(policy(scrapers=[monitoring]), "monitoring") == [9090, 9091]
+    assert ports_open_to(policy(clients=[{"namespaceSelector": {}}]), "other") == [8000, 9092]
+    assert ports_open_to(policy(clients=[]), "team") == []
 
 
 @pytest.mark.parametrize(
@@ -241,6 +268,13 @@ def test_gateway_values_become_flags_that_the_program_has():
         ({"replicas": 2, "operator": {"leaderElect": False}}, "leaderElect=true"),
         ({"gateway": {"frontendUrl": "frontend:8000"}}, "frontendUrl"),
         ({"gateway": {"baseModels": "one"}}, "baseModels"),
+        ({"sourcePolicy": {"allowed": ["s3://"]}}, "allowed"),
+        ({"sourcePolicy": {"namespaces": {"team": {"allow": ["my-bucket"]}}}}, "allow"),
+        # A rule without resourceNames would cover every Secret.
+        ({"secretAccess": [{"namespace": "team", "secrets": [], "graphs": ["g"]}]}, "secrets"),
+        ({"secretAccess": [{"namespace": "team", "secrets": ["s"]}]}, "graphs"),
+        ({"networkPolicy": {"namespaces": ["team"], "systemPorts": {"last": 80}}}, "systemPorts.first"),
+        ({"namespaced": True, "networkPolicy": {"namespaces": ["team"]}}, "remove team"),
         ({"namespaced": True, "gateway": {"enabled": True, "namespace": "team"}}, "gateway.namespace"),
     ],
 )

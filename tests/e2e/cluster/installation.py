@@ -8,7 +8,11 @@ _CLUSTER_KINDS = (
     "customresourcedefinitions,clusterroles,clusterrolebindings,"
     "validatingwebhookconfigurations,mutatingwebhookconfigurations"
 )
-_NAMESPACED_KINDS = "deployments,jobs,services,serviceaccounts,roles,rolebindings,secrets,leases,poddisruptionbudgets"
+_NAMESPACED_KINDS = (
+    "deployments,jobs,services,serviceaccounts,roles,rolebindings,secrets,leases,poddisruptionbudgets,"
+    "configmaps,networkpolicies"
+)
+_DEFAULT_POLICY = "allow:\n- s3://\n- hf://\n- gs://\n- az://\n- oci://\n- https://\n"
 
 
 def version() -> str:
@@ -44,6 +48,11 @@ def takeover_flags() -> list[str]:
     return ["--take-ownership", "--server-side=false"]
 
 
+def strict_manifests(*flags: str) -> str:
+    """Returns what `dynamod manifests` prints with the flags that match the chart's defaults."""
+    return dynamod("manifests", "--agent-auth", "--source-policy=/dev/stdin", *flags, stdin=_DEFAULT_POLICY)
+
+
 def operator_pods(namespace: str) -> list[Object]:
     selector = "--selector=app.kubernetes.io/name=dynamo-operator"
     return list(get(namespace, "pods", selector)["items"])
@@ -60,6 +69,6 @@ def cluster_objects() -> set[str]:
 
 
 def namespace_objects(namespace: str) -> set[str]:
-    """Returns the same for a namespace, without the ServiceAccount that every namespace has."""
+    """Returns the same for a namespace, without the objects that every namespace has."""
     names = kubectl("get", "-n", namespace, _NAMESPACED_KINDS, "--output=name").split()
-    return set(names) - {"serviceaccount/default"}
+    return set(names) - {"serviceaccount/default", "configmap/kube-root-ca.crt"}

@@ -13,16 +13,7 @@ def test_models_only_with_an_injected_deployment(namespace, store_env, empty_clu
     model_definition = "customresourcedefinition.apiextensions.k8s.io/dynamomodels.nvidia.com"
     assert kubectl("get", "crd", "--output=name").split() == [model_definition]
 
-    labels = {"app": "vllm"}
-    deployment = {
-        "apiVersion": "apps/v1",
-        "kind": "Deployment",
-        "metadata": {"name": "vllm"},
-        "spec": {
-            "selector": {"matchLabels": labels},
-            "template": {"metadata": {"labels": labels}, "spec": workloads.engine_pod()},
-        },
-    }
+    deployment = workloads.deployment(workloads.engine_pod())
     inject = ("inject", "-f", "-", "--base-model", BASE_MODEL, "--image", installation.image())
     injected = dynamod(*inject, stdin=json.dumps(deployment))
     variables = [f"{variable['name']}={variable['value']}" for variable in store_env]

@@ -13,6 +13,7 @@ BASE_ANSWER = "I have no adapter."
 # examples/mock/store.yaml serves this adapter.
 _WEIGHTS = REPOSITORY / "examples" / "adapters" / "hello" / "adapter_model.safetensors"
 ADAPTER_ANSWER = f"My weights are {hashlib.sha256(_WEIGHTS.read_bytes()).hexdigest()[:8]}."
+NO_METADATA_SERVICE = [{"name": "AWS_EC2_METADATA_DISABLED", "value": "true"}]
 
 
 def engine_pod() -> Object:
@@ -42,7 +43,7 @@ def engine_pod() -> Object:
     }
 
 
-def _agent_container(store_env: list[Object]) -> Object:
+def agent_container(store_env: list[Object]) -> Object:
     """Returns the user's part of the agent: its S3 settings, and a probe that saves time."""
     probe = {"httpGet": {"path": "/health", "port": 9090}, "periodSeconds": 1, "timeoutSeconds": 60}
     return {"name": "dynamod-agent", "image": installation.image(), "env": store_env, "readinessProbe": probe}
@@ -51,23 +52,23 @@ def _agent_container(store_env: list[Object]) -> Object:
 def graph(store_env: list[Object]) -> Object:
     """Returns a graph of two engines with the injected agent."""
     pod = engine_pod()
-    pod["containers"].append(_agent_container(store_env))
-    return _graph("engines", BASE_MODEL, pod, replicas=2)
+    pod["containers"].append(agent_container(store_env))
+    return graph_of("engines", BASE_MODEL, pod, replicas=2)
 
 
 def graph_with_default_agent() -> Object:
     """Returns a graph of another base model, whose agent is configured by the operator alone."""
     pod = engine_pod()
     pod["containers"][0]["args"] = ["other-base"]
-    return _graph("defaults", "other-base", pod, replicas=1)
+    return graph_of("defaults", "other-base", pod, replicas=1)
 
 
 def graph_with_gateway(store_env: list[Object]) -> list[Object]:
     """Returns a graph of another base model with a gateway, and an OnDemand model for it."""
     pod = engine_pod()
     pod["containers"][0]["args"] = ["fleet-base"]
-    pod["containers"].append(_agent_container(store_env))
-    fleet = _graph("fleet", "fleet-base", pod, replicas=1)
+    pod["containers"].append(agent_container(store_env))
+    fleet = graph_of("fleet", "fleet-base", pod, replicas=1)
     fleet["metadata"]["annotations"] = {"dynamod.dev/gateway": "true"}
     rare = model()
     rare["metadata"]["name"] = "rare"
@@ -75,7 +76,7 @@ def graph_with_gateway(store_env: list[Object]) -> list[Object]:
     return [fleet, rare]
 
 
-def _graph(name: str, base_model: str, pod: Object, replicas: int) -> Object:
+def graph_of(name: str, base_model: str, pod: Object, replicas: int) -> Object:
     worker = {
         "name": "Worker",
         "type": "worker",
@@ -88,6 +89,16 @@ def _graph(name: str, base_model: str, pod: Object, replicas: int) -> Object:
         "kind": "DynamoGraphDeployment",
         "metadata": {"name": name},
         "spec": {"components": [worker]},
+    }
+
+
+def deployment(pod: Object) -> Object:
+    labels = {"app": "vllm"}
+    return {
+        "apiVersion": "apps/v1",
+        "kind": "Deployment",
+        "metadata": {"name": "vllm"},
+        "spec": {"selector": {"matchLabels": labels}, "template": {"metadata": {"labels": labels}, "spec": pod}},
     }
 
 

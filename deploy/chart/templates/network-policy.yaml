@@ -1,0 +1,37 @@
+{{- $policy := .Values.networkPolicy | default dict }}
+{{- range $policy.namespaces }}
+{{- $first := int $policy.systemPorts.first }}
+{{- $last := int $policy.systemPorts.last }}
+{{- if gt $first $last }}
+{{- fail "networkPolicy.systemPorts.first must not be above .last" }}
+{{- end }}
+---
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata: {{- include "dynamod.workerMetadata" (list $ "dynamod-workers" .) | nindent 2 }}
+spec:
+  podSelector:
+    matchExpressions: [{key: nvidia.com/dynamo-base-model-hash, operator: Exists}]
+  policyTypes: [Ingress]
+  ingress:
+  - ports: [{protocol: TCP, port: {{ $first }}, endPort: {{ $last }}}]
+    from:
+    - namespaceSelector:
+        matchLabels: {kubernetes.io/metadata.name: {{ quote $.Release.Namespace }}}
+      podSelector:
+        matchLabels: {{- include "dynamod.selector" $ | nindent 10 }}
+    # Dynamo's frontend fetches the model's tokenizer and configuration from a worker's system port.
+    - podSelector:
+        matchExpressions: [{key: nvidia.com/dynamo-component-type, operator: In, values: [gateway, frontend]}]
+    {{- with $policy.scrapers }}
+    {{- toYaml . | nindent 4 }}
+    {{- end }}
+  {{- /* Dynamo's request plane, events and KV transfer take any free port. An empty `from` would admit everyone. */}}
+  {{- with $policy.clients }}
+  - ports:
+    - {protocol: TCP, port: 1, endPort: {{ sub $first 1 }}}
+    - {protocol: TCP, port: {{ add1 $last }}, endPort: 65535}
+    - {protocol: UDP}
+    from: {{- toYaml . | nindent 4 }}
+  {{- end }}
+{{- end }}

@@ -7,6 +7,7 @@
 
 #include "base/log.h"
 #include "base/system/env.h"
+#include "base/text/duration.h"
 #include "controllers/operator/operator_settings.h"
 
 namespace CLI {
@@ -26,8 +27,5 @@ void add_duration_flag(CLI::App& command, const std::string& flag, Duration& tar
 // The same, and "0" or "0s" for no delay.
 void add_delay_flag(CLI::App& command, const std::string& flag, Duration& target,
                     const std::string& help);
-
-// "90s", "5m", "1h30m", "250ms". Error kInvalid with an example.
-[[nodiscard]] Result<Duration> parse_duration(const std::string& text);
 
 }  // namespace dynamod::cli

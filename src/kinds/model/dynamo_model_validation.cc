@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "base/text/utf8.h"
+#include "kinds/model/source_validation.h"
 #include "kube/decode.h"
 #include "protocol/lora/discovery_slug.h"
 #include "protocol/lora/source_uri.h"
@@ -166,10 +167,12 @@ Verdict validate_spec(const DynamoModelSpec& spec) {
       verdict.problems.push_back({.path = std::string(kPlacementPath),
                                   .kind = Problem::Kind::kForbidden,
                                   .detail = R"(is allowed only when spec.modelType is "lora")"});
+    check_source_terms(spec, verdict);
     return verdict;
   }
   if (name_ok) check_lora_name(spec, verdict);
   check_lora_source(spec.source, verdict);
+  check_source_terms(spec, verdict);
   if (spec.placement) check_placement(*spec.placement, verdict);
   return verdict;
 }

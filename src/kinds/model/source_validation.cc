@@ -1,0 +1,106 @@
+// One function for each field.
+#include "kinds/model/source_validation.h"
+
+#include <string>
+#include <vector>
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include "base/text/duration.h"
+#include "kube/selector.h"
+#include "protocol/lora/source_terms.h"
+#include "protocol/lora/trust_bundle.h"
+
+namespace dynamod::kinds {
+
+namespace {
+
+std::vector<std::string_view> agent_fields(const ModelSource& source) {
+  std::vector<std::string_view> paths;
+  if (!source.digest.empty()) paths.emplace_back("spec.source.digest");
+  if (!source.interval.empty()) paths.emplace_back("spec.source.interval");
+  if (source.secret_ref) paths.emplace_back("spec.source.secretRef");
+  if (source.verify) paths.emplace_back("spec.source.verify");
+  return paths;
+}
+
+void refuse_lora_fields(const DynamoModelSpec& spec, kube::Verdict& verdict) {
+  std::vector<std::string_view> paths;
+  if (spec.source) paths = agent_fields(*spec.source);
+  if (spec.suspend) paths.emplace_back("spec.suspend");
+  for (const std::string_view path : paths) {
+    verdict.problems.push_back({.path = std::string(path),
+                                .kind = kube::Problem::Kind::kForbidden,
+                                .detail = R"(is allowed only when spec.modelType is "lora")"});
+  }
+}
+
+void check_digest(const std::string& digest, kube::Verdict& verdict) {
+  if (digest.empty() || lora::is_content_digest(digest)) return;
+  verdict.problems.push_back(kube::invalid(
+      "spec.source.digest", kube::quote(digest),
+      R"(must be "sha256:" and 64 lower-case hexadecimal digits: copy the whole DIGEST from )"
+      R"("dynamod check URI" or "kubectl get dynamomodel -o wide")"));
+}
+
+void check_interval(const std::string& text, kube::Verdict& verdict) {
+  if (text.empty()) return;
+  const Result<Duration> interval = parse_duration(text);
+  if (interval && *interval >= kIntervalMin) return;
+  verdict.problems.push_back(
+      kube::invalid("spec.source.interval", kube::quote(text),
+                    fmt::format("must be a duration from {}s to 8760h, such as 30s, 10m or 1h30m",
+                                kIntervalMin.count())));
+}
+
+// The value is not shown, in case the credential itself was pasted here.
+void check_secret_name(const std::string& name, kube::Verdict& verdict) {
+  // The prefix of a label key is a DNS subdomain, as is the name of a Secret.
+  if (kube::is_label_key(name + "/x")) return;
+  verdict.problems.push_back(kube::invalid(
+      "spec.source.secretRef.name", kube::kRedacted,
+      R"(must be the name of a Secret in the model's namespace: at most 253 of a-z, 0-9, "-" )"
+      R"(and ".", with a letter or digit at both ends)"));
+}
+
+void check_pem(std::string_view field, const std::string& pem, lora::TrustContent content,
+               kube::Verdict& verdict) {
+  if (pem.empty()) return;
+  const auto bundle = lora::parse_trust_bundle(pem, content);
+  if (bundle) return;
+  verdict.problems.push_back(kube::invalid(fmt::format("spec.source.verify.{}", field),
+                                           kube::kRedacted, bundle.error().message));
+}
+
+}  // namespace
+
+void check_source_terms(const DynamoModelSpec& spec, kube::Verdict& verdict) {
+  if (spec.model_type != ModelType::kLora) return refuse_lora_fields(spec, verdict);
+  if (!spec.source) return;
+  const ModelSource& source = *spec.source;
+  check_digest(source.digest, verdict);
+  check_interval(source.interval, verdict);
+  if (source.secret_ref) check_secret_name(source.secret_ref->name, verdict);
+  if (source.verify) {
+    check_pem("certificateAuthority", source.verify->certificate_authority,
+              lora::TrustContent::kCertificates, verdict);
+    check_pem("publicKey", source.verify->public_key, lora::TrustContent::kPublicKeys, verdict);
+  }
+  if (has_agent_only_scheme(source.uri)) {
+    verdict.warnings.emplace_back(
+        "spec.source.uri: Dynamo's own workers cannot load from oci://, gs:// and az://: every "
+        "worker needs the dynamod agent");
+  }
+  if (const auto paths = agent_fields(source); !paths.empty()) {
+    verdict.warnings.push_back(fmt::format(
+        "{}: not supported by Dynamo's own workers: every worker needs the dynamod agent",
+        fmt::join(paths, ", ")));
+  }
+}
+
+bool has_agent_only_scheme(std::string_view uri) {
+  return uri.starts_with("oci://") || uri.starts_with("gs://") || uri.starts_with("az://");
+}
+
+}  // namespace dynamod::kinds

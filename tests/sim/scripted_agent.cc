@@ -2,6 +2,7 @@
 #include "sim/scripted_agent.h"
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 
 #include "base/document/json_fields.h"
@@ -18,17 +19,36 @@ http::Response agent_response(const json::object& body) {
   return response;
 }
 
+constexpr Duration kReplaceTime = std::chrono::milliseconds(500);
+
+http::Response refusal(std::string_view reason) {
+  return agent_response({{"status", "error"}, {"reason", reason}, {"message", "it was refused"}});
+}
+
+lora::SourceTerms terms_in(const json::value& body) {
+  const json::value* terms = find_json(body, "terms");
+  return terms == nullptr ? lora::SourceTerms() : lora::parse_source_terms(*terms).value();
+}
+
+std::optional<http::Response> check_terms(const AgentScript& script, const json::value& body) {
+  const lora::SourceTerms terms = terms_in(body);
+  if (!terms.digest.empty() && terms.digest != script.digest) return refusal("DigestMismatch");
+  if (!terms.trust.empty() && !script.is_signed) return refusal("SignatureInvalid");
+  return std::nullopt;
+}
+
 }  // namespace
 
 Async<http::Response> ScriptedAgent::handle(http::Request request) {
   if (request.method == "GET" && request.path() == worker::kLorasPath)
     co_return co_await list(std::move(request));
+  if (request.method == "DELETE")
+    copies.erase(worker::name_of_unload_target(request.target).value_or(""));
   if (request.method != "POST") co_return co_await worker_.handle(std::move(request));
   CO_TRY(std::string text,
          co_await http::read_all(std::move(request.body), worker::kAnswerSizeMax));
   CO_TRY(const json::value body, decode_json(text));
-  if (request.path() == placement::kResolvePath)
-    co_return co_await resolve(string_at(body, "source.uri"));
+  if (request.path() == placement::kResolvePath) co_return co_await resolve(body);
   if (request.path() == placement::kRevocationsPath) {
     ++revocation_calls;
     for (std::string& uid : texts_in(body.as_object(), "uids")) {
@@ -39,16 +59,40 @@ Async<http::Response> ScriptedAgent::handle(http::Request request) {
   }
   loads[string_at(body, "lora_name")] = body.as_object();
   request.body = http::text_body(std::move(text));
+  ++load_calls;
+  if (script_.enforces_terms) co_return co_await load_under_terms(body, std::move(request));
   co_return co_await worker_.handle(std::move(request));
 }
 
-Async<http::Response> ScriptedAgent::resolve(std::string uri) {
+Async<http::Response> ScriptedAgent::load_under_terms(json::value body, http::Request request) {
+  const Copy copy{string_at(body, "source.uri"), string_at(body, "revision"), script_.digest,
+                  lora::integrity_hash(terms_in(body))};
+  if (auto refused = check_terms(script_, body)) co_return *std::move(refused);
+  if (!copy.revision.empty() && copy.revision != script_.revision)
+    co_return refusal("SourceChanged");
+  if (script_.engine_refuses) co_return refusal("LoadFailed");
+  const std::string name = string_at(body, "lora_name");
+  if (!copies.contains(name) || copies.at(name).uri != copy.uri) {
+    copies[name] = copy;
+    co_return co_await worker_.handle(std::move(request));
+  }
+  is_replacing = true;
+  co_await clock_.sleep_for(kReplaceTime);
+  is_replacing = false;
+  copies[name] = copy;
+  co_return agent_response({{"status", "success"}, {"lora_name", name}});
+}
+
+Async<http::Response> ScriptedAgent::resolve(json::value body) {
   ++resolves;
   resolves_at_once_max = std::max(resolves_at_once_max, ++resolving_);
   co_await clock_.sleep_for(script_.resolve_time);
   --resolving_;
-  if (!script_.missing_uris.contains(uri))
-    co_return agent_response({{"status", "success"}, {"revision", script_.revision}});
+  if (auto refused = check_terms(script_, body)) co_return *std::move(refused);
+  json::object answer{{"status", "success"}, {"revision", script_.revision}};
+  if (!lora::integrity_hash(terms_in(body)).empty()) answer["digest"] = script_.digest;
+  if (!script_.missing_uris.contains(string_at(body, "source.uri")))
+    co_return agent_response(answer);
   co_return agent_response(
       {{"status", "error"}, {"reason", "SourceNotFound"}, {"message", "no such key"}});
 }
@@ -62,6 +106,7 @@ Async<http::Response> ScriptedAgent::list(http::Request request) {
   json::array capabilities{placement::kCanLoadOnDemand, placement::kCanResolve,
                            placement::kCanRevoke};
   if (script_.holds_versions) capabilities.emplace_back(placement::kCanHoldVersions);
+  if (script_.enforces_terms) capabilities.emplace_back(placement::kCanEnforceTerms);
   fields["capabilities"] = std::move(capabilities);
   fields["engine"] = "mock";
   fields["gateway"] = script_.has_gateway;
@@ -73,6 +118,11 @@ Async<http::Response> ScriptedAgent::list(http::Request request) {
     for (const char* field : {"uid", "revision", "moves"}) {
       if (load.contains(field)) adapter.as_object()[field] = load.at(field);
     }
+    const auto copy = copies.find(string_at(adapter, "name"));
+    if (copy == copies.end()) continue;
+    adapter.as_object()["revision"] = copy->second.revision;
+    adapter.as_object()["digest"] = copy->second.digest;
+    adapter.as_object()["integrity"] = copy->second.integrity;
   }
   co_return agent_response(fields);
 }

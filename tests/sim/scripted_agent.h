@@ -18,8 +18,13 @@ struct AgentScript {
   bool holds_versions = true;
   std::int64_t host_slots = 0;
   Duration resolve_time = std::chrono::milliseconds(50);
-  std::set<std::string> missing_uris;
+  std::set<std::string> missing_uris = {};
   std::string revision = "r1";
+  // The rest applies to agents that enforce terms. Every source has the same content.
+  bool enforces_terms = false;
+  std::string digest = "sha256:" + std::string(64, '1');
+  bool is_signed = true;
+  bool engine_refuses = false;
 };
 
 class ScriptedAgent final : public http::Handler {
@@ -37,8 +42,21 @@ class ScriptedAgent final : public http::Handler {
   std::set<std::string> demand_copies;        // model UIDs; a revocation removes them
   std::map<std::string, json::object> loads;  // the last body of POST /v1/loras, by name
 
+  // What an agent that enforces terms reports.
+  struct Copy {
+    std::string uri;
+    std::string revision;
+    std::string digest;
+    std::string integrity;
+  };
+
+  std::map<std::string, Copy> copies;  // by name
+  std::size_t load_calls = 0;
+  bool is_replacing = false;
+
  private:
-  Async<http::Response> resolve(std::string uri);
+  Async<http::Response> resolve(json::value body);
+  Async<http::Response> load_under_terms(json::value body, http::Request request);
   Async<http::Response> list(http::Request request);
 
   Clock& clock_;

@@ -9,6 +9,7 @@ dynamod_layer(controllers/model
     placement/ledger.cc placement/placed_status.cc placement/placer.cc placement/placer_refresh.cc
     placement/resolver.cc placement/revoker.cc placement/status_size.cc placement/terms.cc
     workers/batch_slots.cc workers/worker_pool.cc workers/worker_queue.cc served_models.cc
+    source/describe.cc source/policy_watch.cc source/resolution_plan.cc source/source_status.cc source/target.cc
   TESTS
     model_service_test.cc ownership_test.cc plan_test.cc report_test.cc writes_test.cc gate/adapter_gate_test.cc
     recovery/applied_test.cc recovery/debts_test.cc recovery/pruned_status_test.cc recovery/witness_test.cc
@@ -16,4 +17,5 @@ dynamod_layer(controllers/model
     workers/engine_state_test.cc
     status_pacing_test.cc placement/copies_test.cc placement/fleet_test.cc placement/handover_test.cc
     placement/status_size_test.cc served_models_test.cc workers/worker_port_test.cc
+    source/source_plan_test.cc
   TEST_USES testing)

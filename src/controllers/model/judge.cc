@@ -23,6 +23,9 @@ using lora::EndpointReason;
 // From the moment it is decided: another text for its start would be one more write of each model.
 constexpr const char* kLoadingText = "the worker is loading the adapter";
 
+// Between two loads that an agent has confirmed without then reporting their terms.
+constexpr Duration kContradictionPause = std::chrono::seconds(30);
+
 Verdict unready(EndpointReason reason, std::string message) {
   Verdict verdict;
   verdict.reason = reason;
@@ -41,10 +44,37 @@ bool status_says_wanted(const Wanted& wanted, const EndpointView& endpoint,
          seen->source == lora::source_text(wanted.uri);
 }
 
+// Whether the agent reports the wanted revision and checks for its copy.
+bool meets_terms(const Wanted& wanted, const EndpointView& endpoint, const AdapterView& adapter,
+                 const kinds::DynamoModel& model) {
+  const bool needs_revision = !wanted.applied.revision.empty() && endpoint.traits.reads_uids;
+  if (!adapter.told) return wanted.applied.integrity.empty() && !needs_revision;
+  // A copy that another model left was not read with this model's credentials.
+  const bool has_secret = wanted.terms && !wanted.terms->secret.empty();
+  return adapter.told->integrity == wanted.applied.integrity &&
+         (!needs_revision || adapter.told->revision == wanted.applied.revision) &&
+         (!has_secret || adapter.told->uid == model.metadata.uid);
+}
+
+bool asks_for(const Wanted& wanted, const CopyTerms& sent) {
+  return same_terms(sent.source, wanted.terms) &&
+         (wanted.applied.revision.empty() || sent.revision == wanted.applied.revision);
+}
+
+// The last failure, unless it was of the wanted URI under terms or a revision that have changed.
+const FailedOperation* last_failure(const Wanted& wanted, const AdapterView& adapter) {
+  if (!adapter.failed) return nullptr;
+  const Operation& operation = adapter.failed->operation;
+  const bool is_outdated =
+      operation.source == wanted.applied.source && !asks_for(wanted, operation.terms);
+  return is_outdated ? nullptr : &*adapter.failed;
+}
+
 Loaded what_is_loaded(const Wanted& wanted, const EndpointView& endpoint,
                       const kinds::DynamoModel& model) {
   const AdapterView& adapter = endpoint.adapter(wanted.name);
   if (!adapter.listed) return Loaded::kNo;
+  if (!meets_terms(wanted, endpoint, adapter, model)) return Loaded::kOther;
   if (adapter.source)
     return *adapter.source == wanted.applied.source ? Loaded::kWanted : Loaded::kOther;
   if (adapter.owed || adapter.unload_may_run) return Loaded::kOther;
@@ -127,8 +157,9 @@ std::string served_text(const EndpointView& endpoint, const AdapterView& adapter
   return proof + (proof.empty() || warning.empty() ? "" : "; ") + warning;
 }
 
-Verdict judge_listed(Loaded loaded, const EndpointView& endpoint, const AdapterView& adapter,
+Verdict judge_listed(const Wanted& wanted, Loaded loaded, const EndpointView& endpoint,
                      const kinds::DynamoModel& model) {
+  const AdapterView& adapter = endpoint.adapter(wanted.name);
   Verdict verdict;
   verdict.loaded = loaded;
   if (loaded == Loaded::kWanted) {
@@ -142,13 +173,34 @@ Verdict judge_listed(Loaded loaded, const EndpointView& endpoint, const AdapterV
   verdict.step = Operation::Kind::kReload;
   verdict.reason = EndpointReason::kReloading;
   verdict.message = "waits for its turn to load the new source; another one is still served";
-  if (adapter.failed) {
-    verdict.reason = adapter.failed->failure.reason;
-    verdict.message = adapter.failed->failure.message;
-    verdict.not_before = adapter.failed->retry_at;
+  if (const FailedOperation* failed = last_failure(wanted, adapter)) {
+    verdict.reason = failed->failure.reason;
+    verdict.message = failed->failure.message;
+    verdict.not_before = failed->retry_at;
+  } else if (adapter.source == wanted.applied.source && adapter.amended &&
+             asks_for(wanted, *adapter.amended)) {
+    verdict.reason = EndpointReason::kLoadFailed;
+    verdict.message = "the agent confirmed the load, but reports another revision or other checks";
+    verdict.failure = Failure{verdict.reason, verdict.message};
+    verdict.not_before = adapter.called_at + kContradictionPause;
   } else if (adapter.unload_may_run) {
     verdict.message =
         "an unload that was sent got no answer and may still happen; it is sent again";
+  }
+  return verdict;
+}
+
+Verdict judge_without_agent(const Wanted& wanted, const EndpointView& endpoint) {
+  Verdict verdict = unready(
+      EndpointReason::kAgentRequired,
+      endpoint.traits.reads_uids
+          ? "this source needs a newer dynamod agent: upgrade the agent in this pod"
+          : "this source needs the dynamod agent, because Dynamo's own workers support no "
+            "secretRef, digest, signature, interval, oci://, gs:// or az://: add it to this pod, or "
+            "upgrade it");
+  if (endpoint.adapter(wanted.name).listed) {
+    verdict.loaded = Loaded::kOther;
+    verdict.message += "; the copy that was loaded earlier is still served, unchecked";
   }
   return verdict;
 }
@@ -176,6 +228,8 @@ Verdict judge_endpoint(const Wanted& wanted, const EndpointView& endpoint,
   if (endpoint.contact) return unready(endpoint.contact->reason, endpoint.contact->message);
   if (!endpoint.listed_once)
     return unready(EndpointReason::kWorkerStarting, "waiting for the worker's first answer");
+  if (wanted.needs_agent && !endpoint.traits.enforces_terms)
+    return judge_without_agent(wanted, endpoint);
 
   if (endpoint.blocking_debt) {
     return unready(EndpointReason::kNameConflict,
@@ -196,15 +250,16 @@ Verdict judge_endpoint(const Wanted& wanted, const EndpointView& endpoint,
   const AdapterView& adapter = endpoint.adapter(wanted.name);
   const Loaded loaded = what_is_loaded(wanted, endpoint, model);
   // An unload that waits for the requests that use the adapter is no failure of the new source.
-  const bool failed_now =
-      adapter.failed && adapter.failed->operation.source == wanted.applied.source &&
-      adapter.failed->failure.reason != EndpointReason::kUnreachable && !adapter.unload_may_run;
+  const FailedOperation* failed = last_failure(wanted, adapter);
+  const bool has_failed = failed != nullptr && failed->operation.source == wanted.applied.source;
+  const bool failed_now = has_failed && failed->failure.reason != EndpointReason::kUnreachable &&
+                          !adapter.unload_may_run;
   Verdict verdict;
   if (adapter.running && !(adapter.running->amends && loaded == Loaded::kWanted)) {
     verdict = judge_running(adapter, loaded);
   } else if (loaded != Loaded::kNo) {
-    verdict = judge_listed(loaded, endpoint, adapter, model);
-  } else if (adapter.failed && adapter.failed->operation.source == wanted.applied.source) {
+    verdict = judge_listed(wanted, loaded, endpoint, model);
+  } else if (has_failed) {
     verdict = unready(adapter.failed->failure.reason, adapter.failed->failure.message);
     verdict.step = Operation::Kind::kLoad;
     verdict.not_before = adapter.failed->retry_at;

@@ -15,11 +15,13 @@ struct Wanted {
   std::string name;
   std::string uri;
   Applied applied;  // as it is, or will be written before any call: source is that of `uri`
+  TermsPtr terms = {};
+  bool needs_agent = false;  // one that enforces terms
 };
 
 enum class Loaded : std::uint8_t {
   kNo,      // the worker does not list the name
-  kWanted,  // listed, and of the wanted source
+  kWanted,  // listed, and of the wanted source, revision and integrity
   kOther,   // listed, of another source or of one that nobody knows
 };
 

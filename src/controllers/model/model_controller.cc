@@ -39,15 +39,15 @@ Async<runtime::Requeue> ModelController::reconcile(kube::ObjectKey key) {
     count_models(key, std::nullopt);
     co_return runtime::Requeue{};
   }
-  ModelWorld world = services_.observer.observe(model);
+  ModelWorld world = observe(model);
   world.known_since_creation = memory_of(*model).known_since_creation;
   services_.placer.record(world);
   tell_oddities(*model);
   const PlanTime now{services_.clock.now(), services_.clock.wall()};
   const ModelPlan plan = plan_model(world, now, options_.plan);
-  if (plan.resolves) services_.placer.resolve(*model);
+  if (plan.resolves) services_.placer.resolve(world);
   CO_CHECK(co_await write_intent(model, &plan));
-  submit(*model, plan);
+  submit(world, plan);
 
   Memory& memory = memory_of(*model);
   if (!memory.announced) memory.announced = Announced::from_status(*model, now.wall);
@@ -67,6 +67,19 @@ Async<runtime::Requeue> ModelController::reconcile(kube::ObjectKey key) {
   if (plan.awaits_witness && !report.premature) co_return runtime::Requeue{Duration::zero()};
   if (!next) co_return runtime::Requeue{};
   co_return runtime::Requeue{std::max(*next - services_.clock.now(), Duration::zero())};
+}
+
+// The loads of a halted model that still wait in a worker's queue are taken out first.
+ModelWorld ModelController::observe(const ModelPtr& model) {
+  ModelWorld world = services_.observer.observe(model);
+  if (!is_halted(world)) return world;
+  bool has_cancelled = false;
+  for (const EndpointView& endpoint : world.endpoints) {
+    for (const std::string& name : world.owned_names)
+      has_cancelled |= services_.pool.cancel_load(endpoint.pod_uid, name);
+  }
+  if (has_cancelled) world = services_.observer.observe(model);
+  return world;
 }
 
 // The object as we know it.
@@ -103,11 +116,12 @@ Async<> ModelController::write_intent(ModelPtr model, const ModelPlan* plan) {
   co_return Result<>{};
 }
 
-void ModelController::submit(const DynamoModel& model, const ModelPlan& plan) {
+void ModelController::submit(const ModelWorld& world, const ModelPlan& plan) {
+  const DynamoModel& model = *world.model;
   const bool probe = wants_proof(model);
   const Text wanted_by = model.metadata.key().text();
   TextPool& texts = services_.client.texts();  // the orders of one model are alike on all workers
-  const CopyTerms terms = copy_terms(model, plan);
+  const CopyTerms terms = copy_terms(world, plan);
   for (const Operation& action : plan.actions) {
     services_.pool.submit({.pod_uid = action.pod_uid,
                            .kind = action.kind,

@@ -80,7 +80,8 @@ class ModelController final : public runtime::Reconciler {
                                                 const ModelReport* report);
   Async<> let_go(ModelPtr model, const ModelPlan* plan);
   Async<> write_debt(ModelPtr model, Debt debt);
-  void submit(const kinds::DynamoModel& model, const ModelPlan& plan);
+  [[nodiscard]] ModelWorld observe(const ModelPtr& model);
+  void submit(const ModelWorld& world, const ModelPlan& plan);
   void record(const kinds::DynamoModel& model, const ModelReport& report);
   void tell_oddities(const kinds::DynamoModel& model);
   void count_models(const kube::ObjectKey& key, std::optional<bool> ready);

@@ -56,7 +56,9 @@ ModelOperator::ModelOperator(Services services, ModelOperatorOptions options)
             }),
       placer_({services.context(), caches_, pool_, services.workers, options_.observe.worker_port},
               [this](const kube::ObjectKey& model, Priority priority) { enqueue(model, priority); }),
-      observer_(services.clock, caches_, pool_, placer_, options_.observe),
+      policy_(services.context(), caches_, options_.source_policy,
+              [this](const kube::ObjectKey& model) { enqueue(model, Priority::kBackground); }),
+      observer_(services.clock, caches_, pool_, placer_, policy_, options_.observe),
       model_reconciler_({services.context(), services.faults, services.client, services.events,
                          caches_, observer_, pool_, placer_},
                         options_.controller),
@@ -106,6 +108,7 @@ void ModelOperator::connect() {
 }
 
 void ModelOperator::start() {
+  policy_.start();
   caches_.start(options_.components);
   tasks_.spawn("start controllers", begin());
   tasks_.spawn("watch contact", watch_contact());
@@ -289,6 +292,7 @@ Task<> ModelOperator::finish(Duration limit) {
 
 Task<> ModelOperator::stop() {
   co_await tasks_.stop();
+  co_await policy_.stop();
   co_await models_.stop();
   model_reconciler_.uncount();
   co_await model_services_.stop();

@@ -75,6 +75,7 @@ class ModelOperator {
   Caches caches_;
   WorkerPool pool_;
   Placer placer_;
+  PolicyWatch policy_;
   Observer observer_;
   ModelController model_reconciler_;
   ServiceReconciler service_reconciler_;

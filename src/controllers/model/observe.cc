@@ -9,6 +9,7 @@
 #include "base/text/timestamp.h"
 #include "controllers/model/ownership.h"
 #include "controllers/model/recovery/witness.h"
+#include "controllers/model/source/describe.h"
 #include "controllers/model/unload_plan.h"
 #include "kinds/model/dynamo_model_validation.h"
 #include "protocol/lora/base_model.h"
@@ -242,6 +243,8 @@ ModelWorld Observer::observe(std::shared_ptr<const DynamoModel> model) {
   if (lora) {
     observe_owners(world);
     observe_same_name(world);
+    world.source = describe_source(policy_.policy(), *world.model, world.applied);
+    placer_.observe_resolution(world);
   }
   if (is_placed(*world.model)) {
     observe_copies(world);

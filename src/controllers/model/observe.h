@@ -11,6 +11,7 @@
 #include "base/system/clock.h"
 #include "controllers/model/caches.h"
 #include "controllers/model/placement/placer.h"
+#include "controllers/model/source/policy_watch.h"
 #include "controllers/model/workers/members.h"
 #include "controllers/model/workers/worker_pool.h"
 #include "controllers/model/world.h"
@@ -27,8 +28,13 @@ class Observer {
  public:
   // All outlive the observer.
   Observer(const Clock& clock, const Caches& caches, const WorkerPool& pool, Placer& placer,
-           ObserveOptions options)
-      : clock_(clock), caches_(caches), pool_(pool), placer_(placer), options_(options) {}
+           const PolicyWatch& policy, ObserveOptions options)
+      : clock_(clock),
+        caches_(caches),
+        pool_(pool),
+        placer_(placer),
+        policy_(policy),
+        options_(options) {}
 
   [[nodiscard]] ModelWorld observe(std::shared_ptr<const kinds::DynamoModel> model);
 
@@ -60,6 +66,7 @@ class Observer {
   const Caches& caches_;
   const WorkerPool& pool_;
   Placer& placer_;
+  const PolicyWatch& policy_;
   ObserveOptions options_;
   std::map<std::string, std::map<std::string, Members>>
       members_;  // by base key, then base model name

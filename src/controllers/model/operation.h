@@ -3,21 +3,39 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <string>
 
 #include "base/system/clock.h"
 #include "base/text/text.h"
 #include "protocol/lora/endpoint_reason.h"
+#include "protocol/lora/source_terms.h"
 
 namespace dynamod::controllers::model {
+
+// One model's operations share them. Null if there are none.
+using TermsPtr = std::shared_ptr<const lora::SourceTerms>;
+
+[[nodiscard]] inline bool same_terms(const TermsPtr& a, const TermsPtr& b) {
+  return a == b || (a && b && *a == *b);
+}
+
+// Whether a worker that would ignore the terms must not get the source at all.
+[[nodiscard]] inline bool needs_enforcement(const lora::SourceTerms& terms) {
+  return !terms.secret.empty() || !terms.digest.empty() || !terms.trust.empty();
+}
 
 // What a load tells an agent beside the name and the source; see worker::LoadRequest.
 struct CopyTerms {
   Text uid = {};
   Text revision = {};
   bool moves = false;
+  TermsPtr source = {};
 
-  friend bool operator==(const CopyTerms&, const CopyTerms&) = default;
+  friend bool operator==(const CopyTerms& a, const CopyTerms& b) {
+    return a.uid == b.uid && a.revision == b.revision && a.moves == b.moves &&
+           same_terms(a.source, b.source);
+  }
 };
 
 struct Operation {

@@ -9,6 +9,7 @@
 #include "controllers/model/placement/handover.h"
 #include "controllers/model/placement/terms.h"
 #include "controllers/model/recovery/witness.h"
+#include "controllers/model/source/resolution_plan.h"
 #include "controllers/model/unload_plan.h"
 
 namespace dynamod::controllers::model {
@@ -68,6 +69,24 @@ Applied next_applied(const ModelWorld& world) {
   next.from =
       world.applied->source == source ? world.applied->from : std::optional(world.applied->source);
   return next;
+}
+
+// Sets the plan's target and verdicts, and returns what they were judged against.
+Wanted judge_all(const ModelWorld& world, ModelPlan& plan) {
+  const kinds::DynamoModelSpec& spec = world.model->spec;
+  plan.target = target_of(world);
+  Wanted wanted{spec.model_name, spec.source->uri, next_applied(world), world.source.terms,
+                world.source.needs_agent};
+  Applied& next = wanted.applied;
+  next.integrity = world.source.integrity;
+  next.revision = rollout_revision(world, plan.target);
+  if (world.applied) next.request = world.applied->request;
+  if (!next.from && changes_content(world, plan.target)) next.from = next.source;
+  for (const EndpointView& endpoint : world.endpoints) {
+    plan.verdicts.push_back(judge_endpoint(wanted, endpoint, *world.model));
+  }
+  cover_by_peers(world, plan.verdicts);
+  return wanted;
 }
 
 bool source_is_settled(const Wanted& wanted, const EndpointView& endpoint, const Verdict& verdict) {
@@ -182,12 +201,10 @@ bool stays_unsent(const ModelWorld& world, const Applied& next, const ModelPlan&
 }
 
 void plan_present(const ModelWorld& world, ModelPlan& plan, PlanTime now) {
-  Wanted wanted{world.model->spec.model_name, world.model->spec.source->uri, next_applied(world)};
-  for (const EndpointView& endpoint : world.endpoints) {
-    plan.verdicts.push_back(judge_endpoint(wanted, endpoint, *world.model));
-  }
-  cover_by_peers(world, plan.verdicts);
-  if (is_on_demand(*world.model)) plan_resolution(world, plan, now.steady);
+  Wanted wanted = judge_all(world, plan);
+  plan.handles_request = completes_request(world);
+  if (plan.handles_request) wanted.applied.request = world.source.request;
+  plan_resolution(world, plan, now.steady);
   bool settled = true;
   for (std::size_t i = 0; i < world.endpoints.size(); ++i) {
     settled = settled && source_is_settled(wanted, world.endpoints[i], plan.verdicts[i]);
@@ -195,6 +212,8 @@ void plan_present(const ModelWorld& world, ModelPlan& plan, PlanTime now) {
   // A change that is written just now cannot be finished yet: `from` goes with a later look.
   if (settled && world.applied && world.applied->from == wanted.applied.from)
     wanted.applied.from.reset();
+  // The revision that a request has resolved binds only its own rollout.
+  if (settled && !wanted.applied.from && !tracks_revision(world)) wanted.applied.revision.clear();
   plan_loads(world, wanted, plan, now);
   if (!wanted.applied.from) plan_amendments(world, plan, now.steady);
   if (world.placement) plan_releases(world, plan, now);
@@ -216,7 +235,7 @@ void plan_stalled(const ModelWorld& world, ModelPlan& plan, SteadyTime now) {
     if (!endpoint.callable) verdict.reason = EndpointReason::kPodNotReady;
     plan.verdicts.push_back(std::move(verdict));
   }
-  if (!world.applied) return;
+  if (!world.applied || world.model->spec.suspend) return;
   Applied applied = *world.applied;
   plan_old_names(world, applied, plan, now);
   applied.unsure = unsure_names(world, applied);
@@ -312,6 +331,9 @@ ModelPlan plan_model(const ModelWorld& world, PlanTime now, const PlanOptions& o
       plan.verdicts.push_back(judge_tracked(endpoint));
   } else if (world.conflict_owner) {
     plan_stalled(world, plan, now.steady);
+  } else if (is_halted(world)) {
+    judge_all(world, plan);
+    withhold_loads(world, plan);
   } else {
     plan_present(world, plan, now);
   }

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "controllers/model/judge.h"
+#include "controllers/model/source/target.h"
 #include "controllers/model/world.h"
 
 namespace dynamod::controllers::model {
@@ -51,7 +52,8 @@ struct ModelPlan {
   bool awaits_witness = false;
   bool awaits_status = false;  // an unload or a reload waits until a new copy is in the status
   bool resolves = false;       // an agent is to resolve the source
-  std::string revision;        // that loads carry; "" unless the model is OnDemand and resolved
+  Target target;               // loads carry its revision
+  bool handles_request = false;  // it completes a pending dynamod.dev/reconcile
   std::optional<SteadyTime> recheck_at;  // nothing else will wake us for what is then due
 
   std::vector<Verdict> verdicts;  // one for each of world.endpoints

@@ -10,8 +10,10 @@
 #include "controllers/model/placement/placed_status.h"
 #include "controllers/model/placement/status_size.h"
 #include "controllers/model/recovery/witness.h"
+#include "controllers/model/source/source_status.h"
 #include "kube/condition.h"
 #include "protocol/lora/source_uri.h"
+#include "protocol/lora/worker_text.h"
 
 namespace dynamod::controllers::model {
 
@@ -154,6 +156,10 @@ std::optional<Headline> stalled(const ModelWorld& world) {
   if (!world.problems.empty()) {
     return Headline{ConditionStatus::kTrue, "InvalidSpec", kube::problems_text(world.problems)};
   }
+  if (!world.conflict_owner && world.source.denial) {
+    return Headline{ConditionStatus::kTrue, std::string(to_string(EndpointReason::kSourceDenied)),
+                    "spec.source is denied: " + *world.source.denial};
+  }
   if (!world.conflict_owner) return std::nullopt;
   if (world.conflict_name) {
     return Headline{
@@ -242,6 +248,7 @@ kinds::DynamoModelStatus make_status(const ModelWorld& world, const ModelPlan& p
   status.accepted = accepted_version(world, plan);
   if (world.placement) set_scale_fields(world, status);
   put_conditions(world, plan, now, status);
+  put_source_status(world, plan, now, status);
   return status;
 }
 
@@ -317,6 +324,9 @@ class Announcer {
     announce_stall();
     announce_same_name();
     announce_shared_batch_slot();
+    announce_condition(kinds::kFetchFailedCondition, report_.announced.fetch_failed);
+    announce_condition(kinds::kContentDiffersCondition, report_.announced.content_differs);
+    announce_revision();
     const Condition& ready =
         *kube::find_condition(report_.status.conditions, kinds::kEndpointsReadyCondition);
     if (world_.placement && announce_placed(ready)) return;
@@ -396,6 +406,21 @@ class Announcer {
     const auto stall = stalled(world_);
     if (stall && !report_.announced.stalled) say(stall->reason, true, stall->message);
     report_.announced.stalled = stall.has_value();
+  }
+
+  // A Warning, named like the condition, when that appears.
+  void announce_condition(std::string_view type, bool& is_announced) {
+    const Condition* condition = kube::find_condition(report_.status.conditions, type);
+    if (condition != nullptr && !is_announced) say(std::string(type), true, condition->message);
+    is_announced = condition != nullptr;
+  }
+
+  void announce_revision() {
+    if (!world_.applied || !plan_.write_applied) return;
+    const std::string& before = world_.applied->revision;
+    const std::string& now = plan_.write_applied->revision;
+    if (!before.empty() && !now.empty() && before != now)
+      say("NewRevision", false, "Rolling out revision " + lora::worker_text(now));
   }
 
   void announce_same_name() {
@@ -483,6 +508,10 @@ Announced Announced::from_status(const kinds::DynamoModel& model, WallTime now) 
   Announced announced;
   const auto& conditions = model.status.conditions;
   announced.stalled = kube::find_condition(conditions, kinds::kStalledCondition) != nullptr;
+  announced.fetch_failed =
+      kube::find_condition(conditions, kinds::kFetchFailedCondition) != nullptr;
+  announced.content_differs =
+      kube::find_condition(conditions, kinds::kContentDiffersCondition) != nullptr;
   const Condition* ready = kube::find_condition(conditions, kinds::kEndpointsReadyCondition);
   if (ready == nullptr) return announced;
   std::string told = "NotReady";
@@ -512,6 +541,7 @@ ModelReport report_model(const ModelWorld& world, const ModelPlan& plan, PlanTim
   report.just_began =
       is_first && !plan.awaits_witness && only_loads_are_missing(report.status.endpoints);
   report.urgent = plan.awaits_witness || plan.awaits_status || is_first ||
+                  plan.handles_request ||
                   world.model->status.accepted != report.status.accepted ||
                   world.model->status.observed_generation != report.status.observed_generation ||
                   turned(world.model->status.conditions, report.status.conditions);

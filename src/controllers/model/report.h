@@ -32,6 +32,8 @@ struct Announced {
   bool stalled = false;
   bool same_name = false;  // that another base model has an adapter of this name
   bool shared_batch_slot = false;
+  bool fetch_failed = false;
+  bool content_differs = false;
 
   [[nodiscard]] static Announced from_status(const kinds::DynamoModel& model, WallTime now);
   friend bool operator==(const Announced&, const Announced&) = default;

@@ -16,6 +16,7 @@
 #include "controllers/model/placement/placement_view.h"
 #include "controllers/model/recovery/applied.h"
 #include "controllers/model/served_models.h"
+#include "controllers/model/source/source_view.h"
 #include "kinds/model/dynamo_model.h"
 #include "kube/validation.h"
 #include "protocol/lora/endpoint_reason.h"
@@ -37,6 +38,7 @@ struct AdapterView {
   std::string warning;                        // about the adapter that the worker serves
   bool owed = false;  // the pod's debt names it (or its slug twin): what is there is not trusted
   std::optional<CopyTerms> amended;  // the terms that the agent has last agreed to change to
+  SteadyTime called_at{};            // when the last call began, if `amended` is set
 };
 
 // A worker as its pod and its last answers show it.
@@ -100,6 +102,7 @@ struct ModelWorld {
   std::vector<EndpointView> endpoints;
   std::optional<PlacementView> placement;  // if is_placed(*model)
   std::shared_ptr<const ServedModels> served;  // in its namespace; null while it has endpoints
+  SourceView source;
   // This process saw the object before any operator had written to it.
   bool known_since_creation = false;
 };

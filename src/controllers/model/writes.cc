@@ -29,8 +29,10 @@ json::value status_patch(const kinds::DynamoModelStatus& status) {
       [&](const auto& field) { document[field.name] = nullptr; });
   for (auto& [name, value] : kube::to_json(status).as_object()) document[name] = std::move(value);
   // A merge patch merges nested objects, so the last revision would stay beside a new source.
-  if (status.accepted && status.accepted->revision.empty())
-    document["accepted"].as_object()["revision"] = nullptr;
+  if (json::object* accepted = document["accepted"].if_object()) {
+    kube::for_each_field<kinds::AcceptedVersion>(
+        [&](const auto& field) { accepted->emplace(field.name, nullptr); });
+  }
   return {{"status", std::move(document)}};
 }
 

@@ -29,7 +29,9 @@ TEST(StatusPatch, RemovesTheRevisionOfAModelThatIsNoLongerOnDemand) {
   kinds::DynamoModelStatus status;
   status.accepted = kinds::AcceptedVersion{.model_name = "x", .source_hash = "ab"};
   EXPECT_EQ(encode_json(status_patch(status).at("status").at("accepted")),
-            R"({"modelName":"x","sourceHash":"ab","revision":null})");
+            R"({"modelName":"x","sourceHash":"ab","allowedPrefixes":null,"digest":null,)"
+            R"("integrity":null,"loadsDenied":null,"revision":null,"secretName":null,)"
+            R"("signersHash":null})");
 }
 
 TEST(StatusPatch, TakesAwayWhatTheNewStatusLeavesOut) {
@@ -37,7 +39,7 @@ TEST(StatusPatch, TakesAwayWhatTheNewStatusLeavesOut) {
   status.observed_generation = 2;
   EXPECT_EQ(encode_json(status_patch(status)),
             R"({"status":{"accepted":null,"conditions":null,)"
-            R"("endpoints":null,"loraFallbackCoveredEndpoints":null,)"
+            R"("endpoints":null,"lastHandledReconcileAt":null,"loraFallbackCoveredEndpoints":null,)"
             R"("observedGeneration":2,"outdatedEndpoints":null,"readyEndpoints":0,)"
             R"("replicas":null,"selector":null,"totalEndpoints":0}})");
 }

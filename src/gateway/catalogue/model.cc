@@ -84,7 +84,7 @@ std::optional<Model> read_model(const json::object& object, TextPool& texts) {
   model.rendezvous_key = placement::rendezvous_key(model.name);
   model.has_ready_endpoint = integer_in(status, "readyEndpoints") > 0;
   // After a change of policy there is no revision at first, and loads could differ in content.
-  model.is_on_demand = !model.version.revision.empty() &&
+  model.is_on_demand = !model.version.revision.empty() && !true_in(accepted, "loadsDenied") &&
                        kube::enum_from_text<kinds::PlacementPolicy>(text_in(policy, "policy")) ==
                            kinds::PlacementPolicy::kOnDemand;
   model.copies_max = static_cast<std::uint32_t>(

@@ -17,22 +17,6 @@ std::string join_pem(const std::string& first, const std::string& second) {
   return first.empty() || second.empty() ? first + second : first + "\n" + second;
 }
 
-// With the placeholder replaced. The namespace's own prefixes come first, so a refusal shows them.
-SourceRules rules_in(const SourcePolicy& policy, std::string_view ns) {
-  const auto own = policy.namespaces.find(ns);
-  SourceRules rules = own == policy.namespaces.end() ? SourceRules() : own->second;
-  if (const auto& shared = policy.cluster.allow) {
-    if (!rules.allow) rules.allow.emplace();
-    rules.allow->insert(rules.allow->end(), shared->begin(), shared->end());
-  }
-  if (rules.allow) {
-    for (std::string& prefix : *rules.allow) boost::replace_all(prefix, kNamespacePlaceholder, ns);
-  }
-  if (!rules.require_signature) rules.require_signature = policy.cluster.require_signature;
-  rules.signers = join_pem(rules.signers, policy.cluster.signers);
-  return rules;
-}
-
 // A redirect or a symbolic link may lead from one prefix to another. No redirect leaves https.
 bool can_matter(std::string_view prefix, std::string_view uri) {
   if (uri.starts_with("http://")) return prefix.starts_with("http");
@@ -71,9 +55,25 @@ Result<std::vector<std::string>> trust_bundles(const SourceRules& rules, std::st
 
 }  // namespace
 
+// The namespace's own prefixes come first, so a refusal shows them.
+SourceRules source_rules(const SourcePolicy& policy, std::string_view ns) {
+  const auto own = policy.namespaces.find(ns);
+  SourceRules rules = own == policy.namespaces.end() ? SourceRules() : own->second;
+  if (const auto& shared = policy.cluster.allow) {
+    if (!rules.allow) rules.allow.emplace();
+    rules.allow->insert(rules.allow->end(), shared->begin(), shared->end());
+  }
+  if (rules.allow) {
+    for (std::string& prefix : *rules.allow) boost::replace_all(prefix, kNamespacePlaceholder, ns);
+  }
+  if (!rules.require_signature) rules.require_signature = policy.cluster.require_signature;
+  rules.signers = join_pem(rules.signers, policy.cluster.signers);
+  return rules;
+}
+
 Result<lora::SourceTerms> source_terms(const SourcePolicy& policy, std::string_view ns,
                                        const ModelSource& source) {
-  SourceRules rules = rules_in(policy, ns);
+  SourceRules rules = source_rules(policy, ns);
   lora::SourceTerms terms{.secret = source.secret_ref ? source.secret_ref->name : "",
                           .digest = source.digest};
   if (rules.allow) {

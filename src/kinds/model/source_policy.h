@@ -36,6 +36,9 @@ struct SourcePolicy {
   friend bool operator==(const SourcePolicy&, const SourcePolicy&) = default;
 };
 
+// The rules that apply in namespace `ns`, with the placeholder replaced.
+[[nodiscard]] SourceRules source_rules(const SourcePolicy& policy, std::string_view ns);
+
 // The terms under which a model in namespace `ns` may read `source`. Error kForbidden: the message
 // names the rule and the next step, and has no part of the URI.
 [[nodiscard]] Result<lora::SourceTerms> source_terms(const SourcePolicy& policy,

@@ -34,6 +34,14 @@ bool is_news(const GateView& view, const std::string& text) {
   return view.no_answer || view.missing.size() <= kNamesInMessage || !view.told.contains(kMissing);
 }
 
+// A gate that waited for such a model would only time out.
+bool gets_no_loads(const kinds::DynamoModel& model) {
+  const kube::Condition* stalled =
+      kube::find_condition(model.status.conditions, kinds::kStalledCondition);
+  return model.spec.suspend ||
+         (stalled != nullptr && stalled->reason == to_string(lora::EndpointReason::kSourceDenied));
+}
+
 json::object gate_condition(const GatePlan& plan, WallTime now) {
   const bool is_open = plan.step == GateStep::kOpen || plan.step == GateStep::kOpenLate;
   const char* reason = "AdaptersMissing";
@@ -81,7 +89,7 @@ std::vector<std::string> GateReconciler::missing_on(const kube::Pod& pod) const 
   for (const kube::ObjectKey& key : services_.placer.models_for(pod))
     models.push_back(services_.caches.models.find(key));
   for (const auto& model : models) {
-    if (!model || model->metadata.deleting()) continue;
+    if (!model || model->metadata.deleting() || gets_no_loads(*model)) continue;
     const std::string& name = model->spec.model_name;
     if (services_.pool.holds(pod.metadata.uid, name)) continue;
     const bool is_held = std::ranges::any_of(

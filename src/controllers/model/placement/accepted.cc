@@ -7,6 +7,8 @@ namespace dynamod::controllers::model {
 
 namespace {
 
+using Prefixes = std::vector<std::string>;
+
 bool new_version_serves(const ModelWorld& world, const ModelPlan& plan,
                         const kinds::AcceptedVersion& old) {
   if (world.placement && world.placement->copies == 0) return true;
@@ -22,7 +24,8 @@ bool new_version_serves(const ModelWorld& world, const ModelPlan& plan,
   for (std::size_t i = 0; i < world.endpoints.size(); ++i) {
     const EndpointView& endpoint = world.endpoints[i];
     const Verdict& verdict = plan.verdicts[i];
-    if (!endpoint.is_endpoint) continue;
+    // A worker without the agent will never hold the new version.
+    if (!endpoint.is_endpoint || verdict.reason == lora::EndpointReason::kAgentRequired) continue;
     assigned += endpoint.should_hold ? 1 : 0;
     new_copies += verdict.ready ? 1 : 0;
     const bool holds_old = is_renamed ? endpoint.adapter(old.model_name).listed && !endpoint.contact
@@ -37,6 +40,29 @@ bool new_version_serves(const ModelWorld& world, const ModelPlan& plan,
   return new_copies >= std::max<std::size_t>(old_copies, 1);
 }
 
+// The stored version, under the current policy.
+std::optional<kinds::AcceptedVersion> kept_version(const ModelWorld& world) {
+  std::optional<kinds::AcceptedVersion> kept = world.model->status.accepted;
+  if (!kept) return kept;
+  kept->loads_denied = !world.source.permits_accepted;
+  const auto& source = world.model->spec.source;
+  if (source && !world.source.denial && kept->source_hash == source_hash(source->uri))
+    kept->allowed_prefixes = world.source.terms ? world.source.terms->allowed : Prefixes();
+  return kept;
+}
+
+kinds::AcceptedVersion wanted_version(const ModelWorld& world, const Target& target) {
+  const SourceView& source = world.source;
+  return {.model_name = world.model->spec.model_name,
+          .source_hash = source_hash(world.model->spec.source->uri),
+          .revision = tracks_revision(world) ? target.revision : "",
+          .digest = target.digest,
+          .secret_name = source.terms ? source.terms->secret : "",
+          .allowed_prefixes = source.terms ? source.terms->allowed : Prefixes(),
+          .integrity = source.integrity,
+          .signers_hash = source.signers_hash};
+}
+
 }  // namespace
 
 std::optional<kinds::AcceptedVersion> accepted_version(const ModelWorld& world,
@@ -45,16 +71,21 @@ std::optional<kinds::AcceptedVersion> accepted_version(const ModelWorld& world,
   const std::optional<kinds::AcceptedVersion>& stored = model.status.accepted;
   if (model.metadata.deleting() || model.spec.model_type != kinds::ModelType::kLora)
     return std::nullopt;
-  if (!world.problems.empty()) return stored;
-  if (world.conflict_owner) return std::nullopt;
-  if (world.discovery_failure || (is_on_demand(model) && plan.revision.empty())) return stored;
-  const kinds::AcceptedVersion wanted{.model_name = model.spec.model_name,
-                                      .source_hash = source_hash(model.spec.source->uri),
-                                      .revision = plan.revision};
-  if (!stored) return wanted;
-  const bool is_same =
-      stored->model_name == wanted.model_name && stored->source_hash == wanted.source_hash;
-  return is_same || new_version_serves(world, plan, *stored) ? wanted : *stored;
+  if (!world.problems.empty()) return kept_version(world);
+  if (world.conflict_owner) {
+    const bool keeps_former_name = model.spec.suspend && stored &&
+                                   std::ranges::count(world.owned_names, stored->model_name) > 0;
+    return keeps_former_name ? kept_version(world) : std::nullopt;
+  }
+  const bool lacks_revision = tracks_revision(world) && plan.target.revision.empty();
+  const bool is_unchecked = !world.source.integrity.empty() && plan.target.digest.empty();
+  if (world.discovery_failure || is_halted(world) || lacks_revision || is_unchecked)
+    return kept_version(world);
+  const bool changes_at_once = !stored || (stored->model_name == model.spec.model_name &&
+                                           is_target(*stored, world, plan.target));
+  if (changes_at_once || new_version_serves(world, plan, *stored))
+    return wanted_version(world, plan.target);
+  return kept_version(world);
 }
 
 }  // namespace dynamod::controllers::model

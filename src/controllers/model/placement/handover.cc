@@ -15,10 +15,10 @@ namespace dynamod::controllers::model {
 
 namespace {
 
-// Whether gateways still send requests to the source before the one in the spec.
-bool accepts_older_source(const ModelWorld& world) {
+// Whether gateways still send requests to the version before the plan's target.
+bool accepts_older_source(const ModelWorld& world, const ModelPlan& plan) {
   const auto& accepted = world.model->status.accepted;
-  return accepted && accepted->source_hash != source_hash(world.model->spec.source->uri);
+  return accepted && !is_target(*accepted, world, plan.target);
 }
 
 // Whether the endpoint's copy of the wanted source has been ready for kHandoverDelay. If only time
@@ -85,7 +85,7 @@ void plan_releases(const ModelWorld& world, ModelPlan& plan, PlanTime now) {
   }
   if (serving.empty()) return;
 
-  const Loaded accepted = accepts_older_source(world) ? Loaded::kOther : Loaded::kWanted;
+  const Loaded accepted = accepts_older_source(world, plan) ? Loaded::kOther : Loaded::kWanted;
   std::map<std::uint64_t, std::size_t> reachable;  // by group
   for (std::size_t i = 0; i < world.endpoints.size(); ++i) {
     const EndpointView& endpoint = world.endpoints[i];
@@ -140,7 +140,7 @@ bool delays_reload(const ModelWorld& world, ModelPlan& plan, std::size_t endpoin
   }
   // Without room for a spare, the first reload cannot wait for anything.
   if (!expects_new) return false;
-  return !has_new || (!has_other_old && accepts_older_source(world));
+  return !has_new || (!has_other_old && accepts_older_source(world, plan));
 }
 
 }  // namespace dynamod::controllers::model

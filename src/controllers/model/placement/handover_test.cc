@@ -107,7 +107,7 @@ TEST(PlanReleases, KeepsEveryCopyWhileNothingRoutesToHolders) {
 TEST(PlanReleases, KeepsEveryCopyUntilGatewaysCanLoadIt) {
   ModelWorld world = placed_world(0, "nn");
   edit_model(world, [](auto& m) { m.spec.placement->policy = kinds::PlacementPolicy::kOnDemand; });
-  world.placement->resolution.revision = "r1";
+  world.source.resolution.revision = "r1";
   EXPECT_EQ(planned_steps(world), "..");
   edit_model(world, [](auto& m) { m.status.accepted->revision = "r1"; });
   EXPECT_EQ(planned_steps(world), "UU");
@@ -169,7 +169,7 @@ TEST(AcceptedVersion, StaysForABadSpecAndGoesWithTheName) {
 TEST(AcceptedVersion, OfOnDemandDoesNotWaitForCopiesThatHaveNoSlot) {
   ModelWorld world = placed_world(1, "", kFirstUri);
   edit_model(world, [](auto& m) { m.spec.placement->policy = kinds::PlacementPolicy::kOnDemand; });
-  world.placement->resolution.revision = "r2";
+  world.source.resolution.revision = "r2";
   EXPECT_EQ(accepted_version(world, plan_model(world, kPlanTime)),
             (kinds::AcceptedVersion{"x", source_hash(kSpecUri), "r2"}));
 }
@@ -193,11 +193,11 @@ TEST(PlanResolution, LoadsNothingBeforeTheRevisionIsKnown) {
   EXPECT_THAT(first.actions, ::testing::IsEmpty());
   EXPECT_EQ(accepted_version(world, first), std::nullopt);
 
-  world.placement->resolution.revision = "r1";
+  world.source.resolution.revision = "r1";
   const ModelPlan second = plan_model(world, kPlanTime);
   EXPECT_FALSE(second.resolves);
   EXPECT_EQ(planned_steps(world), "L");
-  EXPECT_EQ(copy_terms(*world.model, second), (CopyTerms{"model-uid", "r1", true}));
+  EXPECT_EQ(copy_terms(world, second), (CopyTerms{"model-uid", "r1", true}));
   EXPECT_EQ(accepted_version(world, second)->revision, "r1");
 }
 

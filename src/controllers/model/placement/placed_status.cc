@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <map>
+#include <utility>
 
 #include <fmt/format.h>
 
@@ -15,11 +16,13 @@ namespace {
 constexpr std::string_view kScaleSelectorLabel = "dynamod.dev/model-uid";
 
 bool is_stopped(const ModelWorld& world) {
-  return world.model->metadata.deleting() || world.conflict_owner || !world.problems.empty();
+  return world.model->metadata.deleting() || world.conflict_owner || !world.problems.empty() ||
+         world.source.denial;
 }
 
-bool is_unresolved(const ModelWorld& world) {
-  return is_on_demand(*world.model) && world.placement->resolution.revision.empty();
+// The endpoints of a Replicas model report this themselves.
+bool awaits_first_revision(const ModelWorld& world) {
+  return is_on_demand(*world.model) && is_unresolved(world);
 }
 
 // A copy that is being replaced counts until it goes, so a move does not change the conditions.
@@ -33,6 +36,26 @@ bool has_all_copies(const ModelWorld& world, const ModelPlan& plan) {
   return std::ranges::all_of(world.placement->groups, [&](std::uint64_t group) {
     return ready[group] >= world.placement->copies;
   });
+}
+
+bool has_pending_change(const ModelWorld& world, const ModelPlan& plan) {
+  const PlacementView& view = *world.placement;
+  const auto assigned = std::ranges::count_if(world.endpoints, &EndpointView::should_hold);
+  return awaits_first_revision(world) || !has_all_copies(world, plan) ||
+         std::cmp_greater(assigned, view.copies * view.groups.size());
+}
+
+PlacedCondition unresolved_condition(const SourceView& source) {
+  if (source.needs_agent && !source.has_resolver) {
+    return {.reason = std::string(to_string(lora::EndpointReason::kAgentRequired)),
+            .message = "This source needs a newer dynamod agent: upgrade the workers' agents",
+            .scope = Scope::kModel};
+  }
+  const std::optional<Failure>& failure = source.resolution.failure;
+  if (!failure) return {.reason = "Resolving", .message = "An agent is checking the source"};
+  return {.reason = std::string(to_string(failure->reason)),
+          .message = "The source cannot be used: " + failure->message,
+          .scope = Scope::kModel};
 }
 
 PlacedCondition blocked_by(const Obstacle& obstacle, Scope scope) {
@@ -77,14 +100,13 @@ std::optional<PlacedCondition> placed_condition(const ModelWorld& world, const M
     return PlacedCondition{.reason = "NoReadyEndpoints", .message = "No copy is kept"};
   }
   if (view.obstacle) return blocked_by(*view.obstacle, Scope::kBase);
-  if (is_unresolved(world)) {
-    const std::optional<Failure>& failure = view.resolution.failure;
-    if (!failure)
-      return PlacedCondition{.reason = "Resolving", .message = "An agent is checking the source"};
-    return PlacedCondition{.reason = std::string(to_string(failure->reason)),
-                           .message = "The source cannot be used: " + failure->message,
-                           .scope = Scope::kModel};
+  if (world.model->spec.suspend && has_pending_change(world, plan)) {
+    return PlacedCondition{.reason = std::string(to_string(lora::EndpointReason::kSuspended)),
+                           .message =
+                               "The copies are not as the spec says, and stay as they are "
+                               "until spec.suspend is removed"};
   }
+  if (awaits_first_revision(world)) return unresolved_condition(world.source);
   if (view.shortage) return blocked_by(*view.shortage, Scope::kModel);
   if (view.copies == 0 && !is_on_demand(*world.model))
     return PlacedCondition{.reason = "ScaledToZero", .message = "spec.placement.replicas is 0"};
@@ -114,9 +136,11 @@ void set_scale_fields(const ModelWorld& world, kinds::DynamoModelStatus& status)
 
 std::optional<SteadyTime> awaits_resolution(const ModelWorld& world, SteadyTime now) {
   const PlacementView& view = *world.placement;
-  if (!is_unresolved(world) || is_stopped(world) || world.discovery_failure) return std::nullopt;
-  if (view.groups.empty() || view.obstacle || view.resolution.failure) return std::nullopt;
-  const SteadyTime until = view.resolution.since.value_or(now) + kResolveQuietFor;
+  const Resolution& resolution = world.source.resolution;
+  if (is_stopped(world) || is_halted(world) || world.discovery_failure) return std::nullopt;
+  if (!awaits_first_revision(world) || view.groups.empty() || view.obstacle || resolution.failure)
+    return std::nullopt;
+  const SteadyTime until = resolution.since.value_or(now) + kResolveQuietFor;
   return now < until ? std::optional(until) : std::nullopt;
 }
 

@@ -36,15 +36,6 @@ enum class Routing : std::uint8_t {
   kPresent,
 };
 
-// The progress of resolving the source in an OnDemand model's spec.
-struct Resolution {
-  std::string revision = {};             // "" until it is resolved
-  std::optional<Failure> failure = {};   // it stays while the next attempt runs
-  std::optional<SteadyTime> since = {};  // of the first attempt
-  SteadyTime retry_at = {};
-  bool is_running = false;  // or queued
-};
-
 struct PlacementView {
   std::size_t copies = 0;                  // to keep in each group
   std::vector<std::uint64_t> groups = {};  // those with workers; see FleetWorker::group
@@ -53,7 +44,6 @@ struct PlacementView {
   std::optional<Obstacle> shortage = {};  // why fewer copies are assigned
   bool is_provisional = false;            // answers that are on their way may change the obstacle
   bool replaces_in_place = false;         // every worker can hold two versions side by side
-  Resolution resolution = {};
   // Of a deleted model: set until every agent has confirmed the deletion. It names the first few
   // pods that are failing to.
   std::optional<std::vector<Text>> unrevoked = {};

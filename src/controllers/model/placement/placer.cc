@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "controllers/model/recovery/witness.h"
+#include "controllers/model/source/target.h"
 #include "protocol/placement/rendezvous.h"
 
 namespace dynamod::controllers::model {
@@ -14,19 +15,21 @@ namespace {
 // Freed slots are offered in batches, because each offer examines every model with kept copies.
 constexpr Duration kSlotOfferPause = std::chrono::seconds(1);
 
-// Whether the copies stay where they are, because the spec or the list of workers is unreliable.
+// Whether the copies stay where they are, because the spec or the list of workers is unreliable, or
+// because no load may start.
 bool is_frozen(const ModelWorld& world) {
-  return world.discovery_failure || !world.problems.empty();
+  return world.discovery_failure || !world.problems.empty() || is_halted(world);
 }
 
 // An update takes a copy out of service on workers that cannot hold two versions.
 std::size_t spares_for(const ModelWorld& world) {
   const PlacementView& view = *world.placement;
   if (view.replaces_in_place || !world.applied) return 0;
-  if (is_on_demand(*world.model) && view.resolution.revision.empty()) return 0;
+  if (is_unresolved(world)) return 0;
   const Applied& applied = *world.applied;
   const bool is_updating = applied.source != source_hash(world.model->spec.source->uri) ||
-                           (applied.from && !applied.from->empty());
+                           (applied.from && !applied.from->empty()) ||
+                           changes_content(world, target_of(world));
   return is_updating ? 1 : 0;
 }
 
@@ -48,10 +51,8 @@ void Placer::model_changed(const ModelPtr& before, const ModelPtr& now) {
                        before->spec.base_model_name == now->spec.base_model_name;
   const bool was_placed = before && is_placed(*before);
   const bool stays_placed = is_same && was_placed && is_placed(*now);
-  if (was_placed && !stays_placed) {
-    find_or_add(*before).ledger.set(before->metadata.key(), {});
-    resolver_.forget(before->metadata.key());
-  }
+  if (was_placed && !stays_placed) find_or_add(*before).ledger.set(before->metadata.key(), {});
+  if (before && !is_same) resolver_.forget(before->metadata.key());
   if (now && is_placed(*now) && !stays_placed) {
     find_or_add(*now).ledger.set(now->metadata.key(), stored_entry(*now));
     if (services_.caches.watch_frontends()) tasks_.spawn("await frontends", await_frontends());
@@ -91,18 +92,20 @@ PlacementView Placer::view_of(const PlacedBase& base, const ModelWorld& world) {
       .replaces_in_place = summary.holds_versions};
   for (const auto& [group, endpoints] : base.fleet.groups()) view.groups.push_back(group);
   if (model.metadata.deleting()) view.unrevoked = revoker_.unconfirmed(base.id, model.metadata.uid);
-
-  // The stored status has the revision, so a source is not resolved again after a restart.
-  const auto& accepted = model.status.accepted;
-  if (on_demand && accepted && model.spec.source &&
-      accepted->source_hash == source_hash(model.spec.source->uri))
-    view.resolution.revision = accepted->revision;
-  if (on_demand && view.resolution.revision.empty()) {
-    view.resolution = resolver_.find(model);
-  } else {
-    resolver_.forget(model.metadata.key());
-  }
   return view;
+}
+
+void Placer::observe_resolution(ModelWorld& world) {
+  const kinds::DynamoModel& model = *world.model;
+  SourceView& source = world.source;
+  // Forgetting the model also takes its call out of the queue.
+  if (model.metadata.deleting() || !world.problems.empty() || is_halted(world) ||
+      world.conflict_owner)
+    return resolver_.forget(model.metadata.key());
+  source.resolution = resolver_.find(model, source);
+  if (!keeps_resolution(world)) resolver_.forget(model.metadata.key());
+  if (!source.request.empty() || (source.needs_agent && is_on_demand(model)))
+    source.has_resolver = resolver_.has_agent(current(model).id, source);
 }
 
 // The workers that list one of the names.

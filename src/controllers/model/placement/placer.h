@@ -71,8 +71,13 @@ class Placer {
   // Enters the observed copies in the ledger. No await may come between assign() and this.
   void record(const ModelWorld& world);
 
-  // Starts to resolve the source of an OnDemand model.
-  void resolve(const kinds::DynamoModel& model) { resolver_.submit(current(model).id, model); }
+  // For a lora of any policy, before assign(): completes world.source.
+  void observe_resolution(ModelWorld& world);
+
+  // Starts to resolve the model's source.
+  void resolve(const ModelWorld& world) {
+    resolver_.submit(current(*world.model).id, *world.model, world.source);
+  }
 
   [[nodiscard]] bool is_assigned(const kinds::DynamoModel& model, const Text& pod_uid);
   // The models that are assigned to the pod, or will be once its worker is usable.

@@ -116,7 +116,7 @@ void Placer::refresh_scheduled() {
     PlacedBase& base = bases_.at(id);
     refresh(base);
     if (has_placed_models(base)) continue;
-    if (!revoker_.forget_if_idle(id)) {
+    if (resolver_.is_busy(id) || !revoker_.forget_if_idle(id)) {
       schedule(base, kUnusedBaseRecheck);
       continue;
     }
@@ -200,13 +200,13 @@ std::vector<std::size_t> Placer::rebuild(PlacedBase& base) {
 }
 
 void Placer::publish_agents(const PlacedBase& base) {
-  std::vector<Url> resolvers;
+  std::vector<Resolver::Candidate> resolvers;
   std::vector<Revoker::Recipient> recipients;
   for (const FleetWorker& worker : base.fleet.workers()) {
     const WorkerIdentity& identity = worker.member.identity;
     const bool answers = worker.list_state == ListState::kListed;
     if (answers && worker.traits.resolves && !worker.member.terminating)
-      resolvers.push_back(identity.address);
+      resolvers.push_back({identity.address, worker.traits.enforces_terms});
     if (identity.callable && (worker.traits.revokes || worker.is_unknown_agent))
       recipients.push_back({identity, answers});
   }

@@ -1,4 +1,4 @@
-// Asks one agent for the revision of each OnDemand model's source. Calls are queued for each fleet
+// Asks one agent for the revision of a model's source. Calls are queued for each fleet
 // and spread over its agents. Nothing is retried here: the model's next plan submits it again.
 #pragma once
 
@@ -7,11 +7,13 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "base/context.h"
 #include "base/task_group.h"
-#include "controllers/model/placement/placement_view.h"
+#include "controllers/model/source/source_view.h"
+#include "kinds/model/dynamo_model.h"
 #include "protocol/worker/worker_client.h"
 
 namespace dynamod::controllers::model {
@@ -24,15 +26,25 @@ class Resolver {
   // `client` and the context's services outlive the resolver. stop() it before it is destroyed.
   Resolver(const Context& context, worker::WorkerClient& client, OnChange on_change);
 
-  // The agents that can be asked now. Calls wait while there is none.
-  void set_agents(const std::string& fleet, const std::vector<Url>& agents);
+  struct Candidate {
+    Url address;
+    bool enforces_terms = false;
+  };
 
-  void forget_fleet(const std::string& fleet) { fleets_.erase(fleet); }
+  // The agents that can be asked now. Calls wait while there is no suitable one.
+  void set_agents(const std::string& fleet, const std::vector<Candidate>& agents);
+  [[nodiscard]] bool has_agent(const std::string& fleet, const SourceView& source) const;
 
-  // Of the source in the model's spec. An empty one if that has not been submitted.
-  [[nodiscard]] Resolution find(const kinds::DynamoModel& model) const;
+  // Whether a call is queued or in flight.
+  [[nodiscard]] bool is_busy(const std::string& fleet) const;
+  void forget_fleet(const std::string& fleet);
+
+  // Of the source in the model's spec under these terms; an empty one if that was not submitted. A
+  // source with an interval that is seen for the first time becomes due at a random time within
+  // it, so that a restart causes no burst.
+  [[nodiscard]] Resolution find(const kinds::DynamoModel& model, const SourceView& source);
   // Never waits. It replaces the model's earlier source, whose result is then ignored.
-  void submit(const std::string& fleet, const kinds::DynamoModel& model);
+  void submit(const std::string& fleet, const kinds::DynamoModel& model, const SourceView& source);
 
   void forget(const kube::ObjectKey& model) { jobs_.erase(model); }
 
@@ -43,12 +55,15 @@ class Resolver {
     kube::ObjectKey model;
     std::string uid;
     std::string uri;
-    Resolution resolution;
+    TermsPtr terms;
+    Resolution resolution = {};
+    std::optional<Duration> interval = {};
     unsigned failures = 0;
   };
 
   struct Agent {
     Url address;
+    bool enforces_terms = false;
     std::size_t calls = 0;
   };
 
@@ -60,8 +75,14 @@ class Resolver {
   };
 
   using QueuePtr = std::shared_ptr<Queue>;
+  // A fleet has a second queue for the sources that need an agent that enforces terms.
+  using QueueKey = std::pair<std::string, bool>;
 
-  QueuePtr queue_of(const std::string& fleet);
+  QueuePtr queue_of(const QueueKey& key);
+  [[nodiscard]] std::shared_ptr<Job> find_job(const kinds::DynamoModel& model,
+                                              const SourceView& source);
+  std::shared_ptr<Job> add_job(const kinds::DynamoModel& model, const SourceView& source);
+  void record_success(Job& job, worker::ResolveOutcome outcome);
   void start_calls(const QueuePtr& queue);
   Async<> call(QueuePtr queue, std::shared_ptr<Agent> agent, std::shared_ptr<Job> job);
   void record_failure(Job& job, const worker::Outcome& outcome);
@@ -69,7 +90,7 @@ class Resolver {
   Context context_;
   worker::WorkerClient& client_;
   OnChange on_change_;
-  std::map<std::string, QueuePtr> fleets_;
+  std::map<QueueKey, QueuePtr> fleets_;
   std::map<kube::ObjectKey, std::shared_ptr<Job>> jobs_;
   TaskGroup tasks_;
 };

@@ -20,7 +20,7 @@ constexpr std::size_t kReadableMessageBytes = 64;
 void shorten_messages(kinds::DynamoModelStatus& status, std::size_t bytes_min) {
   for (const std::string_view type :
        {kinds::kServicesFoundCondition, kinds::kEndpointsReadyCondition, kinds::kStalledCondition,
-        kinds::kReadyCondition}) {
+        kinds::kContentDiffersCondition, kinds::kFetchFailedCondition, kinds::kReadyCondition}) {
     const auto found = std::ranges::find(status.conditions, type, &kube::Condition::type);
     if (found == status.conditions.end() || found->message.size() <= bytes_min) continue;
     const std::size_t size = encode_json(kube::to_json(status)).size();
@@ -36,8 +36,11 @@ void shorten_messages(kinds::DynamoModelStatus& status, std::size_t bytes_min) {
 
 void fit_on_demand_status(kinds::DynamoModelStatus& status) {
   auto endpoints = std::exchange(status.endpoints, {});
+  std::vector<std::string> prefixes;
+  if (status.accepted) prefixes.swap(status.accepted->allowed_prefixes);
   shorten_messages(status, kReadableMessageBytes);
   shorten_messages(status, kCutMark.size());
+  if (status.accepted) prefixes.swap(status.accepted->allowed_prefixes);
   status.endpoints = std::move(endpoints);
 }
 

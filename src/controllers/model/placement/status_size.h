@@ -7,7 +7,8 @@
 
 namespace dynamod::controllers::model {
 
-inline constexpr std::size_t kOnDemandStatusBytesMax = 1999;  // as JSON, without its endpoints
+inline constexpr std::size_t kOnDemandStatusBytesMax =
+    1999;  // as JSON, without endpoints and prefixes
 
 // Shortens the conditions' messages as far as needed, that of Ready last.
 void fit_on_demand_status(kinds::DynamoModelStatus& status);

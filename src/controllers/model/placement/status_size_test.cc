@@ -44,7 +44,7 @@ TEST(OnDemandStatus, ReadyAndTheEventKeepALongResolveError) {
   const std::string error(512, 'e');
   ModelWorld world = longest_world('x');
   world.placement->groups = {0};
-  world.placement->resolution.failure = Failure{lora::EndpointReason::kSourceNotFound, error};
+  world.source.resolution.failure = Failure{lora::EndpointReason::kSourceNotFound, error};
   const ModelReport report = checked_report(world);
   EXPECT_THAT(kube::find_condition(report.status.conditions, kinds::kReadyCondition)->message,
               ::testing::EndsWith(error));

@@ -3,27 +3,17 @@
 
 namespace dynamod::controllers::model {
 
-CopyTerms copy_terms(const kinds::DynamoModel& model, const ModelPlan& plan) {
-  return {.uid = model.metadata.uid, .revision = plan.revision, .moves = is_placed(model)};
-}
-
-void plan_resolution(const ModelWorld& world, ModelPlan& plan, SteadyTime now) {
-  const Resolution& resolution = world.placement->resolution;
-  plan.revision = resolution.revision;
-  if (!plan.revision.empty()) return;
-  plan.resolves = !resolution.is_running && resolution.retry_at <= now;
-  if (resolution.retry_at > now) wake_at(plan, resolution.retry_at);
-  for (Verdict& verdict : plan.verdicts) {
-    if (!verdict.step) continue;
-    verdict.step.reset();
-    verdict.message = "waits until the source is resolved";
-  }
+CopyTerms copy_terms(const ModelWorld& world, const ModelPlan& plan) {
+  return {.uid = world.model->metadata.uid,
+          .revision = plan.target.revision,
+          .moves = is_placed(*world.model),
+          .source = world.source.terms};
 }
 
 void plan_amendments(const ModelWorld& world, ModelPlan& plan, SteadyTime now) {
   const kinds::DynamoModel& model = *world.model;
-  if (is_on_demand(model) && plan.revision.empty()) return;
-  const CopyTerms terms = copy_terms(model, plan);
+  if (tracks_revision(world) && plan.target.revision.empty()) return;
+  const CopyTerms terms = copy_terms(world, plan);
   for (std::size_t i = 0; i < world.endpoints.size(); ++i) {
     const EndpointView& endpoint = world.endpoints[i];
     if (!endpoint.traits.reads_uids || !endpoint.should_hold ||

@@ -41,6 +41,9 @@ std::string encode_applied(const Applied& applied) {
   if (!applied.unsure.empty())
     object["unsure"] = json::array(applied.unsure.begin(), applied.unsure.end());
   if (applied.unsent) object["unsent"] = true;
+  if (!applied.integrity.empty()) object["integrity"] = applied.integrity;
+  if (!applied.revision.empty()) object["revision"] = applied.revision;
+  if (!applied.request.empty()) object["request"] = applied.request;
   return encode_json(object);
 }
 
@@ -65,6 +68,9 @@ Result<Applied> decode_applied(std::string_view annotation) {
     applied.unsure = *std::move(listed);
   }
   applied.unsent = true_in(*object, "unsent");
+  applied.integrity = text_in(*object, "integrity");
+  applied.revision = text_in(*object, "revision");
+  applied.request = text_in(*object, "request");
   return applied;
 }
 

@@ -26,14 +26,20 @@ struct Applied {
   // No worker was asked to load any of the names, and none has listed one. It is cleared before the
   // first load is sent.
   bool unsent = false;
+  // What the content must have been checked against; see lora::integrity_hash().
+  std::string integrity = {};
+  // The revision that is rolled out, if copies of any other are replaced.
+  std::string revision = {};
+  // sha256 (hex) of the last value of dynamod.dev/reconcile that was acted on.
+  std::string request = {};
 
   [[nodiscard]] bool holds(std::string_view name) const;
 
   friend bool operator==(const Applied&, const Applied&) = default;
 };
 
-// {"names":["a"],"source":"<hex>","from":"<hex>","unsure":["a"],"unsent":true}; the last three only
-// when they are set.
+// {"names":["a"],"source":"<hex>","from":"<hex>","unsure":["a"],"unsent":true}, and "integrity",
+// "revision" and "request"; all but the first two only when they are set.
 [[nodiscard]] std::string encode_applied(const Applied& applied);
 // Error kInvalid for anything else; the caller treats the model as taken over from another
 // operator.

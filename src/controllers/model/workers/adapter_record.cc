@@ -41,6 +41,10 @@ void on(Transition& next, const event::Submitted& submitted, const RecordTimes& 
   }
 }
 
+void on(Transition& next, const event::Cancelled& /*cancelled*/, const RecordTimes& /*times*/) {
+  next.record.queued.reset();
+}
+
 // From kConfirming too: the list after this call shows the effect of both.
 void on(Transition& next, const event::Started& started, const RecordTimes& times) {
   AdapterRecord& record = next.record;

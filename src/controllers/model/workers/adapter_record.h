@@ -62,6 +62,9 @@ struct Submitted {
   Operation operation;
 };
 
+// Drops the queued operation.
+struct Cancelled {};
+
 // The queued operation's call begins. Requires that there is none in flight.
 struct Started {
   std::uint64_t call_id = 0;
@@ -93,8 +96,9 @@ struct ContactLost {
 
 }  // namespace event
 
-using RecordEvent = std::variant<event::Submitted, event::Started, event::Unloaded, event::Returned,
-                                 event::Listed, event::Reported, event::ContactLost>;
+using RecordEvent =
+    std::variant<event::Submitted, event::Started, event::Unloaded, event::Returned, event::Listed,
+                 event::Reported, event::ContactLost, event::Cancelled>;
 
 struct RetryTimes {
   Duration failed = std::chrono::seconds(30);            // as Dynamo documents it

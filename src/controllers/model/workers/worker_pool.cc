@@ -138,6 +138,11 @@ void WorkerPool::submit(Operation order) {
   pump(place->second);
 }
 
+bool WorkerPool::cancel_load(const Text& pod_uid, const std::string& name) {
+  const auto found = workers_.find(pod_uid);
+  return found != workers_.end() && found->second->queue.cancel_load(name);
+}
+
 void WorkerPool::show(const Text& pod_uid, EndpointView& view,
                       const std::vector<std::string>& names) const {
   const auto place = workers_.find(pod_uid);
@@ -238,6 +243,14 @@ Async<> WorkerPool::run_order(WorkerPtr worker, Operation started) {
 
 Task<worker::Outcome> WorkerPool::carry_out(WorkerPtr worker, Operation order) {
   const worker::WorkerAddress address = worker->queue.identity().worker_address();
+  const lora::SourceTerms source_terms =
+      order.terms.source ? *order.terms.source : lora::SourceTerms();
+  const bool enforces_terms = worker->queue.traits().enforces_terms;
+  // The worker's capabilities may have changed while the operation was queued.
+  if (needs_enforcement(source_terms) && !enforces_terms) {
+    co_return worker::Outcome{.reason = lora::EndpointReason::kAgentRequired,
+                              .message = "the worker cannot enforce the terms of the source"};
+  }
   // An agent serves the old adapter until the new one is there.
   const bool swaps = order.kind == Operation::Kind::kReload && worker->queue.has_agent();
   if (swaps && !worker->queue.unloaded(order)) co_return worker::Outcome{};
@@ -258,7 +271,8 @@ Task<worker::Outcome> WorkerPool::carry_out(WorkerPtr worker, Operation order) {
                                    .probe = order.probe,
                                    .uid = terms.uid.str(),
                                    .revision = terms.revision.str(),
-                                   .moves = terms.moves};
+                                   .moves = terms.moves,
+                                   .terms = enforces_terms ? source_terms : lora::SourceTerms()};
   worker::Outcome loaded = co_await services_.client.load(address, wanted);
   services_.faults.at("worker.after_load");
   co_return loaded;

@@ -76,6 +76,8 @@ class WorkerPool {
 
   // Never waits. An order for a worker that is not here is dropped: the next plan does not name it.
   void submit(Operation order);
+  // As WorkerQueue::cancel_load().
+  bool cancel_load(const Text& pod_uid, const std::string& name);
   void show(const Text& pod_uid, EndpointView& view, const std::vector<std::string>& names) const;
 
   // Its last list names the adapter.

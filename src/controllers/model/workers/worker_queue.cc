@@ -76,6 +76,15 @@ void WorkerQueue::submit(Operation operation) {
   if (!record.queued && was_queued) std::erase(state_.waiting, name);
 }
 
+bool WorkerQueue::cancel_load(const std::string& name) {
+  const auto found = state_.records.find(name);
+  if (found == state_.records.end() || !found->second.queued || !found->second.queued->loads())
+    return false;
+  apply(found->second, event::Cancelled{});
+  std::erase(state_.waiting, found->first);
+  return true;
+}
+
 std::optional<Operation> WorkerQueue::start_next(SteadyTime now) {
   const auto first = std::ranges::find_if(
       state_.waiting, [this](const Text& name) { return !state_.records.at(name).has_call(); });
@@ -108,7 +117,10 @@ bool WorkerQueue::finish(const Operation& started, const worker::Outcome& outcom
   AdapterRecord* record = find_call(started);
   if (record == nullptr) return false;
   state_.amended.erase(started.name);
-  if (started.amends && outcome.ok()) state_.amended.emplace(started.name, started.terms);
+  const bool keeps_source = started.kind == Operation::Kind::kReload && record->report &&
+                            record->report->source == started.source;
+  if ((started.amends || keeps_source) && outcome.ok())
+    state_.amended.emplace(started.name, started.terms);
   if (record->phase == Phase::kLoading && outcome.kind != worker::Outcome::Kind::kFailed)
     state_.prefix_cache.loaded(started.name.str(), "");
   return apply(*record, event::Returned{outcome, ticket_}, now, load_limit).repaired;
@@ -229,8 +241,10 @@ void WorkerQueue::show(EndpointView& view, const std::vector<std::string>& names
     if (const auto found = state_.records.find(name); found != state_.records.end()) {
       AdapterView& adapter = view.adapters[name] = view_of(found->second, now, inherited_until_);
       adapter.warning = adapter.told ? adapter.told->warning : state_.prefix_cache.warning(name);
-      if (const auto terms = state_.amended.find(name); terms != state_.amended.end())
+      if (const auto terms = state_.amended.find(name); terms != state_.amended.end()) {
         adapter.amended = terms->second;
+        adapter.called_at = found->second.since;
+      }
     } else if (now < inherited_until_) {
       view.adapters[name] = view_of({}, now, inherited_until_);
     }

@@ -57,6 +57,8 @@ class WorkerQueue {
 
   // Queues the operation. It replaces a queued one for the same name, and keeps that one's turn.
   void submit(Operation operation);
+  // Drops a load or reload of the name that has not started. Returns false if there is none.
+  bool cancel_load(const std::string& name);
   // Starts the first queued operation whose adapter has no call in flight, if there is one.
   std::optional<Operation> start_next(SteadyTime now);
   // The unload of a reload has succeeded. Returns false if the operation was abandoned meanwhile;

@@ -1,0 +1,210 @@
+// The decisions about a model's source, as tables.
+#include <gmock/gmock.h>
+
+#include "base/text/hash.h"
+#include "controllers/model/placement/accepted.h"
+#include "controllers/model/report.h"
+#include "controllers/model/source/describe.h"
+#include "controllers/model/test_world.h"
+#include "kube/condition.h"
+
+namespace dynamod::controllers::model {
+namespace {
+
+constexpr const char* kTermsUri = "s3://b/x";
+
+std::string digest_of_digit(char digit) {
+  return "sha256:" + std::string(64, digit);
+}
+
+struct AgentCopy {
+  char digest = '1';
+  std::string integrity = {};
+  std::string revision = {};
+  std::string uid = "model-uid";
+};
+
+EndpointBuilder agent_with(const std::string& pod, const AgentCopy& copy) {
+  return worker(pod).lists("x", kTermsUri).with([&](EndpointView& view) {
+    view.traits = {.reads_uids = true, .resolves = true, .enforces_terms = true};
+    worker::AdapterReport& report = view.adapters["x"].told.emplace();
+    report.state = worker::AdapterState::kLoaded;
+    report.digest = digest_of_digit(copy.digest);
+    report.integrity = copy.integrity;
+    report.revision = copy.revision;
+    report.uid = copy.uid;
+  });
+}
+
+kinds::DynamoModel model_from(kinds::ModelSource source) {
+  kinds::DynamoModel model = lora("x").get();
+  source.uri = kTermsUri;
+  model.spec.source = std::move(source);
+  return model;
+}
+
+// The annotation has the model's current integrity, and `revision`.
+ModelWorld described_world(const kinds::DynamoModel& model, std::vector<EndpointBuilder> endpoints,
+                           const std::string& revision = "") {
+  const ModelBuilder builder(model);
+  ModelWorld world = world_of(builder, applied_for(builder), std::move(endpoints));
+  world.source = describe_source({}, model, world.applied);
+  world.applied->integrity = world.source.integrity;
+  world.applied->revision = revision;
+  return world;
+}
+
+TEST(JudgeTerms, ACopyIsCurrentOnlyWithTheWantedChecksAndRevision) {
+  const kinds::ModelSource pinned{.digest = digest_of_digit('1')};
+  const kinds::ModelSource moving{.interval = "1m"};
+  const kinds::ModelSource secret{.secret_ref = kinds::SourceSecretRef{"team"}};
+  const std::string met = lora::integrity_hash({.digest = pinned.digest});
+
+  const struct {
+    kinds::ModelSource source;
+    std::string revision;
+    AgentCopy copy;
+    Loaded loaded;
+  } cases[] = {
+      {{}, "", {}, Loaded::kWanted},
+      {{}, "", {.integrity = met}, Loaded::kOther},
+      {pinned, "", {.integrity = met}, Loaded::kWanted},
+      {pinned, "", {}, Loaded::kOther},
+      {pinned, "", {.integrity = "other"}, Loaded::kOther},
+      {moving, "r1", {.revision = "r1"}, Loaded::kWanted},
+      {moving, "r2", {.revision = "r1"}, Loaded::kOther},
+      {secret, "", {}, Loaded::kWanted},
+      {secret, "", {.uid = "a former model"}, Loaded::kOther},
+  };
+
+  for (const auto& row : cases) {
+    const ModelWorld world =
+        described_world(model_from(row.source), {agent_with("w-0", row.copy)}, row.revision);
+    const ModelPlan plan = plan_model(world, kPlanTime);
+    EXPECT_EQ(plan.verdicts[0].loaded, row.loaded) << &row - cases;
+    EXPECT_EQ(plan.actions.size(), row.loaded == Loaded::kOther ? 1U : 0U) << &row - cases;
+  }
+}
+
+TEST(JudgeTerms, AnAgentThatConfirmsALoadWithoutItsTermsIsNotAskedAgainAtOnce) {
+  ModelWorld world =
+      described_world(model_from({.digest = digest_of_digit('1')}), {agent_with("w-0", {})});
+  AdapterView& adapter = world.endpoints[0].adapters["x"];
+  adapter.amended = CopyTerms{.source = world.source.terms};
+  adapter.called_at = kNow;
+  const ModelPlan plan = plan_model(world, kPlanTime);
+  EXPECT_EQ(plan.verdicts[0].reason, lora::EndpointReason::kLoadFailed);
+  EXPECT_THAT(plan.actions, ::testing::IsEmpty());
+  EXPECT_EQ(plan.recheck_at, kNow + std::chrono::seconds(30));
+  EXPECT_EQ(accepted_version(world, plan), std::nullopt);
+}
+
+TEST(Target, AnEditedAnnotationCannotStandInForASignature) {
+  kinds::DynamoModel model = model_from({.verify = kinds::SourceVerify{"key"}});
+  model.spec.placement = kinds::Placement{kinds::PlacementPolicy::kOnDemand};
+  ModelWorld world = described_world(model, {});
+  model.status.accepted = kinds::AcceptedVersion{.model_name = "x",
+                                                 .source_hash = source_hash(kTermsUri),
+                                                 .revision = "signed",
+                                                 .digest = digest_of_digit('1'),
+                                                 .integrity = world.source.integrity};
+  world = described_world(model, {}, "unsigned");
+  world.placement = PlacementView{.groups = {0}, .routing = Routing::kPresent};
+  const ModelPlan plan = plan_model(world, kPlanTime);
+  EXPECT_TRUE(plan.resolves);
+  EXPECT_EQ(accepted_version(world, plan), model.status.accepted);
+}
+
+TEST(Applied, KeepsTheIntegrityTheRevisionAndTheRequest) {
+  const Applied applied{.names = {"x"},
+                        .source = "s",
+                        .from = std::nullopt,
+                        .unsure = {},
+                        .integrity = "i",
+                        .revision = "r",
+                        .request = "q"};
+  EXPECT_EQ(decode_applied(encode_applied(applied)), applied);
+  EXPECT_EQ(encode_applied(decode_applied(R"({"names":["x"],"source":"s"})").value()),
+            R"({"names":["x"],"source":"s"})");
+}
+
+TEST(DescribeSource, JudgesTheAcceptedVersionByTheCurrentPolicy) {
+  using Prefixes = std::vector<std::string>;
+  const std::string digest = digest_of_digit('1');
+  const kinds::AcceptedVersion current{.source_hash = source_hash(kTermsUri)};
+  const kinds::AcceptedVersion older{.source_hash = "older", .allowed_prefixes = {"s3://a/"}};
+  const kinds::AcceptedVersion pinned{.digest = digest,
+                                      .integrity = lora::integrity_hash({.digest = digest})};
+  const kinds::AcceptedVersion verified{
+      .digest = digest, .integrity = "of keys", .signers_hash = sha256_hex("signer")};
+
+  const struct {
+    kinds::SourceRules rules;
+    kinds::AcceptedVersion accepted;
+    bool permits;
+  } cases[] = {
+      {{}, older, true},
+      {{.allow = Prefixes{"s3://b/"}}, current, true},
+      {{.allow = Prefixes{"s3://a/"}}, current, false},
+      {{.allow = Prefixes{"s3://a/", "s3://b/"}}, older, true},
+      {{.allow = Prefixes{"s3://b/"}}, older, false},
+      {{.allow = Prefixes{"s3://b/"}}, {.source_hash = "from before the policy"}, false},
+      {{.require_signature = true}, current, false},
+      {{.require_signature = true}, pinned, false},
+      {{.require_signature = true}, verified, true},
+      {{.signers = "signer"}, verified, true},
+      {{.signers = "successor"}, verified, false},
+  };
+
+  for (const auto& row : cases) {
+    kinds::DynamoModel model = model_from({});
+    model.status.accepted = row.accepted;
+    EXPECT_EQ(describe_source({.cluster = row.rules}, model, std::nullopt).permits_accepted,
+              row.permits)
+        << &row - cases;
+  }
+}
+
+TEST(DescribeSource, AnUnrelatedRuleConcernsNoModel) {
+  const kinds::SourcePolicy one{.cluster = {.allow = std::vector<std::string>{"s3://b/"}}};
+  kinds::SourcePolicy two = one;
+  two.cluster.allow->emplace_back("s3://c/");
+  EXPECT_FALSE(policy_change_concerns(one, two, model_from({})));
+  EXPECT_TRUE(policy_change_concerns({}, two, model_from({})));
+  EXPECT_FALSE(describe_source(one, model_from({}), std::nullopt).needs_agent);
+}
+
+TEST(SourceStatus, ReportsDifferentDigestsOnlyOutsideARollout) {
+  const std::pair<std::vector<EndpointBuilder>, bool> cases[] = {
+      {{agent_with("w-0", {'1'}), agent_with("w-1", {'1'})}, false},
+      {{agent_with("w-0", {'1'}), agent_with("w-1", {'2'})}, true},
+      {{agent_with("w-0", {'1'}), worker("w-1").lists("x", kTermsUri)}, false},
+      {{agent_with("w-0", {'1'}), agent_with("w-1", {'2'}), worker("w-2").lists("x", "s3://b/old")},
+       false},
+  };
+  for (const auto& [endpoints, differs] : cases) {
+    const ModelWorld world = described_world(model_from({}), endpoints);
+    const ModelReport report = report_model(world, plan_model(world, kPlanTime), kPlanTime, {});
+    EXPECT_EQ(
+        kube::find_condition(report.status.conditions, kinds::kContentDiffersCondition) != nullptr,
+        differs);
+  }
+}
+
+TEST(SourceStatus, KeepsAStoredFailureUntilTheSourceIsTriedAgain) {
+  kinds::DynamoModel model = model_from({.interval = "1m"});
+  kube::Condition& failed = model.status.conditions.emplace_back();
+  failed.type = kinds::kFetchFailedCondition;
+  failed.reason = "SourceNotFound";
+  failed.observed_generation = model.metadata.generation;
+  for (const std::string resolved : {"", "r1"}) {
+    ModelWorld world = described_world(model, {agent_with("w-0", {.revision = "r1"})}, "r1");
+    world.source.resolution.revision = resolved;
+    const ModelReport report = report_model(world, plan_model(world, kPlanTime), kPlanTime, {});
+    EXPECT_EQ(kube::find_condition(report.status.conditions, failed.type) != nullptr,
+              resolved.empty());
+  }
+}
+
+}  // namespace
+}  // namespace dynamod::controllers::model

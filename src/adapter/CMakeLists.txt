@@ -2,6 +2,8 @@ dynamod_layer(adapter
   USES base http protocol/lora
   LIBRARIES OpenSSL::Crypto LibArchive::LibArchive pugixml::pugixml ZLIB::ZLIB
   SOURCES
+    store_revisions.cc cache/private_content.cc secrets/secret_cache.cc secrets/source_pool.cc
+    secrets/source_secret.cc secrets/source_setup.cc
     revision.cc store.cc cache/cache.cc cache/cache_room.cc cache/digest.cc cache/disk.cc cache/disk_space.cc
     download/archive.cc download/archive_layout.cc download/block_buffer.cc download/download.cc
     download/file_limits.cc download/outline.cc download/range_reader.cc download/small_file.cc download/stream_count.cc

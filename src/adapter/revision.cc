@@ -47,6 +47,11 @@ std::string fingerprint_of_pin(std::string_view uri, const Pin& pin) {
       fmt::format("pin {} {} {}", sha256_hex(uri), sha256_hex(pin.owner), pin.revision));
 }
 
+std::string narrow_fingerprint(std::string fingerprint, std::string_view condition) {
+  if (condition.empty()) return fingerprint;
+  return sha256_hex(fmt::format("only {} {}", fingerprint, condition));
+}
+
 std::unexpected<Error> source_changed(std::string_view uri, std::string_view wanted,
                                       std::string_view found) {
   return fail(Error::Kind::kGone,

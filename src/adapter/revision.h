@@ -5,15 +5,17 @@
 #include <string_view>
 
 #include "adapter/sources/source.h"
+#include "protocol/lora/source_terms.h"
 
 namespace dynamod::adapter {
 
-// The revision that a fetch must return.
+// The revision that a fetch must return, and the terms that it must meet.
 struct Pin {
   std::string revision = {};  // "" for the current one
   // The UID of the model. A modification time can repeat, so one model's cached revision is not
   // used for another without asking the source.
   std::string owner = {};
+  lora::SourceTerms terms = {};
 };
 
 // The hub's commit, else a hash of the files' names, sizes, and ETags or modification times.
@@ -26,6 +28,9 @@ struct Pin {
 
 // The cache's fingerprint for a pinned fetch. No secret of the URI can be read from it.
 [[nodiscard]] std::string fingerprint_of_pin(std::string_view uri, const Pin& pin);
+
+// A fingerprint that only callers with the same `condition` compute; "" leaves it as it is.
+[[nodiscard]] std::string narrow_fingerprint(std::string fingerprint, std::string_view condition);
 
 // Error kGone, whose reason is SourceChanged.
 [[nodiscard]] std::unexpected<Error> source_changed(std::string_view uri, std::string_view wanted,

@@ -8,10 +8,12 @@
 #include <boost/asio/post.hpp>
 #include <fmt/format.h>
 
+#include "adapter/cache/private_content.h"
 #include "adapter/download/archive.h"
 #include "adapter/download/file_limits.h"
-#include "adapter/download/outline.h"
+#include "adapter/signature/fetch_signature.h"
 #include "adapter/verify/inspect.h"
+#include "adapter/verify/integrity.h"
 #include "base/notifier.h"
 #include "base/text/hash.h"
 #include "base/with_timeout.h"
@@ -22,6 +24,9 @@ namespace {
 
 constexpr Duration kOtherAgentPeriod = std::chrono::seconds(1);
 constexpr std::size_t kRefusedMax = 1000;
+// Of remembered signatures, each counted as at least the second number: 16,000 ordinary ones.
+constexpr std::uint64_t kSignaturesBytesMax = std::uint64_t{32} << 20;
+constexpr std::uint64_t kSignatureEntryBytes = 2048;
 constexpr unsigned kLookTries = 4;
 constexpr Duration kLookPause = std::chrono::seconds(1);
 constexpr Duration kLookLimit = std::chrono::minutes(2);  // of one try: a prefix may be long
@@ -79,10 +84,11 @@ Result<std::uint64_t> size_of(const Snapshot& snapshot) {
 }
 
 // Weights hardly shrink, so an archive that grows tenfold is no adapter's.
-Result<std::vector<FileDigest>> unpack(const Partial& partial, const FileDigest& archive) {
+Result<std::vector<FileDigest>> unpack(const Partial& partial, const FileDigest& archive,
+                                       SignatureFile* signature) {
   const std::string path = partial.file(archive.name);
   const std::uint64_t limit = archive.size * kUnpackedTimes + kUnpackedSpare;
-  TRY(auto files, unpack_adapter(path, partial.folder(), limit));
+  TRY(auto files, unpack_adapter(path, partial.folder(), limit, signature));
   CHECK_OK(remove_tree(path));
   return files;
 }
@@ -107,18 +113,37 @@ struct Store::Call {
 
 struct Store::Flight {
   std::string uri;  // redacted
-  lora::SourceUri parsed;
+  Job job;          // of the first caller
   Snapshot snapshot;
   std::string fingerprint;
+  // Callers share a flight, and its refusal, only if they have the same credentials and guard.
+  std::string key;
+  std::optional<SignatureFile> signature;  // of an archive, if the callers need it
   std::shared_ptr<Progress> progress = std::make_shared<Progress>();
   std::optional<Result<Fetched>> result;
   Broadcast done;
 };
 
+bool breaks_integrity(const std::vector<Problem>& problems) {
+  using enum lora::EndpointReason;
+  return !problems.empty() && (problems.front().reason == kDigestMismatch ||
+                               problems.front().reason == kSignatureInvalid);
+}
+
+std::string Store::Job::scoped(std::string fingerprint) const {
+  return narrow_fingerprint(std::move(fingerprint), set->secret ? set->secret->scope : "");
+}
+
+std::unexpected<Error> Store::Job::explain(Error error) const {
+  if (!set->secret) return std::unexpected(std::move(error));
+  error.message = set->secret->redact(std::move(error.message), uri);
+  return std::unexpected(std::move(error).within("with Secret " + set->secret->name));
+}
+
 Store::Store(Services services, Sources sources, StoreOptions options)
     : services_(std::move(services)),
-      sources_(std::move(sources)),
       options_(std::move(options)),
+      pool_(services_.clock, std::move(sources), options_.pool),
       cache_(options_.cache),
       tasks_(services_.executor) {}
 
@@ -128,12 +153,13 @@ Async<Fetched> Store::fetch(std::string uri, std::shared_ptr<Watch> watch) {
 
 Async<Fetched> Store::fetch(std::string uri, Pin pin, std::shared_ptr<Watch> watch) {
   return on_own_loop<Fetched>(uri, [this, uri, pin = std::move(pin), watch = std::move(watch)] {
-    return pin.revision.empty() ? resolve_and_fetch({uri}, watch) : fetch_pinned(uri, pin, watch);
+    return fetch_here({uri}, pin, watch);
   });
 }
 
-Async<Resolved> Store::resolve(std::string uri) {
-  return on_own_loop<Resolved>(uri, [this, uri] { return resolve_here(uri); });
+Async<Resolved> Store::resolve(std::string uri, lora::SourceTerms terms) {
+  return on_own_loop<Resolved>(
+      uri, [this, uri, terms = std::move(terms)] { return resolve_here(uri, terms); });
 }
 
 // Each loop touches only what is its own: the result goes home in a post.
@@ -163,69 +189,117 @@ Async<> Store::answer(std::shared_ptr<Call<T>> call, Async<T> work) {
   co_return Result<>();
 }
 
-Result<lora::SourceUri> Store::parse(const std::string& uri) const {
+Async<Store::Job> Store::admit(std::string uri, lora::SourceTerms terms) {
   auto parsed = lora::parse_source_uri(uri);
   if (!parsed) {
-    return fail(Error::Kind::kBadRequest, "source.uri " + std::move(parsed).error().message);
+    co_return fail(Error::Kind::kBadRequest, "source.uri " + std::move(parsed).error().message);
   }
-  if (sources_.contains(parsed->scheme)) return parsed;
-  return fail(Error::Kind::kBadRequest,
-              fmt::format("{}:// is not served by this agent", to_string(parsed->scheme)));
+  if (parsed->scheme == lora::SourceScheme::kFile && !terms.secret.empty()) {
+    co_return fail(Error::Kind::kForbidden, "file:// takes no credentials: remove secretRef");
+  }
+  CO_TRY(std::shared_ptr<SourceSet> set, co_await pool_.acquire(uri, terms));
+  if (!set->sources.contains(parsed->scheme)) {
+    co_return fail(Error::Kind::kBadRequest,
+                   fmt::format("{}:// is not served by this agent", to_string(parsed->scheme)));
+  }
+  if (set->secret && !is_cache_marked_) {
+    auto mark = [root = cache_.root()] { return mark_cache_private(root); };
+    CO_CHECK(co_await offload(services_.offload, std::move(mark)));
+    is_cache_marked_ = true;
+  }
+  co_return Job{std::move(uri), *std::move(parsed), std::move(terms), std::move(set)};
 }
 
 Async<std::vector<Candidate>> Store::expand(std::string pattern) {
   if (!pattern.ends_with("/*")) co_return std::vector<Candidate>{{std::move(pattern)}};
-  CO_TRY(lora::SourceUri uri, parse(pattern));
-  co_return co_await ask(&Source::look_below, std::move(uri));
+  CO_TRY(Job job, co_await admit(std::move(pattern), lora::SourceTerms()));
+  co_return co_await ask(&Source::look_below, std::move(job));
 }
 
 Async<Fetched> Store::fetch_candidate(Candidate candidate, std::shared_ptr<Watch> watch) {
   const std::string uri = candidate.uri;
-  Result<Fetched> fetched = co_await resolve_and_fetch(std::move(candidate), std::move(watch));
+  Result<Fetched> fetched = co_await fetch_here(std::move(candidate), Pin(), std::move(watch));
   if (fetched) co_return fetched;
   co_return std::unexpected(explain_fetch_error(std::move(fetched).error(), uri));
 }
 
-Async<Fetched> Store::resolve_and_fetch(Candidate candidate, std::shared_ptr<Watch> watch) {
-  CO_TRY(lora::SourceUri uri, parse(candidate.uri));
-  if (!candidate.snapshot) {
-    CO_TRY(candidate.snapshot, co_await ask(&Source::look, uri));
+Async<Fetched> Store::fetch_here(Candidate candidate, Pin pin, std::shared_ptr<Watch> watch) {
+  CO_TRY(const Job job, co_await admit(candidate.uri, pin.terms));
+  auto work = pin.revision.empty() ? fetch_current(job, std::move(candidate.snapshot), watch)
+                                   : fetch_pinned(job, pin, watch);
+  Result<Fetched> fetched = co_await std::move(work);
+  if (!fetched) co_return job.explain(std::move(fetched).error());
+  co_return fetched;
+}
+
+Async<Resolved> Store::resolve_here(std::string uri, lora::SourceTerms terms) {
+  CO_TRY(const Job job, co_await admit(std::move(uri), std::move(terms)));
+  Result<Resolved> resolved = co_await resolve_job(job);
+  if (!resolved) co_return job.explain(std::move(resolved).error());
+  co_return resolved;
+}
+
+Async<Fetched> Store::fetch_current(Job job, std::optional<Snapshot> known,
+                                    std::shared_ptr<Watch> watch) {
+  if (!known) {
+    CO_TRY(known, co_await look(job));
   }
-  Snapshot snapshot = *std::move(candidate.snapshot);
-  CO_TRY(const std::uint64_t size_bytes, size_of(snapshot));
+  co_return co_await fetch_listed(std::move(job), *std::move(known), std::move(watch));
+}
+
+Async<Fetched> Store::fetch_listed(Job job, Snapshot snapshot, std::shared_ptr<Watch> watch) {
   for (SourceFile& file : snapshot.files) {
     // Its parts could be those of two versions.
     if (!names_its_content(file)) file.ranges = SourceFile::Ranges::kNo;
   }
-  const std::string fingerprint = fingerprint_of(uri, snapshot);
-  if (const auto refused = refused_.find(fingerprint); refused != refused_.end()) {
-    co_return std::unexpected(refused->second);
+  if (job.set->secret) {
+    CO_CHECK(co_await check_readable(job, snapshot));
+  }
+  SignatureFile signature;
+  if (!job.terms.trust.empty() && snapshot.form == Snapshot::Form::kFiles) {
+    CO_TRY(signature, co_await fetch_signature(remote_of(job), snapshot));
   }
   const std::string revision = snapshot.revision;
-  FlightPtr& slot = flights_[fingerprint];
-  if (!slot) {
-    slot = std::make_shared<Flight>();
-    slot->uri = lora::redact_uri(candidate.uri);
-    slot->parsed = std::move(uri);
-    slot->snapshot = std::move(snapshot);
-    slot->fingerprint = fingerprint;
-    slot->progress->total_bytes = size_bytes;
-    tasks_.spawn("fetch " + slot->uri, fly(slot));
-  }
-  const FlightPtr flight = slot;
+  CO_TRY(const FlightPtr flight, join_flight(job, std::move(snapshot)));
   watch->progress = flight->progress;
   while (!flight->result) co_await flight->done.wait();
-  Result<Fetched> fetched = *flight->result;
-  if (fetched) fetched->adapter.revision = revision;  // others know this content under theirs
+  CO_TRY(Fetched fetched, *flight->result);
+  fetched.adapter.revision = revision;  // others know this content under theirs
+  if (auto problem = check_integrity(job.terms, fetched.adapter.files,
+                                     flight->signature.value_or(signature), services_.clock.wall())) {
+    fetched.report.problems.insert(fetched.report.problems.begin(), *std::move(problem));
+  }
   co_return fetched;
 }
 
+Result<Store::FlightPtr> Store::join_flight(const Job& job, Snapshot snapshot) {
+  TRY(const std::uint64_t size_bytes, size_of(snapshot));
+  const std::string fingerprint = job.scoped(fingerprint_of(job.parsed, snapshot));
+  const bool unpacks_signature = !job.terms.trust.empty() && snapshot.form == Snapshot::Form::kArchive;
+  const std::string key = fmt::format("{} {} {}", fingerprint, job.set->id, unpacks_signature);
+  if (const auto refused = refused_.find(key); refused != refused_.end()) {
+    return std::unexpected(refused->second);
+  }
+  FlightPtr& slot = flights_[key];
+  if (!slot) {
+    slot = std::make_shared<Flight>();
+    slot->uri = lora::redact_uri(job.uri);
+    slot->job = job;
+    slot->snapshot = std::move(snapshot);
+    slot->fingerprint = fingerprint;
+    slot->key = key;
+    if (unpacks_signature) slot->signature.emplace();
+    slot->progress->total_bytes = size_bytes;
+    tasks_.spawn("fetch " + slot->uri, fly(slot));
+  }
+  return slot;
+}
+
 template <class T>
-Async<T> Store::ask(Async<T> (Source::*question)(lora::SourceUri), lora::SourceUri uri) {
-  Source& source = *sources_.at(uri.scheme);  // sources_ does not change
+Async<T> Store::ask(Async<T> (Source::*question)(lora::SourceUri), Job job) {
   Duration pause = kLookPause;
   for (unsigned tries = 1;; ++tries) {
-    auto looking = (source.*question)(uri);
+    auto looking = (job.source().*question)(job.parsed);
     Result<T> seen =
         co_await with_timeout(services_.clock, kLookLimit, "the source", std::move(looking));
     if (seen || !is_worth_a_try(seen.error()) || tries == kLookTries) co_return seen;
@@ -236,63 +310,50 @@ Async<T> Store::ask(Async<T> (Source::*question)(lora::SourceUri), lora::SourceU
   }
 }
 
-Async<Fetched> Store::fetch_pinned(std::string uri, Pin pin, std::shared_ptr<Watch> watch) {
-  const std::string fingerprint = fingerprint_of_pin(uri, pin);
-  auto find = [this, fingerprint] -> Result<std::optional<Fetched>> {
+Async<Snapshot> Store::look(Job job) {
+  const bool is_local = job.parsed.scheme == lora::SourceScheme::kFile;
+  std::vector<std::string> paths{job.parsed.path};
+  if (is_local) {  // first, because the source's errors would show what the cache has
+    CO_CHECK(co_await check_outside_cache(paths));
+  }
+  CO_TRY(Snapshot snapshot, co_await ask(&Source::look, std::move(job)));
+  CO_CHECK(size_of(snapshot));
+  if (!is_local) co_return snapshot;
+  for (const SourceFile& file : snapshot.files) paths.push_back(file.locator);
+  CO_CHECK(co_await check_outside_cache(std::move(paths)));
+  co_return snapshot;
+}
+
+Async<> Store::check_outside_cache(std::vector<std::string> paths) {
+  return offload(services_.offload, [root = cache_.root(), paths = std::move(paths)] {
+    return check_outside_private_cache(root, paths);
+  });
+}
+
+// Credentials may be allowed to list files and not to read them. A file without ranges is known
+// only from a read of it.
+Async<> Store::check_readable(Job job, Snapshot snapshot) {
+  for (const SourceFile& file : snapshot.files) {
+    if (file.size == 0 || file.ranges == SourceFile::Ranges::kNo) continue;
+    RemoteFile remote = remote_of(job);
+    remote.file = file;
+    CO_CHECK(co_await download_prefix(std::move(remote), "", 1));
+  }
+  co_return Result<>();
+}
+
+RemoteFile Store::remote_of(const Job& job) const {
+  return {job.source(), services_.clock, services_.rng, job.parsed, {}, std::make_shared<Progress>()};
+}
+
+Async<std::optional<Fetched>> Store::find_cached(std::string fingerprint) {
+  auto find = [this, fingerprint = std::move(fingerprint)] -> Result<std::optional<Fetched>> {
     TRY(std::optional<CachedAdapter> cached, cache_.find(fingerprint));
     if (!cached) return std::nullopt;
     TRY(AdapterReport report, inspector_.inspect(cached->folder, weights_sha256(*cached)));
     return Fetched{*std::move(cached), std::move(report), true};
   };
-  CO_TRY(std::optional<Fetched> fetched, co_await offload(services_.offload, std::move(find)));
-  if (!fetched) {
-    CO_TRY(const lora::SourceUri parsed, parse(uri));
-    CO_TRY(Snapshot snapshot, co_await look_for(parsed, pin.revision));
-    std::string found = revision_of(parsed.scheme, snapshot);
-    if (!found.empty() && found != pin.revision) co_return source_changed(uri, pin.revision, found);
-    Candidate candidate{uri, std::move(snapshot)};
-    CO_TRY(fetched, co_await resolve_and_fetch(std::move(candidate), std::move(watch)));
-    if (found.empty()) found = content_revision(fetched->adapter.digest);
-    if (found != pin.revision) co_return source_changed(uri, pin.revision, found);
-    auto alias = [this, fingerprint, digest = fetched->adapter.digest] {
-      return cache_.alias(fingerprint, digest);
-    };
-    (void)co_await offload(services_.offload, std::move(alias));  // else the source is asked again
-  }
-  fetched->adapter.revision = pin.revision;
-  co_return *std::move(fetched);
-}
-
-// Only the hub keeps earlier revisions. Returns the current one if it has lost this one.
-Async<Snapshot> Store::look_for(lora::SourceUri uri, std::string revision) {
-  if (uri.scheme == lora::SourceScheme::kHf && is_commit(revision)) {
-    lora::SourceUri pinned = uri;
-    pinned.revision = std::move(revision);
-    Result<Snapshot> found = co_await ask(&Source::look, std::move(pinned));
-    if (found || found.error().kind != Error::Kind::kNotFound) co_return found;
-  }
-  co_return co_await ask(&Source::look, std::move(uri));
-}
-
-Async<Resolved> Store::resolve_here(std::string uri) {
-  CO_TRY(const lora::SourceUri parsed, parse(uri));
-  CO_TRY(Snapshot snapshot, co_await ask(&Source::look, parsed));
-  CO_CHECK(size_of(snapshot));
-  Resolved resolved{revision_of(parsed.scheme, snapshot)};
-  if (resolved.revision.empty()) {
-    Candidate candidate{std::move(uri), std::move(snapshot)};
-    CO_TRY(Fetched whole,
-           co_await resolve_and_fetch(std::move(candidate), std::make_shared<Watch>()));
-    co_return Resolved{content_revision(whole.adapter.digest), std::move(whole.report.problems)};
-  }
-  RemoteFile remote{*sources_.at(parsed.scheme), services_.clock, services_.rng, parsed, {},
-                    std::make_shared<Progress>()};
-  CO_TRY(auto outline, co_await download_outline(std::move(remote), std::move(snapshot)));
-  if (!outline) co_return resolved;
-  auto job = [this, read = *std::move(outline)] { return inspector_.inspect_outline(read); };
-  CO_TRY(AdapterReport report, co_await offload(services_.offload, std::move(job)));
-  resolved.problems = std::move(report.problems);
-  co_return resolved;
+  return offload(services_.offload, std::move(find));
 }
 
 Async<> Store::fly(FlightPtr flight) {
@@ -300,16 +361,29 @@ Async<> Store::fly(FlightPtr flight) {
   const bool content = !fetched && fetched.error().kind == Error::Kind::kInvalid;
   if (content && names_its_content(flight->snapshot)) {
     if (refused_.size() >= kRefusedMax) refused_.clear();
-    refused_.emplace(flight->fingerprint, fetched.error());
+    refused_.emplace(flight->key, fetched.error());
+  }
+  if (fetched && flight->signature && !signatures_.contains(flight->fingerprint)) {
+    if (signature_bytes_ >= kSignaturesBytesMax) {
+      signatures_.clear();
+      signature_bytes_ = 0;
+    }
+    signature_bytes_ += std::max<std::uint64_t>(flight->signature->bytes.size(), kSignatureEntryBytes);
+    signatures_.emplace(flight->fingerprint, *flight->signature);
   }
   flight->result = std::move(fetched);
-  flights_.erase(flight->fingerprint);
+  flights_.erase(flight->key);
   flight->done.notify_all();
   co_return Result<>();
 }
 
 Async<Fetched> Store::fetch_snapshot(FlightPtr flight) {
-  const bool may_be_cached = names_its_content(flight->snapshot);
+  bool may_be_cached = names_its_content(flight->snapshot);
+  if (may_be_cached && flight->signature) {  // the cache does not keep it
+    const auto known = signatures_.find(flight->fingerprint);
+    may_be_cached = known != signatures_.end();
+    if (may_be_cached) flight->signature = known->second;
+  }
   for (;;) {
     auto start = [this, flight, may_be_cached] -> Result<Start> {
       Start made;
@@ -335,11 +409,11 @@ Async<Fetched> Store::fetch_snapshot(FlightPtr flight) {
 
 Async<Fetched> Store::fetch_into(FlightPtr flight, std::shared_ptr<Partial> partial) {
   const DownloadServices services{services_.offload, tasks_, downloads_};
-  Source& source = *sources_.at(flight->parsed.scheme);  // sources_ does not change
+  Source& source = flight->job.source();  // the flight keeps it alive
   Arrival arrival;
   std::uint64_t memory_left = kSmallFilesBytesMax;
   for (const SourceFile& file : flight->snapshot.files) {
-    RemoteFile remote{source, services_.clock, services_.rng, flight->parsed,
+    RemoteFile remote{source, services_.clock, services_.rng, flight->job.parsed,
                       file,   flight->progress};
     if (file.size <= std::min(memory_left, options_.download.part_bytes)) {
       memory_left -= file.size;
@@ -374,7 +448,7 @@ Async<Fetched> Store::give_up(std::shared_ptr<Partial> partial, Error error) {
 }
 
 // Blocking. Only what can be read as an adapter becomes visible.
-Result<Fetched> Store::publish(const Flight& flight, const Partial& partial, Arrival arrival) {
+Result<Fetched> Store::publish(Flight& flight, const Partial& partial, Arrival arrival) {
   CachedAdapter about;
   about.uri = flight.uri;
   about.revision = flight.snapshot.revision;
@@ -388,7 +462,9 @@ Result<Fetched> Store::publish(const Flight& flight, const Partial& partial, Arr
     known.emplace(small.file.name, small.bytes);
   }
   if (flight.snapshot.form == Snapshot::Form::kArchive) {
-    TRY(about.files, unpack(partial, about.files.front()));
+    if (flight.signature) flight.signature.emplace();
+    SignatureFile* signature = flight.signature ? &*flight.signature : nullptr;
+    TRY(about.files, unpack(partial, about.files.front(), signature));
   }
   std::ranges::sort(about.files, {}, &FileDigest::name);
   for (const FileDigest& file : about.files) about.bytes += file.size;

@@ -14,17 +14,18 @@
 #include "adapter/download/download.h"
 #include "adapter/download/small_file.h"
 #include "adapter/revision.h"
+#include "adapter/secrets/source_pool.h"
+#include "adapter/signature/signature_file.h"
 #include "adapter/verify/inspector.h"
 #include "base/broadcast.h"
 
 namespace dynamod::adapter {
 
-using Sources = std::map<lora::SourceScheme, std::shared_ptr<Source>>;
-
 struct StoreOptions {
   CacheOptions cache;
   DownloadOptions download = {};
   Expected expected = {};
+  SourcePoolOptions pool = {};
 };
 
 // Where a caller of fetch() sees how far it is, once something is being fetched.
@@ -41,7 +42,11 @@ struct Fetched {
 struct Resolved {
   std::string revision;
   std::vector<Problem> problems = {};  // none: as far as is known, the engine can serve it
+  std::string digest = {};             // "sha256:<hex>", if the terms have a digest or trust
 };
+
+// Whether the content fails its terms. Such a problem is the first one.
+[[nodiscard]] bool breaks_integrity(const std::vector<Problem>& problems);
 
 class Store {
  public:
@@ -66,11 +71,16 @@ class Store {
   // Cancelling leaves the fetch itself running. From any loop, which outlives the call's end.
   [[nodiscard]] Async<Fetched> fetch(std::string uri, std::shared_ptr<Watch> watch);
   // As above, for exactly the pinned revision. If the cache has it, the source is not contacted.
-  // Error kGone if the source has another revision.
+  // Error kGone if the source has another revision and the terms have no digest.
+  //
+  // Errors of the terms are those of SourcePool::acquire(). Content that fails them is cached, and
+  // returned with that problem. What was read with a Secret is returned only for the same Secret,
+  // and only after its current credentials have read from the source.
   [[nodiscard]] Async<Fetched> fetch(std::string uri, Pin pin, std::shared_ptr<Watch> watch);
   // The current revision, and the problems that the config and the safetensors header show. The
-  // weights are fetched only if the source does not identify their version. Otherwise as fetch().
-  [[nodiscard]] Async<Resolved> resolve(std::string uri);
+  // weights are fetched only if the source does not identify their version, or if the terms need
+  // their SHA-256 and neither the source nor a signature states it. Otherwise as fetch().
+  [[nodiscard]] Async<Resolved> resolve(std::string uri, lora::SourceTerms terms = {});
 
   // What `pattern` stands for: with "/*" at its end the adapters in the folders there, else itself.
   // Both on the store's own loop.
@@ -89,32 +99,65 @@ class Store {
   struct Flight;
   using FlightPtr = std::shared_ptr<Flight>;
 
+  // One call, after its terms have admitted it.
+  struct Job {
+    std::string uri;
+    lora::SourceUri parsed;
+    lora::SourceTerms terms;
+    std::shared_ptr<SourceSet> set;
+
+    [[nodiscard]] Source& source() const { return *set->sources.at(parsed.scheme); }
+
+    // Content that was read with a Secret has fingerprints of its own.
+    [[nodiscard]] std::string scoped(std::string fingerprint) const;
+    // Names the Secret, and removes its values.
+    [[nodiscard]] std::unexpected<Error> explain(Error error) const;
+  };
+
   template <class T>
   Async<T> on_own_loop(std::string uri, std::function<Async<T>()> start);
   template <class T>
   Async<> answer(std::shared_ptr<Call<T>> call, Async<T> work);
-  Async<Fetched> fetch_pinned(std::string uri, Pin pin, std::shared_ptr<Watch> watch);
-  Async<Snapshot> look_for(lora::SourceUri uri, std::string revision);
-  Async<Resolved> resolve_here(std::string uri);
-  Async<Fetched> resolve_and_fetch(Candidate candidate, std::shared_ptr<Watch> watch);
-  [[nodiscard]] Result<lora::SourceUri> parse(const std::string& uri) const;
+  Async<Job> admit(std::string uri, lora::SourceTerms terms);
+  Async<Fetched> fetch_here(Candidate candidate, Pin pin, std::shared_ptr<Watch> watch);
+  Async<Resolved> resolve_here(std::string uri, lora::SourceTerms terms);
   template <class T>
-  Async<T> ask(Async<T> (Source::*question)(lora::SourceUri), lora::SourceUri uri);
+  Async<T> ask(Async<T> (Source::*question)(lora::SourceUri), Job job);
+  Async<Snapshot> look(Job job);
+  Async<> check_outside_cache(std::vector<std::string> paths);
+  Async<> check_readable(Job job, Snapshot snapshot);
+  [[nodiscard]] RemoteFile remote_of(const Job& job) const;
+  Async<Fetched> fetch_current(Job job, std::optional<Snapshot> known, std::shared_ptr<Watch> watch);
+  Async<Fetched> fetch_listed(Job job, Snapshot snapshot, std::shared_ptr<Watch> watch);
+  [[nodiscard]] Result<FlightPtr> join_flight(const Job& job, Snapshot snapshot);
+  Async<std::optional<Fetched>> find_cached(std::string fingerprint);
+
+  // store_revisions.cc
+  Async<Fetched> fetch_pinned(Job job, Pin pin, std::shared_ptr<Watch> watch);
+  Async<Fetched> fetch_revision(Job job, std::string revision, std::shared_ptr<Watch> watch);
+  Async<Snapshot> look_for(Job job, std::string revision);
+  Async<Resolved> resolve_job(Job job);
+  Async<Resolved> check_listed(Job job, Snapshot snapshot);
+
   Async<> fly(FlightPtr flight);
   Async<Fetched> fetch_snapshot(FlightPtr flight);
   Async<Fetched> fetch_into(FlightPtr flight, std::shared_ptr<Partial> partial);
   Async<Fetched> give_up(std::shared_ptr<Partial> partial, Error error);
-  Result<Fetched> publish(const Flight& flight, const Partial& partial, Arrival arrival);
+  Result<Fetched> publish(Flight& flight, const Partial& partial, Arrival arrival);
   Async<Fetched> inspect(CachedAdapter adapter);
 
   Services services_;
-  Sources sources_;
   StoreOptions options_;
+  SourcePool pool_;
   Cache cache_;
   Inspector inspector_{options_.expected};
-  std::map<std::string, FlightPtr> flights_;  // by fingerprint
+  std::map<std::string, FlightPtr> flights_;  // by Flight::key
   // What was fetched whole and is no adapter: it will not be one until the source changes.
   std::map<std::string, Error> refused_;
+  // Those in archives, by fingerprint: signing again keeps the digest.
+  std::map<std::string, SignatureFile> signatures_;
+  std::uint64_t signature_bytes_ = 0;
+  bool is_cache_marked_ = false;
   std::size_t downloads_ = 0;  // of files, which share the streams
   TaskGroup tasks_;
 };

@@ -28,6 +28,11 @@ bool may_work_later(const Error& error) {
   return adapter::is_worth_a_try(error) || engine::is_denied(error);
 }
 
+std::string hash_of_terms(const lora::SourceTerms& terms) {
+  if (terms == lora::SourceTerms()) return "";
+  return sha256_hex(encode_json(lora::encode_source_terms(terms)));
+}
+
 bool is_copy_of(const event::EngineCopy& copy, const Version& version) {
   return version.digest.empty() ? version.folder == copy.folder : version.digest == copy.digest;
 }
@@ -53,7 +58,10 @@ class Machine {
                .source = sha256_hex(request.uri),
                .probe = request.probe,
                .placement = request.placement,
-               .replacement = request.replacement};
+               .replacement = request.replacement,
+               .terms = hash_of_terms(request.terms),
+               .integrity = lora::integrity_hash(request.terms),
+               .pinned_digest = request.terms.digest};
     record_.failure.reset();
     record_.phase = Phase::kFetching;
   }
@@ -70,8 +78,11 @@ class Machine {
     const event::Content& content = *fetched.content;
     Version version{change_.uri, change_.source, content.digest, content.revision};
     version.notes = content.notes;
+    version.terms = change_.terms;
+    version.integrity = change_.integrity;
     place(version);
-    if (is_served() && record_.held->digest == content.digest) return keep(std::move(version));
+    if (!content.breaks_terms && is_served() && record_.held->digest == content.digest)
+      return keep(std::move(version));
     if (content.problem) {
       return fail_load({content.problem->reason, fmt::format("Failed to add LoRA '{}': {}", name_,
                                                              content.problem->message)});
@@ -222,7 +233,7 @@ class Machine {
   [[nodiscard]] bool asks_for_held() const {
     const Placement& wanted = change_.placement;
     const std::optional<Version>& held = record_.held;
-    return held && held->source == change_.source &&
+    return held && held->source == change_.source && held->terms == change_.terms &&
            (wanted.uid.empty() || held->uid.empty() || wanted.uid == held->uid) &&
            (wanted.revision.empty() || wanted.revision == held->revision);
   }

@@ -96,6 +96,9 @@ struct Change {
   Refusal refusal = {};  // of a failed outcome
   Placement placement = {};
   Replacement replacement = Replacement::kInPlace;
+  std::string terms = {};  // as in Version
+  std::string integrity = {};
+  std::string pinned_digest = {};  // SourceTerms::digest
 };
 
 struct AdapterRecord {
@@ -129,6 +132,7 @@ struct LoadRequested {
   bool probe = false;
   Placement placement = {};
   Replacement replacement = Replacement::kInPlace;
+  lora::SourceTerms terms = {};
 };
 
 struct UnloadRequested {};
@@ -138,6 +142,7 @@ struct Content {
   std::string revision = {};
   std::optional<Refusal> problem = {};  // why the engine could not serve it
   std::vector<std::string> notes = {};
+  bool breaks_terms = false;  // `problem` holds even if the engine already has this content
 };
 
 struct Fetched {

@@ -85,7 +85,8 @@ Task<Reply> Adapters::load(worker::LoadRequest wanted, Wait wait) {
   const event::LoadRequested request{
       std::move(wanted.uri), wanted.probe || options_.probe,
       {std::move(wanted.uid), std::move(wanted.revision), wanted.moves},
-      options_.naming == Naming::kVersioned ? Replacement::kSideBySide : Replacement::kInPlace};
+      options_.naming == Naming::kVersioned ? Replacement::kSideBySide : Replacement::kInPlace,
+      std::move(wanted.terms)};
   co_return co_await submit(std::move(wanted.name), request, wait);
 }
 
@@ -170,7 +171,7 @@ Task<> Adapters::fetch(std::string name, event::LoadRequested request) {
   const auto watch = std::make_shared<adapter::Watch>();
   entries_.at(name).progress = {watch};
   co_await holds_.begin_fetch();
-  const adapter::Pin pin{request.placement.revision, request.placement.uid};
+  const adapter::Pin pin{request.placement.revision, request.placement.uid, request.terms};
   Result<event::Content> content = co_await effects_.fetch(std::move(request.uri), pin, watch);
   holds_.end_fetch();
   apply(name, event::Fetched{std::move(content), check_name(name)});
@@ -334,7 +335,7 @@ std::vector<std::string> Adapters::capabilities() const {
   std::vector<std::string> words;
   for (const std::string_view word :
        {placement::kCanStreamHoldings, placement::kCanLoadOnDemand, placement::kCanResolve,
-        placement::kCanRevoke, placement::kCanEnsure}) {
+        placement::kCanRevoke, placement::kCanEnsure, placement::kCanEnforceTerms}) {
     words.emplace_back(word);
   }
   if (!services_.engine.traits().has_frontend) words.emplace_back(placement::kCanCarry);

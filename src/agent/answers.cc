@@ -195,12 +195,20 @@ std::expected<worker::LoadRequest, Reply> read_load_request(std::string_view con
     return wrong_type(
         fmt::format("{}: expected a string of at most {} bytes", field, kIdentifierSizeMax), body);
   }
+  Result<lora::SourceTerms> terms = read_terms(object);
+  if (!terms) return wrong_type(terms.error().message, body);
   return worker::LoadRequest{.name = std::string(name->get_string()),
                              .uri = std::string(uri->get_string()),
                              .probe = true_in(object, "probe"),
                              .uid = std::string(text_in(object, "uid")),
                              .revision = std::string(text_in(object, "revision")),
-                             .moves = true_in(object, "moves")};
+                             .moves = true_in(object, "moves"),
+                             .terms = *std::move(terms)};
+}
+
+Result<lora::SourceTerms> read_terms(const json::object& request) {
+  const json::value* terms = value_in(request, "terms");
+  return terms == nullptr ? lora::SourceTerms() : lora::parse_source_terms(*terms);
 }
 
 }  // namespace dynamod::agent

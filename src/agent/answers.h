@@ -70,5 +70,7 @@ enum class Readiness : std::uint8_t { kStarting, kReady, kWithoutLora };
 // The body of a POST, or the refusal of the web framework under a stock worker.
 [[nodiscard]] std::expected<worker::LoadRequest, Reply> read_load_request(
     std::string_view content_type, std::string_view body);
+// The member "terms" of a load or a resolve. Error kInvalid.
+[[nodiscard]] Result<lora::SourceTerms> read_terms(const json::object& request);
 
 }  // namespace dynamod::agent

@@ -30,6 +30,7 @@ Async<event::Content> Effects::fetch(std::string uri, adapter::Pin pin,
   if (!fetched.report.problems.empty()) {
     const adapter::Problem& problem = fetched.report.problems.front();
     content.problem = {problem.reason, problem.message};
+    content.breaks_terms = adapter::breaks_integrity(fetched.report.problems);
   }
   std::size_t bytes = 0;
   for (const std::string& note : fetched.report.notes) {

@@ -32,6 +32,8 @@ json::value encode(const std::optional<Version>& version) {
   }
   if (!version->uid.empty()) object["uid"] = version->uid;
   if (version->moves) object["moves"] = true;
+  if (!version->terms.empty()) object["terms"] = version->terms;
+  if (!version->integrity.empty()) object["integrity"] = version->integrity;
   return object;
 }
 
@@ -55,7 +57,7 @@ std::optional<Version> decode(const json::object& version) {
   };
   return Version{text("uri"),           text("source"), text("digest"), text("revision"),
                  decode_proof(version), text("proof"),  text("folder"), texts_in(version, "notes"),
-                 text("uid"),           true_in(version, "moves")};
+                 text("uid"),           true_in(version, "moves"), text("terms"), text("integrity")};
 }
 
 void apply_change(Journal& journal, const std::string& name, const json::object& change) {

@@ -36,6 +36,9 @@ struct Version {
   std::vector<std::string> notes = {};  // of the adapter's verification
   std::string uid = {};                 // of the DynamoModel, if the operator has sent it
   bool moves = false;                   // see worker::LoadRequest
+  // Hashes, because keys and prefixes would multiply the journal's size; "" without such terms.
+  std::string terms = {};      // of all its source's terms
+  std::string integrity = {};  // lora::integrity_hash() of those that its content has met
 
   friend bool operator==(const Version&, const Version&) = default;
 };

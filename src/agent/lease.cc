@@ -15,6 +15,7 @@ namespace dynamod::agent {
 namespace {
 
 constexpr std::size_t kCarriedUriSizeMax = std::size_t{16} << 10;
+constexpr std::size_t kCarriedTermsSizeMax = std::size_t{48} << 10;  // the longest allow-list fits
 
 std::unexpected<Error> bad_header(std::string_view name, std::string_view cause) {
   return fail(Error::Kind::kBadRequest, fmt::format("header {}: {}", name, cause));
@@ -41,6 +42,18 @@ Result<Duration> hold_in(const http::Headers& headers) {
   return std::min<Duration>(std::chrono::milliseconds(milliseconds), kHoldMax);
 }
 
+Result<lora::SourceTerms> terms_in(const http::Headers& headers) {
+  if (!headers.find(placement::kTermsHeader)) return lora::SourceTerms();
+  TRY(const std::string text, decoded_header(headers, placement::kTermsHeader, kCarriedTermsSizeMax));
+  const Result<json::value> value = decode_json(text);
+  if (!value) return bad_header(placement::kTermsHeader, "it is not JSON");
+  Result<lora::SourceTerms> terms = lora::parse_source_terms(*value);
+  if (!terms) return bad_header(placement::kTermsHeader, terms.error().message);
+  // A copy in the engine answers by its version alone, so no signature would be checked for it.
+  if (!terms->trust.empty()) return bad_header(placement::kTermsHeader, "send a digest, not trust");
+  return terms;
+}
+
 }  // namespace
 
 Result<CarriedRequest> read_carried_request(const http::Headers& headers) {
@@ -52,6 +65,8 @@ Result<CarriedRequest> read_carried_request(const http::Headers& headers) {
   TRY(request.version.source, decoded_header(headers, placement::kSourceHeader));
   TRY(request.version.revision, decoded_header(headers, placement::kRevisionHeader));
   TRY(request.uri, decoded_header(headers, placement::kUriHeader, kCarriedUriSizeMax));
+  TRY(request.terms, terms_in(headers));
+  request.version.digest = request.terms.digest;
   if (request.model.empty()) return bad_header(placement::kModelHeader, "a UID needs it");
   if (request.version.source.empty()) return bad_header(placement::kSourceHeader, "a UID needs it");
   if (!request.uri.empty() && sha256_hex(request.uri) != request.version.source) {

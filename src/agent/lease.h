@@ -13,6 +13,7 @@
 #include "base/async.h"
 #include "http/message.h"
 #include "protocol/lora/endpoint_reason.h"
+#include "protocol/lora/source_terms.h"
 #include "protocol/placement/version.h"
 
 namespace dynamod::agent {
@@ -29,6 +30,7 @@ struct CarriedRequest {
   placement::Version version = {};
   std::string uri = {};          // "" if the agent must not fetch
   Duration hold = kHoldDefault;  // how long it may wait for a load
+  lora::SourceTerms terms = {};  // their digest is that of `version`
 
   friend bool operator==(const CarriedRequest&, const CarriedRequest&) = default;
 };

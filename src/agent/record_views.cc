@@ -58,6 +58,7 @@ Claim claim_of(const AdapterRecord& record, const Storage& storage) {
   if (record.held && phase != Phase::kUnloading && record.presence != Presence::kLeaving) {
     claim.held = weights_of(*record.held);
     claim.version = {record.held->uid, record.held->source, record.held->revision};
+    if (!record.held->integrity.empty()) claim.version.digest = "sha256:" + record.held->digest;
     claim.moves = record.held->moves;
   }
   if (record.next) claim.next = weights_of(*record.next);
@@ -65,7 +66,8 @@ Claim claim_of(const AdapterRecord& record, const Storage& storage) {
   if (phase == Phase::kFetching || phase == Phase::kWritingIntent ||
       phase == Phase::kUnloadingOld || phase == Phase::kLoading || phase == Phase::kProbing) {
     const Change& change = record.change;
-    claim.incoming = {change.placement.uid, change.source, change.placement.revision};
+    claim.incoming = {change.placement.uid, change.source, change.placement.revision,
+                      change.pinned_digest};
   }
   return claim;
 }
@@ -88,6 +90,7 @@ std::optional<worker::AdapterReport> report_of(const std::string& name,
     report.revision = record.held->revision;
     report.uid = record.held->uid;
     report.moves = record.held->moves;
+    report.integrity = record.held->integrity;
     if (!record.held->digest.empty()) report.digest = "sha256:" + record.held->digest;
     report.notes = record.held->notes;
     if (!activity) report.message = record.held->proof_message;

@@ -230,7 +230,9 @@ std::optional<Assignment> Router::assign(const Target& target, Holders holders,
   const std::optional<Fleet::Route> route =
       model == nullptr
           ? pool.fleet.route_base(excluded)
-          : pool.fleet.route({model->version, model->name, model->demand(), holders}, excluded);
+          : pool.fleet.route({model->version, model->name, model->demand(), holders,
+                              model->needs_terms},
+                             excluded);
   if (!route) return std::nullopt;
   return Assignment(*this, target.base, Role::kDecode, *route);
 }
@@ -264,7 +266,7 @@ void Router::plan_role(const Target& target, Role role, std::span<const WorkerPt
   Base& base = *target.base;
   Pool& pool = base.pool(role);
   const std::vector<WorkerId> excluded = pool.ids_of(tried);
-  Wanted wanted{model.version, model.name, model.demand()};
+  Wanted wanted{model.version, model.name, model.demand(), Holders::kAny, model.needs_terms};
   // A prefill copy completes a change that the decode role has begun, or it would never catch up.
   const bool completes_change = !plan.holders.empty() && plan.holders.back().is_loading();
   if (base.changes_paid_at >= now + kChangeBurst && !completes_change) wanted.demand.copies_max = 0;

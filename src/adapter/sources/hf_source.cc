@@ -182,7 +182,7 @@ Async<Snapshot> HfSource::look(lora::SourceUri uri) {
   Result<Snapshot> found = co_await look_at_hub(uri);
   if (found) co_return found;
   // As in huggingface_hub, its cache stands in for a hub that is out of reach.
-  if (is_worth_a_try(found.error())) {
+  if (files_ && is_worth_a_try(found.error())) {
     Result<Snapshot> cached = co_await look_in_cache(uri);
     if (cached) co_return cached;
   }

@@ -29,7 +29,8 @@ struct HubListing {
 class HfSource final : public Source {
  public:
   // `transport` outlives the source; `files` is that of what the local cache holds. `access` is
-  // called for each look: a mounted token changes under a running agent.
+  // called for each look: a mounted token changes under a running agent. If `files` is null, the
+  // local cache is not used.
   HfSource(http::Transport& transport, std::function<HubAccess()> access,
            std::shared_ptr<Source> files)
       : web_(transport), read_access_(std::move(access)), files_(std::move(files)) {}

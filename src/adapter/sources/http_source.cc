@@ -19,22 +19,28 @@ std::string place(const lora::SourceUri& uri, const std::string& path) {
 }
 
 Result<WebRequest> request_of(const lora::SourceUri& uri, const std::string& path,
-                              ByteRange range) {
+                              ByteRange range, const std::string& authorization) {
   WebRequest request;
   TRY(request.url, parse_url(place(uri, path)));
   if (!uri.query.empty()) request.url.target += "?" + uri.query;
   if (range.end > range.begin) request.headers.set("Range", range_header(range));
-  if (!uri.user_info.empty()) {
+  if (!authorization.empty()) {
+    request.secret.set("Authorization", authorization);
+  } else if (!uri.user_info.empty()) {
     TRY(const std::string plain, percent_decode(uri.user_info));
     request.secret.set("Authorization", "Basic " + encode_base64(plain));
   }
   return request;
 }
 
-Error refusal(const lora::SourceUri& uri, const std::string& path, const http::Response& response) {
+Error refusal(const lora::SourceUri& uri, const std::string& path, const http::Response& response,
+              const std::string& authorization) {
   std::string message = fmt::format("{}: the server answers {} {}", place(uri, path),
                                     response.status, http::reason_phrase(response.status));
-  if (response.status == 401 || response.status == 403) {
+  const bool is_denied = response.status == 401 || response.status == 403;
+  if (is_denied && !authorization.empty()) {
+    message += ": it refuses the Secret's credentials";
+  } else if (is_denied) {
     const bool named = !uri.user_info.empty() || !uri.query.empty();
     message += named ? ": it refuses the credentials in source.uri, or they have expired"
                      : ": it wants credentials: https://user:password@host/..., or a signed URL";
@@ -49,12 +55,12 @@ std::string folder_path(const lora::SourceUri& uri) {
 }  // namespace
 
 Async<std::optional<SourceFile>> HttpSource::look_at(lora::SourceUri uri, std::string path) {
-  CO_TRY(WebRequest request, request_of(uri, path, {0, 1}));
+  CO_TRY(WebRequest request, request_of(uri, path, {0, 1}, authorization_));
   CO_TRY(const WebAnswer answer, co_await web_.send(std::move(request)));
   const int status = answer.response.status;
   if (status == 404 || status == 410) co_return std::nullopt;
   if (status != 200 && status != 206 && status != 416) {
-    co_return std::unexpected(refusal(uri, path, answer.response));
+    co_return std::unexpected(refusal(uri, path, answer.response, authorization_));
   }
   // An empty file has no first byte.
   auto file = status == 416 ? Result<SourceFile>() : describe_file(answer.response);
@@ -107,11 +113,11 @@ Async<std::optional<SourceFile>> HttpSource::find_signature(lora::SourceUri uri,
 Async<OpenRange> HttpSource::open(lora::SourceUri uri, SourceFile file, ByteRange range) {
   const bool whole = file.ranges == SourceFile::Ranges::kNo;
   const ByteRange asked = whole ? ByteRange{} : range;
-  CO_TRY(WebRequest request, request_of(uri, file.locator, asked));
+  CO_TRY(WebRequest request, request_of(uri, file.locator, asked, authorization_));
   CO_TRY(WebAnswer answer, co_await web_.send(std::move(request)));
   const int status = answer.response.status;
   if (status >= 400 && status != 412 && status != 416) {
-    co_return std::unexpected(refusal(uri, file.locator, answer.response));
+    co_return std::unexpected(refusal(uri, file.locator, answer.response, authorization_));
   }
   CO_CHECK(check_range(answer.response, file, range));
   co_return OpenRange{std::move(answer.response.body)};

@@ -8,8 +8,10 @@ namespace dynamod::adapter {
 
 class HttpSource final : public Source {
  public:
-  // `transport` outlives the source.
-  explicit HttpSource(http::Transport& transport) : web_(transport) {}
+  // `transport` outlives the source. `authorization` is a Secret's value for that header, which
+  // replaces the URI's user info.
+  explicit HttpSource(http::Transport& transport, std::string authorization = "")
+      : web_(transport), authorization_(std::move(authorization)) {}
 
   [[nodiscard]] Async<Snapshot> look(lora::SourceUri uri) override;
   [[nodiscard]] Async<OpenRange> open(lora::SourceUri uri, SourceFile file,
@@ -21,6 +23,7 @@ class HttpSource final : public Source {
   Async<std::optional<SourceFile>> look_at(lora::SourceUri uri, std::string path);
 
   Web web_;
+  std::string authorization_;
 };
 
 }  // namespace dynamod::adapter

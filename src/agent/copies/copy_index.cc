@@ -36,9 +36,11 @@ placement::Copy view_of(const CopyEntry& copy, RequestPath path) {
 
 CopyPtr CopyIndex::find_open(const placement::Version& version) const {
   CopyPtr best;
-  for (auto next = copies_.lower_bound(version);
-       next != copies_.end() && version.is_served_by(next->first); ++next) {
+  const placement::Version any_digest{version.uid, version.source, version.revision};
+  for (auto next = copies_.lower_bound(any_digest);
+       next != copies_.end() && any_digest.is_served_by(next->first); ++next) {
     const CopyPtr& copy = next->second;
+    if (!version.is_served_by(copy->version)) continue;
     if (!copy->resident || !copy->resident->is_open()) continue;
     if (!best || is_kept_copy(*copy)) best = copy;
   }

@@ -19,6 +19,7 @@ std::string encode_demand_names(const VersionsByName& names) {
   for (const auto& [name, version] : names) {
     members[name] = json::object{
         {"uid", version.uid}, {"source", version.source}, {"revision", version.revision}};
+    if (!version.digest.empty()) members[name].get_object()["digest"] = version.digest;
   }
   return encode_json(json::object{{"format", kDemandNamesFormat}, {"names", std::move(members)}});
 }
@@ -31,7 +32,7 @@ VersionsByName decode_demand_names(std::string_view text) {
   for (const auto& member : object_in(*object, "names")) {
     const json::value& version = member.value();
     names[std::string(member.key())] = {string_at(version, "uid"), string_at(version, "source"),
-                                        string_at(version, "revision")};
+                                        string_at(version, "revision"), string_at(version, "digest")};
   }
   return names;
 }

@@ -41,7 +41,8 @@ std::shared_ptr<DemandLoad> DemandLoader::find(const placement::Version& version
 std::expected<std::shared_ptr<DemandLoad>, CarryRefusal> DemandLoader::start(
     const CarriedRequest& request) {
   const auto failure = failures_.find(request.version);
-  if (failure != failures_.end() && services_.clock.now() < failure->second.until) {
+  if (failure != failures_.end() && services_.clock.now() < failure->second.until &&
+      failure->second.terms == request.terms) {
     return std::unexpected(failure->second.refusal);
   }
   if (loads_.size() >= kDemandLoadsMax) {
@@ -122,7 +123,7 @@ Task<DemandLoad::Outcome> DemandLoader::fetch_and_place(CarriedRequest request) 
 // One that overlapped with a release may have lost its hold, and takes it again.
 Async<adapter::Fetched> DemandLoader::fetch_held(CarriedRequest request) {
   CacheHolds& holds = services_.adapters.holds();
-  const adapter::Pin pin{request.version.revision, request.version.uid};
+  const adapter::Pin pin{request.version.revision, request.version.uid, request.terms};
   const auto watch = std::make_shared<adapter::Watch>();
   const std::uint64_t updates_before = holds.finished_updates();
   CO_TRY(adapter::Fetched first, co_await services_.storage.fetch(request.uri, pin, watch));
@@ -177,7 +178,7 @@ void DemandLoader::remember(const CarriedRequest& request, const CarryRefusal& r
   if (failures_.size() >= kFailuresMax) failures_.clear();
   const Duration lasts =
       refusal.kind == RefusalKind::kFailed ? kFailureRemembered : kElsewhereRemembered;
-  failures_[request.version] = {refusal, services_.clock.now() + lasts};
+  failures_[request.version] = {refusal, services_.clock.now() + lasts, request.terms};
 }
 
 }  // namespace dynamod::agent

@@ -57,6 +57,7 @@ class DemandLoader {
   struct Failure {
     CarryRefusal refusal;
     SteadyTime until{};
+    lora::SourceTerms terms = {};  // it says nothing about other terms
   };
 
   Async<> run(CarriedRequest request, std::shared_ptr<DemandLoad> load, CopyPtr copy);

@@ -106,6 +106,8 @@ Async<http::Response> PlacementServer::resolve(http::Request request) {
   if (!body) co_return bad_body(body.error());
   std::string uri(text_at(*body, "source.uri"));
   if (uri.empty()) co_return error_of(422, "source.uri is required and must be a string");
+  Result<lora::SourceTerms> terms = read_terms(*body);
+  if (!terms) co_return error_of(422, terms.error().message);
   // The checks need the engine's base model.
   if (services_.adapters.readiness() != Readiness::kReady) {
     co_return response_of(services_.adapters.unavailable("load_lora", std::nullopt));
@@ -114,7 +116,8 @@ Async<http::Response> PlacementServer::resolve(http::Request request) {
     co_return error_of(429, fmt::format("{} sources are being resolved: try again", kResolvesMax));
   }
   const CountGuard running(resolving_);
-  const Result<adapter::Resolved> resolved = co_await services_.storage.resolve(std::move(uri));
+  const Result<adapter::Resolved> resolved =
+      co_await services_.storage.resolve(std::move(uri), *std::move(terms));
   services_.adapters.holds().note_change();  // it may have fetched the adapter
   if (!resolved) {
     const Error& error = resolved.error();
@@ -124,8 +127,9 @@ Async<http::Response> PlacementServer::resolve(http::Request request) {
     const adapter::Problem& problem = resolved->problems.front();
     co_return response_of(refused({problem.reason, problem.message}, {}));
   }
-  co_return http::json_response(
-      200, encode_json(json::object{{"status", "success"}, {"revision", resolved->revision}}));
+  json::object answer{{"status", "success"}, {"revision", resolved->revision}};
+  if (!resolved->digest.empty()) answer["digest"] = resolved->digest;
+  co_return http::json_response(200, encode_json(answer));
 }
 
 Async<http::Response> PlacementServer::revoke(http::Request request) {

@@ -8,10 +8,9 @@
 
 #include <fmt/format.h>
 
-#include "adapter/sources/aws/s3_source.h"
-#include "adapter/sources/file_source.h"
-#include "adapter/sources/hf_source.h"
-#include "adapter/sources/http_source.h"
+#include "adapter/secrets/source_setup.h"
+#include "adapter/sources/cloud/azure_source.h"
+#include "adapter/sources/cloud/gcs_source.h"
 #include "adapter/verify/inspect.h"
 #include "base/system/process_doors.h"
 #include "cli/adapters/store_transport.h"
@@ -24,6 +23,8 @@ constexpr unsigned kThreads = 4;  // disk and hashes, beside the loop
 // vLLM and SGLang close a connection after 5 s at rest, and a load may be on its way to them then.
 constexpr std::chrono::seconds kIdleLimit(3);
 constexpr std::size_t kBundleBytesMax = std::size_t{4} << 20;  // Mozilla's has 200 kB
+// Each Secret with a CA bundle has a transport, and there may be adapter::kSourceSetsMax of them.
+constexpr std::size_t kIdleConnectionsPerSecret = 2;
 
 // With the first private authority that is named.
 http::CurlOptions options_of(const Env& env, std::initializer_list<const char*> authorities) {
@@ -33,6 +34,31 @@ http::CurlOptions options_of(const Env& env, std::initializer_list<const char*> 
     if (options.tls.authorities_file.empty()) options.tls.authorities_file = env.get(name);
   }
   return options;
+}
+
+// The schemes that build_sources() does not add itself.
+adapter::Sources further_sources(AdapterDoors& doors, const adapter::SourceSetup& setup) {
+  using enum lora::SourceScheme;
+  const adapter::CloudServices cloud{*doors.clock, setup.credentials, *doors.files, setup.hub,
+                                     *doors.direct};
+  adapter::Sources sources;
+  sources[kGs] = std::make_shared<adapter::GcsSource>(cloud);
+  sources[kAz] = std::make_shared<adapter::AzureSource>(cloud);
+  return sources;
+}
+
+adapter::Sources sources_for(AdapterDoors& doors, const adapter::SourceRestrictions& restrictions,
+                             const lora::SourceTerms& terms, adapter::SecretPtr secret) {
+  const auto make_transport = [&doors](const std::string& ca_bundle) {
+    http::CurlOptions options = options_of(doors.env, {});
+    options.tls.authorities_pem = ca_bundle;
+    options.idle_connections = kIdleConnectionsPerSecret;
+    return make_store_transport(doors.executor, *doors.clock, doors.env, std::move(options));
+  };
+  return adapter::build_sources(
+      {doors.aws, *doors.offload, *doors.web, *doors.hub, make_transport}, restrictions, terms,
+      std::move(secret),
+      [&doors](const adapter::SourceSetup& setup) { return further_sources(doors, setup); });
 }
 
 }  // namespace
@@ -86,22 +112,19 @@ std::string cache_root(const CacheFlags& flags, const Env& env) {
       .string();
 }
 
-adapter::Sources make_sources(AdapterDoors& doors) {
-  return make_sources(doors, {{doors.env}, *doors.web, *doors.hub, *doors.s3, doors.aws});
+adapter::Sources make_sources(AdapterDoors& doors,
+                              const adapter::SourceRestrictions& restrictions) {
+  return sources_for(doors, restrictions, {}, nullptr);
 }
 
-adapter::Sources make_sources(AdapterDoors& doors, const SourceSetup& setup) {
-  using enum lora::SourceScheme;
-  const auto files = std::make_shared<adapter::FileSource>(*doors.offload);
-  const auto web = std::make_shared<adapter::HttpSource>(setup.web);
-  adapter::Sources sources;
-  sources[kFile] = files;
-  sources[kHttp] = web;
-  sources[kHttps] = web;
-  sources[kS3] = std::make_shared<adapter::S3Source>(setup.s3, *doors.clock, setup.aws);
-  auto hub = [&doors] { return adapter::hub_access(doors.env, *doors.files); };
-  sources[kHf] = std::make_shared<adapter::HfSource>(setup.hub, std::move(hub), files);
-  return sources;
+adapter::SourcePoolOptions source_pool_options(AdapterDoors& doors,
+                                               const adapter::SourceRestrictions& restrictions,
+                                               adapter::SecretReader& secrets) {
+  const auto build = [&doors, restrictions](const lora::SourceTerms& terms,
+                                            adapter::SecretPtr secret) {
+    return sources_for(doors, restrictions, terms, std::move(secret));
+  };
+  return {restrictions, build, &secrets};
 }
 
 Result<std::optional<adapter::BaseModel>> read_base(const std::string& dir) {

@@ -5,7 +5,6 @@
 #include <string>
 
 #include "adapter/sources/aws/aws_credentials.h"
-#include "adapter/sources/credentials.h"
 #include "adapter/store.h"
 #include "base/log.h"
 #include "base/system/files.h"
@@ -47,20 +46,13 @@ struct AdapterDoors {
 
 [[nodiscard]] std::string cache_root(const CacheFlags& flags, const Env& env);
 
-// What the sources for one set of credentials are built from. All of it outlives them. With a
-// Secret, every transport trusts its CA bundle.
-struct SourceSetup {
-  adapter::Credentials credentials;
-  http::Transport& web;  // for hosts that a model's URI names
-  http::Transport& hub;  // for hosts that the credentials or a store's defaults name
-  http::Transport& s3;   // the same, with AWS's CA bundle
-  adapter::AwsIdentity& aws;
-};
-
-// Every scheme that there is. `doors` outlive them.
-[[nodiscard]] adapter::Sources make_sources(AdapterDoors& doors, const SourceSetup& setup);
-// With the process's own credentials.
-[[nodiscard]] adapter::Sources make_sources(AdapterDoors& doors);
+// Every scheme that there is, with the process's own credentials. `doors` outlive them.
+[[nodiscard]] adapter::Sources make_sources(AdapterDoors& doors,
+                                            const adapter::SourceRestrictions& restrictions = {});
+// The same for each model's terms. `doors` and `secrets` outlive the pool.
+[[nodiscard]] adapter::SourcePoolOptions source_pool_options(
+    AdapterDoors& doors, const adapter::SourceRestrictions& restrictions,
+    adapter::SecretReader& secrets);
 
 // Nothing for "": the base model is not known.
 [[nodiscard]] Result<std::optional<adapter::BaseModel>> read_base(const std::string& dir);

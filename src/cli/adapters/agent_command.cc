@@ -22,6 +22,7 @@
 #include "cli/adapters/agent_checks.h"
 #include "cli/adapters/agent_handler.h"
 #include "cli/adapters/agent_keys.h"
+#include "cli/adapters/cluster_secrets.h"
 #include "cli/allocator.h"
 #include "http/server/listener.h"
 #include "http/server/server.h"
@@ -163,11 +164,13 @@ class AgentProcess {
         flags_(flags),
         engine_(std::move(engine)),
         fetching_(fetch_loop_.get_executor(), doors.env, flags.log_level),
-        store_(fetching_.services(), make_sources(fetching_),
+        secrets_(fetching_.executor, *fetching_.clock, doors.env, flags.cluster),
+        store_(fetching_.services(), make_sources(fetching_, flags.sources),
                {.cache = {.root = cache_root(flags.cache, doors.env),
                           .bytes_max = flags.cache.size_bytes,
                           .agent = agent_name(flags)},
-                .expected = {.engine = engine_limits(flags), .base = std::move(base)}}),
+                .expected = {.engine = engine_limits(flags), .base = std::move(base)},
+                .pool = source_pool_options(fetching_, flags.sources, secrets_)}),
         base_search_({doors.context(), *doors.offload, doors.keyed, doors.env}, flags,
                      engine_url(flags), store_.inspector()),
         storage_(agent::make_disk_storage(store_, *doors.offload, base_search_.before_fetch())),
@@ -221,6 +224,7 @@ class AgentProcess {
   // Fetching waits for the disk, which the server must not.
   net::io_context fetch_loop_{1};
   AdapterDoors fetching_;
+  ClusterSecrets secrets_;
   adapter::Store store_;
   BaseSearch base_search_;
   std::unique_ptr<agent::Storage> storage_;

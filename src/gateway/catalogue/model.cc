@@ -6,8 +6,10 @@
 #include "base/document/json_fields.h"
 #include "base/text/hash.h"
 #include "base/text/timestamp.h"
+#include "base/text/url.h"
 #include "kinds/model/dynamo_model.h"
 #include "protocol/lora/endpoint_reason.h"
+#include "protocol/lora/source_terms.h"
 #include "protocol/placement/rendezvous.h"
 
 namespace dynamod::gateway {
@@ -75,7 +77,16 @@ std::optional<Model> read_model(const json::object& object, TextPool& texts) {
   Model model;
   model.version = {.uid = std::string(text_in(metadata, "uid")),
                    .source = std::string(text_in(accepted, "sourceHash")),
-                   .revision = std::string(text_in(accepted, "revision"))};
+                   .revision = std::string(text_in(accepted, "revision")),
+                   .digest = std::string(text_in(accepted, "digest"))};
+  // From the status alone: the operator has checked that against the source policy.
+  const lora::SourceTerms terms{.secret = std::string(text_in(accepted, "secretName")),
+                                .digest = model.version.digest,
+                                .allowed = texts_in(accepted, "allowedPrefixes")};
+  if (terms != lora::SourceTerms()) {
+    model.terms = texts.get(percent_encode(encode_json(lora::encode_source_terms(terms)), ":/,[]{}\""));
+  }
+  model.needs_terms = !terms.secret.empty() || !terms.digest.empty();
   model.is_accepted = !model.version.source.empty() && !text_in(accepted, "modelName").empty();
   model.name = text_in(model.is_accepted ? accepted : spec, "modelName");
   model.base = texts.get(text_in(spec, "baseModelName"));

@@ -27,6 +27,8 @@ struct Model {
   placement::Version version = {};
   // Of the accepted version of an OnDemand model, if it is known. It may contain secrets.
   Text uri = {};
+  Text terms = {};           // the value of placement::kTermsHeader; "" if there are none
+  bool needs_terms = false;  // an agent that ignored them would serve something else
   Text failure = {};  // the reason why no worker has loaded it, if waiting will not help
 
   [[nodiscard]] placement::Demand demand() const {

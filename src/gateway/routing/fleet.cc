@@ -111,6 +111,7 @@ Result<> Fleet::apply(WorkerId id, const placement::HoldingsUpdate& update) {
     worker.phase = Phase::kConnected;
     worker.epoch = update.epoch;
     worker.is_capable = has_element(update.capabilities, capability_);
+    worker.enforces_terms = has_element(update.capabilities, placement::kCanEnforceTerms);
     loads_[id].takes_loads = has_element(update.capabilities, placement::kCanLoadOnDemand);
   } else if (worker.phase != Phase::kConnected || update.epoch != worker.epoch ||
              update.sequence != worker.sequence + 1) {
@@ -179,6 +180,14 @@ void Fleet::drop_copies(WorkerId id) {
 }
 
 std::optional<Fleet::Route> Fleet::route(const Wanted& wanted, std::span<const WorkerId> excluded) {
+  std::vector<WorkerId> unfit;
+  for (WorkerId id = 0; wanted.needs_terms && id < workers_.size(); ++id) {
+    if (workers_[id].is_usable && !workers_[id].enforces_terms) unfit.push_back(id);
+  }
+  if (!unfit.empty()) {
+    unfit.insert(unfit.end(), excluded.begin(), excluded.end());
+    excluded = unfit;
+  }
   const Exclusion exclusion(*this, excluded);
   const std::optional<Route> leaving = collect_holders(wanted, excluded);
   // A terminating holder serves while its replacement loads, but not instead of starting one.

@@ -31,6 +31,7 @@ struct Wanted {
   std::string_view name;
   placement::Demand demand = {};
   Holders holders = Holders::kAny;  // kLoadedOnly adds no copy
+  bool needs_terms = false;         // only workers with kCanEnforceTerms may answer
 };
 
 // kRefused: the worker did not take the request, so a copy that it has not reported does not exist.
@@ -123,6 +124,7 @@ class Fleet {
     bool is_draining = false;     // says the agent
     bool is_terminating = false;  // says the pod
     bool is_capable = false;
+    bool enforces_terms = false;
     bool is_usable = false;  // follows from the phase, is_ready and is_capable
     std::uint32_t others = 0;
     std::uint32_t own = 0;

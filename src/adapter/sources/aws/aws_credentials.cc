@@ -21,6 +21,10 @@ std::unexpected<Error> as_denial(Error error) {
   return fail(Error::Kind::kUnauthorized, "credentials for S3: " + error.message);
 }
 
+AwsFiles permitted_files(const AwsServices& services) {
+  return services.secret.empty() ? read_aws_files(services.env, services.files) : AwsFiles();
+}
+
 }  // namespace
 
 // Marks a running lookup, and wakes the other callers when it ends or is cancelled.
@@ -43,10 +47,10 @@ class AwsIdentity::Lookup {
 AwsIdentity::AwsIdentity(AwsServices services)
     : services_(std::move(services)),
       fetcher_(services_),
-      config_(services_.env, read_aws_files(services_.env, services_.files)) {}
+      config_(services_.env, permitted_files(services_)) {}
 
 void AwsIdentity::read_config() {
-  config_ = AwsConfig(services_.env, read_aws_files(services_.env, services_.files));
+  config_ = AwsConfig(services_.env, permitted_files(services_));
 }
 
 void AwsIdentity::forget() {
@@ -62,6 +66,7 @@ void AwsIdentity::warn_once(const std::vector<std::string>& warnings) {
 }
 
 std::string AwsIdentity::places() const {
+  if (!services_.secret.empty()) return "Secret " + services_.secret;
   return fmt::format(
       "AWS_ACCESS_KEY_ID, AWS_WEB_IDENTITY_TOKEN_FILE, profile {} in ~/.aws, the "
       "container's and the instance's role",
@@ -95,6 +100,10 @@ Async<std::optional<AwsCredentials>> AwsIdentity::find() {
   warn_once(config_.warnings());
   CO_TRY(CredentialPlan plan, plan_credentials(config_));
   warn_once(plan.warnings);
+  if (!services_.secret.empty()) {
+    const auto* keys = std::get_if<AwsCredentials>(&plan.source);
+    co_return keys != nullptr ? std::optional(*keys) : std::nullopt;
+  }
   co_return co_await fetcher_.fetch(std::move(plan), sts_endpoint(config_));
 }
 

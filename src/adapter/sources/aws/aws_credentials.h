@@ -23,6 +23,8 @@ class AwsIdentity {
   // The credentials or the settings were refused: reads the files again, and asks again next time.
   void forget();
 
+  [[nodiscard]] const AwsServices& services() const { return services_; }
+
   // As of the last lookup; not to be held across an await.
   [[nodiscard]] const AwsConfig& config() const { return config_; }
   // Where credentials were looked for, for messages.

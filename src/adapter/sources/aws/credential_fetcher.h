@@ -22,6 +22,8 @@ struct AwsServices {
   http::Transport& direct;  // without a proxy, for the metadata of this machine
   Processes& processes;
   std::function<void(const std::string& warning)> warn;
+  // The name of the Secret whose keys are in `env`; then nothing but `env` is used.
+  std::string secret = {};
 };
 
 class CredentialFetcher {

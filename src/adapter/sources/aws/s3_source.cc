@@ -162,7 +162,9 @@ Task<Error> S3Source::refusal(std::string what, int status, http::Headers header
   }
   if (status == 401 || status == 403) {
     const auto who = co_await identity_.credentials();
-    if (who && *who) {
+    if (who && *who && !identity_.services().secret.empty()) {
+      why += ". Asked with the Secret's access key";
+    } else if (who && *who) {
       why += fmt::format(". Asked with the access key {} of {}", server_text((*who)->access_key),
                          (*who)->origin);
       const bool is_at_aws = identity_.config().endpoint("s3").value_or(AwsSetting()).value.empty();

@@ -1,0 +1,48 @@
+// Directories are compared by device and inode, so a second mount of the cache is recognised too.
+#include "adapter/cache/private_content.h"
+
+#include <algorithm>
+#include <array>
+#include <filesystem>
+#include <system_error>
+
+#include "adapter/cache/disk.h"
+
+namespace dynamod::adapter {
+
+namespace {
+
+constexpr const char* kPrivateMark = "/private-1";
+// Not the root itself: it may be a directory that also has the user's files.
+constexpr std::array kContentDirectories{"/adapters", "/partial", "/trash"};
+
+bool leads_into_cache(const std::string& root, const std::string& path) {
+  std::error_code error;
+  std::filesystem::path directory = std::filesystem::weakly_canonical(path, error);
+  const auto is_directory = [&](const char* name) {
+    return std::filesystem::equivalent(directory, root + name, error);
+  };
+  for (; directory.has_relative_path(); directory = directory.parent_path()) {
+    if (std::ranges::any_of(kContentDirectories, is_directory)) return true;
+  }
+  return false;
+}
+
+}  // namespace
+
+Result<> mark_cache_private(const std::string& root) {
+  return write_whole(root + kPrivateMark, "");
+}
+
+Result<> check_outside_private_cache(const std::string& root,
+                                     const std::vector<std::string>& paths) {
+  std::error_code error;
+  if (!std::filesystem::exists(root + kPrivateMark, error) && !error) return {};
+  const auto is_inside = [&root](const std::string& path) { return leads_into_cache(root, path); };
+  if (std::ranges::none_of(paths, is_inside)) return {};
+  return fail(Error::Kind::kForbidden,
+              "file:// may not lead into the agent's cache, which holds adapters that were read "
+              "with a Secret: name the adapter's own source");
+}
+
+}  // namespace dynamod::adapter

@@ -1,0 +1,85 @@
+// Any answer of the API server replaces the cached value; only an outage leaves it.
+#include "adapter/secrets/secret_cache.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "adapter/sources/source.h"
+#include "base/with_timeout.h"
+
+namespace dynamod::adapter {
+
+namespace {
+
+constexpr Duration kSecretReadLimit = std::chrono::seconds(5);  // a request may be waiting
+// So that most loads during an outage do not wait for that limit.
+constexpr Duration kSecretOutagePause = std::chrono::seconds(30);
+
+}  // namespace
+
+// Marks a running request, and wakes the other callers when it ends or is cancelled.
+class SecretCache::Reading {
+ public:
+  explicit Reading(Entry& entry) : entry_(entry) { entry_.is_reading = true; }
+
+  Reading(const Reading&) = delete;
+  Reading& operator=(const Reading&) = delete;
+
+  ~Reading() {
+    entry_.is_reading = false;
+    entry_.read_ended.notify_all();
+  }
+
+ private:
+  Entry& entry_;
+};
+
+Async<SecretPtr> SecretCache::get(std::string name) {
+  const std::shared_ptr<Entry> entry = entry_for(name);
+  while (entry->is_reading) co_await entry->read_ended.wait();
+  if (clock_.now() < entry->fresh_until) co_return entry->value;
+  const Reading reading(*entry);
+  Result<SecretPtr> answer = co_await read(std::move(name));
+  const SteadyTime now = clock_.now();
+  const SteadyTime usable_until = entry->read_at + kSecretStaleFor;
+  const bool is_outage = !answer && is_worth_a_try(answer.error());
+  if (is_outage && entry->value.value_or(nullptr) && now < usable_until) {
+    entry->fresh_until = std::min(now + kSecretOutagePause, usable_until);
+  } else {
+    entry->value = std::move(answer);
+    entry->read_at = now;
+    entry->fresh_until = now + kSecretFreshFor;
+  }
+  co_return entry->value;
+}
+
+std::shared_ptr<SecretCache::Entry> SecretCache::entry_for(const std::string& name) {
+  if (const auto known = entries_.find(name); known != entries_.end()) return known->second;
+  if (entries_.size() >= kCachedSecretsMax) {
+    const auto read_at = [](const auto& named) { return named.second->read_at; };
+    entries_.erase(std::ranges::min_element(entries_, {}, read_at));
+  }
+  const auto entry = std::make_shared<Entry>();
+  entry->read_at = clock_.now();
+  return entries_[name] = entry;
+}
+
+Async<SecretPtr> SecretCache::read(std::string name) {
+  auto request = reader_.get(name);
+  Result<json::value> object =
+      co_await with_timeout(clock_, kSecretReadLimit, "the Kubernetes API", std::move(request));
+  if (!object && object.error().kind == Error::Kind::kNotFound) {
+    co_return std::unexpected(secret_not_offered(name));
+  }
+  if (!object) {
+    Error error = std::move(object).error();
+    if (error.kind == Error::Kind::kForbidden) co_return std::unexpected(std::move(error));
+    // To the callers of a source, other kinds blame the adapter or the cache.
+    if (!is_worth_a_try(error)) error.kind = Error::Kind::kUnauthorized;
+    co_return std::unexpected(std::move(error).within("read Secret " + name));
+  }
+  CO_TRY(SourceSecret secret, read_source_secret(name, *object));
+  co_return std::make_shared<const SourceSecret>(std::move(secret));
+}
+
+}  // namespace dynamod::adapter

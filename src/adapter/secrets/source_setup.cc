@@ -1,0 +1,127 @@
+// A Secret without an endpoint uses the agent's, with its own credentials. That endpoint is the
+// administrator's choice, so the address rule does not apply to it.
+#include "adapter/secrets/source_setup.h"
+
+#include <map>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "adapter/sources/aws/s3_source.h"
+#include "adapter/sources/file_source.h"
+#include "adapter/sources/hf_source.h"
+#include "adapter/sources/http_source.h"
+
+namespace dynamod::adapter {
+
+namespace {
+
+// Members are destroyed in reverse order, so each may refer to earlier ones.
+struct SourceAssembly {
+  SecretPtr secret;
+  std::unique_ptr<http::Transport> trusting;  // the Secret's CA bundle
+  std::vector<std::unique_ptr<http::Transport>> guarded;
+  Env aws_env;
+  std::optional<AwsIdentity> aws;
+  std::optional<SourceSetup> setup;
+  Sources sources;
+
+  http::Transport& transport(const SourceGuard& guard, lora::SourceScheme scheme,
+                             http::Transport& own) {
+    return *guarded.emplace_back(guard.transport(scheme, trusting ? *trusting : own));
+  }
+};
+
+bool has_s3_endpoint(const Env& env) {
+  return env.find("AWS_ENDPOINT_URL_S3") || env.find("AWS_ENDPOINT_URL") ||
+         env.find("AWS_ENDPOINT");
+}
+
+// The Secret's keys, and where it has no endpoint, the agent's settings for reaching its own.
+Env aws_settings_of(const SourceSecret& secret, const AwsConfig& own) {
+  std::map<std::string, std::string> values = secret.env.all();
+  if (has_s3_endpoint(secret.env)) return Env(std::move(values));
+  values["AWS_ENDPOINT_URL_S3"] = own.endpoint("s3").value_or(AwsSetting()).value;
+  values.try_emplace("AWS_DEFAULT_REGION", own.region().value);
+  const bool is_virtual = own.get_s3("addressing_style").value == "virtual";
+  values.try_emplace("AWS_VIRTUAL_HOSTED_STYLE_REQUEST",
+                     own.env().get("AWS_VIRTUAL_HOSTED_STYLE_REQUEST", is_virtual ? "true" : ""));
+  return Env(std::move(values));
+}
+
+// It has no local cache: other credentials have filled that.
+HubAccess hub_access_of(const SourceSecret& secret, const HubAccess& own) {
+  HubAccess access{.endpoint = secret.env.get("HF_ENDPOINT", own.endpoint),
+                   .token = secret.env.get("HF_TOKEN", secret.env.get("HUGGING_FACE_HUB_TOKEN")),
+                   .token_place = "Secret " + secret.name,
+                   .token_advice = "add HF_TOKEN to Secret " + secret.name};
+  while (access.endpoint.ends_with('/')) access.endpoint.pop_back();
+  return access;
+}
+
+void add_own_sources(SourceAssembly& assembly, const OwnAccess& own, const SourceGuard& guard) {
+  using enum lora::SourceScheme;
+  const AwsServices& services = own.aws.services();
+  Sources& sources = assembly.sources;
+  sources[kFile] = std::make_shared<FileSource>(own.offload, guard);
+  sources[kS3] = std::make_shared<S3Source>(assembly.transport(guard, kS3, services.transport),
+                                            services.clock, own.aws);
+  sources[kHf] = std::make_shared<HfSource>(
+      assembly.transport(guard, kHf, own.hub),
+      [&services] { return hub_access(services.env, services.files); },
+      std::make_shared<FileSource>(own.offload));
+}
+
+void add_secret_sources(SourceAssembly& assembly, const OwnAccess& own, const SourceGuard& guard,
+                        const SourceGuard& own_endpoint) {
+  using enum lora::SourceScheme;
+  const AwsServices& services = own.aws.services();
+  const SourceSecret& secret = *assembly.secret;
+  http::Transport& s3 = assembly.transport(has_s3_endpoint(secret.env) ? guard : own_endpoint, kS3,
+                                           services.transport);
+  assembly.aws_env = aws_settings_of(secret, own.aws.config());
+  assembly.aws.emplace(AwsServices{services.clock, assembly.aws_env, services.files, s3, s3,
+                                   services.processes, services.warn, secret.name});
+  assembly.sources[kS3] = std::make_shared<S3Source>(s3, services.clock, *assembly.aws);
+  assembly.sources[kHf] = std::make_shared<HfSource>(
+      assembly.transport(secret.env.find("HF_ENDPOINT") ? guard : own_endpoint, kHf, own.hub),
+      [access = hub_access_of(secret, hub_access(services.env, services.files))] { return access; },
+      nullptr);
+}
+
+}  // namespace
+
+Sources build_sources(const OwnAccess& own, const SourceRestrictions& restrictions,
+                      const lora::SourceTerms& terms, SecretPtr secret,
+                      const std::function<Sources(const SourceSetup&)>& add) {
+  using enum lora::SourceScheme;
+  DYN_ASSERT(terms.secret.empty() == (secret == nullptr));
+  const auto assembly = std::make_shared<SourceAssembly>();
+  assembly->secret = secret;
+  const SourceGuard guard(restrictions, terms);
+  if (secret) {
+    if (!secret->ca_bundle.empty()) assembly->trusting = own.make_transport(secret->ca_bundle);
+    add_secret_sources(*assembly, own, guard,
+                       SourceGuard(restrictions, {.allowed = terms.allowed}));
+  } else {
+    add_own_sources(*assembly, own, guard);
+  }
+  const auto web = std::make_shared<HttpSource>(assembly->transport(guard, kHttp, own.web),
+                                                secret ? secret->authorization() : "");
+  assembly->sources[kHttp] = web;
+  assembly->sources[kHttps] = web;
+  if (add) {
+    assembly->setup.emplace(
+        SourceSetup{{secret ? secret->env : own.aws.services().env, terms.secret},
+                    assembly->transport(guard, kOci, own.web),
+                    assembly->transport(guard, kGs, own.hub)});
+    assembly->sources.merge(add(*assembly->setup));
+  }
+  Sources sources;
+  for (const auto& [scheme, source] : assembly->sources) {
+    sources[scheme] = std::shared_ptr<Source>(assembly, source.get());
+  }
+  return sources;
+}
+
+}  // namespace dynamod::adapter

@@ -1,0 +1,168 @@
+// Resolving a source to a revision, and fetching a pinned revision.
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include "adapter/download/outline.h"
+#include "adapter/signature/fetch_signature.h"
+#include "adapter/store.h"
+#include "adapter/verify/integrity.h"
+#include "base/text/hash.h"
+
+namespace dynamod::adapter {
+
+namespace {
+
+constexpr std::size_t kReadablePinsMax =
+    4096;  // of one Secret; beyond it the source is asked again
+
+bool has_integrity_terms(const lora::SourceTerms& terms) {
+  return !terms.digest.empty() || !terms.trust.empty();
+}
+
+// The allow-lists that bound where the content came from: its redirects and symbolic links.
+std::string binding_lists(lora::SourceScheme scheme, const SourceGuard& guard) {
+  using enum lora::SourceScheme;
+  std::string text;
+  if (scheme != kHttp && scheme != kHttps && scheme != kFile) return text;
+  for (const SourceGuard::AllowList& list : guard.lists()) {
+    text += fmt::format("{}\n\n", fmt::join(list.prefixes, "\n"));
+  }
+  return text;
+}
+
+// Whether a resolve can tell the digest without downloading the weights, and gains by it.
+bool can_skip_weights(const Snapshot& snapshot, const lora::SourceTerms& terms) {
+  std::uint64_t bytes = 0;
+  bool is_stated = true;
+  for (const SourceFile& file : snapshot.files) {
+    bytes += file.size;
+    if (file.sha256.empty() && file.size > kSmallFilesBytesMax) is_stated = false;
+  }
+  return snapshot.form == Snapshot::Form::kFiles && bytes > kPartBytes &&
+         (is_stated || !terms.trust.empty());
+}
+
+// The files with their SHA-256: the source's word, or measured for small files, or else "".
+Async<std::vector<FileDigest>> listed_digests(RemoteFile remote, Snapshot snapshot) {
+  std::vector<FileDigest> files;
+  for (const SourceFile& file : snapshot.files) {
+    std::string sha256 = file.sha256;
+    if (sha256.empty() && file.size <= kSmallFilesBytesMax) {
+      remote.file = file;
+      CO_TRY(const SmallFile small, co_await download_small(remote));
+      sha256 = sha256_hex(small.bytes);
+    }
+    files.push_back({file.name, file.size, std::move(sha256)});
+  }
+  co_return files;
+}
+
+}  // namespace
+
+Async<Fetched> Store::fetch_pinned(Job job, Pin pin, std::shared_ptr<Watch> watch) {
+  const std::string pinned = narrow_fingerprint(job.scoped(fingerprint_of_pin(job.uri, pin)),
+                                                binding_lists(job.parsed.scheme, job.set->guard));
+  // The cache keeps no signatures, so this alias records that one was verified for the revision.
+  const std::string verified =
+      narrow_fingerprint(pinned, job.terms.trust.empty() ? "" : lora::integrity_hash(job.terms));
+  CO_TRY(std::optional<Fetched> fetched, co_await find_cached(verified));
+  if (fetched && !job.terms.digest.empty() &&
+      job.terms.digest != "sha256:" + fetched->adapter.digest) {
+    fetched.reset();
+  }
+  if (fetched && job.set->secret && !job.set->readable_pins.contains(pinned)) {
+    CO_TRY(Snapshot snapshot, co_await look_for(job, pin.revision));
+    CO_CHECK(co_await check_readable(job, std::move(snapshot)));
+  }
+  if (!fetched) {
+    CO_TRY(fetched, co_await fetch_revision(job, pin.revision, std::move(watch)));
+    if (breaks_integrity(fetched->report.problems)) co_return *std::move(fetched);
+    auto alias = [this, pinned, verified, digest = fetched->adapter.digest] -> Result<> {
+      CHECK_OK(cache_.alias(pinned, digest));
+      return verified == pinned ? Result<>() : cache_.alias(verified, digest);
+    };
+    (void)co_await offload(services_.offload, std::move(alias));  // else the source is asked again
+  }
+  if (job.set->secret) {
+    if (job.set->readable_pins.size() >= kReadablePinsMax) job.set->readable_pins.clear();
+    job.set->readable_pins.insert(pinned);
+  }
+  fetched->adapter.revision = pin.revision;
+  co_return *std::move(fetched);
+}
+
+// With a digest, the content decides: the same bytes may have been uploaded again.
+Async<Fetched> Store::fetch_revision(Job job, std::string revision, std::shared_ptr<Watch> watch) {
+  CO_TRY(Snapshot snapshot, co_await look_for(job, revision));
+  std::string found =
+      job.terms.digest.empty() ? revision_of(job.parsed.scheme, snapshot) : revision;
+  if (!found.empty() && found != revision) co_return source_changed(job.uri, revision, found);
+  CO_TRY(Fetched fetched, co_await fetch_listed(job, std::move(snapshot), std::move(watch)));
+  if (found.empty()) found = content_revision(fetched.adapter.digest);
+  if (found != revision) co_return source_changed(job.uri, revision, found);
+  co_return fetched;
+}
+
+// Only the hub and registries keep earlier revisions. Returns the current one if this one is lost.
+Async<Snapshot> Store::look_for(Job job, std::string revision) {
+  const lora::SourceScheme scheme = job.parsed.scheme;
+  if ((scheme == lora::SourceScheme::kHf && is_commit(revision)) ||
+      (scheme == lora::SourceScheme::kOci && lora::is_content_digest(revision))) {
+    Job pinned = job;
+    pinned.parsed.revision = std::move(revision);
+    Result<Snapshot> found = co_await look(std::move(pinned));
+    if (found || found.error().kind != Error::Kind::kNotFound) co_return found;
+  }
+  co_return co_await look(std::move(job));
+}
+
+Async<Resolved> Store::resolve_job(Job job) {
+  CO_TRY(Snapshot snapshot, co_await look(job));
+  Resolved resolved{revision_of(job.parsed.scheme, snapshot)};
+  const bool is_checked = has_integrity_terms(job.terms);
+  if (resolved.revision.empty() || (is_checked && !can_skip_weights(snapshot, job.terms))) {
+    CO_TRY(Fetched whole,
+           co_await fetch_listed(job, std::move(snapshot), std::make_shared<Watch>()));
+    if (resolved.revision.empty()) resolved.revision = content_revision(whole.adapter.digest);
+    resolved.problems = std::move(whole.report.problems);
+    if (is_checked) resolved.digest = "sha256:" + whole.adapter.digest;
+    co_return resolved;
+  }
+  if (is_checked) {
+    CO_TRY(resolved, co_await check_listed(job, snapshot));
+    if (!resolved.problems.empty()) co_return resolved;
+  }
+  CO_TRY(auto outline, co_await download_outline(remote_of(job), std::move(snapshot)));
+  if (!outline) co_return resolved;
+  auto work = [this, read = *std::move(outline)] { return inspector_.inspect_outline(read); };
+  CO_TRY(AdapterReport report, co_await offload(services_.offload, std::move(work)));
+  resolved.problems = std::move(report.problems);
+  co_return resolved;
+}
+
+// Trusts what the source or the signature states about large files. Each load checks the bytes.
+Async<Resolved> Store::check_listed(Job job, Snapshot snapshot) {
+  Resolved resolved{revision_of(job.parsed.scheme, snapshot)};
+  CO_TRY(std::vector<FileDigest> files, co_await listed_digests(remote_of(job), snapshot));
+  std::optional<Problem> problem;
+  if (job.terms.trust.empty()) {
+    problem = check_integrity(job.terms, files, {}, services_.clock.wall());
+  } else {
+    CO_TRY(const SignatureFile signature, co_await fetch_signature(remote_of(job), snapshot));
+    auto covered = signed_files(job.terms, files, signature, services_.clock.wall());
+    if (!covered) problem = covered.error();
+    files = std::move(covered).value_or(std::vector<FileDigest>());
+  }
+  if (problem) {
+    resolved.problems.push_back(*std::move(problem));
+  } else {
+    resolved.digest = "sha256:" + content_digest(std::move(files));
+  }
+  co_return resolved;
+}
+
+}  // namespace dynamod::adapter

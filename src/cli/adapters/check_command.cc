@@ -13,6 +13,7 @@
 #include "cli/adapters/adapter_world.h"
 #include "cli/flags.h"
 #include "protocol/engines/engine_traits.h"
+#include "protocol/lora/trust_bundle.h"
 #include "ui/check_report.h"
 #include "ui/console.h"
 
@@ -51,9 +52,50 @@ Result<adapter::EngineLimits> checked_engine(const CheckFlags& flags) {
   return engine;
 }
 
+Result<std::string> read_signers(const Files& files, std::string_view flag, const std::string& path,
+                                 lora::TrustContent content) {
+  auto pem = files.read(path, lora::kTrustBytesMax);
+  if (!pem) return std::unexpected(std::move(pem).error().within(flag));
+  const auto parsed = lora::parse_trust_bundle(*pem, content);
+  if (parsed) return *pem + "\n";
+  return fail(Error::Kind::kInvalid, fmt::format("{} {} {}", flag, path, parsed.error().message));
+}
+
+// As in spec.source.verify, one of the keys or one of the CAs is enough.
+Result<lora::SourceTerms> checked_terms(const CheckFlags& flags, const Files& files) {
+  using enum lora::TrustContent;
+  if (flags.digest && !lora::is_content_digest(*flags.digest)) {
+    return fail(Error::Kind::kInvalid,
+                "--digest must be \"sha256:\" and 64 lower-case hexadecimal digits, as DIGEST is");
+  }
+  lora::SourceTerms terms{.digest = flags.digest.value_or("")};
+  std::string keys;
+  std::string cas;
+  if (flags.public_key_file) {
+    TRY(keys, read_signers(files, "--public-key", *flags.public_key_file, kPublicKeys));
+  }
+  if (flags.ca_file) {
+    TRY(cas, read_signers(files, "--certificate-authority", *flags.ca_file, kCertificates));
+  }
+  if (flags.public_key_file || flags.ca_file) terms.trust = {keys + cas};
+  return terms;
+}
+
+// An empty value, such as an unset shell variable, must not turn a check off. These flags have no
+// environment variables: they describe one adapter.
+void add_integrity_flag(CLI::App& command, const std::string& flag,
+                        std::optional<std::string>& target, const std::string& help) {
+  const auto set = [&target](const CLI::results_t& values) {
+    target = values.front();
+    return true;
+  };
+  command.add_option(flag, set, help)->type_name("");
+}
+
 Async<> check(AdapterDoors* doors, const CheckFlags* flags,
               std::optional<adapter::BaseModel> base) {
   CO_TRY(const adapter::EngineLimits engine, checked_engine(*flags));
+  CO_TRY(const lora::SourceTerms terms, checked_terms(*flags, *doors->files));
   adapter::Store store(
       doors->services(), make_sources(*doors),
       {.cache = {.root = cache_root(flags->cache, doors->env),
@@ -64,7 +106,8 @@ Async<> check(AdapterDoors* doors, const CheckFlags* flags,
   const auto watch = std::make_shared<adapter::Watch>();
   const bool is_terminal = ::isatty(STDERR_FILENO) != 0;
   if (is_terminal) progress.spawn("progress", show_progress(doors->clock.get(), watch));
-  const Result<adapter::Fetched> fetched = co_await store.fetch(flags->uri, watch);
+  const adapter::Pin pin{.terms = terms};
+  Result<adapter::Fetched> fetched = co_await store.fetch(flags->uri, pin, watch);
   co_await progress.stop();
   if (is_terminal) fmt::print(stderr, "\r\x1b[K");
   co_await store.stop();
@@ -72,6 +115,9 @@ Async<> check(AdapterDoors* doors, const CheckFlags* flags,
   if (!fetched) {
     if (is_json) fmt::print("{}\n", check_json(flags->uri, fetched.error()));
     co_return fail(fetched.error().kind, report_line(fetched.error().message));
+  }
+  if (!terms.trust.empty() && !adapter::breaks_integrity(fetched->report.problems)) {
+    fetched->report.notes.emplace_back("model.sig is valid, and from a trusted signer");
   }
   if (is_json) fmt::print("{}\n", check_json(flags->uri, *fetched));
   if (!is_json) fmt::print("{}", check_table(flags->uri, *fetched));
@@ -95,6 +141,12 @@ void add_check_flags(CLI::App& command, CheckFlags& flags) {
   add_flag(command, "engine-version", flags.engine_version,
            "version of vLLM or SGLang; default: 0.31 or 0.5");
   add_flag(command, "max-lora-rank", flags.rank_max, "the engine's rank limit; 0 is unknown");
+  add_integrity_flag(command, "--digest", flags.digest,
+                     "require this content: the DIGEST of an earlier check");
+  add_integrity_flag(command, "--public-key", flags.public_key_file,
+                     "PEM file; require a signature, model.sig, from one of its keys");
+  add_integrity_flag(command, "--certificate-authority", flags.ca_file,
+                     "PEM file; require a signature with a certificate from one of its CAs");
   command.add_option("-o,--output", flags.output, "table or json")
       ->check(CLI::IsMember({"table", "json"}))
       ->capture_default_str()

@@ -1,6 +1,9 @@
 // `dynamod check URI`: an adapter fetched and verified as an agent would, without an engine.
 #pragma once
 
+#include <optional>
+#include <string>
+
 #include "cli/adapters/agent_options.h"
 
 namespace dynamod::cli {
@@ -12,6 +15,9 @@ struct CheckFlags {
   std::string engine_version;
   unsigned rank_max = 0;
   std::string output = "table";
+  std::optional<std::string> digest;
+  std::optional<std::string> public_key_file;
+  std::optional<std::string> ca_file;
   CacheFlags cache;
 };
 

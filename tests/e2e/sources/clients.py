@@ -16,6 +16,10 @@ def official_python() -> Path:
     return environments.ensure_environment("official-clients", HERE / "requirements.txt") / "bin" / "python"
 
 
+def signing_tools() -> Path:
+    return environments.ensure_environment("model-signing", HERE / "signing-requirements.txt") / "bin"
+
+
 def versitygw() -> Path:
     target = CACHE / "versitygw-1.8.0" / "versitygw"
     with programs.locked(target.parent / ".lock"):

@@ -2,13 +2,14 @@ dynamod_layer(cli
   USES
     adapter agent agent/engine base controllers/operator http install kinds kube kube/client kube/runtime local/mock
     local/node local/shim local/up protocol/engines protocol/inference protocol/lora protocol/placement ui gateway
+    agent/auth
   LIBRARIES CLI11::CLI11
   SOURCES
     ask_command.cc cluster_session.cc command_help.cc inject_command.cc manifests_command.cc operator_command.cc
     operator_options.cc uninstall_command.cc adapters/adapter_world.cc adapters/agent_command.cc
     adapters/agent_checks.cc adapters/agent_handler.cc adapters/agent_keys.cc
     adapters/adapter_argument.cc
-    adapters/agent_cluster.cc
+    adapters/agent_auth.cc adapters/agent_cluster.cc
     adapters/agent_options.cc adapters/cache_add.cc adapters/cache_command.cc adapters/check_command.cc
     adapters/store_transport.cc adapters/cluster_secrets.cc
     gateway_command.cc gateway_options.cc

@@ -143,6 +143,11 @@ class GatewayProcess {
       secrets_.emplace_back(doors_.context(), *doors_.files, std::vector{flags_.api_keys_file},
                             [this](const auto& contents) { return apply_keys(contents[0]); });
     }
+    if (!flags_.agent_token_file.empty()) {
+      secrets_.emplace_back(
+          doors_.context(), *doors_.files, std::vector{flags_.agent_token_file},
+          [this](const auto& text) { return gateway_.shared().agent_token.replace(text[0]); });
+    }
     if (!flags_.tls_cert_file.empty()) {
       secrets_.emplace_back(
           doors_.context(), *doors_.files, std::vector{flags_.tls_cert_file, flags_.tls_key_file},

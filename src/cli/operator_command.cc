@@ -16,6 +16,7 @@
 #include "controllers/operator/operator_controllers.h"
 #include "controllers/operator/operator_servers.h"
 #include "controllers/operator/source_policy_file.h"
+#include "controllers/operator/token_transport.h"
 #include "http/client/curl_transport.h"
 #include "install/install_names.h"
 #include "kube/client/kube_config.h"
@@ -53,9 +54,11 @@ class OperatorProcess {
         gate_(*doors.clock),
         clients_(doors.executor, *doors.clock, access_, gate_),
         gated_workers_(*workers_, gate_),
-        worker_client_(gated_workers_, {.load = options.load_timeout,
-                                        .unload = options.unload_timeout,
-                                        .list = options.list_timeout}),
+        tokens_(*doors.clock, gated_workers_, clients_.acting(),
+                {operator_namespace(), options.service_account}),
+        worker_client_(tokens_, {.load = options.load_timeout,
+                                 .unload = options.unload_timeout,
+                                 .list = options.list_timeout}),
         identity_(host_name() + "_" + std::to_string(doors.rng.next())),
         election_({doors.context(), clients_.standing(), gate_},
                   {.lease = {operator_namespace(), std::string(kLeaseName)},
@@ -136,6 +139,7 @@ class OperatorProcess {
   runtime::LeaderGate gate_;
   OperatorClients clients_;
   runtime::GatedTransport gated_workers_;
+  TokenTransport tokens_;
   worker::WorkerClient worker_client_;
   std::string identity_;
   runtime::LeaderElection election_;

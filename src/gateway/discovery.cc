@@ -49,11 +49,11 @@ Result<> first_list(std::string_view resource, const runtime::Contact& contact) 
 }  // namespace
 
 Discovery::Discovery(const runtime::InformerServices& services, http::Transport& workers,
-                     Router& router, const GatewayOptions& options)
+                     Router& router, const AgentToken& token, const GatewayOptions& options)
     : log_(services.log),
       router_(router),
       upstream_(upstream_of(options)),
-      followers_(services.context(), workers, router, upstream_),
+      followers_(services.context(), workers, router, token, upstream_),
       models_(services, kinds::DynamoModel::kType, {.ns = options.name_space}, decode_model),
       pods_(services,
             {.ns = options.name_space, .label_selector = std::string(kinds::kBaseModelHashLabel)}) {

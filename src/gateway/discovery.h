@@ -12,9 +12,9 @@ namespace dynamod::gateway {
 
 class Discovery {
  public:
-  // `workers` and `router` outlive it.
+  // `workers`, `router` and `token` outlive it.
   Discovery(const runtime::InformerServices& services, http::Transport& workers, Router& router,
-            const GatewayOptions& options);
+            const AgentToken& token, const GatewayOptions& options);
 
   void start();
   Task<> stop();

@@ -12,7 +12,8 @@ Gateway::Gateway(const GatewayServices& services, const GatewayOptions& options)
       shared_{.options = options,
               .router = Router(upstream_of(options), options.base_models),
               .bodies = BodyBudget(options.body_memory_bytes)},
-      discovery_({services.context(), services.client}, services.workers, shared_.router, options),
+      discovery_({services.context(), services.client}, services.workers, shared_.router,
+                 shared_.agent_token, options),
       observability_(services.metrics),
       tasks_(services.executor) {
   discovery_.on_contact([this] { shared_.is_synced = discovery_.synced().has_value(); });

@@ -3,6 +3,7 @@
 
 #include <atomic>
 
+#include "gateway/agent_token.h"
 #include "gateway/options.h"
 #include "gateway/requests/adapter_usage.h"
 #include "gateway/requests/body_budget.h"
@@ -17,6 +18,7 @@ struct SharedState {
   BodyBudget bodies;
   AdapterUsage usage = {};
   ClientKeys keys = {};
+  AgentToken agent_token = {};
   std::atomic<bool> is_synced = false;  // until then, no name is known to be unknown
   std::atomic<bool> is_draining = false;
 };

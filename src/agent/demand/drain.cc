@@ -8,6 +8,7 @@ namespace dynamod::agent {
 namespace {
 
 constexpr Duration kDrainRecheck = std::chrono::milliseconds(100);
+constexpr Duration kWaitRecheck = std::chrono::milliseconds(500);
 
 }  // namespace
 
@@ -33,16 +34,29 @@ Task<bool> Drain::drain() {
   table.copies().announce(Urgency::kHoldings);
   const SteadyTime deadline = clock_.now() + kDrainLimit;
   co_await clock_.sleep_for(kDrainMin);
-  const auto is_drained = [this, &table] {
-    return adapters_.readiness() == Readiness::kStarting ||
-           (table.moving_count() == 0 && table.copies().requests() == 0);
-  };
+  const auto is_done = [this] { return is_drained(); };
   while (clock_.now() < deadline) {
-    const bool is_over =
-        co_await wait_for(clock_, table.copies().idle(), kDrainRecheck, is_drained);
+    const bool is_over = co_await wait_for(clock_, table.copies().idle(), kDrainRecheck, is_done);
     if (is_over) co_return true;
   }
   co_return false;
+}
+
+// Any caller may wait, so this polls: the end of a request must not wake thousands of waiters.
+Task<bool> Drain::wait() {
+  const SteadyTime deadline = clock_.now() + kDrainLimit;
+  co_await clock_.sleep_for(kDrainMin);
+  while (!is_drained()) {
+    if (clock_.now() >= deadline) co_return false;
+    co_await clock_.sleep_for(kWaitRecheck);
+  }
+  co_return true;
+}
+
+bool Drain::is_drained() const {
+  ResidentTable& table = adapters_.slots().table();
+  return adapters_.readiness() == Readiness::kStarting ||
+         (table.moving_count() == 0 && table.copies().requests() == 0);
 }
 
 Task<> Drain::shut_down() {

@@ -23,6 +23,8 @@ class Drain {
   // Waits until the operator has released the copies that it moves and no request is in flight, or
   // until the engine is down. Returns false at the time limit.
   [[nodiscard]] Task<bool> drain();
+  // The same wait, without starting a drain. Gateways see a terminating pod themselves.
+  [[nodiscard]] Task<bool> wait();
   // Refuses new requests for good, and waits for those in flight.
   Task<> shut_down();
 
@@ -35,6 +37,8 @@ class Drain {
 
  private:
   class Running;
+
+  [[nodiscard]] bool is_drained() const;
 
   Clock& clock_;
   Adapters& adapters_;

@@ -10,6 +10,7 @@
 #include "agent/carrier/rules.h"
 #include "base/document/json_fields.h"
 #include "protocol/inference/api_error.h"
+#include "protocol/placement/agent_token.h"
 #include "protocol/placement/capabilities.h"
 
 namespace dynamod::agent {
@@ -145,8 +146,10 @@ Async<http::Response> PlacementServer::revoke(http::Request request) {
 }
 
 // The kubelet reports a hook that fails as an event, so the time limit is a success too.
-Async<http::Response> PlacementServer::drain(http::Request /*request*/) {
-  const bool is_drained = co_await services_.drain.drain();
+Async<http::Response> PlacementServer::drain(http::Request request) {
+  Drain& state = services_.drain;
+  Task<bool> waiting = request.query() == placement::kDrainWaitQuery ? state.wait() : state.drain();
+  const bool is_drained = co_await std::move(waiting);
   co_return http::json_response(
       200, encode_json(json::object{{"status", "success"}, {"drained", is_drained}}));
 }

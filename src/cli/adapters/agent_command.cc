@@ -19,6 +19,7 @@
 #include "base/system/folders.h"
 #include "base/system/process_doors.h"
 #include "cli/adapters/adapter_world.h"
+#include "cli/adapters/agent_auth.h"
 #include "cli/adapters/agent_checks.h"
 #include "cli/adapters/agent_handler.h"
 #include "cli/adapters/agent_keys.h"
@@ -177,13 +178,15 @@ class AgentProcess {
         agent_({doors.context(), faults, *storage_, *engine_}, agent_options(flags)),
         handler_({doors.context(), agent_, *engine_, *doors.direct, doors.keyed}, flags,
                  parse_url(engine_url(flags)).value_or(Url())),
-        server_(doors.executor, *doors.clock, handler_.get(), server_options()),
+        auth_({doors.context(), *doors.files, *doors.offload, doors.env, handler_.get()}, flags),
+        server_(doors.executor, *doors.clock, auth_, server_options()),
         fetch_thread_(fetch_loop_) {}
 
   Async<> run() {
     const Result<> served = co_await serve();
     co_await agent_.shut_down();
     co_await server_.stop(kServerGrace);
+    co_await auth_.stop();
     co_await handler_.stop();
     co_await agent_.stop();
     co_await base_search_.stop();
@@ -200,6 +203,7 @@ class AgentProcess {
       const std::string where = fmt::format("--host {} --port {}", flags_.host, flags_.port);
       co_return std::unexpected(std::move(listener).error().within(where));
     }
+    CO_CHECK(co_await auth_.start(store_.cache().agent_file("token-keys.json")));
     CO_CHECK(co_await agent_.start());
     doors_.log.info("Serving", {{"address", (*listener)->address()},
                                 {"engine", flags_.engine},
@@ -230,6 +234,7 @@ class AgentProcess {
   std::unique_ptr<agent::Storage> storage_;
   agent::Agent agent_;
   AgentHandler handler_;
+  AgentAuth auth_;
   http::Server server_;
   LoopThread fetch_thread_;  // the last: what it runs is there until it has ended
 };

@@ -65,6 +65,11 @@ std::optional<ApiError> Attempts::note_failure(WorkerPtr worker, const Error& er
   const std::string peer = worker ? "worker " + worker->pod.name : "Dynamo's frontend";
   services_.log.debug("An attempt failed",
                       {{"model", target_.name()}, {"peer", peer}, {"error", error.message}});
+  if (error.kind == Error::Kind::kUnauthorized) {
+    note_refusal(std::move(worker), peer + " refuses the gateway's token");
+    if (++denied_ >= kDeniedAttemptsMax) return gateway_denied(cause_);
+    return std::nullopt;
+  }
   const bool is_unsent = error.kind == Error::Kind::kUnavailable;
   note_refusal(std::move(worker), peer + (is_unsent ? " is unreachable" : " failed"));
   if (is_unsent) return std::nullopt;

@@ -15,6 +15,8 @@ namespace dynamod::gateway {
 
 // A request that crashes its worker must not go through the whole fleet.
 inline constexpr unsigned kBrokenAttemptsMax = 3;
+// One agent may lag behind a rotation of keys, but a bad token is refused by all.
+inline constexpr unsigned kDeniedAttemptsMax = 3;
 // For each thread. Requests that an agent holds count against its queue instead.
 inline constexpr std::size_t kHeldRequestsMax = 1024;
 
@@ -80,6 +82,7 @@ class Attempts {
   std::vector<WorkerPtr> tried_;
   std::string cause_;
   unsigned broken_ = 0;
+  unsigned denied_ = 0;
 };
 
 }  // namespace dynamod::gateway

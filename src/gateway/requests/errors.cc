@@ -13,6 +13,7 @@ using inference::Retry;
 
 constexpr std::size_t kQuotedBytesMax = 256;
 constexpr Duration kRetryAfter = std::chrono::seconds(1);
+constexpr Duration kDeniedRetryAfter = std::chrono::seconds(5);
 
 std::string in_quotes(std::string_view text) {
   const std::string_view start = cut_utf8(text, kQuotedBytesMax);
@@ -142,6 +143,13 @@ ApiError too_many_held() {
 ApiError upstream_failed(std::string_view cause) {
   return {502, "worker_failed",
           fmt::format("The request failed several times before its answer began: {}.", cause)};
+}
+
+ApiError gateway_denied(std::string_view cause) {
+  return {.status = 503,
+          .code = "worker_denied",
+          .message = fmt::format("The request is not at fault: {}. See the gateway's log.", cause),
+          .retry_after = kDeniedRetryAfter};
 }
 
 ApiError upstream_timed_out() {

@@ -36,6 +36,7 @@ using inference::ApiError;
 [[nodiscard]] ApiError unknown_to_frontend(std::string_view name);
 [[nodiscard]] ApiError too_many_held();
 [[nodiscard]] ApiError upstream_failed(std::string_view cause);
+[[nodiscard]] ApiError gateway_denied(std::string_view cause);
 [[nodiscard]] ApiError upstream_timed_out();
 [[nodiscard]] ApiError stream_broken();
 

@@ -52,7 +52,7 @@ RequestHandler::RequestHandler(const Context& context, SharedState& shared,
       shared_(shared),
       metrics_(context.metrics),
       bodies_(context, shared.bodies, shared.options.hold_limit),
-      upstream_(context.clock, transport),
+      upstream_(context.clock, transport, shared.agent_token),
       dispatcher_(make_dispatcher({context, shared, upstream_, metrics_.retries})) {}
 
 Async<http::Response> RequestHandler::handle(http::Request request) {

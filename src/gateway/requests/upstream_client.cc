@@ -62,10 +62,13 @@ Async<T> UpstreamClient::unless_lost(const Worker* worker, Duration patience, As
 }
 
 Async<Answer> UpstreamClient::call_worker(WorkerPtr worker, http::Request request) {
+  token_.add_to(request.headers);
   Async<Answer> operation = call(worker->pod.address, std::move(request));
   Result<Answer> answer =
       co_await unless_lost(worker.get(), Duration::zero(), std::move(operation));
-  if (answer) answer->worker = std::move(worker);
+  if (!answer) co_return answer;
+  CO_CHECK(check_admitted(answer->response));
+  answer->worker = std::move(worker);
   co_return answer;
 }
 

@@ -10,6 +10,7 @@
 
 #include "base/context.h"
 #include "base/interruptible.h"
+#include "gateway/agent_token.h"
 #include "gateway/router.h"
 #include "http/transport.h"
 
@@ -31,15 +32,17 @@ struct Answer {
 
 class UpstreamClient {
  public:
-  // `transport` outlives it, and it outlives its calls.
-  UpstreamClient(Clock& clock, http::Transport& transport) : clock_(clock), transport_(transport) {}
+  // `transport` and `token` outlive it, and it outlives its calls.
+  UpstreamClient(Clock& clock, http::Transport& transport, const AgentToken& token)
+      : clock_(clock), transport_(transport), token_(token) {}
 
   UpstreamClient(const UpstreamClient&) = delete;
   UpstreamClient& operator=(const UpstreamClient&) = delete;
   ~UpstreamClient();
 
   // Both return once the body has begun. Errors: kUnavailable if nothing was sent, kTimeout after
-  // kUpstreamSilenceLimit, and kMayHaveArrived for any other failure.
+  // kUpstreamSilenceLimit, and kMayHaveArrived for any other failure. Only call_worker() sends the
+  // token; its error is kUnauthorized if the agent refuses it.
   [[nodiscard]] Async<Answer> call_worker(WorkerPtr worker, http::Request request);
   [[nodiscard]] Async<Answer> call(Url peer, http::Request request);
 
@@ -62,6 +65,7 @@ class UpstreamClient {
 
   Clock& clock_;
   http::Transport& transport_;
+  const AgentToken& token_;
   std::list<Waiting> waiting_;
   std::optional<Clock::TimerId> sweep_timer_;
 };

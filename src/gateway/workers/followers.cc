@@ -22,10 +22,12 @@ constexpr Duration kAgentConnectLimit = std::chrono::seconds(2);
 
 }  // namespace
 
-Followers::Followers(Context context, http::Transport& transport, Router& router, Upstream upstream)
+Followers::Followers(Context context, http::Transport& transport, Router& router,
+                     const AgentToken& token, Upstream upstream)
     : context_(std::move(context)),
       transport_(transport),
       router_(router),
+      token_(token),
       upstream_(upstream),
       reconnects_(context_.metrics.counter("dynamod_gateway_holdings_breaks_total",
                                            "Holdings streams that ended or fell silent.")),
@@ -66,6 +68,7 @@ Async<> Followers::reconnect_forever(FollowerPtr follower) {
   for (;;) {
     const SteadyTime started = context_.clock.now();
     const Result<> ended = co_await follow(follower);
+    if (ended) continue;  // the worker stays in use until the next stream's snapshot
     router_.disconnect(*follower->worker);
     note_failure(*follower, ended.error());
     if (context_.clock.now() - started >= kReconnectPauseMax) pause = kReconnectPauseMin;
@@ -75,15 +78,19 @@ Async<> Followers::reconnect_forever(FollowerPtr follower) {
   }
 }
 
-// Always returns an error: kNotFound if the server has no such stream, and kConflict if it is
-// another pod's.
+// Succeeds when the token has changed, because the agent ends a stream whose token expires. Error
+// kNotFound if the server has no such stream, kConflict if it is another pod's, and kUnauthorized
+// if the agent refuses the token.
 Async<> Followers::follow(FollowerPtr follower) {
   http::Request request{.target = std::string(placement::kHoldingsPath)};
+  const std::uint64_t token_generation = token_.generation();
+  token_.add_to(request.headers);
   const http::SendOptions options{.connect_limit = kAgentConnectLimit,
                                   .head_limit = kAgentSilenceLimit,
                                   .response_bytes_max = SIZE_MAX};
   CO_TRY(const http::Response response,
          co_await transport_.send(follower->worker->pod.address, std::move(request), options));
+  CO_CHECK(check_admitted(response));
   if (response.status != 200 || !response.body) {
     co_return fail(response.status == 404 ? Error::Kind::kNotFound : Error::Kind::kUnavailable,
                    fmt::format("GET {}: status {}", placement::kHoldingsPath, response.status));
@@ -99,6 +106,7 @@ Async<> Followers::follow(FollowerPtr follower) {
     for (const std::string& line : lines) {
       CO_CHECK(apply(*follower, line));
     }
+    if (token_.generation() != token_generation) co_return Result<>();
     if (!lines.empty()) silent_at = context_.clock.now() + kAgentSilenceLimit;
   }
 }
@@ -137,11 +145,17 @@ void Followers::note_failure(Follower& follower, const Error& error) {
   Contact now = Contact::kFailing;
   if (error.kind == Error::Kind::kNotFound) now = Contact::kNoAgent;
   if (error.kind == Error::Kind::kConflict) now = Contact::kOtherBase;
+  if (error.kind == Error::Kind::kUnauthorized) now = Contact::kDenied;
   const Contact before = std::exchange(follower.contact, now);
   if (before == now) return;
   const std::string& pod = follower.worker->pod.name;
-  if (before == Contact::kConnected) {
-    reconnects_.add();
+  if (before == Contact::kConnected) reconnects_.add();
+  if (now == Contact::kDenied) {
+    context_.log.warning(
+        "A worker's agent refuses this gateway, and gets no requests; check --agent-token-file, "
+        "the agent's --gateway-account, and its log",
+        {{"pod", pod}, {"cause", error.message}});
+  } else if (before == Contact::kConnected) {
     context_.log.warning("Lost contact with a worker", {{"pod", pod}, {"error", error.message}});
   } else if (now == Contact::kOtherBase) {
     context_.log.warning(

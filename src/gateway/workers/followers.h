@@ -9,6 +9,7 @@
 #include "base/context.h"
 #include "base/interruptible.h"
 #include "base/task_group.h"
+#include "gateway/agent_token.h"
 #include "gateway/router.h"
 #include "http/transport.h"
 
@@ -22,8 +23,9 @@ inline constexpr Duration kEngineUnreadyLimit = std::chrono::seconds(30);
 
 class Followers {
  public:
-  // `transport` and `router` outlive it.
-  Followers(Context context, http::Transport& transport, Router& router, Upstream upstream);
+  // `transport`, `router` and `token` outlive it.
+  Followers(Context context, http::Transport& transport, Router& router, const AgentToken& token,
+            Upstream upstream);
 
   // Adds, updates or, without `pod`, removes the worker with this pod name.
   void set(const std::string& name, std::optional<WorkerPod> pod);
@@ -34,7 +36,14 @@ class Followers {
   Task<> stop() { return tasks_.stop(); }
 
  private:
-  enum class Contact : std::uint8_t { kUntried, kConnected, kFailing, kNoAgent, kOtherBase };
+  enum class Contact : std::uint8_t {
+    kUntried,
+    kConnected,
+    kFailing,
+    kNoAgent,
+    kOtherBase,
+    kDenied,
+  };
 
   struct Follower {
     std::shared_ptr<Worker> worker;
@@ -55,6 +64,7 @@ class Followers {
   Context context_;
   http::Transport& transport_;
   Router& router_;
+  const AgentToken& token_;
   Upstream upstream_;
   CounterMetric reconnects_;
   std::map<std::string, FollowerPtr> followers_;

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/with_timeout.h"
+#include "controllers/operator/token_transport.h"
 #include "install/install_names.h"
 #include "kube/documents.h"
 #include "local/up/operator_mirror.h"
@@ -153,10 +154,13 @@ Async<std::string> OneMachine::container_log(kube::ObjectKey pod, std::string co
 
 void OneMachine::make_operator() {
   workers_ = http::make_curl_transport(doors_.executor, *doors_.clock, worker_connection_options());
+  tokens_ = std::make_unique<TokenTransport>(
+      *doors_.clock, *workers_, *client_,
+      kube::ObjectKey{operator_options_.operator_namespace, operator_options_.service_account});
   worker_client_ = std::make_unique<worker::WorkerClient>(
-      *workers_, worker::WorkerLimits{.load = operator_options_.load_timeout,
-                                      .unload = operator_options_.unload_timeout,
-                                      .list = operator_options_.list_timeout});
+      *tokens_, worker::WorkerLimits{.load = operator_options_.load_timeout,
+                                     .unload = operator_options_.unload_timeout,
+                                     .list = operator_options_.list_timeout});
   operator_ = std::make_unique<OperatorControllers>(
       OperatorControllers::Services{doors_.context(), doors_.faults, *client_, *worker_client_,
                                     *workers_, source_policy_.policy()},

@@ -70,6 +70,7 @@ class OneMachine {
   std::unique_ptr<controllers::builtin::Controllers> controllers_;
   std::unique_ptr<NodeHost> node_;
   std::unique_ptr<http::CurlTransport> workers_;
+  std::unique_ptr<http::Transport> tokens_;
   std::unique_ptr<worker::WorkerClient> worker_client_;
   std::unique_ptr<OperatorControllers> operator_;
 };

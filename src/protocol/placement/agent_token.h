@@ -15,6 +15,9 @@ inline constexpr std::string_view kDeniedHeader = "x-dynamod-denied";
 // Where a rendered gateway has its projected token, in the file `token`.
 inline constexpr std::string_view kGatewayTokenDirectory = "/dynamod/agent-token";
 
+// With this query, kDrainPath only waits: loads go on, and gateways are told nothing.
+inline constexpr std::string_view kDrainWaitQuery = "start=false";
+
 // The audience of the tokens that the agents of a namespace accept.
 [[nodiscard]] inline std::string agent_audience(std::string_view name_space) {
   return std::string("dynamod.dev/agent/").append(name_space);

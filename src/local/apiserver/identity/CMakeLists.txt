@@ -1,5 +1,5 @@
 dynamod_layer(local/apiserver/identity
-  USES base http kube local/apiserver/store
+  USES base http kube local/apiserver/store protocol/jwt
   LIBRARIES OpenSSL::Crypto
   SOURCES
     authenticator.cc authorizer.cc bootstrap_roles.cc bound_objects.cc certificate_user.cc escalation.cc

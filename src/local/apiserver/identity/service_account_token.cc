@@ -54,23 +54,6 @@ std::string sign(EVP_PKEY* key, std::string_view text) {
   return padded(ECDSA_SIG_get0_r(signature.get())) + padded(ECDSA_SIG_get0_s(signature.get()));
 }
 
-bool is_signed(EVP_PKEY* key, std::string_view text, const std::string& raw) {
-  if (raw.size() != 2 * kCoordinateBytes) return false;
-  const SignaturePtr signature(ECDSA_SIG_new());
-  BIGNUM* r = BN_bin2bn(bytes_of(raw), kCoordinateBytes, nullptr);
-  BIGNUM* s = BN_bin2bn(bytes_of(raw) + kCoordinateBytes, kCoordinateBytes, nullptr);
-  ECDSA_SIG_set0(signature.get(), r, s);  // owns both now
-  unsigned char* der = nullptr;
-  const int size = i2d_ECDSA_SIG(signature.get(), &der);
-  if (size <= 0) return false;
-  const ContextPtr context(EVP_MD_CTX_new());
-  const bool ready = EVP_DigestVerifyInit(context.get(), nullptr, EVP_sha256(), nullptr, key) == 1;
-  const bool good = ready && EVP_DigestVerify(context.get(), der, static_cast<std::size_t>(size),
-                                              bytes_of(text), text.size()) == 1;
-  OPENSSL_free(der);
-  return good;
-}
-
 std::string coordinate(EVP_PKEY* key, const char* name) {
   BIGNUM* number = nullptr;
   DYN_ASSERT(EVP_PKEY_get_bn_param(key, name, &number) == 1);
@@ -116,62 +99,17 @@ json::object payload_of(const TokenClaims& claims, const std::string& issuer) {
   return payload;
 }
 
-struct Parts {
-  std::string_view header;
-  std::string_view payload;
-  std::string_view signature;
-  std::string_view signed_text;
-};
-
-std::optional<Parts> split(std::string_view token) {
-  const auto first = token.find('.');
-  if (first == std::string_view::npos || token.size() > kTokenSizeMax) return std::nullopt;
-  const auto second = token.find('.', first + 1);
-  if (second == std::string_view::npos || token.find('.', second + 1) != std::string_view::npos)
-    return std::nullopt;
-  return Parts{token.substr(0, first), token.substr(first + 1, second - first - 1),
-               token.substr(second + 1), token.substr(0, second)};
-}
-
-Result<json::value> decode_part(std::string_view part) {
-  TRY(const std::string text, decode_base64url(part));
-  TRY(json::value value, decode_json(text));
-  if (!value.is_object()) return fail(Error::Kind::kInvalid, "not an object");
-  return value;
-}
-
 std::optional<ObjectReference> reference_at(const json::object& bound, std::string_view name) {
   const json::value* value = bound.if_contains(name);
   if (!value || !value->is_object()) return std::nullopt;
   return ObjectReference{string_at(*value, "name"), string_at(*value, "uid")};
 }
 
-std::optional<WallTime> time_at(const json::object& payload, std::string_view name) {
-  const json::value* value = payload.if_contains(name);
-  const std::int64_t* seconds = value ? value->if_int64() : nullptr;
-  constexpr std::int64_t kSecondsMax = 9'000'000'000;  // beyond it nanoseconds do not fit
-  if (!seconds || *seconds < 0 || *seconds > kSecondsMax) return std::nullopt;
-  return WallTime(std::chrono::seconds(*seconds));
-}
-
-// "aud" may be one text or a list.
-std::vector<std::string> audiences_of(const json::object& payload) {
-  std::vector<std::string> audiences;
-  const json::value* value = payload.if_contains("aud");
-  if (!value) return audiences;
-  if (const json::string* one = value->if_string()) audiences.emplace_back(*one);
-  const json::array* many = value->if_array();
-  if (!many) return audiences;
-  for (const json::value& item : *many)
-    if (item.is_string()) audiences.emplace_back(item.as_string());
-  return audiences;
-}
-
 Result<TokenClaims> claims_of(const json::object& payload) {
   const json::value* private_claims = payload.if_contains(kClaims);
   const json::object* bound = private_claims ? private_claims->if_object() : nullptr;
-  const auto issued = time_at(payload, "iat");
-  const auto expires = time_at(payload, "exp");
+  const auto issued = jwt::time_at(payload, "iat");
+  const auto expires = jwt::time_at(payload, "exp");
   const auto account = bound ? reference_at(*bound, "serviceaccount") : std::nullopt;
   if (!issued || !expires || !account) return unauthorized("service account token lacks claims");
   TokenClaims claims;
@@ -180,7 +118,7 @@ Result<TokenClaims> claims_of(const json::object& payload) {
   claims.pod = reference_at(*bound, "pod");
   claims.secret = reference_at(*bound, "secret");
   claims.node = reference_at(*bound, "node");
-  claims.audiences = audiences_of(payload);
+  claims.audiences = jwt::audiences_of(payload);
   claims.issued_at = *issued;
   claims.expires_at = *expires;
   claims.id = string_at(json::value(payload), "jti");
@@ -251,21 +189,18 @@ std::string ServiceAccountTokens::issue(TokenClaims& claims) const {
 }
 
 Result<TokenClaims> ServiceAccountTokens::verify(std::string_view token, WallTime now) const {
-  const auto parts = split(token);
+  const auto parts = jwt::split(token);
   if (!parts) return unauthorized("the token is no JSON Web Token");
-  const auto header = decode_part(parts->header);
-  // The algorithm is ours to choose, never the token's.
-  const bool ours = header && string_at(*header, "alg") == kAlgorithm;
-  const auto signature = decode_base64url(parts->signature);
-  if (!ours || !signature || !is_signed(key_.get(), parts->signed_text, *signature))
+  const auto header = jwt::decode_part(parts->header);
+  if (!header || !jwt::is_signed(key_.get(), *parts, *header))
     return unauthorized("invalid signature");
-  const auto payload = decode_part(parts->payload);
+  const auto payload = jwt::decode_part(parts->payload);
   if (!payload) return unauthorized("the token's claims are not JSON");
   if (string_at(*payload, "iss") != issuer_) return unauthorized("issuer is invalid");
   TRY(TokenClaims claims, claims_of(payload->get_object()));
   if (now > claims.expires_at + kTokenLeeway)
     return unauthorized("service account token has expired");
-  const auto not_before = time_at(payload->get_object(), "nbf");
+  const auto not_before = jwt::time_at(payload->get_object(), "nbf");
   if (not_before && now + kTokenLeeway < *not_before)
     return unauthorized("service account token is not valid yet");
   if (now + kTokenLeeway < claims.issued_at)
@@ -274,9 +209,9 @@ Result<TokenClaims> ServiceAccountTokens::verify(std::string_view token, WallTim
 }
 
 bool ServiceAccountTokens::claims_issuer(std::string_view token) const {
-  const auto parts = split(token);
+  const auto parts = jwt::split(token);
   if (!parts) return false;
-  const auto payload = decode_part(parts->payload);
+  const auto payload = jwt::decode_part(parts->payload);
   return payload && string_at(*payload, "iss") == issuer_;
 }
 

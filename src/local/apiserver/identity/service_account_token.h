@@ -13,6 +13,7 @@
 #include "base/system/clock.h"
 #include "base/system/files.h"
 #include "local/apiserver/identity/user.h"
+#include "protocol/jwt/token.h"
 
 namespace dynamod::apiserver {
 
@@ -41,9 +42,8 @@ struct TokenClaims {
 // The user that such a token makes, with its groups and what the token is bound to as extra.
 [[nodiscard]] User user_of(const TokenClaims& claims);
 
-// Peers' clocks may differ by this much.
-inline constexpr Duration kTokenLeeway = std::chrono::minutes(1);
-inline constexpr std::size_t kTokenSizeMax = 16'384;  // a header line is not longer either
+using jwt::kTokenLeeway;
+using jwt::kTokenSizeMax;
 
 class ServiceAccountTokens {
  public:

@@ -1,0 +1,85 @@
+// Paths are compared as the handlers behind the guard compare them: exactly, without decoding.
+#include "agent/auth/access.h"
+
+#include <algorithm>
+#include <array>
+
+#include "agent/carrier/carrier.h"
+#include "base/text/ascii.h"
+#include "protocol/inference/routes.h"
+#include "protocol/placement/capabilities.h"
+#include "protocol/placement/holdings.h"
+#include "protocol/worker/lora_api.h"
+
+namespace dynamod::agent {
+
+namespace {
+
+struct FixedRoute {
+  std::string_view method;
+  std::string_view path;
+  Route route;
+};
+
+constexpr auto kFixedRoutes = std::to_array<FixedRoute>({
+    {"GET", worker::kHealthPath, Route::kProbe},
+    {"GET", "/live", Route::kProbe},
+    {"GET", "/metrics", Route::kProbe},
+    {"GET", kEngineHealthPath, Route::kProbe},
+    {"GET", kEngineMetricsPath, Route::kProbe},
+    {"GET", placement::kDrainPath, Route::kDrain},
+    {"GET", worker::kLorasPath, Route::kList},
+    {"POST", worker::kLorasPath, Route::kControl},
+    {"POST", placement::kResolvePath, Route::kControl},
+    {"POST", placement::kRevocationsPath, Route::kControl},
+    {"GET", placement::kHoldingsPath, Route::kPlacement},
+    {"POST", placement::kEnsurePath, Route::kPlacement},
+    {"GET", inference::kModelsPath, Route::kDirectInference},
+});
+
+bool has_gateway_header(const http::Headers& headers) {
+  return std::ranges::any_of(headers.fields(), [](const auto& field) {
+    return lower(field.first).starts_with("x-dynamod-");
+  });
+}
+
+}  // namespace
+
+Route route_of(const http::Request& request) {
+  const std::string_view path = request.path();
+  for (const FixedRoute& fixed : kFixedRoutes) {
+    if (fixed.path == path && fixed.method == request.method) return fixed.route;
+  }
+  if (inference::find_route(path) != nullptr) {
+    return has_gateway_header(request.headers) ? Route::kPlacement : Route::kDirectInference;
+  }
+  const bool is_unload = request.method == "DELETE" && worker::name_of_unload_target(path);
+  return is_unload ? Route::kControl : Route::kOther;
+}
+
+Caller caller_without_token(std::string_view peer) {
+  const bool is_loopback =
+      peer.starts_with("127.") || peer.starts_with("[::1]:") || peer.starts_with("[::ffff:127.");
+  return is_loopback ? Caller::kLoopback : Caller::kAnonymous;
+}
+
+bool is_permitted(Route route, Caller caller, DirectInference direct) {
+  switch (route) {
+    case Route::kProbe:
+    case Route::kDrain:
+      return true;
+    case Route::kList:
+      return caller == Caller::kOperator || caller == Caller::kLoopback;
+    case Route::kControl:
+      return caller == Caller::kOperator;
+    case Route::kPlacement:
+      return caller == Caller::kGateway;
+    case Route::kDirectInference:
+      return caller == Caller::kGateway || direct == DirectInference::kOpen;
+    case Route::kOther:
+      break;
+  }
+  return false;
+}
+
+}  // namespace dynamod::agent

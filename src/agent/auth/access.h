@@ -1,0 +1,39 @@
+// Which caller may use which route of an agent with --agent-auth. Pure.
+#pragma once
+
+#include <cstdint>
+#include <string_view>
+
+#include "http/message.h"
+
+namespace dynamod::agent {
+
+enum class Caller : std::uint8_t {
+  kAnonymous,
+  kLoopback,  // anonymous, from the pod itself or through a port-forward
+  kOperator,
+  kGateway,
+};
+
+enum class Route : std::uint8_t {
+  kProbe,            // health and metrics, of the agent and of its engine
+  kDrain,            // the guard reduces it to a wait
+  kList,             // GET /v1/loras
+  kControl,          // load, unload, resolve and revoke
+  kPlacement,        // holdings, ensure, and inference with a gateway's headers
+  kDirectInference,  // without those headers
+  kOther,
+};
+
+// Who may send Route::kDirectInference.
+enum class DirectInference : std::uint8_t {
+  kGatewayOnly,
+  kOpen,  // the mock engine, which has no port of its own for them
+};
+
+[[nodiscard]] Route route_of(const http::Request& request);
+// kLoopback or kAnonymous. `peer` is that of http::Request.
+[[nodiscard]] Caller caller_without_token(std::string_view peer);
+[[nodiscard]] bool is_permitted(Route route, Caller caller, DirectInference direct);
+
+}  // namespace dynamod::agent

@@ -1,0 +1,61 @@
+// Who a ServiceAccount token says its bearer is, checked without the API server. Pure.
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <expected>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "agent/auth/access.h"
+#include "base/system/clock.h"
+#include "protocol/jwt/key_set.h"
+
+namespace dynamod::agent {
+
+// The accounts whose tokens an agent accepts.
+struct TrustedAccounts {
+  std::string name_space;                     // the agent's, which is part of the audience
+  std::string operator_account;               // "NAMESPACE/NAME"
+  std::vector<std::string> gateway_accounts;  // names in `name_space`
+};
+
+// Error kInvalid, which names the flag, unless the accounts have these forms.
+[[nodiscard]] Result<> validate(const TrustedAccounts& accounts);
+
+struct Denial {
+  enum class Cause : std::uint8_t {
+    kNoToken,
+    kInvalidToken,
+    kNoKeys,
+    kUnknownKey,
+    kExpired,  // or not valid yet
+    kWrongAudience,
+    kWrongAccount,
+    kForbiddenRoute,
+  };
+
+  // For metrics, logs and placement::kDeniedHeader, in the order of the causes.
+  static constexpr auto kWords = std::to_array<std::string_view>(
+      {"no_token", "invalid_token", "no_keys", "unknown_key", "expired", "wrong_audience",
+       "wrong_account", "forbidden_route"});
+
+  Cause cause;
+  std::string message;  // quotes claims only after their signature is verified
+
+  [[nodiscard]] std::string_view word() const { return kWords.at(static_cast<std::size_t>(cause)); }
+};
+
+struct Identity {
+  Caller caller;
+  WallTime valid_until;  // with the leeway for clocks
+};
+
+// Checks the signature, then the times, the audience and the subject.
+[[nodiscard]] std::expected<Identity, Denial> identify(std::string_view token,
+                                                       const jwt::KeySet& keys,
+                                                       const TrustedAccounts& accounts,
+                                                       WallTime now);
+
+}  // namespace dynamod::agent

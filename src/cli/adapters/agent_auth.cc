@@ -1,0 +1,51 @@
+// The guard needs the agent's namespace, which is known only after the configuration is read.
+#include "cli/adapters/agent_auth.h"
+
+#include <utility>
+
+namespace dynamod::cli {
+
+AgentAuth::AgentAuth(Services services, const AgentFlags& flags)
+    : services_(std::move(services)),
+      flags_(flags),
+      cluster_(services_.executor, services_.clock, services_.env, flags.cluster) {}
+
+Async<> AgentAuth::start(std::string keys_path) {
+  if (!flags_.auth.is_required) {
+    services_.log.warning(
+        "Any caller that reaches this agent can load and unload adapters; restrict it with "
+        "--agent-auth");
+    co_return Result<>();
+  }
+  agent::GuardOptions options{.accounts = {.name_space = "",
+                                           .operator_account = flags_.auth.operator_account,
+                                           .gateway_accounts = flags_.auth.gateway_accounts}};
+  CO_CHECK(agent::validate(options.accounts));
+  Result<AgentCluster::Connection> cluster = co_await cluster_.connect();
+  if (!cluster) co_return std::unexpected(std::move(cluster).error().within("--agent-auth"));
+  options.accounts.name_space = cluster->name_space;
+  if (flags_.engine == "mock" && !flags_.versioned_names) {
+    options.direct = agent::DirectInference::kOpen;
+  }
+  const auto fetch = [api = cluster->client] {
+    return api->call({.method = "GET", .target = std::string(agent::kKeySetPath)});
+  };
+  keys_.emplace(
+      agent::ClusterKeys::Services{services_.context(), services_.files, services_.offload, fetch},
+      std::move(keys_path));
+  keys_->start();
+  guard_.emplace(services_.context(), *keys_, services_.next, std::move(options));
+  co_return Result<>();
+}
+
+Task<> AgentAuth::stop() {
+  if (keys_) co_await keys_->stop();
+}
+
+Async<http::Response> AgentAuth::handle(http::Request request) {
+  if (!flags_.auth.is_required) return services_.next.handle(std::move(request));
+  DYN_ASSERT(guard_);
+  return guard_->handle(std::move(request));
+}
+
+}  // namespace dynamod::cli

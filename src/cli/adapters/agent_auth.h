@@ -1,0 +1,41 @@
+// Builds the guard of --agent-auth, with keys from the agent's API server.
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "agent/auth/guard.h"
+#include "cli/adapters/agent_cluster.h"
+
+namespace dynamod::cli {
+
+class AgentAuth final : public http::Handler {
+ public:
+  // All outlive the object.
+  struct Services : Context {
+    Files& files;
+    Offload& offload;
+    const Env& env;
+    http::Handler& next;
+  };
+
+  // `flags` outlives the object.
+  AgentAuth(Services services, const AgentFlags& flags);
+
+  // Call before the first request. Fails if --agent-auth lacks an account or access to a cluster,
+  // but not if the API server is down. Without the flag it logs a warning.
+  [[nodiscard]] Async<> start(std::string keys_path);
+  // Call after the server has stopped.
+  Task<> stop();
+
+  [[nodiscard]] Async<http::Response> handle(http::Request request) override;
+
+ private:
+  Services services_;
+  const AgentFlags& flags_;
+  AgentCluster cluster_;
+  std::optional<agent::ClusterKeys> keys_;
+  std::optional<agent::Guard> guard_;
+};
+
+}  // namespace dynamod::cli

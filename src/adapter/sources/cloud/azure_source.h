@@ -23,7 +23,7 @@ class AzureSource final : public CloudSource {
   Async<SourceFile> describe_object(std::string account, std::string key) override;
   Async<Authorized> authorize(Query query) override;
 
-  bool forget_token() override { return identity_.forget(kAzureStorageScope); }
+  void forget_token() override { identity_.forget(kAzureStorageScope); }
 
   [[nodiscard]] Refusal read_refusal(std::string_view body,
                                      const Authorized& request) const override;

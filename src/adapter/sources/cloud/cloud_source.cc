@@ -9,8 +9,8 @@ namespace dynamod::adapter {
 
 Async<http::Response> CloudSource::get(Query query) {
   const std::string where = place(query.bucket, query.key);
+  auto request = co_await authorize(query);
   for (bool is_first = true;; is_first = false) {
-    auto request = co_await authorize(query);
     if (!request) co_return server_fault(std::move(request).error(), where);
     request->web.redirects = WebRequest::Redirects::kAnswer;
     CO_TRY(WebAnswer answer, co_await web_.send(request->web));
@@ -22,11 +22,16 @@ Async<http::Response> CloudSource::get(Query query) {
                                fmt::format("{}: the server answers {} {}{}", where, status,
                                            http::reason_phrase(status), refusal.explanation));
     if (refusal.is_denial) error.kind = Error::Kind::kForbidden;
-    if (refusal.is_denial || status == 401 || status == 403) {
-      if (is_first && request->may_renew && forget_token()) continue;
-      error.message += error.message.ends_with('.') ? " Asked " : ". Asked ";
-      error.message += request->identity;
+    if (!refusal.is_denial && status != 401 && status != 403) co_return std::unexpected(error);
+    if (is_first && request->may_renew) {
+      // A concurrent request may have renewed the token already, so compare it.
+      const std::string refused = request->secret;
+      forget_token();
+      request = co_await authorize(query);
+      if (!request || request->secret != refused) continue;
     }
+    error.message += error.message.ends_with('.') ? " Asked " : ". Asked ";
+    error.message += request->identity;
     co_return std::unexpected(std::move(error));
   }
 }

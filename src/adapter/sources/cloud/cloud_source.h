@@ -36,7 +36,7 @@ class CloudSource : public ObjectStoreSource {
       : ObjectStoreSource(scheme), web_(transport) {}
 
   // Returns a success, or the 412 or 416 that check_range() explains. Follows no redirect. A
-  // denied request is repeated once if there may be newer credentials.
+  // denied request is repeated once if a newer token can be had.
   Async<http::Response> get(Query query);
   // The whole body of get().
   Async<std::string> get_text(Query query);
@@ -47,7 +47,7 @@ class CloudSource : public ObjectStoreSource {
 
   virtual Async<Authorized> authorize(Query query) = 0;
   // See TokenCache::forget().
-  virtual bool forget_token() = 0;
+  virtual void forget_token() = 0;
   [[nodiscard]] virtual Refusal read_refusal(std::string_view body,
                                              const Authorized& request) const = 0;
 

@@ -123,6 +123,16 @@ TEST_F(CloudSourceTest, ARevokedTokenIsReplacedWithinTheFetch) {
   }
 }
 
+TEST_F(CloudSourceTest, ARefusedTokenIsNotSentTwice) {
+  configure_tokens();
+  EXPECT_EQ(fetch("gs://bucket/a"), "");
+  loop.run_for(std::chrono::minutes(1));
+  web.calls.clear();
+  refuse_with(403, "");
+  EXPECT_THAT(fetch("gs://bucket/a"), StartsWith("SourceDenied: "));
+  EXPECT_THAT(web.calls, ElementsAre(StartsWith("storage."), StartsWith("login.")));
+}
+
 TEST_F(CloudSourceTest, NoTokenGoesToAnEmulatorOrOverPlainHttp) {
   configure_tokens();
   configure({{"STORAGE_EMULATOR_HOST", "gcs.test:4443"},

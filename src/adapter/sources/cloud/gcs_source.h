@@ -25,7 +25,7 @@ class GcsSource final : public CloudSource {
   Async<SourceFile> with_details(std::string bucket, SourceFile file) override;
   Async<Authorized> authorize(Query query) override;
 
-  bool forget_token() override { return identity_.forget(); }
+  void forget_token() override { identity_.forget(); }
 
   [[nodiscard]] Refusal read_refusal(std::string_view body,
                                      const Authorized& request) const override;

@@ -6,6 +6,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 from harness import environments, programs
+from harness.metadata import NO_METADATA
 from harness.paths import CACHE, DYNAMOD
 from stores import Request, Stores
 
@@ -82,7 +83,7 @@ class Comparison:
             "http_proxy": "{url}",
             "https_proxy": "{url}",
             "no_proxy": "127.0.0.1",
-            "AWS_EC2_METADATA_DISABLED": "true",
+            **NO_METADATA,
         } | settings.variables
         self.environment = {name: fill(value) for name, value in variables.items() if value is not None}
         for name, text in settings.files.items():

@@ -63,7 +63,7 @@ test-demo: package ## Run the demo with the real model from the packages (needs 
 	@tools/bootstrap package-tests
 	@tests/e2e/demo/run
 
-test-sources: release-for-tests ## Fetch adapters from two S3 servers and a hub, beside botocore and huggingface_hub (Go 1.26 in PATH)
+test-sources: release-for-tests ## Fetch adapters from servers that others wrote, beside their official clients (Go 1.26, Node.js and npm in PATH)
 	@tests/e2e/sources/run
 
 test-gateway: release-for-tests ## Send the gateway aiperf's load and bad input, and stop and kill its workers

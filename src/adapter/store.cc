@@ -330,14 +330,18 @@ Async<> Store::check_outside_cache(std::vector<std::string> paths) {
   });
 }
 
-// Credentials may be allowed to list files and not to read them. A file without ranges is known
-// only from a read of it.
+// Credentials may be allowed to list files and not to read them.
 Async<> Store::check_readable(Job job, Snapshot snapshot) {
   for (const SourceFile& file : snapshot.files) {
-    if (file.size == 0 || file.ranges == SourceFile::Ranges::kNo) continue;
+    if (file.size == 0) continue;
     RemoteFile remote = remote_of(job);
     remote.file = file;
-    CO_CHECK(co_await download_prefix(std::move(remote), "", 1));
+    if (remote.has_ranges()) {
+      CO_CHECK(co_await download_prefix(std::move(remote), "", 1));
+    } else {  // the body is dropped unread
+      auto opening = job.source().open(job.parsed, file, {0, file.size});
+      CO_CHECK(co_await with_timeout(services_.clock, kLookLimit, "the source", std::move(opening)));
+    }
   }
   co_return Result<>();
 }

@@ -40,7 +40,7 @@ TEST(Journal, ReadsFormatOne) {
   EXPECT_EQ(journal, (Journal{{"a", expected}}));
 }
 
-TEST(Journal, TheModelsUidIsOptional) {
+TEST(Journal, TheModelsUidAndTermsAreOptional) {
   const std::string line = R"({"name":"a","held":{"uri":"u","source":"s","digest":"d","revision":"",)"
                            R"("proofState":"","proof":"","folder":""},"next":null})"
                            "\n";
@@ -49,6 +49,8 @@ TEST(Journal, TheModelsUidIsOptional) {
   EXPECT_EQ(encode_change("a", journal["a"]), line);
   journal["a"].held->uid = "uid";
   journal["a"].held->moves = true;
+  journal["a"].held->terms = "terms";
+  journal["a"].held->integrity = "integrity";
   EXPECT_EQ(decode_journal(encode_journal(journal)), journal);
 }
 

@@ -111,6 +111,41 @@ TEST_F(GatewayTest, NeverSendsAUriThatIsNotAccepted) {
   EXPECT_FALSE(agent.seen.at(1).headers.find("x-dynamod-uri"));
 }
 
+TEST_F(GatewayTest, SendsTheAcceptedTermsAndOnlyToAgentsThatEnforceThem) {
+  const ScriptedAgent& older = add_worker();
+  ScriptedAgent& agent = add_worker();
+  agent.state.capabilities.emplace_back(placement::kCanEnforceTerms);
+  start();
+  for (const std::string name : {"a", "b", "c", "d", "e", "f"}) {
+    declare(name, parsed(R"({"spec":{"source":{"secretRef":{"name":"unchecked"}}},"status":)"
+                         R"({"accepted":{"secretName":"s","allowedPrefixes":["s3://b/a%20b"]}}})"));
+    propagate();
+    EXPECT_EQ(send(chat(name)).status, 200);
+  }
+  EXPECT_TRUE(older.seen.empty());
+  EXPECT_EQ(percent_decode(agent.seen.at(0).headers.get("x-dynamod-terms")),
+            R"({"secret":"s","allowed":["s3://b/a%20b"]})");
+}
+
+TEST_F(GatewayTest, AnotherAcceptedDigestIsAnotherVersion) {
+  const auto accepting = [](const std::string& digest) {
+    return parsed(R"({"status":{"accepted":{"revision":null,"digest":")" + digest + "\"}}}");
+  };
+  declare("a", accepting("sha256:1"));
+  for (const char* digest : {"sha256:1", "sha256:2"}) {
+    ScriptedAgent& agent = add_worker();
+    agent.state.capabilities.emplace_back(placement::kCanEnforceTerms);
+    agent.state.copies = {copy_of("a")};
+    agent.state.copies[0].version.digest = digest;
+  }
+  start();
+  for (int i = 0; i < 3; ++i) EXPECT_EQ(send(chat("a")).worker(), "w0");
+  api.patch("dynamomodels", "ns", "a", accepting("sha256:2"));
+  propagate();
+  for (int i = 0; i < 3; ++i) EXPECT_EQ(send(chat("a")).worker(), "w1");
+  EXPECT_EQ(agents_[1].seen.at(0).headers.get("x-dynamod-terms"), R"({"digest":"sha256:2"})");
+}
+
 // After a change of policy, the status still has what was accepted for All or Replicas.
 TEST_F(GatewayTest, LoadsNothingOnDemandUntilARevisionIsAccepted) {
   ScriptedAgent& agent = add_worker();

@@ -16,9 +16,10 @@ constexpr const char* kPrivateMark = "/private-1";
 // Not the root itself: it may be a directory that also has the user's files.
 constexpr std::array kContentDirectories{"/adapters", "/partial", "/trash"};
 
-bool leads_into_cache(const std::string& root, const std::string& path) {
+Result<bool> leads_into_cache(const std::string& root, const std::string& path) {
   std::error_code error;
   std::filesystem::path directory = std::filesystem::weakly_canonical(path, error);
+  if (error) return disk_error("read", path, error.value());
   const auto is_directory = [&](const char* name) {
     return std::filesystem::equivalent(directory, root + name, error);
   };
@@ -38,11 +39,14 @@ Result<> check_outside_private_cache(const std::string& root,
                                      const std::vector<std::string>& paths) {
   std::error_code error;
   if (!std::filesystem::exists(root + kPrivateMark, error) && !error) return {};
-  const auto is_inside = [&root](const std::string& path) { return leads_into_cache(root, path); };
-  if (std::ranges::none_of(paths, is_inside)) return {};
-  return fail(Error::Kind::kForbidden,
-              "file:// may not lead into the agent's cache, which holds adapters that were read "
-              "with a Secret: name the adapter's own source");
+  for (const std::string& path : paths) {
+    TRY(const bool is_inside, leads_into_cache(root, path));
+    if (!is_inside) continue;
+    return fail(Error::Kind::kForbidden,
+                "file:// may not lead into the agent's cache, which holds adapters that were read "
+                "with a Secret: name the adapter's own source");
+  }
+  return {};
 }
 
 }  // namespace dynamod::adapter

@@ -212,8 +212,12 @@ void plan_present(const ModelWorld& world, ModelPlan& plan, PlanTime now) {
   // A change that is written just now cannot be finished yet: `from` goes with a later look.
   if (settled && world.applied && world.applied->from == wanted.applied.from)
     wanted.applied.from.reset();
-  // The revision that a request has resolved binds only its own rollout.
-  if (settled && !wanted.applied.from && !tracks_revision(world)) wanted.applied.revision.clear();
+  // The revision that a request has resolved binds only its own rollout, while that can succeed.
+  std::string& revision = wanted.applied.revision;
+  if (!revision.empty() && !tracks_revision(world)) {
+    const bool is_abandoned = !plan.handles_request && is_gone_from_source(world, revision);
+    if (is_abandoned || (settled && !wanted.applied.from)) revision.clear();
+  }
   plan_loads(world, wanted, plan, now);
   if (!wanted.applied.from) plan_amendments(world, plan, now.steady);
   if (world.placement) plan_releases(world, plan, now);
@@ -334,6 +338,7 @@ ModelPlan plan_model(const ModelWorld& world, PlanTime now, const PlanOptions& o
   } else if (is_halted(world)) {
     judge_all(world, plan);
     withhold_loads(world, plan);
+    if (world.placement) release_terminating(world, plan, now.steady);
   } else {
     plan_present(world, plan, now);
   }

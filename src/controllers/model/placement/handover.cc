@@ -113,6 +113,13 @@ void plan_releases(const ModelWorld& world, ModelPlan& plan, PlanTime now) {
   }
 }
 
+void release_terminating(const ModelWorld& world, ModelPlan& plan, SteadyTime now) {
+  for (std::size_t i = 0; i < world.endpoints.size(); ++i) {
+    const EndpointView& endpoint = world.endpoints[i];
+    if (endpoint.terminating && endpoint.traits.reads_uids) release_copy(world, plan, i, now);
+  }
+}
+
 bool serves_until_renamed(const ModelWorld& world, const std::string& former_name) {
   const auto& accepted = world.model->status.accepted;
   if (!world.placement || world.conflict_owner || !accepted || accepted->model_name != former_name)

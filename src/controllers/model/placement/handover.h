@@ -19,6 +19,9 @@ inline constexpr Duration kReplacementWait = std::chrono::seconds(10);
 // allow, and replaces those workers' verdicts. Requires world.placement and plan.verdicts.
 void plan_releases(const ModelWorld& world, ModelPlan& plan, PlanTime now);
 
+// For a model that gets no replacement: releases the copies that terminating agents wait for.
+void release_terminating(const ModelWorld& world, ModelPlan& plan, SteadyTime now);
+
 // Whether a former name stays loaded, because the stored status still sends clients to it.
 [[nodiscard]] bool serves_until_renamed(const ModelWorld& world, const std::string& former_name);
 

@@ -115,6 +115,58 @@ TEST(Target, AnEditedAnnotationCannotStandInForASignature) {
   EXPECT_EQ(accepted_version(world, plan), model.status.accepted);
 }
 
+void refuse_revision(ModelWorld& world, const std::string& revision) {
+  world.endpoints[0].adapters["x"].failed =
+      FailedOperation{{.source = source_hash(kTermsUri),
+                       .terms = {.revision = revision, .source = world.source.terms}},
+                      {lora::EndpointReason::kSourceChanged, "it has moved on"},
+                      kNow + std::chrono::seconds(30)};
+}
+
+TEST(Target, KeepsItsRevisionWhileTheVerifiedDigestIsTheSame) {
+  const struct {
+    char digest;
+    std::string request;
+    bool is_gone;
+    std::string revision;
+  } cases[] = {{'1', "", false, "r1"},
+               {'2', "", false, "r2"},
+               {'1', "asked", false, "r2"},
+               {'1', "", true, "r2"}};
+
+  for (const auto& row : cases) {
+    kinds::DynamoModel model = model_from({.verify = kinds::SourceVerify{"key"}, .interval = "1m"});
+    model.status.accepted =
+        kinds::AcceptedVersion{.source_hash = source_hash(kTermsUri),
+                               .revision = "r1",
+                               .digest = digest_of_digit('1'),
+                               .integrity = described_world(model, {}).source.integrity};
+    ModelWorld world = described_world(model, {worker("w-0")}, "r1");
+    world.source.resolution = {
+        .revision = "r2", .digest = digest_of_digit(row.digest), .answered_request = row.request};
+    if (row.is_gone) refuse_revision(world, "r1");
+    EXPECT_EQ(target_of(world).revision, row.revision) << &row - cases;
+  }
+}
+
+TEST(Target, ARequestedRevisionThatAWorkerCannotFindIsGivenUp) {
+  ModelWorld world = described_world(model_from({}), {agent_with("w-0", {})}, "r1");
+  world.applied->from = world.applied->source;
+  EXPECT_EQ(plan_model(world, kPlanTime).write_applied, std::nullopt);
+  refuse_revision(world, "r1");
+  EXPECT_EQ(plan_model(world, kPlanTime).write_applied.value().revision, "");
+}
+
+TEST(Suspend, ReleasesOnlyTheCopyThatATerminatingAgentWaitsFor) {
+  kinds::DynamoModel model = model_from({});
+  model.spec.suspend = true;
+  model.spec.placement = kinds::Placement{kinds::PlacementPolicy::kReplicas};
+  ModelWorld world = described_world(model, {agent_with("w-0", {}), agent_with("w-1", {})});
+  world.placement = PlacementView{.copies = 1, .groups = {0}, .routing = Routing::kPresent};
+  world.endpoints[1].terminating = true;
+  EXPECT_THAT(plan_model(world, kPlanTime).actions, ::testing::ElementsAre(unload("w-1", "x")));
+}
+
 TEST(Applied, KeepsTheIntegrityTheRevisionAndTheRequest) {
   const Applied applied{.names = {"x"},
                         .source = "s",

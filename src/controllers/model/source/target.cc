@@ -1,6 +1,8 @@
 // The newest of three records counts: the resolver's, the annotation, and status.accepted.
 #include "controllers/model/source/target.h"
 
+#include <algorithm>
+
 #include "kube/condition.h"
 
 namespace dynamod::controllers::model {
@@ -26,11 +28,8 @@ bool has_new_result(const ModelWorld& world) {
                                     view.resolution.answered_request == view.request);
 }
 
-}  // namespace
-
-Target target_of(const ModelWorld& world) {
+Target stored_target(const ModelWorld& world) {
   const SourceView& view = world.source;
-  if (has_new_result(world)) return {view.resolution.revision, view.resolution.digest};
   const bool tracks = tracks_revision(world);
   const bool is_recorded = world.applied && !world.applied->revision.empty();
   if (!tracks && !is_recorded && view.integrity.empty()) return {};
@@ -45,6 +44,33 @@ Target target_of(const ModelWorld& world) {
   if (tracks && target.revision.empty()) target.revision = accepted->revision;
   if (!tracks || target.revision == accepted->revision) target.digest = accepted->digest;
   return target;
+}
+
+}  // namespace
+
+Target target_of(const ModelWorld& world) {
+  Target stored = stored_target(world);
+  if (!has_new_result(world)) return stored;
+  const Resolution& resolution = world.source.resolution;
+  // A resolve may take a signature's word for large files, so weights that were tampered with come
+  // as a new revision with the old digest. The revision that is known to be good stays while it
+  // can.
+  const bool is_same_content =
+      !stored.revision.empty() && !stored.digest.empty() && stored.digest == resolution.digest;
+  if (is_same_content && resolution.answered_request.empty() &&
+      !is_gone_from_source(world, stored.revision))
+    return stored;
+  return {resolution.revision, resolution.digest};
+}
+
+bool is_gone_from_source(const ModelWorld& world, const std::string& revision) {
+  return std::ranges::any_of(world.endpoints, [&](const EndpointView& endpoint) {
+    const AdapterView& adapter = endpoint.adapter(world.model->spec.model_name);
+    const auto& failed = adapter.failed;
+    return failed && !adapter.running &&
+           failed->failure.reason == lora::EndpointReason::kSourceChanged &&
+           failed->operation.terms.revision == revision;
+  });
 }
 
 bool tracks_revision(const ModelWorld& world) {

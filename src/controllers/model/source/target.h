@@ -18,6 +18,9 @@ struct Target {
 
 [[nodiscard]] Target target_of(const ModelWorld& world);
 
+// Whether a worker's last load of this revision found another one at the source.
+[[nodiscard]] bool is_gone_from_source(const ModelWorld& world, const std::string& revision);
+
 // Whether the model loads nothing before its source is resolved, and keeps to that revision: it is
 // OnDemand, has an interval, or is signed without a pinned digest. Other models have a revision
 // only for the rollout that dynamod.dev/reconcile starts.

@@ -1,0 +1,125 @@
+"""A pin, an interval, dynamod.dev/reconcile and spec.suspend, as clients of a gateway see them."""
+
+import json
+import sys
+from pathlib import Path
+
+import pytest
+
+from conftest import eventually
+from gateway_test import WAIT, Service, graph, model, write_adapter
+from harness.metadata import NO_METADATA
+from harness.paths import DYNAMOD
+
+
+class Adapter:
+    """A DynamoModel whose source is a directory. The files change, and the URI does not."""
+
+    def __init__(self, machine, name: str, policy: str):
+        self.machine = machine
+        self.name = name
+        self.directory = machine.folder / name
+        self.answer = write_adapter(self.directory, 0)
+        self.manifest = model(name, self.directory, policy)
+
+    def publish(self, number: int) -> str:
+        """Replaces the weights in one step, and returns the answer that they cause."""
+        staged = self.machine.folder / f"{self.name}-{number}"
+        answer = write_adapter(staged, number)
+        weights = staged / "adapter_model.safetensors"
+        weights.replace(self.directory / weights.name)
+        return answer
+
+    def digest(self) -> str:
+        checked = self.machine.dynamod("check", self.directory.as_uri())
+        assert checked.returncode == 0, checked.stdout + checked.stderr
+        lines = checked.stdout.splitlines()
+        return next(line.split()[1] for line in lines if line.startswith("DIGEST"))
+
+    def edit(self, **spec) -> None:
+        patch = json.dumps({"spec": spec})
+        self.machine.kubectl("patch", "dynamomodel", self.name, "--type=merge", "-p", patch)
+
+    def status(self) -> dict:
+        return self.machine.get("dynamomodel", self.name).get("status", {})
+
+    def reasons(self) -> set[str]:
+        return {endpoint["reason"] for endpoint in self.status().get("endpoints", [])}
+
+    def wait(self, condition: str) -> None:
+        self.machine.kubectl("wait", f"dynamomodel/{self.name}", f"--for={condition}", WAIT)
+
+
+@pytest.fixture
+def served(machine, monkeypatch):
+    """Yields the gateway's Service, and the adapters by name."""
+    for name, value in NO_METADATA.items():
+        monkeypatch.setenv(name, value)
+    monkeypatch.setenv("XDG_CACHE_HOME", str(machine.folder / "cache"))
+    policies = {"pinned": "All", "moving": "Replicas", "demand": "OnDemand"}
+    adapters = {name: Adapter(machine, name, policy) for name, policy in policies.items()}
+    adapters["pinned"].manifest["spec"]["source"]["digest"] = adapters["pinned"].digest()
+    adapters["moving"].manifest["spec"]["source"]["interval"] = "5s"
+    objects = [graph(), *(adapter.manifest for adapter in adapters.values())]
+    (machine.folder / "objects.json").write_text("\n".join(map(json.dumps, objects)))
+    engine = [sys.executable, str(Path(__file__).parent / "plain_vllm.py")]
+    images = [
+        {"pattern": "vllm/*", "entrypoint": engine},
+        {"pattern": "dynamod*", "entrypoint": [str(DYNAMOD)]},
+    ]
+    (machine.folder / "images.yaml").write_text(json.dumps({"images": images}))
+    machine.start("--image-map=images.yaml", "-f", "objects.json")
+    eventually(lambda: "Ctrl-C stops everything" in machine.printed(), "everything ready")
+    service = Service(machine)
+    try:
+        eventually(lambda: service.addresses, "the gateway's address")
+        yield service, adapters
+    finally:
+        service.watch.terminate()
+        service.watch.wait()
+
+
+def test_clients_get_only_the_content_that_the_model_asks_for(machine, served):
+    service, adapters = served
+    pinned, moving, demand = adapters.values()
+
+    def expect(adapter: Adapter, answer: str) -> None:
+        eventually(lambda: service.chat(adapter.name)[0] == answer, f"{adapter.name}: {answer}")
+
+    for adapter in adapters.values():
+        expect(adapter, adapter.answer)
+    good = pinned.digest()
+    assert good in machine.kubectl("get", "dynamomodel", "pinned", "--output=wide")
+    new = {adapter: adapter.publish(1) for adapter in adapters.values()}
+
+    key = "-----BEGIN PRIVATE KEY-----\nMHNlY3JldDEy\n-----END PRIVATE KEY-----"
+    with pytest.raises(AssertionError, match="must not contain a private key"):
+        pinned.edit(source={"verify": {"publicKey": key}})
+
+    # A wrong pin changes nothing that clients see, and the right one is rolled out.
+    pinned.edit(source={"digest": "sha256:" + "0" * 64})
+    eventually(lambda: "DigestMismatch" in pinned.reasons(), "the mismatch")
+    assert pinned.status()["accepted"]["digest"] == good
+    assert service.chat("pinned")[0] == pinned.answer
+    pinned.edit(source={"digest": pinned.digest()})
+    expect(pinned, new[pinned])
+
+    # Without an interval, new files are served only on request.
+    assert service.chat("demand")[0] == demand.answer
+    machine.kubectl("annotate", "dynamomodel", "demand", "dynamod.dev/reconcile=first")
+    demand.wait("jsonpath={.status.lastHandledReconcileAt}=first")
+    expect(demand, new[demand])
+
+    # A suspended model keeps its version and leaves a request pending, until it is resumed.
+    expect(moving, new[moving])
+    moving.edit(suspend=True)
+    moving.wait("jsonpath={.status.observedGeneration}=2")
+    newest = moving.publish(2)
+    machine.kubectl("annotate", "dynamomodel", "moving", "dynamod.dev/reconcile=second")
+    machine.kubectl("annotate", "--overwrite", "dm", "demand", "dynamod.dev/reconcile=second")
+    demand.wait("jsonpath={.status.lastHandledReconcileAt}=second")
+    assert "lastHandledReconcileAt" not in moving.status()
+    assert service.chat("moving")[0] == new[moving]
+    moving.edit(suspend=False)
+    expect(moving, newest)
+    moving.wait("jsonpath={.status.lastHandledReconcileAt}=second")

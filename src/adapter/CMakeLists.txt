@@ -6,7 +6,8 @@ dynamod_layer(adapter
     secrets/source_secret.cc secrets/source_setup.cc
     revision.cc store.cc cache/cache.cc cache/cache_room.cc cache/digest.cc cache/disk.cc cache/disk_space.cc
     download/archive.cc download/archive_layout.cc download/block_buffer.cc download/download.cc
-    download/file_limits.cc download/outline.cc download/range_reader.cc download/small_file.cc download/stream_count.cc
+    download/file_limits.cc download/layers.cc
+    download/outline.cc download/range_reader.cc download/small_file.cc download/stream_count.cc
     sources/aws/aws_config.cc sources/aws/aws_credentials.cc sources/aws/aws_endpoints.cc sources/aws/config_file.cc
     sources/aws/credential_fetcher.cc sources/aws/credential_plan.cc sources/aws/s3_digest.cc
     sources/aws/s3_source.cc sources/aws/s3_xml.cc sources/aws/sigv4.cc sources/expand_path.cc
@@ -16,6 +17,8 @@ dynamod_layer(adapter
     verify/adapter_config.cc verify/architectures.cc verify/engine_rules.cc verify/findings.cc verify/inspect.cc
     verify/inspector.cc verify/judge.cc verify/lora_options.cc verify/module_match.cc verify/module_rules.cc
     verify/python_json.cc verify/safetensors.cc verify/tensor_names.cc verify/weight_scan.cc
+    sources/oci/challenge.cc sources/oci/docker_config.cc sources/oci/manifest.cc sources/oci/oci_source.cc
+    sources/oci/push.cc sources/oci/registry_client.cc sources/oci/registry_host.cc sources/oci/registry_logins.cc
     signature/bundle.cc signature/fetch_signature.cc signature/signer.cc verify/integrity.cc
     sources/cloud/azure_identity.cc sources/cloud/google_credentials.cc sources/cloud/google_identity.cc
     sources/cloud/token_cache.cc sources/cloud/token_client.cc sources/cloud/azure_account.cc
@@ -26,6 +29,7 @@ dynamod_layer(adapter
     sources/address_range_test.cc sources/confined_tree_test.cc sources/source_guard_test.cc
     revision_test.cc store_test.cc cache/cache_test.cc cache/disk_space_test.cc download/archive_layout_test.cc
     download/archive_test.cc download/block_buffer_test.cc download/stream_count_test.cc
+    sources/oci/oci_parsers_test.cc sources/oci/oci_source_test.cc
     sources/aws/aws_credentials_test.cc sources/aws/aws_endpoints_test.cc sources/aws/config_file_test.cc
     sources/aws/credential_plan_test.cc sources/aws/s3_digest_test.cc sources/aws/s3_source_test.cc
     sources/aws/sigv4_test.cc sources/hf_source_test.cc sources/offered_digest_test.cc sources/source_faults_test.cc

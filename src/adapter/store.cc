@@ -9,8 +9,8 @@
 #include <fmt/format.h>
 
 #include "adapter/cache/private_content.h"
-#include "adapter/download/archive.h"
 #include "adapter/download/file_limits.h"
+#include "adapter/download/layers.h"
 #include "adapter/signature/fetch_signature.h"
 #include "adapter/verify/inspect.h"
 #include "adapter/verify/integrity.h"
@@ -31,8 +31,6 @@ constexpr unsigned kLookTries = 4;
 constexpr Duration kLookPause = std::chrono::seconds(1);
 constexpr Duration kLookLimit = std::chrono::minutes(2);  // of one try: a prefix may be long
 constexpr std::uint64_t kSourceBytesMax = std::uint64_t{1} << 50;  // a thousand disks
-constexpr std::uint64_t kUnpackedTimes = 10;
-constexpr std::uint64_t kUnpackedSpare = std::uint64_t{64} << 20;
 
 bool names_its_content(const SourceFile& file) {
   return !file.version.empty() || !file.sha256.empty();
@@ -81,16 +79,6 @@ Result<std::uint64_t> size_of(const Snapshot& snapshot) {
     bytes += file.size;
   }
   return bytes;
-}
-
-// Weights hardly shrink, so an archive that grows tenfold is no adapter's.
-Result<std::vector<FileDigest>> unpack(const Partial& partial, const FileDigest& archive,
-                                       SignatureFile* signature) {
-  const std::string path = partial.file(archive.name);
-  const std::uint64_t limit = archive.size * kUnpackedTimes + kUnpackedSpare;
-  TRY(auto files, unpack_adapter(path, partial.folder(), limit, signature));
-  CHECK_OK(remove_tree(path));
-  return files;
 }
 
 }  // namespace
@@ -466,9 +454,9 @@ Result<Fetched> Store::publish(Flight& flight, const Partial& partial, Arrival a
     known.emplace(small.file.name, small.bytes);
   }
   if (flight.snapshot.form == Snapshot::Form::kArchive) {
-    if (flight.signature) flight.signature.emplace();
-    SignatureFile* signature = flight.signature ? &*flight.signature : nullptr;
-    TRY(about.files, unpack(partial, about.files.front(), signature));
+    SignatureFile signature;
+    TRY(about.files, unpack_layers(partial.folder(), about.files, signature));
+    if (flight.signature) flight.signature = std::move(signature);
   }
   std::ranges::sort(about.files, {}, &FileDigest::name);
   for (const FileDigest& file : about.files) about.bytes += file.size;

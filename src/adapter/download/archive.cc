@@ -117,6 +117,8 @@ struct Contents {
 const ArchiveEntry* signature_entry(const Contents& contents,
                                     const std::vector<ArchiveEntry>& selected) {
   const auto config = std::ranges::find(selected, kAdapterConfigFile, &ArchiveEntry::name);
+  // A layer of a ModelPack may hold the signature alone.
+  if (selected.empty() && contents.signatures.size() == 1) return &contents.signatures.front();
   if (config == selected.end()) return nullptr;
   const ArchiveEntry* found = nullptr;
   for (const ArchiveEntry& entry : contents.signatures) {

@@ -114,7 +114,7 @@ Sources build_sources(const OwnAccess& own, const SourceRestrictions& restrictio
     assembly->setup.emplace(
         SourceSetup{{secret ? secret->env : own.aws.services().env, terms.secret},
                     assembly->transport(guard, kOci, own.web),
-                    assembly->transport(guard, kGs, own.hub)});
+                    assembly->transport(guard, kGs, own.hub), secret ? *assembly->aws : own.aws});
     assembly->sources.merge(add(*assembly->setup));
   }
   Sources sources;

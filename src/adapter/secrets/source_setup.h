@@ -28,6 +28,7 @@ struct SourceSetup {
   Credentials credentials;
   http::Transport& web;  // for hosts that a model's URI names
   http::Transport& hub;  // for hosts that the credentials or a store's defaults name
+  AwsIdentity& aws;      // of these credentials
 };
 
 // Returns the sources for s3://, hf://, http(s):// and, without a Secret, file://, together with

@@ -47,7 +47,8 @@ class SourceFaultsTest : public ::testing::Test, public SourceWorld {
             {"hf://org/a", kStorage + name},
             {"file://" + folder.path() + "/a", folder.path() + "/a" + name},
             {"gs://bucket/a", gcs_place("a" + name), "MD5"},
-            {"az://account/box/a", azure_place("a" + name), "MD5"}};
+            {"az://account/box/a", azure_place("a" + name), "MD5"},
+            {kOciUri, oci_blob_place(weights)}};
   }
 
   void heal() {
@@ -141,7 +142,7 @@ struct Trouble {
 struct Answers {
   const char* http;
   const char* s3;  // gs:// and az:// too
-  const char* hf;
+  const char* hf;  // oci:// too
   const char* file;
 };
 
@@ -308,7 +309,8 @@ class EveryFaultTest : public SourceFaultsTest {
     const std::vector<Place> from = places();
     for (const FaultRow& row : rows) {
       const char* const answers[] = {row.answers.http, row.answers.s3, row.answers.hf,
-                                     row.answers.file, row.answers.s3, row.answers.s3};
+                                     row.answers.file, row.answers.s3, row.answers.s3,
+                                     row.answers.hf};
       for (std::size_t i = 0; i < from.size(); ++i) {
         if (answers[i] != nullptr) expect(row, from[i], answers[i]);
       }

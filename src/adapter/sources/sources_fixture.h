@@ -22,6 +22,8 @@
 #include "adapter/sources/file_source.h"
 #include "adapter/sources/hf_source.h"
 #include "adapter/sources/http_source.h"
+#include "adapter/sources/oci/oci_fixture.h"
+#include "adapter/sources/oci/oci_source.h"
 #include "adapter/sources/web_fixture.h"
 #include "adapter/store.h"
 #include "adapter/verify/inspect.h"
@@ -154,6 +156,8 @@ struct SourceWorld {
     const CloudServices cloud{loop, {cloud_env}, *files, web, web};
     sources[lora::SourceScheme::kGs] = std::make_shared<GcsSource>(cloud);
     sources[lora::SourceScheme::kAz] = std::make_shared<AzureSource>(cloud);
+    sources[lora::SourceScheme::kOci] =
+        std::make_shared<OciSource>(RegistryServices{cloud, web, processes, identity, web});
     sources[lora::SourceScheme::kFile] = local;
     sources[lora::SourceScheme::kHf] =
         std::make_shared<HfSource>(web, [this] { return hub; }, local);
@@ -171,8 +175,10 @@ struct SourceWorld {
     serve(azure_place("a"));
     web.files[gcs_place("a/adapter_config.json")] = config;
     web.files[gcs_place("a/adapter_model.safetensors")] = weights;
+    serve_artifact(web, {{"adapter_config.json", config}, {"adapter_model.safetensors", weights}});
     web.custom = [this](const std::string& place, const http::Request&) {
       auto answer = answer_as_hub(web, place);
+      if (!answer) answer = answer_with_manifest(web, place);
       if (!answer) answer = answer_as_clouds(web, place);
       return answer ? std::move(answer) : list_bucket(web, place);
     };

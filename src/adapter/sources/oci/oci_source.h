@@ -1,0 +1,30 @@
+// oci://registry/repository[:tag][@digest]: an ORAS artifact or a ModelPack. The revision is the
+// manifest's digest, and files are read as blobs by theirs.
+#pragma once
+
+#include <string>
+
+#include "adapter/sources/oci/registry_client.h"
+
+namespace dynamod::adapter {
+
+class OciSource final : public Source {
+ public:
+  explicit OciSource(const RegistryServices& services)
+      : client_(services, RegistryClient::Access::kPull) {}
+
+  [[nodiscard]] Async<Snapshot> look(lora::SourceUri uri) override;
+  [[nodiscard]] Async<OpenRange> open(lora::SourceUri uri, SourceFile file,
+                                      ByteRange range) override;
+
+ private:
+  Async<std::string> fetch_manifest(lora::SourceUri uri);
+  Async<http::Response> fetch_blob(lora::SourceUri uri, SourceFile file, ByteRange range);
+
+  RegistryClient client_;
+};
+
+// "oci://registry/repository:tag", or with "@digest"; the tag is "latest" if `uri` names none.
+[[nodiscard]] std::string oci_reference(const lora::SourceUri& uri);
+
+}  // namespace dynamod::adapter

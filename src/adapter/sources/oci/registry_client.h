@@ -1,0 +1,76 @@
+// Requests to the distribution API of OCI registries. It answers challenges, keeps each
+// repository's authorization until it expires or is refused, and chooses between HTTPS and HTTP.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+
+#include "adapter/sources/oci/challenge.h"
+#include "adapter/sources/oci/registry_logins.h"
+
+namespace dynamod::adapter {
+
+inline constexpr const char* kPlainHttpVariable = "DYNAMOD_PLAIN_HTTP_REGISTRIES";
+
+struct RegistryRequest {
+  OciRepository repository;
+  std::string subject;  // starts the message of an error
+  std::string method = "GET";
+  std::string path = {};             // after "/v2/<repository>/"
+  std::optional<Url> location = {};  // instead of `path`: an upload URL that the registry returned
+  http::Headers headers = {};
+  // Called for each attempt. A request with a body follows no redirect.
+  std::function<Async<std::unique_ptr<http::Body>>()> body = {};
+};
+
+class RegistryClient {
+ public:
+  enum class Access : std::uint8_t { kPull, kPush };
+
+  RegistryClient(const RegistryServices& services, Access access)
+      : services_(services), access_(access), logins_(services) {}
+
+  // Any response but the registry's own 401 or 403, which become errors that say who was refused.
+  // Credentials go to the registry and to the token server that it names, never to the target of a
+  // redirect. Other errors: those of Web::send().
+  [[nodiscard]] Async<WebAnswer> send(RegistryRequest request);
+
+ private:
+  struct Session {
+    RegistryChallenge challenge;
+    std::string authorization;
+    SteadyTime renew_at;
+  };
+  class LoginLock;
+
+  [[nodiscard]] std::string valid_authorization(const std::string& key) const;
+  [[nodiscard]] bool is_listed_as_plain(const std::string& host) const;
+  [[nodiscard]] bool allows_http(const std::string& host) const;
+  [[nodiscard]] Result<Url> token_url(const std::string& host, const std::string& realm) const;
+  [[nodiscard]] Error denial(const RegistryRequest& request, const RegistryLogin& login,
+                             Error error) const;
+  Async<WebAnswer> log_in(RegistryRequest request, RegistryChallenge challenge);
+  Async<RegistryAuthorization> authorize(OciRepository repository, RegistryChallenge challenge,
+                                         RegistryLogin login);
+  Async<WebAnswer> exchange(RegistryRequest request, std::string authorization);
+  Async<WebAnswer> exchange_by(std::string scheme, RegistryRequest request,
+                               std::string authorization);
+
+  RegistryServices services_;
+  Access access_;
+  RegistryLogins logins_;
+  Web web_{services_.registry};
+  std::map<std::string, Session> sessions_;  // by host and repository
+  std::set<std::string> plain_loopback_;     // loopback registries that do not speak TLS
+  std::set<std::string> logging_in_;
+  Broadcast login_ended_;
+};
+
+// The error for an unexpected response, with the registry's explanation.
+[[nodiscard]] Task<Error> registry_error(std::string subject, http::Response response);
+
+}  // namespace dynamod::adapter

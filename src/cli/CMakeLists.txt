@@ -11,7 +11,7 @@ dynamod_layer(cli
     adapters/adapter_argument.cc
     adapters/agent_auth.cc adapters/agent_cluster.cc
     adapters/agent_options.cc adapters/cache_add.cc adapters/cache_command.cc adapters/check_command.cc
-    adapters/store_transport.cc adapters/cluster_secrets.cc
+    adapters/push_command.cc adapters/store_transport.cc adapters/cluster_secrets.cc
     gateway_command.cc gateway_options.cc
     machine/apiserver_command.cc machine/apiserver_options.cc machine/demo_command.cc machine/envtest_command.cc
     machine/mock_frontend_command.cc machine/node_command.cc machine/runtime_command.cc machine/status_command.cc

@@ -13,6 +13,7 @@
 #include "cli/adapters/agent_command.h"
 #include "cli/adapters/cache_command.h"
 #include "cli/adapters/check_command.h"
+#include "cli/adapters/push_command.h"
 #include "cli/ask_command.h"
 #include "cli/command_help.h"
 #include "cli/gateway_command.h"
@@ -106,6 +107,8 @@ void add_commands(Commands& commands, const Env& env) {
   commands.add<CheckFlags>("check",
                            "fetch an adapter, describe it, and check that an engine can serve it",
                            add_check_flags, with_env(run_check));
+  commands.add<PushFlags>("push", "upload an adapter to an OCI registry and print its DynamoModel",
+                          add_push_flags, with_env(run_push));
   commands.add<CacheCommandFlags>("cache", "manage the cache of fetched adapters",
                                   add_cache_command_flags, with_env(run_cache));
   // For trying a node alone: `dynamod up` has one. No group: not in the help.

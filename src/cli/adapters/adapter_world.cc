@@ -11,6 +11,7 @@
 #include "adapter/secrets/source_setup.h"
 #include "adapter/sources/cloud/azure_source.h"
 #include "adapter/sources/cloud/gcs_source.h"
+#include "adapter/sources/oci/oci_source.h"
 #include "adapter/verify/inspect.h"
 #include "base/system/process_doors.h"
 #include "cli/adapters/store_transport.h"
@@ -36,12 +37,23 @@ http::CurlOptions options_of(const Env& env, std::initializer_list<const char*> 
   return options;
 }
 
+adapter::RegistryServices registry_services_for(AdapterDoors& doors,
+                                                const adapter::SourceSetup& setup) {
+  return {.cloud = {*doors.clock, setup.credentials, *doors.files, setup.hub, *doors.direct},
+          .registry = setup.web,
+          .processes = *doors.processes,
+          .aws = setup.aws,
+          .aws_transport = setup.aws.services().transport,
+          .plain_http = doors.env.get(adapter::kPlainHttpVariable)};
+}
+
 // The schemes that build_sources() does not add itself.
 adapter::Sources further_sources(AdapterDoors& doors, const adapter::SourceSetup& setup) {
   using enum lora::SourceScheme;
   const adapter::CloudServices cloud{*doors.clock, setup.credentials, *doors.files, setup.hub,
                                      *doors.direct};
   adapter::Sources sources;
+  sources[kOci] = std::make_shared<adapter::OciSource>(registry_services_for(doors, setup));
   sources[kGs] = std::make_shared<adapter::GcsSource>(cloud);
   sources[kAz] = std::make_shared<adapter::AzureSource>(cloud);
   return sources;
@@ -125,6 +137,10 @@ adapter::SourcePoolOptions source_pool_options(AdapterDoors& doors,
     return sources_for(doors, restrictions, terms, std::move(secret));
   };
   return {restrictions, build, &secrets};
+}
+
+adapter::RegistryServices registry_services(AdapterDoors& doors) {
+  return registry_services_for(doors, {{doors.env}, *doors.web, *doors.hub, doors.aws});
 }
 
 Result<std::optional<adapter::BaseModel>> read_base(const std::string& dir) {

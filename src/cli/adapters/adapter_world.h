@@ -5,6 +5,7 @@
 #include <string>
 
 #include "adapter/sources/aws/aws_credentials.h"
+#include "adapter/sources/oci/registry_logins.h"
 #include "adapter/store.h"
 #include "base/log.h"
 #include "base/system/files.h"
@@ -53,6 +54,9 @@ struct AdapterDoors {
 [[nodiscard]] adapter::SourcePoolOptions source_pool_options(
     AdapterDoors& doors, const adapter::SourceRestrictions& restrictions,
     adapter::SecretReader& secrets);
+
+// For `dynamod push`: with the process's own credentials. `doors` outlive them.
+[[nodiscard]] adapter::RegistryServices registry_services(AdapterDoors& doors);
 
 // Nothing for "": the base model is not known.
 [[nodiscard]] Result<std::optional<adapter::BaseModel>> read_base(const std::string& dir);

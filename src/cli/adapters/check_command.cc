@@ -23,35 +23,6 @@ namespace {
 
 constexpr Duration kProgressPeriod = std::chrono::milliseconds(500);
 
-Async<> show_progress(Clock* clock, std::shared_ptr<adapter::Watch> watch) {
-  for (;;) {
-    co_await clock->sleep_for(kProgressPeriod);
-    const auto progress = watch->progress.load();
-    if (!progress || progress->total_bytes == 0) continue;
-    const std::uint64_t done = progress->done_bytes;
-    const std::uint64_t total = progress->total_bytes;
-    fmt::print(stderr, "\r\x1b[K{} of {} ({} %)", size_text(done), size_text(total),
-               done * 100 / total);
-  }
-}
-
-Result<adapter::EngineLimits> checked_engine(const CheckFlags& flags) {
-  adapter::EngineLimits engine{.rank_max = flags.rank_max};
-  if (flags.engine == "sglang") engine.loader = adapter::Loader::kSglang;
-  if (flags.engine_version.empty()) return engine;
-  const std::string& text = flags.engine_version;
-  const char* end = text.data() + text.size();
-  std::pair<unsigned, unsigned> version;
-  const auto first = std::from_chars(text.data() + (text.starts_with('v') ? 1 : 0), end, version.first);
-  if (first.ec != std::errc{} || *first.ptr != '.' ||
-      std::from_chars(first.ptr + 1, end, version.second).ec != std::errc{}) {
-    return fail(Error::Kind::kInvalid, "--engine-version is no version: write it as 0.32 or 0.32.0");
-  }
-  const auto newer = engine.loader == adapter::Loader::kVllm ? std::pair(0U, 32U) : std::pair(1U, 0U);
-  if (version >= newer) engine.release = adapter::EngineLimits::Release::kNewer;
-  return engine;
-}
-
 Result<std::string> read_signers(const Files& files, std::string_view flag, const std::string& path,
                                  lora::TrustContent content) {
   auto pem = files.read(path, lora::kTrustBytesMax);
@@ -127,12 +98,36 @@ Async<> check(AdapterDoors* doors, const CheckFlags* flags,
 
 }  // namespace
 
-void add_check_flags(CLI::App& command, CheckFlags& flags) {
-  command
-      .add_option("uri", flags.uri,
-                  "a local path, s3://bucket/path, hf://org/model[@revision] or https://host/path")
-      ->transform(uri_of_argument)
-      ->required();
+Async<> show_progress(Clock* clock, std::shared_ptr<adapter::Watch> watch) {
+  for (;;) {
+    co_await clock->sleep_for(kProgressPeriod);
+    const auto progress = watch->progress.load();
+    if (!progress || progress->total_bytes == 0) continue;
+    const std::uint64_t done = progress->done_bytes;
+    const std::uint64_t total = progress->total_bytes;
+    fmt::print(stderr, "\r\x1b[K{} of {} ({} %)", size_text(done), size_text(total),
+               done * 100 / total);
+  }
+}
+
+Result<adapter::EngineLimits> checked_engine(const CheckFlags& flags) {
+  adapter::EngineLimits engine{.rank_max = flags.rank_max};
+  if (flags.engine == "sglang") engine.loader = adapter::Loader::kSglang;
+  if (flags.engine_version.empty()) return engine;
+  const std::string& text = flags.engine_version;
+  const char* end = text.data() + text.size();
+  std::pair<unsigned, unsigned> version;
+  const auto first = std::from_chars(text.data() + (text.starts_with('v') ? 1 : 0), end, version.first);
+  if (first.ec != std::errc{} || *first.ptr != '.' ||
+      std::from_chars(first.ptr + 1, end, version.second).ec != std::errc{}) {
+    return fail(Error::Kind::kInvalid, "--engine-version is no version: write it as 0.32 or 0.32.0");
+  }
+  const auto newer = engine.loader == adapter::Loader::kVllm ? std::pair(0U, 32U) : std::pair(1U, 0U);
+  if (version >= newer) engine.release = adapter::EngineLimits::Release::kNewer;
+  return engine;
+}
+
+void add_engine_flags(CLI::App& command, CheckFlags& flags) {
   add_flag(command, "base", flags.base_dir,
            "directory or config.json of the base model, to check the adapter's shapes against");
   add_flag(command, "engine", flags.engine,
@@ -141,6 +136,15 @@ void add_check_flags(CLI::App& command, CheckFlags& flags) {
   add_flag(command, "engine-version", flags.engine_version,
            "version of vLLM or SGLang; default: 0.31 or 0.5");
   add_flag(command, "max-lora-rank", flags.rank_max, "the engine's rank limit; 0 is unknown");
+}
+
+void add_check_flags(CLI::App& command, CheckFlags& flags) {
+  command
+      .add_option("uri", flags.uri,
+                  "a local path, or a URI with s3://, hf://, oci://, gs://, az:// or https://")
+      ->transform(uri_of_argument)
+      ->required();
+  add_engine_flags(command, flags);
   add_integrity_flag(command, "--digest", flags.digest,
                      "require this content: the DIGEST of an earlier check");
   add_integrity_flag(command, "--public-key", flags.public_key_file,

@@ -4,6 +4,7 @@
 #include <optional>
 #include <string>
 
+#include "adapter/store.h"
 #include "cli/adapters/agent_options.h"
 
 namespace dynamod::cli {
@@ -22,6 +23,12 @@ struct CheckFlags {
 };
 
 void add_check_flags(CLI::App& command, CheckFlags& flags);
+// Those of them that describe the engine and the base model.
+void add_engine_flags(CLI::App& command, CheckFlags& flags);
+[[nodiscard]] Result<adapter::EngineLimits> checked_engine(const CheckFlags& flags);
+
+// Rewrites one line of standard error until it is cancelled. `clock` outlives it.
+[[nodiscard]] Async<> show_progress(Clock* clock, std::shared_ptr<adapter::Watch> watch);
 
 // An Error when the adapter cannot be served: its message is what to do.
 [[nodiscard]] Result<> run_check(const CheckFlags& flags, const Env& env);

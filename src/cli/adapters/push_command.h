@@ -1,0 +1,28 @@
+// `dynamod push DIR oci://...`: checks an adapter, uploads it, and prints its DynamoModel.
+#pragma once
+
+#include <string>
+
+#include "cli/adapters/check_command.h"
+
+namespace dynamod::cli {
+
+struct PushFlags {
+  std::string directory;
+  std::string target;
+  // Of the DynamoModel; "" for the default.
+  std::string name;
+  std::string namespace_name;
+  std::string model_name;
+  std::string base_model;
+  std::string secret;
+  CheckFlags check;  // only those of add_engine_flags()
+};
+
+void add_push_flags(CLI::App& command, PushFlags& flags);
+
+// Nothing is uploaded if the adapter cannot be served or the DynamoModel would not be valid.
+// Standard output gets the DynamoModel and nothing else.
+[[nodiscard]] Result<> run_push(const PushFlags& flags, const Env& env);
+
+}  // namespace dynamod::cli

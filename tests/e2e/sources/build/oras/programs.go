@@ -1,0 +1,6 @@
+//go:build programs
+
+// Package programs names what this module exists to build, so that its go.sum covers it.
+package programs
+
+import _ "oras.land/oras/cmd/oras"

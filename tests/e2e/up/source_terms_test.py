@@ -104,8 +104,10 @@ def test_clients_get_only_the_content_that_the_model_asks_for(machine, served):
     pinned.edit(source={"digest": pinned.digest()})
     expect(pinned, new[pinned])
 
-    # Without an interval, new files are served only on request.
-    assert service.chat("demand")[0] == demand.answer
+    # Without an interval, new files are served only on request. The rollouts may have evicted the
+    # old copy, and the next worker can no longer fetch it.
+    answer = service.chat("demand")[0]
+    assert answer == demand.answer or "SourceChanged" in answer
     machine.kubectl("annotate", "dynamomodel", "demand", "dynamod.dev/reconcile=first")
     demand.wait("jsonpath={.status.lastHandledReconcileAt}=first")
     expect(demand, new[demand])

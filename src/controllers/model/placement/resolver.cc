@@ -192,8 +192,9 @@ void Resolver::record_failure(Job& job, const worker::Outcome& outcome) {
   if (!is_agents || job.failures > kQuietAgentFailures)
     job.resolution.answered_request = job.resolution.asked_request;
   std::optional<Failure>& failure = job.resolution.failure;
-  // Messages differ in addresses and request IDs, which are not worth a status write.
-  if (failure && failure->reason == outcome.reason) return;
+  // Messages differ in addresses and request IDs, which are not worth a status write. A request
+  // causes one anyway, and its sender needs the current message.
+  if (failure && failure->reason == outcome.reason && job.resolution.asked_request.empty()) return;
   if (!is_agents || (!failure && job.failures > kQuietAgentFailures))
     failure = Failure{outcome.reason, outcome.message};
 }

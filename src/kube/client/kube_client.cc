@@ -51,6 +51,7 @@ struct KubeClient::Call {
   std::string content_type = {};
   std::string body = {};
   http::SendOptions options = {};
+  const char* accept = "application/json";
 };
 
 KubeClient::KubeClient(http::Transport& transport, Clock& clock, const ClusterAccess& access,
@@ -75,7 +76,7 @@ Async<http::Response> KubeClient::send(Call call) {
     http::Request request;
     request.method = call.method;
     request.target = (server_.target == "/" ? "" : server_.target) + call.target;
-    request.headers.set("Accept", "application/json");
+    request.headers.set("Accept", call.accept);
     request.headers.set("User-Agent", options_.user_agent);
     if (!authorization.empty()) request.headers.set("Authorization", authorization);
     if (!call.content_type.empty()) {
@@ -116,7 +117,9 @@ Async<json::value> KubeClient::call(RawCall call) {
                    .method = call.method,
                    .target = std::move(call.target),
                    .content_type = call.body.empty() ? "" : "application/json",
-                   .body = std::move(call.body)});
+                   .body = std::move(call.body),
+                   // /openid/v1/jwks has a media type of its own, and refuses JSON alone.
+                   .accept = "application/json, */*"});
 }
 
 // ---- reading ----

@@ -60,6 +60,8 @@ def served(machine, monkeypatch):
     adapters = {name: Adapter(machine, name, policy) for name, policy in policies.items()}
     adapters["pinned"].manifest["spec"]["source"]["digest"] = adapters["pinned"].digest()
     adapters["moving"].manifest["spec"]["source"]["interval"] = "5s"
+    # With room for every version, no copy is evicted and no load waits for a slot.
+    monkeypatch.setattr("gateway_test.HOST_SLOTS", 16)
     objects = [graph(), *(adapter.manifest for adapter in adapters.values())]
     (machine.folder / "objects.json").write_text("\n".join(map(json.dumps, objects)))
     engine = [sys.executable, str(Path(__file__).parent / "plain_vllm.py")]
@@ -104,10 +106,8 @@ def test_clients_get_only_the_content_that_the_model_asks_for(machine, served):
     pinned.edit(source={"digest": pinned.digest()})
     expect(pinned, new[pinned])
 
-    # Without an interval, new files are served only on request. The rollouts may have evicted the
-    # old copy, and the next worker can no longer fetch it.
-    answer = service.chat("demand")[0]
-    assert answer == demand.answer or "SourceChanged" in answer
+    # Without an interval, new files are served only on request.
+    assert service.chat("demand")[0] == demand.answer
     machine.kubectl("annotate", "dynamomodel", "demand", "dynamod.dev/reconcile=first")
     demand.wait("jsonpath={.status.lastHandledReconcileAt}=first")
     expect(demand, new[demand])

@@ -73,6 +73,17 @@ Result<> make_read_only(const std::string& folder, const std::vector<FileDigest>
   return {};
 }
 
+// A process that ended after unpacking an archive may have left files that the archive no longer
+// has. An engine would read them, and no digest would cover them.
+Result<> remove_unlisted(const std::string& folder, const std::vector<FileDigest>& files) {
+  TRY(const auto names, list_folder(folder));
+  for (const std::string& name : names) {
+    if (std::ranges::count(files, name, &FileDigest::name) > 0) continue;
+    CHECK_OK(remove_tree(folder + "/" + name));
+  }
+  return {};
+}
+
 }  // namespace
 
 Cache::Cache(CacheOptions options) : options_(std::move(options)) {
@@ -245,6 +256,7 @@ Result<CachedAdapter> Cache::publish(const Partial& partial, const std::string& 
   about.digest = content_digest(about.files);
   about.folder = place("adapters", about.digest);
   about.boot = options_.boot;
+  CHECK_OK(remove_unlisted(partial.folder(), about.files));
   TRY(const DiskFile guard, lock());
   TRY(std::optional<Totals> totals, noted_totals(guard));
   TRY(auto there, read(about.digest));

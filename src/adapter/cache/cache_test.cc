@@ -67,6 +67,12 @@ TEST_F(CacheTest, FindsWhatWasPublishedUnderItsFingerprint) {
   EXPECT_EQ(*cache.verify(one), "");
 }
 
+TEST_F(CacheTest, PublishesOnlyTheFilesThatTheDigestCovers) {
+  Cache cache = open("a");
+  write_text(cache.begin(mark("fone"), 3).value().value().file("new_embeddings.safetensors"), "x");
+  EXPECT_THAT(list_folder(add(cache, "one").folder).value(), ElementsAre("weights"));
+}
+
 TEST_F(CacheTest, OneFetchesAtATime) {
   Cache a = open("a");
   Cache b = open("b");

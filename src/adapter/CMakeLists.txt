@@ -26,7 +26,7 @@ dynamod_layer(adapter
     sources/cloud/gcs_source.cc sources/cloud/gzip_body.cc sources/object_store_source.cc
   TESTS
     signature/fetch_signature_test.cc verify/integrity_test.cc
-    sources/address_range_test.cc sources/confined_tree_test.cc sources/source_guard_test.cc
+    sources/address_range_test.cc sources/confined_tree_test.cc sources/source_guard_test.cc secrets/source_setup_test.cc
     revision_test.cc store_test.cc cache/cache_test.cc cache/disk_space_test.cc download/archive_layout_test.cc
     download/archive_test.cc download/block_buffer_test.cc download/stream_count_test.cc
     sources/oci/oci_parsers_test.cc sources/oci/oci_source_test.cc

@@ -79,7 +79,7 @@ class Store {
   [[nodiscard]] Async<Fetched> fetch(std::string uri, Pin pin, std::shared_ptr<Watch> watch);
   // The current revision, and the problems that the config and the safetensors header show. The
   // weights are fetched only if the source does not identify their version, or if the terms need
-  // their SHA-256 and neither the source nor a signature states it. Otherwise as fetch().
+  // their SHA-256 and the source does not state it. Otherwise as fetch().
   [[nodiscard]] Async<Resolved> resolve(std::string uri, lora::SourceTerms terms = {});
 
   // What `pattern` stands for: with "/*" at its end the adapters in the folders there, else itself.

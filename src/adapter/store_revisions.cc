@@ -34,19 +34,28 @@ std::string binding_lists(lora::SourceScheme scheme, const SourceGuard& guard) {
   return text;
 }
 
-// Whether a resolve can tell the digest without downloading the weights, and gains by it.
-bool can_skip_weights(const Snapshot& snapshot, const lora::SourceTerms& terms) {
+// Whether the agent's own prefixes, which may name a branch or a tag, cover `revision` of `uri`.
+// A caller chooses the revision, and it may be of any branch.
+bool may_ask_for(const SourceRestrictions& agent, const lora::SourceUri& uri,
+                 std::string_view revision) {
+  const std::string pinned =
+      fmt::format("{}://{}/{}@{}", to_string(uri.scheme), uri.authority, uri.path, revision);
+  return SourceGuard(agent, {}).check(pinned).has_value();
+}
+
+// Whether a resolve can tell the digest without downloading the weights, and gains by it. Their
+// hash in a signature is not enough: a model would move to a version whose weights do not match it.
+bool can_skip_weights(const Snapshot& snapshot) {
   std::uint64_t bytes = 0;
   bool is_stated = true;
   for (const SourceFile& file : snapshot.files) {
     bytes += file.size;
     if (file.sha256.empty() && file.size > kSmallFilesBytesMax) is_stated = false;
   }
-  return snapshot.form == Snapshot::Form::kFiles && bytes > kPartBytes &&
-         (is_stated || !terms.trust.empty());
+  return snapshot.form == Snapshot::Form::kFiles && bytes > kPartBytes && is_stated;
 }
 
-// The files with their SHA-256: the source's word, or measured for small files, or else "".
+// The files with their SHA-256: the source's word, or measured for small files.
 Async<std::vector<FileDigest>> listed_digests(RemoteFile remote, Snapshot snapshot) {
   std::vector<FileDigest> files;
   for (const SourceFile& file : snapshot.files) {
@@ -110,8 +119,9 @@ Async<Fetched> Store::fetch_revision(Job job, std::string revision, std::shared_
 // Only the hub and registries keep earlier revisions. Returns the current one if this one is lost.
 Async<Snapshot> Store::look_for(Job job, std::string revision) {
   const lora::SourceScheme scheme = job.parsed.scheme;
-  if ((scheme == lora::SourceScheme::kHf && is_commit(revision)) ||
-      (scheme == lora::SourceScheme::kOci && lora::is_content_digest(revision))) {
+  const bool is_kept = (scheme == lora::SourceScheme::kHf && is_commit(revision)) ||
+                       (scheme == lora::SourceScheme::kOci && lora::is_content_digest(revision));
+  if (is_kept && may_ask_for(options_.pool.restrictions, job.parsed, revision)) {
     Job pinned = job;
     pinned.parsed.revision = std::move(revision);
     Result<Snapshot> found = co_await look(std::move(pinned));
@@ -124,7 +134,7 @@ Async<Resolved> Store::resolve_job(Job job) {
   CO_TRY(Snapshot snapshot, co_await look(job));
   Resolved resolved{revision_of(job.parsed.scheme, snapshot)};
   const bool is_checked = has_integrity_terms(job.terms);
-  if (resolved.revision.empty() || (is_checked && !can_skip_weights(snapshot, job.terms))) {
+  if (resolved.revision.empty() || (is_checked && !can_skip_weights(snapshot))) {
     CO_TRY(Fetched whole,
            co_await fetch_listed(job, std::move(snapshot), std::make_shared<Watch>()));
     if (resolved.revision.empty()) resolved.revision = content_revision(whole.adapter.digest);
@@ -144,7 +154,7 @@ Async<Resolved> Store::resolve_job(Job job) {
   co_return resolved;
 }
 
-// Trusts what the source or the signature states about large files. Each load checks the bytes.
+// Trusts what the source states about large files. Each load checks the bytes.
 Async<Resolved> Store::check_listed(Job job, Snapshot snapshot) {
   Resolved resolved{revision_of(job.parsed.scheme, snapshot)};
   CO_TRY(std::vector<FileDigest> files, co_await listed_digests(remote_of(job), snapshot));

@@ -145,6 +145,7 @@ Result<SourceSecret> read_source_secret(const std::string& name, const json::val
   std::string scope =
       fmt::format("{}/{} {}\n", text_in(metadata, "namespace"), name, text_in(metadata, "uid"));
   std::string version = scope;
+  for (const std::string& prefix : secret.prefixes) version += prefix + "\n";
   for (const SecretKey& key : kSecretKeys) {
     TRY(std::string value, read_secret_key(name, object_in(object.get_object(), "data"), key));
     if (value.empty()) continue;

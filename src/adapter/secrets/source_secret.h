@@ -23,7 +23,7 @@ struct SourceSecret {
   // Identifies the object and its endpoints, and survives a rotation of the credentials. Cached
   // content is shared only within one scope, because an endpoint can claim to have any content.
   std::string scope = {};
-  std::string version = {};  // a hash that changes with any value; never stored or shown
+  std::string version = {};  // a hash of the values and prefixes; never stored or shown
 
   // Error kForbidden, which names the annotation.
   [[nodiscard]] Result<> check_covers(std::string_view uri) const;

@@ -11,16 +11,35 @@
 #include "adapter/sources/file_source.h"
 #include "adapter/sources/hf_source.h"
 #include "adapter/sources/http_source.h"
+#include "adapter/sources/object_store_source.h"
 
 namespace dynamod::adapter {
 
 namespace {
+
+// A redirect within one origin keeps the credentials, and may leave the Secret's prefixes.
+class CoveredTransport final : public http::Transport {
+ public:
+  CoveredTransport(SecretPtr secret, http::Transport& inner)
+      : secret_(std::move(secret)), inner_(inner) {}
+
+  Async<http::Response> send(Url peer, http::Request request, http::SendOptions options) override {
+    peer.target = request.target;
+    if (!secret_->check_covers(peer.text())) request.headers.remove("Authorization");
+    return inner_.send(std::move(peer), std::move(request), std::move(options));
+  }
+
+ private:
+  SecretPtr secret_;
+  http::Transport& inner_;
+};
 
 // Members are destroyed in reverse order, so each may refer to earlier ones.
 struct SourceAssembly {
   SecretPtr secret;
   std::unique_ptr<http::Transport> trusting;  // the Secret's CA bundle
   std::vector<std::unique_ptr<http::Transport>> guarded;
+  std::unique_ptr<http::Transport> covered;  // the Secret's prefixes, for http(s)
   Env aws_env;
   std::optional<AwsIdentity> aws;
   std::optional<SourceSetup> setup;
@@ -89,6 +108,32 @@ void add_secret_sources(SourceAssembly& assembly, const OwnAccess& own, const So
       nullptr);
 }
 
+std::shared_ptr<Source> web_source(SourceAssembly& assembly, const OwnAccess& own,
+                                   const SourceGuard& guard) {
+  http::Transport& guarded = assembly.transport(guard, lora::SourceScheme::kHttp, own.web);
+  if (!assembly.secret) return std::make_shared<HttpSource>(guarded);
+  assembly.covered = std::make_unique<CoveredTransport>(assembly.secret, guarded);
+  return std::make_shared<HttpSource>(*assembly.covered, assembly.secret->authorization());
+}
+
+// For the agent's endpoints under a Secret: only where they redirect to is restricted.
+SourceGuard own_endpoint_guard(SourceRestrictions restrictions, const lora::SourceTerms& terms) {
+  restrictions.restrict_addresses = true;
+  return SourceGuard(restrictions, {.allowed = terms.allowed});
+}
+
+// The parent of an allowed prefix holds the directories of other teams.
+void confine_listings(const SourceAssembly& assembly, const SourceGuard& guard) {
+  const auto may_list = [guard, secret = assembly.secret](std::string_view uri) {
+    return guard.check(uri).has_value() && (!secret || secret->check_covers(uri).has_value());
+  };
+  for (const auto& [scheme, source] : assembly.sources) {
+    if (auto* const objects = dynamic_cast<ObjectStoreSource*>(source.get())) {
+      objects->confine(may_list);
+    }
+  }
+}
+
 }  // namespace
 
 Sources build_sources(const OwnAccess& own, const SourceRestrictions& restrictions,
@@ -101,13 +146,11 @@ Sources build_sources(const OwnAccess& own, const SourceRestrictions& restrictio
   const SourceGuard guard(restrictions, terms);
   if (secret) {
     if (!secret->ca_bundle.empty()) assembly->trusting = own.make_transport(secret->ca_bundle);
-    add_secret_sources(*assembly, own, guard,
-                       SourceGuard(restrictions, {.allowed = terms.allowed}));
+    add_secret_sources(*assembly, own, guard, own_endpoint_guard(restrictions, terms));
   } else {
     add_own_sources(*assembly, own, guard);
   }
-  const auto web = std::make_shared<HttpSource>(assembly->transport(guard, kHttp, own.web),
-                                                secret ? secret->authorization() : "");
+  const std::shared_ptr<Source> web = web_source(*assembly, own, guard);
   assembly->sources[kHttp] = web;
   assembly->sources[kHttps] = web;
   if (add) {
@@ -117,6 +160,7 @@ Sources build_sources(const OwnAccess& own, const SourceRestrictions& restrictio
                     assembly->transport(guard, kGs, own.hub), secret ? *assembly->aws : own.aws});
     assembly->sources.merge(add(*assembly->setup));
   }
+  confine_listings(*assembly, guard);
   Sources sources;
   for (const auto& [scheme, source] : assembly->sources) {
     sources[scheme] = std::shared_ptr<Source>(assembly, source.get());

@@ -114,6 +114,7 @@ Async<ObjectStoreSource::Listing> ObjectStoreSource::list(std::string bucket, st
 Task<std::string> ObjectStoreSource::neighbours(std::string bucket, std::string prefix) {
   prefix.pop_back();
   const std::string parent = prefix.substr(0, prefix.rfind('/') + 1);
+  if (may_list_ && !may_list_(place(bucket, parent))) co_return "";
   const auto listing = co_await list(bucket, parent, 1);
   if (!listing || listing->names.empty()) co_return "";
   co_return fmt::format("; {} has {}", place(bucket, parent), names_text(listing->names));

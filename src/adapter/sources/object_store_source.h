@@ -3,7 +3,10 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <string>
+#include <string_view>
+#include <utility>
 #include <vector>
 
 #include "adapter/sources/source.h"
@@ -32,6 +35,12 @@ class ObjectStoreSource : public Source {
   [[nodiscard]] Async<std::optional<SourceFile>> find_signature(
       lora::SourceUri uri, std::optional<SourceFile> listed) override;
 
+  // The error of an empty prefix names what its parent directory has. After this call, it does so
+  // only if `may_list` accepts the parent's URI.
+  void confine(std::function<bool(std::string_view uri)> may_list) {
+    may_list_ = std::move(may_list);
+  }
+
  protected:
   enum class Depth : std::uint8_t { kTop, kAll };
 
@@ -59,6 +68,7 @@ class ObjectStoreSource : public Source {
   Task<std::string> neighbours(std::string bucket, std::string prefix);
 
   lora::SourceScheme scheme_;
+  std::function<bool(std::string_view uri)> may_list_;
 };
 
 }  // namespace dynamod::adapter

@@ -52,9 +52,8 @@ Target target_of(const ModelWorld& world) {
   Target stored = stored_target(world);
   if (!has_new_result(world)) return stored;
   const Resolution& resolution = world.source.resolution;
-  // A resolve may take a signature's word for large files, so weights that were tampered with come
-  // as a new revision with the old digest. The revision that is known to be good stays while it
-  // can.
+  // A resolve may take the source's word for large files, so damaged weights can come as a new
+  // revision with the old digest. The revision that is known to be good stays while it can.
   const bool is_same_content =
       !stored.revision.empty() && !stored.digest.empty() && stored.digest == resolution.digest;
   if (is_same_content && resolution.answered_request.empty() &&

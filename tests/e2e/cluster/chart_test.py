@@ -77,7 +77,9 @@ def test_chart_and_manifests_have_the_same_objects(scope, controllers, is_strict
     flags += [f"--controllers={controllers}", *(["--namespaced"] if scope == "namespaced" else [])]
     printed = {
         (item["kind"], item["metadata"]["name"]): item
-        for item in parse_manifests(installation.strict_manifests(*flags) if is_strict else dynamod("manifests", *flags))
+        for item in parse_manifests(
+            installation.strict_manifests(*flags) if is_strict else dynamod("manifests", *flags)
+        )
         if item["kind"] != "Namespace"  # Helm has --create-namespace.
     }
     repository, tag = IMAGE.split(":")

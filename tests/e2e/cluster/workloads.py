@@ -5,6 +5,7 @@ import hashlib
 import images
 import installation
 from commands import TIMEOUT, Object, apply, dynamod, eventually, get, kubectl
+from harness.metadata import NO_METADATA
 from harness.paths import REPOSITORY
 
 BASE_MODEL = "Qwen/Qwen3-0.6B"
@@ -13,7 +14,7 @@ BASE_ANSWER = "I have no adapter."
 # examples/mock/store.yaml serves this adapter.
 _WEIGHTS = REPOSITORY / "examples" / "adapters" / "hello" / "adapter_model.safetensors"
 ADAPTER_ANSWER = f"My weights are {hashlib.sha256(_WEIGHTS.read_bytes()).hexdigest()[:8]}."
-NO_METADATA_SERVICE = [{"name": "AWS_EC2_METADATA_DISABLED", "value": "true"}]
+NO_METADATA_SERVICE = [{"name": name, "value": value} for name, value in NO_METADATA.items()]
 
 
 def engine_pod() -> Object:

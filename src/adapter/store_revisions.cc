@@ -34,13 +34,17 @@ std::string binding_lists(lora::SourceScheme scheme, const SourceGuard& guard) {
   return text;
 }
 
-// Whether the agent's own prefixes, which may name a branch or a tag, cover `revision` of `uri`.
-// A caller chooses the revision, and it may be of any branch.
-bool may_ask_for(const SourceRestrictions& agent, const lora::SourceUri& uri,
-                 std::string_view revision) {
-  const std::string pinned =
-      fmt::format("{}://{}/{}@{}", to_string(uri.scheme), uri.authority, uri.path, revision);
-  return SourceGuard(agent, {}).check(pinned).has_value();
+// Only the hub and registries keep earlier revisions.
+bool can_ask_for(lora::SourceScheme scheme, std::string_view revision) {
+  return (scheme == lora::SourceScheme::kHf && is_commit(revision)) ||
+         (scheme == lora::SourceScheme::kOci && lora::is_content_digest(revision));
+}
+
+// A prefix may name one branch or tag. A load's revision can be any commit of the repository,
+// because a model's author can edit the annotation that carries it.
+bool covers_revision(const SourceSet& set, std::string_view uri, std::string_view revision) {
+  const std::string at_revision = fmt::format("{}@{}", uri.substr(0, uri.find('@')), revision);
+  return set.guard.check(at_revision) && (!set.secret || set.secret->check_covers(at_revision));
 }
 
 // Whether a resolve can tell the digest without downloading the weights, and gains by it. Their
@@ -73,8 +77,11 @@ Async<std::vector<FileDigest>> listed_digests(RemoteFile remote, Snapshot snapsh
 }  // namespace
 
 Async<Fetched> Store::fetch_pinned(Job job, Pin pin, std::shared_ptr<Watch> watch) {
-  const std::string pinned = narrow_fingerprint(job.scoped(fingerprint_of_pin(job.uri, pin)),
-                                                binding_lists(job.parsed.scheme, job.set->guard));
+  const bool must_be_current = can_ask_for(job.parsed.scheme, pin.revision) &&
+                               !covers_revision(*job.set, job.uri, pin.revision);
+  const std::string pinned = narrow_fingerprint(
+      job.scoped(fingerprint_of_pin(job.uri, pin)),
+      must_be_current ? "was current" : binding_lists(job.parsed.scheme, job.set->guard));
   // The cache keeps no signatures, so this alias records that one was verified for the revision.
   const std::string verified =
       narrow_fingerprint(pinned, job.terms.trust.empty() ? "" : lora::integrity_hash(job.terms));
@@ -116,12 +123,9 @@ Async<Fetched> Store::fetch_revision(Job job, std::string revision, std::shared_
   co_return fetched;
 }
 
-// Only the hub and registries keep earlier revisions. Returns the current one if this one is lost.
+// Returns the current revision if this one is lost, or may not be asked for.
 Async<Snapshot> Store::look_for(Job job, std::string revision) {
-  const lora::SourceScheme scheme = job.parsed.scheme;
-  const bool is_kept = (scheme == lora::SourceScheme::kHf && is_commit(revision)) ||
-                       (scheme == lora::SourceScheme::kOci && lora::is_content_digest(revision));
-  if (is_kept && may_ask_for(options_.pool.restrictions, job.parsed, revision)) {
+  if (can_ask_for(job.parsed.scheme, revision) && covers_revision(*job.set, job.uri, revision)) {
     Job pinned = job;
     pinned.parsed.revision = std::move(revision);
     Result<Snapshot> found = co_await look(std::move(pinned));

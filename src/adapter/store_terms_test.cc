@@ -92,6 +92,31 @@ TEST_F(StoreTermsTest, ASignatureIsCheckedAlsoWhenTheContentIsCached) {
   }
 }
 
+TEST_F(StoreTermsTest, APrefixThatNamesATagAdmitsNoOtherCommitAsARevision) {
+  const std::string tagged(40, 'f');
+  web.custom = [hub = web.custom, tagged](
+                   std::string place,
+                   const http::Request& request) -> std::optional<http::Response> {
+    if (place.contains("/revision/v1"))
+      return http::json_response(200, fmt::format(R"({{"id":"org/a","sha":"{}"}})", tagged));
+    if (place.contains(tagged)) place.replace(place.find(tagged), tagged.size(), kCommit);
+    return hub(place, request);
+  };
+  const std::string uri = "hf://org/a@v1";
+  EXPECT_EQ(load(uri, {kCommit, "uid", {.allowed = {"hf://org/a"}}}), "");
+  EXPECT_THAT(load(uri, {kCommit, "uid", {.allowed = {uri}}}), StartsWith("SourceChanged"));
+  EXPECT_EQ(load(uri, {tagged, "uid", {.allowed = {uri}}}), "");
+
+  secrets.put(loop, "team", {{"HF_TOKEN", "hf_team_token"}, {"HF_ENDPOINT", "https://hub.test"}});
+  restrict_secret(secrets.objects["team"], uri);
+  EXPECT_THAT(load(uri, {kCommit, "uid", {.secret = "team"}}), StartsWith("SourceChanged"));
+  EXPECT_EQ(load(uri, {tagged, "uid", {.secret = "team"}}), "");
+
+  restrictions.prefixes = {uri};
+  restart_agent();
+  EXPECT_THAT(load(uri, {kCommit, "uid"}), StartsWith("SourceChanged"));
+}
+
 TEST_F(StoreTermsTest, AnAllowListBindsCachedRevisionsToo) {
   const std::string uri = "https://w.test/team/a";
   web.custom = [](const std::string& place, const http::Request&) -> std::optional<http::Response> {

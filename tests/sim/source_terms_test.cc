@@ -442,6 +442,22 @@ TEST_P(SourceTermsSim, ASuspendedModelKeepsServingAndChangesNothing) {
   EXPECT_FALSE(cluster.model("m"));
 }
 
+TEST_P(SourceTermsSim, AQueuedLoadIsNotSentWithoutAPinThatCameLater) {
+  cluster.operator_options.pool.orders_per_worker = 1;
+  add_agents(1, 20s);
+  declare({}, "first");
+  cluster.start_operator();
+  cluster.run_for(5s);
+  declare({});
+  cluster.run_for(5s);
+  edit(pin('2'));
+  cluster.run_for(1min);
+  EXPECT_EQ(versions(), ".");
+  edit(pin('1'));
+  cluster.run_for(1min);
+  EXPECT_EQ(versions(), "1");
+}
+
 TEST_P(SourceTermsSim, SuspendingTakesALoadOutOfTheWorkersQueue) {
   cluster.operator_options.pool.orders_per_worker = 1;
   add_agents(1, 20s);

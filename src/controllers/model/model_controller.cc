@@ -69,14 +69,18 @@ Async<runtime::Requeue> ModelController::reconcile(kube::ObjectKey key) {
   co_return runtime::Requeue{std::max(*next - services_.clock.now(), Duration::zero())};
 }
 
-// The loads of a halted model that still wait in a worker's queue are taken out first.
+// Loads that still wait in a worker's queue are taken out first, if the model is halted or they
+// would be sent with terms that have changed since.
 ModelWorld ModelController::observe(const ModelPtr& model) {
   ModelWorld world = services_.observer.observe(model);
-  if (!is_halted(world)) return world;
+  const bool cancels_all = is_halted(world);
   bool has_cancelled = false;
   for (const EndpointView& endpoint : world.endpoints) {
-    for (const std::string& name : world.owned_names)
-      has_cancelled |= services_.pool.cancel_load(endpoint.pod_uid, name);
+    for (const std::string& name : world.owned_names) {
+      const auto& load = endpoint.adapter(name).running;
+      if (cancels_all || (load && !same_terms(load->terms.source, world.source.terms)))
+        has_cancelled |= services_.pool.cancel_load(endpoint.pod_uid, name);
+    }
   }
   if (has_cancelled) world = services_.observer.observe(model);
   return world;

@@ -2,6 +2,8 @@
 #include "controllers/model/workers/worker_queue.h"
 
 #include <algorithm>
+#include <iterator>
+#include <set>
 #include <utility>
 
 #include "protocol/lora/lora_id.h"
@@ -76,18 +78,29 @@ void WorkerQueue::submit(Operation operation) {
   if (!record.queued && was_queued) std::erase(state_.waiting, name);
 }
 
+// The name stays in `waiting`, because one change of the source policy can cancel every load.
 bool WorkerQueue::cancel_load(const std::string& name) {
   const auto found = state_.records.find(name);
   if (found == state_.records.end() || !found->second.queued || !found->second.queued->loads())
     return false;
   apply(found->second, event::Cancelled{});
-  std::erase(state_.waiting, found->first);
+  if (state_.waiting.size() > 2 * state_.records.size()) {
+    std::set<Text> seen;
+    std::erase_if(state_.waiting, [&](const Text& other) {
+      return !state_.records.contains(other) || !seen.insert(other).second;
+    });
+  }
   return true;
 }
 
 std::optional<Operation> WorkerQueue::start_next(SteadyTime now) {
-  const auto first = std::ranges::find_if(
-      state_.waiting, [this](const Text& name) { return !state_.records.at(name).has_call(); });
+  auto first = state_.waiting.begin();
+  while (first != state_.waiting.end()) {
+    const auto found = state_.records.find(*first);
+    const bool is_cancelled = found == state_.records.end() || !found->second.queued;
+    if (!is_cancelled && !found->second.has_call()) break;
+    first = is_cancelled ? state_.waiting.erase(first) : std::next(first);
+  }
   if (first == state_.waiting.end()) return std::nullopt;
   AdapterRecord& record = state_.records.at(*first);
   state_.waiting.erase(first);

@@ -118,6 +118,22 @@ TEST_F(WorkerQueueTest, TheSameOrderTwiceIsOneCall) {
   EXPECT_FALSE(queue_.has_waiting());
 }
 
+TEST_F(WorkerQueueTest, ACancelledLoadNeverStartsAndItsSuccessorKeepsItsTurn) {
+  list({});
+  for (const char* name : {"a", "b", "c"}) queue_.submit(order(Operation::Kind::kLoad, name));
+  EXPECT_TRUE(queue_.cancel_load("a"));
+  EXPECT_FALSE(queue_.cancel_load("a"));
+  for (int i = 0; i < 20; ++i) {
+    EXPECT_TRUE(queue_.cancel_load("b"));
+    queue_.submit(order(Operation::Kind::kLoad, "b", "s2"));
+  }
+  std::vector<std::string> started;
+  while (const auto next = queue_.start_next(now_))
+    started.push_back(next->name.str() + " " + next->source.str());
+  EXPECT_THAT(started, ElementsAre("b s2", "c s1"));
+  EXPECT_FALSE(queue_.has_waiting());
+}
+
 TEST_F(WorkerQueueTest, AnotherOrderForTheNameFollowsTheOneThatRuns) {
   list({});
   queue_.submit(order(Operation::Kind::kLoad));

@@ -8,7 +8,6 @@
 #include "base/text/duration.h"
 #include "base/text/hash.h"
 #include "kinds/model/source_validation.h"
-#include "protocol/lora/source_prefix.h"
 
 namespace dynamod::controllers::model {
 
@@ -18,11 +17,12 @@ std::string hash_or_empty(std::string_view text) {
   return text.empty() ? "" : sha256_hex(text);
 }
 
+// `allowed_uri` is the spec's URI, or "" if the policy denies the spec. Only the prefixes of that
+// URI are renewed in the status.
 bool allows_location(const kinds::SourceRules& rules, const kinds::AcceptedVersion& accepted,
-                     std::string_view spec_uri) {
+                     std::string_view allowed_uri) {
   if (!rules.allow) return true;
-  if (accepted.source_hash == source_hash(spec_uri))
-    return lora::is_under_any_prefix(spec_uri, *rules.allow);
+  if (!allowed_uri.empty() && accepted.source_hash == source_hash(allowed_uri)) return true;
   const auto is_listed = [&](const std::string& prefix) {
     return std::ranges::find(*rules.allow, prefix) != rules.allow->end();
   };
@@ -47,8 +47,10 @@ SourceView describe_source(const kinds::SourcePolicy& policy, const kinds::Dynam
   if (model.spec.model_type != kinds::ModelType::kLora) return view;
   const std::optional<kinds::ModelSource>& source = model.spec.source;
   const kinds::SourceRules rules = kinds::source_rules(policy, model.metadata.ns);
+  Result<lora::SourceTerms> terms = lora::SourceTerms();
+  if (source) terms = kinds::source_terms(policy, model.metadata.ns, *source);
   if (const auto& accepted = model.status.accepted) {
-    const std::string_view uri = source ? std::string_view(source->uri) : "";
+    const std::string_view uri = source && terms ? std::string_view(source->uri) : "";
     view.permits_accepted =
         allows_location(rules, *accepted, uri) && meets_signature_rules(rules, *accepted);
   }
@@ -58,7 +60,6 @@ SourceView describe_source(const kinds::SourcePolicy& policy, const kinds::Dynam
   if (!source->interval.empty()) {
     if (const auto interval = parse_duration(source->interval)) view.interval = *interval;
   }
-  Result<lora::SourceTerms> terms = kinds::source_terms(policy, model.metadata.ns, *source);
   if (!terms) {
     view.denial = std::move(terms).error().message;
     // The status goes on describing the copies by the terms under which they were loaded.

@@ -189,6 +189,12 @@ TEST(DescribeSource, JudgesTheAcceptedVersionByTheCurrentPolicy) {
                                       .integrity = lora::integrity_hash({.digest = digest})};
   const kinds::AcceptedVersion verified{
       .digest = digest, .integrity = "of keys", .signers_hash = sha256_hex("signer")};
+  const auto signed_under = [&](const std::string& prefix) {
+    kinds::AcceptedVersion version = verified;
+    version.source_hash = current.source_hash;
+    version.allowed_prefixes = {prefix};
+    return version;
+  };
 
   const struct {
     kinds::SourceRules rules;
@@ -204,6 +210,9 @@ TEST(DescribeSource, JudgesTheAcceptedVersionByTheCurrentPolicy) {
       {{.require_signature = true}, current, false},
       {{.require_signature = true}, pinned, false},
       {{.require_signature = true}, verified, true},
+      // The spec has lost its `verify`, so gateways would go on sending the stored prefixes.
+      {{.allow = Prefixes{"s3://b/"}, .require_signature = true}, signed_under("s3://b/"), true},
+      {{.allow = Prefixes{"s3://b/"}, .require_signature = true}, signed_under("s3://"), false},
       {{.signers = "signer"}, verified, true},
       {{.signers = "successor"}, verified, false},
   };

@@ -138,7 +138,7 @@ class WorkerQueue {
   // Everything that a restart of the worker invalidates.
   struct Incarnation {
     std::map<Text, AdapterRecord, std::less<>> records;
-    std::deque<Text> waiting;                            // names with a queued operation
+    std::deque<Text> waiting;                            // queued or cancelled; may repeat
     std::array<std::size_t, kPhaseCount> by_phase = {};  // kIdle is not counted; see apply()
     std::size_t resident = 0;
     std::optional<std::vector<std::uint32_t>> lora_ids;  // of listed names, sorted; Dynamo only

@@ -75,7 +75,9 @@ WebRequest form_request(Url url, const FormFields& fields) {
   return {.method = "POST",
           .url = std::move(url),
           .headers = {{"Content-Type", "application/x-www-form-urlencoded"}},
-          .body = encode_query(fields)};
+          .body = encode_query(fields),
+          // The fields are credentials, and a redirect would take the body to its target.
+          .redirects = WebRequest::Redirects::kAnswer};
 }
 
 Result<AccessToken> parse_token_response(std::string_view text, WallTime now) {

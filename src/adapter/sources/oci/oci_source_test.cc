@@ -1,6 +1,8 @@
 // oci:// and pushing, against a scripted registry: layers, revisions, and where credentials go.
 #include "adapter/sources/oci/oci_source.h"
 
+#include <array>
+
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -369,6 +371,39 @@ TEST_F(OciCloudTest, NoOtherRegistryOrTokenServerGetsAnIdentity) {
   use_clouds();
   EXPECT_THAT(fetch("oci://us-docker.pkg.dev/team/a"), HasSubstr("token server on another host"));
   EXPECT_EQ(registry.sent_to("auth.test"), "");
+}
+
+TEST_F(OciCloudTest, ATokenInABodyFollowsNoRedirect) {
+  for (const std::string path : {"/oauth2/exchange", "/oauth2/token"}) {
+    require_tokens("https://team.azurecr.io/oauth2/token", "refresh_token=refresh");
+    use_clouds();
+    registry.answer = [path, guard = registry.answer](const RegistryCall& call) {
+      if (call.url.target != path) return guard(call);
+      return std::optional(with_header(307, "Location", "https://other.test/token"));
+    };
+    EXPECT_THAT(fetch("oci://team.azurecr.io/team/a"), HasSubstr("answers 307")) << path;
+    EXPECT_EQ(registry.sent_to("other.test"), "") << path;
+  }
+}
+
+// As GKE's metadata server in a pod's first seconds, or after a token was revoked.
+TEST_F(OciCloudTest, ARefusalAsksTheCloudForAnotherToken) {
+  const std::array<std::string, 3> rows[] = {
+      {"us-docker.pkg.dev", "google.test", basic_of("oauth2accesstoken:cloud-token")},
+      {"team.azurecr.io", "azure.test", "refresh_token=refresh"}};
+  for (const auto& [host, cloud, grant] : rows) {
+    require_tokens("https://" + host + "/oauth2/token", grant);
+    use_clouds();
+    const auto ready = registry.answer;
+    registry.answer = [ready, early = cloud](const RegistryCall& call) {
+      if (call.url.host != early) return ready(call);
+      return std::optional(http::json_response(200, R"({"access_token":"revoked"})"));
+    };
+    EXPECT_THAT(fetch("oci://" + host + "/team/a"), StartsWith("SourceDenied")) << host;
+    registry.answer = ready;
+    loop.run_for(15s);
+    EXPECT_EQ(fetch("oci://" + host + "/team/a"), "") << host;
+  }
 }
 
 class OciPushTest : public OciSourceTest {

@@ -16,7 +16,8 @@ namespace dynamod::adapter {
 
 namespace {
 
-constexpr std::size_t kSessionsMax = 10'000;  // beyond it, repositories log in again
+// A registry can make each take 40 kB. Beyond this, repositories log in again.
+constexpr std::size_t kSessionsMax = 1024;
 // How long a password is used before the docker config is read again.
 constexpr Duration kPasswordLifetime = std::chrono::minutes(5);
 // Without progress. A registry may copy a whole blob before it answers.
@@ -117,6 +118,9 @@ Async<WebAnswer> RegistryClient::send(RegistryRequest request) {
   }
   const LoginLock lock(*this, key);
   sessions_.erase(key);
+  Result<WebAnswer> answer = co_await log_in(request, *challenge);
+  const bool is_denied = !answer && is_denial(answer.error());
+  if (!is_denied || !logins_.forget_token(request.repository.host)) co_return answer;
   co_return co_await log_in(std::move(request), *std::move(challenge));
 }
 

@@ -68,6 +68,12 @@ Async<std::vector<RegistryLogin>> RegistryLogins::find(OciRepository repository)
   co_return logins;
 }
 
+bool RegistryLogins::forget_token(const std::string& host) {
+  const RegistryCloud cloud = registry_cloud(host);
+  if (cloud == RegistryCloud::kGoogle) return google_.forget();
+  return cloud == RegistryCloud::kAzure && azure_.forget(kAzureRegistryScope);
+}
+
 std::string RegistryLogins::advice(const OciRepository& repository) const {
   const Credentials& credentials = services_.cloud.credentials;
   if (!credentials.is_own()) {

@@ -33,6 +33,10 @@ class RegistryLogins {
   // Errors: kUnauthorized, or one that is worth another try.
   [[nodiscard]] Async<std::vector<RegistryLogin>> find(OciRepository repository);
 
+  // Call it when `host` has refused a login. Returns whether find() will now ask Google or Azure
+  // for a token again; see TokenCache::forget().
+  bool forget_token(const std::string& host);
+
   // How to provide credentials for `repository`, as the end of a sentence.
   [[nodiscard]] std::string advice(const OciRepository& repository) const;
 

@@ -16,6 +16,8 @@ namespace {
 
 constexpr int kObjectPagesMax = 200;  // of 1,000 objects; an adapter's directory has ten
 constexpr std::size_t kObjectNamesKept = 100;
+// The stores allow 1,024 characters. A server that a Secret names could fill each page with one.
+constexpr std::size_t kObjectNameBytesMax = 4096;
 
 bool belongs_to_snapshot(std::string_view name) {
   return name == kSignatureName || is_adapter_file(name);
@@ -93,6 +95,7 @@ Async<ObjectStoreSource::Listing> ObjectStoreSource::list(std::string bucket, st
   // Some servers list more than they are asked for.
   const auto note_name = [&](const std::string& key) {
     std::string name = key.starts_with(prefix) ? key.substr(prefix.size()) : "";
+    if (name.size() > kObjectNameBytesMax) return std::string();
     if (!name.empty() && listing.names.size() < kObjectNamesKept) listing.names.push_back(name);
     return name;
   };

@@ -87,6 +87,14 @@ TEST_F(CloudSourceTest, AnErrorSaysWhatIsThere) {
   }
 }
 
+TEST_F(CloudSourceTest, ANameLongerThanAnyStoreAllowsIsNotKept) {
+  put("team/other/README.md", "none");
+  put("team/other/" + std::string(5000, 'x'), "none");
+  for (const std::string& root : roots) {
+    EXPECT_THAT(fetch(root + "team/other"), ::testing::EndsWith("there is README.md"));
+  }
+}
+
 TEST_F(CloudSourceTest, AnEndlessListingEnds) {
   web.custom = [](const std::string&, const http::Request&) {
     return http::json_response(200, R"({"nextPageToken":"again"})");

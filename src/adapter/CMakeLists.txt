@@ -36,5 +36,5 @@ dynamod_layer(adapter
     sources/sources_test.cc verify/adapter_config_test.cc verify/engine_verdicts_test.cc verify/inspector_test.cc
     verify/judge_test.cc verify/lora_options_test.cc verify/python_json_test.cc verify/safetensors_test.cc
     sources/cloud/cloud_identity_test.cc sources/cloud/cloud_source_test.cc
-    secrets/source_secret_test.cc store_secrets_test.cc store_terms_test.cc
+    secrets/source_secret_test.cc store_secrets_test.cc store_terms_test.cc store_cloud_secrets_test.cc
   TEST_USES testing)

@@ -45,7 +45,7 @@ struct SourceFile {
 struct Snapshot {
   enum class Form : std::uint8_t {
     kFiles,
-    kArchive,  // one file, which holds those of the adapter
+    kArchive,  // one or more archives, and any plain files beside them (download/layers.h)
   };
 
   Form form = Form::kFiles;

@@ -82,9 +82,9 @@ Async<Fetched> Store::fetch_pinned(Job job, Pin pin, std::shared_ptr<Watch> watc
   const std::string pinned = narrow_fingerprint(
       job.scoped(fingerprint_of_pin(job.uri, pin)),
       must_be_current ? "was current" : binding_lists(job.parsed.scheme, job.set->guard));
-  // The cache keeps no signatures, so this alias records that one was verified for the revision.
-  const std::string verified =
-      narrow_fingerprint(pinned, job.terms.trust.empty() ? "" : lora::integrity_hash(job.terms));
+  // Records that the content met the terms: the cache keeps no signatures. Content that a digest
+  // chose may be of another revision, so it is recorded under this alias alone.
+  const std::string verified = narrow_fingerprint(pinned, lora::integrity_hash(job.terms));
   CO_TRY(std::optional<Fetched> fetched, co_await find_cached(verified));
   if (fetched && !job.terms.digest.empty() &&
       job.terms.digest != "sha256:" + fetched->adapter.digest) {
@@ -97,9 +97,10 @@ Async<Fetched> Store::fetch_pinned(Job job, Pin pin, std::shared_ptr<Watch> watc
   if (!fetched) {
     CO_TRY(fetched, co_await fetch_revision(job, pin.revision, std::move(watch)));
     if (breaks_integrity(fetched->report.problems)) co_return *std::move(fetched);
-    auto alias = [this, pinned, verified, digest = fetched->adapter.digest] -> Result<> {
-      CHECK_OK(cache_.alias(pinned, digest));
-      return verified == pinned ? Result<>() : cache_.alias(verified, digest);
+    const bool is_of_revision = job.terms.digest.empty() && verified != pinned;
+    auto alias = [=, this, digest = fetched->adapter.digest] -> Result<> {
+      if (is_of_revision) CHECK_OK(cache_.alias(pinned, digest));
+      return cache_.alias(verified, digest);
     };
     (void)co_await offload(services_.offload, std::move(alias));  // else the source is asked again
   }

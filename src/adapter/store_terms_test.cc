@@ -53,6 +53,7 @@ TEST_F(StoreTermsTest, AMismatchIsReportedForCachedContentAndDownloadedOnce) {
 TEST_F(StoreTermsTest, WithADigestTheContentDecidesAndNotTheRevision) {
   EXPECT_THAT(load("s3://bucket/a", {"files-earlier", "uid"}), StartsWith("SourceChanged"));
   EXPECT_EQ(load("s3://bucket/a", {"files-earlier", "uid", {.digest = digest()}}), "");
+  EXPECT_THAT(load("s3://bucket/a", {"files-earlier", "uid"}), StartsWith("SourceChanged"));
 }
 
 TEST_F(StoreTermsTest, AResolveDownloadsLargeWeightsOnlyIfNobodyStatesTheirHash) {

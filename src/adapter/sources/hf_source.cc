@@ -19,6 +19,9 @@ namespace {
 constexpr std::size_t kStorageMax = 10'000;
 constexpr std::size_t kRefBytesMax = 4096;
 constexpr int kTreePagesMax = 200;  // of 1,000 files
+// The names are kept for messages. A model's Secret may name the hub, so its lists are not trusted.
+constexpr std::size_t kHubNamesMax = 10'000;
+constexpr std::size_t kHubNameBytesMax = 1024;
 
 constexpr std::string_view kNoRevision = "there is no such revision";
 // Before the locator of a file in the local cache; the others are targets at the hub.
@@ -66,12 +69,14 @@ Result<> add_entry(const json::value& value, const EntryWords& words, HubListing
     if (!name.starts_with(listing.directory + "/")) return {};
     name.erase(0, listing.directory.size() + 1);
   }
-  if (name.empty()) return {};
+  if (name.empty() || name.size() > kHubNameBytesMax) return {};
   // A description has no directories, only the files in them.
   const bool is_folder = text_in(entry, "type") == "directory" || name.contains('/');
   const std::string shown = is_folder ? name.substr(0, name.find('/')) + "/" : name;
-  if (listing.names.empty() || listing.names.back() != shown) listing.names.push_back(shown);
+  const bool is_new = listing.names.empty() || listing.names.back() != shown;
+  if (is_new && listing.names.size() < kHubNamesMax) listing.names.push_back(shown);
   if (is_folder || (!is_adapter_file(name) && name != kSignatureName)) return {};
+  if (has_file(listing.files, name)) return {};
   const json::object& large = object_in(entry, "lfs");
   const std::int64_t size = integer_in(large, "size", integer_in(entry, "size"));
   if (size < 0) return fail(Error::Kind::kInvalid, "the hub's answer has a file below zero bytes");

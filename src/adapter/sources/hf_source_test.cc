@@ -155,6 +155,19 @@ TEST(RateLimitReset, IsThatOfTheExhaustedPolicies) {
   }
 }
 
+TEST(HubListing, DoesNotGrowWithAnEndlessList) {
+  json::array page{json::object{{"path", std::string(2000, 'n')}}};
+  for (int i = 0; i < 6000; ++i) {
+    page.push_back({{"path", "adapter_config.json"}, {"size", 1}});
+    page.push_back({{"path", std::to_string(i)}, {"size", 1}});
+  }
+  HubListing listing{.commit = "c0", .files = {}, .names = {}};
+  ASSERT_TRUE(add_hub_page(encode_json(page), listing));
+  EXPECT_EQ(listing.files.size(), 1);
+  EXPECT_EQ(listing.names.size(), 10'000);
+  EXPECT_EQ(listing.names.front(), "adapter_config.json");
+}
+
 TEST(ExpandPath, LeavesWhatIsNotSet) {
   const Env env({{"HOME", "/h"}, {"A", "$B"}, {"B", "b"}});
   EXPECT_EQ(expand_path("~/$A/${B}x/$C/${B/~/$", env), "/h/$B/bx/$C/${B/~/$");

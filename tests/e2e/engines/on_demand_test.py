@@ -234,7 +234,7 @@ def test_every_answer_is_from_the_requested_adapter(kind, reference, tmp_path):
         fleet.wait_ready(ADAPTERS[kind])
         check(fleet, reference, ADAPTERS[kind])
     finally:
-        fleet.up.stop(120)
+        fleet.up.stop(START_SECONDS)  # an engine that is still starting takes its whole grace period
 
 
 def check(fleet: Fleet, reference: Reference, count: int) -> None:

@@ -174,7 +174,7 @@ TEST_F(StoreSecretsTest, APinnedRevisionIsCheckedOnceForEachRotation) {
   secrets.put(loop, "reader", keys("AKIDLISTER"));
   EXPECT_THAT(load(kPrivateUri, pin), StartsWith("SourceDenied"));
   secrets.put(loop, "reader", keys("AKIDREADER2"));
-  web.files[std::string(kBucket) + "/a/adapter_config.json"] += " ";  // the source has moved on
+  web.files[std::string(kBucket) + "/a/adapter_config.json"] += ' ';  // the source has moved on
   web.sent_bytes = 0;
   EXPECT_TRUE(get(kPrivateUri, pin).value().was_cached);
   EXPECT_EQ(web.sent_bytes, 2U);

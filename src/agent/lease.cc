@@ -44,7 +44,8 @@ Result<Duration> hold_in(const http::Headers& headers) {
 
 Result<lora::SourceTerms> terms_in(const http::Headers& headers) {
   if (!headers.find(placement::kTermsHeader)) return lora::SourceTerms();
-  TRY(const std::string text, decoded_header(headers, placement::kTermsHeader, kCarriedTermsSizeMax));
+  TRY(const std::string text,
+      decoded_header(headers, placement::kTermsHeader, kCarriedTermsSizeMax));
   const Result<json::value> value = decode_json(text);
   if (!value) return bad_header(placement::kTermsHeader, "it is not JSON");
   Result<lora::SourceTerms> terms = lora::parse_source_terms(*value);

@@ -228,11 +228,10 @@ std::optional<Assignment> Router::assign(const Target& target, Holders holders,
   const std::vector<WorkerId> excluded = pool.ids_of(tried);
   const Model* model = target.model.get();
   const std::optional<Fleet::Route> route =
-      model == nullptr
-          ? pool.fleet.route_base(excluded)
-          : pool.fleet.route({model->version, model->name, model->demand(), holders,
-                              model->needs_terms},
-                             excluded);
+      model == nullptr ? pool.fleet.route_base(excluded)
+                       : pool.fleet.route({model->version, model->name, model->demand(), holders,
+                                           model->needs_terms},
+                                          excluded);
   if (!route) return std::nullopt;
   return Assignment(*this, target.base, Role::kDecode, *route);
 }

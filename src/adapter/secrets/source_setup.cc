@@ -157,7 +157,8 @@ Sources build_sources(const OwnAccess& own, const SourceRestrictions& restrictio
     assembly->setup.emplace(
         SourceSetup{{secret ? secret->env : own.aws.services().env, terms.secret},
                     assembly->transport(guard, kOci, own.web),
-                    assembly->transport(guard, kGs, own.hub), secret ? *assembly->aws : own.aws});
+                    assembly->transport(guard, kGs, own.hub),
+                    secret ? *assembly->aws : own.aws});
     assembly->sources.merge(add(*assembly->setup));
   }
   confine_listings(*assembly, guard);

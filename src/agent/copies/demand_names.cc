@@ -32,7 +32,8 @@ VersionsByName decode_demand_names(std::string_view text) {
   for (const auto& member : object_in(*object, "names")) {
     const json::value& version = member.value();
     names[std::string(member.key())] = {string_at(version, "uid"), string_at(version, "source"),
-                                        string_at(version, "revision"), string_at(version, "digest")};
+                                        string_at(version, "revision"),
+                                        string_at(version, "digest")};
   }
   return names;
 }

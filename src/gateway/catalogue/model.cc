@@ -84,7 +84,8 @@ std::optional<Model> read_model(const json::object& object, TextPool& texts) {
                                 .digest = model.version.digest,
                                 .allowed = texts_in(accepted, "allowedPrefixes")};
   if (terms != lora::SourceTerms()) {
-    model.terms = texts.get(percent_encode(encode_json(lora::encode_source_terms(terms)), ":/,[]{}\""));
+    model.terms =
+        texts.get(percent_encode(encode_json(lora::encode_source_terms(terms)), ":/,[]{}\""));
   }
   model.needs_terms = !terms.secret.empty() || !terms.digest.empty();
   model.is_accepted = !model.version.source.empty() && !text_in(accepted, "modelName").empty();

@@ -29,7 +29,7 @@ struct Model {
   Text uri = {};
   Text terms = {};           // the value of placement::kTermsHeader; "" if there are none
   bool needs_terms = false;  // an agent that ignored them would serve something else
-  Text failure = {};  // the reason why no worker has loaded it, if waiting will not help
+  Text failure = {};         // the reason why no worker has loaded it, if waiting will not help
 
   [[nodiscard]] placement::Demand demand() const {
     return {.key = rendezvous_key, .copies_max = uri.empty() ? 0 : copies_max};

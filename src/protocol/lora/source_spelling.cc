@@ -263,8 +263,8 @@ Respelling from_text_without_scheme(std::string_view text) {
   const std::vector<std::string_view> segments = split_path(text);
   if (segments.size() < 2) return {};
   if (is_hub_host(segments[0])) return from_web("https", text);
-  const bool is_tagged_on_host = segments[0].find_first_of(".:") != std::string_view::npos &&
-                                 segments.back().contains(':');
+  const bool is_tagged_on_host =
+      segments[0].find_first_of(".:") != std::string_view::npos && segments.back().contains(':');
   if (is_known_registry(segments[0]) || is_tagged_on_host) return from_image_reference(text);
   if (segments.size() > 2) return {};
   return {from_hub_uri(text).uri, ", or s3:// for a bucket"};
@@ -290,7 +290,8 @@ Respelling respell_source(std::string_view text) {
   if (is_any_of(scheme, {"az", "azure", "abfs", "abfss", "wasb", "wasbs"})) {
     return from_azure_uri(rest);
   }
-  if (scheme == "oci" || scheme == "oras") return {"oci://" + std::string(rest.substr(0, rest.find('?')))};
+  if (scheme == "oci" || scheme == "oras")
+    return {"oci://" + std::string(rest.substr(0, rest.find('?')))};
   if (scheme == "docker") return from_image_reference(rest);
   if (std::ranges::count(kS3CompatibleSchemes, scheme) > 0) {
     return {from_s3_uri(rest).uri, ", with the store's S3 endpoint in AWS_ENDPOINT_URL"};

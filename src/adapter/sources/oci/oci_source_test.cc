@@ -174,7 +174,7 @@ TEST_F(OciSourceTest, APinnedRevisionIsFetchedAfterItsTagHasMoved) {
 
 TEST_F(OciSourceTest, AManifestMustHaveItsDigest) {
   EXPECT_EQ(fetch(fmt::format("{}:other@{}", kOciUri, digest)), "");
-  web.files[oci_manifest_place(digest)] += " ";
+  web.files[oci_manifest_place(digest)] += ' ';
   EXPECT_THAT(fetch(fmt::format("{}@{}", kOciUri, digest)), HasSubstr("instead of " + digest));
   web.file_headers.set("Docker-Content-Digest", "sha256:" + std::string(64, '0'));
   EXPECT_THAT(fetch(kOciUri), HasSubstr("the manifest has the digest " + digest));

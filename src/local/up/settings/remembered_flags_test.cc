@@ -100,7 +100,7 @@ TEST_F(RememberedFlagsTest, ReadsFormat1) {
       directory_ + "/flags.json",
       R"({"format":1,"lastPort":6444,"port":1,"imageMap":"/m","gpus":4,"logLevel":"error"})"));
   EXPECT_EQ(read_remembered_flags(*files_, directory_),
-            (RememberedFlags{1, "/m", 4, LogLevel::kError, 6444}));
+            (RememberedFlags{1, "/m", 4, LogLevel::kError, std::nullopt, 6444}));
 }
 
 TEST_F(RememberedFlagsTest, AnUnreadableFileNamesTheWayOut) {

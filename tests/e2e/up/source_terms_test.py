@@ -1,6 +1,8 @@
-"""A pin, an interval, dynamod.dev/reconcile and spec.suspend, as clients of a gateway see them."""
+"""A pin, a signature, an interval, dynamod.dev/reconcile and spec.suspend, as clients of a gateway see them."""
 
+import contextlib
 import json
+import shutil
 import sys
 from pathlib import Path
 
@@ -10,6 +12,7 @@ from conftest import eventually
 from gateway_test import WAIT, Service, graph, model, write_adapter
 from harness.metadata import NO_METADATA
 from harness.paths import DYNAMOD
+from integrity_test import KEY, RECORDED, sign, tamper
 
 
 class Adapter:
@@ -50,35 +53,41 @@ class Adapter:
         self.machine.kubectl("wait", f"dynamomodel/{self.name}", f"--for={condition}", WAIT)
 
 
-@pytest.fixture
-def served(machine, monkeypatch):
-    """Yields the gateway's Service, and the adapters by name."""
+@contextlib.contextmanager
+def serving(machine, monkeypatch, models: list[dict], *flags: str):
+    """Yields the gateway's Service once every model is ready."""
     for name, value in NO_METADATA.items():
         monkeypatch.setenv(name, value)
     monkeypatch.setenv("XDG_CACHE_HOME", str(machine.folder / "cache"))
-    policies = {"pinned": "All", "moving": "Replicas", "demand": "OnDemand"}
-    adapters = {name: Adapter(machine, name, policy) for name, policy in policies.items()}
-    adapters["pinned"].manifest["spec"]["source"]["digest"] = adapters["pinned"].digest()
-    adapters["moving"].manifest["spec"]["source"]["interval"] = "5s"
     # With room for every version, no copy is evicted and no load waits for a slot.
     monkeypatch.setattr("gateway_test.HOST_SLOTS", 16)
-    objects = [graph(), *(adapter.manifest for adapter in adapters.values())]
-    (machine.folder / "objects.json").write_text("\n".join(map(json.dumps, objects)))
+    (machine.folder / "objects.json").write_text("\n".join(map(json.dumps, [graph(), *models])))
     engine = [sys.executable, str(Path(__file__).parent / "plain_vllm.py")]
     images = [
         {"pattern": "vllm/*", "entrypoint": engine},
         {"pattern": "dynamod*", "entrypoint": [str(DYNAMOD)]},
     ]
     (machine.folder / "images.yaml").write_text(json.dumps({"images": images}))
-    machine.start("--image-map=images.yaml", "-f", "objects.json")
+    machine.start("--image-map=images.yaml", "-f", "objects.json", *flags)
     eventually(lambda: "Ctrl-C stops everything" in machine.printed(), "everything ready")
     service = Service(machine)
     try:
         eventually(lambda: service.addresses, "the gateway's address")
-        yield service, adapters
+        yield service
     finally:
         service.watch.terminate()
         service.watch.wait()
+
+
+@pytest.fixture
+def served(machine, monkeypatch):
+    """Yields the gateway's Service, and the adapters by name."""
+    policies = {"pinned": "All", "moving": "Replicas", "demand": "OnDemand"}
+    adapters = {name: Adapter(machine, name, policy) for name, policy in policies.items()}
+    adapters["pinned"].manifest["spec"]["source"]["digest"] = adapters["pinned"].digest()
+    adapters["moving"].manifest["spec"]["source"]["interval"] = "5s"
+    with serving(machine, monkeypatch, [adapter.manifest for adapter in adapters.values()]) as service:
+        yield service, adapters
 
 
 def test_clients_get_only_the_content_that_the_model_asks_for(machine, served):
@@ -125,3 +134,37 @@ def test_clients_get_only_the_content_that_the_model_asks_for(machine, served):
     moving.edit(suspend=False)
     expect(moving, newest)
     moving.wait("jsonpath={.status.lastHandledReconcileAt}=second")
+
+
+def test_clients_get_only_what_the_namespaces_signer_has_signed(machine, monkeypatch):
+    unsigned = shutil.copytree(RECORDED / "adapter", machine.folder / "unsigned")
+    signed = shutil.copytree(unsigned, machine.folder / "signed")
+    sign(signed, "p256")
+    foreign = shutil.copytree(unsigned, machine.folder / "foreign")
+    sign(foreign, "p384")
+    policy = {"namespaces": {"dynamo-system": {"signers": KEY.read_text()}}}
+    (machine.folder / "policy.json").write_text(json.dumps(policy))
+    policies = {"kept": "All", "demand": "OnDemand"}
+    models = [model(name, signed, policy) for name, policy in policies.items()]
+
+    def wait_for_refusal(name: str) -> None:
+        eventually(lambda: "SignatureInvalid" in json.dumps(machine.get("dynamomodel", name)), f"{name} refused")
+
+    with serving(machine, monkeypatch, models, "--source-policy=policy.json") as service:
+        eventually(lambda: all(service.chat(name)[0].startswith("My weights") for name in policies), "answers")
+        answer = service.chat("kept")[0]
+
+        # An author's own key does not replace the administrator's.
+        refused = [model("unsigned", unsigned, "OnDemand"), model("foreign", foreign, "All")]
+        refused[1]["spec"]["source"]["verify"] = {"publicKey": (RECORDED / "p384.pub").read_text()}
+        (machine.folder / "refused.json").write_text("\n".join(map(json.dumps, refused)))
+        machine.kubectl("apply", "-f", machine.folder / "refused.json")
+        for name in ("unsigned", "foreign"):
+            wait_for_refusal(name)
+            assert service.chat(name)[0].startswith("HTTP ")
+
+        tamper(signed)
+        machine.kubectl("annotate", "dynamomodel", *policies, "dynamod.dev/reconcile=now")
+        for name in policies:
+            wait_for_refusal(name)
+            assert service.chat(name)[0] == answer

@@ -36,16 +36,6 @@ bool is_dns_part(std::string_view part) {
          std::ranges::all_of(part, legal);
 }
 
-bool is_dns_subdomain(std::string_view text) {
-  if (text.size() > kLabelPrefixMax) return false;
-  while (true) {
-    const auto dot = text.find('.');
-    if (!is_dns_part(text.substr(0, dot))) return false;
-    if (dot == std::string_view::npos) return true;
-    text.remove_prefix(dot + 1);
-  }
-}
-
 // What `>` and `<` compare; a label that is no number is neither greater nor less.
 std::optional<std::int64_t> number_of(std::string_view value) {
   std::int64_t number = 0;
@@ -247,6 +237,16 @@ std::string LabelSelector::text() const {
 Result<LabelSelector> parse_label_selector(std::string_view text) {
   TRY(auto requirements, Parser(text).parse());
   return LabelSelector(std::move(requirements));
+}
+
+bool is_dns_subdomain(std::string_view text) {
+  if (text.size() > kLabelPrefixMax) return false;
+  while (true) {
+    const auto dot = text.find('.');
+    if (!is_dns_part(text.substr(0, dot))) return false;
+    if (dot == std::string_view::npos) return true;
+    text.remove_prefix(dot + 1);
+  }
 }
 
 bool is_label_key(std::string_view text) {

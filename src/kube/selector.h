@@ -56,6 +56,8 @@ class LabelSelector {
 // and what `>` and `<` compare with a whole number. Error kBadRequest names the place.
 [[nodiscard]] Result<LabelSelector> parse_label_selector(std::string_view text);
 
+// The form of most objects' names, and of a label key's prefix.
+[[nodiscard]] bool is_dns_subdomain(std::string_view text);
 // "app", "nvidia.com/dynamo-base-model-hash": an optional DNS prefix and a name of at most 63
 // characters.
 [[nodiscard]] bool is_label_key(std::string_view text);

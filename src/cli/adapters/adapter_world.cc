@@ -50,12 +50,11 @@ adapter::RegistryServices registry_services_for(AdapterDoors& doors,
 // The schemes that build_sources() does not add itself.
 adapter::Sources further_sources(AdapterDoors& doors, const adapter::SourceSetup& setup) {
   using enum lora::SourceScheme;
-  const adapter::CloudServices cloud{*doors.clock, setup.credentials, *doors.files, setup.hub,
-                                     *doors.direct};
+  const adapter::RegistryServices services = registry_services_for(doors, setup);
   adapter::Sources sources;
-  sources[kOci] = std::make_shared<adapter::OciSource>(registry_services_for(doors, setup));
-  sources[kGs] = std::make_shared<adapter::GcsSource>(cloud);
-  sources[kAz] = std::make_shared<adapter::AzureSource>(cloud);
+  sources[kOci] = std::make_shared<adapter::OciSource>(services);
+  sources[kGs] = std::make_shared<adapter::GcsSource>(services.cloud);
+  sources[kAz] = std::make_shared<adapter::AzureSource>(services.cloud);
   return sources;
 }
 

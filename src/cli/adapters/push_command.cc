@@ -113,23 +113,18 @@ Result<std::string> pushed_base_model(const PushFlags& flags, const std::string&
       configured.empty() ? "nothing" : "the path " + report_line(configured)));
 }
 
-// A DNS subdomain, as the prefix of a label's key is.
-bool is_object_name(const std::string& name) {
-  return kube::is_label_key(name + "/x");
-}
-
 Result<json::object> pushed_metadata(const PushFlags& flags, const lora::SourceUri& target) {
   std::string name = target.path.substr(target.path.rfind('/') + 1);
   std::ranges::replace(name, '_', '-');
   if (!flags.name.empty()) name = flags.name;
-  if (!is_object_name(name)) {
+  if (!kube::is_dns_subdomain(name)) {
     return cannot_push(fmt::format(R"("{}" is not the name of an object: choose one of a-z, 0-9, )"
                                    R"("-" and "." with --name)",
                                    report_line(name)));
   }
   json::object metadata{{"name", name}};
   if (flags.namespace_name.empty()) return metadata;
-  if (!is_object_name(flags.namespace_name) || flags.namespace_name.contains('.')) {
+  if (!kube::is_dns_subdomain(flags.namespace_name) || flags.namespace_name.contains('.')) {
     return cannot_push(R"(--namespace must have only a-z, 0-9 and "-")");
   }
   metadata["namespace"] = flags.namespace_name;

@@ -56,8 +56,7 @@ void check_interval(const std::string& text, kube::Verdict& verdict) {
 
 // The value is not shown, in case the credential itself was pasted here.
 void check_secret_name(const std::string& name, kube::Verdict& verdict) {
-  // The prefix of a label key is a DNS subdomain, as is the name of a Secret.
-  if (kube::is_label_key(name + "/x")) return;
+  if (kube::is_dns_subdomain(name)) return;
   verdict.problems.push_back(kube::invalid(
       "spec.source.secretRef.name", kube::kRedacted,
       R"(must be the name of a Secret in the model's namespace: at most 253 of a-z, 0-9, "-" )"

@@ -33,6 +33,7 @@ class FakeRuntime final : public PodRuntime {
   explicit FakeRuntime(Clock& clock) : clock_(clock) {}
 
   Async<std::shared_ptr<PodSupervisor>> find(std::string folder) override {
+    co_await lag();
     const auto found = pods.find(folder);
     if (found == pods.end() || found->second->gone)
       co_return fail(Error::Kind::kNotFound, "no supervisor");
@@ -42,6 +43,7 @@ class FakeRuntime final : public PodRuntime {
   Async<std::shared_ptr<PodSupervisor>> create(std::string folder) override {
     auto& pod = pods[folder];
     if (!pod || pod->gone) pod = std::make_shared<Pod>();
+    co_await lag();
     co_return std::make_shared<Supervisor>(*this, pod);
   }
 
@@ -58,8 +60,13 @@ class FakeRuntime final : public PodRuntime {
   [[nodiscard]] Pod& only() const { return *pods.begin()->second; }
 
   std::map<std::string, std::shared_ptr<Pod>> pods;  // by folder
+  Duration latency = Duration::zero();  // of finding, creating and ending a supervisor
 
  private:
+  Task<> lag() {
+    if (latency > Duration::zero()) co_await clock_.sleep_for(latency);
+  }
+
   class Supervisor final : public PodSupervisor {
    public:
     Supervisor(FakeRuntime& runtime, std::shared_ptr<Pod> pod)
@@ -101,6 +108,7 @@ class FakeRuntime final : public PodRuntime {
     }
 
     Async<> end() override {
+      co_await runtime_.lag();
       pod_->gone = true;
       pod_->change();
       co_return Result<>{};

@@ -261,6 +261,36 @@ TEST_F(NodeTest, PodsThatEndedWithTheirNodeStartAtOnce) {
   }
 }
 
+TEST_F(NodeTest, ShutdownWaitsForASupervisorThatIsEnding) {
+  create(R"("command":["serve"])");
+  runtime_.latency = std::chrono::seconds(10);
+  end_node(PodsAfter::kEnd);
+  EXPECT_TRUE(runtime_.only().gone);
+  begin_node();
+}
+
+TEST_F(NodeTest, ShutdownWaitsForASupervisorThatIsBeingCreated) {
+  runtime_.latency = std::chrono::seconds(10);
+  create(R"("command":["serve"])");
+  loop_.run_for(runtime_.latency);  // the node first looks for one to adopt
+  ASSERT_EQ(runtime_.pods.size(), 1u);
+  end_node(PodsAfter::kEnd);
+  EXPECT_TRUE(runtime_.only().gone);
+  EXPECT_TRUE(runtime_.only().starts.empty());
+  begin_node();
+}
+
+TEST_F(NodeTest, ShutdownWaitsForASupervisorThatIsBeingAdopted) {
+  create(R"("command":["serve"])");
+  end_node(PodsAfter::kKeepRunning);
+  runtime_.latency = std::chrono::seconds(10);
+  begin_node();
+  end_node(PodsAfter::kEnd);
+  EXPECT_THAT(runtime_.only().signals, Contains(SIGTERM));
+  EXPECT_TRUE(runtime_.only().gone);
+  begin_node();
+}
+
 TEST_F(NodeTest, PodsKeepTheirAddresses) {
   const auto create_named = [this](const std::string& name) {
     ask("POST", std::string(kPods),

@@ -41,7 +41,7 @@ class PodWorker {
   // Services have changed: its containers see other names.
   void refresh_names();
   // Ends its containers as a deletion does, though nobody deletes it: the next node starts them
-  // again. Returns when none runs.
+  // again. Returns when none runs and the supervisor has ended.
   [[nodiscard]] Task<> end();
   [[nodiscard]] Task<> stop();
 
@@ -126,6 +126,7 @@ class PodWorker {
   Launcher launcher_;
   StatusWriter status_;
   std::shared_ptr<PodSupervisor> supervisor_;
+  bool awaiting_supervisor_ = true;  // one is being adopted, created or ended
   std::vector<shim::RunStatus> runs_;  // what the supervisor said last
   std::optional<SteadyTime> deletion_deadline_;
   std::optional<SteadyTime> active_until_;

@@ -85,6 +85,14 @@ class NodeTest : public apiserver::ApiServerTest {
     events_.reset();
   }
 
+  // As `dynamod up` stops: the node, and then the supervisors that it had not taken over.
+  void shut_down() {
+    end_node(PodsAfter::kEnd);
+    const LeftoverServices services{loop_.executor(), loop_, *files_, *folders_, runtime_};
+    const auto pods = loop_.await(find_leftover_pods(services, folder_)).value();
+    EXPECT_TRUE(loop_.await(stop_leftover_pods(services, pods)));
+  }
+
   // Of one container with the fields of `container`; `more` are fields of the spec.
   void create(const std::string& container, const std::string& more = "") {
     const std::string pod =
@@ -269,25 +277,36 @@ TEST_F(NodeTest, ShutdownWaitsForASupervisorThatIsEnding) {
   begin_node();
 }
 
-TEST_F(NodeTest, ShutdownWaitsForASupervisorThatIsBeingCreated) {
+TEST_F(NodeTest, ShutdownEndsASupervisorThatIsBeingCreated) {
   runtime_.latency = std::chrono::seconds(10);
   create(R"("command":["serve"])");
   loop_.run_for(runtime_.latency);  // the node first looks for one to adopt
   ASSERT_EQ(runtime_.pods.size(), 1u);
-  end_node(PodsAfter::kEnd);
+  shut_down();
   EXPECT_TRUE(runtime_.only().gone);
   EXPECT_TRUE(runtime_.only().starts.empty());
   begin_node();
 }
 
-TEST_F(NodeTest, ShutdownWaitsForASupervisorThatIsBeingAdopted) {
+TEST_F(NodeTest, ShutdownEndsASupervisorThatIsBeingAdopted) {
   create(R"("command":["serve"])");
   end_node(PodsAfter::kKeepRunning);
   runtime_.latency = std::chrono::seconds(10);
   begin_node();
-  end_node(PodsAfter::kEnd);
+  shut_down();
   EXPECT_THAT(runtime_.only().signals, Contains(SIGTERM));
   EXPECT_TRUE(runtime_.only().gone);
+  begin_node();
+}
+
+TEST_F(NodeTest, AnAdoptionThatHangsDoesNotHoldUpTheNode) {
+  create(R"("command":["serve"])");
+  end_node(PodsAfter::kKeepRunning);
+  runtime_.latency = std::chrono::minutes(10);
+  begin_node();
+  const SteadyTime before = loop_.now();
+  end_node(PodsAfter::kEnd);
+  EXPECT_LT(loop_.now() - before, std::chrono::seconds(5));
   begin_node();
 }
 

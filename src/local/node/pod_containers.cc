@@ -75,7 +75,7 @@ Async<> PodWorker::try_start(std::size_t index) {
     put_off(index, launch.problem);
     co_return Result<>{};
   }
-  if (deleting() || closing_) co_return Result<>{};
+  if (deleting()) co_return Result<>{};
   if (!state.run) tell_image(spec);
   const shim::StartRequest request = std::move(launch.request);
   const auto supervisor = supervisor_;
@@ -92,10 +92,7 @@ Async<> PodWorker::ensure_supervisor() {
   for (const auto* name : {"", "/logs", "/stage", "/work", "/ends"})
     CO_CHECK(services_.folders.make(folder_ + name, 0700));
   CO_CHECK(write_pod_record(services_.folders, folder_, pod_->metadata.key(), spec_.grace));
-  awaiting_supervisor_ = true;
-  auto created = co_await services_.runtime.create(folder_);
-  awaiting_supervisor_ = false;
-  CO_TRY(supervisor_, std::move(created));
+  CO_TRY(supervisor_, co_await services_.runtime.create(folder_));
   runs_.clear();
   tasks_.spawn("follow its containers", follow_runs(supervisor_));
   poke();

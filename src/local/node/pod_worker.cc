@@ -160,7 +160,7 @@ void PodWorker::note_images() {
 Task<> PodWorker::end() {
   closing_ = true;
   poke();
-  while (supervisor_ || awaiting_supervisor_) co_await changed_.wait();
+  while (supervisor_ || ending_supervisor_) co_await changed_.wait();
   // The next node should know how they ended; but nobody waits long for an API server.
   const SteadyTime enough = services_.clock.now() + kLastStatusLimit;
   while (!status_.written() && services_.clock.now() < enough) co_await wait(version_, enough);
@@ -190,10 +190,7 @@ Task<> PodWorker::wait(std::uint64_t seen, std::optional<SteadyTime> until) {
 }
 
 Async<> PodWorker::run() {
-  const auto adopted = co_await adopt();
-  awaiting_supervisor_ = false;
-  poke();
-  CO_CHECK(adopted);
+  CO_CHECK(co_await adopt());
   while (!finished_) {
     const std::uint64_t seen = version_;
     if (deleting()) facts_.goal = PodGoal::kEnd;
@@ -338,9 +335,9 @@ void PodWorker::adopt_container(std::size_t index, const std::vector<shim::RunSt
 Task<> PodWorker::conclude() {
   if (supervisor_) {
     const auto supervisor = std::exchange(supervisor_, nullptr);
-    awaiting_supervisor_ = true;
+    ending_supervisor_ = true;
     const auto ended = co_await supervisor->end();
-    awaiting_supervisor_ = false;
+    ending_supervisor_ = false;
     if (!ended) {
       services_.log.warning(
           "A pod's supervisor did not stop cleanly",

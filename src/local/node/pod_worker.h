@@ -41,7 +41,8 @@ class PodWorker {
   // Services have changed: its containers see other names.
   void refresh_names();
   // Ends its containers as a deletion does, though nobody deletes it: the next node starts them
-  // again. Returns when none runs and the supervisor has ended.
+  // again. Returns when its supervisor has ended; one that is still being created or adopted is
+  // left to stop_leftover_pods().
   [[nodiscard]] Task<> end();
   [[nodiscard]] Task<> stop();
 
@@ -126,12 +127,12 @@ class PodWorker {
   Launcher launcher_;
   StatusWriter status_;
   std::shared_ptr<PodSupervisor> supervisor_;
-  bool awaiting_supervisor_ = true;  // one is being adopted, created or ended
   std::vector<shim::RunStatus> runs_;  // what the supervisor said last
   std::optional<SteadyTime> deletion_deadline_;
   std::optional<SteadyTime> active_until_;
   bool gone_ = false;
   bool closing_ = false;  // the node itself ends, not the pod
+  bool ending_supervisor_ = false;
   bool finished_ = false;
   std::uint64_t version_ = 0;  // of what the loop looks at
   Broadcast changed_;

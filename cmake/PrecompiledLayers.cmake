@@ -10,7 +10,10 @@ if(NOT BUILD_SHARED_LIBS OR NOT CMAKE_BUILD_TYPE STREQUAL "Debug")
   return()
 endif()
 list(APPEND CMAKE_CXX_COMPILE_OPTIONS_CREATE_PCH -fpch-codegen)
-set_source_files_properties(pch.cc PROPERTIES COMPILE_OPTIONS "-Xclang;-building-pch-with-obj")
+# Unoptimised, that library takes half of the tests' time, so it alone is optimised. The sanitizers still apply to it. The
+# header was precompiled without -O1, which Clang would refuse.
+set_source_files_properties(pch.cc PROPERTIES COMPILE_OPTIONS "-Xclang;-building-pch-with-obj;-O1;-Xclang;-fno-validate-pch")
+target_link_options(dynamod_pch PRIVATE -Wl,-Bsymbolic-functions)
 # That library then refers to the layers of pch_layers.h, so every program needs them.
 target_link_libraries(dynamod_common INTERFACE
   $<LINK_ONLY:$<$<STREQUAL:$<TARGET_PROPERTY:TYPE>,EXECUTABLE>:dynamod_kube_runtime>>)

@@ -17,9 +17,9 @@ namespace {
 CLI::Option* add_text(CLI::App& command, const std::string& flag,
                       std::function<std::string(const std::string&)> set,
                       const std::string& shown_default, const std::string& help) {
-  auto accept = [set = std::move(set)](const CLI::results_t& values) {
+  auto accept = [flag, set = std::move(set)](const CLI::results_t& values) {
     const std::string problem = set(values.front());
-    if (!problem.empty()) throw CLI::ValidationError(problem);
+    if (!problem.empty()) throw CLI::ValidationError("--" + flag, problem);
     return true;
   };
   CLI::Option* option = command.add_option("--" + flag, std::move(accept), help);
@@ -95,7 +95,7 @@ void add_log_level(CLI::App& command, LogLevel& target) {
 void add_controllers_flag(CLI::App& command, ControllerSet& target) {
   auto set = [&target](const std::string& text) {
     if (text != "model" && text != "model,graph" && text != "graph,model")
-      return "--controllers: \"" + text + "\" is neither model nor model,graph";
+      return "\"" + text + "\" is neither model nor model,graph";
     target = text == "model" ? ControllerSet::kModel : ControllerSet::kModelAndGraph;
     return std::string();
   };

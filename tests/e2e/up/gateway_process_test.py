@@ -229,7 +229,7 @@ def test_a_stream_is_cut_off_at_the_drain_limit(gateway):
         (["--tls-cert-file=config", "--tls-key-file=config"], "config, config: "),
         (["--api-keys-file=none"], "none"),
         (["--api-keys-file=config"], "config: line 1"),
-        (["--hold-limit=30"], "is not a duration"),
+        (["--hold-limit=30"], '--hold-limit: "30" is not a duration'),
         (["--hold-limit=1h"], "at most 5m"),
     ],
 )

@@ -28,6 +28,8 @@ class Headers {
   void set(std::string_view name, std::string value);          // replaces all of that name
 
   void add(std::string name, std::string value) {
+    constexpr std::size_t kUsualCount = 16;  // one allocation instead of five
+    if (fields_.empty()) fields_.reserve(kUsualCount);
     fields_.emplace_back(std::move(name), std::move(value));
   }
 

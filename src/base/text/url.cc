@@ -158,27 +158,26 @@ Result<Url> parse_url(std::string_view text) {
 std::string percent_encode(std::string_view text, std::string_view keep) {
   std::string out;
   out.reserve(text.size());
-  for (const char c : text) {
-    if (is_unreserved(c) || keep.contains(c)) {
-      out += c;
-      continue;
-    }
-    const auto byte = static_cast<unsigned char>(c);
+  std::size_t copied = 0;
+  for (std::size_t i = 0; i < text.size(); ++i) {
+    if (is_unreserved(text[i]) || keep.contains(text[i])) continue;
+    const auto byte = static_cast<unsigned char>(text[i]);
+    out += text.substr(copied, i - copied);
     out += '%';
     out += kHexDigits[byte >> 4];
     out += kHexDigits[byte & 0xF];
+    copied = i + 1;
   }
+  out += text.substr(copied);
   return out;
 }
 
 Result<std::string> percent_decode(std::string_view text) {
   std::string out;
   out.reserve(text.size());
-  for (std::size_t i = 0; i < text.size(); ++i) {
-    if (text[i] != '%') {
-      out += text[i];
-      continue;
-    }
+  std::size_t copied = 0;
+  for (std::size_t i = text.find('%'); i != std::string_view::npos; i = text.find('%', copied)) {
+    out += text.substr(copied, i - copied);
     const int high = i + 2 < text.size() ? hex_value(text[i + 1]) : -1;
     const int low = i + 2 < text.size() ? hex_value(text[i + 2]) : -1;
     if (high < 0 || low < 0) {
@@ -186,8 +185,9 @@ Result<std::string> percent_decode(std::string_view text) {
                   "% at byte " + std::to_string(i) + " must be followed by two hexadecimal digits");
     }
     out += static_cast<char>(high * 16 + low);
-    i += 2;
+    copied = i + 3;
   }
+  out += text.substr(copied);
   return out;
 }
 

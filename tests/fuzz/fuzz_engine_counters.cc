@@ -15,6 +15,5 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   DYN_ASSERT(all == read_engine_counters(text));
   DYN_ASSERT(all.tokens >= first.tokens && all.cache_usage >= first.cache_usage);
   DYN_ASSERT(all.is_asleep || !first.is_asleep);
-  DYN_ASSERT(is_model_output(text) == is_model_output(line));
   return 0;
 }

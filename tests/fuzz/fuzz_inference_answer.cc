@@ -8,6 +8,7 @@
 #include "base/document/json.h"
 #include "protocol/inference/event_framer.h"
 #include "protocol/inference/model_rewriter.h"
+#include "protocol/inference/stream_events.h"
 
 namespace {
 
@@ -68,6 +69,16 @@ void compare_edits_with_decoder(std::string_view input) {
   DYN_ASSERT(actual && equal_json(*actual, *expected));
 }
 
+// Later lines change neither an error that was found nor the kind of the piece.
+void check_events(std::string_view input) {
+  const std::string_view line = input.substr(0, input.find('\n'));
+  const int first = status_of_events(line);
+  const int status = status_of_events(input);
+  DYN_ASSERT(status == 200 || (status >= 400 && status < 600));
+  DYN_ASSERT(first == 200 || status == first);
+  DYN_ASSERT(is_model_output(input) == is_model_output(line));
+}
+
 }  // namespace
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
@@ -77,5 +88,6 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   check_splitting(input, 2 + size % 23);
   compare_with_decoder(input);
   compare_edits_with_decoder(input);
+  check_events(input);
   return 0;
 }

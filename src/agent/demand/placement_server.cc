@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 
 #include "agent/carrier/rules.h"
+#include "base/count_guard.h"
 #include "base/document/json_fields.h"
 #include "protocol/inference/api_error.h"
 #include "protocol/placement/agent_token.h"
@@ -19,19 +20,6 @@ namespace {
 
 constexpr std::size_t kControlBodyMax = std::size_t{1} << 20;  // 25,000 UIDs
 constexpr std::size_t kResolvesMax = 64;                       // an operator sends 8 at once
-
-class CountGuard {
- public:
-  explicit CountGuard(std::size_t& count) : count_(count) { ++count_; }
-
-  CountGuard(const CountGuard&) = delete;
-  CountGuard& operator=(const CountGuard&) = delete;
-
-  ~CountGuard() { --count_; }
-
- private:
-  std::size_t& count_;
-};
 
 http::Response response_of(Reply reply) {
   return http::text_response(reply.status, std::move(reply.body), std::move(reply.content_type));

@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "base/document/json_fields.h"
+#include "protocol/inference/stream_events.h"
 
 namespace dynamod::agent {
 
@@ -80,7 +81,7 @@ Task<ProbeResult> EngineChecks::probe(std::string model) {
     const auto answer = co_await http_.call(std::move(requests[index]), kProbeLimit);
     if (has_timed_out(answer)) co_return ProbeResult::kUnanswered;
     if (!answer || answer->status == 429 || answer->status == 503) break;
-    if (answer->status != 200 || !is_model_output(answer->body)) continue;
+    if (answer->status != 200 || !inference::is_model_output(answer->body)) continue;
     accepted_probe_ = index;
     co_return ProbeResult::kAnswered;
   }

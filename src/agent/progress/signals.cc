@@ -19,10 +19,6 @@ constexpr auto kCacheGauges =
     std::to_array<std::string_view>({"vllm:kv_cache_usage_perc", "sglang:num_used_tokens"});
 constexpr std::string_view kSleepGauge = "vllm:engine_sleep_state";
 
-constexpr auto kServerPieces = std::to_array<std::string_view>(
-    {":", "data: [DONE]", R"(data: {"error")", R"({"error")", "event: error", "event: ping",
-     "event: message_start", "event: response.created", "event: response.in_progress"});
-
 // `rest` follows the metric's name: optional labels, the value and an optional time.
 std::optional<double> sample_value(std::string_view rest) {
   const std::string_view text = trimmed(rest.substr(rest.rfind('}') + 1));
@@ -51,11 +47,6 @@ EngineCounters read_engine_counters(std::string_view metrics) {
     }
   }
   return counters;
-}
-
-bool is_model_output(std::string_view piece) {
-  return std::ranges::none_of(kServerPieces,
-                              [piece](std::string_view start) { return piece.starts_with(start); });
 }
 
 }  // namespace dynamod::agent

@@ -1,4 +1,4 @@
-// Reads the signs of progress in what vLLM and SGLang send. Both functions accept any bytes.
+// Reads the signs of progress in the metrics of vLLM and SGLang. It accepts any bytes.
 #pragma once
 
 #include <optional>
@@ -17,9 +17,5 @@ struct EngineCounters {
 
 // `metrics` is in Prometheus' text format. Malformed lines are ignored.
 [[nodiscard]] EngineCounters read_engine_counters(std::string_view metrics);
-
-// Whether a piece of a successful answer shows that the model ran. False for what the HTTP server
-// sends by itself: keep-alive comments, opening events and errors. Only the start is examined.
-[[nodiscard]] bool is_model_output(std::string_view piece);
 
 }  // namespace dynamod::agent

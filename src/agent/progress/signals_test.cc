@@ -24,16 +24,5 @@ TEST(EngineCounters, AddsAllSeriesAndIgnoresTheRest) {
   for (const auto& [text, expected] : rows) EXPECT_EQ(read_engine_counters(text), expected) << text;
 }
 
-TEST(ModelOutput, ExcludesWhatTheServerSendsByItself) {
-  for (const char* piece :
-       {": keep-alive\n\n", "event: response.created\ndata: {}\n\n", "event: message_start\n",
-        R"(data: {"error":{}})", "data: [DONE]\n\n"}) {
-    EXPECT_FALSE(is_model_output(piece)) << piece;
-  }
-  for (const char* piece : {R"({"id":"c"})", R"(data: {"id":"c"})", "event: content_block_delta"}) {
-    EXPECT_TRUE(is_model_output(piece)) << piece;
-  }
-}
-
 }  // namespace
 }  // namespace dynamod::agent

@@ -7,8 +7,8 @@
 #include <optional>
 #include <string>
 
-#include "agent/progress/signals.h"
 #include "protocol/inference/routes.h"
+#include "protocol/inference/stream_events.h"
 
 namespace dynamod::agent {
 
@@ -68,7 +68,8 @@ class WatchedTransport::Exchange final : public http::Body {
   void note(const std::optional<std::string>& piece) {
     is_waiting_ = false;
     if (!piece) return upstream_.reset();
-    if (shows_progress_ && is_model_output(*piece)) owner_.activity_ = {.has_output = true};
+    if (shows_progress_ && inference::is_model_output(*piece))
+      owner_.activity_ = {.has_output = true};
   }
 
   WatchedTransport& owner_;

@@ -110,6 +110,8 @@ class Adapters {
   void request_poll();
   // Also waits for the result of that poll.
   Task<> poll_soon();
+  // The same, but only for as long as a dead engine takes to fail it.
+  Task<> poll_briefly();
 
   // A gateway is following the holdings.
   void note_gateway() { gateway_seen_at_ = services_.clock.now(); }

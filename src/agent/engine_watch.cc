@@ -6,6 +6,7 @@
 #include "agent/copies/wait.h"
 #include "agent/engine/engine_http.h"
 #include "agent/engine/keyed_transport.h"
+#include "agent/lease.h"
 
 namespace dynamod::agent {
 
@@ -52,6 +53,12 @@ Task<> Adapters::poll_soon() {
   request_poll();
   const std::uint64_t wanted = requested_poll_;
   while (finished_polls_ < wanted) co_await polls_changed_.wait();
+}
+
+Task<> Adapters::poll_briefly() {
+  request_poll();
+  const auto has_ended = [this, wanted = requested_poll_] { return finished_polls_ >= wanted; };
+  (void)co_await wait_for(services_.clock, polls_changed_, kRecheckAfterDeathLimit, has_ended);
 }
 
 void Adapters::warn_if_failed(const char* what, const Result<>& result) const {

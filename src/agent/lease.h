@@ -20,6 +20,8 @@ namespace dynamod::agent {
 
 inline constexpr Duration kHoldDefault = std::chrono::seconds(30);
 inline constexpr Duration kHoldMax = std::chrono::minutes(10);
+// A dead engine fails its poll at once; a busy SGLang may take 20 s to pass it.
+inline constexpr Duration kRecheckAfterDeathLimit = std::chrono::milliseconds(250);
 // Of names, UIDs and revisions, which are stored for each copy and sent to every gateway.
 inline constexpr std::size_t kIdentifierSizeMax = 1024;
 
@@ -53,6 +55,7 @@ struct CarryRefusal {
   Kind kind = Kind::kElsewhere;
   std::string message = {};                                         // for the client
   lora::EndpointReason reason = lora::EndpointReason::kLoadFailed;  // of kFailed
+  bool has_engine_died = false;  // with kElsewhere: perhaps of this request's load
 
   [[nodiscard]] int status() const;
   // The value of placement::kRefusalHeader. kUnknown is a 404 with kRefusalElsewhere.

@@ -23,8 +23,6 @@ using inference::ApiError;
 
 // Long enough to end a stalled upload and take its memory. After that another worker is better.
 constexpr Duration kBodyMemoryWaitLimit = std::chrono::seconds(2);
-// A dead engine fails its poll at once; a busy SGLang may take 20 s to pass it.
-constexpr Duration kRecheckAfterDeathLimit = std::chrono::milliseconds(250);
 
 bool is_from_gateway(const http::Headers& headers) {
   return headers.find(placement::kModelHeader) || headers.find(placement::kUidHeader);

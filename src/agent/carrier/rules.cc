@@ -6,6 +6,7 @@
 #include <set>
 #include <span>
 
+#include <boost/beast/core/string.hpp>
 #include <fmt/format.h>
 
 #include "base/document/json.h"
@@ -46,9 +47,9 @@ constexpr auto kDroppedResponseHeaders = std::to_array<std::string_view>(
 constexpr Duration kRefusalRetryAfter = std::chrono::seconds(1);
 
 bool is_listed(std::span<const std::string_view> list, std::string_view header) {
-  const std::string name = lower(header);
-  return std::ranges::any_of(list, [&name](std::string_view entry) {
-    return entry.ends_with('-') ? name.starts_with(entry) : name == entry;
+  return std::ranges::any_of(list, [header](std::string_view entry) {
+    const std::string_view name = entry.ends_with('-') ? header.substr(0, entry.size()) : header;
+    return name.size() == entry.size() && boost::beast::iequals(name, entry);
   });
 }
 
@@ -177,6 +178,9 @@ http::Response refusal_response(inference::Api api, const CarryRefusal& refusal)
   http::Response response = inference::error_response(api, error);
   response.headers.add(std::string(placement::kRefusalHeader), std::string(refusal.word()));
   if (has_failed) response.headers.add(std::string(placement::kReasonHeader), error.code);
+  if (refusal.has_engine_died) {
+    response.headers.add(std::string(placement::kFaultHeader), std::string(placement::kFaultDied));
+  }
   return response;
 }
 

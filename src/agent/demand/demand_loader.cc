@@ -133,9 +133,11 @@ Task<DemandLoad::Outcome> DemandLoader::fetch_and_place(CarriedRequest request,
     co_return refuse(request, {lora::EndpointReason::kCapacityExceeded, placed.error().message});
   }
   if (!placed) {
-    const Refusal refusal = engine_refusal(name, placed.error());
-    if (refusal.reason == lora::EndpointReason::kUnreachable) services_.adapters.request_poll();
-    co_return refuse(request, refusal);
+    auto refusal = refuse(request, engine_refusal(name, placed.error()));
+    refusal.error().has_engine_died = placed.error().kind == Error::Kind::kMayHaveArrived;
+    // An engine may answer a load that ends it with an error. Its requests learn of both.
+    if (placed.error().kind != Error::Kind::kTimeout) co_await services_.adapters.poll_briefly();
+    co_return refusal;
   }
   if (auto refusal = bind(request, placed->resident))
     co_return std::unexpected(*std::move(refusal));
@@ -178,11 +180,13 @@ std::unexpected<CarryRefusal> DemandLoader::refuse(const CarriedRequest& request
                    reason});
 }
 
-void DemandLoader::remember(const CarriedRequest& request, const CarryRefusal& refusal) {
+void DemandLoader::remember(const CarriedRequest& request, CarryRefusal refusal) {
   if (refusal.kind == RefusalKind::kRevoked) return;
+  refusal.has_engine_died = false;  // later requests cause no load
   const Duration lasts =
       refusal.kind == RefusalKind::kFailed ? kFailureRemembered : kElsewhereRemembered;
-  failures_.put(request.version, {refusal, services_.clock.now() + lasts, request.terms});
+  failures_.put(request.version,
+                {std::move(refusal), services_.clock.now() + lasts, request.terms});
 }
 
 }  // namespace dynamod::agent

@@ -76,7 +76,7 @@ class DemandLoader {
   [[nodiscard]] std::unexpected<CarryRefusal> refuse(const CarriedRequest& request,
                                                      const Refusal& refusal,
                                                      std::string_view shown = "") const;
-  void remember(const CarriedRequest& request, const CarryRefusal& refusal);
+  void remember(const CarriedRequest& request, CarryRefusal refusal);
 
   Services services_;
   ResidentTable& table_;

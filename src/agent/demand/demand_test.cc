@@ -358,6 +358,20 @@ TEST_F(DemandTest, AWaitingRequestGoesElsewhereWhenTheEngineEnds) {
   EXPECT_EQ(word_of(waiting), "elsewhere");
 }
 
+TEST_F(DemandTest, ARequestLearnsThatItsLoadMayHaveEndedTheEngine) {
+  engine.load_failures[""] = {Error::Kind::kMayHaveArrived, "the connection closed"};
+  EXPECT_TRUE(acquire(model("a")).error().has_engine_died);
+  EXPECT_FALSE(acquire(model("a")).error().has_engine_died) << "it is remembered";
+
+  engine.load_failures[""] = {Error::Kind::kInvalid, "internal error"};
+  EXPECT_FALSE(acquire(model("b")).error().has_engine_died);
+
+  engine.load_failures[""] = {Error::Kind::kInvalid, "internal error"};
+  engine.state = engine::EngineState::kStarting;
+  EXPECT_TRUE(acquire(model("c")).error().has_engine_died);
+  EXPECT_FALSE(acquire(model("d")).error().has_engine_died) << "it was down before";
+}
+
 TEST_F(DemandTest, ALoadThatArrivesLateIsRemoved) {
   configure(Naming::kUnchanged, 2);
   engine.load_failures[""] = {Error::Kind::kTimeout, "no answer"};

@@ -1,11 +1,11 @@
 // Older agents have no header for a fault or a reason, so their error bodies are read instead.
 #include "gateway/attempts/agent_answer.h"
 
-#include <algorithm>
 #include <optional>
 
 #include "base/document/json_fields.h"
 #include "protocol/inference/event_framer.h"
+#include "protocol/inference/stream_events.h"
 #include "protocol/lora/load_failure.h"
 #include "protocol/placement/version.h"
 
@@ -26,14 +26,16 @@ bool had_reached_engine(const AgentAnswer& answer) {
   if (answer.reports_faults) return false;
   // An agent refuses at the end of the hold at the latest.
   if (answer.is_after_hold) return true;
-  // The causes that begin with "it" are the engine's own refusals.
+  // After its engine has died, an older agent tries again, and reports only that the engine is
+  // down. The causes that begin with "it" are a living engine's refusals.
   const std::string_view body = answer.body;
-  return body.contains("engine cannot answer: ") && !body.contains("engine cannot answer: it ") &&
-         !body.contains("connect: ");
+  return body.contains("its engine is not ready") ||
+         (body.contains("engine cannot answer: ") && !body.contains("engine cannot answer: it "));
 }
 
 Reading read_refusal(const AgentAnswer& answer, std::string_view word) {
   if (word == placement::kRefusalRevoked) return {AttemptResult::kRevoked};
+  if (word == placement::kRefusalLoading) return {AttemptResult::kStillLoading};
   if (word == placement::kRefusalFailed) {
     const auto reason = load_reason_in(answer.headers, answer.body);
     const bool is_content = reason && lora::is_content_fault(*reason);
@@ -44,33 +46,7 @@ Reading read_refusal(const AgentAnswer& answer, std::string_view word) {
   return {had_reached_engine(answer) ? AttemptResult::kDied : AttemptResult::kRefused, false};
 }
 
-// Of the JSON in one `data:` line.
-int status_of_event(std::string_view data) {
-  const Result<json::value> event = decode_json(data, {}, JsonMemory::kShortLived);
-  if (!event || !event->is_object()) return 200;
-  if (text_in(event->get_object(), "type") == "response.failed") return 500;
-  const json::object& error = object_in(event->get_object(), "error");
-  if (error.empty()) return 200;
-  if (const std::int64_t code = integer_in(error, "code"); code >= 400 && code < 600)
-    return static_cast<int>(code);
-  const std::string_view type = text_in(error, "type");
-  if (type == "overloaded_error") return 503;
-  return type == "api_error" || type == "internal_error" || type == "server_error" ? 500 : 400;
-}
-
 }  // namespace
-
-int status_of_events(std::string_view events) {
-  // Generated text has its quotes escaped, so ordinary events are not parsed.
-  constexpr std::string_view kData = "data:";
-  while (!events.empty()) {
-    const std::string_view line = events.substr(0, events.find('\n'));
-    events.remove_prefix(std::min(events.size(), line.size() + 1));
-    if (!line.starts_with(kData) || !line.contains(R"(error")")) continue;
-    if (const int status = status_of_event(line.substr(kData.size())); status != 200) return status;
-  }
-  return 200;
-}
 
 Reading read_agent_answer(const AgentAnswer& answer) {
   if (const auto word = answer.headers.find(placement::kRefusalHeader))
@@ -80,7 +56,7 @@ Reading read_agent_answer(const AgentAnswer& answer) {
   if (answer.status < 300 && answer.is_for_adapter && !is_from_engine)
     return {AttemptResult::kBroken, false};
   const bool is_stream = answer.status == 200 && inference::is_event_stream(answer.headers);
-  const int status = is_stream ? status_of_events(answer.body) : answer.status;
+  const int status = is_stream ? inference::status_of_events(answer.body) : answer.status;
   if (status < 300) return {AttemptResult::kAnswered};
   // vLLM's server outlives its engine process for a moment, and says so.
   if (answer.headers.find(placement::kFaultHeader) ||

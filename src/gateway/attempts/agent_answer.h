@@ -26,10 +26,6 @@ struct Reading {
 
 [[nodiscard]] Reading read_agent_answer(const AgentAnswer& answer);
 
-// Engines send the head of a stream at once, so an error comes as an event. Returns the status that
-// the first error in `events` stands for, or 200.
-[[nodiscard]] int status_of_events(std::string_view events);
-
 // Whether a refusal is for a failed load whose cause may pass. Released agents tell clients not to
 // retry those too.
 [[nodiscard]] bool is_passing_load_failure(const http::Headers& headers, std::string_view body);

@@ -46,7 +46,7 @@ TEST(AgentAnswer, EachHasOneResult) {
        "",
        {kDied, false}},
       {404, refused("elsewhere"), "", {kDeclined}},
-      {503, refused("loading"), "", {kDeclined}},
+      {503, refused("loading"), "", {kStillLoading}},
       {503, refused("a newer word"), "", {kDeclined}},
       {429, refused("busy"), "", {kDeclined}},
       {404, {}, "", {kDeclined}},
@@ -69,16 +69,20 @@ TEST(AgentAnswer, EachHasOneResult) {
 
 TEST(AgentAnswer, AnOlderAgentsMessageShowsWhetherItsEngineHadTheRequest) {
   const http::Headers headers{{"x-dynamod-refusal", "elsewhere"}};
-  const auto result_of = [&headers](const std::string& cause) {
-    const std::string body = "The worker's engine cannot answer: " + cause;
+  const std::string engine = "The worker's engine cannot answer: ";
+  const std::string adapter = "Model 'a' is not available on this worker: ";
+  const auto result_of = [&headers](const std::string& body) {
     return read_agent_answer(
                {.status = 503, .headers = headers, .body = body, .reports_faults = false})
         .result;
   };
-  EXPECT_EQ(result_of("the connection closed before an answer came"), AttemptResult::kDied);
-  EXPECT_EQ(result_of("dial tcp 127.0.0.1:8000: connect: Connection refused"),
-            AttemptResult::kRefused);
-  EXPECT_EQ(result_of("it no longer holds the adapter"), AttemptResult::kRefused);
+  EXPECT_EQ(result_of(engine + "the connection closed before an answer came"),
+            AttemptResult::kDied);
+  EXPECT_EQ(result_of(engine + "dial tcp 127.0.0.1:8000: connect: Connection refused"),
+            AttemptResult::kDied);
+  EXPECT_EQ(result_of(engine + "it no longer holds the adapter"), AttemptResult::kRefused);
+  EXPECT_EQ(result_of(adapter + "its engine is not ready for adapters"), AttemptResult::kDied);
+  EXPECT_EQ(result_of(adapter + "it is shutting down"), AttemptResult::kRefused);
 }
 
 TEST(RetryPolicy, EachKindOfFailureHasItsOwnBudget) {
@@ -102,6 +106,7 @@ TEST(RetryPolicy, EachKindOfFailureHasItsOwnBudget) {
       {{kDenied, kDenied, kDenied}, Limit::kDenials, Charge::kFree},
       {{kLoadFailed, kLoadFailed}, Limit::kNone, Charge::kFree},
       {{kLoadFailed, kLoadFailed, kLoadFailed}, Limit::kNone, Charge::kFree, Holders::kLoadedOnly},
+      {{kStillLoading}, Limit::kNone, Charge::kFree, Holders::kLoadedOnly},
       {{kDeclined}, Limit::kNone, Charge::kFree, Holders::kLoadedOnly}};
   for (const Row& row : rows) {
     SCOPED_TRACE(&row - rows.data());

@@ -214,7 +214,10 @@ TEST_F(AgentDispatchTest, RequestsLeaveAWorkerWhoseEngineStaysUnready) {
 
 TEST_F(AgentDispatchTest, AnEngineThatNeverAnswersGets504) {
   first_.usual.delay = kNever;
-  EXPECT_EQ(send(chat("a")).status, 504);
+  const ClientCall& late = send(chat("a"));
+  EXPECT_EQ(late.status, 504);
+  EXPECT_THAT(late.error("message"), ::testing::HasSubstr("from worker w0"));
+  EXPECT_EQ(late.worker(), "w0");
   EXPECT_EQ(attempts(), 1);
 }
 

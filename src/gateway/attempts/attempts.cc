@@ -6,6 +6,7 @@
 
 #include <fmt/format.h>
 
+#include "base/count_guard.h"
 #include "gateway/requests/targets.h"
 
 namespace dynamod::gateway {
@@ -17,19 +18,6 @@ constexpr Duration kHoldPauseMax = std::chrono::milliseconds(250);
 constexpr double kHoldJitter = 0.2;
 // Between two pauses.
 constexpr std::size_t kWorkersTriedMax = 8;
-
-class HeldRequest {
- public:
-  explicit HeldRequest(std::size_t& count) : count_(count) { ++count_; }
-
-  HeldRequest(const HeldRequest&) = delete;
-  HeldRequest& operator=(const HeldRequest&) = delete;
-
-  ~HeldRequest() { --count_; }
-
- private:
-  std::size_t& count_;
-};
 
 // A copy that was loaded before does not show that a load could have succeeded.
 Verdict verdict_on(const Assignment& failed, const Assignment& answering) {
@@ -53,12 +41,15 @@ Attempts::Attempts(DispatchServices& services, Exchange& exchange, Dispatcher& d
 
 Task<Answer> Attempts::run() {
   for (;;) {
+    const SteadyTime began = services_.clock.now();
     auto next = may_attempt() ? dispatcher_.attempt(next_query(), hold_end()) : no_attempt();
     AttemptOrShortage attempt = co_await std::move(next);
     if (attempt && is_final(attempt->result)) co_return accept(*std::move(attempt));
     std::optional<Answer> end;
     if (attempt) {
       const bool has_alternatives = attempt->worker != nullptr;
+      // The time in an engine was not spent waiting for a worker.
+      if (is_broken(attempt->result)) deadline_ += services_.clock.now() - began;
       note_failure(*std::move(attempt));
       if (policy_.reached_limit() != RetryPolicy::Limit::kNone) co_return give_up();
       if (!has_alternatives) end = co_await pause();
@@ -110,8 +101,6 @@ void Attempts::note_failure(Attempt attempt) {
   services_.request_metrics.count_failed_attempt(result);
   cause_ = std::move(attempt.cause);
   if (cause_.empty()) cause_ = fmt::format("{} {}", peer_name(attempt.worker.get()), rule.cause);
-  // The time in an engine was not spent waiting for a worker.
-  if (is_broken(result)) deadline_ = services_.clock.now() + services_.shared.options.hold_limit;
   if (attempt.assignment) {
     attempt.assignment->set_result(result);
     attempt.assignment->finish();
@@ -145,8 +134,11 @@ Answer Attempts::error_or(const ApiError& own) {
 }
 
 Task<std::optional<Answer>> Attempts::on_shortage(Shortage shortage) {
-  // An engine's error is the canary's answer: it is what a canary is there to show.
-  if (may_fall_back() && (!error_ || error_result_ != AttemptResult::kBroken)) {
+  // An engine's error is the canary's answer: it is what a canary is there to show. But if another
+  // worker could not load the canary, the error may be the first worker's own.
+  const bool is_canarys_error =
+      error_ && error_result_ == AttemptResult::kBroken && !policy_.has_missed_load();
+  if (may_fall_back() && !is_canarys_error) {
     exchange_.record.fail_canary();
     exchange_.target.choice = VersionChoice::kStable;
     co_return std::nullopt;
@@ -171,7 +163,7 @@ Task<std::optional<Answer>> Attempts::pause() {
         hold_ended(exchange_.target.name(), services_.shared.options.hold_limit, cause_));
   }
   if (services_.held >= kHeldRequestsMax) co_return error_or(too_many_held());
-  const HeldRequest held(services_.held);
+  const CountGuard held(services_.held);
   co_await services_.clock.sleep_for(std::min(left, services_.rng.jitter(pause_, kHoldJitter)));
   pause_ = std::min(2 * pause_, kHoldPauseMax);
   tried_.resize(spent_);

@@ -28,8 +28,12 @@ Attempt Dispatcher::final_error(const ApiError& error) const {
 
 Attempt Dispatcher::failed_call(WorkerPtr worker, const Error& error) const {
   const AttemptResult result = result_of_error(error);
-  if (is_final(result))
-    return final_error(upstream_timed_out(services_.shared.options.answer_limit));
+  if (is_final(result)) {
+    Attempt late = final_error(
+        upstream_timed_out(peer_name(worker.get()), services_.shared.options.answer_limit));
+    late.answer->worker = std::move(worker);
+    return late;
+  }
   services_.log.debug("An attempt failed", {{"model", exchange_.target.name()},
                                             {"peer", peer_name(worker.get())},
                                             {"error", error.message}});

@@ -14,6 +14,7 @@ constexpr std::array<ResultRule, kFailedResults> kResultRules = {{
     {"refused", "cannot take it now", ErrorRank::kNone, Standing::kExcluded},
     {"denied", "refuses the gateway's token", ErrorRank::kNone, Standing::kSuspect},
     {"declined", "cannot take it now", ErrorRank::kAgent, Standing::kExcluded},
+    {"still_loading", "is still loading it", ErrorRank::kAgent, Standing::kExcluded},
     {"revoked", "knows it as deleted", ErrorRank::kDeletion, Standing::kSuspect},
     {"load_failed", "cannot load it", ErrorRank::kAgent, Standing::kSuspect},
     {"busy", "is busy", ErrorRank::kEngine, Standing::kAvoided},
@@ -41,7 +42,7 @@ void RetryPolicy::note_pause() {
 
 void RetryPolicy::note_new_version() {
   using enum AttemptResult;
-  for (const AttemptResult result : {kDeclined, kRevoked, kLoadFailed, kBusy}) {
+  for (const AttemptResult result : {kDeclined, kStillLoading, kRevoked, kLoadFailed, kBusy}) {
     counts_.at(static_cast<std::size_t>(result)) = 0;
   }
   worst_ = Standing::kSuspect;
@@ -62,7 +63,8 @@ bool RetryPolicy::waits_despite_error(Shortage shortage) const {
 
 WorkerQuery RetryPolicy::query() const {
   const unsigned failed_loads = count(AttemptResult::kLoadFailed);
-  const bool may_load = count(AttemptResult::kDeclined) == 0 && failed_loads < kFailedLoadsMax;
+  const unsigned declined = count(AttemptResult::kDeclined) + count(AttemptResult::kStillLoading);
+  const bool may_load = declined == 0 && failed_loads < kFailedLoadsMax;
   return {.holders = may_load ? Holders::kAny : Holders::kLoadedOnly,
           .preferences = {.worst = worst_,
                           .caution = breaks() + failed_loads > 0 ? Caution::kAfterFailure

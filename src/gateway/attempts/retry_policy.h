@@ -46,6 +46,10 @@ class RetryPolicy {
 
   [[nodiscard]] bool is_revoked() const { return count(AttemptResult::kRevoked) > 0; }
 
+  [[nodiscard]] bool has_missed_load() const {
+    return count(AttemptResult::kLoadFailed) + count(AttemptResult::kStillLoading) > 0;
+  }
+
   // Whether the request is held although it has an error to pass on.
   [[nodiscard]] bool waits_despite_error(Shortage shortage) const;
   // For the next attempt; without `tried` and `response_tag`.

@@ -39,6 +39,14 @@ class SickWorkersTest : public GatewayTest {
     for (ScriptedAgent& agent : agents_) agent.usual = reply;
   }
 
+  std::vector<std::string> declare_many(int count) {
+    std::vector<std::string> names;
+    for (int index = 0; index < count; ++index)
+      declare(names.emplace_back(fmt::format("m{}", index)));
+    propagate();
+    return names;
+  }
+
   // Since the last call.
   std::size_t take_attempts() {
     std::size_t count = 0;
@@ -201,6 +209,63 @@ TEST_F(SickWorkersTest, SoIsOneWhoseStreamsOpenAndThenReportAnError) {
   EXPECT_EQ(agents_[0].seen.size(), kFaultsUntilExcluded);
 }
 
+TEST_F(SickWorkersTest, AWorkerThatBreaksTheStreamsOfManyAdaptersIsEjected) {
+  const std::vector<std::string> names = declare_many(60);
+  agents_[0].usual = events({"data: 1\n\n"}, ScriptedBody::End::kBreak);
+  int failed = 0;
+  for (const std::string& name : names) failed += failures(name, 1);
+  EXPECT_EQ(failed, kFaultsUntilExcluded);
+  EXPECT_EQ(sick(), "errors - - -");
+}
+
+TEST_F(SickWorkersTest, StreamsThatBreakEverywhereEjectNoWorkerAndExcludeAtMostHalf) {
+  const std::vector<std::string> names = declare_many(40);
+  set_all(events({"data: 1\n\n"}, ScriptedBody::End::kBreak));
+  for (const std::string& name : names) EXPECT_EQ(failures(name, 1), 1);
+  EXPECT_EQ(sick(), "- - - -");
+  EXPECT_EQ(failures("base", 40, milliseconds(30)), 40);
+  EXPECT_EQ(std::ranges::count(sick(), '-'), 2) << sick();
+}
+
+TEST_F(SickWorkersTest, AWorkerWhoseLoadsHangGetsNoMoreLoads) {
+  const std::vector<std::string> names = declare_many(40);
+  set_all({.delay = seconds(1)});
+  agents_[0].usual = refusal(503, "loading");
+  agents_[0].usual.delay = options_.hold_limit;
+  std::vector<ClientCall*> calls;
+  for (const std::string& name : std::span(names).first(20)) calls.push_back(&begin(chat(name)));
+  for (ClientCall* call : calls) finish(*call);
+  set_all({});
+  agents_[0].usual = refusal(503, "loading");
+  for (const std::string& name : std::span(names).last(20)) EXPECT_EQ(failures(name, 1), 0);
+  EXPECT_EQ(sick(), "load_errors - - -");
+}
+
+TEST_F(SickWorkersTest, ALoadThatIsSlowEverywhereIsNoFault) {
+  Reply slow = refusal(503, "loading");
+  slow.delay = options_.hold_limit;
+  set_all(slow);
+  EXPECT_EQ(send(chat("cold")).status, 503);
+  EXPECT_EQ(sick(), "- - - -");
+}
+
+TEST_F(SickWorkersTest, AStreamThatPausesBeyondTheAnswerLimitIsNoFault) {
+  agents_[0].usual = events({"data: 1\n\n"}, ScriptedBody::End::kTimeout);
+  for (int count = 0; count < 5; ++count)
+    EXPECT_THAT(send(chat("a")).body, HasSubstr("--answer-limit"));
+  EXPECT_EQ(sick(), "- - - -");
+}
+
+TEST_F(SickWorkersTest, AnEnginesErrorDoesNotStartTheHoldAgain) {
+  set_all(refusal(503, "elsewhere"));
+  Reply slow = refusal(503, "elsewhere");
+  slow.delay = options_.hold_limit / 2;
+  agents_[0].replies = {slow, engine_error(500)};
+  const ClientCall& call = send(chat("a"));
+  EXPECT_EQ(call.status, 500);
+  EXPECT_LE(call.took, options_.hold_limit + seconds(1));
+}
+
 TEST_F(SickWorkersTest, ADeadEngineIsNotTriedAgainWhileTheOthersAreBusy) {
   set_all(engine_error(429));
   agents_[0].usual = death();
@@ -230,11 +295,9 @@ TEST_F(SickWorkersTest, IfAllAreBusyTheClientGetsThatAnswerAndNoCopyIsAdded) {
 }
 
 TEST_F(SickWorkersTest, AWorkerThatCannotLoadGetsNoLoadsAndServesItsCopies) {
-  for (int index = 0; index < 24; ++index) declare(fmt::format("m{}", index));
-  propagate();
+  const std::vector<std::string> names = declare_many(24);
   agents_[0].replies = {failed_load("LoadFailed")};
-  for (int index = 0; index < 24; ++index)
-    EXPECT_EQ(send(chat(fmt::format("m{}", index))).status, 200);
+  for (const std::string& name : names) EXPECT_EQ(send(chat(name)).status, 200);
   EXPECT_EQ(agents_[0].seen.size(), 1);
   EXPECT_EQ(send(chat("a")).worker(), "w0");
   EXPECT_EQ(sick(), "load_errors - - -");

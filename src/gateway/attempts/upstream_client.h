@@ -48,6 +48,8 @@ class UpstreamClient {
   // The next piece of an answer's rest. `body` outlives the call; `worker` may be null.
   [[nodiscard]] Async<std::optional<std::string>> next(const Worker* worker, http::Body* body);
 
+  [[nodiscard]] Duration answer_limit() const { return answer_limit_; }
+
  private:
   struct Waiting {
     const Worker* worker;

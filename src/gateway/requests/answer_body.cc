@@ -4,9 +4,10 @@
 #include <optional>
 #include <utility>
 
-#include "gateway/attempts/agent_answer.h"
+#include "gateway/attempts/dispatcher.h"
 #include "gateway/requests/errors.h"
 #include "protocol/inference/event_framer.h"
+#include "protocol/inference/stream_events.h"
 
 namespace dynamod::gateway {
 
@@ -29,7 +30,7 @@ class AnswerBody final : public http::Body {
       if (piece && *piece) {
         unsent_ = pass(**std::move(piece));
       } else {
-        unsent_ = piece ? end() : break_off();
+        unsent_ = piece ? end() : break_off(piece.error());
       }
     }
     if (!unsent_.empty()) co_return std::exchange(unsent_, {});
@@ -49,9 +50,9 @@ class AnswerBody final : public http::Body {
   std::string pass(std::string bytes) {
     if (!framer_ || bytes.empty()) return bytes;
     bytes = framer_->put(std::move(bytes));
-    const int status = status_of_events(bytes);
+    const int status = inference::status_of_events(bytes);
     if (status >= 400) exchange_->record.note_error_event(status);
-    if (status >= 500) blame_worker();
+    if (status >= 500) revise_result(AttemptResult::kInterrupted);
     return bytes;
   }
 
@@ -62,18 +63,22 @@ class AnswerBody final : public http::Body {
     return framer_ ? framer_->finish() : "";
   }
 
-  std::string break_off() {
+  std::string break_off(const Error& cause) {
     exchange_->record.break_answer();
-    blame_worker();
+    // The limit is the gateway's own, and a slow engine is not sick.
+    const bool is_late = cause.kind == Error::Kind::kTimeout;
+    revise_result(is_late ? AttemptResult::kInconclusive : AttemptResult::kInterrupted);
+    const ApiError error =
+        is_late ? upstream_timed_out(peer_name(answer_.worker.get()), upstream_.answer_limit())
+                : stream_broken();
     const inference::Route& route = *exchange_->route;
     close(Phase::kBroken);
-    return framer_ ? framer_->fail(inference::error_event(route, stream_broken())) : "";
+    return framer_ ? framer_->fail(inference::error_event(route, error)) : "";
   }
 
-  void blame_worker() {
+  void revise_result(AttemptResult result) {
     for (Assignment& assignment : answer_.assignments) {
-      if (assignment.result() == AttemptResult::kAnswered)
-        assignment.set_result(AttemptResult::kInterrupted);
+      if (assignment.result() == AttemptResult::kAnswered) assignment.set_result(result);
     }
   }
 

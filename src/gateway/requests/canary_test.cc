@@ -204,6 +204,16 @@ TEST_F(GatewayCanaryTest, ForcedRequestsAndTheEnginesErrorsDoNotFallBack) {
   EXPECT_EQ(counts("stable"), "0 0 0");
 }
 
+TEST_F(GatewayCanaryTest, AnEnginesErrorFallsBackIfNoOtherWorkerCanLoadTheCanary) {
+  ScriptedAgent& other = add_worker();
+  other.state.copies = {copy_of("a")};
+  start();
+  worker_.usual = {.status = 500};
+  other.replies = {refusal(502, "failed")};
+  EXPECT_EQ(outcome(chat("a")), "200 stable");
+  EXPECT_EQ(counts("canary"), "1 1 0");
+}
+
 TEST_F(GatewayCanaryTest, AnAbortTakesEffectWithoutTheOperator) {
   start();
   Reply late = refusal(503, "elsewhere");

@@ -177,11 +177,11 @@ ApiError engines_died(std::string_view cause) {
                       cause)};
 }
 
-ApiError upstream_timed_out(Duration limit) {
+ApiError upstream_timed_out(std::string_view peer, Duration limit) {
   return {504, "worker_timeout",
-          fmt::format("The worker did not answer within {:g} s. Stream the answer, or raise the "
-                      "gateway's --answer-limit.",
-                      std::chrono::duration<double>(limit).count())};
+          fmt::format("Nothing came from {} for {:g} s. Raise the gateway's --answer-limit; in a "
+                      "stream it applies to each pause.",
+                      peer, std::chrono::duration<double>(limit).count())};
 }
 
 ApiError stream_broken() {

@@ -43,7 +43,7 @@ using inference::ApiError;
 [[nodiscard]] ApiError upstream_failed(std::string_view cause);
 [[nodiscard]] ApiError gateway_denied(std::string_view cause);
 [[nodiscard]] ApiError engines_died(std::string_view cause);
-[[nodiscard]] ApiError upstream_timed_out(Duration limit);
+[[nodiscard]] ApiError upstream_timed_out(std::string_view peer, Duration limit);
 [[nodiscard]] ApiError stream_broken();
 
 }  // namespace dynamod::gateway

@@ -10,11 +10,12 @@ namespace dynamod::gateway {
 enum class AttemptResult : std::uint8_t {
   // The engine did not see the request.
   kUnsent,
-  kRefused,     // another worker may take it
-  kDenied,      // the agent refuses the gateway's token
-  kDeclined,    // only a loaded copy can help: a full queue, the end of the hold, bad content
-  kRevoked,     // the model is deleted
-  kLoadFailed,  // for a cause that may be this worker's
+  kRefused,       // another worker may take it
+  kDenied,        // the agent refuses the gateway's token
+  kDeclined,      // only a loaded copy can help: a full queue, or bad content
+  kStillLoading,  // the hold ended before the load
+  kRevoked,       // the model is deleted
+  kLoadFailed,    // for a cause that may be this worker's
   // It failed before the first byte.
   kBusy,
   kBroken,  // with an error, from an engine that lives on

@@ -368,7 +368,7 @@ void Fleet::finish(const Route& route, AttemptResult result, SteadyTime now) {
   --loads_[route.worker].requests;
   if (worker.phase != Phase::kRemoved) {
     health_.end(route.visit, result, route.held == nullptr ? std::string_view() : route.held->name,
-                now);
+                ejected_max(), now);
   }
   if (route.held == nullptr) return;
   change_copy(route.worker, *route.held, [result](HeldCopy& copy) {

@@ -87,6 +87,7 @@ std::optional<Sickness> FleetHealth::sickness(WorkerId id) const {
 }
 
 void FleetHealth::begin(Visit& visit, SteadyTime now) {
+  visit.began_at = now;
   const auto found = workers_.find(visit.worker);
   if (found == workers_.end()) return;
   Trouble& trouble = found->second;
@@ -97,8 +98,14 @@ void FleetHealth::begin(Visit& visit, SteadyTime now) {
 }
 
 void FleetHealth::end(const Visit& visit, AttemptResult result, std::string_view adapter,
-                      SteadyTime now) {
+                      std::size_t ejected_max, SteadyTime now) {
+  if (last_.size() <= visit.worker) last_.resize(visit.worker + 1);
+  if (result == AttemptResult::kAnswered) {
+    last_[visit.worker].answered_at = now;
+    if (visit.needs_load) last_[visit.worker].loaded_at = now;
+  }
   const bool is_trouble = needs_verdict(result) || result == AttemptResult::kBusy ||
+                          result == AttemptResult::kStillLoading ||
                           result == AttemptResult::kInterrupted;
   if (!is_trouble && !workers_.contains(visit.worker)) return;
   Trouble& trouble = workers_[visit.worker];
@@ -108,6 +115,7 @@ void FleetHealth::end(const Visit& visit, AttemptResult result, std::string_view
       if (visit.is_trial && !trouble.requests.is_closed()) trouble.models.clear();
       trouble.apply(visit, visit.is_trial ? Event::kTrialPasses : Event::kSuccess, now);
       trouble.failures = trouble.faults = {};
+      trouble.interruptions = {};
       return;
     case AttemptResult::kLoadFailed:
       trouble.loads.apply(Event::kFailure, now);
@@ -119,9 +127,10 @@ void FleetHealth::end(const Visit& visit, AttemptResult result, std::string_view
       if (Breaker* model = trouble.track(visit.model, adapter)) model->apply(Event::kFailure, now);
       return;
     case AttemptResult::kInterrupted:
-      // No other worker gets this request, so it is not evidence enough for an ejection.
-      if (Breaker* model = trouble.track(visit.model, adapter)) model->apply(Event::kFailure, now);
-      judge_model(trouble.find(visit.model), visit, Verdict::kWorkersFault, now);
+      on_interrupted(visit, adapter, ejected_max, now);
+      break;
+    case AttemptResult::kStillLoading:
+      on_still_loading(visit, now);
       break;
     case AttemptResult::kBusy:
       trouble.busy_until = now + kBusyAvoidedFor;
@@ -130,6 +139,45 @@ void FleetHealth::end(const Visit& visit, AttemptResult result, std::string_view
       break;
   }
   if (visit.is_trial) trouble.apply(visit, Event::kTrialIsVoid, now);
+}
+
+// A large adapter is slow everywhere, so the fault is the worker's only if it has completed no load
+// in a time in which another has.
+void FleetHealth::on_still_loading(const Visit& visit, SteadyTime now) {
+  const auto has_loaded = [&visit](const LastResults& last) {
+    return last.loaded_at > visit.began_at;
+  };
+  if (has_loaded(last_[visit.worker]) || std::ranges::none_of(last_, has_loaded)) return;
+  Breaker& loads = workers_[visit.worker].loads;
+  loads.apply(Event::kFailure, now);
+  if (apply_verdict(loads, visit, Verdict::kWorkersFault, 1, now)) loads.apply(Event::kOpen, now);
+}
+
+// The request may be at fault, so at most `ejected_max` workers are excluded for its model. An
+// ejection takes several adapters, and another worker whose answers were whole meanwhile.
+void FleetHealth::on_interrupted(const Visit& visit, std::string_view adapter,
+                                 std::size_t ejected_max, SteadyTime now) {
+  last_[visit.worker].interrupted_at = now;
+  Trouble& trouble = workers_[visit.worker];
+  if (Breaker* model = trouble.track(visit.model, adapter)) {
+    const bool may_exclude = !model->is_closed() || excluded(visit.model) < ejected_max;
+    model->apply(Event::kFailure, now);
+    judge_model(model, visit, may_exclude ? Verdict::kWorkersFault : Verdict::kUnproven, now);
+  }
+  Interruptions& run = trouble.interruptions;
+  if (visit.model.adapter != 0) {
+    if (run.count++ == 0) run.since = now;
+    run.spread.add(visit.model);
+  }
+  const auto is_sound = [&run](const LastResults& last) {
+    return last.answered_at >= run.since && last.interrupted_at < run.since;
+  };
+  const bool is_due = run.count >= kFaultsUntilExcluded && run.spread.is_wide &&
+                      ejected() < ejected_max && std::ranges::any_of(last_, is_sound);
+  if (trouble.requests.is_closed() && !is_due) return;
+  trouble.requests.apply(Event::kFailure, now);
+  apply_verdict(trouble.requests, visit, Verdict::kWorkersFault, 1, now);
+  trouble.requests.apply(Event::kOpen, now);
 }
 
 void FleetHealth::judge(const Visit& visit, AttemptResult result, Verdict verdict,
@@ -159,6 +207,11 @@ void FleetHealth::set_suspect(WorkerId id, bool is_suspect) {
   if (is_suspect || workers_.contains(id)) workers_[id].is_suspect = is_suspect;
 }
 
+void FleetHealth::forget(WorkerId id) {
+  workers_.erase(id);
+  if (id < last_.size()) last_[id] = {};
+}
+
 void FleetHealth::expire(std::size_t ejected_max, SteadyTime now) {
   std::size_t count = 0;
   for (auto entry = workers_.begin(); entry != workers_.end();) {
@@ -180,6 +233,13 @@ void FleetHealth::expire(std::size_t ejected_max, SteadyTime now) {
 std::size_t FleetHealth::ejected() const {
   return static_cast<std::size_t>(std::ranges::count_if(
       workers_, [](const auto& entry) { return !entry.second.requests.is_closed(); }));
+}
+
+std::size_t FleetHealth::excluded(ModelKey model) const {
+  return static_cast<std::size_t>(std::ranges::count_if(workers_, [model](const auto& entry) {
+    const auto failing = entry.second.models.find(model.version);
+    return failing != entry.second.models.end() && !failing->second.breaker.is_closed();
+  }));
 }
 
 void FleetHealth::Spread::add(ModelKey model) {

@@ -1,6 +1,6 @@
 // What the results of attempts say about the workers of one fleet. Each worker has a breaker for
 // all its requests, one for its loads, and one for each model that has failed on it. Only workers
-// with recent trouble have an entry, so a healthy fleet costs nothing.
+// with recent trouble have breakers, so a healthy fleet costs next to nothing.
 #pragma once
 
 #include <cstddef>
@@ -47,6 +47,7 @@ struct Visit {
   ModelKey model = {};
   bool needs_load = false;
   bool is_trial = false;  // it began while one of its breakers was not closed
+  SteadyTime began_at = {};
 };
 
 enum class Verdict : std::uint8_t { kUnproven, kWorkersFault };
@@ -89,17 +90,18 @@ class FleetHealth {
                                                SteadyTime now) const;
   [[nodiscard]] std::optional<Sickness> sickness(WorkerId id) const;
 
-  // Sets visit.is_trial.
+  // Sets visit.is_trial and visit.began_at.
   void begin(Visit& visit, SteadyTime now);
-  // `adapter` is the name to report. If needs_verdict(result), judge() must follow.
-  void end(const Visit& visit, AttemptResult result, std::string_view adapter, SteadyTime now);
-  // Ejects no worker while `ejected_max` are ejected.
+  // `adapter` is the name to report. If needs_verdict(result), judge() must follow. Neither
+  // ejects a worker while `ejected_max` are ejected.
+  void end(const Visit& visit, AttemptResult result, std::string_view adapter,
+           std::size_t ejected_max, SteadyTime now);
   void judge(const Visit& visit, AttemptResult result, Verdict verdict, std::size_t ejected_max,
              SteadyTime now);
 
   void set_suspect(WorkerId id, bool is_suspect);
 
-  void forget(WorkerId id) { workers_.erase(id); }
+  void forget(WorkerId id);
 
   // Drops stale history, and ends the ejections beyond `ejected_max`.
   void expire(std::size_t ejected_max, SteadyTime now);
@@ -118,6 +120,20 @@ class FleetHealth {
     bool is_wide = false;
   };
 
+  // A request that is not sent again gets no verdict. Its worker is compared with the others.
+  struct LastResults {
+    SteadyTime answered_at = SteadyTime::min();
+    SteadyTime loaded_at = SteadyTime::min();
+    SteadyTime interrupted_at = SteadyTime::min();
+  };
+
+  // The adapters' answers that broke off since the worker's last whole answer.
+  struct Interruptions {
+    std::uint64_t count = 0;
+    Spread spread = {};
+    SteadyTime since = {};
+  };
+
   struct Trouble {
     // To each breaker that the visit depends on.
     void apply(const Visit& visit, Breaker::Event event, SteadyTime now);
@@ -128,6 +144,7 @@ class FleetHealth {
     Breaker requests;
     Spread failures;  // of `requests`
     Spread faults;
+    Interruptions interruptions;
     Breaker loads;
     std::map<std::uint64_t, FailingModel> models;  // by ModelKey::version
     SteadyTime busy_until = SteadyTime::min();
@@ -135,8 +152,14 @@ class FleetHealth {
     bool is_suspect = false;
   };
 
+  void on_still_loading(const Visit& visit, SteadyTime now);
+  void on_interrupted(const Visit& visit, std::string_view adapter, std::size_t ejected_max,
+                      SteadyTime now);
   [[nodiscard]] std::size_t ejected() const;
+  // The workers that `model` avoids.
+  [[nodiscard]] std::size_t excluded(ModelKey model) const;
 
+  std::vector<LastResults> last_;  // by WorkerId
   std::map<WorkerId, Trouble> workers_;
 };
 

@@ -11,9 +11,10 @@ data:
     end
     -- Reasons that pass without anybody's help, or when the workers have started. All others are failures.
     local transient = {
-      Loaded = true, Loading = true, Reloading = true, Unloading = true, Resolving = true, CoveredByPeer = true,
-      PodNotReady = true, WorkerStarting = true, NotReady = true, NoReadyEndpoints = true, NoEndpoints = true,
-      NoGateway = true, GatewayRequired = true, Waiting = true,
+      Loaded = true, CoveredByPeer = true, EndpointsDiscovered = true, OnDemand = true, ServicesFound = true, Promoting = true,
+      Loading = true, Reloading = true, Unloading = true, Resolving = true, Waiting = true, WorkerStarting = true,
+      PodNotReady = true, NotReady = true, NoReadyEndpoints = true, NoEndpoints = true, NoServicesFound = true,
+      NoGateway = true, GatewayRequired = true,
     }
 
     if obj.metadata.deletionTimestamp then
@@ -24,6 +25,7 @@ data:
       return {status = "Progressing", message = "Waiting for the operator to observe the spec"}
     end
     if conditions.Stalled then return health("Degraded", conditions.Stalled) end
+    if conditions.Degraded then return health("Degraded", conditions.Degraded) end
     if obj.spec and obj.spec.suspend then return {status = "Suspended", message = "spec.suspend is true"} end
     if ready.reason == "ScaledToZero" then return health("Suspended", ready) end
     if ready.status ~= "True" then

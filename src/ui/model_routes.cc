@@ -9,6 +9,7 @@
 #include <fmt/format.h>
 
 #include "kinds/gateway_pod.h"
+#include "kinds/model/assessment.h"
 #include "kinds/names.h"
 #include "kube/validation.h"
 #include "protocol/engines/engine_traits.h"
@@ -99,12 +100,8 @@ std::string hint_for(const NamedModel& model) {
   if (!model.near.empty()) return "Did you mean " + kube::quote(model.near) + "?";
   if (model.adapter == nullptr)
     return "`kubectl get dynamomodel -o wide` lists the adapters and their base models";
-  const auto& conditions = model.adapter->status.conditions;
-  const std::string_view type =
-      is_on_demand(model) ? kinds::kReadyCondition : kinds::kEndpointsReadyCondition;
-  const auto ready = std::ranges::find(conditions, type, &kube::Condition::type);
-  const std::string state =
-      ready == conditions.end() ? "has no status yet" : "says: " + std::string(ready->message);
+  const kube::Condition* ready = kinds::assess(*model.adapter).ready;
+  const std::string state = ready == nullptr ? "has no status yet" : "says: " + ready->message;
   return fmt::format("DynamoModel {} {}", model.adapter->metadata.name, state);
 }
 
@@ -130,9 +127,9 @@ std::string why_no_peer(const NamedModel& model, const std::vector<kube::Pod>& w
 }  // namespace
 
 NamedModel name_model(const std::string& word, const std::vector<kinds::DynamoModel>& models) {
-  // Of several objects with one modelName, the one that holds the name has ready endpoints.
+  // Of several objects with one modelName, the one that holds the name serves.
   const auto rank = [&word](const kinds::DynamoModel& model) {
-    if (model.spec.model_name == word) return model.status.ready_endpoints > 0 ? 3 : 2;
+    if (model.spec.model_name == word) return kinds::assess(model).serves ? 3 : 2;
     return model.metadata.name == without_model_resource(word) ? 1 : 0;
   };
   const auto best = std::ranges::max_element(models, {}, rank);
@@ -156,7 +153,8 @@ Result<ModelRoutes> plan_routes(const NamedModel& model, const std::vector<kube:
   std::set<std::string_view> holders;
   if (model.adapter != nullptr) {
     for (const auto& endpoint : model.adapter->status.endpoints) {
-      if (endpoint.ready) holders.insert(endpoint.pod_name);
+      // During an update, an endpoint that is not ready may serve the previous source.
+      if (endpoint.ready || !endpoint.source.empty()) holders.insert(endpoint.pod_name);
     }
   }
 

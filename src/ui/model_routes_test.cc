@@ -98,6 +98,13 @@ TEST(PlanRoutes, AsksAPlainEngineThatHoldsTheAdapter) {
   }
 }
 
+TEST(PlanRoutes, AsksAnEngineThatHoldsThePreviousVersion) {
+  auto all = models();
+  all[0].status.endpoints = {{.pod_name = "w0", .reason = "SourceNotFound", .source = "s3://b/v1"}};
+  const kube::Pod worker = pod("w0", "", "{name: a, args: [agent, --engine=vllm]}");
+  EXPECT_EQ(plan_routes(name_model("pirate", all), {worker}, {}).value().peers.at(0).host, "w0");
+}
+
 TEST(PlanRoutes, FindsAnAgentThatIsANativeSidecar) {
   kube::Pod worker = pod("w1", "");
   worker.spec.init_containers.push_back({.name = "a", .args = {"agent", "--engine=sglang"}});

@@ -8,6 +8,7 @@
 
 #include "base/document/json_fields.h"
 #include "base/text/ascii.h"
+#include "kinds/model/assessment.h"
 #include "kube/decode.h"
 #include "kube/pod.h"
 
@@ -115,16 +116,22 @@ ObjectState of_job(const json::object& object) {
 
 ObjectState of_model(const json::object& object) {
   if (!is_seen(object)) return {Progress::kWaiting, std::string(kNotSeen)};
-  const json::object* stalled = find_condition(object, "Stalled");
-  if (is_true(stalled)) return {Progress::kFailed, message_of(stalled)};
-  const json::object* ready = find_condition(object, "EndpointsReady");
-  if (!is_true(ready)) return {Progress::kWaiting, message_of(ready)};
-  if (text_at(object, "spec.placement.policy") == "OnDemand" &&
-      integer_in(status_of(object), "totalEndpoints") == 0)
-    return {Progress::kReady, "loaded on demand"};
-  return {Progress::kReady,
-          fmt::format("{} of {} endpoints ready", integer_in(status_of(object), "readyEndpoints"),
-                      integer_in(status_of(object), "totalEndpoints"))};
+  std::vector<kube::Problem> problems;
+  const auto model = kube::from_json<kinds::DynamoModel>(json::value(object), problems);
+  const kinds::Assessment found = kinds::assess(model);
+  const kinds::DynamoModelStatus& status = model.status;
+  if (found.condition == kinds::kStalledCondition)
+    return {.progress = Progress::kFailed, .text = std::string(found.message), .has_failed = true};
+  if (found.is_ready() && status.total_endpoints == 0) return {.text = "loaded on demand"};
+  if (found.is_ready()) {
+    return {.text = fmt::format("{} of {} endpoints ready", status.ready_endpoints,
+                                status.total_endpoints)};
+  }
+  if (found.health == kinds::Health::kSuspended)
+    return {.text = model.spec.suspend ? "suspended" : "scaled to zero"};
+  return {.progress = Progress::kWaiting,
+          .text = found.ready == nullptr ? "" : found.ready->message,
+          .has_failed = found.outlook() == kinds::Outlook::kNeedsChange};
 }
 
 ObjectState of_graph(const json::object& object) {

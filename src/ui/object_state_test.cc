@@ -82,7 +82,21 @@ TEST(ObjectState, AModelIsReadyWhenItsEndpointsAre) {
   EXPECT_EQ(
       state(R"({"kind":"DynamoModel","metadata":{"generation":1},"status":{"observedGeneration":1,
       "conditions":[{"type":"Stalled","status":"True","message":"rename one of them"}]}})"),
-      (ObjectState{Progress::kFailed, "rename one of them"}));
+      (ObjectState{Progress::kFailed, "rename one of them", 0, "", true}));
+}
+
+TEST(ObjectState, AModelThatIsIdleOnPurposeIsNotAwaited) {
+  const auto model = [](const std::string& spec, const std::string& reason) {
+    const std::string text = R"({"kind":"DynamoModel","spec":)" + spec +
+                             R"(,"status":{"conditions":[{"type":"Ready","status":"False","reason":")" +
+                             reason + R"("}]}})";
+    return state(text.c_str());
+  };
+  EXPECT_EQ(model(R"({"suspend":true})", "NoReadyEndpoints"),
+            (ObjectState{Progress::kReady, "suspended"}));
+  EXPECT_EQ(model("{}", "ScaledToZero"), (ObjectState{Progress::kReady, "scaled to zero"}));
+  EXPECT_TRUE(model("{}", "SourceNotFound").has_failed);
+  EXPECT_FALSE(model("{}", "SourceUnavailable").has_failed);
 }
 
 TEST(ObjectState, AGraphIsReadyWhenItSaysSuccessful) {

@@ -30,7 +30,7 @@ ObjectKeys objects_to_await(const ObjectWatch::Objects& objects) {
   for (const auto& [key, object] : objects) {
     const bool runs_once = key.first == "Pod" || key.first == "Job";
     if (runs_once && (object.has_owner || object.state.progress == Progress::kFailed)) continue;
-    keys.insert(key);
+    if (!object.state.has_failed) keys.insert(key);
   }
   return keys;
 }

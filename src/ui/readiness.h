@@ -13,7 +13,8 @@ namespace dynamod::cli {
 using ObjectKeys = std::set<ObjectWatch::Key>;
 
 // The objects that must be ready for the whole machine to be. Pods and Jobs count only if nothing
-// owns them and they have not failed: a failure in an earlier run must not block every later one.
+// owns them. They and models count only if they have not failed: a failure in an earlier run must
+// not block every later one.
 [[nodiscard]] ObjectKeys objects_to_await(const ObjectWatch::Objects& objects);
 
 // The pods in CrashLoopBackOff that were restarted since the watch began.

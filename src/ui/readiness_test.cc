@@ -17,12 +17,13 @@ TEST(ObjectsToAwait, LeavesOutOwnedPodsAndPastFailures) {
   const WatchedObject owned{.state = {Progress::kWaiting}, .has_owner = true};
   const WatchedObject failed{.state = {Progress::kFailed}};
   EXPECT_THAT(objects_to_await({{key_of("Deployment", "owned"), owned},
-                                {key_of("DynamoModel", "stalled"), failed},
+                                {key_of("DynamoModel", "loading"), waiting},
+                                {key_of("DynamoModel", "typo"), {.state = {.has_failed = true}}},
                                 {key_of("Job", "failed"), failed},
                                 {key_of("Pod", "bare"), waiting},
                                 {key_of("Pod", "failed"), failed},
                                 {key_of("Pod", "owned"), owned}}),
-              ElementsAre(key_of("Deployment", "owned"), key_of("DynamoModel", "stalled"),
+              ElementsAre(key_of("Deployment", "owned"), key_of("DynamoModel", "loading"),
                           key_of("Pod", "bare")));
 }
 

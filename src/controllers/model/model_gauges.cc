@@ -1,11 +1,10 @@
 // Classifies a status, and moves a model between the gauges when its class changes.
 #include "controllers/model/model_gauges.h"
 
-#include <algorithm>
 #include <array>
-#include <string_view>
 #include <utility>
 
+#include "kinds/model/assessment.h"
 #include "kube/condition.h"
 
 namespace dynamod::controllers::model {
@@ -18,26 +17,15 @@ constexpr std::array kModelStates = {std::pair(ModelHealth::kReady, "ready"),
                                      std::pair(ModelHealth::kInactive, "inactive")};
 constexpr std::array kCanaryStates = {std::pair(CanaryHealth::kReady, "ready"),
                                       std::pair(CanaryHealth::kNotReady, "not_ready")};
-// With these reasons of Ready, no request can cause a load.
-constexpr std::array<std::string_view, 3> kNoLoadReasons = {"NoEndpoints", "NoReadyEndpoints",
-                                                            "NoGateway"};
 
 ModelHealth model_health(const kinds::DynamoModel& model, const kinds::DynamoModelStatus& status) {
   if (model.metadata.deleting()) return ModelHealth::kInactive;
-  if (kube::is_condition_true(status.conditions, kinds::kReadyCondition)) {
-    const bool has_problem =
-        kube::is_condition_true(status.conditions, kinds::kFetchFailedCondition) ||
-        kube::is_condition_true(status.conditions, kinds::kContentDiffersCondition);
-    return has_problem ? ModelHealth::kDegraded : ModelHealth::kReady;
-  }
-  const kube::Condition* ready = kube::find_condition(status.conditions, kinds::kReadyCondition);
-  const std::string_view reason = ready == nullptr ? "" : std::string_view(ready->reason);
-  if (model.spec.suspend || reason == "ScaledToZero") return ModelHealth::kInactive;
-  const bool loads_on_demand = model.spec.policy() == kinds::PlacementPolicy::kOnDemand &&
-                               status.accepted && !status.accepted->loads_denied &&
-                               std::ranges::count(kNoLoadReasons, reason) == 0;
-  const bool serves = status.ready_endpoints + status.outdated_endpoints > 0 || loads_on_demand;
-  return serves ? ModelHealth::kDegraded : ModelHealth::kUnavailable;
+  const kinds::Assessment found = kinds::assess(model, status);
+  const bool has_problem =
+      found.health <= kinds::Health::kDegraded && found.condition != kinds::kCanaryReadyCondition;
+  if (found.is_ready() && !has_problem) return ModelHealth::kReady;
+  if (found.health == kinds::Health::kSuspended) return ModelHealth::kInactive;
+  return found.serves ? ModelHealth::kDegraded : ModelHealth::kUnavailable;
 }
 
 CanaryHealth canary_health(const kinds::DynamoModel& model,

@@ -28,7 +28,7 @@ kinds::DynamoModel model_in(const HealthCase& one) {
   model.spec.suspend = one.suspend;
   model.status.ready_endpoints = one.ready;
   model.status.outdated_endpoints = one.outdated;
-  if (one.is_accepted) model.status.accepted.emplace();
+  if (one.is_accepted) model.status.accepted = {.revision = "r"};
   model.status.conditions = {
       {.type = std::string(kinds::kReadyCondition),
        .status = one.reason.empty() ? kube::ConditionStatus::kTrue : kube::ConditionStatus::kFalse,
@@ -56,6 +56,8 @@ TEST(HealthOf, IsUnavailableOnlyIfNothingServesAndThatIsNotWanted) {
        .reason = "SourceNotFound",
        .policy = kOnDemand,
        .is_accepted = false},
+      {.name = "failing", .expected = kUnavailable, .reason = "LoadsFailing", .policy = kOnDemand},
+      {.name = "failed update", .expected = kDegraded, .also_true = "Degraded"},
       {.name = "no gateway", .expected = kUnavailable, .reason = "NoGateway", .policy = kOnDemand},
   };
   for (const HealthCase& one : cases) {

@@ -61,6 +61,9 @@ TEST(ReadModel, HasAFailureOnlyIfWaitingWillNotHelp) {
         {R"("conditions":[{"type":"Stalled","status":"True","reason":"InvalidSpec"}])",
          "InvalidSpec"},
         {R"("conditions":[{"type":"Ready","status":"False","reason":"NoEndpoints"}])", ""},
+        {R"("conditions":[{"type":"Ready","status":"False","reason":"RequestsFailing"}])", ""},
+        {R"("conditions":[{"type":"Ready","status":"False","reason":"ScaledToZero"}])",
+         "ScaledToZero"},
         {R"("observedGeneration":1,"endpoints":[{"reason":"RankTooHigh"}])", ""},
         {R"("endpoints":[7],"conditions":[null])", ""}}) {
     const json::value object =

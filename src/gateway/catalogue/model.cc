@@ -8,7 +8,7 @@
 #include "base/text/timestamp.h"
 #include "base/text/url.h"
 #include "kinds/model/dynamo_model.h"
-#include "protocol/lora/load_failure.h"
+#include "kinds/model/reasons.h"
 #include "protocol/lora/source_terms.h"
 #include "protocol/placement/holdings.h"
 #include "protocol/placement/rendezvous.h"
@@ -17,13 +17,13 @@ namespace dynamod::gateway {
 
 namespace {
 
-using lora::is_load_failure;
+using kinds::prevents_loading;
 
 // The endpoints' reason if all of them have failed; otherwise a condition's.
 std::string_view failure_in(const json::object& status) {
   const json::array& endpoints = array_in(status, "endpoints");
   const auto has_failed = [](const json::value& endpoint) {
-    return endpoint.is_object() && is_load_failure(text_in(endpoint.get_object(), "reason"));
+    return endpoint.is_object() && prevents_loading(text_in(endpoint.get_object(), "reason"));
   };
   if (!endpoints.empty() && std::ranges::all_of(endpoints, has_failed)) {
     return text_in(endpoints.front().get_object(), "reason");
@@ -35,7 +35,7 @@ std::string_view failure_in(const json::object& status) {
     const std::string_view state = text_in(*condition, "status");
     const std::string_view reason = text_in(*condition, "reason");
     if (type == kinds::kStalledCondition && state == "True") return reason;
-    if (type == kinds::kReadyCondition && state == "False" && is_load_failure(reason)) {
+    if (type == kinds::kReadyCondition && state == "False" && prevents_loading(reason)) {
       return reason;
     }
   }

@@ -30,20 +30,21 @@ constexpr std::size_t kLoggedParts = 10;
 std::optional<Duration> patience_for(const view::View& view, const view::Model& model) {
   const std::string& reason = model.reason;
   if (model.health == view::Health::kProgressing) return std::nullopt;
-  for (const char* passing : {"PodNotReady", "WorkerStarting", "Unreachable", "Timeout", "NotReady",
-                              "NoReadyEndpoints", "EndpointDiscoveryFailed"}) {
-    if (reason == passing) return std::nullopt;
-  }
-  if (reason == "SourceUnavailable" || reason == "LoadFailed") return kOneRetryLimit;
-  if (reason == "NoGateway") {
+  if (reason == kinds::reason::kNoGateway) {
     if (!std::ranges::all_of(view.gateways, &view::Gateway::is_ready)) return std::nullopt;
     return view.gateways.empty() ? kPodsAppearLimit : kOneRetryLimit;
   }
-  if (reason == "NoEndpoints" || reason == "NotEnoughWorkers" || reason == "CapacityExceeded") {
+  if (reason == kinds::reason::kNoEndpoints || reason == kinds::reason::kNotEnoughWorkers ||
+      reason == "CapacityExceeded") {
     if (!std::ranges::all_of(view.workers, &view::Worker::is_ready)) return std::nullopt;
     return kPodsAppearLimit;
   }
-  return Duration::zero();
+  const kinds::Reason& known = kinds::find_reason(reason);
+  if (known.outlook == kinds::Outlook::kRetried) return kOneRetryLimit;
+  // The view's own reasons, such as NoStatus, are not in the table.
+  const bool lasts =
+      known.word.empty() || known.is_failure() || model.health == view::Health::kSuspended;
+  return lasts ? std::optional(Duration::zero()) : std::nullopt;
 }
 
 std::vector<const view::Copy*> kept_copies(const view::Model& model) {

@@ -100,7 +100,7 @@ json::object document_of(const view::Model& model) {
       {"name", model.name},
       {"modelName", model.model_name},
       {"baseModel", model.base},
-      {"health", view::to_string(model.health)},
+      {"health", to_string(model.health)},
       {"reason", model.reason},
       {"message", model.message},
       {"placement", model.is_lora ? json::value(model.policy) : json::value()},

@@ -106,7 +106,7 @@ StatusRow model_status_row(const view::Model& model) {
   const auto loaded = std::ranges::count_if(model.copies, [](const view::Copy& copy) {
     return copy.state == view::CopyState::kLoaded && copy.role != view::CopyRole::kCanary;
   });
-  const std::string health(view::to_string(model.health));
+  const std::string health(to_string(model.health));
   return {model.ns,
           2 * std::to_underlying(model.health) + (model.canary ? 0 : 1),
           health,

@@ -1,50 +1,34 @@
 // Reads conditions only after the operator has observed the current generation.
 #include "ui/rollout/progress.h"
 
-#include <algorithm>
-
 #include <fmt/format.h>
 
-#include "base/text/hash.h"
-#include "protocol/lora/load_failure.h"
+#include "kinds/model/assessment.h"
 #include "protocol/lora/source_uri.h"
 
 namespace dynamod::rollout {
 
 namespace {
 
-const kube::Condition* condition_of(const kinds::DynamoModel& model, std::string_view type) {
-  return kube::find_condition(model.status.conditions, type);
-}
-
 std::string text_of(const kube::Condition& condition) {
   return fmt::format("{}: {}", condition.reason, condition.message);
 }
 
-bool needs_a_change(std::string_view reason) {
-  return lora::is_load_failure(reason) || reason == "InvalidSpec" || reason == "GatewayRequired" ||
-         reason == "CanaryUnsupported" || reason == "SameSource" ||
-         reason == "FrontendMisconfigured";
+bool ends_the_wait(std::string_view reason) {
+  // Nothing that a user runs here adds a gateway.
+  return kinds::find_reason(reason).is_failure() || reason == kinds::reason::kSuspended ||
+         reason == kinds::reason::kGatewayRequired;
 }
 
-// Gateways switch to a new source some time after the first worker has loaded it.
-bool is_accepted(const kinds::DynamoModel& model) {
-  const auto& accepted = model.status.accepted;
-  return !accepted || !model.spec.source ||
-         accepted->source_hash == sha256_hex(model.spec.source->uri);
+Progress failed_progress(const kinds::Assessment& found) {
+  return {Stage::kFailed, fmt::format("{}{}{}: {}", found.pod, found.pod.empty() ? "" : ": ",
+                                      found.reason, found.message)};
 }
 
-Progress unready_progress(const kinds::DynamoModel& model, const kube::Condition& ready) {
-  if (needs_a_change(ready.reason) ||
-      kube::is_condition_true(model.status.conditions, kinds::kStalledCondition))
-    return {Stage::kFailed, text_of(ready)};
+Progress unready_progress(const kinds::DynamoModel& model, const kinds::Assessment& found) {
+  if (ends_the_wait(found.reason)) return failed_progress(found);
   const kinds::DynamoModelStatus& status = model.status;
-  for (const kinds::ModelEndpoint& endpoint : status.endpoints) {
-    if (!lora::is_load_failure(endpoint.reason.str())) continue;
-    return {Stage::kFailed, fmt::format("{}: {}: {}", endpoint.pod_name.str(),
-                                        endpoint.reason.str(), endpoint.message.str())};
-  }
-  if (status.total_endpoints == 0) return {Stage::kWaiting, text_of(ready)};
+  if (status.total_endpoints == 0) return {Stage::kWaiting, text_of(*found.ready)};
   std::string text = fmt::format("{} of {} workers serve the current source",
                                  status.ready_endpoints, status.total_endpoints);
   if (status.outdated_endpoints > 0)
@@ -60,7 +44,7 @@ std::string object_name(const kinds::DynamoModel& model) {
 
 Progress observed_progress(const kinds::DynamoModel& model) {
   if (model.metadata.deleting()) return {Stage::kFailed, "the model is being deleted"};
-  const kube::Condition* ready = condition_of(model, kinds::kReadyCondition);
+  const kube::Condition* ready = kinds::assess(model).ready;
   if (ready != nullptr && ready->status == kube::ConditionStatus::kUnknown)
     return {Stage::kWaiting, text_of(*ready)};
   if (model.status.observed_generation < model.metadata.generation)
@@ -70,11 +54,14 @@ Progress observed_progress(const kinds::DynamoModel& model) {
 
 Progress source_progress(const kinds::DynamoModel& model) {
   if (Progress observed = observed_progress(model); observed.stage != Stage::kDone) return observed;
-  const kube::Condition* ready = condition_of(model, kinds::kReadyCondition);
-  if (ready == nullptr) return {Stage::kWaiting, "the status has no Ready condition"};
-  if (ready->reason == "ScaledToZero") return {Stage::kDone, ready->message};
-  if (ready->status != kube::ConditionStatus::kTrue) return unready_progress(model, *ready);
-  if (!is_accepted(model)) return {Stage::kWaiting, "gateways still serve the previous source"};
+  const kinds::Assessment found = kinds::assess(model);
+  if (found.ready == nullptr) return {Stage::kWaiting, "the status has no Ready condition"};
+  if (found.reason == kinds::reason::kScaledToZero) return {Stage::kDone, found.ready->message};
+  if (!found.is_ready()) return unready_progress(model, found);
+  if (found.reason == kinds::reason::kUpdateFailed) return failed_progress(found);
+  // Gateways switch to a new source some time after the first worker has loaded it.
+  if (kinds::accepts_other_source(model, model.status))
+    return {Stage::kWaiting, "gateways still serve the previous source"};
   if (!model.spec.source) return {Stage::kDone, "ready"};
   const std::string source = lora::source_text(model.spec.source->uri);
   if (model.status.total_endpoints == 0) return {Stage::kDone, source + " is served on demand"};
@@ -89,11 +76,12 @@ Progress canary_progress(const kinds::DynamoModel& model) {
     if (canary && canary->accepted) return {Stage::kWaiting, "the canary still gets requests"};
     return {Stage::kDone, "the stable version gets all requests"};
   }
-  const kube::Condition* ready = condition_of(model, kinds::kCanaryReadyCondition);
+  const kube::Condition* ready =
+      kube::find_condition(model.status.conditions, kinds::kCanaryReadyCondition);
   if (ready == nullptr)
     return {Stage::kWaiting, "the status has no canary; is the operator as new as this program?"};
   if (ready->status != kube::ConditionStatus::kTrue) {
-    return {needs_a_change(ready->reason) ? Stage::kFailed : Stage::kWaiting,
+    return {ends_the_wait(ready->reason) ? Stage::kFailed : Stage::kWaiting,
             "canary: " + text_of(*ready)};
   }
   const std::int32_t weight = model.spec.canary->weight;

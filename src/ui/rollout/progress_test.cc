@@ -49,6 +49,10 @@ TEST(SourceProgress, IsDoneOnlyWhenTheCurrentSpecIsServed) {
        {[](auto& m) { make_unready(m, "SourceNotFound"); }, kFailed, "w-0: SourceNotFound"},
        {[](auto& m) { make_unready(m, "Suspended"); }, kFailed, "Suspended"},
        {[](auto& m) { set_condition(m, "Ready", false, "InvalidSpec"); }, kFailed, "InvalidSpec"},
+       {[](auto& m) { set_condition(m, "Ready", false, "LoadsFailing"); }, kFailed, "LoadsFailing"},
+       {[](auto& m) { set_condition(m, "Degraded", true, "UpdateFailed"); }, kFailed,
+        "UpdateFailed"},
+       {[](auto& m) { m.spec.source->digest = "sha256:1111"; }, kWaiting, "gateways still"},
        {[](auto& m) { m.metadata.deletion_timestamp = WallTime(); }, kFailed, "deleted"}});
 }
 

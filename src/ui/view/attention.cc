@@ -30,9 +30,9 @@ std::string why_command(const Model& model, const CommandStyle& style) {
 }
 
 bool lacks_only_workers(const Model& model) {
-  return model.health == Health::kFailed &&
-         (model.reason == "NoEndpoints" || model.reason == "NoReadyEndpoints" ||
-          model.reason == "PodNotReady");
+  const kinds::Reason& reason = kinds::find_reason(model.reason);
+  return model.health == Health::kFailed && reason.outlook == kinds::Outlook::kAwaitsPods &&
+         reason.link != kinds::Link::kPlacement;
 }
 
 Attention base_item(const Base& base, const std::vector<const Model*>& waiting,
@@ -59,7 +59,10 @@ std::string error_text(const Rates& rates, std::string_view whose) {
 
 std::optional<Ranked> model_item(const Model& model, const ModelTraffic* traffic,
                                  const CommandStyle& style) {
-  std::string summary = model.health <= Health::kDegraded ? model.summary : "";
+  // A user who scales a model to zero expects no answers; one who suspends it does.
+  const bool is_lost = model.health == Health::kSuspended && !model.serves &&
+                       model.reason != kinds::reason::kScaledToZero;
+  std::string summary = model.health <= Health::kDegraded || is_lost ? model.summary : "";
   if (summary.empty() && traffic != nullptr && traffic->canary)
     summary = error_text(*traffic->canary, "the canary's");
   if (summary.empty() && traffic != nullptr) summary = error_text(traffic->all, "its");

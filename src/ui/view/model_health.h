@@ -9,17 +9,8 @@
 
 namespace dynamod::view {
 
-struct ModelHealth {
-  Health health = Health::kReady;
-  std::string reason = {};
-  std::string summary = {};
-  std::string message = {};
-};
-
-[[nodiscard]] ModelHealth health_of(const kinds::DynamoModel& model, WallTime now);
-
-// Whether the status describes an earlier spec. False for a model without a status.
-[[nodiscard]] bool has_unseen_change(const kinds::DynamoModel& model);
+// Sets the row's health, reason, summary and message.
+void describe_health(const kinds::DynamoModel& model, WallTime now, Model& row);
 
 // The state of the kept copy that an endpoint describes.
 [[nodiscard]] CopyState copy_state_of(const kinds::ModelEndpoint& endpoint);

@@ -148,7 +148,6 @@ void WorkerIndex::add(std::string_view worker, const WorkerList* list) {
 }
 
 Model model_row(const kinds::DynamoModel& model, const WorkerIndex& workers, WallTime now) {
-  ModelHealth health = health_of(model, now);
   Model row{.ns = model.metadata.ns,
             .name = model.metadata.name,
             .uid = model.metadata.uid,
@@ -159,13 +158,10 @@ Model model_row(const kinds::DynamoModel& model, const WorkerIndex& workers, Wal
             .policy = kinds::kPlacementPolicyNames[std::to_underlying(model.spec.policy())].name,
             .source = model.spec.source ? source_text(*model.spec.source) : "",
             .created = model.metadata.creation_timestamp,
-            .health = health.health,
-            .reason = std::move(health.reason),
-            .summary = std::move(health.summary),
-            .message = std::move(health.message),
             .ready_endpoints = model.status.ready_endpoints,
             .total_endpoints = model.status.total_endpoints,
             .canary = canary_of(model)};
+  describe_health(model, now, row);
   if (row.is_lora) row.copies = copies_of(model, workers);
   row.digest = digest_of(model, row.copies);
   return row;

@@ -103,7 +103,7 @@ std::vector<Worker> workers_of_statuses(const Observation& observation) {
 }
 
 void note_overdue_change(const Observation& observation, WallTime now, Model& model) {
-  if (model.reason != "Pending") return;
+  if (model.reason != kinds::reason::kPending) return;
   const auto since = observation.unseen_since.find({model.ns, model.name});
   if (since == observation.unseen_since.end() || now - since->second <= kUnseenChangeLimit) return;
   model.health = Health::kDegraded;
@@ -137,7 +137,8 @@ void note_outdated_statuses(const Observation& observation, std::vector<Model>& 
     if (is_new) hash->second = lora::base_model_hash(model.base);
     if (served.contains({model.ns, hash->second})) continue;
     model.health = Health::kFailed;
-    model.reason = "NoReadyEndpoints";
+    model.serves = false;
+    model.reason = kinds::reason::kNoReadyEndpoints;
     model.summary = "No worker is ready.";
     model.message = "The status still says Ready; is an operator running?";
     model.ready_endpoints = 0;

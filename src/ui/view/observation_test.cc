@@ -74,41 +74,44 @@ class BuildView : public ::testing::Test {
   TextPool texts;
 };
 
-TEST(HealthOf, NamesTheWorstCause) {
+TEST(DescribeHealth, AddsWordsAndTimeLimitsToTheAssessment) {
   const DynamoModel ready = adapter("a", {"Loaded"});
-  DynamoModel edited = ready;
-  edited.status.observed_generation = 1;
-  edited.metadata.generation = 2;
-  DynamoModel updating = adapter("a", {"SourceNotFound"});
-  updating.status.outdated_endpoints = 1;
-  const DynamoModel ignored{.metadata = {.creation_timestamp = WallTime()}};
-  const DynamoModel deleted{.metadata = {.deletion_timestamp = WallTime()}};
-  const DynamoModel held{.metadata = {.deletion_timestamp = WallTime(std::chrono::minutes(-5))}};
+  DynamoModel suspended = adapter("a", {"Suspended"});
+  suspended.spec.suspend = true;
   const std::vector<std::pair<DynamoModel, std::string>> cases = {
-      {deleted, "Progressing Deleting"},
-      {held, "Degraded DeletionStuck"},
-      {ready, "Ready Ready"},
-      {{}, "Progressing Pending"},
-      {ignored, "Failed NoStatus"},
-      {edited, "Progressing Pending"},
-      {updating, "Degraded SourceNotFound"},
-      {adapter("a", {"Loading", "PodNotReady"}), "Progressing Loading"},
-      {adapter("a", {"Loading", "Unreachable", "RankTooHigh"}), "Failed RankTooHigh"},
-      {adapter("a", {"Loaded", "Unreachable"}), "Degraded Unreachable"},
-      {adapter("a", {"Loaded", "PodNotReady"}), "Progressing PodNotReady"},
-      {adapter("a", {"PodNotReady"}), "Failed PodNotReady"},
-      {adapter("a", {"Suspended"}), "Suspended Suspended"},
-      {with(adapter("a", {}), condition("Ready", kFalse, "NoGateway")), "Failed NoGateway"},
-      {with(ready, condition("Ready", kUnknown, "New")), "Degraded New"},
-      {with(adapter("a", {}), condition("Stalled", kTrue, "InvalidSpec")), "Failed InvalidSpec"},
-      {with(ready, condition("FetchFailed", kTrue, "Timeout")), "Degraded Timeout"},
-      {with(ready, condition("CanaryReady", kFalse, "Loading")), "Progressing Loading"},
-      {with(ready, condition("CanaryReady", kFalse, "NoEffect")), "Degraded NoEffect"},
+      {{.metadata = {.deletion_timestamp = WallTime()}}, "Progressing Deleting It is being"},
+      {{.metadata = {.deletion_timestamp = WallTime(std::chrono::minutes(-5))}},
+       "Degraded DeletionStuck A finalizer"},
+      {{}, "Progressing Pending It is waiting for the operator."},
+      {{.metadata = {.creation_timestamp = WallTime()}}, "Failed NoStatus No operator"},
+      {ready, "Ready Ready It is ready on 1 worker."},
+      {adapter("a", {"RankTooHigh"}), "Failed RankTooHigh The adapter's rank exceeds"},
+      {suspended, "Suspended Suspended It is suspended and no worker has it"},
+      {with(ready, condition("Ready", kUnknown, "New")), "Degraded New The reason is New."},
+      {with(ready, condition("Degraded", kTrue, "UpdateFailed")),
+       "Degraded UpdateFailed Its last update has failed."},
+      {with(ready, condition("CanaryReady", kFalse, "NoEffect")),
+       "Degraded NoEffect The canary gets no requests: the adapter"},
   };
   for (const auto& [model, expected] : cases) {
-    const ModelHealth health = health_of(model, WallTime(std::chrono::minutes(2)));
-    EXPECT_EQ(fmt::format("{} {}", to_string(health.health), health.reason), expected);
+    Model row;
+    describe_health(model, WallTime(std::chrono::minutes(2)), row);
+    const std::string text =
+        fmt::format("{} {} {}", to_string(row.health), row.reason, row.summary);
+    EXPECT_TRUE(text.starts_with(expected)) << text;
   }
+}
+
+TEST_F(BuildView, ReportsASuspendedModelOnlyIfItHasLostItsCopies) {
+  for (DynamoModel model : {adapter("kept", {"Loaded"}), adapter("lost", {"Suspended"})}) {
+    model.spec.suspend = true;
+    add_model(model);
+  }
+  add_model(with(adapter("zero", {}), condition("Ready", kFalse, "ScaledToZero")));
+  add_worker("w0", "");
+  const View view = build();
+  ASSERT_EQ(view.attention.size(), 1);
+  EXPECT_EQ(view.attention[0].name, "lost");
 }
 
 TEST(DescribeCondition, HasWordsForEveryEndpointReason) {

@@ -200,11 +200,11 @@ class Observer::State {
   // An object does not say when its spec was changed.
   void track_unseen_change(const kinds::DynamoModel* before, const kinds::DynamoModel* now) {
     const kube::ObjectKey key = (now != nullptr ? now : before)->metadata.key();
-    if (now == nullptr || !has_unseen_change(*now)) {
+    if (now == nullptr || !has_unseen_change(*now, now->status)) {
       unseen_since_.erase(key);
     } else if (before == nullptr) {
       unseen_since_[key] = WallTime();
-    } else if (!has_unseen_change(*before) ||
+    } else if (!has_unseen_change(*before, before->status) ||
                before->status.observed_generation != now->status.observed_generation) {
       unseen_since_[key] = clock_.wall();
     }

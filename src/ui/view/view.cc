@@ -7,11 +7,6 @@
 
 namespace dynamod::view {
 
-std::string_view to_string(Health health) {
-  constexpr std::array kNames = {"Failed", "Degraded", "Progressing", "Suspended", "Ready"};
-  return kNames.at(std::to_underlying(health));
-}
-
 std::string_view to_string(CopyState state) {
   constexpr std::array kNames = {"Waiting", "Fetching",  "Verifying", "Loading",
                                  "Loaded",  "Unloading", "Failed",    "Unavailable"};

@@ -11,13 +11,13 @@
 
 #include "base/system/clock.h"
 #include "base/text/text.h"
+#include "kinds/model/assessment.h"
 #include "protocol/placement/slots.h"
 #include "ui/view/traffic.h"
 
 namespace dynamod::view {
 
-// Worst first. kDegraded serves requests, but something is wrong.
-enum class Health : std::uint8_t { kFailed, kDegraded, kProgressing, kSuspended, kReady };
+using kinds::Health;
 
 enum class CopyState : std::uint8_t {
   kWaiting,
@@ -32,7 +32,6 @@ enum class CopyState : std::uint8_t {
 
 enum class CopyRole : std::uint8_t { kKept, kDemand, kCanary };
 
-[[nodiscard]] std::string_view to_string(Health health);    // "Degraded"
 [[nodiscard]] std::string_view to_string(CopyState state);  // "Fetching"
 [[nodiscard]] std::string_view to_string(CopyRole role);    // "Kept", "Demand", "Canary"
 
@@ -75,6 +74,7 @@ struct Model {
   std::string digest = {};  // "" unless an agent reported one
   std::optional<WallTime> created = {};
   Health health = Health::kProgressing;
+  bool serves = false;       // some version answers requests
   std::string reason = {};   // one word: "Ready", "Loading", "SourceNotFound"
   std::string summary = {};  // one sentence
   std::string message = {};  // the operator's or a worker's details; "" if it is ready

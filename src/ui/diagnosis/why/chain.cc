@@ -19,6 +19,7 @@ namespace dynamod::diagnosis {
 
 namespace {
 
+using kinds::Link;
 using Step = std::optional<Finding>;
 
 // The operator gives up an unload after 5 minutes.
@@ -33,6 +34,11 @@ Finding as_finding(const Scene& scene, std::string check, const Problem& problem
   return {std::move(check), Verdict::kBroken, problem.reason,
           problem.reason + where + (problem.message.empty() ? "" : ": " + problem.message),
           remedy_for(scene, problem)};
+}
+
+// Whether it usually ends without help.
+bool is_transient(const kinds::Reason& reason) {
+  return reason.outlook == kinds::Outlook::kProgress || reason.link == Link::kPods;
 }
 
 // A transient problem is broken only after kPatience without progress, which a download reports as
@@ -54,7 +60,7 @@ void allow_time(const Scene& scene, WallTime last_progress, std::string_view con
 }
 
 WallTime last_progress(const Scene& scene) {
-  const kube::Condition* ready = scene.condition(kinds::kReadyCondition);
+  const kube::Condition* ready = scene.assessment.ready;
   WallTime last = ready == nullptr ? WallTime() : ready->last_transition_time;
   for (const kinds::ModelEndpoint& endpoint : scene.model.status.endpoints)
     last = std::max(last, endpoint.since.value_or(last));
@@ -68,9 +74,11 @@ std::vector<Problem> problems_of(const Scene& scene) {
     if (!endpoint.ready && !endpoint.lora_fallback_covered)
       problems.push_back({endpoint.reason.str(), endpoint.message.str(), endpoint.pod_name.str()});
   }
-  if (const kube::Condition* ready = scene.condition(kinds::kReadyCondition);
-      ready != nullptr && !scene.is_ready())
+  if (const kube::Condition* ready = scene.assessment.ready;
+      ready != nullptr && !scene.assessment.is_ready())
     problems.push_back({ready->reason, ready->message});
+  if (const kube::Condition* degraded = scene.condition(kinds::kDegradedCondition))
+    problems.push_back({degraded->reason, degraded->message});
   return problems;
 }
 
@@ -78,34 +86,34 @@ std::vector<Problem> problems_of(const Scene& scene) {
 Step reported_problem(const Scene& scene, Link link, std::string check) {
   const std::vector<Problem> problems = problems_of(scene);
   const Problem* first = nullptr;
-  bool is_transient = true;
+  bool may_pass = true;
   for (const Problem& problem : problems) {
-    const ReasonRule* rule = find_rule(problem.reason);
-    if (rule == nullptr || rule->link != link) continue;
-    if (first != nullptr && (rule->is_transient || !is_transient)) continue;
+    const kinds::Reason& known = kinds::find_reason(problem.reason);
+    if (known.link != link || (first != nullptr && (is_transient(known) || !may_pass))) continue;
     first = &problem;
-    is_transient = rule->is_transient;
+    may_pass = is_transient(known);
   }
   // A ready model has all the copies that it needs; others in its status are being moved.
-  if (first == nullptr || (is_transient && scene.is_ready())) return std::nullopt;
+  if (first == nullptr || (may_pass && scene.assessment.is_ready())) return std::nullopt;
   Finding finding = as_finding(scene, std::move(check), *first);
   const auto alike = std::ranges::count_if(problems, [&](const Problem& problem) {
     return problem.reason == first->reason && !problem.pod.empty();
   });
   if (alike > 1) finding.message += fmt::format(" (and on {} more)", alike - 1);
-  if (is_transient) allow_time(scene, last_progress(scene), kinds::kReadyCondition, finding);
-  if (scene.is_ready()) finding.verdict = Verdict::kWarning;
+  if (may_pass) allow_time(scene, last_progress(scene), kinds::kReadyCondition, finding);
+  if (scene.assessment.is_ready() && first->reason != kinds::reason::kUpdateFailed)
+    finding.verdict = Verdict::kWarning;
   return finding;
 }
 
 // Whether a worker has got further than `link`.
 bool has_passed(const Scene& scene, Link link) {
-  return scene.is_ready() || scene.model.status.ready_endpoints > 0 ||
+  // Loads for requests fail for many causes, among them the source.
+  if (link == Link::kSource && scene.condition(kinds::kDegradedCondition) != nullptr) return false;
+  return scene.assessment.is_ready() || scene.model.status.ready_endpoints > 0 ||
          std::ranges::any_of(problems_of(scene), [&](const Problem& problem) {
-           const ReasonRule* rule = find_rule(problem.reason);
-           const bool is_evidence =
-               rule != nullptr && (link != Link::kSource || !rule->is_transient);
-           return is_evidence && rule->link > link;
+           const kinds::Reason& known = kinds::find_reason(problem.reason);
+           return known.link > link && (link != Link::kSource || !is_transient(known));
          });
 }
 
@@ -213,7 +221,7 @@ Step pods_link(const Scene& scene) {
   const bool is_needed = std::ranges::any_of(problems_of(scene), [](const Problem& problem) {
     return problem.reason == "PodNotReady" || problem.reason == "NotEnoughWorkers";
   });
-  if (ready > 0 && !is_needed && (scene.is_ready() || finding->reason != "OutOfMemory"))
+  if (ready > 0 && !is_needed && (scene.assessment.is_ready() || finding->reason != "OutOfMemory"))
     finding->verdict = Verdict::kWarning;
   return finding;
 }
@@ -281,7 +289,7 @@ Step adapter_link(const Scene& scene) {
     problem->message = count + "; " + problem->message;
     return problem;
   }
-  if (!is_lora(scene) || !scene.is_ready()) return std::nullopt;
+  if (!is_lora(scene) || !scene.assessment.is_ready()) return std::nullopt;
   return passed("adapter", status.total_endpoints == 0 ? "loaded when a request needs it" : count);
 }
 
@@ -315,7 +323,7 @@ Step canary_link(const Scene& scene) {
   // The earlier links have found the workers' problem, if it lasts.
   const std::string reason = ready->reason == "NoReadyEndpoints" ? "Waiting" : ready->reason;
   Finding finding = as_finding(scene, "canary", {reason, ready->message, "", Version::kCanary});
-  if (const ReasonRule* rule = find_rule(reason); rule != nullptr && rule->is_transient)
+  if (is_transient(kinds::find_reason(reason)))
     allow_time(scene, ready->last_transition_time, kinds::kCanaryReadyCondition, finding);
   return finding;
 }
@@ -338,11 +346,10 @@ void follow_chain(const Scene& scene, Report& report) {
     report.findings.push_back(*std::move(finding));
     if (blocks || report.verdict() == Verdict::kBroken) return;
   }
-  if (scene.is_ready() || report.verdict() == Verdict::kWaiting) return;
+  if (scene.assessment.is_ready() || report.verdict() == Verdict::kWaiting) return;
   // An older CRD prunes the endpoints' reasons, and a newer operator may have others.
-  const kube::Condition* ready = scene.condition(kinds::kReadyCondition);
-  if (ready == nullptr) ready = scene.condition(kinds::kEndpointsReadyCondition);
-  if (ready == nullptr || ready->status == kube::ConditionStatus::kTrue) return;
+  const kube::Condition* ready = scene.assessment.ready;
+  if (ready == nullptr) return;
   Finding finding = as_finding(scene, "status", {ready->reason, ready->message});
   // The pods are ready, and the operator has not seen that yet.
   if (ready->reason == "NoEndpoints") {

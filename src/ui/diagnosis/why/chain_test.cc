@@ -285,6 +285,10 @@ TEST(Why, ExplainsLoadFailures) {
        kBroken, "adapter", "InvalidAdapter", {"adapter_config.json", R"(dynamod check "$(kubectl get)"}},
       {"failed update", [](World& w) { w.endpoint("InvalidAdapter"); w.model().status.outdated_endpoints = 1; },
        kBroken, "adapter", "InvalidAdapter", {"kubectl dynamo rollout undo my-lora"}},
+      {"overwritten", [](World& w) { w.condition("Ready", "LoadsFailing", "w-0: SourceChanged: other files"); },
+       kBroken, "adapter", "LoadsFailing", {"other files", "dynamod.dev/reconcile"}},
+      {"loads fail on some workers", [](World& w) { w.condition("Degraded", "LoadsFailing", "w-0: no"); },
+       kWarning, "adapter", "LoadsFailing", {"w-0: no"}},
       {"rank", [](World& w) { w.endpoint("RankTooHigh", "LoRA rank 48 is greater than max_lora_rank 16"); },
        kBroken, "adapter", "RankTooHigh", {R"(/containers/0/args/3","value":"64")"}},
       {"slots", [](World& w) { w.endpoint("CapacityExceeded"); },
@@ -441,6 +445,7 @@ void report_reason(World& world, const std::string& reason) {
   if (reason == "NoEndpoints" || reason == "NoServicesFound") return world.no_pods();
   if (reason == "NotReady" || reason == "NoReadyEndpoints") return world.endpoint("LoadFailed");
   if (reason == "DigestsDiffer") return world.condition("ContentDiffers", reason);
+  if (reason == "UpdateFailed") return world.condition("Degraded", reason);
   if (reason == "InvalidSpec") return world.condition("Stalled", reason);
   if (reason.contains('_') || reason == "ValidationFailed") {
     world.graph()["status"] = yaml("conditions: [{type: Ready, status: 'False', reason: " + reason +

@@ -106,7 +106,8 @@ std::optional<Finding> examine_container(const Scene& scene, const kube::Pod& po
       container.state.terminated ? container.state.terminated : container.last_state.terminated;
   const bool is_down = container.state.waiting || container.state.terminated;
   if (end && end->reason == "OOMKilled" &&
-      (is_down || (!scene.is_ready() && was_killed_recently(scene, pod, container.name)))) {
+      (is_down ||
+       (!scene.assessment.is_ready() && was_killed_recently(scene, pod, container.name)))) {
     Remedy remedy = raise_limit(scene, &pod, container.name, "memory");
     remedy.inspect = {previous_log_command(scene, pod, container)};
     return pod_broken(pod, "OutOfMemory",

@@ -1,4 +1,4 @@
-// The table of reasons, and the remedies that concern the spec, the workers and their slots.
+// The remedy for each reason, and those that concern the spec, the workers and their slots.
 #include "ui/diagnosis/why/remedies.h"
 
 #include <algorithm>
@@ -321,61 +321,78 @@ Remedy signature_invalid(const Scene& scene, const Problem& problem) {
                        "a signed version.");
 }
 
-Remedy stuck(const Scene& scene, const Problem& problem) {
-  return read_log(scene, problem,
-                  "Nothing has finished for more than 5 minutes. The worker's log shows whether it "
-                  "waits for the source, the engine or requests in flight.");
+Remedy update_failed(const Scene& scene, const Problem& problem) {
+  return change_source(scene, problem, "Correct what the message names, or use another version.");
 }
 
-using enum Link;
+Remedy loads_failing(const Scene& scene, const Problem& problem) {
+  // The message quotes the worker, and so has the reason of its failure.
+  for (const kinds::Reason& known : kinds::all_reasons()) {
+    if (known.link == kinds::Link::kSource && problem.message.contains(known.word))
+      return remedy_for(scene, {std::string(known.word), problem.message});
+  }
+  return read_log(scene, problem, "Follow the message. The workers' logs have the details.");
+}
 
-constexpr auto kReasonRules = std::to_array<ReasonRule>({
-    {"InvalidSpec", kSpec, false, invalid_spec},
-    {"NameConflict", kSpec, false, name_conflict},
-    {"Suspended", kSpec, false, suspended},
-    {"SameSource", kSpec, false, same_source},
-    {"ScaledToZero", kSpec, false, scaled_to_zero},
-    {"PodNotReady", kPods, true, pod_not_ready},
-    {"WorkerStarting", kWorkerApi, true, stuck},
-    {"Unreachable", kWorkerApi, false, unreachable},
-    {"Timeout", kWorkerApi, false, timeout},
-    {"LoraDisabled", kWorkerApi, false, lora_disabled},
-    {"EngineDenied", kWorkerApi, false, engine_denied},
-    {"AgentDenied", kWorkerApi, false, agent_denied},
-    {"AgentRequired", kWorkerApi, false, agent_required},
-    {"NoGateway", kPlacement, false, no_gateway},
-    {"GatewayRequired", kPlacement, false, no_gateway},
-    {"CanaryUnsupported", kPlacement, false, canary_unsupported},
-    {"FrontendMisconfigured", kPlacement, false, frontend_misconfigured},
-    {"NotEnoughWorkers", kPlacement, false, not_enough_workers},
-    {"CapacityExceeded", kPlacement, false, capacity_exceeded},
-    {"Resolving", kSource, true, stuck},
-    {"SourceNotFound", kSource, false, source_not_found},
-    {"SourceDenied", kSource, false, source_denied},
-    {"SourceUnavailable", kSource, false, source_unavailable},
-    {"SourceChanged", kSource, false, source_changed},
-    {"DigestsDiffer", kSource, false, source_changed},
-    {"DigestMismatch", kSource, false, digest_mismatch},
-    {"SignatureInvalid", kSource, false, signature_invalid},
-    {"InvalidAdapter", kAdapter, false, invalid_adapter},
-    {"NoEffect", kAdapter, false, no_effect},
-    {"RankTooHigh", kAdapter, false, rank_too_high},
-    {"LoadFailed", kAdapter, false, load_failed},
-    {"Waiting", kAdapter, true, stuck},
-    {"Loading", kAdapter, true, stuck},
-    {"Reloading", kAdapter, true, stuck},
-    {"Unloading", kAdapter, true, stuck},
+Remedy requests_failing(const Scene& scene, const Problem& problem) {
+  Remedy remedy = read_log(scene, problem,
+                           "The engine's log has the cause. If it is in the adapter's weights, go "
+                           "back to an earlier version.");
+  remedy.inspect.push_back(
+      scene.commands.plugin({"rollout", "history", scene.model.metadata.name}));
+  return remedy;
+}
+
+struct ReasonRemedy {
+  std::string_view reason;
+  Remedy (*remedy)(const Scene& scene, const Problem& problem);
+};
+
+constexpr auto kRemedies = std::to_array<ReasonRemedy>({
+    {"InvalidSpec", invalid_spec},
+    {"NameConflict", name_conflict},
+    {"Suspended", suspended},
+    {"SameSource", same_source},
+    {"ScaledToZero", scaled_to_zero},
+    {"PodNotReady", pod_not_ready},
+    {"Unreachable", unreachable},
+    {"Timeout", timeout},
+    {"LoraDisabled", lora_disabled},
+    {"EngineDenied", engine_denied},
+    {"AgentDenied", agent_denied},
+    {"AgentRequired", agent_required},
+    {"NoGateway", no_gateway},
+    {"GatewayRequired", no_gateway},
+    {"CanaryUnsupported", canary_unsupported},
+    {"FrontendMisconfigured", frontend_misconfigured},
+    {"NotEnoughWorkers", not_enough_workers},
+    {"CapacityExceeded", capacity_exceeded},
+    {"SourceNotFound", source_not_found},
+    {"SourceDenied", source_denied},
+    {"SourceUnavailable", source_unavailable},
+    {"SourceChanged", source_changed},
+    {"DigestsDiffer", source_changed},
+    {"DigestMismatch", digest_mismatch},
+    {"SignatureInvalid", signature_invalid},
+    {"InvalidAdapter", invalid_adapter},
+    {"NoEffect", no_effect},
+    {"RankTooHigh", rank_too_high},
+    {"LoadFailed", load_failed},
+    {"UpdateFailed", update_failed},
+    {"LoadsFailing", loads_failing},
+    {"RequestsFailing", requests_failing},
 });
 
 }  // namespace
 
-const ReasonRule* find_rule(std::string_view reason) {
-  const auto* rule = std::ranges::find(kReasonRules, reason, &ReasonRule::reason);
-  return rule == kReasonRules.end() ? nullptr : rule;
-}
-
 Remedy remedy_for(const Scene& scene, const Problem& problem) {
-  if (const ReasonRule* rule = find_rule(problem.reason)) return rule->remedy(scene, problem);
+  const auto* found = std::ranges::find(kRemedies, problem.reason, &ReasonRemedy::reason);
+  if (found != kRemedies.end()) return found->remedy(scene, problem);
+  if (kinds::find_reason(problem.reason).outlook == kinds::Outlook::kProgress) {
+    return read_log(scene, problem,
+                    "Nothing has finished for more than 5 minutes. The worker's log shows whether "
+                    "it waits for the source, the engine or requests in flight.");
+  }
   return {.advice =
               "The status names no cause that this version knows. Read the model's events, "
               "and check that the CRD is current.",

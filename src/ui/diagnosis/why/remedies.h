@@ -2,16 +2,11 @@
 #pragma once
 
 #include <cstdint>
-#include <optional>
 #include <string>
-#include <string_view>
 
 #include "ui/diagnosis/why/scene.h"
 
 namespace dynamod::diagnosis {
-
-// The links that a reason can belong to, in the order of the chain.
-enum class Link : std::uint8_t { kSpec, kPods, kWorkerApi, kPlacement, kSource, kAdapter };
 
 enum class Version : std::uint8_t { kStable, kCanary };
 
@@ -23,17 +18,7 @@ struct Problem {
   Version version = Version::kStable;
 };
 
-struct ReasonRule {
-  std::string_view reason;
-  Link link;
-  bool is_transient;  // it usually ends without help
-  Remedy (*remedy)(const Scene& scene, const Problem& problem);
-};
-
-// Null for a reason that only summarises others, reports no problem, or is not known.
-[[nodiscard]] const ReasonRule* find_rule(std::string_view reason);
-
-// The remedy of the problem's rule; without one, where to read more.
+// For a reason without a remedy, where to read more.
 [[nodiscard]] Remedy remedy_for(const Scene& scene, const Problem& problem);
 
 }  // namespace dynamod::diagnosis

@@ -32,15 +32,11 @@ Scene::Scene(const ModelFacts& known, const ui::ShellCommands& shell)
       model(*known.model),
       commands(shell),
       workers(workers_of(model.spec.base_model_name, known.workers.items)),
-      workloads(read_workloads(known.workloads.items)) {}
+      workloads(read_workloads(known.workloads.items)),
+      assessment(kinds::assess(model)) {}
 
 const kube::Condition* Scene::condition(std::string_view type) const {
   return kube::find_condition(model.status.conditions, type);
-}
-
-bool Scene::is_ready() const {
-  const kube::Condition* ready = condition(kinds::kReadyCondition);
-  return ready != nullptr && ready->status == kube::ConditionStatus::kTrue;
 }
 
 const kube::Pod* Scene::worker(std::string_view name) const {

@@ -6,6 +6,7 @@
 #include <string_view>
 #include <vector>
 
+#include "kinds/model/assessment.h"
 #include "kinds/worker/worker_port.h"
 #include "kube/pod.h"
 #include "ui/diagnosis/why/facts.h"
@@ -32,10 +33,10 @@ struct Scene {
   const ui::ShellCommands& commands;
   std::vector<kube::Pod> workers;
   std::vector<Workload> workloads;
+  kinds::Assessment assessment;
 
   // Null if the model has no such condition.
   [[nodiscard]] const kube::Condition* condition(std::string_view type) const;
-  [[nodiscard]] bool is_ready() const;
   // The worker of that name, or any for ""; null if it is not known.
   [[nodiscard]] const kube::Pod* worker(std::string_view name) const;
   // Null if `pod` is null, or its workload is not known.

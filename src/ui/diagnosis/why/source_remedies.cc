@@ -9,7 +9,6 @@
 
 #include "adapter/secrets/source_secret.h"
 #include "base/text/ascii.h"
-#include "base/text/hash.h"
 #include "protocol/lora/source_uri.h"
 
 namespace dynamod::diagnosis {
@@ -190,9 +189,8 @@ bool has_agent(const kube::Pod* pod) {
 Remedy change_source(const Scene& scene, const Problem& problem, std::string advice) {
   Remedy remedy{.advice = std::move(advice), .inspect = {check_command(scene, problem)}};
   const kinds::DynamoModelStatus& status = scene.model.status;
-  const bool is_update = status.outdated_endpoints > 0 ||
-                         (status.accepted && status.accepted->source_hash !=
-                                                 sha256_hex(source_of(scene, problem).uri));
+  const bool is_update =
+      status.outdated_endpoints > 0 || kinds::accepts_other_source(scene.model, status);
   if (problem.version == Version::kStable && is_update) {
     remedy.advice += " The update is paused, and the fix returns to the previous source.";
     remedy.fix = {scene.commands.plugin({"rollout", "undo", scene.model.metadata.name})};

@@ -1,0 +1,160 @@
+// Finds the cause first, then whether requests are answered, and from both the health.
+#include "kinds/model/assessment.h"
+
+#include <algorithm>
+#include <array>
+#include <utility>
+
+#include "base/text/hash.h"
+
+namespace dynamod::kinds {
+
+namespace {
+
+const kube::Condition* condition_with(const DynamoModelStatus& status, std::string_view type,
+                                      kube::ConditionStatus wanted) {
+  const kube::Condition* condition = kube::find_condition(status.conditions, type);
+  return condition != nullptr && condition->status == wanted ? condition : nullptr;
+}
+
+const kube::Condition* true_condition(const DynamoModelStatus& status, std::string_view type) {
+  return condition_with(status, type, kube::ConditionStatus::kTrue);
+}
+
+void take_cause(const kube::Condition& condition, Assessment& found) {
+  found.reason = condition.reason;
+  found.message = condition.message;
+  found.condition = condition.type;
+  found.pod = {};
+}
+
+// How much an endpoint says about why its model is not ready; kGood for nothing.
+Outlook endpoint_outlook(const ModelEndpoint& endpoint) {
+  if (endpoint.ready || endpoint.lora_fallback_covered || endpoint.reason.empty())
+    return Outlook::kGood;
+  const Outlook outlook = find_reason(endpoint.reason).outlook;
+  // An endpoint that is loaded and not ready waits for its pod.
+  return outlook == Outlook::kGood ? Outlook::kAwaitsPods : outlook;
+}
+
+// The cause of a Ready that is False.
+void take_unready_cause(const DynamoModelStatus& status, Assessment& found) {
+  take_cause(*found.ready, found);
+  if (found.reason != reason::kNotReady && found.reason != reason::kNoReadyEndpoints) return;
+  const auto worst = std::ranges::max_element(status.endpoints, {}, endpoint_outlook);
+  if (worst == status.endpoints.end() || endpoint_outlook(*worst) == Outlook::kGood) return;
+  found.reason =
+      endpoint_outlook(*worst) == Outlook::kAwaitsPods ? "PodNotReady" : worst->reason.view();
+  found.message = worst->message;
+  found.pod = worst->pod_name;
+  found.condition = {};
+}
+
+// Whether a request would load the accepted version of a model that is not ready.
+bool loads_for_requests(const DynamoModel& model, const DynamoModelStatus& status,
+                        const Assessment& found) {
+  const auto& accepted = status.accepted;
+  if (model.spec.policy() != PlacementPolicy::kOnDemand || !accepted || accepted->loads_denied ||
+      accepted->revision.empty() || found.outlook() == Outlook::kAwaitsPods)
+    return false;
+  // Without kept copies, the slot that is missing is the one for requests.
+  if (found.condition == kReadyCondition && found.reason == "CapacityExceeded")
+    return model.spec.placement->kept_copies() > 0;
+  if (found.pod.empty() || !find_reason(found.reason).is_failure()) return true;
+  // A worker cannot load the wanted version, which says nothing about an earlier one.
+  const kube::Condition* degraded = true_condition(status, kDegradedCondition);
+  return accepts_other_source(model, status) ||
+         (degraded != nullptr && degraded->reason == reason::kUpdateFailed);
+}
+
+bool answers_requests(const DynamoModel& model, const DynamoModelStatus& status,
+                      const Assessment& found) {
+  if (found.ready == nullptr) return false;
+  if (found.is_ready()) return true;
+  if (found.reason == reason::kLoadsFailing || found.reason == reason::kRequestsFailing)
+    return false;
+  return status.ready_endpoints + status.outdated_endpoints > 0 ||
+         loads_for_requests(model, status, found);
+}
+
+Health broken_health(const Assessment& found) {
+  return found.serves ? Health::kDegraded : Health::kFailed;
+}
+
+Health assess_unready(const DynamoModel& model, const DynamoModelStatus& status,
+                      Assessment& found) {
+  if (const kube::Condition* degraded = true_condition(status, kDegradedCondition)) {
+    // A retry shows as progress, and must not hide the failure.
+    if (!find_reason(found.reason).is_failure()) take_cause(*degraded, found);
+    return broken_health(found);
+  }
+  const Outlook outlook = found.outlook();
+  if (model.spec.suspend || outlook == Outlook::kIntended) return Health::kSuspended;
+  // A pod that starts concerns every model of its base. It is reported once, as a worker.
+  const bool awaits_a_pod = outlook == Outlook::kAwaitsPods && !found.pod.empty() && found.serves;
+  return outlook == Outlook::kProgress || awaits_a_pod ? Health::kProgressing
+                                                       : broken_health(found);
+}
+
+Health assess_ready(const DynamoModel& model, const DynamoModelStatus& status, Assessment& found) {
+  for (const auto type : {kDegradedCondition, kFetchFailedCondition, kContentDiffersCondition}) {
+    if (const kube::Condition* condition = true_condition(status, type)) {
+      take_cause(*condition, found);
+      return Health::kDegraded;
+    }
+  }
+  found.reason = model.spec.suspend ? reason::kSuspended : reason::kReady;
+  if (model.spec.suspend) return Health::kSuspended;
+  const kube::Condition* canary =
+      condition_with(status, kCanaryReadyCondition, kube::ConditionStatus::kFalse);
+  if (canary == nullptr) return Health::kReady;
+  take_cause(*canary, found);
+  const bool is_loading =
+      found.outlook() == Outlook::kProgress || found.reason == reason::kNoReadyEndpoints;
+  return is_loading ? Health::kProgressing : Health::kDegraded;
+}
+
+}  // namespace
+
+Assessment assess(const DynamoModel& model, const DynamoModelStatus& status) {
+  Assessment found{.ready = kube::find_condition(status.conditions, kReadyCondition)};
+  if (found.ready == nullptr)
+    found.ready = kube::find_condition(status.conditions, kEndpointsReadyCondition);
+  if (model.metadata.deleting()) return {.reason = reason::kDeleting, .ready = found.ready};
+  if (found.ready != nullptr && !found.is_ready()) take_unready_cause(status, found);
+  found.serves = answers_requests(model, status, found);
+
+  const kube::Condition* stalled = true_condition(status, kStalledCondition);
+  // While discovery fails, the status keeps the generation at which the workers were last seen.
+  if (found.ready != nullptr && found.ready->status == kube::ConditionStatus::kUnknown) {
+    found.health = Health::kDegraded;
+  } else if (has_unseen_change(model, status) || (found.ready == nullptr && stalled == nullptr)) {
+    return {.serves = found.serves, .reason = reason::kPending, .ready = found.ready};
+  } else if (stalled != nullptr) {
+    take_cause(*stalled, found);
+    found.health = broken_health(found);
+  } else {
+    found.health = found.is_ready() ? assess_ready(model, status, found)
+                                    : assess_unready(model, status, found);
+  }
+  return found;
+}
+
+bool has_unseen_change(const DynamoModel& model, const DynamoModelStatus& status) {
+  // Dynamo's own operator sets no observedGeneration.
+  return status.observed_generation > 0 && status.observed_generation < model.metadata.generation;
+}
+
+bool accepts_other_source(const DynamoModel& model, const DynamoModelStatus& status) {
+  const auto& source = model.spec.source;
+  if (!status.accepted || !source) return false;
+  return status.accepted->source_hash != sha256_hex(source->uri) ||
+         (!source->digest.empty() && source->digest != status.accepted->digest);
+}
+
+std::string_view to_string(Health health) {
+  constexpr std::array kNames = {"Failed", "Degraded", "Progressing", "Suspended", "Ready"};
+  return kNames.at(std::to_underlying(health));
+}
+
+}  // namespace dynamod::kinds

@@ -1,0 +1,52 @@
+// The one judgement of a DynamoModel's state, which every view, gauge and waiting command uses.
+// Pure. Callers add only how long they wait, and their wording.
+#pragma once
+
+#include <cstdint>
+#include <string_view>
+
+#include "kinds/model/dynamo_model.h"
+#include "kinds/model/reasons.h"
+
+namespace dynamod::kinds {
+
+// Worst first. kDegraded serves requests, but something is wrong.
+enum class Health : std::uint8_t { kFailed, kDegraded, kProgressing, kSuspended, kReady };
+
+// "Degraded"
+[[nodiscard]] std::string_view to_string(Health health);
+
+// It points into the status that was assessed. Its texts are the cluster's, and not escaped.
+struct Assessment {
+  Health health = Health::kProgressing;
+  bool serves = false;  // some version answers requests, though perhaps not the wanted one
+  // The most specific cause of `health`: the worst endpoint's, or else a condition's.
+  std::string_view reason = {};
+  std::string_view message = {};
+  std::string_view pod = {};        // if the cause is an endpoint's
+  std::string_view condition = {};  // the type, if the cause is a condition's
+  // Ready, or EndpointsReady in a status from Dynamo's operator. Null if there is neither.
+  const kube::Condition* ready = nullptr;
+
+  [[nodiscard]] bool is_ready() const {
+    return ready != nullptr && ready->status == kube::ConditionStatus::kTrue;
+  }
+
+  [[nodiscard]] Outlook outlook() const { return find_reason(reason).outlook; }
+};
+
+// `status` is the current one, which may not be stored in `model` yet. A canary's problem is the
+// cause only if the stable version has none.
+[[nodiscard]] Assessment assess(const DynamoModel& model, const DynamoModelStatus& status);
+
+[[nodiscard]] inline Assessment assess(const DynamoModel& model) {
+  return assess(model, model.status);
+}
+
+// Whether the status describes an earlier spec. False for a model without a status.
+[[nodiscard]] bool has_unseen_change(const DynamoModel& model, const DynamoModelStatus& status);
+
+// Whether gateways are told to serve another URI or digest than that of spec.source.
+[[nodiscard]] bool accepts_other_source(const DynamoModel& model, const DynamoModelStatus& status);
+
+}  // namespace dynamod::kinds

@@ -48,15 +48,27 @@ class RolloutCommand {
     // The operator records the replaced source when it sees a change.
     if (number == 0) CO_CHECK(co_await wait(rollout::observed_progress, timeout()));
     CO_TRY(const auto revisions, co_await client_.history(model_));
-    CO_TRY(const kinds::SourceRevision past,
-           rollout::undo_target(model_, revisions, number, session_.commands()));
+    CO_TRY(const rollout::Undo undo,
+           rollout::plan_undo(model_, revisions, number, session_.commands()));
+    is_undoing_ = true;
+    const kinds::PastSource& past = undo.past.data;
+    const std::string done = fmt::format("rolled back to revision {}, {}", undo.past.revision,
+                                         lora::source_text(past.source.uri));
+    const std::string pinned = fmt::format(
+        "That URI does not give the files of revision {} now, so spec.source.digest pins them: "
+        "{}. Workers need them in their caches. Remove the pin with the next update.",
+        undo.past.revision, past.digest);
     kinds::DynamoModelSpec spec = model_.spec;
-    spec.source = past.data.source;
-    const std::string done = fmt::format("rolled back to revision {}, {}", past.revision,
-                                         lora::source_text(past.data.source.uri));
-    CO_CHECK(co_await change(std::move(spec), done, rollout::source_progress));
-    warn_of_other_content(past.data);
-    co_return Result<>();
+    spec.source = undo.source;
+    if (undo.source.secret_ref != past.source.secret_ref)
+      Session::note("spec.source.secretRef stays as it is, although that revision had another.");
+    if (undo.source.digest != past.source.digest) Session::note(pinned);
+    const Result<> changed = co_await change(spec, done, rollout::source_progress);
+    if (model_.spec != spec || arguments_.is_on("--dry-run") || !rollout::needs_pin(model_, past))
+      co_return changed;
+    Session::note(pinned);
+    spec.source->digest = past.digest;
+    co_return co_await change(std::move(spec), "pinned", rollout::source_progress);
   }
 
   Async<> set_canary() {
@@ -118,22 +130,15 @@ class RolloutCommand {
         "{} {}: {}\nTo find the cause:\n  {}", rollout::object_name(model_),
         has_failed ? "has failed" : "is not done", waited.progress.text, command({"why"}));
     const rollout::WayBack way = has_failed ? rollout::way_back(model_) : rollout::WayBack::kNone;
-    if (way == rollout::WayBack::kAbort) {
+    if (is_undoing_) {
+      message +=
+          "\nTo choose another revision for --to-revision:\n  " + command({"rollout", "history"});
+    } else if (way == rollout::WayBack::kAbort) {
       message += "\nTo remove the canary:\n  " + command({"canary", "abort"});
     } else if (way == rollout::WayBack::kUndo) {
       message += "\nTo go back to the previous source:\n  " + command({"rollout", "undo"});
     }
     co_return fail(has_failed ? Error::Kind::kInvalid : Error::Kind::kTimeout, std::move(message));
-  }
-
-  void warn_of_other_content(const kinds::PastSource& past) const {
-    const std::string digest = rollout::served_digest(model_);
-    if (model_.spec.source != past.source || rollout::source_progress(model_).stage != Stage::kDone)
-      return;
-    if (digest.empty() || past.digest.empty() || digest == past.digest) return;
-    Session::note(fmt::format(
-        "Warning: the files at that source have changed. It served {}, and now serves {}.",
-        past.digest, digest));
   }
 
   [[nodiscard]] Result<> say(const std::string& text) const {
@@ -155,6 +160,7 @@ class RolloutCommand {
   Arguments arguments_;
   rollout::ModelClient client_;
   DynamoModel model_;
+  bool is_undoing_ = false;
 };
 
 auto running(Async<> (RolloutCommand::*method)()) {
@@ -203,7 +209,7 @@ std::vector<Command> rollout_commands() {
        .outputs = {"json", "yaml", "wide"},
        .run = running(&RolloutCommand::history)},
       {.name = "rollout undo",
-       .help = "go back to the last source that served",
+       .help = "go back to the last content that served",
        .arguments = change_arguments({{.name = "--to-revision",
                                        .help = "another revision from `rollout history`",
                                        .type = ValueType::kInteger}}),

@@ -186,7 +186,7 @@ TEST_F(DashboardRoutes, DescribeAModelWithoutItsSecrets) {
              {"metadata",
               {{"namespace", "ns"}, {"name", name}, {"labels", {{kinds::kModelUidLabel, uid}}}}},
              {"revision", number},
-             {"data", {{"source", {{"uri", uri}}}, {"served", true}}}});
+             {"data", {{"source", {{"uri", uri + name}}}, {"served", true}}}});
     api.put({{"apiVersion", "events.k8s.io/v1"},
              {"kind", "Event"},
              {"metadata", {{"namespace", "ns"}, {"name", name}}},

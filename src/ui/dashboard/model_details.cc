@@ -10,6 +10,7 @@
 
 #include "protocol/lora/source_uri.h"
 #include "ui/dashboard/api_json.h"
+#include "ui/rollout/history.h"
 #include "ui/view/model_health.h"
 
 namespace dynamod::dashboard {
@@ -99,15 +100,16 @@ std::string_view revision_of(const kinds::DynamoModelStatus& status) {
 
 json::object details_json(const kinds::DynamoModel& object, const view::Model& model,
                           const ModelRecords& records) {
-  json::object details{
-      {"namespace", model.ns},
-      {"name", model.name},
-      {"uid", model.uid},
-      {"conditions", conditions_json(object.status.conditions)},
-      {"copies", copies_json(model.copies)},
-      {"events", records.events ? events_json(*records.events) : json::array()},
-      {"history", records.history ? history_json(*records.history) : json::array()},
-      {"series", api_array(records.traffic)}};
+  json::object details{{"namespace", model.ns},
+                       {"name", model.name},
+                       {"uid", model.uid},
+                       {"conditions", conditions_json(object.status.conditions)},
+                       {"copies", copies_json(model.copies)},
+                       {"events", records.events ? events_json(*records.events) : json::array()},
+                       {"history", records.history ? history_json(rollout::distinct_revisions(
+                                                         object, *records.history))
+                                                   : json::array()},
+                       {"series", api_array(records.traffic)}};
   if (model.created) details["created"] = time_json(*model.created);
   put_text(details, "source", model.source);
   put_text(details, "digest", model.digest);

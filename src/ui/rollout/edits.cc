@@ -5,6 +5,9 @@
 
 #include <fmt/format.h>
 
+#include "kinds/model/assessment.h"
+#include "protocol/lora/source_uri.h"
+#include "ui/rollout/history.h"
 #include "ui/rollout/progress.h"
 
 namespace dynamod::rollout {
@@ -25,6 +28,33 @@ Result<> check_has_canary(const kinds::DynamoModel& model, const ui::ShellComman
   if (model.spec.canary) return {};
   return refuse(model, "has no canary. To start one:\n  " +
                            commands.plugin({"canary", "set", model.metadata.name, "URI"}));
+}
+
+bool has_same_store(const std::string& uri, const std::string& other_uri) {
+  const auto one = lora::parse_source_uri(uri);
+  const auto other = lora::parse_source_uri(other_uri);
+  return one && other && one->scheme == other->scheme && one->authority == other->authority;
+}
+
+kinds::ModelSource restored_source(const kinds::SourceRevision& past,
+                                   const kinds::PastSource& current,
+                                   std::span<const kinds::SourceRevision> history) {
+  kinds::ModelSource source = past.data.source;
+  source.interval = current.source.interval;
+  // The recorded Secret may have been rotated away. A failed edit may have left the Secret out.
+  if (has_same_store(source.uri, current.source.uri) &&
+      (current.served || current.source.secret_ref))
+    source.secret_ref = current.source.secret_ref;
+  const auto has_other_files = [&](const kinds::PastSource& later) {
+    const std::string& digest = later.digest.empty() ? later.source.digest : later.digest;
+    return later.source.uri == source.uri && !digest.empty() && digest != past.data.digest;
+  };
+  const bool has_moved_on =
+      has_other_files(current) || std::ranges::any_of(history, [&](const auto& other) {
+        return other.revision > past.revision && has_other_files(other.data);
+      });
+  if (has_moved_on && source.digest.empty()) source.digest = past.data.digest;
+  return source;
 }
 
 }  // namespace
@@ -71,9 +101,9 @@ Result<kinds::DynamoModelSpec> promote_canary(const kinds::DynamoModel& model, U
   return spec;
 }
 
-Result<kinds::SourceRevision> undo_target(const kinds::DynamoModel& model,
-                                          std::span<const kinds::SourceRevision> history,
-                                          std::int64_t number, const ui::ShellCommands& commands) {
+Result<Undo> plan_undo(const kinds::DynamoModel& model,
+                       std::span<const kinds::SourceRevision> history, std::int64_t number,
+                       const ui::ShellCommands& commands) {
   CHECK_OK(check_is_lora(model));
   const std::string& name = model.metadata.name;
   if (model.spec.canary && number == 0) {
@@ -82,19 +112,30 @@ Result<kinds::SourceRevision> undo_target(const kinds::DynamoModel& model,
                   "the canary:\n  " +
                       commands.plugin({"canary", "abort", name}));
   }
+  const kinds::PastSource current = current_source(model);
   const kinds::SourceRevision* found = nullptr;
   for (const kinds::SourceRevision& past : history) {
-    const bool matches = number != 0 ? past.revision == number
-                                     : past.data.served && past.data.source != model.spec.source;
+    const bool is_current = is_same_version(past.data, current) ||
+                            (!current.digest.empty() && past.data.digest == current.digest);
+    const bool matches = number != 0 ? past.revision == number : past.data.served && !is_current;
     if (matches && (found == nullptr || past.revision > found->revision)) found = &past;
   }
-  if (found != nullptr) return *found;
+  if (found != nullptr) return Undo{*found, restored_source(*found, current, history)};
   if (history.empty())
     return refuse(model, "has no earlier source: one is recorded when spec.source changes");
   const std::string cause = number != 0 ? fmt::format("has no revision {}", number)
-                                        : "has no other source that has served";
+                                        : "has no other content that has served";
   return refuse(model, fmt::format("{}. Choose one for --to-revision from:\n  {}", cause,
                                    commands.plugin({"rollout", "history", name})));
+}
+
+bool needs_pin(const kinds::DynamoModel& model, const kinds::PastSource& past) {
+  const kinds::PastSource current = current_source(model);
+  if (past.digest.empty() || !current.source.digest.empty()) return false;
+  if (current.served) return !current.digest.empty() && current.digest != past.digest;
+  const kinds::Reason& cause = kinds::find_reason(kinds::assess(model).reason);
+  // No cache serves a model whose credentials are refused.
+  return cause.is_failure() && cause.link >= kinds::Link::kSource && cause.word != "SourceDenied";
 }
 
 }  // namespace dynamod::rollout

@@ -34,9 +34,20 @@ enum class Unready : std::uint8_t { kRefuse, kPromote };
                                                             Unready unready,
                                                             const ui::ShellCommands& commands);
 
-// The revision with this number; for 0, the latest one that served and differs from the spec.
-[[nodiscard]] Result<kinds::SourceRevision> undo_target(
-    const kinds::DynamoModel& model, std::span<const kinds::SourceRevision> history,
-    std::int64_t number, const ui::ShellCommands& commands);
+struct Undo {
+  kinds::SourceRevision past = {};
+  kinds::ModelSource source = {};  // the new spec.source
+};
+
+// Goes to the revision with this number; for 0, to the latest one that served other content than
+// the spec. The interval stays, and so does the Secret if it is for the same host or bucket. The
+// digest is pinned if the history shows that the URI has had other files since.
+[[nodiscard]] Result<Undo> plan_undo(const kinds::DynamoModel& model,
+                                     std::span<const kinds::SourceRevision> history,
+                                     std::int64_t number, const ui::ShellCommands& commands);
+
+// Whether `model`, after an undo to `past`, shows that the URI does not give the recorded content,
+// which a pin lets workers load from their caches.
+[[nodiscard]] bool needs_pin(const kinds::DynamoModel& model, const kinds::PastSource& past);
 
 }  // namespace dynamod::rollout

@@ -1,7 +1,8 @@
 // The table and the document are made from the same entries.
 #include "ui/rollout/history.h"
 
-#include <vector>
+#include <algorithm>
+#include <ranges>
 
 #include "base/text/timestamp.h"
 #include "protocol/lora/source_uri.h"
@@ -22,7 +23,7 @@ struct Entry {
 std::vector<Entry> entries_of(const kinds::DynamoModel& model,
                               std::span<const kinds::SourceRevision> history) {
   std::vector<Entry> entries;
-  for (const kinds::SourceRevision& past : history) {
+  for (const kinds::SourceRevision& past : distinct_revisions(model, history)) {
     const auto& replaced = past.metadata.creation_timestamp;
     entries.push_back({.revision = past.revision,
                        .state = past.data.served ? "Served" : "Incomplete",
@@ -31,10 +32,10 @@ std::vector<Entry> entries_of(const kinds::DynamoModel& model,
                        .replaced = replaced ? format_time(*replaced) : ""});
   }
   if (model.spec.source) {
-    const bool serves = source_progress(model).stage == Stage::kDone;
-    entries.push_back({.state = serves ? "Current" : "Pending",
+    const kinds::PastSource current = current_source(model);
+    entries.push_back({.state = current.served ? "Current" : "Pending",
                        .source = lora::source_text(model.spec.source->uri),
-                       .digest = serves ? served_digest(model) : ""});
+                       .digest = current.digest});
   }
   if (model.spec.canary) {
     const bool serves = canary_progress(model).stage == Stage::kDone;
@@ -46,6 +47,31 @@ std::vector<Entry> entries_of(const kinds::DynamoModel& model,
 }
 
 }  // namespace
+
+std::vector<kinds::SourceRevision> distinct_revisions(
+    const kinds::DynamoModel& model, std::span<const kinds::SourceRevision> history) {
+  std::vector<kinds::SourceRevision> kept;
+  const kinds::PastSource current = current_source(model);
+  for (const kinds::SourceRevision& past : history | std::views::reverse) {
+    const kinds::PastSource& next = kept.empty() ? current : kept.back().data;
+    const bool adds_served = !kept.empty() && past.data.served && !next.served;
+    if (adds_served || !is_same_version(past.data, next)) kept.push_back(past);
+  }
+  std::ranges::reverse(kept);
+  return kept;
+}
+
+kinds::PastSource current_source(const kinds::DynamoModel& model) {
+  const bool serves = source_progress(model).stage == Stage::kDone;
+  return {model.spec.source.value_or(kinds::ModelSource()), serves ? served_digest(model) : "",
+          serves};
+}
+
+bool is_same_version(const kinds::PastSource& one, const kinds::PastSource& other) {
+  return one.source.uri == other.source.uri && one.source.digest == other.source.digest &&
+         one.source.verify == other.source.verify &&
+         (one.digest.empty() || other.digest.empty() || one.digest == other.digest);
+}
 
 std::string served_digest(const kinds::DynamoModel& model) {
   std::string digest = model.status.accepted ? model.status.accepted->digest : "";

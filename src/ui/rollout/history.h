@@ -3,6 +3,7 @@
 
 #include <span>
 #include <string>
+#include <vector>
 
 #include "base/document/json.h"
 #include "kinds/model/dynamo_model.h"
@@ -11,12 +12,23 @@
 
 namespace dynamod::rollout {
 
-// The past sources in the order given, then the current one and the canary.
+// `history`, which is oldest first, without the revisions that repeat the next one or the spec with
+// another Secret or interval.
+[[nodiscard]] std::vector<kinds::SourceRevision> distinct_revisions(
+    const kinds::DynamoModel& model, std::span<const kinds::SourceRevision> history);
+
+// The distinct revisions, then the current one and the canary.
 [[nodiscard]] std::string history_table(const kinds::DynamoModel& model,
                                         std::span<const kinds::SourceRevision> history,
                                         ui::OutputFormat format);
 [[nodiscard]] json::value history_document(const kinds::DynamoModel& model,
                                            std::span<const kinds::SourceRevision> history);
+
+// spec.source as a revision would record it now.
+[[nodiscard]] kinds::PastSource current_source(const kinds::DynamoModel& model);
+
+// Whether they have the same URI, pin and signers, and are not known to have served other files.
+[[nodiscard]] bool is_same_version(const kinds::PastSource& one, const kinds::PastSource& other);
 
 // The content that the ready workers serve; "" if no agent has reported it, or they differ.
 [[nodiscard]] std::string served_digest(const kinds::DynamoModel& model);

@@ -20,6 +20,19 @@ TEST(History, ListsPastCurrentAndCanary) {
             "-          Canary       -                      sha256:3333           s3://loras/v3\n");
 }
 
+TEST(History, LeavesOutChangesOfTheSecretAndTheInterval) {
+  std::vector history = {past(1, "s3://loras/v1", true), past(2, "s3://loras/v1", true),
+                         past(3, "s3://loras/v1", false), past(4, "s3://loras/v2", true),
+                         past(5, "s3://loras/v2", true)};
+  history[1].data.source.interval = "10m";
+  history[2].data.source.secret_ref = history[4].data.source.secret_ref = {"other"};
+  history[3].data.digest = "sha256:overwritten";
+  std::vector<std::int64_t> numbers;
+  for (const kinds::SourceRevision& one : distinct_revisions(ready_model(), history))
+    numbers.push_back(one.revision);
+  EXPECT_THAT(numbers, ::testing::ElementsAre(2, 3, 4));
+}
+
 TEST(History, ShowsNoCredentials) {
   const std::string uri = "https://me:hunter2@example.com/a.tar?sig=hunter2";
   kinds::DynamoModel model = model_with_canary();

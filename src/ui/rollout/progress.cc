@@ -105,8 +105,11 @@ WayBack way_back(const kinds::DynamoModel& model) {
   if (model.metadata.deleting() || model.spec.suspend) return WayBack::kNone;
   if (model.spec.canary)
     return canary_progress(model).stage == Stage::kFailed ? WayBack::kAbort : WayBack::kNone;
-  const bool has_failed = source_progress(model).stage == Stage::kFailed;
-  return has_failed && model.metadata.generation > 1 ? WayBack::kUndo : WayBack::kNone;
+  // An undo changes the content, so it does not reverse a change of the Secret or the placement.
+  const bool is_update =
+      model.status.outdated_endpoints > 0 || kinds::accepts_other_source(model, model.status);
+  return is_update && source_progress(model).stage == Stage::kFailed ? WayBack::kUndo
+                                                                     : WayBack::kNone;
 }
 
 }  // namespace dynamod::rollout

@@ -89,6 +89,10 @@ TEST(WayBack, ReversesOnlyWhatHasFailed) {
   EXPECT_EQ(way_back(model), WayBack::kAbort);
   model.spec.canary.reset();
   EXPECT_EQ(way_back(model), WayBack::kUndo);
+  model.status.outdated_endpoints = 0;  // the source is the same, and cannot be read any more
+  EXPECT_EQ(way_back(model), WayBack::kNone);
+  model.spec.source->uri = "s3://loras/typo";
+  EXPECT_EQ(way_back(model), WayBack::kUndo);
   model.spec.suspend = true;
   EXPECT_EQ(way_back(model), WayBack::kNone);
 }

@@ -45,7 +45,7 @@ def test_a_canary_is_tried_promoted_and_rolled_back(plugin):
     eventually(lambda: digest(plugin, "release", "--version", "stable") == new, "the promoted version")
     assert history(plugin, "release") == [("Served", first), ("Current", second)]
 
-    assert "Warning" not in plugin.dynamo("rollout", "undo", "release").stderr
+    assert "pins them" not in plugin.dynamo("rollout", "undo", "release").stderr
     eventually(lambda: digest(plugin, "release") == old, "the first version")
 
 
@@ -62,10 +62,11 @@ def test_a_canary_that_cannot_be_loaded_is_not_promoted(plugin):
     assert history(plugin, "careful") == [("Current", uri)]
 
 
-def test_undo_skips_failed_updates_and_warns_of_overwritten_files(plugin):
+def test_undo_skips_failed_updates_and_pins_overwritten_files(plugin):
     first = plugin.adapter("undone-1", "pirate")
     plugin.add_model("undone", first)
     plugin.wait_ready("undone")
+    old = digest(plugin, "undone")
     assert "no earlier source" in plugin.dynamo("rollout", "undo", "undone", status=1).stderr
     for typo in ("-a", "-b"):
         update(plugin, "undone", first + typo)
@@ -74,10 +75,25 @@ def test_undo_skips_failed_updates_and_warns_of_overwritten_files(plugin):
     assert history(plugin, "undone") == [("Served", first), ("Incomplete", first + "-a"), ("Pending", first + "-b")]
     assert f"rolled back to revision 1, {first}\n" in plugin.shell(failed.splitlines()[-1]).stdout
 
-    update(plugin, "undone", plugin.adapter("undone-2"))
+    update(plugin, "undone", plugin.adapter("undone-2", "robot"))
     plugin.dynamo("rollout", "status", "undone")
     shutil.copytree(REPOSITORY / "examples/adapters/robot", first.removeprefix("file://"), dirs_exist_ok=True)
-    assert "files at that source have changed" in plugin.dynamo("rollout", "undo", "undone").stderr
+    assert f"pins them: {old}" in plugin.shell("kubectl dynamo rollout undo undone").stderr
+    assert plugin.kubectl("get", "dynamomodel", "undone", "-o=jsonpath={.spec.source.digest}").startswith(old)
+
+
+def test_undo_ignores_a_change_of_the_interval_and_never_suggests_itself(plugin):
+    first, second = plugin.adapter("tuned-1", "pirate"), plugin.adapter("tuned-2", "robot")
+    plugin.add_model("tuned", first)
+    plugin.wait_ready("tuned")
+    for change in ({"uri": first + "-typo"}, {"uri": second}, {"interval": "1h"}):
+        plugin.kubectl("patch", "dynamomodel", "tuned", "--type=merge", "-p", json.dumps({"spec": {"source": change}}))
+        plugin.dynamo("rollout", "status", "tuned", status=int("typo" in change.get("uri", "")))
+    assert history(plugin, "tuned") == [("Served", first), ("Incomplete", first + "-typo"), ("Current", second)]
+    assert f"revision 1, {first}\n" in plugin.dynamo("rollout", "undo", "tuned").stdout
+    failed = plugin.dynamo("rollout", "undo", "tuned", "--to-revision=2", status=1).stderr
+    assert "rollout history tuned" in failed
+    assert "rollout undo" not in failed
 
 
 def test_wrong_usage_needs_no_change(plugin):

@@ -23,7 +23,7 @@ dynamod_layer(cli
     plugin/command.cc plugin/commands.cc plugin/plugin.cc plugin/session.cc
     plugin/rollout_commands.cc
     ask_client.cc plugin/ask_command.cc plugin/command_line.cc plugin/completion.cc
-    plugin/add_command.cc plugin/overview_commands.cc
+    plugin/add_command.cc plugin/overview_commands.cc plugin/quit_key.cc
     plugin/diagnosis_commands.cc
   TESTS
     command_help_test.cc manifests_command_test.cc operator_options_test.cc adapters/adapter_world_test.cc

@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "cli/plugin/commands.h"
+#include "cli/plugin/observe.h"
 #include "cli/plugin/session.h"
 #include "ui/console.h"
 #include "ui/diagnosis/bundle/collect.h"
@@ -35,11 +36,23 @@ Result<> exit_status_of(const diagnosis::Report& report) {
   return {};
 }
 
+// What only the workers and the gateways know. Without permissions, there is nothing.
+Task<std::vector<view::Attention>> ask_pods(Session& session, view::ObserverOptions options) {
+  const auto view = co_await start_observer(session, std::move(options)).complete_view();
+  co_return view->attention;
+}
+
 Async<> run_why(Session& session, Arguments arguments) {
   const ui::ShellCommands commands = session.commands();
-  CO_TRY(const diagnosis::ModelFacts facts,
+  CO_TRY(diagnosis::ModelFacts facts,
          co_await diagnosis::gather_model_facts(make_reader(session), session.ns(),
                                                 arguments.text("NAME"), commands));
+  if (facts.model) {
+    const view::ObserverOptions options{.ns = facts.ns,
+                                        .only_model = facts.model->metadata.name,
+                                        .only_base = facts.model->spec.base_model_name};
+    facts.attention = co_await ask_pods(session, options);
+  }
   const diagnosis::Report report = diagnosis::diagnose_model(facts, commands);
   CO_CHECK(print_report(session, report));
   co_return exit_status_of(report);
@@ -47,8 +60,11 @@ Async<> run_why(Session& session, Arguments arguments) {
 
 Async<> run_doctor(Session& session, Arguments arguments) {
   diagnosis::ClusterReader& reader = make_reader(session);
-  const diagnosis::InstallationFacts facts =
+  diagnosis::InstallationFacts facts =
       co_await diagnosis::gather_installation_facts(reader, session.ns(), session.scope());
+  // No model is needed, and any name keeps the observer from listing them all.
+  const view::ObserverOptions options{.ns = session.scope(), .only_model = "none"};
+  if (facts.version) facts.attention = co_await ask_pods(session, options);
   const diagnosis::Report report = diagnosis::diagnose_installation(facts, session.commands());
   CO_CHECK(print_report(session, report));
   if (const std::string path = arguments.text("--bundle"); !path.empty()) {

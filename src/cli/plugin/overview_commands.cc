@@ -4,10 +4,12 @@
 
 #include "cli/plugin/commands.h"
 #include "cli/plugin/observe.h"
+#include "cli/plugin/quit_key.h"
 #include "ui/overview/live_screen.h"
 #include "ui/overview/overview_document.h"
 #include "ui/overview/status_text.h"
 #include "ui/overview/top_text.h"
+#include "ui/up_view.h"
 
 namespace dynamod::plugin {
 
@@ -23,9 +25,13 @@ Result<> check_connection(const view::View& view) {
 }
 
 overview::TextOptions text_options(const Session& session) {
+  const bool is_wide = session.format() == ui::OutputFormat::kWide;
+  const bool fits_screen =
+      !is_wide && overview::LiveScreen::is_available(session.env().get("TERM"));
   return {.ns = session.scope(),
-          .wide = session.format() == ui::OutputFormat::kWide,
-          .commands = session.commands()};
+          .wide = is_wide,
+          .commands = session.commands(),
+          .columns = fits_screen ? cli::screen_size().columns : 0};
 }
 
 Async<> print_overview(Session& session, Arguments /*arguments*/) {
@@ -65,12 +71,13 @@ Async<> print_one_sample(Session& session, view::Subscription& views) {
 
 // Once it has shown traffic, it outlasts a lost connection or a gateway's restart.
 Async<> draw_samples(Session& session, view::Subscription& views) {
-  const overview::TextOptions options = text_options(session);
   session.on_interrupt(Result<>());
+  session.own(std::make_unique<QuitKey>(session.context()));
   overview::LiveScreen screen;
   bool has_started = false;
   while (true) {
     const auto view = co_await views.next();
+    const overview::TextOptions options = text_options(session);  // the window may be resized
     has_started = has_started || view->traffic.has_value();
     if (!has_started) {
       Result<> usable = check_connection(*view);

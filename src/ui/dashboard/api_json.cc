@@ -132,6 +132,7 @@ json::object api_json(const view::Worker& worker) {
   put_text(object, "node", worker.node);
   put_text(object, "engine", worker.engine);
   put_text(object, "problem", worker.problem);
+  put_text(object, "sickness", worker.sickness);
   return object;
 }
 

@@ -1,5 +1,5 @@
 dynamod_layer(ui/diagnosis
-  USES adapter base http install kinds kinds/worker kube kube/client protocol/engines protocol/lora protocol/worker ui
+  USES adapter base http install kinds kinds/worker kube kube/client protocol/engines protocol/lora protocol/worker ui ui/view
   LIBRARIES LibArchive::LibArchive OpenSSL::Crypto re2::re2
   SOURCES
     report.cc cluster_reader.cc installation.cc redactor.cc

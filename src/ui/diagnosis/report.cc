@@ -67,6 +67,20 @@ Finding passed(std::string_view check, std::string message) {
   return {.check = std::string(check), .message = std::move(message)};
 }
 
+std::optional<Finding> from_attention(std::string check, const std::vector<view::Attention>& items,
+                                      std::string_view reason) {
+  const auto item = std::ranges::find(items, reason, &view::Attention::reason);
+  if (item == items.end()) return std::nullopt;
+  const auto others = std::ranges::count(items, reason, &view::Attention::reason) - 1;
+  return Finding{
+      std::move(check),
+      item->severity == view::Attention::Severity::kError ? Verdict::kBroken : Verdict::kWarning,
+      std::string(reason),
+      fmt::format("{}/{}: {}{}", item->ns, item->name, item->summary,
+                  others == 0 ? "" : fmt::format(" (and {} more)", others)),
+      {.advice = item->message, .inspect = {item->command}}};
+}
+
 std::string short_list(const std::vector<std::string>& names) {
   const std::size_t shown = std::min(names.size(), kListedNamesMax);
   std::string text = fmt::format("{}", fmt::join(std::span(names).first(shown), ", "));

@@ -2,11 +2,13 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "base/document/json.h"
+#include "ui/view/view.h"
 
 namespace dynamod::diagnosis {
 
@@ -48,6 +50,11 @@ struct Report {
 };
 
 [[nodiscard]] Finding passed(std::string_view check, std::string message);
+
+// The first item with this reason, which also counts the others.
+[[nodiscard]] std::optional<Finding> from_attention(std::string check,
+                                                    const std::vector<view::Attention>& items,
+                                                    std::string_view reason);
 
 // "a, b, c and 4 more"
 [[nodiscard]] std::string short_list(const std::vector<std::string>& names);

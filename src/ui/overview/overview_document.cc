@@ -65,6 +65,7 @@ json::object document_of(const view::Worker& worker) {
           {"ready", worker.is_ready},
           {"terminating", worker.is_terminating},
           {"problem", worker.problem},
+          {"sickness", worker.sickness},
           {"engine", worker.engine},
           {"node", worker.node},
           {"restarts", worker.restarts},
@@ -93,7 +94,8 @@ json::object document_of(const view::Model& model) {
   for (const view::Copy& copy : model.copies) {
     copies.emplace_back(json::object{{"worker", copy.worker.view()},
                                      {"state", view::to_string(copy.state)},
-                                     {"role", view::to_string(copy.role)}});
+                                     {"role", view::to_string(copy.role)},
+                                     {"holdsPrevious", copy.holds_previous}});
   }
   json::object document{
       {"namespace", model.ns},
@@ -101,6 +103,7 @@ json::object document_of(const view::Model& model) {
       {"modelName", model.model_name},
       {"baseModel", model.base},
       {"health", to_string(model.health)},
+      {"serves", model.serves},
       {"reason", model.reason},
       {"message", model.message},
       {"placement", model.is_lora ? json::value(model.policy) : json::value()},

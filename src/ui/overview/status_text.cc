@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <iterator>
 #include <map>
+#include <set>
 #include <span>
 #include <tuple>
 #include <utility>
@@ -11,6 +12,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "base/text/utf8.h"
 #include "ui/overview/overview_document.h"
 #include "ui/plugin/output_text.h"
 #include "ui/terminal_text.h"
@@ -22,6 +24,7 @@ namespace {
 using ui::or_dash;
 
 constexpr std::size_t kAttentionShownMax = 5;
+constexpr std::size_t kAttentionOnScreenMax = 4;  // each may take five of 24 lines
 constexpr std::size_t kRowsShownMax = 15;
 
 struct StatusRow {
@@ -52,7 +55,11 @@ std::string status_table(StatusRow header, std::vector<StatusRow> rows,
   header.ns = "NAMESPACE";
   add(header);
   for (std::size_t i = 0; i < shown; ++i) add(rows[i]);
-  std::string text = "\n" + ui::aligned_table(std::move(table));
+  // The table of base models cannot lose its first column.
+  const std::string_view base =
+      table.front().at(options.ns.empty() ? 1 : 0) == "BASE MODEL" ? "" : "BASE MODEL";
+  std::string text =
+      "\n" + ui::fitted_table(std::move(table), options.columns, {base, "PLACEMENT", "ON DEMAND"});
   if (shown == rows.size()) return text;
   std::map<std::string_view, std::size_t> counts;
   for (std::size_t i = shown; i < rows.size(); ++i) ++counts[rows[i].status];
@@ -76,8 +83,9 @@ StatusRow base_status_row(const view::Base& base) {
 StatusRow worker_status_row(const view::Worker& worker) {
   std::string status = worker.is_ready ? "Ready" : "NotReady";
   if (worker.is_terminating) status = "Terminating";
+  if (!worker.sickness.empty()) status = "Sick: " + worker.sickness;
   return {worker.ns,
-          worker.is_ready ? 1 : 0,
+          status == "Ready" ? 1 : 0,
           status,
           {worker.name, worker.base, status,
            slots_text(worker.kept + worker.on_demand, worker.slots.host),
@@ -103,16 +111,19 @@ std::string canary_cell(const view::Model& model) {
 }
 
 StatusRow model_status_row(const view::Model& model) {
-  const auto loaded = std::ranges::count_if(model.copies, [](const view::Copy& copy) {
-    return copy.state == view::CopyState::kLoaded && copy.role != view::CopyRole::kCanary;
-  });
+  std::set<std::string_view> holders;
+  for (const view::Copy& copy : model.copies) {
+    if (copy.role != view::CopyRole::kCanary &&
+        (copy.state == view::CopyState::kLoaded || copy.holds_previous))
+      holders.insert(copy.worker);
+  }
   const std::string health(to_string(model.health));
   return {model.ns,
           2 * std::to_underlying(model.health) + (model.canary ? 0 : 1),
           health,
           {model.name, model.base, model.reason == health ? health : health + ": " + model.reason,
            model.is_lora ? std::string(model.policy) : "-",
-           model.is_lora ? std::to_string(loaded) : "-", canary_cell(model)},
+           model.is_lora ? std::to_string(holders.size()) : "-", canary_cell(model)},
           {model.model_name, or_dash(ui::short_digest(model.digest)), or_dash(model.source)}};
 }
 
@@ -126,14 +137,20 @@ std::vector<StatusRow> status_rows(const std::vector<Item>& items, StatusRow (*r
 
 std::string attention_text(const view::View& view, const TextOptions& options) {
   if (view.attention.empty()) return "Nothing needs attention.\n";
+  const std::size_t limit = options.columns == 0 ? kAttentionShownMax : kAttentionOnScreenMax;
   const std::size_t shown =
-      std::min(view.attention.size(), options.wide ? view::kAttentionMax : kAttentionShownMax);
+      std::min(view.attention.size(), options.wide ? view::kAttentionMax : limit);
   std::string text = fmt::format("Needs attention ({}):\n", view.attention_total);
   for (const view::Attention& item : std::span(view.attention).first(shown)) {
     text += fmt::format("  {}: {} {}{}: {}\n", severity_word(item), subject_word(item),
                         ui::terminal_line(item.name), options.ns.empty() ? " in " + item.ns : "",
                         item.summary);
-    if (!item.message.empty()) text += "    " + item.message + "\n";
+    // The command shows all of it.
+    const std::string_view start = options.columns == 0
+                                       ? std::string_view(item.message)
+                                       : cut_utf8(item.message, (2 * options.columns) - 8);
+    if (!start.empty())
+      text += fmt::format("    {}{}\n", start, start.size() < item.message.size() ? "..." : "");
     text += "    run: " + item.command + "\n";
   }
   if (shown < view.attention_total)
@@ -149,9 +166,8 @@ std::string status_text(const view::View& view, const TextOptions& options) {
     return fmt::format("Namespace {} has no workers and no models. `{}` shows all namespaces.\n",
                        options.ns, options.commands.in("").plugin({"status", "-A"}));
   }
-  std::string text = attention_text(view, options);
-  text += status_table({.cells = {"BASE MODEL", "WORKERS", "ADAPTERS", "SLOTS"}},
-                       status_rows(view.bases, base_status_row), options);
+  std::string text = status_table({.cells = {"BASE MODEL", "WORKERS", "ADAPTERS", "SLOTS"}},
+                                  status_rows(view.bases, base_status_row), options);
   text += status_table({.cells = {"WORKER", "BASE MODEL", "STATUS", "SLOTS", "ON DEMAND"},
                         .wide_cells = {"ENGINE", "RESTARTS", "NODE", "PROBLEM"}},
                        status_rows(view.workers, worker_status_row), options);
@@ -160,9 +176,12 @@ std::string status_text(const view::View& view, const TextOptions& options) {
   text += status_table({.cells = {"MODEL", "BASE MODEL", "STATUS", "PLACEMENT", "COPIES", "CANARY"},
                         .wide_cells = {"MODEL NAME", "DIGEST", "SOURCE"}},
                        status_rows(view.models, model_status_row), options);
-  if (!view.models.empty()) return text;
-  return text + fmt::format("\nThere are no models yet. `{}` adds one.\n",
-                            options.commands.plugin({"add", "NAME", "URI"}));
+  if (view.models.empty()) {
+    text += fmt::format("\nThere are no models yet. `{}` adds one.\n",
+                        options.commands.plugin({"add", "NAME", "URI"}));
+  }
+  const std::string attention = attention_text(view, options);
+  return options.columns == 0 ? attention + text : text.substr(1) + "\n" + attention;
 }
 
 }  // namespace dynamod::overview

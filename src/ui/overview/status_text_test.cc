@@ -64,6 +64,40 @@ TEST(StatusText, ShowsTheOneFailureAmongManyModelsFirst) {
   EXPECT_GT(std::ranges::count(status_text(view, {.ns = "team", .wide = true}), '\n'), 10'000);
 }
 
+TEST(StatusText, CountsEachWorkerThatHoldsAVersionOnce) {
+  view::View view = view_with_models(1);
+  view.models[0].copies = {
+      {.worker = "w0"},
+      {.worker = "w0", .role = view::CopyRole::kDemand},
+      {.worker = "w1", .state = view::CopyState::kFailed, .holds_previous = true},
+      {.worker = "w2", .state = view::CopyState::kFailed},
+      {.worker = "w3", .role = view::CopyRole::kCanary}};
+  EXPECT_THAT(status_text(view, {.ns = "team"}), HasSubstr("All         2 "));
+}
+
+TEST(StatusText, FitsATerminalAndEndsWithWhatNeedsAttention) {
+  view::View view = view_with_models(1);
+  view.models[0].base = view.workers[0].base = view.bases[0].name = std::string(40, 'b');
+  view.workers[0].sickness = "stalled";
+  view.attention = {
+      {.name = "m0", .summary = "Broken.", .message = std::string(500, 'x'), .command = "why"}};
+  view.attention_total = 1;
+  EXPECT_EQ(status_text(view, {.ns = "team", .columns = 80}),
+            R"(BASE MODEL                                 WORKERS   ADAPTERS   SLOTS
+bbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbb   1/1       1/1        3/8
+
+WORKER   STATUS          SLOTS   ON DEMAND
+w0       Sick: stalled   3/8     2
+
+MODEL   STATUS   PLACEMENT   COPIES   CANARY
+m0      Ready    All         1        -
+
+Needs attention (1):
+  error: model m0: Broken.
+    )" + std::string(152, 'x') +
+                "...\n    run: why\n");
+}
+
 TEST(StatusText, SaysWhatToDoWhenThereIsNothing) {
   EXPECT_THAT(status_text({}, {.ns = "team", .commands = {.ns = "team"}}),
               HasSubstr("`kubectl dynamo status -A`"));

@@ -76,14 +76,17 @@ std::string traffic_table(const std::vector<view::ModelTraffic>& models, const T
       {"MODEL", "VERSION", "REQ/S", "ERRORS", "TTFT P50", "TTFT P95", "HITS", "ACTIVE"}};
   if (options.wide) table.front().emplace_back("TTFT P99");
   if (options.ns.empty()) table.front().emplace(table.front().begin(), "NAMESPACE");
-  for (std::size_t i = 0; i < models.size(); ++i) {
+  std::string rest;
+  for (std::size_t i = 0; i < models.size() && rest.empty(); ++i) {
     const std::vector<ui::TableRow> rows = traffic_rows(models[i], options);
     const std::size_t for_the_rest = i + 1 < models.size() ? 1 : 0;
-    if (table.size() + rows.size() + for_the_rest > rows_max)
-      return ui::aligned_table(std::move(table)) + fmt::format("and {} more\n", models.size() - i);
-    table.insert(table.end(), rows.begin(), rows.end());
+    if (table.size() + rows.size() + for_the_rest > rows_max) {
+      rest = fmt::format("and {} more\n", models.size() - i);
+    } else {
+      table.insert(table.end(), rows.begin(), rows.end());
+    }
   }
-  return ui::aligned_table(std::move(table));
+  return ui::fitted_table(std::move(table), options.columns, {"TTFT P50", "HITS", "ACTIVE"}) + rest;
 }
 
 // One line if the numbers are old or incomplete.

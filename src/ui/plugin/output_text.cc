@@ -2,6 +2,7 @@
 #include "ui/plugin/output_text.h"
 
 #include <algorithm>
+#include <ranges>
 #include <utility>
 
 #include <fmt/format.h>
@@ -88,6 +89,21 @@ std::string aligned_table(std::vector<TableRow> rows) {
     out += row.empty() ? "\n" : row.back() + "\n";
   }
   return out;
+}
+
+std::string fitted_table(std::vector<TableRow> rows, std::size_t columns,
+                         std::initializer_list<std::string_view> optional) {
+  std::string text = aligned_table(rows);
+  const auto fits = [columns](const auto& line) { return columns == 0 || line.size() < columns; };
+  for (const std::string_view title : optional) {
+    if (std::ranges::all_of(std::views::split(text, '\n'), fits)) break;
+    const auto index = std::ranges::find(rows.front(), title) - rows.front().begin();
+    for (TableRow& row : rows) {
+      if (index < std::ssize(row)) row.erase(row.begin() + index);
+    }
+    text = aligned_table(rows);
+  }
+  return text;
 }
 
 std::string document_text(const json::value& document, OutputFormat format) {

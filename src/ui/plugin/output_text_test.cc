@@ -13,6 +13,14 @@ TEST(AlignedTable, CountsCharactersAndKeepsEachRowOnOneLine) {
             "NAME      N     X\ngröße     1     a\\x0ab\n\\x1b[2J\n");
 }
 
+TEST(FittedTable, LeavesOutOptionalColumnsUntilItFits) {
+  const std::vector<TableRow> rows = {{"NAME", "A", "B", "C"}, {"name", "1", "2", "3"}};
+  EXPECT_EQ(fitted_table(rows, 0, {"A"}), aligned_table(rows));
+  EXPECT_EQ(fitted_table(rows, 21, {"A"}), aligned_table(rows));
+  EXPECT_EQ(fitted_table(rows, 20, {"absent", "B", "A"}), "NAME   A     C\nname   1     3\n");
+  EXPECT_EQ(fitted_table(rows, 1, {"B", "A"}), "NAME   C\nname   3\n");
+}
+
 TEST(DocumentText, IndentsJsonAsKubectlDoes) {
   const json::value document = *decode_json(R"({"a":[1,{"b":"\n"}],"c":{},"d":[]})");
   EXPECT_EQ(document_text(document, OutputFormat::kJson), R"({

@@ -2,6 +2,7 @@
 #include "ui/view/attention.h"
 
 #include <algorithm>
+#include <array>
 #include <map>
 #include <set>
 #include <tuple>
@@ -17,7 +18,18 @@ using Severity = Attention::Severity;
 using Subject = Attention::Subject;
 using NameInNamespace = std::pair<std::string_view, std::string_view>;
 
-constexpr double kErrorShareMax = 0.05;  // of a model's requests
+// The reasons of agents and gateways, and what each means.
+constexpr auto kSicknesses = std::to_array<std::pair<std::string_view, std::string_view>>({
+    {"stalled", "Its engine has stopped making progress. Read its log, or delete the pod."},
+    {"suspect", "Its engine has work and shows no progress: it hangs, or is in a long prefill."},
+    {"paused", "Its engine is asleep or paused, and takes no requests until it is resumed."},
+    {"no_room", "Loads fail for lack of room. Enlarge the cache's disk, or raise --cache-size."},
+    {"errors", "It fails requests that other workers answer."},
+    {"model_errors", "It fails the requests for one model."},
+    {"load_errors", "It cannot load adapters that other workers load."},
+    {"not_ready", "Its engine is down or restarting."},
+    {"unreachable", "A gateway cannot reach its agent. Check the network policies."},
+});
 
 struct Ranked {
   Attention item;
@@ -49,40 +61,14 @@ Attention base_item(const Base& base, const std::vector<const Model*>& waiting,
           .command = why_command(*waiting.front(), style)};
 }
 
-// "" unless too many of them fail.
-std::string error_text(const Rates& rates, std::string_view whose) {
-  if (rates.requests_per_second <= 0) return "";
-  const double share = std::min(1.0, rates.errors_per_second / rates.requests_per_second);
-  if (share <= kErrorShareMax) return "";
-  return fmt::format("{:.0f}% of {} requests fail.", share * 100, whose);
-}
-
-std::optional<Ranked> model_item(const Model& model, const ModelTraffic* traffic,
-                                 const CommandStyle& style) {
+bool needs_attention(const Model& model) {
   // A user who scales a model to zero expects no answers; one who suspends it does.
-  const bool is_lost = model.health == Health::kSuspended && !model.serves &&
-                       model.reason != kinds::reason::kScaledToZero;
-  std::string summary = model.health <= Health::kDegraded || is_lost ? model.summary : "";
-  if (summary.empty() && traffic != nullptr && traffic->canary)
-    summary = error_text(*traffic->canary, "the canary's");
-  if (summary.empty() && traffic != nullptr) summary = error_text(traffic->all, "its");
-  if (summary.empty()) return std::nullopt;
-  return Ranked{
-      {.severity = model.health == Health::kFailed ? Severity::kError : Severity::kWarning,
-       .ns = model.ns,
-       .name = model.name,
-       .summary = std::move(summary),
-       .message = model.message,
-       .command = why_command(model, style)},
-      traffic == nullptr ? 0 : traffic->all.requests_per_second};
+  return model.health <= Health::kDegraded ||
+         (model.health == Health::kSuspended && !model.serves &&
+          model.reason != kinds::reason::kScaledToZero);
 }
 
 void add_models(const View& view, const CommandStyle& style, std::vector<Ranked>& items) {
-  std::map<NameInNamespace, const ModelTraffic*> traffic;
-  if (view.traffic) {
-    for (const ModelTraffic& model : view.traffic->models)
-      traffic[{model.ns, model.model_name}] = &model;
-  }
   std::map<NameInNamespace, std::vector<const Model*>> waiting;
   for (const Base& base : view.bases) {
     if (base.ready_workers == 0) waiting[{base.ns, base.name}];
@@ -91,11 +77,16 @@ void add_models(const View& view, const CommandStyle& style, std::vector<Ranked>
     const auto base = waiting.find({model.ns, model.base});
     if (base != waiting.end() && lacks_only_workers(model)) {
       base->second.push_back(&model);
-      continue;
+    } else if (needs_attention(model)) {
+      items.push_back(
+          {{.severity = model.health == Health::kFailed ? Severity::kError : Severity::kWarning,
+            .ns = model.ns,
+            .name = model.name,
+            .summary = model.summary,
+            .message = model.message,
+            .command = why_command(model, style)},
+           model.requests_per_second});
     }
-    const auto used = traffic.find({model.ns, model.model_name});
-    if (auto item = model_item(model, used == traffic.end() ? nullptr : used->second, style))
-      items.push_back(*std::move(item));
   }
   for (const Base& base : view.bases) {
     const auto models = waiting.find({base.ns, base.name});
@@ -122,6 +113,70 @@ std::optional<Attention> pod_item(const auto& pod, Subject subject, const Readin
           fmt::format("kubectl describe pod {} -n {}{}", pod.name, pod.ns, style.cluster_flags)};
 }
 
+// It is an error if no other worker of the base model takes requests.
+Attention sick_item(const View& view, const Worker& worker, const CommandStyle& style) {
+  const bool has_server = std::ranges::any_of(view.workers, [&worker](const Worker& other) {
+    return other.is_ready && other.sickness != "stalled" && other.sickness != "paused" &&
+           other.ns == worker.ns && other.base == worker.base;
+  });
+  const auto* known =
+      std::ranges::find(kSicknesses, worker.sickness, [](const auto& row) { return row.first; });
+  return {.severity = has_server ? Severity::kWarning : Severity::kError,
+          .subject = Subject::kWorker,
+          .ns = worker.ns,
+          .name = worker.name,
+          .summary = fmt::format("It is sick: {}.", worker.sickness),
+          .message = std::string(known == kSicknesses.end() ? "" : known->second),
+          .command = fmt::format("kubectl logs {} --all-containers --tail=50 -n {}{}", worker.name,
+                                 worker.ns, style.cluster_flags),
+          .reason = kSickWorker};
+}
+
+// Whether a ready worker is set up for a gateway, and has none.
+bool lacks_gateway(const kube::Pod& pod, const Pods& gateways, const Readings& readings) {
+  if (pod.metadata.annotation(kinds::kGatewayAnnotation) != "true" || !kube::is_ready(pod) ||
+      kube::terminating(pod))
+    return false;
+  const std::string_view graph = pod.metadata.label(kinds::kGraphDeploymentLabel);
+  // Only the agent knows of a gateway outside the cluster.
+  const auto reading = readings.find(pod.metadata.key());
+  if (graph.empty() && reading != readings.end() && reading->second.list &&
+      reading->second.list->has_gateway)
+    return false;
+  return std::ranges::none_of(gateways, [&](const auto& gateway) {
+    const std::string_view own = gateway->metadata.label(kinds::kGraphDeploymentLabel);
+    return gateway->metadata.ns == pod.metadata.ns && !kube::terminating(*gateway) &&
+           (own.empty() || own == graph);
+  });
+}
+
+void add_missing_gateways(const View& view, const Observation& observation,
+                          const Readings& readings, std::vector<Ranked>& items) {
+  std::set<NameInNamespace> reported;
+  for (const auto& pod : observation.workers.value_or(Pods())) {
+    if (!lacks_gateway(*pod, observation.gateways, readings)) continue;
+    const auto worker = std::ranges::find_if(view.workers, [&pod](const Worker& each) {
+      return each.name == pod->metadata.name && each.ns == pod->metadata.ns;
+    });
+    if (worker == view.workers.end() || !reported.emplace(worker->ns, worker->base).second)
+      continue;
+    const bool is_graph = !pod->metadata.label(kinds::kGraphDeploymentLabel).empty();
+    items.push_back(
+        {{.subject = Subject::kBase,
+          .ns = worker->ns,
+          .name = worker->base,
+          .summary = "Its workers are set up for a gateway, and none is running.",
+          .message = is_graph
+                         ? "Check the graph's GatewayReady and dynamod.dev/gateway-replicas."
+                         : "Run one in this namespace (the chart's gateway.enabled), or inject "
+                           "the agent without --gateway.",
+          .command = fmt::format("kubectl {} -n {}{}",
+                                 is_graph ? "describe dynamographdeployments" : "get deployments",
+                                 worker->ns, observation.commands.cluster_flags),
+          .reason = kMissingGateway}});
+  }
+}
+
 void add_pods(const View& view, const Readings& readings, const CommandStyle& style,
               std::vector<Ranked>& items) {
   std::set<std::string_view> served_namespaces;
@@ -136,18 +191,22 @@ void add_pods(const View& view, const Readings& readings, const CommandStyle& st
   }
   for (const Worker& worker : view.workers) {
     if (worker.is_terminating) continue;
-    if (auto item = pod_item(worker, Subject::kWorker, readings, style))
+    if (!worker.sickness.empty()) {
+      items.push_back({sick_item(view, worker, style)});
+    } else if (auto item = pod_item(worker, Subject::kWorker, readings, style)) {
       items.push_back({*std::move(item)});
+    }
   }
 }
 
 }  // namespace
 
-std::vector<Attention> attention_of(const View& view, const Readings& readings,
-                                    const CommandStyle& style) {
+std::vector<Attention> attention_of(const View& view, const Observation& observation,
+                                    const Readings& readings) {
   std::vector<Ranked> ranked;
-  add_models(view, style, ranked);
-  add_pods(view, readings, style, ranked);
+  add_models(view, observation.commands, ranked);
+  add_pods(view, readings, observation.commands, ranked);
+  add_missing_gateways(view, observation, readings, ranked);
   std::ranges::sort(ranked, {}, [](const Ranked& entry) {
     const Attention& item = entry.item;
     return std::tuple(item.severity, item.subject, -entry.requests_per_second,

@@ -180,6 +180,8 @@ Result<GatewaySample> read_gateway_sample(std::string_view metrics, SteadyTime t
   TextPool names;
   std::size_t models = 0;
   CHECK_OK(read_metrics(metrics, [&](const MetricLine& line) {
+    if (line.name == "dynamod_gateway_sick_worker" && line.value > 0)
+      sample.sick_workers.emplace(line.label("worker"), line.label("reason"));
     const bool is_count = line.value >= 0 && line.value <= kCountMax;  // false for NaN
     const auto series = series_of(line, names);
     if (!is_count || !series || sample.values.size() > kSeriesMax) return;

@@ -44,6 +44,7 @@ struct GatewaySample {
   std::map<Series, double> values = {};
   // The gateway reported only its busiest models, so a missing series may have any value.
   bool is_truncated = false;
+  std::map<std::string, std::string> sick_workers = {};  // the reasons, by pod name
 };
 
 // Ignores other metrics, and values that no counter can have. Errors: kBadRequest and kTooLarge.

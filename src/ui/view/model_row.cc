@@ -39,6 +39,9 @@ Copy kept_copy(const kinds::DynamoModel& model, const kinds::ModelEndpoint& endp
             .digest = endpoint.digest};
   if (copy.state == CopyState::kFailed || copy.state == CopyState::kUnavailable)
     copy.reason = endpoint.reason;
+  copy.holds_previous = !endpoint.ready && copy.state != CopyState::kUnavailable &&
+                        model.status.outdated_endpoints > 0 &&
+                        !(endpoint.source.empty() && endpoint.digest.empty());
   const ListedCopy* listed = copy.state == CopyState::kLoading ? find_kept(list, model) : nullptr;
   if (listed == nullptr || listed->state == CopyState::kFailed) return copy;
   // During an update, a loaded copy may still be the old version.

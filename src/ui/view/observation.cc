@@ -17,6 +17,7 @@ namespace dynamod::view {
 
 namespace {
 
+constexpr double kErrorShareMax = 0.05;  // of a model's requests
 // A running operator writes the status of a changed model well within this.
 constexpr Duration kUnseenChangeLimit = std::chrono::seconds(10);
 
@@ -56,6 +57,7 @@ Worker worker_row(const kube::Pod& pod, std::string_view base, const Reading& re
   }
   if (reading.list) {
     worker.engine = reading.list->engine;
+    if (worker.is_ready) worker.sickness = reading.list->sickness;
     worker.slots = reading.list->slots;
     worker.kept = reading.list->loaded;
     worker.on_demand = static_cast<std::uint32_t>(reading.list->on_demand.size());
@@ -65,6 +67,21 @@ Worker worker_row(const kube::Pod& pod, std::string_view base, const Reading& re
     std::from_chars(slots.data(), slots.data() + slots.size(), worker.slots.host);
   }
   return worker;
+}
+
+// An agent's own word comes first.
+void add_sickness_from_gateways(const Observation& observation, const Readings& readings,
+                                std::vector<Worker>& workers) {
+  for (const auto& gateway : observation.gateways) {
+    const auto& samples = reading_of(readings, gateway->metadata.key()).samples;
+    if (samples.empty()) continue;
+    for (Worker& worker : workers) {
+      const auto sick = samples.back().sick_workers.find(worker.name);
+      if (sick != samples.back().sick_workers.end() && worker.ns == gateway->metadata.ns &&
+          worker.is_ready && worker.sickness.empty())
+        worker.sickness = message_text(sick->second);
+    }
+  }
 }
 
 std::vector<Worker> workers_of_pods(const Observation& observation, const Readings& readings) {
@@ -79,6 +96,7 @@ std::vector<Worker> workers_of_pods(const Observation& observation, const Readin
     workers.push_back(
         worker_row(*pod, base.empty() ? hash : base, reading_of(readings, pod->metadata.key())));
   }
+  add_sickness_from_gateways(observation, readings, workers);
   return workers;
 }
 
@@ -145,6 +163,19 @@ void note_outdated_statuses(const Observation& observation, std::vector<Model>& 
   }
 }
 
+// The operator confirms a failure only after some seconds, and never one that clients cause.
+void note_errors(const Rates& rates, std::string_view whose, Model& model) {
+  if (model.health <= Health::kDegraded || !model.serves ||
+      rates.errors_per_second <= kErrorShareMax * rates.requests_per_second ||
+      rates.requests_per_second <= 0)
+    return;
+  model.health = Health::kDegraded;
+  model.reason = "RequestErrors";
+  model.summary =
+      fmt::format("{:.0f}% of {} requests fail.",
+                  100 * std::min(1.0, rates.errors_per_second / rates.requests_per_second), whose);
+}
+
 std::vector<Model> models_of(const Observation& observation, const std::vector<Worker>& workers,
                              const Readings& readings) {
   std::unordered_map<std::string_view, WorkerIndex> by_namespace;
@@ -156,9 +187,19 @@ std::vector<Model> models_of(const Observation& observation, const std::vector<W
   models.reserve(observation.models.size());
   // The operator may have answered since the connection was lost.
   const WallTime now = observation.connection.data_from.value_or(observation.time);
+  std::map<std::pair<std::string_view, std::string_view>, const ModelTraffic*> traffic;
+  if (observation.traffic) {
+    for (const ModelTraffic& used : observation.traffic->models)
+      traffic[{used.ns, used.model_name}] = &used;
+  }
   for (const auto& model : observation.models) {
-    models.push_back(model_row(*model, by_namespace[model->metadata.ns], now));
-    note_overdue_change(observation, now, models.back());
+    Model& row = models.emplace_back(model_row(*model, by_namespace[model->metadata.ns], now));
+    note_overdue_change(observation, now, row);
+    const auto used = traffic.find({row.ns, row.model_name});
+    if (used == traffic.end()) continue;
+    row.requests_per_second = used->second->all.requests_per_second;
+    note_errors(used->second->canary.value_or(Rates()), "the canary's", row);
+    note_errors(used->second->all, "its", row);
   }
   if (observation.workers) note_outdated_statuses(observation, models);
   return models;
@@ -240,7 +281,7 @@ View build_view(const Observation& observation, const Readings& readings) {
   view.models = models_of(observation, view.workers, readings);
   count_kept_copies(view);
   view.bases = bases_of(view);
-  view.attention = attention_of(view, readings, observation.commands);
+  view.attention = attention_of(view, observation, readings);
   view.attention_total = view.attention.size();
   view.attention.resize(std::min(view.attention_total, kAttentionMax));
   view.attention.shrink_to_fit();

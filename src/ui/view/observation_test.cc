@@ -246,6 +246,70 @@ TEST_F(BuildView, OrdersAttentionByUrgency) {
             "No worker serves this base model, so 2 models are not served.");
   EXPECT_EQ(view.attention[1].command, "kubectl dynamo why c-busy -n ns --context prod");
   EXPECT_EQ(view.attention[4].summary, "20% of its requests fail.");
+  EXPECT_EQ(view.find_model("ns", "d-errors")->health, Health::kDegraded);
+}
+
+TEST_F(BuildView, NamesSickWorkersWithTheirReasons) {
+  add_worker("w0", R"({"loras":{},"progress":"stalled"})");
+  EXPECT_EQ(build().attention.at(0).severity, Attention::Severity::kError);
+  add_worker("w1", R"({"loras":{},"progress":"normal"})");
+  add_worker("w2",
+             R"({"loras":{},"failures":[{"uid":"u","load":true,"reason":"CapacityExceeded"}]})");
+  add_worker("w3", R"({"loras":{},"failures":[{"uid":"u","load":true,"reason":"NoEffect"}]})");
+  kube::Pod gateway{.metadata = {.name = "g", .ns = "ns"}};
+  gateway.status.conditions = {{.type = "Ready", .status = kTrue}};
+  observation.gateways.push_back(std::make_shared<kube::Pod>(gateway));
+  readings[{"ns", "g"}].samples = {read_gateway_sample(R"(
+      dynamod_gateway_sick_worker{worker="w0",reason="errors"} 1
+      dynamod_gateway_sick_worker{worker="w1",reason="load_errors"} 1
+      dynamod_gateway_sick_worker{worker="w3",reason="none"} 0)",
+                                                       {})
+                                       .value()};
+  Lines lines;
+  for (const Attention& item : build().attention) {
+    EXPECT_EQ(item.severity, Attention::Severity::kWarning);
+    EXPECT_NE(item.message, "");
+    lines.push_back(item.name + " " + item.summary);
+  }
+  EXPECT_EQ(lines, (Lines{"w0 It is sick: stalled.", "w1 It is sick: load_errors.",
+                          "w2 It is sick: no_room."}));
+}
+
+TEST_F(BuildView, ReportsWorkersThatLackTheirGateway) {
+  const auto is_missing = [this](const char* graph, const char* list, const char* gateways_graph) {
+    observation.workers->clear();
+    observation.gateways.clear();
+    add_worker("w0", list);
+    kube::Pod pod = *observation.workers->front();
+    pod.metadata.annotations.emplace(kinds::kGatewayAnnotation, "true");
+    pod.metadata.labels.emplace(kinds::kGraphDeploymentLabel, graph);
+    observation.workers = Pods(2, std::make_shared<kube::Pod>(pod));
+    if (gateways_graph != nullptr) {
+      pod.metadata.labels = {{std::string(kinds::kGraphDeploymentLabel), gateways_graph}};
+      observation.gateways.push_back(std::make_shared<kube::Pod>(pod));
+    }
+    return std::ranges::count(build().attention, kMissingGateway, &Attention::reason);
+  };
+  const char* alone = R"({"loras":{}})";
+  const char* followed = R"({"loras":{},"gateway":true})";
+  EXPECT_EQ(is_missing("", alone, nullptr), 1);
+  EXPECT_EQ(is_missing("", followed, nullptr), 0);
+  EXPECT_EQ(is_missing("", alone, ""), 0);
+  EXPECT_EQ(is_missing("g", followed, nullptr), 1);  // an agent remembers one for minutes
+  EXPECT_EQ(is_missing("g", alone, "other"), 1);
+  EXPECT_EQ(is_missing("g", alone, "g"), 0);
+}
+
+TEST_F(BuildView, KnowsWhereThePreviousVersionServes) {
+  DynamoModel model = adapter("a", {"SourceNotFound", "SourceNotFound"});
+  model.status.endpoints[0].source = "s3://b/old";
+  model.status.outdated_endpoints = 1;
+  add_model(model);
+  add_worker("w0", "");
+  add_worker("w1", "");
+  const View view = build();
+  EXPECT_TRUE(view.models[0].copies.at(0).holds_previous);
+  EXPECT_FALSE(view.models[0].copies.at(1).holds_previous);
 }
 
 TEST_F(BuildView, HoldsTenThousandModelsOnTwoHundredWorkers) {

@@ -46,6 +46,7 @@ struct Copy {
   Text reason = {};  // an endpoint reason, for kFailed and kUnavailable
   Text message = {};
   Text digest = {};
+  bool holds_previous = false;  // whatever `state` says of an update, an earlier version serves
 
   friend bool operator==(const Copy&, const Copy&) = default;
 };
@@ -78,6 +79,7 @@ struct Model {
   std::string reason = {};   // one word: "Ready", "Loading", "SourceNotFound"
   std::string summary = {};  // one sentence
   std::string message = {};  // the operator's or a worker's details; "" if it is ready
+  double requests_per_second = 0;
   std::int32_t ready_endpoints = 0;
   std::int32_t total_endpoints = 0;
   std::optional<Canary> canary = {};
@@ -94,8 +96,9 @@ struct Worker {
   std::string engine = {};  // "" until its agent has answered, and for a worker without one
   bool is_ready = false;
   bool is_terminating = false;
-  bool is_live = false;      // its own list is current; otherwise copies come from the statuses
-  std::string problem = {};  // why it is not ready, or why its list cannot be read
+  bool is_live = false;       // its own list is current; otherwise copies come from the statuses
+  std::string problem = {};   // why it is not ready, or why its list cannot be read
+  std::string sickness = {};  // of a ready pod, from its agent or a gateway: "stalled", "errors"
   std::int32_t restarts = 0;
   placement::Slots slots = {};  // 0: no limit, or not known
   std::uint32_t kept = 0;       // host slots used by copies that the operator keeps
@@ -134,6 +137,10 @@ struct CommandStyle {
   std::string cluster_flags = {};  // such as " --context prod", quoted for a shell
 };
 
+// What no model's status shows, and `why` and `doctor` therefore take from a view.
+inline constexpr std::string_view kSickWorker = "WorkerSick";
+inline constexpr std::string_view kMissingGateway = "GatewayNotRunning";
+
 struct Attention {
   enum class Severity : std::uint8_t { kError, kWarning };
   enum class Subject : std::uint8_t { kBase, kGateway, kWorker, kModel };
@@ -144,7 +151,8 @@ struct Attention {
   std::string name = {};
   std::string summary = {};
   std::string message = {};
-  std::string command = {};  // the next step, safe to paste into a shell
+  std::string command = {};      // the next step, safe to paste into a shell
+  std::string_view reason = {};  // kSickWorker, kMissingGateway, or "" for other problems
 
   friend bool operator==(const Attention&, const Attention&) = default;
 };

@@ -11,25 +11,23 @@ namespace dynamod::view {
 
 namespace {
 
+// The wire has the same names.
 CopyState state_of(worker::AdapterState state) {
-  using enum worker::AdapterState;
-  switch (state) {
-    case kWaiting:
-      return CopyState::kWaiting;
-    case kFetching:
-      return CopyState::kFetching;
-    case kVerifying:
-      return CopyState::kVerifying;
-    case kLoading:
-      return CopyState::kLoading;
-    case kLoaded:
-      return CopyState::kLoaded;
-    case kUnloading:
-      return CopyState::kUnloading;
-    case kFailed:
-      break;
+  using enum CopyState;
+  for (const CopyState same : {kWaiting, kFetching, kVerifying, kLoading, kLoaded, kUnloading}) {
+    if (to_string(same) == to_string(state)) return same;
   }
-  return CopyState::kFailed;
+  return kFailed;
+}
+
+std::string sickness_in(const json::object& list) {
+  const std::string_view progress = text_in(list, "progress");
+  if (progress == "suspect" || progress == "stalled" || progress == "paused")
+    return std::string(progress);
+  const bool lacks_room = std::ranges::any_of(array_in(list, "failures"), [](const auto& failure) {
+    return string_at(failure, "reason") == "CapacityExceeded";
+  });
+  return lacks_room ? "no_room" : "";
 }
 
 std::uint32_t count_in(const json::object& list, std::string_view name) {
@@ -74,7 +72,9 @@ Result<WorkerList> read_worker_list(std::string_view body, TextPool& texts) {
       .engine = lora::worker_text(text_in(*object, "engine"), {}, kEngineBytesMax),
       .slots = {.host = count_in(*object, "hostSlots"), .batch = count_in(*object, "batchSlots")},
       .loaded = static_cast<std::uint32_t>(object_in(*object, "loras").size() +
-                                           array_in(*object, "loras").size())};
+                                           array_in(*object, "loras").size()),
+      .sickness = sickness_in(*object),
+      .has_gateway = true_in(*object, "gateway")};
   for (const worker::AdapterReport& report : worker::read_adapters(*object)) {
     list.kept.push_back({.name = texts.get(report.name),
                          .uid = texts.get(report.uid),

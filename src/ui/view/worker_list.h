@@ -33,6 +33,8 @@ struct WorkerList {
   std::vector<ListedCopy> kept = {};       // by name; empty for a worker without an agent
   std::vector<ListedCopy> on_demand = {};  // those that are loaded
   std::vector<ListedCopy> demand_loads = {};
+  std::string sickness = {};  // "suspect", "stalled", "paused" or "no_room"
+  bool has_gateway = false;   // one has followed it in the last minutes
 
   // Whether a load or an unload is in progress.
   [[nodiscard]] bool is_changing() const;

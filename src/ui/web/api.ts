@@ -100,6 +100,8 @@ export interface Worker {
   /** False: its copies come from the models' statuses, without progress or demand copies. */
   live: boolean;
   problem?: string;
+  /** Of a ready pod, from its agent or a gateway: "stalled", "errors". */
+  sickness?: string;
   restarts: number;
   /** 0: no known limit. */
   hostSlots: number;

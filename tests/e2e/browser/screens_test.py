@@ -36,7 +36,9 @@ def test_the_overview_starts_with_what_needs_attention(page, dashboard, fleet):
     attention.get_by_role("link", name="broken").click()
     expect(card(page, "Endpoints")).to_contain_text("SourceNotFound")
     expect(card(page, "Conditions")).to_contain_text("It is not ready")
-    expect(card(page, "Events")).to_contain_text("s3://loras/missing")
+    expect(card(page, "Conditions")).not_to_contain_text("no worker is ready")
+    expect(card(page, "Events")).to_contain_text("SourceNotFound: (see above)")
+    expect(page.get_by_text(re.compile("Failed to .*s3://loras/missing"))).to_have_count(1)
     check_appearance(page, "model-failed")
 
 

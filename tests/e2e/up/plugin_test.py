@@ -30,7 +30,7 @@ class Terminal:
         termios.tcsetwinsize(theirs, (30, 120))
         environment = plugin.environment(TERM="xterm")
         streams = {"stdin": theirs, "stdout": theirs, "stderr": theirs}
-        self.process = subprocess.Popen(["kubectl", "dynamo", *words], env=environment, **streams)
+        self.process = subprocess.Popen(["setsid", "--ctty", "kubectl", "dynamo", *words], env=environment, **streams)
         os.close(theirs)
         self.text = ""
 
@@ -189,6 +189,11 @@ def test_top_shows_traffic_once_in_a_pipe_and_live_on_a_terminal(plugin):
         terminal.expect(r"(?s)\x1b\[\d+A.*Acme/Greeter +stable +[\d.]+ +0.0% .* 100.0%")
         terminal.process.send_signal(signal.SIGINT)
         assert terminal.process.wait(START_SECONDS) == 0
+    with Terminal(plugin, "top") as terminal:
+        terminal.expect("Requests: ")
+        os.write(terminal.screen, b"q")
+        assert terminal.process.wait(START_SECONDS) == 0
+        assert termios.tcgetattr(terminal.screen)[3] & termios.ECHO
     assert "dynamod.dev/gateway=true" in plugin.dynamo("top", "-n", "kube-public", status=1).stderr
 
 

@@ -115,6 +115,17 @@ def worker_hangs(c: Case):
 
 
 @case
+def gateway_scaled_to_zero(c: Case):
+    graph = c.graph()
+    graph["metadata"]["annotations"] = {"dynamod.dev/gateway": "true", "dynamod.dev/gateway-replicas": "0"}
+    c.create(graph, c.model())
+    c.plugin.wait_ready("lora", c.namespace)
+    c.finds("gateway", "GatewayNotRunning")
+    assert "none is running" in c.plugin.dynamo("status", "-n", c.namespace).stdout
+    assert "none is running" in c.plugin.dynamo("doctor", "-n", c.namespace, status=1).stdout
+
+
+@case
 def base_not_deployed(c: Case):
     c.create(c.model())
     manifest = c.plugin.machine.folder / "a graph.json"

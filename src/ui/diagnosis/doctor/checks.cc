@@ -201,8 +201,12 @@ Report diagnose_installation(const InstallationFacts& facts, const ui::ShellComm
     findings.push_back(
         check_operator_permissions(facts.operator_reviews, facts.installation, commands));
   findings.push_back(check_user_permissions(facts.user_reviews, facts.user, commands));
-  findings.push_back(check_workers(facts, commands));
-  findings.push_back(check_health("gateways", facts.gateways, facts.scope, commands));
+  const auto add_worse = [&](const Finding& finding, std::string_view reason) {
+    const auto viewed = from_attention(finding.check, facts.attention, reason);
+    findings.push_back(viewed && viewed->verdict >= finding.verdict ? *viewed : finding);
+  };
+  add_worse(check_workers(facts, commands), view::kSickWorker);
+  add_worse(check_health("gateways", facts.gateways, facts.scope, commands), view::kMissingGateway);
   Redactor redactor(Suspects::kCredentials);
   for (Finding& finding : findings) finding.message = redactor.text(finding.message);
   return report;

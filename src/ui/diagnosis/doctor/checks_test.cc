@@ -139,6 +139,11 @@ std::vector<Fault> installation_faults() {
       {[](Installed& i) { i.facts.gateways.pods = {{{"ops", "g"}, "", fail(Error::Kind::kTimeout, "no answer")}}; },
        kBroken, "Unreachable", "ops/g: no answer"},
       {[=](Installed& i) { i.facts.workers.pods = {{{"ops", "w"}, "", forbidden}}; }, kUnknown, "NotChecked", "port-forward"},
+      {[](Installed& i) { i.facts.attention = {{.ns = "ops", .name = "base", .summary = "None.", .reason = view::kMissingGateway}}; },
+       kBroken, "GatewayNotRunning", "ops/base: None."},
+      {[](Installed& i) {
+         i.facts.attention.assign(3, {.severity = view::Attention::Severity::kWarning, .summary = "Sick.", .reason = view::kSickWorker});
+       }, kWarning, "WorkerSick", "Sick. (and 2 more)"},
       {[](Installed& i) { i.facts.unreachable = {{"ops", "w"}}; }, kBroken, "Unreachable", "networkpolicies"},
   };
 }

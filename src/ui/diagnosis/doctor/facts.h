@@ -43,7 +43,8 @@ struct InstallationFacts {
   std::vector<Review> user_reviews = {};
   PodsHealth workers = {};
   PodsHealth gateways = {};
-  std::set<kube::ObjectKey> unreachable = {};  // workers that the operator reports so
+  std::set<kube::ObjectKey> unreachable = {};   // workers that the operator reports so
+  std::vector<view::Attention> attention = {};  // of a view of `scope`; the caller sets it
 };
 
 // It changes nothing: its only writes are dry runs and access reviews.

@@ -226,6 +226,10 @@ Step pods_link(const Scene& scene) {
   return finding;
 }
 
+Step sickness_link(const Scene& scene) {
+  return from_attention("workers", scene.facts.attention, view::kSickWorker);
+}
+
 Step worker_api_link(const Scene& scene) {
   if (Step problem = reported_problem(scene, Link::kWorkerApi, "worker API")) return problem;
   if (!is_lora(scene) || !has_passed(scene, Link::kWorkerApi)) return std::nullopt;
@@ -248,7 +252,8 @@ Step gateway_link(const Scene& scene) {
   if (ready > 0) return passed("gateway", fmt::format("{} of {} ready", ready, gateways.size()));
   if (!gateways.empty()) return worst_pod(scene, gateways, "gateway");
   const Workload* graph = scene.workload(scene.worker(""));
-  if (graph == nullptr || !graph->has_gateway || scene.facts.gateways.error) return std::nullopt;
+  if (graph == nullptr || !graph->has_gateway || scene.facts.gateways.error)
+    return from_attention("gateway", scene.facts.attention, view::kMissingGateway);
   return Finding{"gateway",
                  Verdict::kBroken,
                  "GatewayNotRunning",
@@ -328,10 +333,10 @@ Step canary_link(const Scene& scene) {
   return finding;
 }
 
-constexpr std::array kChain = {model_link,      operator_link, deletion_link,   spec_link,
-                               base_model_link, pods_link,     worker_api_link, gateway_link,
-                               placement_link,  source_link,   adapter_link,    rollout_link,
-                               canary_link};
+constexpr std::array kChain = {model_link,      operator_link,  deletion_link, spec_link,
+                               base_model_link, pods_link,      sickness_link, worker_api_link,
+                               gateway_link,    placement_link, source_link,   adapter_link,
+                               rollout_link,    canary_link};
 
 void follow_chain(const Scene& scene, Report& report) {
   // Pods that the user may not read are not known to be down.

@@ -348,6 +348,11 @@ TEST(Why, FollowsTheOtherLinks) {
       {"gateway without pods", [](World& w) {
          w.graph().at("metadata").as_object()["annotations"] = yaml(R"(dynamod.dev/gateway: "true")");
        }, kBroken, "gateway", "GatewayNotRunning", {}},
+      {"no gateway for injected workers", [](World& w) { w.facts.attention = {{.message = "Run one.", .reason = view::kMissingGateway}}; },
+       kBroken, "gateway", "GatewayNotRunning", {"Run one."}},
+      {"sick worker", [](World& w) {
+         w.facts.attention = {{view::Attention::Severity::kWarning, {}, "team", "w-0", "It is sick: stalled.", "", "logs", view::kSickWorker}};
+       }, kWarning, "workers", "WorkerSick", {"team/w-0: It is sick: stalled."}},
       {"frontend", [](World& w) { w.condition("Ready", "FrontendMisconfigured", "A frontend of graph g sends"); },
        kBroken, "placement", "FrontendMisconfigured", {"/spec/components/0/podTemplate/spec/containers/0/env/-"}},
       {"canary", [](World& w) { w.model().spec.canary.emplace(); w.condition("CanaryReady", "SourceNotFound"); },

@@ -31,6 +31,7 @@ struct ModelFacts {
   Listing workers_elsewhere = {};  // if it has no worker of the base model: those of all namespaces
   Listing events = {};             // if a pod is not ready: core/v1 Warnings about its pods
   std::map<std::string, Result<WorkerProbe>> probes = {};  // by pod
+  std::vector<view::Attention> attention = {};  // of a view of the base model; the caller sets it
 };
 
 // Waits a few seconds for the operator to catch up with a recent change. What cannot be read is

@@ -14,6 +14,7 @@ export function describeWorker(worker: Worker): string {
   const slots = worker.hostSlots > 0 ? `, in ${plural(worker.hostSlots, "slot")}` : "";
   return [
     `${worker.name}: ${state}`,
+    worker.sickness && `sick: ${worker.sickness}`,
     worker.problem,
     `${worker.kept} kept and ${worker.onDemand} on demand${slots}`,
     worker.base,

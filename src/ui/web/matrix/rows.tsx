@@ -44,6 +44,7 @@ export function HeaderRow({ columns }: { columns: Columns }) {
             <b>{shortName(worker.name, characters)}</b>
             <span class="inline">
               {(!worker.ready || worker.terminating) && <Icon name="unavailable" tone="warn" />}
+              {worker.sickness && <Icon name="warning" tone="warn" />}
               {worker.hostSlots > 0 ? `${used}/${worker.hostSlots}` : used}
             </span>
             {worker.hostSlots > 0 && <Meter fraction={used / worker.hostSlots} />}

@@ -3,14 +3,14 @@ import type { ModelDetails } from "../api";
 import { Icon } from "../components/icon";
 import { Card, Note, Paged, Table } from "../components/layout";
 import { Time } from "../components/time";
-import { count, NO_VALUE, shortDigest } from "../text/format";
+import { count, NO_VALUE, shortDigest, withoutCause } from "../text/format";
 
 interface Props {
   details: ModelDetails;
   now: number;
 }
 
-export function EventsCard({ details: { events, eventsProblem }, now }: Props) {
+export function EventsCard({ details: { events, eventsProblem, message }, now }: Props) {
   return (
     <Card title="Events">
       {events.length === 0 && <Note>{eventsProblem ?? "No recent events."}</Note>}
@@ -26,7 +26,7 @@ export function EventsCard({ details: { events, eventsProblem }, now }: Props) {
                 )}
                 <p>
                   <span class="hidden">{event.type}: </span>
-                  <b>{event.reason}</b> {event.message}{" "}
+                  <b>{event.reason}</b> {withoutCause(event.message, message)}{" "}
                   {event.count > 1 && <span class="tag">{count(event.count)} times</span>}
                 </p>
                 <Time time={event.time} now={now} />

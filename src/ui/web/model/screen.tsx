@@ -43,7 +43,7 @@ function Page({ fleet, client, model }: Props & { model: Model }) {
             <HealthBadge health={model.health} />
           </div>
           <p>{model.summary}</p>
-          {details?.message && model.health !== "Ready" && <p class="muted">{details.message}</p>}
+          {details?.message && <p class="muted">{details.message}</p>}
         </div>
         {model.lora && (
           <a class="button" href={href.playground(keyOf(model))}>
@@ -64,9 +64,9 @@ function Page({ fleet, client, model }: Props & { model: Model }) {
       {details && (
         <div class="with-sidebar">
           <div class="stack">
-            <ConditionsCard conditions={details.conditions} now={now} />
+            <ConditionsCard details={details} now={now} />
             {model.lora && <TrafficCard series={details.series} hasGateway={hasGateway} />}
-            <EndpointsCard model={model} copies={details.copies} />
+            <EndpointsCard model={model} details={details} />
             <EventsCard details={details} now={now} />
             {model.lora && <HistoryCard details={details} now={now} />}
           </div>

@@ -1,15 +1,21 @@
 // A model's conditions and its copies on workers.
-import type { Condition, CopyDetails, Model } from "../api";
+import type { CopyDetails, Model, ModelDetails } from "../api";
 import { Icon } from "../components/icon";
 import { Card, Meter, Note, Paged, Table } from "../components/layout";
 import { CopyIcon } from "../components/status";
 import { Time } from "../components/time";
 import { href } from "../route";
 import { downloaded, downloadText } from "../text/copies";
-import { NO_VALUE, shortDigest } from "../text/format";
+import { NO_VALUE, shortDigest, withoutCause } from "../text/format";
 
 /** Ready repeats another condition's message, which is shown once. */
-export function ConditionsCard({ conditions, now }: { conditions: Condition[]; now: number }) {
+export function ConditionsCard({
+  details: { conditions, message },
+  now,
+}: {
+  details: ModelDetails;
+  now: number;
+}) {
   return (
     <Card title="Conditions">
       {conditions.length === 0 && <Note>The operator has not reported on this model yet.</Note>}
@@ -27,7 +33,7 @@ export function ConditionsCard({ conditions, now }: { conditions: Condition[]; n
               {!condition.ok &&
                 conditions.find((each) => !each.ok && each.message === condition.message) === condition && (
                   <p class="muted">
-                    {condition.reason}: {condition.message}
+                    {condition.reason}: {withoutCause(condition.message, message)}
                   </p>
                 )}
             </div>
@@ -41,7 +47,13 @@ export function ConditionsCard({ conditions, now }: { conditions: Condition[]; n
 
 const ROLES = { Kept: "Kept", Demand: "On demand", Canary: "Canary" };
 
-export function EndpointsCard({ model, copies }: { model: Model; copies: CopyDetails[] }) {
+export function EndpointsCard({
+  model,
+  details: { copies, message },
+}: {
+  model: Model;
+  details: ModelDetails;
+}) {
   const unsettledFirst = [...copies].sort(
     (a, b) => Number(a.state === "Loaded") - Number(b.state === "Loaded"),
   );
@@ -58,7 +70,7 @@ export function EndpointsCard({ model, copies }: { model: Model; copies: CopyDet
           {(shown) => (
             <Table label="Endpoints" columns={["Worker", "State", "Role", "Digest"]}>
               {shown.map((copy, index) => (
-                <Endpoint key={index} copy={copy} />
+                <Endpoint key={index} copy={copy} shown={message} />
               ))}
             </Table>
           )}
@@ -68,7 +80,7 @@ export function EndpointsCard({ model, copies }: { model: Model; copies: CopyDet
   );
 }
 
-function Endpoint({ copy }: { copy: CopyDetails }) {
+function Endpoint({ copy, shown }: { copy: CopyDetails; shown: string | undefined }) {
   const fraction = downloaded(copy);
   return (
     <tr>
@@ -82,7 +94,7 @@ function Endpoint({ copy }: { copy: CopyDetails }) {
           {copy.reason && copy.reason !== copy.state && <span class="tag">{copy.reason}</span>}
           {fraction !== undefined && <Meter fraction={fraction} />}
         </span>
-        <p class="muted">{downloadText(copy) || copy.message}</p>
+        <p class="muted">{downloadText(copy) || withoutCause(copy.message ?? "", shown)}</p>
       </td>
       <td>{ROLES[copy.role]}</td>
       <td title={copy.digest}>{copy.digest ? <code>{shortDigest(copy.digest)}</code> : NO_VALUE}</td>

@@ -7,10 +7,18 @@ import { decimal, seconds } from "../text/format";
 
 type Sample = ModelDetails["series"][number];
 
+/** A canary with little traffic has few errors per second, even if all its requests fail. */
+const failedShare = ({ errors, requests }: Rates) =>
+  requests > 0 ? Math.min(errors / requests, 1) : undefined;
+const share = (fraction: number) => `${decimal(fraction * 100)}%`;
+
 export function TrafficCard({ series, hasGateway }: { series: Sample[]; hasGateway: boolean }) {
   const hasCanary = series.some((sample) => sample.canary);
-  const lines = (value: (rates: Rates) => number | undefined): Line<Sample>[] => {
-    const stable: Line<Sample> = { label: "stable", tone: "busy", value: (sample) => value(sample.stable) };
+  const lines = (
+    value: (rates: Rates) => number | undefined,
+    tone: "busy" | "bad" = "busy",
+  ): Line<Sample>[] => {
+    const stable: Line<Sample> = { label: "stable", tone, value: (sample) => value(sample.stable) };
     if (!hasCanary) return [stable];
     return [stable, { label: "canary", tone: "canary", value: ({ canary }) => canary && value(canary) }];
   };
@@ -26,12 +34,7 @@ export function TrafficCard({ series, hasGateway }: { series: Sample[]; hasGatew
             format={decimal}
             lines={lines((rates) => rates.requests)}
           />
-          <Chart
-            title="Errors per second"
-            samples={series}
-            format={decimal}
-            lines={lines((rates) => rates.errors)}
-          />
+          <Chart title="Failed requests" samples={series} format={share} lines={lines(failedShare, "bad")} />
           <Chart
             title="First token, p95"
             samples={series}

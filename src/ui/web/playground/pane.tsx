@@ -47,7 +47,7 @@ export function Pane({
 
 function timings({ firstToken, total, done }: Answer): string {
   return [
-    firstToken !== undefined && `first token ${seconds(firstToken)}`,
+    firstToken !== undefined && `first token ${seconds(firstToken)} (includes connecting to the pod)`,
     total !== undefined && `total ${seconds(total)}`,
     done?.finishReason === "length" && "reached the token limit",
   ]

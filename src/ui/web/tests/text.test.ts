@@ -8,7 +8,7 @@ import { noFilter } from "../matrix/filter";
 import { href, parseRoute, tokenIn } from "../route";
 import { commandsFor, quote } from "../text/commands";
 import { copiesByWorker, copyLabel, describeCopy } from "../text/copies";
-import { ago, bytes, decimal, percent, seconds } from "../text/format";
+import { ago, bytes, decimal, percent, seconds, withoutCause } from "../text/format";
 import { awkwardText, model, seeded } from "./fixtures";
 
 test("any text survives an address, and any address is a route", () => {
@@ -89,4 +89,14 @@ test("a chart has gaps where nothing was measured", () => {
     [0, 2, 2.001, 60],
     [0, null, null, 3],
   ]);
+});
+
+test("a long cause is shown once", () => {
+  const cause = "Failed to download LoRA: there is no adapter at s3://b/$&";
+  assert.equal(
+    withoutCause(`w-0: Denied: ${cause}; w-1: ${cause}`, `w-0: ${cause}`),
+    "w-0: Denied: (see above); w-1: (see above)",
+  );
+  assert.equal(withoutCause("Loading, Loading", "w-0: Loading"), "Loading, Loading");
+  assert.equal(withoutCause(cause, undefined), cause);
 });

@@ -48,6 +48,14 @@ export function clock(time: number): string {
   return new Date(time).toLocaleTimeString("en-GB");
 }
 
+const REPEATED_LENGTH_MIN = 40;
+
+/** Replaces a long cause that the page already shows. `shown` may start with "pod: ". */
+export function withoutCause(text: string, shown: string | undefined): string {
+  const cause = shown?.replace(/^[a-z0-9.-]+: /, "") ?? "";
+  return cause.length < REPEATED_LENGTH_MIN ? text : text.replaceAll(cause, "(see above)");
+}
+
 export function shortDigest(digest: string): string {
   return digest.replace(/^(sha256:[0-9a-f]{12})[0-9a-f]+$/, "$1");
 }

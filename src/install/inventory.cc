@@ -133,14 +133,15 @@ class Survey {
       CO_CHECK(inspect(object.type, *found));
       inventory_.operator_objects.push_back(object);
     }
+    // Found by their labels: `helm template` leaves no release, and an interrupted uninstall no
+    // operator.
+    CO_CHECK(co_await find_gateway());
+    CO_CHECK(co_await find_worker_access());
     if (release_.empty()) co_return Result<>();
-    // What the Helm chart adds: a disruption budget, a gateway, what it renders for workers, and
-    // Helm's record of the release.
+    // What else the Helm chart adds: a disruption budget, and Helm's record of the release.
     const client::ListQuery budgets{.ns = installation_.ns,
                                     .label_selector = "app.kubernetes.io/name=" + application_};
     CO_CHECK(co_await add_matching(kBudgets, budgets, &inventory_.operator_objects));
-    CO_CHECK(co_await find_gateway());
-    CO_CHECK(co_await find_worker_access());
     const client::ListQuery records{.ns = installation_.ns,
                                     .label_selector = "owner=helm,name=" + release_};
     co_return co_await add_matching(kube::Secret::kType, records, &inventory_.operator_objects);
@@ -153,10 +154,9 @@ class Survey {
         .label_selector = "app.kubernetes.io/name=dynamod-gateway,dynamod.dev/operator-namespace=" +
                           installation_.ns};
     for (const kube::ResourceType& type : kOperatorTypes) {
-      if (type.namespaced)
-        CO_CHECK(co_await add_matching(type, query, &inventory_.operator_objects));
+      if (type.namespaced) CO_CHECK(co_await add_chart_objects(type, query));
     }
-    co_return co_await add_matching(kBudgets, query, &inventory_.operator_objects);
+    co_return co_await add_chart_objects(kBudgets, query);
   }
 
   // The NetworkPolicies and the permissions on Secrets.
@@ -166,8 +166,17 @@ class Survey {
         .label_selector = "app.kubernetes.io/name=dynamod-workers,dynamod.dev/operator-namespace=" +
                           installation_.ns};
     for (const kube::ResourceType& type : kWorkerAccessTypes)
-      CO_CHECK(co_await add_matching(type, query, &inventory_.operator_objects));
+      CO_CHECK(co_await add_chart_objects(type, query));
     co_return Result<>();
+  }
+
+  // Removing an installation that is no Helm release needs no permission for the chart's kinds.
+  Async<> add_chart_objects(kube::ResourceType type, client::ListQuery query) {
+    const Result<> added =
+        co_await add_matching(type, std::move(query), &inventory_.operator_objects);
+    const bool is_optional =
+        !added && added.error().kind == Error::Kind::kForbidden && release_.empty();
+    co_return is_optional ? Result<>() : added;
   }
 
   Result<> inspect(const kube::ResourceType& type, const json::value& live) {

@@ -2,6 +2,7 @@
 #include "install/uninstall.h"
 
 #include <algorithm>
+#include <array>
 #include <utility>
 
 #include <fmt/format.h>
@@ -10,6 +11,7 @@
 #include "base/document/json_fields.h"
 #include "kinds/model/dynamo_model.h"
 #include "kinds/names.h"
+#include "kube/documents.h"
 #include "kube/service.h"
 
 namespace dynamod::install {
@@ -22,6 +24,28 @@ constexpr Duration kUndetectedOperatorLimit = std::chrono::seconds(10);
 // For Kubernetes and other controllers to finish their part of a deletion.
 constexpr Duration kFinalizerLimit = std::chrono::minutes(1);
 constexpr int kConflictRetries = 5;
+
+constexpr std::string_view kComponentSelector = "nvidia.com/dynamo-component";
+constexpr std::string_view kAccountSelector = "app.kubernetes.io/managed-by=dynamo-operator";
+// What the operator creates for graphs, with its label. Claims hold data, and are not listed.
+constexpr auto kGraphParts = std::to_array<std::pair<kube::ResourceType, std::string_view>>({
+    {kube::kDeployments, kComponentSelector},
+    {kube::Service::kType, kComponentSelector},
+    {{"networking.k8s.io", "v1", "ingresses", "Ingress"}, kComponentSelector},
+    {{"rbac.authorization.k8s.io", "v1", "rolebindings", "RoleBinding"}, kAccountSelector},
+    {{"rbac.authorization.k8s.io", "v1", "roles", "Role"}, kAccountSelector},
+    {{"", "v1", "serviceaccounts", "ServiceAccount"}, kAccountSelector},
+});
+
+bool is_owned_only_by(const kube::ObjectMeta& object,
+                      const std::vector<kube::ResourceType>& types) {
+  const auto is_listed = [&types](const kube::OwnerReference& owner) {
+    return owner.api_version.starts_with(fmt::format("{}/", kinds::kGroup)) &&
+           std::ranges::count(types, owner.kind, &kube::ResourceType::kind) > 0;
+  };
+  return !object.owner_references.empty() &&
+         std::ranges::all_of(object.owner_references, is_listed);
+}
 
 Result<> ignore_missing(Result<> result) {
   if (!result && result.error().kind == Error::Kind::kNotFound) return {};
@@ -52,6 +76,7 @@ Async<> Uninstaller::remove_all(Inventory inventory, Duration unload_limit) {
     CO_CHECK(co_await drain(type, unload_limit));
   CO_CHECK(co_await remove_each(std::move(inventory.operator_objects)));
   CO_CHECK(co_await remove_model_services());
+  if (installation_.has_graphs) CO_CHECK(co_await remove_graph_parts());
   CO_CHECK(co_await remove_each(inventory.definitions));
   for (const ObjectRef& definition : inventory.definitions)
     CO_CHECK(co_await wait_until_gone(definition));
@@ -150,6 +175,26 @@ Async<> Uninstaller::remove_model_services() {
       ownerless.push_back({kube::Service::kType, service.key()});
   }
   co_return co_await remove_each(std::move(ownerless));
+}
+
+// The garbage collector needs up to a minute to watch a new CRD, and cannot look up an owner whose
+// CRD is gone. It would then leave gateways and workers running.
+Async<> Uninstaller::remove_graph_parts() {
+  const std::vector<kube::ResourceType> owners = custom_types(installation_);
+  for (const auto& [type, selector] : kGraphParts) {
+    const client::ListQuery query{.ns = installation_.served_ns,
+                                  .label_selector = std::string(selector)};
+    const auto parts = co_await list_metadata(client_, type, query);
+    // Without the permission, this type is left to the garbage collector.
+    if (!parts && parts.error().kind == Error::Kind::kForbidden) continue;
+    if (!parts) co_return std::unexpected(parts.error());
+    std::vector<ObjectRef> orphans;
+    for (const kube::ObjectMeta& part : *parts) {
+      if (!part.deleting() && is_owned_only_by(part, owners)) orphans.push_back({type, part.key()});
+    }
+    CO_CHECK(co_await remove_each(std::move(orphans)));
+  }
+  co_return Result<>();
 }
 
 Async<> Uninstaller::wait_until_gone(ObjectRef object) {

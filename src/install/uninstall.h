@@ -34,6 +34,7 @@ class Uninstaller {
   Async<> release_all(kube::ResourceType type);
   Async<> remove_each(std::vector<ObjectRef> objects);
   Async<> remove_model_services();
+  Async<> remove_graph_parts();
   Async<> wait_until_gone(ObjectRef object);
   Async<> stop_conversion(ObjectRef definition);
 

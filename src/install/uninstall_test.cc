@@ -1,6 +1,7 @@
 // Uninstalling against a scripted API server, in virtual time.
 #include "install/uninstall.h"
 
+#include <fmt/format.h>
 #include <gmock/gmock.h>
 
 #include "base/document/yaml.h"
@@ -79,10 +80,7 @@ class UninstallTest : public ::testing::Test {
   std::vector<std::string> lines;
 };
 
-TEST_F(UninstallTest, FindsTheGatewayOfItsHelmReleaseInAnyNamespace) {
-  json::value deployment = *decode_yaml(kDeployment);
-  deployment.at("metadata").as_object()["annotations"] = {{"meta.helm.sh/release-name", "r"}};
-  api.put(deployment);
+TEST_F(UninstallTest, FindsTheChartsGatewayInAnyNamespaceEvenWithoutARelease) {
   for (const auto& [ns, owner] : {std::pair("team", "ops"), std::pair("other", "other")}) {
     const json::object labels{{"app.kubernetes.io/name", "dynamod-gateway"},
                               {"dynamod.dev/operator-namespace", owner}};
@@ -93,6 +91,28 @@ TEST_F(UninstallTest, FindsTheGatewayOfItsHelmReleaseInAnyNamespace) {
   const std::string found = objects_text(inventory().value().operator_objects);
   EXPECT_THAT(found, HasSubstr("Deployment team/dynamod-gateway"));
   EXPECT_THAT(found, Not(HasSubstr("other/")));
+}
+
+TEST_F(UninstallTest, DeletesWhatGraphsOwnedWithoutTheGarbageCollector) {
+  const auto put = [this](const char* name, const std::string& owners) {
+    api.put(*decode_yaml(fmt::format(
+        "{{apiVersion: apps/v1, kind: Deployment, metadata: {{name: {}, namespace: team, labels: "
+        "{{nvidia.com/dynamo-component: c}}, ownerReferences: [{}]}}}}",
+        name, owners)));
+  };
+  const std::string graph =
+      "{apiVersion: nvidia.com/v1beta1, kind: DynamoGraphDeployment, name: g, uid: g}";
+  put("gateway", graph);
+  put("worker",
+      "{apiVersion: nvidia.com/v1beta1, kind: DynamoComponentDeployment, name: w, uid: w}");
+  put("shared",
+      graph + ", {apiVersion: other.io/v1, kind: DynamoGraphDeployment, name: o, uid: o}");
+  put("ownerless", "");
+  ASSERT_TRUE(remove_all());
+  for (const char* name : {"gateway", "worker"})
+    EXPECT_FALSE(api.find("deployments", "team", name)) << name;
+  for (const char* name : {"shared", "ownerless"})
+    EXPECT_TRUE(api.find("deployments", "team", name)) << name;
 }
 
 TEST_F(UninstallTest, KeepsTheOperatorUntilItHasUnloadedTheModels) {

@@ -178,8 +178,6 @@ def test_strict_defaults(namespace, store_env):
     seen = installation.operator_log(namespace) + kubectl("logs", "-n", TEAM_A, worker, "--all-containers")
     assert SECRET_KEY not in seen + kubectl("get", "-n", TEAM_A, "dynamomodels,events", "--output=json")
 
-    # The garbage collector needs up to a minute to watch CRDs that were deleted and created again.
-    kubectl("delete", "-n", TEAM_A, "dgd", "--all", "--cascade=foreground", TIMEOUT)
     dynamod("uninstall", "--yes", "--namespace", namespace, TIMEOUT)
     kubectl("delete", "-n", TEAM_B, "deployment/vllm")
     eventually(lambda: installation.namespace_objects(TEAM_A) == {f"secret/{SECRET}"}, "only the team's Secret left")

@@ -1,6 +1,8 @@
 // Metrics and their text.
 #include "base/metrics.h"
 
+#include <limits>
+
 #include <gmock/gmock.h>
 
 namespace dynamod::base {
@@ -33,6 +35,14 @@ TEST(Metrics, GivesTheSameMetricForTheSameLabels) {
   gauge.set(5);
   gauge.add(-2);
   EXPECT_EQ(metrics.gauge("g", "G").value(), 3);
+}
+
+TEST(Metrics, RemovesAGaugeThatIsSetToNan) {
+  Metrics metrics;
+  metrics.gauge("g", "G", {{"a", "kept"}}).set(1);
+  metrics.gauge("g", "G", {{"a", "gone"}}).set(std::numeric_limits<double>::quiet_NaN());
+  EXPECT_EQ(metrics.text(), "# HELP g G\n# TYPE g gauge\ng{a=\"kept\"} 1\n");
+  EXPECT_EQ(metrics.gauge("g", "G", {{"a", "gone"}}).value(), 0);
 }
 
 TEST(Metrics, CountsHistogramsInBuckets) {

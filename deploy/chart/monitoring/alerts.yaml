@@ -29,7 +29,10 @@ groups:
     labels: {severity: critical}
     annotations:
       summary: No worker serves a DynamoModel.
-      description: '{{ $value }} DynamoModel(s) in {{ $labels.namespace }} cannot answer requests.'
+      description: >-
+        {{ $value }} DynamoModel(s) in {{ $labels.namespace }} cannot answer requests.
+        {{- range printf "max by (name, reason) (dynamod_failing_model{namespace='%s',state='unavailable'})" $labels.namespace | query | sortByLabel "name" }}
+        {{ .Labels.name }}: {{ .Labels.reason }}.{{ end }}
       runbook_url: docs/troubleshooting.md#dynamodmodelunavailable
   - alert: DynamodModelDegraded
     expr: max by (namespace) (dynamod_models{job="dynamod-operator",state="degraded"}) > 0
@@ -37,7 +40,10 @@ groups:
     labels: {severity: warning}
     annotations:
       summary: A DynamoModel is served only in part, or not in the wanted version.
-      description: '{{ $value }} DynamoModel(s) in {{ $labels.namespace }} are not served as their spec says.'
+      description: >-
+        {{ $value }} DynamoModel(s) in {{ $labels.namespace }} are not served as their spec says.
+        {{- range printf "max by (name, reason) (dynamod_failing_model{namespace='%s',state='degraded'})" $labels.namespace | query | sortByLabel "name" }}
+        {{ .Labels.name }}: {{ .Labels.reason }}.{{ end }}
       runbook_url: docs/troubleshooting.md#dynamodmodeldegraded
   - alert: DynamodCanaryNotReady
     expr: max by (namespace) (dynamod_canaries{job="dynamod-operator",state="not_ready"}) > 0
@@ -45,7 +51,10 @@ groups:
     labels: {severity: warning}
     annotations:
       summary: A canary does not load.
-      description: '{{ $value }} canary version(s) in {{ $labels.namespace }} get no traffic.'
+      description: >-
+        {{ $value }} canary version(s) in {{ $labels.namespace }} get no traffic.
+        {{- range printf "max by (name, reason) (dynamod_failing_model{namespace='%s',state='canary'})" $labels.namespace | query | sortByLabel "name" }}
+        {{ .Labels.name }}: {{ .Labels.reason }}.{{ end }}
       runbook_url: docs/troubleshooting.md#dynamodcanarynotready
 - name: dynamod-serving
   rules:

@@ -5,6 +5,8 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <string_view>
+#include <utility>
 
 #include "base/metrics.h"
 #include "kinds/model/dynamo_model.h"
@@ -24,6 +26,9 @@ struct Health {
   ModelHealth model = ModelHealth::kUnavailable;
   CanaryHealth canary = CanaryHealth::kNone;
   bool is_ready_for_dynamo = false;  // as Dynamo's operator counts
+  // Words of kinds/model/reasons.h, if the model or its canary has a problem and not just progress.
+  std::string_view reason = {};
+  std::string_view canary_reason = {};
 
   friend bool operator==(const Health&, const Health&) = default;
 };
@@ -31,6 +36,9 @@ struct Health {
 // `status` is the current one, which may not be stored in `model` yet.
 [[nodiscard]] Health health_of(const kinds::DynamoModel& model,
                                const kinds::DynamoModelStatus& status);
+
+// For each namespace and state, so many failing models are named; the first by name.
+inline constexpr std::size_t kNamedModelsMax = 10;
 
 // A namespace gets the series of all states with its first model, so none is absent until its
 // first failure. The number of series does not depend on the number of models.
@@ -44,10 +52,14 @@ class ModelGauges {
   void clear();
 
  private:
-  void add(const std::string& ns, const Health& health, int change);
+  using Group = std::pair<std::string, std::string_view>;  // a namespace and a state
+
+  void add(const kube::ObjectKey& key, const Health& health, int change);
+  void name(const Group& group, const std::string& model, std::string_view reason, int change);
 
   Metrics& metrics_;
   std::map<kube::ObjectKey, Health> counted_;
+  std::map<Group, std::map<std::string, std::string_view>> failing_;  // reasons by model
 };
 
 }  // namespace dynamod::controllers::model

@@ -103,5 +103,46 @@ TEST(ModelGauges, HaveEveryStateFromTheFirstModelOn) {
                                     has("dynamod_canaries", "not_ready", 0)));
 }
 
+TEST(HealthOf, HasAReasonOnlyForAProblem) {
+  for (const auto& [reason, named] : {std::pair("SourceNotFound", "SourceNotFound"),
+                                      {"Resolving", ""},
+                                      {"ScaledToZero", ""},
+                                      {"", ""}}) {
+    kinds::DynamoModel model = model_in({.name = "", .expected = {}, .reason = reason});
+    model.spec.canary.emplace();
+    model.status.conditions.back() = {
+        .type = "CanaryReady", .status = kube::ConditionStatus::kFalse, .reason = "NoEffect"};
+    EXPECT_EQ(health_of(model, model.status).reason, named) << reason;
+    EXPECT_EQ(health_of(model, model.status).canary_reason, "NoEffect");
+  }
+}
+
+TEST(ModelGauges, NameABoundedNumberOfFailingModels) {
+  Metrics metrics;
+  ModelGauges gauges(metrics);
+  const auto named = [&metrics] {
+    const std::string text = metrics.text();
+    const std::string_view start = "dynamod_failing_model{name=\"";
+    std::string names;
+    for (auto at = text.find(start); at != std::string::npos; at = text.find(start, at + 1))
+      names += text[at + start.size()];
+    return names;
+  };
+  for (char name = 'z'; name >= 'a'; --name)
+    gauges.set({"ns", {name}}, Health{.reason = "NoGateway"});
+  EXPECT_EQ(named(), "abcdefghij");
+  gauges.set({"ns", "a"}, Health{.model = ModelHealth::kReady});
+  gauges.set({"ns", "b"}, std::nullopt);
+  gauges.set({"ns", "c"}, Health{.reason = "LoadsFailing"});
+  gauges.set({"ns", "y"}, Health{.model = ModelHealth::kDegraded, .reason = "UpdateFailed"});
+  gauges.set({"ns", "z"}, Health{.model = ModelHealth::kReady, .canary_reason = "NoEffect"});
+  EXPECT_EQ(named(), "cdefghijklyz");
+  EXPECT_THAT(
+      metrics.text(),
+      HasSubstr(R"({name="c",namespace="ns",reason="LoadsFailing",state="unavailable"} 1)"));
+  gauges.clear();
+  EXPECT_EQ(named(), "");
+}
+
 }  // namespace
 }  // namespace dynamod::controllers::model

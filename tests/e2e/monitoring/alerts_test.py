@@ -49,6 +49,13 @@ def pods(name: str, labels: str, *values: str) -> dict[str, str]:
     return {f'{name}{{{labels},pod="p{number}"}}': value for number, value in enumerate(values)}
 
 
+def failing(state: str, **reasons: str) -> dict[str, str]:
+    return {
+        f'dynamod_failing_model{{{OPERATOR},state="{state}",name="{name}",reason="{reason}"}}': gauge("stale", 1)
+        for name, reason in reasons.items()
+    }
+
+
 STAYS, DROPS, VANISHES = gauge(1, 1), gauge(1, 0), gauge(1, "stale")
 
 # The alert, the series of its incident, and the description that it has then.
@@ -62,18 +69,20 @@ INCIDENTS = {
     ),
     "unavailable": (
         "DynamodModelUnavailable",
-        pods("dynamod_models", OPERATOR + ',state="unavailable"', gauge(0, 3), gauge(0, 0)),
-        "3 DynamoModel(s) in team cannot answer requests.",
+        pods("dynamod_models", OPERATOR + ',state="unavailable"', gauge(0, 3), gauge(0, 0))
+        | failing("unavailable", b="NoGateway", a="LoadsFailing")
+        | failing("degraded", c="UpdateFailed"),
+        "3 DynamoModel(s) in team cannot answer requests. a: LoadsFailing. b: NoGateway.",
     ),
     "degraded": (
         "DynamodModelDegraded",
-        pods("dynamod_models", OPERATOR + ',state="degraded"', gauge(0, 1)),
-        "1 DynamoModel(s) in team are not served as their spec says.",
+        pods("dynamod_models", OPERATOR + ',state="degraded"', gauge(0, 1)) | failing("degraded", c="UpdateFailed"),
+        "1 DynamoModel(s) in team are not served as their spec says. c: UpdateFailed.",
     ),
     "canary does not load": (
         "DynamodCanaryNotReady",
-        pods("dynamod_canaries", OPERATOR + ',state="not_ready"', gauge(0, 1)),
-        "1 canary version(s) in team get no traffic.",
+        pods("dynamod_canaries", OPERATOR + ',state="not_ready"', gauge(0, 1)) | failing("canary", c="NoEffect"),
+        "1 canary version(s) in team get no traffic. c: NoEffect.",
     ),
     "canary fails": (
         "DynamodCanaryFailing",

@@ -241,4 +241,7 @@ def test_real_failures_start_their_alerts(machine, prometheus):
     machine.patch("dynamomodel/customer-0001", {"spec": {"source": {"uri": demo.MISSING}}})
     expected = {"DynamodCanaryNotReady", "DynamodModelUnavailable", "DynamodModelDegraded"}
     machine.wait_until(lambda: expected <= pending(DEMO), "the alerts of models")
+    failing = f'dynamod_failing_model{{namespace="{DEMO}",reason="SourceNotFound"}}'
+    named = {"shop": "canary", "typo": "unavailable", "customer-0001": "degraded"}
+    machine.wait_until(lambda: {one["name"]: one["state"] for one in prometheus.query(failing)} == named, "their names")
     machine.wait_until(lambda: pending(IDLE) == {"DynamodGatewayDown", "DynamodWorkersDown"}, "the alerts of idle pods")

@@ -10,6 +10,9 @@
 
 namespace dynamod::kinds {
 
+// The operator lets a deleted model go after 5 minutes, unloaded or not.
+inline constexpr Duration kDeletionOverdue = std::chrono::minutes(6);
+
 // Worst first. kDegraded serves requests, but something is wrong.
 enum class Health : std::uint8_t { kFailed, kDegraded, kProgressing, kSuspended, kReady };
 

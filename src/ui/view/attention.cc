@@ -28,13 +28,8 @@ constexpr auto kSicknesses = std::to_array<std::pair<std::string_view, std::stri
     {"model_errors", "It fails the requests for one model."},
     {"load_errors", "It cannot load adapters that other workers load."},
     {"not_ready", "Its engine is down or restarting."},
-    {"unreachable", "A gateway cannot reach its agent. Check the network policies."},
+    {"unreachable", "A gateway cannot reach its agent. Check the pod and the network."},
 });
-
-struct Ranked {
-  Attention item;
-  double requests_per_second = 0;
-};
 
 std::string why_command(const Model& model, const CommandStyle& style) {
   return fmt::format("{} why {} -n {}{}", style.plugin_name, model.name, model.ns,
@@ -68,7 +63,7 @@ bool needs_attention(const Model& model) {
           model.reason != kinds::reason::kScaledToZero);
 }
 
-void add_models(const View& view, const CommandStyle& style, std::vector<Ranked>& items) {
+void add_models(const View& view, const CommandStyle& style, std::vector<Attention>& items) {
   std::map<NameInNamespace, std::vector<const Model*>> waiting;
   for (const Base& base : view.bases) {
     if (base.ready_workers == 0) waiting[{base.ns, base.name}];
@@ -79,19 +74,18 @@ void add_models(const View& view, const CommandStyle& style, std::vector<Ranked>
       base->second.push_back(&model);
     } else if (needs_attention(model)) {
       items.push_back(
-          {{.severity = model.health == Health::kFailed ? Severity::kError : Severity::kWarning,
-            .ns = model.ns,
-            .name = model.name,
-            .summary = model.summary,
-            .message = model.message,
-            .command = why_command(model, style)},
-           model.requests_per_second});
+          {.severity = model.health == Health::kFailed ? Severity::kError : Severity::kWarning,
+           .ns = model.ns,
+           .name = model.name,
+           .summary = model.summary,
+           .message = model.message,
+           .command = why_command(model, style)});
     }
   }
   for (const Base& base : view.bases) {
     const auto models = waiting.find({base.ns, base.name});
     if (models != waiting.end() && !models->second.empty())
-      items.push_back({base_item(base, models->second, style)});
+      items.push_back(base_item(base, models->second, style));
   }
 }
 
@@ -151,7 +145,7 @@ bool lacks_gateway(const kube::Pod& pod, const Pods& gateways, const Readings& r
 }
 
 void add_missing_gateways(const View& view, const Observation& observation,
-                          const Readings& readings, std::vector<Ranked>& items) {
+                          const Readings& readings, std::vector<Attention>& items) {
   std::set<NameInNamespace> reported;
   for (const auto& pod : observation.workers.value_or(Pods())) {
     if (!lacks_gateway(*pod, observation.gateways, readings)) continue;
@@ -162,23 +156,22 @@ void add_missing_gateways(const View& view, const Observation& observation,
       continue;
     const bool is_graph = !pod->metadata.label(kinds::kGraphDeploymentLabel).empty();
     items.push_back(
-        {{.subject = Subject::kBase,
-          .ns = worker->ns,
-          .name = worker->base,
-          .summary = "Its workers are set up for a gateway, and none is running.",
-          .message = is_graph
-                         ? "Check the graph's GatewayReady and dynamod.dev/gateway-replicas."
-                         : "Run one in this namespace (the chart's gateway.enabled), or inject "
-                           "the agent without --gateway.",
-          .command = fmt::format("kubectl {} -n {}{}",
-                                 is_graph ? "describe dynamographdeployments" : "get deployments",
-                                 worker->ns, observation.commands.cluster_flags),
-          .reason = kMissingGateway}});
+        {.subject = Subject::kBase,
+         .ns = worker->ns,
+         .name = worker->base,
+         .summary = "Its workers are set up for a gateway, and none is running.",
+         .message = is_graph ? "Check the graph's GatewayReady and dynamod.dev/gateway-replicas."
+                             : "Run one in this namespace (the chart's gateway.enabled), or inject "
+                               "the agent without --gateway.",
+         .command = fmt::format("kubectl {} -n {}{}",
+                                is_graph ? "describe dynamographdeployments" : "get deployments",
+                                worker->ns, observation.commands.cluster_flags),
+         .reason = kMissingGateway});
   }
 }
 
 void add_pods(const View& view, const Readings& readings, const CommandStyle& style,
-              std::vector<Ranked>& items) {
+              std::vector<Attention>& items) {
   std::set<std::string_view> served_namespaces;
   for (const Gateway& gateway : view.gateways) {
     if (gateway.is_ready) served_namespaces.insert(gateway.ns);
@@ -187,14 +180,14 @@ void add_pods(const View& view, const Readings& readings, const CommandStyle& st
     auto item = pod_item(gateway, Subject::kGateway, readings, style);
     if (!item) continue;
     if (!served_namespaces.contains(gateway.ns)) item->severity = Severity::kError;
-    items.push_back({*std::move(item)});
+    items.push_back(*std::move(item));
   }
   for (const Worker& worker : view.workers) {
     if (worker.is_terminating) continue;
     if (!worker.sickness.empty()) {
-      items.push_back({sick_item(view, worker, style)});
+      items.push_back(sick_item(view, worker, style));
     } else if (auto item = pod_item(worker, Subject::kWorker, readings, style)) {
-      items.push_back({*std::move(item)});
+      items.push_back(*std::move(item));
     }
   }
 }
@@ -203,18 +196,21 @@ void add_pods(const View& view, const Readings& readings, const CommandStyle& st
 
 std::vector<Attention> attention_of(const View& view, const Observation& observation,
                                     const Readings& readings) {
-  std::vector<Ranked> ranked;
-  add_models(view, observation.commands, ranked);
-  add_pods(view, readings, observation.commands, ranked);
-  add_missing_gateways(view, observation, readings, ranked);
-  std::ranges::sort(ranked, {}, [](const Ranked& entry) {
-    const Attention& item = entry.item;
-    return std::tuple(item.severity, item.subject, -entry.requests_per_second,
-                      NameInNamespace(item.ns, item.name));
-  });
   std::vector<Attention> items;
-  items.reserve(ranked.size());
-  for (Ranked& entry : ranked) items.push_back(std::move(entry.item));
+  add_models(view, observation.commands, items);
+  add_pods(view, readings, observation.commands, items);
+  add_missing_gateways(view, observation, readings, items);
+  const auto traffic = traffic_by_model(view.traffic);
+  std::map<NameInNamespace, double> rates;  // by the object's name
+  for (const Model& model : view.models) {
+    if (const auto used = traffic.find({model.ns, model.model_name}); used != traffic.end())
+      rates[{model.ns, model.name}] = used->second->all.requests_per_second;
+  }
+  std::ranges::sort(items, {}, [&rates](const Attention& item) {
+    const NameInNamespace name(item.ns, item.name);
+    const auto rate = rates.find(name);
+    return std::tuple(item.severity, item.subject, rate == rates.end() ? 0 : -rate->second, name);
+  });
   return items;
 }
 

@@ -12,8 +12,6 @@ namespace {
 
 // A model without any status for longer than this suggests that no operator runs.
 constexpr Duration kFirstStatusLimit = std::chrono::minutes(1);
-// The operator lets a deleted model go after 5 minutes, unloaded or not.
-constexpr Duration kDeletionLimit = std::chrono::minutes(6);
 
 std::string cause_of(std::string_view reason) {
   const std::string_view cause = kinds::find_reason(reason).cause;
@@ -51,7 +49,7 @@ void describe_health(const kinds::DynamoModel& model, WallTime now, Model& row) 
   row.summary = summary_of(model, found);
   row.message = message_text(found.pod.empty() ? std::string(found.message)
                                                : fmt::format("{}: {}", found.pod, found.message));
-  if (now - model.metadata.deletion_timestamp.value_or(now) > kDeletionLimit) {
+  if (now - model.metadata.deletion_timestamp.value_or(now) > kinds::kDeletionOverdue) {
     row.health = Health::kDegraded;
     row.reason = "DeletionStuck";
     row.summary = "A finalizer has held up its deletion for minutes.";

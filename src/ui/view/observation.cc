@@ -187,17 +187,12 @@ std::vector<Model> models_of(const Observation& observation, const std::vector<W
   models.reserve(observation.models.size());
   // The operator may have answered since the connection was lost.
   const WallTime now = observation.connection.data_from.value_or(observation.time);
-  std::map<std::pair<std::string_view, std::string_view>, const ModelTraffic*> traffic;
-  if (observation.traffic) {
-    for (const ModelTraffic& used : observation.traffic->models)
-      traffic[{used.ns, used.model_name}] = &used;
-  }
+  const auto traffic = traffic_by_model(observation.traffic);
   for (const auto& model : observation.models) {
     Model& row = models.emplace_back(model_row(*model, by_namespace[model->metadata.ns], now));
     note_overdue_change(observation, now, row);
     const auto used = traffic.find({row.ns, row.model_name});
     if (used == traffic.end()) continue;
-    row.requests_per_second = used->second->all.requests_per_second;
     note_errors(used->second->canary.value_or(Rates()), "the canary's", row);
     note_errors(used->second->all, "its", row);
   }

@@ -247,6 +247,9 @@ TEST_F(BuildView, OrdersAttentionByUrgency) {
   EXPECT_EQ(view.attention[1].command, "kubectl dynamo why c-busy -n ns --context prod");
   EXPECT_EQ(view.attention[4].summary, "20% of its requests fail.");
   EXPECT_EQ(view.find_model("ns", "d-errors")->health, Health::kDegraded);
+  // Otherwise each sample would send every busy model to the dashboard again.
+  observation.traffic->models[0].all.requests_per_second = 99;
+  EXPECT_EQ(build().models, view.models);
 }
 
 TEST_F(BuildView, NamesSickWorkersWithTheirReasons) {

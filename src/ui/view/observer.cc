@@ -27,7 +27,6 @@ constexpr Duration kRefreshInterval = std::chrono::seconds(4);  // a view also c
 constexpr Duration kHistoryLength = std::chrono::minutes(5);
 constexpr Duration kHistoryStep = std::chrono::milliseconds(1500);
 constexpr std::size_t kHistoryModelsMax = 1000;  // 20 kB each
-constexpr std::uint16_t kGatewayMetricsPort = 8080;
 
 // A watch that breaks is resumed at once, but one that timed out has been dead for long.
 bool is_lost(const runtime::Contact& contact) {
@@ -61,18 +60,10 @@ Connection connection_of(const runtime::Contact& models, const std::string& ns) 
 
 std::optional<PollTarget> target_of(const kube::Pod& pod, PollTarget::Kind kind) {
   if (pod.status.phase != "Running") return std::nullopt;
-  PollTarget target{kind, kGatewayMetricsPort, pod.metadata.uid, kube::is_ready(pod)};
-  if (kind == PollTarget::Kind::kWorker) {
-    target.port = kinds::worker_port_of(pod, std::nullopt);
-    return target;
-  }
-  for (const kube::Container& container : pod.spec.containers) {
-    const auto port = std::ranges::find(container.ports, "metrics", &kube::ContainerPort::name);
-    if (port == container.ports.end()) continue;
-    target.port = static_cast<std::uint16_t>(port->container_port);
-    break;
-  }
-  return target;
+  const std::uint16_t port = kind == PollTarget::Kind::kWorker
+                                 ? kinds::worker_port_of(pod, std::nullopt)
+                                 : metrics_port(pod);
+  return PollTarget{kind, port, pod.metadata.uid, kube::is_ready(pod)};
 }
 
 client::ListQuery model_query(const ObserverOptions& options) {

@@ -42,6 +42,15 @@ Reading::State state_after(const Error& error) {
 
 }  // namespace
 
+std::uint16_t metrics_port(const kube::Pod& pod) {
+  constexpr std::uint16_t kDefaultPort = 8080;
+  for (const kube::Container& container : pod.spec.containers) {
+    const auto port = std::ranges::find(container.ports, "metrics", &kube::ContainerPort::name);
+    if (port != container.ports.end()) return static_cast<std::uint16_t>(port->container_port);
+  }
+  return kDefaultPort;
+}
+
 Poller::Poller(Context context, PodTransports transports, std::function<void()> on_change)
     : context_(std::move(context)),
       transports_(std::move(transports)),

@@ -15,6 +15,9 @@
 
 namespace dynamod::view {
 
+// Of the operator or a gateway.
+[[nodiscard]] std::uint16_t metrics_port(const kube::Pod& pod);
+
 struct PollTarget {
   enum class Kind : std::uint8_t { kWorker, kGateway };
 

@@ -1,8 +1,10 @@
 // Requests through gateways, as rates over the last seconds.
 #pragma once
 
+#include <map>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "base/system/clock.h"
@@ -48,6 +50,14 @@ struct Traffic {
 
   friend bool operator==(const Traffic&, const Traffic&) = default;
 };
+
+// By namespace and the clients' name. It points into `traffic`.
+[[nodiscard]] inline auto traffic_by_model(const std::optional<Traffic>& traffic) {
+  std::map<std::pair<std::string_view, std::string_view>, const ModelTraffic*> index;
+  if (!traffic) return index;
+  for (const ModelTraffic& model : traffic->models) index[{model.ns, model.model_name}] = &model;
+  return index;
+}
 
 // One point of a model's chart.
 struct TrafficPoint {

@@ -79,7 +79,6 @@ struct Model {
   std::string reason = {};   // one word: "Ready", "Loading", "SourceNotFound"
   std::string summary = {};  // one sentence
   std::string message = {};  // the operator's or a worker's details; "" if it is ready
-  double requests_per_second = 0;
   std::int32_t ready_endpoints = 0;
   std::int32_t total_endpoints = 0;
   std::optional<Canary> canary = {};

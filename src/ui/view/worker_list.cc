@@ -21,12 +21,10 @@ CopyState state_of(worker::AdapterState state) {
 }
 
 std::string sickness_in(const json::object& list) {
-  const std::string_view progress = text_in(list, "progress");
-  if (progress == "suspect" || progress == "stalled" || progress == "paused")
-    return std::string(progress);
-  const bool lacks_room = std::ranges::any_of(array_in(list, "failures"), [](const auto& failure) {
-    return string_at(failure, "reason") == "CapacityExceeded";
-  });
+  const placement::EngineProgress progress = placement::parse_progress(text_in(list, "progress"));
+  if (progress != placement::EngineProgress::kNormal) return std::string(to_string(progress));
+  const bool lacks_room = std::ranges::count(worker::read_failures(list), "CapacityExceeded",
+                                             &worker::VersionFailure::reason) > 0;
   return lacks_room ? "no_room" : "";
 }
 

@@ -17,6 +17,7 @@
 #include "kube/service.h"
 #include "ui/diagnosis/cluster_reader.h"
 #include "ui/diagnosis/why/workload.h"
+#include "ui/view/poller.h"
 
 namespace dynamod::diagnosis {
 
@@ -69,10 +70,11 @@ void add_own_containers(const kube::Pod& pod, const Installation& installation,
       OwnContainer own{.rank = 3, .pod = pod.metadata.key(), .name = container.name};
       if (is_operator && container.name == "manager") {
         own.rank = 0;
-        if (installation.form != InstallForm::kOneMachine) own.metrics_port = metrics_port(pod);
+        if (installation.form != InstallForm::kOneMachine)
+          own.metrics_port = view::metrics_port(pod);
       } else if (is_gateway && container.name == kinds::kGatewayType) {
         own.rank = 2;
-        own.metrics_port = metrics_port(pod);
+        own.metrics_port = view::metrics_port(pod);
       } else if (kinds::is_agent(container)) {
         own.metrics_port = kinds::worker_port_of(pod, std::nullopt);
       } else {

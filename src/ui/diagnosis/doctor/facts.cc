@@ -13,6 +13,7 @@
 #include "kube/service.h"
 #include "ui/diagnosis/cluster_reader.h"
 #include "ui/diagnosis/why/workload.h"
+#include "ui/view/poller.h"
 
 namespace dynamod::diagnosis {
 
@@ -111,7 +112,7 @@ Task<> try_admission(ClusterReader& reader, InstallationFacts* facts) {
 std::pair<std::uint16_t, std::string> health_address(const kube::Pod& pod) {
   if (pod.metadata.label(kinds::kComponentTypeLabel) != kinds::kGatewayType)
     return {kinds::worker_port_of(pod, std::nullopt), "/health"};
-  return {metrics_port(pod), "/readyz"};
+  return {view::metrics_port(pod), "/readyz"};
 }
 
 Task<PodsHealth> check_pods(ClusterReader& reader, client::ListQuery query) {
@@ -166,14 +167,6 @@ bool has_webhooks(const InstallationFacts& facts) {
   }
   const auto hooks = facts.objects.find(std::string(cli::kWebhookConfigurationName));
   return hooks != facts.objects.end() && hooks->second.has_value();
-}
-
-std::uint16_t metrics_port(const kube::Pod& pod) {
-  for (const kube::Container& container : pod.spec.containers) {
-    for (const kube::ContainerPort& port : container.ports)
-      if (port.name == "metrics") return static_cast<std::uint16_t>(port.container_port);
-  }
-  return cli::kMetricsPort;
 }
 
 Task<InstallationFacts> gather_installation_facts(ClusterReader& reader, std::string ns,

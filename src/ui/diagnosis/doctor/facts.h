@@ -54,7 +54,4 @@ struct InstallationFacts {
 // Whether the API server calls the operator's webhooks.
 [[nodiscard]] bool has_webhooks(const InstallationFacts& facts);
 
-// Of the operator or a gateway.
-[[nodiscard]] std::uint16_t metrics_port(const kube::Pod& pod);
-
 }  // namespace dynamod::diagnosis

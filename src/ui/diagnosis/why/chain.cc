@@ -22,9 +22,6 @@ namespace {
 using kinds::Link;
 using Step = std::optional<Finding>;
 
-// The operator gives up an unload after 5 minutes.
-constexpr Duration kDeletionLimit = std::chrono::minutes(6);
-
 bool is_lora(const Scene& scene) {
   return scene.model.spec.model_type == kinds::ModelType::kLora;
 }
@@ -166,7 +163,7 @@ Step deletion_link(const Scene& scene) {
                    .inspect = {scene.commands.kubectl(
                        {"wait", scene.resource(), "--for=delete", "--timeout=6m"})}}};
   if (is_ours && !pods.empty()) finding.message += "; still loaded on " + short_list(pods);
-  if (metadata.finalizers.empty() || (is_ours && age < kDeletionLimit)) return finding;
+  if (metadata.finalizers.empty() || (is_ours && age < kinds::kDeletionOverdue)) return finding;
   const auto index = is_ours ? ours - metadata.finalizers.begin() : 0;
   const std::string path = fmt::format("/metadata/finalizers/{}", index);
   json::array patch;

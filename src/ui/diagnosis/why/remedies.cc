@@ -49,20 +49,10 @@ std::string engine_container(const kube::Pod* pod) {
   return main == containers.end() ? containers.front().name : main->name;
 }
 
-Remedy invalid_spec(const Scene& scene, const Problem& /*problem*/) {
-  return {.advice = "Correct the fields that the message names.",
-          .fix = {scene.commands.kubectl({"edit", scene.resource()})}};
-}
-
 Remedy name_conflict(const Scene& scene, const Problem& /*problem*/) {
   Remedy remedy{.advice = "Choose a modelName that differs from the others in letters or digits."};
   scene.patch_model_from(remedy, {"modelName"}, "MODEL_NAME");
   return remedy;
-}
-
-Remedy suspended(const Scene& scene, const Problem& /*problem*/) {
-  return {.advice = "The model is suspended, so nothing is loaded or updated. Resume it.",
-          .fix = {scene.patch_model(json::object{{"suspend", nullptr}})}};
 }
 
 Remedy scaled_to_zero(const Scene& scene, const Problem& /*problem*/) {
@@ -161,11 +151,6 @@ Remedy lora_disabled(const Scene& scene, const Problem& problem) {
   return remedy;
 }
 
-Remedy engine_denied(const Scene& scene, const Problem& problem) {
-  return edit_workers(scene, problem,
-                      "Give the agent's container the engine's key that the message names.");
-}
-
 Remedy agent_denied(const Scene& scene, const Problem& problem) {
   Remedy remedy =
       read_log(scene, problem,
@@ -258,19 +243,6 @@ Remedy capacity_exceeded(const Scene& scene, const Problem& problem) {
   return remedy;
 }
 
-Remedy canary_unsupported(const Scene& scene, const Problem& /*problem*/) {
-  return {.advice =
-              "These workers cannot hold two versions of an adapter. Remove the canary, and "
-              "release by changing spec.source.",
-          .fix = {scene.patch_model(json::object{{"canary", nullptr}})}};
-}
-
-Remedy same_source(const Scene& scene, const Problem& /*problem*/) {
-  return {
-      .advice = "The canary has the stable version's source. Remove it, or give it another URI.",
-      .fix = {scene.patch_model(json::object{{"canary", nullptr}})}};
-}
-
 Remedy rank_too_high(const Scene& scene, const Problem& problem) {
   static const RE2 kRank(R"( rank (\d{1,4})\b)");
   unsigned rank = 0;
@@ -303,28 +275,6 @@ Remedy load_failed(const Scene& scene, const Problem& problem) {
                   "retried every 30 s.");
 }
 
-Remedy invalid_adapter(const Scene& scene, const Problem& problem) {
-  return change_source(scene, problem,
-                       "The engine needs a PEFT LoRA for this base model: adapter_config.json and "
-                       "adapter_model.safetensors. Publish one under a new URI.");
-}
-
-Remedy no_effect(const Scene& scene, const Problem& problem) {
-  return change_source(scene, problem,
-                       "The adapter changes no output, so it is probably untrained. Use another "
-                       "checkpoint.");
-}
-
-Remedy signature_invalid(const Scene& scene, const Problem& problem) {
-  return change_source(scene, problem,
-                       "Sign these files with a trusted key, correct the source's `verify`, or use "
-                       "a signed version.");
-}
-
-Remedy update_failed(const Scene& scene, const Problem& problem) {
-  return change_source(scene, problem, "Correct what the message names, or use another version.");
-}
-
 Remedy loads_failing(const Scene& scene, const Problem& problem) {
   // The message quotes the worker, and so has the reason of its failure.
   for (const kinds::Reason& known : kinds::all_reasons()) {
@@ -343,27 +293,60 @@ Remedy requests_failing(const Scene& scene, const Problem& problem) {
   return remedy;
 }
 
+Remedy edit_model(const Scene& scene, const Problem& /*problem*/, std::string advice) {
+  return {std::move(advice), {scene.commands.kubectl({"edit", scene.resource()})}};
+}
+
+// Both the suspension and a canary that cannot work end with the removal of a field.
+Remedy remove_field(const Scene& scene, const Problem& problem, std::string advice) {
+  const char* field = problem.reason == kinds::reason::kSuspended ? "suspend" : "canary";
+  return {std::move(advice), {scene.patch_model(json::object{{field, nullptr}})}};
+}
+
+struct FixedAdvice {
+  std::string_view reason;
+  Remedy (*commands)(const Scene& scene, const Problem& problem, std::string advice);
+  const char* advice;
+};
+
+constexpr auto kFixedAdvice = std::to_array<FixedAdvice>({
+    {"InvalidSpec", edit_model, "Correct the fields that the message names."},
+    {"Suspended", remove_field,
+     "The model is suspended, so nothing is loaded or updated. Resume it."},
+    {"SameSource", remove_field,
+     "The canary has the stable version's source. Remove it, or give it another URI."},
+    {"CanaryUnsupported", remove_field,
+     "These workers cannot hold two versions of an adapter. Remove the canary, and release by "
+     "changing spec.source."},
+    {"EngineDenied", edit_workers,
+     "Give the agent's container the engine's key that the message names."},
+    {"SignatureInvalid", change_source,
+     "Sign these files with a trusted key, correct the source's `verify`, or use a signed "
+     "version."},
+    {"InvalidAdapter", change_source,
+     "The engine needs a PEFT LoRA for this base model: adapter_config.json and "
+     "adapter_model.safetensors. Publish one under a new URI."},
+    {"NoEffect", change_source,
+     "The adapter changes no output, so it is probably untrained. Use another checkpoint."},
+    {"UpdateFailed", change_source, "Correct what the message names, or use another version."},
+});
+
 struct ReasonRemedy {
   std::string_view reason;
   Remedy (*remedy)(const Scene& scene, const Problem& problem);
 };
 
 constexpr auto kRemedies = std::to_array<ReasonRemedy>({
-    {"InvalidSpec", invalid_spec},
     {"NameConflict", name_conflict},
-    {"Suspended", suspended},
-    {"SameSource", same_source},
     {"ScaledToZero", scaled_to_zero},
     {"PodNotReady", pod_not_ready},
     {"Unreachable", unreachable},
     {"Timeout", timeout},
     {"LoraDisabled", lora_disabled},
-    {"EngineDenied", engine_denied},
     {"AgentDenied", agent_denied},
     {"AgentRequired", agent_required},
     {"NoGateway", no_gateway},
     {"GatewayRequired", no_gateway},
-    {"CanaryUnsupported", canary_unsupported},
     {"FrontendMisconfigured", frontend_misconfigured},
     {"NotEnoughWorkers", not_enough_workers},
     {"CapacityExceeded", capacity_exceeded},
@@ -373,12 +356,8 @@ constexpr auto kRemedies = std::to_array<ReasonRemedy>({
     {"SourceChanged", source_changed},
     {"DigestsDiffer", source_changed},
     {"DigestMismatch", digest_mismatch},
-    {"SignatureInvalid", signature_invalid},
-    {"InvalidAdapter", invalid_adapter},
-    {"NoEffect", no_effect},
     {"RankTooHigh", rank_too_high},
     {"LoadFailed", load_failed},
-    {"UpdateFailed", update_failed},
     {"LoadsFailing", loads_failing},
     {"RequestsFailing", requests_failing},
 });
@@ -386,6 +365,8 @@ constexpr auto kRemedies = std::to_array<ReasonRemedy>({
 }  // namespace
 
 Remedy remedy_for(const Scene& scene, const Problem& problem) {
+  const auto* fixed = std::ranges::find(kFixedAdvice, problem.reason, &FixedAdvice::reason);
+  if (fixed != kFixedAdvice.end()) return fixed->commands(scene, problem, fixed->advice);
   const auto* found = std::ranges::find(kRemedies, problem.reason, &ReasonRemedy::reason);
   if (found != kRemedies.end()) return found->remedy(scene, problem);
   if (kinds::find_reason(problem.reason).outlook == kinds::Outlook::kProgress) {

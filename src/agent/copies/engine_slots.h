@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
@@ -55,8 +56,10 @@ class EngineSlots final : public engine::Engine {
 
   // Loads an adapter for requests, one at a time in the order of the calls, and never beyond the
   // host slots. A call that waits for its name to be free lets later ones pass. Errors: kConflict
-  // if it cannot be on this worker now, else the engine's.
-  [[nodiscard]] Async<Placed> place(std::string name, placement::Version version, Weights weights);
+  // if it cannot be on this worker now, else the engine's. `on_turn` is called when the engine is
+  // about to get the load.
+  [[nodiscard]] Async<Placed> place(std::string name, placement::Version version, Weights weights,
+                                    std::function<void()> on_turn);
 
   // With a frontend, forgets the spares without waiting for a list: gateways hold the requests for
   // a name while another version of it is reported.

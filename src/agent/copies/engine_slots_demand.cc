@@ -53,7 +53,7 @@ std::vector<ResidentPtr> EngineSlots::rivals(const Resident& wanted,
 }
 
 Async<EngineSlots::Placed> EngineSlots::place(std::string name, placement::Version version,
-                                              Weights weights) {
+                                              Weights weights, std::function<void()> on_turn) {
   Clock& clock = services_.clock;
   const Resident wanted = describe(name, std::move(weights));
   const SteadyTime deadline = clock.now() + kSlotWaitLimit;
@@ -69,7 +69,10 @@ Async<EngineSlots::Placed> EngineSlots::place(std::string name, placement::Versi
     while (turns_ended_ < turn) co_await turn_ended_.wait();
     step = co_await wait_for_slot(wanted);
     std::optional<Result<Placed>> placed;
-    if (step == Step::kLoad) placed = co_await load_spare(wanted, version);
+    if (step == Step::kLoad) {
+      on_turn();
+      placed = co_await load_spare(wanted, version);
+    }
     ++turns_ended_;
     turn_ended_.notify_all();
     if (placed) co_return *std::move(placed);

@@ -127,16 +127,19 @@ Task<DemandLoad::Outcome> DemandLoader::fetch_and_place(CarriedRequest request,
     co_return std::unexpected(CarryRefusal{RefusalKind::kRevoked});
   }
   Weights weights{services_.storage.folder_of(fetched.adapter.digest), fetched.adapter.digest};
+  const std::function<void()> on_turn = [load] { load->has_reached_engine = true; };
   auto placed =
-      co_await services_.adapters.slots().place(name, request.version, std::move(weights));
+      co_await services_.adapters.slots().place(name, request.version, std::move(weights), on_turn);
   if (!placed && placed.error().kind == Error::Kind::kConflict) {
     co_return refuse(request, {lora::EndpointReason::kCapacityExceeded, placed.error().message});
   }
   if (!placed) {
+    const Error::Kind kind = placed.error().kind;
     auto refusal = refuse(request, engine_refusal(name, placed.error()));
-    refusal.error().has_engine_died = placed.error().kind == Error::Kind::kMayHaveArrived;
+    refusal.error().has_engine_died = kind == Error::Kind::kMayHaveArrived;
+    if (kind == Error::Kind::kUnavailable) load->has_reached_engine = false;
     // An engine may answer a load that ends it with an error. Its requests learn of both.
-    if (placed.error().kind != Error::Kind::kTimeout) co_await services_.adapters.poll_briefly();
+    if (kind != Error::Kind::kTimeout) co_await services_.adapters.poll_briefly();
     co_return refusal;
   }
   if (auto refusal = bind(request, placed->resident))

@@ -33,6 +33,7 @@ struct DemandLoad {
   bool is_canary = false;
   std::shared_ptr<adapter::Watch> watch = std::make_shared<adapter::Watch>();
   bool is_fetched = false;
+  bool has_reached_engine = false;
   std::optional<Outcome> outcome;
   Broadcast changed;
 };

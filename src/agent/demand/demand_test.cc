@@ -355,7 +355,14 @@ TEST_F(DemandTest, AWaitingRequestGoesElsewhereWhenTheEngineEnds) {
   ASSERT_EQ(word_of(waiting), "waiting");
   engine.state = engine::EngineState::kStarting;
   loop.run_for(6s);
-  EXPECT_EQ(word_of(waiting), "elsewhere");
+  ASSERT_EQ(word_of(waiting), "elsewhere");
+  EXPECT_FALSE((*waiting)->error().has_engine_died) << "its load had not begun";
+}
+
+TEST_F(DemandTest, ALoadThatFindsTheEngineGoneHasNotEndedIt) {
+  engine.load_failures[""] = {Error::Kind::kUnavailable, "connect: connection refused"};
+  engine.state = engine::EngineState::kStarting;
+  EXPECT_FALSE(acquire(model("a")).error().has_engine_died);
 }
 
 TEST_F(DemandTest, ARequestLearnsThatItsLoadMayHaveEndedTheEngine) {

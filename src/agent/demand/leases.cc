@@ -241,7 +241,7 @@ Task<std::optional<LeaseResult>> Leases::wait_for_demand(CarriedRequest request,
   const bool has_ended = co_await wait_for(services_.clock, load->changed, left, is_over);
   if (!has_ended) co_return still_loading(request);
   if (auto refusal = refusal_for(request)) {
-    refusal->has_engine_died = load->is_fetched && !services_.adapters.is_engine_up();
+    refusal->has_engine_died = load->has_reached_engine && !services_.adapters.is_engine_up();
     co_return std::unexpected(*std::move(refusal));
   }
   const DemandLoad::Outcome& outcome = *load->outcome;

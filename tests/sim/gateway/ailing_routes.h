@@ -21,6 +21,7 @@ enum class Ailment : std::uint8_t {
   kSlow,
   kHung,  // new requests wait until it ends, and the token counter stands still
   kNoLoads,
+  kFatalLoads,  // a load ends the engine
 };
 
 class AilingRoutes final : public http::Handler {

@@ -64,7 +64,9 @@ Async<> EngineProcess::load(std::string name, std::string directory) {
   }
   const auto has_ended = std::make_shared<bool>(false);
   loading_.insert(name);
-  tasks_.spawn("load", run_load(std::move(name), std::move(directory), has_ended));
+  const bool is_fatal = routes_.ailment() == Ailment::kFatalLoads;
+  tasks_.spawn(
+      "load", is_fatal ? crash_soon() : run_load(std::move(name), std::move(directory), has_ended));
   while (!*has_ended && !is_dead_) co_await changed_.wait();
   if (is_dead_) co_return fail(Error::Kind::kMayHaveArrived, "connection reset");
   co_return Result<>();

@@ -117,6 +117,18 @@ TEST_P(SickEngineSim, APoisonRequestLeavesAnEngineThatServes) {
   expect_no_failure();
 }
 
+TEST_P(SickEngineSim, AnAdapterWhoseLoadEndsEnginesLeavesOneThatServes) {
+  for (std::size_t i = 0; i < 3; ++i) worker(i).set(Ailment::kFatalLoads);
+  traffic.send(*gateways.front(), {"demand-0", environment.chance(50)});
+  traffic.finish();
+  EXPECT_THAT(traffic.take_failures(),
+              ::testing::ElementsAre(::testing::HasSubstr("not sent again")));
+  EXPECT_EQ(std::ranges::count_if(kubelets.running(), &WorkerPod::has_engine), 1);
+  traffic.start({kBaseModel, "all"}, 4);
+  run_for(3s);
+  expect_no_failure();
+}
+
 TEST_P(SickEngineSim, ABadClientEjectsNoWorker) {
   for (int i = 0; i < 12; ++i) {
     traffic.send(*gateways.front(), {.model = environment.chance(50) ? kBaseModel : "demand-0",

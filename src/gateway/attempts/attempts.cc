@@ -48,8 +48,7 @@ Task<Answer> Attempts::run() {
     std::optional<Answer> end;
     if (attempt) {
       const bool has_alternatives = attempt->worker != nullptr;
-      // The time in an engine was not spent waiting for a worker.
-      if (is_broken(attempt->result)) deadline_ += services_.clock.now() - began;
+      extend_hold(*attempt, began);
       note_failure(*std::move(attempt));
       if (policy_.reached_limit() != RetryPolicy::Limit::kNone) co_return give_up();
       if (!has_alternatives) end = co_await pause();
@@ -92,6 +91,14 @@ Answer Attempts::accept(Attempt attempt) {
   }
   if (answer.rest) answer.assignments.push_back(*std::move(attempt.assignment));
   return answer;
+}
+
+// The time in an engine was not spent waiting for a worker. A peer that has dropped the connection
+// may be restarting, which gets a whole hold.
+void Attempts::extend_hold(const Attempt& failed, SteadyTime began) {
+  if (!is_broken(failed.result)) return;
+  const SteadyTime now = services_.clock.now();
+  deadline_ = failed.answer ? deadline_ + (now - began) : now + services_.shared.options.hold_limit;
 }
 
 void Attempts::note_failure(Attempt attempt) {

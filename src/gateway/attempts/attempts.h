@@ -33,6 +33,7 @@ class Attempts {
   }
 
   [[nodiscard]] Answer accept(Attempt attempt);
+  void extend_hold(const Attempt& failed, SteadyTime began);
   void note_failure(Attempt attempt);
   [[nodiscard]] Answer give_up();
   // The error of an attempt if there is one, else `own`.

@@ -354,8 +354,9 @@ Fleet::Route Fleet::open(Route route) {
   return route;
 }
 
-void Fleet::confirm(const Route& route) {
+void Fleet::confirm(const Route& route, SteadyTime now) {
   if (route.held == nullptr) return;
+  health_.note_load(route.worker, now);
   change_copy(route.worker, *route.held, [](HeldCopy& copy) {
     if (copy.state == CopyState::kLoading) copy.state = CopyState::kLoaded;
   });

@@ -79,7 +79,7 @@ class Fleet {
   // as loading at once, so that a burst causes one load.
   [[nodiscard]] std::optional<Route> route(const Wanted& wanted, Constraints constraints = {});
   // The worker has answered from the route's copy, perhaps before reporting it as loaded.
-  void confirm(const Route& route);
+  void confirm(const Route& route, SteadyTime now);
   // After a result that is not final, a copy that the worker has not reported is taken not to
   // exist. If needs_verdict(result), judge() must follow, unless the worker is removed first.
   void finish(const Route& route, AttemptResult result = AttemptResult::kInconclusive,

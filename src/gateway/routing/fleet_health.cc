@@ -99,11 +99,7 @@ void FleetHealth::begin(Visit& visit, SteadyTime now) {
 
 void FleetHealth::end(const Visit& visit, AttemptResult result, std::string_view adapter,
                       std::size_t ejected_max, SteadyTime now) {
-  if (last_.size() <= visit.worker) last_.resize(visit.worker + 1);
-  if (result == AttemptResult::kAnswered) {
-    last_[visit.worker].answered_at = now;
-    if (visit.needs_load) last_[visit.worker].loaded_at = now;
-  }
+  if (result == AttemptResult::kAnswered) last_of(visit.worker).answered_at = now;
   const bool is_trouble = needs_verdict(result) || result == AttemptResult::kBusy ||
                           result == AttemptResult::kStillLoading ||
                           result == AttemptResult::kInterrupted;
@@ -141,13 +137,20 @@ void FleetHealth::end(const Visit& visit, AttemptResult result, std::string_view
   if (visit.is_trial) trouble.apply(visit, Event::kTrialIsVoid, now);
 }
 
+FleetHealth::LastResults& FleetHealth::last_of(WorkerId id) {
+  if (last_.size() <= id) last_.resize(id + 1);
+  return last_[id];
+}
+
 // A large adapter is slow everywhere, so the fault is the worker's only if it has completed no load
 // in a time in which another has.
 void FleetHealth::on_still_loading(const Visit& visit, SteadyTime now) {
   const auto has_loaded = [&visit](const LastResults& last) {
     return last.loaded_at > visit.began_at;
   };
-  if (has_loaded(last_[visit.worker]) || std::ranges::none_of(last_, has_loaded)) return;
+  if (now - visit.began_at < kSlowLoadMin || has_loaded(last_of(visit.worker)) ||
+      std::ranges::none_of(last_, has_loaded))
+    return;
   Breaker& loads = workers_[visit.worker].loads;
   loads.apply(Event::kFailure, now);
   if (apply_verdict(loads, visit, Verdict::kWorkersFault, 1, now)) loads.apply(Event::kOpen, now);
@@ -157,7 +160,7 @@ void FleetHealth::on_still_loading(const Visit& visit, SteadyTime now) {
 // ejection takes several adapters, and another worker whose answers were whole meanwhile.
 void FleetHealth::on_interrupted(const Visit& visit, std::string_view adapter,
                                  std::size_t ejected_max, SteadyTime now) {
-  last_[visit.worker].interrupted_at = now;
+  last_of(visit.worker).interrupted_at = now;
   Trouble& trouble = workers_[visit.worker];
   if (Breaker* model = trouble.track(visit.model, adapter)) {
     const bool may_exclude = !model->is_closed() || excluded(visit.model) < ejected_max;
@@ -209,7 +212,7 @@ void FleetHealth::set_suspect(WorkerId id, bool is_suspect) {
 
 void FleetHealth::forget(WorkerId id) {
   workers_.erase(id);
-  if (id < last_.size()) last_[id] = {};
+  last_of(id) = {};
 }
 
 void FleetHealth::expire(std::size_t ejected_max, SteadyTime now) {

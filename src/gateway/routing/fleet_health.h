@@ -22,6 +22,8 @@ using WorkerId = std::size_t;
 // In a row. One failed load is enough, because a load is slow to fail.
 inline constexpr std::uint64_t kFaultsUntilExcluded = 3;
 inline constexpr Duration kBusyAvoidedFor = std::chrono::seconds(1);
+// A request that waited less for its load came with little of its hold left.
+inline constexpr Duration kSlowLoadMin = std::chrono::seconds(2);
 // For each worker. Failures of further models count only towards its ejection.
 inline constexpr std::size_t kFailingModelsMax = 256;
 
@@ -99,6 +101,9 @@ class FleetHealth {
   void judge(const Visit& visit, AttemptResult result, Verdict verdict, std::size_t ejected_max,
              SteadyTime now);
 
+  // A load for a request has ended well.
+  void note_load(WorkerId id, SteadyTime now) { last_of(id).loaded_at = now; }
+
   void set_suspect(WorkerId id, bool is_suspect);
 
   void forget(WorkerId id);
@@ -152,6 +157,7 @@ class FleetHealth {
     bool is_suspect = false;
   };
 
+  [[nodiscard]] LastResults& last_of(WorkerId id);
   void on_still_loading(const Visit& visit, SteadyTime now);
   void on_interrupted(const Visit& visit, std::string_view adapter, std::size_t ejected_max,
                       SteadyTime now);

@@ -98,7 +98,7 @@ TEST_F(FleetTest, ABurstForAColdAdapterCausesOneLoad) {
     ASSERT_FALSE(next.adds_copy);
     ASSERT_TRUE(report(first.worker)) << "an update that does not know the copy yet";
   }
-  fleet_.confirm(first);
+  fleet_.confirm(first, {});
   EXPECT_TRUE(route()->adds_copy) << "once it is loaded, the overload adds a copy";
 }
 
@@ -158,7 +158,7 @@ TEST_F(FleetTest, ATerminatingHolderServesUntilItsReplacementIsLoaded) {
   const Fleet::Route replacement = *route();
   EXPECT_EQ(replacement.worker, staying);
   EXPECT_EQ(route()->worker, leaving);
-  fleet_.confirm(replacement);
+  fleet_.confirm(replacement, {});
   EXPECT_EQ(route()->worker, staying);
   EXPECT_EQ(fleet_.route(Wanted::base_model())->worker, staying);
   EXPECT_EQ(fleet_.route(Wanted::base_model(), {.excluded = {staying}})->worker, leaving);
@@ -223,7 +223,7 @@ TEST_F(FleetTest, AllCountsReturnToZeroAfterRandomEvents) {
       if (const auto chosen = route()) open.push_back(*chosen);
     } else if (event < 14 && !open.empty()) {
       std::swap(open[rng.between(0, open.size() - 1)], open.back());
-      if (event < 10) fleet_.confirm(open.back());
+      if (event < 10) fleet_.confirm(open.back(), {});
       fleet_.finish(open.back(), event < 12 ? AttemptResult::kAnswered : AttemptResult::kRefused);
       open.pop_back();
     } else if (event < 20) {

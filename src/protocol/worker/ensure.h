@@ -4,7 +4,6 @@
 
 #include <cstdint>
 #include <string>
-#include <vector>
 
 #include "http/message.h"
 #include "protocol/lora/source_terms.h"
@@ -18,10 +17,8 @@ struct EnsureRequest {
   std::string uid = {};
   std::string uri = {};
   std::string revision = {};
-  lora::SourceTerms terms = {};         // without `trust`: a resolve turns that into a digest
-  Duration hold = {};                   // how long the agent waits for the load before it answers
-  std::vector<std::string> peers = {};  // as in LoadRequest
-  std::string known_digest = {};        // likewise
+  lora::SourceTerms terms = {};  // without `trust`: a resolve turns that into a digest
+  Duration hold = {};            // how long the agent waits for the load before it answers
 };
 
 struct EnsureOutcome {

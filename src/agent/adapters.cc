@@ -330,7 +330,7 @@ Reply Adapters::list(json::array demand_loads) const {
       gateway_seen_at_ && services_.clock.now() < *gateway_seen_at_ + kGatewayRemembered;
   return listed(listed_names(), reports,
                 {services_.engine.kind(), capabilities(), options_.slots, has_gateway,
-                 spares_as_json(slots_.table()), std::move(demand_loads)});
+                 spares_as_json(slots_.table()), std::move(demand_loads), progress().state});
 }
 
 std::vector<std::string> Adapters::capabilities() const {

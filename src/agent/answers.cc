@@ -135,7 +135,8 @@ Reply listed(const std::vector<std::string>& served,
                                         {"batchSlots", extras.slots.batch},
                                         {"gateway", extras.has_gateway},
                                         {"resident", std::move(extras.resident)},
-                                        {"loading", std::move(extras.loading)}})};
+                                        {"loading", std::move(extras.loading)},
+                                        {"progress", to_string(extras.progress)}})};
 }
 
 Reply health(Readiness readiness, Duration uptime, const std::optional<Refusal>& denial) {

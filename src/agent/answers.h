@@ -11,6 +11,7 @@
 
 #include "base/result.h"
 #include "protocol/lora/endpoint_reason.h"
+#include "protocol/placement/holdings.h"
 #include "protocol/worker/lora_api.h"
 
 namespace dynamod::agent {
@@ -50,6 +51,7 @@ struct ListExtras {
   bool has_gateway = false;
   json::array resident = {};  // the adapters in the engine that are not kept
   json::array loading = {};   // the loads on demand that have not ended
+  placement::EngineProgress progress = placement::EngineProgress::kNormal;
 };
 
 // `served` are the kept names that the engine answers to.

@@ -60,12 +60,6 @@ Copy read_copy(const json::object& object) {
 constexpr std::array<std::string_view, 4> kProgressWords = {"normal", "suspect", "stalled",
                                                             "paused"};
 
-EngineProgress parse_progress(std::string_view word) {
-  const auto* found = std::ranges::find(kProgressWords, word);
-  if (found == kProgressWords.end()) return EngineProgress::kNormal;
-  return static_cast<EngineProgress>(found - kProgressWords.begin());
-}
-
 json::object encode_models(const EngineModels& models) {
   json::object object;
   for (const std::string& name : models.served_names) {
@@ -95,6 +89,12 @@ EngineModels read_models(const json::object& object) {
 
 std::string_view to_string(EngineProgress progress) {
   return kProgressWords.at(static_cast<std::size_t>(progress));
+}
+
+EngineProgress parse_progress(std::string_view word) {
+  const auto* found = std::ranges::find(kProgressWords, word);
+  if (found == kProgressWords.end()) return EngineProgress::kNormal;
+  return static_cast<EngineProgress>(found - kProgressWords.begin());
 }
 
 std::string encode_update(const HoldingsUpdate& update) {

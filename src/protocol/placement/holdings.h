@@ -53,6 +53,8 @@ enum class EngineProgress : std::uint8_t {
 
 // "normal", "suspect", "stalled" or "paused".
 [[nodiscard]] std::string_view to_string(EngineProgress progress);
+// kNormal for an unknown word.
+[[nodiscard]] EngineProgress parse_progress(std::string_view word);
 
 // Further names in a list of EngineModels are ignored.
 inline constexpr std::size_t kEngineNamesMax = 64;

@@ -23,7 +23,6 @@ constexpr auto kSicknesses = std::to_array<std::pair<std::string_view, std::stri
     {"stalled", "Its engine has stopped making progress. Read its log, or delete the pod."},
     {"suspect", "Its engine has work and shows no progress: it hangs, or is in a long prefill."},
     {"paused", "Its engine is asleep or paused, and takes no requests until it is resumed."},
-    {"no_room", "Loads fail for lack of room. Enlarge the cache's disk, or raise --cache-size."},
     {"errors", "It fails requests that other workers answer."},
     {"model_errors", "It fails the requests for one model."},
     {"load_errors", "It cannot load adapters that other workers load."},

@@ -256,9 +256,8 @@ TEST_F(BuildView, NamesSickWorkersWithTheirReasons) {
   add_worker("w0", R"({"loras":{},"progress":"stalled"})");
   EXPECT_EQ(build().attention.at(0).severity, Attention::Severity::kError);
   add_worker("w1", R"({"loras":{},"progress":"normal"})");
-  add_worker("w2",
-             R"({"loras":{},"failures":[{"uid":"u","load":true,"reason":"CapacityExceeded"}]})");
-  add_worker("w3", R"({"loras":{},"failures":[{"uid":"u","load":true,"reason":"NoEffect"}]})");
+  add_worker("w2", R"({"loras":{},"progress":"paused"})");
+  add_worker("w3", R"({"loras":{}})");
   kube::Pod gateway{.metadata = {.name = "g", .ns = "ns"}};
   gateway.status.conditions = {{.type = "Ready", .status = kTrue}};
   observation.gateways.push_back(std::make_shared<kube::Pod>(gateway));
@@ -275,7 +274,7 @@ TEST_F(BuildView, NamesSickWorkersWithTheirReasons) {
     lines.push_back(item.name + " " + item.summary);
   }
   EXPECT_EQ(lines, (Lines{"w0 It is sick: stalled.", "w1 It is sick: load_errors.",
-                          "w2 It is sick: no_room."}));
+                          "w2 It is sick: paused."}));
 }
 
 TEST_F(BuildView, ReportsWorkersThatLackTheirGateway) {

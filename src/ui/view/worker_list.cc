@@ -5,6 +5,7 @@
 
 #include "base/document/json_fields.h"
 #include "protocol/lora/worker_text.h"
+#include "protocol/placement/holdings.h"
 #include "protocol/worker/lora_api.h"
 
 namespace dynamod::view {
@@ -22,10 +23,7 @@ CopyState state_of(worker::AdapterState state) {
 
 std::string sickness_in(const json::object& list) {
   const placement::EngineProgress progress = placement::parse_progress(text_in(list, "progress"));
-  if (progress != placement::EngineProgress::kNormal) return std::string(to_string(progress));
-  const bool lacks_room = std::ranges::count(worker::read_failures(list), "CapacityExceeded",
-                                             &worker::VersionFailure::reason) > 0;
-  return lacks_room ? "no_room" : "";
+  return progress == placement::EngineProgress::kNormal ? "" : std::string(to_string(progress));
 }
 
 std::uint32_t count_in(const json::object& list, std::string_view name) {

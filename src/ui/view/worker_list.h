@@ -33,7 +33,7 @@ struct WorkerList {
   std::vector<ListedCopy> kept = {};       // by name; empty for a worker without an agent
   std::vector<ListedCopy> on_demand = {};  // those that are loaded
   std::vector<ListedCopy> demand_loads = {};
-  std::string sickness = {};  // "suspect", "stalled", "paused" or "no_room"
+  std::string sickness = {};  // "suspect", "stalled" or "paused"
   bool has_gateway = false;   // one has followed it in the last minutes
 
   // Whether a load or an unload is in progress.

@@ -163,7 +163,7 @@ void note_outdated_statuses(const Observation& observation, std::vector<Model>& 
   }
 }
 
-// The operator confirms a failure only after some seconds, and never one that clients cause.
+// Only the gateways know of failed requests: no status shows them.
 void note_errors(const Rates& rates, std::string_view whose, Model& model) {
   if (model.health <= Health::kDegraded || !model.serves ||
       rates.errors_per_second <= kErrorShareMax * rates.requests_per_second ||

@@ -12,13 +12,25 @@ namespace dynamod::view {
 
 namespace {
 
-// The wire has the same names.
 CopyState state_of(worker::AdapterState state) {
-  using enum CopyState;
-  for (const CopyState same : {kWaiting, kFetching, kVerifying, kLoading, kLoaded, kUnloading}) {
-    if (to_string(same) == to_string(state)) return same;
+  using enum worker::AdapterState;
+  switch (state) {
+    case kWaiting:
+      return CopyState::kWaiting;
+    case kFetching:
+      return CopyState::kFetching;
+    case kVerifying:
+      return CopyState::kVerifying;
+    case kLoading:
+      return CopyState::kLoading;
+    case kLoaded:
+      return CopyState::kLoaded;
+    case kUnloading:
+      return CopyState::kUnloading;
+    case kFailed:
+      break;
   }
-  return kFailed;
+  return CopyState::kFailed;
 }
 
 std::string sickness_in(const json::object& list) {

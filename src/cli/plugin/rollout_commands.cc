@@ -56,7 +56,7 @@ class RolloutCommand {
                                          lora::source_text(past.source.uri));
     const std::string pinned = fmt::format(
         "That URI does not give the files of revision {} now, so spec.source.digest pins them: "
-        "{}. Workers need them in their caches. Remove the pin with the next update.",
+        "{}. Restore them there for workers to load. Remove the pin with the next update.",
         undo.past.revision, past.digest);
     kinds::DynamoModelSpec spec = model_.spec;
     spec.source = undo.source;

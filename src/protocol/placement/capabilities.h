@@ -18,6 +18,11 @@ inline constexpr std::string_view kCanHoldVersions = "versioned-names";
 inline constexpr std::string_view kCanEnforceTerms = "terms";
 // It reports EngineProgress, ends the requests of a stalled engine itself, and sets kFaultHeader.
 inline constexpr std::string_view kCanJudgeProgress = "progress";
+// It takes the hints of peers.h in a load, a resolve and a carried request.
+inline constexpr std::string_view kCanUsePeers = "peers";
+// A load of another source, an unload or a revocation ends a name's earlier downloads at once, and
+// its list says which names are busy (worker::AdapterReport::is_busy).
+inline constexpr std::string_view kCanSupersede = "supersede";
 // It has the route of that name.
 inline constexpr std::string_view kCanResolve = "resolve";
 inline constexpr std::string_view kCanRevoke = "revoke";

@@ -52,6 +52,7 @@ json::object encode_adapter(const AdapterReport& adapter) {
   put("digest", adapter.digest);
   put("integrity", adapter.integrity);
   object["state"] = to_string(adapter.state);
+  if (adapter.is_busy) object["busy"] = true;
   put_bytes("bytesDone", adapter.bytes_done);
   put_bytes("bytesTotal", adapter.bytes_total);
   put_bytes("bytesPerSecond", adapter.bytes_per_second);
@@ -103,7 +104,8 @@ std::vector<AdapterReport> read_adapters(const json::object& answer) {
                         .warning = std::string(text_in(*object, "warning")),
                         .uid = std::string(text_in(*object, "uid")),
                         .moves = true_in(*object, "moves"),
-                        .integrity = std::string(text_in(*object, "integrity"))});
+                        .integrity = std::string(text_in(*object, "integrity")),
+                        .is_busy = true_in(*object, "busy")});
   }
   std::ranges::sort(adapters, {}, &AdapterReport::name);
   return adapters;

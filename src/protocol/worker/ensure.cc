@@ -6,6 +6,7 @@
 #include "base/text/hash.h"
 #include "base/text/url.h"
 #include "protocol/lora/worker_text.h"
+#include "protocol/placement/peers.h"
 
 namespace dynamod::worker {
 
@@ -20,6 +21,12 @@ http::Headers ensure_headers(const EnsureRequest& request) {
   if (request.terms != lora::SourceTerms()) {
     const std::string terms = encode_json(lora::encode_source_terms(request.terms));
     headers.set(placement::kTermsHeader, percent_encode(terms, ":/,[]{}\""));
+  }
+  if (!request.peers.empty()) {
+    headers.set(placement::kPeersHeader, placement::encode_peers(request.peers));
+  }
+  if (!request.known_digest.empty()) {
+    headers.set(placement::kKnownDigestHeader, request.known_digest);
   }
   const auto hold = std::chrono::ceil<std::chrono::milliseconds>(request.hold);
   headers.set(placement::kHoldHeader, std::to_string(hold.count()));

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <string>
+#include <vector>
 
 #include "http/message.h"
 #include "protocol/lora/source_terms.h"
@@ -17,8 +18,10 @@ struct EnsureRequest {
   std::string uid = {};
   std::string uri = {};
   std::string revision = {};
-  lora::SourceTerms terms = {};  // without `trust`: a resolve turns that into a digest
-  Duration hold = {};            // how long the agent waits for the load before it answers
+  lora::SourceTerms terms = {};         // without `trust`: a resolve turns that into a digest
+  Duration hold = {};                   // how long the agent waits for the load before it answers
+  std::vector<std::string> peers = {};  // as in LoadRequest
+  std::string known_digest = {};        // likewise
 };
 
 struct EnsureOutcome {

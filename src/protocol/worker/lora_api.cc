@@ -7,6 +7,7 @@
 #include "base/document/json.h"
 #include "base/document/json_fields.h"
 #include "base/text/url.h"
+#include "protocol/placement/peers.h"
 
 namespace dynamod::worker {
 
@@ -113,6 +114,14 @@ void add_terms(const lora::SourceTerms& terms, json::object& body) {
   if (terms != lora::SourceTerms()) body["terms"] = lora::encode_source_terms(terms);
 }
 
+void add_hints(const std::vector<std::string>& peers, const std::string& known_digest,
+               json::object& body) {
+  for (std::size_t i = 0; i < std::min(peers.size(), placement::kPeersMax); ++i) {
+    make_array(body, "peers").emplace_back(peers[i]);
+  }
+  if (!known_digest.empty()) body["knownDigest"] = known_digest;
+}
+
 }  // namespace
 
 std::string encode_load_request(const LoadRequest& request) {
@@ -122,12 +131,16 @@ std::string encode_load_request(const LoadRequest& request) {
   if (!request.revision.empty()) body["revision"] = request.revision;
   if (request.moves) body["moves"] = true;
   add_terms(request.terms, body);
+  add_hints(request.peers, request.known_digest, body);
   return encode_json(body);
 }
 
-std::string encode_resolve_request(const std::string& uri, const lora::SourceTerms& terms) {
+std::string encode_resolve_request(const std::string& uri, const lora::SourceTerms& terms,
+                                   const ResolveHints& hints) {
   json::object body{{"source", json::object{{"uri", uri}}}};
   add_terms(terms, body);
+  if (!hints.uid.empty()) body["uid"] = hints.uid;
+  add_hints(hints.peers, hints.known_digest, body);
   return encode_json(body);
 }
 
@@ -166,7 +179,9 @@ Result<LoraAnswer> parse_lora_answer(std::string_view body) {
                     .has_gateway = true_in(object, "gateway"),
                     .revision = text_of(object, "revision"),
                     .digest = text_of(object, "digest"),
-                    .resident_uids = resident_uids_of(object)};
+                    .resident_uids = resident_uids_of(object),
+                    .progress = placement::parse_progress(text_of(object, "progress")),
+                    .failures = read_failures(object)};
 }
 
 Result<Health> parse_health(std::string_view body) {

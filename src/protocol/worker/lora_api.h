@@ -12,8 +12,10 @@
 
 #include "base/result.h"
 #include "protocol/lora/source_terms.h"
+#include "protocol/placement/holdings.h"
 #include "protocol/placement/slots.h"
 #include "protocol/worker/adapter_report.h"
+#include "protocol/worker/version_failure.h"
 
 namespace dynamod::worker {
 
@@ -24,6 +26,9 @@ inline constexpr std::string_view kHealthPath = "/health";
 // bytes and all that our agent tells of each.
 inline constexpr std::size_t kAnswerSizeMax = std::size_t{8} << 20;
 
+// With placement::kCanSupersede, a load of the same name with another URI, revision or terms, an
+// unload of the name, or a revocation of `uid` ends this load unless its files have arrived. It is
+// then answered with the reason LoadFailed, and leaves no failure in the list.
 struct LoadRequest {
   std::string name;
   std::string uri;
@@ -32,15 +37,32 @@ struct LoadRequest {
   std::string revision = {};  // for our agent: the revision to load; "" for the current one
   bool moves = false;  // for our agent: the operator releases this copy when the pod terminates
   lora::SourceTerms terms = {};  // for an agent with the capability: "terms", beside "source"
+  // Hints for an agent with placement::kCanUsePeers; others ignore them. The base URLs of agents
+  // that hold the content, such as "http://10.0.1.5:9090". Only placement::kPeersMax are sent.
+  std::vector<std::string> peers = {};
+  // "sha256:<hex>": what those peers, or this agent's cache, hold for `uid` and `uri`. It is no pin:
+  // without a revision or terms.digest, a source that answers decides, and this content is loaded
+  // only if the source still has it or is unreachable. terms.digest takes its place.
+  std::string known_digest = {};
 
   friend bool operator==(const LoadRequest&, const LoadRequest&) = default;
 };
 
+// As in LoadRequest. With them, a resolve of a pinned digest needs no source if a cache has read
+// that content for `uid` and the URI. Without a pin, it answers with the recorded revision of
+// `known_digest` only while the source is unreachable.
+struct ResolveHints {
+  std::string uid = {};
+  std::vector<std::string> peers = {};
+  std::string known_digest = {};
+};
+
 // {"lora_name":"...","source":{"uri":"..."}}, and the other fields when they are set.
 [[nodiscard]] std::string encode_load_request(const LoadRequest& request);
-// {"source":{"uri":"..."}}, and "terms" if there are any.
+// {"source":{"uri":"..."}}, and "terms" and the hints if there are any.
 [[nodiscard]] std::string encode_resolve_request(const std::string& uri,
-                                                 const lora::SourceTerms& terms);
+                                                 const lora::SourceTerms& terms,
+                                                 const ResolveHints& hints = {});
 
 // "/v1/loras/" and the name, every byte but unreserved ones escaped ("/" too, and "." where it
 // could be a path segment of its own), so that no proxy on the way cleans it. Workers strip one
@@ -69,6 +91,8 @@ struct LoraAnswer {
   std::string revision = {};  // of POST /v1/resolve
   std::string digest = {};    // likewise, if the terms have a digest or trust
   std::vector<std::string> resident_uids = {};  // of an agent's list: models loaded on demand
+  placement::EngineProgress progress = placement::EngineProgress::kNormal;  // likewise
+  std::vector<VersionFailure> failures = {};  // likewise; sorted by version
 };
 
 // Error kBadRequest when it is no JSON object.

@@ -65,6 +65,8 @@ Task<ListOutcome> WorkerClient::list(WorkerAddress worker) {
     list.is_dynamo = answer->said->engine.empty() || answer->said->engine == "dynamo";
     list.traits = traits_of(*answer->said);
     list.resident_uids = std::move(answer->said->resident_uids);
+    list.progress = answer->said->progress;
+    list.failures = std::move(answer->said->failures);
   }
   Outcome outcome = co_await outcome_of(std::move(worker), std::move(question), std::move(answer));
   if (!outcome.ok()) co_return ListOutcome{std::move(outcome), {}, {}};
@@ -72,9 +74,10 @@ Task<ListOutcome> WorkerClient::list(WorkerAddress worker) {
 }
 
 Task<ResolveOutcome> WorkerClient::resolve(WorkerAddress worker, std::string uri,
-                                           lora::SourceTerms terms) {
+                                           lora::SourceTerms terms, ResolveHints hints) {
   const Question question{Call::kLoad, "", uri};
-  http::Request request = post_request(placement::kResolvePath, encode_resolve_request(uri, terms));
+  http::Request request =
+      post_request(placement::kResolvePath, encode_resolve_request(uri, terms, hints));
   Result<Answer> answer = co_await call(worker, std::move(request), limits_.resolve);
   std::string revision = answer && answer->said ? answer->said->revision : "";
   const bool is_checked = !terms.digest.empty() || !terms.trust.empty();

@@ -38,6 +38,8 @@ struct ListOutcome {
   bool is_dynamo = false;
   WorkerTraits traits = {};
   std::vector<std::string> resident_uids = {};  // of the models that requests have loaded
+  placement::EngineProgress progress = placement::EngineProgress::kNormal;
+  std::vector<VersionFailure> failures = {};
 };
 
 struct ResolveOutcome {
@@ -78,7 +80,7 @@ class WorkerClient {
   [[nodiscard]] Task<ListOutcome> list(WorkerAddress worker);
   // For agents that list the capability; see protocol/placement/capabilities.h.
   [[nodiscard]] Task<ResolveOutcome> resolve(WorkerAddress worker, std::string uri,
-                                             lora::SourceTerms terms = {});
+                                             lora::SourceTerms terms = {}, ResolveHints hints = {});
   [[nodiscard]] Task<EnsureOutcome> ensure(WorkerAddress worker, EnsureRequest wanted);
   [[nodiscard]] Task<Outcome> revoke(WorkerAddress worker, std::vector<std::string> uids);
   [[nodiscard]] Task<HealthOutcome> health(WorkerAddress worker);

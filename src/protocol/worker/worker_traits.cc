@@ -18,7 +18,9 @@ WorkerTraits traits_of(const LoraAnswer& list) {
           .resolves = can(placement::kCanResolve),
           .revokes = can(placement::kCanRevoke),
           .has_gateway = list.has_gateway,
-          .enforces_terms = can(placement::kCanEnforceTerms)};
+          .enforces_terms = can(placement::kCanEnforceTerms),
+          .uses_peers = can(placement::kCanUsePeers),
+          .supersedes = can(placement::kCanSupersede)};
 }
 
 }  // namespace dynamod::worker

@@ -17,6 +17,8 @@ struct WorkerTraits {
   bool revokes = false;
   bool has_gateway = false;
   bool enforces_terms = false;
+  bool uses_peers = false;  // placement::kCanUsePeers
+  bool supersedes = false;  // placement::kCanSupersede
 
   friend bool operator==(const WorkerTraits&, const WorkerTraits&) = default;
 };

@@ -45,6 +45,13 @@ inline constexpr std::string_view kForwardHeader = "x-dynamod-forward";
 // Names this worker. The agent adds it to the IDs of stored responses.
 inline constexpr std::string_view kResponseTagHeader = "x-dynamod-response-tag";
 
+// From the operator, on an ensure; agents that list no failures ignore it. The agent tries the load
+// even if it has just failed, and then sends its engine one minimal request for the adapter. If the
+// engine answers that with a 5xx, the refusal is kRefusalFailed with the error code below. If the
+// engine is busy, suspect or paused, the load alone decides.
+inline constexpr std::string_view kCheckHeader = "x-dynamod-check";
+inline constexpr std::string_view kCheckFailedCode = "RequestsFailing";
+
 // From an agent, through the gateway, to the client.
 inline constexpr std::string_view kWorkerHeader = "x-dynamod-worker";  // set by the gateway
 inline constexpr std::string_view kDigestHeader = "x-dynamod-digest";

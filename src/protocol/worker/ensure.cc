@@ -13,7 +13,10 @@ namespace dynamod::worker {
 http::Headers ensure_headers(const EnsureRequest& request) {
   http::Headers headers;
   headers.set(placement::kModelHeader, percent_encode(request.name));
-  headers.set(placement::kVersionHeader, std::string(placement::kCanaryVersion));
+  if (request.is_canary) {
+    headers.set(placement::kVersionHeader, std::string(placement::kCanaryVersion));
+  }
+  if (request.is_check) headers.set(placement::kCheckHeader, "true");
   headers.set(placement::kUidHeader, percent_encode(request.uid));
   headers.set(placement::kSourceHeader, sha256_hex(request.uri));
   headers.set(placement::kRevisionHeader, percent_encode(request.revision));
@@ -48,9 +51,10 @@ EnsureOutcome read_ensure_answer(const EnsureRequest& request, const Answer& ans
   const std::string message = string_at(body, "error.message");
   EnsureOutcome outcome{.message = lora::worker_text(message, request.uri)};
   if (refusal == placement::kRefusalFailed) {
-    outcome.kind = EnsureOutcome::Kind::kFailed;
-    outcome.reason =
-        lora::parse_endpoint_reason(string_at(body, "error.code")).value_or(outcome.reason);
+    const std::string code = string_at(body, "error.code");
+    outcome.kind = code == placement::kCheckFailedCode ? EnsureOutcome::Kind::kNoOutput
+                                                       : EnsureOutcome::Kind::kFailed;
+    outcome.reason = lora::parse_endpoint_reason(code).value_or(outcome.reason);
     return outcome;
   }
   // Only the message says why a worker is unavailable.

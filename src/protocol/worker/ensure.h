@@ -1,4 +1,4 @@
-// The operator's side of an agent's POST /v1/ensure, which loads a canary as a request would.
+// The operator's side of an agent's POST /v1/ensure, which loads a version as a request would.
 // Pure.
 #pragma once
 
@@ -22,14 +22,18 @@ struct EnsureRequest {
   Duration hold = {};                   // how long the agent waits for the load before it answers
   std::vector<std::string> peers = {};  // as in LoadRequest
   std::string known_digest = {};        // likewise
+  // The copy is loaded beside the model's accepted version, and does not replace it.
+  bool is_canary = true;
+  bool is_check = false;  // see placement::kCheckHeader
 };
 
 struct EnsureOutcome {
   enum class Kind : std::uint8_t {
     kLoaded,
-    kLoading,  // the hold has ended, and the load goes on
-    kRefused,  // this worker cannot load it now, or did not answer
-    kFailed,   // the adapter cannot be loaded
+    kLoading,   // the hold has ended, and the load goes on
+    kRefused,   // this worker cannot load it now, or did not answer
+    kFailed,    // the adapter cannot be loaded
+    kNoOutput,  // of a check: it is loaded, and the engine failed the check's request
   };
 
   Kind kind = Kind::kRefused;

@@ -3,6 +3,7 @@
 
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "adapter/sources/source.h"
 #include "protocol/lora/source_terms.h"
@@ -16,6 +17,9 @@ struct Pin {
   // used for another without asking the source.
   std::string owner = {};
   lora::SourceTerms terms = {};
+  // Hints, as in worker::LoadRequest: other agents, and the content that they or this cache hold.
+  std::vector<std::string> peers = {};
+  std::string known_digest = {};
 };
 
 // The hub's commit, else a hash of the files' names, sizes, and ETags or modification times.

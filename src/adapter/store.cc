@@ -65,6 +65,16 @@ struct Start {
   std::shared_ptr<Partial> partial;  // ours to fill; neither: another agent's
 };
 
+// Interrupts work on another loop when its caller ends. That does nothing after the work's end.
+struct RemoteInterrupt {
+  Executor loop;
+  std::shared_ptr<Interruption> interruption;  // may be null
+
+  ~RemoteInterrupt() {
+    if (interruption) net::post(loop, [work = interruption] { work->interrupt(); });
+  }
+};
+
 // Sizes are a stranger's word, and all that follows counts with them.
 Result<std::uint64_t> size_of(const Snapshot& snapshot) {
   std::uint64_t bytes = 0;
@@ -96,6 +106,7 @@ struct Store::Call {
   Executor home;
   std::optional<Result<T>> result;
   Notifier came;
+  std::shared_ptr<Interruption> interruption = std::make_shared<Interruption>();  // of the store's loop
 };
 
 struct Store::Flight {
@@ -109,6 +120,27 @@ struct Store::Flight {
   std::shared_ptr<Progress> progress = std::make_shared<Progress>();
   std::optional<Result<Fetched>> result;
   Broadcast done;
+  bool is_started = false;
+  std::size_t waiters = 0;
+  // Of the running attempt. One is interrupted when its last waiter leaves, and another follows if
+  // a new waiter arrives before it has ended.
+  std::shared_ptr<Interruption> interruption = std::make_shared<Interruption>();
+  std::optional<TaskGroup> streams;
+};
+
+class Store::Waiter {
+ public:
+  explicit Waiter(FlightPtr flight) : flight_(std::move(flight)) { ++flight_->waiters; }
+
+  Waiter(const Waiter&) = delete;
+  Waiter& operator=(const Waiter&) = delete;
+
+  ~Waiter() {
+    if (--flight_->waiters == 0) std::shared_ptr(flight_->interruption)->interrupt();
+  }
+
+ private:
+  FlightPtr flight_;
 };
 
 bool breaks_integrity(const std::vector<Problem>& problems) {
@@ -134,41 +166,53 @@ Store::Store(Services services, Sources sources, StoreOptions options)
       cache_(options_.cache),
       tasks_(services_.executor) {}
 
+Task<> Store::stop() {
+  co_await tasks_.stop();
+  for (const auto& [key, flight] : std::exchange(flights_, {})) {
+    if (flight->streams) co_await flight->streams->stop();
+  }
+}
+
 Async<Fetched> Store::fetch(std::string uri, std::shared_ptr<Watch> watch) {
   return fetch(std::move(uri), Pin(), std::move(watch));
 }
 
 Async<Fetched> Store::fetch(std::string uri, Pin pin, std::shared_ptr<Watch> watch) {
-  return on_own_loop<Fetched>(uri, [this, uri, pin = std::move(pin), watch = std::move(watch)] {
+  auto start = [this, uri, pin = std::move(pin), watch = std::move(watch)] {
     return fetch_here({uri}, pin, watch);
-  });
+  };
+  return on_own_loop<Fetched>(std::move(uri), OnCancel::kEnd, std::move(start));
 }
 
 Async<Resolved> Store::resolve(std::string uri, lora::SourceTerms terms) {
   return on_own_loop<Resolved>(
-      uri, [this, uri, terms = std::move(terms)] { return resolve_here(uri, terms); });
+      uri, OnCancel::kContinue, [this, uri, terms = std::move(terms)] { return resolve_here(uri, terms); });
 }
 
 // Each loop touches only what is its own: the result goes home in a post.
 template <class T>
-Async<T> Store::on_own_loop(std::string uri, std::function<Async<T>()> start) {
+Async<T> Store::on_own_loop(std::string uri, OnCancel on_cancel, std::function<Async<T>()> start) {
   const Executor home = co_await net::this_coro::executor;
   const auto call = std::make_shared<Call<T>>(home);
+  RemoteInterrupt at_end{services_.executor, nullptr};
   if (home == services_.executor) {
     call->result = co_await start();
   } else {
+    if (on_cancel == OnCancel::kEnd) at_end.interruption = call->interruption;
     net::post(services_.executor, [this, call, start = std::move(start)] {
       tasks_.spawn("work for another loop", answer<T>(call, start()));
     });
   }
   while (!call->result) co_await call->came.wait();
+  at_end.interruption.reset();
   if (*call->result) co_return *std::move(call->result);
   co_return std::unexpected(explain_fetch_error(std::move(*call->result).error(), uri));
 }
 
 template <class T>
 Async<> Store::answer(std::shared_ptr<Call<T>> call, Async<T> work) {
-  Result<T> result = co_await std::move(work);
+  std::optional<Result<T>> result = co_await interruptible<T>(call->interruption, std::move(work));
+  if (!result) co_return Result<>();
   net::post(call->home, [call, result = std::move(result)] mutable {
     call->result = std::move(result);
     call->came.notify();
@@ -248,6 +292,8 @@ Async<Fetched> Store::fetch_listed(Job job, Snapshot snapshot, std::shared_ptr<W
   }
   const std::string revision = snapshot.revision;
   CO_TRY(const FlightPtr flight, join_flight(job, std::move(snapshot)));
+  const Waiter waiter(flight);
+  if (!std::exchange(flight->is_started, true)) tasks_.spawn("fetch " + flight->uri, fly(flight));
   watch->progress = flight->progress;
   while (!flight->result) co_await flight->done.wait();
   CO_TRY(Fetched fetched, *flight->result);
@@ -275,7 +321,6 @@ Result<Store::FlightPtr> Store::join_flight(const Job& job, Snapshot snapshot) {
     slot->key = key;
     if (unpacks_signature) slot->signature.emplace();
     slot->progress->total_bytes = size_bytes;
-    tasks_.spawn("fetch " + slot->uri, fly(slot));
   }
   return slot;
 }
@@ -346,7 +391,16 @@ Async<std::optional<Fetched>> Store::find_cached(std::string fingerprint) {
 }
 
 Async<> Store::fly(FlightPtr flight) {
-  Result<Fetched> fetched = co_await fetch_snapshot(flight);
+  std::optional<Result<Fetched>> ended;
+  while (!ended && flight->waiters > 0) {
+    flight->interruption = std::make_shared<Interruption>();
+    flight->streams.emplace(services_.executor);
+    flight->progress->done_bytes = 0;
+    ended = co_await interruptible<Fetched>(flight->interruption, fetch_snapshot(flight));
+    co_await flight->streams->stop();
+  }
+  Result<Fetched> fetched =
+      std::move(ended).value_or(fail(Error::Kind::kCancelled, "the download was stopped"));
   const bool content = !fetched && fetched.error().kind == Error::Kind::kInvalid;
   if (content && names_its_content(flight->snapshot)) {
     refused_.put(flight->key, fetched.error());
@@ -396,7 +450,7 @@ Async<Fetched> Store::fetch_snapshot(FlightPtr flight) {
 }
 
 Async<Fetched> Store::fetch_into(FlightPtr flight, std::shared_ptr<Partial> partial) {
-  const DownloadServices services{services_.offload, tasks_, downloads_};
+  const DownloadServices services{services_.offload, *flight->streams, downloads_};
   Source& source = flight->job.source();  // the flight keeps it alive
   Arrival arrival;
   std::uint64_t memory_left = kSmallFilesBytesMax;

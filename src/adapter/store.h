@@ -68,11 +68,12 @@ class Store {
   [[nodiscard]] Result<> open() { return cache_.open(); }
 
   // Ends what is being fetched; it goes on from there next time.
-  Task<> stop() { return tasks_.stop(); }
+  Task<> stop();
 
   // Errors: those of a Source (`adapter/sources/source.h`); kInvalid when it is no adapter;
   // kTooLarge when it does not fit into the cache. What the engine cannot serve is in the report.
-  // Cancelling leaves the fetch itself running. From any loop, which outlives the call's end.
+  // Cancelling ends the download unless another call waits for it; what has arrived is kept. From
+  // any loop, which outlives the call's end.
   [[nodiscard]] Async<Fetched> fetch(std::string uri, std::shared_ptr<Watch> watch);
   // As above, for exactly the pinned revision. If the cache has it, the source is not contacted.
   // Error kGone if the source has another revision and the terms have no digest.
@@ -83,7 +84,8 @@ class Store {
   [[nodiscard]] Async<Fetched> fetch(std::string uri, Pin pin, std::shared_ptr<Watch> watch);
   // The current revision, and the problems that the config and the safetensors header show. The
   // weights are fetched only if the source does not identify their version, or if the terms need
-  // their SHA-256 and the source does not state it. Otherwise as fetch().
+  // their SHA-256 and the source does not state it. From another loop, cancelling leaves such a
+  // download running, for the next call. Otherwise as fetch().
   [[nodiscard]] Async<Resolved> resolve(std::string uri, lora::SourceTerms terms = {});
 
   // What `pattern` stands for: with "/*" at its end the adapters in the folders there, else itself.
@@ -101,6 +103,7 @@ class Store {
   template <class T>
   struct Call;
   struct Flight;
+  class Waiter;
   using FlightPtr = std::shared_ptr<Flight>;
 
   // One call, after its terms have admitted it.
@@ -118,8 +121,9 @@ class Store {
     [[nodiscard]] std::unexpected<Error> explain(Error error) const;
   };
 
+  enum class OnCancel : std::uint8_t { kEnd, kContinue };
   template <class T>
-  Async<T> on_own_loop(std::string uri, std::function<Async<T>()> start);
+  Async<T> on_own_loop(std::string uri, OnCancel on_cancel, std::function<Async<T>()> start);
   template <class T>
   Async<> answer(std::shared_ptr<Call<T>> call, Async<T> work);
   Async<Job> admit(std::string uri, lora::SourceTerms terms);

@@ -249,6 +249,11 @@ class Machine {
   void on_fetch_error(const Error& error) {
     const Reason reason = adapter::source_reason(error.kind);
     Refusal refusal{reason, "Failed to download LoRA: Download failed: " + error.message};
+    if (error.kind == Error::Kind::kCancelled) {  // no failure of the adapter, so it is not listed
+      change_.refusal = {Reason::kLoadFailed,
+                         fmt::format("Failed to add LoRA '{}': {}", name_, error.message)};
+      return finish(Outcome::kLoadFailed);
+    }
     if (!is_served() || !asks_for_held() || reason == Reason::kInvalidAdapter)
       return fail_load(std::move(refusal), Outcome::kFetchFailed);
     place(*record_.held);

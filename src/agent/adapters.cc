@@ -82,18 +82,22 @@ Task<Reply> Adapters::load(worker::LoadRequest wanted, Wait wait) {
         std::nullopt);
   }
   if (readiness_ != Readiness::kReady) co_return unavailable("load_lora", wanted.name);
+  FetchRequest files{wanted.name,
+                     wanted.uri,
+                     {wanted.revision, wanted.uid, wanted.terms, std::move(wanted.peers),
+                      std::move(wanted.known_digest)}};
   const event::LoadRequested request{
       std::move(wanted.uri), wanted.probe || options_.probe,
       {std::move(wanted.uid), std::move(wanted.revision), wanted.moves},
       options_.naming == Naming::kVersioned ? Replacement::kSideBySide : Replacement::kInPlace,
       std::move(wanted.terms)};
-  co_return co_await submit(std::move(wanted.name), request, wait);
+  co_return co_await submit(std::move(wanted.name), request, std::move(files), wait);
 }
 
 // The engine is asked even for an unknown name: a load may have arrived late, or from elsewhere.
 Task<Reply> Adapters::unload(std::string name) {
   if (readiness_ != Readiness::kReady) co_return unavailable("unload_lora", name);
-  co_return co_await submit(std::move(name), event::UnloadRequested(), Wait::kForTheEnd);
+  co_return co_await submit(std::move(name), event::UnloadRequested(), std::nullopt, Wait::kForTheEnd);
 }
 
 Reply Adapters::unavailable(std::string_view handler,
@@ -101,7 +105,8 @@ Reply Adapters::unavailable(std::string_view handler,
   return denial_ ? refused(*denial_, name) : no_handler(handler, name);
 }
 
-Task<Reply> Adapters::submit(std::string name, RecordEvent event, Wait wait) {
+Task<Reply> Adapters::submit(std::string name, RecordEvent event,
+                             std::optional<FetchRequest> files, Wait wait) {
   const auto known = entries_.find(name);
   const bool is_busy = known != entries_.end() && known->second.has_task;
   if (is_busy ? known->second.requests.size() >= kRequestsPerNameMax
@@ -115,6 +120,11 @@ Task<Reply> Adapters::submit(std::string name, RecordEvent event, Wait wait) {
   const auto request = std::make_shared<Request>(std::move(event));
   entries_[name].requests.push_back(request);
   if (!is_busy) start_task(name, entries_[name]);
+  if (files) {
+    request->fetch = std::make_shared<Fetcher::Fetch>(fetcher_, *std::move(files));
+  } else {
+    fetcher_.supersede_name(name);
+  }
   if (wait == Wait::kNot) co_return accepted(name);
   while (!request->reply) co_await request->answered.wait();
   co_return *request->reply;
@@ -131,7 +141,8 @@ Async<> Adapters::run_entry(std::string name) {
   co_await run_to_idle(name);  // what a poll of the engine has started
   while (!entries_.at(name).requests.empty()) {
     const std::shared_ptr<Request> request = entries_.at(name).requests.front();
-    request->reply = co_await serve(name, request->event);
+    request->reply = co_await serve(name, request);
+    request->fetch.reset();
     entries_.at(name).requests.pop_front();
     request->answered.notify_all();
   }
@@ -144,14 +155,13 @@ Async<> Adapters::run_entry(std::string name) {
   co_return Result<>();
 }
 
-Task<Reply> Adapters::serve(std::string name, RecordEvent event) {
-  const auto* load = std::get_if<event::LoadRequested>(&event);
-  if (const auto conflict = load != nullptr ? check_name(name) : std::nullopt) {
+Task<Reply> Adapters::serve(std::string name, std::shared_ptr<Request> request) {
+  if (const auto conflict = request->fetch ? check_name(name) : std::nullopt) {
     count_change(Outcome::kLoadFailed);
     co_return refused(*conflict, name);
   }
-  apply(name, event);
-  if (load != nullptr) co_await fetch(name, *load);
+  apply(name, request->event);
+  if (request->fetch) co_await fetch(name, request->fetch);
   co_await run_to_idle(name);
   const Change change = entries_.at(name).record.change;
   if (change.outcome == Outcome::kWasAbsent) co_return not_loaded(name, listed_names());
@@ -161,17 +171,18 @@ Task<Reply> Adapters::serve(std::string name, RecordEvent event) {
     if (health.state == engine::EngineState::kStarting && health.cause != engine::HealthCause::kBusy)
       set_readiness(Readiness::kStarting, health.message);
   }
+  const KeptName* kept = slots_.table().find_kept(name);
+  if (kept != nullptr && !is_failure(change.outcome) && change.outcome != Outcome::kAlreadyLoaded)
+    failures_.clear(kept->claim.version);
   const std::string warning = is_failure(change.outcome) ? "" : slots_.warning(name);
   if (warning.empty()) co_return reply_of(name, change);
   services_.log.warning("Loaded LoRA with a warning", {{"lora", name}, {"warning", warning}});
   co_return with_warning(reply_of(name, change), warning);
 }
 
-Task<> Adapters::fetch(std::string name, event::LoadRequested request) {
-  const auto watch = std::make_shared<adapter::Watch>();
-  entries_.at(name).progress = {watch};
-  const adapter::Pin pin{request.placement.revision, request.placement.uid, request.terms};
-  const auto files = co_await holds_.fetch_pinned(std::move(request.uri), pin, watch);
+Task<> Adapters::fetch(std::string name, std::shared_ptr<Fetcher::Fetch> download) {
+  entries_.at(name).progress = {download};
+  const auto files = co_await download->run();
   if (files) {
     apply(name, event::Fetched{content_of(files->fetched), check_name(name)});
   } else {
@@ -317,9 +328,11 @@ Reply Adapters::list(json::array demand_loads) const {
   std::vector<worker::AdapterReport> reports;
   for (const auto& [name, entry] : entries_) {
     std::optional<worker::AdapterReport> report = report_of(name, entry.record);
-    if (!report) continue;
+    if (!report && entry.requests.empty()) continue;
+    if (!report) report.emplace().name = name;
+    report->is_busy = !entry.requests.empty();
     report->warning = slots_.warning(name);
-    if (const auto fetched = entry.progress ? entry.progress->watch->progress.load() : nullptr) {
+    if (const auto fetched = entry.progress ? entry.progress->fetch->progress() : nullptr) {
       report->bytes_done = fetched->done_bytes;
       report->bytes_total = fetched->total_bytes;
       report->bytes_per_second = entry.progress->bytes_per_second;
@@ -330,14 +343,16 @@ Reply Adapters::list(json::array demand_loads) const {
       gateway_seen_at_ && services_.clock.now() < *gateway_seen_at_ + kGatewayRemembered;
   return listed(listed_names(), reports,
                 {services_.engine.kind(), capabilities(), options_.slots, has_gateway,
-                 spares_as_json(slots_.table()), std::move(demand_loads), progress().state});
+                 spares_as_json(slots_.table()), std::move(demand_loads), progress().state,
+                 failures_.list()});
 }
 
 std::vector<std::string> Adapters::capabilities() const {
   std::vector<std::string> words;
   for (const std::string_view word :
        {placement::kCanStreamHoldings, placement::kCanLoadOnDemand, placement::kCanResolve,
-        placement::kCanRevoke, placement::kCanEnsure, placement::kCanEnforceTerms}) {
+        placement::kCanRevoke, placement::kCanEnsure, placement::kCanEnforceTerms,
+        placement::kCanUsePeers, placement::kCanSupersede}) {
     words.emplace_back(word);
   }
   if (!services_.engine.traits().has_frontend) words.emplace_back(placement::kCanCarry);

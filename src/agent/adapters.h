@@ -16,6 +16,8 @@
 #include "agent/cache_holds.h"
 #include "agent/copies/engine_slots.h"
 #include "agent/effects.h"
+#include "agent/fetch/failure_log.h"
+#include "agent/fetch/fetcher.h"
 #include "agent/record_views.h"
 #include "base/context.h"
 #include "protocol/placement/holdings.h"
@@ -106,6 +108,10 @@ class Adapters {
 
   [[nodiscard]] CacheHolds& holds() { return holds_; }
 
+  [[nodiscard]] Fetcher& fetcher() { return fetcher_; }
+
+  [[nodiscard]] FailureLog& failures() { return failures_; }
+
   // The next poll of the engine comes early, but not more than ten times a second.
   void request_poll();
   // Also waits for the result of that poll.
@@ -119,13 +125,14 @@ class Adapters {
  private:
   struct Request {
     RecordEvent event;  // LoadRequested or UnloadRequested
+    std::shared_ptr<Fetcher::Fetch> fetch = {};  // of a load
     std::optional<Reply> reply = {};
     Broadcast answered = {};
   };
 
   // Of a fetch, since its first measurement.
   struct Progress {
-    std::shared_ptr<adapter::Watch> watch;
+    std::shared_ptr<const Fetcher::Fetch> fetch;
     std::optional<SteadyTime> first_time = {};
     std::uint64_t first_bytes = 0;
     std::uint64_t bytes_per_second = 0;
@@ -140,11 +147,12 @@ class Adapters {
   };
 
   // Requests: adapters.cc
-  Task<Reply> submit(std::string name, RecordEvent event, Wait wait);
+  Task<Reply> submit(std::string name, RecordEvent event, std::optional<FetchRequest> files,
+                     Wait wait);
   void start_task(const std::string& name, Entry& entry);
   Async<> run_entry(std::string name);
-  Task<Reply> serve(std::string name, RecordEvent event);
-  Task<> fetch(std::string name, event::LoadRequested request);
+  Task<Reply> serve(std::string name, std::shared_ptr<Request> request);
+  Task<> fetch(std::string name, std::shared_ptr<Fetcher::Fetch> download);
   Task<> run_to_idle(std::string name);
   void apply(const std::string& name, const RecordEvent& event);
   void reindex(const std::string& name, Occupancy before, Occupancy after);
@@ -174,6 +182,8 @@ class Adapters {
   AdaptersOptions options_;
   JournalFile journal_;
   CacheHolds holds_;
+  Fetcher fetcher_{holds_};
+  FailureLog failures_{services_.clock};
   EngineSlots slots_;  // the engine, as the records see it
   Effects effects_;
   std::map<std::string, Entry> entries_;

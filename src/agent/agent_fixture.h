@@ -13,6 +13,7 @@
 #include "adapter/adapter_fixture.h"
 #include "adapter/sources/file_source.h"
 #include "agent/agent.h"
+#include "base/count_guard.h"
 #include "protocol/worker/lora_api.h"
 #include "testing/sim_loop.h"
 
@@ -119,10 +120,14 @@ class CountedFiles final : public adapter::Source {
   [[nodiscard]] Async<adapter::OpenRange> open(lora::SourceUri uri, adapter::SourceFile file,
                                                adapter::ByteRange range) override {
     ++reads;
-    return files_.open(std::move(uri), std::move(file), range);
+    const CountGuard running(open_reads);
+    if (before_read) co_await before_read(uri.path);
+    co_return co_await files_.open(std::move(uri), std::move(file), range);
   }
 
   std::function<Task<>()> before_look;
+  std::function<Task<>(std::string)> before_read;  // gets the adapter's directory
+  std::size_t open_reads = 0;
   std::size_t looks = 0;
   std::size_t reads = 0;
 
@@ -144,7 +149,7 @@ class AgentTest : public ::testing::Test {
     store = std::make_unique<adapter::Store>(
         adapter::Store::Services{loop.executor(), loop, loop.rng(), loop},
         adapter::Sources{{lora::SourceScheme::kFile, files}},
-        adapter::StoreOptions{.cache = {folder.path() + "/cache", 0, "agent"},
+        adapter::StoreOptions{.cache = {folder.path() + "/cache", cache_bytes, "agent"},
                               .expected = {.engine = {.rank_max = 16}}});
     ASSERT_TRUE(store->open());
     storage = make_disk_storage(*store, loop);
@@ -217,6 +222,7 @@ class AgentTest : public ::testing::Test {
   std::shared_ptr<CountedFiles> files = std::make_shared<CountedFiles>(loop);
   std::unique_ptr<adapter::Store> store;
   std::unique_ptr<Storage> storage;
+  std::uint64_t cache_bytes = 0;
   AdaptersOptions options{"tiny"};
   std::unique_ptr<Agent> whole;
   Adapters* adapters = nullptr;  // of `whole`

@@ -11,6 +11,7 @@
 #include "base/document/json.h"
 #include "base/document/json_fields.h"
 #include "protocol/lora/lora_id.h"
+#include "protocol/placement/peers.h"
 
 namespace dynamod::agent {
 
@@ -136,7 +137,8 @@ Reply listed(const std::vector<std::string>& served,
                                         {"gateway", extras.has_gateway},
                                         {"resident", std::move(extras.resident)},
                                         {"loading", std::move(extras.loading)},
-                                        {"progress", to_string(extras.progress)}})};
+                                        {"progress", to_string(extras.progress)},
+                                        {"failures", worker::encode_failures(extras.failures)}})};
 }
 
 Reply health(Readiness readiness, Duration uptime, const std::optional<Refusal>& denial) {
@@ -190,27 +192,38 @@ std::expected<worker::LoadRequest, Reply> read_load_request(std::string_view con
   if (uri == nullptr || !uri->is_string()) {
     return wrong_type("source: missing field `uri`", body.substr(0, body.size() - 1));
   }
-  for (const char* field : {"uid", "revision"}) {
-    const json::value* value = value_in(object, field);
-    if (value == nullptr || (value->is_string() && value->get_string().size() <= kIdentifierSizeMax))
-      continue;
-    return wrong_type(
-        fmt::format("{}: expected a string of at most {} bytes", field, kIdentifierSizeMax), body);
-  }
-  Result<lora::SourceTerms> terms = read_terms(object);
-  if (!terms) return wrong_type(terms.error().message, body);
+  Result<adapter::Pin> pin = read_pin(object);
+  if (!pin) return wrong_type(pin.error().message, body);
   return worker::LoadRequest{.name = std::string(name->get_string()),
                              .uri = std::string(uri->get_string()),
                              .probe = true_in(object, "probe"),
-                             .uid = std::string(text_in(object, "uid")),
-                             .revision = std::string(text_in(object, "revision")),
+                             .uid = std::move(pin->owner),
+                             .revision = std::move(pin->revision),
                              .moves = true_in(object, "moves"),
-                             .terms = *std::move(terms)};
+                             .terms = std::move(pin->terms),
+                             .peers = std::move(pin->peers),
+                             .known_digest = std::move(pin->known_digest)};
 }
 
-Result<lora::SourceTerms> read_terms(const json::object& request) {
-  const json::value* terms = value_in(request, "terms");
-  return terms == nullptr ? lora::SourceTerms() : lora::parse_source_terms(*terms);
+Result<adapter::Pin> read_pin(const json::object& request) {
+  for (const char* field : {"uid", "revision", "knownDigest"}) {
+    const json::value* value = value_in(request, field);
+    if (value == nullptr || (value->is_string() && value->get_string().size() <= kIdentifierSizeMax))
+      continue;
+    return fail(Error::Kind::kInvalid,
+                fmt::format("{}: expected a string of at most {} bytes", field, kIdentifierSizeMax));
+  }
+  adapter::Pin pin{.revision = std::string(text_in(request, "revision")),
+                   .owner = std::string(text_in(request, "uid")),
+                   .peers = texts_in(request, "peers"),
+                   .known_digest = std::string(text_in(request, "knownDigest"))};
+  if (const json::value* terms = value_in(request, "terms")) {
+    TRY(pin.terms, lora::parse_source_terms(*terms));
+  }
+  if (Result<> checked = placement::check_peers(pin.peers); !checked)
+    return std::unexpected(std::move(checked).error().within("peers"));
+  if (pin.known_digest.empty() || lora::is_content_digest(pin.known_digest)) return pin;
+  return fail(Error::Kind::kInvalid, R"(knownDigest: expected "sha256:" and 64 hexadecimal digits)");
 }
 
 }  // namespace dynamod::agent

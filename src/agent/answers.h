@@ -9,6 +9,7 @@
 #include <string_view>
 #include <vector>
 
+#include "adapter/revision.h"
 #include "base/result.h"
 #include "protocol/lora/endpoint_reason.h"
 #include "protocol/placement/holdings.h"
@@ -52,6 +53,7 @@ struct ListExtras {
   json::array resident = {};  // the adapters in the engine that are not kept
   json::array loading = {};   // the loads on demand that have not ended
   placement::EngineProgress progress = placement::EngineProgress::kNormal;
+  std::vector<worker::VersionFailure> failures = {};
 };
 
 // `served` are the kept names that the engine answers to.
@@ -73,7 +75,8 @@ enum class Readiness : std::uint8_t { kStarting, kReady, kWithoutLora };
 // The body of a POST, or the refusal of the web framework under a stock worker.
 [[nodiscard]] std::expected<worker::LoadRequest, Reply> read_load_request(
     std::string_view content_type, std::string_view body);
-// The member "terms" of a load or a resolve. Error kInvalid.
-[[nodiscard]] Result<lora::SourceTerms> read_terms(const json::object& request);
+// The members "uid", "revision", "terms", "peers" and "knownDigest" of a load or a resolve. Error
+// kInvalid.
+[[nodiscard]] Result<adapter::Pin> read_pin(const json::object& request);
 
 }  // namespace dynamod::agent

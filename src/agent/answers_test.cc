@@ -13,7 +13,7 @@ TEST(Answers, AreThoseOfAStockWorker) {
   EXPECT_EQ(listed({}, {}, {"mock"}).body,
             R"({"status":"success","loras":{},"count":0,"adapters":[],"engine":"mock",)"
             R"("capabilities":[],"hostSlots":0,"batchSlots":0,"gateway":false,"resident":[],"loading":[],)"
-            R"("progress":"normal"})");
+            R"("progress":"normal","failures":[]})");
   EXPECT_EQ(plain(404, "Route not found").content_type, "text/plain; charset=utf-8");
   EXPECT_EQ(
       health(Readiness::kStarting, std::chrono::milliseconds(1500)).body,

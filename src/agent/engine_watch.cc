@@ -206,7 +206,7 @@ Async<> Adapters::observe(bool at_startup) {
 void Adapters::measure_progress() {
   const SteadyTime now = services_.clock.now();
   for (auto& [name, entry] : entries_) {
-    const auto fetched = entry.progress ? entry.progress->watch->progress.load() : nullptr;
+    const auto fetched = entry.progress ? entry.progress->fetch->progress() : nullptr;
     if (!fetched) continue;
     Progress& progress = *entry.progress;
     const std::uint64_t bytes = fetched->done_bytes;

@@ -9,6 +9,7 @@
 #include "base/text/hash.h"
 #include "base/text/url.h"
 #include "base/text/utf8.h"
+#include "protocol/placement/peers.h"
 
 namespace dynamod::agent {
 
@@ -69,6 +70,13 @@ Result<CarriedRequest> read_carried_request(const http::Headers& headers) {
   TRY(request.terms, terms_in(headers));
   request.version.digest = request.terms.digest;
   request.is_canary = headers.find(placement::kVersionHeader) == placement::kCanaryVersion;
+  auto peers = placement::parse_peers(headers.find(placement::kPeersHeader).value_or(""));
+  if (!peers) return bad_header(placement::kPeersHeader, peers.error().message);
+  request.peers = *std::move(peers);
+  request.known_digest = headers.get(placement::kKnownDigestHeader);
+  if (!request.known_digest.empty() && !lora::is_content_digest(request.known_digest)) {
+    return bad_header(placement::kKnownDigestHeader, "it is not a content digest");
+  }
   if (request.model.empty()) return bad_header(placement::kModelHeader, "a UID needs it");
   if (request.version.source.empty()) return bad_header(placement::kSourceHeader, "a UID needs it");
   if (!request.uri.empty() && sha256_hex(request.uri) != request.version.source) {

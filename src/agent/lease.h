@@ -9,6 +9,7 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "base/async.h"
 #include "http/message.h"
@@ -30,10 +31,12 @@ inline constexpr std::size_t kIdentifierSizeMax = 1024;
 struct CarriedRequest {
   std::string model = {};  // the client's name
   placement::Version version = {};
-  std::string uri = {};          // "" if the agent must not fetch
-  Duration hold = kHoldDefault;  // how long it may wait for a load
-  lora::SourceTerms terms = {};  // their digest is that of `version`
-  bool is_canary = false;        // `version` serves beside the model's stable one
+  std::string uri = {};                 // "" if the agent must not fetch
+  Duration hold = kHoldDefault;         // how long it may wait for a load
+  lora::SourceTerms terms = {};         // their digest is that of `version`
+  bool is_canary = false;               // `version` serves beside the model's stable one
+  std::vector<std::string> peers = {};  // as in worker::LoadRequest
+  std::string known_digest = {};        // likewise
 
   friend bool operator==(const CarriedRequest&, const CarriedRequest&) = default;
 };
@@ -122,6 +125,13 @@ class LeaseSource {
   // have restarted since the last poll. Ends the lease and polls the engine. Returns true if the
   // engine is not ready or has lost the copy; then acquire() loads it again or refuses.
   [[nodiscard]] virtual Task<bool> recheck(Lease lease) = 0;
+
+  // The engine has answered a request with its model's output, or has failed it. `reason` is that
+  // of worker::VersionFailure.
+  virtual void note_success(const CarriedRequest& /*request*/) {}
+
+  virtual void note_failure(const CarriedRequest& /*request*/, lora::EndpointReason /*reason*/,
+                            const std::string& /*message*/) {}
 
   // The name under which the engine serves the base model: `name` itself if it is one of them, or
   // if the engine lists none.

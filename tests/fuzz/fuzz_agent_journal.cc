@@ -4,9 +4,11 @@
 #include <string>
 #include <string_view>
 
+#include "agent/answers.h"
 #include "agent/copies/demand_names.h"
 #include "agent/journal.h"
 #include "agent/lease.h"
+#include "protocol/placement/peers.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace dynamod::agent;
@@ -22,5 +24,12 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     if (request)
       DYN_ASSERT(request->hold <= kHoldMax && request->model.size() <= kIdentifierSizeMax);
   }
+  const auto peers = dynamod::placement::parse_peers(text);
+  if (peers)
+    DYN_ASSERT(dynamod::placement::parse_peers(dynamod::placement::encode_peers(*peers)) == peers);
+  (void)read_load_request("application/json", text);
+  // What the operator reads of an agent's list.
+  const auto list = dynamod::worker::parse_lora_answer(text);
+  if (list) DYN_ASSERT(list->failures.size() <= dynamod::worker::kListedFailuresMax);
   return 0;
 }

@@ -195,12 +195,13 @@ Task<http::Response> Carrier::forward(Call call) {
       answer =
           co_await relay_answer(*std::move(answer), *std::move(lease), answer_options(call, model));
     if (answer) {
-      if (answer->status >= 500 && answer->status != 503) co_await mark_if_dead(answer->headers);
+      if (answer->status < 300) services_.leases.note_success(call.wanted);
+      if (answer->status >= 500 && answer->status != 503) co_await note_error(call, *answer);
       co_return *std::move(answer);
     }
     const EngineFailure failure =
         classify_failure(answer.error(), answer_end - services_.clock.now());
-    if (failure == EngineFailure::kDropped) co_await poll_after_death();
+    co_await note_break(call, failure);
     if (has_head || failure != EngineFailure::kNotRun)
       co_return failure_response(call.route.api, failure, answer.error());
     // NOLINTNEXTLINE(bugprone-use-after-move): without a head, no answer has taken the lease
@@ -252,11 +253,28 @@ AnswerOptions Carrier::answer_options(const Call& call, const std::string& engin
   return options;
 }
 
-// When its EngineCore dies, vLLM answers the running requests with 500, and exits only later.
-Task<> Carrier::mark_if_dead(http::Headers& answer_headers) {
+// The engine's text stays out of the failure, because it may quote the request. When its EngineCore
+// dies, vLLM answers the running requests with 500, and exits only later.
+Task<> Carrier::note_error(const Call& call, http::Response& answer) {
+  if (answer.status != 501) {  // an unsupported request
+    services_.leases.note_failure(
+        call.wanted, lora::EndpointReason::kLoadFailed,
+        fmt::format("the engine answered a request with HTTP {}; see its log", answer.status));
+  }
   const bool is_dead = co_await pages_.is_dead();
   if (!is_dead) co_return;
-  answer_headers.set(placement::kFaultHeader, std::string(placement::kFaultDied));
+  answer.headers.set(placement::kFaultHeader, std::string(placement::kFaultDied));
+  co_await poll_after_death();
+}
+
+Task<> Carrier::note_break(const Call& call, EngineFailure failure) {
+  if (failure == EngineFailure::kStalled) {
+    services_.leases.note_failure(call.wanted, lora::EndpointReason::kTimeout,
+                                  "the engine stalled during a request; see its log");
+  }
+  if (failure != EngineFailure::kDropped) co_return;
+  services_.leases.note_failure(call.wanted, lora::EndpointReason::kUnreachable,
+                                "the engine dropped a request; see its log");
   co_await poll_after_death();
 }
 

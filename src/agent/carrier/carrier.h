@@ -9,6 +9,7 @@
 #include "agent/carrier/answer.h"
 #include "agent/carrier/background_responses.h"
 #include "agent/carrier/engine_pages.h"
+#include "agent/carrier/faults.h"
 #include "agent/lease.h"
 #include "base/context.h"
 #include "http/body/body_reader.h"
@@ -71,7 +72,8 @@ class Carrier final : public http::Handler {
   Async<http::Response> send(const Call& call, const std::string& engine_model,
                              const std::string& adapter);
   AnswerOptions answer_options(const Call& call, const std::string& engine_model);
-  Task<> mark_if_dead(http::Headers& answer_headers);
+  Task<> note_error(const Call& call, http::Response& answer);
+  Task<> note_break(const Call& call, EngineFailure failure);
   Task<> poll_after_death();
 
   Services services_;

@@ -75,6 +75,13 @@ class CarrierTest : public ::testing::Test,
     co_return Lease(is_adapter ? adapter : Lease::Terms{}, [this] { --leases; });
   }
 
+  void note_success(const CarriedRequest& /*request*/) override { results += "ok "; }
+
+  void note_failure(const CarriedRequest& /*request*/, lora::EndpointReason reason,
+                    const std::string& /*message*/) override {
+    results.append(to_string(reason)).append(" ");
+  }
+
   Task<bool> recheck(Lease /*lease*/) override { co_return has_restarted; }
 
   Async<http::Response> send(Url /*peer*/, http::Request request,
@@ -133,6 +140,8 @@ class CarrierTest : public ::testing::Test,
     headers.add("x-dynamod-response-tag", "0123456789ab");
     return headers;
   }
+
+  std::string results;  // of note_success() and note_failure()
 
   void answer(int status, std::string body) {
     answers.push_back(http::json_response(status, std::move(body)));
@@ -498,6 +507,16 @@ TEST_F(CarrierTest, StandsInForTheEnginesGetRoutes) {
   EXPECT_THAT(models, Not(HasSubstr("pirate@1")));
   EXPECT_EQ(get("/v1/completions").status, 405);
   EXPECT_EQ(post("{}", gateway_headers(), "/v1/load_lora_adapter").status, 418);
+}
+
+TEST_F(CarrierTest, OnlyTheEnginesOwnFailuresAreNoted) {
+  failure = {Error::Kind::kMayHaveArrived, "reset"};
+  for (const int status : {200, 400, 429, 503, 501, 500}) {
+    answer(status, "{}");
+    (void)carry();
+  }
+  (void)carry();
+  EXPECT_EQ(results, "ok LoadFailed Unreachable ");
 }
 
 }  // namespace

@@ -13,20 +13,24 @@ namespace {
 
 using RefusalKind = CarryRefusal::Kind;
 
-constexpr std::size_t kFailuresMax = 4096;
-// A refusal that is about this worker, not about the adapter.
-constexpr Duration kElsewhereRemembered = std::chrono::seconds(1);
-
 // A source's errors name buckets, paths and credentials' origins, which clients need not know.
 constexpr std::string_view kSourceErrorShown =
     "its source could not be used; the log of the worker's agent has the details";
+constexpr std::string_view kDiskFull = "the cache's disk has no room for it";
 
 }  // namespace
+
+DemandLoad::DemandLoad(Fetcher& fetcher, const CarriedRequest& wanted)
+    : request(wanted),
+      fetch(fetcher, {wanted.model,
+                      wanted.uri,
+                      {wanted.version.revision, wanted.version.uid, wanted.terms, wanted.peers,
+                       wanted.known_digest},
+                      wanted.is_canary ? Purpose::kCanary : Purpose::kDemand}) {}
 
 DemandLoader::DemandLoader(Services services)
     : services_(std::move(services)),
       table_(services_.adapters.slots().table()),
-      failures_(kFailuresMax),
       queue_metric_(services_.metrics.gauge("dynamod_agent_queued_loads",
                                             "Loads for requests that have not yet ended.")),
       seconds_metric_(services_.metrics.histogram(
@@ -41,10 +45,8 @@ std::shared_ptr<DemandLoad> DemandLoader::find(const placement::Version& version
 
 std::expected<std::shared_ptr<DemandLoad>, CarryRefusal> DemandLoader::start(
     const CarriedRequest& request) {
-  const Failure* failure = failures_.find(request.version);
-  if (failure != nullptr && services_.clock.now() < failure->until &&
-      failure->terms == request.terms) {
-    return std::unexpected(failure->refusal);
+  if (auto answer = services_.adapters.failures().recent_answer(request)) {
+    return std::unexpected(*std::move(answer));
   }
   if (loads_.size() >= kDemandLoadsMax) {
     return std::unexpected(CarryRefusal{
@@ -52,14 +54,12 @@ std::expected<std::shared_ptr<DemandLoad>, CarryRefusal> DemandLoader::start(
                                         "others: try again shortly",
                                         request.model, kDemandLoadsMax)});
   }
-  auto load = std::make_shared<DemandLoad>();
-  load->name = request.model;
-  load->is_canary = request.is_canary;
+  auto load = std::make_shared<DemandLoad>(services_.adapters.fetcher(), request);
   loads_.emplace(request.version, load);
   queue_metric_.set(static_cast<double>(loads_.size()));
   CopyPtr copy = table_.copies().entry(request.version, request.model);
   table_.copies().begin_load(copy);
-  tasks_.spawn("load on demand", run(request, load, std::move(copy)));
+  tasks_.spawn("load on demand", run(load, std::move(copy)));
   return load;
 }
 
@@ -71,11 +71,11 @@ json::array DemandLoader::loads_as_json() const {
   using enum worker::AdapterState;
   json::array entries;
   for (const auto& [version, load] : loads_) {
-    json::object entry{{"name", load->name},
+    json::object entry{{"name", load->request.model},
                        {"uid", version.uid},
-                       {"canary", load->is_canary},
+                       {"canary", load->request.is_canary},
                        {"state", to_string(load->is_fetched ? kLoading : kFetching)}};
-    if (const auto progress = load->watch->progress.load()) {
+    if (const auto progress = load->fetch.progress()) {
       entry["bytesDone"] = progress->done_bytes.load();
       entry["bytesTotal"] = progress->total_bytes.load();
     }
@@ -84,9 +84,10 @@ json::array DemandLoader::loads_as_json() const {
   return entries;
 }
 
-Async<> DemandLoader::run(CarriedRequest request, std::shared_ptr<DemandLoad> load, CopyPtr copy) {
+Async<> DemandLoader::run(std::shared_ptr<DemandLoad> load, CopyPtr copy) {
+  const CarriedRequest& request = load->request;
   const SteadyTime begun = services_.clock.now();
-  DemandLoad::Outcome outcome = co_await fetch_and_place(request, load);
+  DemandLoad::Outcome outcome = co_await fetch_and_place(load);
   const std::string result(outcome ? to_string(outcome->kind) : "error");
   services_.metrics
       .counter("dynamod_agent_demand_loads_total", "Loads that requests caused, by their result.",
@@ -95,8 +96,7 @@ Async<> DemandLoader::run(CarriedRequest request, std::shared_ptr<DemandLoad> lo
   if (outcome) {
     seconds_metric_.observe(std::chrono::duration<double>(services_.clock.now() - begun).count());
     services_.log.debug("Loaded LoRA on demand", {{"lora", request.model}, {"from", result}});
-  } else {
-    remember(request, outcome.error());
+    services_.adapters.failures().clear(request.version);
   }
   load->outcome.emplace(std::move(outcome));
   loads_.erase(request.version);
@@ -106,17 +106,22 @@ Async<> DemandLoader::run(CarriedRequest request, std::shared_ptr<DemandLoad> lo
   co_return Result<>();
 }
 
-Task<DemandLoad::Outcome> DemandLoader::fetch_and_place(CarriedRequest request,
-                                                        std::shared_ptr<DemandLoad> load) {
-  const std::string name = request.model;
-  const adapter::Pin pin{request.version.revision, request.version.uid, request.terms};
-  const auto files =
-      co_await services_.adapters.holds().fetch_pinned(request.uri, pin, load->watch);
+Task<DemandLoad::Outcome> DemandLoader::fetch_and_place(std::shared_ptr<DemandLoad> load) {
+  const CarriedRequest& request = load->request;
+  const std::string& name = request.model;
+  const auto files = co_await load->fetch.run();
   load->is_fetched = true;
   if (!files) {
     const Error& error = files.error();
-    co_return refuse(request, {adapter::source_reason(error.kind), error.message},
-                     kSourceErrorShown);
+    if (error.kind == Error::Kind::kCancelled) {
+      co_return std::unexpected(CarryRefusal{
+          RefusalKind::kElsewhere, fmt::format("Model '{}' has changed: try again", name)});
+    }
+    const lora::EndpointReason reason = adapter::source_reason(error.kind);
+    if (reason != lora::EndpointReason::kCapacityExceeded) {
+      co_return refuse(request, {reason, error.message}, kSourceErrorShown);
+    }
+    co_return refuse(request, {reason, fmt::format("{}: {}", kDiskFull, error.message)}, kDiskFull);
   }
   const adapter::Fetched& fetched = files->fetched;
   if (!fetched.report.problems.empty()) {
@@ -175,21 +180,13 @@ std::unexpected<CarryRefusal> DemandLoader::refuse(const CarriedRequest& request
   using enum lora::EndpointReason;
   const lora::EndpointReason reason = refusal.reason;
   const bool is_local = reason == kUnreachable || reason == kTimeout || reason == kCapacityExceeded;
-  return std::unexpected(
-      CarryRefusal{is_local ? RefusalKind::kElsewhere : RefusalKind::kFailed,
-                   fmt::format("Model '{}' cannot be loaded{} ({}): {}", request.model,
-                               is_local ? " on this worker" : "", to_string(reason),
-                               shown.empty() ? refusal.message : shown),
-                   reason});
-}
-
-void DemandLoader::remember(const CarriedRequest& request, CarryRefusal refusal) {
-  if (refusal.kind == RefusalKind::kRevoked) return;
-  refusal.has_engine_died = false;  // later requests cause no load
-  const Duration lasts =
-      refusal.kind == RefusalKind::kFailed ? kFailureRemembered : kElsewhereRemembered;
-  failures_.put(request.version,
-                {std::move(refusal), services_.clock.now() + lasts, request.terms});
+  CarryRefusal answer{is_local ? RefusalKind::kElsewhere : RefusalKind::kFailed,
+                      fmt::format("Model '{}' cannot be loaded{} ({}): {}", request.model,
+                                  is_local ? " on this worker" : "", to_string(reason),
+                                  shown.empty() ? refusal.message : shown),
+                      reason};
+  services_.adapters.failures().add(request, refusal, answer);
+  return std::unexpected(std::move(answer));
 }
 
 }  // namespace dynamod::agent

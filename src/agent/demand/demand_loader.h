@@ -1,8 +1,7 @@
 // The loads that requests cause: at most one for each version, a bounded number in all. A load
-// continues when its requests have gone, and its failure is remembered briefly.
+// continues when its requests have gone, unless it is superseded.
 #pragma once
 
-#include <chrono>
 #include <cstddef>
 #include <expected>
 #include <map>
@@ -13,13 +12,11 @@
 #include "agent/adapters.h"
 #include "agent/demand/revocations.h"
 #include "agent/lease.h"
-#include "base/lru_map.h"
 
 namespace dynamod::agent {
 
 // They fetch concurrently, then queue for the engine.
 inline constexpr std::size_t kDemandLoadsMax = 128;
-inline constexpr Duration kFailureRemembered = std::chrono::seconds(10);
 
 struct DemandLoad {
   struct Loaded {
@@ -29,9 +26,10 @@ struct DemandLoad {
 
   using Outcome = std::expected<Loaded, CarryRefusal>;
 
-  std::string name;  // the clients' name
-  bool is_canary = false;
-  std::shared_ptr<adapter::Watch> watch = std::make_shared<adapter::Watch>();
+  DemandLoad(Fetcher& fetcher, const CarriedRequest& wanted);
+
+  CarriedRequest request;  // the first one
+  Fetcher::Fetch fetch;
   bool is_fetched = false;
   bool has_reached_engine = false;
   std::optional<Outcome> outcome;
@@ -62,27 +60,18 @@ class DemandLoader {
   [[nodiscard]] json::array loads_as_json() const;
 
  private:
-  struct Failure {
-    CarryRefusal refusal;
-    SteadyTime until{};
-    lora::SourceTerms terms = {};  // it says nothing about other terms
-  };
-
-  Async<> run(CarriedRequest request, std::shared_ptr<DemandLoad> load, CopyPtr copy);
-  Task<DemandLoad::Outcome> fetch_and_place(CarriedRequest request,
-                                            std::shared_ptr<DemandLoad> load);
+  Async<> run(std::shared_ptr<DemandLoad> load, CopyPtr copy);
+  Task<DemandLoad::Outcome> fetch_and_place(std::shared_ptr<DemandLoad> load);
   [[nodiscard]] std::optional<CarryRefusal> bind(const CarriedRequest& request,
                                                  const ResidentPtr& resident);
-  // Logs `refusal`. Clients see `shown` instead of its message, unless that is "".
+  // Logs and remembers `refusal`. Clients see `shown` instead of its message, unless that is "".
   [[nodiscard]] std::unexpected<CarryRefusal> refuse(const CarriedRequest& request,
                                                      const Refusal& refusal,
                                                      std::string_view shown = "") const;
-  void remember(const CarriedRequest& request, CarryRefusal refusal);
 
   Services services_;
   ResidentTable& table_;
   std::map<placement::Version, std::shared_ptr<DemandLoad>> loads_;
-  LruMap<placement::Version, Failure> failures_;
   GaugeMetric queue_metric_;
   HistogramMetric seconds_metric_;
   TaskGroup tasks_;

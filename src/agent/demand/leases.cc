@@ -33,23 +33,30 @@ std::unexpected<CarryRefusal> still_loading(const CarriedRequest& request) {
 // Counts a request while it waits.
 class Leases::Held {
  public:
-  Held(Leases& leases, const CarriedRequest& request)
+  // `fetch` may be null, and outlives the object.
+  Held(Leases& leases, const CarriedRequest& request, Fetcher::Fetch* fetch)
       : leases_(leases),
+        fetch_(fetch),
         counted_(
             leases.table_.lease(request.version.uid.empty()
                                     ? nullptr
                                     : leases.table_.copies().entry(request.version, request.model),
                                 nullptr, LoadKind::kHit)) {
     leases_.held_metric_.set(static_cast<double>(++leases_.held_));
+    if (fetch_ != nullptr) fetch_->join();
   }
 
   Held(const Held&) = delete;
   Held& operator=(const Held&) = delete;
 
-  ~Held() { leases_.held_metric_.set(static_cast<double>(--leases_.held_)); }
+  ~Held() {
+    leases_.held_metric_.set(static_cast<double>(--leases_.held_));
+    if (fetch_ != nullptr) fetch_->leave();
+  }
 
  private:
   Leases& leases_;
+  Fetcher::Fetch* fetch_;
   Lease counted_;
 };
 
@@ -99,11 +106,23 @@ Task<bool> Leases::recheck(Lease lease) {
   co_return !resident || resident->serial != lease.serial();
 }
 
+void Leases::note_success(const CarriedRequest& request) {
+  services_.adapters.failures().clear(request.version);
+}
+
+void Leases::note_failure(const CarriedRequest& request, lora::EndpointReason reason,
+                          const std::string& message) {
+  if (!request.version.uid.empty()) services_.adapters.failures().add(request, {reason, message});
+}
+
 void Leases::revoke(const std::vector<std::string>& uids) {
   for (const std::string& uid : uids) {
     revocations_.add(uid);
     table_.drop_model(uid);
+    services_.adapters.failures().clear_model(uid);
   }
+  services_.adapters.fetcher().supersede_models(
+      [this](const std::string& uid) { return revocations_.contains(uid); });
   wake_requests();
 }
 
@@ -214,7 +233,7 @@ Task<LeaseResult> Leases::hold(CarriedRequest request) {
 
 Task<std::optional<LeaseResult>> Leases::wait_for_kept(CarriedRequest request,
                                                        SteadyTime deadline) {
-  const Held held(*this, request);
+  const Held held(*this, request, nullptr);
   const Claim& claim = table_.find_kept(request.model)->claim;
   const bool is_restored = claim.held && (!claim.incoming || claim.incoming == claim.version);
   const auto is_over = [this, &request] {
@@ -233,7 +252,7 @@ Task<std::optional<LeaseResult>> Leases::wait_for_demand(CarriedRequest request,
     if (auto refusal = why_not_load(request)) co_return std::unexpected(*std::move(refusal));
     CO_TRY(load, loader_.start(request));
   }
-  const Held held(*this, request);
+  const Held held(*this, request, &load->fetch);
   const auto is_over = [this, &request, &load] {
     return load->outcome.has_value() || refusal_for(request).has_value();
   };

@@ -34,6 +34,9 @@ class Leases final : public LeaseSource {
 
   [[nodiscard]] Task<LeaseResult> acquire(CarriedRequest request) override;
   [[nodiscard]] Task<bool> recheck(Lease lease) override;
+  void note_success(const CarriedRequest& request) override;
+  void note_failure(const CarriedRequest& request, lora::EndpointReason reason,
+                    const std::string& message) override;
 
   [[nodiscard]] std::string base_name_for(const std::string& name) const override {
     return services_.adapters.base_name_for(name);

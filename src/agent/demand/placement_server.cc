@@ -104,8 +104,8 @@ Async<http::Response> PlacementServer::resolve(http::Request request) {
   if (!body) co_return bad_body(body.error());
   std::string uri(text_at(*body, "source.uri"));
   if (uri.empty()) co_return error_of(422, "source.uri is required and must be a string");
-  Result<lora::SourceTerms> terms = read_terms(*body);
-  if (!terms) co_return error_of(422, terms.error().message);
+  Result<adapter::Pin> pin = read_pin(*body);
+  if (!pin) co_return error_of(422, pin.error().message);
   // The checks need the engine's base model.
   if (services_.adapters.readiness() != Readiness::kReady) {
     co_return response_of(services_.adapters.unavailable("load_lora", std::nullopt));
@@ -115,7 +115,7 @@ Async<http::Response> PlacementServer::resolve(http::Request request) {
   }
   const CountGuard running(resolving_);
   const Result<adapter::Resolved> resolved =
-      co_await services_.storage.resolve(std::move(uri), *std::move(terms));
+      co_await services_.storage.resolve(std::move(uri), std::move(pin->terms));
   services_.adapters.holds().note_change();  // it may have fetched the adapter
   if (!resolved) {
     const Error& error = resolved.error();

@@ -161,7 +161,12 @@ Task<Reply> Adapters::serve(std::string name, std::shared_ptr<Request> request) 
     co_return refused(*conflict, name);
   }
   apply(name, request->event);
-  if (request->fetch) co_await fetch(name, request->fetch);
+  if (const auto fetch = std::exchange(request->fetch, nullptr)) {
+    entries_.at(name).progress = {fetch};
+    const auto files = co_await fetch->run();
+    entries_.at(name).progress.reset();
+    apply(name, event::Fetched{content_of(files), check_name(name)});
+  }
   co_await run_to_idle(name);
   const Change change = entries_.at(name).record.change;
   if (change.outcome == Outcome::kWasAbsent) co_return not_loaded(name, listed_names());
@@ -180,23 +185,12 @@ Task<Reply> Adapters::serve(std::string name, std::shared_ptr<Request> request) 
   co_return with_warning(reply_of(name, change), warning);
 }
 
-Task<> Adapters::fetch(std::string name, std::shared_ptr<Fetcher::Fetch> download) {
-  entries_.at(name).progress = {download};
-  const auto files = co_await download->run();
-  if (files) {
-    apply(name, event::Fetched{content_of(files->fetched), check_name(name)});
-  } else {
-    apply(name, event::Fetched{std::unexpected(files.error()), check_name(name)});
-  }
-}
-
 Task<> Adapters::run_to_idle(std::string name) {
   if (entries_.at(name).record.phase == Phase::kIdle) co_return;
   while (entries_.at(name).record.phase != Phase::kIdle) {
     const RecordEvent result = co_await effects_.perform(name, entries_.at(name).record);
     apply(name, result);
   }
-  entries_.at(name).progress.reset();
   report_outcome(name, entries_.at(name).record);
   // At startup the engine may still hold files that no record names.
   if (!has_adopted_) co_return;
@@ -303,8 +297,8 @@ std::optional<Refusal> Adapters::check_name(const std::string& name) const {
   return name_conflict(name, options_.base_model, is_taken);
 }
 
-CacheHolds::Digests Adapters::digests_in_use() const {
-  CacheHolds::Digests digests;
+FileHolds::Digests Adapters::digests_in_use() const {
+  FileHolds::Digests digests = fetcher_.digests();
   for (const auto& [name, entry] : entries_) {
     const AdapterRecord& record = entry.record;
     for (const auto* version : {&record.held, &record.next, &record.change.earlier_next}) {

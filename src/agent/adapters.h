@@ -13,7 +13,7 @@
 #include <string>
 #include <vector>
 
-#include "agent/cache_holds.h"
+#include "agent/fetch/file_holds.h"
 #include "agent/copies/engine_slots.h"
 #include "agent/effects.h"
 #include "agent/fetch/failure_log.h"
@@ -97,6 +97,7 @@ class Adapters {
                                   const std::optional<std::string>& name) const;
   [[nodiscard]] std::vector<std::string> capabilities() const;
   [[nodiscard]] bool is_base_name(const std::string& name) const;
+  [[nodiscard]] bool knows_base_names() const { return !services_.engine.base_names().empty(); }
   // As LeaseSource::base_name_for().
   [[nodiscard]] std::string base_name_for(const std::string& name) const;
 
@@ -106,7 +107,7 @@ class Adapters {
 
   [[nodiscard]] const EngineSlots& slots() const { return slots_; }
 
-  [[nodiscard]] CacheHolds& holds() { return holds_; }
+  [[nodiscard]] FileHolds& holds() { return holds_; }
 
   [[nodiscard]] Fetcher& fetcher() { return fetcher_; }
 
@@ -141,7 +142,7 @@ class Adapters {
   struct Entry {
     AdapterRecord record = {};
     std::list<std::shared_ptr<Request>> requests = {};  // the first one may be running
-    std::optional<Progress> progress = {};
+    std::optional<Progress> progress = {};  // while it is fetching
     SteadyTime last_change{};
     bool has_task = false;  // while it has, the entry is not erased
   };
@@ -152,7 +153,6 @@ class Adapters {
   void start_task(const std::string& name, Entry& entry);
   Async<> run_entry(std::string name);
   Task<Reply> serve(std::string name, std::shared_ptr<Request> request);
-  Task<> fetch(std::string name, std::shared_ptr<Fetcher::Fetch> download);
   Task<> run_to_idle(std::string name);
   void apply(const std::string& name, const RecordEvent& event);
   void reindex(const std::string& name, Occupancy before, Occupancy after);
@@ -162,7 +162,7 @@ class Adapters {
   void drop_expired_failures();
   [[nodiscard]] std::optional<Refusal> check_name(const std::string& name) const;
   [[nodiscard]] std::vector<std::string> listed_names() const;
-  [[nodiscard]] CacheHolds::Digests digests_in_use() const;
+  [[nodiscard]] FileHolds::Digests digests_in_use() const;
 
   // The engine's state: engine_watch.cc
   Async<> watch_engine();
@@ -181,8 +181,8 @@ class Adapters {
   Services services_;
   AdaptersOptions options_;
   JournalFile journal_;
-  CacheHolds holds_;
-  Fetcher fetcher_{holds_};
+  FileHolds holds_;
+  Fetcher fetcher_{services_.storage, holds_};
   FailureLog failures_{services_.clock};
   EngineSlots slots_;  // the engine, as the records see it
   Effects effects_;

@@ -22,7 +22,9 @@ bool may_appear(const Error& error) {
 
 }  // namespace
 
-event::Content content_of(const adapter::Fetched& fetched) {
+Result<event::Content> content_of(const Result<adapter::Fetched>& files) {
+  if (!files) return std::unexpected(files.error());
+  const adapter::Fetched& fetched = *files;
   event::Content content{fetched.adapter.digest, fetched.adapter.revision};
   if (!fetched.report.problems.empty()) {
     const adapter::Problem& problem = fetched.report.problems.front();

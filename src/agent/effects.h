@@ -5,20 +5,19 @@
 #include <string>
 
 #include "agent/adapter_record.h"
-#include "agent/engine/engine.h"
+#include "agent/copies/engine_slots.h"
 #include "agent/journal_file.h"
 #include "base/system/faults.h"
 
 namespace dynamod::agent {
 
 // What a record needs to know of a fetched adapter.
-[[nodiscard]] event::Content content_of(const adapter::Fetched& fetched);
+[[nodiscard]] Result<event::Content> content_of(const Result<adapter::Fetched>& files);
 
 class Effects {
  public:
   // All outlive the object.
-  Effects(Clock& clock, Faults& faults, Storage& storage, engine::Engine& engine,
-          JournalFile& journal)
+  Effects(Clock& clock, Faults& faults, Storage& storage, EngineSlots& engine, JournalFile& journal)
       : clock_(clock), faults_(faults), storage_(storage), engine_(engine), journal_(journal) {}
 
   // For every phase but kIdle and kFetching.
@@ -36,7 +35,7 @@ class Effects {
   Clock& clock_;
   Faults& faults_;
   Storage& storage_;
-  engine::Engine& engine_;
+  EngineSlots& engine_;
   JournalFile& journal_;
 };
 

@@ -28,14 +28,13 @@ EvictionPlan plan_for(const std::vector<TestSpare>& spares, const SlotPressure& 
   std::vector<Resident> residents;
   for (const TestSpare& spare : spares) {
     const SteadyTime used = kPlanTime - spare.idle;
-    residents.push_back({.state = spare.state,
-                         .state_since = used,
-                         .role = spare.role,
-                         .is_closed = spare.is_closed,
-                         .leases = spare.leases,
-                         .reserved_until = spare.is_reserved ? kPlanTime + 1s : used,
-                         .last_used = used,
-                         .use_order = static_cast<std::uint64_t>(used.time_since_epoch().count())});
+    Resident& resident =
+        residents.emplace_back(Lifecycle{spare.state, spare.role, spare.is_closed});
+    resident.state_since = used;
+    resident.leases = spare.leases;
+    resident.reserved_until = spare.is_reserved ? kPlanTime + 1s : used;
+    resident.last_used = used;
+    resident.use_order = static_cast<std::uint64_t>(used.time_since_epoch().count());
   }
   std::vector<const Resident*> views;
   for (const Resident& resident : residents) views.push_back(&resident);

@@ -36,11 +36,10 @@ EngineSlots::EngineSlots(Services services, placement::Slots slots, Naming namin
     : services_(std::move(services)),
       slots_(slots),
       naming_(naming),
-      table_(services_.clock, services_.engine.traits().has_frontend ? RequestPath::kAroundAgent
-                                                                     : RequestPath::kThroughAgent),
+      table_(services_.clock,
+             traits_.has_frontend ? RequestPath::kAroundAgent : RequestPath::kThroughAgent),
       demand_names_(services_.clock, services_.storage),
-      budget_(services_.engine.traits().has_frontend ? kFrontendChangeInterval : Duration(),
-              kFrontendChangeBurst),
+      budget_(traits_.has_frontend ? kFrontendChangeInterval : Duration(), kFrontendChangeBurst),
       resident_metric_(services_.metrics.gauge("dynamod_agent_resident_adapters",
                                                "Adapters in the engine that are not kept.")),
       evictions_metric_(services_.metrics.counter("dynamod_agent_evictions_total",
@@ -56,7 +55,7 @@ EngineSlots::EngineSlots(Services services, placement::Slots slots, Naming namin
 
 Async<> EngineSlots::start() {
   CO_CHECK(co_await demand_names_.load());
-  if (traits().has_frontend) {  // gateways must know of them before the engine's first list
+  if (traits_.has_frontend) {  // gateways must know of them before the engine's first list
     for (const auto& [name, version] : demand_names_.all()) discover(name, "");
   }
   tasks_.spawn("evict adapters", sweep_forever());
@@ -75,11 +74,12 @@ Weights EngineSlots::weights_in(const std::string& directory) const {
 }
 
 Resident EngineSlots::describe(const std::string& name, Weights weights) const {
-  Resident resident{.name = name,
-                    .engine_name = engine_name_of(naming_, name, weights.digest),
-                    .weights = std::move(weights)};
-  if (traits().has_frontend) resident.slug = lora::discovery_slug(name);
-  if (traits().derives_ids) resident.lora_id = lora::lora_id(resident.engine_name);
+  Resident resident;
+  resident.name = name;
+  resident.engine_name = engine_name_of(naming_, name, weights.digest);
+  resident.weights = std::move(weights);
+  if (traits_.has_frontend) resident.slug = lora::discovery_slug(name);
+  if (traits_.derives_ids) resident.lora_id = lora::lora_id(resident.engine_name);
   return resident;
 }
 
@@ -108,7 +108,7 @@ Async<> EngineSlots::load(std::string name, std::string folder) {
   const bool may_load = co_await wait_for(clock, table_.changed(), kSlotWaitLimit, is_clear);
   ResidentPtr resident = table_.find(wanted.engine_name);
   if (!may_load) {
-    if (resident) table_.set_closed(resident, false);
+    if (resident) table_.apply(resident, ResidentEvent::kOpened);
     co_return requests_still_running(name);
   }
   if (resident &&
@@ -140,13 +140,13 @@ Async<> EngineSlots::load(std::string name, std::string folder) {
 // Dismisses what conflicts with `wanted`, and returns whether it has gone.
 bool EngineSlots::clear_way_for_kept(const Resident& wanted) {
   const std::vector<ResidentPtr> spare_rivals = rivals(wanted, table_.spares());
-  for (const ResidentPtr& rival : spare_rivals) table_.set_role(rival, Role::kUnwanted);
+  for (const ResidentPtr& rival : spare_rivals) table_.apply(rival, ResidentEvent::kDismissed);
   if (!spare_rivals.empty()) return false;
   const ResidentPtr same = table_.find(wanted.engine_name);
   if (!same) return true;
   if (same->state == ResidentState::kLoaded && same->weights == wanted.weights) return true;
   if (same->role != Role::kKept) return false;  // a load or an eviction is about to settle it
-  table_.set_closed(same, true);
+  table_.apply(same, ResidentEvent::kClosed);
   return same->leases == 0;
 }
 
@@ -154,10 +154,8 @@ Async<> EngineSlots::load_into_engine(ResidentPtr resident) {
   const Result<> loaded =
       co_await services_.engine.load(resident->engine_name, resident->weights.directory);
   note_call(resident->engine_name);
-  if (loaded) {
-    table_.set_state(resident, ResidentState::kLoaded);
-  } else if (is_unanswered(loaded.error())) {
-    table_.set_state(resident, ResidentState::kUnknown);
+  if (loaded || is_unanswered(loaded.error())) {
+    table_.apply(resident, loaded ? ResidentEvent::kConfirmed : ResidentEvent::kUnanswered);
   } else {
     forget(resident);
   }
@@ -186,7 +184,7 @@ Async<> EngineSlots::unload(std::string name) {
 Async<> EngineSlots::release(ResidentPtr resident) {
   table_.stage(resident->name, nullptr);
   if (resident->role == Role::kKept) co_return Result<>();  // a failed update: it is still serving
-  table_.set_role(resident, Role::kReleased);
+  table_.apply(resident, ResidentEvent::kReleased);
   const auto is_drained = [&resident] {
     return resident->leases == 0 || resident->role == Role::kDemand;
   };
@@ -196,27 +194,28 @@ Async<> EngineSlots::release(ResidentPtr resident) {
 
 Async<> EngineSlots::drain_and_unload(ResidentPtr resident) {
   Clock& clock = services_.clock;
-  table_.set_closed(resident, true);
+  table_.apply(resident, ResidentEvent::kClosed);
   if (clock.now() < resident->reserved_until) co_await clock.sleep_until(resident->reserved_until);
   const auto is_idle = [&resident] { return resident->leases == 0; };
   const bool is_drained = co_await wait_for(clock, table_.changed(), kSlotWaitLimit, is_idle);
-  table_.set_closed(resident, false);
+  table_.apply(resident, ResidentEvent::kOpened);
   if (!is_drained) co_return requests_still_running(resident->name);
   if (resident->state == ResidentState::kGone) co_return Result<>();
-  const ResidentState before = resident->state;
-  table_.set_state(resident, ResidentState::kUnloading);
+  const bool was_loaded = resident->state == ResidentState::kLoaded;
+  table_.apply(resident, ResidentEvent::kUnloadBegan);
   const Result<> unloaded = co_await services_.engine.unload(resident->engine_name);
   note_call(resident->engine_name);
   if (unloaded) {
     forget(resident);
   } else {
-    table_.set_state(resident, is_unanswered(unloaded.error()) ? ResidentState::kUnknown : before);
+    const bool is_there = was_loaded && !is_unanswered(unloaded.error());
+    table_.apply(resident, is_there ? ResidentEvent::kConfirmed : ResidentEvent::kUnanswered);
   }
   co_return unloaded;
 }
 
 Async<> EngineSlots::drop_spare(ResidentPtr resident) {
-  table_.set_role(resident, Role::kUnwanted);
+  table_.apply(resident, ResidentEvent::kDismissed);
   const auto is_gone = [&resident] { return resident->state == ResidentState::kGone; };
   const bool has_gone =
       co_await wait_for(services_.clock, table_.changed(), kSlotWaitLimit, is_gone);
@@ -230,7 +229,7 @@ void EngineSlots::forget(const ResidentPtr& resident) {
     services_.holds.retain(resident->weights.digest, lingers());
   }
   services_.holds.note_change();
-  table_.set_state(resident, ResidentState::kGone);
+  table_.apply(resident, ResidentEvent::kLeft);
 }
 
 }  // namespace dynamod::agent

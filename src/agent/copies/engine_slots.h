@@ -1,6 +1,6 @@
-// Owns the engine's slots; every load and unload goes through it. To the records of kept names it
-// is an Engine that holds only their adapters, under the clients' names. Beside those it places the
-// copies that requests need, and evicts them.
+// Owns the engine's slots; every load and unload goes through it. The records of kept names see
+// only their adapters, under the clients' names. Beside those it places the copies that requests
+// need, and evicts them.
 #pragma once
 
 #include <cstdint>
@@ -10,12 +10,12 @@
 #include <string>
 #include <vector>
 
-#include "agent/cache_holds.h"
 #include "agent/copies/change_budget.h"
 #include "agent/copies/demand_names.h"
 #include "agent/copies/engine_names.h"
 #include "agent/copies/resident_table.h"
 #include "agent/engine/engine.h"
+#include "agent/fetch/file_holds.h"
 #include "base/context.h"
 #include "base/task_group.h"
 #include "protocol/placement/slots.h"
@@ -25,13 +25,13 @@ namespace dynamod::agent {
 // How long a load or an unload waits for other requests to end.
 inline constexpr Duration kSlotWaitLimit = std::chrono::minutes(5);
 
-class EngineSlots final : public engine::Engine {
+class EngineSlots {
  public:
   // All outlive the object.
   struct Services : Context {
     Storage& storage;
     engine::Engine& engine;
-    CacheHolds& holds;
+    FileHolds& holds;
   };
 
   EngineSlots(Services services, placement::Slots slots, Naming naming);
@@ -65,28 +65,18 @@ class EngineSlots final : public engine::Engine {
   // a name while another version of it is reported.
   void note_engine_ended();
 
-  [[nodiscard]] std::string_view kind() const override { return services_.engine.kind(); }
-
-  [[nodiscard]] engine::Traits traits() const override { return services_.engine.traits(); }
-
-  [[nodiscard]] const std::vector<std::string>& base_names() const override {
-    return services_.engine.base_names();
-  }
-
-  [[nodiscard]] Duration lingers() const override;
+  // These are as in engine::Engine, for kept names.
+  [[nodiscard]] Duration lingers() const;
   // Keeps a resident with these weights, or loads one. It evicts idle spares to make room, and
   // exceeds the host slots if there are none.
-  [[nodiscard]] Async<> load(std::string name, std::string folder) override;
+  [[nodiscard]] Async<> load(std::string name, std::string folder);
   // Waits for the adapter's requests. With versioned names, one that gateways know is only
   // released.
-  [[nodiscard]] Async<> unload(std::string name) override;
+  [[nodiscard]] Async<> unload(std::string name);
   // Also brings the table in line with the engine.
-  [[nodiscard]] Async<std::vector<engine::HeldAdapter>> list() override;
-  [[nodiscard]] Async<engine::NextToken> next_token(std::string adapter) override;
-
-  [[nodiscard]] Task<engine::EngineHealth> health() override { return services_.engine.health(); }
-
-  [[nodiscard]] std::string warning(const std::string& name) const override;
+  [[nodiscard]] Async<std::vector<engine::HeldAdapter>> list();
+  [[nodiscard]] Async<engine::NextToken> next_token(std::string adapter);
+  [[nodiscard]] std::string warning(const std::string& name) const;
 
  private:
   using Listed = std::map<std::string, std::string>;  // the engine's name to its directory
@@ -126,6 +116,7 @@ class EngineSlots final : public engine::Engine {
   Services services_;
   placement::Slots slots_;
   Naming naming_;
+  const engine::Traits traits_ = services_.engine.traits();
   ResidentTable table_;
   DemandNames demand_names_;
   ChangeBudget budget_;

@@ -33,7 +33,7 @@ ResidentPtr EngineSlots::reusable(const Resident& wanted) const {
 }
 
 EngineSlots::Placed EngineSlots::reuse(const ResidentPtr& resident) {
-  if (resident->role == Role::kUnwanted) table_.set_role(resident, Role::kDemand);
+  if (resident->role == Role::kUnwanted) table_.apply(resident, ResidentEvent::kDemanded);
   return {resident, table_.pin(resident)};
 }
 
@@ -95,7 +95,7 @@ EngineSlots::Step EngineSlots::next_step(const Resident& wanted) {
   const auto is_kept = [](const ResidentPtr& rival) { return rival->role == Role::kKept; };
   if (!has_spare_slots() || std::ranges::any_of(in_the_way, is_kept)) return Step::kRefuse;
   for (const ResidentPtr& rival : in_the_way) {
-    if (rival->state != ResidentState::kLoading) table_.set_role(rival, Role::kUnwanted);
+    if (rival->state != ResidentState::kLoading) table_.apply(rival, ResidentEvent::kDismissed);
   }
   if (!in_the_way.empty() || table_.find(wanted.engine_name)) return Step::kWaitForName;
   const bool may_load =
@@ -139,12 +139,11 @@ Async<EngineSlots::Placed> EngineSlots::load_spare(Resident wanted, placement::V
   }
   const Result<> loaded = co_await load_into_engine(resident);
   // A frontend can reach it now, even if no request is left for it.
-  if (traits().has_frontend && resident->state != ResidentState::kGone) {
+  if (traits_.has_frontend && resident->state != ResidentState::kGone) {
     table_.bind(version, resident);
   }
   if (loaded) co_return placed;
   if (resident->state == ResidentState::kUnknown) {
-    table_.set_role(resident, Role::kUnwanted);
     demand_names_.expect_late_load(wanted.name);
     services_.holds.retain(wanted.weights.digest, kLateLoadLimit);
   }
@@ -188,12 +187,14 @@ std::optional<Duration> EngineSlots::sweep() {
   const EvictionPlan plan = plan_evictions(views, pressure, now);
   for (const std::size_t index : plan.evict) {
     budget_.spend(now);
-    table_.set_state(spares[index], ResidentState::kUnloading);
+    table_.apply(spares[index], ResidentEvent::kUnloadBegan);
     tasks_.spawn("evict an adapter", evict(spares[index]));
   }
   std::vector<bool> is_closed(spares.size());
   for (const std::size_t index : plan.close) is_closed[index] = true;
-  for (std::size_t i = 0; i < spares.size(); ++i) table_.set_closed(spares[i], is_closed[i]);
+  for (std::size_t i = 0; i < spares.size(); ++i) {
+    table_.apply(spares[i], is_closed[i] ? ResidentEvent::kClosed : ResidentEvent::kOpened);
+  }
   return plan.recheck_after;
 }
 
@@ -210,8 +211,7 @@ Async<> EngineSlots::evict(ResidentPtr resident) {
     services_.log.warning("Could not evict LoRA; will retry",
                           {{"lora", resident->name}, {"error", unloaded.error().message}});
   }
-  table_.set_state(resident, ResidentState::kUnknown);
-  table_.set_role(resident, Role::kUnwanted);
+  table_.apply(resident, ResidentEvent::kUnanswered);
   co_return Result<>();
 }
 

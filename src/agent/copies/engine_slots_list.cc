@@ -31,7 +31,7 @@ Async<std::vector<engine::HeldAdapter>> EngineSlots::list() {
 }
 
 void EngineSlots::note_engine_ended() {
-  if (!traits().has_frontend) return;
+  if (!traits_.has_frontend) return;
   std::vector<ResidentPtr> settled;
   for (const auto& [engine_name, spare] : table_.spares()) {
     if (!spare->has_call()) settled.push_back(spare);
@@ -61,7 +61,7 @@ void EngineSlots::reconcile(const Listed& listed, std::uint64_t calls_before) {
       forget(resident);
     } else if (resident->state == ResidentState::kUnknown && resident->role == Role::kKept) {
       resident->weights = weights_in(found->second);  // if it is "", the record decides
-      table_.set_state(resident, ResidentState::kLoaded);
+      table_.apply(resident, ResidentEvent::kConfirmed);
     }
   }
   for (const auto& [engine_name, directory] : listed) {
@@ -91,7 +91,7 @@ void EngineSlots::discover(const std::string& engine_name, const std::string& di
   const auto demanded = demand_names_.all().find(engine_name);
   if (demanded == demand_names_.all().end()) {
     if (!client_name && !staged(engine_name)) table_.stage(engine_name, resident);
-  } else if (traits().has_frontend) {
+  } else if (traits_.has_frontend) {
     table_.copies().bind(demanded->second, resident);
   }
 }

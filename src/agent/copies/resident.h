@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "agent/copies/lifecycle.h"
 #include "base/system/clock.h"
 #include "protocol/placement/version.h"
 
@@ -19,22 +20,8 @@ struct Weights {
   friend bool operator==(const Weights&, const Weights&) = default;
 };
 
-//   kLoading -> kLoaded -> kUnloading -> kGone
-//
-// A call without an answer leads to kUnknown. A list of the engine, or another unload, resolves it.
-enum class ResidentState : std::uint8_t { kLoading, kLoaded, kUnloading, kUnknown, kGone };
-
-// Why it is in the engine. Every resident that is not kept is a spare.
-enum class Role : std::uint8_t {
-  kKept,        // the operator wants it; it is never evicted
-  kDemand,      // requests loaded it; it stays until its slot is needed
-  kOutdated,    // as kDemand, but a newer version is here, or the agent's last run loaded it
-  kSuperseded,  // the version that was kept before an update; gateways may have no other
-  kReleased,    // the operator no longer keeps it; it serves gateways that do not know yet
-  kUnwanted,    // it serves no new request
-};
-
-struct Resident {
+// Only ResidentTable::apply() changes its lifecycle.
+struct Resident : Lifecycle {
   std::uint64_t serial = 0;
   std::string name = {};  // the clients' name
   std::string engine_name = {};
@@ -43,11 +30,7 @@ struct Resident {
   std::string slug = {};
   std::optional<std::uint32_t> lora_id = {};
 
-  ResidentState state = ResidentState::kLoading;
   SteadyTime state_since{};
-  Role role = Role::kDemand;
-  bool is_closed = false;  // it takes no new request, so that it becomes idle
-
   std::uint32_t leases = 0;
   SteadyTime reserved_until{};  // for requests that bypass the agent
   SteadyTime last_used{};

@@ -40,48 +40,28 @@ ResidentPtr ResidentTable::add(Resident resident) {
   return added;
 }
 
-void ResidentTable::set_state(const ResidentPtr& resident, ResidentState state) {
-  DYN_ASSERT(resident->state != ResidentState::kGone);
-  DYN_ASSERT(state != ResidentState::kUnloading || resident->leases == 0);
-  resident->state = state;
-  resident->state_since = clock_.now();
-  const bool may_be_reached = copies_.path() == RequestPath::kAroundAgent &&
-                              resident->role != Role::kKept && state != ResidentState::kGone;
-  if (state != ResidentState::kLoaded && !may_be_reached) copies_.unbind_all(*resident);
+void ResidentTable::apply(const ResidentPtr& resident, ResidentEvent event) {
+  DYN_ASSERT(event != ResidentEvent::kUnloadBegan || resident->leases == 0);
+  Lifecycle& now = *resident;
+  const Lifecycle before = std::exchange(now, transition(now, event));
+  if (now == before) return;
+  const bool is_kept = now.role == Role::kKept;
+  const bool is_gone = now.state == ResidentState::kGone;
+  const bool has_new_state = now.state != before.state;
+  if (has_new_state) resident->state_since = clock_.now();
+  if ((is_kept && !is_gone) != (before.role == Role::kKept)) copies_.announce(Urgency::kHoldings);
+  const bool may_be_reached = copies_.path() == RequestPath::kAroundAgent && !is_kept && !is_gone;
+  const bool has_stopped = has_new_state && now.state != ResidentState::kLoaded;
+  if (!may_be_reached && (has_stopped || now.role == Role::kUnwanted))
+    copies_.unbind_all(*resident);
   copies_.report(*resident);
-  if (resident->role == Role::kKept) refresh(resident->name);
-  if (state == ResidentState::kGone) {
-    if (resident->role == Role::kKept) copies_.announce(Urgency::kHoldings);
-    spares_.erase(resident->engine_name);
-    residents_.erase(resident->engine_name);
-  }
-  notify();
-}
-
-void ResidentTable::set_role(const ResidentPtr& resident, Role role) {
-  DYN_ASSERT(resident->role != Role::kKept && role != Role::kKept);
-  assign_role(resident, role);
-}
-
-void ResidentTable::assign_role(const ResidentPtr& resident, Role role) {
-  if (resident->role == role || resident->state == ResidentState::kGone) return;
-  if (resident->role == Role::kKept || role == Role::kKept) copies_.announce(Urgency::kHoldings);
-  resident->role = role;
-  if (role == Role::kKept) {
+  if (is_kept && has_new_state) refresh(resident->name);
+  if (is_gone) residents_.erase(resident->engine_name);
+  if (now.role == Role::kKept || is_gone) {
     spares_.erase(resident->engine_name);
   } else {
     spares_[resident->engine_name] = resident;
   }
-  if (role == Role::kUnwanted && copies_.path() == RequestPath::kThroughAgent) {
-    copies_.unbind_all(*resident);
-  }
-  copies_.report(*resident);
-  notify();
-}
-
-void ResidentTable::set_closed(const ResidentPtr& resident, bool is_closed) {
-  if (std::exchange(resident->is_closed, is_closed) == is_closed) return;
-  copies_.report(*resident);
   notify();
 }
 
@@ -106,10 +86,7 @@ void ResidentTable::set_claim(const std::string& name, Claim claim) {
 void ResidentTable::stage(const std::string& name, const ResidentPtr& resident) {
   KeptName& kept = kept_[name];
   const ResidentPtr before = std::exchange(kept.staged, resident);
-  if (resident) {
-    assign_role(resident, Role::kKept);
-    set_closed(resident, false);
-  }
+  if (resident) apply(resident, ResidentEvent::kStaged);
   demote(before, kept);
   refresh(name);
   notify();
@@ -118,7 +95,8 @@ void ResidentTable::stage(const std::string& name, const ResidentPtr& resident) 
 void ResidentTable::demote(const ResidentPtr& resident, const KeptName& kept) {
   if (!resident || resident == kept.staged || resident == kept.serving) return;
   use(*resident);  // its idle time begins now
-  assign_role(resident, resident->versions.empty() ? Role::kUnwanted : Role::kSuperseded);
+  apply(resident,
+        resident->versions.empty() ? ResidentEvent::kAbandoned : ResidentEvent::kReplaced);
 }
 
 // Derives `serving` and its version from the claim and the staged resident.
@@ -160,12 +138,13 @@ void ResidentTable::set_kept_version(const ResidentPtr& resident,
 
 void ResidentTable::bind(const placement::Version& version, const ResidentPtr& resident,
                          Track track) {
-  const Role outdated =
-      copies_.path() == RequestPath::kAroundAgent ? Role::kUnwanted : Role::kOutdated;
+  const ResidentEvent outdated = copies_.path() == RequestPath::kAroundAgent
+                                     ? ResidentEvent::kDismissed
+                                     : ResidentEvent::kOvertaken;
   for (const CopyPtr& copy : copies_.copies_of(version.uid)) {
     if (copy->is_canary != (track == Track::kCanary)) continue;
-    const ResidentPtr& other = copy->resident;
-    if (other && other != resident && other->role == Role::kDemand) assign_role(other, outdated);
+    const ResidentPtr other = copy->resident;
+    if (other && other != resident && other->role == Role::kDemand) apply(other, outdated);
   }
   copies_.bind(version, resident, track);
   notify();
@@ -177,9 +156,8 @@ void ResidentTable::drop_model(const std::string& uid) {
     if (!resident) continue;
     if (copies_.path() == RequestPath::kThroughAgent) copies_.unbind(copy);
     const auto is_other = [&uid](const placement::Version& version) { return version.uid != uid; };
-    if (resident->role != Role::kKept && std::ranges::none_of(resident->versions, is_other)) {
-      assign_role(resident, Role::kUnwanted);
-    }
+    if (std::ranges::none_of(resident->versions, is_other))
+      apply(resident, ResidentEvent::kDismissed);
   }
 }
 

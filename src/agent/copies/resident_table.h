@@ -61,12 +61,9 @@ class ResidentTable {
 
   // Its engine name must be free, and its role must not be kKept: stage() makes it that.
   ResidentPtr add(Resident resident);
-  // kGone removes it. In every state but kLoaded it loses its versions, unless it is a spare that a
-  // frontend may still reach.
-  void set_state(const ResidentPtr& resident, ResidentState state);
-  // For a spare.
-  void set_role(const ResidentPtr& resident, Role role);
-  void set_closed(const ResidentPtr& resident, bool is_closed);
+  // One that has left is removed. It loses its versions unless it is loaded and wanted, or is a
+  // spare that a frontend may still reach.
+  void apply(const ResidentPtr& resident, ResidentEvent event);
 
   void set_claim(const std::string& name, Claim claim);
   // A resident that is then neither staged nor serving becomes superseded, or unwanted if it
@@ -96,7 +93,6 @@ class ResidentTable {
   void set_short_of_slots(bool is_short) { is_short_of_slots_ = is_short; }
 
  private:
-  void assign_role(const ResidentPtr& resident, Role role);
   void demote(const ResidentPtr& resident, const KeptName& kept);
   void refresh(const std::string& name);
   void set_kept_version(const ResidentPtr& resident, std::optional<placement::Version> version);

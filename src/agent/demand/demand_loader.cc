@@ -123,7 +123,7 @@ Task<DemandLoad::Outcome> DemandLoader::fetch_and_place(std::shared_ptr<DemandLo
     }
     co_return refuse(request, {reason, fmt::format("{}: {}", kDiskFull, error.message)}, kDiskFull);
   }
-  const adapter::Fetched& fetched = files->fetched;
+  const adapter::Fetched& fetched = *files;
   if (!fetched.report.problems.empty()) {
     const adapter::Problem& problem = fetched.report.problems.front();
     co_return refuse(request, {problem.reason, problem.message});
@@ -155,9 +155,8 @@ Task<DemandLoad::Outcome> DemandLoader::fetch_and_place(std::shared_ptr<DemandLo
 
 std::optional<CarryRefusal> DemandLoader::bind(const CarriedRequest& request,
                                                const ResidentPtr& resident) {
-  const bool is_spare = resident->role != Role::kKept;
   if (services_.revocations.contains(request.version.uid)) {
-    if (is_spare && resident->versions.empty()) table_.set_role(resident, Role::kUnwanted);
+    if (resident->versions.empty()) table_.apply(resident, ResidentEvent::kDismissed);
     table_.drop_model(request.version.uid);
     return CarryRefusal{RefusalKind::kRevoked};
   }
@@ -166,7 +165,7 @@ std::optional<CarryRefusal> DemandLoader::bind(const CarriedRequest& request,
                   {lora::EndpointReason::kCapacityExceeded, "another load has claimed its name"})
         .error();
   }
-  if (is_spare) table_.set_role(resident, Role::kDemand);
+  table_.apply(resident, ResidentEvent::kDemanded);
   table_.bind(request.version, resident, request.is_canary ? Track::kCanary : Track::kStable);
   return std::nullopt;
 }

@@ -87,7 +87,7 @@ Task<LeaseResult> Leases::ensure(CarriedRequest request) {
     const auto serves = [&request](const auto& held) { return request.version.is_served_by(held); };
     if (other && other->role == Role::kDemand && other->state == ResidentState::kLoaded &&
         std::ranges::none_of(other->versions, serves)) {
-      table_.set_role(other, Role::kUnwanted);
+      table_.apply(other, ResidentEvent::kDismissed);
     }
   }
   LeaseResult result = co_await acquire(std::move(request));
@@ -154,9 +154,8 @@ std::optional<LeaseResult> Leases::answer_now(const CarriedRequest& request, Loa
   if (needs_name && copy->name != request.model) return std::nullopt;
   const ResidentPtr resident = copy->resident;
   // A canary may be an earlier version, whose copy would otherwise expire.
-  const bool is_reclaimed =
-      resident->role == Role::kReleased || (request.is_canary && resident->role != Role::kKept);
-  if (is_reclaimed && !request.uri.empty()) table_.set_role(resident, Role::kDemand);
+  const bool is_reclaimed = resident->role == Role::kReleased || request.is_canary;
+  if (is_reclaimed && !request.uri.empty()) table_.apply(resident, ResidentEvent::kDemanded);
   // The promotion of a model without kept copies reaches the agent only through its requests.
   if (copy->is_canary && !request.is_canary) table_.bind(copy->version, resident);
   return table_.lease(copy, resident, kind);
@@ -175,7 +174,7 @@ std::optional<LeaseResult> Leases::answer_by_name(const std::string& name, LoadK
   }
   if (is_kept_copy_coming({name})) return std::nullopt;
   // An engine that reports no base model, such as the mock, refuses unknown names itself.
-  if (adapters.slots().base_names().empty() && !table_.find(name)) {
+  if (!adapters.knows_base_names() && !table_.find(name)) {
     return table_.lease(nullptr, nullptr, kind);
   }
   return std::unexpected(CarryRefusal{CarryRefusal::Kind::kUnknown,

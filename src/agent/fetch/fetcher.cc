@@ -22,13 +22,33 @@ Fetcher::Fetch::Fetch(Fetcher& fetcher, FetchRequest request)
   entry_ = fetcher.fetches_.emplace(request_.name, this);
 }
 
-Async<CacheHolds::PinnedFetch> Fetcher::Fetch::run() {
-  auto fetching = fetcher_.holds_.fetch_pinned(request_.uri, request_.pin, watch_);
-  auto files = co_await interruptible<CacheHolds::PinnedFetch>(interruption_, std::move(fetching));
-  if (files) co_return *std::move(files);
-  fetcher_.holds_.note_change();  // the cache may have taken a hold at the last moment
-  co_return fail(Error::Kind::kCancelled,
-                 "a later load, an unload or the model's deletion has superseded it");
+Fetcher::Fetch::~Fetch() {
+  fetcher_.fetches_.erase(entry_);
+  fetcher_.holds_.note_change();
+}
+
+Async<adapter::Fetched> Fetcher::Fetch::run() {
+  auto files = co_await interruptible<adapter::Fetched>(interruption_, fetch_and_hold());
+  co_return std::move(files).value_or(
+      fail(Error::Kind::kCancelled,
+           "a later load, an unload or the model's deletion has superseded it"));
+}
+
+// The digest is known only at the end of a fetch, so the files may have been released by then. The
+// second attempt is held from its start, and a third is needed only if the source has changed.
+Async<adapter::Fetched> Fetcher::Fetch::fetch_and_hold() {
+  for (int attempt = 0; attempt < 3; ++attempt) {
+    const std::uint64_t updates_before = fetcher_.holds_.finished_updates();
+    CO_TRY(adapter::Fetched fetched,
+           co_await fetcher_.storage_.fetch(request_.uri, request_.pin, watch_));
+    digest_ = fetched.adapter.digest;
+    if (!fetched.report.problems.empty()) co_return fetched;
+    const bool is_held = co_await fetcher_.holds_.confirm(digest_, updates_before);
+    if (is_held) co_return fetched;
+  }
+  co_return fail(Error::Kind::kUnavailable,
+                 "the adapter's files left the cache before they could be loaded; check the "
+                 "cache's disk, or raise --cache-size");
 }
 
 void Fetcher::Fetch::join() {
@@ -38,6 +58,12 @@ void Fetcher::Fetch::join() {
 
 void Fetcher::Fetch::leave() {
   if (--waiters_ == 0 && is_superseded_) std::shared_ptr(interruption_)->interrupt();
+}
+
+FileHolds::Digests Fetcher::digests() const {
+  FileHolds::Digests digests;
+  for (const auto& [name, fetch] : fetches_) digests.insert(fetch->digest_);
+  return digests;
 }
 
 void Fetcher::supersede_name(const std::string& name) {

@@ -9,7 +9,7 @@
 #include <memory>
 #include <string>
 
-#include "agent/cache_holds.h"
+#include "agent/fetch/file_holds.h"
 #include "base/interruptible.h"
 
 namespace dynamod::agent {
@@ -33,10 +33,11 @@ class Fetcher {
     Fetch(const Fetch&) = delete;
     Fetch& operator=(const Fetch&) = delete;
 
-    ~Fetch() { fetcher_.fetches_.erase(entry_); }
+    ~Fetch();
 
-    // Call once. As CacheHolds::fetch_pinned(), and error kCancelled if it was superseded.
-    [[nodiscard]] Async<CacheHolds::PinnedFetch> run();
+    // Call once. As Storage::fetch(), and error kCancelled if it was superseded. Unless the report
+    // has problems, the files stay in the cache for as long as the object exists.
+    [[nodiscard]] Async<adapter::Fetched> run();
 
     // Null until bytes are expected.
     [[nodiscard]] std::shared_ptr<const adapter::Progress> progress() const {
@@ -50,17 +51,23 @@ class Fetcher {
    private:
     friend Fetcher;
 
+    Async<adapter::Fetched> fetch_and_hold();
+
     Fetcher& fetcher_;
     FetchRequest request_;
     std::multimap<std::string, Fetch*>::iterator entry_;
     std::shared_ptr<adapter::Watch> watch_ = std::make_shared<adapter::Watch>();
     std::shared_ptr<Interruption> interruption_ = std::make_shared<Interruption>();
+    std::string digest_;  // once the files have arrived
     std::size_t waiters_ = 0;
     bool is_superseded_ = false;
   };
 
-  // `holds` outlives the fetcher.
-  explicit Fetcher(CacheHolds& holds) : holds_(holds) {}
+  // Both outlive the fetcher.
+  Fetcher(Storage& storage, FileHolds& holds) : storage_(storage), holds_(holds) {}
+
+  // The files that have arrived for loads that are still running.
+  [[nodiscard]] FileHolds::Digests digests() const;
 
   // For an unload.
   void supersede_name(const std::string& name);
@@ -73,7 +80,8 @@ class Fetcher {
 
   static void supersede(Fetches::iterator first, Fetches::iterator last, const Filter& matches);
 
-  CacheHolds& holds_;
+  Storage& storage_;
+  FileHolds& holds_;
   Fetches fetches_;
 };
 

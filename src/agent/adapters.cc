@@ -346,7 +346,7 @@ std::vector<std::string> Adapters::capabilities() const {
   for (const std::string_view word :
        {placement::kCanStreamHoldings, placement::kCanLoadOnDemand, placement::kCanResolve,
         placement::kCanRevoke, placement::kCanEnsure, placement::kCanEnforceTerms,
-        placement::kCanUsePeers, placement::kCanSupersede}) {
+        placement::kCanSupersede}) {
     words.emplace_back(word);
   }
   if (!services_.engine.traits().has_frontend) words.emplace_back(placement::kCanCarry);

@@ -70,6 +70,7 @@ Result<CarriedRequest> read_carried_request(const http::Headers& headers) {
   TRY(request.terms, terms_in(headers));
   request.version.digest = request.terms.digest;
   request.is_canary = headers.find(placement::kVersionHeader) == placement::kCanaryVersion;
+  request.is_check = headers.find(placement::kCheckHeader).has_value();
   auto peers = placement::parse_peers(headers.find(placement::kPeersHeader).value_or(""));
   if (!peers) return bad_header(placement::kPeersHeader, peers.error().message);
   request.peers = *std::move(peers);

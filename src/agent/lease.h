@@ -37,6 +37,7 @@ struct CarriedRequest {
   bool is_canary = false;               // `version` serves beside the model's stable one
   std::vector<std::string> peers = {};  // as in worker::LoadRequest
   std::string known_digest = {};        // likewise
+  bool is_check = false;                // see placement::kCheckHeader
 
   friend bool operator==(const CarriedRequest&, const CarriedRequest&) = default;
 };

@@ -54,9 +54,9 @@ class DiskStorage final : public Storage {
     co_return co_await store_.fetch(std::move(uri), std::move(pin), std::move(watch));
   }
 
-  Async<adapter::Resolved> resolve(std::string uri, lora::SourceTerms terms) override {
+  Async<adapter::Resolved> resolve(std::string uri, adapter::Pin pin) override {
     if (before_fetch_) co_await before_fetch_();
-    co_return co_await store_.resolve(std::move(uri), std::move(terms));
+    co_return co_await store_.resolve(std::move(uri), std::move(pin.terms));
   }
 
   Async<bool> is_intact(std::string digest) override {

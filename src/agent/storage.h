@@ -22,9 +22,8 @@ class Storage {
   // As adapter::Store::fetch(). The cache holds the result until hold_only() leaves it out.
   [[nodiscard]] virtual Async<adapter::Fetched> fetch(std::string uri, adapter::Pin pin,
                                                       std::shared_ptr<adapter::Watch> watch) = 0;
-  // As adapter::Store::resolve().
-  [[nodiscard]] virtual Async<adapter::Resolved> resolve(std::string uri,
-                                                         lora::SourceTerms terms) = 0;
+  // As adapter::Store::resolve(), with the terms of `pin`.
+  [[nodiscard]] virtual Async<adapter::Resolved> resolve(std::string uri, adapter::Pin pin) = 0;
   // Whether the cached files are still whole. If so, the cache holds them as after a fetch.
   [[nodiscard]] virtual Async<bool> is_intact(std::string digest) = 0;
   // The digests that the cache keeps for this agent, including those of its last run.

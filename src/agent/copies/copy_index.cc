@@ -42,7 +42,8 @@ CopyPtr CopyIndex::find_open(const placement::Version& version) const {
        next != copies_.end() && any_digest.is_served_by(next->first); ++next) {
     const CopyPtr& copy = next->second;
     if (!version.is_served_by(copy->version)) continue;
-    if (copy->is_canary && !placement::accepts_canary_copy(version)) continue;
+    const bool is_identified = placement::accepts_canary_copy(version) || copy->version == version;
+    if (copy->is_canary && !is_identified) continue;
     if (!copy->resident || !copy->resident->is_open()) continue;
     if (!best || is_kept_copy(*copy)) best = copy;
   }

@@ -125,6 +125,7 @@ class EngineSlots {
   std::uint64_t turns_ended_ = 0;
   Broadcast turn_ended_;
   bool wants_slot_ = false;  // the call whose turn it is waits for one
+  std::string turn_uid_;     // of that call's model
   std::optional<SteadyTime> short_since_;
 
   // A list says nothing about a name whose load or unload ended after the list began.

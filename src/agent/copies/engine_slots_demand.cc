@@ -67,6 +67,7 @@ Async<EngineSlots::Placed> EngineSlots::place(std::string name, placement::Versi
     if (step != Step::kWaitForSlot && step != Step::kLoad) break;
     const std::uint64_t turn = turns_given_++;
     while (turns_ended_ < turn) co_await turn_ended_.wait();
+    turn_uid_ = version.uid;
     step = co_await wait_for_slot(wanted);
     std::optional<Result<Placed>> placed;
     if (step == Step::kLoad) {
@@ -183,7 +184,8 @@ std::optional<Duration> EngineSlots::sweep() {
     spares.push_back(spare);
     views.push_back(spare.get());
   }
-  const SlotPressure pressure{excess, now - short_since_.value_or(now), budget_.available(now)};
+  const SlotPressure pressure{excess, now - short_since_.value_or(now), budget_.available(now),
+                              wants_slot_ ? std::string_view(turn_uid_) : std::string_view()};
   const EvictionPlan plan = plan_evictions(views, pressure, now);
   for (const std::size_t index : plan.evict) {
     budget_.spend(now);

@@ -2,7 +2,9 @@
 #include "agent/copies/eviction.h"
 
 #include <algorithm>
+#include <functional>
 #include <tuple>
+#include <utility>
 
 namespace dynamod::agent {
 
@@ -72,6 +74,17 @@ EvictionPlan plan_evictions(std::span<const Resident* const> spares, const SlotP
     if (standing == Standing::kBusy) plan.close.push_back(i);
   }
   std::size_t needed = pressure.excess - std::min(pressure.excess, leaving + plan.evict.size());
+  // It may be the accepted version, and the load a trial that fails.
+  const auto is_own = [&](std::size_t i) {
+    return spares[i]->role == Role::kDemand &&
+           std::ranges::count(spares[i]->versions, pressure.uid, &placement::Version::uid) > 0;
+  };
+  const auto others = std::ranges::count_if(idle, std::not_fn(is_own)) +
+                      std::ranges::count_if(plan.close, std::not_fn(is_own));
+  if (std::cmp_greater_equal(others, needed)) {
+    std::erase_if(idle, is_own);
+    std::erase_if(plan.close, is_own);
+  }
   keep_lowest(idle, needed, [spares](std::size_t i) {
     return std::tuple(spares[i]->role != Role::kReleased, spares[i]->use_order);
   });

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <optional>
 #include <span>
+#include <string_view>
 #include <vector>
 
 #include "agent/copies/resident.h"
@@ -29,6 +30,7 @@ struct SlotPressure {
   std::size_t excess = 0;  // residents, and a load that waits for a slot, beyond the host slots
   Duration lasted = {};
   std::size_t unloads_max = SIZE_MAX;  // that the engine's budget allows now
+  std::string_view uid = {};           // of the model whose load waits for a slot
 };
 
 struct EvictionPlan {
@@ -38,7 +40,8 @@ struct EvictionPlan {
 };
 
 // Evicts what has expired, then idle residents for the excess: released ones first, then the least
-// recently used. If that is not enough, it closes those with the fewest requests.
+// recently used. If that is not enough, it closes those with the fewest requests. Another
+// version of the waiting model that demand loaded leaves only if no other resident can.
 [[nodiscard]] EvictionPlan plan_evictions(std::span<const Resident* const> spares,
                                           const SlotPressure& pressure, SteadyTime now);
 

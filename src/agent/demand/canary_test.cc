@@ -186,5 +186,34 @@ TEST_F(CanaryTest, WithoutVersionedNamesItDoesNotDisplaceTheStableVersion) {
   EXPECT_EQ(ask(v1_), "hit");
 }
 
+TEST_F(CanaryTest, ItsLoadSparesTheStableVersionWhileAnotherSlotCanBeFreed) {
+  ask(v1_);
+  ask(model("b"));
+  EXPECT_EQ(ask(as_canary(v2_)), "fetch");
+  EXPECT_EQ(ask(v1_), "hit");
+
+  ask(model("b"));  // evicts the canary
+  Pending busy = begin(model("b"));
+  const Pending trial = begin(as_canary(v2_));
+  loop.run_for(5s);
+  EXPECT_EQ(word_of(trial), "waiting");
+  busy.reset();
+  loop.run_for(1s);
+  EXPECT_EQ(word_of(trial), "disk");
+  EXPECT_EQ(ask(v1_), "hit");
+}
+
+TEST_F(CanaryTest, ItsLoadTakesTheStableVersionsSlotIfThereIsNoOther) {
+  keep(model("b"));
+  ask(v1_);
+  EXPECT_EQ(ask(as_canary(v2_)), "fetch");
+  EXPECT_THAT(in_engine(), ElementsAre("a", "b"));
+}
+
+TEST_F(CanaryTest, ItsCopyServesTheSameVersionEvenWithoutARevision) {
+  ask(as_canary(without_revision(v2_)));
+  EXPECT_EQ(ask(without_uri(without_revision(v2_))), "hit");
+}
+
 }  // namespace
 }  // namespace dynamod::agent

@@ -16,6 +16,9 @@ using RefusalKind = CarryRefusal::Kind;
 // A source's errors name buckets, paths and credentials' origins, which clients need not know.
 constexpr std::string_view kSourceErrorShown =
     "its source could not be used; the log of the worker's agent has the details";
+constexpr std::string_view kSourceChangedShown =
+    "its files were changed after they were accepted; restore them, or accept the new ones by "
+    "changing the DynamoModel's annotation dynamod.dev/reconcile";
 constexpr std::string_view kDiskFull = "the cache's disk has no room for it";
 
 }  // namespace
@@ -45,9 +48,8 @@ std::shared_ptr<DemandLoad> DemandLoader::find(const placement::Version& version
 
 std::expected<std::shared_ptr<DemandLoad>, CarryRefusal> DemandLoader::start(
     const CarriedRequest& request) {
-  if (auto answer = services_.adapters.failures().recent_answer(request)) {
-    return std::unexpected(*std::move(answer));
-  }
+  auto answer = services_.adapters.failures().recent_answer(request);
+  if (answer && !request.is_check) return std::unexpected(*std::move(answer));
   if (loads_.size() >= kDemandLoadsMax) {
     return std::unexpected(CarryRefusal{
         RefusalKind::kBusy, fmt::format("Model '{}' is not loaded, and this worker is loading {} "
@@ -118,6 +120,9 @@ Task<DemandLoad::Outcome> DemandLoader::fetch_and_place(std::shared_ptr<DemandLo
           RefusalKind::kElsewhere, fmt::format("Model '{}' has changed: try again", name)});
     }
     const lora::EndpointReason reason = adapter::source_reason(error.kind);
+    if (reason == lora::EndpointReason::kSourceChanged) {
+      co_return refuse(request, {reason, error.message}, kSourceChangedShown);
+    }
     if (reason != lora::EndpointReason::kCapacityExceeded) {
       co_return refuse(request, {reason, error.message}, kSourceErrorShown);
     }

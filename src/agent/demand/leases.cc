@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "agent/copies/wait.h"
+#include "base/with_timeout.h"
 
 namespace dynamod::agent {
 
@@ -95,6 +96,32 @@ Task<LeaseResult> Leases::ensure(CarriedRequest request) {
     resident->reserved_until = services_.clock.now() + kEnsuredFor;
   }
   co_return result;
+}
+
+// The engine's text stays out of the failure, as for a client's request.
+Task<CheckResult> Leases::check(CarriedRequest request, std::string engine_name) {
+  Adapters& adapters = services_.adapters;
+  if (adapters.progress().state != placement::EngineProgress::kNormal) {
+    co_return CheckResult::kPassed;
+  }
+  auto asking = adapters.slots().next_token(std::move(engine_name));
+  const Result<engine::NextToken> token =
+      co_await with_timeout(services_.clock, kCheckLimit, "check", std::move(asking));
+  if (token) {
+    note_success(request);
+    co_return CheckResult::kPassed;
+  }
+  const Error::Kind kind = token.error().kind;
+  if (kind == Error::Kind::kMayHaveArrived) {
+    adapters.request_poll();
+    co_return CheckResult::kDropped;
+  }
+  if (kind != Error::Kind::kInternal) co_return CheckResult::kPassed;
+  services_.log.warning("The engine failed the check of a LoRA",
+                        {{"lora", request.model}, {"error", token.error().message}});
+  note_failure(request, lora::EndpointReason::kLoadFailed,
+               "the engine answered a request with a server error; see its log");
+  co_return CheckResult::kFailed;
 }
 
 Task<bool> Leases::recheck(Lease lease) {

@@ -16,6 +16,10 @@ namespace dynamod::agent {
 inline constexpr std::size_t kHeldRequestsMax = 2048;
 // How long an ensured copy is spared. A gateway retries the frontend for 2 s after a load.
 inline constexpr Duration kEnsuredFor = std::chrono::seconds(3);
+// An engine that has not answered a check's request by then is busy. The operator waits longer.
+inline constexpr Duration kCheckLimit = std::chrono::seconds(3);
+
+enum class CheckResult : std::uint8_t { kPassed, kFailed, kDropped };
 
 class Leases final : public LeaseSource {
  public:
@@ -44,6 +48,9 @@ class Leases final : public LeaseSource {
 
   // As acquire(), for a request that will bypass the agent.
   [[nodiscard]] Task<LeaseResult> ensure(CarriedRequest request);
+  // Sends the engine one minimal request for a copy that the caller has leased. It passes unless
+  // the engine fails or drops it.
+  [[nodiscard]] Task<CheckResult> check(CarriedRequest request, std::string engine_name);
 
   // Refuses these models from now on. Kept copies stay until the operator releases them.
   void revoke(const std::vector<std::string>& uids);

@@ -40,6 +40,20 @@ http::Response probe_response(bool passes, const Adapters& adapters) {
   return http::json_response(passes ? 200 : 503, encode_json(json::object{{"engine", state}}));
 }
 
+http::Response check_refused(CheckResult result, const std::string& model) {
+  if (result == CheckResult::kDropped) {
+    return refusal_response(inference::Api::kOpenAi,
+                            {.message = fmt::format("The engine dropped a request for '{}'", model)});
+  }
+  http::Response response = inference::error_response(
+      inference::Api::kOpenAi,
+      {502, std::string(placement::kCheckFailedCode),
+       fmt::format("Model '{}' is loaded, but the engine fails its requests: see the engine's log",
+                   model)});
+  response.headers.set(placement::kRefusalHeader, std::string(placement::kRefusalFailed));
+  return response;
+}
+
 Async<json::object> read_object(std::unique_ptr<http::Body> body) {
   CO_TRY(const std::string text, co_await http::read_all(std::move(body), kControlBodyMax));
   CO_TRY(json::value value, decode_json(text));
@@ -91,8 +105,12 @@ Async<http::Response> PlacementServer::ensure(http::Request request) {
                                        : wanted.error().message;
     co_return inference::error_response(inference::Api::kOpenAi, {.message = message});
   }
-  const LeaseResult lease = co_await services_.leases.ensure(*std::move(wanted));
+  const LeaseResult lease = co_await services_.leases.ensure(*wanted);
   if (!lease) co_return refusal_response(inference::Api::kOpenAi, lease.error());
+  if (wanted->is_check) {
+    const CheckResult result = co_await services_.leases.check(*wanted, lease->engine_name());
+    if (result != CheckResult::kPassed) co_return check_refused(result, wanted->model);
+  }
   http::Response response = http::json_response(200, R"({"status":"success"})");
   response.headers.set(placement::kLoadHeader, std::string(to_string(lease->load())));
   if (!lease->digest().empty()) response.headers.set(placement::kDigestHeader, lease->digest());
@@ -115,7 +133,7 @@ Async<http::Response> PlacementServer::resolve(http::Request request) {
   }
   const CountGuard running(resolving_);
   const Result<adapter::Resolved> resolved =
-      co_await services_.storage.resolve(std::move(uri), std::move(pin->terms));
+      co_await services_.storage.resolve(std::move(uri), *std::move(pin));
   services_.adapters.holds().note_change();  // it may have fetched the adapter
   if (!resolved) {
     const Error& error = resolved.error();

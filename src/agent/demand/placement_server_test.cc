@@ -2,6 +2,7 @@
 #include "agent/demand/demand_fixture.h"
 #include "base/text/url.h"
 #include "protocol/placement/capabilities.h"
+#include "protocol/worker/ensure.h"
 
 namespace dynamod::agent {
 namespace {
@@ -330,6 +331,62 @@ TEST_F(PlacementRoutesTest, AShutdownLetsRequestsFinish) {
   EXPECT_EQ(ask(model("a")), "elsewhere");
   loop.settle();
   EXPECT_EQ(callers.size(), 0U) << "the stream of holdings has ended";
+}
+
+class CheckTest : public DemandTest {
+ protected:
+  using Kind = worker::EnsureOutcome::Kind;
+
+  // As the operator reads the answer.
+  worker::EnsureOutcome ensure(bool is_check) {
+    const worker::EnsureRequest wanted{.name = "a",
+                                       .uid = a_.version.uid,
+                                       .uri = a_.uri,
+                                       .revision = a_.version.revision,
+                                       .hold = 5s,
+                                       .is_canary = false,
+                                       .is_check = is_check};
+    http::Request request{"POST", "/v1/ensure", worker::ensure_headers(wanted)};
+    http::Response response = loop.await(whole->handler().handle(std::move(request))).value();
+    const std::string body = loop.await(http::read_all(std::move(response.body), 4096)).value();
+    if (response.status == 200) {
+      return {.kind = Kind::kLoaded, .digest = response.headers.get(placement::kDigestHeader)};
+    }
+    worker::Answer answer = worker::read_answer(response.status, "application/json", body);
+    answer.refusal = response.headers.get(placement::kRefusalHeader);
+    return worker::read_ensure_answer(wanted, answer);
+  }
+
+  CarriedRequest a_ = model("a");
+};
+
+TEST_F(CheckTest, LoadsTheOrdinaryCopyAlthoughItsLoadHasJustFailed) {
+  engine.load_failures[""] = {Error::Kind::kInvalid, "refused"};
+  EXPECT_EQ(ensure(false).kind, Kind::kFailed);
+  EXPECT_EQ(ensure(false).kind, Kind::kFailed);
+  const worker::EnsureOutcome checked = ensure(true);
+  EXPECT_EQ(checked.kind, Kind::kLoaded);
+  EXPECT_FALSE(adapters->slots().table().copies().snapshot().at(0).is_canary);
+  EXPECT_EQ(acquire(without_uri(a_))->digest(), checked.digest);
+}
+
+TEST_F(CheckTest, FailsOnlyOnTheEnginesServerError) {
+  using enum Error::Kind;
+  for (const auto& [error, expected] : {std::pair(kInvalid, Kind::kLoaded),
+                                        {kTimeout, Kind::kLoaded},
+                                        {kMayHaveArrived, Kind::kRefused},
+                                        {kInternal, Kind::kNoOutput}}) {
+    engine.answer_failure = Error{error, "no"};
+    EXPECT_EQ(ensure(true).kind, expected);
+    EXPECT_EQ(ensure(false).kind, Kind::kLoaded);
+  }
+  EXPECT_THAT(adapters->failures().list(), SizeIs(1));
+  adapters->set_progress({placement::EngineProgress::kSuspect});
+  EXPECT_EQ(ensure(true).kind, Kind::kLoaded);
+  adapters->set_progress({});
+  engine.answer_failure.reset();
+  EXPECT_EQ(ensure(true).kind, Kind::kLoaded);
+  EXPECT_THAT(adapters->failures().list(), IsEmpty());
 }
 
 }  // namespace

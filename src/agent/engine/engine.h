@@ -83,6 +83,7 @@ class Engine {
   [[nodiscard]] virtual Async<> unload(std::string name) = 0;
   [[nodiscard]] virtual Async<std::vector<HeldAdapter>> list() = 0;
   // With `adapter`, or without one when it is "". kNotFound: it does not know the adapter yet.
+  // kInternal: it failed the request with a 5xx that means neither "busy" nor "unsupported".
   [[nodiscard]] virtual Async<NextToken> next_token(std::string adapter) = 0;
   [[nodiscard]] virtual Task<EngineHealth> health() = 0;
 

@@ -41,7 +41,10 @@ Async<EngineAnswer> EngineHttp::post(std::string path, json::object body, Durati
 Async<NextToken> EngineHttp::next_token(json::object request, Duration limit) {
   CO_TRY(const EngineAnswer answer, co_await post(kCompletionsPath, std::move(request), limit));
   if (answer.status == 200) co_return read_next_token(answer.body);
-  const auto kind = answer.status == 404 ? Error::Kind::kNotFound : Error::Kind::kInvalid;
+  Error::Kind kind = answer.status == 404 ? Error::Kind::kNotFound : Error::Kind::kInvalid;
+  if (answer.status >= 500 && answer.status != 501 && answer.status != 503) {
+    kind = Error::Kind::kInternal;
+  }
   co_return fail(kind, std::string(kCompletionsPath) + ": " + error_text(answer));
 }
 

@@ -121,7 +121,7 @@ Async<adapter::Fetched> SimProcess::fetch(std::string uri, adapter::Pin pin,
   co_return fetched;
 }
 
-Async<adapter::Resolved> SimProcess::resolve(std::string uri, lora::SourceTerms /*terms*/) {
+Async<adapter::Resolved> SimProcess::resolve(std::string uri, adapter::Pin /*pin*/) {
   co_await pause();
   const std::string path = uri.substr(0, uri.find('?'));
   if (path.ends_with("/missing")) co_return fail(Error::Kind::kNotFound, "no such key");

@@ -60,7 +60,7 @@ class SimProcess final : public engine::Engine, public agent::Storage {
 
   Async<adapter::Fetched> fetch(std::string uri, adapter::Pin pin,
                                 std::shared_ptr<adapter::Watch> watch) override;
-  Async<adapter::Resolved> resolve(std::string uri, lora::SourceTerms terms) override;
+  Async<adapter::Resolved> resolve(std::string uri, adapter::Pin pin) override;
   Async<bool> is_intact(std::string digest) override;
   Async<std::set<std::string>> holds() override;
   Async<> hold_only(std::set<std::string> digests) override;

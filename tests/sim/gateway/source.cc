@@ -79,7 +79,7 @@ Async<adapter::Fetched> SimStorage::fetch(std::string uri, adapter::Pin pin,
   co_return fetched;
 }
 
-Async<adapter::Resolved> SimStorage::resolve(std::string uri, lora::SourceTerms /*terms*/) {
+Async<adapter::Resolved> SimStorage::resolve(std::string uri, adapter::Pin /*pin*/) {
   co_await take(kListingTime);
   const Upload* upload = store_.current(uri);
   if (upload == nullptr) co_return fail(Error::Kind::kNotFound, "no such key");

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include "agent/mock_completions.h"
+#include "sim/gateway/source.h"
 
 namespace dynamod::sim {
 
@@ -22,6 +23,15 @@ Async<http::Response> AilingRoutes::handle(http::Request request) {
     if (!id.empty() && ++environment_.harm[id].errors > 3)
       environment_.violate(id + " fails in a fourth engine");
     co_return agent::openai_error(500, "device-side assert");
+  }
+  if (!environment_.failing_weights.empty()) {
+    CO_TRY(std::string body,
+           co_await http::read_all(std::move(request.body), agent::kCompletionRequestMax));
+    const auto held = engine_.held().find(string_at(decode_json(body).value_or(nullptr), "model"));
+    if (held != engine_.held().end() &&
+        environment_.failing_weights.contains(digest_in(held->second)))
+      co_return agent::openai_error(500, "the adapter's output is not finite");
+    request.body = http::text_body(std::move(body));
   }
   if (id.starts_with(kPoisonMark)) {
     if (++environment_.harm[id].deaths > 2) environment_.violate(id + " ends a third engine");

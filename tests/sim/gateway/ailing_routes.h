@@ -6,6 +6,7 @@
 #include <functional>
 #include <utility>
 
+#include "agent/engine/mock_engine.h"
 #include "sim/gateway/environment.h"
 
 namespace dynamod::sim {
@@ -26,9 +27,10 @@ enum class Ailment : std::uint8_t {
 
 class AilingRoutes final : public http::Handler {
  public:
-  // Both references outlive it.
-  AilingRoutes(Environment& environment, http::Handler& healthy, std::function<void()> crash)
-      : environment_(environment), healthy_(healthy), crash_(std::move(crash)) {}
+  // The references outlive it.
+  AilingRoutes(Environment& environment, const engine::MockEngine& engine, http::Handler& healthy,
+               std::function<void()> crash)
+      : environment_(environment), engine_(engine), healthy_(healthy), crash_(std::move(crash)) {}
 
   void set(Ailment ailment) {
     ailment_ = ailment;
@@ -44,6 +46,7 @@ class AilingRoutes final : public http::Handler {
 
  private:
   Environment& environment_;
+  const engine::MockEngine& engine_;
   http::Handler& healthy_;
   std::function<void()> crash_;
   Ailment ailment_ = Ailment::kNone;

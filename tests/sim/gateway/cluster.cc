@@ -16,8 +16,8 @@ constexpr std::size_t kLinesReported = 60;  // DYNAMOD_SIM_LINES changes it
 
 }  // namespace
 
-ClusterTest::ClusterTest()
-    : environment(GetParam()),
+ClusterTest::ClusterTest(ClusterOptions options)
+    : environment(GetParam(), options),
       store(environment.loop),
       models(environment, store),
       kubelets({environment, store, models}),
@@ -29,12 +29,17 @@ ClusterTest::ClusterTest()
                          .version = "v1alpha1",
                          .plural = "dynamomodels",
                          .kind = "DynamoModel"});
+  environment.api.serve({.group = "apps",
+                         .version = "v1",
+                         .plural = "controllerrevisions",
+                         .kind = "ControllerRevision",
+                         .status_subresource = false});
   environment.api.on_write = [this](const testing::ScriptedApi::Write& write) { on_write(write); };
   api_port_.open();
   environment.net.set_latency(kApiAddress, environment.between(0ms, 20ms));
   for (int i = 0; i < 3; ++i) kubelets.add_pod();
   for (int i = 0; i < 2; ++i) {
-    start_operator();
+    if (i < options.operators) start_operator();
     start_gateway();
   }
   run_for(3s);
@@ -99,7 +104,11 @@ SimOperator& ClusterTest::start_operator() {
   const std::string name = fmt::format("op-{}", operators.size());
   environment.note("start " + name);
   const SimOperator::World world{environment.loop, environment.net, operator_context_.get().log};
-  operators.push_back(std::make_unique<SimOperator>(world, name, Elect::kYes));
+  controllers::model::ModelOperatorOptions options;
+  options.source_policy = &source_policies.emplace_back();
+  if (environment.options.is_strict)
+    options.source_policy->set({.cluster = {.allow = std::vector<std::string>{kBucket}}});
+  operators.push_back(std::make_unique<SimOperator>(world, name, Elect::kYes, options));
   operators.back()->start();
   return *operators.back();
 }

@@ -2,6 +2,7 @@
 // and three workers. A violated invariant fails the test.
 #pragma once
 
+#include <list>
 #include <memory>
 #include <string>
 #include <vector>
@@ -18,7 +19,7 @@ namespace dynamod::sim {
 
 class ClusterTest : public ::testing::TestWithParam<std::uint64_t> {
  protected:
-  ClusterTest();
+  explicit ClusterTest(ClusterOptions options = {});
 
   void TearDown() override;
 
@@ -52,6 +53,7 @@ class ClusterTest : public ::testing::TestWithParam<std::uint64_t> {
   ObjectStore store;
   Models models;
   Kubelets kubelets;
+  std::list<kinds::CurrentSourcePolicy> source_policies;  // one for each operator
   std::vector<std::unique_ptr<SimOperator>> operators;
   Gateways gateways;
   Traffic traffic;

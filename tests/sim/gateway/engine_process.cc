@@ -9,8 +9,7 @@ namespace dynamod::sim {
 
 namespace {
 
-constexpr engine::MockOptions kMockOptions = {
-    .slots = kWorkerSlots, .load_time = std::chrono::milliseconds(100), .token_rate = 40};
+constexpr Duration kEngineLoadTime = std::chrono::milliseconds(100);
 constexpr Duration kEngineCallTime = std::chrono::milliseconds(3);
 
 }  // namespace
@@ -21,9 +20,12 @@ EngineProcess::EngineProcess(WorkerWorld world, std::string pod, std::string add
       pod_(std::move(pod)),
       address_(std::move(address)),
       volume_(volume),
-      mock_(world.environment.loop, kMockOptions),
+      mock_(world.environment.loop, {.slots = world.environment.options.slots,
+                                     .load_time = kEngineLoadTime,
+                                     .token_rate = 40}),
       completions_(world.environment.loop, mock_, kBaseModel, others_),
-      routes_(world.environment, completions_, [this] { tasks_.spawn("crash", crash_soon()); }),
+      routes_(world.environment, mock_, completions_,
+              [this] { tasks_.spawn("crash", crash_soon()); }),
       tasks_(world.environment.loop.executor()) {
   world_.environment.net.listen(address_, routes_);
 }
@@ -48,11 +50,13 @@ Async<> EngineProcess::load(std::string name, std::string directory) {
     co_return fail(Error::Kind::kInternal, "out of memory");
   Environment& environment = world_.environment;
   const std::string digest = digest_in(directory);
+  if (world_.store.with_digest(digest)->content == Content::kRefusedByEngine)
+    co_return fail(Error::Kind::kBadRequest, "the weights do not fit the base model");
   std::set<std::string> occupants(loading_.begin(), loading_.end());
   for (const auto& [held, held_directory] : mock_.held()) occupants.insert(held);
   occupants.insert(name);
   environment.note(fmt::format("{} engine: load {} in slot {}", pod_, name, occupants.size()));
-  if (occupants.size() > kWorkerSlots.host && !world_.models.may_be_kept(digest)) {
+  if (occupants.size() > environment.options.slots.host && !world_.models.may_be_kept(digest)) {
     environment.violate(fmt::format("demand exceeds the host slots of {} with {}", pod_, name));
   }
   if (!volume_.holds.contains(digest)) {

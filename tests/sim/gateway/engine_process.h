@@ -14,8 +14,6 @@
 
 namespace dynamod::sim {
 
-inline constexpr placement::Slots kWorkerSlots = {.host = 6, .batch = 3};
-
 // All outlive the workers.
 struct WorkerWorld {
   Environment& environment;

@@ -12,6 +12,7 @@
 
 #include "base/broadcast.h"
 #include "base/context.h"
+#include "protocol/placement/slots.h"
 #include "testing/scripted_api.h"
 #include "testing/sim_loop.h"
 #include "testing/sim_net.h"
@@ -27,14 +28,26 @@ struct Harm {
   int deaths = 0;
 };
 
+struct ClusterOptions {
+  int operators = 2;
+  placement::Slots slots = {.host = 6, .batch = 3};
+  unsigned cache_eviction_percent = 30;  // of the released files, whenever an agent releases any
+  // Agents admit only the callers that --agent-auth does, and copy files from each other. The
+  // source policy has an allow-list.
+  bool is_strict = false;
+};
+
 class Environment {
  public:
-  explicit Environment(std::uint64_t seed) : loop(seed), api(loop.executor(), loop), net(loop) {}
+  Environment(std::uint64_t seed, ClusterOptions cluster)
+      : options(cluster), loop(seed), api(loop.executor(), loop), net(loop) {}
 
+  const ClusterOptions options;
   testing::SimLoop loop;
   testing::ScriptedApi api;
   testing::SimNet net;
-  std::map<std::string, Harm> harm;  // by x-request-id
+  std::map<std::string, Harm> harm;       // by x-request-id
+  std::set<std::string> failing_weights;  // digests; engines answer their requests with 500
 
   [[nodiscard]] bool chance(unsigned percent) { return loop.rng().between(1, 100) <= percent; }
 

@@ -10,6 +10,8 @@
 #include "kube/condition.h"
 #include "kube/decode.h"
 #include "kube/encode.h"
+#include "kube/wire/merge_difference.h"
+#include "ui/rollout/model_client.h"
 
 namespace dynamod::sim {
 
@@ -19,11 +21,10 @@ constexpr const char* kModelsResource = "dynamomodels";
 
 }  // namespace
 
-std::string Models::upload_new_source(const std::string& name) {
-  std::string uri = fmt::format("s3://adapters/{}/{}", name, names_by_uri_.size());
-  store_.upload(uri);
+std::string Models::upload_new_source(const std::string& name, Content content) {
+  std::string uri = fmt::format("{}{}/{}", kBucket, name, names_by_uri_.size());
+  store_.upload(uri, content);
   names_by_uri_[uri] = name;
-  last_uris_[name] = uri;
   return uri;
 }
 
@@ -38,6 +39,7 @@ json::value Models::placement_patch(const std::string& name, const kinds::Placem
 void Models::create(const std::string& name, const kinds::Placement& placement) {
   DYN_ASSERT(!is_live(name));
   const std::string uri = last_uris_.contains(name) ? last_uris_.at(name) : upload_new_source(name);
+  last_uris_[name] = uri;
   // The predecessor's object may still wait for its finalizer.
   const std::string object = stored(name) ? fmt::format("{}-{}", name, lives_.size()) : name;
   environment_.note(fmt::format("create {} as {} from {}", name, object, uri));
@@ -57,7 +59,8 @@ void Models::create(const std::string& name, const kinds::Placement& placement) 
                     .object = object,
                     .uid = string_at(created, "metadata.uid"),
                     .created_at = environment_.loop.now(),
-                    .uris = {uri}});
+                    .uris = {uri},
+                    .served_names = {name}});
 }
 
 void Models::remove(const std::string& name) {
@@ -79,21 +82,44 @@ void Models::set_placement(const std::string& name, const kinds::Placement& plac
   patch_spec(name, json::object{{"placement", placement_patch(name, placement)}});
 }
 
-void Models::update_source(const std::string& name) {
-  const std::string uri = upload_new_source(name);
-  lives_.at(live_.at(name)).uris.insert(uri);
-  patch_spec(name, json::object{{"source", json::object{{"uri", uri}}}});
+void Models::edit(const std::string& name,
+                  const std::function<void(kinds::DynamoModelSpec&)>& change) {
+  const kinds::DynamoModel model = get(name);
+  kinds::DynamoModelSpec spec = model.spec;
+  change(spec);
+  if (const Result<> valid = rollout::validate_change(model, spec); !valid)
+    environment_.violate(valid.error().message);
+  Life& life = lives_.at(live_.at(name));
+  life.uris.insert(spec.source->uri);
+  if (spec.canary) life.uris.insert(spec.canary->source.uri);
+  if (spec.model_name != model.spec.model_name) life.served_names.push_back(spec.model_name);
+  last_uris_[name] = spec.source->uri;
+  patch_spec(name, kube::merge_difference(kube::to_json(model.spec).get_object(),
+                                          kube::to_json(spec).get_object()));
 }
 
-void Models::overwrite_source(const std::string& name) {
+void Models::request_reconcile(const std::string& name) {
+  environment_.note("request a reconcile of " + name);
+  const json::object annotations{
+      {kinds::kReconcileAnnotation, std::to_string(++reconcile_requests_)}};
+  environment_.api.patch(kModelsResource, kServingNamespace, lives_.at(live_.at(name)).object,
+                         json::object{{"metadata", json::object{{"annotations", annotations}}}});
+}
+
+void Models::update_source(const std::string& name, Content content) {
+  edit(name, [&](kinds::DynamoModelSpec& spec) {
+    spec.source->uri = upload_new_source(name, content);
+    spec.source->digest.clear();
+  });
+}
+
+void Models::overwrite_source(const std::string& name, Content content) {
   environment_.note("overwrite the source of " + name);
-  store_.upload(last_uris_.at(name));
+  store_.upload(last_uris_.at(name), content);
 }
 
 std::string Models::start_canary(const std::string& name, int weight, bool is_uploaded) {
-  std::string uri = fmt::format("s3://adapters/{}/{}", name, names_by_uri_.size());
-  if (is_uploaded) store_.upload(uri);
-  names_by_uri_[uri] = name;
+  std::string uri = upload_new_source(name, is_uploaded ? Content::kGood : Content::kMissing);
   lives_.at(live_.at(name)).uris.insert(uri);
   const json::object canary{{"source", json::object{{"uri", uri}}}, {"weight", weight}};
   patch_spec(name, json::object{{"canary", canary}});
@@ -113,10 +139,27 @@ std::optional<kinds::DynamoModel> Models::stored(const std::string& object) cons
   return kube::from_json<kinds::DynamoModel>(*document, problems);
 }
 
+kinds::DynamoModel Models::get(const std::string& name) const {
+  return *stored(lives_.at(live_.at(name)).object);
+}
+
+std::vector<kinds::SourceRevision> Models::history(const std::string& name) const {
+  std::vector<kinds::SourceRevision> revisions;
+  for (const json::value& document : environment_.api.all("controllerrevisions")) {
+    const json::value* owner =
+        find_json(document, "metadata.labels")->get_object().if_contains(kinds::kModelUidLabel);
+    std::vector<kube::Problem> problems;
+    if (owner != nullptr && owner->get_string() == uid(name))
+      revisions.push_back(kube::from_json<kinds::SourceRevision>(document, problems));
+  }
+  std::ranges::sort(revisions, {}, &kinds::SourceRevision::revision);
+  return revisions;
+}
+
 void Models::observe(const std::string& object) {
   const auto model = stored(object);
   if (!model || model->metadata.deleting()) return;
-  Life& life = lives_.at(live_.at(model->spec.model_name));
+  Life& life = *std::ranges::find(lives_, model->metadata.uid, &Life::uid);
   record_acceptance(object, life.accepted, model->status.accepted);
   if (const auto& canary = model->status.canary; canary || !life.canaries.empty())
     record_acceptance(object + "'s canary", life.canaries,
@@ -154,13 +197,14 @@ bool Models::may_answer(const std::string& name, const std::string& digest,
   if (upload == nullptr) return false;
   const std::string hash = sha256_hex(upload->uri);
   const auto is_match = [&](const Acceptance& one) {
-    return one.until >= since && one.version.source_hash == hash &&
-           (one.version.revision.empty() || one.version.revision == upload->revision);
+    if (one.until < since || one.version.model_name != name || one.version.source_hash != hash)
+      return false;
+    if (!one.version.digest.empty()) return one.version.digest == "sha256:" + digest;
+    return one.version.revision.empty() || one.version.revision == upload->revision;
   };
   return std::ranges::any_of(lives_, [&](const Life& life) {
-    return life.name == name && owns(life, *upload) &&
-           (std::ranges::any_of(life.accepted, is_match) ||
-            std::ranges::any_of(life.canaries, is_match));
+    return owns(life, *upload) && (std::ranges::any_of(life.accepted, is_match) ||
+                                   std::ranges::any_of(life.canaries, is_match));
   });
 }
 

@@ -2,6 +2,7 @@
 // derived from the users' actions and the stored objects only.
 #pragma once
 
+#include <functional>
 #include <map>
 #include <optional>
 #include <set>
@@ -9,6 +10,7 @@
 #include <vector>
 
 #include "kinds/model/dynamo_model.h"
+#include "kinds/model/source_history.h"
 #include "sim/gateway/environment.h"
 #include "sim/gateway/source.h"
 
@@ -25,7 +27,8 @@ inline constexpr kinds::Placement kOnDemandOnly = {.policy = kinds::PlacementPol
   return {.policy = kinds::PlacementPolicy::kOnDemand, .replicas = count};
 }
 
-// Models are addressed by their modelName. At most one of a name is live, that is, not deleted.
+// Models are addressed by their first modelName. At most one of a name is live, that is, not
+// deleted.
 class Models {
  public:
   Models(Environment& environment, ObjectStore& store) : environment_(environment), store_(store) {}
@@ -35,14 +38,35 @@ class Models {
   void remove(const std::string& name);
   void set_placement(const std::string& name, const kinds::Placement& placement);
   // Changes the spec to a new URI.
-  void update_source(const std::string& name);
+  void update_source(const std::string& name, Content content = Content::kGood);
+  // Returns a URI that the model has not had, and does not change the model.
+  [[nodiscard]] std::string upload_new_source(const std::string& name,
+                                              Content content = Content::kGood);
   // Uploads other weights to the name's last URI.
-  void overwrite_source(const std::string& name);
+  void overwrite_source(const std::string& name, Content content = Content::kGood);
   // Sets spec.canary to a new URI, which has weights unless `is_uploaded` is false. Returns the
   // URI.
   std::string start_canary(const std::string& name, int weight, bool is_uploaded = true);
   void promote_canary(const std::string& name);
   void patch_spec(const std::string& name, json::object spec);
+  // Applies `change` to the spec, as one patch. The result must be valid.
+  void edit(const std::string& name, const std::function<void(kinds::DynamoModelSpec&)>& change);
+  // Sets the reconcile annotation to a new value.
+  void request_reconcile(const std::string& name);
+
+  // Of a live model.
+  [[nodiscard]] kinds::DynamoModel get(const std::string& name) const;
+
+  [[nodiscard]] const std::string& uid(const std::string& name) const {
+    return lives_.at(live_.at(name)).uid;
+  }
+
+  // Every modelName that it has had, oldest first.
+  [[nodiscard]] const std::vector<std::string>& served_names(const std::string& name) const {
+    return lives_.at(live_.at(name)).served_names;
+  }
+
+  [[nodiscard]] std::vector<kinds::SourceRevision> history(const std::string& name) const;
 
   [[nodiscard]] std::optional<kinds::DynamoModel> stored(const std::string& object) const;
 
@@ -80,6 +104,7 @@ class Models {
     std::string uid;
     SteadyTime created_at;
     std::set<std::string> uris;
+    std::vector<std::string> served_names;
     std::vector<Acceptance> accepted = {};
     std::vector<Acceptance> canaries = {};
   };
@@ -87,7 +112,6 @@ class Models {
   void record_acceptance(const std::string& object, std::vector<Acceptance>& history,
                          const std::optional<kinds::AcceptedVersion>& version);
   [[nodiscard]] static bool owns(const Life& life, const Upload& upload);
-  [[nodiscard]] std::string upload_new_source(const std::string& name);
   [[nodiscard]] json::value placement_patch(const std::string& name,
                                             const kinds::Placement& placement);
 
@@ -98,6 +122,7 @@ class Models {
   std::map<std::string, std::string> last_uris_;
   std::map<std::string, std::string> names_by_uri_;
   std::set<std::string> kept_names_;
+  int reconcile_requests_ = 0;
 };
 
 }  // namespace dynamod::sim

@@ -1,6 +1,7 @@
 // Each operation takes a random time, so that a kill can come between any two.
 #include "sim/gateway/source.h"
 
+#include <algorithm>
 #include <utility>
 
 #include <fmt/format.h>
@@ -15,14 +16,21 @@ constexpr std::string_view kCacheDirectory = "/cache/";
 constexpr Duration kDiskTime = std::chrono::milliseconds(5);
 constexpr Duration kListingTime = std::chrono::milliseconds(50);
 constexpr Duration kDownloadTime = std::chrono::milliseconds(500);
+constexpr Duration kRetriesTime = std::chrono::seconds(7);  // of adapter::Store, in an outage
+
+std::vector<adapter::Problem> pin_problems(const Upload& upload, const lora::SourceTerms& terms) {
+  if (terms.digest.empty() || terms.digest == "sha256:" + upload.digest) return {};
+  return {{lora::EndpointReason::kDigestMismatch, "the content is not the pinned one"}};
+}
 
 }  // namespace
 
-void ObjectStore::upload(const std::string& uri) {
+void ObjectStore::upload(const std::string& uri, Content content) {
+  if (content == Content::kMissing) return;
   const std::string revision = fmt::format("upload-{}", uploads_.size());
   const std::string digest = sha256_hex(revision);
   if (current_.contains(uri)) uploads_.at(current_.at(uri)).replaced_at = clock_.now();
-  uploads_.emplace(digest, Upload{uri, revision, digest});
+  uploads_.emplace(digest, Upload{uri, revision, digest, content});
   current_[uri] = digest;
 }
 
@@ -36,6 +44,11 @@ const Upload* ObjectStore::with_digest(const std::string& digest) const {
   return found == uploads_.end() ? nullptr : &found->second;
 }
 
+bool ObjectStore::was_overwritten(const std::string& uri) const {
+  return std::ranges::count_if(uploads_, [&](const auto& one) { return one.second.uri == uri; }) >
+         1;
+}
+
 std::string digest_in(std::string_view directory) {
   if (!directory.starts_with(kCacheDirectory)) return "";
   return std::string(directory.substr(kCacheDirectory.size()));
@@ -47,20 +60,63 @@ Task<> SimStorage::take(Duration max) {
   while (is_dead_) co_await environment_.loop.sleep_for(std::chrono::hours(24));
 }
 
+Async<const Upload*> SimStorage::read_source(std::string uri, lora::SourceTerms terms) {
+  if (environment_.options.is_strict && terms.allowed.empty())
+    environment_.violate(uri + " is read without the allow-list");
+  co_await take(kListingTime);
+  if (store_.is_down) co_await environment_.loop.sleep_for(kRetriesTime);
+  co_await take(kDiskTime);
+  if (store_.is_down) co_return fail(Error::Kind::kUnavailable, "503 Service Unavailable");
+  if (store_.refused_secrets.contains(terms.secret))
+    co_return fail(Error::Kind::kForbidden, "403 Access Denied");
+  const Upload* upload = store_.current(uri);
+  if (upload == nullptr) co_return fail(Error::Kind::kNotFound, "no such key");
+  co_return upload;
+}
+
+const Upload* SimStorage::find_recorded(const std::string& uri, const adapter::Pin& pin) const {
+  std::vector<const Volume*> volumes = {&volume_};
+  for (const std::string& peer : pin.peers) {
+    if (environment_.options.is_strict && store_.peers.contains(peer))
+      volumes.push_back(store_.peers.at(peer));
+  }
+  const auto is_wanted = [&](const Upload& upload) {
+    const std::string digest = "sha256:" + upload.digest;
+    if (!pin.terms.digest.empty()) return digest == pin.terms.digest;
+    return pin.revision.empty() ? digest == pin.known_digest : upload.revision == pin.revision;
+  };
+  for (const Volume* volume : volumes) {
+    for (const auto& [owner, read_uri, digest] : volume->reads) {
+      const Upload* upload = store_.with_digest(digest);
+      if (owner == pin.owner && read_uri == uri && volume->files.contains(digest) &&
+          is_wanted(*upload))
+        return upload;
+    }
+  }
+  return nullptr;
+}
+
+Async<const Upload*> SimStorage::choose(std::string uri, adapter::Pin pin) {
+  const bool is_pinned = !pin.revision.empty() || !pin.terms.digest.empty();
+  const Upload* recorded = find_recorded(uri, pin);
+  if (recorded != nullptr && is_pinned && pin.terms.secret.empty()) co_return recorded;
+  const Result<const Upload*> current = co_await read_source(uri, pin.terms);
+  const bool is_outage = !current && current.error().kind == Error::Kind::kUnavailable;
+  recorded = find_recorded(uri, pin);
+  if (recorded != nullptr && (is_outage || (current && is_pinned))) co_return recorded;
+  co_return current;
+}
+
 Async<adapter::Fetched> SimStorage::fetch(std::string uri, adapter::Pin pin,
                                           std::shared_ptr<adapter::Watch> /*watch*/) {
   co_await take(kDiskTime);
-  const std::string key = fmt::format("{} {} {}", pin.owner, uri, pin.revision);
-  const auto pinned = volume_.pinned.find(key);
-  const Upload* upload = nullptr;
-  if (pinned != volume_.pinned.end() && volume_.files.contains(pinned->second)) {
-    upload = store_.with_digest(pinned->second);
-  } else {
-    co_await take(kListingTime);
-    upload = store_.current(uri);
+  const std::string key = fmt::format("{} {} {} {} {}", pin.owner, uri, pin.revision,
+                                      pin.terms.digest, pin.terms.secret);
+  const Upload* upload = checked_.contains(key) ? find_recorded(uri, pin) : nullptr;
+  if (upload == nullptr) {
+    CO_TRY(upload, co_await choose(uri, pin));
   }
-  if (upload == nullptr) co_return fail(Error::Kind::kNotFound, "no such key");
-  if (!pin.revision.empty() && upload->revision != pin.revision) {
+  if (!pin.revision.empty() && pin.terms.digest.empty() && upload->revision != pin.revision) {
     co_return adapter::source_changed(uri, pin.revision, upload->revision);
   }
   adapter::Fetched fetched;
@@ -69,21 +125,28 @@ Async<adapter::Fetched> SimStorage::fetch(std::string uri, adapter::Pin pin,
   fetched.adapter.revision = pin.revision;
   fetched.was_cached = volume_.files.contains(upload->digest);
   if (!fetched.was_cached) {
-    ++store_.downloads;
+    if (volume_.is_full) co_return fail(Error::Kind::kTooLarge, "no space left on device");
+    const bool is_from_store = find_recorded(uri, pin) != upload;
+    if (is_from_store) ++store_.downloads;
+    if (is_from_store && store_.is_slow) co_await environment_.loop.sleep_for(kSlowDownloadTime);
     co_await take(kDownloadTime);
   }
+  fetched.report.problems = pin_problems(*upload, pin.terms);
+  if (upload->content == Content::kNotFinite)
+    fetched.report.problems.push_back({.message = "the weights are not finite"});
   volume_.files.insert(upload->digest);
   volume_.holds.insert(upload->digest);
-  if (!pin.revision.empty()) volume_.pinned[key] = upload->digest;
+  if (!pin.owner.empty()) volume_.reads.emplace(pin.owner, uri, upload->digest);
+  if (!pin.revision.empty()) checked_.insert(key);
   co_await take(kDiskTime);
   co_return fetched;
 }
 
-Async<adapter::Resolved> SimStorage::resolve(std::string uri, adapter::Pin /*pin*/) {
-  co_await take(kListingTime);
-  const Upload* upload = store_.current(uri);
-  if (upload == nullptr) co_return fail(Error::Kind::kNotFound, "no such key");
-  co_return adapter::Resolved{upload->revision};
+Async<adapter::Resolved> SimStorage::resolve(std::string uri, adapter::Pin pin) {
+  CO_TRY(const Upload* const upload, co_await choose(uri, pin));
+  adapter::Resolved resolved{upload->revision, pin_problems(*upload, pin.terms)};
+  if (!pin.terms.digest.empty()) resolved.digest = "sha256:" + upload->digest;
+  co_return resolved;
 }
 
 Async<bool> SimStorage::is_intact(std::string digest) {
@@ -101,7 +164,8 @@ Async<std::set<std::string>> SimStorage::holds() {
 Async<> SimStorage::hold_only(std::set<std::string> digests) {
   co_await take(kDiskTime);
   std::erase_if(volume_.files, [&](const std::string& digest) {
-    return !digests.contains(digest) && environment_.chance(30);
+    return !digests.contains(digest) &&
+           environment_.chance(environment_.options.cache_eviction_percent);
   });
   std::erase_if(digests, [&](const std::string& one) { return !volume_.files.contains(one); });
   volume_.holds = std::move(digests);

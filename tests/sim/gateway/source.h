@@ -2,19 +2,31 @@
 // so an answer's digest identifies the URI and the revision of its weights.
 #pragma once
 
+#include <cstdint>
 #include <map>
 #include <set>
 #include <string>
+#include <tuple>
+#include <vector>
 
 #include "agent/storage.h"
 #include "sim/gateway/environment.h"
 
 namespace dynamod::sim {
 
+inline constexpr const char* kBucket = "s3://adapters/";
+inline constexpr Duration kSlowDownloadTime = std::chrono::seconds(64);
+
+// Both kinds of bad weights pass the check of the header.
+enum class Content : std::uint8_t { kGood, kMissing, kNotFinite, kRefusedByEngine };
+
+struct Volume;
+
 struct Upload {
   std::string uri;
   std::string revision;
   std::string digest;
+  Content content = Content::kGood;
   SteadyTime replaced_at = SteadyTime::max();
 };
 
@@ -22,13 +34,19 @@ class ObjectStore {
  public:
   explicit ObjectStore(const Clock& clock) : clock_(clock) {}
 
-  // Replaces what is at the URI.
-  void upload(const std::string& uri);
+  // Replaces what is at the URI. kMissing uploads nothing.
+  void upload(const std::string& uri, Content content = Content::kGood);
   // Both return null if there is none.
   [[nodiscard]] const Upload* current(const std::string& uri) const;
   [[nodiscard]] const Upload* with_digest(const std::string& digest) const;
 
+  [[nodiscard]] bool was_overwritten(const std::string& uri) const;
+
   std::size_t downloads = 0;
+  bool is_down = false;
+  bool is_slow = false;                        // for the downloads that start meanwhile
+  std::set<std::string> refused_secrets;       // by name; any other Secret may read
+  std::map<std::string, const Volume*> peers;  // of the running agents, by their base URL
 
  private:
   const Clock& clock_;
@@ -38,9 +56,11 @@ class ObjectStore {
 
 // A pod's volume, which outlives its containers.
 struct Volume {
-  std::set<std::string> files;                // digests
-  std::set<std::string> holds;                // those that the cache may not remove
-  std::map<std::string, std::string> pinned;  // owner, URI and revision to digest
+  std::set<std::string> files;  // digests
+  std::set<std::string> holds;  // those that the cache may not remove
+  // The owner, the URI and the digest of all that was fetched.
+  std::set<std::tuple<std::string, std::string, std::string>> reads;
+  bool is_full = false;  // no further adapter fits
   std::string journal;
   std::string demand_names;
 };
@@ -74,10 +94,16 @@ class SimStorage final : public agent::Storage {
 
  private:
   Task<> take(Duration max);
+  Async<const Upload*> read_source(std::string uri, lora::SourceTerms terms);
+  // The content that the source gives, or else the recorded one that may stand in for it.
+  Async<const Upload*> choose(std::string uri, adapter::Pin pin);
+  // The content of the pin or its hint, if this cache or a named peer has read it for the owner.
+  [[nodiscard]] const Upload* find_recorded(const std::string& uri, const adapter::Pin& pin) const;
 
   Environment& environment_;
   ObjectStore& store_;
   Volume& volume_;
+  std::set<std::string> checked_;  // the pins that their Secret has read in this process
   bool is_dead_ = false;
 };
 

@@ -42,6 +42,9 @@ class Traffic {
   // went wrong.
   [[nodiscard]] std::string ask(GatewayProcess& gateway, const std::string& model);
 
+  // One request. Returns the digest of its weights, or "base".
+  Async<std::string> exchange(GatewayProcess* gateway, Question question);
+
   [[nodiscard]] std::size_t answered() const { return answered_; }
 
   // Of the requests in the background since the last call.
@@ -53,7 +56,6 @@ class Traffic {
   Async<> generate(std::vector<std::string> names, unsigned per_second);
   Async<> count(Async<std::string> answer);
   Async<> leave_early(Async<std::string> answer);
-  Async<std::string> exchange(GatewayProcess* gateway, Question question);
 
   Environment& environment_;
   const Models& models_;

@@ -4,11 +4,38 @@
 #include <utility>
 
 #include "agent/agent.h"
+#include "agent/auth/access.h"
 #include "agent/carrier/carrier.h"
 #include "agent/progress/progress_monitor.h"
 #include "protocol/placement/capabilities.h"
 
 namespace dynamod::sim {
+
+namespace {
+
+// The rules of --agent-auth, for callers that are known by their names instead of tokens.
+class AccessCheck final : public http::Handler {
+ public:
+  AccessCheck(Environment& environment, http::Handler& next)
+      : environment_(environment), next_(next) {}
+
+  Async<http::Response> handle(http::Request request) override {
+    agent::Caller caller = agent::Caller::kAnonymous;
+    if (request.peer.starts_with("op-")) caller = agent::Caller::kOperator;
+    if (request.peer.starts_with("gw-")) caller = agent::Caller::kGateway;
+    if (environment_.options.is_strict &&
+        !agent::is_permitted(agent::route_of(request), caller,
+                             agent::DirectInference::kGatewayOnly))
+      environment_.violate(request.peer + " may not call " + request.target);
+    return next_.handle(std::move(request));
+  }
+
+ private:
+  Environment& environment_;
+  http::Handler& next_;
+};
+
+}  // namespace
 
 struct WorkerPod::AgentProcess {
   explicit AgentProcess(WorkerPod& pod)
@@ -16,16 +43,17 @@ struct WorkerPod::AgentProcess {
         storage(pod.world_.environment, pod.world_.store, pod.volume_),
         link(pod.world_.environment, pod.engines_),
         transport(pod.world_.environment.net.client(pod.name_)),
-        core(
-            {context.get(), faults, storage, link},
-            {.base_model = kBaseModel, .slots = kWorkerSlots, .naming = agent::Naming::kVersioned}),
+        core({context.get(), faults, storage, link}, {.base_model = kBaseModel,
+                                                      .slots = pod.world_.environment.options.slots,
+                                                      .naming = agent::Naming::kVersioned}),
         monitor({context.get(), core, *transport, *transport},
                 {.engine = url_of(pod.engine_address()), .kind = engines::EngineKind::kMock}),
         carrier({context.get(), core.leases(), monitor.transport(), core.handler()},
                 {.engine = url_of(pod.engine_address()),
                  .kind = engines::EngineKind::kMock,
                  .direct_calls = agent::DirectCalls::kServed}),
-        port(pod.world_.environment, pod.address(), carrier) {}
+        access(pod.world_.environment, carrier),
+        port(pod.world_.environment, pod.address(), access) {}
 
   ProcessContext context;
   Faults faults;
@@ -35,6 +63,7 @@ struct WorkerPod::AgentProcess {
   agent::Agent core;
   agent::ProgressMonitor monitor;
   agent::Carrier carrier;
+  AccessCheck access;
   Port port;
   bool is_dead = false;
   Broadcast died;
@@ -57,6 +86,7 @@ void WorkerPod::start_engine() {
 
 void WorkerPod::start_agent() {
   agents_.push_back(std::make_unique<AgentProcess>(*this));
+  world_.store.peers["http://" + address()] = &volume_;
   tasks_.spawn("agent", run_agent(agents_.back().get()));
 }
 
@@ -81,6 +111,7 @@ bool WorkerPod::has_agent() const {
 void WorkerPod::kill_agent() {
   AgentProcess& process = *agents_.back();
   if (std::exchange(process.is_dead, true)) return;
+  world_.store.peers.erase("http://" + address());
   process.storage.kill();
   process.link.kill();
   process.port.close();

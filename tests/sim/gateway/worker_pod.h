@@ -39,6 +39,8 @@ class WorkerPod {
 
   [[nodiscard]] EngineProcess& engine() { return *engines_.back(); }
 
+  [[nodiscard]] Volume& volume() { return volume_; }
+
   [[nodiscard]] const std::string& name() const { return name_; }
 
   [[nodiscard]] const std::string& ip() const { return ip_; }

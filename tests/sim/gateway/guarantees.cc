@@ -1,0 +1,158 @@
+// An excuse covers only the start of a model's failures. Their end is checked when the faults end.
+#include "sim/gateway/guarantees.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "sim/gateway/excuses.h"
+
+namespace dynamod::sim {
+
+using namespace std::chrono_literals;
+
+GuaranteesTest::GuaranteesTest(bool is_strict) : VersionTest(is_strict) {
+  probes.on_end = [this](const std::string& name, const Probe& probe) { check_probe(name, probe); };
+}
+
+bool GuaranteesTest::has_full_disk() const {
+  return std::ranges::any_of(kubelets.running(),
+                             [](WorkerPod* pod) { return pod->volume().is_full; });
+}
+
+// A model's Secrets have its name as their prefix.
+bool GuaranteesTest::has_revoked_key(const std::string& name) const {
+  return std::ranges::any_of(store.refused_secrets,
+                             [&](const std::string& one) { return one.starts_with(name); });
+}
+
+bool GuaranteesTest::has_lasting_fault(const std::string& name) const {
+  return store.is_down || store.is_slow || has_full_disk() || has_revoked_key(name);
+}
+
+bool GuaranteesTest::has_broken_spec(const std::string& name) const {
+  const kinds::ModelSource source = *models.get(name).spec.source;
+  const Upload* upload = store.current(source.uri);
+  return (source.secret_ref && source.secret_ref->name == kWrongSecret) || upload == nullptr ||
+         (upload->content != Content::kGood && !store.was_overwritten(source.uri));
+}
+
+void GuaranteesTest::note_circumstances() {
+  for (const std::string& name : models.live_names()) {
+    Record& known = record(name);
+    const kinds::DynamoModel model = models.get(name);
+    const bool keeps_none = model.spec.policy() == kinds::PlacementPolicy::kOnDemand &&
+                            model.spec.placement->kept_copies() == 0;
+    if (keeps_none || model.status.total_endpoints == 0 || model.status.canary)
+      known.unkept = now();
+    if (model.spec.suspend) known.suspended = now();
+    const Upload* served = store.with_digest(probes.last_weights(name));
+    const bool is_overwritten = served != nullptr && store.was_overwritten(served->uri);
+    if (store.is_down || store.is_slow || is_overwritten) known.unavailable = now();
+    if (has_full_disk() || has_revoked_key(name) ||
+        (is_overwritten && store.current(served->uri)->content != Content::kGood))
+      known.unusable = now();
+  }
+}
+
+void GuaranteesTest::release(const std::string& name) {
+  record(name).may_read_source = true;
+  record(name).unreleased.clear();
+}
+
+void GuaranteesTest::note_kill(WorkerPod& pod) {
+  for (const std::string& name : models.live_names()) {
+    release(name);
+    const auto is_its = [&](const std::string& digest) {
+      return store.with_digest(digest)->uri.starts_with(kBucket + name + "/");
+    };
+    if (std::ranges::any_of(pod.volume().holds, is_its)) record(name).holder_killed = now();
+  }
+}
+
+void GuaranteesTest::check_probe(const std::string& name, const Probe& probe) {
+  Record& known = record(name);
+  if (probe.error.empty()) {
+    if (known.unreleased.contains(probe.weights))
+      environment.violate(name + " answers with overwritten files that no action has released");
+    if (!std::exchange(known.is_serving, true)) known.serving_since = now();
+    known.has_served = true;
+    return;
+  }
+  if (!known.is_serving || probe.begun < known.serving_since) return;
+  known.is_serving = false;
+  note_circumstances();
+  const SteadyTime since = probe.begun - kFaultCountsFor;
+  const std::string_view excuse = find_excuse({.gateway_killed = gateway_killed_at >= probe.begun,
+                                               .holder_killed = known.holder_killed >= since,
+                                               .worker_replaced = workers_replaced_until >= since,
+                                               .has_unkept_version = known.unkept >= since,
+                                               .is_suspended = known.suspended >= since,
+                                               .source_unavailable = known.unavailable >= since,
+                                               .source_unusable = known.unusable >= since,
+                                               .has_peers = environment.options.is_strict});
+  if (excuse.empty()) environment.violate(name + " was serving, and " + probe.error);
+  if (!excuse.empty()) environment.note(fmt::format("{} may fail: {}", name, excuse));
+}
+
+void GuaranteesTest::check_views(const std::string& name, Duration window) {
+  std::vector<Probe> recent = probes.of(name, now() - window - kReportLimit);
+  std::erase_if(recent, [&](const Probe& probe) { return probe.begun > now() - 2s; });
+  const auto is_answered = [](const Probe& probe) { return !probe.weights.empty(); };
+  const bool all_answered = std::ranges::all_of(recent, is_answered);
+  // A request that waits for a slow download has not failed.
+  const bool none_answered = std::ranges::none_of(recent, is_answered) && !store.is_slow;
+  const kinds::DynamoModel model = models.get(name);
+  const kinds::Assessment found = kinds::assess(model);
+  const auto violate = [&](std::string_view what) {
+    environment.violate(
+        fmt::format("{} {}: it is {} ({})", name, what, to_string(found.health), found.reason));
+  };
+  if (all_answered && !found.serves) violate("answers, and is said not to");
+  if (none_answered && (found.serves || found.is_ready())) violate("fails, and is said to serve");
+  if (model.spec.suspend || !record(name).has_served || is_degraded(model)) return;
+  if (none_answered) violate("fails, and lacks the condition Degraded");
+  if (has_broken_spec(name) && !has_lasting_fault(name))
+    violate("has a failed update, and lacks the condition Degraded");
+}
+
+void GuaranteesTest::check_revisions(const std::string& name) {
+  const auto history = models.history(name);
+  if (history.empty() || std::cmp_less_equal(history.back().revision, record(name).content_changes))
+    return;
+  environment.violate(fmt::format("{} has revision {} after {} changes of its content", name,
+                                  history.back().revision, record(name).content_changes));
+}
+
+void GuaranteesTest::check_undo(const std::string& name, const kinds::PastSource& past) {
+  const Upload* wanted = past.digest.empty()
+                             ? store.current(past.source.uri)
+                             : store.with_digest(past.digest.substr(past.digest.find(':') + 1));
+  if (past.digest.empty() && store.was_overwritten(past.source.uri)) return;
+  // A first OnDemand version counts as served after the check of its header.
+  if (wanted == nullptr || wanted->content != Content::kGood) return;
+  const kinds::DynamoModel model = models.get(name);
+  if (model.spec.suspend || has_broken_spec(name) || has_revoked_key(name) || has_full_disk())
+    return;
+  const std::vector<WorkerPod*> pods = kubelets.running();
+  const auto holders = std::ranges::count_if(pods, [&](WorkerPod* pod) {
+    return pod->volume().reads.contains({model.metadata.uid, wanted->uri, wanted->digest});
+  });
+  const bool has_files =
+      environment.options.is_strict ? holders > 0 : std::cmp_equal(holders, pods.size());
+  const bool is_readable = !has_lasting_fault(name) && store.current(wanted->uri) == wanted;
+  if (!has_files && !is_readable) return;
+  if (!eventually([&] { return probes.last_weights(name) == wanted->digest; }, 90s))
+    environment.violate(fmt::format("{} does not return to {}", name, wanted->uri));
+}
+
+bool GuaranteesTest::has_converged(const std::string& name) {
+  const kinds::DynamoModel model = models.get(name);
+  const std::string& uri = model.spec.source->uri;
+  if (model.spec.suspend || has_broken_spec(name) || store.was_overwritten(uri)) return true;
+  if (!record(name).is_serving) return false;
+  if (model.spec.canary) return kinds::assess(model).is_ready();
+  return is_ready_with(name, store.current(uri)->digest);
+}
+
+}  // namespace dynamod::sim

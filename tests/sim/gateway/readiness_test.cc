@@ -1,0 +1,122 @@
+// The conditions follow what requests get: after a fault, and after its end.
+#include <algorithm>
+
+#include "sim/gateway/version_cluster.h"
+
+namespace dynamod::sim {
+namespace {
+
+using namespace std::chrono_literals;
+
+class ReadinessSim : public VersionTest {
+ protected:
+  // A model that is accepted, and that no worker has loaded when `fault` begins.
+  void accept_and_break(const std::function<void()>& fault) {
+    probes.is_paused = true;
+    models.create("m", kOnDemandOnly);
+    set_secret("m", "key");
+    ASSERT_TRUE(settles(10s));
+    fault();
+    probes.is_paused = false;
+  }
+
+  void expect_failure_then_recovery(const std::function<void()>& cure) {
+    const auto is_reported = [&] {
+      const kinds::DynamoModel model = models.get("m");
+      const kinds::Assessment found = kinds::assess(model);
+      return !found.is_ready() && !found.serves && is_degraded(model);
+    };
+    ASSERT_TRUE(eventually(is_reported, kReportLimit));
+    EXPECT_TRUE(models.get("m").status.accepted);
+    cure();
+    EXPECT_TRUE(
+        eventually([&] { return is_ready_with("m", models.latest_digest("m")); }, kReportLimit));
+  }
+
+  void set_disks_full(bool is_full) {
+    for (WorkerPod* pod : kubelets.running()) pod->volume().is_full = is_full;
+  }
+};
+
+TEST_P(ReadinessSim, AnOverwrittenSourceIsReportedUntilAReconcile) {
+  accept_and_break([&] { models.overwrite_source("m"); });
+  expect_failure_then_recovery([&] { models.request_reconcile("m"); });
+}
+
+TEST_P(ReadinessSim, ARevokedKeyIsReportedUntilItWorksAgain) {
+  accept_and_break([&] { store.refused_secrets.insert("key"); });
+  expect_failure_then_recovery([&] { store.refused_secrets.erase("key"); });
+}
+
+TEST_P(ReadinessSim, FullDisksAreReportedUntilTheyHaveSpace) {
+  accept_and_break([&] { set_disks_full(true); });
+  expect_failure_then_recovery([&] { set_disks_full(false); });
+}
+
+TEST_P(ReadinessSim, AnAdapterThatFailsEveryRequestIsReported) {
+  environment.failing_weights.insert(serve("m", replicas(1)));
+  expect_failure_then_recovery([&] { environment.failing_weights.clear(); });
+}
+
+TEST_P(ReadinessSim, AClientsFailuresAloneChangeNothing) {
+  serve("m", kOnDemandOnly);
+  run_for(5s);
+  const std::size_t writes = api_writes;
+  for (int i = 0; i < 20; ++i) {
+    traffic.send(*gateways.front(), {.model = "m", .mark = kBadRequestMark});
+    run_for(2s);
+  }
+  EXPECT_THAT(traffic.take_failures(), ::testing::SizeIs(20));
+  EXPECT_EQ(api_writes, writes);
+}
+
+TEST_P(ReadinessSim, AWrongSecretIsReportedAndNewWorkersUseTheOldOne) {
+  const std::string weights = serve("m", kOnEveryWorker);
+  const SteadyTime begun = now();
+  set_secret("m", kWrongSecret);
+  EXPECT_TRUE(eventually([&] { return is_degraded(models.get("m")); }, kReportLimit));
+  replace_workers();
+  run_for(10s);
+  expect_served("m", begun, weights);
+  EXPECT_THAT(models.history("m"), ::testing::IsEmpty());
+}
+
+TEST_P(ReadinessSim, KeptCopiesMoveOffAStalledWorker) {
+  serve("m", replicas(1));
+  const auto pods = kubelets.running();
+  WorkerPod& holder = **std::ranges::find_if(
+      pods, [](WorkerPod* pod) { return !pod->engine().mock().held().empty(); });
+  holder.engine().routes().set(Ailment::kHung);
+  const auto has_moved = [&] {
+    return std::ranges::any_of(models.get("m").status.endpoints, [&](const auto& endpoint) {
+      return endpoint.ready && endpoint.pod_name.view() != holder.name();
+    });
+  };
+  ASSERT_TRUE(eventually(has_moved, 2min + kReportLimit));  // it is stalled after 2 minutes
+  run_for(2s);
+  const SteadyTime moved = now();
+  run_for(10s);
+  expect_served("m", moved);
+}
+
+TEST_P(ReadinessSim, AnOutageWritesOnceForEachChangeOfState) {
+  constexpr std::size_t kModels = 20;
+  probes.is_paused = true;
+  create_on_demand(kModels);
+  ASSERT_TRUE(settles(10s));
+  store.is_down = true;
+  probes.is_paused = false;
+  const std::size_t before = api_writes;
+  run_for(1min);                                // a load fails only after its retries
+  EXPECT_LE(api_writes - before, 3 * kModels);  // two statuses and an event
+  for (const std::string& name : models.live_names())
+    ASSERT_FALSE(kinds::assess(models.get(name)).is_ready()) << name;
+  const std::size_t reported = api_writes;
+  run_for(35s);
+  EXPECT_EQ(api_writes, reported);
+}
+
+DYNAMOD_SIM_WORKLOAD(ReadinessSim);
+
+}  // namespace
+}  // namespace dynamod::sim

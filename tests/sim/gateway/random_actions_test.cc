@@ -97,7 +97,7 @@ class RandomActionsSim : public GuaranteesTest {
     }
     recover();
     if (!is_intact()) return;
-    run_for(15s);  // the surplus copies, and the events
+    run_for(35s);  // repeated events are written 30 s late
     const std::size_t writes = api_writes;
     run_for(15s);  // more than the operator's list period
     EXPECT_EQ(api_writes, writes) << "successful requests caused a write";
@@ -106,7 +106,8 @@ class RandomActionsSim : public GuaranteesTest {
     for (const char* name : kModelNames) models.remove(name);
     if (!left_out_.contains("kill-operator") && choices_.next() % 2 == 0) kill_operator();
     EXPECT_TRUE(eventually([&] { return environment.api.all("dynamomodels").empty(); }, 1min));
-    run_for(5s);
+    // A restarted agent does not know whose its earlier demand copies are, and lets them expire.
+    run_for(actions_.contains("kill-agent") ? 65s : 5s);
     expect_deleted_models_nowhere();
   }
 
@@ -119,7 +120,7 @@ class RandomActionsSim : public GuaranteesTest {
   }
 
   template <class Range>
-  typename Range::value_type pick(const Range& from) {
+  Range::value_type pick(const Range& from) {
     return from[static_cast<std::size_t>(draw(from.size()))];
   }
 

@@ -147,6 +147,48 @@ TEST_F(GatewayTest, AnotherAcceptedDigestIsAnotherVersion) {
   EXPECT_EQ(agents_[1].seen.at(0).headers.get("x-dynamod-terms"), R"({"digest":"sha256:2"})");
 }
 
+TEST_F(GatewayTest, TakesThePlacementFromTheStatusBeforeTheSpec) {
+  ScriptedAgent& agent = add_worker();
+  declare("was-on-demand",
+          parsed(R"({"spec":{"placement":{"policy":"All"}},)"
+                 R"("status":{"accepted":{"policy":"OnDemand","maxReplicas":2}}})"));
+  declare("was-kept", parsed(R"({"status":{"accepted":{"policy":"All"}}})"));
+  agent.state.copies = {copy_of("was-kept")};
+  start();
+  EXPECT_EQ(send(chat("was-on-demand")).status, 200);
+  EXPECT_TRUE(agent.seen.at(0).headers.find("x-dynamod-uri"));
+  EXPECT_EQ(gateway_->shared().router.find("was-on-demand")->model->copies_max, 2U);
+  EXPECT_EQ(send(chat("was-kept")).status, 200);
+  EXPECT_FALSE(agent.seen.at(1).headers.find("x-dynamod-uri"));
+}
+
+TEST_F(GatewayTest, AModelThatIsScaledToZeroIsRefusedAtOnce) {
+  add_worker();
+  declare("a", parsed(R"({"spec":{"placement":{"policy":"Replicas","replicas":0}}})"));
+  start();
+  const ClientCall& call = send(chat("a"));
+  EXPECT_EQ(call.status, 503);
+  EXPECT_THAT(call.error("message"), HasSubstr("kubectl scale dynamomodel a"));
+  EXPECT_LT(call.took, seconds(1));
+}
+
+TEST_F(GatewayTest, NamesTheHoldersAndTheirContentToAWorkerThatLoads) {
+  declare("a");
+  ScriptedAgent& holder = add_worker();
+  const ScriptedAgent& loader = add_worker();
+  holder.state.capabilities.emplace_back(placement::kCanUsePeers);
+  holder.state.copies = {copy_of("a")};
+  holder.state.copies[0].content = "sha256:" + sha256_hex("a");
+  start();
+  EXPECT_EQ(send(chat("a")).worker(), "w0");
+  EXPECT_FALSE(holder.seen.at(0).headers.find("x-dynamod-known-digest"));
+  holder.state.is_draining = true;
+  propagate();
+  EXPECT_EQ(send(chat("a")).worker(), "w1");
+  EXPECT_EQ(loader.seen.at(0).headers.get("x-dynamod-peers"), "http://10.0.0.0:9090");
+  EXPECT_EQ(loader.seen.at(0).headers.get("x-dynamod-known-digest"), "sha256:" + sha256_hex("a"));
+}
+
 // After a change of policy, the status still has what was accepted for All or Replicas.
 TEST_F(GatewayTest, LoadsNothingOnDemandUntilARevisionIsAccepted) {
   ScriptedAgent& agent = add_worker();

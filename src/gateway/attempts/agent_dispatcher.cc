@@ -22,6 +22,7 @@ Task<AttemptOrShortage> AgentDispatcher::attempt(WorkerQuery query, SteadyTime h
   auto assignment = target.base->assign(target.model.get(), query, services_.clock);
   if (!assignment) co_return std::unexpected(assignment.error());
   http::Request request = prepare(*assignment->worker(), time_until(hold_end));
+  if (assignment->is_loading()) add_load_hints(request.headers, target, *assignment->worker());
   Result<Answer> answer =
       co_await services_.upstream.call_worker(assignment->worker(), std::move(request));
   if (answer && answer->response.headers.find(placement::kLoadHeader)) assignment->confirm();

@@ -156,9 +156,9 @@ Task<std::optional<Answer>> Attempts::on_shortage(Shortage shortage) {
   }
   if (shortage == Shortage::kRetries) {
     cause_ = "a worker failed, and too many requests are being retried";
-  } else if (const ModelPtr& model = exchange_.target.model;
-             model && model->uri.empty() && !model->failure.empty()) {
-    co_return error_or(unusable_model(*model));
+  } else if (const ModelPtr& model = exchange_.target.model; model && model->uri.empty()) {
+    if (model->is_scaled_to_zero) co_return error_or(scaled_to_zero(*model));
+    if (!model->failure.empty()) co_return error_or(unusable_model(*model));
   }
   co_return co_await pause();
 }

@@ -63,6 +63,7 @@ void note_held(Assignment& holder) {
 Async<> add_copy(DispatchServices* services, Target target, Assignment assignment) {
   http::Request request =
       ensure_request(target, Fetch::kAllowed, services->shared.options.hold_limit);
+  add_load_hints(request.headers, target, *assignment.worker());
   CO_TRY(const Answer answer,
          co_await services->upstream.call_worker(assignment.worker(), std::move(request)));
   if (answer.response.status == 200) note_held(assignment);
@@ -119,6 +120,7 @@ Task<Attempt> FrontendDispatcher::clear_conflicts(std::vector<WorkerPtr> workers
 
 Task<std::optional<Attempt>> FrontendDispatcher::ensure(WorkerPtr worker, SteadyTime hold_end) {
   http::Request request = ensure_request(exchange_.target, Fetch::kAllowed, time_until(hold_end));
+  add_load_hints(request.headers, exchange_.target, *worker);
   const Result<Answer> answer = co_await services_.upstream.call_worker(worker, std::move(request));
   if (!answer) co_return lost_call(worker, answer.error());
   const http::Response& response = answer->response;
@@ -157,6 +159,9 @@ Task<Attempt> FrontendDispatcher::send(std::vector<Assignment> holders) {
 std::optional<Attempt> FrontendDispatcher::doubt(int status) {
   const ModelPtr& model = exchange_.target.model;
   if (!model) return std::nullopt;
+  if (status == 404 && model->is_scaled_to_zero && !model->is_on_demand) {
+    return final_error(scaled_to_zero(*model));
+  }
   if (status == 404) {
     const SteadyTime now = services_.clock.now();
     if (!lag_end_) lag_end_ = now + kFrontendLagLimit;

@@ -66,6 +66,16 @@ std::uint32_t copies_in(const json::object& policy, std::string_view name, std::
       std::clamp<std::int64_t>(integer_in(policy, name, absent), 1, UINT32_MAX));
 }
 
+// The spec may have moved on from the accepted version. An older operator writes neither member.
+const json::object& placement_with(std::string_view member, const json::object& spec,
+                                   const json::object& accepted) {
+  return value_in(accepted, member) != nullptr ? accepted : object_in(spec, "placement");
+}
+
+std::optional<kinds::PlacementPolicy> policy_in(const json::object& placement) {
+  return kube::enum_from_text<kinds::PlacementPolicy>(text_in(placement, "policy"));
+}
+
 // For an accepted version that the spec has moved on from. The model's author can edit the
 // operator's annotation, so only a URI with the accepted hash counts. Returns "" if there is none.
 std::string uri_from_history(const json::object& metadata, std::string_view source_hash) {
@@ -108,9 +118,9 @@ boost::intrusive_ptr<const Canary> read_canary(const Model& stable, const json::
   model.is_on_demand = !true_in(accepted, "loadsDenied");
   model.uri = model.is_on_demand ? text_in(*source, "uri") : std::string_view();
   model.failure = Text();
+  model.is_scaled_to_zero = false;
   const json::object& policy = object_in(spec, "placement");
-  if (kube::enum_from_text<kinds::PlacementPolicy>(text_in(policy, "policy")) ==
-      kinds::PlacementPolicy::kReplicas) {
+  if (policy_in(policy) == kinds::PlacementPolicy::kReplicas) {
     model.copies_max = copies_in(policy, "replicas", 1);
   }
   return canary;
@@ -128,7 +138,7 @@ std::optional<Model> read_model(const json::object& object, TextPool& texts) {
   }
   const json::object& status = object_in(object, "status");
   const json::object& accepted = object_in(status, "accepted");
-  const json::object& policy = object_in(spec, "placement");
+  const auto policy = policy_in(placement_with("policy", spec, accepted));
 
   Model model;
   read_version(text_in(metadata, "uid"), accepted, texts, model);
@@ -141,9 +151,12 @@ std::optional<Model> read_model(const json::object& object, TextPool& texts) {
   model.has_ready_endpoint = integer_in(status, "readyEndpoints") > 0;
   // After a change of policy there is no revision at first, and loads could differ in content.
   model.is_on_demand = !model.version.revision.empty() && !true_in(accepted, "loadsDenied") &&
-                       kube::enum_from_text<kinds::PlacementPolicy>(text_in(policy, "policy")) ==
-                           kinds::PlacementPolicy::kOnDemand;
-  model.copies_max = copies_in(policy, "maxReplicas", UINT32_MAX);
+                       policy == kinds::PlacementPolicy::kOnDemand;
+  model.copies_max =
+      copies_in(placement_with("maxReplicas", spec, accepted), "maxReplicas", UINT32_MAX);
+  const json::object& wanted = object_in(spec, "placement");
+  model.is_scaled_to_zero = policy_in(wanted) == kinds::PlacementPolicy::kReplicas &&
+                            integer_in(wanted, "replicas", 1) == 0;
   const std::string_view uri = text_at(spec, "source.uri");
   if (model.is_on_demand && model.is_accepted) {
     if (sha256_hex(uri) == model.version.source) {

@@ -27,7 +27,8 @@ struct Model {
   bool is_accepted = false;   // if not, it is known only to explain why it is not served
   bool is_on_demand = false;  // and a revision is accepted
   bool has_ready_endpoint = false;
-  bool needs_terms = false;  // an agent that ignored `terms` would serve something else
+  bool needs_terms = false;        // an agent that ignored `terms` would serve something else
+  bool is_scaled_to_zero = false;  // it is Replicas, and no copy is wanted
   std::uint32_t copies_max = UINT32_MAX;
   std::uint64_t rendezvous_key = 0;
   placement::Version version = {};

@@ -92,11 +92,22 @@ ApiError unusable_model(const Model& model) {
             "model"};
   }
   const auto reason = lora::parse_endpoint_reason(model.failure.view());
+  const std::string_view cure = reason == lora::EndpointReason::kSourceChanged
+                                    ? "Restore its files, or accept the new ones by changing the "
+                                      "annotation dynamod.dev/reconcile. "
+                                    : "";
   return {.status = 502,
           .code = model.failure.str(),
-          .message = fmt::format("The adapter {} cannot be loaded: {}. {}", in_quotes(model.name),
-                                 model.failure.view(), see),
+          .message = fmt::format("The adapter {} cannot be loaded: {}. {}{}", in_quotes(model.name),
+                                 model.failure.view(), cure, see),
           .retry = reason && lora::may_pass(*reason) ? Retry::kByStatus : Retry::kNever};
+}
+
+ApiError scaled_to_zero(const Model& model) {
+  return {503, "model_scaled_to_zero",
+          fmt::format("The model {} is scaled to zero. Load it with `kubectl scale dynamomodel {} "
+                      "--replicas 1`, or give it the policy OnDemand.",
+                      in_quotes(model.name), model.object.view())};
 }
 
 ApiError ambiguous_model(const Model& model, std::string_view other_base) {

@@ -28,6 +28,7 @@ using inference::ApiError;
                                      const std::optional<std::string>& suggestion);
 // For a model that is not accepted, or has a failure.
 [[nodiscard]] ApiError unusable_model(const Model& model);
+[[nodiscard]] ApiError scaled_to_zero(const Model& model);
 // In front of Dynamo, for an adapter whose name also leads to `other_base`.
 [[nodiscard]] ApiError ambiguous_model(const Model& model, std::string_view other_base);
 

@@ -9,6 +9,8 @@
 #include <boost/beast/core/string.hpp>
 
 #include "base/text/ascii.h"
+#include "protocol/lora/source_terms.h"
+#include "protocol/placement/peers.h"
 
 namespace dynamod::gateway {
 
@@ -85,6 +87,17 @@ void add_carry_headers(http::Headers& headers, const Target& target, Fetch fetch
   if (fetch == Fetch::kAllowed && !model.uri.empty()) add(placement::kUriHeader, model.uri);
   headers.add(std::string(placement::kHoldHeader),
               std::to_string(std::chrono::ceil<std::chrono::milliseconds>(hold).count()));
+}
+
+void add_load_hints(http::Headers& headers, const Target& target, const Worker& loader) {
+  if (!target.model || target.model->uri.empty()) return;
+  LoadHints hints = target.base->hints_for(*target.model, loader);
+  if (!hints.peers.empty() && placement::check_peers(hints.peers)) {
+    headers.add(std::string(placement::kPeersHeader), placement::encode_peers(hints.peers));
+  }
+  if (lora::is_content_digest(hints.known_digest)) {
+    headers.add(std::string(placement::kKnownDigestHeader), std::move(hints.known_digest));
+  }
 }
 
 void remove_hop_by_hop(http::Headers& headers) {

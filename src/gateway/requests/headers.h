@@ -15,6 +15,8 @@ enum class Fetch : std::uint8_t { kAllowed, kNever };
 
 // Adds the headers of protocol/placement/version.h.
 void add_carry_headers(http::Headers& headers, const Target& target, Fetch fetch, Duration hold);
+// Adds those of protocol/placement/peers.h, for a request that may make `loader` fetch.
+void add_load_hints(http::Headers& headers, const Target& target, const Worker& loader);
 
 // Removes the hop-by-hop headers of an upstream response.
 void remove_hop_by_hop(http::Headers& headers);

@@ -21,6 +21,7 @@ using placement::EngineProgress;
 constexpr std::uint8_t kUpdatesUntilReported = 2;
 // For each worker. Older files have probably left its cache.
 constexpr std::size_t kEvictionsRemembered = 1024;
+constexpr std::size_t kContentBytesMax = 71;  // "sha256:" and its digits
 
 std::uint64_t hash_of(std::initializer_list<std::string_view> texts) {
   std::size_t hash = 0;
@@ -154,6 +155,7 @@ Result<> Fleet::apply(WorkerId id, const placement::HoldingsUpdate& update) {
     worker.is_capable = has_element(update.capabilities, capability_);
     worker.enforces_terms = has_element(update.capabilities, placement::kCanEnforceTerms);
     worker.takes_loads = has_element(update.capabilities, placement::kCanLoadOnDemand);
+    worker.offers_files = has_element(update.capabilities, placement::kCanUsePeers);
     loads_[id].takes_loads = worker.takes_loads;
   } else if (worker.phase != Phase::kConnected || update.epoch != worker.epoch ||
              update.sequence != worker.sequence + 1) {
@@ -186,15 +188,17 @@ void Fleet::apply_copy(WorkerId id, const placement::Copy& copy) {
   // The version is the key, so the copy may be known under the model's previous name.
   const auto [first, last] = versions_.equal_range(copy.version.uid);
   for (auto entry = first; entry != last; ++entry) {
-    HeldVersion& held = entry->second;
-    if (held.name == copy.name || held.version != copy.version) continue;
-    const auto known = std::ranges::find(held.copies, id, &HeldCopy::worker);
-    if (known == held.copies.end() || known->state == CopyState::kGone) continue;
-    change_copy(id, held, [](HeldCopy& old) { old.state = CopyState::kGone; });
+    HeldVersion& renamed = entry->second;
+    if (renamed.name == copy.name || renamed.version != copy.version) continue;
+    const auto known = std::ranges::find(renamed.copies, id, &HeldCopy::worker);
+    if (known == renamed.copies.end() || known->state == CopyState::kGone) continue;
+    change_copy(id, renamed, [](HeldCopy& old) { old.state = CopyState::kGone; });
     break;
   }
   std::deque<std::uint64_t>& evicted = workers_[id].evicted;
-  change_copy(id, find_or_add(copy.version, copy.name), [&copy, &evicted](HeldCopy& known) {
+  HeldVersion& held = find_or_add(copy.version, copy.name);
+  if (!copy.content.empty() && copy.content.size() <= kContentBytesMax) held.content = copy.content;
+  change_copy(id, held, [&copy, &evicted](HeldCopy& known) {
     if (known.state == CopyState::kLoaded && copy.state == CopyState::kGone) {
       evicted.push_back(files_key(copy.version));
       if (evicted.size() > kEvictionsRemembered) evicted.pop_front();
@@ -381,6 +385,35 @@ void Fleet::finish(const Route& route, AttemptResult result, SteadyTime now) {
 
 void Fleet::judge(const Visit& visit, AttemptResult result, Verdict verdict, SteadyTime now) {
   health_.judge(visit, result, verdict, ejected_max(), now);
+}
+
+// A terminating worker, and one whose engine is down, still offer their files.
+Fleet::Peers Fleet::peers_for(const placement::Version& version,
+                              std::optional<WorkerId> loader) const {
+  Peers peers;
+  std::vector<WorkerId> loading;
+  const auto [first, last] = versions_.equal_range(version.uid);
+  for (auto entry = first; entry != last; ++entry) {
+    const HeldVersion& held = entry->second;
+    if (!version.is_served_by(held.version)) continue;
+    if (!held.content.empty()) peers.digest = held.content;
+    bool is_earlier = true;
+    for (const HeldCopy& copy : held.copies) {
+      const WorkerState& worker = workers_[copy.worker];
+      if (copy.worker == loader) is_earlier = false;
+      if (copy.worker == loader || worker.phase != Phase::kConnected || !worker.offers_files) {
+        continue;
+      }
+      if (copy.state == CopyState::kLoaded) peers.workers.push_back(copy.worker);
+      if (copy.state == CopyState::kLoading && is_earlier) loading.push_back(copy.worker);
+    }
+  }
+  if (!peers.workers.empty()) {  // so that loaders begin with different holders
+    const auto start = static_cast<std::ptrdiff_t>(loader.value_or(0) % peers.workers.size());
+    std::ranges::rotate(peers.workers, peers.workers.begin() + start);
+  }
+  peers.workers.insert(peers.workers.end(), loading.begin(), loading.end());
+  return peers;
 }
 
 std::optional<Sickness> Fleet::sickness(WorkerId id) const {

@@ -86,6 +86,16 @@ class Fleet {
               SteadyTime now = {});
   void judge(const Visit& visit, AttemptResult result, Verdict verdict, SteadyTime now);
 
+  struct Peers {
+    std::vector<WorkerId> workers = {};
+    std::string digest = {};  // "" until one of them has reported it
+  };
+
+  // The workers from which `loader` could copy the version's files: those that have loaded it, then
+  // those that began to load it before `loader` did.
+  [[nodiscard]] Peers peers_for(const placement::Version& version,
+                                std::optional<WorkerId> loader) const;
+
   // Call about once a second.
   void expire_history(SteadyTime now) { health_.expire(ejected_max(), now); }
 
@@ -127,6 +137,7 @@ class Fleet {
     std::string name;
     std::vector<HeldCopy> copies = {};
     SteadyTime next_use_report = SteadyTime::min();
+    std::string content = {};  // as last reported
   };
 
   enum class Phase : std::uint8_t { kDisconnected, kConnected, kRemoved };
@@ -141,6 +152,7 @@ class Fleet {
     bool is_capable = false;
     bool enforces_terms = false;
     bool takes_loads = false;
+    bool offers_files = false;
     placement::EngineProgress progress = placement::EngineProgress::kNormal;
     bool is_usable = false;  // follows from the phase, is_ready, is_capable and the progress
     bool was_usable = false;

@@ -243,5 +243,23 @@ TEST_F(FleetTest, AllCountsReturnToZeroAfterRandomEvents) {
   EXPECT_THAT(fleet_.conflicts(Version{"none"}, "a"), IsEmpty());
 }
 
+TEST_F(FleetTest, PeersAreTheHoldersAndThenTheEarlierLoaders) {
+  const auto add_peer = [this](CopyState state) {
+    const WorkerId id = add();
+    EXPECT_TRUE(report(
+        id, {.is_snapshot = true, .capabilities = {"carry", "peers"}, .copies = {copy(state)}}));
+    return id;
+  };
+  const WorkerId first = add_peer(CopyState::kLoading);
+  const WorkerId second = add_peer(CopyState::kLoading);
+  add({copy()});  // an older agent
+  EXPECT_THAT(fleet_.peers_for(version_, first).workers, IsEmpty());
+  const WorkerId holder = add_peer(CopyState::kLoaded);
+  EXPECT_THAT(fleet_.peers_for(version_, second).workers, ElementsAre(holder, first));
+  EXPECT_THAT(fleet_.peers_for({"uid-a", "source", "r2"}, second).workers, IsEmpty());
+  fleet_.disconnect(holder);
+  EXPECT_THAT(fleet_.peers_for(version_, second).workers, ElementsAre(first));
+}
+
 }  // namespace
 }  // namespace dynamod::gateway

@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 
 #include "protocol/lora/base_model.h"
+#include "protocol/placement/peers.h"
 #include "protocol/placement/rendezvous.h"
 
 namespace dynamod::gateway {
@@ -137,6 +138,21 @@ std::expected<Assignment, Shortage> BaseWorkers::assign(const Model* model,
   if (query.charge == Charge::kRetry) retries_.spend(now);
   if (query.charge == Charge::kNewRequest) retries_.note_request(now);
   return Assignment(shared_from_this(), decode_.workers[route->worker], *route, clock);
+}
+
+LoadHints BaseWorkers::hints_for(const Model& model, const Worker& loader) const {
+  LoadHints hints;
+  const std::scoped_lock lock(mutex_);
+  for (const Pool* pool : {&decode_, &prefill_}) {
+    const auto id = pool->has(loader) ? std::optional(loader.id) : std::nullopt;
+    Fleet::Peers peers = pool->fleet.peers_for(model.version, id);
+    if (!peers.digest.empty()) hints.known_digest = std::move(peers.digest);
+    for (const WorkerId peer : peers.workers) {
+      if (hints.peers.size() == placement::kPeersMax) break;
+      hints.peers.push_back(pool->workers[peer]->pod.address.origin());
+    }
+  }
+  return hints;
 }
 
 void BaseWorkers::add_conflicts(const Model& model, FrontendPlan& plan) const {

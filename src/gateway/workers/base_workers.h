@@ -45,6 +45,12 @@ struct FrontendPlan {
   std::vector<WorkerPtr> use_reports;
 };
 
+// As in protocol/placement/peers.h.
+struct LoadHints {
+  std::vector<std::string> peers;
+  std::string known_digest;
+};
+
 struct WorkerHealth {
   WorkerPtr worker;
   std::optional<Sickness> sickness;
@@ -83,6 +89,7 @@ class BaseWorkers : public std::enable_shared_from_this<BaseWorkers> {
   [[nodiscard]] std::expected<Assignment, Shortage> assign(const Model* model,
                                                            const WorkerQuery& query,
                                                            const Clock& clock);
+  [[nodiscard]] LoadHints hints_for(const Model& model, const Worker& loader) const;
   void add_conflicts(const Model& model, FrontendPlan& plan) const;
   void add_holders(const Model& model, std::span<const WorkerPtr> tried, const Clock& clock,
                    FrontendPlan& plan);

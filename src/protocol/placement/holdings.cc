@@ -42,6 +42,7 @@ json::object encode_copy(const Copy& copy) {
   put_unless_default(object, "kept", copy.is_kept);
   put_unless_default(object, "requests", copy.requests);
   put_unless_default(object, "canary", copy.is_canary);
+  put_unless_default(object, "content", copy.content);
   return object;
 }
 
@@ -54,7 +55,8 @@ Copy read_copy(const json::object& object) {
           .state = parse_state(text_in(object, "state")),
           .is_kept = true_in(object, "kept"),
           .requests = count_in(object, "requests"),
-          .is_canary = true_in(object, "canary")};
+          .is_canary = true_in(object, "canary"),
+          .content = std::string(text_in(object, "content"))};
 }
 
 constexpr std::array<std::string_view, 4> kProgressWords = {"normal", "suspect", "stalled",

@@ -33,6 +33,7 @@ struct Copy {
   bool is_kept = false;        // by the operator; it is not evicted
   std::uint32_t requests = 0;  // in flight, or waiting for the load
   bool is_canary = false;      // it was loaded as a canary; see accepts_canary_copy()
+  std::string content = {};    // "sha256:<hex>" of a loaded copy's files, pinned or not
 
   friend bool operator==(const Copy&, const Copy&) = default;
 };

@@ -1,7 +1,9 @@
 dynamod_layer(adapter
-  USES base http protocol/lora
+  USES base http protocol/lora protocol/placement
   LIBRARIES OpenSSL::Crypto LibArchive::LibArchive pugixml::pugixml ZLIB::ZLIB
   SOURCES
+    copies/copy_rules.cc copies/file_server.cc copies/model_record.cc copies/peer_api.cc copies/peer_source.cc
+    copies/record_files.cc store_copies.cc
     store_revisions.cc cache/private_content.cc secrets/secret_cache.cc secrets/source_pool.cc
     secrets/source_secret.cc secrets/source_setup.cc
     revision.cc store.cc cache/cache.cc cache/cache_room.cc cache/digest.cc cache/disk.cc cache/disk_space.cc
@@ -25,6 +27,7 @@ dynamod_layer(adapter
     sources/cloud/azure_source.cc sources/cloud/cloud_listings.cc sources/cloud/cloud_source.cc
     sources/cloud/gcs_source.cc sources/cloud/gzip_body.cc sources/object_store_source.cc
   TESTS
+    copies/model_record_test.cc copies/peers_test.cc store_copies_test.cc
     signature/fetch_signature_test.cc verify/integrity_test.cc
     sources/address_range_test.cc sources/confined_tree_test.cc sources/source_guard_test.cc secrets/source_setup_test.cc
     revision_test.cc store_test.cc cache/cache_test.cc cache/disk_space_test.cc download/archive_layout_test.cc

@@ -37,6 +37,10 @@ std::string content_revision(std::string_view digest) {
   return fmt::format("sha256-{}", digest.substr(0, kRevisionDigits));
 }
 
+bool is_derived_revision(std::string_view revision) {
+  return revision.starts_with("files-") || revision.starts_with("sha256-");
+}
+
 bool is_commit(std::string_view revision) {
   return revision.size() >= kCommitDigits &&
          revision.find_first_not_of("0123456789abcdef") == std::string_view::npos;

@@ -27,6 +27,9 @@ struct Pin {
 [[nodiscard]] std::string revision_of(lora::SourceScheme scheme, const Snapshot& snapshot);
 [[nodiscard]] std::string content_revision(std::string_view digest);
 
+// Whether it is a hash that one of these two has made, and not the source's own name for a version.
+[[nodiscard]] bool is_derived_revision(std::string_view revision);
+
 // Whether the hub can be asked for exactly this revision.
 [[nodiscard]] bool is_commit(std::string_view revision);
 

@@ -185,8 +185,18 @@ Async<Fetched> Store::fetch(std::string uri, Pin pin, std::shared_ptr<Watch> wat
 }
 
 Async<Resolved> Store::resolve(std::string uri, lora::SourceTerms terms) {
-  return on_own_loop<Resolved>(
-      uri, OnCancel::kContinue, [this, uri, terms = std::move(terms)] { return resolve_here(uri, terms); });
+  return resolve_for(std::move(uri), {.terms = std::move(terms)});
+}
+
+Async<Resolved> Store::resolve_for(std::string uri, Pin pin) {
+  pin.revision.clear();
+  auto start = [this, uri, pin = std::move(pin)] { return resolve_here(uri, pin); };
+  return on_own_loop<Resolved>(std::move(uri), OnCancel::kContinue, std::move(start));
+}
+
+Async<FileOffer> Store::offer(FileQuery query) {
+  auto start = [this, query = std::move(query)] { return offer_here(query); };
+  return on_own_loop<FileOffer>("", OnCancel::kEnd, std::move(start));
 }
 
 // Each loop touches only what is its own: the result goes home in a post.
@@ -255,7 +265,18 @@ Async<Fetched> Store::fetch_candidate(Candidate candidate, std::shared_ptr<Watch
 }
 
 Async<Fetched> Store::fetch_here(Candidate candidate, Pin pin, std::shared_ptr<Watch> watch) {
-  CO_TRY(const Job job, co_await admit(candidate.uri, pin.terms));
+  const Reading reading{candidate.uri, pin, watch, readings_};
+  if (pin.peers.empty()) readings_.insert(&reading);
+  CO_TRY(Job job, co_await admit(candidate.uri, pin.terms));
+  job.owner = pin.owner;
+  CopyResult found = co_await fetch_copy(job, pin, watch);
+  if (found.copy) {
+    std::string& revision = found.copy->adapter.revision;
+    if (!pin.revision.empty() || is_derived_revision(revision)) revision = pin.revision;
+    co_return *std::move(found.copy);
+  }
+  readings_.insert(&reading);
+  if (found.snapshot) candidate.snapshot = std::move(found.snapshot);
   auto work = pin.revision.empty() ? fetch_current(job, std::move(candidate.snapshot), watch)
                                    : fetch_pinned(job, pin, watch);
   Result<Fetched> fetched = co_await std::move(work);
@@ -263,8 +284,15 @@ Async<Fetched> Store::fetch_here(Candidate candidate, Pin pin, std::shared_ptr<W
   co_return fetched;
 }
 
-Async<Resolved> Store::resolve_here(std::string uri, lora::SourceTerms terms) {
-  CO_TRY(const Job job, co_await admit(std::move(uri), std::move(terms)));
+Async<Resolved> Store::resolve_here(std::string uri, Pin pin) {
+  CO_TRY(Job job, co_await admit(std::move(uri), pin.terms));
+  job.owner = pin.owner;
+  const CopyResult found = co_await fetch_copy(job, pin, std::make_shared<Watch>());
+  if (const std::optional<Fetched>& copy = found.copy) {
+    const bool is_checked = !lora::integrity_hash(job.terms).empty();
+    co_return Resolved{copy->adapter.revision, copy->report.problems,
+                       is_checked ? "sha256:" + copy->adapter.digest : ""};
+  }
   Result<Resolved> resolved = co_await resolve_job(job);
   if (!resolved) co_return job.explain(std::move(resolved).error());
   co_return resolved;
@@ -291,6 +319,7 @@ Async<Fetched> Store::fetch_listed(Job job, Snapshot snapshot, std::shared_ptr<W
     CO_TRY(signature, co_await fetch_signature(remote_of(job), snapshot));
   }
   const std::string revision = snapshot.revision;
+  std::string recorded = revision_of(job.parsed.scheme, snapshot);
   CO_TRY(const FlightPtr flight, join_flight(job, std::move(snapshot)));
   const Waiter waiter(flight);
   if (!std::exchange(flight->is_started, true)) tasks_.spawn("fetch " + flight->uri, fly(flight));
@@ -301,7 +330,11 @@ Async<Fetched> Store::fetch_listed(Job job, Snapshot snapshot, std::shared_ptr<W
   if (auto problem = check_integrity(job.terms, fetched.adapter.files,
                                      flight->signature.value_or(signature), services_.clock.wall())) {
     fetched.report.problems.insert(fetched.report.problems.begin(), *std::move(problem));
+    co_return fetched;
   }
+  if (job.set->secret) job.set->readable_pins.put(job.access_key());
+  if (recorded.empty()) recorded = content_revision(fetched.adapter.digest);
+  co_await record_read(job, job.read_of(fetched.adapter.digest, std::move(recorded)));
   co_return fetched;
 }
 

@@ -8,9 +8,12 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 
 #include "adapter/cache/cache.h"
+#include "adapter/copies/copy_rules.h"
+#include "adapter/copies/peer_source.h"
 #include "adapter/download/download.h"
 #include "adapter/download/small_file.h"
 #include "adapter/revision.h"
@@ -27,6 +30,7 @@ struct StoreOptions {
   DownloadOptions download = {};
   Expected expected = {};
   SourcePoolOptions pool = {};
+  PeerOptions peers = {};
 };
 
 // Where a caller of fetch() sees how far it is, once something is being fetched.
@@ -81,12 +85,21 @@ class Store {
   // Errors of the terms are those of SourcePool::acquire(). Content that fails them is cached, and
   // returned with that problem. What was read with a Secret is returned only for the same Secret,
   // and only after its current credentials have read from the source.
+  //
+  // Content that this cache or one of `pin.peers` has read for `pin.owner` and this URI stands in
+  // for the source as permitted_reads() says: after an overwrite if the pin names it, and during an
+  // outage. Only an outage waives the check of a Secret.
   [[nodiscard]] Async<Fetched> fetch(std::string uri, Pin pin, std::shared_ptr<Watch> watch);
   // The current revision, and the problems that the config and the safetensors header show. The
   // weights are fetched only if the source does not identify their version, or if the terms need
   // their SHA-256 and the source does not state it. From another loop, cancelling leaves such a
   // download running, for the next call. Otherwise as fetch().
   [[nodiscard]] Async<Resolved> resolve(std::string uri, lora::SourceTerms terms = {});
+  // As above, with the terms of `pin`. Its owner and hints apply as in fetch(); its revision does not.
+  [[nodiscard]] Async<Resolved> resolve_for(std::string uri, Pin pin);
+  // What this cache may give to a peer, from any loop. Errors: kNotFound, and those of the agent's
+  // own allow-list.
+  [[nodiscard]] Async<FileOffer> offer(FileQuery query);
 
   // What `pattern` stands for: with "/*" at its end the adapters in the folders there, else itself.
   // Both on the store's own loop.
@@ -112,6 +125,7 @@ class Store {
     lora::SourceUri parsed;
     lora::SourceTerms terms;
     std::shared_ptr<SourceSet> set;
+    std::string owner = {};  // as in Pin
 
     [[nodiscard]] Source& source() const { return *set->sources.at(parsed.scheme); }
 
@@ -119,6 +133,25 @@ class Store {
     [[nodiscard]] std::string scoped(std::string fingerprint) const;
     // Names the Secret, and removes its values.
     [[nodiscard]] std::unexpected<Error> explain(Error error) const;
+    // What the owner's record says after this job has read that content.
+    [[nodiscard]] ContentRead read_of(std::string digest, std::string revision) const;
+    // In SourceSet::readable_pins: the set's credentials have read this URI for the owner.
+    [[nodiscard]] std::string access_key() const;
+  };
+
+  // A fetch that peers may wait for, because it waits for none of them.
+  struct Reading {
+    std::string uri;
+    Pin pin;
+    std::shared_ptr<Watch> watch;
+    std::set<const Reading*>& all;
+
+    ~Reading() { all.erase(this); }
+  };
+
+  struct CopyResult {
+    std::optional<Fetched> copy;       // it has the revision of its record
+    std::optional<Snapshot> snapshot;  // if the source was asked and has answered
   };
 
   enum class OnCancel : std::uint8_t { kEnd, kContinue };
@@ -128,7 +161,7 @@ class Store {
   Async<> answer(std::shared_ptr<Call<T>> call, Async<T> work);
   Async<Job> admit(std::string uri, lora::SourceTerms terms);
   Async<Fetched> fetch_here(Candidate candidate, Pin pin, std::shared_ptr<Watch> watch);
-  Async<Resolved> resolve_here(std::string uri, lora::SourceTerms terms);
+  Async<Resolved> resolve_here(std::string uri, Pin pin);
   template <class T>
   Async<T> ask(Async<T> (Source::*question)(lora::SourceUri), Job job);
   Async<Snapshot> look(Job job);
@@ -146,6 +179,18 @@ class Store {
   Async<Snapshot> look_for(Job job, std::string revision);
   Async<Resolved> resolve_job(Job job);
   Async<Resolved> check_listed(Job job, Snapshot snapshot);
+
+  // store_copies.cc
+  Task<> record_read(Job job, ContentRead read);
+  Task<CopyResult> fetch_copy(Job job, Pin pin, std::shared_ptr<Watch> watch);
+  Async<Snapshot> consult_source(Job job, std::string revision, bool checks_access);
+  Async<Snapshot> probe(Job job, std::string revision, bool checks_access);
+  Task<std::optional<Fetched>> take_copy(ContentRead read);
+  Task<std::optional<Fetched>> copy_from_peers(Job job, ContentRead like,
+                                               std::vector<std::string> peers,
+                                               std::shared_ptr<Watch> watch);
+  Async<Fetched> copy_from(Job job, std::shared_ptr<PeerSource> peer, std::shared_ptr<Watch> watch);
+  Async<FileOffer> offer_here(FileQuery query);
 
   Async<> fly(FlightPtr flight);
   Async<Fetched> fetch_snapshot(FlightPtr flight);
@@ -165,6 +210,8 @@ class Store {
   // Those in archives, by fingerprint: signing again keeps the digest.
   base::LruMap<std::string, SignatureFile> signatures_{SIZE_MAX};  // limited by their bytes
   std::uint64_t signature_bytes_ = 0;
+  base::LruMap<std::string, SteadyTime> outages_{kSourceSetsMax};  // when each server failed
+  std::set<const Reading*> readings_;
   bool is_cache_marked_ = false;
   std::size_t downloads_ = 0;  // of files, which share the streams
   TaskGroup tasks_;

@@ -91,7 +91,10 @@ Async<Fetched> Store::fetch_pinned(Job job, Pin pin, std::shared_ptr<Watch> watc
     CO_TRY(Snapshot snapshot, co_await look_for(job, pin.revision));
     CO_CHECK(co_await check_readable(job, std::move(snapshot)));
   }
-  if (!fetched) {
+  if (fetched) {  // an earlier release may have cached it without a record
+    const std::string revision = job.terms.digest.empty() ? pin.revision : "";
+    co_await record_read(job, job.read_of(fetched->adapter.digest, revision));
+  } else {
     CO_TRY(fetched, co_await fetch_revision(job, pin.revision, std::move(watch)));
     if (breaks_integrity(fetched->report.problems)) co_return *std::move(fetched);
     const bool is_of_revision = job.terms.digest.empty() && verified != pinned;

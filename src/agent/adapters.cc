@@ -176,9 +176,12 @@ Task<Reply> Adapters::serve(std::string name, std::shared_ptr<Request> request) 
     if (health.state == engine::EngineState::kStarting && health.cause != engine::HealthCause::kBusy)
       set_readiness(Readiness::kStarting, health.message);
   }
-  const KeptName* kept = slots_.table().find_kept(name);
-  if (kept != nullptr && !is_failure(change.outcome) && change.outcome != Outcome::kAlreadyLoaded)
-    failures_.clear(kept->claim.version);
+  const std::optional<Version>& held = entries_.at(name).record.held;
+  if (held && !held->uid.empty() && !is_failure(change.outcome)) {
+    services_.storage.note_served(held->uid, held->digest);
+    if (change.outcome != Outcome::kAlreadyLoaded)
+      failures_.clear({held->uid, held->source, held->revision, "sha256:" + held->digest});
+  }
   const std::string warning = is_failure(change.outcome) ? "" : slots_.warning(name);
   if (warning.empty()) co_return reply_of(name, change);
   services_.log.warning("Loaded LoRA with a warning", {{"lora", name}, {"warning", warning}});
@@ -346,7 +349,7 @@ std::vector<std::string> Adapters::capabilities() const {
   for (const std::string_view word :
        {placement::kCanStreamHoldings, placement::kCanLoadOnDemand, placement::kCanResolve,
         placement::kCanRevoke, placement::kCanEnsure, placement::kCanEnforceTerms,
-        placement::kCanSupersede}) {
+        placement::kCanUsePeers, placement::kCanSupersede}) {
     words.emplace_back(word);
   }
   if (!services_.engine.traits().has_frontend) words.emplace_back(placement::kCanCarry);

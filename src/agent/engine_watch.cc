@@ -169,7 +169,8 @@ void Adapters::set_denial(std::optional<std::string> message) {
 
 // Once per process: the engine says what it holds, and the journal where that came from.
 Async<> Adapters::adopt() {
-  CO_CHECK(co_await journal_.flush());
+  // A full disk must not keep the loaded adapters from serving. Each poll tries again.
+  (void)co_await journal_.flush();
   // The last process may have unloaded some of these just before it ended, or still been loading.
   CO_TRY(const auto earlier_holds, co_await services_.storage.holds());
   const bool was_loading = std::ranges::any_of(
@@ -180,7 +181,8 @@ Async<> Adapters::adopt() {
   CO_CHECK(co_await observe(true));
   while (running_tasks_ > 0) co_await task_finished_.wait();
   has_adopted_ = true;
-  co_return co_await holds_.update();
+  (void)co_await holds_.update();
+  co_return Result<>();
 }
 
 Async<> Adapters::observe(bool at_startup) {

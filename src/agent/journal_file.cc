@@ -46,6 +46,7 @@ Async<> JournalFile::save(std::string name, JournalEntry entry) {
       entries_[name] = std::move(entry);
     }
   }
+  if (changes_ == 1) co_return Result<>();  // the file as it was found has this entry
   co_return co_await flush();
 }
 

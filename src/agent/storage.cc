@@ -7,6 +7,7 @@
 #include <fcntl.h>
 #include <unistd.h>
 
+#include "adapter/copies/record_files.h"
 #include "base/system/files.h"
 #include "base/system/unique_fd.h"
 
@@ -56,7 +57,14 @@ class DiskStorage final : public Storage {
 
   Async<adapter::Resolved> resolve(std::string uri, adapter::Pin pin) override {
     if (before_fetch_) co_await before_fetch_();
-    co_return co_await store_.resolve(std::move(uri), std::move(pin.terms));
+    co_return co_await store_.resolve_for(std::move(uri), std::move(pin));
+  }
+
+  void note_served(const std::string& uid, const std::string& digest) override {
+    auto write = [root = store_.cache().root(), uid, digest] {
+      (void)adapter::update_record(root, uid, [&](auto& record) { add_served(record, digest); });
+    };
+    offload_.run(std::move(write), [] {});
   }
 
   Async<bool> is_intact(std::string digest) override {

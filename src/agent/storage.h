@@ -22,8 +22,12 @@ class Storage {
   // As adapter::Store::fetch(). The cache holds the result until hold_only() leaves it out.
   [[nodiscard]] virtual Async<adapter::Fetched> fetch(std::string uri, adapter::Pin pin,
                                                       std::shared_ptr<adapter::Watch> watch) = 0;
-  // As adapter::Store::resolve(), with the terms of `pin`.
+  // As adapter::Store::resolve_for().
   [[nodiscard]] virtual Async<adapter::Resolved> resolve(std::string uri, adapter::Pin pin) = 0;
+
+  // This content is now the model's stable version. The cache evicts it and its predecessor last.
+  virtual void note_served(const std::string& /*uid*/, const std::string& /*digest*/) {}
+
   // Whether the cached files are still whole. If so, the cache holds them as after a fetch.
   [[nodiscard]] virtual Async<bool> is_intact(std::string digest) = 0;
   // The digests that the cache keeps for this agent, including those of its last run.

@@ -152,7 +152,8 @@ TEST(Inject, PreparesAPlainEngineForAGateway) {
             R"({"name":"DYNAMOD_AGENT_AUTH","value":"true"},)"
             R"({"name":"DYNAMOD_OPERATOR_ACCOUNT","value":"dynamo-system/dynamo-operator"},)"
             R"({"name":"DYNAMOD_GATEWAY_ACCOUNT","value":"dynamod-gateway"},)"
-            R"({"name":"DYNAMOD_RESTRICT_ADDRESSES","value":"true"}])");
+            R"({"name":"DYNAMOD_RESTRICT_ADDRESSES","value":"true"},)"
+            R"({"name":"DYNAMOD_PEER_TOKEN_FILE","value":"/dynamod/peer-token/token"}])");
   for (const json::value& container : array_at(pod, "spec.containers"))
     EXPECT_EQ(string_at(container, "lifecycle.preStop.httpGet.path"), "/v1/drain");
   EXPECT_EQ(inject_agent(injected->yaml, given).value().yaml, injected->yaml);

@@ -23,6 +23,9 @@ spec:
     # Dynamo's frontend fetches the model's tokenizer and configuration from a worker's system port.
     - podSelector:
         matchExpressions: [{key: nvidia.com/dynamo-component-type, operator: In, values: [gateway, frontend]}]
+    # Agents copy adapters from each other.
+    - podSelector:
+        matchExpressions: [{key: nvidia.com/dynamo-base-model-hash, operator: Exists}]
     {{- with $policy.scrapers }}
     {{- toYaml . | nindent 4 }}
     {{- end }}

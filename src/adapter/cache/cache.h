@@ -9,6 +9,7 @@
 //   how many bytes it will take, and becomes sources/<fingerprint> in the end
 //   holds/<agent>/<digest>   an engine holds it; holds/<agent>/agent is locked while the agent
 //   lives
+//   reads-1/                 what was read for which model (copies/record_files.h)
 //   lock                     has the totals, so that a start counts nothing while there is room
 //
 // All of it is blocking: run it through an Offload. Any process may be killed at any instant.
@@ -96,6 +97,8 @@ class Cache {
   [[nodiscard]] Result<> alias(const std::string& fingerprint, const std::string& digest) const;
   // The adapter with this content, now held by us.
   [[nodiscard]] Result<std::optional<CachedAdapter>> take(const std::string& digest);
+  // The same, without holding or verifying it.
+  [[nodiscard]] Result<std::optional<CachedAdapter>> read(const std::string& digest) const;
   // Nothing when another process is fetching the same. Makes room for `bytes` first; kTooLarge when
   // there is none.
   [[nodiscard]] Result<std::optional<Partial>> begin(const std::string& fingerprint,
@@ -124,8 +127,8 @@ class Cache {
     std::uint64_t bytes = 0;
   };
 
-  // Removes broken downloads, then what nobody holds, the longest unused first, until `bytes` more
-  // fit; and what has been left for long.
+  // Removes broken downloads, then what nobody holds, in the order of sort_for_eviction(), until
+  // `bytes` more fit; and what has been left for long.
   [[nodiscard]] Result<Removed> make_room(std::uint64_t bytes);
   // Nobody finds it any more. False when somebody holds it: then its files stay until it is
   // released or fetched again.
@@ -150,7 +153,6 @@ class Cache {
   [[nodiscard]] std::string place(std::string_view kind, std::string_view name) const;
   [[nodiscard]] Result<std::vector<std::string>> digests_in(std::string_view kind) const;
   [[nodiscard]] Result<DiskFile> lock() const;
-  [[nodiscard]] Result<std::optional<CachedAdapter>> read(const std::string& digest) const;
   Result<std::optional<CachedAdapter>> take_locked(const std::string& digest);
   Result<bool> prove(CachedAdapter& adapter);
   [[nodiscard]] Result<> write_about(const CachedAdapter& adapter) const;

@@ -10,6 +10,7 @@
 
 #include "adapter/cache/cache.h"
 #include "adapter/cache/disk_space.h"
+#include "adapter/copies/record_files.h"
 
 namespace dynamod::adapter {
 
@@ -267,6 +268,7 @@ Result<Cache::Removed> Cache::remove_locked(std::uint64_t bytes_wanted) {
   CHECK_OK(sweep());
   TRY(auto downloads, broken_downloads());
   TRY(auto adapters, list());
+  sort_for_eviction(options_.root, adapters);
   std::uint64_t used = 0;
   std::uint64_t held = 0;  // of that, by engines
   for (const CachedAdapter& adapter : adapters) {

@@ -110,7 +110,8 @@ struct TermsWorld : SourceWorld {
                                     build({}, nullptr),
                                     StoreOptions{.cache = {folder.path() + "/cache", 0, "agent"},
                                                  .download = options,
-                                                 .pool = {restrictions, build, &secrets}});
+                                                 .pool = {restrictions, build, &secrets},
+                                                 .peers = peers});
     ASSERT_TRUE(store->open());
   }
 
@@ -132,6 +133,7 @@ struct TermsWorld : SourceWorld {
 
   ScriptedSecrets secrets{loop};
   SourceRestrictions restrictions;
+  PeerOptions peers;
   std::vector<std::string> ca_bundles;
   ResolvingWeb resolving{web};
   AwsIdentity own_aws{{loop, env, *files, resolving, resolving, processes, [](const auto&) {}}};

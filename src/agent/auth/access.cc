@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <array>
 
+#include "adapter/copies/peer_api.h"
 #include "agent/carrier/carrier.h"
 #include "base/text/ascii.h"
 #include "protocol/inference/routes.h"
@@ -55,6 +56,7 @@ Route route_of(const http::Request& request) {
   if (inference::find_route(path) != nullptr) {
     return has_gateway_header(request.headers) ? Route::kPlacement : Route::kDirectInference;
   }
+  if (request.method == "GET" && adapter::is_files_path(path)) return Route::kFiles;
   const bool is_unload = request.method == "DELETE" && worker::name_of_unload_target(path);
   return is_unload ? Route::kControl : Route::kOther;
 }
@@ -80,6 +82,8 @@ bool is_permitted(Route route, Caller caller, DirectInference direct) {
       return caller == Caller::kGateway;
     case Route::kDirectInference:
       return caller == Caller::kGateway || direct == DirectInference::kOpen;
+    case Route::kFiles:
+      return caller == Caller::kPeer;
     case Route::kOther:
       break;
   }

@@ -13,6 +13,7 @@ enum class Caller : std::uint8_t {
   kLoopback,  // anonymous, from the pod itself or through a port-forward
   kOperator,
   kGateway,
+  kPeer,  // another worker's agent
 };
 
 enum class Route : std::uint8_t {
@@ -23,6 +24,7 @@ enum class Route : std::uint8_t {
   kEnsure,           // a load on demand; the operator loads canaries with it
   kPlacement,        // holdings, and inference with a gateway's headers
   kDirectInference,  // without those headers
+  kFiles,            // cached files, for peers
   kOther,
 };
 

@@ -8,14 +8,15 @@
 namespace dynamod::agent {
 namespace {
 
-// The initials of the permitted callers: Anonymous, Loopback, Operator, Gateway.
+// The initials of the permitted callers: Anonymous, Loopback, Operator, Gateway, Peer.
 std::string permitted(const http::Request& request,
                       DirectInference direct = DirectInference::kGatewayOnly) {
   std::string initials;
   for (const auto& [caller, initial] : {std::pair{Caller::kAnonymous, 'A'},
                                         {Caller::kLoopback, 'L'},
                                         {Caller::kOperator, 'O'},
-                                        {Caller::kGateway, 'G'}}) {
+                                        {Caller::kGateway, 'G'},
+                                        {Caller::kPeer, 'P'}}) {
     if (is_permitted(route_of(request), caller, direct)) initials += initial;
   }
   return initials;
@@ -28,12 +29,12 @@ TEST(Access, EachRouteHasItsCallersAndTheRestHasNone) {
     const char* callers;
   };
 
-  for (const Row& row : std::initializer_list<Row>{{"GET", "/health", "ALOG"},
-                                                   {"GET", "/live", "ALOG"},
-                                                   {"GET", "/metrics?x=1", "ALOG"},
-                                                   {"GET", "/engine/health", "ALOG"},
-                                                   {"GET", "/engine/metrics", "ALOG"},
-                                                   {"GET", "/v1/drain", "ALOG"},
+  for (const Row& row : std::initializer_list<Row>{{"GET", "/health", "ALOGP"},
+                                                   {"GET", "/live", "ALOGP"},
+                                                   {"GET", "/metrics?x=1", "ALOGP"},
+                                                   {"GET", "/engine/health", "ALOGP"},
+                                                   {"GET", "/engine/metrics", "ALOGP"},
+                                                   {"GET", "/v1/drain", "ALOGP"},
                                                    {"GET", "/v1/loras", "LO"},
                                                    {"POST", "/v1/loras", "O"},
                                                    {"POST", "/v1/loras?/health", "O"},
@@ -44,6 +45,10 @@ TEST(Access, EachRouteHasItsCallersAndTheRestHasNone) {
                                                    {"POST", "/v1/ensure", "OG"},
                                                    {"POST", "/v1/chat/completions", "G"},
                                                    {"GET", "/v1/models", "G"},
+                                                   {"GET", "/v1/files", "P"},
+                                                   {"GET", "/v1/files/a", "P"},
+                                                   {"GET", "/v1/filesystem", ""},
+                                                   {"POST", "/v1/files", ""},
                                                    {"POST", "/health", ""},
                                                    {"POST", "/health/../v1/loras", ""},
                                                    {"POST", "/v1/load_lora_adapter", ""},
@@ -56,7 +61,7 @@ TEST(Access, EachRouteHasItsCallersAndTheRestHasNone) {
 
 TEST(Access, TheMockEngineIsOpenOnlyToRequestsThatLoadNothing) {
   http::Request request{.method = "POST", .target = "/v1/completions"};
-  EXPECT_EQ(permitted(request, DirectInference::kOpen), "ALOG");
+  EXPECT_EQ(permitted(request, DirectInference::kOpen), "ALOGP");
   request.headers.set("X-Dynamod-Uid", "u");
   EXPECT_EQ(permitted(request, DirectInference::kOpen), "G");
 }
@@ -112,6 +117,26 @@ TEST(Identify, ChecksSignatureTimesAudienceAndSubject) {
     const bool is_operator = identity && identity->caller == Caller::kOperator;
     const std::string_view caller = is_operator ? "operator" : "gateway";
     EXPECT_EQ(identity ? caller : identity.error().word(), rows[index].second) << "row " << index;
+  }
+}
+
+TEST(Identify, APeerHasTheAgentsOwnAccountAndThePeersAudience) {
+  const WallTime now{std::chrono::seconds(1'800'000'000)};
+  const jwt::TestSigner signer("k");
+  const jwt::KeySet keys = jwt::read_key_set(key_set_of(signer)).value();
+  const auto for_peers = [&](const char* account) {
+    json::object claims = claims_of(account, now);
+    claims["aud"] = "dynamod.dev/peer";
+    return signer.sign(claims);
+  };
+  const std::string token = for_peers("team:worker");
+  EXPECT_EQ(claimed_account(token), "team/worker");
+  EXPECT_EQ(identify(token, keys, team_accounts(), now).value().caller, Caller::kPeer);
+  EXPECT_FALSE(identify(token, keys, {"team", "system/operator", {}}, now));
+  for (const std::string& other :
+       {for_peers("team:default"), for_peers("other:worker"), for_peers("system:operator"),
+        signer.sign(claims_of("team:worker", now))}) {
+    EXPECT_EQ(identify(other, keys, team_accounts(), now).error().word(), "wrong_account");
   }
 }
 

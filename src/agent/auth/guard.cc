@@ -34,6 +34,9 @@ Denial missing_token(const TrustedAccounts& accounts) {
 }
 
 Denial forbidden_route(Caller caller) {
+  if (caller == Caller::kPeer) {
+    return {Denial::Cause::kForbiddenRoute, "a peer's token permits only /v1/files"};
+  }
   return {Denial::Cause::kForbiddenRoute,
           caller == Caller::kOperator
               ? "the operator's token permits only loads, unloads, lists, resolves and revocations"

@@ -76,6 +76,12 @@ std::expected<WallTime, Denial> valid_until(const json::object& claims, WallTime
 
 }  // namespace
 
+std::string claimed_account(std::string_view token) {
+  const auto parts = jwt::split(token);
+  if (!parts) return "";
+  return account_of(string_at(jwt::decode_part(parts->payload).value_or(nullptr), "sub"));
+}
+
 Result<> validate(const TrustedAccounts& accounts) {
   const std::string_view account = accounts.operator_account;
   const std::size_t slash = account.find('/');
@@ -98,10 +104,18 @@ std::expected<Identity, Denial> identify(std::string_view token, const jwt::KeyS
   const json::object& claims = document.get_object();
   TRY(const WallTime until, valid_until(claims, now));
   const std::string audience = placement::agent_audience(accounts.name_space);
-  if (std::ranges::count(jwt::audiences_of(claims), audience) == 0) {
-    return denied(Cause::kWrongAudience, "the token is not for the audience " + audience);
-  }
   const std::string account = account_of(text_in(claims, "sub"));
+  const auto audiences = jwt::audiences_of(claims);
+  if (std::ranges::count(audiences, audience) == 0) {
+    if (std::ranges::count(audiences, placement::kPeerAudience) == 0) {
+      return denied(Cause::kWrongAudience, "the token is not for the audience " + audience);
+    }
+    if (!account.empty() && account == accounts.peer_account) return Identity{Caller::kPeer, until};
+    return denied(Cause::kWrongAccount,
+                  fmt::format("the ServiceAccount \"{}\" is not that of this agent's "
+                              "--peer-token-file",
+                              account));
+  }
   if (account == accounts.operator_account) return Identity{Caller::kOperator, until};
   for (const std::string& gateway : accounts.gateway_accounts) {
     if (account == accounts.name_space + "/" + gateway) return Identity{Caller::kGateway, until};

@@ -19,7 +19,11 @@ struct TrustedAccounts {
   std::string name_space;                     // the agent's, which is part of the audience
   std::string operator_account;               // "NAMESPACE/NAME"
   std::vector<std::string> gateway_accounts;  // names in `name_space`
+  std::string peer_account = {};              // the agent's own, "NAMESPACE/NAME"; "" for no peers
 };
+
+// "NAMESPACE/NAME" of a token's subject, without any check; "" if it names no ServiceAccount.
+[[nodiscard]] std::string claimed_account(std::string_view token);
 
 // Error kInvalid, which names the flag, unless the accounts have these forms.
 [[nodiscard]] Result<> validate(const TrustedAccounts& accounts);

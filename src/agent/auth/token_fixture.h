@@ -9,7 +9,7 @@
 namespace dynamod::agent {
 
 inline TrustedAccounts team_accounts() {
-  return {"team", "system/operator", {"gateway", "second-gateway"}};
+  return {"team", "system/operator", {"gateway", "second-gateway"}, "team/worker"};
 }
 
 // Of a token for the agents of "team" that is valid for ten minutes. `account` is "NS:NAME".

@@ -25,12 +25,14 @@ placement::Copy view_of(const CopyEntry& copy, RequestPath path) {
   using placement::CopyState;
   const bool is_loaded = copy.resident && is_offered(*copy.resident, path);
   const CopyState otherwise = copy.loads > 0 ? CopyState::kLoading : CopyState::kGone;
+  const std::string digest = is_loaded ? copy.resident->weights.digest : "";
   return {.version = copy.version,
           .name = copy.name,
           .state = is_loaded ? CopyState::kLoaded : otherwise,
           .is_kept = is_kept_copy(copy),
           .requests = copy.requests,
-          .is_canary = copy.is_canary};
+          .is_canary = copy.is_canary,
+          .content = digest.empty() ? "" : "sha256:" + digest};
 }
 
 }  // namespace

@@ -148,9 +148,11 @@ TEST_F(CanaryTest, AStableVersionWithoutARevisionNeverGetsTheCanaryOfItsUri) {
   unload("a");
   loop.run_for(1min);
   EXPECT_EQ(digest_for(stable), "elsewhere");
-  EXPECT_THAT(
-      adapters->slots().table().copies().snapshot(),
-      ElementsAre(placement::Copy{.version = moved.version, .name = "a", .is_canary = true}));
+  EXPECT_THAT(adapters->slots().table().copies().snapshot(),
+              ElementsAre(placement::Copy{.version = moved.version,
+                                          .name = "a",
+                                          .is_canary = true,
+                                          .content = moved.version.digest}));
 }
 
 TEST_F(CanaryTest, TheSameContentUnderTwoUrisSharesOneSlot) {

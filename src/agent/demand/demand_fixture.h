@@ -98,6 +98,13 @@ class DemandTest : public AgentTest {
     return names;
   }
 
+  // The holdings, without the digests of their content.
+  std::vector<placement::Copy> reported() {
+    std::vector<placement::Copy> copies = adapters->slots().table().copies().snapshot();
+    for (placement::Copy& copy : copies) copy.content.clear();
+    return copies;
+  }
+
   json::object listing() { return decode_json(list())->as_object(); }
 
   std::map<std::string, std::string> revisions;  // by directory

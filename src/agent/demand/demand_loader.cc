@@ -172,6 +172,8 @@ std::optional<CarryRefusal> DemandLoader::bind(const CarriedRequest& request,
   }
   table_.apply(resident, ResidentEvent::kDemanded);
   table_.bind(request.version, resident, request.is_canary ? Track::kCanary : Track::kStable);
+  if (!request.is_canary)
+    services_.storage.note_served(request.version.uid, resident->weights.digest);
   return std::nullopt;
 }
 

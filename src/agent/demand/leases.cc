@@ -184,7 +184,10 @@ std::optional<LeaseResult> Leases::answer_now(const CarriedRequest& request, Loa
   const bool is_reclaimed = resident->role == Role::kReleased || request.is_canary;
   if (is_reclaimed && !request.uri.empty()) table_.apply(resident, ResidentEvent::kDemanded);
   // The promotion of a model without kept copies reaches the agent only through its requests.
-  if (copy->is_canary && !request.is_canary) table_.bind(copy->version, resident);
+  if (copy->is_canary && !request.is_canary) {
+    table_.bind(copy->version, resident);
+    services_.storage.note_served(copy->version.uid, resident->weights.digest);
+  }
   return table_.lease(copy, resident, kind);
 }
 

@@ -13,8 +13,6 @@ using ::testing::IsEmpty;
 
 class NamesTest : public DemandTest {
  protected:
-  std::vector<Copy> reported() { return adapters->slots().table().copies().snapshot(); }
-
   static CarriedRequest renamed(CarriedRequest request, std::string name) {
     request.model = std::move(name);
     return request;

@@ -42,8 +42,9 @@ http::Response probe_response(bool passes, const Adapters& adapters) {
 
 http::Response check_refused(CheckResult result, const std::string& model) {
   if (result == CheckResult::kDropped) {
-    return refusal_response(inference::Api::kOpenAi,
-                            {.message = fmt::format("The engine dropped a request for '{}'", model)});
+    return refusal_response(
+        inference::Api::kOpenAi,
+        {.message = fmt::format("The engine dropped a request for '{}'", model)});
   }
   http::Response response = inference::error_response(
       inference::Api::kOpenAi,

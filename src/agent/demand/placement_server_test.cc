@@ -90,8 +90,11 @@ TEST_F(PlacementRoutesTest, HoldingsBeginWithASnapshotAndReportChangesAtOnce) {
   EXPECT_EQ(updates[0].kept_adapters, 1U);
   EXPECT_EQ(updates[0].base_model, "tiny");
   EXPECT_THAT(updates[0].capabilities, Contains("carry"));
-  EXPECT_THAT(updates[0].copies, ElementsAre(placement::Copy{model("kept").version, "kept",
-                                                             CopyState::kLoaded, true}));
+  const std::string content = string_at(listing().at("adapters").at(0), "digest");
+  EXPECT_THAT(
+      updates[0].copies,
+      ElementsAre(placement::Copy{
+          .version = model("kept").version, .name = "kept", .is_kept = true, .content = content}));
   engine.latency = 1s;
   Pending request = begin(model("a"));
   loop.run_for(1ms);
@@ -229,7 +232,6 @@ TEST_F(PlacementRoutesTest, EnsureWithoutAUriUnloadsAnotherVersionUnlessItOnlyRe
 
 TEST_F(PlacementRoutesTest, WhatAFrontendCanReachIsReportedUnderOneVersion) {
   configure_dynamo(2);
-  const auto reported = [this] { return adapters->slots().table().copies().snapshot(); };
   CarriedRequest recreated = model("a");
   recreated.version.uid = "recreated";
   begin_ensure(model("a"));

@@ -80,7 +80,10 @@ TEST_P(AgentTermsTest, TheLastGoodVersionServesAfterTheSourceIsTamperedWith) {
   pinned.version.revision.clear();
   ASSERT_EQ(post(pinned), "");
   (void)replace_weights();
-  EXPECT_EQ(post(pinned), "DigestMismatch");
+  EXPECT_EQ(post(pinned), "") << "the cache has read it for this model";
+  CarriedRequest recreated = pinned;
+  recreated.version.uid = "recreated";
+  EXPECT_EQ(post(recreated), "DigestMismatch");
   EXPECT_EQ(acquire(pinned)->digest(), pinned.terms.digest);
 }
 

@@ -1,4 +1,6 @@
 // Superseded downloads, busy names and listed failures, on a whole agent.
+#include <filesystem>
+
 #include <fmt/format.h>
 
 #include "agent/demand/demand_fixture.h"
@@ -183,6 +185,30 @@ TEST(PeerHints, ReachTheAgentOrAreRefused) {
   load.peers = {"http://10.0.0.1/path"};
   EXPECT_EQ(read().error().status, 422);
   EXPECT_FALSE(carry());
+}
+
+TEST_F(FetchTest, TheCacheEvictsTheCurrentAndThePreviousVersionLast) {
+  const auto is_cached = [this](const std::string& digest) {
+    return std::filesystem::exists(store->cache().folder_of(digest.substr(7)));
+  };
+  const std::string first = acquire(model("a", "v1"))->digest();
+  const std::string second = acquire(model("a", "v2"))->digest();
+  CarriedRequest promoted = model("a", "v3");
+  promoted.is_canary = true;
+  const std::string third = acquire(promoted)->digest();
+  promoted.is_canary = false;
+  ASSERT_EQ(ask(promoted), "hit");
+  CarriedRequest aborted = model("a", "v4");
+  aborted.is_canary = true;
+  const std::string canary = acquire(aborted)->digest();
+  loop.run_for(1s);
+  ASSERT_TRUE(loop.await(storage->hold_only({})));
+
+  const std::uint64_t size = store->cache().list()->front().bytes;
+  ASSERT_TRUE(adapter::Cache({store->cache().root(), 2 * size}).make_room(0));
+  EXPECT_THAT(
+      (std::vector{is_cached(first), is_cached(second), is_cached(third), is_cached(canary)}),
+      ElementsAre(false, true, true, false));
 }
 
 }  // namespace

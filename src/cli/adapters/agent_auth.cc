@@ -3,12 +3,21 @@
 
 #include <utility>
 
+#include "base/text/ascii.h"
+
 namespace dynamod::cli {
+
+std::string read_peer_token(const Files& files, const AgentAuthFlags& flags) {
+  constexpr std::size_t kPeerTokenBytesMax = std::size_t{16} << 10;  // real ones have about 1 kB
+  if (!flags.is_required || flags.peer_token_file.empty()) return "";
+  return std::string(trimmed(files.read(flags.peer_token_file, kPeerTokenBytesMax).value_or("")));
+}
 
 AgentAuth::AgentAuth(Services services, const AgentFlags& flags)
     : services_(std::move(services)),
       flags_(flags),
-      cluster_(services_.executor, services_.clock, services_.env, flags.cluster) {}
+      cluster_(services_.executor, services_.clock, services_.env, flags.cluster),
+      files_({services_.store, services_.offload, services_.metrics, services_.next}) {}
 
 Async<> AgentAuth::start(std::string keys_path) {
   if (!flags_.auth.is_required) {
@@ -24,6 +33,12 @@ Async<> AgentAuth::start(std::string keys_path) {
   Result<AgentCluster::Connection> cluster = co_await cluster_.connect();
   if (!cluster) co_return std::unexpected(std::move(cluster).error().within("--agent-auth"));
   options.accounts.name_space = cluster->name_space;
+  options.accounts.peer_account =
+      agent::claimed_account(read_peer_token(services_.files, flags_.auth));
+  if (options.accounts.peer_account.empty() && !flags_.auth.peer_token_file.empty()) {
+    services_.log.warning("--peer-token-file has no ServiceAccount token; peers get no files",
+                          {{"path", flags_.auth.peer_token_file}});
+  }
   if (flags_.engine == "mock" && !flags_.versioned_names) {
     options.direct = agent::DirectInference::kOpen;
   }
@@ -34,7 +49,7 @@ Async<> AgentAuth::start(std::string keys_path) {
       agent::ClusterKeys::Services{services_.context(), services_.files, services_.offload, fetch},
       std::move(keys_path));
   keys_->start();
-  guard_.emplace(services_.context(), *keys_, services_.next, std::move(options));
+  guard_.emplace(services_.context(), *keys_, files_, std::move(options));
   co_return Result<>();
 }
 

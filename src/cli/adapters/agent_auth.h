@@ -4,10 +4,14 @@
 #include <optional>
 #include <string>
 
+#include "adapter/copies/file_server.h"
 #include "agent/auth/guard.h"
 #include "cli/adapters/agent_cluster.h"
 
 namespace dynamod::cli {
+
+// Blocking. Returns "" without --agent-auth, and if --peer-token-file cannot be read.
+[[nodiscard]] std::string read_peer_token(const Files& files, const AgentAuthFlags& flags);
 
 class AgentAuth final : public http::Handler {
  public:
@@ -16,6 +20,7 @@ class AgentAuth final : public http::Handler {
     Files& files;
     Offload& offload;
     const Env& env;
+    adapter::Store& store;  // only callers that the guard has admitted get its files
     http::Handler& next;
   };
 
@@ -34,6 +39,7 @@ class AgentAuth final : public http::Handler {
   Services services_;
   const AgentFlags& flags_;
   AgentCluster cluster_;
+  adapter::FileServer files_;
   std::optional<agent::ClusterKeys> keys_;
   std::optional<agent::Guard> guard_;
 };

@@ -86,6 +86,18 @@ agent::AdaptersOptions agent_options(const AgentFlags& flags) {
           .naming = flags.versioned_names ? agent::Naming::kVersioned : agent::Naming::kUnchanged};
 }
 
+// Both outlive the store.
+adapter::PeerOptions peer_options(AdapterDoors& doors, const AgentAuthFlags& flags) {
+  if (!flags.is_required || flags.peer_token_file.empty()) return {};
+  const auto report = [&doors](const std::string& peer, const Result<>& result) {
+    if (result) return doors.log.info("Copied an adapter from a peer", {{"peer", peer}});
+    doors.log.warning("Could not copy an adapter from a peer",
+                      {{"peer", peer}, {"error", result.error().message}});
+  };
+  return {doors.direct.get(), [&doors, &flags] { return read_peer_token(*doors.files, flags); },
+          report};
+}
+
 // The carrier applies its own limit first, so that its 413 has the API's shape.
 http::ServerOptions server_options() {
   return {.request = {.body_bytes_max = 2 * inference::kRequestBytesLimitMax}};
@@ -171,14 +183,15 @@ class AgentProcess {
                           .bytes_max = flags.cache.size_bytes,
                           .agent = agent_name(flags)},
                 .expected = {.engine = engine_limits(flags), .base = std::move(base)},
-                .pool = source_pool_options(fetching_, flags.sources, secrets_)}),
+                .pool = source_pool_options(fetching_, flags.sources, secrets_),
+                .peers = peer_options(fetching_, flags.auth)}),
         base_search_({doors.context(), *doors.offload, doors.keyed, doors.env}, flags,
                      engine_url(flags), store_.inspector()),
         storage_(agent::make_disk_storage(store_, *doors.offload, base_search_.before_fetch())),
         agent_({doors.context(), faults, *storage_, *engine_}, agent_options(flags)),
         handler_({doors.context(), agent_, *engine_, *doors.direct, doors.keyed}, flags,
                  parse_url(engine_url(flags)).value_or(Url())),
-        auth_({doors.context(), *doors.files, *doors.offload, doors.env, handler_.get()}, flags),
+        auth_({doors.context(), *doors.files, *doors.offload, doors.env, store_, handler_.get()}, flags),
         server_(doors.executor, *doors.clock, auth_, server_options()),
         fetch_thread_(fetch_loop_) {}
 

@@ -53,6 +53,9 @@ void add_access_flags(CLI::App& command, AgentFlags& flags) {
            "separated by commas")
       ->delimiter(',')
       ->default_str("");
+  add_flag(command, "peer-token-file", flags.auth.peer_token_file,
+           "file of the pod's token for the audience dynamod.dev/peer; with --agent-auth, agents "
+           "copy files from each other");
 }
 
 // A list whose items `add` checks and stores. An empty item is an error: an unset variable in

@@ -39,6 +39,7 @@ struct AgentAuthFlags {
   bool is_required = false;
   std::string operator_account;  // NAMESPACE/NAME
   std::vector<std::string> gateway_accounts;
+  std::string peer_token_file;  // "" for no copying between agents
 };
 
 struct AgentFlags {

@@ -49,6 +49,14 @@ void unmount_gateway_token(std::vector<shim::Mount>& mounts, std::vector<std::st
   mounts.erase(mount);
 }
 
+// And so does an agent with its token for peers.
+void unmount_peer_token(std::vector<shim::Mount>& mounts, Variables& variables) {
+  const auto mount = std::ranges::find(mounts, placement::kPeerTokenDirectory, &shim::Mount::target);
+  if (mount == mounts.end()) return;
+  variables[std::string(placement::kPeerTokenVariable)] = mount->source + "/token";
+  mounts.erase(mount);
+}
+
 // A volume at the same path hides what the image has there.
 void add_image_folders(const ImageMapping* mapping, std::vector<shim::Mount>& mounts) {
   if (mapping == nullptr) return;
@@ -105,7 +113,10 @@ Task<Launch> Launcher::prepare(LaunchInput input) {
   if (!mounts) co_return refused("CreateContainerConfigError", mounts.error().message);
   add_image_folders(mapping, *mounts);
   separate_loopback(*line, input.pod->metadata, place_.pod_ip);
-  if (!options_.mounts.available) unmount_gateway_token(*mounts, *line);
+  if (!options_.mounts.available) {
+    unmount_gateway_token(*mounts, *line);
+    unmount_peer_token(*mounts, *variables);
+  }
   if (const auto allowed = check_mounts(*mounts, options_.mounts); !allowed)
     co_return refused("", allowed.error().message);
 

@@ -15,6 +15,13 @@ inline constexpr std::string_view kDeniedHeader = "x-dynamod-denied";
 // Where a rendered gateway has its projected token, in the file `token`.
 inline constexpr std::string_view kGatewayTokenDirectory = "/dynamod/agent-token";
 
+// The audience of the token with which an agent reads files from other agents. They accept it for
+// nothing else, and only from their own ServiceAccount.
+inline constexpr std::string_view kPeerAudience = "dynamod.dev/peer";
+// Where a rendered agent has that token, in the file `token`, and the variable that names the file.
+inline constexpr std::string_view kPeerTokenDirectory = "/dynamod/peer-token";
+inline constexpr std::string_view kPeerTokenVariable = "DYNAMOD_PEER_TOKEN_FILE";
+
 // With this query, kDrainPath only waits: loads go on, and gateways are told nothing.
 inline constexpr std::string_view kDrainWaitQuery = "start=false";
 

@@ -1,4 +1,5 @@
 // What the agent goes through. agent_world.cc and sim_process.cc check the invariants.
+#include <algorithm>
 #include <array>
 
 #include "sim/agent/agent_world.h"
@@ -103,6 +104,22 @@ TEST_P(AgentSim, TheDiskFails) {
   AgentWorld world(GetParam());
   world.machine.disk_errors = 0.3;
   churn(world, [] {});
+}
+
+TEST_P(AgentSim, TheAgentRestartsOnAFullDisk) {
+  AgentWorld world(GetParam());
+  world.load("a", "v1");
+  world.finish_calls();
+  world.machine.disk_errors = 1;
+  world.kill_agent();
+  world.finish_calls();  // it waits until the agent is ready
+  world.load("a", "v1");
+  world.finish_calls();
+  EXPECT_EQ(std::ranges::count_if(
+                world.machine.lines,
+                [](const std::string& line) { return line.contains("already loaded"); }),
+            1);
+  EXPECT_EQ(world.check(), "");
 }
 
 TEST_P(AgentSim, EverythingGoesWrong) {

@@ -24,6 +24,7 @@ namespace {
 constexpr std::string_view kApiAccessVolume = "dynamod-api-access";
 constexpr std::string_view kApiAccessPath = "/var/run/secrets/kubernetes.io/serviceaccount";
 constexpr std::string_view kGatewayTokenVolume = "agent-token";
+constexpr std::string_view kPeerTokenVolume = "dynamod-peer-token";
 // The kubelet renews a token after 80% of its life, so a pod outlasts an outage of the API server
 // of at least 48 minutes.
 constexpr std::int64_t kProjectedTokenSeconds = 14400;
@@ -106,6 +107,7 @@ Result<std::vector<std::string>> require_tokens(json::object& pod_spec,
       {"DYNAMOD_RESTRICT_ADDRESSES", "true"}};
   std::vector<std::string> kept;
   bool needs_volume = false;
+  bool needs_peer_volume = false;
   for_each_container(pod_spec, [&](json::object& container) {
     if (!is_agent_container(container)) return;
     for (const auto& [name, value] : settings) {
@@ -114,8 +116,20 @@ Result<std::vector<std::string>> require_tokens(json::object& pod_spec,
     }
     // Always, because the ServiceAccount may turn automounting off as well as the pod.
     if (mount_read_only(container, kApiAccessVolume, kApiAccessPath)) needs_volume = true;
+    // A user who sets the variable brings the token, or turns copying off with an empty value.
+    if (named(make_array(container, "env"), placement::kPeerTokenVariable) != nullptr) return;
+    default_variable(container, placement::kPeerTokenVariable,
+                     fmt::format("{}/token", placement::kPeerTokenDirectory));
+    if (mount_read_only(container, kPeerTokenVolume, placement::kPeerTokenDirectory)) {
+      needs_peer_volume = true;
+    }
   });
   if (needs_volume) add_projected_volume(pod_spec, kApiAccessVolume, api_access_sources());
+  if (needs_peer_volume) {
+    json::array sources;
+    sources.push_back(token_source(placement::kPeerAudience));
+    add_projected_volume(pod_spec, kPeerTokenVolume, std::move(sources));
+  }
   return kept;
 }
 

@@ -20,8 +20,9 @@ struct AgentCallers {
 };
 
 // Configures the pod's agent to serve only `callers` and to restrict the addresses of sources, and
-// gives it API access whether or not the pod automounts a token. Variables that the agent already
-// has stay; the result names those whose value differs. Error kInvalid for a malformed account.
+// gives it a token for its peers, and API access whether or not the pod automounts a token.
+// Variables that the agent already has stay; the result names those whose value differs. Error
+// kInvalid for a malformed account.
 [[nodiscard]] Result<std::vector<std::string>> require_tokens(json::object& pod_spec,
                                                               const AgentCallers& callers);
 

@@ -274,6 +274,7 @@ spec:
         volumeMounts:
         - {name: dynamod-adapters, mountPath: /dynamod/adapters}
         - {name: dynamod-api-access, mountPath: /var/run/secrets/kubernetes.io/serviceaccount, readOnly: true}
+        - {name: dynamod-peer-token, mountPath: /dynamod/peer-token, readOnly: true}
         env:
         - {name: DYNAMOD_HOST_SLOTS, value: "4"}
         - {name: DYNAMOD_BATCH_SLOTS, value: "4"}
@@ -281,6 +282,7 @@ spec:
         - {name: DYNAMOD_OPERATOR_ACCOUNT, value: ops/dynamo-operator}
         - {name: DYNAMOD_GATEWAY_ACCOUNT, value: fleet-gateway}
         - {name: DYNAMOD_RESTRICT_ADDRESSES, value: "true"}
+        - {name: DYNAMOD_PEER_TOKEN_FILE, value: /dynamod/peer-token/token}
         lifecycle: {preStop: {httpGet: {path: /v1/drain, port: 9090, scheme: HTTP}}}
       volumes:
       - {name: dynamod-adapters, emptyDir: {}}
@@ -291,6 +293,9 @@ spec:
           - {serviceAccountToken: {path: token, expirationSeconds: 14400}}
           - {configMap: {name: kube-root-ca.crt, items: [{key: ca.crt, path: ca.crt}]}}
           - {downwardAPI: {items: [{path: namespace, fieldRef: {fieldPath: metadata.namespace}}]}}
+      - name: dynamod-peer-token
+        projected:
+          sources: [{serviceAccountToken: {path: token, expirationSeconds: 14400, audience: dynamod.dev/peer}}]
       terminationGracePeriodSeconds: 120
       restartPolicy: Always
       securityContext: {fsGroup: 1000}

@@ -63,6 +63,7 @@ void record_ensure(CanaryCopy& copy, const worker::EnsureOutcome& outcome) {
       // Traffic causes refusals, and must cause no write.
       if (copy.state != State::kLoaded) fail_as(State::kRefused);
       break;
+    case Answered::kNoOutput:
     case Answered::kFailed:
       fail_as(State::kFailed);
       break;

@@ -1,0 +1,30 @@
+// Which recorded content a load may get, given what its source has answered. Pure.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "adapter/copies/model_record.h"
+
+namespace dynamod::adapter {
+
+enum class SourceState : std::uint8_t {
+  kAnswers,     // it lists an adapter, which the load's credentials can read
+  kOutage,      // no answer in time, a 429 or a 5xx
+  kHasNothing,  // no adapter is there
+  kRefuses,     // any other error
+};
+
+struct CopyCase {
+  SourceState state = SourceState::kAnswers;
+  bool is_pinned = false;  // by a revision or a digest
+  bool has_secret = false;
+  // With kAnswers: the source's revision, or "" if that does not identify its content.
+  std::string current_revision = {};
+};
+
+// Narrows `like` to the reads that may stand in for the source. Returns nothing if none may.
+[[nodiscard]] std::optional<ContentRead> permitted_reads(ContentRead like, const CopyCase& facts);
+
+}  // namespace dynamod::adapter

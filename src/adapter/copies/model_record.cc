@@ -1,0 +1,99 @@
+// {"format":1,"reads":[{"source":"...","digest":"...","revision":"...",...}],"served":["..."]}
+#include "adapter/copies/model_record.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <utility>
+
+#include "adapter/cache/digest.h"
+#include "base/document/json_fields.h"
+
+namespace dynamod::adapter {
+
+namespace {
+
+constexpr std::int64_t kRecordFormat = 1;
+constexpr std::size_t kServedVersionsMax = 2;
+
+}  // namespace
+
+bool matches(const ContentRead& read, const ContentRead& like) {
+  const auto fits = [&](std::string ContentRead::* member) {
+    return (like.*member).empty() || like.*member == read.*member;
+  };
+  return read.source == like.source && fits(&ContentRead::digest) && fits(&ContentRead::revision) &&
+         fits(&ContentRead::trust) && fits(&ContentRead::bounds) &&
+         (like.had_secret || !read.had_secret);
+}
+
+std::optional<ContentRead> find_read(const ModelRecord& record, const ContentRead& like) {
+  for (const std::string& digest : record.served) {
+    for (const ContentRead& read : record.reads) {
+      if (read.digest == digest && matches(read, like)) return read;
+    }
+  }
+  for (const ContentRead& read : record.reads) {
+    if (matches(read, like)) return read;
+  }
+  return std::nullopt;
+}
+
+void add_read(ModelRecord& record, const ContentRead& read) {
+  std::vector<ContentRead>& reads = record.reads;
+  if (read.revision.empty() && find_read(record, read)) return;  // it adds nothing
+  std::erase(reads, read);
+  reads.insert(reads.begin(), read);
+  for (auto last = reads.end(); reads.size() > kReadsPerModelMax;) {
+    --last;
+    const bool is_needed = std::ranges::count(record.served, last->digest) > 0 &&
+                           std::ranges::find(reads, last->digest, &ContentRead::digest) == last;
+    if (!is_needed) last = reads.erase(last);
+  }
+}
+
+void add_served(ModelRecord& record, const std::string& digest) {
+  std::erase(record.served, digest);
+  record.served.insert(record.served.begin(), digest);
+  record.served.resize(std::min(record.served.size(), kServedVersionsMax));
+}
+
+json::object encode_read(const ContentRead& read) {
+  return {{"source", read.source}, {"digest", read.digest}, {"revision", read.revision},
+          {"trust", read.trust},   {"bounds", read.bounds}, {"secret", read.had_secret}};
+}
+
+std::optional<ContentRead> decode_read(const json::object& object) {
+  const auto text = [&object](std::string_view name) { return std::string(text_in(object, name)); };
+  ContentRead read{text("source"), text("digest"), text("revision"),
+                   text("trust"),  text("bounds"), true_in(object, "secret")};
+  const std::size_t longest =
+      std::max({read.revision.size(), read.trust.size(), read.bounds.size()});
+  if (!is_digest(read.source) || !is_digest(read.digest) || longest > kReadMemberBytesMax) {
+    return std::nullopt;
+  }
+  return read;
+}
+
+std::string encode_record(const ModelRecord& record) {
+  json::array reads;
+  for (const ContentRead& read : record.reads) reads.emplace_back(encode_read(read));
+  return encode_json(
+      json::object{{"format", kRecordFormat},
+                   {"reads", std::move(reads)},
+                   {"served", json::array(record.served.begin(), record.served.end())}});
+}
+
+ModelRecord decode_record(std::string_view text) {
+  const Result<json::value> value = decode_json(text);
+  const json::object* object = value ? value->if_object() : nullptr;
+  if (object == nullptr || integer_in(*object, "format") != kRecordFormat) return {};
+  ModelRecord record{.served = texts_in(*object, "served")};
+  record.served.resize(std::min(record.served.size(), kServedVersionsMax));
+  for (const json::value& entry : array_in(*object, "reads")) {
+    auto read = entry.is_object() ? decode_read(entry.get_object()) : std::nullopt;
+    if (read && record.reads.size() < kReadsPerModelMax) record.reads.push_back(*std::move(read));
+  }
+  return record;
+}
+
+}  // namespace dynamod::adapter

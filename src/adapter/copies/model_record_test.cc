@@ -1,0 +1,105 @@
+// Which reads prove what, and the bounds of records and of their files.
+#include "adapter/copies/model_record.h"
+
+#include <filesystem>
+
+#include <gmock/gmock.h>
+
+#include "adapter/adapter_fixture.h"
+#include "adapter/copies/copy_rules.h"
+#include "adapter/copies/record_files.h"
+#include "base/text/hash.h"
+
+namespace dynamod::adapter {
+namespace {
+
+ContentRead numbered_read(std::size_t uri, std::size_t content) {
+  return {sha256_hex(std::to_string(uri)), sha256_hex(std::to_string(content)), "r"};
+}
+
+TEST(ModelRecord, AReadMatchesOnlyItsSourceAndWhatItHasMet) {
+  const ContentRead read{"uri", "digest", "revision", "signers", "lists", true};
+  const std::pair<ContentRead, bool> rows[] = {{read, true},
+                                               {{"uri", "digest", "", "", "", true}, true},
+                                               {{"uri", "", "revision", "", "", true}, true},
+                                               {{"uri", "", "", "", "", true}, true},
+                                               {{"", "digest", "", "", "", true}, false},
+                                               {{"other", "digest", "", "", "", true}, false},
+                                               {{"uri", "other", "", "", "", true}, false},
+                                               {{"uri", "digest", "other", "", "", true}, false},
+                                               {{"uri", "digest", "", "other", "", true}, false},
+                                               {{"uri", "digest", "", "", "other", true}, false},
+                                               {{"uri", "digest", "", "", "", false}, false}};
+  for (const auto& [like, expected] : rows) {
+    EXPECT_EQ(matches(read, like), expected) << encode_json(encode_read(like));
+  }
+  EXPECT_FALSE(matches({"uri", "digest"}, {"uri", "digest", "", "signers"}));
+}
+
+TEST(ModelRecord, AServedVersionComesBeforeANewerRead) {
+  ModelRecord record{{numbered_read(0, 2), numbered_read(0, 1), numbered_read(1, 0)}};
+  const ContentRead like{numbered_read(0, 0).source};
+  EXPECT_EQ(find_read(record, like), numbered_read(0, 2));
+  add_served(record, numbered_read(0, 1).digest);
+  add_served(record, numbered_read(1, 0).digest);
+  EXPECT_EQ(find_read(record, like), numbered_read(0, 1));
+}
+
+TEST(ModelRecord, TheLimitSparesTheServedVersions) {
+  ModelRecord record;
+  for (const std::size_t version : {0U, 1U, 2U}) {
+    add_read(record, numbered_read(0, version));
+    add_served(record, numbered_read(0, version).digest);
+  }
+  for (std::size_t uri = 1; uri < 50; ++uri) add_read(record, numbered_read(uri, 2));
+  EXPECT_EQ(record.reads.size(), kReadsPerModelMax);
+  EXPECT_FALSE(find_read(record, numbered_read(0, 0)));
+  EXPECT_TRUE(find_read(record, numbered_read(0, 1)));
+  EXPECT_TRUE(find_read(record, numbered_read(49, 2)));
+  EXPECT_EQ(decode_record(encode_record(record)), record);
+}
+
+TEST(ModelRecord, DamagedTextAndOtherFormatsAreEmpty) {
+  std::string text = encode_record({{numbered_read(0, 0)}});
+  EXPECT_EQ(decode_record(text.substr(0, 40)), ModelRecord());
+  EXPECT_EQ(decode_record(text.replace(text.find('1'), 1, "2")), ModelRecord());
+  EXPECT_EQ(decode_record(R"({"format":1,"reads":[1,{"digest":"../x"}]})"), ModelRecord());
+}
+
+TEST(PermittedReads, FollowTheSourcesAnswer) {
+  using enum SourceState;
+  const ContentRead like{"uri", "digest", "", "", "", true};
+  const std::pair<CopyCase, std::optional<ContentRead>> rows[] = {
+      {{kOutage, false, true}, like},
+      {{kAnswers, true, true, "other"}, like},
+      {{kAnswers, false, false, "now"}, ContentRead{"uri", "digest", "now", "", "", true}},
+      {{kAnswers, false, false, ""}, std::nullopt},
+      {{kHasNothing, true, false}, ContentRead{"uri", "digest"}},
+      {{kHasNothing, true, true}, std::nullopt},
+      {{kHasNothing, false, false}, std::nullopt},
+      {{kRefuses, true, false}, std::nullopt}};
+  for (const auto& row : rows) {
+    EXPECT_EQ(permitted_reads(like, row.first), row.second) << "row " << &row - rows;
+  }
+  EXPECT_FALSE(permitted_reads({"uri", "digest", "", "signers"}, {kAnswers, false, false, "now"}));
+}
+
+TEST(RecordFiles, AFullDirectoryLosesItsOldestRecord) {
+  const TemporaryFolder folder;
+  const std::string directory = folder.path() + "/reads-1/" + sha256_hex("uid").substr(0, 2);
+  ASSERT_TRUE(make_folder(directory));
+  for (std::size_t i = 0; i < kRecordsPerDirectoryMax; ++i) {
+    ASSERT_TRUE(write_whole(directory + "/" + std::to_string(i), ""));
+  }
+  const std::string oldest = directory + "/7";
+  std::filesystem::last_write_time(
+      oldest, std::filesystem::last_write_time(oldest) - std::chrono::hours(1));
+  ASSERT_TRUE(update_record(folder.path(), "uid",
+                            [](ModelRecord& record) { add_read(record, numbered_read(0, 0)); }));
+  EXPECT_THAT(load_record(folder.path(), "uid").reads, ::testing::SizeIs(1));
+  EXPECT_THAT(*list_folder(directory), ::testing::SizeIs(kRecordsPerDirectoryMax));
+  EXPECT_FALSE(std::filesystem::exists(oldest));
+}
+
+}  // namespace
+}  // namespace dynamod::adapter

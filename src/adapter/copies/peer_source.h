@@ -1,0 +1,61 @@
+// Another agent's cache as a source, so that its files are written and verified as any download.
+// No error of it is worth a second try: the next peer or the store is better.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <functional>
+#include <string>
+
+#include "adapter/copies/peer_api.h"
+#include "adapter/sources/source.h"
+#include "base/system/clock.h"
+#include "base/text/url.h"
+#include "http/transport.h"
+
+namespace dynamod::adapter {
+
+// A peer is given up unless it answers within this time, and sends kPeerWindowBytes in each such
+// window.
+inline constexpr Duration kPeerWindow = std::chrono::seconds(3);
+inline constexpr std::uint64_t kPeerWindowBytes = std::uint64_t{1} << 20;
+// How long a peer's own download may stand still, which includes its listing and its checks.
+inline constexpr Duration kPeerPendingStillMax = std::chrono::seconds(10);
+// And how long it is awaited in all.
+inline constexpr Duration kPeerPendingMax = std::chrono::minutes(10);
+
+struct PeerOptions {
+  http::Transport* transport = nullptr;  // outlives the store; null turns copying off
+  // Blocking. The token that peers accept, or "" if there is none now.
+  std::function<std::string()> read_token = {};
+  // Called with the result of each attempt to copy.
+  std::function<void(const std::string& peer, const Result<>& result)> report = {};
+};
+
+class PeerSource final : public Source {
+ public:
+  // Both outlive the source.
+  PeerSource(Clock& clock, http::Transport& transport, Url peer, std::string token,
+             FileQuery query);
+
+  // The files of the peer's offer, once its own download of them has ended.
+  [[nodiscard]] Async<Snapshot> look(lora::SourceUri uri) override;
+  [[nodiscard]] Async<OpenRange> open(lora::SourceUri uri, SourceFile file,
+                                      ByteRange range) override;
+
+  // After look(): the peer's record of the content. It matches the query.
+  [[nodiscard]] const ContentRead& read() const { return query_.like; }
+
+ private:
+  Async<http::Response> get(std::string path, std::uint64_t size_bytes_max);
+  Async<FileOffer> ask();
+  Async<FileOffer> await_offer();
+
+  Clock& clock_;
+  http::Transport& transport_;
+  Url peer_;
+  std::string token_;
+  FileQuery query_;
+};
+
+}  // namespace dynamod::adapter

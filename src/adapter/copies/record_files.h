@@ -1,0 +1,32 @@
+// The models' records in a cache: reads-1/XX/HASH, where HASH is the SHA-256 of the model's UID and
+// XX its start. Like the adapters, they are replaced atomically and not synced. Blocking.
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "adapter/cache/cache.h"
+#include "adapter/copies/model_record.h"
+
+namespace dynamod::adapter {
+
+// In each of the 256 directories. Beyond it, the record that was used longest ago is removed.
+inline constexpr std::size_t kRecordsPerDirectoryMax = 256;
+// A model that has not been loaded for this long may be deleted, so its files lose their priority.
+inline constexpr Duration kServedPriorityLasts = std::chrono::days(30);
+
+// `root` is the cache's directory. A record that cannot be read is empty.
+[[nodiscard]] ModelRecord load_record(const std::string& root, const std::string& uid);
+// Errors: those of disk_error().
+[[nodiscard]] Result<> update_record(const std::string& root, const std::string& uid,
+                                     const std::function<void(ModelRecord&)>& change);
+
+// Sorts all adapters of the cache so that the last is evicted first: the models' current and
+// previous versions come before the rest, and each group is ordered by its last use. Removes the
+// records that name none of the adapters.
+void sort_for_eviction(const std::string& root, std::vector<CachedAdapter>& adapters);
+
+}  // namespace dynamod::adapter

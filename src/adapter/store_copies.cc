@@ -1,0 +1,219 @@
+// Content that a model gets without downloading it from its source: from this cache, or from a
+// peer's. The holder's record must say that it was read for the model's UID and URI. Whatever fails
+// here is left to the ordinary fetch, which then reports the source's own error.
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include "adapter/copies/record_files.h"
+#include "adapter/store.h"
+#include "base/text/hash.h"
+#include "base/with_timeout.h"
+
+namespace dynamod::adapter {
+
+namespace {
+
+// A source that has not answered by then has an outage. A listing's retries fit into it.
+constexpr Duration kOutageAfter = std::chrono::seconds(10);
+// The same for a source that has just had one, so that a new worker fills quickly.
+constexpr Duration kRepeatedOutageAfter = std::chrono::seconds(1);
+constexpr Duration kOutageRemembered = std::chrono::seconds(30);
+
+// The digits of the content that a pin or its hint names; "" if it names none.
+std::string named_digest(const Pin& pin) {
+  const std::string& digest = pin.terms.digest.empty() ? pin.known_digest : pin.terms.digest;
+  return digest.substr(digest.find(':') + 1);
+}
+
+// A bucket's URI alone says where the content comes from. Elsewhere the allow-lists and a Secret's
+// prefixes also decide, over redirects, symbolic links and revisions.
+std::string bounds_of(lora::SourceScheme scheme, const SourceSet& set) {
+  using enum lora::SourceScheme;
+  if (scheme == kS3 || scheme == kGs || scheme == kAz) return "";
+  std::string text;
+  for (const SourceGuard::AllowList& list : set.guard.lists()) {
+    text += fmt::format("{}\n\n", fmt::join(list.prefixes, "\n"));
+  }
+  if (set.secret) text += fmt::format("{}", fmt::join(set.secret->prefixes, "\n"));
+  return text.empty() ? "" : sha256_hex(text);
+}
+
+SourceState state_after(const Error& error) {
+  if (is_worth_a_try(error)) return SourceState::kOutage;
+  const bool has_nothing =
+      error.kind == Error::Kind::kNotFound || error.kind == Error::Kind::kInvalid;
+  return has_nothing ? SourceState::kHasNothing : SourceState::kRefuses;
+}
+
+// A revision identifies this agent's own content, whatever the hint says.
+std::optional<ContentRead> find_own(const ModelRecord& record, ContentRead like) {
+  if (!like.revision.empty()) like.digest.clear();
+  return find_read(record, like);
+}
+
+}  // namespace
+
+ContentRead Store::Job::read_of(std::string digest, std::string revision) const {
+  return {.source = sha256_hex(uri),
+          .digest = std::move(digest),
+          .revision = std::move(revision),
+          .trust = lora::integrity_hash({.trust = terms.trust}),
+          .bounds = bounds_of(parsed.scheme, *set),
+          .had_secret = set->secret != nullptr};
+}
+
+std::string Store::Job::access_key() const {
+  return fingerprint_of_pin(uri, {.owner = owner});
+}
+
+// If the record cannot be written, the source is asked again.
+Task<> Store::record_read(Job job, ContentRead read) {
+  if (job.owner.empty()) co_return;
+  auto write = [root = cache_.root(), uid = job.owner, read = std::move(read)] {
+    return update_record(root, uid, [&read](ModelRecord& record) { add_read(record, read); });
+  };
+  (void)co_await offload(services_.offload, std::move(write));
+}
+
+Task<Store::CopyResult> Store::fetch_copy(Job job, Pin pin, std::shared_ptr<Watch> watch) {
+  CopyResult result;
+  if (job.owner.empty()) co_return result;
+  const bool has_digest = !job.terms.digest.empty();
+  CopyCase facts{.is_pinned = has_digest || !pin.revision.empty(),
+                 .has_secret = job.set->secret != nullptr};
+  ContentRead like = job.read_of(named_digest(pin), has_digest ? "" : pin.revision);
+  like.had_secret = true;
+  auto load = [root = cache_.root(), uid = job.owner] { return load_record(root, uid); };
+  const ModelRecord record = co_await offload(services_.offload, std::move(load));
+  std::optional<ContentRead> own = find_own(record, like);
+  if (options_.peers.transport == nullptr) pin.peers.clear();
+  if (!own && pin.peers.empty()) co_return result;
+
+  const bool is_known_readable = own && ((!own->had_secret && !facts.has_secret) ||
+                                         job.set->readable_pins.find(job.access_key()) != nullptr);
+  if (!facts.is_pinned || !is_known_readable) {
+    Result<Snapshot> seen = co_await consult_source(job, pin.revision, !is_known_readable);
+    if (!seen) facts.state = state_after(seen.error());
+    // A local file may have been replaced with its old time, and is no slower than a peer.
+    const bool is_local = job.parsed.scheme == lora::SourceScheme::kFile;
+    const std::string current = seen ? revision_of(job.parsed.scheme, *seen) : "";
+    if (!is_local) facts.current_revision = current;
+    if (is_local && seen && current == pin.revision) pin.peers.clear();
+    if (seen) result.snapshot = *std::move(seen);
+  }
+  const std::optional<ContentRead> permitted = permitted_reads(std::move(like), facts);
+  if (!permitted) co_return result;
+  own = find_own(record, *permitted);
+  if (own) result.copy = co_await take_copy(*own);
+  const bool is_named = !permitted->digest.empty() || !permitted->revision.empty();
+  if (!result.copy && is_named && !pin.peers.empty()) {
+    result.copy = co_await copy_from_peers(job, *permitted, pin.peers, std::move(watch));
+  }
+  co_return result;
+}
+
+Async<Snapshot> Store::consult_source(Job job, std::string revision, bool checks_access) {
+  const std::string server =
+      fmt::format("{} {} {}", job.set->id, to_string(job.parsed.scheme), job.parsed.authority);
+  const SteadyTime* failed_at = outages_.find(server);
+  const bool was_down =
+      failed_at != nullptr && services_.clock.now() < *failed_at + kOutageRemembered;
+  const Duration limit = was_down ? kRepeatedOutageAfter : kOutageAfter;
+  auto probing = probe(std::move(job), std::move(revision), checks_access);
+  Result<Snapshot> seen =
+      co_await with_timeout(services_.clock, limit, "the source", std::move(probing));
+  if (seen || !is_worth_a_try(seen.error())) {
+    outages_.erase(server);
+  } else if (!was_down) {
+    outages_.put(server, services_.clock.now());
+  }
+  co_return seen;
+}
+
+Async<Snapshot> Store::probe(Job job, std::string revision, bool checks_access) {
+  CO_TRY(Snapshot snapshot, co_await look_for(job, std::move(revision)));
+  if (!checks_access && !job.set->secret) co_return snapshot;
+  CO_CHECK(co_await check_readable(job, snapshot));
+  job.set->readable_pins.put(job.access_key());
+  co_return snapshot;
+}
+
+Task<std::optional<Fetched>> Store::take_copy(ContentRead read) {
+  auto take = [this, digest = read.digest] { return cache_.take(digest); };
+  auto cached = co_await offload(services_.offload, std::move(take));
+  if (!cached || !*cached) co_return std::nullopt;
+  (*cached)->revision = read.revision.empty() ? content_revision(read.digest) : read.revision;
+  Result<Fetched> fetched = co_await inspect(**std::move(cached));
+  if (!fetched) co_return std::nullopt;
+  co_return *std::move(fetched);
+}
+
+Task<std::optional<Fetched>> Store::copy_from_peers(Job job, ContentRead like,
+                                                    std::vector<std::string> peers,
+                                                    std::shared_ptr<Watch> watch) {
+  const std::string token = co_await offload(services_.offload, options_.peers.read_token);
+  if (token.empty()) co_return std::nullopt;
+  // Only a job with a Secret has marked the cache as private.
+  like.had_secret = like.had_secret && job.set->secret != nullptr;
+  const FileQuery query{job.owner, job.uri, std::move(like)};
+  for (const std::string& peer : peers) {
+    auto source = std::make_shared<PeerSource>(services_.clock, *options_.peers.transport,
+                                               parse_url(peer).value_or(Url()), token, query);
+    Result<Fetched> fetched = co_await copy_from(job, std::move(source), watch);
+    if (options_.peers.report) {
+      options_.peers.report(peer, fetched ? Result<>() : std::unexpected(fetched.error()));
+    }
+    if (fetched) co_return *std::move(fetched);
+  }
+  co_return std::nullopt;
+}
+
+Async<Fetched> Store::copy_from(Job job, std::shared_ptr<PeerSource> peer,
+                                std::shared_ptr<Watch> watch) {
+  CO_TRY(Snapshot snapshot, co_await peer->look(job.parsed));
+  const ContentRead read = peer->read();
+  const auto set = std::make_shared<SourceSet>(SourceSet{.sources = {{job.parsed.scheme, peer}}});
+  const Job from_peer{job.uri, job.parsed, {}, set};
+  CO_TRY(Fetched fetched, co_await fetch_listed(from_peer, std::move(snapshot), std::move(watch)));
+  if (fetched.adapter.digest != read.digest) {
+    co_return fail(Error::Kind::kConflict, "its files do not have the digest that it offered");
+  }
+  co_await record_read(std::move(job), read);
+  fetched.adapter.revision = read.revision.empty() ? content_revision(read.digest) : read.revision;
+  co_return fetched;
+}
+
+Async<FileOffer> Store::offer_here(FileQuery query) {
+  CO_CHECK(co_await pool_.acquire(query.uri, lora::SourceTerms()));  // this agent's allow-list
+  // Before the record is read: a download writes it, and then ends.
+  std::optional<std::uint64_t> pending_bytes;
+  const auto differs = [](const std::string& one, const std::string& other) {
+    return !one.empty() && !other.empty() && one != other;
+  };
+  for (const Reading* reading : readings_) {
+    const Pin& pin = reading->pin;
+    if (pin.owner != query.uid || reading->uri != query.uri ||
+        differs(pin.revision, query.like.revision) ||
+        differs(named_digest(pin), query.like.digest)) {
+      continue;
+    }
+    const auto progress = reading->watch->progress.load();
+    pending_bytes = std::max(pending_bytes.value_or(0), progress ? progress->done_bytes.load() : 0);
+  }
+  auto find = [this, query = std::move(query)] -> std::optional<FileOffer> {
+    const auto read = find_read(load_record(cache_.root(), query.uid), query.like);
+    const auto cached = read ? cache_.read(read->digest).value_or(std::nullopt) : std::nullopt;
+    if (!cached) return std::nullopt;
+    return FileOffer{*read, cached->files};
+  };
+  std::optional<FileOffer> offer = co_await offload(services_.offload, std::move(find));
+  if (offer) co_return *std::move(offer);
+  if (pending_bytes) co_return FileOffer{.pending_bytes = pending_bytes};
+  co_return fail(Error::Kind::kNotFound, "the cache has no such content");
+}
+
+}  // namespace dynamod::adapter

@@ -113,7 +113,8 @@ def check_network_policy(namespace):
         (namespace, operator, [port]),
         (TEAM_A, gateway, [port, request_plane]),
         (TEAM_A, frontend, [port, request_plane]),
-        (TEAM_A, pods["worker"], [request_plane]),
+        (TEAM_A, pods["worker"], [port, request_plane]),
+        (TEAM_B, pods["worker"], []),
         (TEAM_B, operator, []),
         (TEAM_B, gateway, []),
     ):

@@ -1,0 +1,156 @@
+"""A graph of mock workers with a gateway on `dynamod up`, and an S3 server that counts what it sends."""
+
+import hashlib
+import http.client
+import json
+import re
+import subprocess
+import threading
+from collections import Counter
+from concurrent.futures import ThreadPoolExecutor
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from pathlib import Path
+from typing import Self
+from urllib.parse import parse_qs, urlsplit
+
+from .metadata import NO_METADATA
+from .mock_fleet import CHAT, WAIT_SECONDS, chat
+from .paths import DYNAMOD, PROGRAMS
+from .ports import free_port
+from .process import Process
+
+BASE = "org/base"
+# Enough requests at once that the gateway uses every worker, if each takes a while.
+_REQUESTS_PER_WORKER = 24
+_TOKENS_PER_SECOND = 20
+
+
+class CountedStore(ThreadingHTTPServer):
+    """Serves the files of `adapter` under every prefix of every bucket. Two adapters differ only in their URIs."""
+
+    request_queue_size = 128
+
+    def __init__(self, adapter: Path):
+        super().__init__(("127.0.0.1", 0), _Bucket)
+        self.files = {path.name: path.read_bytes() for path in adapter.glob("adapter_*")}
+        self.etags = {name: f'"{hashlib.md5(data).hexdigest()}"' for name, data in self.files.items()}
+        self.size = sum(map(len, self.files.values()))
+        self.sent: list[int] = []  # the bytes of each answer with a file
+        self.is_down = False
+
+
+class _Bucket(BaseHTTPRequestHandler):
+    protocol_version = "HTTP/1.1"
+    server: CountedStore
+
+    def do_GET(self) -> None:
+        store, url = self.server, urlsplit(self.path)
+        name = url.path.rpartition("/")[2]
+        if store.is_down:
+            self._answer(503, b"<Error><Code>ServiceUnavailable</Code></Error>")
+        elif data := store.files.get(name):
+            first, last = re.findall(r"\d+", self.headers.get("Range", f"0-{len(data)}"))
+            part = data[int(first) : int(last) + 1]
+            store.sent.append(len(part))
+            span = f"bytes {first}-{int(first) + len(part) - 1}/{len(data)}"
+            self._answer(206 if "Range" in self.headers else 200, part, {"ETag": store.etags[name], "Content-Range": span})
+        else:
+            [prefix] = parse_qs(url.query)["prefix"]
+            entries = "".join(
+                f"<Contents><Key>{prefix}{name}</Key><ETag>{store.etags[name]}</ETag><Size>{len(data)}</Size></Contents>"
+                for name, data in store.files.items()
+            )
+            self._answer(200, f"<ListBucketResult><IsTruncated>false</IsTruncated>{entries}</ListBucketResult>".encode())
+
+    def _answer(self, status: int, body: bytes, headers: dict[str, str] | None = None) -> None:
+        self.send_response(status)
+        for name, value in {**(headers or {}), "Content-Length": str(len(body))}.items():
+            self.send_header(name, value)
+        self.end_headers()
+        self.wfile.write(body)
+
+    def log_message(self, *_) -> None:
+        pass
+
+
+class CopyingFleet:
+    """A context manager. Each worker has a cache of its own."""
+
+    def __init__(self, directory: Path, adapter: Path, workers: int):
+        self.directory, self.workers = directory, workers
+        self.store = CountedStore(adapter)
+        keys = {"AWS_ACCESS_KEY_ID": "any", "AWS_SECRET_ACCESS_KEY": "any", "AWS_REGION": "us-east-1"}
+        variables = {"AWS_ENDPOINT_URL": f"http://127.0.0.1:{self.store.server_port}", **keys, **NO_METADATA}
+        images = [{"pattern": "dynamod*", "entrypoint": [str(DYNAMOD)], "env": variables}]
+        (directory / "images.yaml").write_text(json.dumps({"images": images}))
+        (directory / "graph.yaml").write_text(json.dumps(self._graph()))
+
+    def __enter__(self) -> Self:
+        threading.Thread(target=self.store.serve_forever, daemon=True).start()
+        flags = ["--data-dir=data", f"--port={free_port()}", "--image-map=images.yaml", "-f", "graph.yaml"]
+        self.up = Process("up", [DYNAMOD, "up", *flags], self.directory / "up.log", folder=self.directory)
+        try:
+            self.up.wait_until(lambda: "Ctrl-C stops everything" in self.up.log.read_text(), WAIT_SECONDS, "the graph")
+            self.gateway = self.addresses("gateway")[0]
+        except BaseException:
+            self.__exit__()
+            raise
+        return self
+
+    def __exit__(self, *_) -> None:
+        self.up.stop(WAIT_SECONDS)
+        self.store.shutdown()
+        self.store.server_close()
+
+    def kubectl(self, *words: str, stdin: str = "") -> str:
+        command = [str(PROGRAMS / "kubectl"), "--kubeconfig", str(self.directory / "data" / "kubeconfig"), *words]
+        return subprocess.check_output(command, input=stdin, text=True)
+
+    def addresses(self, component_type: str) -> list[str]:
+        selector = f"--selector=nvidia.com/dynamo-component-type={component_type}"
+        return self.kubectl("get", "pods", selector, "--output=jsonpath={.items[*].status.podIP}").split()
+
+    def declare(self, name: str, policy: str) -> None:
+        """Returns when the model is ready."""
+        spec = {"modelName": name, "baseModelName": BASE, "modelType": "lora", "source": {"uri": f"s3://b/{name}"}}
+        model = {"apiVersion": "nvidia.com/v1alpha1", "kind": "DynamoModel", "metadata": {"name": name}}
+        self.kubectl("apply", "-f", "-", stdin=json.dumps(model | {"spec": spec | {"placement": {"policy": policy}}}))
+        self.kubectl("wait", "--for=condition=Ready", f"--timeout={WAIT_SECONDS}s", f"dynamomodel/{name}")
+
+    def ask(self, name: str) -> str:
+        """Returns the worker that has answered, or "" if the gateway does not know the model yet."""
+        connection = http.client.HTTPConnection(self.gateway, 8000, timeout=WAIT_SECONDS)
+        try:
+            connection.request("POST", CHAT, json.dumps(chat(name)), {"Content-Type": "application/json"})
+            response = connection.getresponse()
+            body = response.read()
+        finally:
+            connection.close()
+        if response.status not in {200, 404}:
+            raise RuntimeError(f"HTTP {response.status}: {body.decode()}")
+        return response.headers.get("x-dynamod-worker", "")
+
+    def spread(self, name: str) -> None:
+        """Sends bursts of requests until every worker has answered one."""
+        answers: Counter[str] = Counter()
+        burst = [name] * _REQUESTS_PER_WORKER * self.workers
+
+        def has_spread() -> bool:
+            with ThreadPoolExecutor(len(burst)) as pool:
+                answers.update(filter(None, pool.map(self.ask, burst)))
+            return len(answers) == self.workers
+
+        self.up.wait_until(has_spread, WAIT_SECONDS, "answers from all workers")
+
+    def _graph(self) -> dict:
+        flags = [f"--base-model={BASE}", "--cache-dir=adapters", f"--mock-token-rate={_TOKENS_PER_SECOND}"]
+        probe = {"httpGet": {"path": "/health", "port": 9090}, "periodSeconds": 1, "failureThreshold": 600}
+        main = {"name": "main", "image": "dynamod", "args": ["agent", "--engine=mock", *flags]}
+        pod = {"containers": [main | {"startupProbe": probe, "readinessProbe": probe}]}
+        worker = {"name": "Worker", "type": "worker", "replicas": self.workers, "modelRef": {"name": BASE}}
+        return {
+            "apiVersion": "nvidia.com/v1beta1",
+            "kind": "DynamoGraphDeployment",
+            "metadata": {"name": "fleet", "annotations": {"dynamod.dev/gateway": "true"}},
+            "spec": {"components": [worker | {"podTemplate": {"spec": pod}}]},
+        }

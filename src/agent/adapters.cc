@@ -118,13 +118,15 @@ Task<Reply> Adapters::submit(std::string name, RecordEvent event,
         name);
   }
   const auto request = std::make_shared<Request>(std::move(event));
-  entries_[name].requests.push_back(request);
-  if (!is_busy) start_task(name, entries_[name]);
+  // First, because the name's task may run within either step, and may end within this one.
   if (files) {
     request->fetch = std::make_shared<Fetcher::Fetch>(fetcher_, *std::move(files));
   } else {
     fetcher_.supersede_name(name);
   }
+  Entry& entry = entries_[name];
+  entry.requests.push_back(request);
+  if (!entry.has_task) start_task(name, entry);
   if (wait == Wait::kNot) co_return accepted(name);
   while (!request->reply) co_await request->answered.wait();
   co_return *request->reply;

@@ -1,6 +1,6 @@
 // Deletion: workers are unloaded before the object goes; what a worker that does not answer keeps
 // is a debt, paid later.
-#include "controllers/model/recovery/debt_record.h"
+#include "controllers/model/state/debt_record.h"
 #include "kube/decode.h"
 #include "protocol/worker/worker_client.h"
 #include "sim/sim_test.h"

@@ -6,7 +6,7 @@
 
 #include <fmt/format.h>
 
-#include "controllers/model/history/record.h"
+#include "controllers/model/state/record.h"
 #include "kinds/model/source_history.h"
 #include "kinds/model/source_policy.h"
 #include "kube/decode.h"

@@ -5,10 +5,10 @@
 
 #include <fmt/format.h>
 
-#include "controllers/model/caches.h"
-#include "controllers/model/history/record.h"
-#include "controllers/model/placement/placement_view.h"
-#include "controllers/model/recovery/debt_record.h"
+#include "controllers/model/watch/caches.h"
+#include "controllers/model/state/record.h"
+#include "controllers/model/state/placement_view.h"
+#include "controllers/model/state/debt_record.h"
 #include "kube/decode.h"
 
 namespace dynamod::sim {

@@ -1,25 +1,29 @@
 dynamod_layer(controllers/model
   USES base kinds kinds/worker kube kube/client kube/runtime protocol/engines protocol/lora protocol/placement protocol/worker
   SOURCES
-    caches.cc judge.cc model_controller.cc model_operator.cc model_service.cc observe.cc ownership.cc plan.cc
-    report.cc unload_plan.cc writes.cc gate/adapter_gate.cc recovery/applied.cc recovery/debt_record.cc
-    recovery/debts.cc recovery/pruned_status.cc recovery/witness.cc workers/adapter_record.cc workers/members.cc
-    status_pacing.cc model_gauges.cc
-    history/history_recorder.cc history/last_good.cc history/record.cc history/revisions.cc history/tracking.cc
-    canary/canaries.cc canary/canary_plan.cc canary/canary_progress.cc canary/canary_report.cc
-    canary/canary_world.cc canary/promotion.cc
-    placement/accepted.cc placement/copies.cc placement/fleet.cc placement/fleet_summary.cc placement/handover.cc
-    placement/ledger.cc placement/placed_status.cc placement/placer.cc placement/placer_refresh.cc
-    placement/resolver.cc placement/revoker.cc placement/status_size.cc placement/terms.cc
-    workers/batch_slots.cc workers/worker_pool.cc workers/worker_queue.cc served_models.cc
-    source/describe.cc source/policy_watch.cc source/resolution_plan.cc source/source_status.cc source/target.cc
+    state/applied.cc state/debt_record.cc state/describe.cc state/ownership.cc state/record.cc state/served_models.cc
+    state/witness.cc
+    workers/adapter_record.cc workers/batch_slots.cc workers/members.cc workers/worker_pool.cc workers/worker_queue.cc
+    watch/caches.cc watch/policy_watch.cc
+    planning/accepted.cc planning/canary_plan.cc planning/canary_world.cc planning/handover.cc planning/judge.cc
+    planning/last_good.cc planning/plan.cc planning/promotion.cc planning/resolution_plan.cc planning/revisions.cc
+    planning/target.cc planning/terms.cc planning/tracking.cc planning/unload_plan.cc
+    status/canary_report.cc status/model_gauges.cc status/placed_status.cc status/pruned_status.cc status/report.cc
+    status/source_status.cc status/status_pacing.cc status/status_size.cc status/writes.cc
+    calls/canaries.cc calls/canary_progress.cc calls/resolver.cc calls/revoker.cc
+    placement/copies.cc placement/fleet.cc placement/fleet_summary.cc placement/ledger.cc placement/placer.cc
+    placement/placer_refresh.cc
+    gate/adapter_gate.cc
+    debts.cc history_recorder.cc model_controller.cc model_operator.cc model_service.cc observe.cc
   TESTS
-    model_service_test.cc ownership_test.cc plan_test.cc report_test.cc writes_test.cc gate/adapter_gate_test.cc
-    recovery/applied_test.cc recovery/debts_test.cc recovery/pruned_status_test.cc recovery/witness_test.cc
-    workers/adapter_record_test.cc workers/members_test.cc workers/worker_pool_test.cc workers/worker_queue_test.cc
-    workers/engine_state_test.cc history/last_good_test.cc history/revisions_test.cc history/tracking_test.cc
-    status_pacing_test.cc placement/copies_test.cc placement/fleet_test.cc placement/handover_test.cc
-    placement/status_size_test.cc served_models_test.cc workers/worker_port_test.cc
-    canary/canary_plan_test.cc
-    model_gauges_test.cc source/source_plan_test.cc
+    state/applied_test.cc state/ownership_test.cc state/served_models_test.cc state/witness_test.cc
+    workers/adapter_record_test.cc workers/engine_state_test.cc workers/members_test.cc workers/worker_pool_test.cc
+    workers/worker_port_test.cc workers/worker_queue_test.cc
+    planning/canary_plan_test.cc planning/handover_test.cc planning/last_good_test.cc planning/plan_test.cc
+    planning/revisions_test.cc planning/source_plan_test.cc planning/tracking_test.cc
+    status/model_gauges_test.cc status/pruned_status_test.cc status/report_test.cc status/status_pacing_test.cc
+    status/status_size_test.cc status/writes_test.cc
+    placement/copies_test.cc placement/fleet_test.cc
+    gate/adapter_gate_test.cc
+    debts_test.cc model_service_test.cc
   TEST_USES testing)

@@ -4,10 +4,10 @@
 #include <algorithm>
 #include <utility>
 
-#include "controllers/model/history/last_good.h"
-#include "controllers/model/placement/terms.h"
-#include "controllers/model/recovery/debt_record.h"
-#include "controllers/model/writes.h"
+#include "controllers/model/planning/last_good.h"
+#include "controllers/model/planning/terms.h"
+#include "controllers/model/state/debt_record.h"
+#include "controllers/model/status/writes.h"
 #include "kube/condition.h"
 #include "kube/decode.h"
 

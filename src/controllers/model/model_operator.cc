@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "base/with_timeout.h"
-#include "controllers/model/recovery/debt_record.h"
+#include "controllers/model/state/debt_record.h"
 #include "protocol/lora/base_model.h"
 
 namespace dynamod::controllers::model {

@@ -12,7 +12,7 @@
 #include "controllers/model/model_controller.h"
 #include "controllers/model/model_service.h"
 #include "controllers/model/observe.h"
-#include "controllers/model/recovery/debts.h"
+#include "controllers/model/debts.h"
 #include "controllers/model/workers/worker_pool.h"
 #include "kinds/model/source_policy.h"
 

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "base/log.h"
-#include "controllers/model/caches.h"
+#include "controllers/model/watch/caches.h"
 #include "kube/client/kube_client.h"
 #include "kube/runtime/controller.h"
 

@@ -7,10 +7,10 @@
 #include <fmt/format.h>
 
 #include "base/text/timestamp.h"
-#include "controllers/model/ownership.h"
-#include "controllers/model/recovery/witness.h"
-#include "controllers/model/source/describe.h"
-#include "controllers/model/unload_plan.h"
+#include "controllers/model/state/ownership.h"
+#include "controllers/model/state/witness.h"
+#include "controllers/model/state/describe.h"
+#include "controllers/model/planning/unload_plan.h"
 #include "kinds/model/dynamo_model_validation.h"
 #include "protocol/lora/base_model.h"
 #include "protocol/lora/discovery_slug.h"

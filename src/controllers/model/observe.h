@@ -9,12 +9,12 @@
 #include <vector>
 
 #include "base/system/clock.h"
-#include "controllers/model/caches.h"
+#include "controllers/model/watch/caches.h"
 #include "controllers/model/placement/placer.h"
-#include "controllers/model/source/policy_watch.h"
+#include "controllers/model/watch/policy_watch.h"
 #include "controllers/model/workers/members.h"
 #include "controllers/model/workers/worker_pool.h"
-#include "controllers/model/world.h"
+#include "controllers/model/state/world.h"
 
 namespace dynamod::controllers::model {
 

@@ -7,7 +7,7 @@
 #include <fmt/format.h>
 
 #include "base/text/timestamp.h"
-#include "controllers/model/writes.h"
+#include "controllers/model/status/writes.h"
 
 namespace dynamod::controllers::model {
 

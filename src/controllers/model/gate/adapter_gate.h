@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "base/context.h"
-#include "controllers/model/caches.h"
+#include "controllers/model/watch/caches.h"
 #include "controllers/model/placement/placer.h"
 #include "controllers/model/workers/worker_pool.h"
 #include "kube/client/kube_client.h"

@@ -4,7 +4,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "controllers/model/test_world.h"
+#include "controllers/model/planning/test_world.h"
 
 namespace dynamod::controllers::model {
 namespace {

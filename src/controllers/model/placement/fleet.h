@@ -10,7 +10,7 @@
 
 #include "controllers/model/placement/copies.h"
 #include "controllers/model/placement/ledger.h"
-#include "controllers/model/placement/placement_view.h"
+#include "controllers/model/state/placement_view.h"
 #include "controllers/model/workers/members.h"
 
 namespace dynamod::controllers::model {

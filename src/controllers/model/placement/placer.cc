@@ -4,8 +4,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "controllers/model/recovery/witness.h"
-#include "controllers/model/source/target.h"
+#include "controllers/model/state/witness.h"
+#include "controllers/model/planning/target.h"
 #include "protocol/placement/rendezvous.h"
 
 namespace dynamod::controllers::model {

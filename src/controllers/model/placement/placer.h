@@ -9,10 +9,10 @@
 #include <string>
 #include <vector>
 
-#include "controllers/model/caches.h"
+#include "controllers/model/watch/caches.h"
 #include "controllers/model/placement/fleet_summary.h"
-#include "controllers/model/placement/resolver.h"
-#include "controllers/model/placement/revoker.h"
+#include "controllers/model/calls/resolver.h"
+#include "controllers/model/calls/revoker.h"
 #include "controllers/model/workers/worker_pool.h"
 
 namespace dynamod::controllers::model {

@@ -13,7 +13,7 @@
 #include <variant>
 
 #include "base/rare.h"
-#include "controllers/model/world.h"
+#include "controllers/model/state/world.h"
 #include "protocol/worker/meaning.h"
 
 namespace dynamod::controllers::model {

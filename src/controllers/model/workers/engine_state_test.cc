@@ -2,7 +2,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "controllers/model/test_world.h"
+#include "controllers/model/planning/test_world.h"
 #include "controllers/model/workers/members.h"
 #include "controllers/model/workers/worker_pool.h"
 #include "testing/fake_worker.h"

@@ -6,7 +6,7 @@
 #include <set>
 #include <utility>
 
-#include "controllers/model/recovery/debt_record.h"
+#include "controllers/model/state/debt_record.h"
 #include "controllers/model/workers/batch_slots.h"
 #include "kinds/model/dynamo_model.h"
 #include "protocol/lora/log_excerpt.h"

@@ -4,7 +4,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "controllers/model/recovery/debt_record.h"
+#include "controllers/model/state/debt_record.h"
 #include "controllers/model/workers/reported_warnings.h"
 #include "kinds/model/dynamo_model.h"
 #include "kube/decode.h"

@@ -1,0 +1,101 @@
+// Asks one agent for the revision of a model's source. Calls are queued for each fleet
+// and spread over its agents. Nothing is retried here: the model's next plan submits it again.
+#pragma once
+
+#include <deque>
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "base/context.h"
+#include "base/task_group.h"
+#include "controllers/model/state/source_view.h"
+#include "kinds/model/dynamo_model.h"
+#include "protocol/worker/worker_client.h"
+
+namespace dynamod::controllers::model {
+
+// Whether a resolve failed because of the agent and not the source, so that another may succeed.
+[[nodiscard]] bool is_agent_failure(lora::EndpointReason reason);
+
+class Resolver {
+ public:
+  // Called when a model's resolution has changed.
+  using OnChange = std::function<void(const kube::ObjectKey& model)>;
+
+  // `client` and the context's services outlive the resolver. stop() it before it is destroyed.
+  Resolver(const Context& context, worker::WorkerClient& client, OnChange on_change);
+
+  struct Candidate {
+    Url address;
+    bool enforces_terms = false;
+  };
+
+  // The agents that can be asked now. Calls wait while there is no suitable one.
+  void set_agents(const std::string& fleet, const std::vector<Candidate>& agents);
+  [[nodiscard]] bool has_agent(const std::string& fleet, const SourceView& source) const;
+
+  // Whether a call is queued or in flight.
+  [[nodiscard]] bool is_busy(const std::string& fleet) const;
+  void forget_fleet(const std::string& fleet);
+
+  // Of the source in the model's spec under these terms; an empty one if that was not submitted. A
+  // source with an interval that is seen for the first time becomes due at a random time within
+  // it, so that a restart causes no burst.
+  [[nodiscard]] Resolution find(const kinds::DynamoModel& model, const SourceView& source);
+  // Never waits. It replaces the model's earlier source, whose result is then ignored.
+  void submit(const std::string& fleet, const kinds::DynamoModel& model, const SourceView& source);
+
+  void forget(const kube::ObjectKey& model) { jobs_.erase(model); }
+
+  Task<> stop() { return tasks_.stop(); }
+
+ private:
+  struct Job {
+    kube::ObjectKey model;
+    std::string uid;
+    std::string uri;
+    TermsPtr terms;
+    Resolution resolution = {};
+    std::optional<Duration> interval = {};
+    unsigned failures = 0;
+  };
+
+  struct Agent {
+    Url address;
+    bool enforces_terms = false;
+    std::size_t calls = 0;
+  };
+
+  struct Queue {
+    std::deque<std::weak_ptr<Job>> waiting;
+    std::vector<std::shared_ptr<Agent>> agents;
+    std::size_t next_agent = 0;
+    std::size_t calls = 0;
+  };
+
+  using QueuePtr = std::shared_ptr<Queue>;
+  // A fleet has a second queue for the sources that need an agent that enforces terms.
+  using QueueKey = std::pair<std::string, bool>;
+
+  QueuePtr queue_of(const QueueKey& key);
+  [[nodiscard]] std::shared_ptr<Job> find_job(const kinds::DynamoModel& model,
+                                              const SourceView& source);
+  std::shared_ptr<Job> add_job(const kinds::DynamoModel& model, const SourceView& source);
+  void record_success(Job& job, worker::ResolveOutcome outcome);
+  void start_calls(const QueuePtr& queue);
+  Async<> call(QueuePtr queue, std::shared_ptr<Agent> agent, std::shared_ptr<Job> job);
+  void record_failure(Job& job, const worker::Outcome& outcome);
+
+  Context context_;
+  worker::WorkerClient& client_;
+  OnChange on_change_;
+  std::map<QueueKey, QueuePtr> fleets_;
+  std::map<kube::ObjectKey, std::shared_ptr<Job>> jobs_;
+  TaskGroup tasks_;
+};
+
+}  // namespace dynamod::controllers::model

@@ -1,0 +1,101 @@
+// Revisions are listed when a source changes, and not watched, so they cost no memory.
+#include "controllers/model/history_recorder.h"
+
+#include <algorithm>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "controllers/model/planning/revisions.h"
+#include "controllers/model/planning/tracking.h"
+#include "protocol/lora/worker_text.h"
+
+namespace dynamod::controllers::model {
+
+namespace {
+
+using kinds::DynamoModel;
+using kinds::SourceRevision;
+
+bool is_refusal(const Error& error) {
+  using enum Error::Kind;
+  return error.kind == kForbidden || error.kind == kNotFound || error.kind == kInvalid ||
+         error.kind == kBadRequest;
+}
+
+}  // namespace
+
+HistoryView HistoryRecorder::observe(const ModelWorld& world, const kinds::SourcePolicy& policy) {
+  const kube::ObjectKey key = world.model->metadata.key();
+  auto adoption = adoptions_.find(key);
+  std::optional<HistoryRecord> unstored;
+  if (adoption != adoptions_.end() && adoption->second.record.uid == world.model->metadata.uid)
+    unstored = adoption->second.record;
+  HistoryView view = describe_history(world, policy, unstored);
+  if (view.stored || !view.record || !world.applied) {
+    adoptions_.erase(key);
+    return view;
+  }
+  if (!unstored) {
+    last_adoption_ = std::max(last_adoption_, services_.clock.now()) + kAdoptionPause;
+    adoption = adoptions_.insert_or_assign(key, Adoption{*view.record, last_adoption_}).first;
+  }
+  if (!view.replaced) adoption->second.record = *view.record;
+  view.adopt_at = adoption->second.at;
+  return view;
+}
+
+void HistoryRecorder::forget(const kube::ObjectKey& key) {
+  adoptions_.erase(key);
+  failures_.erase(key);
+}
+
+Async<> HistoryRecorder::record(std::shared_ptr<const DynamoModel> model,
+                                kinds::PastSource replaced) {
+  const Result<> written = co_await write_revisions(model, std::move(replaced));
+  const kube::ObjectKey key = model->metadata.key();
+  if (!written) {
+    if (written.error().kind == Error::Kind::kCancelled) co_return written;
+    if (!is_refusal(written.error()) && ++failures_[key] < kRecordAttemptsMax) co_return written;
+    warn(*model, written.error());
+  }
+  failures_.erase(key);
+  co_return Result<>{};
+}
+
+Async<> HistoryRecorder::write_revisions(std::shared_ptr<const DynamoModel> model,
+                                         kinds::PastSource replaced) {
+  const client::ListQuery query{
+      .ns = model->metadata.ns,
+      .label_selector = fmt::format("{}={}", kinds::kModelUidLabel, model->metadata.uid)};
+  CO_TRY(auto existing, co_await services_.client.list<SourceRevision>(query));
+  const RevisionChanges changes = plan_revisions(*model, replaced, std::move(existing));
+  if (changes.create) {
+    json::value document = kube::to_json(*changes.create);
+    services_.faults.at("model.before_revision");
+    CO_CHECK(co_await services_.client.create(SourceRevision::kType, std::move(document)));
+    services_.faults.at("model.after_revision");
+  }
+  const client::RemoveOptions options;
+  for (const kube::ObjectKey& key : changes.remove) {
+    const Result<> removed = co_await services_.client.remove(SourceRevision::kType, key, options);
+    services_.faults.at("model.after_prune");
+    if (!removed && removed.error().kind != Error::Kind::kNotFound) co_return removed;
+  }
+  co_return Result<>{};
+}
+
+void HistoryRecorder::warn(const DynamoModel& model, const Error& error) {
+  // An admission webhook's refusal may quote the URI.
+  std::string cause = lora::worker_text(error.message);
+  if (error.kind == Error::Kind::kForbidden)
+    cause += "; grant the operator list, create and delete on controllerrevisions.apps";
+  services_.log.warning("Failed to record the previous source",
+                        {{"model", model.metadata.key().text()}, {"error", cause}});
+  services_.events.record(
+      kube::reference_to(DynamoModel::kType, model.metadata), runtime::EventType::kWarning,
+      "HistoryNotRecorded",
+      "The update goes on, but a rollback may not find the previous source: " + cause);
+}
+
+}  // namespace dynamod::controllers::model

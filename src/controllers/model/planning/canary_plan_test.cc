@@ -1,0 +1,340 @@
+// The states of a canary, from the spec and the agents' answers to the status and the calls.
+#include "controllers/model/planning/canary_plan.h"
+
+#include <fmt/format.h>
+#include <gmock/gmock.h>
+
+#include "controllers/model/status/canary_report.h"
+#include "controllers/model/state/describe.h"
+#include "controllers/model/planning/test_world.h"
+#include "controllers/model/status/writes.h"
+#include "kube/encode.h"
+
+namespace dynamod::controllers::model {
+namespace {
+
+using Ensured = worker::EnsureOutcome::Kind;
+using lora::EndpointReason;
+
+// A model on w-0 and w-1, with a new canary. w-2 does not hold it.
+struct CanaryScene {
+  CanaryScene() {
+    model.spec.canary = kinds::Canary{.source = {.uri = "s3://b/v2"}, .weight = 10};
+    model.status.accepted = {.model_name = "x", .source_hash = source_hash("s3://b/x")};
+    stable = model.status.accepted;
+    for (const std::string name : {"w-0", "w-1", "w-2"}) {
+      workers.push_back(
+          {.id = name,
+           .pod_name = name,
+           .pod_uid = name,
+           .traits = {.holds_versions = true, .has_gateway = true, .enforces_terms = true},
+           .is_holder = name != "w-2",
+           .answers = true});
+    }
+  }
+
+  void resolve(const std::string& revision = "r1", const std::string& digest = "") {
+    progress.is_resolve_due = false;
+    record_resolve(progress, {std::nullopt, revision, digest});
+  }
+
+  void fail_resolve(EndpointReason reason) {
+    progress.is_resolve_due = false;
+    record_resolve(progress, {worker::Outcome{.reason = reason, .message = "no"}, ""});
+  }
+
+  void answer(const std::string& id, Ensured kind,
+              EndpointReason reason = EndpointReason::kRankTooHigh) {
+    progress.copies[id].is_due = false;
+    record_ensure(progress.copies[id], {kind, reason, "no", "sha256:" + std::string(64, 'd')});
+  }
+
+  void accept() {
+    resolve();
+    answer("w-0", Ensured::kLoaded);
+    answer("w-1", Ensured::kLoaded);
+    store();
+  }
+
+  void promote() {
+    accept();
+    model.spec.source = model.spec.canary->source;
+    model.spec.canary.reset();
+  }
+
+  // As a new process does with an accepted canary.
+  void restart() {
+    progress = {.revision = progress.revision, .is_resolve_due = false};
+    for (CanaryWorker& one : workers) one.predates_process = true;
+  }
+
+  [[nodiscard]] ModelWorld world() const {
+    ModelWorld seen = world_of(ModelBuilder(model), applied, {});
+    seen.source = describe_source(policy, model, applied);
+    return seen;
+  }
+
+  [[nodiscard]] CanaryPlan plan() const {
+    CanaryWorld canary = describe_canary(world(), policy, stable);
+    canary.workers = workers;
+    return plan_canary(canary, progress, kNow);
+  }
+
+  // Writes the status, and returns the reason of the event.
+  std::string store() {
+    ModelReport report;
+    report.status = model.status;
+    report.status.accepted = stable;
+    report_canary(model, plan(), kWall, report);
+    model.status = report.status;
+    return report.events.empty() ? "" : report.events[0].reason;
+  }
+
+  // "<reason> <weight>% <ready>/<total>", and the calls.
+  [[nodiscard]] std::string summary() const {
+    const CanaryPlan decided = plan();
+    if (!decided.status) return "none";
+    const kinds::CanaryStatus& status = *decided.status;
+    std::string text = fmt::format("{} {}% {}/{}", decided.reason, status.weight,
+                                   status.ready_endpoints, status.total_endpoints);
+    if (status.accepted) text += " @" + status.accepted->revision;
+    if (decided.resolve_on) text += " resolve";
+    for (const std::size_t index : decided.ensure_on) text += " " + workers[index].id;
+    return text;
+  }
+
+  kinds::DynamoModel model = lora("x").get();
+  std::optional<Applied> applied;
+  std::optional<kinds::AcceptedVersion> stable;
+  kinds::SourcePolicy policy;
+  std::vector<CanaryWorker> workers;
+  CanaryProgress progress;
+};
+
+struct CanaryCase {
+  std::string name;
+  void (*arrange)(CanaryScene&);
+  CanaryState state;
+  std::string summary;
+};
+
+void check_canary_cases(const std::vector<CanaryCase>& cases) {
+  for (const CanaryCase& one : cases) {
+    CanaryScene scene;
+    one.arrange(scene);
+    EXPECT_EQ(scene.summary(), one.summary) << one.name;
+    EXPECT_EQ(scene.plan().state, one.state) << one.name;
+  }
+}
+
+// clang-format off
+TEST(PlanCanary, TakesTrafficOnceAWorkerHasLoadedIt) {
+  using enum CanaryState;
+  constexpr auto kSourceNotFound = EndpointReason::kSourceNotFound;
+  constexpr auto kUnreachable = EndpointReason::kUnreachable;
+  using S = CanaryScene;
+  check_canary_cases({
+      {"new", [](S&) {}, kResolving, "Loading 0% 0/2 resolve"},
+      {"resolved", [](S& s) { s.resolve(); }, kLoading, "Loading 0% 0/2 w-0 w-1"},
+      {"slow load", [](S& s) { s.resolve(); s.answer("w-0", Ensured::kLoading); },
+       kLoading, "Loading 0% 0/2 w-0 w-1"},
+      {"one of two",
+       [](S& s) { s.resolve(); s.answer("w-0", Ensured::kFailed); s.answer("w-1", Ensured::kLoaded); },
+       kServing, "Loaded 10% 1/2 @r1"},
+      {"missing source", [](S& s) { s.fail_resolve(kSourceNotFound); },
+       kFailed, "SourceNotFound 0% 0/2"},
+      {"retry", [](S& s) { s.fail_resolve(kSourceNotFound); begin_round(s.progress, false, kNow); },
+       kFailed, "SourceNotFound 0% 0/2 resolve"},
+      {"another agent", [](S& s) { s.fail_resolve(kUnreachable); },
+       kResolving, "Loading 0% 0/2 resolve"},
+      {"no agent", [](S& s) { for (int i = 0; i < 3; ++i) s.fail_resolve(kUnreachable); },
+       kFailed, "Unreachable 0% 0/2"},
+      {"engines refuse",
+       [](S& s) { s.resolve(); s.answer("w-0", Ensured::kFailed); s.answer("w-1", Ensured::kFailed); },
+       kFailed, "RankTooHigh 0% 0/2"},
+      {"full holders",
+       [](S& s) { s.resolve(); s.answer("w-0", Ensured::kRefused); s.answer("w-1", Ensured::kRefused); },
+       kLoading, "Loading 0% 0/3 w-2"},
+      {"no kept copy",
+       [](S& s) {
+         for (auto& one : s.workers) one.is_holder = false;
+         s.resolve();
+         s.answer("w-1", Ensured::kLoaded);
+       },
+       kServing, "Loaded 10% 1/1 @r1"},
+      {"failure after a restart",
+       [](S& s) { s.fail_resolve(kSourceNotFound); s.store(); s.progress = {}; },
+       kFailed, "SourceNotFound 0% 0/2 resolve"},
+      {"failure of an earlier spec",
+       [](S& s) { s.fail_resolve(kSourceNotFound); s.store(); s.progress = {}; ++s.model.metadata.generation; },
+       kResolving, "Loading 0% 0/2 resolve"}});
+}
+
+TEST(PlanCanary, CallsNoWorkerWhileSomethingForbidsIt) {
+  using enum CanaryState;
+  using S = CanaryScene;
+  check_canary_cases({
+      {"invalid", [](S& s) { s.model.spec.canary->source.uri = "ftp://x"; },
+       kRejected, "InvalidSpec 0% 0/0"},
+      {"stable source", [](S& s) { s.model.spec.canary->source.uri = "s3://b/x"; },
+       kRejected, "SameSource 0% 0/0"},
+      {"prefix withdrawn", [](S& s) { s.accept(); s.policy.cluster.allow = {{"s3://b/x"}}; },
+       kRejected, "SourceDenied 0% 0/0"},
+      {"signature required", [](S& s) { s.accept(); s.policy.cluster.require_signature = true; },
+       kRejected, "SourceDenied 0% 0/0"},
+      {"Dynamo", [](S& s) { s.workers[2].is_dynamo = true; }, kRejected, "CanaryUnsupported 0% 0/0"},
+      {"plain names", [](S& s) { s.workers[0].traits.holds_versions = false; },
+       kRejected, "CanaryUnsupported 0% 0/0"},
+      {"no gateway", [](S& s) { for (auto& one : s.workers) one.traits = {}; },
+       kRejected, "GatewayRequired 0% 0/0"},
+      {"old agent",
+       [](S& s) { s.model.spec.canary->source.secret_ref = {{"s"}}; s.workers[1].traits.enforces_terms = false; },
+       kRejected, "AgentRequired 0% 0/0"},
+      {"suspended", [](S& s) { s.model.spec.suspend = true; }, kWaiting, "Suspended 0% 0/0"},
+      {"no stable version", [](S& s) { s.accept(); s.stable.reset(); }, kWaiting, "Waiting 0% 0/0"},
+      {"no worker", [](S& s) { s.workers.clear(); }, kWaiting, "NoReadyEndpoints 0% 0/0"},
+      {"deleted", [](S& s) { s.accept(); s.model.metadata.deletion_timestamp = kWall; s.stable.reset(); },
+       kNone, "none"}});
+}
+
+TEST(PlanCanary, StaysAcceptedUntilItsSourceChangesOrNoWorkerCanLoadIt) {
+  using enum CanaryState;
+  using S = CanaryScene;
+  check_canary_cases({
+      {"restart", [](S& s) { s.accept(); s.restart(); }, kServing, "Loaded 10% 2/2 @r1 w-0 w-1"},
+      {"round", [](S& s) { s.accept(); begin_round(s.progress, true, kNow); },
+       kServing, "Loaded 10% 2/2 @r1 w-0 w-1"},
+      {"evicted and busy", [](S& s) { s.accept(); s.answer("w-0", Ensured::kRefused); },
+       kServing, "Loaded 10% 2/2 @r1"},
+      {"new holder", [](S& s) { s.accept(); s.workers[2].is_holder = true; },
+       kServing, "Loaded 10% 2/3 @r1 w-2"},
+      {"no worker", [](S& s) { s.accept(); s.workers.clear(); }, kServing, "Loaded 10% 0/0 @r1"},
+      {"restarted agents have seen no gateway",
+       [](S& s) {
+         s.accept();
+         for (auto& one : s.workers) one.traits.has_gateway = false;
+         s.progress.gateway_seen_at = kNow;
+       },
+       kServing, "Loaded 10% 2/2 @r1"},
+      {"suspended, with a new weight",
+       [](S& s) { s.accept(); s.model.spec.suspend = true; s.model.spec.canary->weight = 1; },
+       kServing, "Loaded 1% 2/2 @r1"},
+      {"new revision on its way", [](S& s) { s.accept(); s.resolve("r2"); },
+       kServing, "Loaded 10% 0/2 @r1 w-0 w-1"},
+      {"new revision loaded", [](S& s) { s.accept(); s.resolve("r2"); s.answer("w-0", Ensured::kLoaded); },
+       kServing, "Loaded 10% 1/2 @r2 w-1"},
+      {"lost on the holders",
+       [](S& s) { s.accept(); s.answer("w-0", Ensured::kFailed); s.answer("w-1", Ensured::kFailed); },
+       kServing, "Loaded 10% 0/3 @r1 w-2"},
+      {"lost everywhere",
+       [](S& s) { s.accept(); for (const auto& one : s.workers) s.answer(one.id, Ensured::kFailed); },
+       kFailed, "RankTooHigh 0% 0/3"},
+      {"new URI", [](S& s) { s.accept(); s.model.spec.canary->source.uri = "s3://b/v3"; s.progress = {}; },
+       kResolving, "Loading 0% 0/2 resolve"},
+      {"new signers", [](S& s) { s.accept(); s.policy.cluster.signers = "pem"; s.progress = {}; },
+       kResolving, "Loading 0% 0/2 resolve"},
+      {"aborted", [](S& s) { s.accept(); s.model.spec.canary.reset(); }, kNone, "none"}});
+}
+
+TEST(PlanCanary, KeepsItsShareUntilThePromotedVersionIsTheStableOne) {
+  using enum CanaryState;
+  using S = CanaryScene;
+  check_canary_cases({
+      {"rolling out", [](S& s) { s.promote(); }, kPromoting, "Promoting 10% 2/2 @r1"},
+      {"spec.canary left in place", [](S& s) { s.accept(); s.model.spec.source = s.model.spec.canary->source; },
+       kPromoting, "Promoting 10% 2/2 @r1"},
+      {"the next canary", [](S& s) { s.promote(); s.model.spec.canary = {{.uri = "s3://b/v3"}, 50}; },
+       kPromoting, "Waiting 10% 2/2 @r1"},
+      {"done", [](S& s) { s.promote(); s.stable->source_hash = source_hash("s3://b/v2"); }, kNone, "none"},
+      {"undone", [](S& s) { s.promote(); s.model.spec.source->uri = "s3://b/x"; }, kNone, "none"},
+      {"denied", [](S& s) { s.promote(); s.policy.cluster.allow = {{"s3://b/x"}}; }, kNone, "none"},
+      {"with a pin that was not tested",
+       [](S& s) { s.promote(); s.model.spec.source->digest = "sha256:" + std::string(64, 'e'); },
+       kNone, "none"}});
+}
+
+// clang-format on
+
+TEST(PlanCanary, APromotionRollsOutTheTestedRevisionUnlessANewerOneWasRequested) {
+  CanaryScene scene;
+  scene.promote();
+  EXPECT_EQ(target_of(scene.world()).revision, "r1");
+  scene.applied = applied_for(ModelBuilder(scene.model));
+  scene.applied->revision = "r2";
+  EXPECT_EQ(target_of(scene.world()).revision, "r2");
+}
+
+TEST(PlanCanary, FollowsTheStableNameAndTheAllowList) {
+  CanaryScene scene;
+  scene.accept();
+  scene.stable->model_name = "renamed";
+  scene.policy.cluster.allow = std::vector<std::string>{"s3://b/"};
+  EXPECT_EQ(scene.store(), "");
+  const kinds::AcceptedVersion& accepted = *scene.model.status.canary->accepted;
+  EXPECT_EQ(accepted.model_name, "renamed");
+  EXPECT_THAT(accepted.allowed_prefixes, ::testing::ElementsAre("s3://b/"));
+}
+
+TEST(ReportCanary, HasOneEventForEachTransition) {
+  CanaryScene scene;
+  const auto expect_once = [&](const std::string& reason, std::size_t conditions) {
+    EXPECT_EQ(scene.store(), reason);
+    EXPECT_EQ(scene.store(), "");
+    EXPECT_EQ(scene.model.status.conditions.size(), conditions) << reason;
+  };
+  expect_once("", 2);  // CanaryReady and Reconciling
+  scene.fail_resolve(EndpointReason::kSourceNotFound);
+  expect_once("CanaryFailed", 2);
+  scene.resolve();
+  scene.answer("w-0", Ensured::kLoaded);
+  expect_once("CanaryReady", 1);
+  scene.model.spec.canary->weight = 50;
+  expect_once("CanaryWeightChanged", 1);
+  const CanaryScene serving = scene;
+  scene.model.spec.canary.reset();
+  expect_once("CanaryRemoved", 0);
+  scene = serving;
+  scene.promote();
+  expect_once("", 1);
+  scene.stable->source_hash = source_hash("s3://b/v2");
+  expect_once("CanaryPromoted", 0);
+}
+
+TEST(ReportCanary, AStatusPatchRemovesWhatTheCanaryNoLongerHas) {
+  const json::value patch = status_patch({.canary = kinds::CanaryStatus()});
+  EXPECT_TRUE(patch.at("status").at("canary").at("accepted").is_null());
+  EXPECT_TRUE(patch.at("status").at("canary").at("digest").is_null());
+}
+
+// With every optional hash, and 100 bytes for the names of the model and its Secret.
+TEST(ReportCanary, AnOnDemandStatusStaysUnder2kB) {
+  const std::string digest = "sha256:" + std::string(64, 'd');
+  CanaryScene scene;
+  scene.policy.cluster.signers = "pem";
+  scene.model.metadata.uid = std::string(36, 'u');
+  scene.model.spec.model_name = std::string(60, 'n');
+  scene.model.spec.placement = kinds::Placement{.policy = kinds::PlacementPolicy::kOnDemand};
+  scene.model.spec.source->secret_ref = kinds::SourceSecretRef{std::string(40, 's')};
+  scene.model.spec.canary->source.secret_ref = scene.model.spec.source->secret_ref;
+  ModelWorld world = scene.world();
+  world.placement = PlacementView{.groups = {0}};
+  world.source.resolution = {.revision = std::string(64, 'a'), .digest = digest};
+  scene.model.status = report_model(world, plan_model(world, kPlanTime), kPlanTime, {}).status;
+  scene.stable = scene.model.status.accepted;
+  const auto stored_size = [&] {
+    scene.store();
+    return encode_json(kube::to_json(scene.model.status)).size();
+  };
+  scene.progress.failure = Failure{EndpointReason::kInvalidAdapter, std::string(512, '"')};
+  EXPECT_LT(stored_size(), 2000U);
+  scene.resolve(std::string(64, 'b'), digest);
+  scene.answer("w-0", Ensured::kLoaded);
+  scene.answer("w-1", Ensured::kFailed);
+  scene.progress.copies["w-1"].failure.message = std::string(512, '"');
+  EXPECT_LT(stored_size(), 2000U);
+  EXPECT_EQ(scene.model.status.accepted->digest, digest);
+  EXPECT_EQ(scene.model.status.canary->accepted->digest, digest);
+}
+
+}  // namespace
+}  // namespace dynamod::controllers::model

@@ -1,0 +1,220 @@
+// Plans and reports of placed models: when copies go, and which version is accepted.
+#include "controllers/model/planning/handover.h"
+
+#include <gmock/gmock.h>
+
+#include "controllers/model/planning/accepted.h"
+#include "controllers/model/planning/terms.h"
+#include "controllers/model/planning/test_world.h"
+
+namespace dynamod::controllers::model {
+namespace {
+
+constexpr const char* kFirstUri = "s3://b/first";
+constexpr const char* kSpecUri = "s3://b/x";
+
+// One letter for each worker, in lower case if the copy is not assigned to it:
+//   N  the spec's source, ready for a long time     J  the same, ready just now
+//   O  the older source                             E  nothing
+//   t  the spec's source, on a terminating pod
+ModelWorld placed_world(std::size_t copies, std::string_view workers,
+                        const std::string& accepted_uri = kSpecUri) {
+  ModelBuilder model = lora("x");
+  std::vector<EndpointBuilder> endpoints;
+  for (const char letter : workers) {
+    const std::string pod = "w-" + std::to_string(endpoints.size());
+    const bool is_new = std::string_view("NnJt").contains(letter);
+    EndpointBuilder& endpoint = endpoints.emplace_back(pod);
+    if (letter != 'E') endpoint.lists("x", is_new ? kSpecUri : kFirstUri);
+    endpoint.with([letter](EndpointView& view) {
+      view.should_hold = letter < 'a';
+      view.terminating = letter == 't';
+    });
+    model.seen(pod, is_new ? "Loaded" : "Loading");
+  }
+  kinds::DynamoModel stored = model.get();
+  for (std::size_t i = 0; i < workers.size(); ++i) {
+    if (workers[i] != 'J') stored.status.endpoints[i].since = kWall - kHandoverDelay;
+  }
+  stored.spec.placement = kinds::Placement{kinds::PlacementPolicy::kReplicas};
+  stored.status.accepted = kinds::AcceptedVersion{"x", source_hash(accepted_uri)};
+  const bool is_updating = workers.contains('O') || workers.contains('o');
+  const auto from = is_updating ? std::optional<std::string>(kFirstUri) : std::nullopt;
+  ModelWorld world = world_of(ModelBuilder(stored), applied_for(model, from), endpoints);
+  world.placement = PlacementView{.copies = copies, .groups = {0}, .routing = Routing::kPresent};
+  return world;
+}
+
+void edit_model(ModelWorld& world, auto change) {
+  auto model = std::make_shared<kinds::DynamoModel>(*world.model);
+  change(*model);
+  world.model = std::move(model);
+}
+
+// One letter for each worker: load, reload, unload or nothing.
+std::string planned_steps(const ModelWorld& world) {
+  std::string steps(world.endpoints.size(), '.');
+  for (const Operation& action : plan_model(world, kPlanTime).actions) {
+    const auto index = static_cast<std::size_t>(action.pod_uid.view()[2] - '0');
+    steps.at(index) = std::string_view("LRU").at(std::to_underlying(action.kind));
+  }
+  return steps;
+}
+
+TEST(PlanReleases, UnloadsOnlyWhatOtherCopiesReplace) {
+  const struct {
+    std::size_t copies;
+    std::string_view workers, steps;
+  } cases[] = {
+      {1, "En", "L."},   {1, "Jn", ".."},     {1, "Nn", ".U"}, {1, "Nnn", ".UU"}, {1, "Enn", "L.U"},
+      {2, "NEn", ".L."}, {2, "NEnn", ".L.U"}, {1, "Et", "L."}, {1, "t", "."},     {1, "Nt", ".U"},
+      {1, "Etn", "LU."}, {2, "NEtt", ".L.."}, {0, "nt", "UU"},
+  };
+
+  for (const auto& one : cases)
+    EXPECT_EQ(planned_steps(placed_world(one.copies, one.workers)), one.steps) << one.workers;
+}
+
+TEST(PlanReleases, ComesBackWhenTheNewCopyIsEstablished) {
+  EXPECT_EQ(plan_model(placed_world(1, "Jn"), kPlanTime).recheck_at, kNow + kHandoverDelay);
+}
+
+TEST(PlanReleases, LetsAnAgentStopIfNoReplacementIsComing) {
+  const auto steps = [](std::size_t copies, std::string_view workers, Duration terminating_for) {
+    ModelWorld world = placed_world(copies, workers);
+    world.endpoints[0].traits.reads_uids = true;
+    world.endpoints[0].terminating_since = kNow - terminating_for;
+    return planned_steps(world);
+  };
+  EXPECT_EQ(steps(1, "t", kReplacementWait / 2), ".");
+  EXPECT_EQ(steps(1, "t", kReplacementWait), "U");
+  EXPECT_EQ(steps(2, "tN", kReplacementWait), "U.");
+  EXPECT_EQ(steps(2, "tNE", kReplacementWait), "..L");
+}
+
+TEST(PlanReleases, CountsEachRoleByItself) {
+  ModelWorld world = placed_world(1, "NnEn");
+  world.endpoints[2].group = world.endpoints[3].group = 1;
+  EXPECT_EQ(planned_steps(world), ".UL.");
+}
+
+TEST(PlanReleases, KeepsEveryCopyWhileNothingRoutesToHolders) {
+  ModelWorld world = placed_world(1, "Nnt");
+  world.placement->routing = Routing::kMissing;
+  EXPECT_EQ(planned_steps(world), "..U");
+}
+
+TEST(PlanReleases, KeepsEveryCopyUntilGatewaysCanLoadIt) {
+  ModelWorld world = placed_world(0, "nn");
+  edit_model(world, [](auto& m) { m.spec.placement->policy = kinds::PlacementPolicy::kOnDemand; });
+  world.source.resolution.revision = "r1";
+  EXPECT_EQ(planned_steps(world), "..");
+  edit_model(world, [](auto& m) { m.status.accepted->revision = "r1"; });
+  EXPECT_EQ(planned_steps(world), "UU");
+}
+
+TEST(DelaysReload, UpdatesOneWorkerAtATimeAfterASpare) {
+  const struct {
+    std::size_t copies;
+    std::string_view workers;
+    const char* accepted;
+    std::string_view steps;
+  } cases[] = {
+      {1, "OE", kFirstUri, ".L"},   {1, "OJ", kSpecUri, ".."},
+      {1, "ON", kFirstUri, ".."},   {1, "ON", kSpecUri, "R."},
+      {2, "OON", kFirstUri, "R.."}, {1, "O", kFirstUri, "R"},
+      {2, "OO", kFirstUri, "R."},   {1, "oN", kFirstUri, ".."},
+      {1, "oN", kSpecUri, "U."},    {8, "OOOOOOOON", kFirstUri, "R........"},
+  };
+
+  for (const auto& one : cases) {
+    EXPECT_EQ(planned_steps(placed_world(one.copies, one.workers, one.accepted)), one.steps)
+        << one.workers << " " << one.accepted;
+  }
+}
+
+TEST(AcceptedVersion, ChangesWhenTheNewVersionHasAsManyCopies) {
+  const struct {
+    std::size_t copies;
+    std::string_view workers;
+    bool changes;
+  } cases[] = {{1, "O", false},   {1, "OE", false},   {1, "OJ", true}, {3, "OOON", false},
+               {3, "OONN", true}, {1, "ooooN", true}, {1, "E", false}, {0, "", true}};
+
+  for (const auto& one : cases) {
+    const ModelWorld world = placed_world(one.copies, one.workers, kFirstUri);
+    EXPECT_EQ(accepted_version(world, plan_model(world, kPlanTime))->source_hash,
+              source_hash(one.changes ? kSpecUri : kFirstUri))
+        << one.workers;
+  }
+}
+
+TEST(AcceptedVersion, StaysForABadSpecAndGoesWithTheName) {
+  const auto accepted = [](auto change) {
+    ModelWorld world = placed_world(1, "N", kFirstUri);
+    change(world);
+    const auto version = accepted_version(world, plan_model(world, kPlanTime));
+    return version ? version->source_hash : "none";
+  };
+  const std::string old = source_hash(kFirstUri);
+  EXPECT_EQ(accepted([](ModelWorld& w) { w.problems.emplace_back(); }), old);
+  EXPECT_EQ(accepted([](ModelWorld& w) { w.discovery_failure.emplace(); }), old);
+  EXPECT_EQ(accepted([](ModelWorld& w) { w.conflict_owner = "other"; }), "none");
+  EXPECT_EQ(accepted([](ModelWorld& w) {
+              edit_model(w, [](auto& m) { m.metadata.deletion_timestamp = kWall; });
+            }),
+            "none");
+}
+
+TEST(AcceptedVersion, OfOnDemandDoesNotWaitForCopiesThatHaveNoSlot) {
+  ModelWorld world = placed_world(1, "", kFirstUri);
+  edit_model(world, [](auto& m) { m.spec.placement->policy = kinds::PlacementPolicy::kOnDemand; });
+  world.source.resolution.revision = "r2";
+  EXPECT_EQ(accepted_version(world, plan_model(world, kPlanTime)),
+            (kinds::AcceptedVersion{"x", source_hash(kSpecUri), "r2"}));
+}
+
+TEST(AcceptedVersion, KeepsAFormerNameOnlyWhileTheModelOwnsIt) {
+  ModelWorld world = placed_world(1, "E");
+  edit_model(world, [](auto& m) { m.status.accepted->model_name = "former"; });
+  EXPECT_EQ(accepted_version(world, plan_model(world, kPlanTime))->model_name, "x");
+  world.owned_names.emplace_back("former");
+  EXPECT_EQ(accepted_version(world, plan_model(world, kPlanTime))->model_name, "former");
+}
+
+TEST(PlanResolution, LoadsNothingBeforeTheRevisionIsKnown) {
+  ModelWorld world = placed_world(1, "E");
+  edit_model(world, [](auto& m) {
+    m.spec.placement->policy = kinds::PlacementPolicy::kOnDemand;
+    m.status.accepted.reset();
+  });
+  const ModelPlan first = plan_model(world, kPlanTime);
+  EXPECT_TRUE(first.resolves);
+  EXPECT_THAT(first.actions, ::testing::IsEmpty());
+  EXPECT_EQ(accepted_version(world, first), std::nullopt);
+
+  world.source.resolution.revision = "r1";
+  const ModelPlan second = plan_model(world, kPlanTime);
+  EXPECT_FALSE(second.resolves);
+  EXPECT_EQ(planned_steps(world), "L");
+  EXPECT_EQ(copy_terms(world, second), (CopyTerms{"model-uid", "r1", true}));
+  EXPECT_EQ(accepted_version(world, second)->revision, "r1");
+}
+
+TEST(PlanAmendments, RepeatsALoadOnceForOtherTerms) {
+  ModelWorld world = placed_world(1, "N");
+  AdapterView& adapter = world.endpoints[0].adapters["x"];
+  adapter.told.emplace().state = worker::AdapterState::kLoaded;
+  EXPECT_EQ(planned_steps(world), ".");  // an older agent
+  world.endpoints[0].traits.reads_uids = true;
+  EXPECT_EQ(planned_steps(world), "L");
+  adapter.amended = CopyTerms{"model-uid", "", true};
+  EXPECT_EQ(planned_steps(world), ".");
+  adapter.amended.reset();
+  adapter.told->uid = "model-uid";
+  adapter.told->moves = true;
+  EXPECT_EQ(planned_steps(world), ".");
+}
+
+}  // namespace
+}  // namespace dynamod::controllers::model

@@ -1,0 +1,120 @@
+// Which version is the last good one, who gets it, and when the new one is tried again.
+#include "controllers/model/planning/last_good.h"
+
+#include <gtest/gtest.h>
+
+#include "controllers/model/status/report.h"
+#include "controllers/model/planning/test_world.h"
+
+namespace dynamod::controllers::model {
+namespace {
+
+constexpr const char* kGoodUri = "s3://b/good";
+constexpr const char* kBadUri = "s3://b/x";
+
+ModelWorld failed_update(std::vector<EndpointBuilder> workers,
+                         const ModelBuilder& model = lora("x")) {
+  ModelWorld world = world_of(model, applied_for(model, kGoodUri), std::move(workers));
+  world.history.last_good = LastGoodVersion{.uri = kGoodUri};
+  return world;
+}
+
+EndpointBuilder refusing(const std::string& pod) {
+  return worker(pod).failed(Operation::Kind::kReload, "x", kBadUri,
+                            lora::EndpointReason::kSourceNotFound);
+}
+
+// It failed `attempts` times, last `ago`, and has the last good version back.
+EndpointBuilder restored(const std::string& pod, Duration ago, unsigned attempts = 1) {
+  return refusing(pod).lists("x", kGoodUri).with([&](EndpointView& view) {
+    FailedOperation& failed = *view.adapters["x"].failed;
+    failed.at = kNow - ago;
+    failed.retry_at = failed.at + std::chrono::seconds(30);
+    failed.attempts = attempts;
+    failed.is_restored = true;
+  });
+}
+
+// "w-0 good, w-1 x"
+std::string loads_text(const ModelWorld& world) {
+  std::string text;
+  for (const Operation& action : plan_model(world, kPlanTime).actions) {
+    EXPECT_EQ(action.falls_back, action.uri == kGoodUri);
+    text += (text.empty() ? "" : ", ") + action.pod_uid.str().substr(0, 3) + " " +
+            action.uri.str().substr(7);
+  }
+  return text;
+}
+
+TEST(LastGoodVersion, PassesValidationAndThePolicyLikeASpec) {
+  const std::string pin = "sha256:" + std::string(64, '1');
+  const kinds::SourcePolicy policy{.cluster = {.allow = std::vector<std::string>{"s3://b/"}}};
+  const std::pair<kinds::ModelSource, bool> cases[] = {
+      {{.uri = kGoodUri}, true},
+      {{.uri = "file:///etc"}, false},
+      {{.uri = "s3://b/../other"}, false},
+      {{.uri = kGoodUri, .digest = "nonsense"}, false},
+      {{.uri = kBadUri}, false},  // it would load unchecked what has just failed its check
+      {{.uri = kBadUri, .digest = pin}, true}};
+  for (const auto& [source, is_used] : cases) {
+    const auto version = last_good_version(failed_update({}), {.last_good = source}, policy);
+    ASSERT_EQ(version.has_value(), is_used) << source.uri << " " << source.digest;
+    if (!version) continue;
+    EXPECT_EQ(version->terms->allowed, *policy.cluster.allow);
+    EXPECT_EQ(version->terms->digest, source.digest);
+  }
+}
+
+TEST(PlanLastGood, ChoosesWhatEachWorkerLoads) {
+  using std::chrono::minutes;
+  const auto updated = [](const char* pod) { return worker(pod).lists("x", kBadUri); };
+  const EndpointBuilder fails_both = refusing("w-0").with([](EndpointView& view) {
+    view.adapters["x"].failed_fallback =
+        FailedOperation{{.source = source_hash(kGoodUri)}, {}, kNow + minutes(1)};
+  });
+  const std::pair<std::vector<EndpointBuilder>, std::string> cases[] = {
+      {{worker("w-0")}, "w-0 x"},
+      {{refusing("w-0"), worker("w-1"), worker("w-2").lists("x", kGoodUri)}, "w-0 good, w-1 good"},
+      {{refusing("w-0"), worker("w-1"), updated("w-2")}, "w-0 good, w-1 x"},
+      {{fails_both}, ""},
+      {{restored("w-0", minutes(4))}, ""},
+      {{restored("w-0", minutes(5))}, "w-0 x"},
+      {{restored("w-0", minutes(9), 2)}, ""},
+      {{restored("w-0", minutes(30), 50)}, "w-0 x"},
+      {{restored("w-0", minutes(5)), restored("w-1", minutes(5))}, "w-0 x"},
+      {{restored("w-0", minutes(5)), refusing("w-1")}, "w-1 good"},
+      {{restored("w-0", minutes(1)), updated("w-1")}, "w-0 x"},
+  };
+  for (const auto& one : cases)
+    EXPECT_EQ(loads_text(failed_update(one.first)), one.second) << "case " << &one - cases;
+}
+
+TEST(PlanLastGood, ASpareIsLeftToTheNewSource) {
+  ModelWorld world = failed_update({refusing("w-0"), refusing("w-1")});
+  world.placement = PlacementView{.copies = 1, .groups = {0}};
+  EXPECT_EQ(loads_text(world), "w-0 good");
+}
+
+TEST(PlanLastGood, LeavesNothingThatTheNextProcessWouldTakeForTheWantedSource) {
+  ModelWorld settled = failed_update({refusing("w-0")});
+  settled.applied->from.reset();
+  EXPECT_EQ(plan_model(settled, kPlanTime).write_applied.value().from, source_hash(kGoodUri));
+
+  const ModelWorld claimed =
+      failed_update({refusing("w-0")}, lora("x").seen("w-0", "Loaded", kBadUri));
+  EXPECT_EQ(loads_text(claimed), "");
+  EXPECT_TRUE(plan_model(claimed, kPlanTime).awaits_witness);
+}
+
+TEST(PlanLastGood, TheStatusCallsTheCopyOutdatedAndNamesItsSource) {
+  const ModelWorld world = failed_update({restored("w-0", Duration::zero())});
+  const auto status = report_model(world, plan_model(world, kPlanTime), kPlanTime, {}).status;
+  EXPECT_EQ(status.ready_endpoints, 0);
+  EXPECT_EQ(status.outdated_endpoints, 1);
+  EXPECT_EQ(status.endpoints.at(0).source, kGoodUri);
+  EXPECT_EQ(status.endpoints.at(0).reason, "SourceNotFound");
+  EXPECT_EQ(status.endpoints.at(0).message, "it said no; the last good version is served");
+}
+
+}  // namespace
+}  // namespace dynamod::controllers::model

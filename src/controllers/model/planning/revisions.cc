@@ -1,0 +1,82 @@
+// Numbers, names and prunes a model's revisions.
+#include "controllers/model/planning/revisions.h"
+
+#include <algorithm>
+#include <functional>
+#include <limits>
+#include <string>
+
+#include <fmt/format.h>
+
+#include "base/text/hash.h"
+
+namespace dynamod::controllers::model {
+
+namespace {
+
+using kinds::SourceRevision;
+
+constexpr std::size_t kNamePrefixMax = 200;  // a name has at most 253 characters
+constexpr std::size_t kNameHashLength = 8;
+// Others may have created any number of revisions, and the update waits for the deletions.
+constexpr std::size_t kRemovalsMax = 16;
+
+// The hash separates it from the revisions of an earlier model or a StatefulSet of the same name.
+std::string revision_name(const kube::ObjectMeta& model, std::int64_t number) {
+  std::string prefix = model.name.substr(0, kNamePrefixMax);
+  if (prefix.ends_with('.')) prefix.pop_back();
+  return fmt::format("{}-{}-{}", prefix, sha256_hex(model.uid).substr(0, kNameHashLength), number);
+}
+
+SourceRevision new_revision(const kube::ObjectMeta& model, const kinds::PastSource& replaced,
+                            std::int64_t number) {
+  SourceRevision revision{.data = replaced, .revision = number};
+  revision.metadata.name = revision_name(model, number);
+  revision.metadata.ns = model.ns;
+  revision.metadata.labels.emplace(kinds::kModelUidLabel, model.uid);
+  revision.metadata.owner_references.push_back(
+      {.api_version = kinds::DynamoModel::kType.api_version(),
+       .kind = std::string(kinds::DynamoModel::kType.kind),
+       .name = model.name,
+       .uid = model.uid,
+       .controller = true});
+  return revision;
+}
+
+}  // namespace
+
+RevisionChanges plan_revisions(const kinds::DynamoModel& model, const kinds::PastSource& replaced,
+                               std::vector<SourceRevision> existing) {
+  std::erase_if(existing, [&](const SourceRevision& revision) {
+    const kube::OwnerReference* owner = revision.metadata.controller_owner();
+    return owner == nullptr || owner->uid != model.metadata.uid ||
+           revision.revision == std::numeric_limits<std::int64_t>::max();
+  });
+  std::ranges::sort(existing, std::greater(), &SourceRevision::revision);
+  RevisionChanges changes;
+  if (existing.empty() || existing.front().data != replaced) {
+    const std::int64_t latest = existing.empty() ? 0 : existing.front().revision;
+    changes.create = new_revision(model.metadata, replaced, std::max<std::int64_t>(latest, 0) + 1);
+  } else {
+    existing.erase(existing.begin());
+  }
+  const auto is_repeated = [&](const SourceRevision& one) {
+    return one.data.source == replaced.source;
+  };
+  const auto last_good =
+      replaced.served ? existing.end() : std::ranges::find_if(existing, [&](const auto& one) {
+        return one.data.served && !is_repeated(one);
+      });
+  std::size_t kept = last_good == existing.end() ? 1 : 2;
+  for (auto revision = existing.begin(); revision != existing.end(); ++revision) {
+    if (revision == last_good) continue;
+    if (!is_repeated(*revision) && kept < kinds::kSourceRevisionsMax) {
+      ++kept;
+    } else if (changes.remove.size() < kRemovalsMax) {
+      changes.remove.push_back(revision->metadata.key());
+    }
+  }
+  return changes;
+}
+
+}  // namespace dynamod::controllers::model

@@ -1,0 +1,271 @@
+// The decisions about a model's source, as tables.
+#include <gmock/gmock.h>
+
+#include "base/text/hash.h"
+#include "controllers/model/planning/accepted.h"
+#include "controllers/model/status/report.h"
+#include "controllers/model/state/describe.h"
+#include "controllers/model/planning/test_world.h"
+#include "kube/condition.h"
+
+namespace dynamod::controllers::model {
+namespace {
+
+constexpr const char* kTermsUri = "s3://b/x";
+
+std::string digest_of_digit(char digit) {
+  return "sha256:" + std::string(64, digit);
+}
+
+struct AgentCopy {
+  char digest = '1';
+  std::string integrity = {};
+  std::string revision = {};
+  std::string uid = "model-uid";
+};
+
+EndpointBuilder agent_with(const std::string& pod, const AgentCopy& copy) {
+  return worker(pod).lists("x", kTermsUri).with([&](EndpointView& view) {
+    view.traits = {.reads_uids = true, .resolves = true, .enforces_terms = true};
+    worker::AdapterReport& report = view.adapters["x"].told.emplace();
+    report.state = worker::AdapterState::kLoaded;
+    report.digest = digest_of_digit(copy.digest);
+    report.integrity = copy.integrity;
+    report.revision = copy.revision;
+    report.uid = copy.uid;
+  });
+}
+
+kinds::DynamoModel model_from(kinds::ModelSource source) {
+  kinds::DynamoModel model = lora("x").get();
+  source.uri = kTermsUri;
+  model.spec.source = std::move(source);
+  return model;
+}
+
+// The annotation has the model's current integrity, and `revision`.
+ModelWorld described_world(const kinds::DynamoModel& model, std::vector<EndpointBuilder> endpoints,
+                           const std::string& revision = "") {
+  const ModelBuilder builder(model);
+  ModelWorld world = world_of(builder, applied_for(builder), std::move(endpoints));
+  world.source = describe_source({}, model, world.applied);
+  world.applied->integrity = world.source.integrity;
+  world.applied->revision = revision;
+  return world;
+}
+
+TEST(JudgeTerms, ACopyIsCurrentOnlyWithTheWantedChecksAndRevision) {
+  const kinds::ModelSource pinned{.digest = digest_of_digit('1')};
+  const kinds::ModelSource moving{.interval = "1m"};
+  const kinds::ModelSource secret{.secret_ref = kinds::SourceSecretRef{"team"}};
+  const std::string met = lora::integrity_hash({.digest = pinned.digest});
+
+  const struct {
+    kinds::ModelSource source;
+    std::string revision;
+    AgentCopy copy;
+    Loaded loaded;
+  } cases[] = {
+      {{}, "", {}, Loaded::kWanted},
+      {{}, "", {.integrity = met}, Loaded::kOther},
+      {pinned, "", {.integrity = met}, Loaded::kWanted},
+      {pinned, "", {}, Loaded::kOther},
+      {pinned, "", {.integrity = "other"}, Loaded::kOther},
+      {moving, "r1", {.revision = "r1"}, Loaded::kWanted},
+      {moving, "r2", {.revision = "r1"}, Loaded::kOther},
+      {secret, "", {}, Loaded::kWanted},
+      {secret, "", {.uid = "a former model"}, Loaded::kOther},
+  };
+
+  for (const auto& row : cases) {
+    const ModelWorld world =
+        described_world(model_from(row.source), {agent_with("w-0", row.copy)}, row.revision);
+    const ModelPlan plan = plan_model(world, kPlanTime);
+    EXPECT_EQ(plan.verdicts[0].loaded, row.loaded) << &row - cases;
+    EXPECT_EQ(plan.actions.size(), row.loaded == Loaded::kOther ? 1U : 0U) << &row - cases;
+  }
+}
+
+TEST(JudgeTerms, AnAgentThatConfirmsALoadWithoutItsTermsIsNotAskedAgainAtOnce) {
+  ModelWorld world =
+      described_world(model_from({.digest = digest_of_digit('1')}), {agent_with("w-0", {})});
+  AdapterView& adapter = world.endpoints[0].adapters["x"];
+  adapter.amended = CopyTerms{.source = world.source.terms};
+  adapter.called_at = kNow;
+  const ModelPlan plan = plan_model(world, kPlanTime);
+  EXPECT_EQ(plan.verdicts[0].reason, lora::EndpointReason::kLoadFailed);
+  EXPECT_THAT(plan.actions, ::testing::IsEmpty());
+  EXPECT_EQ(plan.recheck_at, kNow + std::chrono::seconds(30));
+  EXPECT_EQ(accepted_version(world, plan), std::nullopt);
+}
+
+TEST(Target, AnEditedAnnotationCannotStandInForASignature) {
+  kinds::DynamoModel model = model_from({.verify = kinds::SourceVerify{"key"}});
+  model.spec.placement = kinds::Placement{kinds::PlacementPolicy::kOnDemand};
+  ModelWorld world = described_world(model, {});
+  model.status.accepted = kinds::AcceptedVersion{.model_name = "x",
+                                                 .source_hash = source_hash(kTermsUri),
+                                                 .revision = "signed",
+                                                 .digest = digest_of_digit('1'),
+                                                 .integrity = world.source.integrity};
+  world = described_world(model, {}, "unsigned");
+  world.placement = PlacementView{.groups = {0}, .routing = Routing::kPresent};
+  const ModelPlan plan = plan_model(world, kPlanTime);
+  EXPECT_TRUE(plan.resolves);
+  EXPECT_EQ(accepted_version(world, plan), model.status.accepted);
+}
+
+void refuse_revision(ModelWorld& world, const std::string& revision) {
+  world.endpoints[0].adapters["x"].failed =
+      FailedOperation{{.source = source_hash(kTermsUri),
+                       .terms = {.revision = revision, .source = world.source.terms}},
+                      {lora::EndpointReason::kSourceChanged, "it has moved on"},
+                      kNow + std::chrono::seconds(30)};
+}
+
+TEST(Target, KeepsItsRevisionWhileTheVerifiedDigestIsTheSame) {
+  const struct {
+    char digest;
+    std::string request;
+    bool is_gone;
+    std::string revision;
+  } cases[] = {{'1', "", false, "r1"},
+               {'2', "", false, "r2"},
+               {'1', "asked", false, "r2"},
+               {'1', "", true, "r2"}};
+
+  for (const auto& row : cases) {
+    kinds::DynamoModel model = model_from({.verify = kinds::SourceVerify{"key"}, .interval = "1m"});
+    model.status.accepted =
+        kinds::AcceptedVersion{.source_hash = source_hash(kTermsUri),
+                               .revision = "r1",
+                               .digest = digest_of_digit('1'),
+                               .integrity = described_world(model, {}).source.integrity};
+    ModelWorld world = described_world(model, {worker("w-0")}, "r1");
+    world.source.resolution = {
+        .revision = "r2", .digest = digest_of_digit(row.digest), .answered_request = row.request};
+    if (row.is_gone) refuse_revision(world, "r1");
+    EXPECT_EQ(target_of(world).revision, row.revision) << &row - cases;
+  }
+}
+
+TEST(Target, ARequestedRevisionThatAWorkerCannotFindIsGivenUp) {
+  ModelWorld world = described_world(model_from({}), {agent_with("w-0", {})}, "r1");
+  world.applied->from = world.applied->source;
+  EXPECT_EQ(plan_model(world, kPlanTime).write_applied, std::nullopt);
+  refuse_revision(world, "r1");
+  EXPECT_EQ(plan_model(world, kPlanTime).write_applied.value().revision, "");
+}
+
+TEST(Suspend, ReleasesOnlyTheCopyThatATerminatingAgentWaitsFor) {
+  kinds::DynamoModel model = model_from({});
+  model.spec.suspend = true;
+  model.spec.placement = kinds::Placement{kinds::PlacementPolicy::kReplicas};
+  ModelWorld world = described_world(model, {agent_with("w-0", {}), agent_with("w-1", {})});
+  world.placement = PlacementView{.copies = 1, .groups = {0}, .routing = Routing::kPresent};
+  world.endpoints[1].terminating = true;
+  EXPECT_THAT(plan_model(world, kPlanTime).actions, ::testing::ElementsAre(unload("w-1", "x")));
+}
+
+TEST(Applied, KeepsTheIntegrityTheRevisionAndTheRequest) {
+  const Applied applied{.names = {"x"},
+                        .source = "s",
+                        .from = std::nullopt,
+                        .unsure = {},
+                        .integrity = "i",
+                        .revision = "r",
+                        .request = "q"};
+  EXPECT_EQ(decode_applied(encode_applied(applied)), applied);
+  EXPECT_EQ(encode_applied(decode_applied(R"({"names":["x"],"source":"s"})").value()),
+            R"({"names":["x"],"source":"s"})");
+}
+
+TEST(DescribeSource, JudgesTheAcceptedVersionByTheCurrentPolicy) {
+  using Prefixes = std::vector<std::string>;
+  const std::string digest = digest_of_digit('1');
+  const kinds::AcceptedVersion current{.source_hash = source_hash(kTermsUri)};
+  const kinds::AcceptedVersion older{.source_hash = "older", .allowed_prefixes = {"s3://a/"}};
+  const kinds::AcceptedVersion pinned{.digest = digest,
+                                      .integrity = lora::integrity_hash({.digest = digest})};
+  const kinds::AcceptedVersion verified{
+      .digest = digest, .integrity = "of keys", .signers_hash = sha256_hex("signer")};
+  const auto signed_under = [&](const std::string& prefix) {
+    kinds::AcceptedVersion version = verified;
+    version.source_hash = current.source_hash;
+    version.allowed_prefixes = {prefix};
+    return version;
+  };
+
+  const struct {
+    kinds::SourceRules rules;
+    kinds::AcceptedVersion accepted;
+    bool permits;
+  } cases[] = {
+      {{}, older, true},
+      {{.allow = Prefixes{"s3://b/"}}, current, true},
+      {{.allow = Prefixes{"s3://a/"}}, current, false},
+      {{.allow = Prefixes{"s3://a/", "s3://b/"}}, older, true},
+      {{.allow = Prefixes{"s3://b/"}}, older, false},
+      {{.allow = Prefixes{"s3://b/"}}, {.source_hash = "from before the policy"}, false},
+      {{.require_signature = true}, current, false},
+      {{.require_signature = true}, pinned, false},
+      {{.require_signature = true}, verified, true},
+      // The spec has lost its `verify`, so gateways would go on sending the stored prefixes.
+      {{.allow = Prefixes{"s3://b/"}, .require_signature = true}, signed_under("s3://b/"), true},
+      {{.allow = Prefixes{"s3://b/"}, .require_signature = true}, signed_under("s3://"), false},
+      {{.signers = "signer"}, verified, true},
+      {{.signers = "successor"}, verified, false},
+  };
+
+  for (const auto& row : cases) {
+    kinds::DynamoModel model = model_from({});
+    model.status.accepted = row.accepted;
+    EXPECT_EQ(describe_source({.cluster = row.rules}, model, std::nullopt).permits_accepted,
+              row.permits)
+        << &row - cases;
+  }
+}
+
+TEST(DescribeSource, AnUnrelatedRuleConcernsNoModel) {
+  const kinds::SourcePolicy one{.cluster = {.allow = std::vector<std::string>{"s3://b/"}}};
+  kinds::SourcePolicy two = one;
+  two.cluster.allow->emplace_back("s3://c/");
+  EXPECT_FALSE(policy_change_concerns(one, two, model_from({})));
+  EXPECT_TRUE(policy_change_concerns({}, two, model_from({})));
+  EXPECT_FALSE(describe_source(one, model_from({}), std::nullopt).needs_agent);
+}
+
+TEST(SourceStatus, ReportsDifferentDigestsOnlyOutsideARollout) {
+  const std::pair<std::vector<EndpointBuilder>, bool> cases[] = {
+      {{agent_with("w-0", {'1'}), agent_with("w-1", {'1'})}, false},
+      {{agent_with("w-0", {'1'}), agent_with("w-1", {'2'})}, true},
+      {{agent_with("w-0", {'1'}), worker("w-1").lists("x", kTermsUri)}, false},
+      {{agent_with("w-0", {'1'}), agent_with("w-1", {'2'}), worker("w-2").lists("x", "s3://b/old")},
+       false},
+  };
+  for (const auto& [endpoints, differs] : cases) {
+    const ModelWorld world = described_world(model_from({}), endpoints);
+    const ModelReport report = report_model(world, plan_model(world, kPlanTime), kPlanTime, {});
+    EXPECT_EQ(
+        kube::find_condition(report.status.conditions, kinds::kContentDiffersCondition) != nullptr,
+        differs);
+  }
+}
+
+TEST(SourceStatus, KeepsAStoredFailureUntilTheSourceIsTriedAgain) {
+  kinds::DynamoModel model = model_from({.interval = "1m"});
+  kube::Condition& failed = model.status.conditions.emplace_back();
+  failed.type = kinds::kFetchFailedCondition;
+  failed.reason = "SourceNotFound";
+  failed.observed_generation = model.metadata.generation;
+  for (const std::string resolved : {"", "r1"}) {
+    ModelWorld world = described_world(model, {agent_with("w-0", {.revision = "r1"})}, "r1");
+    world.source.resolution.revision = resolved;
+    const ModelReport report = report_model(world, plan_model(world, kPlanTime), kPlanTime, {});
+    EXPECT_EQ(kube::find_condition(report.status.conditions, failed.type) != nullptr,
+              resolved.empty());
+  }
+}
+
+}  // namespace
+}  // namespace dynamod::controllers::model

@@ -1,0 +1,164 @@
+// The annotation is written before the status, so a status is never about a newer source than the
+// annotation.
+#include "controllers/model/planning/tracking.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "controllers/model/planning/last_good.h"
+#include "protocol/lora/source_uri.h"
+
+namespace dynamod::controllers::model {
+
+namespace {
+
+using kinds::DynamoModel;
+using kinds::ModelSource;
+
+// An invalid source may be larger than an annotation can be.
+std::optional<ModelSource> valid_source(const ModelWorld& world) {
+  const bool is_invalid = std::ranges::any_of(world.problems, [](const kube::Problem& problem) {
+    return problem.path.starts_with("spec.source");
+  });
+  return is_invalid ? std::nullopt : world.model->spec.source;
+}
+
+bool is_accepted_on_demand(const DynamoModel& model, const ModelSource& source) {
+  const auto& accepted = model.status.accepted;
+  return is_on_demand(model) && accepted && !accepted->revision.empty() &&
+         accepted->source_hash == source_hash(source.uri);
+}
+
+bool status_shows_copy(const DynamoModel& model, const ModelSource& source) {
+  const std::string text = lora::source_text(source.uri);
+  return model.status.outdated_endpoints == 0 &&
+         std::ranges::any_of(model.status.endpoints, [&](const kinds::ModelEndpoint& endpoint) {
+           return endpoint.source == text;
+         });
+}
+
+// The status follows the workers with a delay.
+bool worker_holds_copy(const ModelWorld& world, const ModelSource& source) {
+  if (!world.applied || world.applied->from || world.applied->names.empty()) return false;
+  return world.applied->source == source_hash(source.uri) &&
+         std::ranges::any_of(world.endpoints, [&](const EndpointView& endpoint) {
+           return endpoint.adapter(world.applied->names.front()).listed;
+         });
+}
+
+// Without a last good source no earlier one has served, so any copy is evidence for this one.
+bool has_served(const ModelWorld& world, const HistoryRecord& record) {
+  if (record.served || record.last_good || !record.source) return record.served;
+  return worker_holds_copy(world, *record.source) ||
+         is_accepted_on_demand(*world.model, *record.source) ||
+         status_shows_copy(*world.model, *record.source);
+}
+
+// Gateways switch before the rollout ends. Once the spec has moved on, a gateway that starts finds
+// the URI only as the last good source. With one URI, the status does not say which pin it
+// accepted.
+bool have_gateways_switched(const DynamoModel& model, const HistoryRecord& record) {
+  return record.last_good && record.last_good->uri != record.source->uri &&
+         is_accepted_on_demand(model, *record.source);
+}
+
+// Returns "" if no agent has reported one, or if they disagree.
+std::string served_digest(const DynamoModel& model, const ModelSource& source) {
+  if (!source.digest.empty()) return source.digest;
+  const std::string text = lora::source_text(source.uri);
+  std::string digest;
+  for (const kinds::ModelEndpoint& endpoint : model.status.endpoints) {
+    if (endpoint.source != text || endpoint.digest.empty()) continue;
+    if (!digest.empty() && endpoint.digest != digest) return "";
+    digest = endpoint.digest.str();
+  }
+  const auto& accepted = model.status.accepted;
+  const bool is_accepted = accepted && accepted->source_hash == source_hash(source.uri);
+  return digest.empty() && is_accepted ? accepted->digest : digest;
+}
+
+void replace_source(HistoryRecord& record, std::optional<ModelSource> source,
+                    std::int64_t generation) {
+  if (record.served) record.last_good = std::move(record.source);
+  record.source = std::move(source);
+  record.generation = generation;
+  record.served = record.source && record.source == record.last_good;
+  if (record.served) record.last_good.reset();
+}
+
+// Whether the next status will no longer show that the source has served.
+bool loses_evidence(const ModelWorld& world, const ModelPlan& plan) {
+  if (plan.is_rolled_out || world.discovery_failure ||
+      !std::ranges::all_of(world.endpoints, &EndpointView::asked))
+    return false;
+  const auto& source = world.history.record->source;
+  if (source && !world.conflict_owner && is_accepted_on_demand(*world.model, *source)) return false;
+  const auto has = [&](Loaded loaded) {
+    return std::ranges::find(plan.verdicts, loaded, &Verdict::loaded) != plan.verdicts.end();
+  };
+  return !has(Loaded::kWanted) || has(Loaded::kOther);
+}
+
+}  // namespace
+
+HistoryView describe_history(const ModelWorld& world, const kinds::SourcePolicy& policy,
+                             const std::optional<HistoryRecord>& unstored) {
+  const DynamoModel& model = *world.model;
+  HistoryView view;
+  if (model.spec.model_type != kinds::ModelType::kLora || model.metadata.deleting()) return view;
+  view.stored = history_of(model);
+  std::optional<ModelSource> source = valid_source(world);
+  view.record = view.stored ? view.stored : unstored;
+  if (!view.record) {
+    view.record = HistoryRecord{
+        .uid = model.metadata.uid, .source = source, .generation = model.metadata.generation};
+  }
+  HistoryRecord& record = *view.record;
+  record.served = has_served(world, record);
+  if (record.source != source) {
+    if (record.source) {
+      record.served = record.served || have_gateways_switched(model, record);
+      view.replaced = kinds::PastSource{.source = *record.source, .served = record.served};
+      if (record.served) view.replaced->digest = served_digest(model, *record.source);
+    }
+    replace_source(record, std::move(source), model.metadata.generation);
+  }
+  view.last_good = last_good_version(world, record, policy);
+  return view;
+}
+
+bool is_rolled_out(const ModelWorld& world, const ModelPlan& plan) {
+  if (tracks_revision(world) && plan.target.revision.empty()) return false;
+  bool has_copy = false;
+  for (std::size_t i = 0; i < world.endpoints.size(); ++i) {
+    const EndpointView& endpoint = world.endpoints[i];
+    const Loaded loaded = plan.verdicts[i].loaded;
+    if (!endpoint.should_hold || !endpoint.callable || endpoint.contact) continue;
+    if (loaded != Loaded::kWanted || endpoint.adapter(world.model->spec.model_name).running)
+      return false;
+    has_copy = true;
+  }
+  return has_copy || (is_on_demand(*world.model) && world.placement->copies == 0);
+}
+
+void plan_history(const ModelWorld& world, ModelPlan& plan, SteadyTime now) {
+  const HistoryView& view = world.history;
+  if (!view.record) return;
+  HistoryRecord next = *view.record;
+  if (plan.is_rolled_out) {
+    next.served = true;
+    next.last_good.reset();
+  }
+  if (view.stored == next) return;
+  bool writes = plan.write_applied || plan.finalizer == FinalizerChange::kAdd || view.replaced;
+  if (view.stored) {
+    writes = writes || view.stored->source != next.source ||
+             view.stored->last_good != next.last_good || loses_evidence(world, plan);
+  } else if (view.adopt_at) {
+    writes = writes || *view.adopt_at <= now;
+    if (!writes) wake_at(plan, view.adopt_at);
+  }
+  if (writes) plan.write_history = std::move(next);
+}
+
+}  // namespace dynamod::controllers::model

@@ -1,0 +1,23 @@
+// Applies the source policy to a model's spec and to its accepted version. Pure.
+#pragma once
+
+#include <optional>
+
+#include "controllers/model/state/applied.h"
+#include "controllers/model/state/source_view.h"
+#include "kinds/model/dynamo_model.h"
+#include "kinds/model/source_policy.h"
+
+namespace dynamod::controllers::model {
+
+// Everything but `resolution` and `has_resolver`. The spec need not be valid.
+[[nodiscard]] SourceView describe_source(const kinds::SourcePolicy& policy,
+                                         const kinds::DynamoModel& model,
+                                         const std::optional<Applied>& applied);
+
+// Whether the model must be reconciled after the policy has changed from `before` to `now`.
+[[nodiscard]] bool policy_change_concerns(const kinds::SourcePolicy& before,
+                                          const kinds::SourcePolicy& now,
+                                          const kinds::DynamoModel& model);
+
+}  // namespace dynamod::controllers::model

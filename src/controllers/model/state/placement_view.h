@@ -1,0 +1,52 @@
+// What a reconcile of a Replicas or OnDemand model knows beyond the workers that have its copies.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "controllers/model/state/operation.h"
+#include "kinds/model/dynamo_model.h"
+
+namespace dynamod::controllers::model {
+
+// Whether the operator chooses the workers: the policy is Replicas or OnDemand.
+[[nodiscard]] inline bool is_placed(const kinds::DynamoModel& model) {
+  return model.spec.policy() != kinds::PlacementPolicy::kAll;
+}
+
+[[nodiscard]] inline bool is_on_demand(const kinds::DynamoModel& model) {
+  return model.spec.policy() == kinds::PlacementPolicy::kOnDemand;
+}
+
+// Why a model is not ready, as its conditions report it.
+struct Obstacle {
+  std::string reason = {};
+  std::string message = {};
+
+  friend bool operator==(const Obstacle&, const Obstacle&) = default;
+};
+
+// Whether requests find an adapter that only some workers hold.
+enum class Routing : std::uint8_t {
+  kUnknown,  // no worker has answered yet, or the frontends are not listed yet
+  kMissing,
+  kAssumed,  // the workers are Dynamo's, and their frontend is not visible
+  kPresent,
+};
+
+struct PlacementView {
+  std::size_t copies = 0;                  // to keep in each group
+  std::vector<std::uint64_t> groups = {};  // those with workers; see FleetWorker::group
+  Routing routing = Routing::kUnknown;
+  std::optional<Obstacle> obstacle = {};  // shared by the base model's models of this policy
+  std::optional<Obstacle> shortage = {};  // why fewer copies are assigned
+  bool is_provisional = false;            // answers that are on their way may change the obstacle
+  bool replaces_in_place = false;         // every worker can hold two versions side by side
+  // Of a deleted model: set until every agent has confirmed the deletion. It names the first few
+  // pods that are failing to.
+  std::optional<std::vector<Text>> unrevoked = {};
+};
+
+}  // namespace dynamod::controllers::model

@@ -1,0 +1,42 @@
+// What a reconcile knows about a model's source: the terms under which it is read, and what agents
+// have resolved it to.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "controllers/model/state/operation.h"
+
+namespace dynamod::controllers::model {
+
+// This process's attempts to resolve the source in the spec, under its current terms.
+struct Resolution {
+  std::string revision = {};             // of the last success; "" if there was none
+  std::string digest = {};               // likewise, if the terms have a digest or trust
+  std::optional<Failure> failure = {};   // it stays while the next attempt runs
+  std::optional<SteadyTime> since = {};  // of the first attempt
+  SteadyTime next_at = {};               // after a back-off, or after the interval
+  std::int64_t generation = 0;           // of the spec, at the last attempt
+  std::string asked_request = {};        // SourceView::request at the last attempt
+  std::string answered_request = {};     // the same, once a revision or a failure is known
+  bool is_running = false;               // or queued
+};
+
+struct SourceView {
+  TermsPtr terms = {};                     // null if there are none
+  std::string integrity = {};              // what a current copy reports; see lora::integrity_hash
+  std::string signers_hash = {};           // of the policy's signers; "" if it has none
+  std::optional<std::string> denial = {};  // why the policy forbids the source
+  std::optional<Duration> interval = {};
+  // A hash of the annotation dynamod.dev/reconcile, until it has been acted on.
+  std::string request = {};
+  bool needs_agent = false;      // one that enforces terms
+  bool permits_accepted = true;  // the policy allows further loads of the stored accepted version
+  // A suitable agent answers. Known only while a request is pending, and for an OnDemand model that
+  // needs the agent.
+  bool has_resolver = false;
+  Resolution resolution = {};
+};
+
+}  // namespace dynamod::controllers::model

@@ -1,0 +1,52 @@
+// Ready repeats the message of EndpointsReady or Stalled, so shortening those loses nothing.
+#include "controllers/model/status/status_size.h"
+
+#include <algorithm>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "base/text/utf8.h"
+#include "kube/encode.h"
+
+namespace dynamod::controllers::model {
+
+namespace {
+
+constexpr std::string_view kCutMark = "...";
+constexpr std::size_t kReadableMessageBytes = 64;
+
+// Stops when the status fits. No message gets shorter than `bytes_min`.
+void shorten_messages(kinds::DynamoModelStatus& status, std::size_t bytes_min) {
+  for (const std::string_view type :
+       {kinds::kServicesFoundCondition, kinds::kEndpointsReadyCondition, kinds::kStalledCondition,
+        kinds::kContentDiffersCondition, kinds::kFetchFailedCondition, kinds::kCanaryReadyCondition,
+        kinds::kReadyCondition}) {
+    const auto found = std::ranges::find(status.conditions, type, &kube::Condition::type);
+    if (found == status.conditions.end() || found->message.size() <= bytes_min) continue;
+    const std::size_t size = encode_json(kube::to_json(status)).size();
+    if (size <= kOnDemandStatusBytesMax) return;
+    std::string& message = found->message;
+    const std::size_t cut = std::min(size - kOnDemandStatusBytesMax, message.size() - bytes_min);
+    message.resize(cut_utf8(message, message.size() - cut - kCutMark.size()).size());
+    message += kCutMark;
+  }
+}
+
+}  // namespace
+
+void fit_on_demand_status(kinds::DynamoModelStatus& status) {
+  auto endpoints = std::exchange(status.endpoints, {});
+  std::vector<std::string> prefixes;
+  if (status.accepted) prefixes.swap(status.accepted->allowed_prefixes);
+  std::vector<std::string> canary_prefixes;
+  const bool has_canary = status.canary && status.canary->accepted;
+  if (has_canary) canary_prefixes.swap(status.canary->accepted->allowed_prefixes);
+  shorten_messages(status, kReadableMessageBytes);
+  shorten_messages(status, kCutMark.size());
+  if (has_canary) canary_prefixes.swap(status.canary->accepted->allowed_prefixes);
+  if (status.accepted) prefixes.swap(status.accepted->allowed_prefixes);
+  status.endpoints = std::move(endpoints);
+}
+
+}  // namespace dynamod::controllers::model

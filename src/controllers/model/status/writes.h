@@ -1,0 +1,26 @@
+// The bodies of the patches a model gets. Pure.
+#pragma once
+
+#include <optional>
+
+#include "base/document/json.h"
+#include "controllers/model/planning/plan.h"
+#include "kube/pod.h"
+
+namespace dynamod::controllers::model {
+
+// JSON merge patch of metadata: our annotations and our finalizer, everything else as it is on
+// `model`.
+[[nodiscard]] json::value intent_patch(const kinds::DynamoModel& model,
+                                       const std::optional<Applied>& applied,
+                                       FinalizerChange finalizer,
+                                       const std::optional<HistoryRecord>& history = {});
+
+// JSON merge patch of the whole status: what the new one leaves out is taken away.
+[[nodiscard]] json::value status_patch(const kinds::DynamoModelStatus& status);
+
+// The object to apply to pods/status, server-side: of the pod's conditions, those that the field
+// manager owns.
+[[nodiscard]] json::value pod_conditions_patch(const kube::Pod& pod, json::array conditions);
+
+}  // namespace dynamod::controllers::model

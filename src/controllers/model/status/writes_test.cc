@@ -1,0 +1,48 @@
+// The bodies of our patches.
+#include "controllers/model/status/writes.h"
+
+#include <gtest/gtest.h>
+
+#include "controllers/model/planning/test_world.h"
+
+namespace dynamod::controllers::model {
+namespace {
+
+TEST(IntentPatch, TouchesOurAnnotationAndOurFinalizerAlone) {
+  auto model = lora("x").without_finalizer().get();
+  model.metadata.finalizers = {"other/finalizer"};
+  const Applied applied{.names = {"x"}, .source = "11", .from = std::nullopt, .unsure = {}};
+  EXPECT_EQ(
+      encode_json(intent_patch(model, applied, FinalizerChange::kAdd)),
+      R"({"metadata":{"annotations":{"dynamod.dev/applied":"{\"names\":[\"x\"],\"source\":\"11\"}"},)"
+      R"("finalizers":["other/finalizer","nvidia.com/finalizer"]}})");
+  EXPECT_EQ(
+      encode_json(intent_patch(model, applied, FinalizerChange::kKeep)),
+      R"({"metadata":{"annotations":{"dynamod.dev/applied":"{\"names\":[\"x\"],\"source\":\"11\"}"}}})");
+
+  model.metadata.finalizers = {"nvidia.com/finalizer", "other/finalizer"};
+  EXPECT_EQ(encode_json(intent_patch(model, std::nullopt, FinalizerChange::kRemove)),
+            R"({"metadata":{"finalizers":["other/finalizer"]}})");
+}
+
+TEST(StatusPatch, RemovesTheRevisionOfAModelThatIsNoLongerOnDemand) {
+  kinds::DynamoModelStatus status;
+  status.accepted = kinds::AcceptedVersion{.model_name = "x", .source_hash = "ab"};
+  EXPECT_EQ(encode_json(status_patch(status).at("status").at("accepted")),
+            R"({"modelName":"x","sourceHash":"ab","allowedPrefixes":null,"digest":null,)"
+            R"("integrity":null,"loadsDenied":null,"revision":null,"secretName":null,)"
+            R"("signersHash":null})");
+}
+
+TEST(StatusPatch, TakesAwayWhatTheNewStatusLeavesOut) {
+  kinds::DynamoModelStatus status;
+  status.observed_generation = 2;
+  EXPECT_EQ(encode_json(status_patch(status)),
+            R"({"status":{"accepted":null,"canary":null,"conditions":null,)"
+            R"("endpoints":null,"lastHandledReconcileAt":null,"loraFallbackCoveredEndpoints":null,)"
+            R"("observedGeneration":2,"outdatedEndpoints":null,"readyEndpoints":0,)"
+            R"("replicas":null,"selector":null,"totalEndpoints":0}})");
+}
+
+}  // namespace
+}  // namespace dynamod::controllers::model

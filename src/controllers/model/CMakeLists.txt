@@ -2,15 +2,17 @@ dynamod_layer(controllers/model
   USES base kinds kinds/worker kube kube/client kube/runtime protocol/engines protocol/lora protocol/placement protocol/worker
   SOURCES
     state/applied.cc state/debt_record.cc state/describe.cc state/ownership.cc state/record.cc state/served_models.cc
-    state/witness.cc
-    workers/adapter_record.cc workers/batch_slots.cc workers/members.cc workers/worker_pool.cc workers/worker_queue.cc
+    state/trial.cc state/version.cc state/witness.cc
+    workers/adapter_record.cc workers/batch_slots.cc workers/demand_reports.cc workers/members.cc workers/worker_pool.cc
+    workers/worker_queue.cc
     watch/caches.cc watch/policy_watch.cc
-    planning/accepted.cc planning/canary_plan.cc planning/canary_world.cc planning/handover.cc planning/judge.cc
-    planning/last_good.cc planning/plan.cc planning/promotion.cc planning/resolution_plan.cc planning/revisions.cc
-    planning/target.cc planning/terms.cc planning/tracking.cc planning/unload_plan.cc
-    status/canary_report.cc status/model_gauges.cc status/placed_status.cc status/pruned_status.cc status/report.cc
-    status/source_status.cc status/status_pacing.cc status/status_size.cc status/writes.cc
-    calls/canaries.cc calls/canary_progress.cc calls/resolver.cc calls/revoker.cc
+    planning/accepted.cc planning/canary_plan.cc planning/check.cc planning/handover.cc planning/judge.cc
+    planning/last_good.cc planning/peers.cc planning/plan.cc planning/resolution_plan.cc planning/revisions.cc
+    planning/terms.cc planning/tracking.cc planning/trial_round.cc planning/unload_plan.cc planning/update_trial.cc
+    planning/versions.cc
+    status/canary_report.cc status/degraded.cc status/model_gauges.cc status/placed_status.cc status/pruned_status.cc
+    status/report.cc status/source_status.cc status/status_pacing.cc status/status_size.cc status/writes.cc
+    calls/resolver.cc calls/revoker.cc calls/trials.cc
     placement/copies.cc placement/fleet.cc placement/fleet_summary.cc placement/ledger.cc placement/placer.cc
     placement/placer_refresh.cc
     gate/adapter_gate.cc

@@ -7,6 +7,7 @@
 #include "controllers/model/planning/last_good.h"
 #include "controllers/model/planning/terms.h"
 #include "controllers/model/state/debt_record.h"
+#include "controllers/model/status/degraded.h"
 #include "controllers/model/status/writes.h"
 #include "kube/condition.h"
 #include "kube/decode.h"
@@ -37,7 +38,7 @@ Async<runtime::Requeue> ModelController::reconcile(kube::ObjectKey key) {
     history_.forget(key);
     memory_.erase(key);
     unwritten_.erase(key);
-    services_.canaries.forget(key);
+    services_.trials.forget(key);
     gauges_.set(key, std::nullopt);
     co_return runtime::Requeue{};
   }
@@ -47,15 +48,15 @@ Async<runtime::Requeue> ModelController::reconcile(kube::ObjectKey key) {
   tell_oddities(*model);
   const PlanTime now{services_.clock.now(), services_.clock.wall()};
   const ModelPlan plan = plan_model(world, now, options_.plan);
-  if (plan.resolves) services_.placer.resolve(world);
+  services_.placer.resolve(*model, plan);
+  services_.trials.apply(*model, plan.trials);
   if (world.history.replaced) CO_CHECK(co_await history_.record(model, *world.history.replaced));
   CO_CHECK(co_await write_intent(model, &plan));
   submit(world, plan);
 
   Memory& memory = memory_of(*model);
   if (!memory.announced) memory.announced = Announced::from_status(*model, now.wall);
-  ModelReport report = report_model(world, plan, now, *memory.announced);
-  services_.canaries.reconcile(world, report);
+  const ModelReport report = report_model(world, plan, now, *memory.announced);
   if (plan.finalizer == FinalizerChange::kRemove) {
     CO_CHECK(co_await let_go(model, &plan));
     record(*model, report);
@@ -63,7 +64,8 @@ Async<runtime::Requeue> ModelController::reconcile(kube::ObjectKey key) {
   }
   CO_TRY(const std::optional<SteadyTime> write_at,
          co_await write_status(model, &plan, &report));
-  record(*model, report);
+  // Events are paced with the status that they are about.
+  if (!write_at || !changes_health(model->status, report.status)) record(*model, report);
   gauges_.set(key, health_of(*model, report.status));
   const auto next = earliest(earliest(plan.recheck_at, report.recheck_at), write_at);
   if (plan.awaits_witness && !report.premature) co_return runtime::Requeue{Duration::zero()};
@@ -76,8 +78,10 @@ Async<runtime::Requeue> ModelController::reconcile(kube::ObjectKey key) {
 ModelWorld ModelController::observe(const ModelPtr& model) {
   ModelWorld world = services_.observer.observe(model);
   HistoryView history = history_.observe(world, services_.observer.policy());
+  const TermsPtr terms =
+      changes_secret(world) ? read_versions(world).wanted.terms : world.source.version.terms;
   const auto is_outdated = [&](const Operation& load) {
-    if (!load.falls_back) return !same_terms(load.terms.source, world.source.terms);
+    if (!load.falls_back) return !same_terms(load.terms.source, terms);
     const auto& good = history.last_good;
     return !good || load.uri != good->uri || !same_terms(load.terms.source, good->terms);
   };
@@ -136,9 +140,17 @@ void ModelController::submit(const ModelWorld& world, const ModelPlan& plan) {
   const bool probe = wants_proof(model);
   const Text wanted_by = model.metadata.key().text();
   TextPool& texts = services_.client.texts();  // the orders of one model are alike on all workers
-  const CopyTerms terms = copy_terms(world, plan);
+  std::map<Text, const EndpointView*> endpoints;
+  if (!plan.actions.empty()) {
+    for (const EndpointView& endpoint : world.endpoints) endpoints[endpoint.pod_uid] = &endpoint;
+  }
   for (const Operation& action : plan.actions) {
     const bool loads_wanted = action.loads() && !action.falls_back;
+    CopyTerms terms = loads_wanted && !action.amends
+                          ? copy_terms(world, plan.versions.wanted, *endpoints.at(action.pod_uid))
+                          : action.terms;
+    terms.uid = texts.get(terms.uid);
+    terms.revision = texts.get(terms.revision);
     services_.pool.submit({.pod_uid = action.pod_uid,
                            .kind = action.kind,
                            .name = texts.get(action.name),
@@ -146,10 +158,11 @@ void ModelController::submit(const ModelWorld& world, const ModelPlan& plan) {
                            .source = texts.get(action.source),
                            .model = wanted_by,
                            .probe = probe,
-                           .terms = loads_wanted ? terms : action.terms,
+                           .terms = std::move(terms),
                            .amends = action.amends,
                            .falls_back = action.falls_back,
-                           .update = loads_wanted ? update_id(world) : 0});
+                           .update = loads_wanted ? update_id(world) : 0,
+                           .hints = action.hints});
   }
 }
 
@@ -169,7 +182,10 @@ SteadyTime ModelController::status_due(const DynamoModel& model, const ModelPlan
   const bool becomes_ready =
       has_ready_condition(report.status) && memory.ready_generation != model.metadata.generation;
   const bool is_awaited = plan.awaits_witness || plan.awaits_status || becomes_ready;
-  if (now < due || is_awaited || !is_paced(model, report.status)) return due;
+  if (now < due || is_awaited) return due;
+  if (changes_health(model.status, report.status))
+    return pacer_.health_due(memory.ticket, report.status, now);
+  if (!is_paced(model, report.status)) return due;
   return pacer_.due(memory.ticket, report.status, now);
 }
 

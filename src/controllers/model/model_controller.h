@@ -10,7 +10,7 @@
 
 #include "base/context.h"
 #include "base/system/faults.h"
-#include "controllers/model/calls/canaries.h"
+#include "controllers/model/calls/trials.h"
 #include "controllers/model/history_recorder.h"
 #include "controllers/model/status/model_gauges.h"
 #include "controllers/model/observe.h"
@@ -42,7 +42,7 @@ class ModelController final : public runtime::Reconciler {
     runtime::EventRecorder& events;
     Caches& caches;
     Observer& observer;
-    Canaries& canaries;
+    Trials& trials;
     WorkerPool& pool;
     Placer& placer;
   };

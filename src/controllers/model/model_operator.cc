@@ -19,8 +19,8 @@ constexpr Duration kLastStatusLimit = std::chrono::seconds(1);
 // What one worker did of many is looked at together with what others do meanwhile: a look costs as
 // much as there are workers. The last one is never waited for.
 constexpr Duration kPartialNewsPause = std::chrono::milliseconds(200);
-// Likewise for the answers about a canary, the first of which lets it take traffic.
-constexpr Duration kCanaryNewsPause = std::chrono::milliseconds(50);
+// Likewise for the answers of a trial, the first of which lets a version take traffic.
+constexpr Duration kTrialNewsPause = std::chrono::milliseconds(50);
 constexpr Duration kServiceCheckPause = std::chrono::seconds(1);
 constexpr Duration kContactCheckPeriod =
     std::chrono::seconds(5);  // how soon a lost or refused watch shows in status
@@ -60,13 +60,13 @@ ModelOperator::ModelOperator(Services services, ModelOperatorOptions options)
               [this](const kube::ObjectKey& model, Priority priority) { enqueue(model, priority); }),
       policy_(services.context(), caches_, options_.source_policy,
               [this](const kube::ObjectKey& model) { enqueue(model, Priority::kBackground); }),
-      observer_(services.clock, caches_, pool_, placer_, policy_, options_.observe),
-      canaries_({services.context(), observer_, pool_, policy_, services.workers},
-                [this](const kube::ObjectKey& model) {
-                  models_.queue().add_after(model, kCanaryNewsPause);
-                }),
+      trials_({services.context(), pool_, services.workers},
+              [this](const kube::ObjectKey& model) {
+                models_.queue().add_after(model, kTrialNewsPause);
+              }),
+      observer_(services.clock, caches_, pool_, placer_, trials_, policy_, options_.observe),
       model_reconciler_({services.context(), services.faults, services.client, services.events,
-                         caches_, observer_, canaries_, pool_, placer_},
+                         caches_, observer_, trials_, pool_, placer_},
                         options_.controller),
       service_reconciler_(services.client, caches_, services.log),
       debt_reconciler_({services.context(), services.client, caches_, pool_,
@@ -87,6 +87,10 @@ void ModelOperator::connect() {
     return caches_.models.synced() &&
            caches_.models.contact().state == runtime::Contact::State::kConnected &&
            caches_.models.count(kByUid, uid) == 0;
+  });
+  pool_.on_failures([this](const std::string& uid) {
+    for (const ModelPtr& model : caches_.models.by_index(kByUid, uid))
+      models_.queue().add(model->metadata.key());
   });
   caches_.models.on_change(
       [this](const ModelPtr& before, const ModelPtr& now) { model_changed(before, now); });
@@ -304,7 +308,7 @@ Task<> ModelOperator::stop() {
   co_await model_services_.stop();
   co_await debts_.stop();
   co_await gates_.stop();
-  co_await canaries_.stop();
+  co_await trials_.stop();
   co_await placer_.stop();
   co_await pool_.stop();
   co_await caches_.stop();

@@ -76,8 +76,8 @@ class ModelOperator {
   WorkerPool pool_;
   Placer placer_;
   PolicyWatch policy_;
+  Trials trials_;
   Observer observer_;
-  Canaries canaries_;
   ModelController model_reconciler_;
   ServiceReconciler service_reconciler_;
   DebtReconciler debt_reconciler_;

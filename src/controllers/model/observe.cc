@@ -10,6 +10,7 @@
 #include "controllers/model/state/ownership.h"
 #include "controllers/model/state/witness.h"
 #include "controllers/model/state/describe.h"
+#include "controllers/model/planning/check.h"
 #include "controllers/model/planning/unload_plan.h"
 #include "kinds/model/dynamo_model_validation.h"
 #include "protocol/lora/base_model.h"
@@ -223,7 +224,6 @@ void Observer::observe_copies(ModelWorld& world) {
   for (const Site& site : placer_.assign(world, ours)) {
     EndpointView view = observe_member(world, site.worker->member, names);
     view.group = site.worker->group;
-    view.terminating_since = site.worker->terminating_since;
     view.should_hold = site.is_assigned;
     const auto is_absent = [&](const std::string& name) { return surely_absent(name, view); };
     view.is_endpoint = site.is_assigned || !std::ranges::all_of(ours, is_absent);
@@ -244,7 +244,12 @@ ModelWorld Observer::observe(std::shared_ptr<const DynamoModel> model) {
     observe_owners(world);
     observe_same_name(world);
     world.source = describe_source(policy_.policy(), *world.model, world.applied);
+    if (world.model->spec.canary) world.canary = describe_canary(policy_.policy(), *world.model);
+    world.demand = pool_.demand_of(world.model->metadata.uid);
+    world.trials = trials_.find(*world.model);
     placer_.observe_resolution(world);
+    if (is_placed(*world.model) || world.model->spec.canary || is_suspected(world))
+      world.workers = placer_.base_of(*world.model).trial_workers;
   }
   if (is_placed(*world.model)) {
     observe_copies(world);

@@ -10,6 +10,7 @@
 
 #include "base/system/clock.h"
 #include "controllers/model/watch/caches.h"
+#include "controllers/model/calls/trials.h"
 #include "controllers/model/placement/placer.h"
 #include "controllers/model/watch/policy_watch.h"
 #include "controllers/model/workers/members.h"
@@ -28,11 +29,12 @@ class Observer {
  public:
   // All outlive the observer.
   Observer(const Clock& clock, const Caches& caches, const WorkerPool& pool, Placer& placer,
-           const PolicyWatch& policy, ObserveOptions options)
+           const Trials& trials, const PolicyWatch& policy, ObserveOptions options)
       : clock_(clock),
         caches_(caches),
         pool_(pool),
         placer_(placer),
+        trials_(trials),
         policy_(policy),
         options_(options) {}
 
@@ -69,6 +71,7 @@ class Observer {
   const Caches& caches_;
   const WorkerPool& pool_;
   Placer& placer_;
+  const Trials& trials_;
   const PolicyWatch& policy_;
   ObserveOptions options_;
   std::map<std::string, std::map<std::string, Members>>

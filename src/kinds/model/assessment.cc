@@ -50,17 +50,26 @@ void take_unready_cause(const DynamoModelStatus& status, Assessment& found) {
   found.condition = {};
 }
 
+// The condition Degraded, if it says that no worker can serve the accepted version.
+const kube::Condition* failed_check(const DynamoModelStatus& status) {
+  const kube::Condition* degraded = true_condition(status, kDegradedCondition);
+  const bool is_down = degraded != nullptr && (degraded->reason == reason::kLoadsFailing ||
+                                               degraded->reason == reason::kRequestsFailing);
+  return is_down ? degraded : nullptr;
+}
+
 // Whether a request would load the accepted version of a model that is not ready.
 bool loads_for_requests(const DynamoModel& model, const DynamoModelStatus& status,
                         const Assessment& found) {
-  const auto& accepted = status.accepted;
-  if (model.spec.policy() != PlacementPolicy::kOnDemand || !accepted || accepted->loads_denied ||
-      accepted->revision.empty() || found.outlook() == Outlook::kAwaitsPods)
-    return false;
+  if (!is_served_on_demand(model, status.accepted) || found.outlook() == Outlook::kAwaitsPods) return false;
   // Without kept copies, the slot that is missing is the one for requests.
   if (found.condition == kReadyCondition && found.reason == "CapacityExceeded")
-    return model.spec.placement->kept_copies() > 0;
-  if (found.pod.empty() || !find_reason(found.reason).is_failure()) return true;
+    return !model.spec.placement || model.spec.placement->kept_copies() > 0 ||
+           true_condition(status, kDegradedCondition) != nullptr;
+  // While the policy changes, the operator's check tells whether loads on demand fail.
+  if (found.pod.empty() || !find_reason(found.reason).is_failure() ||
+      model.spec.policy() != PlacementPolicy::kOnDemand)
+    return true;
   // A worker cannot load the wanted version, which says nothing about an earlier one.
   const kube::Condition* degraded = true_condition(status, kDegradedCondition);
   return accepts_other_source(model, status) ||
@@ -71,8 +80,7 @@ bool answers_requests(const DynamoModel& model, const DynamoModelStatus& status,
                       const Assessment& found) {
   if (found.ready == nullptr) return false;
   if (found.is_ready()) return true;
-  if (found.reason == reason::kLoadsFailing || found.reason == reason::kRequestsFailing)
-    return false;
+  if (failed_check(status) != nullptr) return false;
   return status.ready_endpoints + status.outdated_endpoints > 0 ||
          loads_for_requests(model, status, found);
 }
@@ -85,7 +93,8 @@ Health assess_unready(const DynamoModel& model, const DynamoModelStatus& status,
                       Assessment& found) {
   if (const kube::Condition* degraded = true_condition(status, kDegradedCondition)) {
     // A retry shows as progress, and must not hide the failure.
-    if (!find_reason(found.reason).is_failure()) take_cause(*degraded, found);
+    if (!find_reason(found.reason).is_failure() || degraded == failed_check(status))
+      take_cause(*degraded, found);
     return broken_health(found);
   }
   const Outlook outlook = found.outlook();
@@ -94,6 +103,12 @@ Health assess_unready(const DynamoModel& model, const DynamoModelStatus& status,
   const bool awaits_a_pod = outlook == Outlook::kAwaitsPods && !found.pod.empty() && found.serves;
   return outlook == Outlook::kProgress || awaits_a_pod ? Health::kProgressing
                                                        : broken_health(found);
+}
+
+bool accepts_other_secret(const DynamoModel& model, const DynamoModelStatus& status) {
+  const auto& source = model.spec.source;
+  return status.accepted && source &&
+         status.accepted->secret_name != (source->secret_ref ? source->secret_ref->name : "");
 }
 
 Health assess_ready(const DynamoModel& model, const DynamoModelStatus& status, Assessment& found) {
@@ -105,6 +120,10 @@ Health assess_ready(const DynamoModel& model, const DynamoModelStatus& status, A
   }
   found.reason = model.spec.suspend ? reason::kSuspended : reason::kReady;
   if (model.spec.suspend) return Health::kSuspended;
+  if (accepts_other_secret(model, status)) {
+    found.reason = reason::kResolving;
+    return Health::kProgressing;
+  }
   const kube::Condition* canary =
       condition_with(status, kCanaryReadyCondition, kube::ConditionStatus::kFalse);
   if (canary == nullptr) return Health::kReady;
@@ -150,6 +169,11 @@ bool accepts_other_source(const DynamoModel& model, const DynamoModelStatus& sta
   if (!status.accepted || !source) return false;
   return status.accepted->source_hash != sha256_hex(source->uri) ||
          (!source->digest.empty() && source->digest != status.accepted->digest);
+}
+
+bool is_served_on_demand(const DynamoModel& model, const std::optional<AcceptedVersion>& accepted) {
+  return accepted && accepted->policy.value_or(model.spec.policy()) == PlacementPolicy::kOnDemand &&
+         !accepted->loads_denied && !accepted->revision.empty();
 }
 
 std::string_view to_string(Health health) {

@@ -49,6 +49,10 @@ struct Assessment {
 // Whether the status describes an earlier spec. False for a model without a status.
 [[nodiscard]] bool has_unseen_change(const DynamoModel& model, const DynamoModelStatus& status);
 
+// Whether gateways have this version of the model loaded when a request needs it.
+[[nodiscard]] bool is_served_on_demand(const DynamoModel& model,
+                                       const std::optional<AcceptedVersion>& accepted);
+
 // Whether gateways are told to serve another URI or digest than that of spec.source.
 [[nodiscard]] bool accepts_other_source(const DynamoModel& model, const DynamoModelStatus& status);
 

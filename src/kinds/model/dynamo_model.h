@@ -140,7 +140,7 @@ struct DynamoModelStatus {
           "The canary; it stays after a promotion until its version is the accepted one.");
     field("conditions", &DynamoModelStatus::conditions, kube::kOptional,
           "EndpointsReady, ServicesFound and Ready; CanaryReady with a canary; while they are "
-          "true, also Stalled, FetchFailed and ContentDiffers.");
+          "true, also Stalled, Degraded, FetchFailed and ContentDiffers.");
     field("endpoints", &DynamoModelStatus::endpoints, kube::kOptional,
           "One entry for each worker pod of the base model, by pod name. With Replicas and "
           "OnDemand: for each copy that the operator keeps.");

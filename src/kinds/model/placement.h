@@ -69,6 +69,8 @@ struct AcceptedVersion {
   Text integrity = {};
   Text signers_hash = {};
   bool loads_denied = false;
+  std::optional<PlacementPolicy> policy = {};
+  std::optional<std::int32_t> max_replicas = {};
 
   static constexpr void fields(auto&& field) {
     field("allowedPrefixes", &AcceptedVersion::allowed_prefixes, kube::kOptional,
@@ -81,11 +83,17 @@ struct AcceptedVersion {
     field("loadsDenied", &AcceptedVersion::loads_denied, kube::kOptional,
           "True if the source policy no longer allows this version. Gateways then use the loaded "
           "copies, and load no others.");
+    field("maxReplicas", &AcceptedVersion::max_replicas, kube::kOptional,
+          "With policy OnDemand: the most copies that requests may cause.");
     field("modelName", &AcceptedVersion::model_name, kube::kRequired,
           "The name under which it is served.");
+    field("policy", &AcceptedVersion::policy, kube::kOptional,
+          "The placement policy in force. Where it is absent, as for a canary, that of the spec "
+          "applies.");
     field("revision", &AcceptedVersion::revision, kube::kOptional,
           "The revision that every worker loads: the hub's commit, or a hash of the source's file "
-          "list. Set for OnDemand, for an interval, and for a signature without a digest.");
+          "list. Set for OnDemand, for an interval, for a signature without a digest, and while a "
+          "change of name or placement is rolled out.");
     field("secretName", &AcceptedVersion::secret_name, kube::kOptional,
           "The Secret with which agents read the source.");
     field("signersHash", &AcceptedVersion::signers_hash, kube::kOptional,

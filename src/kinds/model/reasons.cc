@@ -49,6 +49,8 @@ std::span<const Reason> all_reasons() {
       {"CapacityExceeded", kRetried, kPlacement, "the workers have no room for the adapter"},
       {"SourceUnavailable", kRetried, kSource, "the source cannot be read"},
       {"LoadFailed", kRetried, kAdapter, "a worker failed to load the adapter"},
+      {reason::kSomeLoadsFailing, kRetried, kSource,
+       "only workers that have the adapter's files can serve it"},
       {reason::kLoadsFailing, kRetried, kAdapter, "workers fail to load the adapter for requests"},
       {reason::kRequestsFailing, kRetried, kAdapter, "the engine fails requests for the adapter"},
 

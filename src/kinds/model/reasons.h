@@ -30,6 +30,7 @@ inline constexpr std::string_view kGatewayRequired = "GatewayRequired";
 inline constexpr std::string_view kEndpointDiscoveryFailed = "EndpointDiscoveryFailed";
 inline constexpr std::string_view kNotEnoughWorkers = "NotEnoughWorkers";
 inline constexpr std::string_view kUpdateFailed = "UpdateFailed";
+inline constexpr std::string_view kSomeLoadsFailing = "SomeLoadsFailing";
 inline constexpr std::string_view kLoadsFailing = "LoadsFailing";
 inline constexpr std::string_view kRequestsFailing = "RequestsFailing";
 inline constexpr std::string_view kInvalidSpec = "InvalidSpec";

@@ -67,6 +67,11 @@ struct ModelSource {
           "files. Needs the agent.");
   }
 
+  // Credentials and the interval are not content.
+  [[nodiscard]] bool has_content_of(const ModelSource& other) const {
+    return uri == other.uri && digest == other.digest && verify == other.verify;
+  }
+
   friend bool operator==(const ModelSource&, const ModelSource&) = default;
 };
 

@@ -102,6 +102,7 @@ std::vector<AdapterReport> read_adapters(const json::object& answer) {
                         .bytes_per_second = bytes_in(*object, "bytesPerSecond"),
                         .message = std::string(text_in(*object, "message")),
                         .warning = std::string(text_in(*object, "warning")),
+                        .notes = texts_in(*object, "notes"),
                         .uid = std::string(text_in(*object, "uid")),
                         .moves = true_in(*object, "moves"),
                         .integrity = std::string(text_in(*object, "integrity")),

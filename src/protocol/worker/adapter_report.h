@@ -36,7 +36,7 @@ struct AdapterReport {
   std::uint64_t bytes_per_second = 0;  // since the fetch began
   std::string message;
   std::string warning = {};  // about an adapter that is served
-  std::vector<std::string> notes = {};  // of its verification; the operator does not read them
+  std::vector<std::string> notes = {};  // of its verification
   std::string uid = {};                 // of the DynamoModel that it was loaded for, if known
   bool moves = false;                   // as LoadRequest::moves of its last load
   std::string integrity = {};           // lora::integrity_hash() of the terms that its content has met

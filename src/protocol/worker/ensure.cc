@@ -58,8 +58,10 @@ EnsureOutcome read_ensure_answer(const EnsureRequest& request, const Answer& ans
     return outcome;
   }
   // Only the message says why a worker is unavailable.
-  const bool is_full = refusal == placement::kRefusalBusy || message.contains("host slots") ||
-                       message.contains("(CapacityExceeded)");
+  if (message.contains("(CapacityExceeded)")) outcome.lacks = EnsureOutcome::Lack::kDiskSpace;
+  if (message.contains("host slots")) outcome.lacks = EnsureOutcome::Lack::kHostSlot;
+  const bool is_full =
+      refusal == placement::kRefusalBusy || outcome.lacks != EnsureOutcome::Lack::kNothing;
   outcome.reason =
       is_full ? lora::EndpointReason::kCapacityExceeded : lora::EndpointReason::kUnreachable;
   return outcome;

@@ -36,10 +36,14 @@ struct EnsureOutcome {
     kNoOutput,  // of a check: it is loaded, and the engine failed the check's request
   };
 
+  // What a worker that refuses is short of.
+  enum class Lack : std::uint8_t { kNothing, kHostSlot, kDiskSpace };
+
   Kind kind = Kind::kRefused;
   lora::EndpointReason reason = lora::EndpointReason::kLoadFailed;  // of kRefused and kFailed
   std::string message = {};                                         // likewise; fit for a status
   std::string digest = {};                                          // of kLoaded, if reported
+  Lack lacks = Lack::kNothing;
 };
 
 [[nodiscard]] http::Headers ensure_headers(const EnsureRequest& request);

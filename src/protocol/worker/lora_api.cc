@@ -101,13 +101,14 @@ std::uint32_t slots_of(const json::object& object, std::string_view name) {
   return static_cast<std::uint32_t>(std::min<std::uint64_t>(slots, UINT32_MAX));
 }
 
-std::vector<std::string> resident_uids_of(const json::object& object) {
-  std::vector<std::string> uids;
+std::vector<ResidentCopy> resident_of(const json::object& object) {
+  std::vector<ResidentCopy> copies;
   for (const json::value& copy : array_in(object, "resident")) {
-    std::string uid = copy.is_object() ? text_of(copy.get_object(), "uid") : "";
-    if (!uid.empty()) uids.push_back(std::move(uid));
+    std::string uid = string_at(copy, "uid");
+    if (uid.empty()) continue;
+    copies.push_back({std::move(uid), string_at(copy, "revision"), string_at(copy, "digest")});
   }
-  return uids;
+  return copies;
 }
 
 void add_terms(const lora::SourceTerms& terms, json::object& body) {
@@ -179,7 +180,7 @@ Result<LoraAnswer> parse_lora_answer(std::string_view body) {
                     .has_gateway = true_in(object, "gateway"),
                     .revision = text_of(object, "revision"),
                     .digest = text_of(object, "digest"),
-                    .resident_uids = resident_uids_of(object),
+                    .resident = resident_of(object),
                     .progress = placement::parse_progress(text_of(object, "progress")),
                     .failures = read_failures(object)};
 }

@@ -71,6 +71,13 @@ struct ResolveHints {
 // The name a worker reads from such a target; nothing when it is another path or does not decode.
 [[nodiscard]] std::optional<std::string> name_of_unload_target(std::string_view target);
 
+// A copy in an agent's engine that the operator does not keep.
+struct ResidentCopy {
+  std::string uid = {};  // of its model
+  std::string revision = {};
+  std::string digest = {};
+};
+
 // The JSON object that every /v1/loras answer is. Fields that are absent or of another type are
 // empty.
 struct LoraAnswer {
@@ -90,7 +97,7 @@ struct LoraAnswer {
   bool has_gateway = false;   // likewise: a gateway has followed its holdings in the last minutes
   std::string revision = {};  // of POST /v1/resolve
   std::string digest = {};    // likewise, if the terms have a digest or trust
-  std::vector<std::string> resident_uids = {};  // of an agent's list: models loaded on demand
+  std::vector<ResidentCopy> resident = {};  // of an agent's list
   placement::EngineProgress progress = placement::EngineProgress::kNormal;  // likewise
   std::vector<VersionFailure> failures = {};  // likewise; sorted by version
 };

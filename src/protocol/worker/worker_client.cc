@@ -64,8 +64,7 @@ Task<ListOutcome> WorkerClient::list(WorkerAddress worker) {
     list.adapters = std::move(answer->said->adapters);
     list.is_dynamo = answer->said->engine.empty() || answer->said->engine == "dynamo";
     list.traits = traits_of(*answer->said);
-    list.resident_uids = std::move(answer->said->resident_uids);
-    list.progress = answer->said->progress;
+    list.resident = std::move(answer->said->resident);
     list.failures = std::move(answer->said->failures);
   }
   Outcome outcome = co_await outcome_of(std::move(worker), std::move(question), std::move(answer));

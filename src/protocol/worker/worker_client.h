@@ -37,8 +37,7 @@ struct ListOutcome {
   // A stock worker, or our agent beside one. Such an engine knows adapters by lora::lora_id().
   bool is_dynamo = false;
   WorkerTraits traits = {};
-  std::vector<std::string> resident_uids = {};  // of the models that requests have loaded
-  placement::EngineProgress progress = placement::EngineProgress::kNormal;
+  std::vector<ResidentCopy> resident = {};
   std::vector<VersionFailure> failures = {};
 };
 

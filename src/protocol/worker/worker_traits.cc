@@ -20,7 +20,9 @@ WorkerTraits traits_of(const LoraAnswer& list) {
           .has_gateway = list.has_gateway,
           .enforces_terms = can(placement::kCanEnforceTerms),
           .uses_peers = can(placement::kCanUsePeers),
-          .supersedes = can(placement::kCanSupersede)};
+          .supersedes = can(placement::kCanSupersede),
+          .is_sick = list.progress == placement::EngineProgress::kStalled ||
+                     list.progress == placement::EngineProgress::kPaused};
 }
 
 }  // namespace dynamod::worker

@@ -19,6 +19,7 @@ struct WorkerTraits {
   bool enforces_terms = false;
   bool uses_peers = false;  // placement::kCanUsePeers
   bool supersedes = false;  // placement::kCanSupersede
+  bool is_sick = false;     // its engine is stalled or paused
 
   friend bool operator==(const WorkerTraits&, const WorkerTraits&) = default;
 };

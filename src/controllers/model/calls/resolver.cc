@@ -25,13 +25,20 @@ constexpr ResolveBackoff kAgentBackoff{std::chrono::seconds(1), std::chrono::sec
 // Thousands of models may name a store that is gone.
 constexpr ResolveBackoff kSourceBackoff{std::chrono::seconds(30), std::chrono::minutes(5)};
 
-}  // namespace
-
+// Whether a resolve failed because of the agent and not the source, so that another may succeed.
 bool is_agent_failure(lora::EndpointReason reason) {
   using enum lora::EndpointReason;
   return reason == kUnreachable || reason == kTimeout || reason == kWorkerStarting ||
          reason == kCapacityExceeded || reason == kAgentDenied;
 }
+
+// Whether an agent that has the files could succeed all the same.
+bool may_be_cached(lora::EndpointReason reason) {
+  using enum lora::EndpointReason;
+  return reason == kSourceUnavailable || reason == kDigestMismatch || is_agent_failure(reason);
+}
+
+}  // namespace
 
 Resolver::Resolver(const Context& context, worker::WorkerClient& client, OnChange on_change)
     : context_(context),
@@ -62,8 +69,8 @@ void Resolver::set_agents(const std::string& fleet, const std::vector<Candidate>
   }
 }
 
-bool Resolver::has_agent(const std::string& fleet, const SourceView& source) const {
-  const auto found = fleets_.find({fleet, source.needs_agent});
+bool Resolver::has_agent(const std::string& fleet, const ModelVersion& version) const {
+  const auto found = fleets_.find({fleet, version.needs_agent});
   return found != fleets_.end() && !found->second->agents.empty();
 }
 
@@ -80,48 +87,49 @@ void Resolver::forget_fleet(const std::string& fleet) {
   for (const bool needs_terms : {false, true}) fleets_.erase({fleet, needs_terms});
 }
 
-// Drops the job of an earlier source.
-std::shared_ptr<Resolver::Job> Resolver::find_job(const kinds::DynamoModel& model,
-                                                  const SourceView& source) {
-  const auto found = jobs_.find(model.metadata.key());
+// Drops the job of an earlier version.
+std::shared_ptr<Resolver::Job> Resolver::find_job(const kinds::DynamoModel& model, Track track,
+                                                  const ModelVersion& version) {
+  const auto found = jobs_.find({model.metadata.key(), track});
   if (found == jobs_.end()) return nullptr;
   const Job& job = *found->second;
-  if (job.uid == model.metadata.uid && job.uri == model.spec.source->uri &&
-      same_terms(job.terms, source.terms))
+  if (job.uid == model.metadata.uid && job.uri == version.uri && same_terms(job.terms, version.terms))
     return found->second;
   jobs_.erase(found);
   return nullptr;
 }
 
-std::shared_ptr<Resolver::Job> Resolver::add_job(const kinds::DynamoModel& model,
-                                                 const SourceView& source) {
-  return jobs_[model.metadata.key()] = std::make_shared<Job>(Job{.model = model.metadata.key(),
-                                                                 .uid = model.metadata.uid,
-                                                                 .uri = model.spec.source->uri,
-                                                                 .terms = source.terms});
+std::shared_ptr<Resolver::Job> Resolver::add_job(const kinds::DynamoModel& model, Track track,
+                                                 const ModelVersion& version) {
+  return jobs_[{model.metadata.key(), track}] = std::make_shared<Job>(Job{
+             .model = model.metadata.key(), .uid = model.metadata.uid, .uri = version.uri,
+             .terms = version.terms});
 }
 
-Resolution Resolver::find(const kinds::DynamoModel& model, const SourceView& source) {
-  std::shared_ptr<Job> job = find_job(model, source);
-  if (!job && source.interval) {
-    job = add_job(model, source);
+Resolution Resolver::find(const kinds::DynamoModel& model, Track track, const ModelVersion& version,
+                          std::optional<Duration> interval) {
+  std::shared_ptr<Job> job = find_job(model, track, version);
+  if (!job && interval) {
+    job = add_job(model, track, version);
     job->resolution.generation = model.status.observed_generation;
-    job->resolution.next_at = context_.clock.now() + context_.rng.jitter(*source.interval / 2, 1.0);
+    job->resolution.next_at = context_.clock.now() + context_.rng.jitter(*interval / 2, 1.0);
   }
   return job ? job->resolution : Resolution{};
 }
 
 void Resolver::submit(const std::string& fleet, const kinds::DynamoModel& model,
-                      const SourceView& source) {
-  std::shared_ptr<Job> job = find_job(model, source);
-  if (!job) job = add_job(model, source);
+                      const ResolveCall& call) {
+  std::shared_ptr<Job> job = call.is_fresh ? nullptr : find_job(model, call.track, call.version);
+  if (!job) job = add_job(model, call.track, call.version);
   Resolution& resolution = job->resolution;
   if (std::exchange(resolution.is_running, true)) return;
   if (!resolution.since) resolution.since = context_.clock.now();
   resolution.generation = model.metadata.generation;
-  resolution.asked_request = source.request;
-  job->interval = source.interval;
-  const QueuePtr queue = queue_of({fleet, source.needs_agent});
+  resolution.asked_request = call.request;
+  job->interval = call.interval;
+  job->takes_cache = call.cached_at.has_value();
+  job->caches = call.cached_at.value_or(PeerHints()).peers;
+  const QueuePtr queue = queue_of({fleet, call.version.needs_agent});
   // Without agents nothing leaves the queue, so the jobs of edited models are dropped here.
   if (queue->waiting.size() > 2 * jobs_.size())
     std::erase_if(queue->waiting, [](const auto& waiting) { return waiting.expired(); });
@@ -129,23 +137,37 @@ void Resolver::submit(const std::string& fleet, const kinds::DynamoModel& model,
   start_calls(queue);
 }
 
-// The least busy agent is next. Equals take turns, so a retry goes to another agent.
+// An agent whose cache may have the version comes first, and otherwise the least busy one. Equals
+// take turns, so a retry goes to another agent. Null if the job has to wait.
+std::shared_ptr<Resolver::Agent> Resolver::choose_agent(Queue& queue, Job& job) {
+  const auto& agents = queue.agents;
+  while (!job.caches.empty()) {
+    const auto found = std::ranges::find(agents, job.caches.front(),
+                                         [](const auto& agent) { return agent->address.origin(); });
+    if (found != agents.end() && (*found)->calls >= kResolvesPerAgent) return nullptr;
+    job.caches.erase(job.caches.begin());
+    if (found != agents.end()) return *found;
+  }
+  std::size_t best = queue.next_agent % agents.size();
+  for (std::size_t step = 1; step < agents.size() && agents[best]->calls > 0; ++step) {
+    const std::size_t other = (queue.next_agent + step) % agents.size();
+    if (agents[other]->calls < agents[best]->calls) best = other;
+  }
+  if (agents[best]->calls >= kResolvesPerAgent) return nullptr;
+  queue.next_agent = best + 1;
+  return agents[best];
+}
+
 void Resolver::start_calls(const QueuePtr& queue) {
-  const auto& agents = queue->agents;
-  while (!queue->waiting.empty() && !agents.empty() && queue->calls < kResolvesPerFleet) {
-    std::size_t best = queue->next_agent % agents.size();
-    for (std::size_t step = 1; step < agents.size() && agents[best]->calls > 0; ++step) {
-      const std::size_t other = (queue->next_agent + step) % agents.size();
-      if (agents[other]->calls < agents[best]->calls) best = other;
-    }
-    if (agents[best]->calls >= kResolvesPerAgent) return;
+  while (!queue->waiting.empty() && !queue->agents.empty() && queue->calls < kResolvesPerFleet) {
     std::shared_ptr<Job> job = queue->waiting.front().lock();
+    const std::shared_ptr<Agent> agent = job ? choose_agent(*queue, *job) : nullptr;
+    if (job && !agent) return;
     queue->waiting.pop_front();
     if (!job) continue;
-    queue->next_agent = best + 1;
     ++queue->calls;
-    ++agents[best]->calls;
-    tasks_.spawn("resolve a source", call(queue, agents[best], std::move(job)));
+    ++agent->calls;
+    tasks_.spawn("resolve a source", call(queue, agent, std::move(job)));
   }
 }
 
@@ -153,9 +175,16 @@ Async<> Resolver::call(QueuePtr queue, std::shared_ptr<Agent> agent, std::shared
   const worker::WorkerAddress address(agent->address, job->model.ns);
   const lora::SourceTerms terms =
       job->terms && agent->enforces_terms ? *job->terms : lora::SourceTerms();
-  worker::ResolveOutcome outcome = co_await client_.resolve(address, job->uri, terms);
+  const bool names_model = job->takes_cache || !terms.digest.empty();
+  const worker::ResolveHints hints{.uid = names_model ? job->uid : ""};
+  worker::ResolveOutcome outcome = co_await client_.resolve(address, job->uri, terms, hints);
   --queue->calls;
   --agent->calls;
+  if (outcome.failure && !job->caches.empty() && may_be_cached(outcome.failure->reason)) {
+    queue->waiting.emplace_front(job);
+    start_calls(queue);
+    co_return Result<>{};
+  }
   job->resolution.is_running = false;
   if (outcome.failure) {
     record_failure(*job, *outcome.failure);

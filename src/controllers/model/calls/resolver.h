@@ -1,4 +1,4 @@
-// Asks one agent for the revision of a model's source. Calls are queued for each fleet
+// Asks one agent for the revision of a version. Calls are queued for each fleet
 // and spread over its agents. Nothing is retried here: the model's next plan submits it again.
 #pragma once
 
@@ -18,9 +18,6 @@
 
 namespace dynamod::controllers::model {
 
-// Whether a resolve failed because of the agent and not the source, so that another may succeed.
-[[nodiscard]] bool is_agent_failure(lora::EndpointReason reason);
-
 class Resolver {
  public:
   // Called when a model's resolution has changed.
@@ -36,20 +33,22 @@ class Resolver {
 
   // The agents that can be asked now. Calls wait while there is no suitable one.
   void set_agents(const std::string& fleet, const std::vector<Candidate>& agents);
-  [[nodiscard]] bool has_agent(const std::string& fleet, const SourceView& source) const;
+  [[nodiscard]] bool has_agent(const std::string& fleet, const ModelVersion& version) const;
 
   // Whether a call is queued or in flight.
   [[nodiscard]] bool is_busy(const std::string& fleet) const;
   void forget_fleet(const std::string& fleet);
 
-  // Of the source in the model's spec under these terms; an empty one if that was not submitted. A
-  // source with an interval that is seen for the first time becomes due at a random time within
-  // it, so that a restart causes no burst.
-  [[nodiscard]] Resolution find(const kinds::DynamoModel& model, const SourceView& source);
-  // Never waits. It replaces the model's earlier source, whose result is then ignored.
-  void submit(const std::string& fleet, const kinds::DynamoModel& model, const SourceView& source);
+  // Of this version on the track; an empty one if that was not submitted. A source with an interval
+  // that is seen for the first time becomes due at a random time within it, so that a restart causes
+  // no burst.
+  [[nodiscard]] Resolution find(const kinds::DynamoModel& model, Track track,
+                                const ModelVersion& version, std::optional<Duration> interval = {});
 
-  void forget(const kube::ObjectKey& model) { jobs_.erase(model); }
+  // Never waits. It replaces the track's earlier version, whose result is then ignored.
+  void submit(const std::string& fleet, const kinds::DynamoModel& model, const ResolveCall& call);
+
+  void forget(const kube::ObjectKey& model, Track track) { jobs_.erase({model, track}); }
 
   Task<> stop() { return tasks_.stop(); }
 
@@ -62,6 +61,8 @@ class Resolver {
     Resolution resolution = {};
     std::optional<Duration> interval = {};
     unsigned failures = 0;
+    bool takes_cache = false;
+    std::vector<std::string> caches = {};  // the agents still to be asked; see ResolveCall
   };
 
   struct Agent {
@@ -82,9 +83,11 @@ class Resolver {
   using QueueKey = std::pair<std::string, bool>;
 
   QueuePtr queue_of(const QueueKey& key);
-  [[nodiscard]] std::shared_ptr<Job> find_job(const kinds::DynamoModel& model,
-                                              const SourceView& source);
-  std::shared_ptr<Job> add_job(const kinds::DynamoModel& model, const SourceView& source);
+  [[nodiscard]] std::shared_ptr<Job> find_job(const kinds::DynamoModel& model, Track track,
+                                              const ModelVersion& version);
+  std::shared_ptr<Job> add_job(const kinds::DynamoModel& model, Track track,
+                               const ModelVersion& version);
+  [[nodiscard]] static std::shared_ptr<Agent> choose_agent(Queue& queue, Job& job);
   void record_success(Job& job, worker::ResolveOutcome outcome);
   void start_calls(const QueuePtr& queue);
   Async<> call(QueuePtr queue, std::shared_ptr<Agent> agent, std::shared_ptr<Job> job);
@@ -94,7 +97,7 @@ class Resolver {
   worker::WorkerClient& client_;
   OnChange on_change_;
   std::map<QueueKey, QueuePtr> fleets_;
-  std::map<kube::ObjectKey, std::shared_ptr<Job>> jobs_;
+  std::map<std::pair<kube::ObjectKey, Track>, std::shared_ptr<Job>> jobs_;
   TaskGroup tasks_;
 };
 

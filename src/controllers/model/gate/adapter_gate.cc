@@ -7,7 +7,8 @@
 #include <fmt/format.h>
 
 #include "base/text/timestamp.h"
-#include "controllers/model/status/writes.h"
+#include "controllers/model/state/pod_conditions.h"
+#include "kinds/model/source_validation.h"
 
 namespace dynamod::controllers::model {
 
@@ -40,6 +41,15 @@ bool gets_no_loads(const kinds::DynamoModel& model) {
       kube::find_condition(model.status.conditions, kinds::kStalledCondition);
   return model.spec.suspend ||
          (stalled != nullptr && stalled->reason == to_string(lora::EndpointReason::kSourceDenied));
+}
+
+// Such a model is never loaded on a worker without an agent that enforces terms.
+bool needs_agent(const kinds::DynamoModel& model) {
+  const auto& source = model.spec.source;
+  const auto& accepted = model.status.accepted;
+  return (accepted && !accepted->integrity.empty()) ||
+         (source && (source->secret_ref || !source->digest.empty() || source->verify ||
+                     !source->interval.empty() || kinds::has_agent_only_scheme(source->uri)));
 }
 
 json::object gate_condition(const GatePlan& plan, WallTime now) {
@@ -83,6 +93,8 @@ GatePlan plan_gate(const GateView& view, WallTime now) {
 std::vector<std::string> GateReconciler::missing_on(const kube::Pod& pod) const {
   const std::string base = base_key(pod.metadata);
   const auto others = services_.caches.pods.by_index(kByBase, base);
+  EndpointView worker;
+  services_.pool.show(pod.metadata.uid, worker, {});
   std::vector<std::string> missing;
   auto models =
       services_.caches.models.by_index(kByPolicy, policy_key(base, kinds::PlacementPolicy::kAll));
@@ -90,8 +102,13 @@ std::vector<std::string> GateReconciler::missing_on(const kube::Pod& pod) const 
     models.push_back(services_.caches.models.find(key));
   for (const auto& model : models) {
     if (!model || model->metadata.deleting() || gets_no_loads(*model)) continue;
-    const std::string& name = model->spec.model_name;
-    if (services_.pool.holds(pod.metadata.uid, name)) continue;
+    if (worker.listed_once && !worker.traits.enforces_terms && needs_agent(*model)) continue;
+    // During a rename, clients use the accepted name.
+    const auto& accepted = model->status.accepted;
+    const std::string& name = accepted ? accepted->model_name : model->spec.model_name;
+    if (services_.pool.holds(pod.metadata.uid, name) ||
+        services_.pool.holds(pod.metadata.uid, model->spec.model_name))
+      continue;
     const bool is_held = std::ranges::any_of(
         others, [&](const auto& other) { return services_.pool.holds(other->metadata.uid, name); });
     if (is_held) missing.push_back(name);

@@ -36,7 +36,11 @@ Candidate candidate_of(const FleetWorker& worker, bool is_usable) {
 
 // A holder keeps its copy while its first answer is awaited, so a restarted operator moves nothing.
 bool stays_usable(const FleetWorker& worker) {
-  return worker.member.is_endpoint && worker.list_state != ListState::kNone;
+  return worker.member.is_endpoint && worker.list_state != ListState::kNone && !worker.traits.is_sick;
+}
+
+bool lacks_agent(const FleetWorker& worker, bool needs_agent) {
+  return needs_agent && worker.list_state == ListState::kListed && !worker.traits.enforces_terms;
 }
 
 Obstacle capacity_exceeded(const Occupancy& occupancy, const FleetWorker& full, std::size_t placed,
@@ -139,7 +143,10 @@ Assignment assign_copies(const Occupancy& occupancy, const CopiesWanted& wanted)
       assignment.full.push_back(i);
       continue;
     }
-    candidates.push_back(candidate_of(worker, is_own ? stays_usable(worker) : worker.is_usable()));
+    const bool is_suitable =
+        !lacks_agent(worker, wanted.needs_agent) && !wanted.avoided.contains(worker.pod_uid());
+    candidates.push_back(
+        candidate_of(worker, is_suitable && (is_own ? stays_usable(worker) : worker.is_usable())));
     indexes.push_back(i);
   }
   for (const std::size_t chosen :
@@ -157,7 +164,7 @@ bool would_move(const Fleet& fleet, const LedgerEntry& entry,
     const auto index = copy.is_assigned ? fleet.index_of(copy.pod_uid) : std::nullopt;
     if (!index) continue;
     const FleetWorker& worker = fleet.workers()[*index];
-    candidates.push_back(candidate_of(worker, stays_usable(worker)));
+    candidates.push_back(candidate_of(worker, stays_usable(worker) && !lacks_agent(worker, entry.needs_agent)));
     assigned.push_back(*index);
   }
   std::ranges::sort(assigned);

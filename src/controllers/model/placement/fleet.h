@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <span>
 #include <string>
 #include <vector>
@@ -32,15 +33,15 @@ struct FleetWorker {
   worker::WorkerTraits traits = {};
   ListState list_state = ListState::kNone;
   std::optional<Failure> contact = {};               // why its lists fail
-  std::optional<SteadyTime> terminating_since = {};  // as far as this process has seen
   bool is_dynamo = false;
+  bool predates_process = false;
   // It has an agent and predates this process, but has not told this process what it can do.
   bool is_unknown_agent = false;
 
   [[nodiscard]] const Text& pod_uid() const { return member.identity.pod_uid; }
 
   [[nodiscard]] bool is_usable() const {
-    return member.is_endpoint && list_state == ListState::kListed;
+    return member.is_endpoint && list_state == ListState::kListed && !traits.is_sick;
   }
 
   friend bool operator==(const FleetWorker&, const FleetWorker&) = default;
@@ -84,6 +85,8 @@ struct CopiesWanted {
   std::uint64_t model_key = 0;
   std::size_t copies = 0;             // in each group
   std::size_t spares = 0;             // in addition, where there is room
+  bool needs_agent = false;           // one that enforces terms
+  std::set<Text> avoided = {};        // pods whose engines fail this model's requests
   std::vector<std::size_t> own = {};  // sorted indexes of workers where the model has a slot
 };
 

@@ -25,6 +25,7 @@ struct LedgerEntry {
   std::size_t wanted = 0;       // copies in each group
   bool is_short = false;        // fewer are assigned
   std::vector<KeptCopy> copies = {};
+  bool needs_agent = false;  // one that enforces terms
 
   friend bool operator==(const LedgerEntry&, const LedgerEntry&) = default;
 };

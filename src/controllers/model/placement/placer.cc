@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "controllers/model/state/witness.h"
-#include "controllers/model/planning/target.h"
+#include "controllers/model/planning/check.h"
 #include "protocol/placement/rendezvous.h"
 
 namespace dynamod::controllers::model {
@@ -25,11 +25,16 @@ bool is_frozen(const ModelWorld& world) {
 std::size_t spares_for(const ModelWorld& world) {
   const PlacementView& view = *world.placement;
   if (view.replaces_in_place || !world.applied) return 0;
-  if (is_unresolved(world)) return 0;
+  const Versions versions = read_versions(world);
+  if (versions.is_unresolved()) return 0;
   const Applied& applied = *world.applied;
-  const bool is_updating = applied.source != source_hash(world.model->spec.source->uri) ||
-                           (applied.from && !applied.from->empty()) ||
-                           changes_content(world, target_of(world));
+  // `from` also stays while a load of an earlier process may be running, which needs no spare.
+  const kinds::DynamoModel& model = *world.model;
+  const bool has_old_copy = versions.is_update || model.status.outdated_endpoints > 0 ||
+                            model.status.observed_generation != model.metadata.generation;
+  const bool is_updating = applied.source != versions.wanted.source ||
+                           (applied.from && !applied.from->empty() && has_old_copy) ||
+                           changes_content(world, versions);
   return is_updating ? 1 : 0;
 }
 
@@ -52,7 +57,10 @@ void Placer::model_changed(const ModelPtr& before, const ModelPtr& now) {
   const bool was_placed = before && is_placed(*before);
   const bool stays_placed = is_same && was_placed && is_placed(*now);
   if (was_placed && !stays_placed) find_or_add(*before).ledger.set(before->metadata.key(), {});
-  if (before && !is_same) resolver_.forget(before->metadata.key());
+  if (before && !is_same) {
+    for (const Track track : {Track::kWanted, Track::kCanary})
+      resolver_.forget(before->metadata.key(), track);
+  }
   if (now && is_placed(*now) && !stays_placed) {
     find_or_add(*now).ledger.set(now->metadata.key(), stored_entry(*now));
     if (services_.caches.watch_frontends()) tasks_.spawn("await frontends", await_frontends());
@@ -98,14 +106,23 @@ PlacementView Placer::view_of(const PlacedBase& base, const ModelWorld& world) {
 void Placer::observe_resolution(ModelWorld& world) {
   const kinds::DynamoModel& model = *world.model;
   SourceView& source = world.source;
+  if (model.spec.canary && !world.canary.rejection)
+    world.canary.resolution = resolver_.find(model, Track::kCanary, world.canary.version);
   // Forgetting the model also takes its call out of the queue.
   if (model.metadata.deleting() || !world.problems.empty() || is_halted(world) ||
       world.conflict_owner)
-    return resolver_.forget(model.metadata.key());
-  source.resolution = resolver_.find(model, source);
-  if (!keeps_resolution(world)) resolver_.forget(model.metadata.key());
-  if (!source.request.empty() || (source.needs_agent && is_on_demand(model)))
-    source.has_resolver = resolver_.has_agent(current(model).id, source);
+    return resolver_.forget(model.metadata.key(), Track::kWanted);
+  source.resolution = resolver_.find(model, Track::kWanted, source.version, source.interval);
+  if (!keeps_resolution(world)) resolver_.forget(model.metadata.key(), Track::kWanted);
+  if (!source.request.empty() || changes_secret(world) ||
+      (source.version.needs_agent && is_on_demand(model)))
+    source.has_resolver = resolver_.has_agent(current(model).id, source.version);
+}
+
+void Placer::resolve(const kinds::DynamoModel& model, const ModelPlan& plan) {
+  if (!plan.canary.is_active && (model.spec.canary || model.status.canary))
+    resolver_.forget(model.metadata.key(), Track::kCanary);
+  for (const ResolveCall& call : plan.resolves) resolver_.submit(current(model).id, model, call);
 }
 
 // The workers that list one of the names.
@@ -146,6 +163,8 @@ std::vector<Site> Placer::assign(ModelWorld& world, const std::vector<std::strin
     const CopiesWanted wanted{.model_key = placement::rendezvous_key(model.spec.model_name),
                               .copies = world.placement->copies,
                               .spares = spares_for(world),
+                              .needs_agent = world.source.version.needs_agent,
+                              .avoided = failing_engines(world),
                               .own = {own.begin(), own.end()}};
     Assignment assignment = assign_copies(occupancy_of(base), wanted);
     for (const std::size_t index : assignment.workers) assigned[index] = true;
@@ -169,7 +188,8 @@ void Placer::record(const ModelWorld& world) {
   const bool wants = !model.metadata.deleting() && !world.conflict_owner && !is_frozen(world);
   LedgerEntry entry{.model_key = placement::rendezvous_key(model.spec.model_name),
                     .wanted = wants ? world.placement->copies : 0,
-                    .is_short = world.placement->shortage.has_value()};
+                    .is_short = world.placement->shortage.has_value(),
+ .needs_agent = world.source.version.needs_agent};
   for (const EndpointView& endpoint : world.endpoints) {
     if (!endpoint.is_endpoint) continue;
     const bool answers = endpoint.callable && endpoint.listed_once && !endpoint.contact;

@@ -13,6 +13,7 @@
 #include "controllers/model/placement/fleet_summary.h"
 #include "controllers/model/calls/resolver.h"
 #include "controllers/model/calls/revoker.h"
+#include "controllers/model/planning/plan.h"
 #include "controllers/model/workers/worker_pool.h"
 
 namespace dynamod::controllers::model {
@@ -26,6 +27,7 @@ struct PlacedBase {
   std::string name_space;
   std::string name;
   Fleet fleet = {};
+  std::shared_ptr<const std::vector<TrialWorker>> trial_workers = {};  // the fleet's endpoints
   FleetSummary summary = {};
   Ledger ledger = {};
   std::size_t services = 0;
@@ -71,13 +73,11 @@ class Placer {
   // Enters the observed copies in the ledger. No await may come between assign() and this.
   void record(const ModelWorld& world);
 
-  // For a lora of any policy, before assign(): completes world.source.
+  // For a lora of any policy, before assign(): completes world.source and world.canary.
   void observe_resolution(ModelWorld& world);
 
-  // Starts to resolve the model's source.
-  void resolve(const ModelWorld& world) {
-    resolver_.submit(current(*world.model).id, *world.model, world.source);
-  }
+  // Starts the plan's resolves.
+  void resolve(const kinds::DynamoModel& model, const ModelPlan& plan);
 
   [[nodiscard]] bool is_assigned(const kinds::DynamoModel& model, const Text& pod_uid);
   // The models that are assigned to the pod, or will be once its worker is usable.

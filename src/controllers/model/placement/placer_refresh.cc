@@ -29,12 +29,30 @@ void add_answers(FleetWorker& worker, const WorkerPool& pool, const Caches& cach
   worker.contact = view.contact;
   worker.traits = view.traits;
   worker.is_dynamo = view.is_dynamo;
+  worker.predates_process = view.predates_process;
   if (view.traits.host_slots != 0) worker.host_slots = view.traits.host_slots;
   if (!view.predates_process || view.has_answered) return;
   const bool has_no_lora =
       view.contact && view.contact->reason == lora::EndpointReason::kLoraDisabled;
   const PodPtr pod = caches.pods.find({identity.name_space.str(), identity.pod_name.str()});
   worker.is_unknown_agent = !has_no_lora && pod && has_agent_container(*pod);
+}
+
+std::vector<TrialWorker> trial_workers(const std::vector<FleetWorker>& workers) {
+  std::vector<TrialWorker> endpoints;
+  for (const FleetWorker& worker : workers) {
+    if (!worker.member.is_endpoint) continue;
+    endpoints.push_back({.pod_name = worker.member.identity.pod_name,
+                         .pod_uid = worker.pod_uid(),
+                         .incarnation = worker.member.identity.incarnation,
+                         .address = worker.member.address,
+                         .key = worker.key,
+                         .traits = worker.traits,
+                         .answers = worker.list_state == ListState::kListed,
+                         .is_dynamo = worker.is_dynamo,
+                         .predates_process = worker.predates_process});
+  }
+  return endpoints;
 }
 
 }  // namespace
@@ -159,13 +177,8 @@ std::vector<std::size_t> Placer::rebuild(PlacedBase& base) {
   const Members members = join_members(base.name, pods, caches.slices.by_index(kByBase, base.key),
                                        services_.worker_port);
   std::vector<FleetWorker> workers = describe_workers(members, pods);
-  for (FleetWorker& worker : workers) {
-    add_answers(worker, services_.pool, caches);
-    if (!worker.member.terminating) continue;
-    if (const auto index = base.fleet.index_of(worker.pod_uid()))
-      worker.terminating_since = base.fleet.workers()[*index].terminating_since;
-    if (!worker.terminating_since) worker.terminating_since = services_.clock.now();
-  }
+  for (FleetWorker& worker : workers) add_answers(worker, services_.pool, caches);
+  base.trial_workers = std::make_shared<const std::vector<TrialWorker>>(trial_workers(workers));
   const Fleet before = std::exchange(base.fleet, Fleet(std::move(workers)));
   base.services = members.services;
   base.has_one_batch_slot = members.has_one_batch_slot;

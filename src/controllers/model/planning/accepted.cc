@@ -3,18 +3,21 @@
 
 #include <algorithm>
 
+#include "kinds/model/reasons.h"
+#include "kube/condition.h"
+
 namespace dynamod::controllers::model {
 
 namespace {
 
-using Prefixes = std::vector<std::string>;
+using kinds::PlacementPolicy;
 
 bool new_version_serves(const ModelWorld& world, const ModelPlan& plan,
                         const kinds::AcceptedVersion& old) {
-  if (world.placement && world.placement->copies == 0) return true;
   if (is_on_demand(*world.model) &&
       std::ranges::none_of(world.endpoints, &EndpointView::should_hold))
-    return true;
+    return !plan.update.holds_back();
+  if (world.placement && world.placement->copies == 0) return true;
   const bool is_renamed = old.model_name != world.model->spec.model_name;
   // Another model may take a name that this one has given up.
   if (is_renamed && std::ranges::count(world.owned_names, old.model_name) == 0) return true;
@@ -40,27 +43,84 @@ bool new_version_serves(const ModelWorld& world, const ModelPlan& plan,
   return new_copies >= std::max<std::size_t>(old_copies, 1);
 }
 
-// The stored version, under the current policy.
+// The stored version, under the current source policy.
 std::optional<kinds::AcceptedVersion> kept_version(const ModelWorld& world) {
   std::optional<kinds::AcceptedVersion> kept = world.model->status.accepted;
   if (!kept) return kept;
   kept->loads_denied = !world.source.permits_accepted;
-  const auto& source = world.model->spec.source;
-  if (source && !world.source.denial && kept->source_hash == source_hash(source->uri))
-    kept->allowed_prefixes = world.source.terms ? world.source.terms->allowed : Prefixes();
+  const ModelVersion& spec = world.source.version;
+  if (!world.source.denial && kept->source_hash == spec.source)
+    kept->allowed_prefixes = to_status(spec, "").allowed_prefixes;
   return kept;
 }
 
-kinds::AcceptedVersion wanted_version(const ModelWorld& world, const Target& target) {
-  const SourceView& source = world.source;
-  return {.model_name = world.model->spec.model_name,
-          .source_hash = source_hash(world.model->spec.source->uri),
-          .revision = tracks_revision(world) ? target.revision : "",
-          .digest = target.digest,
-          .secret_name = source.terms ? source.terms->secret : "",
-          .allowed_prefixes = source.terms ? source.terms->allowed : Prefixes(),
-          .integrity = source.integrity,
-          .signers_hash = source.signers_hash};
+kinds::AcceptedVersion next_version(const ModelWorld& world, const ModelPlan& plan) {
+  const Versions& versions = plan.versions;
+  kinds::AcceptedVersion next = to_status(versions.wanted, world.model->spec.model_name);
+  // The next reconcile, or the next process, finds an inherited revision here.
+  if (!versions.tracks_revision && (!versions.inherits_revision || plan.is_rolled_out))
+    next.revision.clear();
+  return next;
+}
+
+std::optional<kinds::AcceptedVersion> choose_version(const ModelWorld& world,
+                                                     const ModelPlan& plan) {
+  const kinds::DynamoModel& model = *world.model;
+  const std::optional<kinds::AcceptedVersion>& stored = model.status.accepted;
+  const Versions& versions = plan.versions;
+  const bool is_unchecked = !versions.wanted.integrity.empty() && versions.wanted.digest.empty();
+  if (!versions.is_unresolved() && !is_unchecked) {
+    const bool changes_at_once =
+        !stored || (stored->model_name == model.spec.model_name && !versions.is_update);
+    if (changes_at_once || new_version_serves(world, plan, *stored))
+      return next_version(world, plan);
+  }
+
+  std::optional<kinds::AcceptedVersion> kept = kept_version(world);
+  if (!kept || !kept->revision.empty()) return kept;
+  const auto& last_good = world.history.last_good;
+  if (versions.inherits_revision) {
+    kept->revision = versions.wanted.revision;
+  } else if (is_on_demand(model) && last_good && has_same_source(*versions.accepted, *last_good)) {
+    kept->revision = served_revision(model.status, last_good->uri);  // for loads on demand
+  }
+  return kept;
+}
+
+// An operator before this field wrote no policy, so the rest of its status has to tell.
+PlacementPolicy stored_policy(const kinds::DynamoModel& model) {
+  const kinds::DynamoModelStatus& status = model.status;
+  if (status.accepted->policy) return *status.accepted->policy;
+  if (status.selector.empty()) return PlacementPolicy::kAll;
+  const kube::Condition* ready = kube::find_condition(status.conditions, kinds::kReadyCondition);
+  const bool is_on_demand = ready != nullptr && ready->reason == kinds::reason::kOnDemand;
+  return is_on_demand ? PlacementPolicy::kOnDemand : model.spec.policy();
+}
+
+bool can_follow_placement(const ModelWorld& world, const ModelPlan& plan,
+                          const kinds::AcceptedVersion& next) {
+  if (is_on_demand(*world.model)) return !next.revision.empty();
+  if (stored_policy(*world.model) != PlacementPolicy::kOnDemand) return true;
+  if (world.placement && world.placement->copies == 0) return true;
+  return plan.is_rolled_out || std::ranges::any_of(world.endpoints, [&](const EndpointView& one) {
+           const AdapterView& adapter = one.adapter(next.model_name);
+           return one.pod_ready && adapter.listed && adapter.source == next.source_hash;
+         });
+}
+
+void put_placement(const kinds::DynamoModel& model, bool follows_spec,
+                   kinds::AcceptedVersion& next) {
+  const std::optional<kinds::AcceptedVersion>& stored = model.status.accepted;
+  // An upgrade of the operator must not rewrite every status.
+  if (stored && !stored->policy && model.status.observed_generation == model.metadata.generation)
+    return;
+  next.policy = follows_spec ? model.spec.policy() : stored_policy(model);
+  if (!follows_spec && stored->policy) {
+    next.max_replicas = stored->max_replicas;
+  } else {
+    const bool has_limit = next.policy == PlacementPolicy::kOnDemand && model.spec.placement;
+    next.max_replicas = has_limit ? model.spec.placement->max_replicas : std::nullopt;
+  }
 }
 
 }  // namespace
@@ -71,21 +131,16 @@ std::optional<kinds::AcceptedVersion> accepted_version(const ModelWorld& world,
   const std::optional<kinds::AcceptedVersion>& stored = model.status.accepted;
   if (model.metadata.deleting() || model.spec.model_type != kinds::ModelType::kLora)
     return std::nullopt;
-  if (!world.problems.empty()) return kept_version(world);
-  if (world.conflict_owner) {
+  if (world.conflict_owner && world.problems.empty()) {
     const bool keeps_former_name = model.spec.suspend && stored &&
                                    std::ranges::count(world.owned_names, stored->model_name) > 0;
-    return keeps_former_name ? kept_version(world) : std::nullopt;
+    if (!keeps_former_name) return std::nullopt;
   }
-  const bool lacks_revision = tracks_revision(world) && plan.target.revision.empty();
-  const bool is_unchecked = !world.source.integrity.empty() && plan.target.digest.empty();
-  if (world.discovery_failure || is_halted(world) || lacks_revision || is_unchecked)
-    return kept_version(world);
-  const bool changes_at_once = !stored || (stored->model_name == model.spec.model_name &&
-                                           is_target(*stored, world, plan.target));
-  if (changes_at_once || new_version_serves(world, plan, *stored))
-    return wanted_version(world, plan.target);
-  return kept_version(world);
+  const bool is_frozen = !world.problems.empty() || world.discovery_failure || is_halted(world);
+  auto next = is_frozen ? kept_version(world) : choose_version(world, plan);
+  if (next)
+    put_placement(model, !stored || (!is_frozen && can_follow_placement(world, plan, *next)), *next);
+  return next;
 }
 
 }  // namespace dynamod::controllers::model

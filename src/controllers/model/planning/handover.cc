@@ -15,12 +15,6 @@ namespace dynamod::controllers::model {
 
 namespace {
 
-// Whether gateways still send requests to the version before the plan's target.
-bool accepts_older_source(const ModelWorld& world, const ModelPlan& plan) {
-  const auto& accepted = world.model->status.accepted;
-  return accepted && !is_target(*accepted, world, plan.target);
-}
-
 // Whether the endpoint's copy of the wanted source has been ready for kHandoverDelay. If only time
 // or a status write is missing, the plan asks for it.
 bool is_established(const ModelWorld& world, ModelPlan& plan, std::size_t index, PlanTime now) {
@@ -42,7 +36,8 @@ bool keeps_every_copy(const ModelWorld& world) {
   const Routing routing = world.placement->routing;
   if (routing == Routing::kUnknown || routing == Routing::kMissing) return true;
   const auto& accepted = world.model->status.accepted;
-  return is_on_demand(*world.model) && (!accepted || accepted->revision.empty());
+  return is_on_demand(*world.model) && (!accepted || accepted->revision.empty() ||
+         accepted->policy.value_or(kinds::PlacementPolicy::kOnDemand) != kinds::PlacementPolicy::kOnDemand);
 }
 
 // An agent's pod stops only when its copies are released, and is killed with its requests at the
@@ -58,6 +53,12 @@ bool waits_in_vain(const ModelWorld& world, ModelPlan& plan, std::size_t index, 
   const SteadyTime limit = *endpoint.terminating_since + kReplacementWait;
   if (now.steady < limit) wake_at(plan, limit);
   return now.steady >= limit;
+}
+
+bool awaits_release(const ModelWorld& world, const EndpointView& endpoint) {
+  if (!endpoint.terminating || !endpoint.traits.reads_uids) return false;
+  const auto& told = endpoint.adapter(world.model->spec.model_name).told;
+  return world.placement || (told && told->moves);
 }
 
 void release_copy(const ModelWorld& world, ModelPlan& plan, std::size_t index, SteadyTime now) {
@@ -85,7 +86,7 @@ void plan_releases(const ModelWorld& world, ModelPlan& plan, PlanTime now) {
   }
   if (serving.empty()) return;
 
-  const Loaded accepted = accepts_older_source(world, plan) ? Loaded::kOther : Loaded::kWanted;
+  const Loaded accepted = plan.versions.is_update ? Loaded::kOther : Loaded::kWanted;
   std::map<std::uint64_t, std::size_t> reachable;  // by group
   for (std::size_t i = 0; i < world.endpoints.size(); ++i) {
     const EndpointView& endpoint = world.endpoints[i];
@@ -113,16 +114,52 @@ void plan_releases(const ModelWorld& world, ModelPlan& plan, PlanTime now) {
   }
 }
 
+void plan_departures(const ModelWorld& world, ModelPlan& plan, PlanTime now) {
+  const auto is_leaving = [&](const EndpointView& one) { return awaits_release(world, one); };
+  if (std::ranges::none_of(world.endpoints, is_leaving)) return;
+
+  // A copy that is in the status already saves a large model an early write.
+  const bool awaited_status = plan.awaits_status;
+  bool has_successor = false;
+  for (std::size_t i = 0; i < world.endpoints.size() && !has_successor; ++i) {
+    const EndpointView& endpoint = world.endpoints[i];
+    if (!endpoint.should_hold || !endpoint.pod_ready || endpoint.traits.is_sick) continue;
+    has_successor = plan.versions.is_update ? plan.verdicts[i].loaded == Loaded::kOther
+                                            : is_established(world, plan, i, now);
+  }
+  if (has_successor) plan.awaits_status = awaited_status;
+  for (std::size_t i = 0; i < world.endpoints.size(); ++i) {
+    if (is_leaving(world.endpoints[i]) && (has_successor || waits_in_vain(world, plan, i, now)))
+      release_copy(world, plan, i, now.steady);
+  }
+}
+
 void release_terminating(const ModelWorld& world, ModelPlan& plan, SteadyTime now) {
   for (std::size_t i = 0; i < world.endpoints.size(); ++i) {
-    const EndpointView& endpoint = world.endpoints[i];
-    if (endpoint.terminating && endpoint.traits.reads_uids) release_copy(world, plan, i, now);
+    if (awaits_release(world, world.endpoints[i])) release_copy(world, plan, i, now);
   }
+}
+
+std::vector<EndpointView> yielding_former_name(const ModelWorld& world, const ModelPlan& plan,
+                                               const std::string& former_name) {
+  const bool has_other = std::ranges::any_of(world.endpoints, [&](const EndpointView& one) {
+    return one.is_endpoint && !one.terminating && one.pod_ready && one.adapter(former_name).listed;
+  });
+  std::vector<EndpointView> yielding;
+  for (std::size_t i = 0; i < world.endpoints.size(); ++i) {
+    const EndpointView& endpoint = world.endpoints[i];
+    const std::optional<Failure>& failure = plan.verdicts[i].failure;
+    const bool is_full = !world.placement && !endpoint.traits.reads_uids && failure &&
+                         failure->reason == lora::EndpointReason::kCapacityExceeded;
+    if (is_full || (endpoint.terminating && endpoint.traits.reads_uids && has_other))
+      yielding.push_back(endpoint);
+  }
+  return yielding;
 }
 
 bool serves_until_renamed(const ModelWorld& world, const std::string& former_name) {
   const auto& accepted = world.model->status.accepted;
-  if (!world.placement || world.conflict_owner || !accepted || accepted->model_name != former_name)
+  if (world.conflict_owner || !accepted || accepted->model_name != former_name)
     return false;
   // Dynamo cannot hold both of two such names, so the former one goes first.
   const std::string& name = world.model->spec.model_name;
@@ -147,7 +184,7 @@ bool delays_reload(const ModelWorld& world, ModelPlan& plan, std::size_t endpoin
   }
   // Without room for a spare, the first reload cannot wait for anything.
   if (!expects_new) return false;
-  return !has_new || (!has_other_old && accepts_older_source(world, plan));
+  return !has_new || (!has_other_old && plan.versions.is_update);
 }
 
 }  // namespace dynamod::controllers::model

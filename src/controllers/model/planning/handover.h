@@ -1,4 +1,4 @@
-// When a copy of a Replicas or OnDemand model may be taken out of service: only after the copies
+// When a copy may be taken out of service: only after the copies
 // that replace it can receive requests. Pure.
 #pragma once
 
@@ -19,8 +19,18 @@ inline constexpr Duration kReplacementWait = std::chrono::seconds(10);
 // allow, and replaces those workers' verdicts. Requires world.placement and plan.verdicts.
 void plan_releases(const ModelWorld& world, ModelPlan& plan, PlanTime now);
 
+// For an All model: releases the copies that terminating agents wait for, once another worker
+// serves the model.
+void plan_departures(const ModelWorld& world, ModelPlan& plan, PlanTime now);
+
 // For a model that gets no replacement: releases the copies that terminating agents wait for.
 void release_terminating(const ModelWorld& world, ModelPlan& plan, SteadyTime now);
+
+// The workers that give up a former name although it serves until the rename is accepted: those
+// that need its slot, and terminating ones whose copy is not the last.
+[[nodiscard]] std::vector<EndpointView> yielding_former_name(const ModelWorld& world,
+                                                             const ModelPlan& plan,
+                                                             const std::string& former_name);
 
 // Whether a former name stays loaded, because the stored status still sends clients to it.
 [[nodiscard]] bool serves_until_renamed(const ModelWorld& world, const std::string& former_name);

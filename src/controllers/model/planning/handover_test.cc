@@ -189,15 +189,15 @@ TEST(PlanResolution, LoadsNothingBeforeTheRevisionIsKnown) {
     m.status.accepted.reset();
   });
   const ModelPlan first = plan_model(world, kPlanTime);
-  EXPECT_TRUE(first.resolves);
+  EXPECT_EQ(first.resolves.size(), 1U);
   EXPECT_THAT(first.actions, ::testing::IsEmpty());
   EXPECT_EQ(accepted_version(world, first), std::nullopt);
 
   world.source.resolution.revision = "r1";
   const ModelPlan second = plan_model(world, kPlanTime);
-  EXPECT_FALSE(second.resolves);
+  EXPECT_TRUE(second.resolves.empty());
   EXPECT_EQ(planned_steps(world), "L");
-  EXPECT_EQ(copy_terms(world, second), (CopyTerms{"model-uid", "r1", true}));
+  EXPECT_EQ(copy_terms(world, second.versions.wanted, world.endpoints[0]), (CopyTerms{"model-uid", "r1", true}));
   EXPECT_EQ(accepted_version(world, second)->revision, "r1");
 }
 

@@ -41,7 +41,7 @@ bool status_says_wanted(const Wanted& wanted, const EndpointView& endpoint,
   if (model.status.observed_generation != model.metadata.generation) return false;
   const kinds::ModelEndpoint* seen = find_seen(model.status, endpoint);
   return seen != nullptr && seen->container_id == endpoint.container_id &&
-         seen->source == lora::source_text(wanted.uri);
+         seen->source == lora::source_text(wanted.version.uri);
 }
 
 // Whether the agent reports the wanted revision and checks for its copy.
@@ -50,14 +50,14 @@ bool meets_terms(const Wanted& wanted, const EndpointView& endpoint, const Adapt
   const bool needs_revision = !wanted.applied.revision.empty() && endpoint.traits.reads_uids;
   if (!adapter.told) return wanted.applied.integrity.empty() && !needs_revision;
   // A copy that another model left was not read with this model's credentials.
-  const bool has_secret = wanted.terms && !wanted.terms->secret.empty();
+  const bool has_secret = !wanted.version.secret().empty();
   return adapter.told->integrity == wanted.applied.integrity &&
          (!needs_revision || adapter.told->revision == wanted.applied.revision) &&
          (!has_secret || adapter.told->uid == model.metadata.uid);
 }
 
 bool asks_for(const Wanted& wanted, const CopyTerms& sent) {
-  return same_terms(sent.source, wanted.terms) &&
+  return same_terms(sent.source, wanted.version.terms) &&
          (wanted.applied.revision.empty() || sent.revision == wanted.applied.revision);
 }
 
@@ -68,11 +68,19 @@ const FailedOperation* last_failure(const Wanted& wanted, const AdapterView& ada
   const Operation& operation = adapter.failed->operation;
   // It would pause a later attempt at the update for as long as its disruptive retry waits.
   if (adapter.failed->is_restored && operation.update != wanted.update) return nullptr;
+  const Text& revision = operation.terms.revision;
   const bool is_outdated =
       operation.source == wanted.applied.source
-          ? !asks_for(wanted, operation.terms)
+          ? !asks_for(wanted, operation.terms) ||
+                (!revision.empty() && revision != wanted.version.revision && !operation.amends)
           : operation.kind != Operation::Kind::kUnload && !adapter.unload_may_run;
   return is_outdated ? nullptr : &*adapter.failed;
+}
+
+// Whether the agent works on a load that is no longer wanted, and would cancel it for the next.
+bool is_superseded(const Wanted& wanted, const EndpointView& endpoint, const Operation& running) {
+  return endpoint.traits.supersedes && running.loads() && !running.amends && !running.falls_back &&
+         (running.source != wanted.applied.source || !asks_for(wanted, running.terms));
 }
 
 Loaded what_is_loaded(const Wanted& wanted, const EndpointView& endpoint,
@@ -150,6 +158,14 @@ std::string proof_text(const AdapterView& adapter, const kinds::DynamoModel& mod
                                        : lora::worker_text(adapter.told->message);
 }
 
+// What the agent's check of the files has noted, such as an option that the engine ignores.
+std::string notes_text(const AdapterView& adapter) {
+  if (!adapter.told || adapter.told->notes.empty()) return "";
+  const std::vector<std::string>& notes = adapter.told->notes;
+  const std::string more = notes.size() == 1 ? "" : fmt::format(" (and {} more)", notes.size() - 1);
+  return "note: " + lora::worker_text(notes.front()) + more;
+}
+
 // A warning that holds until the worker restarts is kept from the status of an earlier process.
 std::string served_text(const EndpointView& endpoint, const AdapterView& adapter,
                         const kinds::DynamoModel& model) {
@@ -159,8 +175,10 @@ std::string served_text(const EndpointView& endpoint, const AdapterView& adapter
     std::string lasting = worker::unsupported_worker_warning();
     if (std::string_view(seen->message).contains(lasting)) warning = std::move(lasting);
   }
-  const std::string proof = proof_text(adapter, model);
-  return proof + (proof.empty() || warning.empty() ? "" : "; ") + warning;
+  std::string text = proof_text(adapter, model);
+  for (const std::string& part : {warning, notes_text(adapter)})
+    text += (text.empty() || part.empty() ? "" : "; ") + part;
+  return text;
 }
 
 Verdict judge_listed(const Wanted& wanted, Loaded loaded, const EndpointView& endpoint,
@@ -234,7 +252,7 @@ Verdict judge_endpoint(const Wanted& wanted, const EndpointView& endpoint,
   if (endpoint.contact) return unready(endpoint.contact->reason, endpoint.contact->message);
   if (!endpoint.listed_once)
     return unready(EndpointReason::kWorkerStarting, "waiting for the worker's first answer");
-  if (wanted.needs_agent && !endpoint.traits.enforces_terms)
+  if (wanted.version.needs_agent && !endpoint.traits.enforces_terms)
     return judge_without_agent(wanted, endpoint);
 
   if (endpoint.blocking_debt) {
@@ -263,6 +281,7 @@ Verdict judge_endpoint(const Wanted& wanted, const EndpointView& endpoint,
   Verdict verdict;
   if (adapter.running && !(adapter.running->amends && loaded == Loaded::kWanted)) {
     verdict = judge_running(adapter, loaded);
+    if (is_superseded(wanted, endpoint, *adapter.running)) verdict.step = Operation::Kind::kLoad;
   } else if (loaded != Loaded::kNo) {
     verdict = judge_listed(wanted, loaded, endpoint, model);
   } else if (has_failed) {

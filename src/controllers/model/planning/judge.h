@@ -13,10 +13,8 @@ namespace dynamod::controllers::model {
 // What is wanted on every endpoint of a model.
 struct Wanted {
   std::string name;
-  std::string uri;
-  Applied applied;  // as it is, or will be written before any call: source is that of `uri`
-  TermsPtr terms = {};
-  bool needs_agent = false;  // one that enforces terms
+  ModelVersion version;
+  Applied applied;  // as it is, or will be written before any call: source is that of `version`
   std::size_t update = 0;    // see update_id()
 };
 

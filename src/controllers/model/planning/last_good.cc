@@ -6,6 +6,8 @@
 #include <map>
 #include <utility>
 
+#include "controllers/model/planning/handover.h"
+#include "controllers/model/planning/terms.h"
 #include "controllers/model/state/witness.h"
 #include "controllers/model/state/describe.h"
 #include "kinds/model/dynamo_model_validation.h"
@@ -17,48 +19,46 @@ namespace {
 
 constexpr unsigned kRetryDoublingsMax = 3;
 
-std::optional<LastGoodVersion> earlier_revision(const ModelWorld& world) {
-  const auto& accepted = world.model->status.accepted;
-  if (!accepted || accepted->revision.empty() || !world.applied || world.applied->revision.empty())
+std::optional<ModelVersion> earlier_revision(const ModelWorld& world) {
+  if (!world.applied || world.applied->revision.empty()) return std::nullopt;
+  const Versions versions = read_versions(world);
+  const std::optional<ModelVersion>& accepted = versions.accepted;
+  if (!accepted || accepted->revision.empty() || versions.rollout_revision.empty() ||
+      compare(*accepted, versions.wanted) != Match::kOtherRevision)
     return std::nullopt;
-  const std::string& uri = world.model->spec.source->uri;
-  const std::string revision = rollout_revision(world, target_of(world));
-  if (revision.empty() || revision == accepted->revision ||
-      accepted->source_hash != source_hash(uri) || accepted->integrity != world.source.integrity)
-    return std::nullopt;
-  return LastGoodVersion{
-      .uri = uri, .revision = accepted->revision, .terms = world.source.terms, .needs_agent = true};
+  ModelVersion version = versions.wanted;
+  version.revision = accepted->revision;
+  version.digest = accepted->digest;
+  version.needs_agent = true;
+  return version;
 }
 
-std::optional<LastGoodVersion> earlier_source(const ModelWorld& world,
-                                              const kinds::ModelSource& source,
-                                              const kinds::SourcePolicy& policy) {
+std::optional<ModelVersion> earlier_source(const ModelWorld& world, const kinds::ModelSource& source,
+                                           const kinds::SourcePolicy& policy) {
   const kinds::DynamoModel& model = *world.model;
   const kinds::ModelSource& wanted = *model.spec.source;
   if (source.uri == wanted.uri && (source.digest.empty() || source.digest == wanted.digest))
     return std::nullopt;
-  const kinds::DynamoModel earlier{.metadata = {.ns = model.metadata.ns},
-                                   .spec = {.model_name = model.spec.model_name,
-                                            .base_model_name = model.spec.base_model_name,
-                                            .model_type = kinds::ModelType::kLora,
-                                            .source = source}};
-  if (!kinds::validate_spec(earlier.spec).problems.empty()) return std::nullopt;
-  const SourceView view = describe_source(policy, earlier, std::nullopt);
-  if (view.denial) return std::nullopt;
-  // Gateways use only copies of the accepted revision.
+
+  const kinds::DynamoModelSpec earlier{.model_name = model.spec.model_name,
+                                       .base_model_name = model.spec.base_model_name,
+                                       .model_type = kinds::ModelType::kLora,
+                                       .source = source};
+  if (!kinds::validate_spec(earlier).problems.empty()) return std::nullopt;
+  Result<ModelVersion> version = describe_version(policy, model.metadata.ns, source);
+  if (!version) return std::nullopt;
   const auto& accepted = model.status.accepted;
-  const bool is_accepted = accepted && accepted->source_hash == source_hash(source.uri) &&
-                           accepted->integrity == view.integrity;
-  return LastGoodVersion{.uri = source.uri,
-                         .revision = is_accepted ? accepted->revision : "",
-                         .terms = view.terms,
-                         .needs_agent = view.needs_agent};
+  if (!accepted || !has_same_source(from_status(*accepted), *version)) return *std::move(version);
+  // Gateways use only copies of the accepted revision, and only the accepted Secret has worked.
+  version->revision = accepted->revision;
+  version->digest = accepted->digest;
+  return with_secret(*std::move(version), accepted->secret_name);
 }
 
 // Whether a worker that starts skips the new source. It does not once most copies are new, because
 // the failure is then likely that of one worker.
 bool is_paused(const ModelWorld& world, const ModelPlan& plan) {
-  if (world.source.resolution.failure && is_unresolved(world)) return true;
+  if (world.source.resolution.failure && plan.versions.is_unresolved()) return true;
   bool has_failure = false;
   for (std::size_t i = 0; i < world.endpoints.size(); ++i)
     has_failure |= world.endpoints[i].should_hold && plan.verdicts[i].failure;
@@ -97,12 +97,16 @@ void delay_disruptive_retries(const ModelWorld& world, ModelPlan& plan, PlanTime
 
 // The assigned copies that are loaded or on their way back, by group.
 std::map<std::uint64_t, std::size_t> serving_copies(const ModelWorld& world,
-                                                    const ModelPlan& plan) {
+                                                    const ModelPlan& plan,
+                                                    const std::string& name) {
   std::map<std::uint64_t, std::size_t> copies;
   for (std::size_t i = 0; i < world.endpoints.size(); ++i) {
     const EndpointView& endpoint = world.endpoints[i];
-    const auto& running = endpoint.adapter(world.model->spec.model_name).running;
-    const bool serves = plan.verdicts[i].loaded != Loaded::kNo || (running && running->falls_back);
+    const AdapterView& adapter = endpoint.adapter(name);
+    const bool is_loaded = name == world.model->spec.model_name
+                               ? plan.verdicts[i].loaded != Loaded::kNo
+                               : adapter.listed && !endpoint.contact;
+    const bool serves = is_loaded || (adapter.running && adapter.running->falls_back);
     if (endpoint.should_hold && serves) ++copies[endpoint.group];
   }
   return copies;
@@ -120,18 +124,15 @@ bool status_permits_load(const ModelWorld& world, const EndpointView& endpoint) 
 Operation fallback_load(const ModelWorld& world, const EndpointView& endpoint, const Wanted& good) {
   return {.pod_uid = endpoint.pod_uid,
           .name = good.name,
-          .uri = good.uri,
-          .source = good.applied.source,
-          .terms = {.uid = world.model->metadata.uid,
-                    .revision = good.applied.revision,
-                    .moves = is_placed(*world.model),
-                    .source = good.terms},
+          .uri = good.version.uri,
+          .source = good.version.source,
+          .terms = copy_terms(world, good.version, endpoint),
           .falls_back = true};
 }
 
 }  // namespace
 
-std::optional<LastGoodVersion> last_good_version(const ModelWorld& world,
+std::optional<ModelVersion> last_good_version(const ModelWorld& world,
                                                  const HistoryRecord& record,
                                                  const kinds::SourcePolicy& policy) {
   if (!world.problems.empty() || is_halted(world)) return std::nullopt;
@@ -150,27 +151,32 @@ bool retry_is_disruptive(const AdapterView& adapter) {
 }
 
 void plan_last_good(const ModelWorld& world, Wanted& wanted, ModelPlan& plan, PlanTime now) {
-  const std::optional<LastGoodVersion>& version = world.history.last_good;
+  const std::optional<ModelVersion>& version = world.history.last_good;
   if (!version) return;
   delay_disruptive_retries(world, plan, now);
-  Wanted good{wanted.name, version->uri, wanted.applied, version->terms, version->needs_agent};
-  good.applied.source = source_hash(version->uri);
+  // Clients know it by the accepted name.
+  const auto& accepted = world.model->status.accepted;
+  const bool keeps_name = accepted && accepted->model_name != wanted.name &&
+                          serves_until_renamed(world, accepted->model_name) &&
+                          std::ranges::count(world.owned_names, accepted->model_name) > 0;
+  Wanted good{keeps_name ? accepted->model_name : wanted.name, *version, wanted.applied};
+  good.applied.source = version->source;
   good.applied.revision = version->revision;
   const bool paused = is_paused(world, plan);
-  std::map<std::uint64_t, std::size_t> serving = serving_copies(world, plan);
+  std::map<std::uint64_t, std::size_t> serving = serving_copies(world, plan, good.name);
   for (std::size_t i = 0; i < world.endpoints.size(); ++i) {
     const EndpointView& endpoint = world.endpoints[i];
     Verdict& verdict = plan.verdicts[i];
     const bool has_failed =
         paused || verdict.failure || verdict.reason == lora::EndpointReason::kAgentRequired;
-    if (!has_failed || !endpoint.should_hold) continue;
+    if (!has_failed || !endpoint.should_hold || endpoint.adapter(good.name).running) continue;
     // A spare stays free to try the new source.
     if (world.placement && serving[endpoint.group] >= world.placement->copies) continue;
     if (judge_endpoint(good, endpoint, *world.model).step != Operation::Kind::kLoad) continue;
     std::optional<std::string>& from = wanted.applied.from;
     if (!from && world.applied) from = world.applied->from;
     if (!from) from = good.applied.source;
-    const auto& failed = endpoint.adapter(wanted.name).failed_fallback;
+    const auto& failed = endpoint.adapter(good.name).failed_fallback;
     if (failed && failed->operation.source == good.applied.source &&
         failed->retry_at > now.steady) {
       wake_at(plan, failed->retry_at);
@@ -179,9 +185,9 @@ void plan_last_good(const ModelWorld& world, Wanted& wanted, ModelPlan& plan, Pl
       continue;
     }
     // A version that is gone must not keep the worker from trying the new one.
-    if (failed && verdict.step && !(verdict.not_before > now.steady)) continue;
+    if (!keeps_name && failed && verdict.step && !(verdict.not_before > now.steady)) continue;
     ++serving[endpoint.group];
-    verdict.step.reset();
+    if (!keeps_name) verdict.step.reset();
     if (status_permits_load(world, endpoint)) {
       plan.actions.push_back(fallback_load(world, endpoint, good));
     } else {

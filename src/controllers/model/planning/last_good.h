@@ -18,7 +18,7 @@ inline constexpr Duration kDisruptiveRetryMax = std::chrono::minutes(30);
 // The record's last good source, or else the accepted revision of a source that has moved on.
 // Returns nothing if it is invalid or denied, or if it would read the content that the update is
 // about: that is, the same URI without an earlier pin or revision.
-[[nodiscard]] std::optional<LastGoodVersion> last_good_version(const ModelWorld& world,
+[[nodiscard]] std::optional<ModelVersion> last_good_version(const ModelWorld& world,
                                                                const HistoryRecord& record,
                                                                const kinds::SourcePolicy& policy);
 

@@ -15,7 +15,7 @@ constexpr const char* kBadUri = "s3://b/x";
 ModelWorld failed_update(std::vector<EndpointBuilder> workers,
                          const ModelBuilder& model = lora("x")) {
   ModelWorld world = world_of(model, applied_for(model, kGoodUri), std::move(workers));
-  world.history.last_good = LastGoodVersion{.uri = kGoodUri};
+  world.history.last_good = ModelVersion{.source = source_hash(kGoodUri), .uri = kGoodUri};
   return world;
 }
 

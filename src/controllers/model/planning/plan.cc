@@ -6,7 +6,11 @@
 #include <set>
 #include <utility>
 
-#include "controllers/model/planning/promotion.h"
+#include "controllers/model/planning/accepted.h"
+#include "controllers/model/planning/canary_plan.h"
+#include "controllers/model/planning/check.h"
+#include "controllers/model/planning/peers.h"
+#include "controllers/model/planning/update_trial.h"
 #include "controllers/model/planning/last_good.h"
 #include "controllers/model/planning/tracking.h"
 #include "controllers/model/planning/handover.h"
@@ -52,7 +56,7 @@ void cover_by_peers(const ModelWorld& world, std::vector<Verdict>& verdicts) {
 // takes off what is gone.
 Applied next_applied(const ModelWorld& world) {
   const kinds::DynamoModel& model = *world.model;
-  const std::string source = source_hash(model.spec.source->uri);
+  const std::string& source = world.source.version.source;
   Applied next{
       .names = {model.spec.model_name}, .source = source, .from = std::nullopt, .unsure = {}};
   if (!world.applied) {
@@ -74,17 +78,15 @@ Applied next_applied(const ModelWorld& world) {
   return next;
 }
 
-// Sets the plan's target and verdicts, and returns what they were judged against.
+// Sets the plan's verdicts, and returns what they were judged against.
 Wanted judge_all(const ModelWorld& world, ModelPlan& plan) {
-  const kinds::DynamoModelSpec& spec = world.model->spec;
-  plan.target = target_of(world);
-  Wanted wanted{spec.model_name, spec.source->uri, next_applied(world), world.source.terms,
-                world.source.needs_agent, update_id(world)};
+  Wanted wanted{world.model->spec.model_name, plan.versions.wanted, next_applied(world),
+                update_id(world)};
   Applied& next = wanted.applied;
-  next.integrity = world.source.integrity;
-  next.revision = rollout_revision(world, plan.target);
+  next.integrity = wanted.version.integrity;
+  next.revision = plan.versions.rollout_revision;
   if (world.applied) next.request = world.applied->request;
-  if (!next.from && changes_content(world, plan.target)) next.from = next.source;
+  if (!next.from && changes_content(world, plan.versions)) next.from = next.source;
   for (const EndpointView& endpoint : world.endpoints) {
     plan.verdicts.push_back(judge_endpoint(wanted, endpoint, *world.model));
   }
@@ -148,9 +150,9 @@ void plan_roll(const ModelWorld& world, ModelPlan& plan, std::vector<std::size_t
     if (is_retry && is_disruptive && is_busy) continue;
     if (!is_begun && delays_reload(world, plan, i, now)) continue;
     if (!is_begun) ++in_progress;
-    const std::string& uri = world.model->spec.source->uri;
+    const ModelVersion& wanted = plan.versions.wanted;
     plan.actions.push_back({endpoint.pod_uid, Operation::Kind::kReload,
-                            world.model->spec.model_name, uri, source_hash(uri)});
+                            world.model->spec.model_name, wanted.uri, wanted.source});
   }
   plan.roll = std::move(roll);
 }
@@ -176,7 +178,7 @@ void plan_loads(const ModelWorld& world, const Wanted& wanted, ModelPlan& plan, 
     if (verdict.step == Operation::Kind::kReload) to_reload.push_back(i);
     if (verdict.step != Operation::Kind::kLoad || verdict.not_before > now.steady) continue;
     plan.actions.push_back(
-        {endpoint.pod_uid, Operation::Kind::kLoad, wanted.name, wanted.uri, wanted.applied.source});
+        {endpoint.pod_uid, Operation::Kind::kLoad, wanted.name, wanted.version.uri, wanted.applied.source});
   }
   const bool is_edited = wanted.applied.from && !wanted.applied.from->empty();
   if (!to_reload.empty() || reloading || is_edited)
@@ -189,11 +191,12 @@ void plan_old_names(const ModelWorld& world, Applied& applied, ModelPlan& plan, 
   std::erase_if(applied.names, [&](const std::string& name) {
     if (name == world.model->spec.model_name && !world.conflict_owner) return false;
     if (std::ranges::find(world.owned_names, name) == world.owned_names.end()) return true;
-    if (serves_until_renamed(world, name)) return false;
-    NameUnload unload = plan_unload(name, world.endpoints, now);
+    const bool serves = serves_until_renamed(world, name);
+    NameUnload unload = serves ? plan_unload(name, yielding_former_name(world, plan, name), now)
+                               : plan_unload(name, world.endpoints, now);
     std::ranges::move(unload.actions, std::back_inserter(plan.actions));
     wake_at(plan, unload.recheck_at);
-    return unload.done();
+    return !serves && unload.done();
   });
 }
 
@@ -209,9 +212,10 @@ bool stays_unsent(const ModelWorld& world, const Applied& next, const ModelPlan&
 
 void plan_present(const ModelWorld& world, ModelPlan& plan, PlanTime now) {
   Wanted wanted = judge_all(world, plan);
-  plan.handles_request = completes_request(world);
+  plan.handles_request = completes_request(world, plan.versions);
   if (plan.handles_request) wanted.applied.request = world.source.request;
   plan_resolution(world, plan, now.steady);
+  plan_update_trial(world, plan, now.steady);
   bool settled = true;
   for (std::size_t i = 0; i < world.endpoints.size(); ++i) {
     settled = settled && source_is_settled(wanted, world.endpoints[i], plan.verdicts[i]);
@@ -223,14 +227,19 @@ void plan_present(const ModelWorld& world, ModelPlan& plan, PlanTime now) {
   plan_last_good(world, wanted, plan, now);
   // The revision that a request has resolved binds only its own rollout, while that can succeed.
   std::string& revision = wanted.applied.revision;
-  if (!revision.empty() && !tracks_revision(world)) {
+  if (!revision.empty() && !plan.versions.tracks_revision) {
     const bool is_abandoned = !plan.handles_request && is_gone_from_source(world, revision) &&
-                              promoted_version(world) == nullptr;
+                              !plan.versions.promoted;
     if (is_abandoned || (settled && !wanted.applied.from)) revision.clear();
   }
   plan_loads(world, wanted, plan, now);
   if (!wanted.applied.from) plan_amendments(world, plan, now.steady);
-  if (world.placement) plan_releases(world, plan, now);
+  plan_peers(world, plan);
+  if (world.placement) {
+    plan_releases(world, plan, now);
+  } else {
+    plan_departures(world, plan, now);
+  }
   plan_old_names(world, wanted.applied, plan, now.steady);
   wanted.applied.unsure = unsure_names(world, wanted.applied);
   wanted.applied.unsent = stays_unsent(world, wanted.applied, plan);
@@ -328,6 +337,7 @@ ModelPlan plan_model(const ModelWorld& world, PlanTime now, const PlanOptions& o
   const kinds::DynamoModel& model = *world.model;
   const bool deleting = model.metadata.deletion_timestamp.has_value();
   const bool lora = model.spec.model_type == kinds::ModelType::kLora;
+  if (lora) plan.versions = read_versions(world);
   if (deleting && world.owned_names.empty()) {
     if (model.metadata.has_finalizer(kinds::kFinalizer)) plan.finalizer = FinalizerChange::kRemove;
     plan.verdicts.resize(world.endpoints.size());
@@ -348,11 +358,14 @@ ModelPlan plan_model(const ModelWorld& world, PlanTime now, const PlanOptions& o
   } else if (is_halted(world)) {
     judge_all(world, plan);
     withhold_loads(world, plan);
-    if (world.placement) release_terminating(world, plan, now.steady);
+    release_terminating(world, plan, now.steady);
   } else {
     plan_present(world, plan, now);
   }
   plan_history(world, plan, now.steady);
+  plan.accepted = accepted_version(world, plan);
+  plan_canary(world, plan, now.steady);
+  plan_check(world, plan, now.steady);
   return plan;
 }
 

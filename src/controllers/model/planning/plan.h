@@ -7,7 +7,8 @@
 #include <vector>
 
 #include "controllers/model/planning/judge.h"
-#include "controllers/model/planning/target.h"
+#include "controllers/model/planning/trial_results.h"
+#include "controllers/model/planning/versions.h"
 #include "controllers/model/state/world.h"
 
 namespace dynamod::controllers::model {
@@ -52,14 +53,19 @@ struct ModelPlan {
   // next process (witness.h). Then the next look sends it.
   bool awaits_witness = false;
   bool awaits_status = false;  // an unload or a reload waits until a new copy is in the status
-  bool resolves = false;       // an agent is to resolve the source
-  Target target;               // loads carry its revision
+  std::vector<ResolveCall> resolves;
+  std::vector<TrialPlan> trials;
   bool handles_request = false;  // it completes a pending dynamod.dev/reconcile
   std::optional<SteadyTime> recheck_at;  // nothing else will wake us for what is then due
 
+  Versions versions;
+  std::optional<kinds::AcceptedVersion> accepted;  // of the next status
+  UpdateTrial update;
+  CheckResult check;
+  CanaryResult canary;
   std::vector<Verdict> verdicts;  // one for each of world.endpoints
   std::optional<Roll> roll;
-  bool is_rolled_out = false;  // see history/tracking.h
+  bool is_rolled_out = false;  // see tracking.h
   std::vector<Text> unloading;  // pods that a deleted model is still on
   std::size_t never_reached = 0;  // silent pods that a deletion does not wait for
   bool gave_up = false;         // of a deletion: debts remain

@@ -3,6 +3,8 @@
 
 #include <algorithm>
 
+#include "controllers/model/planning/trial_round.h"
+
 namespace dynamod::controllers::model {
 
 namespace {
@@ -22,19 +24,35 @@ std::string digest_of_current_copy(const ModelWorld& world, const ModelPlan& pla
 void schedule_resolve(const ModelWorld& world, ModelPlan& plan, SteadyTime now) {
   const SourceView& view = world.source;
   const Resolution& resolution = view.resolution;
-  const bool tracks = tracks_revision(world);
-  const bool is_unverified =
-      !view.integrity.empty() && plan.target.digest.empty() && all_workers_asked(world);
-  const bool is_needed = tracks && (plan.target.revision.empty() || is_unverified);
-  const bool is_requested =
-      !view.request.empty() && !plan.handles_request && (tracks || view.has_resolver);
+  const Versions& versions = plan.versions;
+  const bool is_unverified = versions.tracks_revision && !versions.wanted.integrity.empty() &&
+                             versions.wanted.digest.empty() && all_workers_asked(world);
+  const bool is_needed = versions.is_unresolved() || is_unverified || versions.awaits_secret;
+  const bool is_requested = !view.request.empty() && !plan.handles_request &&
+                            (versions.tracks_revision || view.has_resolver);
   if (resolution.is_running || !(is_needed || is_requested || view.interval)) return;
+
   const bool has_new_reason =
       (is_needed && !resolution.since) ||
       (is_requested && resolution.asked_request != view.request) ||
       (view.interval && resolution.generation != world.model->metadata.generation);
-  plan.resolves = has_new_reason || resolution.next_at <= now;
-  if (!plan.resolves) wake_at(plan, resolution.next_at);
+  if (has_new_reason || resolution.next_at <= now) {
+    resolve_source(world, plan);
+  } else {
+    wake_at(plan, resolution.next_at);
+  }
+}
+
+// A rollback must not need the store. A cache says nothing about the source's current content or a
+// new Secret, so it answers only for a new source.
+std::optional<PeerHints> caches_to_ask(const ModelWorld& world, const Versions& versions) {
+  if (!versions.accepted || has_same_source(*versions.accepted, versions.wanted) ||
+      !versions.is_unresolved() || !world.workers)
+    return std::nullopt;
+  PeerHints caches;
+  for (const TrialWorker* worker : rank_workers(world, nullptr, kTrialSparesMax))
+    caches.peers.push_back(worker->address.str());
+  return caches;
 }
 
 void await_revision(const ModelWorld& world, Verdict& verdict) {
@@ -57,20 +75,30 @@ void retry_now(Verdict& verdict) {
 
 }  // namespace
 
-bool completes_request(const ModelWorld& world) {
+void resolve_source(const ModelWorld& world, ModelPlan& plan) {
+  const SourceView& view = world.source;
+  if (view.resolution.is_running || !plan.resolves.empty()) return;
+  plan.resolves.push_back({.version = view.version,
+                           .interval = view.interval,
+                           .request = view.request,
+                           .cached_at = caches_to_ask(world, plan.versions)});
+}
+
+bool completes_request(const ModelWorld& world, const Versions& versions) {
   const SourceView& view = world.source;
   if (view.request.empty()) return false;
   // A new model reads its source now in any case.
   if (!world.applied || view.resolution.answered_request == view.request) return true;
-  if (tracks_revision(world)) return false;
-  const bool is_pinned = !view.integrity.empty();
+  if (versions.tracks_revision) return false;
+  const bool is_pinned = !view.version.integrity.empty();
   return all_workers_asked(world) && (is_pinned || !view.has_resolver);
 }
 
 void plan_resolution(const ModelWorld& world, ModelPlan& plan, SteadyTime now) {
-  const bool awaits_revision = tracks_revision(world) && plan.target.revision.empty();
-  if (!awaits_revision && !world.source.integrity.empty() && plan.target.digest.empty())
-    plan.target.digest = digest_of_current_copy(world, plan);
+  const bool awaits_revision = plan.versions.is_unresolved();
+  ModelVersion& wanted = plan.versions.wanted;
+  if (!awaits_revision && !wanted.integrity.empty() && wanted.digest.empty())
+    wanted.digest = digest_of_current_copy(world, plan);
   schedule_resolve(world, plan, now);
   for (Verdict& verdict : plan.verdicts) {
     if (!verdict.step) continue;

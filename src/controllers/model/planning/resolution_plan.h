@@ -7,10 +7,13 @@
 namespace dynamod::controllers::model {
 
 // Whether a pending dynamod.dev/reconcile needs no further resolve, so that this plan completes it.
-[[nodiscard]] bool completes_request(const ModelWorld& world);
+[[nodiscard]] bool completes_request(const ModelWorld& world, const Versions& versions);
 
-// Requires plan.target, plan.handles_request and plan.verdicts. Sets plan.resolves, takes a missing
-// plan.target.digest from a current copy, makes failed loads due for a request, and removes the
+// Has spec.source resolved, unless that is under way.
+void resolve_source(const ModelWorld& world, ModelPlan& plan);
+
+// Requires plan.versions, plan.handles_request and plan.verdicts. Adds to plan.resolves, takes a missing
+// digest of the wanted version from a current copy, makes failed loads due for a request, and removes the
 // loads from the verdicts while the source is unresolved.
 void plan_resolution(const ModelWorld& world, ModelPlan& plan, SteadyTime now);
 

@@ -61,7 +61,7 @@ RevisionChanges plan_revisions(const kinds::DynamoModel& model, const kinds::Pas
     existing.erase(existing.begin());
   }
   const auto is_repeated = [&](const SourceRevision& one) {
-    return one.data.source == replaced.source;
+    return one.data.source.has_content_of(replaced.source);
   };
   const auto last_good =
       replaced.served ? existing.end() : std::ranges::find_if(existing, [&](const auto& one) {

@@ -49,7 +49,7 @@ ModelWorld described_world(const kinds::DynamoModel& model, std::vector<Endpoint
   const ModelBuilder builder(model);
   ModelWorld world = world_of(builder, applied_for(builder), std::move(endpoints));
   world.source = describe_source({}, model, world.applied);
-  world.applied->integrity = world.source.integrity;
+  world.applied->integrity = world.source.version.integrity;
   world.applied->revision = revision;
   return world;
 }
@@ -90,7 +90,7 @@ TEST(JudgeTerms, AnAgentThatConfirmsALoadWithoutItsTermsIsNotAskedAgainAtOnce) {
   ModelWorld world =
       described_world(model_from({.digest = digest_of_digit('1')}), {agent_with("w-0", {})});
   AdapterView& adapter = world.endpoints[0].adapters["x"];
-  adapter.amended = CopyTerms{.source = world.source.terms};
+  adapter.amended = CopyTerms{.source = world.source.version.terms};
   adapter.called_at = kNow;
   const ModelPlan plan = plan_model(world, kPlanTime);
   EXPECT_EQ(plan.verdicts[0].reason, lora::EndpointReason::kLoadFailed);
@@ -107,18 +107,18 @@ TEST(Target, AnEditedAnnotationCannotStandInForASignature) {
                                                  .source_hash = source_hash(kTermsUri),
                                                  .revision = "signed",
                                                  .digest = digest_of_digit('1'),
-                                                 .integrity = world.source.integrity};
+                                                 .integrity = world.source.version.integrity};
   world = described_world(model, {}, "unsigned");
   world.placement = PlacementView{.groups = {0}, .routing = Routing::kPresent};
   const ModelPlan plan = plan_model(world, kPlanTime);
-  EXPECT_TRUE(plan.resolves);
+  EXPECT_EQ(plan.resolves.size(), 1U);
   EXPECT_EQ(accepted_version(world, plan), model.status.accepted);
 }
 
 void refuse_revision(ModelWorld& world, const std::string& revision) {
   world.endpoints[0].adapters["x"].failed =
       FailedOperation{{.source = source_hash(kTermsUri),
-                       .terms = {.revision = revision, .source = world.source.terms}},
+                       .terms = {.revision = revision, .source = world.source.version.terms}},
                       {lora::EndpointReason::kSourceChanged, "it has moved on"},
                       kNow + std::chrono::seconds(30)};
 }
@@ -140,12 +140,12 @@ TEST(Target, KeepsItsRevisionWhileTheVerifiedDigestIsTheSame) {
         kinds::AcceptedVersion{.source_hash = source_hash(kTermsUri),
                                .revision = "r1",
                                .digest = digest_of_digit('1'),
-                               .integrity = described_world(model, {}).source.integrity};
+                               .integrity = described_world(model, {}).source.version.integrity};
     ModelWorld world = described_world(model, {worker("w-0")}, "r1");
     world.source.resolution = {
         .revision = "r2", .digest = digest_of_digit(row.digest), .answered_request = row.request};
     if (row.is_gone) refuse_revision(world, "r1");
-    EXPECT_EQ(target_of(world).revision, row.revision) << &row - cases;
+    EXPECT_EQ(read_versions(world).wanted.revision, row.revision) << &row - cases;
   }
 }
 
@@ -232,7 +232,7 @@ TEST(DescribeSource, AnUnrelatedRuleConcernsNoModel) {
   two.cluster.allow->emplace_back("s3://c/");
   EXPECT_FALSE(policy_change_concerns(one, two, model_from({})));
   EXPECT_TRUE(policy_change_concerns({}, two, model_from({})));
-  EXPECT_FALSE(describe_source(one, model_from({}), std::nullopt).needs_agent);
+  EXPECT_FALSE(describe_source(one, model_from({}), std::nullopt).version.needs_agent);
 }
 
 TEST(SourceStatus, ReportsDifferentDigestsOnlyOutsideARollout) {

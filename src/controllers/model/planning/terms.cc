@@ -3,17 +3,21 @@
 
 namespace dynamod::controllers::model {
 
-CopyTerms copy_terms(const ModelWorld& world, const ModelPlan& plan) {
+CopyTerms copy_terms(const ModelWorld& world, const ModelVersion& version,
+                     const EndpointView& endpoint) {
+  // Behind a gateway, a terminating worker serves for as long as it has the only copy. An agent
+  // shows its versioned names before a gateway has connected.
+  const worker::WorkerTraits& traits = endpoint.traits;
   return {.uid = world.model->metadata.uid,
-          .revision = plan.target.revision,
-          .moves = is_placed(*world.model),
-          .source = world.source.terms};
+          .revision = version.revision,
+          .moves = is_placed(*world.model) || traits.has_gateway || traits.holds_versions,
+          .source = version.terms};
 }
 
 void plan_amendments(const ModelWorld& world, ModelPlan& plan, SteadyTime now) {
   const kinds::DynamoModel& model = *world.model;
-  if (tracks_revision(world) && plan.target.revision.empty()) return;
-  const CopyTerms terms = copy_terms(world, plan);
+  const Versions& versions = plan.versions;
+  if (versions.is_unresolved()) return;
   for (std::size_t i = 0; i < world.endpoints.size(); ++i) {
     const EndpointView& endpoint = world.endpoints[i];
     if (!endpoint.traits.reads_uids || !endpoint.should_hold ||
@@ -22,18 +26,21 @@ void plan_amendments(const ModelWorld& world, ModelPlan& plan, SteadyTime now) {
     const AdapterView& adapter = endpoint.adapter(model.spec.model_name);
     const auto& told = adapter.told;
     if (adapter.running || !told || told->state != worker::AdapterState::kLoaded) continue;
+    CopyTerms terms = copy_terms(world, versions.wanted, endpoint);
+    // Without a revision, the agent would read the source again.
+    if (terms.revision.empty() && terms.uid == told->uid) terms.revision = told->revision;
     const bool agrees = terms.uid == told->uid && terms.moves == told->moves &&
-                        (terms.revision.empty() || terms.revision == told->revision);
+                        terms.revision == told->revision;
     if (agrees || adapter.amended == terms) continue;
     if (adapter.failed && adapter.failed->retry_at > now) {
       wake_at(plan, adapter.failed->retry_at);
       continue;
     }
-    const std::string& uri = model.spec.source->uri;
     plan.actions.push_back({.pod_uid = endpoint.pod_uid,
                             .name = model.spec.model_name,
-                            .uri = uri,
-                            .source = source_hash(uri),
+                            .uri = versions.wanted.uri,
+                            .source = versions.wanted.source,
+                            .terms = std::move(terms),
                             .amends = true});
   }
 }

@@ -6,8 +6,9 @@
 
 namespace dynamod::controllers::model {
 
-// The terms of the plan's loads.
-[[nodiscard]] CopyTerms copy_terms(const ModelWorld& world, const ModelPlan& plan);
+// The terms of a load of `version` on this worker.
+[[nodiscard]] CopyTerms copy_terms(const ModelWorld& world, const ModelVersion& version,
+                                   const EndpointView& endpoint);
 
 // Repeats the load of each copy that an agent keeps under other terms, once. The agent does not
 // reload it unless the revision differs.

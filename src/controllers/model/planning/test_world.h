@@ -168,6 +168,8 @@ inline ModelWorld world_of(const ModelBuilder& model, std::optional<Applied> app
   ModelWorld world;
   world.model = std::make_shared<kinds::DynamoModel>(model.get());
   world.applied = std::move(applied);
+  if (const auto& source = model.get().spec.source)
+    world.source.version = {.source = source_hash(source->uri), .uri = source->uri};
   world.services = endpoints.empty() ? 0 : 1;
   if (world.applied) world.owned_names = world.applied->names;
   for (const EndpointBuilder& endpoint : endpoints) world.endpoints.push_back(endpoint.get());

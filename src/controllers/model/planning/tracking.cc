@@ -25,7 +25,8 @@ std::optional<ModelSource> valid_source(const ModelWorld& world) {
 
 bool is_accepted_on_demand(const DynamoModel& model, const ModelSource& source) {
   const auto& accepted = model.status.accepted;
-  return is_on_demand(model) && accepted && !accepted->revision.empty() &&
+  return accepted && !accepted->revision.empty() &&
+         accepted->policy.value_or(model.spec.policy()) == kinds::PlacementPolicy::kOnDemand &&
          accepted->source_hash == source_hash(source.uri);
 }
 
@@ -63,7 +64,8 @@ bool have_gateways_switched(const DynamoModel& model, const HistoryRecord& recor
 }
 
 // Returns "" if no agent has reported one, or if they disagree.
-std::string served_digest(const DynamoModel& model, const ModelSource& source) {
+std::string served_digest(const ModelWorld& world, const ModelSource& source) {
+  const DynamoModel& model = *world.model;
   if (!source.digest.empty()) return source.digest;
   const std::string text = lora::source_text(source.uri);
   std::string digest;
@@ -74,7 +76,12 @@ std::string served_digest(const DynamoModel& model, const ModelSource& source) {
   }
   const auto& accepted = model.status.accepted;
   const bool is_accepted = accepted && accepted->source_hash == source_hash(source.uri);
-  return digest.empty() && is_accepted ? accepted->digest : digest;
+  if (!digest.empty() || !is_accepted) return digest;
+  const auto copy = std::ranges::find_if(world.demand, [&](const DemandReport& report) {
+    return !report.digest.empty() && !report.revision.empty() &&
+           report.revision == accepted->revision;
+  });
+  return copy == world.demand.end() ? accepted->digest : copy->digest;
 }
 
 void replace_source(HistoryRecord& record, std::optional<ModelSource> source,
@@ -82,7 +89,8 @@ void replace_source(HistoryRecord& record, std::optional<ModelSource> source,
   if (record.served) record.last_good = std::move(record.source);
   record.source = std::move(source);
   record.generation = generation;
-  record.served = record.source && record.source == record.last_good;
+  record.served =
+      record.source && record.last_good && record.source->has_content_of(*record.last_good);
   if (record.served) record.last_good.reset();
 }
 
@@ -115,11 +123,13 @@ HistoryView describe_history(const ModelWorld& world, const kinds::SourcePolicy&
   }
   HistoryRecord& record = *view.record;
   record.served = has_served(world, record);
-  if (record.source != source) {
+  if (record.source && source && record.source->has_content_of(*source)) {
+    record.source = std::move(source);
+  } else if (record.source != source) {
     if (record.source) {
       record.served = record.served || have_gateways_switched(model, record);
       view.replaced = kinds::PastSource{.source = *record.source, .served = record.served};
-      if (record.served) view.replaced->digest = served_digest(model, *record.source);
+      if (record.served) view.replaced->digest = served_digest(world, *record.source);
     }
     replace_source(record, std::move(source), model.metadata.generation);
   }
@@ -128,7 +138,7 @@ HistoryView describe_history(const ModelWorld& world, const kinds::SourcePolicy&
 }
 
 bool is_rolled_out(const ModelWorld& world, const ModelPlan& plan) {
-  if (tracks_revision(world) && plan.target.revision.empty()) return false;
+  if (plan.versions.is_unresolved() || plan.update.holds_back()) return false;
   bool has_copy = false;
   for (std::size_t i = 0; i < world.endpoints.size(); ++i) {
     const EndpointView& endpoint = world.endpoints[i];

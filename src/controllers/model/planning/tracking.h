@@ -14,7 +14,7 @@ namespace dynamod::controllers::model {
                                            const std::optional<HistoryRecord>& unstored = {});
 
 // Whether every worker that answers and should hold the spec's version does, and there is one.
-// An OnDemand model without kept copies only has to be resolved.
+// An OnDemand model without kept copies has to be resolved, and to pass its trial.
 [[nodiscard]] bool is_rolled_out(const ModelWorld& world, const ModelPlan& plan);
 
 // Sets `write_history`. Call it when the rest of the plan is complete.

@@ -49,7 +49,7 @@ NameUnload plan_unload(const std::string& name, const std::vector<EndpointView>&
     const bool unloading = adapter.running && adapter.running->kind == Operation::Kind::kUnload;
     // A load in flight is followed by the unload in the worker's own queue; one that may run unseen
     // shows in the list.
-    const bool to_unload = adapter.listed || adapter.running;
+    const bool to_unload = adapter.listed || adapter.running || (adapter.told && adapter.told->is_busy);
     if (!to_unload && adapter.load.deadline()) wake_at(*adapter.load.deadline());
     if (!can_be_called || unloading || !to_unload) continue;
     if (adapter.failed && adapter.failed->operation.kind == Operation::Kind::kUnload &&

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "base/text/timestamp.h"
-#include "controllers/model/status/writes.h"
+#include "controllers/model/state/pod_conditions.h"
 #include "kinds/model/dynamo_model.h"
 
 namespace dynamod::controllers::model {

@@ -8,6 +8,8 @@
 #include "base/text/duration.h"
 #include "base/text/hash.h"
 #include "controllers/model/state/record.h"
+#include "kinds/model/canary_validation.h"
+#include "kinds/model/reasons.h"
 #include "kinds/model/source_validation.h"
 
 namespace dynamod::controllers::model {
@@ -18,12 +20,12 @@ std::string hash_or_empty(std::string_view text) {
   return text.empty() ? "" : sha256_hex(text);
 }
 
-// `allowed_uri` is the spec's URI, or "" if the policy denies the spec. Only the prefixes of that
-// URI are renewed in the status.
+// `allowed_source` is the hash of the spec's URI, or "" if the policy denies the spec. Only the
+// prefixes of that URI are renewed in the status.
 bool allows_location(const kinds::SourceRules& rules, const kinds::AcceptedVersion& accepted,
-                     std::string_view allowed_uri) {
+                     std::string_view allowed_source) {
   if (!rules.allow) return true;
-  if (!allowed_uri.empty() && accepted.source_hash == source_hash(allowed_uri)) return true;
+  if (!allowed_source.empty() && accepted.source_hash == allowed_source) return true;
   const auto is_listed = [&](const std::string& prefix) {
     return std::ranges::find(*rules.allow, prefix) != rules.allow->end();
   };
@@ -42,37 +44,70 @@ bool meets_signature_rules(const kinds::SourceRules& rules,
 
 }  // namespace
 
+Result<ModelVersion> describe_version(const kinds::SourcePolicy& policy,
+                                      const std::string& name_space,
+                                      const kinds::ModelSource& source) {
+  TRY(lora::SourceTerms terms, kinds::source_terms(policy, name_space, source));
+  ModelVersion version{
+      .source = source_hash(source.uri),
+      .integrity = lora::integrity_hash(terms),
+      .uri = source.uri,
+      .signers_hash = hash_or_empty(kinds::source_rules(policy, name_space).signers),
+      .needs_agent = needs_enforcement(terms) || kinds::has_agent_only_scheme(source.uri)};
+  version.terms = share_terms(std::move(terms));
+  return version;
+}
+
+// The spec is validated here too, because the webhook may have been unreachable.
+CanaryView describe_canary(const kinds::SourcePolicy& policy, const kinds::DynamoModel& model) {
+  const auto rejected = [](std::string_view reason, std::string message) {
+    return CanaryView{.rejection = Obstacle{std::string(reason), std::move(message)}};
+  };
+  kube::Verdict verdict;
+  kinds::check_canary(model.spec, verdict);
+  if (!verdict.ok())
+    return rejected(kinds::reason::kInvalidSpec, kube::problems_text(verdict.problems));
+  const kinds::ModelSource& source = model.spec.canary->source;
+  if (model.spec.source && kinds::is_same_source(*model.spec.source, source)) {
+    return rejected(kinds::reason::kSameSource,
+                    "spec.canary.source is the same as spec.source: remove spec.canary, use "
+                    "another URI, or pin both to different digests");
+  }
+  Result<ModelVersion> version = describe_version(policy, model.metadata.ns, source);
+  if (version) return {.version = *std::move(version)};
+  return rejected(to_string(lora::EndpointReason::kSourceDenied),
+                  kinds::with_canary_paths("spec.source is denied: " + version.error().message));
+}
+
 SourceView describe_source(const kinds::SourcePolicy& policy, const kinds::DynamoModel& model,
                            const std::optional<Applied>& applied) {
   SourceView view;
   if (model.spec.model_type != kinds::ModelType::kLora) return view;
   const std::optional<kinds::ModelSource>& source = model.spec.source;
-  const kinds::SourceRules rules = kinds::source_rules(policy, model.metadata.ns);
-  Result<lora::SourceTerms> terms = lora::SourceTerms();
-  if (source) terms = kinds::source_terms(policy, model.metadata.ns, *source);
+  Result<ModelVersion> version = ModelVersion();
+  if (source) version = describe_version(policy, model.metadata.ns, *source);
   if (const auto& accepted = model.status.accepted) {
-    const std::string_view uri = source && terms ? std::string_view(source->uri) : "";
-    view.permits_accepted =
-        allows_location(rules, *accepted, uri) && meets_signature_rules(rules, *accepted);
+    const kinds::SourceRules rules = kinds::source_rules(policy, model.metadata.ns);
+    view.permits_accepted = allows_location(rules, *accepted, version ? version->source : "") &&
+                            meets_signature_rules(rules, *accepted);
   }
   if (!source) return view;
+
   view.request = hash_or_empty(model.metadata.annotation(kinds::kReconcileAnnotation));
   if (applied && applied->request == view.request) view.request.clear();
   if (!source->interval.empty()) {
     if (const auto interval = parse_duration(source->interval)) view.interval = *interval;
   }
-  if (!terms) {
-    view.denial = std::move(terms).error().message;
-    // The status goes on describing the copies by the terms under which they were loaded.
-    if (applied) view.integrity = applied->integrity;
+  if (version) {
+    view.version = *std::move(version);
+    view.version.needs_agent |= view.interval.has_value();
     return view;
   }
-  view.integrity = lora::integrity_hash(*terms);
-  view.signers_hash = hash_or_empty(rules.signers);
-  view.needs_agent =
-      needs_enforcement(*terms) || view.interval || kinds::has_agent_only_scheme(source->uri);
-  if (*terms != lora::SourceTerms())
-    view.terms = std::make_shared<const lora::SourceTerms>(*std::move(terms));
+  view.denial = std::move(version).error().message;
+  // The status goes on describing the copies by the terms under which they were loaded.
+  view.version = {.source = source_hash(source->uri),
+                  .integrity = applied ? applied->integrity : "",
+                  .uri = source->uri};
   return view;
 }
 
@@ -82,7 +117,7 @@ bool policy_change_concerns(const kinds::SourcePolicy& before, const kinds::Sour
   if (model.spec.canary) return true;
   const SourceView old_view = describe_source(before, model, std::nullopt);
   const SourceView new_view = describe_source(now, model, std::nullopt);
-  return old_view.denial != new_view.denial || !same_terms(old_view.terms, new_view.terms) ||
+  return old_view.denial != new_view.denial || !same_terms(old_view.version.terms, new_view.version.terms) ||
          old_view.permits_accepted != new_view.permits_accepted;
 }
 

@@ -10,6 +10,15 @@
 
 namespace dynamod::controllers::model {
 
+// Without a revision. The error says why the policy denies the source.
+[[nodiscard]] Result<ModelVersion> describe_version(const kinds::SourcePolicy& policy,
+                                                    const std::string& name_space,
+                                                    const kinds::ModelSource& source);
+
+// Everything but `resolution`. Requires spec.canary, which need not be valid.
+[[nodiscard]] CanaryView describe_canary(const kinds::SourcePolicy& policy,
+                                         const kinds::DynamoModel& model);
+
 // Everything but `resolution` and `has_resolver`. The spec need not be valid.
 [[nodiscard]] SourceView describe_source(const kinds::SourcePolicy& policy,
                                          const kinds::DynamoModel& model,

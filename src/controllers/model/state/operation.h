@@ -5,6 +5,8 @@
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <utility>
+#include <vector>
 
 #include "base/system/clock.h"
 #include "base/text/text.h"
@@ -15,6 +17,11 @@ namespace dynamod::controllers::model {
 
 // One model's operations share them. Null if there are none.
 using TermsPtr = std::shared_ptr<const lora::SourceTerms>;
+
+[[nodiscard]] inline TermsPtr share_terms(lora::SourceTerms terms) {
+  if (terms == lora::SourceTerms()) return nullptr;
+  return std::make_shared<const lora::SourceTerms>(std::move(terms));
+}
 
 [[nodiscard]] inline bool same_terms(const TermsPtr& a, const TermsPtr& b) {
   return a == b || (a && b && *a == *b);
@@ -36,6 +43,12 @@ struct CopyTerms {
     return a.uid == b.uid && a.revision == b.revision && a.moves == b.moves &&
            same_terms(a.source, b.source);
   }
+};
+
+// Where an agent can get a version's files without its source; see worker::LoadRequest.
+struct PeerHints {
+  std::string digest = {};
+  std::vector<std::string> peers = {};
 };
 
 struct Operation {
@@ -61,6 +74,7 @@ struct Operation {
   // update in place.
   bool falls_back = false;
   std::size_t update = 0;  // of a load; see update_id()
+  std::shared_ptr<const PeerHints> hints = {};
 
   [[nodiscard]] bool loads() const { return kind != Kind::kUnload; }
 

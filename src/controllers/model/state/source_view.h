@@ -6,11 +6,12 @@
 #include <optional>
 #include <string>
 
-#include "controllers/model/state/operation.h"
+#include "controllers/model/state/placement_view.h"
+#include "controllers/model/state/version.h"
 
 namespace dynamod::controllers::model {
 
-// This process's attempts to resolve the source in the spec, under its current terms.
+// This process's attempts to resolve a source in the spec, under its current terms.
 struct Resolution {
   std::string revision = {};             // of the last success; "" if there was none
   std::string digest = {};               // likewise, if the terms have a digest or trust
@@ -23,19 +24,33 @@ struct Resolution {
   bool is_running = false;               // or queued
 };
 
+struct ResolveCall {
+  Track track = Track::kWanted;
+  ModelVersion version = {};
+  std::optional<Duration> interval = {};  // also the longest wait after a failure
+  std::string request = {};
+  bool is_fresh = false;  // earlier results are discarded, and so is a call in flight
+  // Set if an agent may answer from its cache. The agents in `peers` are then asked in turn.
+  std::optional<PeerHints> cached_at = {};
+};
+
 struct SourceView {
-  TermsPtr terms = {};                     // null if there are none
-  std::string integrity = {};              // what a current copy reports; see lora::integrity_hash
-  std::string signers_hash = {};           // of the policy's signers; "" if it has none
+  ModelVersion version = {};               // of spec.source, without a revision
   std::optional<std::string> denial = {};  // why the policy forbids the source
   std::optional<Duration> interval = {};
   // A hash of the annotation dynamod.dev/reconcile, until it has been acted on.
   std::string request = {};
-  bool needs_agent = false;      // one that enforces terms
   bool permits_accepted = true;  // the policy allows further loads of the stored accepted version
-  // A suitable agent answers. Known only while a request is pending, and for an OnDemand model that
-  // needs the agent.
+  // A suitable agent answers. Known only while a request or a new Secret is pending, and for an
+  // OnDemand model that needs the agent.
   bool has_resolver = false;
+  Resolution resolution = {};
+};
+
+struct CanaryView {
+  ModelVersion version = {};  // of spec.canary.source, without a revision
+  // Why spec.canary cannot be used: it is invalid or denied, or has the stable source.
+  std::optional<Obstacle> rejection = {};
   Resolution resolution = {};
 };
 

@@ -3,7 +3,6 @@
 
 #include <algorithm>
 
-#include "controllers/model/status/status_pacing.h"
 #include "kube/condition.h"
 
 namespace dynamod::controllers::model {

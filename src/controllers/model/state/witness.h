@@ -10,6 +10,9 @@
 
 namespace dynamod::controllers::model {
 
+// A status with fewer endpoints (about 11 kB) is never paced.
+inline constexpr std::size_t kLargeStatusEndpoints = 32;
+
 // What the stored status says of the endpoint's pod; null when it says nothing of this pod.
 [[nodiscard]] const kinds::ModelEndpoint* find_seen(const kinds::DynamoModelStatus& status,
                                                     const EndpointView& endpoint);

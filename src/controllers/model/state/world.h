@@ -18,6 +18,7 @@
 #include "controllers/model/state/applied.h"
 #include "controllers/model/state/served_models.h"
 #include "controllers/model/state/source_view.h"
+#include "controllers/model/state/trial.h"
 #include "kinds/model/dynamo_model.h"
 #include "kube/validation.h"
 #include "protocol/lora/endpoint_reason.h"
@@ -71,7 +72,7 @@ struct EndpointView {
   std::map<std::string, AdapterView> adapters;  // by name: the wanted one and those held
   worker::WorkerTraits traits;
   std::uint64_t group = 0;  // for a placed model; see FleetWorker
-  std::optional<SteadyTime> terminating_since;  // likewise
+  std::optional<SteadyTime> terminating_since;  // as far as this process has seen
 
   // This process has asked it, and got an answer or none: until then nothing new is known of it.
   [[nodiscard]] bool asked() const { return !callable || listed_once || contact.has_value(); }
@@ -105,6 +106,11 @@ struct ModelWorld {
   std::optional<PlacementView> placement;  // if is_placed(*model)
   std::shared_ptr<const ServedModels> served;  // in its namespace; null while it has endpoints
   SourceView source;
+  CanaryView canary;  // if the spec has one
+  // All endpoints of the base model, by pod name. Null for an All model that needs no trial.
+  std::shared_ptr<const std::vector<TrialWorker>> workers;
+  std::vector<DemandReport> demand;
+  std::map<Track, TrialProgress> trials;
   HistoryView history;
   // This process saw the object before any operator had written to it.
   bool known_since_creation = false;

@@ -6,7 +6,6 @@
 
 #include <fmt/format.h>
 
-#include "controllers/model/status/status_size.h"
 #include "kube/condition.h"
 
 namespace dynamod::controllers::model {
@@ -16,12 +15,12 @@ namespace {
 // Flux reads this condition and not CanaryReady, and would otherwise call the model current.
 constexpr std::string_view kReconcilingCondition = "Reconciling";
 
-std::optional<ModelEvent> canary_event(const kinds::DynamoModel& model, const CanaryPlan& plan,
+std::optional<ModelEvent> canary_event(const kinds::DynamoModel& model, const CanaryResult& plan,
                                        const kinds::DynamoModelStatus& next) {
   const kinds::CanaryStatus before = model.status.canary.value_or(kinds::CanaryStatus());
   const auto& was = before.accepted;
   const auto is_canary = [&](const std::optional<kinds::AcceptedVersion>& stable) {
-    return was && stable && has_same_content(*was, *stable);
+    return was && stable && has_same_source(from_status(*was), from_status(*stable));
   };
   if (is_canary(next.accepted) && !is_canary(model.status.accepted))
     return ModelEvent{false, "CanaryPromoted", "The canary has become the stable version"};
@@ -35,7 +34,7 @@ std::optional<ModelEvent> canary_event(const kinds::DynamoModel& model, const Ca
   }
   if (plan.state != CanaryState::kServing) return std::nullopt;
   const kinds::CanaryStatus& now = *plan.status;
-  if (!was || !has_same_content(*was, *now.accepted) || was->revision != now.accepted->revision) {
+  if (!was || compare(from_status(*was), from_status(*now.accepted)) != Match::kSame) {
     return ModelEvent{false, "CanaryReady",
                       fmt::format("The canary is loaded, and gets {} % of the requests{}{}",
                                   now.weight, now.digest.empty() ? "" : ": ", now.digest)};
@@ -46,7 +45,7 @@ std::optional<ModelEvent> canary_event(const kinds::DynamoModel& model, const Ca
                                 before.weight)};
 }
 
-void put_canary_conditions(const kinds::DynamoModel& model, const CanaryPlan& plan, WallTime now,
+void put_canary_conditions(const kinds::DynamoModel& model, const CanaryResult& plan, WallTime now,
                            std::vector<kube::Condition>& conditions) {
   const auto put = [&](std::string_view type, bool is_true, std::string message) {
     kube::Condition condition;
@@ -70,12 +69,10 @@ void put_canary_conditions(const kinds::DynamoModel& model, const CanaryPlan& pl
 
 }  // namespace
 
-void report_canary(const kinds::DynamoModel& model, const CanaryPlan& plan, WallTime now,
+void report_canary(const kinds::DynamoModel& model, const CanaryResult& plan, WallTime now,
                    ModelReport& report) {
   report.status.canary = plan.status;
   put_canary_conditions(model, plan, now, report.status.conditions);
-  const bool is_invalid = plan.reason == "InvalidSpec";  // the user must read all problems
-  if (is_on_demand(model) && !is_invalid) fit_on_demand_status(report.status);
   if (report.premature) return;
   report.urgent |= !routes_alike(model.status.canary, plan.status);
   std::optional<ModelEvent> event = canary_event(model, plan, report.status);

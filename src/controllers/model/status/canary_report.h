@@ -1,14 +1,13 @@
 // Adds a canary's status, condition and events to its model's report. Pure.
 #pragma once
 
-#include "controllers/model/planning/canary_plan.h"
 #include "controllers/model/status/report.h"
 
 namespace dynamod::controllers::model {
 
 // The events follow from the difference to the stored status, so a restart repeats none. It never
 // changes another condition's status or reason.
-void report_canary(const kinds::DynamoModel& model, const CanaryPlan& plan, WallTime now,
+void report_canary(const kinds::DynamoModel& model, const CanaryResult& plan, WallTime now,
                    ModelReport& report);
 
 // Whether gateways see no difference between the two.

@@ -7,6 +7,8 @@
 
 #include <fmt/format.h>
 
+#include "controllers/model/status/source_status.h"
+
 namespace dynamod::controllers::model {
 
 namespace {
@@ -21,8 +23,28 @@ bool is_stopped(const ModelWorld& world) {
 }
 
 // The endpoints of a Replicas model report this themselves.
-bool awaits_first_revision(const ModelWorld& world) {
-  return is_on_demand(*world.model) && is_unresolved(world);
+bool awaits_source(const ModelWorld& world, const ModelPlan& plan) {
+  return is_on_demand(*world.model) && (plan.versions.is_unresolved() || plan.versions.awaits_secret);
+}
+
+// Nobody waits for an update that an interval has found, and the accepted version serves meanwhile.
+bool is_unattended(const kinds::DynamoModel& model) {
+  return model.status.observed_generation == model.metadata.generation &&
+         !has_unreported_request(model) && !model.spec.source->interval.empty() &&
+         std::ranges::any_of(model.status.conditions, [](const kube::Condition& condition) {
+           return condition.type == kinds::kEndpointsReadyCondition &&
+                  condition.status == kube::ConditionStatus::kTrue;
+         });
+}
+
+PlacedCondition trial_condition(const UpdateTrial& trial) {
+  if (trial.state == UpdateTrial::State::kPending) {
+    return {.reason = std::string(to_string(lora::EndpointReason::kLoading)),
+            .message = "A worker loads the new version, and the previous one serves until then"};
+  }
+  return {.reason = std::string(to_string(trial.failure.reason)),
+          .message = "The new version cannot be loaded: " + trial.failure.message,
+          .scope = Scope::kModel};
 }
 
 // A copy that is being replaced counts until it goes, so a move does not change the conditions.
@@ -41,12 +63,12 @@ bool has_all_copies(const ModelWorld& world, const ModelPlan& plan) {
 bool has_pending_change(const ModelWorld& world, const ModelPlan& plan) {
   const PlacementView& view = *world.placement;
   const auto assigned = std::ranges::count_if(world.endpoints, &EndpointView::should_hold);
-  return awaits_first_revision(world) || !has_all_copies(world, plan) ||
+  return awaits_source(world, plan) || (is_on_demand(*world.model) && plan.versions.is_update) || !has_all_copies(world, plan) ||
          std::cmp_greater(assigned, view.copies * view.groups.size());
 }
 
 PlacedCondition unresolved_condition(const SourceView& source) {
-  if (source.needs_agent && !source.has_resolver) {
+  if (source.version.needs_agent && !source.has_resolver) {
     return {.reason = std::string(to_string(lora::EndpointReason::kAgentRequired)),
             .message = "This source needs a newer dynamod agent: upgrade the workers' agents",
             .scope = Scope::kModel};
@@ -106,7 +128,8 @@ std::optional<PlacedCondition> placed_condition(const ModelWorld& world, const M
                                "The copies are not as the spec says, and stay as they are "
                                "until spec.suspend is removed"};
   }
-  if (awaits_first_revision(world)) return unresolved_condition(world.source);
+  if (awaits_source(world, plan)) return unresolved_condition(world.source);
+  if (plan.update.holds_back() && !is_unattended(*world.model)) return trial_condition(plan.update);
   if (view.shortage) return blocked_by(*view.shortage, Scope::kModel);
   if (view.copies == 0 && !is_on_demand(*world.model))
     return PlacedCondition{.reason = "ScaledToZero", .message = "spec.placement.replicas is 0"};
@@ -134,14 +157,19 @@ void set_scale_fields(const ModelWorld& world, kinds::DynamoModelStatus& status)
   }
 }
 
-std::optional<SteadyTime> awaits_resolution(const ModelWorld& world, SteadyTime now) {
-  const PlacementView& view = *world.placement;
-  const Resolution& resolution = world.source.resolution;
+std::optional<SteadyTime> awaits_agent(const ModelWorld& world, const ModelPlan& plan,
+                                       SteadyTime now) {
   if (is_stopped(world) || is_halted(world) || world.discovery_failure) return std::nullopt;
-  if (!awaits_first_revision(world) || view.groups.empty() || view.obstacle || resolution.failure)
+  if (is_on_demand(*world.model) && (world.placement->groups.empty() || world.placement->obstacle))
     return std::nullopt;
-  const SteadyTime until = resolution.since.value_or(now) + kResolveQuietFor;
-  return now < until ? std::optional(until) : std::nullopt;
+  const Resolution& resolution = world.source.resolution;
+  SteadyTime since = plan.update.since;
+  if (plan.update.state != UpdateTrial::State::kPending) {
+    if (resolution.failure || !(awaits_source(world, plan) || plan.versions.awaits_secret))
+      return std::nullopt;
+    since = resolution.since.value_or(now);
+  }
+  return now < since + kResolveQuietFor ? std::optional(since + kResolveQuietFor) : std::nullopt;
 }
 
 }  // namespace dynamod::controllers::model

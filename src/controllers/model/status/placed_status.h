@@ -1,5 +1,5 @@
-// The parts of a status that differ for Replicas and OnDemand models. Pure. All functions require
-// world.placement.
+// The parts of a status that differ for Replicas and OnDemand models. Pure. All functions but the last
+// require world.placement.
 #pragma once
 
 #include <optional>
@@ -36,7 +36,8 @@ struct PlacedCondition {
 // Sets `replicas` and `selector`.
 void set_scale_fields(const ModelWorld& world, kinds::DynamoModelStatus& status);
 
-// Until when the status waits for the source to be resolved; empty if it does not wait.
-[[nodiscard]] std::optional<SteadyTime> awaits_resolution(const ModelWorld& world, SteadyTime now);
+// Until when the status waits for a resolve or a trial; empty if it does not wait.
+[[nodiscard]] std::optional<SteadyTime> awaits_agent(const ModelWorld& world, const ModelPlan& plan,
+                                                     SteadyTime now);
 
 }  // namespace dynamod::controllers::model

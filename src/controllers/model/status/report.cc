@@ -6,11 +6,13 @@
 
 #include <fmt/format.h>
 
-#include "controllers/model/planning/accepted.h"
+#include "controllers/model/status/canary_report.h"
+#include "controllers/model/status/degraded.h"
 #include "controllers/model/status/placed_status.h"
 #include "controllers/model/status/status_size.h"
 #include "controllers/model/state/witness.h"
 #include "controllers/model/status/source_status.h"
+#include "kinds/model/reasons.h"
 #include "kube/condition.h"
 #include "protocol/lora/source_uri.h"
 #include "protocol/lora/worker_text.h"
@@ -76,7 +78,7 @@ Shown shown_of(const ModelWorld& world) {
   const auto& source = world.model->spec.source;
   Shown shown{world.model->spec.model_name, source ? lora::source_text(source->uri) : ""};
   if (const auto& version = world.history.last_good; version && version->uri != source->uri) {
-    shown.last_good_hash = source_hash(version->uri);
+    shown.last_good_hash = version->source;
     shown.last_good = lora::source_text(version->uri);
   }
   return shown;
@@ -250,7 +252,11 @@ kinds::DynamoModelStatus make_status(const ModelWorld& world, const ModelPlan& p
       if (world.model->metadata.deleting() ? !owes : !view.is_endpoint) continue;
       const ModelEndpoint* seen = find_seen(world.model->status, view);
       status.endpoints.push_back(report_endpoint(wanted, view, plan.verdicts[i], seen, now));
-      if (plan.verdicts[i].loaded == Loaded::kOther) ++status.outdated_endpoints;
+      const Loaded loaded = plan.verdicts[i].loaded;
+      const bool serves_former_name = loaded == Loaded::kNo && plan.accepted && view.pod_ready &&
+                                      plan.accepted->model_name != wanted.name &&
+                                      view.adapter(plan.accepted->model_name).listed;
+      if (loaded == Loaded::kOther || serves_former_name) ++status.outdated_endpoints;
     }
   }
   for (const ModelEndpoint& endpoint : status.endpoints) {
@@ -258,10 +264,11 @@ kinds::DynamoModelStatus make_status(const ModelWorld& world, const ModelPlan& p
     status.lora_fallback_covered_endpoints += endpoint.lora_fallback_covered ? 1 : 0;
   }
   status.total_endpoints = static_cast<std::int32_t>(status.endpoints.size());
-  status.accepted = accepted_version(world, plan);
+  status.accepted = plan.accepted;
   if (world.placement) set_scale_fields(world, status);
   put_conditions(world, plan, now, status);
   put_source_status(world, plan, now, status);
+  put_degraded(world, plan, now, status);
   return status;
 }
 
@@ -339,6 +346,7 @@ class Announcer {
     announce_shared_batch_slot();
     announce_condition(kinds::kFetchFailedCondition, report_.announced.fetch_failed);
     announce_condition(kinds::kContentDiffersCondition, report_.announced.content_differs);
+    announce_degraded();
     announce_revision();
     const Condition& ready =
         *kube::find_condition(report_.status.conditions, kinds::kEndpointsReadyCondition);
@@ -426,6 +434,17 @@ class Announcer {
     const Condition* condition = kube::find_condition(report_.status.conditions, type);
     if (condition != nullptr && !is_announced) say(std::string(type), true, condition->message);
     is_announced = condition != nullptr;
+  }
+
+  // A failed update that makes the model unready has the events of that.
+  void announce_degraded() {
+    const auto& conditions = report_.status.conditions;
+    const Condition* degraded = kube::find_condition(conditions, kinds::kDegradedCondition);
+    const std::string reason = degraded == nullptr ? "" : degraded->reason;
+    if (std::exchange(report_.announced.degraded, reason) == reason || reason.empty()) return;
+    if (reason != kinds::reason::kUpdateFailed ||
+        kube::is_condition_true(conditions, kinds::kReadyCondition))
+      say(reason, true, degraded->message);
   }
 
   void announce_revision() {
@@ -523,6 +542,8 @@ Announced Announced::from_status(const kinds::DynamoModel& model, WallTime now) 
   announced.stalled = kube::find_condition(conditions, kinds::kStalledCondition) != nullptr;
   announced.fetch_failed =
       kube::find_condition(conditions, kinds::kFetchFailedCondition) != nullptr;
+  if (const Condition* degraded = kube::find_condition(conditions, kinds::kDegradedCondition))
+    announced.degraded = degraded->reason;
   announced.content_differs =
       kube::find_condition(conditions, kinds::kContentDiffersCondition) != nullptr;
   const Condition* ready = kube::find_condition(conditions, kinds::kEndpointsReadyCondition);
@@ -562,13 +583,16 @@ ModelReport report_model(const ModelWorld& world, const ModelPlan& plan, PlanTim
   const bool loads = world.model->spec.model_type == kinds::ModelType::kLora;
   report.premature =
       loads && !all_asked && !world.model->status.conditions.empty() && !world.discovery_failure;
-  if (world.placement && !world.discovery_failure && !world.model->metadata.deleting()) {
-    report.recheck_at = awaits_resolution(world, now.steady);
-    report.premature |= report.recheck_at || world.placement->is_provisional;
+  if (loads && !world.discovery_failure && !world.model->metadata.deleting()) {
+    report.recheck_at = awaits_agent(world, plan, now.steady);
+    report.premature |= report.recheck_at || (world.placement && world.placement->is_provisional);
   }
   if (!report.premature) Announcer(world, plan, now, report).announce();
+  if (world.model->spec.canary || world.model->status.canary)
+    report_canary(*world.model, plan.canary, now.wall, report);
   // Events have the whole message, and so has an invalid spec, whose problems the user must read.
-  if (is_on_demand(*world.model) && world.problems.empty()) fit_on_demand_status(report.status);
+  const bool is_valid = world.problems.empty() && plan.canary.reason != kinds::reason::kInvalidSpec;
+  if (is_on_demand(*world.model) && is_valid) fit_on_demand_status(report.status);
   return report;
 }
 

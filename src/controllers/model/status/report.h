@@ -34,6 +34,7 @@ struct Announced {
   bool shared_batch_slot = false;
   bool fetch_failed = false;
   bool content_differs = false;
+  std::string degraded;  // the condition's reason
 
   [[nodiscard]] static Announced from_status(const kinds::DynamoModel& model, WallTime now);
   friend bool operator==(const Announced&, const Announced&) = default;

@@ -45,9 +45,10 @@ std::optional<Obstacle> fetch_failure(const ModelWorld& world, const ModelPlan& 
                        stored->observed_generation == model.metadata.generation;
     return holds ? std::optional(Obstacle{stored->reason, stored->message}) : std::nullopt;
   }
-  // Without a revision, Ready reports the failure.
-  if (is_on_demand(model) && plan.target.revision.empty()) return std::nullopt;
-  const bool is_retried = world.source.interval || is_unresolved(world);
+  // Ready or Degraded reports these.
+  const Versions& versions = plan.versions;
+  if (versions.awaits_secret || (is_on_demand(model) && versions.is_unresolved())) return std::nullopt;
+  const bool is_retried = world.source.interval || versions.is_unresolved();
   if (!is_retried && resolution.generation != model.metadata.generation) return std::nullopt;
   return Obstacle{std::string(to_string(resolution.failure->reason)),
                   fmt::format("The source cannot be used, so what is loaded stays{}: {}",
@@ -93,27 +94,37 @@ std::optional<Obstacle> content_difference(const ModelWorld& world, const ModelP
 
 }  // namespace
 
+bool has_unreported_request(const kinds::DynamoModel& model) {
+  const std::string_view value = model.metadata.annotation(kinds::kReconcileAnnotation);
+  return !value.empty() &&
+         cut_utf8(value, kHandledRequestBytesMax) != model.status.last_handled_reconcile_at;
+}
+
+void put_problem(const kinds::DynamoModel& model, std::string_view type,
+                 const std::optional<Obstacle>& problem, WallTime now,
+                 kinds::DynamoModelStatus& status) {
+  if (!problem) {
+    std::erase_if(status.conditions, [&](const auto& one) { return one.type == type; });
+    return;
+  }
+  kube::Condition condition;
+  condition.type = type;
+  condition.status = kube::ConditionStatus::kTrue;
+  condition.reason = problem->reason;
+  condition.message = problem->message;
+  condition.observed_generation = model.metadata.generation;
+  kube::set_condition(status.conditions, std::move(condition), now);
+}
+
 void put_source_status(const ModelWorld& world, const ModelPlan& plan, WallTime now,
                        kinds::DynamoModelStatus& status) {
   const kinds::DynamoModel& model = *world.model;
   status.last_handled_reconcile_at = handled_request(world, plan);
   if (world.discovery_failure || model.spec.model_type != kinds::ModelType::kLora) return;
-  const auto put = [&](std::string_view type, std::optional<Obstacle> problem) {
-    if (!problem) {
-      std::erase_if(status.conditions, [&](const auto& one) { return one.type == type; });
-      return;
-    }
-    kube::Condition condition;
-    condition.type = type;
-    condition.status = kube::ConditionStatus::kTrue;
-    condition.reason = std::move(problem->reason);
-    condition.message = std::move(problem->message);
-    condition.observed_generation = model.metadata.generation;
-    kube::set_condition(status.conditions, std::move(condition), now);
-  };
   const bool is_active = !model.metadata.deleting() && !is_stalled(world);
-  put(kinds::kFetchFailedCondition, is_active ? fetch_failure(world, plan) : std::nullopt);
-  put(kinds::kContentDiffersCondition, content_difference(world, plan));
+  put_problem(model, kinds::kFetchFailedCondition,
+              is_active ? fetch_failure(world, plan) : std::nullopt, now, status);
+  put_problem(model, kinds::kContentDiffersCondition, content_difference(world, plan), now, status);
 }
 
 }  // namespace dynamod::controllers::model

@@ -92,7 +92,14 @@ SteadyTime StatusPacer::due(Ticket& ticket, const kinds::DynamoModelStatus& stat
   return std::min(*ticket.changing_at, ticket.quiet_at.value_or(quiet_from));
 }
 
+SteadyTime StatusPacer::health_due(Ticket& ticket, const kinds::DynamoModelStatus& status,
+                                   SteadyTime now) {
+  if (!ticket.health_at) ticket.health_at = health_.reserve(stored_bytes(status), now);
+  return *ticket.health_at;
+}
+
 void StatusPacer::finish(Ticket& ticket, SteadyTime now) {
+  if (ticket.health_at <= now) ticket.health_at.reset();
   if (ticket.changing_at <= now) ticket.changing_at.reset();
   if (ticket.quiet_at <= now) ticket.quiet_at.reset();
   ticket.unchanged_since.reset();

@@ -7,12 +7,10 @@
 #include <optional>
 
 #include "base/system/clock.h"
+#include "controllers/model/state/witness.h"
 #include "kinds/model/dynamo_model.h"
 
 namespace dynamod::controllers::model {
-
-// A status with fewer endpoints (about 11 kB) is never paced.
-inline constexpr std::size_t kLargeStatusEndpoints = 32;
 
 struct ByteRate {
   std::size_t bytes_per_second = 0;
@@ -26,6 +24,8 @@ struct StatusPacingOptions {
   // For models whose endpoints have not changed for `quiet_period`.
   ByteRate quiet = {.bytes_per_second = 512 << 10, .burst_bytes = 512 << 10};
   Duration quiet_period = std::chrono::seconds(20);
+  // For conditions that an outage changes on many models: about 50 OnDemand models a second.
+  ByteRate health = {.bytes_per_second = 100'000, .burst_bytes = 200'000};
 };
 
 // Whether the change from the model's stored status to `next` may wait for the budget. It may if
@@ -56,22 +56,28 @@ class StatusPacer {
   struct Ticket {
     std::optional<SteadyTime> changing_at = {};
     std::optional<SteadyTime> quiet_at = {};
+    std::optional<SteadyTime> health_at = {};
     std::optional<SteadyTime> unchanged_since = {};  // set while a status waits
     std::size_t endpoints_hash = 0;
   };
 
   explicit StatusPacer(StatusPacingOptions options)
-      : changing_(options.changing), quiet_(options.quiet), quiet_period_(options.quiet_period) {}
+      : changing_(options.changing), quiet_(options.quiet), health_(options.health), quiet_period_(options.quiet_period) {}
 
   // Write `status` if the result is not after `now`. Otherwise ask again then, or on a change.
   [[nodiscard]] SteadyTime due(Ticket& ticket, const kinds::DynamoModelStatus& status,
                                SteadyTime now);
+  // As due(), for a change that changes_health().
+  [[nodiscard]] SteadyTime health_due(Ticket& ticket, const kinds::DynamoModelStatus& status,
+                                      SteadyTime now);
+
   // The stored status is current. A reservation in the future is kept for the next change.
   static void finish(Ticket& ticket, SteadyTime now);
 
  private:
   ByteBudget changing_;
   ByteBudget quiet_;
+  ByteBudget health_;
   Duration quiet_period_;
 };
 

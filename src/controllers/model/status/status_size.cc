@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/text/utf8.h"
+#include "kinds/model/reasons.h"
 #include "kube/encode.h"
 
 namespace dynamod::controllers::model {
@@ -21,6 +22,7 @@ void shorten_messages(kinds::DynamoModelStatus& status, std::size_t bytes_min) {
   for (const std::string_view type :
        {kinds::kServicesFoundCondition, kinds::kEndpointsReadyCondition, kinds::kStalledCondition,
         kinds::kContentDiffersCondition, kinds::kFetchFailedCondition, kinds::kCanaryReadyCondition,
+        kinds::kDegradedCondition,
         kinds::kReadyCondition}) {
     const auto found = std::ranges::find(status.conditions, type, &kube::Condition::type);
     if (found == status.conditions.end() || found->message.size() <= bytes_min) continue;

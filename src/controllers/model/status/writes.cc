@@ -49,13 +49,4 @@ json::value status_patch(const kinds::DynamoModelStatus& status) {
   return {{"status", std::move(document)}};
 }
 
-json::value pod_conditions_patch(const kube::Pod& pod, json::array conditions) {
-  const kube::ObjectMeta& metadata = pod.metadata;
-  return {
-      {"apiVersion", "v1"},
-      {"kind", "Pod"},
-      {"metadata", {{"name", metadata.name}, {"namespace", metadata.ns}, {"uid", metadata.uid}}},
-      {"status", {{"conditions", std::move(conditions)}}}};
-}
-
 }  // namespace dynamod::controllers::model

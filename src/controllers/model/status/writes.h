@@ -5,7 +5,6 @@
 
 #include "base/document/json.h"
 #include "controllers/model/planning/plan.h"
-#include "kube/pod.h"
 
 namespace dynamod::controllers::model {
 
@@ -18,9 +17,5 @@ namespace dynamod::controllers::model {
 
 // JSON merge patch of the whole status: what the new one leaves out is taken away.
 [[nodiscard]] json::value status_patch(const kinds::DynamoModelStatus& status);
-
-// The object to apply to pods/status, server-side: of the pod's conditions, those that the field
-// manager owns.
-[[nodiscard]] json::value pod_conditions_patch(const kube::Pod& pod, json::array conditions);
 
 }  // namespace dynamod::controllers::model

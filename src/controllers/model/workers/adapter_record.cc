@@ -63,6 +63,14 @@ void on(Transition& next, const event::Started& started, const RecordTimes& time
       record.current->kind == Operation::Kind::kLoad ? Phase::kLoading : Phase::kUnloading;
 }
 
+void on(Transition& next, const event::Superseded& /*superseded*/, const RecordTimes& times) {
+  AdapterRecord& record = next.record;
+  DYN_ASSERT(record.phase == Phase::kLoading);
+  record.phase = Phase::kIdle;
+  record.current.reset();
+  record.load = PendingLoad::unanswered(times.now + times.load_limit);
+}
+
 void on(Transition& next, const event::Unloaded& /*unloaded*/, const RecordTimes& /*times*/) {
   DYN_ASSERT(next.record.is_unloading());
   next.record.unload_may_run = false;
@@ -139,18 +147,25 @@ void on(Transition& next, const event::Listed& list, const RecordTimes& times) {
   if (record.phase == Phase::kConfirming && is_after_call) confirm(next, times);
 }
 
-void on(Transition& next, const event::Reported& reported, const RecordTimes& /*times*/) {
+void on(Transition& next, const event::Reported& reported, const RecordTimes& times) {
   AdapterRecord& record = next.record;
+  const bool is_quiet = reported.lists_calls && record.phase == Phase::kIdle &&
+                        (reported.report == nullptr || !reported.report->is_busy);
+  if (is_quiet && record.load.deadline() > times.now + kCallTransit) {
+    record.load = PendingLoad::unanswered(times.now + kCallTransit);
+    next.changed = true;
+  }
   if (reported.report == nullptr) {
-    next.changed = static_cast<bool>(std::exchange(record.report, std::nullopt));
+    next.changed |= static_cast<bool>(std::exchange(record.report, std::nullopt));
     return;
   }
   // The agent knows the source even of what an earlier operator loaded.
   const std::string& source = reported.report->source;
   if (record.listed && record.phase == Phase::kIdle && !source.empty() && record.source != source)
     record.source = source;
-  next.changed = record.report != *reported.report;
-  if (next.changed) record.report = *reported.report;
+  if (record.report == *reported.report) return;
+  record.report = *reported.report;
+  next.changed = true;
 }
 
 void on(Transition& next, const event::ContactLost& lost, const RecordTimes& /*times*/) {
@@ -173,6 +188,8 @@ void assert_invariants(const AdapterRecord& record) {
 
 PendingLoad pending_load(const AdapterRecord& record, SteadyTime now, SteadyTime inherited_until) {
   if (record.has_call() && record.current->loads()) return PendingLoad::in_flight();
+  if (record.phase == Phase::kIdle && record.report && record.report->is_busy)
+    return PendingLoad::unanswered(now + kCallTransit);
   const bool is_unobserved = record.load.state() == PendingLoad::State::kUnobserved;
   return (is_unobserved ? PendingLoad::unobserved(inherited_until) : record.load).at(now);
 }

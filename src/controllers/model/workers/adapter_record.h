@@ -29,6 +29,9 @@ enum class Phase : std::uint8_t {
 
 inline constexpr std::size_t kPhaseCount = 5;
 
+// A call that was sent has reached its worker by then, or never will.
+inline constexpr Duration kCallTransit = std::chrono::seconds(2);
+
 // There is one for each adapter on each worker, so it is small at rest.
 struct AdapterRecord {
   Rare<Operation> current = {};  // set in every phase but kIdle
@@ -51,6 +54,14 @@ struct AdapterRecord {
     return phase != Phase::kIdle && phase != Phase::kConfirming;
   }
 
+  // Whether the queued operation makes the load in flight useless.
+  [[nodiscard]] bool is_overtaken() const {
+    return phase == Phase::kLoading && queued &&
+           (queued->source != current->source ||
+            queued->terms.revision != current->terms.revision ||
+            !same_terms(queued->terms.source, current->terms.source));
+  }
+
   [[nodiscard]] bool is_unloading() const {
     return phase == Phase::kUnloading || phase == Phase::kDraining;
   }
@@ -71,6 +82,9 @@ struct Started {
   std::uint64_t call_id = 0;
 };
 
+// The load in flight is abandoned, because the next call makes the agent cancel it.
+struct Superseded {};
+
 // The first half of a reload has succeeded.
 struct Unloaded {};
 
@@ -88,6 +102,7 @@ struct Listed {
 // What the agent reports with a list; null if it reports nothing of this adapter.
 struct Reported {
   const worker::AdapterReport* report = nullptr;
+  bool lists_calls = false;  // the agent reports every call that it has not finished
 };
 
 // The worker stopped answering. An unload in flight is abandoned, and requested again later.
@@ -99,7 +114,7 @@ struct ContactLost {
 
 using RecordEvent =
     std::variant<event::Submitted, event::Started, event::Unloaded, event::Returned, event::Listed,
-                 event::Reported, event::ContactLost, event::Cancelled>;
+                 event::Reported, event::ContactLost, event::Cancelled, event::Superseded>;
 
 struct RetryTimes {
   Duration failed = std::chrono::seconds(30);            // as Dynamo documents it

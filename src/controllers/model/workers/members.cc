@@ -137,6 +137,7 @@ WorkerIdentity identify(const kube::Pod& pod, PortOverride fixed) {
                                (std::ranges::any_of(pod.spec.containers, is_agent) ||
                                 std::ranges::any_of(pod.spec.init_containers, is_agent));
   identity.runs_vllm = runs_vllm(pod);
+  identity.terminating = kube::terminating(pod);
   return identity;
 }
 

@@ -101,6 +101,7 @@ void WorkerPool::set(WorkerIdentity identity) {
   if (!worker) {
     worker = std::make_shared<Worker>(identity, options_, services_.rng, services_.executor);
     worker->queue.count_names_in(&listed_names_);
+    worker->queue.update(identity, services_.clock.now());
     worker->list_at = services_.clock.now();
     polls_.spawn("poll worker " + identity.pod_name.str(), poll(worker));
     return;
@@ -110,6 +111,7 @@ void WorkerPool::set(WorkerIdentity identity) {
   const bool is_to_be_asked = (identity.callable && !was_callable) || identity.has_unready_agent;
   const bool reborn = worker->queue.update(std::move(identity), services_.clock.now());
   count_resident(*worker);
+  if (reborn) note_demand(*worker, {});
   if (!reborn && !is_to_be_asked) return;
   worker->list_at = services_.clock.now();
   worker->wake.notify();
@@ -128,12 +130,18 @@ void WorkerPool::remove(const Text& pod_uid) {
   workers_.erase(place);
   worker->removed = true;
   worker->queue.count_names_in(nullptr);
+  note_demand(*worker, {});
   in_all_ -= worker->counted;
   worker->counted = 0;
   count_resident(*worker);
   worker->wake.notify();
   progress_.notify_all();
   pump_starved();
+}
+
+const WorkerIdentity* WorkerPool::identity_of(const Text& pod_uid) const {
+  const auto found = workers_.find(pod_uid);
+  return found == workers_.end() ? nullptr : &found->second->queue.identity();
 }
 
 void WorkerPool::submit(Operation order) {
@@ -227,6 +235,7 @@ Async<> WorkerPool::run_order(WorkerPtr worker, Operation started) {
   const SteadyTime now = services_.clock.now();
   --worker->in_flight;
   --orders_running_;
+  const bool is_cancelled = !outcome.ok() && worker->queue.was_superseded(started);
   const bool repaired = worker->queue.finish(started, outcome, now, options_.load_limit);
   count_worker(*worker);
   if (repaired) {
@@ -235,7 +244,7 @@ Async<> WorkerPool::run_order(WorkerPtr worker, Operation started) {
                  "Adapters that went from a worker by themselves and were loaded again.")
         .add();
   }
-  report(*worker, started, outcome, now - began);
+  if (!is_cancelled) report(*worker, started, outcome, now - began);
   // Idle: ask at once what is there now; busy: let some more come together first.
   const SteadyTime soon = worker->queue.slots_in_use() == 0 ? now : now + list_pause();
   worker->list_at = std::min(worker->list_at, soon);
@@ -271,13 +280,16 @@ Task<worker::Outcome> WorkerPool::carry_out(WorkerPtr worker, Operation order) {
   }
   services_.faults.at("worker.before_load");
   const CopyTerms terms = worker->queue.traits().reads_uids ? order.terms : CopyTerms{};
+  const PeerHints hints = order.hints ? *order.hints : PeerHints();
   const worker::LoadRequest wanted{.name = order.name.str(),
                                    .uri = order.uri.str(),
                                    .probe = order.probe,
                                    .uid = terms.uid.str(),
                                    .revision = terms.revision.str(),
                                    .moves = terms.moves,
-                                   .terms = enforces_terms ? source_terms : lora::SourceTerms()};
+                                   .terms = enforces_terms ? source_terms : lora::SourceTerms(),
+                                   .peers = hints.peers,
+                                   .known_digest = hints.digest};
   worker::Outcome loaded = co_await services_.client.load(address, wanted);
   services_.faults.at("worker.after_load");
   co_return loaded;
@@ -371,8 +383,10 @@ Async<> WorkerPool::list_once(WorkerPtr worker) {
     co_return Result<>{};
   }
   auto change = worker->queue.listed(epoch, ticket, list.names, services_.clock.now());
-  std::ranges::move(worker->queue.reported(epoch, list.adapters), std::back_inserter(change.names));
   change.contact |= worker->queue.described(epoch, list.traits);
+  std::ranges::move(worker->queue.reported(epoch, list.adapters, services_.clock.now()),
+                    std::back_inserter(change.names));
+  if (epoch == worker->queue.epoch()) note_demand(*worker, list);
   if (change.contact || !change.names.empty())
     worker->queue.index_ids(epoch, list.is_dynamo ? &list.names : nullptr);
   count_resident(*worker);
@@ -384,14 +398,23 @@ Async<> WorkerPool::list_once(WorkerPtr worker) {
   }
   pump_starved();
   pump(worker);
-  if (is_gone_ && list.traits.revokes && !list.resident_uids.empty())
-    co_await revoke_orphans(worker, std::move(list.resident_uids));
+  if (is_gone_ && list.traits.revokes && !list.resident.empty())
+    co_await revoke_orphans(worker, std::move(list.resident));
   co_return Result<>{};
 }
 
+void WorkerPool::note_demand(const Worker& worker, const worker::ListOutcome& list) {
+  for (const std::string& uid : demand_.set(worker.queue.identity().pod_uid, list)) {
+    if (on_failures_) on_failures_(uid);
+  }
+}
+
 // After a failure, the next list shows the copies again.
-Task<> WorkerPool::revoke_orphans(WorkerPtr worker, std::vector<std::string> uids) {
-  std::erase_if(uids, [this](const std::string& uid) { return !is_gone_(uid); });
+Task<> WorkerPool::revoke_orphans(WorkerPtr worker, std::vector<worker::ResidentCopy> copies) {
+  std::vector<std::string> uids;
+  for (worker::ResidentCopy& copy : copies) {
+    if (is_gone_(copy.uid)) uids.push_back(std::move(copy.uid));
+  }
   if (uids.empty()) co_return;
   const WorkerIdentity identity = worker->queue.identity();
   const worker::Outcome outcome =

@@ -15,6 +15,7 @@
 #include "base/notifier.h"
 #include "base/system/faults.h"
 #include "base/task_group.h"
+#include "controllers/model/workers/demand_reports.h"
 #include "controllers/model/workers/worker_queue.h"
 #include "protocol/worker/worker_client.h"
 
@@ -57,6 +58,18 @@ class WorkerPool {
   void revoke_where(std::function<bool(const std::string& model_uid)> is_gone) {
     is_gone_ = std::move(is_gone);
   }
+
+  // Called when an agent begins or ceases to list a failure of the model.
+  void on_failures(std::function<void(const std::string& model_uid)> changed) {
+    on_failures_ = std::move(changed);
+  }
+
+  [[nodiscard]] std::vector<DemandReport> demand_of(const std::string& model_uid) const {
+    return demand_.find(model_uid);
+  }
+
+  // Null if the worker is not here.
+  [[nodiscard]] const WorkerIdentity* identity_of(const Text& pod_uid) const;
 
   // Adds the worker or takes in a change of it; it is polled while it is callable.
   void set(WorkerIdentity identity);
@@ -110,7 +123,8 @@ class WorkerPool {
 
   Async<> poll(WorkerPtr worker);
   Async<> list_once(WorkerPtr worker);
-  Task<> revoke_orphans(WorkerPtr worker, std::vector<std::string> uids);
+  void note_demand(const Worker& worker, const worker::ListOutcome& list);
+  Task<> revoke_orphans(WorkerPtr worker, std::vector<worker::ResidentCopy> copies);
   Task<> diagnose(WorkerPtr worker);
   Task<std::vector<std::string>> reset_prefix_cache(WorkerPtr worker);
   Async<> run_order(WorkerPtr worker, Operation started);
@@ -131,6 +145,8 @@ class WorkerPool {
   WorkerPoolOptions options_;
   OnChange on_change_;
   std::function<bool(const std::string&)> is_gone_;
+  std::function<void(const std::string&)> on_failures_;
+  DemandReports demand_;
   ListedNames listed_names_;
   std::map<Text, WorkerPtr> workers_;          // by pod uid
   std::deque<std::weak_ptr<Worker>> starved_;  // have orders waiting for one of the shared places

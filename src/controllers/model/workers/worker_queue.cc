@@ -22,6 +22,9 @@ constexpr std::size_t kListsAwaitingGateway = 15;
 // How many loads that wait for a download of their URI others may overtake. It bounds each search.
 constexpr std::size_t kOvertakenLoadsMax = 16;
 
+// The agent's next list shortens this; see event::Reported.
+constexpr Duration kSupersededLimit = std::chrono::hours(1);
+
 bool is_in_progress(const worker::AdapterReport& report) {
   return report.state != worker::AdapterState::kLoaded &&
          report.state != worker::AdapterState::kFailed;
@@ -60,6 +63,7 @@ bool WorkerQueue::update(WorkerIdentity identity, SteadyTime now) {
   const bool restarted =
       identity.incarnation != identity_.incarnation || identity.address != identity_.address;
   identity_ = std::move(identity);
+  if (identity_.terminating && !terminating_since_) terminating_since_ = now;
   if (!identity_.callable && !identity_.has_unready_agent) diagnosed(epoch_, std::nullopt);
   if (!restarted) return false;
   if (now > inherited_at_ + kPodStatusLag) inherited_until_ = {};
@@ -106,6 +110,8 @@ std::optional<Operation> WorkerQueue::start_next(SteadyTime now) {
   while (first != state_.waiting.end()) {
     const auto found = state_.records.find(*first);
     const bool is_cancelled = found == state_.records.end() || !found->second.queued;
+    if (!is_cancelled && state_.traits.supersedes && found->second.is_overtaken())
+      apply(found->second, event::Superseded{}, now, kSupersededLimit);
     if (!is_cancelled && !found->second.has_call()) {
       if (!state_.downloads.contains(found->second.queued->uri)) break;
       if (++overtaken > kOvertakenLoadsMax) return std::nullopt;
@@ -184,23 +190,27 @@ WorkerQueue::ListChange WorkerQueue::listed(std::uint64_t epoch, std::uint64_t t
 }
 
 std::vector<std::string> WorkerQueue::reported(std::uint64_t epoch,
-                                               const std::vector<worker::AdapterReport>& reports) {
+                                               const std::vector<worker::AdapterReport>& reports,
+                                               SteadyTime now) {
   std::vector<std::string> changed;
-  if (epoch != epoch_ || (reports.empty() && !has_agent_)) return changed;
+  const bool lists_calls = state_.traits.supersedes;
+  if (epoch != epoch_ || (reports.empty() && !has_agent_ && !lists_calls)) return changed;
   has_agent_ = !reports.empty();
   state_.reports_progress = std::ranges::any_of(reports, is_in_progress);
   for (const worker::AdapterReport& report : reports) state_.records.try_emplace(report.name);
   auto report = reports.begin();
   for (auto& [name, record] : state_.records) {
-    event::Reported reported;
+    event::Reported reported{.lists_calls = lists_calls};
     if (report != reports.end() && report->name == name) reported.report = &*report++;
-    if (apply(record, reported).changed) changed.push_back(name.str());
+    if (apply(record, reported, now).changed) changed.push_back(name.str());
   }
   return changed;
 }
 
 bool WorkerQueue::described(std::uint64_t epoch, const worker::WorkerTraits& traits) {
-  return epoch == epoch_ && std::exchange(state_.traits, traits) != traits;
+  if (epoch != epoch_) return false;
+  if (traits.supersedes) inherited_until_ = std::min(inherited_until_, inherited_at_ + kCallTransit);
+  return std::exchange(state_.traits, traits) != traits;
 }
 
 bool WorkerQueue::expects_gateway() const {
@@ -266,6 +276,7 @@ void WorkerQueue::show(EndpointView& view, const std::vector<std::string>& names
   view.traits = state_.traits;
   view.predates_process = inherited_;
   view.has_answered = has_answered_;
+  view.terminating_since = terminating_since_;
   for (const std::string& name : names) {
     if (const auto found = state_.records.find(name); found != state_.records.end()) {
       AdapterView& adapter = view.adapters[name] = view_of(found->second, now, inherited_until_);

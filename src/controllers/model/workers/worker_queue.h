@@ -29,6 +29,7 @@ struct WorkerIdentity {
   bool callable = false;  // its containers are ready
   bool has_unready_agent = false;  // it is not callable, but its agent may say why
   bool runs_vllm = false;          // as a Dynamo worker
+  bool terminating = false;
 
   [[nodiscard]] worker::WorkerAddress worker_address() const {
     return {address, name_space.str()};
@@ -62,6 +63,11 @@ class WorkerQueue {
   // Starts the first queued operation whose adapter has no call in flight, if there is one. A stock
   // worker downloads a URI into one directory, without a lock, so it gets one load of it at a time.
   std::optional<Operation> start_next(SteadyTime now);
+  // Whether a later operation has made the agent cancel this call.
+  [[nodiscard]] bool was_superseded(const Operation& started) {
+    return state_.traits.supersedes && find_call(started) == nullptr;
+  }
+
   // The unload of a reload has succeeded. Returns false if the operation was abandoned meanwhile;
   // its load must not be sent then.
   [[nodiscard]] bool unloaded(const Operation& started);
@@ -82,8 +88,10 @@ class WorkerQueue {
   ListChange listed(std::uint64_t epoch, std::uint64_t ticket,
                     const std::vector<std::string>& names, SteadyTime now);
   // The agent's reports of the same list, sorted by name. Returns the names whose report changed.
+  // Call described() first.
   std::vector<std::string> reported(std::uint64_t epoch,
-                                    const std::vector<worker::AdapterReport>& reports);
+                                    const std::vector<worker::AdapterReport>& reports,
+                                    SteadyTime now = {});
   // What the same list says about the worker. Returns true if that has changed.
   bool described(std::uint64_t epoch, const worker::WorkerTraits& traits);
   // The names of the same list if the worker is Dynamo's, else null.
@@ -169,6 +177,7 @@ class WorkerQueue {
   Rng& rng_;
   Incarnation state_;
   ListedNames* listed_names_ = nullptr;
+  std::optional<SteadyTime> terminating_since_;
   SteadyTime inherited_at_{};
   SteadyTime inherited_until_{};
   std::uint64_t epoch_ = 1;

@@ -1,0 +1,140 @@
+// A fault of one worker is not the model's, so others are asked until one answers.
+#include "controllers/model/planning/check.h"
+
+#include <algorithm>
+
+#include "controllers/model/planning/trial_round.h"
+#include "kinds/model/assessment.h"
+#include "kinds/model/reasons.h"
+#include "kube/condition.h"
+
+namespace dynamod::controllers::model {
+
+namespace {
+
+// For a worker's own fault, which does not show in the model's status.
+constexpr Duration kIdleCheckPeriod = std::chrono::minutes(2);
+// Of the workers that list failures, and of those that a copy leaves because of them.
+constexpr std::size_t kSuspectsMax = 3;
+
+bool is_reported(const kinds::DynamoModelStatus& status) {
+  const kube::Condition* stored = kube::find_condition(status.conditions, kinds::kDegradedCondition);
+  return stored != nullptr && stored->reason != kinds::reason::kUpdateFailed;
+}
+
+// The accepted version with its URI, which the status does not have.
+std::optional<ModelVersion> version_to_check(const ModelWorld& world, const ModelPlan& plan) {
+  const auto& stored = world.model->status.accepted;
+  if (!plan.accepted || !stored || plan.accepted->loads_denied) return std::nullopt;
+  ModelVersion version = from_status(*plan.accepted);
+  if (compare(from_status(*stored), version) != Match::kSame) return std::nullopt;
+  const auto& record = world.history.record;
+  if (version.source == world.source.version.source) {
+    version.uri = world.source.version.uri;
+  } else if (record && record->last_good && source_hash(record->last_good->uri) == version.source) {
+    version.uri = record->last_good->uri;
+  }
+  return version.uri.empty() ? std::nullopt : std::optional(std::move(version));
+}
+
+std::set<Text> suspects(const ModelWorld& world, const ModelVersion& version,
+                        const TrialProgress& progress) {
+  std::set<Text> pods;
+  const auto add = [&](const Text& pod_uid) {
+    const auto worker = std::ranges::find(*world.workers, pod_uid, &TrialWorker::pod_uid);
+    if (pods.size() < kSuspectsMax && worker != world.workers->end() && worker->answers &&
+        !worker->traits.is_sick)
+      pods.insert(pod_uid);
+  };
+  for (const auto& [pod_uid, copy] : progress.copies) {
+    if (copy.has_failed()) add(pod_uid);
+  }
+  for (const DemandReport& report : world.demand) {
+    if (report.failure && report.source == version.source && report.revision == version.revision)
+      add(report.pod_uid);
+  }
+  return pods;
+}
+
+// The workers that keep the version. Only they get requests, unless it is loaded on demand.
+std::set<Text> keepers(const ModelWorld& world, const ModelPlan& plan, const ModelVersion& version) {
+  std::set<Text> pods;
+  for (const EndpointView& endpoint : world.endpoints) {
+    const AdapterView& adapter = endpoint.adapter(plan.accepted->model_name);
+    if (endpoint.is_endpoint && adapter.listed && adapter.source == version.source &&
+        !endpoint.traits.is_sick)
+      pods.insert(endpoint.pod_uid);
+  }
+  return pods;
+}
+
+CheckResult conclude(const TrialTally& tally, bool is_on_demand) {
+  using State = CheckResult::State;
+  if (tally.failed == 0) return {tally.loaded > 0 ? State::kPassing : State::kUnknown};
+  if (tally.loaded > 0) {
+    const kinds::Link link = kinds::find_reason(to_string(tally.failure->reason)).link;
+    if (!is_on_demand || link != kinds::Link::kSource) return {};
+    return {State::kSomeLoadsFailing, *tally.failure};
+  }
+  if (!tally.none_can_load()) return {State::kUnknown};
+  if (tally.has_no_output) return {State::kRequestsFailing, *tally.failure};
+  // The endpoints report the loads of kept copies.
+  return is_on_demand ? CheckResult{State::kLoadsFailing, *tally.failure} : CheckResult{};
+}
+
+}  // namespace
+
+bool is_suspected(const ModelWorld& world) {
+  return world.trials.contains(Track::kAccepted) || is_reported(world.model->status) ||
+         std::ranges::any_of(world.demand,
+                             [](const DemandReport& report) { return report.failure.has_value(); });
+}
+
+std::set<Text> failing_engines(const ModelWorld& world) {
+  std::set<Text> pods;
+  const auto check = world.trials.find(Track::kAccepted);
+  if (check == world.trials.end()) return pods;
+  for (const auto& [pod_uid, copy] : check->second.copies) {
+    if (copy.state == TrialCopy::State::kNoOutput && pods.size() < kSuspectsMax)
+      pods.insert(pod_uid);
+  }
+  return pods;
+}
+
+void plan_check(const ModelWorld& world, ModelPlan& plan, SteadyTime now) {
+  if (!world.workers || !is_suspected(world)) return;
+  if (world.discovery_failure) {
+    plan.check.state = CheckResult::State::kUnknown;
+    return;
+  }
+  const std::optional<ModelVersion> version = version_to_check(world, plan);
+  if (!version) return;
+
+  TrialRound round(world, Track::kAccepted, *version, plan.accepted->model_name, now);
+  const std::set<Text> suspected = suspects(world, *version, round.progress());
+  const bool shows = is_reported(world.model->status);
+  if (suspected.empty() && !shows) return;
+  const bool is_on_demand = kinds::is_served_on_demand(*world.model, plan.accepted);
+  round.ask(suspected);
+  if (is_on_demand) {
+    round.ask_spares(true);
+  } else {
+    const std::set<Text> kept = keepers(world, plan, *version);
+    if (kept.empty()) return;
+    for (const Text& pod_uid : kept) {
+      const TrialTally& tally = round.tally();
+      if (tally.asked > tally.failed + tally.refused || tally.asked >= kSuspectsMax + kTrialSparesMax)
+        break;
+      if (!suspected.contains(pod_uid)) round.ask(std::set<Text>{pod_uid});
+    }
+  }
+
+  plan.check = conclude(round.tally(), is_on_demand);
+  const bool is_passing = plan.check.state == CheckResult::State::kPassing;
+  round.finish(plan, [&](const TrialWorker& worker, const TrialCopy& copy) {
+    const bool may_fail = !copy.has_failed() && suspected.contains(worker.pod_uid);
+    return !is_passing || may_fail ? kCheckPeriod : kIdleCheckPeriod;
+  });
+}
+
+}  // namespace dynamod::controllers::model

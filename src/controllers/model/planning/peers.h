@@ -1,0 +1,26 @@
+// Which agents have the files of a version, so that others need not read its source. Pure.
+#pragma once
+
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "controllers/model/planning/plan.h"
+
+namespace dynamod::controllers::model {
+
+struct Holders {
+  std::string digest = {};                          // "" if no agent has reported one
+  std::vector<std::pair<Text, Text>> agents = {};  // pod UID and address
+};
+
+[[nodiscard]] Holders holders_of(const ModelWorld& world, const ModelVersion& version);
+
+// Each worker gets other peers first, which spreads the copies over the holders.
+[[nodiscard]] PeerHints hints_for(const Holders& holders, const Text& pod_uid);
+
+// Names the peers in the plan's loads. While no agent has the wanted version, only one of those
+// that can copy from each other reads the source.
+void plan_peers(const ModelWorld& world, ModelPlan& plan);
+
+}  // namespace dynamod::controllers::model

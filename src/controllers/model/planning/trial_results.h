@@ -1,0 +1,73 @@
+// What a plan concludes from the trial of each track.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "controllers/model/state/operation.h"
+#include "kinds/model/canary.h"
+
+namespace dynamod::controllers::model {
+
+// The trial of an update of which the operator keeps no copy.
+struct UpdateTrial {
+  enum class State : std::uint8_t {
+    kNone,  // none is needed, or none is possible
+    kPending,
+    kFailed,
+    kPassed,
+  };
+
+  State state = State::kNone;
+  Failure failure = {};  // of kFailed
+  SteadyTime since = {};
+
+  [[nodiscard]] bool holds_back() const {
+    return state == State::kPending || state == State::kFailed;
+  }
+};
+
+// The check of the accepted version, after agents have listed failures of it.
+struct CheckResult {
+  enum class State : std::uint8_t {
+    kPassing,           // or there is no reason for a check
+    kUnknown,           // the stored conditions hold until workers have answered
+    kSomeLoadsFailing,  // only workers that have the files can serve it
+    kLoadsFailing,
+    kRequestsFailing,
+  };
+
+  State state = State::kPassing;
+  Failure failure = {};  // of the last three states
+};
+
+//   kNone --> kResolving --> kLoading --> kServing --> kPromoting --> kNone
+//                 |  ^          |            |
+//                 v  |          |            |  every worker that is asked fails
+//               kFailed <-------+------------+
+//
+// Removing spec.canary leads to kNone, and changing its source to kResolving. kRejected and
+// kWaiting last as long as their cause. The state is derived in each reconcile and never stored.
+enum class CanaryState : std::uint8_t {
+  kNone,
+  kRejected,  // the spec, the policy or the workers do not allow it; waiting does not help
+  kWaiting,   // for the stable version, a worker, or the end of a suspension
+  kResolving,
+  kLoading,
+  kFailed,
+  kServing,
+  kPromoting,  // it keeps its share until the rollout of spec.source makes it the stable version
+};
+
+struct CanaryResult {
+  CanaryState state = CanaryState::kNone;
+  // Has a version and a weight only in kServing and kPromoting. Absent only in kNone.
+  std::optional<kinds::CanaryStatus> status = {};
+  bool is_ready = false;  // the condition CanaryReady
+  std::string reason = {};
+  std::string message = {};
+  bool is_active = false;  // it calls workers; otherwise its resolution can be discarded
+};
+
+}  // namespace dynamod::controllers::model

@@ -1,0 +1,139 @@
+// Counts the answers of the workers that are asked.
+#include "controllers/model/planning/trial_round.h"
+
+#include <algorithm>
+#include <tuple>
+#include <utility>
+
+#include "controllers/model/planning/peers.h"
+#include "protocol/placement/rendezvous.h"
+
+namespace dynamod::controllers::model {
+
+namespace {
+
+const TrialProgress& no_progress() {
+  static const TrialProgress kNone;
+  return kNone;
+}
+
+// Each edit and each dynamod.dev/reconcile is a fresh attempt.
+std::size_t attempt_of(const kinds::DynamoModel& model) {
+  return std::hash<std::string_view>()(model.metadata.annotation(kinds::kReconcileAnnotation)) +
+         static_cast<std::size_t>(model.metadata.generation);
+}
+
+}  // namespace
+
+std::vector<const TrialWorker*> rank_workers(const ModelWorld& world, const TrialProgress* progress,
+                                             std::size_t count) {
+  std::set<Text> holders;
+  for (const DemandReport& report : world.demand) {
+    if (!report.failure) holders.insert(report.pod_uid);
+  }
+  for (const EndpointView& endpoint : world.endpoints) {
+    if (endpoint.adapter(world.model->spec.model_name).listed) holders.insert(endpoint.pod_uid);
+  }
+  const auto has_loaded = [&](const TrialWorker& worker) {
+    if (progress == nullptr) return false;
+    const auto copy = progress->copies.find(worker.pod_uid);
+    return copy != progress->copies.end() && copy->second.state == TrialCopy::State::kLoaded;
+  };
+
+  const std::uint64_t key = placement::rendezvous_key(world.model->spec.model_name);
+  std::vector<std::tuple<bool, bool, std::uint64_t, const TrialWorker*>> ranks;
+  for (const TrialWorker& worker : *world.workers) {
+    if (!worker.answers || worker.traits.is_sick) continue;
+    ranks.emplace_back(has_loaded(worker), holders.contains(worker.pod_uid),
+                       placement::rendezvous_score(key, worker.key), &worker);
+  }
+  const auto end = ranks.begin() + static_cast<std::ptrdiff_t>(std::min(count, ranks.size()));
+  std::ranges::partial_sort(ranks, end, std::greater());
+  std::vector<const TrialWorker*> ranked;
+  for (auto rank = ranks.begin(); rank != end; ++rank) ranked.push_back(std::get<3>(*rank));
+  return ranked;
+}
+
+TrialRound::TrialRound(const ModelWorld& world, Track track, ModelVersion version, std::string name,
+                       SteadyTime now)
+    : world_(world),
+      progress_(&no_progress()),
+      trial_{.track = track,
+             .version = std::move(version),
+             .name = std::move(name),
+             .attempt = attempt_of(*world.model)},
+      now_(now),
+      since_(now) {
+  const auto found = world.trials.find(track);
+  if (found == world.trials.end() || !is_same_trial(found->second.version, trial_.version)) return;
+  progress_ = &found->second;
+  since_ = progress_->since;
+}
+
+const TrialCopy& TrialRound::copy_on(const TrialWorker& worker) const {
+  static const TrialCopy kNoCopy;
+  const auto found = progress_->copies.find(worker.pod_uid);
+  if (found == progress_->copies.end() || found->second.incarnation != worker.incarnation)
+    return kNoCopy;
+  const TrialCopy& copy = found->second;
+  const bool counts =
+      copy.attempt == trial_.attempt || copy.state == TrialCopy::State::kLoaded || copy.is_running;
+  return counts ? copy : kNoCopy;
+}
+
+void TrialRound::ask(const TrialWorker& worker) {
+  using State = TrialCopy::State;
+  const TrialCopy& copy = copy_on(worker);
+  asked_.push_back(&worker);
+  ++tally_.asked;
+  tally_.is_running |= copy.is_running;
+  if (copy.state == State::kUnknown) {
+    ++tally_.unknown;
+    tally_.inherited += worker.predates_process ? 1 : 0;
+  } else if (copy.state == State::kLoaded) {
+    ++tally_.loaded;
+    if (tally_.digest.empty()) tally_.digest = copy.digest;
+  } else if (copy.state != State::kLoading) {
+    if (!tally_.failure || (copy.has_failed() && tally_.failed == 0))
+      tally_.failure = {copy.failure.reason, worker.pod_name.str() + ": " + copy.failure.message};
+    ++(copy.has_failed() ? tally_.failed : tally_.refused);
+    tally_.without_room += copy.lacks_slot ? 1 : 0;
+    tally_.has_no_output |= copy.state == State::kNoOutput;
+  }
+}
+
+void TrialRound::ask(const std::set<Text>& pod_uids) {
+  for (const TrialWorker& worker : *world_.workers) {
+    if (worker.answers && pod_uids.contains(worker.pod_uid)) ask(worker);
+  }
+}
+
+void TrialRound::ask_spares(bool after_failures) {
+  const auto needs_spare = [&] {
+    return tally_.spares < kTrialSparesMax &&
+           tally_.asked == tally_.refused + (after_failures ? tally_.failed : 0);
+  };
+  if (!needs_spare()) return;
+  for (const TrialWorker* worker : rank_workers(world_, progress_, asked_.size() + kTrialSparesMax)) {
+    if (!needs_spare()) break;
+    if (std::ranges::find(asked_, worker) != asked_.end()) continue;
+    ++tally_.spares;
+    ask(*worker);
+  }
+}
+
+TrialPlan& TrialRound::finish(ModelPlan& plan, const Period& period) {
+  std::optional<Holders> holders;
+  for (const TrialWorker* worker : period ? std::span(asked_) : std::span<const TrialWorker*>()) {
+    const TrialCopy& copy = copy_on(*worker);
+    const std::optional<Duration> wait = period(*worker, copy);
+    const bool is_due = !copy.is_running && (!copy.at || (wait && *copy.at + *wait <= now_));
+    if (wait) wake_at(plan, (is_due || copy.is_running ? now_ : *copy.at) + *wait);
+    if (!is_due) continue;
+    if (!holders) holders = holders_of(world_, trial_.version);
+    trial_.calls.push_back({*worker, hints_for(*holders, worker->pod_uid)});
+  }
+  return plan.trials.emplace_back(std::move(trial_));
+}
+
+}  // namespace dynamod::controllers::model

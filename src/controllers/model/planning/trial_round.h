@@ -1,0 +1,78 @@
+// One round of a trial on any track: whom it asks, what they have answered, and which calls are due.
+// Pure.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <set>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "controllers/model/planning/plan.h"
+
+namespace dynamod::controllers::model {
+
+// How many workers a trial tries, one after the other, beyond those that it must ask.
+inline constexpr std::size_t kTrialSparesMax = 3;
+
+// The workers that answer and are not sick, best first: those that have the model or have loaded it
+// in `progress`, and then in the order in which gateways try them. At most `count`.
+[[nodiscard]] std::vector<const TrialWorker*> rank_workers(const ModelWorld& world,
+                                                           const TrialProgress* progress,
+                                                           std::size_t count);
+
+struct TrialTally {
+  std::size_t asked = 0;
+  std::size_t spares = 0;  // of those
+  std::int32_t loaded = 0;
+  std::int32_t inherited = 0;  // an earlier process may have loaded it, and the answer is awaited
+  std::size_t unknown = 0;
+  std::size_t refused = 0;
+  std::size_t failed = 0;
+  std::size_t without_room = 0;  // refusals of workers that cannot hold one more version
+  bool has_no_output = false;
+  bool is_running = false;
+  std::string digest = {};
+  std::optional<Failure> failure = {};  // the first, after its pod's name; a refusal comes last
+
+  [[nodiscard]] bool none_can_load() const { return asked > 0 && asked == failed + refused; }
+};
+
+class TrialRound {
+ public:
+  // How long after its last call or failure a copy is asked for again; nothing for never.
+  using Period = std::function<std::optional<Duration>(const TrialWorker&, const TrialCopy&)>;
+
+  // `world` has `workers`, and outlives the round.
+  TrialRound(const ModelWorld& world, Track track, ModelVersion version, std::string name,
+             SteadyTime now);
+
+  // Asks the workers of these pods that answer.
+  void ask(const std::set<Text>& pod_uids);
+  // Asks further workers while all have refused, or also while all have failed.
+  void ask_spares(bool after_failures);
+
+  [[nodiscard]] const TrialTally& tally() const { return tally_; }
+  [[nodiscard]] const TrialProgress& progress() const { return *progress_; }
+  [[nodiscard]] SteadyTime since() const { return since_; }
+
+  // Adds the trial to the plan, with the calls that are due. Without a period it only stays alive.
+  TrialPlan& finish(ModelPlan& plan, const Period& period);
+
+ private:
+  [[nodiscard]] const TrialCopy& copy_on(const TrialWorker& worker) const;
+  void ask(const TrialWorker& worker);
+
+  const ModelWorld& world_;
+  const TrialProgress* progress_;
+  TrialPlan trial_;
+  SteadyTime now_;
+  SteadyTime since_;
+  TrialTally tally_;
+  std::vector<const TrialWorker*> asked_;
+};
+
+}  // namespace dynamod::controllers::model

@@ -1,0 +1,72 @@
+// Converts between a version and its form in the status.
+#include "controllers/model/state/version.h"
+
+#include <memory>
+#include <utility>
+
+namespace dynamod::controllers::model {
+
+namespace {
+
+lora::SourceTerms terms_of(const ModelVersion& version) {
+  return version.terms ? *version.terms : lora::SourceTerms();
+}
+
+}  // namespace
+
+Match compare(const ModelVersion& held, const ModelVersion& wanted) {
+  if (held.source != wanted.source || held.integrity != wanted.integrity) return Match::kOtherSource;
+  return wanted.revision.empty() || held.revision == wanted.revision ? Match::kSame
+                                                                     : Match::kOtherRevision;
+}
+
+ModelVersion from_status(const kinds::AcceptedVersion& accepted) {
+  return {.source = accepted.source_hash,
+          .integrity = accepted.integrity.str(),
+          .revision = accepted.revision,
+          .digest = accepted.digest,
+          .terms = share_terms({.secret = accepted.secret_name,
+                                .digest = accepted.digest,
+                                .allowed = accepted.allowed_prefixes}),
+          .signers_hash = accepted.signers_hash.str(),
+          .needs_agent = !accepted.secret_name.empty() || !accepted.digest.empty()};
+}
+
+kinds::AcceptedVersion to_status(const ModelVersion& version, std::string model_name) {
+  return {.model_name = std::move(model_name),
+          .source_hash = version.source,
+          .revision = version.revision,
+          .digest = version.digest,
+          .secret_name = std::string(version.secret()),
+          .allowed_prefixes = version.terms ? version.terms->allowed : std::vector<std::string>(),
+          .integrity = version.integrity,
+          .signers_hash = version.signers_hash};
+}
+
+ModelVersion with_secret(ModelVersion version, std::string_view secret) {
+  lora::SourceTerms terms = terms_of(version);
+  terms.secret = secret;
+  version.terms = share_terms(std::move(terms));
+  return version;
+}
+
+lora::SourceTerms demand_terms(const ModelVersion& version) {
+  lora::SourceTerms terms = terms_of(version);
+  terms.trust.clear();
+  terms.digest = version.digest;
+  return terms;
+}
+
+std::optional<ModelVersion> as_accepted_canary(const kinds::DynamoModel& model,
+                                               ModelVersion version) {
+  if (!model.status.canary || !model.status.canary->accepted) return std::nullopt;
+  const ModelVersion canary = from_status(*model.status.canary->accepted);
+  if (canary.revision.empty() || !has_same_source(canary, version) ||
+      canary.secret() != version.secret())
+    return std::nullopt;
+  version.revision = canary.revision;
+  version.digest = canary.digest;
+  return version;
+}
+
+}  // namespace dynamod::controllers::model

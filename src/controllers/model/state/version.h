@@ -1,0 +1,64 @@
+// One version of an adapter, and the one way to compare two. Pure.
+//
+// A model has up to four versions at a time: the wanted one (spec.source), the accepted one
+// (status.accepted), the last good one while an update is unfinished, and a canary.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "controllers/model/state/operation.h"
+#include "kinds/model/dynamo_model.h"
+
+namespace dynamod::controllers::model {
+
+// The versions for which the operator calls agents outside the loads of kept copies.
+enum class Track : std::uint8_t { kWanted, kAccepted, kCanary };
+
+struct ModelVersion {
+  // What identifies the content.
+  std::string source = {};     // source_hash() of the URI
+  std::string integrity = {};  // what the content is checked against; see lora::integrity_hash()
+  std::string revision = {};   // "" if it is not resolved, or each worker takes the current one
+  std::string digest = {};     // "" unless that revision is known to meet a pin or a signature
+
+  // How it is read. None of these changes the content.
+  std::string uri = {};           // "" for a version from the status, which has only the hash
+  TermsPtr terms = {};            // null if there are none
+  std::string signers_hash = {};  // of the policy's signers; "" if it has none
+  bool needs_agent = false;       // one that enforces terms
+
+  [[nodiscard]] std::string_view secret() const {
+    return terms ? std::string_view(terms->secret) : std::string_view();
+  }
+};
+
+enum class Match : std::uint8_t {
+  kOtherSource,  // another URI, pin or signer
+  kOtherRevision,
+  kSame,
+};
+
+// A `wanted` without a revision matches every revision of its source.
+[[nodiscard]] Match compare(const ModelVersion& held, const ModelVersion& wanted);
+
+[[nodiscard]] inline bool has_same_source(const ModelVersion& a, const ModelVersion& b) {
+  return compare(a, b) != Match::kOtherSource;
+}
+
+[[nodiscard]] ModelVersion from_status(const kinds::AcceptedVersion& accepted);
+[[nodiscard]] kinds::AcceptedVersion to_status(const ModelVersion& version, std::string model_name);
+
+[[nodiscard]] ModelVersion with_secret(ModelVersion version, std::string_view secret);
+
+// The terms of a load on demand: the verified digest stands in for the keys.
+[[nodiscard]] lora::SourceTerms demand_terms(const ModelVersion& version);
+
+// `version` with the revision and digest of status.canary.accepted, if that is of the same source
+// and was read with the same Secret.
+[[nodiscard]] std::optional<ModelVersion> as_accepted_canary(const kinds::DynamoModel& model,
+                                                             ModelVersion version);
+
+}  // namespace dynamod::controllers::model

@@ -63,6 +63,26 @@ def include_problems(path: str, text: str, layers: dict[str, Layer]) -> Iterator
             yield f'{number}: layer {own.name} may not include "{match[1]}" (it uses: {" ".join(sorted(own.uses)) or "-"})'
 
 
+# A file in such a layer includes only its own folder and earlier ones. "" is the layer's top folder.
+FOLDER_ORDERS = {
+    "controllers/model": ("state", "workers", "watch", "planning", "status", "calls", "placement", "gate", ""),
+}
+
+
+def folder_order_problems(path: str, text: str) -> Iterator[str]:
+    """`path` starts at src/. Tests and their helpers may include any folder."""
+    for layer, order in FOLDER_ORDERS.items():
+        if not path.startswith(layer + "/") or re.search(r"_test\.|/test_\w+\.h$", path):
+            continue
+        own = path.removeprefix(layer + "/").rpartition("/")[0]
+        if own not in order:
+            yield f"1: add the folder {own} to FOLDER_ORDERS"
+            continue
+        for match in re.finditer(rf'#include "{layer}/(?:([\w/]+)/)?\w+\.h"', text):
+            if (match[1] or "") not in order[:order.index(own) + 1]:
+                yield f"{line_of(text, match.start())}: {own}/ may not include a later folder: {match[0]}"
+
+
 def layer_of(path: str, layers: dict[str, Layer]) -> Layer | None:
     folder = path
     while "/" in folder:

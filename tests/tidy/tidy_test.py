@@ -61,6 +61,10 @@ class Repository(unittest.TestCase):
         self.expect_none([f"src/{layer.name} uses {used}" for layer in layers().values() for used in layer.uses
                           if used.startswith("local/") and layer.name.split("/")[0] not in ("local", "cli", "testing")])
 
+    def test_includes_inside_a_layer_run_one_way(self):
+        self.expect_none([f"src/{path}:{problem}" for path, text in sources()
+                          for problem in rules.folder_order_problems(path, text)])
+
     def test_directories_of_the_product_stay_small(self):
         sizes = Counter(path.parent.relative_to(SRC) for path in files(SRC) if path.suffix in CODE)
         self.expect_none([f"src/{folder} has {size} files: split it" for folder, size in sizes.items()
@@ -117,6 +121,12 @@ class Includes(unittest.TestCase):
         self.assertEqual(['2: layer base may not include "http/b.h" (it uses: -)'], self.problems("base/a.cc", "http/b.h"))
         self.assertEqual(1, len(self.problems("controllers/model/c.cc", "http/b.h")))
         self.assertEqual(1, len(self.problems("http/b.cc", "b.h")))
+
+    def test_a_folder_includes_only_earlier_ones(self):
+        for path, include, count in (("status/a.cc", "state/b.h", 0), ("a.cc", "gate/b.h", 0), ("state/a_test.cc", "b.h", 0),
+                                     ("state/a.cc", "status/b.h", 1), ("gate/a.cc", "b.h", 1), ("new/a.cc", "state/b.h", 1)):
+            problems = rules.folder_order_problems(f"controllers/model/{path}", f'#include "controllers/model/{include}"')
+            self.assertEqual(count, len(list(problems)), path)
 
     def test_test_uses_are_for_tests(self):
         self.assertEqual([], self.problems("http/b_test.cc", "testing/sim.h"))

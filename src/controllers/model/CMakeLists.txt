@@ -19,10 +19,11 @@ dynamod_layer(controllers/model
     debts.cc history_recorder.cc model_controller.cc model_operator.cc model_service.cc observe.cc
   TESTS
     state/applied_test.cc state/ownership_test.cc state/served_models_test.cc state/witness_test.cc
-    workers/adapter_record_test.cc workers/engine_state_test.cc workers/members_test.cc workers/worker_pool_test.cc
-    workers/worker_port_test.cc workers/worker_queue_test.cc
-    planning/canary_plan_test.cc planning/handover_test.cc planning/last_good_test.cc planning/plan_test.cc
-    planning/revisions_test.cc planning/source_plan_test.cc planning/tracking_test.cc
+    workers/adapter_record_test.cc workers/demand_reports_test.cc workers/engine_state_test.cc workers/members_test.cc
+    workers/worker_pool_test.cc workers/worker_port_test.cc workers/worker_queue_test.cc
+    planning/canary_plan_test.cc planning/handover_test.cc planning/last_good_test.cc planning/peers_test.cc
+    planning/plan_test.cc planning/revisions_test.cc planning/source_plan_test.cc planning/tracking_test.cc
+    planning/trials_test.cc
     status/model_gauges_test.cc status/pruned_status_test.cc status/report_test.cc status/status_pacing_test.cc
     status/status_size_test.cc status/writes_test.cc
     placement/copies_test.cc placement/fleet_test.cc

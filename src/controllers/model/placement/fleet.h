@@ -85,9 +85,9 @@ struct CopiesWanted {
   std::uint64_t model_key = 0;
   std::size_t copies = 0;             // in each group
   std::size_t spares = 0;             // in addition, where there is room
+  std::vector<std::size_t> own = {};  // sorted indexes of workers where the model has a slot
   bool needs_agent = false;           // one that enforces terms
   std::set<Text> avoided = {};        // pods whose engines fail this model's requests
-  std::vector<std::size_t> own = {};  // sorted indexes of workers where the model has a slot
 };
 
 struct Assignment {

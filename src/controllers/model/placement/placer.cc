@@ -163,9 +163,8 @@ std::vector<Site> Placer::assign(ModelWorld& world, const std::vector<std::strin
     const CopiesWanted wanted{.model_key = placement::rendezvous_key(model.spec.model_name),
                               .copies = world.placement->copies,
                               .spares = spares_for(world),
-                              .needs_agent = world.source.version.needs_agent,
-                              .avoided = failing_engines(world),
-                              .own = {own.begin(), own.end()}};
+.own = {own.begin(), own.end()}, .needs_agent = world.source.version.needs_agent,
+ .avoided = failing_engines(world)};
     Assignment assignment = assign_copies(occupancy_of(base), wanted);
     for (const std::size_t index : assignment.workers) assigned[index] = true;
     for (const std::size_t index : assignment.full)

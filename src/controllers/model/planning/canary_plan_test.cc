@@ -4,49 +4,34 @@
 #include <fmt/format.h>
 #include <gmock/gmock.h>
 
-#include "controllers/model/status/canary_report.h"
-#include "controllers/model/state/describe.h"
-#include "controllers/model/planning/test_world.h"
+#include "controllers/model/planning/test_scene.h"
 #include "controllers/model/status/writes.h"
 #include "kube/encode.h"
 
 namespace dynamod::controllers::model {
 namespace {
 
-using Ensured = worker::EnsureOutcome::Kind;
 using lora::EndpointReason;
 
 // A model on w-0 and w-1, with a new canary. w-2 does not hold it.
-struct CanaryScene {
-  CanaryScene() {
-    model.spec.canary = kinds::Canary{.source = {.uri = "s3://b/v2"}, .weight = 10};
-    model.status.accepted = {.model_name = "x", .source_hash = source_hash("s3://b/x")};
-    stable = model.status.accepted;
-    for (const std::string name : {"w-0", "w-1", "w-2"}) {
-      workers.push_back(
-          {.id = name,
-           .pod_name = name,
-           .pod_uid = name,
-           .traits = {.holds_versions = true, .has_gateway = true, .enforces_terms = true},
-           .is_holder = name != "w-2",
-           .answers = true});
-    }
-  }
+struct CanaryScene : Scene {
+  CanaryScene() { model.spec.canary = kinds::Canary{.source = {.uri = "s3://b/v2"}, .weight = 10}; }
 
   void resolve(const std::string& revision = "r1", const std::string& digest = "") {
-    progress.is_resolve_due = false;
-    record_resolve(progress, {std::nullopt, revision, digest});
+    canary_resolution = {.revision = revision,
+                         .digest = digest,
+                         .next_at = now.steady + kCanaryRoundPeriod,
+                         .generation = model.metadata.generation};
   }
 
   void fail_resolve(EndpointReason reason) {
-    progress.is_resolve_due = false;
-    record_resolve(progress, {worker::Outcome{.reason = reason, .message = "no"}, ""});
+    resolve("");
+    canary_resolution.failure = Failure{reason, "no"};
   }
 
-  void answer(const std::string& id, Ensured kind,
-              EndpointReason reason = EndpointReason::kRankTooHigh) {
-    progress.copies[id].is_due = false;
-    record_ensure(progress.copies[id], {kind, reason, "no", "sha256:" + std::string(64, 'd')});
+  void answer(const std::string& pod, Ensured kind) {
+    Scene::answer(Track::kCanary, pod,
+                  {kind, EndpointReason::kRankTooHigh, "no", "sha256:" + std::string(64, 'd')});
   }
 
   void accept() {
@@ -62,53 +47,25 @@ struct CanaryScene {
     model.spec.canary.reset();
   }
 
-  // As a new process does with an accepted canary.
   void restart() {
-    progress = {.revision = progress.revision, .is_resolve_due = false};
-    for (CanaryWorker& one : workers) one.predates_process = true;
-  }
-
-  [[nodiscard]] ModelWorld world() const {
-    ModelWorld seen = world_of(ModelBuilder(model), applied, {});
-    seen.source = describe_source(policy, model, applied);
-    return seen;
-  }
-
-  [[nodiscard]] CanaryPlan plan() const {
-    CanaryWorld canary = describe_canary(world(), policy, stable);
-    canary.workers = workers;
-    return plan_canary(canary, progress, kNow);
-  }
-
-  // Writes the status, and returns the reason of the event.
-  std::string store() {
-    ModelReport report;
-    report.status = model.status;
-    report.status.accepted = stable;
-    report_canary(model, plan(), kWall, report);
-    model.status = report.status;
-    return report.events.empty() ? "" : report.events[0].reason;
+    trials.clear();
+    canary_resolution = {};
+    for (TrialWorker& one : workers) one.predates_process = true;
   }
 
   // "<reason> <weight>% <ready>/<total>", and the calls.
   [[nodiscard]] std::string summary() const {
-    const CanaryPlan decided = plan();
-    if (!decided.status) return "none";
-    const kinds::CanaryStatus& status = *decided.status;
-    std::string text = fmt::format("{} {}% {}/{}", decided.reason, status.weight,
+    const ModelPlan decided = plan();
+    if (!decided.canary.status) return "none";
+    const kinds::CanaryStatus& status = *decided.canary.status;
+    std::string text = fmt::format("{} {}% {}/{}", decided.canary.reason, status.weight,
                                    status.ready_endpoints, status.total_endpoints);
     if (status.accepted) text += " @" + status.accepted->revision;
-    if (decided.resolve_on) text += " resolve";
-    for (const std::size_t index : decided.ensure_on) text += " " + workers[index].id;
+    if (std::ranges::count(decided.resolves, Track::kCanary, &ResolveCall::track) > 0)
+      text += " resolve";
+    for (const std::string& pod : calls(Track::kCanary)) text += " " + pod;
     return text;
   }
-
-  kinds::DynamoModel model = lora("x").get();
-  std::optional<Applied> applied;
-  std::optional<kinds::AcceptedVersion> stable;
-  kinds::SourcePolicy policy;
-  std::vector<CanaryWorker> workers;
-  CanaryProgress progress;
 };
 
 struct CanaryCase {
@@ -123,7 +80,7 @@ void check_canary_cases(const std::vector<CanaryCase>& cases) {
     CanaryScene scene;
     one.arrange(scene);
     EXPECT_EQ(scene.summary(), one.summary) << one.name;
-    EXPECT_EQ(scene.plan().state, one.state) << one.name;
+    EXPECT_EQ(scene.plan().canary.state, one.state) << one.name;
   }
 }
 
@@ -131,7 +88,6 @@ void check_canary_cases(const std::vector<CanaryCase>& cases) {
 TEST(PlanCanary, TakesTrafficOnceAWorkerHasLoadedIt) {
   using enum CanaryState;
   constexpr auto kSourceNotFound = EndpointReason::kSourceNotFound;
-  constexpr auto kUnreachable = EndpointReason::kUnreachable;
   using S = CanaryScene;
   check_canary_cases({
       {"new", [](S&) {}, kResolving, "Loading 0% 0/2 resolve"},
@@ -143,12 +99,8 @@ TEST(PlanCanary, TakesTrafficOnceAWorkerHasLoadedIt) {
        kServing, "Loaded 10% 1/2 @r1"},
       {"missing source", [](S& s) { s.fail_resolve(kSourceNotFound); },
        kFailed, "SourceNotFound 0% 0/2"},
-      {"retry", [](S& s) { s.fail_resolve(kSourceNotFound); begin_round(s.progress, false, kNow); },
+      {"retry", [](S& s) { s.fail_resolve(kSourceNotFound); s.wait(kCanaryRoundPeriod); },
        kFailed, "SourceNotFound 0% 0/2 resolve"},
-      {"another agent", [](S& s) { s.fail_resolve(kUnreachable); },
-       kResolving, "Loading 0% 0/2 resolve"},
-      {"no agent", [](S& s) { for (int i = 0; i < 3; ++i) s.fail_resolve(kUnreachable); },
-       kFailed, "Unreachable 0% 0/2"},
       {"engines refuse",
        [](S& s) { s.resolve(); s.answer("w-0", Ensured::kFailed); s.answer("w-1", Ensured::kFailed); },
        kFailed, "RankTooHigh 0% 0/2"},
@@ -157,16 +109,16 @@ TEST(PlanCanary, TakesTrafficOnceAWorkerHasLoadedIt) {
        kLoading, "Loading 0% 0/3 w-2"},
       {"no kept copy",
        [](S& s) {
-         for (auto& one : s.workers) one.is_holder = false;
+         s.holders.clear();
          s.resolve();
          s.answer("w-1", Ensured::kLoaded);
        },
        kServing, "Loaded 10% 1/1 @r1"},
       {"failure after a restart",
-       [](S& s) { s.fail_resolve(kSourceNotFound); s.store(); s.progress = {}; },
+       [](S& s) { s.fail_resolve(kSourceNotFound); s.store(); s.restart(); },
        kFailed, "SourceNotFound 0% 0/2 resolve"},
       {"failure of an earlier spec",
-       [](S& s) { s.fail_resolve(kSourceNotFound); s.store(); s.progress = {}; ++s.model.metadata.generation; },
+       [](S& s) { s.fail_resolve(kSourceNotFound); s.store(); s.restart(); ++s.model.metadata.generation; },
        kResolving, "Loading 0% 0/2 resolve"}});
 }
 
@@ -191,9 +143,9 @@ TEST(PlanCanary, CallsNoWorkerWhileSomethingForbidsIt) {
        [](S& s) { s.model.spec.canary->source.secret_ref = {{"s"}}; s.workers[1].traits.enforces_terms = false; },
        kRejected, "AgentRequired 0% 0/0"},
       {"suspended", [](S& s) { s.model.spec.suspend = true; }, kWaiting, "Suspended 0% 0/0"},
-      {"no stable version", [](S& s) { s.accept(); s.stable.reset(); }, kWaiting, "Waiting 0% 0/0"},
+      {"no stable version", [](S& s) { s.accept(); s.model.status.accepted.reset(); s.model.spec.source->interval = "1m"; }, kWaiting, "Waiting 0% 0/0"},
       {"no worker", [](S& s) { s.workers.clear(); }, kWaiting, "NoReadyEndpoints 0% 0/0"},
-      {"deleted", [](S& s) { s.accept(); s.model.metadata.deletion_timestamp = kWall; s.stable.reset(); },
+      {"deleted", [](S& s) { s.accept(); s.model.metadata.deletion_timestamp = kWall; },
        kNone, "none"}});
 }
 
@@ -202,18 +154,18 @@ TEST(PlanCanary, StaysAcceptedUntilItsSourceChangesOrNoWorkerCanLoadIt) {
   using S = CanaryScene;
   check_canary_cases({
       {"restart", [](S& s) { s.accept(); s.restart(); }, kServing, "Loaded 10% 2/2 @r1 w-0 w-1"},
-      {"round", [](S& s) { s.accept(); begin_round(s.progress, true, kNow); },
+      {"round", [](S& s) { s.accept(); s.wait(kCanaryRoundPeriod); },
        kServing, "Loaded 10% 2/2 @r1 w-0 w-1"},
       {"evicted and busy", [](S& s) { s.accept(); s.answer("w-0", Ensured::kRefused); },
        kServing, "Loaded 10% 2/2 @r1"},
-      {"new holder", [](S& s) { s.accept(); s.workers[2].is_holder = true; },
+      {"new holder", [](S& s) { s.accept(); s.holders.insert("w-2"); },
        kServing, "Loaded 10% 2/3 @r1 w-2"},
       {"no worker", [](S& s) { s.accept(); s.workers.clear(); }, kServing, "Loaded 10% 0/0 @r1"},
       {"restarted agents have seen no gateway",
        [](S& s) {
          s.accept();
          for (auto& one : s.workers) one.traits.has_gateway = false;
-         s.progress.gateway_seen_at = kNow;
+         s.trials[Track::kCanary].gateway_seen_at = kNow;
        },
        kServing, "Loaded 10% 2/2 @r1"},
       {"suspended, with a new weight",
@@ -227,11 +179,11 @@ TEST(PlanCanary, StaysAcceptedUntilItsSourceChangesOrNoWorkerCanLoadIt) {
        [](S& s) { s.accept(); s.answer("w-0", Ensured::kFailed); s.answer("w-1", Ensured::kFailed); },
        kServing, "Loaded 10% 0/3 @r1 w-2"},
       {"lost everywhere",
-       [](S& s) { s.accept(); for (const auto& one : s.workers) s.answer(one.id, Ensured::kFailed); },
+       [](S& s) { s.accept(); for (const auto& one : s.workers) s.answer(one.pod_name.str(), Ensured::kFailed); },
        kFailed, "RankTooHigh 0% 0/3"},
-      {"new URI", [](S& s) { s.accept(); s.model.spec.canary->source.uri = "s3://b/v3"; s.progress = {}; },
+      {"new URI", [](S& s) { s.accept(); s.model.spec.canary->source.uri = "s3://b/v3"; s.restart(); },
        kResolving, "Loading 0% 0/2 resolve"},
-      {"new signers", [](S& s) { s.accept(); s.policy.cluster.signers = "pem"; s.progress = {}; },
+      {"new signers", [](S& s) { s.accept(); s.policy.cluster.signers = "pem"; s.restart(); },
        kResolving, "Loading 0% 0/2 resolve"},
       {"aborted", [](S& s) { s.accept(); s.model.spec.canary.reset(); }, kNone, "none"}});
 }
@@ -245,7 +197,7 @@ TEST(PlanCanary, KeepsItsShareUntilThePromotedVersionIsTheStableOne) {
        kPromoting, "Promoting 10% 2/2 @r1"},
       {"the next canary", [](S& s) { s.promote(); s.model.spec.canary = {{.uri = "s3://b/v3"}, 50}; },
        kPromoting, "Waiting 10% 2/2 @r1"},
-      {"done", [](S& s) { s.promote(); s.stable->source_hash = source_hash("s3://b/v2"); }, kNone, "none"},
+      {"done", [](S& s) { s.promote(); s.held_uri = "s3://b/v2"; }, kNone, "none"},
       {"undone", [](S& s) { s.promote(); s.model.spec.source->uri = "s3://b/x"; }, kNone, "none"},
       {"denied", [](S& s) { s.promote(); s.policy.cluster.allow = {{"s3://b/x"}}; }, kNone, "none"},
       {"with a pin that was not tested",
@@ -258,16 +210,16 @@ TEST(PlanCanary, KeepsItsShareUntilThePromotedVersionIsTheStableOne) {
 TEST(PlanCanary, APromotionRollsOutTheTestedRevisionUnlessANewerOneWasRequested) {
   CanaryScene scene;
   scene.promote();
-  EXPECT_EQ(target_of(scene.world()).revision, "r1");
+  EXPECT_EQ(read_versions(scene.world()).wanted.revision, "r1");
   scene.applied = applied_for(ModelBuilder(scene.model));
   scene.applied->revision = "r2";
-  EXPECT_EQ(target_of(scene.world()).revision, "r2");
+  EXPECT_EQ(read_versions(scene.world()).wanted.revision, "r2");
 }
 
 TEST(PlanCanary, FollowsTheStableNameAndTheAllowList) {
   CanaryScene scene;
   scene.accept();
-  scene.stable->model_name = "renamed";
+  scene.model.spec.model_name = "renamed";
   scene.policy.cluster.allow = std::vector<std::string>{"s3://b/"};
   EXPECT_EQ(scene.store(), "");
   const kinds::AcceptedVersion& accepted = *scene.model.status.canary->accepted;
@@ -280,7 +232,7 @@ TEST(ReportCanary, HasOneEventForEachTransition) {
   const auto expect_once = [&](const std::string& reason, std::size_t conditions) {
     EXPECT_EQ(scene.store(), reason);
     EXPECT_EQ(scene.store(), "");
-    EXPECT_EQ(scene.model.status.conditions.size(), conditions) << reason;
+    EXPECT_EQ(scene.model.status.conditions.size(), 3 + conditions) << reason;
   };
   expect_once("", 2);  // CanaryReady and Reconciling
   scene.fail_resolve(EndpointReason::kSourceNotFound);
@@ -296,7 +248,7 @@ TEST(ReportCanary, HasOneEventForEachTransition) {
   scene = serving;
   scene.promote();
   expect_once("", 1);
-  scene.stable->source_hash = source_hash("s3://b/v2");
+  scene.held_uri = "s3://b/v2";
   expect_once("CanaryPromoted", 0);
 }
 
@@ -316,21 +268,19 @@ TEST(ReportCanary, AnOnDemandStatusStaysUnder2kB) {
   scene.model.spec.placement = kinds::Placement{.policy = kinds::PlacementPolicy::kOnDemand};
   scene.model.spec.source->secret_ref = kinds::SourceSecretRef{std::string(40, 's')};
   scene.model.spec.canary->source.secret_ref = scene.model.spec.source->secret_ref;
-  ModelWorld world = scene.world();
-  world.placement = PlacementView{.groups = {0}};
-  world.source.resolution = {.revision = std::string(64, 'a'), .digest = digest};
-  scene.model.status = report_model(world, plan_model(world, kPlanTime), kPlanTime, {}).status;
-  scene.stable = scene.model.status.accepted;
+  scene.model.status.accepted.reset();
+  scene.holders.clear();
+  scene.resolution = {.revision = std::string(64, 'a'), .digest = digest};
   const auto stored_size = [&] {
     scene.store();
     return encode_json(kube::to_json(scene.model.status)).size();
   };
-  scene.progress.failure = Failure{EndpointReason::kInvalidAdapter, std::string(512, '"')};
+  scene.fail_resolve(EndpointReason::kInvalidAdapter);
+  scene.canary_resolution.failure->message = std::string(512, '"');
   EXPECT_LT(stored_size(), 2000U);
   scene.resolve(std::string(64, 'b'), digest);
   scene.answer("w-0", Ensured::kLoaded);
-  scene.answer("w-1", Ensured::kFailed);
-  scene.progress.copies["w-1"].failure.message = std::string(512, '"');
+  scene.canary_resolution.failure = {EndpointReason::kInvalidAdapter, std::string(512, '"')};
   EXPECT_LT(stored_size(), 2000U);
   EXPECT_EQ(scene.model.status.accepted->digest, digest);
   EXPECT_EQ(scene.model.status.canary->accepted->digest, digest);

@@ -170,7 +170,7 @@ TEST(AcceptedVersion, OfOnDemandDoesNotWaitForCopiesThatHaveNoSlot) {
   ModelWorld world = placed_world(1, "", kFirstUri);
   edit_model(world, [](auto& m) { m.spec.placement->policy = kinds::PlacementPolicy::kOnDemand; });
   world.source.resolution.revision = "r2";
-  EXPECT_EQ(accepted_version(world, plan_model(world, kPlanTime)),
+  EXPECT_EQ(plan_model(world, kPlanTime).accepted,
             (kinds::AcceptedVersion{"x", source_hash(kSpecUri), "r2"}));
 }
 

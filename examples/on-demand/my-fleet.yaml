@@ -13,6 +13,10 @@ spec:
       modelRef:
         name: Qwen/Qwen3-0.6B
       podTemplate:
+        metadata:
+          annotations:
+            # A new worker is ready once it has its adapters.
+            dynamod.dev/adapter-gate: "true"
         spec:
           containers:
             - name: main

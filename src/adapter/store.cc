@@ -272,7 +272,8 @@ Async<Fetched> Store::fetch_here(Candidate candidate, Pin pin, std::shared_ptr<W
   CopyResult found = co_await fetch_copy(job, pin, watch);
   if (found.copy) {
     std::string& revision = found.copy->adapter.revision;
-    if (!pin.revision.empty() || is_derived_revision(revision)) revision = pin.revision;
+    if (!pin.revision.empty() || (pin.owner.empty() && is_derived_revision(revision)))
+      revision = pin.revision;
     co_return *std::move(found.copy);
   }
   readings_.insert(&reading);
@@ -334,6 +335,8 @@ Async<Fetched> Store::fetch_listed(Job job, Snapshot snapshot, std::shared_ptr<W
   }
   if (job.set->secret) job.set->readable_pins.put(job.access_key());
   if (recorded.empty()) recorded = content_revision(fetched.adapter.digest);
+  // The operator asks for this revision again after a change of name or placement.
+  if (!job.owner.empty()) fetched.adapter.revision = recorded;
   co_await record_read(job, job.read_of(fetched.adapter.digest, std::move(recorded)));
   co_return fetched;
 }

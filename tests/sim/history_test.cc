@@ -215,7 +215,7 @@ TEST_P(HistorySim, AnOnDemandModelKeepsItsAcceptedRevisionWhileTheNewSourceIsUnr
   EXPECT_EQ(cluster.condition("m", "Ready"), "False SourceNotFound");
 }
 
-TEST_P(HistorySim, AnOnDemandModelWithoutCopiesHasServedOnceItIsResolved) {
+TEST_P(HistorySim, AnOnDemandModelWithoutCopiesHasServedOnceItIsAccepted) {
   add_workers(1, true);
   start(R"({"placement":{"policy":"OnDemand"}})");
   for (const char source : {'2', 'x', '3'}) update(source, 3s);

@@ -45,6 +45,7 @@ Async<http::Response> ScriptedAgent::handle(http::Request request) {
   if (request.method == "DELETE")
     copies.erase(worker::name_of_unload_target(request.target).value_or(""));
   if (request.method != "POST") co_return co_await worker_.handle(std::move(request));
+  if (request.path() == placement::kEnsurePath) co_return agent_response({{"status", "success"}});
   CO_TRY(std::string text,
          co_await http::read_all(std::move(request.body), worker::kAnswerSizeMax));
   CO_TRY(const json::value body, decode_json(text));

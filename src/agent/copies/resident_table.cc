@@ -142,9 +142,14 @@ void ResidentTable::bind(const placement::Version& version, const ResidentPtr& r
                                      ? ResidentEvent::kDismissed
                                      : ResidentEvent::kOvertaken;
   for (const CopyPtr& copy : copies_.copies_of(version.uid)) {
-    if (copy->is_canary != (track == Track::kCanary)) continue;
     const ResidentPtr other = copy->resident;
-    if (other && other != resident && other->role == Role::kDemand) apply(other, outdated);
+    if (!other || other == resident || other->role == Role::kKept) continue;
+    // After a rename, the copy under the former name loses its last version to this one.
+    if (other->versions == std::vector{version}) {
+      apply(other, ResidentEvent::kDismissed);
+    } else if (other->role == Role::kDemand && copy->is_canary == (track == Track::kCanary)) {
+      apply(other, outdated);
+    }
   }
   copies_.bind(version, resident, track);
   notify();

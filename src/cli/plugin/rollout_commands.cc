@@ -56,14 +56,16 @@ class RolloutCommand {
                                          lora::source_text(past.source.uri));
     const std::string pinned = fmt::format(
         "That URI does not give the files of revision {} now, so spec.source.digest pins them: "
-        "{}. Restore them there for workers to load. Remove the pin with the next update.",
+        "{}. Agents load them from their caches and from each other. Remove the pin with the next "
+        "update.",
         undo.past.revision, past.digest);
     kinds::DynamoModelSpec spec = model_.spec;
     spec.source = undo.source;
     if (undo.source.secret_ref != past.source.secret_ref)
       Session::note("spec.source.secretRef stays as it is, although that revision had another.");
     if (undo.source.digest != past.source.digest) Session::note(pinned);
-    const Result<> changed = co_await change(spec, done, rollout::source_progress);
+    const Result<> changed =
+        co_await change(spec, done, rollout::source_progress, undo.expectation);
     if (model_.spec != spec || arguments_.is_on("--dry-run") || !rollout::needs_pin(model_, past))
       co_return changed;
     Session::note(pinned);
@@ -103,13 +105,14 @@ class RolloutCommand {
   }
 
  private:
-  Async<> change(kinds::DynamoModelSpec spec, std::string done, ProgressOf progress_of) {
+  Async<> change(kinds::DynamoModelSpec spec, std::string done, ProgressOf progress_of,
+                 std::string expectation = {}) {
     if (spec == model_.spec) done = "unchanged";
     if (arguments_.is_on("--dry-run")) {
       CO_CHECK(rollout::validate_change(model_, spec));
       co_return say(fmt::format(" {} (dry run)", done));
     }
-    CO_TRY(model_, co_await client_.change_spec(model_, std::move(spec)));
+    CO_TRY(model_, co_await client_.change_spec(model_, std::move(spec), std::move(expectation)));
     CO_CHECK(say(" " + done));
     if (!arguments_.is_on("--wait")) co_return Result<>();
     CO_TRY(const std::string text, co_await wait(progress_of, timeout()));

@@ -9,6 +9,8 @@
 #include "controllers/model/state/debt_record.h"
 #include "controllers/model/status/degraded.h"
 #include "controllers/model/status/writes.h"
+#include "controllers/model/planning/trial_round.h"
+#include "kinds/model/assessment.h"
 #include "kube/condition.h"
 #include "kube/decode.h"
 
@@ -20,6 +22,8 @@ using kinds::DynamoModel;
 
 // A user sees no difference, and a load that is faster saves the API server a write.
 constexpr Duration kFirstStatusPause = std::chrono::milliseconds(100);
+
+constexpr Duration kDigestWait = std::chrono::seconds(1);
 
 std::optional<SteadyTime> earliest(std::optional<SteadyTime> a, std::optional<SteadyTime> b) {
   if (!a || !b) return a ? a : b;
@@ -50,7 +54,7 @@ Async<runtime::Requeue> ModelController::reconcile(kube::ObjectKey key) {
   const ModelPlan plan = plan_model(world, now, options_.plan);
   services_.placer.resolve(*model, plan);
   services_.trials.apply(*model, plan.trials);
-  if (world.history.replaced) CO_CHECK(co_await history_.record(model, *world.history.replaced));
+  if (world.history.replaced) CO_CHECK(co_await record_replaced(&world));
   CO_CHECK(co_await write_intent(model, &plan));
   submit(world, plan);
 
@@ -115,6 +119,24 @@ ModelController::Memory& ModelController::memory_of(const DynamoModel& model) {
   memory.known_since_creation =
       !model.metadata.has_finalizer(kinds::kFinalizer) && !applied_of(model);
   return memory;
+}
+
+// Only agents' lists have the digest of a version that requests have loaded, and the last ones may be
+// older than the load.
+Async<> ModelController::record_replaced(const ModelWorld* world) {
+  kinds::PastSource replaced = *world->history.replaced;
+  const std::optional<kinds::AcceptedVersion>& accepted = world->model->status.accepted;
+  if (replaced.served && replaced.digest.empty() && world->workers &&
+      kinds::is_served_on_demand(*world->model, accepted) &&
+      accepted->source_hash == source_hash(replaced.source.uri)) {
+    std::vector<Text> pod_uids;
+    for (const TrialWorker* worker : rank_workers(*world, nullptr, kTrialSparesMax))
+      pod_uids.push_back(worker->pod_uid);
+    co_await services_.pool.refresh(std::move(pod_uids), kDigestWait);
+    replaced.digest =
+        listed_digest(services_.pool.demand_of(world->model->metadata.uid), accepted->revision);
+  }
+  co_return co_await history_.record(world->model, std::move(replaced));
 }
 
 // The annotation and the finalizer are on the object before any worker is called for it.

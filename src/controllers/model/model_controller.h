@@ -79,6 +79,7 @@ class ModelController final : public runtime::Reconciler {
   };
 
   ModelPtr current(const kube::ObjectKey& key);
+  Async<> record_replaced(const ModelWorld* world);
   Async<> write_intent(ModelPtr model, const ModelPlan* plan);
   [[nodiscard]] Duration pause_before(const ModelReport& report) const;
   [[nodiscard]] SteadyTime status_due(const kinds::DynamoModel& model, const ModelPlan& plan,

@@ -248,7 +248,8 @@ ModelWorld Observer::observe(std::shared_ptr<const DynamoModel> model) {
     world.demand = pool_.demand_of(world.model->metadata.uid);
     world.trials = trials_.find(*world.model);
     placer_.observe_resolution(world);
-    if (is_placed(*world.model) || world.model->spec.canary || is_suspected(world))
+    if (is_placed(*world.model) || world.model->spec.canary || is_suspected(world) ||
+ !world.source.expected_digest.empty())
       world.workers = placer_.base_of(*world.model).trial_workers;
   }
   if (is_placed(*world.model)) {

@@ -50,18 +50,21 @@ void take_unready_cause(const DynamoModelStatus& status, Assessment& found) {
   found.condition = {};
 }
 
+bool is_outage(std::string_view word) {
+  return word == reason::kLoadsFailing || word == reason::kRequestsFailing;
+}
+
 // The condition Degraded, if it says that no worker can serve the accepted version.
 const kube::Condition* failed_check(const DynamoModelStatus& status) {
   const kube::Condition* degraded = true_condition(status, kDegradedCondition);
-  const bool is_down = degraded != nullptr && (degraded->reason == reason::kLoadsFailing ||
-                                               degraded->reason == reason::kRequestsFailing);
-  return is_down ? degraded : nullptr;
+  return degraded != nullptr && is_outage(degraded->reason) ? degraded : nullptr;
 }
 
 // Whether a request would load the accepted version of a model that is not ready.
 bool loads_for_requests(const DynamoModel& model, const DynamoModelStatus& status,
                         const Assessment& found) {
-  if (!is_served_on_demand(model, status.accepted) || found.outlook() == Outlook::kAwaitsPods) return false;
+  if (!is_served_on_demand(model, status.accepted) || found.outlook() == Outlook::kAwaitsPods)
+    return false;
   // Without kept copies, the slot that is missing is the one for requests.
   if (found.condition == kReadyCondition && found.reason == "CapacityExceeded")
     return !model.spec.placement || model.spec.placement->kept_copies() > 0 ||
@@ -80,7 +83,7 @@ bool answers_requests(const DynamoModel& model, const DynamoModelStatus& status,
                       const Assessment& found) {
   if (found.ready == nullptr) return false;
   if (found.is_ready()) return true;
-  if (failed_check(status) != nullptr) return false;
+  if (failed_check(status) != nullptr || is_outage(found.reason)) return false;
   return status.ready_endpoints + status.outdated_endpoints > 0 ||
          loads_for_requests(model, status, found);
 }

@@ -120,7 +120,12 @@ Result<Undo> plan_undo(const kinds::DynamoModel& model,
     const bool matches = number != 0 ? past.revision == number : past.data.served && !is_current;
     if (matches && (found == nullptr || past.revision > found->revision)) found = &past;
   }
-  if (found != nullptr) return Undo{*found, restored_source(*found, current, history)};
+  if (found != nullptr) {
+    Undo undo{*found, restored_source(*found, current, history)};
+    if (undo.source.digest.empty() && !found->data.digest.empty() && undo.source != current.source)
+      undo.expectation = fmt::format("{} {}", model.metadata.generation + 1, found->data.digest);
+    return undo;
+  }
   if (history.empty())
     return refuse(model, "has no earlier source: one is recorded when spec.source changes");
   const std::string cause = number != 0 ? fmt::format("has no revision {}", number)

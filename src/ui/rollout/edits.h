@@ -37,6 +37,9 @@ enum class Unready : std::uint8_t { kRefuse, kPromote };
 struct Undo {
   kinds::SourceRevision past = {};
   kinds::ModelSource source = {};  // the new spec.source
+  // For kinds::kExpectedDigestAnnotation, in the same patch; "" if the content is pinned or
+  // unknown.
+  std::string expectation = {};
 };
 
 // Goes to the revision with this number; for 0, to the latest one that served other content than

@@ -44,10 +44,15 @@ Async<std::vector<kinds::SourceRevision>> ModelClient::history(kinds::DynamoMode
 }
 
 Async<kinds::DynamoModel> ModelClient::change_spec(kinds::DynamoModel model,
-                                                   kinds::DynamoModelSpec spec) {
+                                                   kinds::DynamoModelSpec spec,
+                                                   std::string expectation) {
   CO_CHECK(validate_change(model, spec));
-  const json::value patch = {{"spec", kube::merge_difference(kube::to_json(model.spec).get_object(),
-                                                             kube::to_json(spec).get_object())}};
+  json::value patch = {{"spec", kube::merge_difference(kube::to_json(model.spec).get_object(),
+                                                       kube::to_json(spec).get_object())}};
+  if (!expectation.empty()) {
+    const json::object annotations{{kinds::kExpectedDigestAnnotation, expectation}};
+    patch.get_object()["metadata"] = json::object{{"annotations", annotations}};
+  }
   for (int attempt = 1;; ++attempt) {
     const client::PatchOptions options{.resource_version = model.metadata.resource_version};
     auto stored =

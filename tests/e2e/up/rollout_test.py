@@ -78,7 +78,8 @@ def test_undo_skips_failed_updates_and_pins_overwritten_files(plugin):
     update(plugin, "undone", plugin.adapter("undone-2", "robot"))
     plugin.dynamo("rollout", "status", "undone")
     shutil.copytree(REPOSITORY / "examples/adapters/robot", first.removeprefix("file://"), dirs_exist_ok=True)
-    assert f"pins them: {old}" in plugin.shell("kubectl dynamo rollout undo undone").stderr
+    assert f"pins them: {old}" in plugin.dynamo("rollout", "undo", "undone").stderr
+    assert digest(plugin, "undone") == old
     assert plugin.kubectl("get", "dynamomodel", "undone", "-o=jsonpath={.spec.source.digest}").startswith(old)
 
 

@@ -140,7 +140,13 @@ Async<std::vector<engine::HeldAdapter>> EngineLink::list() {
   co_return held;
 }
 
-Async<engine::NextToken> EngineLink::next_token(std::string /*adapter*/) {
+Async<engine::NextToken> EngineLink::next_token(std::string adapter) {
+  co_await travel();
+  CO_TRY(const EngineProcess* const process, connect());
+  const auto held = process->mock().held().find(adapter);
+  if (held != process->mock().held().end() &&
+      environment_.failing_weights.contains(digest_in(held->second)))
+    co_return fail(Error::Kind::kInternal, "the adapter's output is not finite");
   co_return fail(Error::Kind::kInvalid, "the mock engine runs no model");
 }
 

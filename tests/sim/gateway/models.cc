@@ -100,8 +100,11 @@ void Models::edit(const std::string& name,
 
 void Models::request_reconcile(const std::string& name) {
   environment_.note("request a reconcile of " + name);
-  const json::object annotations{
-      {kinds::kReconcileAnnotation, std::to_string(++reconcile_requests_)}};
+  annotate(name, kinds::kReconcileAnnotation, std::to_string(++reconcile_requests_));
+}
+
+void Models::annotate(const std::string& name, std::string_view key, const std::string& value) {
+  const json::object annotations{{key, value}};
   environment_.api.patch(kModelsResource, kServingNamespace, lives_.at(live_.at(name)).object,
                          json::object{{"metadata", json::object{{"annotations", annotations}}}});
 }

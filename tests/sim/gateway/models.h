@@ -52,6 +52,7 @@ class Models {
   // Applies `change` to the spec, as one patch. The result must be valid.
   void edit(const std::string& name, const std::function<void(kinds::DynamoModelSpec&)>& change);
   // Sets the reconcile annotation to a new value.
+  void annotate(const std::string& name, std::string_view key, const std::string& value);
   void request_reconcile(const std::string& name);
 
   // Of a live model.

@@ -122,7 +122,7 @@ Async<adapter::Fetched> SimStorage::fetch(std::string uri, adapter::Pin pin,
   adapter::Fetched fetched;
   fetched.adapter.digest = upload->digest;
   fetched.adapter.folder = folder_of(upload->digest);
-  fetched.adapter.revision = pin.revision;
+  fetched.adapter.revision = pin.revision.empty() ? upload->revision : pin.revision;
   fetched.was_cached = volume_.files.contains(upload->digest);
   if (!fetched.was_cached) {
     if (volume_.is_full) co_return fail(Error::Kind::kTooLarge, "no space left on device");

@@ -67,6 +67,8 @@ Result<kinds::PastSource> VersionTest::undo(const std::string& name) {
     return fail(Error::Kind::kTimeout, "the operator has not seen the last change");
   TRY(const rollout::Undo plan, rollout::plan_undo(models.get(name), models.history(name), 0, {}));
   const kinds::PastSource& past = plan.past.data;
+  if (!plan.expectation.empty())
+    models.annotate(name, kinds::kExpectedDigestAnnotation, plan.expectation);
   models.edit(name, [&](kinds::DynamoModelSpec& spec) { spec.source = plan.source; });
   (void)wait_for(rollout::source_progress);
   if (rollout::needs_pin(models.get(name), past))

@@ -93,7 +93,8 @@ std::shared_ptr<Resolver::Job> Resolver::find_job(const kinds::DynamoModel& mode
   const auto found = jobs_.find({model.metadata.key(), track});
   if (found == jobs_.end()) return nullptr;
   const Job& job = *found->second;
-  if (job.uid == model.metadata.uid && job.uri == version.uri && same_terms(job.terms, version.terms))
+  if (job.uid == model.metadata.uid && job.uri == version.uri &&
+      same_terms(job.terms, version.terms))
     return found->second;
   jobs_.erase(found);
   return nullptr;
@@ -101,9 +102,11 @@ std::shared_ptr<Resolver::Job> Resolver::find_job(const kinds::DynamoModel& mode
 
 std::shared_ptr<Resolver::Job> Resolver::add_job(const kinds::DynamoModel& model, Track track,
                                                  const ModelVersion& version) {
-  return jobs_[{model.metadata.key(), track}] = std::make_shared<Job>(Job{
-             .model = model.metadata.key(), .uid = model.metadata.uid, .uri = version.uri,
-             .terms = version.terms});
+  return jobs_[{model.metadata.key(), track}] =
+             std::make_shared<Job>(Job{.model = model.metadata.key(),
+                                       .uid = model.metadata.uid,
+                                       .uri = version.uri,
+                                       .terms = version.terms});
 }
 
 Resolution Resolver::find(const kinds::DynamoModel& model, Track track, const ModelVersion& version,
@@ -128,6 +131,7 @@ void Resolver::submit(const std::string& fleet, const kinds::DynamoModel& model,
   resolution.asked_request = call.request;
   job->interval = call.interval;
   job->takes_cache = call.cached_at.has_value();
+  job->asks_source_first = call.asks_source_first;
   job->caches = call.cached_at.value_or(PeerHints()).peers;
   const QueuePtr queue = queue_of({fleet, call.version.needs_agent});
   // Without agents nothing leaves the queue, so the jobs of edited models are dropped here.
@@ -141,7 +145,7 @@ void Resolver::submit(const std::string& fleet, const kinds::DynamoModel& model,
 // take turns, so a retry goes to another agent. Null if the job has to wait.
 std::shared_ptr<Resolver::Agent> Resolver::choose_agent(Queue& queue, Job& job) {
   const auto& agents = queue.agents;
-  while (!job.caches.empty()) {
+  while (!job.caches.empty() && !job.asks_source_first) {
     const auto found = std::ranges::find(agents, job.caches.front(),
                                          [](const auto& agent) { return agent->address.origin(); });
     if (found != agents.end() && (*found)->calls >= kResolvesPerAgent) return nullptr;
@@ -175,12 +179,17 @@ Async<> Resolver::call(QueuePtr queue, std::shared_ptr<Agent> agent, std::shared
   const worker::WorkerAddress address(agent->address, job->model.ns);
   const lora::SourceTerms terms =
       job->terms && agent->enforces_terms ? *job->terms : lora::SourceTerms();
-  const bool names_model = job->takes_cache || !terms.digest.empty();
+  const bool names_model = !job->asks_source_first && (job->takes_cache || !terms.digest.empty());
   const worker::ResolveHints hints{.uid = names_model ? job->uid : ""};
   worker::ResolveOutcome outcome = co_await client_.resolve(address, job->uri, terms, hints);
   --queue->calls;
   --agent->calls;
-  if (outcome.failure && !job->caches.empty() && may_be_cached(outcome.failure->reason)) {
+  const bool asked_source = std::exchange(job->asks_source_first, false);
+  const auto goes_on = [&](lora::EndpointReason reason) {
+    return asked_source ? reason == lora::EndpointReason::kSourceUnavailable
+                        : may_be_cached(reason);
+  };
+  if (outcome.failure && !job->caches.empty() && goes_on(outcome.failure->reason)) {
     queue->waiting.emplace_front(job);
     start_calls(queue);
     co_return Result<>{};

@@ -40,8 +40,8 @@ class Resolver {
   void forget_fleet(const std::string& fleet);
 
   // Of this version on the track; an empty one if that was not submitted. A source with an interval
-  // that is seen for the first time becomes due at a random time within it, so that a restart causes
-  // no burst.
+  // that is seen for the first time becomes due at a random time within it, so that a restart
+  // causes no burst.
   [[nodiscard]] Resolution find(const kinds::DynamoModel& model, Track track,
                                 const ModelVersion& version, std::optional<Duration> interval = {});
 
@@ -62,6 +62,7 @@ class Resolver {
     std::optional<Duration> interval = {};
     unsigned failures = 0;
     bool takes_cache = false;
+    bool asks_source_first = false;
     std::vector<std::string> caches = {};  // the agents still to be asked; see ResolveCall
   };
 

@@ -67,17 +67,17 @@ void Trials::submit(const RunPtr& run, const TrialPlan& plan, const TrialCall& c
   queue.waiting.push_back(
       {.run = run,
        .incarnation = worker.incarnation,
-       .request = {.name = plan.name,
-                   .uid = run->uid,
-                   .uri = plan.version.uri,
-                   .revision = plan.version.revision,
-                   .terms = worker.traits.enforces_terms ? demand_terms(plan.version)
-                                                         : lora::SourceTerms(),
-                   .hold = kEnsureHold,
-                   .peers = call.hints.peers,
-                   .known_digest = call.hints.digest,
-                   .is_canary = !is_check && worker.traits.holds_versions,
-                   .is_check = is_check}});
+       .request = {
+           .name = plan.name,
+           .uid = run->uid,
+           .uri = plan.version.uri,
+           .revision = plan.version.revision,
+           .terms = worker.traits.enforces_terms ? demand_terms(plan.version) : lora::SourceTerms(),
+           .hold = kEnsureHold,
+           .peers = call.hints.peers,
+           .known_digest = call.hints.digest,
+           .is_canary = !is_check && worker.traits.holds_versions,
+           .is_check = is_check}});
   if (queue.running == kTrialCallsPerWorker) return;
   ++queue.running;
   tasks_.spawn("try a version", drain(key));
@@ -109,10 +109,11 @@ Task<> Trials::ensure(Text pod_uid, Call call) {
   const RunPtr run = call.run.lock();
   if (!run) co_return;
   if (outcome.kind != Answered::kLoaded && outcome.kind != Answered::kLoading) {
-    services_.log.error(failure_title(run->track), {{"model", run->model.text()},
-                                                    {"pod", pod},
-                                                    {"reason", std::string(to_string(outcome.reason))},
-                                                    {"error", outcome.message}});
+    services_.log.error(failure_title(run->track),
+                        {{"model", run->model.text()},
+                         {"pod", pod},
+                         {"reason", std::string(to_string(outcome.reason))},
+                         {"error", outcome.message}});
   }
   const auto found = run->progress.copies.find(pod_uid);
   bool is_news = true;

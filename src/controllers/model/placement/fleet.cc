@@ -36,7 +36,8 @@ Candidate candidate_of(const FleetWorker& worker, bool is_usable) {
 
 // A holder keeps its copy while its first answer is awaited, so a restarted operator moves nothing.
 bool stays_usable(const FleetWorker& worker) {
-  return worker.member.is_endpoint && worker.list_state != ListState::kNone && !worker.traits.is_sick;
+  return worker.member.is_endpoint && worker.list_state != ListState::kNone &&
+         !worker.traits.is_sick;
 }
 
 bool lacks_agent(const FleetWorker& worker, bool needs_agent) {
@@ -164,7 +165,8 @@ bool would_move(const Fleet& fleet, const LedgerEntry& entry,
     const auto index = copy.is_assigned ? fleet.index_of(copy.pod_uid) : std::nullopt;
     if (!index) continue;
     const FleetWorker& worker = fleet.workers()[*index];
-    candidates.push_back(candidate_of(worker, stays_usable(worker) && !lacks_agent(worker, entry.needs_agent)));
+    candidates.push_back(
+        candidate_of(worker, stays_usable(worker) && !lacks_agent(worker, entry.needs_agent)));
     assigned.push_back(*index);
   }
   std::ranges::sort(assigned);

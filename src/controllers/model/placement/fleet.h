@@ -32,7 +32,7 @@ struct FleetWorker {
   std::uint32_t host_slots = 0;  // 0 means no limit
   worker::WorkerTraits traits = {};
   ListState list_state = ListState::kNone;
-  std::optional<Failure> contact = {};               // why its lists fail
+  std::optional<Failure> contact = {};  // why its lists fail
   bool is_dynamo = false;
   bool predates_process = false;
   // It has an agent and predates this process, but has not told this process what it can do.

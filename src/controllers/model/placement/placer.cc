@@ -4,8 +4,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "controllers/model/state/witness.h"
 #include "controllers/model/planning/check.h"
+#include "controllers/model/state/witness.h"
 #include "protocol/placement/rendezvous.h"
 
 namespace dynamod::controllers::model {
@@ -112,7 +112,12 @@ void Placer::observe_resolution(ModelWorld& world) {
   if (model.metadata.deleting() || !world.problems.empty() || is_halted(world) ||
       world.conflict_owner)
     return resolver_.forget(model.metadata.key(), Track::kWanted);
-  source.resolution = resolver_.find(model, Track::kWanted, source.version, source.interval);
+  // Only an agent that enforces terms can tell the digest.
+  if (!source.expected_digest.empty() && current(model).summary.has_answer &&
+      !resolver_.has_agent(current(model).id, source.version_to_resolve()))
+    source.expected_digest.clear();
+  source.resolution =
+      resolver_.find(model, Track::kWanted, source.version_to_resolve(), source.interval);
   if (!keeps_resolution(world)) resolver_.forget(model.metadata.key(), Track::kWanted);
   if (!source.request.empty() || changes_secret(world) ||
       (source.version.needs_agent && is_on_demand(model)))
@@ -163,8 +168,9 @@ std::vector<Site> Placer::assign(ModelWorld& world, const std::vector<std::strin
     const CopiesWanted wanted{.model_key = placement::rendezvous_key(model.spec.model_name),
                               .copies = world.placement->copies,
                               .spares = spares_for(world),
-.own = {own.begin(), own.end()}, .needs_agent = world.source.version.needs_agent,
- .avoided = failing_engines(world)};
+                              .own = {own.begin(), own.end()},
+                              .needs_agent = world.source.version.needs_agent,
+                              .avoided = failing_engines(world)};
     Assignment assignment = assign_copies(occupancy_of(base), wanted);
     for (const std::size_t index : assignment.workers) assigned[index] = true;
     for (const std::size_t index : assignment.full)
@@ -188,7 +194,7 @@ void Placer::record(const ModelWorld& world) {
   LedgerEntry entry{.model_key = placement::rendezvous_key(model.spec.model_name),
                     .wanted = wants ? world.placement->copies : 0,
                     .is_short = world.placement->shortage.has_value(),
- .needs_agent = world.source.version.needs_agent};
+                    .needs_agent = world.source.version.needs_agent};
   for (const EndpointView& endpoint : world.endpoints) {
     if (!endpoint.is_endpoint) continue;
     const bool answers = endpoint.callable && endpoint.listed_once && !endpoint.contact;

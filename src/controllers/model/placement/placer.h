@@ -9,11 +9,11 @@
 #include <string>
 #include <vector>
 
-#include "controllers/model/watch/caches.h"
-#include "controllers/model/placement/fleet_summary.h"
 #include "controllers/model/calls/resolver.h"
 #include "controllers/model/calls/revoker.h"
+#include "controllers/model/placement/fleet_summary.h"
 #include "controllers/model/planning/plan.h"
+#include "controllers/model/watch/caches.h"
 #include "controllers/model/workers/worker_pool.h"
 
 namespace dynamod::controllers::model {

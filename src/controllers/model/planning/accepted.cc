@@ -139,7 +139,8 @@ std::optional<kinds::AcceptedVersion> accepted_version(const ModelWorld& world,
   const bool is_frozen = !world.problems.empty() || world.discovery_failure || is_halted(world);
   auto next = is_frozen ? kept_version(world) : choose_version(world, plan);
   if (next)
-    put_placement(model, !stored || (!is_frozen && can_follow_placement(world, plan, *next)), *next);
+    put_placement(model, !stored || (!is_frozen && can_follow_placement(world, plan, *next)),
+                  *next);
   return next;
 }
 

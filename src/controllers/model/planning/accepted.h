@@ -9,7 +9,8 @@ namespace dynamod::controllers::model {
 
 // The version in the spec, unless the stored one must stay:
 //   - while the spec is invalid, denied or suspended, or the workers are unknown;
-//   - while the source is unresolved, or no agent has found content that meets its pin or signature;
+//   - while the source is unresolved, or no agent has found content that meets its pin or
+//   signature;
 //   - during an update or a rename, until as many kept copies serve the new version as the old one,
 //     and at least one. Without kept copies, an update waits for its trial.
 // The placement follows the spec once requests would find that version under it.

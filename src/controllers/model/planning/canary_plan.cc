@@ -137,12 +137,13 @@ CanaryResult promoting_result(const ModelWorld& world, const ModelPlan& plan) {
   // The condition is about spec.canary if that names the next canary already.
   result.is_ready = !spec.canary || kinds::is_same_source(*spec.source, spec.canary->source);
   result.reason = result.is_ready ? "Promoting" : "Waiting";
-  result.message =
-      result.is_ready
-          ? fmt::format("Keeps {} % of the requests until spec.source is rolled out: see the "
-                        "condition Ready",
-                        result.status->weight)
-          : "The canary waits until its promoted predecessor is rolled out: see the condition Ready";
+  result.message = result.is_ready
+                       ? fmt::format(
+                             "Keeps {} % of the requests until spec.source is rolled out: see the "
+                             "condition Ready",
+                             result.status->weight)
+                       : "The canary waits until its promoted predecessor is rolled out: see the "
+                         "condition Ready";
   return result;
 }
 
@@ -153,7 +154,8 @@ std::optional<CanaryResult> inactive_result(const ModelWorld& world, const Model
   if (promoted && plan.accepted && !has_same_source(*promoted, from_status(*plan.accepted)))
     return promoting_result(world, plan);
   if (!model.spec.canary || model.metadata.deleting()) return CanaryResult();
-  if (world.canary.rejection) return without_traffic(CanaryState::kRejected, *world.canary.rejection);
+  if (world.canary.rejection)
+    return without_traffic(CanaryState::kRejected, *world.canary.rejection);
   const auto waiting = [](std::string reason, std::string_view awaited) {
     return without_traffic(CanaryState::kWaiting, {std::move(reason), std::string(awaited)});
   };
@@ -206,7 +208,8 @@ void plan_canary(const ModelWorld& world, ModelPlan& plan, SteadyTime now) {
   TrialRound round(world, Track::kCanary, canary.tried, plan.accepted->model_name, now);
   const SteadyTime seen_at = gateway_seen_at(world, now);
   wake_at(plan, now + kCanaryRoundPeriod);
-  if (auto obstacle = fleet_obstacle(world, canary.stored && now < seen_at + kGatewayAbsenceLimit)) {
+  if (auto obstacle =
+          fleet_obstacle(world, canary.stored && now < seen_at + kGatewayAbsenceLimit)) {
     plan.canary = without_traffic(CanaryState::kRejected, *std::move(obstacle));
     round.finish(plan, nullptr).gateway_seen_at = seen_at;
     return;

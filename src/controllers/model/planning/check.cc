@@ -18,7 +18,8 @@ constexpr Duration kIdleCheckPeriod = std::chrono::minutes(2);
 constexpr std::size_t kSuspectsMax = 3;
 
 bool is_reported(const kinds::DynamoModelStatus& status) {
-  const kube::Condition* stored = kube::find_condition(status.conditions, kinds::kDegradedCondition);
+  const kube::Condition* stored =
+      kube::find_condition(status.conditions, kinds::kDegradedCondition);
   return stored != nullptr && stored->reason != kinds::reason::kUpdateFailed;
 }
 
@@ -57,7 +58,8 @@ std::set<Text> suspects(const ModelWorld& world, const ModelVersion& version,
 }
 
 // The workers that keep the version. Only they get requests, unless it is loaded on demand.
-std::set<Text> keepers(const ModelWorld& world, const ModelPlan& plan, const ModelVersion& version) {
+std::set<Text> keepers(const ModelWorld& world, const ModelPlan& plan,
+                       const ModelVersion& version) {
   std::set<Text> pods;
   for (const EndpointView& endpoint : world.endpoints) {
     const AdapterView& adapter = endpoint.adapter(plan.accepted->model_name);
@@ -123,7 +125,8 @@ void plan_check(const ModelWorld& world, ModelPlan& plan, SteadyTime now) {
     if (kept.empty()) return;
     for (const Text& pod_uid : kept) {
       const TrialTally& tally = round.tally();
-      if (tally.asked > tally.failed + tally.refused || tally.asked >= kSuspectsMax + kTrialSparesMax)
+      if (tally.asked > tally.failed + tally.refused ||
+          tally.asked >= kSuspectsMax + kTrialSparesMax)
         break;
       if (!suspected.contains(pod_uid)) round.ask(std::set<Text>{pod_uid});
     }

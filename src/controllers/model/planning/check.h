@@ -1,5 +1,5 @@
-// Confirms that the accepted version fails, or works again, with the operator's own load and request.
-// What clients send can start a check, but never decides it. Pure.
+// Confirms that the accepted version fails, or works again, with the operator's own load and
+// request. What clients send can start a check, but never decides it. Pure.
 #pragma once
 
 #include <set>

@@ -6,8 +6,8 @@
 #include <map>
 #include <utility>
 
-#include "controllers/model/state/witness.h"
 #include "controllers/model/planning/unload_plan.h"
+#include "controllers/model/state/witness.h"
 #include "protocol/lora/discovery_slug.h"
 #include "protocol/lora/lora_id.h"
 
@@ -36,8 +36,10 @@ bool keeps_every_copy(const ModelWorld& world) {
   const Routing routing = world.placement->routing;
   if (routing == Routing::kUnknown || routing == Routing::kMissing) return true;
   const auto& accepted = world.model->status.accepted;
-  return is_on_demand(*world.model) && (!accepted || accepted->revision.empty() ||
-         accepted->policy.value_or(kinds::PlacementPolicy::kOnDemand) != kinds::PlacementPolicy::kOnDemand);
+  return is_on_demand(*world.model) &&
+         (!accepted || accepted->revision.empty() ||
+          accepted->policy.value_or(kinds::PlacementPolicy::kOnDemand) !=
+              kinds::PlacementPolicy::kOnDemand);
 }
 
 // An agent's pod stops only when its copies are released, and is killed with its requests at the
@@ -159,8 +161,7 @@ std::vector<EndpointView> yielding_former_name(const ModelWorld& world, const Mo
 
 bool serves_until_renamed(const ModelWorld& world, const std::string& former_name) {
   const auto& accepted = world.model->status.accepted;
-  if (world.conflict_owner || !accepted || accepted->model_name != former_name)
-    return false;
+  if (world.conflict_owner || !accepted || accepted->model_name != former_name) return false;
   // Dynamo cannot hold both of two such names, so the former one goes first.
   const std::string& name = world.model->spec.model_name;
   return lora::discovery_slug(name) != lora::discovery_slug(former_name) &&

@@ -171,7 +171,10 @@ TEST(AcceptedVersion, OfOnDemandDoesNotWaitForCopiesThatHaveNoSlot) {
   edit_model(world, [](auto& m) { m.spec.placement->policy = kinds::PlacementPolicy::kOnDemand; });
   world.source.resolution.revision = "r2";
   EXPECT_EQ(plan_model(world, kPlanTime).accepted,
-            (kinds::AcceptedVersion{"x", source_hash(kSpecUri), "r2"}));
+            (kinds::AcceptedVersion{.model_name = "x",
+                                    .source_hash = source_hash(kSpecUri),
+                                    .revision = "r2",
+                                    .policy = kinds::PlacementPolicy::kOnDemand}));
 }
 
 TEST(AcceptedVersion, KeepsAFormerNameOnlyWhileTheModelOwnsIt) {
@@ -197,7 +200,8 @@ TEST(PlanResolution, LoadsNothingBeforeTheRevisionIsKnown) {
   const ModelPlan second = plan_model(world, kPlanTime);
   EXPECT_TRUE(second.resolves.empty());
   EXPECT_EQ(planned_steps(world), "L");
-  EXPECT_EQ(copy_terms(world, second.versions.wanted, world.endpoints[0]), (CopyTerms{"model-uid", "r1", true}));
+  EXPECT_EQ(copy_terms(world, second.versions.wanted, world.endpoints[0]),
+            (CopyTerms{"model-uid", "r1", true}));
   EXPECT_EQ(accepted_version(world, second)->revision, "r1");
 }
 

@@ -8,8 +8,8 @@
 
 #include "controllers/model/planning/handover.h"
 #include "controllers/model/planning/terms.h"
-#include "controllers/model/state/witness.h"
 #include "controllers/model/state/describe.h"
+#include "controllers/model/state/witness.h"
 #include "kinds/model/dynamo_model_validation.h"
 #include "protocol/lora/source_uri.h"
 
@@ -33,7 +33,8 @@ std::optional<ModelVersion> earlier_revision(const ModelWorld& world) {
   return version;
 }
 
-std::optional<ModelVersion> earlier_source(const ModelWorld& world, const kinds::ModelSource& source,
+std::optional<ModelVersion> earlier_source(const ModelWorld& world,
+                                           const kinds::ModelSource& source,
                                            const kinds::SourcePolicy& policy) {
   const kinds::DynamoModel& model = *world.model;
   const kinds::ModelSource& wanted = *model.spec.source;
@@ -96,8 +97,7 @@ void delay_disruptive_retries(const ModelWorld& world, ModelPlan& plan, PlanTime
 }
 
 // The assigned copies that are loaded or on their way back, by group.
-std::map<std::uint64_t, std::size_t> serving_copies(const ModelWorld& world,
-                                                    const ModelPlan& plan,
+std::map<std::uint64_t, std::size_t> serving_copies(const ModelWorld& world, const ModelPlan& plan,
                                                     const std::string& name) {
   std::map<std::uint64_t, std::size_t> copies;
   for (std::size_t i = 0; i < world.endpoints.size(); ++i) {
@@ -132,9 +132,8 @@ Operation fallback_load(const ModelWorld& world, const EndpointView& endpoint, c
 
 }  // namespace
 
-std::optional<ModelVersion> last_good_version(const ModelWorld& world,
-                                                 const HistoryRecord& record,
-                                                 const kinds::SourcePolicy& policy) {
+std::optional<ModelVersion> last_good_version(const ModelWorld& world, const HistoryRecord& record,
+                                              const kinds::SourcePolicy& policy) {
   if (!world.problems.empty() || is_halted(world)) return std::nullopt;
   return record.last_good ? earlier_source(world, *record.last_good, policy)
                           : earlier_revision(world);

@@ -19,8 +19,8 @@ inline constexpr Duration kDisruptiveRetryMax = std::chrono::minutes(30);
 // Returns nothing if it is invalid or denied, or if it would read the content that the update is
 // about: that is, the same URI without an earlier pin or revision.
 [[nodiscard]] std::optional<ModelVersion> last_good_version(const ModelWorld& world,
-                                                               const HistoryRecord& record,
-                                                               const kinds::SourcePolicy& policy);
+                                                            const HistoryRecord& record,
+                                                            const kinds::SourcePolicy& policy);
 
 // Changes with each new source and each handled dynamod.dev/reconcile; see Operation::update.
 [[nodiscard]] std::size_t update_id(const ModelWorld& world);

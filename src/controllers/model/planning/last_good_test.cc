@@ -3,8 +3,8 @@
 
 #include <gtest/gtest.h>
 
-#include "controllers/model/status/report.h"
 #include "controllers/model/planning/test_world.h"
+#include "controllers/model/status/report.h"
 
 namespace dynamod::controllers::model {
 namespace {

@@ -20,8 +20,9 @@ bool loads_wanted(const Operation& operation, const ModelVersion& wanted) {
 // A failure ends the wait, because other workers may have the files in their caches.
 void stagger_first_load(const ModelWorld& world, ModelPlan& plan, const std::set<Text>& copiers) {
   const ModelVersion& wanted = plan.versions.wanted;
-  if (wanted.uri.starts_with("file:") ||
-      std::ranges::any_of(plan.verdicts, [](const Verdict& one) { return one.failure.has_value(); }))
+  if (wanted.uri.starts_with("file:") || std::ranges::any_of(plan.verdicts, [](const Verdict& one) {
+        return one.failure.has_value();
+      }))
     return;
   const bool has_begun = std::ranges::any_of(world.endpoints, [&](const EndpointView& endpoint) {
     const auto& running = endpoint.adapter(world.model->spec.model_name).running;

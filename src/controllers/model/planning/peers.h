@@ -10,7 +10,7 @@
 namespace dynamod::controllers::model {
 
 struct Holders {
-  std::string digest = {};                          // "" if no agent has reported one
+  std::string digest = {};                         // "" if no agent has reported one
   std::vector<std::pair<Text, Text>> agents = {};  // pod UID and address
 };
 

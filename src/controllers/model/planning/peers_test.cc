@@ -9,7 +9,8 @@ namespace dynamod::controllers::model {
 
 namespace {
 
-// One letter for each agent: Empty, Loading, Failed, Holding, or a Stock worker without the adapter.
+// One letter for each agent: Empty, Loading, Failed, Holding, or a Stock worker without the
+// adapter.
 ModelPlan plan_for_copiers(std::string_view workers) {
   std::vector<EndpointBuilder> endpoints;
   for (const char letter : workers) {
@@ -23,16 +24,18 @@ ModelPlan plan_for_copiers(std::string_view workers) {
       view.address = "http://" + pod;
       view.traits.uses_peers = letter != 'S';
       if (letter != 'H') return;
-      view.adapters["x"].told = {
-          .name = "x", .uri = "", .source = source_hash("s3://b/x"), .digest = "sha256:1", .uid = "model-uid"};
+      worker::AdapterReport& told = view.adapters["x"].told.emplace();
+      told.source = source_hash("s3://b/x");
+      told.digest = "sha256:1";
+      told.uid = "model-uid";
     });
   }
   return plan_model(world_of(lora("x"), applied_for(lora("x")), endpoints), kPlanTime);
 }
 
 TEST(PlanPeers, OneAgentReadsTheSourceFirst) {
-  const std::pair<std::string_view, std::size_t> cases[] = {
-      {"EEE", 1}, {"LEE", 0}, {"HEE", 2}, {"FEE", 2}, {"SSS", 3}, {"SEE", 2}};
+  const std::pair<std::string_view, std::size_t> cases[] = {{"EEE", 1}, {"LEE", 0}, {"HEE", 2},
+                                                            {"FEE", 2}, {"SSS", 3}, {"SEE", 2}};
   for (const auto& [workers, loads] : cases)
     EXPECT_EQ(plan_for_copiers(workers).actions.size(), loads) << workers;
 }

@@ -78,10 +78,11 @@ void retry_now(Verdict& verdict) {
 void resolve_source(const ModelWorld& world, ModelPlan& plan) {
   const SourceView& view = world.source;
   if (view.resolution.is_running || !plan.resolves.empty()) return;
-  plan.resolves.push_back({.version = view.version,
+  plan.resolves.push_back({.version = view.version_to_resolve(),
                            .interval = view.interval,
                            .request = view.request,
-                           .cached_at = caches_to_ask(world, plan.versions)});
+                           .cached_at = caches_to_ask(world, plan.versions),
+                           .asks_source_first = !view.expected_digest.empty()});
 }
 
 bool completes_request(const ModelWorld& world, const Versions& versions) {

@@ -12,9 +12,9 @@ namespace dynamod::controllers::model {
 // Has spec.source resolved, unless that is under way.
 void resolve_source(const ModelWorld& world, ModelPlan& plan);
 
-// Requires plan.versions, plan.handles_request and plan.verdicts. Adds to plan.resolves, takes a missing
-// digest of the wanted version from a current copy, makes failed loads due for a request, and removes the
-// loads from the verdicts while the source is unresolved.
+// Requires plan.versions, plan.handles_request and plan.verdicts. Adds to plan.resolves, takes a
+// missing digest of the wanted version from a current copy, makes failed loads due for a request,
+// and removes the loads from the verdicts while the source is unresolved.
 void plan_resolution(const ModelWorld& world, ModelPlan& plan, SteadyTime now);
 
 // For a halted model: removes the loads from the verdicts, which then say why.

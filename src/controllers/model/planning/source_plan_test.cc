@@ -3,9 +3,9 @@
 
 #include "base/text/hash.h"
 #include "controllers/model/planning/accepted.h"
-#include "controllers/model/status/report.h"
-#include "controllers/model/state/describe.h"
 #include "controllers/model/planning/test_world.h"
+#include "controllers/model/state/describe.h"
+#include "controllers/model/status/report.h"
 #include "kube/condition.h"
 
 namespace dynamod::controllers::model {
@@ -107,7 +107,8 @@ TEST(Target, AnEditedAnnotationCannotStandInForASignature) {
                                                  .source_hash = source_hash(kTermsUri),
                                                  .revision = "signed",
                                                  .digest = digest_of_digit('1'),
-                                                 .integrity = world.source.version.integrity};
+                                                 .integrity = world.source.version.integrity,
+                                                 .policy = kinds::PlacementPolicy::kOnDemand};
   world = described_world(model, {}, "unsigned");
   world.placement = PlacementView{.groups = {0}, .routing = Routing::kPresent};
   const ModelPlan plan = plan_model(world, kPlanTime);

@@ -29,8 +29,8 @@ void plan_amendments(const ModelWorld& world, ModelPlan& plan, SteadyTime now) {
     CopyTerms terms = copy_terms(world, versions.wanted, endpoint);
     // Without a revision, the agent would read the source again.
     if (terms.revision.empty() && terms.uid == told->uid) terms.revision = told->revision;
-    const bool agrees = terms.uid == told->uid && terms.moves == told->moves &&
-                        terms.revision == told->revision;
+    const bool agrees =
+        terms.uid == told->uid && terms.moves == told->moves && terms.revision == told->revision;
     if (agrees || adapter.amended == terms) continue;
     if (adapter.failed && adapter.failed->retry_at > now) {
       wake_at(plan, adapter.failed->retry_at);

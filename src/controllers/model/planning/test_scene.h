@@ -54,7 +54,8 @@ struct Scene {
     seen.workers = std::make_shared<const std::vector<TrialWorker>>(workers);
     seen.demand = demand;
     seen.trials = trials;
-    if (is_placed(model)) seen.placement = PlacementView{.groups = {0}, .routing = Routing::kPresent};
+    if (is_placed(model))
+      seen.placement = PlacementView{.groups = {0}, .routing = Routing::kPresent};
     return seen;
   }
 

@@ -77,11 +77,8 @@ std::string served_digest(const ModelWorld& world, const ModelSource& source) {
   const auto& accepted = model.status.accepted;
   const bool is_accepted = accepted && accepted->source_hash == source_hash(source.uri);
   if (!digest.empty() || !is_accepted) return digest;
-  const auto copy = std::ranges::find_if(world.demand, [&](const DemandReport& report) {
-    return !report.digest.empty() && !report.revision.empty() &&
-           report.revision == accepted->revision;
-  });
-  return copy == world.demand.end() ? accepted->digest : copy->digest;
+  return accepted->digest.empty() ? listed_digest(world.demand, accepted->revision)
+                                  : accepted->digest;
 }
 
 void replace_source(HistoryRecord& record, std::optional<ModelSource> source,

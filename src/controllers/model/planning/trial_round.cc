@@ -114,7 +114,8 @@ void TrialRound::ask_spares(bool after_failures) {
            tally_.asked == tally_.refused + (after_failures ? tally_.failed : 0);
   };
   if (!needs_spare()) return;
-  for (const TrialWorker* worker : rank_workers(world_, progress_, asked_.size() + kTrialSparesMax)) {
+  for (const TrialWorker* worker :
+       rank_workers(world_, progress_, asked_.size() + kTrialSparesMax)) {
     if (!needs_spare()) break;
     if (std::ranges::find(asked_, worker) != asked_.end()) continue;
     ++tally_.spares;

@@ -1,5 +1,5 @@
-// One round of a trial on any track: whom it asks, what they have answered, and which calls are due.
-// Pure.
+// One round of a trial on any track: whom it asks, what they have answered, and which calls are
+// due. Pure.
 #pragma once
 
 #include <cstddef>
@@ -56,7 +56,9 @@ class TrialRound {
   void ask_spares(bool after_failures);
 
   [[nodiscard]] const TrialTally& tally() const { return tally_; }
+
   [[nodiscard]] const TrialProgress& progress() const { return *progress_; }
+
   [[nodiscard]] SteadyTime since() const { return since_; }
 
   // Adds the trial to the plan, with the calls that are due. Without a period it only stays alive.

@@ -1,8 +1,7 @@
 // The trial of an update and the check of an accepted version, from answers to the status.
-#include "controllers/model/planning/check.h"
-
 #include <gmock/gmock.h>
 
+#include "controllers/model/planning/check.h"
 #include "controllers/model/planning/test_scene.h"
 #include "kinds/model/assessment.h"
 
@@ -25,7 +24,8 @@ void answer_in_turn(Scene& scene, Track track, std::string_view answers) {
       {'B', {.reason = EndpointReason::kCapacityExceeded}},
       {'S', {.reason = EndpointReason::kCapacityExceeded, .lacks = Lack::kHostSlot}},
       {'D', {.reason = EndpointReason::kCapacityExceeded, .lacks = Lack::kDiskSpace}}};
-  for (const char letter : answers) scene.answer(track, scene.calls(track).at(0), outcomes.at(letter));
+  for (const char letter : answers)
+    scene.answer(track, scene.calls(track).at(0), outcomes.at(letter));
 }
 
 // The reasons of Ready and Degraded, and whether the views say that it serves.
@@ -183,7 +183,8 @@ TEST(NewSecret, IsUsedOnlyAfterItHasReadTheSourceAndSwapsNoWeights) {
 TEST(NewPlacement, KeepsTheRevisionThatServesAndWaitsForACopy) {
   Scene to_demand;
   to_demand.store();
-  for (kinds::ModelEndpoint& endpoint : to_demand.model.status.endpoints) endpoint.revision = "held";
+  for (kinds::ModelEndpoint& endpoint : to_demand.model.status.endpoints)
+    endpoint.revision = "held";
   to_demand.applied = applied_for(ModelBuilder(to_demand.model));
   to_demand.model.spec.placement = kinds::Placement{.policy = kinds::PlacementPolicy::kOnDemand};
   ++to_demand.model.metadata.generation;

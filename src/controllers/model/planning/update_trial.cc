@@ -29,7 +29,8 @@ bool needs_trial(const ModelWorld& world, const Versions& versions) {
 std::optional<Duration> retry_period(const TrialWorker& /*worker*/, const TrialCopy& copy) {
   if (copy.failures == 0) return std::nullopt;
   const unsigned factor = 1U << std::min(copy.failures - 1, kTrialDoublingsMax);
-  return std::min((copy.has_failed() ? kFailedRetryFirst : kRefusedRetry) * factor, kFailedRetryMax);
+  return std::min((copy.has_failed() ? kFailedRetryFirst : kRefusedRetry) * factor,
+                  kFailedRetryMax);
 }
 
 }  // namespace
@@ -50,7 +51,8 @@ void plan_update_trial(const ModelWorld& world, ModelPlan& plan, SteadyTime now)
     plan.update.state = State::kFailed;
     plan.update.failure = *tally.failure;
   }
-  const TrialPlan& trial = round.finish(plan, plan.update.holds_back() ? TrialRound::Period(retry_period) : nullptr);
+  const TrialPlan& trial =
+      round.finish(plan, plan.update.holds_back() ? TrialRound::Period(retry_period) : nullptr);
   // Files that were corrected in place have another revision.
   if (plan.update.state == State::kFailed && !trial.calls.empty()) resolve_source(world, plan);
 }

@@ -14,6 +14,7 @@ namespace {
 bool tracks_revision(const ModelWorld& world) {
   const TermsPtr& terms = world.source.version.terms;
   return is_on_demand(*world.model) || world.source.interval ||
+         !world.source.expected_digest.empty() ||
          (terms && !terms->trust.empty() && terms->digest.empty());
 }
 
@@ -31,7 +32,13 @@ bool is_lost(const ModelWorld& world, const std::string& revision) {
       return entry.second.listed || entry.second.running;
     });
   };
-  return is_gone_from_source(world, revision) && std::ranges::none_of(world.endpoints, may_have_it);
+  const auto is_untried = [&](const EndpointView& endpoint) {
+    return endpoint.should_hold && endpoint.callable && !endpoint.contact &&
+           !endpoint.adapter(world.model->spec.model_name).failed;
+  };
+  return is_gone_from_source(world, revision) &&
+         std::ranges::none_of(world.endpoints, may_have_it) &&
+         std::ranges::none_of(world.endpoints, is_untried);
 }
 
 // A change of name or placement must not release files that were overwritten since they were read.
@@ -45,6 +52,9 @@ std::string inherited_revision(const ModelWorld& world, const Versions& versions
   const bool is_edited = model.status.observed_generation != model.metadata.generation;
   if (!is_edited || !may_move || world.source.interval || !world.applied || world.applied->from)
     return "";
+  // The revision of a directory can differ from node to node.
+  const bool adds_workers = !model.status.selector.empty() && !is_on_demand(model);
+  if (adds_workers && versions.wanted.uri.starts_with("file:")) return "";
   return served_revision(model.status, versions.wanted.uri);
 }
 
@@ -104,7 +114,7 @@ Versions read_versions(const ModelWorld& world) {
   const bool is_settled = take_stored_revision(world, versions);
   if (takes_resolution(world, versions, is_settled)) {
     wanted.revision = view.resolution.revision;
-    wanted.digest = view.resolution.digest;
+    wanted.digest = wanted.integrity.empty() ? "" : view.resolution.digest;
     versions.inherits_revision = false;
   }
   versions.awaits_secret =
@@ -117,9 +127,10 @@ Versions read_versions(const ModelWorld& world) {
   if (!is_resolved_once && !versions.inherits_revision) versions.rollout_revision = wanted.revision;
 
   // Gateways take any revision of a source that is not tracked.
-  const ModelVersion required{.source = wanted.source,
-                              .integrity = wanted.integrity,
-                              .revision = versions.tracks_revision ? versions.rollout_revision : ""};
+  const ModelVersion required{
+      .source = wanted.source,
+      .integrity = wanted.integrity,
+      .revision = versions.tracks_revision ? versions.rollout_revision : ""};
   versions.is_update = versions.accepted && compare(*versions.accepted, required) != Match::kSame;
   return versions;
 }

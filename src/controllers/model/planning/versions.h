@@ -1,7 +1,7 @@
 // Which versions of a model a reconcile works with. Pure.
 //
-// The annotation dynamod.dev/applied carries a revision across restarts. A model's author can edit it,
-// so a digest that has met the terms comes only from an agent or from the status.
+// The annotation dynamod.dev/applied carries a revision across restarts. A model's author can edit
+// it, so a digest that has met the terms comes only from an agent or from the status.
 #pragma once
 
 #include <optional>
@@ -23,8 +23,8 @@ struct Versions {
   std::string rollout_revision = {};
 
   // The model loads nothing before its source is resolved, and keeps to that revision: it is
-  // OnDemand, has an interval, or is signed without a pinned digest. Other models have a revision
-  // only during a rollout.
+  // OnDemand, has an interval or an expected digest, or is signed without a pinned digest. Other
+  // models have a revision only during a rollout.
   bool tracks_revision = false;
   // The wanted revision is the one that served before a change of name or placement.
   bool inherits_revision = false;

@@ -42,6 +42,24 @@ bool meets_signature_rules(const kinds::SourceRules& rules,
   return !accepted.integrity.empty() && !is_only_pinned;
 }
 
+// The annotation binds the generation that it names, and later ones that have not changed the
+// source.
+std::string expected_digest(const kinds::DynamoModel& model, const ModelVersion& version) {
+  const std::string_view value = model.metadata.annotation(kinds::kExpectedDigestAnnotation);
+  const std::size_t space = value.find(' ');
+  const auto& accepted = model.status.accepted;
+  if (space == std::string_view::npos || !lora::is_content_digest(value.substr(space + 1)) ||
+      !model.spec.source->digest.empty() || !accepted ||
+      has_same_source(from_status(*accepted), version))
+    return "";
+  const std::optional<HistoryRecord> record = history_of(model);
+  const bool is_recorded =
+      record && record->source && record->source->has_content_of(*model.spec.source);
+  const std::int64_t since = is_recorded ? record->generation : model.metadata.generation;
+  return value.substr(0, space) == std::to_string(since) ? std::string(value.substr(space + 1))
+                                                         : "";
+}
+
 }  // namespace
 
 Result<ModelVersion> describe_version(const kinds::SourcePolicy& policy,
@@ -101,6 +119,7 @@ SourceView describe_source(const kinds::SourcePolicy& policy, const kinds::Dynam
   if (version) {
     view.version = *std::move(version);
     view.version.needs_agent |= view.interval.has_value();
+    view.expected_digest = expected_digest(model, view.version);
     return view;
   }
   view.denial = std::move(version).error().message;
@@ -117,7 +136,8 @@ bool policy_change_concerns(const kinds::SourcePolicy& before, const kinds::Sour
   if (model.spec.canary) return true;
   const SourceView old_view = describe_source(before, model, std::nullopt);
   const SourceView new_view = describe_source(now, model, std::nullopt);
-  return old_view.denial != new_view.denial || !same_terms(old_view.version.terms, new_view.version.terms) ||
+  return old_view.denial != new_view.denial ||
+         !same_terms(old_view.version.terms, new_view.version.terms) ||
          old_view.permits_accepted != new_view.permits_accepted;
 }
 

@@ -10,7 +10,8 @@ namespace dynamod::controllers::model {
 
 // The object to apply to pods/status, server-side: of the pod's conditions, those that the field
 // manager owns.
-[[nodiscard]] inline json::value pod_conditions_patch(const kube::Pod& pod, json::array conditions) {
+[[nodiscard]] inline json::value pod_conditions_patch(const kube::Pod& pod,
+                                                      json::array conditions) {
   const kube::ObjectMeta& metadata = pod.metadata;
   return {
       {"apiVersion", "v1"},

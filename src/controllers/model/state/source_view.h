@@ -32,6 +32,7 @@ struct ResolveCall {
   bool is_fresh = false;  // earlier results are discarded, and so is a call in flight
   // Set if an agent may answer from its cache. The agents in `peers` are then asked in turn.
   std::optional<PeerHints> cached_at = {};
+  bool asks_source_first = false;  // caches answer only if the source cannot be reached
 };
 
 struct SourceView {
@@ -40,11 +41,24 @@ struct SourceView {
   std::optional<Duration> interval = {};
   // A hash of the annotation dynamod.dev/reconcile, until it has been acted on.
   std::string request = {};
+  // From kinds::kExpectedDigestAnnotation, until this source is the accepted one.
+  std::string expected_digest = {};
   bool permits_accepted = true;  // the policy allows further loads of the stored accepted version
   // A suitable agent answers. Known only while a request or a new Secret is pending, and for an
   // OnDemand model that needs the agent.
   bool has_resolver = false;
   Resolution resolution = {};
+
+  // What a resolve asks for: the expected digest is a pin there.
+  [[nodiscard]] ModelVersion version_to_resolve() const {
+    if (expected_digest.empty()) return version;
+    ModelVersion pinned = version;
+    lora::SourceTerms terms = version.terms ? *version.terms : lora::SourceTerms();
+    terms.digest = expected_digest;
+    pinned.terms = share_terms(std::move(terms));
+    pinned.needs_agent = true;
+    return pinned;
+  }
 };
 
 struct CanaryView {

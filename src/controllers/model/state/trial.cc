@@ -1,8 +1,16 @@
-// A repeated failure keeps its first message: messages differ in request IDs and addresses, which are
-// not worth a status write.
+// A repeated failure keeps its first message: messages differ in request IDs and addresses, which
+// are not worth a status write.
 #include "controllers/model/state/trial.h"
 
 namespace dynamod::controllers::model {
+
+std::string listed_digest(const std::vector<DemandReport>& reports, const std::string& revision) {
+  for (const DemandReport& report : reports) {
+    if (!report.digest.empty() && !revision.empty() && report.revision == revision)
+      return report.digest;
+  }
+  return "";
+}
 
 bool is_same_trial(const ModelVersion& a, const ModelVersion& b) {
   return has_same_source(a, b) && a.revision == b.revision && demand_terms(a) == demand_terms(b);
@@ -44,7 +52,8 @@ void record_answer(TrialCopy& copy, Track track, const worker::EnsureOutcome& ou
     case Answered::kRefused:
       if (outcome.lacks == Lack::kDiskSpace && track != Track::kCanary) {
         fail_as(State::kFailed);
-      } else if (copy.state != State::kLoaded) {  // traffic causes refusals, and must cause no write
+      } else if (copy.state !=
+                 State::kLoaded) {  // traffic causes refusals, and must cause no write
         fail_as(State::kRefused);
       }
       break;

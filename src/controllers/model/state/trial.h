@@ -1,5 +1,5 @@
-// A trial has agents load a version as a request would, and records their answers. It tests an update
-// before it is accepted, a canary, and an accepted version whose requests fail. Pure.
+// A trial has agents load a version as a request would, and records their answers. It tests an
+// update before it is accepted, a canary, and an accepted version whose requests fail. Pure.
 //
 // A restart loses this state. The next process starts from the status, and asks again.
 #pragma once
@@ -41,6 +41,10 @@ struct DemandReport {
 
   friend bool operator==(const DemandReport&, const DemandReport&) = default;
 };
+
+// The digest of a loaded copy of this revision; "" if none is listed.
+[[nodiscard]] std::string listed_digest(const std::vector<DemandReport>& reports,
+                                        const std::string& revision);
 
 // The trial on one incarnation of a worker.
 struct TrialCopy {

@@ -15,7 +15,8 @@ lora::SourceTerms terms_of(const ModelVersion& version) {
 }  // namespace
 
 Match compare(const ModelVersion& held, const ModelVersion& wanted) {
-  if (held.source != wanted.source || held.integrity != wanted.integrity) return Match::kOtherSource;
+  if (held.source != wanted.source || held.integrity != wanted.integrity)
+    return Match::kOtherSource;
   return wanted.revision.empty() || held.revision == wanted.revision ? Match::kSame
                                                                      : Match::kOtherRevision;
 }

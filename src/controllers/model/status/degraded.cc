@@ -1,5 +1,5 @@
-// A message starts with the worker's reason and ends with the cure. It stays for as long as that reason
-// does, because the workers' own words differ from one attempt to the next.
+// A message starts with the worker's reason and ends with the cure. It stays for as long as that
+// reason does, because the workers' own words differ from one attempt to the next.
 #include "controllers/model/status/degraded.h"
 
 #include <algorithm>
@@ -21,7 +21,8 @@ using lora::EndpointReason;
 std::string_view cure_for(EndpointReason reason) {
   switch (reason) {
     case EndpointReason::kSourceChanged:
-      return "restore the files, or accept the new ones: give the annotation dynamod.dev/reconcile a "
+      return "restore the files, or accept the new ones: give the annotation dynamod.dev/reconcile "
+             "a "
              "new value";
     case EndpointReason::kSourceNotFound:
     case EndpointReason::kDigestMismatch:
@@ -109,16 +110,18 @@ std::optional<Obstacle> failed_update(const ModelWorld& world, const ModelPlan& 
   const bool is_on_demand = kinds::is_served_on_demand(model, plan.accepted);
   const bool serves_previous =
       status.outdated_endpoints > 0 ||
-      (is_on_demand && compare(from_status(*plan.accepted), plan.versions.wanted) != Match::kSame) ||
+      (is_on_demand &&
+       compare(from_status(*plan.accepted), plan.versions.wanted) != Match::kSame) ||
       (plan.versions.awaits_secret && (is_on_demand || status.ready_endpoints > 0));
   if (!serves_previous) return std::nullopt;
 
   if (const std::optional<Failure> failure = update_failure(world, plan)) {
-    return explain(kinds::reason::kUpdateFailed, *failure,
-                   plan.versions.awaits_secret
-                       ? "the previous Secret stays in use; correct spec.source.secretRef or its Secret"
-                       : "the previous version serves; correct spec.source, or run `kubectl dynamo "
-                         "rollout undo`");
+    return explain(
+        kinds::reason::kUpdateFailed, *failure,
+        plan.versions.awaits_secret
+            ? "the previous Secret stays in use; correct spec.source.secretRef or its Secret"
+            : "the previous version serves; correct spec.source, or run `kubectl dynamo "
+              "rollout undo`");
   }
   // A restart forgets failures. The update has not succeeded since, or nothing older would serve.
   const kube::Condition* stored =
@@ -158,7 +161,8 @@ void put_degraded(const ModelWorld& world, const ModelPlan& plan, WallTime now,
     found = stored;
   put_problem(model, kinds::kDegradedCondition, found, now, status);
 
-  const auto ready = std::ranges::find(status.conditions, kinds::kReadyCondition, &kube::Condition::type);
+  const auto ready =
+      std::ranges::find(status.conditions, kinds::kReadyCondition, &kube::Condition::type);
   if (!is_outage(found) || ready->status != kube::ConditionStatus::kTrue) return;
   const kube::Condition* before = kube::find_condition(model.status.conditions, ready->type);
   const bool was_false = before != nullptr && before->status == kube::ConditionStatus::kFalse;
@@ -172,7 +176,8 @@ bool changes_health(const kinds::DynamoModelStatus& stored, const kinds::DynamoM
   if (stored.observed_generation != next.observed_generation || stored.accepted != next.accepted)
     return false;
   return std::ranges::any_of(
-      std::array{kinds::kDegradedCondition, kinds::kFetchFailedCondition}, [&](std::string_view type) {
+      std::array{kinds::kDegradedCondition, kinds::kFetchFailedCondition},
+      [&](std::string_view type) {
         const kube::Condition* before = kube::find_condition(stored.conditions, type);
         const kube::Condition* after = kube::find_condition(next.conditions, type);
         return before == nullptr || after == nullptr ? before != after : *before != *after;

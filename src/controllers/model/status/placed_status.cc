@@ -24,7 +24,8 @@ bool is_stopped(const ModelWorld& world) {
 
 // The endpoints of a Replicas model report this themselves.
 bool awaits_source(const ModelWorld& world, const ModelPlan& plan) {
-  return is_on_demand(*world.model) && (plan.versions.is_unresolved() || plan.versions.awaits_secret);
+  return is_on_demand(*world.model) &&
+         (plan.versions.is_unresolved() || plan.versions.awaits_secret);
 }
 
 // Nobody waits for an update that an interval has found, and the accepted version serves meanwhile.
@@ -63,7 +64,8 @@ bool has_all_copies(const ModelWorld& world, const ModelPlan& plan) {
 bool has_pending_change(const ModelWorld& world, const ModelPlan& plan) {
   const PlacementView& view = *world.placement;
   const auto assigned = std::ranges::count_if(world.endpoints, &EndpointView::should_hold);
-  return awaits_source(world, plan) || (is_on_demand(*world.model) && plan.versions.is_update) || !has_all_copies(world, plan) ||
+  return awaits_source(world, plan) || (is_on_demand(*world.model) && plan.versions.is_update) ||
+         !has_all_copies(world, plan) ||
          std::cmp_greater(assigned, view.copies * view.groups.size());
 }
 

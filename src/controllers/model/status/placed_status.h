@@ -1,5 +1,5 @@
-// The parts of a status that differ for Replicas and OnDemand models. Pure. All functions but the last
-// require world.placement.
+// The parts of a status that differ for Replicas and OnDemand models. Pure. All functions but the
+// last require world.placement.
 #pragma once
 
 #include <optional>

@@ -47,7 +47,8 @@ std::optional<Obstacle> fetch_failure(const ModelWorld& world, const ModelPlan& 
   }
   // Ready or Degraded reports these.
   const Versions& versions = plan.versions;
-  if (versions.awaits_secret || (is_on_demand(model) && versions.is_unresolved())) return std::nullopt;
+  if (versions.awaits_secret || (is_on_demand(model) && versions.is_unresolved()))
+    return std::nullopt;
   const bool is_retried = world.source.interval || versions.is_unresolved();
   if (!is_retried && resolution.generation != model.metadata.generation) return std::nullopt;
   return Obstacle{std::string(to_string(resolution.failure->reason)),

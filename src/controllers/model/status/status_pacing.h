@@ -62,7 +62,10 @@ class StatusPacer {
   };
 
   explicit StatusPacer(StatusPacingOptions options)
-      : changing_(options.changing), quiet_(options.quiet), health_(options.health), quiet_period_(options.quiet_period) {}
+      : changing_(options.changing),
+        quiet_(options.quiet),
+        health_(options.health),
+        quiet_period_(options.quiet_period) {}
 
   // Write `status` if the result is not after `now`. Otherwise ask again then, or on a change.
   [[nodiscard]] SteadyTime due(Ticket& ticket, const kinds::DynamoModelStatus& status,

@@ -7,8 +7,8 @@
 
 #include <gtest/gtest.h>
 
-#include "controllers/model/state/witness.h"
 #include "controllers/model/planning/test_world.h"
+#include "controllers/model/state/witness.h"
 #include "kube/encode.h"
 
 namespace dynamod::controllers::model {

@@ -2,6 +2,8 @@
 #include "controllers/model/status/status_size.h"
 
 #include <algorithm>
+#include <array>
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -18,12 +20,9 @@ constexpr std::string_view kCutMark = "...";
 constexpr std::size_t kReadableMessageBytes = 64;
 
 // Stops when the status fits. No message gets shorter than `bytes_min`.
-void shorten_messages(kinds::DynamoModelStatus& status, std::size_t bytes_min) {
-  for (const std::string_view type :
-       {kinds::kServicesFoundCondition, kinds::kEndpointsReadyCondition, kinds::kStalledCondition,
-        kinds::kContentDiffersCondition, kinds::kFetchFailedCondition, kinds::kCanaryReadyCondition,
-        kinds::kDegradedCondition,
-        kinds::kReadyCondition}) {
+void shorten_messages(kinds::DynamoModelStatus& status, std::span<const std::string_view> types,
+                      std::size_t bytes_min) {
+  for (const std::string_view type : types) {
     const auto found = std::ranges::find(status.conditions, type, &kube::Condition::type);
     if (found == status.conditions.end() || found->message.size() <= bytes_min) continue;
     const std::size_t size = encode_json(kube::to_json(status)).size();
@@ -44,8 +43,15 @@ void fit_on_demand_status(kinds::DynamoModelStatus& status) {
   std::vector<std::string> canary_prefixes;
   const bool has_canary = status.canary && status.canary->accepted;
   if (has_canary) canary_prefixes.swap(status.canary->accepted->allowed_prefixes);
-  shorten_messages(status, kReadableMessageBytes);
-  shorten_messages(status, kCutMark.size());
+  constexpr std::array kRepeats = {kinds::kServicesFoundCondition, kinds::kEndpointsReadyCondition};
+  constexpr std::array kCauses = {kinds::kStalledCondition,     kinds::kContentDiffersCondition,
+                                  kinds::kFetchFailedCondition, kinds::kCanaryReadyCondition,
+                                  kinds::kDegradedCondition,    kinds::kReadyCondition};
+  shorten_messages(status, kRepeats, kReadableMessageBytes);
+  shorten_messages(status, std::span(kCauses).first(kCauses.size() - 1), kReadableMessageBytes);
+  shorten_messages(status, kRepeats, kCutMark.size());
+  shorten_messages(status, kCauses, kReadableMessageBytes);
+  shorten_messages(status, kCauses, kCutMark.size());
   if (has_canary) canary_prefixes.swap(status.canary->accepted->allowed_prefixes);
   if (status.accepted) prefixes.swap(status.accepted->allowed_prefixes);
   status.endpoints = std::move(endpoints);

@@ -1,8 +1,8 @@
 // The size of an OnDemand model's status, with the longest names and messages.
 #include <gmock/gmock.h>
 
-#include "controllers/model/status/report.h"
 #include "controllers/model/planning/test_world.h"
+#include "controllers/model/status/report.h"
 #include "kinds/model/dynamo_model_validation.h"
 #include "kube/encode.h"
 

@@ -30,8 +30,8 @@ TEST(StatusPatch, RemovesTheRevisionOfAModelThatIsNoLongerOnDemand) {
   status.accepted = kinds::AcceptedVersion{.model_name = "x", .source_hash = "ab"};
   EXPECT_EQ(encode_json(status_patch(status).at("status").at("accepted")),
             R"({"modelName":"x","sourceHash":"ab","allowedPrefixes":null,"digest":null,)"
-            R"("integrity":null,"loadsDenied":null,"revision":null,"secretName":null,)"
-            R"("signersHash":null})");
+            R"("integrity":null,"loadsDenied":null,"maxReplicas":null,"policy":null,)"
+            R"("revision":null,"secretName":null,"signersHash":null})");
 }
 
 TEST(StatusPatch, TakesAwayWhatTheNewStatusLeavesOut) {

@@ -25,9 +25,8 @@ TEST(DemandReports, WakeAModelOnlyWhenItsFailuresChange) {
 TEST(DemandReports, LeaveOutWhatHasEndedOrStalledAnEngine) {
   DemandReports reports;
   worker::ListOutcome list;
-  list.failures = {{{"a"}, true, "Unreachable"},
-                                              {{"b"}, false, "Unreachable"},
-                                              {{"c"}, false, "Timeout"}};
+  list.failures = {
+      {{"a"}, true, "Unreachable"}, {{"b"}, false, "Unreachable"}, {{"c"}, false, "Timeout"}};
   EXPECT_TRUE(reports.set("pod", list).empty());
 }
 

@@ -46,6 +46,8 @@ struct WorkerPool::Worker {
   std::size_t in_flight = 0;  // orders, those of earlier incarnations too
   std::size_t counted = 0;    // of them, how many hold a shared place
   std::size_t resident = 0;   // adapters in its last list, as the metric counts them
+  std::uint64_t lists_begun = 0;
+  std::uint64_t lists_ended = 0;
   bool is_starved = false;    // in starved_
   bool removed = false;
 };
@@ -331,7 +333,9 @@ Async<> WorkerPool::poll(WorkerPtr worker) {
       continue;
     }
     if (due) {
+      ++worker->lists_begun;
       CO_CHECK(co_await list_once(worker));
+      ++worker->lists_ended;
       progress_.notify_all();
       worker->list_at = std::min(worker->list_at, next_list(*worker));
       continue;
@@ -457,6 +461,26 @@ Task<std::vector<std::string>> WorkerPool::reset_prefix_cache(WorkerPtr worker) 
 Async<> WorkerPool::wait_until(bool (WorkerPool::*reached)() const) {
   while (!(this->*reached)()) co_await progress_.wait();
   co_return Result<>{};
+}
+
+Async<> WorkerPool::wait_listed(std::vector<std::pair<WorkerPtr, std::uint64_t>> awaited) {
+  for (const auto& [worker, lists] : awaited) {
+    while (!worker->removed && worker->lists_ended < lists) co_await progress_.wait();
+  }
+  co_return Result<>{};
+}
+
+Task<> WorkerPool::refresh(std::vector<Text> pod_uids, Duration limit) {
+  std::vector<std::pair<WorkerPtr, std::uint64_t>> awaited;
+  for (const Text& pod_uid : pod_uids) {
+    const auto found = workers_.find(pod_uid);
+    if (found == workers_.end() || !found->second->queue.answers()) continue;
+    Worker& worker = *found->second;
+    worker.list_at = std::min(worker.list_at, services_.clock.now() + list_pause());
+    worker.wake.notify();
+    awaited.emplace_back(found->second, worker.lists_begun + 1);
+  }
+  (void)co_await with_timeout(services_.clock, limit, "lists", wait_listed(std::move(awaited)));
 }
 
 bool WorkerPool::all_asked() const {

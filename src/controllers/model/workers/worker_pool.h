@@ -112,6 +112,8 @@ class WorkerPool {
 
   // Waits until each callable worker has answered once, or failed to; at most `limit`.
   Task<> wait_asked(Duration limit);
+  // Has these workers listed soon, and waits for their answers; at most `limit`.
+  Task<> refresh(std::vector<Text> pod_uids, Duration limit);
   // Waits until no order runs and lists have shown what those that ended did; at most `limit`.
   Task<> drain(Duration limit);
   // Abandons what runs (the workers finish it) and waits for the end of all coroutines.
@@ -129,6 +131,7 @@ class WorkerPool {
   Task<std::vector<std::string>> reset_prefix_cache(WorkerPtr worker);
   Async<> run_order(WorkerPtr worker, Operation started);
   Task<worker::Outcome> carry_out(WorkerPtr worker, Operation started);
+  Async<> wait_listed(std::vector<std::pair<WorkerPtr, std::uint64_t>> awaited);
   Async<> wait_until(bool (WorkerPool::*reached)() const);
   [[nodiscard]] bool all_asked() const;
   [[nodiscard]] bool all_quiet() const;

@@ -358,6 +358,7 @@ constexpr auto kRemedies = std::to_array<ReasonRemedy>({
     {"DigestMismatch", digest_mismatch},
     {"RankTooHigh", rank_too_high},
     {"LoadFailed", load_failed},
+    {"SomeLoadsFailing", loads_failing},
     {"LoadsFailing", loads_failing},
     {"RequestsFailing", requests_failing},
 });

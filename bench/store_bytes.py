@@ -4,6 +4,7 @@ import tempfile
 from pathlib import Path
 
 from fetch_site import BUCKET, Site
+
 from harness.copying_fleet import CopyingFleet
 
 WORKERS = 8

@@ -53,14 +53,18 @@ class _Bucket(BaseHTTPRequestHandler):
             part = data[int(first) : int(last) + 1]
             store.sent.append(len(part))
             span = f"bytes {first}-{int(first) + len(part) - 1}/{len(data)}"
-            self._answer(206 if "Range" in self.headers else 200, part, {"ETag": store.etags[name], "Content-Range": span})
+            self._answer(
+                206 if "Range" in self.headers else 200, part, {"ETag": store.etags[name], "Content-Range": span}
+            )
         else:
             [prefix] = parse_qs(url.query)["prefix"]
             entries = "".join(
                 f"<Contents><Key>{prefix}{name}</Key><ETag>{store.etags[name]}</ETag><Size>{len(data)}</Size></Contents>"
                 for name, data in store.files.items()
             )
-            self._answer(200, f"<ListBucketResult><IsTruncated>false</IsTruncated>{entries}</ListBucketResult>".encode())
+            self._answer(
+                200, f"<ListBucketResult><IsTruncated>false</IsTruncated>{entries}</ListBucketResult>".encode()
+            )
 
     def _answer(self, status: int, body: bytes, headers: dict[str, str] | None = None) -> None:
         self.send_response(status)

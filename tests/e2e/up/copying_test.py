@@ -39,7 +39,9 @@ def test_only_a_peer_gets_files_and_only_for_the_model_that_read_them(fleet):
     def status(token: str, query: dict, path: str = "/v1/files/adapter_config.json") -> int:
         connection = http.client.HTTPConnection(holder["status"]["podIP"], 9090, timeout=START_SECONDS)
         try:
-            connection.request("GET", path, headers={"x-dynamod-token": token, "x-dynamod-files": quote(json.dumps(query))})
+            connection.request(
+                "GET", path, headers={"x-dynamod-token": token, "x-dynamod-files": quote(json.dumps(query))}
+            )
             return connection.getresponse().status
         finally:
             connection.close()

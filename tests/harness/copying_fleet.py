@@ -6,7 +6,6 @@ import json
 import re
 import subprocess
 import threading
-from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
@@ -20,7 +19,7 @@ from .ports import free_port
 from .process import Process
 
 BASE = "org/base"
-# Enough requests at once that the gateway uses every worker, if each takes a while.
+# Enough requests at once that the gateway uses several workers, if each takes a while.
 _REQUESTS_PER_WORKER = 24
 _TOKENS_PER_SECOND = 20
 
@@ -134,17 +133,11 @@ class CopyingFleet:
             raise RuntimeError(f"HTTP {response.status}: {body.decode()}")
         return response.headers.get("x-dynamod-worker", "")
 
-    def spread(self, name: str) -> None:
-        """Sends bursts of requests until every worker has answered one."""
-        answers: Counter[str] = Counter()
-        burst = [name] * _REQUESTS_PER_WORKER * self.workers
-
-        def has_spread() -> bool:
-            with ThreadPoolExecutor(len(burst)) as pool:
-                answers.update(filter(None, pool.map(self.ask, burst)))
-            return len(answers) == self.workers
-
-        self.up.wait_until(has_spread, WAIT_SECONDS, "answers from all workers")
+    def burst(self, name: str) -> set[str]:
+        """Sends many requests at once, and returns the workers that have answered."""
+        names = [name] * _REQUESTS_PER_WORKER * self.workers
+        with ThreadPoolExecutor(len(names)) as pool:
+            return set(filter(None, pool.map(self.ask, names)))
 
     def _graph(self) -> dict:
         flags = [f"--base-model={BASE}", "--cache-dir=adapters", f"--mock-token-rate={_TOKENS_PER_SECOND}"]

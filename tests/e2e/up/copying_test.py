@@ -21,7 +21,7 @@ def test_a_second_worker_loads_on_demand_while_the_store_is_down(fleet):
     eventually(lambda: fleet.ask("rare"), "the first load")
     fleet.store.is_down = True
     try:
-        fleet.spread("rare")
+        eventually(lambda: len(fleet.burst("rare")) == fleet.workers, "answers from both workers")
     finally:
         fleet.store.is_down = False
 

@@ -8,6 +8,7 @@ from fetch_site import BUCKET, Site
 from harness.copying_fleet import CopyingFleet
 
 WORKERS = 8
+BURSTS = 4  # the first causes only one load
 ADAPTER_BYTES = 32 << 20
 
 
@@ -26,6 +27,6 @@ def report_store_bytes(folder: Path) -> None:
             fleet.declare(policy.lower(), policy)
             loaded = WORKERS if policy == "All" else 0
             while not loaded:  # until the gateway knows the model
-                loaded = len(fleet.burst(policy.lower()))
+                loaded = len({worker for _ in range(BURSTS) for worker in fleet.burst(policy.lower())})
             sent = sum(fleet.store.sent)
             print(f"| {policy} | {loaded} | {sent / 1e6:.0f} MB | {sent / fleet.store.size:.2f} x |", flush=True)

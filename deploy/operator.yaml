@@ -263,12 +263,23 @@ spec:
                   loadsDenied:
                     type: boolean
                     description: True if the source policy no longer allows this version. Gateways then use the loaded copies, and load no others.
+                  maxReplicas:
+                    type: integer
+                    format: int32
+                    description: 'With policy OnDemand: the most copies that requests may cause.'
                   modelName:
                     type: string
                     description: The name under which it is served.
+                  policy:
+                    type: string
+                    enum:
+                    - All
+                    - Replicas
+                    - OnDemand
+                    description: The placement policy in force. Where it is absent, as for a canary, that of the spec applies.
                   revision:
                     type: string
-                    description: 'The revision that every worker loads: the hub''s commit, or a hash of the source''s file list. Set for OnDemand, for an interval, and for a signature without a digest.'
+                    description: 'The revision that every worker loads: the hub''s commit, or a hash of the source''s file list. Set for OnDemand, for an interval, for a signature without a digest, and while a change of name or placement is rolled out.'
                   secretName:
                     type: string
                     description: The Secret with which agents read the source.
@@ -302,12 +313,23 @@ spec:
                       loadsDenied:
                         type: boolean
                         description: True if the source policy no longer allows this version. Gateways then use the loaded copies, and load no others.
+                      maxReplicas:
+                        type: integer
+                        format: int32
+                        description: 'With policy OnDemand: the most copies that requests may cause.'
                       modelName:
                         type: string
                         description: The name under which it is served.
+                      policy:
+                        type: string
+                        enum:
+                        - All
+                        - Replicas
+                        - OnDemand
+                        description: The placement policy in force. Where it is absent, as for a canary, that of the spec applies.
                       revision:
                         type: string
-                        description: 'The revision that every worker loads: the hub''s commit, or a hash of the source''s file list. Set for OnDemand, for an interval, and for a signature without a digest.'
+                        description: 'The revision that every worker loads: the hub''s commit, or a hash of the source''s file list. Set for OnDemand, for an interval, for a signature without a digest, and while a change of name or placement is rolled out.'
                       secretName:
                         type: string
                         description: The Secret with which agents read the source.
@@ -383,7 +405,7 @@ spec:
                   - reason
                   - status
                   - type
-                description: EndpointsReady, ServicesFound and Ready; CanaryReady with a canary; while they are true, also Stalled, FetchFailed and ContentDiffers.
+                description: EndpointsReady, ServicesFound and Ready; CanaryReady with a canary; while they are true, also Stalled, Degraded, FetchFailed and ContentDiffers.
               endpoints:
                 type: array
                 items:

@@ -60,6 +60,11 @@ kinds::AcceptedVersion next_version(const ModelWorld& world, const ModelPlan& pl
   // The next reconcile, or the next process, finds an inherited revision here.
   if (!versions.tracks_revision && (!versions.inherits_revision || plan.is_rolled_out))
     next.revision.clear();
+  // After an edit during the rollout, the copies may have been read with an earlier Secret.
+  const auto& record = world.history.record;
+  if (versions.is_update && record && record->generation != world.model->metadata.generation &&
+      world.source.resolution.revision.empty() && !versions.promoted)
+    next.secret_name = versions.accepted->secret();
   return next;
 }
 
@@ -81,6 +86,8 @@ std::optional<kinds::AcceptedVersion> choose_version(const ModelWorld& world,
   const auto& last_good = world.history.last_good;
   if (versions.inherits_revision) {
     kept->revision = versions.wanted.revision;
+  } else if (versions.tracks_revision && has_same_source(*versions.accepted, versions.wanted)) {
+    kept->revision = served_revision(model.status, versions.wanted.uri);  // it is the last good one
   } else if (is_on_demand(model) && last_good && has_same_source(*versions.accepted, *last_good)) {
     kept->revision = served_revision(model.status, last_good->uri);  // for loads on demand
   }

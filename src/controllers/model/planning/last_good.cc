@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "controllers/model/planning/handover.h"
+#include "controllers/model/planning/peers.h"
 #include "controllers/model/planning/terms.h"
 #include "controllers/model/state/describe.h"
 #include "controllers/model/state/witness.h"
@@ -162,13 +163,17 @@ void plan_last_good(const ModelWorld& world, Wanted& wanted, ModelPlan& plan, Pl
   good.applied.source = version->source;
   good.applied.revision = version->revision;
   const bool paused = is_paused(world, plan);
+  const bool has_peer = !holders_of(world, *version).agents.empty();
   std::map<std::uint64_t, std::size_t> serving = serving_copies(world, plan, good.name);
   for (std::size_t i = 0; i < world.endpoints.size(); ++i) {
     const EndpointView& endpoint = world.endpoints[i];
     Verdict& verdict = plan.verdicts[i];
     const bool has_failed =
         paused || verdict.failure || verdict.reason == lora::EndpointReason::kAgentRequired;
-    if (!has_failed || !endpoint.should_hold || endpoint.adapter(good.name).running) continue;
+    // A copy from a peer is quick, and the update may take longer than the old workers stay.
+    const bool copies_first = plan.versions.is_update && endpoint.traits.uses_peers && has_peer &&
+                              !endpoint.adapter(good.name).failed_fallback;
+    if (!(has_failed || copies_first) || !endpoint.should_hold || endpoint.adapter(good.name).running) continue;
     // A spare stays free to try the new source.
     if (world.placement && serving[endpoint.group] >= world.placement->copies) continue;
     if (judge_endpoint(good, endpoint, *world.model).step != Operation::Kind::kLoad) continue;

@@ -133,6 +133,19 @@ std::optional<Obstacle> failed_update(const ModelWorld& world, const ModelPlan& 
   return holds ? stored_degradation(model) : std::nullopt;
 }
 
+// A model that has served has lost its last kept copy, and workers fail to load another.
+std::optional<Obstacle> lost_copies(const ModelWorld& world, const ModelPlan& plan,
+                                    const kinds::DynamoModelStatus& status) {
+  const auto& record = world.history.record;
+  if (!record || !(record->served || record->last_good) ||
+      kinds::is_served_on_demand(*world.model, plan.accepted) ||
+      status.ready_endpoints + status.outdated_endpoints > 0)
+    return std::nullopt;
+  const std::optional<Failure> failure = update_failure(world, plan);
+  if (!failure) return std::nullopt;
+  return explain(kinds::reason::kLoadsFailing, *failure, cure_for(failure->reason));
+}
+
 bool is_outage(const std::optional<Obstacle>& found) {
   return found && (found->reason == kinds::reason::kLoadsFailing ||
                    found->reason == kinds::reason::kRequestsFailing);
@@ -151,6 +164,7 @@ void put_degraded(const ModelWorld& world, const ModelPlan& plan, WallTime now,
   std::optional<Obstacle> found;
   if (plan.accepted) {
     found = sick_holders(world, plan);
+    if (!found) found = lost_copies(world, plan, status);
     if (!found) found = check_finding(world, plan.check);
     if (auto update = is_outage(found) ? std::nullopt : failed_update(world, plan, status))
       found = std::move(update);

@@ -436,14 +436,13 @@ class Announcer {
     is_announced = condition != nullptr;
   }
 
-  // A failed update that makes the model unready has the events of that.
+  // A model whose endpoints are not ready has the events of that.
   void announce_degraded() {
     const auto& conditions = report_.status.conditions;
     const Condition* degraded = kube::find_condition(conditions, kinds::kDegradedCondition);
     const std::string reason = degraded == nullptr ? "" : degraded->reason;
     if (std::exchange(report_.announced.degraded, reason) == reason || reason.empty()) return;
-    if (reason != kinds::reason::kUpdateFailed ||
-        kube::is_condition_true(conditions, kinds::kReadyCondition))
+    if (kube::is_condition_true(conditions, kinds::kEndpointsReadyCondition))
       say(reason, true, degraded->message);
   }
 

@@ -95,7 +95,8 @@ Task<Store::CopyResult> Store::fetch_copy(Job job, Pin pin, std::shared_ptr<Watc
 
   const bool is_known_readable = own && ((!own->had_secret && !facts.has_secret) ||
                                          job.set->readable_pins.find(job.access_key()) != nullptr);
-  if (!facts.is_pinned || !is_known_readable) {
+  const bool consults_source = !facts.is_pinned || !is_known_readable;
+  if (consults_source) {
     Result<Snapshot> seen = co_await consult_source(job, pin.revision, !is_known_readable);
     if (!seen) facts.state = state_after(seen.error());
     // A local file may have been replaced with its old time, and is no slower than a peer.
@@ -110,9 +111,14 @@ Task<Store::CopyResult> Store::fetch_copy(Job job, Pin pin, std::shared_ptr<Watc
   own = find_own(record, *permitted);
   if (own) result.copy = co_await take_copy(*own);
   const bool is_named = !permitted->digest.empty() || !permitted->revision.empty();
-  if (!result.copy && is_named && !pin.peers.empty()) {
-    result.copy = co_await copy_from_peers(job, *permitted, pin.peers, std::move(watch));
+  if (result.copy || !is_named || pin.peers.empty()) co_return result;
+  // The files were evicted, and the record alone does not entitle a model to a peer's.
+  if (!consults_source) {
+    const Result<Snapshot> seen = co_await consult_source(job, pin.revision, true);
+    if (!seen) facts.state = state_after(seen.error());
+    if (!permitted_reads(*permitted, facts)) co_return result;
   }
+  result.copy = co_await copy_from_peers(job, *permitted, pin.peers, std::move(watch));
   co_return result;
 }
 

@@ -38,7 +38,7 @@ TEST_F(StoreCopiesTest, AHintDecidesOnlyDuringAnOutage) {
 
   status = 503;
   EXPECT_EQ(outcome(hinted), first);
-  EXPECT_EQ(get(kUri, hinted).value().adapter.revision, "") << "as a download from S3 has";
+  EXPECT_EQ(get(kUri, hinted).value().adapter.revision, revision);
   EXPECT_EQ(loop.await(store->resolve_for(kUri, hinted)).value().revision, revision);
   EXPECT_EQ(outcome({.owner = "uid"}), second) << "the newest";
   EXPECT_NE(loop.await(store->resolve_for(kUri, {.owner = "uid"})).value().revision, revision);

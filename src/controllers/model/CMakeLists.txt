@@ -1,15 +1,14 @@
 dynamod_layer(controllers/model
   USES base kinds kinds/worker kube kube/client kube/runtime protocol/engines protocol/lora protocol/placement protocol/worker
   SOURCES
-    state/applied.cc state/debt_record.cc state/describe.cc state/ownership.cc state/record.cc state/served_models.cc
-    state/trial.cc state/version.cc state/witness.cc
+    state/applied.cc state/debt_record.cc state/describe.cc state/ownership.cc state/record.cc state/revisions.cc
+    state/served_models.cc state/trial.cc state/version.cc state/versions.cc state/witness.cc
     workers/adapter_record.cc workers/batch_slots.cc workers/demand_reports.cc workers/members.cc workers/worker_pool.cc
     workers/worker_queue.cc
     watch/caches.cc watch/policy_watch.cc
     planning/accepted.cc planning/canary_plan.cc planning/check.cc planning/handover.cc planning/judge.cc
-    planning/last_good.cc planning/peers.cc planning/plan.cc planning/resolution_plan.cc planning/revisions.cc
-    planning/terms.cc planning/tracking.cc planning/trial_round.cc planning/unload_plan.cc planning/update_trial.cc
-    planning/versions.cc
+    planning/last_good.cc planning/peers.cc planning/plan.cc planning/resolution_plan.cc planning/terms.cc
+    planning/tracking.cc planning/trial_round.cc planning/unload_plan.cc planning/update_trial.cc
     status/canary_report.cc status/degraded.cc status/model_gauges.cc status/placed_status.cc status/pruned_status.cc
     status/report.cc status/source_status.cc status/status_pacing.cc status/status_size.cc status/writes.cc
     calls/resolver.cc calls/revoker.cc calls/trials.cc
@@ -18,12 +17,12 @@ dynamod_layer(controllers/model
     gate/adapter_gate.cc
     debts.cc history_recorder.cc model_controller.cc model_operator.cc model_service.cc observe.cc
   TESTS
-    state/applied_test.cc state/ownership_test.cc state/served_models_test.cc state/witness_test.cc
+    state/applied_test.cc state/ownership_test.cc state/revisions_test.cc state/served_models_test.cc
+    state/witness_test.cc
     workers/adapter_record_test.cc workers/demand_reports_test.cc workers/engine_state_test.cc workers/members_test.cc
     workers/worker_pool_test.cc workers/worker_port_test.cc workers/worker_queue_test.cc
     planning/canary_plan_test.cc planning/handover_test.cc planning/last_good_test.cc planning/peers_test.cc
-    planning/plan_test.cc planning/revisions_test.cc planning/source_plan_test.cc planning/tracking_test.cc
-    planning/trials_test.cc
+    planning/plan_test.cc planning/source_plan_test.cc planning/tracking_test.cc planning/trials_test.cc
     status/model_gauges_test.cc status/pruned_status_test.cc status/report_test.cc status/status_pacing_test.cc
     status/status_size_test.cc status/writes_test.cc
     placement/copies_test.cc placement/fleet_test.cc

@@ -6,8 +6,8 @@
 
 #include <fmt/format.h>
 
-#include "controllers/model/planning/revisions.h"
 #include "controllers/model/planning/tracking.h"
+#include "controllers/model/state/revisions.h"
 #include "protocol/lora/worker_text.h"
 
 namespace dynamod::controllers::model {

@@ -130,7 +130,7 @@ Async<> ModelController::record_replaced(const ModelWorld* world) {
       kinds::is_served_on_demand(*world->model, accepted) &&
       accepted->source_hash == source_hash(replaced.source.uri)) {
     std::vector<Text> pod_uids;
-    for (const TrialWorker* worker : rank_workers(*world, nullptr, kTrialSparesMax))
+    for (const TrialWorker* worker : rank_workers(*world, nullptr, false, kTrialSparesMax))
       pod_uids.push_back(worker->pod_uid);
     co_await services_.pool.refresh(std::move(pod_uids), kDigestWait);
     replaced.digest =

@@ -96,7 +96,8 @@ Health assess_unready(const DynamoModel& model, const DynamoModelStatus& status,
                       Assessment& found) {
   if (const kube::Condition* degraded = true_condition(status, kDegradedCondition)) {
     // A retry shows as progress, and must not hide the failure.
-    if (!find_reason(found.reason).is_failure() || (degraded == failed_check(status) && found.pod.empty()))
+    if (!find_reason(found.reason).is_failure() ||
+        (degraded == failed_check(status) && found.pod.empty()))
       take_cause(*degraded, found);
     return broken_health(found);
   }

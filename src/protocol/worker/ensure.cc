@@ -49,7 +49,8 @@ EnsureOutcome read_ensure_answer(const EnsureRequest& request, const Answer& ans
 
   const json::value body = decode_json(answer.body).value_or(json::value());
   const std::string message = string_at(body, "error.message");
-  EnsureOutcome outcome{.message = lora::worker_text(message, request.uri)};
+  EnsureOutcome outcome{.message = lora::worker_text(message, request.uri),
+                        .has_engine_died = answer.fault == placement::kFaultDied};
   if (refusal == placement::kRefusalFailed) {
     const std::string code = string_at(body, "error.code");
     outcome.kind = code == placement::kCheckFailedCode ? EnsureOutcome::Kind::kNoOutput

@@ -44,6 +44,7 @@ struct EnsureOutcome {
   std::string message = {};                                         // likewise; fit for a status
   std::string digest = {};                                          // of kLoaded, if reported
   Lack lacks = Lack::kNothing;
+  bool has_engine_died = false;  // during this load
 };
 
 [[nodiscard]] http::Headers ensure_headers(const EnsureRequest& request);

@@ -54,6 +54,7 @@ struct Answer {
   std::optional<LoraAnswer> said;  // nothing when the body is not of that form
   std::string refusal = {};        // the headers of an agent's answer to /v1/ensure
   std::string digest = {};
+  std::string fault = {};
 };
 
 [[nodiscard]] Answer read_answer(int status, std::string content_type, std::string body);

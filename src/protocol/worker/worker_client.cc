@@ -173,6 +173,7 @@ Async<Answer> WorkerClient::call(WorkerAddress worker, http::Request request, Du
   Answer answer =
       read_answer(response.status, response.headers.get("Content-Type"), std::move(body));
   answer.refusal = response.headers.get(placement::kRefusalHeader);
+  answer.fault = response.headers.get(placement::kFaultHeader);
   answer.digest = response.headers.get(placement::kDigestHeader);
   co_return answer;
 }

@@ -179,7 +179,7 @@ Async<> Resolver::call(QueuePtr queue, std::shared_ptr<Agent> agent, std::shared
   const worker::WorkerAddress address(agent->address, job->model.ns);
   const lora::SourceTerms terms =
       job->terms && agent->enforces_terms ? *job->terms : lora::SourceTerms();
-  const bool names_model = !job->asks_source_first && (job->takes_cache || !terms.digest.empty());
+  const bool names_model = !job->asks_source_first && job->takes_cache;
   const worker::ResolveHints hints{.uid = names_model ? job->uid : ""};
   worker::ResolveOutcome outcome = co_await client_.resolve(address, job->uri, terms, hints);
   --queue->calls;

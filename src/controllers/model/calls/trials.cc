@@ -49,6 +49,8 @@ void Trials::apply(const kinds::DynamoModel& model, const std::vector<TrialPlan>
               .progress = {.version = plan.version, .since = services_.clock.now()}});
     }
     runs.emplace(plan.track, run);
+    if (std::exchange(run->progress.attempt, plan.attempt) != plan.attempt)
+      run->progress.deaths = 0;
     run->progress.gateway_seen_at = plan.gateway_seen_at;
     std::erase_if(run->progress.copies, [this](const auto& entry) {
       const WorkerIdentity* worker = services_.pool.identity_of(entry.first);
@@ -108,6 +110,7 @@ Task<> Trials::ensure(Text pod_uid, Call call) {
 
   const RunPtr run = call.run.lock();
   if (!run) co_return;
+  if (outcome.has_engine_died) ++run->progress.deaths;
   if (outcome.kind != Answered::kLoaded && outcome.kind != Answered::kLoading) {
     services_.log.error(failure_title(run->track),
                         {{"model", run->model.text()},

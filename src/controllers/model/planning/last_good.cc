@@ -173,7 +173,9 @@ void plan_last_good(const ModelWorld& world, Wanted& wanted, ModelPlan& plan, Pl
     // A copy from a peer is quick, and the update may take longer than the old workers stay.
     const bool copies_first = plan.versions.is_update && endpoint.traits.uses_peers && has_peer &&
                               !endpoint.adapter(good.name).failed_fallback;
-    if (!(has_failed || copies_first) || !endpoint.should_hold || endpoint.adapter(good.name).running) continue;
+    if (!(has_failed || copies_first) || !endpoint.should_hold ||
+        endpoint.adapter(good.name).running)
+      continue;
     // A spare stays free to try the new source.
     if (world.placement && serving[endpoint.group] >= world.placement->copies) continue;
     if (judge_endpoint(good, endpoint, *world.model).step != Operation::Kind::kLoad) continue;

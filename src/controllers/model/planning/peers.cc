@@ -5,6 +5,7 @@
 #include <memory>
 #include <set>
 
+#include "controllers/model/state/witness.h"
 #include "protocol/placement/peers.h"
 #include "protocol/placement/rendezvous.h"
 
@@ -12,22 +13,35 @@ namespace dynamod::controllers::model {
 
 namespace {
 
+// The first worker may hang in its load.
+constexpr Duration kFirstCopyLimit = std::chrono::minutes(5);
+
 bool loads_wanted(const Operation& operation, const ModelVersion& wanted) {
   return operation.loads() && !operation.falls_back && !operation.amends &&
          operation.source == wanted.source;
 }
 
 // A failure ends the wait, because other workers may have the files in their caches.
-void stagger_first_load(const ModelWorld& world, ModelPlan& plan, const std::set<Text>& copiers) {
+void stagger_first_load(const ModelWorld& world, ModelPlan& plan, const std::set<Text>& copiers,
+                        PlanTime now) {
   const ModelVersion& wanted = plan.versions.wanted;
   if (wanted.uri.starts_with("file:") || std::ranges::any_of(plan.verdicts, [](const Verdict& one) {
         return one.failure.has_value();
       }))
     return;
-  const bool has_begun = std::ranges::any_of(world.endpoints, [&](const EndpointView& endpoint) {
+  bool has_begun = false;
+  for (const EndpointView& endpoint : world.endpoints) {
     const auto& running = endpoint.adapter(world.model->spec.model_name).running;
-    return running && loads_wanted(*running, wanted) && copiers.contains(endpoint.pod_uid);
-  });
+    if (!running || !loads_wanted(*running, wanted) || !copiers.contains(endpoint.pod_uid))
+      continue;
+    const kinds::ModelEndpoint* seen = find_seen(world.model->status, endpoint);
+    const WallTime since =
+        seen == nullptr || seen->ready ? now.wall : seen->since.value_or(now.wall);
+    const Duration left = since + kFirstCopyLimit - now.wall;
+    if (left <= Duration::zero()) return;
+    wake_at(plan, now.steady + left);
+    has_begun = true;
+  }
   const auto can_wait = [&](const Operation& action) {
     return loads_wanted(action, wanted) && copiers.contains(action.pod_uid);
   };
@@ -88,7 +102,7 @@ PeerHints hints_for(const Holders& holders, const Text& pod_uid) {
   return hints;
 }
 
-void plan_peers(const ModelWorld& world, ModelPlan& plan) {
+void plan_peers(const ModelWorld& world, ModelPlan& plan, PlanTime now) {
   if (std::ranges::none_of(plan.actions, &Operation::loads)) return;
   std::set<Text> copiers;
   for (const EndpointView& endpoint : world.endpoints) {
@@ -99,7 +113,7 @@ void plan_peers(const ModelWorld& world, ModelPlan& plan) {
   if (copiers.empty()) return;
 
   const Holders wanted = holders_of(world, plan.versions.wanted);
-  if (wanted.agents.empty()) stagger_first_load(world, plan, copiers);
+  if (wanted.agents.empty()) stagger_first_load(world, plan, copiers, now);
   const auto& last_good = world.history.last_good;
   const Holders good = last_good ? holders_of(world, *last_good) : Holders();
   for (Operation& action : plan.actions) {

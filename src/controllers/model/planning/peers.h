@@ -20,7 +20,7 @@ struct Holders {
 [[nodiscard]] PeerHints hints_for(const Holders& holders, const Text& pod_uid);
 
 // Names the peers in the plan's loads. While no agent has the wanted version, only one of those
-// that can copy from each other reads the source.
-void plan_peers(const ModelWorld& world, ModelPlan& plan);
+// that can copy from each other reads the source, for up to five minutes.
+void plan_peers(const ModelWorld& world, ModelPlan& plan, PlanTime now);
 
 }  // namespace dynamod::controllers::model

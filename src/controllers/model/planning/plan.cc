@@ -234,7 +234,7 @@ void plan_present(const ModelWorld& world, ModelPlan& plan, PlanTime now) {
   }
   plan_loads(world, wanted, plan, now);
   if (!wanted.applied.from) plan_amendments(world, plan, now.steady);
-  plan_peers(world, plan);
+  plan_peers(world, plan, now);
   if (world.placement) {
     plan_releases(world, plan, now);
   } else {
@@ -350,6 +350,8 @@ ModelPlan plan_model(const ModelWorld& world, PlanTime now, const PlanOptions& o
     idle.reason = EndpointReason::kLoadFailed;
     idle.message = "nothing is done here: see the conditions of the model";
     plan.verdicts.assign(world.endpoints.size(), idle);
+    if (lora && !world.discovery_failure && !world.conflict_owner)
+      release_terminating(world, plan, now.steady);
   } else if (!lora) {
     for (const EndpointView& endpoint : world.endpoints)
       plan.verdicts.push_back(judge_tracked(endpoint));

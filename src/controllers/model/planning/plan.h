@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "controllers/model/planning/judge.h"
-#include "controllers/model/planning/trial_results.h"
-#include "controllers/model/planning/versions.h"
+#include "controllers/model/state/trial_results.h"
+#include "controllers/model/state/versions.h"
 #include "controllers/model/state/world.h"
 
 namespace dynamod::controllers::model {

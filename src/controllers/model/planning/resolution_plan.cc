@@ -9,6 +9,9 @@ namespace dynamod::controllers::model {
 
 namespace {
 
+// Each may wait for the source before it answers.
+constexpr std::size_t kCachesAskedMax = 8;
+
 bool all_workers_asked(const ModelWorld& world) {
   return std::ranges::all_of(world.endpoints, &EndpointView::asked);
 }
@@ -50,7 +53,7 @@ std::optional<PeerHints> caches_to_ask(const ModelWorld& world, const Versions& 
       !versions.is_unresolved() || !world.workers)
     return std::nullopt;
   PeerHints caches;
-  for (const TrialWorker* worker : rank_workers(world, nullptr, kTrialSparesMax))
+  for (const TrialWorker* worker : rank_workers(world, nullptr, false, kCachesAskedMax))
     caches.peers.push_back(worker->address.str());
   return caches;
 }

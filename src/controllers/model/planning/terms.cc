@@ -31,7 +31,9 @@ void plan_amendments(const ModelWorld& world, ModelPlan& plan, SteadyTime now) {
     if (terms.revision.empty() && terms.uid == told->uid) terms.revision = told->revision;
     const bool agrees =
         terms.uid == told->uid && terms.moves == told->moves && terms.revision == told->revision;
-    if (agrees || adapter.amended == terms) continue;
+    // An older agent reports no revision, and `moves` is not worth new weights to an All model.
+    const bool risks_content = terms.revision.empty() && terms.uid == told->uid && !world.placement;
+    if (agrees || risks_content || adapter.amended == terms) continue;
     if (adapter.failed && adapter.failed->retry_at > now) {
       wake_at(plan, adapter.failed->retry_at);
       continue;

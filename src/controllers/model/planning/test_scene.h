@@ -21,12 +21,14 @@ struct Scene {
     model.status.accepted = {.model_name = "x", .source_hash = source_hash("s3://b/x")};
     model.status.observed_generation = model.metadata.generation;
     for (const std::string name : {"w-0", "w-1", "w-2"}) {
-      workers.push_back(
-          {.pod_name = name,
-           .pod_uid = name + "-uid",
-           .address = "http://" + name,
-           .traits = {.holds_versions = true, .has_gateway = true, .enforces_terms = true},
-           .answers = true});
+      workers.push_back({.pod_name = name,
+                         .pod_uid = name + "-uid",
+                         .address = "http://" + name,
+                         .traits = {.loads_on_demand = true,
+                                    .holds_versions = true,
+                                    .has_gateway = true,
+                                    .enforces_terms = true},
+                         .answers = true});
     }
   }
 

@@ -26,7 +26,7 @@ std::size_t attempt_of(const kinds::DynamoModel& model) {
 }  // namespace
 
 std::vector<const TrialWorker*> rank_workers(const ModelWorld& world, const TrialProgress* progress,
-                                             std::size_t count) {
+                                             bool needs_agent, std::size_t count) {
   std::set<Text> holders;
   for (const DemandReport& report : world.demand) {
     if (!report.failure) holders.insert(report.pod_uid);
@@ -43,7 +43,9 @@ std::vector<const TrialWorker*> rank_workers(const ModelWorld& world, const Tria
   const std::uint64_t key = placement::rendezvous_key(world.model->spec.model_name);
   std::vector<std::tuple<bool, bool, std::uint64_t, const TrialWorker*>> ranks;
   for (const TrialWorker& worker : *world.workers) {
-    if (!worker.answers || worker.traits.is_sick) continue;
+    if (!worker.answers || !worker.traits.loads_on_demand || worker.traits.is_sick ||
+        (needs_agent && !worker.traits.enforces_terms))
+      continue;
     ranks.emplace_back(has_loaded(worker), holders.contains(worker.pod_uid),
                        placement::rendezvous_score(key, worker.key), &worker);
   }
@@ -114,8 +116,8 @@ void TrialRound::ask_spares(bool after_failures) {
            tally_.asked == tally_.refused + (after_failures ? tally_.failed : 0);
   };
   if (!needs_spare()) return;
-  for (const TrialWorker* worker :
-       rank_workers(world_, progress_, asked_.size() + kTrialSparesMax)) {
+  for (const TrialWorker* worker : rank_workers(world_, progress_, trial_.version.needs_agent,
+                                                asked_.size() + kTrialSparesMax)) {
     if (!needs_spare()) break;
     if (std::ranges::find(asked_, worker) != asked_.end()) continue;
     ++tally_.spares;

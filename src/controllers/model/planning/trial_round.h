@@ -18,11 +18,11 @@ namespace dynamod::controllers::model {
 // How many workers a trial tries, one after the other, beyond those that it must ask.
 inline constexpr std::size_t kTrialSparesMax = 3;
 
-// The workers that answer and are not sick, best first: those that have the model or have loaded it
-// in `progress`, and then in the order in which gateways try them. At most `count`.
+// The agents that answer, load on demand and are not sick, best first: those that have the model or
+// have loaded it in `progress`, and then in the order in which gateways try them. At most `count`.
 [[nodiscard]] std::vector<const TrialWorker*> rank_workers(const ModelWorld& world,
                                                            const TrialProgress* progress,
-                                                           std::size_t count);
+                                                           bool needs_agent, std::size_t count);
 
 struct TrialTally {
   std::size_t asked = 0;
@@ -58,6 +58,10 @@ class TrialRound {
   [[nodiscard]] const TrialTally& tally() const { return tally_; }
 
   [[nodiscard]] const TrialProgress& progress() const { return *progress_; }
+
+  [[nodiscard]] unsigned deaths() const {
+    return progress_->attempt == trial_.attempt ? progress_->deaths : 0;
+  }
 
   [[nodiscard]] SteadyTime since() const { return since_; }
 

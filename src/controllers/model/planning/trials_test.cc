@@ -90,6 +90,25 @@ TEST(UpdateTrial, AFailureIsRetriedWithANewResolve) {
   EXPECT_EQ(scene.plan().resolves.size(), 1U);
 }
 
+TEST(UpdateTrial, EndsAtMostTwoEnginesForEachEdit) {
+  Scene scene = updated_on_demand();
+  answer_in_turn(scene, Track::kWanted, "BB");
+  scene.trials[Track::kWanted].attempt = scene.plan().trials.at(0).attempt;
+  scene.trials[Track::kWanted].deaths = 2;
+  EXPECT_THAT(scene.calls(Track::kWanted), IsEmpty());
+  EXPECT_EQ(scene.plan().update.state, UpdateTrial::State::kFailed);
+  ++scene.model.metadata.generation;
+  EXPECT_EQ(scene.calls(Track::kWanted).size(), 1U);
+}
+
+TEST(UpdateTrial, AsksOnlyAgentsThatCanRunIt) {
+  Scene scene = updated_on_demand();
+  scene.model.spec.source->secret_ref = kinds::SourceSecretRef{"team"};
+  scene.workers[1].traits.loads_on_demand = false;
+  scene.workers[2].traits.enforces_terms = false;
+  EXPECT_THAT(scene.calls(Track::kWanted), ElementsAre("w-0"));
+}
+
 TEST(UpdateTrial, IsLeftOutBesideDynamoAndForAFirstVersion) {
   Scene dynamo = updated_on_demand();
   dynamo.workers[1].is_dynamo = true;

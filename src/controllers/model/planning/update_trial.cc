@@ -14,6 +14,7 @@ constexpr Duration kRefusedRetry = std::chrono::seconds(2);
 constexpr Duration kFailedRetryFirst = std::chrono::seconds(30);
 constexpr Duration kFailedRetryMax = std::chrono::minutes(5);
 constexpr unsigned kTrialDoublingsMax = 4;
+constexpr unsigned kTrialDeathsMax = 2;  // the first may have had another cause
 
 bool needs_trial(const ModelWorld& world, const Versions& versions) {
   if (!is_on_demand(*world.model) || !world.workers || !versions.is_update ||
@@ -39,6 +40,14 @@ void plan_update_trial(const ModelWorld& world, ModelPlan& plan, SteadyTime now)
   using State = UpdateTrial::State;
   if (!needs_trial(world, plan.versions)) return;
   TrialRound round(world, Track::kWanted, plan.versions.wanted, world.model->spec.model_name, now);
+  if (round.deaths() >= kTrialDeathsMax) {
+    plan.update = {State::kFailed,
+                   {lora::EndpointReason::kLoadFailed,
+                    "its load has ended two engines, so it is tried again only after an edit or a "
+                    "new value of dynamod.dev/reconcile"}};
+    round.finish(plan, nullptr);
+    return;
+  }
   round.ask_spares(true);
   const TrialTally& tally = round.tally();
 

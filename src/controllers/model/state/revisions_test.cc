@@ -1,5 +1,5 @@
 // Which revisions stay.
-#include "controllers/model/planning/revisions.h"
+#include "controllers/model/state/revisions.h"
 
 #include <algorithm>
 #include <string>

@@ -1,5 +1,5 @@
 // Numbers, names and prunes a model's revisions.
-#include "controllers/model/planning/revisions.h"
+#include "controllers/model/state/revisions.h"
 
 #include <algorithm>
 #include <functional>

@@ -1,6 +1,6 @@
 // The newest of three records gives the wanted revision: the resolver's, the annotation, and the
 // status.
-#include "controllers/model/planning/versions.h"
+#include "controllers/model/state/versions.h"
 
 #include <algorithm>
 

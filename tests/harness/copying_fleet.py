@@ -31,11 +31,19 @@ class CountedStore(ThreadingHTTPServer):
 
     def __init__(self, adapter: Path):
         super().__init__(("127.0.0.1", 0), _Bucket)
-        self.files = {path.name: path.read_bytes() for path in adapter.glob("adapter_*")}
-        self.etags = {name: f'"{hashlib.md5(data).hexdigest()}"' for name, data in self.files.items()}
-        self.size = sum(map(len, self.files.values()))
+        self.serve_files({path.name: path.read_bytes() for path in adapter.glob("adapter_*")})
         self.sent: list[int] = []  # the bytes of each answer with a file
         self.is_down = False
+
+    def serve_files(self, files: dict[str, bytes]) -> None:
+        self.files = files
+        self.etags = {name: f'"{hashlib.md5(data).hexdigest()}"' for name, data in files.items()}
+        self.size = sum(map(len, files.values()))
+
+    def variables(self) -> dict[str, str]:
+        """The environment of an agent that reads this store."""
+        keys = {"AWS_ACCESS_KEY_ID": "any", "AWS_SECRET_ACCESS_KEY": "any", "AWS_REGION": "us-east-1"}
+        return {"AWS_ENDPOINT_URL": f"http://127.0.0.1:{self.server_port}", **keys, **NO_METADATA}
 
 
 class _Bucket(BaseHTTPRequestHandler):
@@ -82,9 +90,7 @@ class CopyingFleet:
     def __init__(self, directory: Path, adapter: Path, workers: int):
         self.directory, self.workers = directory, workers
         self.store = CountedStore(adapter)
-        keys = {"AWS_ACCESS_KEY_ID": "any", "AWS_SECRET_ACCESS_KEY": "any", "AWS_REGION": "us-east-1"}
-        variables = {"AWS_ENDPOINT_URL": f"http://127.0.0.1:{self.store.server_port}", **keys, **NO_METADATA}
-        images = [{"pattern": "dynamod*", "entrypoint": [str(DYNAMOD)], "env": variables}]
+        images = [{"pattern": "dynamod*", "entrypoint": [str(DYNAMOD)], "env": self.store.variables()}]
         (directory / "images.yaml").write_text(json.dumps({"images": images}))
         (directory / "graph.yaml").write_text(json.dumps(self._graph()))
 

@@ -111,8 +111,8 @@ def model(number: int, uri: str) -> dict:
     }
 
 
-def image_map(kind: str) -> dict:
-    variables = {**environment.CPU, "DYN_LORA_PATH": "adapters", **NO_METADATA}
+def image_map(kind: str, more_variables: dict) -> dict:
+    variables = {**environment.CPU, "DYN_LORA_PATH": "adapters", **NO_METADATA, **more_variables}
     if kind == "sglang":
         programs = environment.ensure_sglang(environment.NEWEST_SGLANG)
         variables["PYTHONPATH"] = str(HERE / "sglang_cpu")
@@ -127,14 +127,14 @@ class BrokenStream(Exception):
 
 
 class Fleet:
-    def __init__(self, kind: str, reference: Reference, directory: Path, count: int, edit_worker=None):
+    def __init__(self, kind: str, reference: Reference, directory: Path, count: int, edit_worker=None, variables=None):
         self.directory = directory
         objects = [graph(kind, reference.directory / "model")]
         if edit_worker:
             edit_worker(objects[0]["spec"]["components"][0])
         objects += [model(number, reference.uri(number)) for number in range(count)]
         (directory / "objects.yaml").write_text("\n---\n".join(map(json.dumps, objects)))
-        (directory / "images.yaml").write_text(json.dumps(image_map(kind)))
+        (directory / "images.yaml").write_text(json.dumps(image_map(kind, variables or {})))
         flags = ["--data-dir=data", f"--port={free_port()}", "--image-map=images.yaml", "-f", "objects.yaml"]
         self.up = Process("up", [DYNAMOD, "up", *flags], directory / "up.log", folder=directory)
         self.url = ""

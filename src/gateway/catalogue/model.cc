@@ -67,9 +67,9 @@ std::uint32_t copies_in(const json::object& policy, std::string_view name, std::
 }
 
 // The spec may have moved on from the accepted version. An older operator writes neither member.
-const json::object& placement_with(std::string_view member, const json::object& spec,
+const json::object* placement_with(std::string_view member, const json::object& spec,
                                    const json::object& accepted) {
-  return value_in(accepted, member) != nullptr ? accepted : object_in(spec, "placement");
+  return value_in(accepted, member) != nullptr ? &accepted : &object_in(spec, "placement");
 }
 
 std::optional<kinds::PlacementPolicy> policy_in(const json::object& placement) {
@@ -138,7 +138,7 @@ std::optional<Model> read_model(const json::object& object, TextPool& texts) {
   }
   const json::object& status = object_in(object, "status");
   const json::object& accepted = object_in(status, "accepted");
-  const auto policy = policy_in(placement_with("policy", spec, accepted));
+  const auto policy = policy_in(*placement_with("policy", spec, accepted));
 
   Model model;
   read_version(text_in(metadata, "uid"), accepted, texts, model);
@@ -153,7 +153,7 @@ std::optional<Model> read_model(const json::object& object, TextPool& texts) {
   model.is_on_demand = !model.version.revision.empty() && !true_in(accepted, "loadsDenied") &&
                        policy == kinds::PlacementPolicy::kOnDemand;
   model.copies_max =
-      copies_in(placement_with("maxReplicas", spec, accepted), "maxReplicas", UINT32_MAX);
+      copies_in(*placement_with("maxReplicas", spec, accepted), "maxReplicas", UINT32_MAX);
   const json::object& wanted = object_in(spec, "placement");
   model.is_scaled_to_zero = policy_in(wanted) == kinds::PlacementPolicy::kReplicas &&
                             integer_in(wanted, "replicas", 1) == 0;

@@ -8,9 +8,13 @@
 
 namespace dynamod::kinds {
 
-std::span<const Reason> all_reasons() {
+namespace {
+
+// A struct keeps the enumerators out of the other files of a unity build.
+struct Table {
   using enum Link;
   using enum Outlook;
+
   static constexpr auto kReasons = std::to_array<Reason>({
       {reason::kReady, kGood, kNone, "it is ready"},
       {reason::kEndpointsDiscovered, kGood, kNone, "its workers are ready"},
@@ -79,7 +83,12 @@ std::span<const Reason> all_reasons() {
       {"RankTooHigh", kNeedsChange, kAdapter, "the adapter's rank exceeds the engine's limit"},
       {reason::kUpdateFailed, kNeedsChange, kAdapter, "its last update has failed"},
   });
-  return kReasons;
+};
+
+}  // namespace
+
+std::span<const Reason> all_reasons() {
+  return Table::kReasons;
 }
 
 const Reason& find_reason(std::string_view word) {

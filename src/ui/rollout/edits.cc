@@ -138,9 +138,11 @@ bool needs_pin(const kinds::DynamoModel& model, const kinds::PastSource& past) {
   const kinds::PastSource current = current_source(model);
   if (past.digest.empty() || !current.source.digest.empty()) return false;
   if (current.served) return !current.digest.empty() && current.digest != past.digest;
-  const kinds::Reason& cause = kinds::find_reason(kinds::assess(model).reason);
+  const kinds::Assessment found = kinds::assess(model);
+  const kinds::Reason& cause = kinds::find_reason(found.reason);
   // No cache serves a model whose credentials are refused.
-  return cause.is_failure() && cause.link >= kinds::Link::kSource && cause.word != "SourceDenied";
+  return cause.is_failure() && cause.link >= kinds::Link::kSource && cause.word != "SourceDenied" &&
+         !found.message.starts_with("SourceDenied");
 }
 
 }  // namespace dynamod::rollout

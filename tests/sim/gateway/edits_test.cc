@@ -33,7 +33,7 @@ class EditSim : public VersionTest {
       fault(name);
       const auto past = undo(name);
       ASSERT_TRUE(past) << past.error().message;
-      EXPECT_TRUE(eventually([&] { return is_ready_with(name, weights); }, 30s)) << name;
+      EXPECT_TRUE(eventually([&] { return is_ready_with(name, weights); }, 10s)) << name;
       expect_served(name, begun);
     }
   }

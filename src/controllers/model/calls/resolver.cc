@@ -94,7 +94,7 @@ std::shared_ptr<Resolver::Job> Resolver::find_job(const kinds::DynamoModel& mode
   if (found == jobs_.end()) return nullptr;
   const Job& job = *found->second;
   if (job.uid == model.metadata.uid && job.uri == version.uri &&
-      same_terms(job.terms, version.terms))
+      job.integrity == version.integrity && same_terms(job.terms, version.terms))
     return found->second;
   jobs_.erase(found);
   return nullptr;
@@ -106,7 +106,8 @@ std::shared_ptr<Resolver::Job> Resolver::add_job(const kinds::DynamoModel& model
              std::make_shared<Job>(Job{.model = model.metadata.key(),
                                        .uid = model.metadata.uid,
                                        .uri = version.uri,
-                                       .terms = version.terms});
+                                       .terms = version.terms,
+                                       .integrity = version.integrity});
 }
 
 Resolution Resolver::find(const kinds::DynamoModel& model, Track track, const ModelVersion& version,

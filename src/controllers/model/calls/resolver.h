@@ -58,6 +58,7 @@ class Resolver {
     std::string uid;
     std::string uri;
     TermsPtr terms;
+    std::string integrity;  // it tells a pin from an expected digest
     Resolution resolution = {};
     std::optional<Duration> interval = {};
     unsigned failures = 0;

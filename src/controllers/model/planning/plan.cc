@@ -277,7 +277,10 @@ bool never_received(const ModelWorld& world, const std::string& name,
 
 void plan_deletion(const ModelWorld& world, ModelPlan& plan, PlanTime now,
                    const PlanOptions& options) {
-  if (!world.model->metadata.has_finalizer(kinds::kFinalizer)) return;
+  if (!world.model->metadata.has_finalizer(kinds::kFinalizer)) {
+    plan.verdicts.resize(world.endpoints.size());
+    return;
+  }
   // What was seen last may be old: no worker is called, and none counts as done.
   const bool is_blind = world.discovery_failure.has_value();
   const bool is_unsent = world.applied && world.applied->unsent;

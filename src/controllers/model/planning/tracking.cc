@@ -99,7 +99,10 @@ bool loses_evidence(const ModelWorld& world, const ModelPlan& plan) {
   const auto& source = world.history.record->source;
   if (source && !world.conflict_owner && is_accepted_on_demand(*world.model, *source)) return false;
   const auto has = [&](Loaded loaded) {
-    return std::ranges::find(plan.verdicts, loaded, &Verdict::loaded) != plan.verdicts.end();
+    for (std::size_t i = 0; i < world.endpoints.size(); ++i) {
+      if (world.endpoints[i].is_endpoint && plan.verdicts[i].loaded == loaded) return true;
+    }
+    return false;
   };
   return !has(Loaded::kWanted) || has(Loaded::kOther);
 }

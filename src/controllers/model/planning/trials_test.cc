@@ -199,6 +199,21 @@ TEST(NewSecret, IsUsedOnlyAfterItHasReadTheSourceAndSwapsNoWeights) {
   EXPECT_EQ(state_of(scene), "OnDemand serves");
 }
 
+TEST(NewSecret, WaitsForItsCheckWhileThereIsNoWorker) {
+  Scene scene;
+  scene.holders.clear();
+  scene.model.spec.source->secret_ref = kinds::SourceSecretRef{"next"};
+  EXPECT_EQ(scene.plan().accepted->secret_name, "");
+}
+
+TEST(Deletion, AModelThatOnlyAnotherFinalizerKeepsHasAVerdictForEachWorker) {
+  Scene scene;
+  scene.applied = applied_for(ModelBuilder(scene.model));
+  scene.model.metadata.deletion_timestamp = kWall;
+  scene.model.metadata.finalizers = {"foregroundDeletion"};
+  EXPECT_EQ(scene.plan().verdicts.size(), 2U);
+}
+
 TEST(NewPlacement, KeepsTheRevisionThatServesAndWaitsForACopy) {
   Scene to_demand;
   to_demand.store();

@@ -96,9 +96,12 @@ bool takes_resolution(const ModelWorld& world, const Versions& versions, bool is
   return !is_settled || view.interval || (!stored.integrity.empty() && stored.digest.empty());
 }
 
+// While no worker answers, a later one will.
 bool can_try_secret(const ModelWorld& world) {
   return is_on_demand(*world.model) || world.source.has_resolver ||
-         !std::ranges::all_of(world.endpoints, &EndpointView::asked);
+         std::ranges::none_of(world.endpoints, [](const EndpointView& endpoint) {
+           return endpoint.listed_once && !endpoint.traits.enforces_terms;
+         });
 }
 
 }  // namespace

@@ -116,6 +116,10 @@ std::optional<Obstacle> failed_update(const ModelWorld& world, const ModelPlan& 
   if (!serves_previous) return std::nullopt;
 
   if (const std::optional<Failure> failure = update_failure(world, plan)) {
+    if (plan.versions.awaits_secret && failure->reason == EndpointReason::kSourceUnavailable) {
+      return explain(kinds::reason::kUpdateFailed, *failure,
+                     "the previous Secret stays in use until the source answers to the new one");
+    }
     return explain(
         kinds::reason::kUpdateFailed, *failure,
         plan.versions.awaits_secret

@@ -125,7 +125,7 @@ std::optional<Operation> WorkerQueue::start_next(SteadyTime now) {
   if (downloads_unlocked(*record.current))
     state_.downloads.emplace(record.current->uri, last_call_id_);
   // The content at a URI can change, so the weights count as unknown.
-  if (record.is_unloading() && !has_agent_)
+  if (record.is_unloading() && !has_agent_ && !state_.traits.reads_uids)
     state_.prefix_cache.unloaded(record.current->name.str(), "");
   return *record.current;
 }

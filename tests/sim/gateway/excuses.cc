@@ -1,4 +1,4 @@
-// No edit is an excuse, and neither is the loss of the operator.
+// No edit alone is an excuse, and neither is the loss of the operator.
 #include "sim/gateway/excuses.h"
 
 #include <initializer_list>
@@ -15,6 +15,8 @@ std::string_view find_excuse(const Circumstances& facts) {
       {"it lost a worker while it was suspended", facts.worker_replaced && facts.is_suspended},
       {"a new worker can read neither the source nor a peer",
        facts.worker_replaced && facts.source_unavailable && !facts.has_peers},
+      {"a new worker gets no unchecked copy of a pinned URI",
+       facts.worker_replaced && facts.adds_pin},
       {"a new worker may not or cannot load it", facts.worker_replaced && facts.source_unusable}};
   for (const auto& [text, applies] : excuses) {
     if (applies) return text;

@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "base/text/hash.h"
 #include "sim/gateway/excuses.h"
 
 namespace dynamod::sim {
@@ -36,6 +37,16 @@ bool GuaranteesTest::has_broken_spec(const std::string& name) const {
   return (source.secret_ref && source.secret_ref->name == kWrongSecret) || upload == nullptr ||
          (upload->content != Content::kGood && !store.was_overwritten(source.uri));
 }
+
+namespace {
+
+bool adds_pin(const kinds::DynamoModel& model) {
+  const auto& accepted = model.status.accepted;
+  return accepted && accepted->digest.empty() && !model.spec.source->digest.empty() &&
+         accepted->source_hash == sha256_hex(model.spec.source->uri);
+}
+
+}  // namespace
 
 void GuaranteesTest::note_circumstances() {
   for (const std::string& name : models.live_names()) {
@@ -90,7 +101,8 @@ void GuaranteesTest::check_probe(const std::string& name, const Probe& probe) {
                                                .is_suspended = known.suspended >= since,
                                                .source_unavailable = known.unavailable >= since,
                                                .source_unusable = known.unusable >= since,
-                                               .has_peers = environment.options.is_strict});
+                                               .has_peers = environment.options.is_strict,
+                                               .adds_pin = adds_pin(models.get(name))});
   if (excuse.empty()) environment.violate(name + " was serving, and " + probe.error);
   if (!excuse.empty()) environment.note(fmt::format("{} may fail: {}", name, excuse));
 }

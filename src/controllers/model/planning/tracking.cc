@@ -58,9 +58,14 @@ bool has_served(const ModelWorld& world, const HistoryRecord& record) {
 // Gateways switch before the rollout ends. Once the spec has moved on, a gateway that starts finds
 // the URI only as the last good source. With one URI, the status does not say which pin it
 // accepted.
-bool have_gateways_switched(const DynamoModel& model, const HistoryRecord& record) {
-  return record.last_good && record.last_good->uri != record.source->uri &&
-         is_accepted_on_demand(model, *record.source);
+bool have_gateways_switched(const ModelWorld& world, const HistoryRecord& record) {
+  if (!record.last_good || record.last_good->uri == record.source->uri) return false;
+  const auto& accepted = world.model->status.accepted;
+  return is_accepted_on_demand(*world.model, *record.source) ||
+         (accepted && accepted->source_hash == source_hash(record.source->uri) &&
+          std::ranges::any_of(world.endpoints, [](const EndpointView& endpoint) {
+            return endpoint.traits.has_gateway;
+          }));
 }
 
 // Returns "" if no agent has reported one, or if they disagree.
@@ -127,7 +132,7 @@ HistoryView describe_history(const ModelWorld& world, const kinds::SourcePolicy&
     record.source = std::move(source);
   } else if (record.source != source) {
     if (record.source) {
-      record.served = record.served || have_gateways_switched(model, record);
+      record.served = record.served || have_gateways_switched(world, record);
       view.replaced = kinds::PastSource{.source = *record.source, .served = record.served};
       if (record.served) view.replaced->digest = served_digest(world, *record.source);
     }

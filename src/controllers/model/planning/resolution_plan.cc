@@ -81,11 +81,13 @@ void retry_now(Verdict& verdict) {
 void resolve_source(const ModelWorld& world, ModelPlan& plan) {
   const SourceView& view = world.source;
   if (view.resolution.is_running || !plan.resolves.empty()) return;
+  // The failure has an undo pin the digest. If nobody does, the next attempt takes a cached copy.
+  const bool reports_overwrite = !view.expected_digest.empty() && !view.resolution.failure;
   plan.resolves.push_back({.version = view.version_to_resolve(),
                            .interval = view.interval,
                            .request = view.request,
                            .cached_at = caches_to_ask(world, plan.versions),
-                           .asks_source_first = !view.expected_digest.empty()});
+                           .asks_source_first = reports_overwrite});
 }
 
 bool completes_request(const ModelWorld& world, const Versions& versions) {

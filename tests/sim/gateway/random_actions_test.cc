@@ -152,6 +152,13 @@ class RandomActionsSim : public GuaranteesTest {
     if (!eventually(has_only_live_models, 1min))
       environment.violate("a deletion takes over a minute");
     for (const char* name : kModelNames) {
+      // A request that has failed is not repeated by itself.
+      const kinds::DynamoModel model = models.get(name);
+      if (kube::is_condition_true(model.status.conditions, kinds::kFetchFailedCondition) &&
+          !model.metadata.annotation(kinds::kReconcileAnnotation).empty()) {
+        release(name);
+        models.request_reconcile(name);
+      }
       if (!eventually([&] { return has_converged(name); }, kRecoveryLimit) && is_intact())
         environment.violate(
             fmt::format("{} does not become ready with the weights of its spec", name));

@@ -12,6 +12,8 @@ namespace dynamod::plugin {
 
 namespace {
 
+constexpr Duration kSourceCheckWait = std::chrono::seconds(3);
+
 using kinds::DynamoModel;
 using rollout::Stage;
 using ProgressOf = rollout::Progress (*)(const DynamoModel&);
@@ -66,6 +68,13 @@ class RolloutCommand {
     if (undo.source.digest != past.source.digest) Session::note(pinned);
     const Result<> changed =
         co_await change(spec, done, rollout::source_progress, undo.expectation);
+    if (changed && model_.spec == spec && !undo.expectation.empty() &&
+        !arguments_.is_on("--wait")) {
+      // Only the operator's check of the source shows whether a pin is needed.
+      const rollout::Wait check{.progress_of = rollout::source_progress, .limit = kSourceCheckWait};
+      CO_TRY(rollout::Waited waited, co_await client_.wait(model_, check));
+      model_ = std::move(waited.model);
+    }
     if (model_.spec != spec || arguments_.is_on("--dry-run") || !rollout::needs_pin(model_, past))
       co_return changed;
     Session::note(pinned);

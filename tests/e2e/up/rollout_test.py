@@ -83,6 +83,19 @@ def test_undo_skips_failed_updates_and_pins_overwritten_files(plugin):
     assert plugin.kubectl("get", "dynamomodel", "undone", "-o=jsonpath={.spec.source.digest}").startswith(old)
 
 
+def test_an_undo_that_does_not_wait_returns_to_overwritten_files(plugin):
+    first = plugin.adapter("hurried-1", "pirate")
+    plugin.add_model("hurried", first)
+    plugin.wait_ready("hurried")
+    old = digest(plugin, "hurried")
+    update(plugin, "hurried", plugin.adapter("hurried-2", "robot"))
+    plugin.dynamo("rollout", "status", "hurried")
+    shutil.copytree(REPOSITORY / "examples/adapters/robot", first.removeprefix("file://"), dirs_exist_ok=True)
+    plugin.dynamo("rollout", "undo", "hurried", "--wait=false")
+    plugin.wait_ready("hurried")
+    assert digest(plugin, "hurried") == old
+
+
 def test_undo_ignores_a_change_of_the_interval_and_never_suggests_itself(plugin):
     first, second = plugin.adapter("tuned-1", "pirate"), plugin.adapter("tuned-2", "robot")
     plugin.add_model("tuned", first)

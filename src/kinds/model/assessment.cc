@@ -50,10 +50,6 @@ void take_unready_cause(const DynamoModelStatus& status, Assessment& found) {
   found.condition = {};
 }
 
-bool is_outage(std::string_view word) {
-  return word == reason::kLoadsFailing || word == reason::kRequestsFailing;
-}
-
 // The condition Degraded, if it says that no worker can serve the accepted version.
 const kube::Condition* failed_check(const DynamoModelStatus& status) {
   const kube::Condition* degraded = true_condition(status, kDegradedCondition);
@@ -173,6 +169,10 @@ bool accepts_other_source(const DynamoModel& model, const DynamoModelStatus& sta
   if (!status.accepted || !source) return false;
   return status.accepted->source_hash != sha256_hex(source->uri) ||
          (!source->digest.empty() && source->digest != status.accepted->digest);
+}
+
+bool is_outage(std::string_view word) {
+  return word == reason::kLoadsFailing || word == reason::kRequestsFailing;
 }
 
 bool is_served_on_demand(const DynamoModel& model, const std::optional<AcceptedVersion>& accepted) {

@@ -49,6 +49,9 @@ struct Assessment {
 // Whether the status describes an earlier spec. False for a model without a status.
 [[nodiscard]] bool has_unseen_change(const DynamoModel& model, const DynamoModelStatus& status);
 
+// Whether this reason of Ready or Degraded says that no worker can serve the accepted version.
+[[nodiscard]] bool is_outage(std::string_view word);
+
 // Whether gateways have this version of the model loaded when a request needs it.
 [[nodiscard]] bool is_served_on_demand(const DynamoModel& model,
                                        const std::optional<AcceptedVersion>& accepted);

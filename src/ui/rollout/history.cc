@@ -68,8 +68,7 @@ kinds::PastSource current_source(const kinds::DynamoModel& model) {
 }
 
 bool is_same_version(const kinds::PastSource& one, const kinds::PastSource& other) {
-  return one.source.uri == other.source.uri && one.source.digest == other.source.digest &&
-         one.source.verify == other.source.verify &&
+  return one.source.has_content_of(other.source) &&
          (one.digest.empty() || other.digest.empty() || one.digest == other.digest);
 }
 

@@ -151,8 +151,7 @@ std::optional<Obstacle> lost_copies(const ModelWorld& world, const ModelPlan& pl
 }
 
 bool is_outage(const std::optional<Obstacle>& found) {
-  return found && (found->reason == kinds::reason::kLoadsFailing ||
-                   found->reason == kinds::reason::kRequestsFailing);
+  return found && kinds::is_outage(found->reason);
 }
 
 std::string_view cause_of(const Obstacle& obstacle) {

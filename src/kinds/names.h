@@ -26,8 +26,8 @@ inline constexpr std::string_view kAgentContainer = "dynamod-agent";
 inline constexpr std::string_view kFinalizer = "nvidia.com/finalizer";
 // On the model: which adapter names it may have left on workers, and from which source.
 inline constexpr std::string_view kAppliedAnnotation = "dynamod.dev/applied";
-// On a DynamoModel: "GENERATION DIGEST". The unpinned source of that generation is rolled out only if
-// it still has this content, or cannot be reached and an agent has it.
+// On a DynamoModel: "GENERATION DIGEST". The unpinned source of that generation is rolled out with
+// this content, from the source or from an agent's cache.
 inline constexpr std::string_view kExpectedDigestAnnotation = "dynamod.dev/expected-digest";
 // On a DynamoModel: the source that the operator saw last, and the last good one.
 inline constexpr std::string_view kHistoryAnnotation = "dynamod.dev/history";

@@ -14,7 +14,7 @@ class PendingLoad {
  public:
   enum class State : std::uint8_t {
     // This process has not seen the end of any load. An earlier process may have sent one; only the
-    // stored objects tell (recovery/witness.h).
+    // stored objects tell (witness.h).
     kUnobserved,
     kNone,        // the last load has ended
     kInFlight,    // a call of this process waits for its answer

@@ -303,6 +303,21 @@ TEST_F(SickWorkersTest, AWorkerThatCannotLoadGetsNoLoadsAndServesItsCopies) {
   EXPECT_EQ(sick(), "load_errors - - -");
 }
 
+TEST_F(SickWorkersTest, AFailedLoadIsReportedOnlyWhileItIsRecent) {
+  const std::vector<std::string> names = declare_many(48);
+  const auto fail_a_load = [&](std::span<const std::string> cold) {
+    agents_[0].replies = {failed_load("LoadFailed")};
+    for (const std::string& name : cold) EXPECT_EQ(send(chat(name)).status, 200);
+  };
+  fail_a_load(std::span(names).first(24));
+  loop.run_for(kTrialOverdue - seconds(1));
+  EXPECT_EQ(sick(), "load_errors - - -");
+  loop.run_for(kOpenTimeMin + seconds(2));
+  EXPECT_EQ(sick(), "- - - -");
+  fail_a_load(std::span(names).last(24));
+  EXPECT_EQ(sick(), "load_errors - - -");
+}
+
 TEST_F(SickWorkersTest, ALoadIsTriedOnThreeWorkersUnlessTheContentIsAtFault) {
   set_all(failed_load("SourceUnavailable"));
   const ClientCall& outage = send(chat("cold"));

@@ -17,6 +17,8 @@ inline constexpr Duration kOpenTimeMax = std::chrono::seconds(30);
 inline constexpr Duration kTrialTimeMax = std::chrono::seconds(10);
 // After a trial that proved nothing.
 inline constexpr Duration kTrialPause = std::chrono::seconds(1);
+// A trial that has been due for this long may never come, so the faults are no longer reported.
+inline constexpr Duration kTrialOverdue = std::chrono::seconds(10);
 // Without a failure for this long, the history is dropped, also if no request came for a trial.
 inline constexpr Duration kFailureMemory = std::chrono::minutes(2);
 
@@ -44,6 +46,10 @@ class Breaker {
   [[nodiscard]] bool is_closed() const { return state_ == State::kClosed; }
 
   [[nodiscard]] bool is_trial_due(SteadyTime now) const { return !is_closed() && now >= until_; }
+
+  [[nodiscard]] bool is_trial_overdue(SteadyTime now) const {
+    return is_trial_due(now - kTrialOverdue);
+  }
 
   // Both count since the last success.
   [[nodiscard]] std::uint64_t failures() const { return failures_; }

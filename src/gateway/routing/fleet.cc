@@ -416,10 +416,10 @@ Fleet::Peers Fleet::peers_for(const placement::Version& version,
   return peers;
 }
 
-std::optional<Sickness> Fleet::sickness(WorkerId id) const {
+std::optional<Sickness> Fleet::sickness(WorkerId id, SteadyTime now) const {
   const WorkerState& worker = workers_[id];
   if (worker.is_terminating || worker.is_draining) return std::nullopt;
-  if (worker.is_usable) return health_.sickness(id);
+  if (worker.is_usable) return health_.sickness(id, now);
   const bool is_connected = worker.phase == Phase::kConnected;
   if (is_connected && worker.progress == EngineProgress::kStalled)
     return Sickness{SickReason::kStalled};

@@ -100,7 +100,7 @@ class Fleet {
   void expire_history(SteadyTime now) { health_.expire(ejected_max(), now); }
 
   // A worker that is starting, paused or terminating is not sick.
-  [[nodiscard]] std::optional<Sickness> sickness(WorkerId id) const;
+  [[nodiscard]] std::optional<Sickness> sickness(WorkerId id, SteadyTime now) const;
 
   // The number of workers that can take a request.
   [[nodiscard]] std::size_t usable_workers() const { return usable_workers_; }

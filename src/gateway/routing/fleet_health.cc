@@ -73,16 +73,20 @@ std::vector<FleetHealth::Assessment> FleetHealth::assess(ModelKey model, Caution
   return all;
 }
 
-std::optional<Sickness> FleetHealth::sickness(WorkerId id) const {
+std::optional<Sickness> FleetHealth::sickness(WorkerId id, SteadyTime now) const {
   const auto found = workers_.find(id);
   if (found == workers_.end()) return std::nullopt;
   const Trouble& trouble = found->second;
   if (trouble.is_suspect) return Sickness{SickReason::kSuspect};
   if (!trouble.requests.is_closed()) return Sickness{SickReason::kErrors};
+  // A busy worker may get no further load, and no further request for that version.
+  const auto is_current = [now](const Breaker& breaker) {
+    return !breaker.is_closed() && !breaker.is_trial_overdue(now);
+  };
   for (const auto& [key, model] : trouble.models) {
-    if (!model.breaker.is_closed()) return Sickness{SickReason::kModelErrors, model.adapter};
+    if (is_current(model.breaker)) return Sickness{SickReason::kModelErrors, model.adapter};
   }
-  if (!trouble.loads.is_closed()) return Sickness{SickReason::kLoadErrors};
+  if (is_current(trouble.loads)) return Sickness{SickReason::kLoadErrors};
   return std::nullopt;
 }
 

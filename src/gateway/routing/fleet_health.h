@@ -90,7 +90,7 @@ class FleetHealth {
   // The workers that are left out are kGood.
   [[nodiscard]] std::vector<Assessment> assess(ModelKey model, Caution caution,
                                                SteadyTime now) const;
-  [[nodiscard]] std::optional<Sickness> sickness(WorkerId id) const;
+  [[nodiscard]] std::optional<Sickness> sickness(WorkerId id, SteadyTime now) const;
 
   // Sets visit.is_trial and visit.began_at.
   void begin(Visit& visit, SteadyTime now);

@@ -117,7 +117,7 @@ void BaseWorkers::review(SteadyTime now, std::vector<WorkerHealth>& all) {
   for (Pool* pool : {&decode_, &prefill_}) {
     pool->fleet.expire_history(now);
     for (const WorkerPtr& worker : pool->workers) {
-      if (worker) all.push_back({worker, pool->fleet.sickness(worker->id)});
+      if (worker) all.push_back({worker, pool->fleet.sickness(worker->id, now)});
     }
   }
 }

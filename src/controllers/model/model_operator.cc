@@ -72,7 +72,7 @@ ModelOperator::ModelOperator(Services services, ModelOperatorOptions options)
       debt_reconciler_({services.context(), services.client, caches_, pool_,
                         options_.observe.worker_port, placer_}),
       gate_reconciler_(
-          {services.context(), services.client, services.events, caches_, pool_, placer_}),
+          {services.context(), services.client, services.events, caches_, pool_, placer_, policy_}),
       models_(services.context(), model_reconciler_, named("DynamoModel")),
       model_services_(services.context(), service_reconciler_, named("ModelService")),
       debts_(services.context(), debt_reconciler_, named("AdapterDebt")),

@@ -133,7 +133,7 @@ void Resolver::submit(const std::string& fleet, const kinds::DynamoModel& model,
   job->interval = call.interval;
   job->takes_cache = call.cached_at.has_value();
   job->asks_source_first = call.asks_source_first;
-  job->caches = call.cached_at.value_or(PeerHints()).peers;
+  job->caches = call.cached_at.value_or(std::vector<std::string>());
   const QueuePtr queue = queue_of({fleet, call.version.needs_agent});
   // Without agents nothing leaves the queue, so the jobs of edited models are dropped here.
   if (queue->waiting.size() > 2 * jobs_.size())

@@ -7,8 +7,8 @@
 #include <fmt/format.h>
 
 #include "base/text/timestamp.h"
+#include "controllers/model/state/describe.h"
 #include "controllers/model/state/pod_conditions.h"
-#include "kinds/model/source_validation.h"
 
 namespace dynamod::controllers::model {
 
@@ -41,15 +41,6 @@ bool gets_no_loads(const kinds::DynamoModel& model) {
       kube::find_condition(model.status.conditions, kinds::kStalledCondition);
   return model.spec.suspend ||
          (stalled != nullptr && stalled->reason == to_string(lora::EndpointReason::kSourceDenied));
-}
-
-// Such a model is never loaded on a worker without an agent that enforces terms.
-bool needs_agent(const kinds::DynamoModel& model) {
-  const auto& source = model.spec.source;
-  const auto& accepted = model.status.accepted;
-  return (accepted && !accepted->integrity.empty()) ||
-         (source && (source->secret_ref || !source->digest.empty() || source->verify ||
-                     !source->interval.empty() || kinds::has_agent_only_scheme(source->uri)));
 }
 
 json::object gate_condition(const GatePlan& plan, WallTime now) {
@@ -102,7 +93,9 @@ std::vector<std::string> GateReconciler::missing_on(const kube::Pod& pod) const 
     models.push_back(services_.caches.models.find(key));
   for (const auto& model : models) {
     if (!model || model->metadata.deleting() || gets_no_loads(*model)) continue;
-    if (worker.listed_once && !worker.traits.enforces_terms && needs_agent(*model)) continue;
+    const bool lacks_agent = worker.listed_once && !worker.traits.enforces_terms;
+    if (lacks_agent && describe_source(services_.policy.policy(), *model, {}).version.needs_agent)
+      continue;
     // During a rename, clients use the accepted name.
     const auto& accepted = model->status.accepted;
     const std::string& name = accepted ? accepted->model_name : model->spec.model_name;

@@ -9,6 +9,7 @@
 
 #include "base/context.h"
 #include "controllers/model/watch/caches.h"
+#include "controllers/model/watch/policy_watch.h"
 #include "controllers/model/placement/placer.h"
 #include "controllers/model/workers/worker_pool.h"
 #include "kube/client/kube_client.h"
@@ -56,6 +57,7 @@ class GateReconciler final : public runtime::Reconciler {
     const Caches& caches;
     const WorkerPool& pool;
     Placer& placer;
+    const PolicyWatch& policy;
   };
 
   explicit GateReconciler(Services services) : services_(services) {}

@@ -48,13 +48,14 @@ void schedule_resolve(const ModelWorld& world, ModelPlan& plan, SteadyTime now) 
 
 // A rollback must not need the store. A cache says nothing about the source's current content or a
 // new Secret, so it answers only for a new source.
-std::optional<PeerHints> caches_to_ask(const ModelWorld& world, const Versions& versions) {
+std::optional<std::vector<std::string>> caches_to_ask(const ModelWorld& world,
+                                                      const Versions& versions) {
   if (!versions.accepted || has_same_source(*versions.accepted, versions.wanted) ||
       !versions.is_unresolved() || !world.workers)
     return std::nullopt;
-  PeerHints caches;
+  std::vector<std::string> caches;
   for (const TrialWorker* worker : rank_workers(world, nullptr, false, kCachesAskedMax))
-    caches.peers.push_back(worker->address.str());
+    caches.push_back(worker->address.str());
   return caches;
 }
 

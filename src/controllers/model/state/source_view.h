@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "controllers/model/state/placement_view.h"
 #include "controllers/model/state/version.h"
@@ -30,8 +31,8 @@ struct ResolveCall {
   std::optional<Duration> interval = {};  // also the longest wait after a failure
   std::string request = {};
   bool is_fresh = false;  // earlier results are discarded, and so is a call in flight
-  // Set if an agent may answer from its cache. The agents in `peers` are then asked in turn.
-  std::optional<PeerHints> cached_at = {};
+  // Set if an agent may answer from its cache. The agents with these addresses are asked in turn.
+  std::optional<std::vector<std::string>> cached_at = {};
   bool asks_source_first = false;  // caches answer only if the source cannot be reached
 };
 
@@ -51,13 +52,7 @@ struct SourceView {
 
   // What a resolve asks for: the expected digest is a pin there.
   [[nodiscard]] ModelVersion version_to_resolve() const {
-    if (expected_digest.empty()) return version;
-    ModelVersion pinned = version;
-    lora::SourceTerms terms = version.terms ? *version.terms : lora::SourceTerms();
-    terms.digest = expected_digest;
-    pinned.terms = share_terms(std::move(terms));
-    pinned.needs_agent = true;
-    return pinned;
+    return expected_digest.empty() ? version : with_pin(version, expected_digest);
   }
 };
 

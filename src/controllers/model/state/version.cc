@@ -51,6 +51,14 @@ ModelVersion with_secret(ModelVersion version, std::string_view secret) {
   return version;
 }
 
+ModelVersion with_pin(ModelVersion version, std::string_view digest) {
+  lora::SourceTerms terms = terms_of(version);
+  terms.digest = digest;
+  version.terms = share_terms(std::move(terms));
+  version.needs_agent = true;
+  return version;
+}
+
 lora::SourceTerms demand_terms(const ModelVersion& version) {
   lora::SourceTerms terms = terms_of(version);
   terms.trust.clear();

@@ -52,6 +52,7 @@ enum class Match : std::uint8_t {
 [[nodiscard]] kinds::AcceptedVersion to_status(const ModelVersion& version, std::string model_name);
 
 [[nodiscard]] ModelVersion with_secret(ModelVersion version, std::string_view secret);
+[[nodiscard]] ModelVersion with_pin(ModelVersion version, std::string_view digest);
 
 // The terms of a load on demand: the verified digest stands in for the keys.
 [[nodiscard]] lora::SourceTerms demand_terms(const ModelVersion& version);

@@ -199,8 +199,8 @@ std::string SourceSecret::authorization() const {
 
 Error secret_not_offered(const std::string& name) {
   return {Error::Kind::kForbidden,
-          fmt::format("Secret {} does not exist, or lacks the label {}=true: create it in the "
-                      "model's namespace, or ask its owner to add the label",
+          fmt::format("Secret {} does not exist, or lacks the label {} with the value true: "
+                      "create it in the model's namespace, or ask its owner to add the label",
                       name, kSecretLabel)};
 }
 

@@ -285,8 +285,10 @@ Step source_link(const Scene& scene) {
 
 Step adapter_link(const Scene& scene) {
   const kinds::DynamoModelStatus& status = scene.model.status;
-  const std::string count =
+  std::string count =
       fmt::format("loaded on {} of {} workers", status.ready_endpoints, status.total_endpoints);
+  if (status.outdated_endpoints > 0)
+    count += fmt::format(", and its previous version on {}", status.outdated_endpoints);
   if (Step problem = reported_problem(scene, Link::kAdapter, "adapter")) {
     problem->message = count + "; " + problem->message;
     return problem;

@@ -268,6 +268,10 @@ TEST(Why, ExplainsLoadFailures) {
          w.model().spec.source->secret_ref = {"keys"};
          w.endpoint("SourceDenied", "the agent may not read the Secret");
        }, kBroken, "source", "SourceDenied", {"Fix:\n    kubectl create role read-keys"}},
+      {"an update to a wrong Secret", [](World& w) {
+         w.model().spec.source->secret_ref = {"keys"};
+         w.condition("Degraded", "UpdateFailed", "SourceDenied: AccessDenied", kube::ConditionStatus::kTrue);
+       }, kBroken, "adapter", "UpdateFailed", {"into the Secret keys"}},
       {"Hugging Face, stock", [](World& w) {
          w.model().spec.source->uri = "hf://org/lora";
          w.endpoint("SourceUnavailable", "not found in any source");

@@ -284,6 +284,14 @@ Remedy loads_failing(const Scene& scene, const Problem& problem) {
   return read_log(scene, problem, "Follow the message. The workers' logs have the details.");
 }
 
+// The message starts with the reason of the failure.
+Remedy update_failed(const Scene& scene, const Problem& problem) {
+  const std::string cause = problem.message.substr(0, problem.message.find(':'));
+  if (kinds::find_reason(cause).link == kinds::Link::kSource || cause == "RankTooHigh")
+    return remedy_for(scene, {cause, problem.message});
+  return change_source(scene, problem, "Correct what the message names, or use another version.");
+}
+
 Remedy requests_failing(const Scene& scene, const Problem& problem) {
   Remedy remedy = read_log(scene, problem,
                            "The engine's log has the cause. If it is in the adapter's weights, go "
@@ -328,7 +336,6 @@ constexpr auto kFixedAdvice = std::to_array<FixedAdvice>({
      "adapter_model.safetensors. Publish one under a new URI."},
     {"NoEffect", change_source,
      "The adapter changes no output, so it is probably untrained. Use another checkpoint."},
-    {"UpdateFailed", change_source, "Correct what the message names, or use another version."},
 });
 
 struct ReasonRemedy {
@@ -361,6 +368,7 @@ constexpr auto kRemedies = std::to_array<ReasonRemedy>({
     {"SomeLoadsFailing", loads_failing},
     {"LoadsFailing", loads_failing},
     {"RequestsFailing", requests_failing},
+    {"UpdateFailed", update_failed},
 });
 
 }  // namespace

@@ -4,7 +4,7 @@ SHELL := /bin/bash
 .DEFAULT_GOAL := help
 .PHONY: help run run-kubernetes install package image image-root test test-all test-up test-kubernetes test-cluster test-packages \
   test-demo test-gateway test-oracles test-sources test-engines test-clients test-openapi test-differential test-kill test-streams fuzz lint format \
-  test-browser test-monitoring test-monitoring-go test-standalone test-sim test-threads \
+  test-browser test-monitoring test-monitoring-go test-standalone test-sim test-threads test-upgrade \
   bench bench-apiserver bench-fetch bench-gateway bench-placement clean configure-dev dev release release-for-tests
 MAKEFLAGS += --no-print-directory
 
@@ -47,7 +47,7 @@ test: dev ## Build and run the tests that need no cluster (SANITIZE=1 adds ASan 
 test-all: ## Run every suite and lint, go on after a failure, and sum up (needs root, Go 1.26 and 8 GB of memory)
 	@SANITIZE=1 $(PYTHON) tools/run-suites lint test test-up test-browser test-kubernetes test-cluster test-streams test-clients test-differential \
 	  test-oracles test-kill test-openapi test-sources test-gateway test-monitoring test-monitoring-go test-engines test-packages test-demo \
-	  test-standalone test-threads test-sim
+	  test-standalone test-threads test-upgrade test-sim
 
 SEEDS := 200
 test-sim: ## Simulate the operator, the agent and the gateway with SEEDS (200) seeds, on the libraries of the release build
@@ -61,6 +61,9 @@ test-threads: release-for-tests ## Run the gateway on four threads and its agent
 	@cmake --preset tsan --log-level=WARNING
 	@cmake --build build/tsan --target dynamod
 	@tests/e2e/threads/run
+
+test-upgrade: release-for-tests ## Upgrade from the previous release under traffic, one part at a time (builds that release once)
+	@tests/e2e/upgrade/run
 
 test-up: release-for-tests ## Run `dynamod up` with unmodified kubectl: the quick start, and what people do next
 	@tests/e2e/up/run

@@ -1,5 +1,6 @@
 """A graph of mock workers with a gateway on `dynamod up`, and an S3 server that counts what it sends."""
 
+import functools
 import hashlib
 import http.client
 import json
@@ -25,7 +26,7 @@ _TOKENS_PER_SECOND = 20
 
 
 class CountedStore(ThreadingHTTPServer):
-    """Serves the files of `adapter` under every prefix of every bucket. Two adapters differ only in their URIs."""
+    """Serves the files of `adapter` under every prefix of every bucket, except the prefixes in `others`."""
 
     request_queue_size = 128
 
@@ -34,10 +35,10 @@ class CountedStore(ThreadingHTTPServer):
         self.serve_files({path.name: path.read_bytes() for path in adapter.glob("adapter_*")})
         self.sent: list[int] = []  # the bytes of each answer with a file
         self.is_down = False
+        self.others: dict[str, dict[str, bytes]] = {}  # by prefix, without slashes
 
     def serve_files(self, files: dict[str, bytes]) -> None:
         self.files = files
-        self.etags = {name: f'"{hashlib.md5(data).hexdigest()}"' for name, data in files.items()}
         self.size = sum(map(len, files.values()))
 
     def variables(self) -> dict[str, str]:
@@ -46,28 +47,32 @@ class CountedStore(ThreadingHTTPServer):
         return {"AWS_ENDPOINT_URL": f"http://127.0.0.1:{self.server_port}", **keys, **NO_METADATA}
 
 
+@functools.cache
+def _etag(data: bytes) -> str:
+    return f'"{hashlib.md5(data).hexdigest()}"'
+
+
 class _Bucket(BaseHTTPRequestHandler):
     protocol_version = "HTTP/1.1"
     server: CountedStore
 
     def do_GET(self) -> None:
         store, url = self.server, urlsplit(self.path)
-        name = url.path.rpartition("/")[2]
+        directory, _, name = url.path.rpartition("/")
+        [prefix] = parse_qs(url.query).get("prefix", [directory.rpartition("/")[2]])
+        files = store.others.get(prefix.strip("/"), store.files)
         if store.is_down:
             self._answer(503, b"<Error><Code>ServiceUnavailable</Code></Error>")
-        elif data := store.files.get(name):
+        elif data := files.get(name):
             first, last = re.findall(r"\d+", self.headers.get("Range", f"0-{len(data)}"))
             part = data[int(first) : int(last) + 1]
             store.sent.append(len(part))
             span = f"bytes {first}-{int(first) + len(part) - 1}/{len(data)}"
-            self._answer(
-                206 if "Range" in self.headers else 200, part, {"ETag": store.etags[name], "Content-Range": span}
-            )
+            self._answer(206 if "Range" in self.headers else 200, part, {"ETag": _etag(data), "Content-Range": span})
         else:
-            [prefix] = parse_qs(url.query)["prefix"]
             entries = "".join(
-                f"<Contents><Key>{prefix}{name}</Key><ETag>{store.etags[name]}</ETag><Size>{len(data)}</Size></Contents>"
-                for name, data in store.files.items()
+                f"<Contents><Key>{prefix}{name}</Key><ETag>{_etag(data)}</ETag><Size>{len(data)}</Size></Contents>"
+                for name, data in files.items()
             )
             self._answer(
                 200, f"<ListBucketResult><IsTruncated>false</IsTruncated>{entries}</ListBucketResult>".encode()
@@ -87,17 +92,18 @@ class _Bucket(BaseHTTPRequestHandler):
 class CopyingFleet:
     """A context manager. Each worker has a cache of its own."""
 
-    def __init__(self, directory: Path, adapter: Path, workers: int):
+    def __init__(self, directory: Path, adapter: Path, workers: int, program: Path = DYNAMOD):
+        self._program = program
         self.directory, self.workers = directory, workers
         self.store = CountedStore(adapter)
-        images = [{"pattern": "dynamod*", "entrypoint": [str(DYNAMOD)], "env": self.store.variables()}]
+        images = [{"pattern": "dynamod*", "entrypoint": [str(program)], "env": self.store.variables()}]
         (directory / "images.yaml").write_text(json.dumps({"images": images}))
         (directory / "graph.yaml").write_text(json.dumps(self._graph()))
 
     def __enter__(self) -> Self:
         threading.Thread(target=self.store.serve_forever, daemon=True).start()
-        flags = ["--data-dir=data", f"--port={free_port()}", "--image-map=images.yaml", "-f", "graph.yaml"]
-        self.up = Process("up", [DYNAMOD, "up", *flags], self.directory / "up.log", folder=self.directory)
+        self._port = free_port()
+        self.start_up("up.log", "-f", "graph.yaml")
         try:
             self.up.wait_until(lambda: "Ctrl-C stops everything" in self.up.log.read_text(), WAIT_SECONDS, "the graph")
             self.gateway = self.addresses("gateway")[0]
@@ -110,6 +116,10 @@ class CopyingFleet:
         self.up.stop(WAIT_SECONDS)
         self.store.shutdown()
         self.store.server_close()
+
+    def start_up(self, log: str, *flags: str) -> None:
+        command = [self._program, "up", "--data-dir=data", f"--port={self._port}", "--image-map=images.yaml", *flags]
+        self.up = Process("up", command, self.directory / log, folder=self.directory)
 
     def kubectl(self, *words: str, stdin: str = "") -> str:
         command = [str(PROGRAMS / "kubectl"), "--kubeconfig", str(self.directory / "data" / "kubeconfig"), *words]

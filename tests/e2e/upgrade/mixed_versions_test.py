@@ -1,0 +1,163 @@
+"""The operator, the gateway and the agents are upgraded in turn, during a canary and failed updates."""
+
+import hashlib
+import http.client
+import json
+import os
+import re
+import subprocess
+import threading
+from pathlib import Path
+
+import pytest
+
+from harness import releases
+from harness.copying_fleet import BASE, CopyingFleet
+from harness.mock_fleet import CHAT, WAIT_SECONDS, chat
+from harness.paths import DYNAMOD, REPOSITORY
+
+OLD = releases.program_of(releases.PREVIOUS)
+ROUNDS = 10
+
+
+class Fleet(CopyingFleet):
+    """Its processes start through a link, which points to the old program at first."""
+
+    def __init__(self, directory):
+        self.link = directory / "dynamod"
+        self.link.symlink_to(OLD)
+        self.uploads = 0
+        super().__init__(directory, REPOSITORY / "examples/adapters/hello", workers=2, program=self.link)
+
+    def upload(self, prefix):
+        """Returns the digest of the new files."""
+        self.uploads += 1
+        config = self.store.files["adapter_config.json"] + b"\n" * self.uploads
+        files = self.store.others[prefix] = self.store.files | {"adapter_config.json": config}
+        lines = (f"{hashlib.sha256(files[name]).hexdigest()}  {name}\n" for name in sorted(files))
+        return "sha256:" + hashlib.sha256("".join(lines).encode()).hexdigest()
+
+    def answer(self, name, version="stable"):
+        """The digest of the weights that have answered, or else the error."""
+        connection = http.client.HTTPConnection(self.gateway, 8000, timeout=WAIT_SECONDS)
+        try:
+            headers = {"Content-Type": "application/json", "x-dynamod-version": version}
+            connection.request("POST", CHAT, json.dumps(chat(name)), headers)
+            response = connection.getresponse()
+            text = response.read().decode()
+        except OSError as error:
+            return repr(error)
+        finally:
+            connection.close()
+        return re.search("sha256:[0-9a-f]{64}", text)[0] if response.status == 200 else text
+
+    def patch(self, name, **spec):
+        self.kubectl("patch", "dynamomodel", name, "--type=merge", "-p", json.dumps({"spec": spec}))
+
+    def status(self, name):
+        return self.kubectl("get", "dynamomodel", name, "--output=jsonpath={.status}")
+
+    def plugin(self, *words):
+        kubeconfig = self.directory / "data" / "kubeconfig"
+        subprocess.run([DYNAMOD, "kubectl", *words, f"--kubeconfig={kubeconfig}"], check=True, timeout=WAIT_SECONDS)
+
+    def wait(self, what, condition):
+        self.up.wait_until(condition, WAIT_SECONDS, what)
+
+    def programs(self, command):
+        """The program of each process with this command, by process ID."""
+        found = {}
+        for entry in Path("/proc").glob("[0-9]*"):
+            try:
+                if (entry / "cmdline").read_bytes().split(b"\0")[:2] == [bytes(self.link), command.encode()]:
+                    found[entry.name] = Path(os.readlink(entry / "exe"))
+            except OSError:
+                continue
+        return found
+
+    def replace_pod(self, name):
+        self.kubectl("delete", name)
+        listing = "get", "pods", "--selector=nvidia.com/dynamo-component-type"
+        self.wait("ready pods", lambda: self.kubectl(*listing).count("1/1") == self.workers + 1)
+
+    def pods(self, component_type):
+        selector = f"--selector=nvidia.com/dynamo-component-type={component_type}"
+        return self.kubectl("get", "pods", selector, "--output=name").split()
+
+
+class Traffic(threading.Thread):
+    """A context manager that asserts the weights of every answer, during its block and for some rounds after it."""
+
+    def __init__(self, fleet, expected):
+        super().__init__()
+        self.fleet, self.expected, self.wrong, self.block_ended = fleet, expected, [], threading.Event()
+
+    def run(self):
+        rounds_left = ROUNDS
+        while rounds_left > 0:
+            rounds_left -= self.block_ended.is_set()
+            for key, digest in self.expected.items():
+                if (answer := self.fleet.answer(*key)) != digest:
+                    self.wrong.append((key, answer))
+
+    def __enter__(self):
+        self.start()
+
+    def __exit__(self, *_):
+        self.block_ended.set()
+        self.join()
+        assert self.wrong == []
+
+
+@pytest.fixture
+def fleet(tmp_path):
+    with Fleet(tmp_path) as made:
+        yield made
+
+
+def test_each_part_is_upgraded_beside_the_old_others(fleet):
+    policies = {"canaried": "All", "failed": "All", "rare": "OnDemand", "overwritten": "All"}
+    expected = {(name, "stable"): fleet.upload(name) for name in policies}
+    expected["canaried", "canary"] = fleet.upload("next")
+    for name, policy in policies.items():
+        fleet.declare(name, policy)
+    fleet.patch("canaried", canary={"source": {"uri": "s3://b/next"}, "weight": 50})
+    fleet.wait("every version", lambda: all(fleet.answer(*key) == digest for key, digest in expected.items()))
+    fleet.store.others["typo"] = {}
+    for name in ("failed", "rare"):
+        fleet.patch(name, source={"uri": "s3://b/typo"})
+        fleet.wait("a failed update", lambda name=name: "SourceNotFound" in fleet.status(name))
+    rewritten = fleet.upload("overwritten")
+    agents, gateways = fleet.programs("agent"), fleet.programs("gateway")
+    assert [*agents.values(), *gateways.values()] == [OLD] * 3
+
+    with Traffic(fleet, expected):
+        fleet.up.kill()
+        fleet.link.unlink()
+        fleet.link.symlink_to(DYNAMOD)
+        fleet.start_up("new.log")
+        fleet.wait("the API server", lambda: "export KUBECONFIG" in fleet.up.log.read_text())
+        fleet.wait("the new operator", lambda: all("UpdateFailed" in fleet.status(name) for name in ("failed", "rare")))
+    assert (fleet.programs("agent"), fleet.programs("gateway")) == (agents, gateways)
+
+    fleet.replace_pod(*fleet.pods("gateway"))
+    [fleet.gateway] = fleet.addresses("gateway")
+    with Traffic(fleet, expected):
+        assert list(fleet.programs("gateway").values()) == [DYNAMOD.resolve()]
+    assert fleet.programs("agent") == agents
+    assert fleet.ask(BASE)
+
+    # A new worker reads an overwritten source again.
+    fleet.kubectl("annotate", "dynamomodel/overwritten", "dynamod.dev/reconcile=now")
+    fleet.wait("the new files", lambda: fleet.status("overwritten").count(rewritten) >= fleet.workers)
+    expected["overwritten", "stable"] = rewritten
+    with Traffic(fleet, expected):
+        fleet.replace_pod(fleet.pods("worker")[0])
+    assert set(fleet.programs("agent").values()) == {OLD, DYNAMOD.resolve()}
+
+    fleet.plugin("canary", "promote", "canaried")
+    expected["canaried", "stable"] = expected.pop(("canaried", "canary"))
+    fleet.wait("the promotion", lambda: fleet.answer("canaried") == expected["canaried", "stable"])
+    with Traffic(fleet, expected):
+        for name in ("failed", "rare"):
+            fleet.plugin("rollout", "undo", name)

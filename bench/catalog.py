@@ -97,10 +97,10 @@ def write_adapters(directory: Path, count: int) -> str:
     return directory.as_uri()
 
 
-def send_requests(seed: int, models: int, seconds: float) -> list[tuple[str, float]]:
-    """One client with Zipf 1.0. Returns each answer's x-dynamod-load, or its status if it failed, and its time."""
+def send_requests(seed: int, models: int, seconds: float, zipf: float) -> list[tuple[str, float]]:
+    """One client. Returns each answer's x-dynamod-load, or its status if it failed, and its time."""
     chance, end = random.Random(seed), time.monotonic() + seconds
-    weights = list(itertools.accumulate(1 / rank for rank in range(1, models + 1)))
+    weights = list(itertools.accumulate(1 / rank**zipf for rank in range(1, models + 1)))
     connection = http.client.HTTPConnection("127.0.0.1", GATEWAY_PORT, timeout=120)
     outcomes = []
     while (start := time.monotonic()) < end:
@@ -122,13 +122,13 @@ def print_convergence(actor: str, result: Convergence, models: int) -> None:
     )
 
 
-def print_traffic(fleet: Fleet, models: int, seconds: float) -> None:
+def print_traffic(fleet: Fleet, title: str, models: int, seconds: float, zipf: float) -> None:
     mark = fleet.mark()
     with ThreadPoolExecutor(CLIENTS) as pool:
-        clients = pool.map(lambda seed: send_requests(seed, models, seconds), range(CLIENTS))
+        clients = pool.map(lambda seed: send_requests(seed, models, seconds, zipf), range(CLIENTS))
         outcomes = list(itertools.chain.from_iterable(clients))
     writes = sum(fleet.writes_since(mark, user) for user in (ACCOUNT, GATEWAY_USER))
-    print(f"traffic: {len(outcomes)} requests in {seconds:g} s, {writes} API writes")
+    print(f"{title}: {len(outcomes)} requests in {seconds:g} s, {writes} API writes ({writes / seconds:.0f} a second)")
     for outcome, count in Counter(kind for kind, _ in outcomes).most_common():
         median = statistics.median(took for kind, took in outcomes if kind == outcome)
         print(f"  {outcome}: {count}, median {median * 1000:.1f} ms")
@@ -151,5 +151,8 @@ def run(folder: Path, models: int, traffic_seconds: float) -> None:
         ours = fleet.converge(operator, sources, models)
         print_convergence("operator", ours, models)
         print(f"ratio: {ours.seconds / bare.seconds:.2f}")
-        print_traffic(fleet, models, traffic_seconds)
+        print_traffic(fleet, "traffic", models, traffic_seconds, zipf=1)
+        # Every source disappears, and clients ask for all models alike.
+        (folder / "adapters").rename(folder / "gone")
+        print_traffic(fleet, "outage", models, traffic_seconds, zipf=0)
         print(f"peak memory: operator {peak_mib(operator.pid):.0f} MiB, gateway {peak_mib(gateway.pid):.0f} MiB")

@@ -14,6 +14,7 @@
 
 namespace dynamod::agent {
 
+inline constexpr std::string_view kChatPath = "/v1/chat/completions";
 inline constexpr std::string_view kCompletionsPath = "/v1/completions";
 inline constexpr std::string_view kModelsPath = "/v1/models";
 inline constexpr std::size_t kCompletionRequestMax = std::size_t{2} << 20;

@@ -14,7 +14,7 @@ from typing import Self
 from urllib.parse import parse_qs, urlsplit
 
 from .metadata import NO_METADATA
-from .mock_fleet import CHAT, WAIT_SECONDS, chat
+from .mock_fleet import CHAT, WAIT_SECONDS, Answer, chat
 from .paths import DYNAMOD, PROGRAMS
 from .ports import free_port
 from .process import Process
@@ -125,9 +125,12 @@ class CopyingFleet:
         command = [str(PROGRAMS / "kubectl"), "--kubeconfig", str(self.directory / "data" / "kubeconfig"), *words]
         return subprocess.check_output(command, input=stdin, text=True)
 
-    def addresses(self, component_type: str) -> list[str]:
+    def pods(self, component_type: str, output: str = "name") -> list[str]:
         selector = f"--selector=nvidia.com/dynamo-component-type={component_type}"
-        return self.kubectl("get", "pods", selector, "--output=jsonpath={.items[*].status.podIP}").split()
+        return self.kubectl("get", "pods", selector, f"--output={output}").split()
+
+    def addresses(self, component_type: str) -> list[str]:
+        return self.pods(component_type, "jsonpath={.items[*].status.podIP}")
 
     def declare(self, name: str, policy: str) -> None:
         """Returns when the model is ready."""
@@ -136,18 +139,22 @@ class CopyingFleet:
         self.kubectl("apply", "-f", "-", stdin=json.dumps(model | {"spec": spec | {"placement": {"policy": policy}}}))
         self.kubectl("wait", "--for=condition=Ready", f"--timeout={WAIT_SECONDS}s", f"dynamomodel/{name}")
 
-    def ask(self, name: str) -> str:
-        """Returns the worker that has answered, or "" if the gateway does not know the model yet."""
+    def post(self, name: str, headers: dict[str, str] | None = None) -> Answer:
         connection = http.client.HTTPConnection(self.gateway, 8000, timeout=WAIT_SECONDS)
         try:
-            connection.request("POST", CHAT, json.dumps(chat(name)), {"Content-Type": "application/json"})
+            headers = {"Content-Type": "application/json", **(headers or {})}
+            connection.request("POST", CHAT, json.dumps(chat(name)), headers)
             response = connection.getresponse()
-            body = response.read()
+            return Answer(response.status, response.headers, response.read())
         finally:
             connection.close()
-        if response.status not in {200, 404}:
-            raise RuntimeError(f"HTTP {response.status}: {body.decode()}")
-        return response.headers.get("x-dynamod-worker", "")
+
+    def ask(self, name: str) -> str:
+        """Returns the worker that has answered, or "" if the gateway does not know the model yet."""
+        answer = self.post(name)
+        if answer.status not in {200, 404}:
+            raise RuntimeError(f"HTTP {answer.status}: {answer.body.decode()}")
+        return answer.headers.get("x-dynamod-worker", "")
 
     def burst(self, name: str) -> set[str]:
         """Sends many requests at once, and returns the workers that have answered."""

@@ -1,19 +1,20 @@
 """The operator, the gateway and the agents are upgraded in turn, during a canary and failed updates."""
 
 import hashlib
-import http.client
 import json
 import os
 import re
 import subprocess
 import threading
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import contextmanager
 from pathlib import Path
 
 import pytest
 
 from harness import releases
 from harness.copying_fleet import BASE, CopyingFleet
-from harness.mock_fleet import CHAT, WAIT_SECONDS, chat
+from harness.mock_fleet import WAIT_SECONDS
 from harness.paths import DYNAMOD, REPOSITORY
 
 OLD = releases.program_of(releases.PREVIOUS)
@@ -39,17 +40,12 @@ class Fleet(CopyingFleet):
 
     def answer(self, name, version="stable"):
         """The digest of the weights that have answered, or else the error."""
-        connection = http.client.HTTPConnection(self.gateway, 8000, timeout=WAIT_SECONDS)
         try:
-            headers = {"Content-Type": "application/json", "x-dynamod-version": version}
-            connection.request("POST", CHAT, json.dumps(chat(name)), headers)
-            response = connection.getresponse()
-            text = response.read().decode()
+            answer = self.post(name, {"x-dynamod-version": version})
         except OSError as error:
             return repr(error)
-        finally:
-            connection.close()
-        return re.search("sha256:[0-9a-f]{64}", text)[0] if response.status == 200 else text
+        text = answer.body.decode()
+        return re.search("sha256:[0-9a-f]{64}", text)[0] if answer.status == 200 else text
 
     def patch(self, name, **spec):
         self.kubectl("patch", "dynamomodel", name, "--type=merge", "-p", json.dumps({"spec": spec}))
@@ -80,33 +76,28 @@ class Fleet(CopyingFleet):
         listing = "get", "pods", "--selector=nvidia.com/dynamo-component-type"
         self.wait("ready pods", lambda: self.kubectl(*listing).count("1/1") == self.workers + 1)
 
-    def pods(self, component_type):
-        selector = f"--selector=nvidia.com/dynamo-component-type={component_type}"
-        return self.kubectl("get", "pods", selector, "--output=name").split()
 
+@contextmanager
+def traffic(fleet, expected):
+    """Asserts the weights of every answer, during its block and for some rounds after it."""
+    block_ended = threading.Event()
 
-class Traffic(threading.Thread):
-    """A context manager that asserts the weights of every answer, during its block and for some rounds after it."""
-
-    def __init__(self, fleet, expected):
-        super().__init__()
-        self.fleet, self.expected, self.wrong, self.block_ended = fleet, expected, [], threading.Event()
-
-    def run(self):
-        rounds_left = ROUNDS
+    def wrong_answers():
+        wrong, rounds_left = [], ROUNDS
         while rounds_left > 0:
-            rounds_left -= self.block_ended.is_set()
-            for key, digest in self.expected.items():
-                if (answer := self.fleet.answer(*key)) != digest:
-                    self.wrong.append((key, answer))
+            rounds_left -= block_ended.is_set()
+            for key, digest in expected.items():
+                if (answer := fleet.answer(*key)) != digest:
+                    wrong.append((key, answer))
+        return wrong
 
-    def __enter__(self):
-        self.start()
-
-    def __exit__(self, *_):
-        self.block_ended.set()
-        self.join()
-        assert self.wrong == []
+    with ThreadPoolExecutor(1) as pool:
+        client = pool.submit(wrong_answers)
+        try:
+            yield
+        finally:
+            block_ended.set()
+    assert client.result() == []
 
 
 @pytest.fixture
@@ -131,7 +122,7 @@ def test_each_part_is_upgraded_beside_the_old_others(fleet):
     agents, gateways = fleet.programs("agent"), fleet.programs("gateway")
     assert [*agents.values(), *gateways.values()] == [OLD] * 3
 
-    with Traffic(fleet, expected):
+    with traffic(fleet, expected):
         fleet.up.kill()
         fleet.link.unlink()
         fleet.link.symlink_to(DYNAMOD)
@@ -142,22 +133,22 @@ def test_each_part_is_upgraded_beside_the_old_others(fleet):
 
     fleet.replace_pod(*fleet.pods("gateway"))
     [fleet.gateway] = fleet.addresses("gateway")
-    with Traffic(fleet, expected):
+    with traffic(fleet, expected):
         assert list(fleet.programs("gateway").values()) == [DYNAMOD.resolve()]
     assert fleet.programs("agent") == agents
     assert fleet.ask(BASE)
 
-    # A new worker reads an overwritten source again.
+    # A new worker would read the overwritten source, so the old ones get those files first.
     fleet.kubectl("annotate", "dynamomodel/overwritten", "dynamod.dev/reconcile=now")
     fleet.wait("the new files", lambda: fleet.status("overwritten").count(rewritten) >= fleet.workers)
     expected["overwritten", "stable"] = rewritten
-    with Traffic(fleet, expected):
+    with traffic(fleet, expected):
         fleet.replace_pod(fleet.pods("worker")[0])
     assert set(fleet.programs("agent").values()) == {OLD, DYNAMOD.resolve()}
 
     fleet.plugin("canary", "promote", "canaried")
     expected["canaried", "stable"] = expected.pop(("canaried", "canary"))
     fleet.wait("the promotion", lambda: fleet.answer("canaried") == expected["canaried", "stable"])
-    with Traffic(fleet, expected):
+    with traffic(fleet, expected):
         for name in ("failed", "rare"):
             fleet.plugin("rollout", "undo", name)

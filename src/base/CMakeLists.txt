@@ -3,6 +3,7 @@ dynamod_layer(base
   SOURCES
     broadcast.cc interruptible.cc log.cc metrics.cc notifier.cc result.cc task_group.cc with_timeout.cc
     document/go_number.cc document/json.cc document/json_encode.cc document/json_fields.cc document/json_order.cc
+    document/manifest_text.cc
     document/yaml.cc document/yaml_encode.cc document/yaml_scalar.cc document/yaml_text.cc document/yaml_tree.cc
     system/clock.cc system/env.cc system/faults.cc system/files.cc system/folders.cc system/offload.cc
     system/open_files.cc system/process_doors.cc system/process_signals.cc system/process_socket.cc

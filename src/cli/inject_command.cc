@@ -6,7 +6,7 @@
 
 #include <CLI/CLI.hpp>
 
-#include "base/document/json.h"
+#include "base/document/manifest_text.h"
 #include "base/system/files.h"
 #include "install/version.h"
 #include "protocol/engines/engine_traits.h"
@@ -15,16 +15,23 @@
 namespace dynamod::cli {
 
 void add_inject_flags(CLI::App& command, InjectFlags& flags) {
-  flags.options.image = default_image();
   const auto add = [&command](const char* name, std::string& target, const char* help) {
     return command.add_option(name, target, help)->type_name("");
   };
-  add("-f,--filename", flags.file, "YAML with a Deployment or StatefulSet; - for standard input")
+  add("-f,--filename", flags.file,
+      "manifest with Deployments or StatefulSets; - for standard input")
       ->required();
   add("--base-model", flags.options.base_model,
-      "the model that the engine serves; DynamoModels name it as baseModelName")
-      ->required();
-  add("--image", flags.options.image, "container image of the agent")->capture_default_str();
+      "what DynamoModels name as baseModelName; engines of other models are skipped; default: "
+      "each engine's own model")
+      ->check([](const std::string& name) {
+        return name.empty() ? "it is empty: name the model that the engine serves" : "";
+      });
+  command
+      .add_option("--workload", flags.options.workloads,
+                  "change only the workload of this name; may be repeated")
+      ->type_name("");
+  add("--image", flags.options.image, "container image of the agent")->default_str(default_image());
   add("--container", flags.options.container,
       "the engine's container; default: found by its command or image");
   add("--engine", flags.options.engine, "the engine, if neither command nor image names it")
@@ -37,37 +44,43 @@ void add_inject_flags(CLI::App& command, InjectFlags& flags) {
   const auto imply_auth = [&flags](const std::string& /*account*/) {
     flags.options.agent_auth = true;
   };
-  add("--operator-account", flags.options.operator_account,
-      "NAMESPACE/NAME of the operator's ServiceAccount; implies --agent-auth")
+  command
+      .add_option_function<std::string>(
+          "--operator-account",
+          [&flags](const std::string& account) { flags.options.operator_account = account; },
+          "NAMESPACE/NAME of the operator's ServiceAccount; implies --agent-auth")
       ->each(imply_auth)
-      ->capture_default_str();
+      ->default_str(std::string(install::kDefaultOperatorAccount))
+      ->type_name("");
   command
       .add_option("--gateway-account", flags.options.gateway_accounts,
                   "name of a gateway's ServiceAccount; may be repeated; implies --agent-auth")
       ->each(imply_auth)
-      ->default_str(flags.options.gateway_accounts.front())
+      ->default_str(std::string(install::kDefaultGatewayAccount))
       ->type_name("");
 }
 
 Result<> run_inject(const InjectFlags& flags) {
   const std::string path = flags.file == "-" ? "/dev/stdin" : flags.file;
-  TRY(const std::string yaml, make_real_files()->read(path, kJsonSizeMax));
+  TRY(const std::string yaml, make_real_files()->read(path, kManifestBytesMax));
   auto injected = install::inject_agent(yaml, flags.options);
   if (!injected) return std::unexpected(std::move(injected).error().within(path));
   for (const std::string& note : injected->notes) std::fprintf(stderr, "%s\n", note.c_str());
+  for (const std::string& reason : injected->skipped)
+    std::fprintf(stderr, "Skipped %s\n", reason.c_str());
   for (const std::string& warning : injected->warnings)
     std::fprintf(stderr, "Warning: %s\n", warning.c_str());
   std::fputs(
       "Credentials for adapter sources (AWS_*, HF_TOKEN) go into the env of container "
       "dynamod-agent.\n",
       stderr);
-  if (flags.options.agent_auth || flags.options.for_gateway) {
+  for (const std::string& account : injected->operator_accounts) {
     std::fprintf(stderr,
                  "The agent accepts only the operator %s and gateways (--operator-account, "
                  "--gateway-account).\n",
-                 flags.options.operator_account.c_str());
+                 account.c_str());
   }
-  if (flags.options.for_gateway)
+  if (injected->is_for_gateway)
     std::fputs("Clients must call the gateway, not a Service of these pods.\n", stderr);
   return write_output(injected->yaml);
 }

@@ -1,20 +1,21 @@
-// Presents a workload's pod template to the graph renderer as a component, so that both ways of
-// injection produce the same pod.
+// Finds the workloads of a file, and reports what became of each.
 #include "install/inject.h"
 
 #include <algorithm>
+#include <cstddef>
 #include <utility>
 
 #include <fmt/format.h>
 
 #include "base/document/json_fields.h"
+#include "base/document/manifest_text.h"
 #include "base/document/yaml.h"
-#include "controllers/graph/injection/agent_auth.h"
-#include "controllers/graph/names.h"
 #include "controllers/graph/render/agent_sidecar.h"
 #include "controllers/graph/render/pod_parts.h"
-#include "kinds/graph/pod_template.h"
-#include "protocol/engines/engine_traits.h"
+#include "install/inject_workload.h"
+#include "install/injection_record.h"
+#include "install/workload_choice.h"
+#include "protocol/lora/base_model.h"
 #include "protocol/lora/worker_text.h"
 
 namespace dynamod::install {
@@ -23,189 +24,147 @@ namespace {
 
 namespace graph = controllers::graph;
 
-std::string_view name_of(const json::value& container) {
-  return text_in(graph::fields_of(container), "name");
-}
+constexpr std::size_t kReasonsInErrorMax = 10;
 
-// Such programs of Dynamo are often in one file with its workers, and in the same image.
-bool serves_no_model(const json::object& container) {
-  return std::ranges::any_of(graph::words_of(container), [](const std::string& word) {
-    return word == "dynamo.frontend" || word == "dynamo.planner" || word == "dynamo.router";
-  });
-}
+struct Workload {
+  json::object* object = nullptr;
+  std::size_t container = 0;  // the index of the engine's
+};
 
-// The indexes of the containers that may be the engine.
-std::vector<std::size_t> engine_candidates(const json::array& containers,
-                                           const InjectOptions& options) {
-  std::vector<std::size_t> others;
-  std::vector<std::size_t> engines;
+// The two vectors run in parallel.
+struct Workloads {
+  std::vector<Workload> places;
+  std::vector<Candidate> candidates;
+};
+
+struct EngineContainer {
+  std::size_t index = 0;
+  EngineFacts facts = {};
+  bool has_rival = false;  // another container is as likely the engine
+};
+
+EngineContainer find_engine_container(const json::array& containers, const InjectOptions& options) {
+  EngineContainer best;
   for (std::size_t i = 0; i < containers.size(); ++i) {
     const json::object& container = graph::fields_of(containers[i]);
-    const std::string_view name = name_of(containers[i]);
     if (container.empty() || graph::is_agent_container(container)) continue;
-    if (!options.container.empty() && name != options.container) continue;
-    const bool is_engine = graph::runs_plain_engine(container) || graph::runs_dynamo(container);
-    if (options.for_gateway && serves_no_model(container)) continue;
-    (is_engine ? engines : others).push_back(i);
-  }
-  return engines.empty() && !options.engine.empty() ? others : engines;
-}
-
-Result<> check_port_is_free(const json::object& spec) {
-  json::array containers = array_in(spec, "containers");
-  for (const json::value& container : array_in(spec, "initContainers")) {
-    if (text_in(graph::fields_of(container), "restartPolicy") == "Always")
-      containers.push_back(container);
-  }
-  for (const json::value& container : containers) {
-    if (graph::is_agent_container(graph::fields_of(container))) continue;
-    for (const json::value& port : array_in(graph::fields_of(container), "ports")) {
-      const json::object& fields = graph::fields_of(port);
-      if (integer_in(fields, "containerPort") != engines::kSystemPort &&
-          text_in(fields, "name") != "system")
-        continue;
-      return fail(Error::Kind::kInvalid,
-                  fmt::format("container {} has port {} or a port named system, which the agent "
-                              "needs: give it another",
-                              lora::worker_text(name_of(container)), engines::kSystemPort));
+    if (!options.container.empty() && text_in(container, "name") != options.container) continue;
+    EngineFacts facts = read_engine_facts(container, options.engine);
+    if (facts.evidence > best.facts.evidence) {
+      best = {.index = i, .facts = std::move(facts)};
+    } else if (facts.evidence == best.facts.evidence) {
+      best.has_rival = true;
     }
   }
-  return {};
+  return best;
 }
 
-Result<> label_base_model(json::object& pod_template, const std::string& base_model) {
-  json::object& metadata = make_object(pod_template, "metadata");
-  json::object& annotations = make_object(metadata, "annotations");
-  const std::string_view present = text_in(annotations, kinds::kBaseModelAnnotation);
-  if (!present.empty() && present != base_model) {
-    return fail(
-        Error::Kind::kInvalid,
-        fmt::format("it is already injected for base model {}: start from the original file",
-                    lora::worker_text(present)));
+// In an object of any kind, wherever it has its pod templates.
+bool contains_engine(const json::value& value) {
+  if (const json::array* elements = value.if_array())
+    return std::ranges::any_of(*elements, contains_engine);
+  const json::object& fields = graph::fields_of(value);
+  if (find_engine_container(array_in(fields, "containers"), {}).facts.evidence == Evidence::kEngine)
+    return true;
+  return std::ranges::any_of(fields,
+                             [](const auto& member) { return contains_engine(member.value()); });
+}
+
+std::string obstacle_of(const json::object& workload, const EngineContainer& engine,
+                        const InjectOptions& options) {
+  const json::object& container =
+      graph::fields_of(array_at(workload, "spec.template.spec.containers")[engine.index]);
+  if (graph::runs_dynamo(container) && !options.for_gateway && !is_behind_gateway(workload)) {
+    return "it runs Dynamo's own worker, which loads adapters without an agent; behind a gateway "
+           "it needs one: add --gateway";
   }
-  annotations[kinds::kBaseModelAnnotation] = base_model;
-  make_object(metadata, "labels")[kinds::kBaseModelHashLabel] = lora::base_model_hash(base_model);
-  return {};
+  return engine.facts.startup_conflict;
 }
 
-// The annotations of a pod that the graph renderer reads or changes for its engine.
-void copy_engine_annotations(const json::object& from, json::object& to) {
-  for (const std::string_view name :
-       {graph::kEngineLoopback, graph::kScrapePort, graph::kScrapePath}) {
-    if (const json::value* value = value_in(object_at(from, "metadata.annotations"), name))
-      make_object(make_object(to, "metadata"), "annotations")[name] = *value;
-  }
-}
-
-Result<> require_tokens(json::object& spec, const InjectOptions& options,
-                        std::vector<std::string>& warnings) {
-  if (!options.agent_auth && !options.for_gateway) return {};
-  const graph::AgentCallers callers{options.operator_account,
-                                    fmt::format("{}", fmt::join(options.gateway_accounts, ","))};
-  TRY(const std::vector<std::string> kept, graph::require_tokens(spec, callers));
-  for (const std::string& name : kept)
-    warnings.push_back(fmt::format("the agent keeps its own {}: remove it to change it", name));
-  return {};
-}
-
-// Returns what the graph renderer reports about its additions; "" if it made them before.
-Result<std::string> inject_pod(json::object& pod_template, std::size_t engine_index,
-                               const InjectOptions& options, std::vector<std::string>& warnings) {
-  json::object& spec = make_object(pod_template, "spec");
-  json::array& containers = make_array(spec, "containers");
-  json::object engine = containers[engine_index].get_object();
-  const bool is_dynamo = graph::runs_dynamo(engine);
-  if (is_dynamo && !options.for_gateway) {
-    return fail(Error::Kind::kInvalid,
-                "it runs Dynamo's own worker, which loads adapters without an agent; behind a "
-                "gateway it needs one: add --gateway");
-  }
-  const std::string name(text_in(engine, "name"));
-  engine["name"] = kinds::kMainContainer;
-
-  kinds::ComponentDeploymentSpec component;
-  component.backend_framework = options.engine;
-  component.model_ref = kinds::ModelRef{.name = options.base_model};
-  component.name = name;
-  component.type = kinds::kWorker;
-  graph::set_annotation(component.pod_template, graph::kAgent, "inject");
-  if (options.for_gateway)
-    graph::set_annotation(component.pod_template, kinds::kGatewayAnnotation, "true");
-  copy_engine_annotations(pod_template, component.pod_template.get_object());
-  json::object& view = graph::make_template_spec(component.pod_template);
-  view["containers"] = json::array{std::move(engine)};
-  view["volumes"] = array_in(spec, "volumes");
-  const std::vector<graph::Addition> additions = graph::complete_worker(component, options.engine);
-  warnings = graph::worker_warnings(component, options.engine);
-
-  containers[engine_index] = kinds::main_container(component.pod_template);
-  containers[engine_index].get_object()["name"] = name;
-  spec["volumes"] = array_in(kinds::template_spec(component.pod_template), "volumes");
-  if (options.for_gateway) {
-    json::object& injected = make_array(spec, "containers")[engine_index].get_object();
-    graph::complete_engine_probes(injected, component);
-    graph::prepare_for_gateway(spec, injected, graph::agent_role(component));
-  }
-  CHECK_OK(check_port_is_free(spec));
-  CHECK_OK(graph::add_agent(spec, component, options.image));
-  CHECK_OK(require_tokens(spec, options, warnings));
-  copy_engine_annotations(component.pod_template.get_object(), pod_template);
-  CHECK_OK(label_base_model(pod_template, options.base_model));
-  if (options.for_gateway)
-    make_object(make_object(pod_template, "metadata"), "annotations")
-        .insert_or_assign(kinds::kGatewayAnnotation, "true");
-  if (additions.empty()) return "";
-  const std::string& message = additions.back().message;
-  const std::size_t start = message.find("the container");
-  return start == std::string::npos ? message : message.substr(start);
-}
-
-// Adds one note for each workload that has the agent afterwards.
-Result<> inject_document(json::value& document, const InjectOptions& options, Injected& injected) {
+// `kind` applies to an object without one: the API server leaves it out in the items of a list.
+Result<> collect(json::value& document, std::string kind, const InjectOptions& options,
+                 Workloads& found) {
   if (!document.is_object()) return {};
   json::object& object = document.get_object();
-  const std::string kind(text_in(object, "kind"));
-  if (kind.ends_with("List") && object.contains("items")) {
+  if (!text_in(object, "kind").empty()) kind = text_in(object, "kind");
+  if (kind.ends_with("List") && !array_in(object, "items").empty()) {
+    kind.resize(kind.size() - std::string_view("List").size());
     for (json::value& item : make_array(object, "items"))
-      CHECK_OK(inject_document(item, options, injected));
+      CHECK_OK(collect(item, kind, options, found));
     return {};
   }
-  if (kind != "Deployment" && kind != "StatefulSet") return {};
-  const std::string what = kind + " " + lora::worker_text(text_at(object, "metadata.name"));
-  const std::vector<std::size_t> candidates =
-      engine_candidates(array_at(object, "spec.template.spec.containers"), options);
-  if (candidates.empty()) return {};
-  if (candidates.size() > 1) {
-    return fail(Error::Kind::kInvalid,
-                what + ": more than one container may be the engine: name it with --container");
+  Candidate candidate{.name = std::string(text_at(object, "metadata.name"))};
+  candidate.title = lora::worker_text(kind + " " + candidate.name);
+  EngineContainer engine;
+  if (kind == "Deployment" || kind == "StatefulSet") {
+    engine = find_engine_container(array_at(object, "spec.template.spec.containers"), options);
+    if (engine.facts.evidence == Evidence::kNone) return {};
+    const auto record = read_record(object);
+    if (!record) return std::unexpected(Error(record.error()).within(candidate.title));
+    if (*record) candidate.labelled_model = (*record)->model;
+    candidate.label = text_in(object_at(object, "spec.template.metadata.annotations"),
+                              lora::kBaseModelAnnotation);
+    candidate.engine = engine.facts;
+    candidate.has_several_engines = engine.has_rival;
+    candidate.obstacle = obstacle_of(object, engine, options);
+  } else {
+    if (!contains_engine(document)) return {};
+    candidate.obstacle = "only Deployments and StatefulSets get the agent";
   }
-  std::vector<std::string> warnings;
-  auto added = inject_pod(make_object(make_object(object, "spec"), "template"), candidates.front(),
-                          options, warnings);
-  if (!added) return std::unexpected(std::move(added).error().within(what));
-  injected.notes.push_back(what + ": " + (added->empty() ? "already has the agent" : *added));
-  for (const std::string& warning : warnings) injected.warnings.push_back(what + ": " + warning);
+  found.places.push_back({&object, engine.index});
+  found.candidates.push_back(std::move(candidate));
   return {};
+}
+
+Result<> apply_choice(const Workload& workload, const Candidate& candidate, const Choice& choice,
+                      const InjectOptions& options, Injected& injected) {
+  const std::string prefix = candidate.title + ": ";
+  if (!choice.warning.empty()) injected.warnings.push_back(prefix + choice.warning);
+  if (choice.base_model.empty()) {
+    injected.skipped.push_back(prefix + choice.reason);
+    return {};
+  }
+  if (candidate.has_several_engines) {
+    return fail(Error::Kind::kInvalid,
+                prefix + "more than one container may be the engine: name it with --container");
+  }
+  const InjectionTarget target{workload.container, choice.base_model, candidate.engine.model};
+  auto report = inject_workload(*workload.object, target, options);
+  if (!report) return std::unexpected(std::move(report).error().within(candidate.title));
+  injected.notes.push_back(prefix + report->note);
+  for (const std::string& warning : report->warnings) injected.warnings.push_back(prefix + warning);
+  if (!report->operator_account.empty())
+    injected.operator_accounts.insert(report->operator_account);
+  injected.is_for_gateway = injected.is_for_gateway || report->is_for_gateway;
+  return {};
+}
+
+std::string why_nothing_changed(std::vector<std::string> skipped, const InjectOptions& options) {
+  if (!skipped.empty()) {
+    skipped.resize(std::min(skipped.size(), kReasonsInErrorMax));
+    return fmt::format("no workload gets the agent. {}", fmt::join(skipped, ". "));
+  }
+  return fmt::format(
+      "no Deployment or StatefulSet runs vLLM or SGLang{}. If neither the command nor the image "
+      "names the engine, add --engine vllm or sglang",
+      options.container.empty() ? "" : " in a container named " + options.container);
 }
 
 }  // namespace
 
-Result<Injected> inject_agent(std::string_view yaml, const InjectOptions& options) {
-  if (options.base_model.empty())
-    return fail(Error::Kind::kInvalid, "--base-model is empty: name the model the engine serves");
-  TRY(std::vector<json::value> documents, decode_yaml_stream(yaml));
-  Injected injected;
-  for (json::value& document : documents) {
-    CHECK_OK(inject_document(document, options, injected));
+Result<Injected> inject_agent(std::string_view manifest, const InjectOptions& options) {
+  TRY(ManifestDocuments file, decode_manifest_text(manifest));
+  Workloads found;
+  for (json::value& document : file.documents) CHECK_OK(collect(document, "", options, found));
+  TRY(const std::vector<Choice> choices, choose_workloads(found.candidates, options));
+  Injected injected{.warnings = std::move(file.warnings)};
+  for (std::size_t i = 0; i < choices.size(); ++i)
+    CHECK_OK(apply_choice(found.places[i], found.candidates[i], choices[i], options, injected));
+  if (injected.notes.empty())
+    return fail(Error::Kind::kInvalid, why_nothing_changed(std::move(injected.skipped), options));
+  for (const json::value& document : file.documents)
     injected.yaml += "---\n" + encode_yaml(document);
-  }
-  if (!injected.notes.empty()) return injected;
-  const std::string where =
-      options.container.empty() ? "" : " in a container named " + options.container;
-  return fail(Error::Kind::kInvalid,
-              fmt::format("no Deployment or StatefulSet runs vLLM or SGLang{}. If neither the "
-                          "command nor the image names the engine, add --engine vllm or sglang",
-                          where));
+  return injected;
 }
 
 }  // namespace dynamod::install

@@ -1,7 +1,9 @@
-// Adds the agent to an existing vLLM or SGLang workload, so that DynamoModels find its pods
+// Adds the agent to the vLLM and SGLang workloads of a file, so that DynamoModels find their pods
 // without a graph. Pure: text in, text out.
 #pragma once
 
+#include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -10,27 +12,38 @@
 
 namespace dynamod::install {
 
+inline constexpr std::string_view kDefaultOperatorAccount = "dynamo-system/dynamo-operator";
+inline constexpr std::string_view kDefaultGatewayAccount = "dynamod-gateway";
+
+// The image, the accounts and the two switches stay as an earlier run set them, unless they are
+// given.
 struct InjectOptions {
-  std::string base_model = {};  // what DynamoModels give as baseModelName
+  std::string base_model = {};  // what DynamoModels give as baseModelName; "" for each engine's own
   std::string image = {};       // of the agent
   std::string container = {};   // the engine's container; "" finds it by command and image
   std::string engine = {};      // "vllm" or "sglang", for a container that does not show it
   bool for_gateway = false;     // as in a graph with a gateway; Dynamo's workers are then accepted
   bool agent_auth = false;      // the agent requires tokens; implied by `for_gateway`
   // Whose tokens it accepts: NAMESPACE/NAME, and names in its own namespace.
-  std::string operator_account = "dynamo-system/dynamo-operator";
-  std::vector<std::string> gateway_accounts = {"dynamod-gateway"};
+  std::optional<std::string> operator_account = {};
+  std::vector<std::string> gateway_accounts = {};
+  std::vector<std::string> workloads = {};  // the names of those to change; none: all engines
 };
 
 struct Injected {
   std::string yaml = {};
-  std::vector<std::string> notes = {};     // what was added
-  std::vector<std::string> warnings = {};  // what the user still has to do
+  std::vector<std::string> notes = {};           // what was added
+  std::vector<std::string> skipped = {};         // workloads that look like engines, and why
+  std::vector<std::string> warnings = {};        // what the user still has to do
+  std::set<std::string> operator_accounts = {};  // of the agents that require tokens
+  bool is_for_gateway = false;
 };
 
-// Changes every Deployment and StatefulSet of the YAML stream that runs an engine and passes all
-// other documents through, without comments. Injecting the output again changes nothing. Error
-// kInvalid if no workload runs an engine, or if one cannot take the agent.
-[[nodiscard]] Result<Injected> inject_agent(std::string_view yaml, const InjectOptions& options);
+// Changes the Deployments and StatefulSets that run an engine, and passes all other documents
+// through, without comments. `manifest` is in any form that kubectl reads. Injecting the output
+// again updates the agents. Error kInvalid if no workload gets the agent, or if a chosen one cannot
+// take it.
+[[nodiscard]] Result<Injected> inject_agent(std::string_view manifest,
+                                            const InjectOptions& options);
 
 }  // namespace dynamod::install

@@ -187,7 +187,9 @@ TEST(Inject, GivesOnlyTheAgentApiAccessAndTheNamedAccounts) {
   EXPECT_EQ(pod.at("spec").at("containers").at(0).at("volumeMounts").as_array().size(), 1U);
 
   given.operator_account = "ops/other";
-  EXPECT_THAT(inject_agent(injected->yaml, given).value().warnings,
+  const std::string own_agent =
+      "{name: dynamod-agent, env: [{name: DYNAMOD_OPERATOR_ACCOUNT, value: a/b}]}";
+  EXPECT_THAT(inject_agent(workload(fmt::format("{}, {}", kVllm, own_agent)), given)->warnings,
               ElementsAre(HasSubstr("keeps its own DYNAMOD_OPERATOR_ACCOUNT")));
   for (const char* account : {"name", "a/b/c", "/b", "a/$(B)"}) {
     given.operator_account = account;
@@ -212,7 +214,7 @@ TEST(Inject, PutsTheAgentBesideDynamosWorkerForAGateway) {
 TEST(Inject, RefusesWhatCannotWork) {
   EXPECT_THAT(error_of(""), HasSubstr("no Deployment or StatefulSet"));
   EXPECT_THAT(error_of("a: [b"), HasSubstr("line"));
-  EXPECT_THAT(error_of(workload(kVllm), {}), HasSubstr("--base-model is empty"));
+  EXPECT_THAT(error_of(workload("{name: e, image: vllm}"), {}), HasSubstr("with its --base-model"));
   EXPECT_THAT(error_of(workload("{name: e, command: [python3, -m, dynamo.vllm]}")),
               HasSubstr("Deployment llm: it runs Dynamo's own worker"));
   EXPECT_THAT(error_of(workload("{name: e, image: vllm, ports: [{containerPort: 9090}]}")),

@@ -349,4 +349,10 @@ Architecture architecture_of(const BaseModel& base) {
   return model;
 }
 
+void add_text_only_names(Architecture& model) {
+  if (!model.is_multimodal || model.prefixes.empty()) return;
+  model.prefixes.emplace_back("model.");
+  model.head_paths.emplace_back("lm_head");
+}
+
 }  // namespace dynamod::adapter

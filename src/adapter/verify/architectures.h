@@ -42,4 +42,7 @@ struct Architecture {
 
 [[nodiscard]] Architecture architecture_of(const BaseModel& base);
 
+// Lets a multimodal model of a known type also take the names of its text model.
+void add_text_only_names(Architecture& model);
+
 }  // namespace dynamod::adapter

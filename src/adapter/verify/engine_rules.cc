@@ -14,55 +14,65 @@ namespace dynamod::adapter {
 
 namespace {
 
+using engines::Behavior;
+
 void refuse_foreign_tensor(const Tensor& tensor, const AdapterConfig& config, Findings& findings) {
   const std::string name = excerpt(tensor.name);
   if (!config.is_lora()) {
-    return findings.refuse(
+    return findings.refuse_unsupported(
         fmt::format("peft_type is \"{}\": engines serve \"LORA\" only", excerpt(config.peft_type)));
   }
   if (tensor.name.contains("lora_magnitude")) {
-    return findings.refuse(fmt::format("tensor {} is of DoRA: train with use_dora=False", name));
+    return findings.refuse_unsupported(
+        fmt::format("tensor {} is of DoRA: train with use_dora=False", name));
   }
   for (const LoraOption& option : lora_options()) {
     if (option.tensor_mark.empty() || !tensor.name.contains(option.tensor_mark)) continue;
-    return findings.refuse(
+    return findings.refuse_unsupported(
         fmt::format("{} cannot load tensor {}: train without {}, or merge the "
                     "adapter into the base model",
                     findings.engine_name(), name, option.key));
   }
   if (is_vocabulary(parent_of(tensor.name))) {
-    return findings.refuse(fmt::format(
+    return findings.refuse_unsupported(fmt::format(
         "it replaces the vocabulary ({}), which no engine serves: train embed_tokens and lm_head "
         "by target_modules, not modules_to_save, and add no tokens",
         name));
   }
   const std::string_view owner = leaf_of(parent_of(parent_of(tensor.name)));
   if (owner == "lora_A" || owner == "lora_B") {
-    return findings.refuse(fmt::format(
+    return findings.refuse_unsupported(fmt::format(
         "tensor {} still has the adapter's name in it: save with save_pretrained(), which removes "
         "\".{}\"",
         name, excerpt(leaf_of(parent_of(tensor.name)))));
   }
-  findings.refuse(fmt::format("tensor {} is no LoRA weight", name));
+  findings.refuse_unsupported(fmt::format("tensor {} is no LoRA weight", name));
+}
+
+bool is_classification(const AdapterConfig& config) {
+  return config.task_type == "SEQ_CLS" || config.task_type == "TOKEN_CLS";
 }
 
 void check_vllm_config(const AdapterConfig& config, const SortedTensors& tensors,
                        Findings& findings) {
-  const auto& saved = config.modules_to_save;
+  std::vector<std::string> saved = config.modules_to_save;
+  if (is_classification(config) && findings.engine_has(Behavior::kIgnoresPreClassifier))
+    std::erase(saved, "pre_classifier");
   const auto other = std::ranges::find_if(
       saved, [](const std::string& name) { return name != "score" && name != "classifier"; });
   if (other != saved.end() && *other == "pre_classifier" && tensors.others.empty()) {
     findings.refuse_by_default(
         "vLLM refuses \"pre_classifier\" in modules_to_save, where PEFT lists it for every "
-        "classifier: remove it from adapter_config.json; the adapter has no weights for it");
+        "classifier: remove it from adapter_config.json; the adapter has no weights for it" +
+        findings.later_versions(Behavior::kIgnoresPreClassifier, "ignore it"));
   } else if (other != saved.end()) {
-    findings.refuse(
+    findings.refuse_unsupported(
         fmt::format("it replaces whole modules (modules_to_save: {}), and vLLM replaces only score "
                     "and classifier: train with target_modules alone",
                     excerpt(fmt::format("{}", fmt::join(config.modules_to_save, ", ")))));
   }
   if (config.bias != "none") {
-    findings.refuse(
+    findings.refuse_unsupported(
         fmt::format("bias is \"{}\", which the engine cannot serve: train with bias=\"none\"",
                     excerpt(config.bias)));
   }
@@ -72,8 +82,10 @@ void check_vllm_head(const Tensor& tensor, const AdapterConfig& config, const Ar
                      Findings& findings) {
   const std::string name = excerpt(tensor.name);
   const auto& saved = config.modules_to_save;
-  if (std::ranges::find(saved, leaf_of(parent_of(tensor.name))) == saved.end()) {
-    return findings.refuse(
+  const bool is_assumed =
+      is_classification(config) && findings.engine_has(Behavior::kAssumesClassifier);
+  if (!is_assumed && std::ranges::find(saved, leaf_of(parent_of(tensor.name))) == saved.end()) {
+    return findings.refuse_unsupported(
         fmt::format("tensor {} is no LoRA weight, and modules_to_save does not list it", name));
   }
   if (!tensor.name.ends_with(".weight")) return;
@@ -136,8 +148,7 @@ void check_vllm_experts(const SortedTensors& tensors, const Architecture* model,
     if (layout == ExpertLayout::kPerExpert) {
       findings.note(fmt::format(
           "its experts are fused, and for a {} model vLLM expects a pair for each expert: it "
-          "refuses the adapter unless it runs with --enable-mixed-moe-lora-format and the load "
-          "sets is_3d_lora_weight",
+          "refuses the adapter unless it runs with --enable-mixed-moe-lora-format",
           model->base.type));
     }
   }
@@ -171,7 +182,7 @@ void check_sglang_config(const AdapterConfig& config, Findings& findings) {
     findings.refuse_by_default("SGLang needs \"peft_type\": \"LORA\" in adapter_config.json");
   }
   if (config.has_float_rank) {
-    findings.refuse(fmt::format(
+    findings.refuse_unsupported(fmt::format(
         "SGLang fails on the first request unless r is an integer: write {}", config.rank));
   }
   const std::string& pattern = config.target_pattern;
@@ -187,7 +198,7 @@ void check_sglang_stacks(const SortedTensors& tensors, const Architecture* model
                          Findings& findings) {
   for (const auto& [path, pair] : tensors.modules) {
     if (is_fused_experts(path)) {
-      return findings.refuse(fmt::format(
+      return findings.refuse_unsupported(fmt::format(
           "SGLang cannot serve fused experts ({}): train a pair for each expert instead "
           "of target_parameters",
           excerpt(path)));
@@ -202,7 +213,8 @@ void check_sglang_stacks(const SortedTensors& tensors, const Architecture* model
     }
     // Before 1.0 these load, and the first request ends the server.
     const std::string_view head = missing_stack_head(path, tensors, model);
-    if (!head.empty() && !findings.is_newer(Loader::kSglang)) return findings.refuse(message(head));
+    if (!head.empty() && !findings.engine_has(Behavior::kSkipsUnknownWeights))
+      return findings.refuse_unsupported(message(head));
   }
 }
 
@@ -211,7 +223,8 @@ void check_for_sglang(const AdapterConfig& config, const SortedTensors& tensors,
   // Outside the layers, it drops what it does not know; since 1.0 also inside, if no projection has
   // it.
   const auto in_layer = std::ranges::find_if(tensors.others, [&](const Tensor* tensor) {
-    if (findings.is_newer(Loader::kSglang) && !tensor->name.contains("_proj")) return false;
+    if (findings.engine_has(Behavior::kSkipsUnknownWeights) && !tensor->name.contains("_proj"))
+      return false;
     return split_at(tensor->name, "layers.").has_value();
   });
   if (in_layer != tensors.others.end()) {

@@ -170,7 +170,7 @@ TEST(VllmVerdicts, FollowsTheKeysThatVersion032Reads) {
           {"", pairs, "refused: .*set init_lora_weights to true", R"("init_lora_weights":"nora")"},
           {"", pairs, "note: vLLM ignores init_lora", R"("init_lora_weights":"lora_ga")"},
       },
-      {.rank_max = 16, .release = EngineLimits::Release::kNewer});
+      {.rank_max = 16, .version = engines::EngineVersion{0, 32}});
 }
 
 TEST(VllmVerdicts, LeavesToTheEngineWhatDependsOnItsVersion) {
@@ -178,6 +178,56 @@ TEST(VllmVerdicts, LeavesToTheEngineWhatDependsOnItsVersion) {
   expect_verdicts({row});
   row.verdict = "note: vLLM takes no LoRA";
   expect_verdicts({row}, {.setup = EngineLimits::Setup::kUnknown});
+}
+
+TEST(VllmVerdicts, ChangeWithTheVersion) {
+  struct Row {
+    VerdictRow before;
+    unsigned minor;  // of the first version with the other verdict
+    std::string after;
+  };
+
+  const std::string llama = text_model("llama");
+  const std::string classifier = text_model("llama", "LlamaForSequenceClassification");
+  const PairSpec query = query_at("model.");
+  const PairSpec head{"lm_head", 64, 256};
+  const Tensor score{"base_model.model.score.weight", "F32", {2, 64}};
+  const Row rows[] = {
+      {{wrapped_model("gemma3", "gemma3_text"), {query}, "refused: .*0.33 and later"},
+       33,
+       "served"},
+      {{classifier, {query}, "refused: .*does not list", R"("task_type":"SEQ_CLS")", {score}},
+       34,
+       "served"},
+      {{llama, {query, head}, "served"}, 35, "note: .*lm_head.*--enable-lora-embedding-modules"},
+      {{llama, {head}, "served"}, 35, "refused: .*--enable-lora-embedding-modules"},
+      {{llama, {query, {"model.embed_tokens", 200, 64}}, "refused: .*200 tokens"},
+       36,
+       "note: .*embed_tokens"},
+      {{classifier,
+        {query},
+        "refused: .*remove it",
+        R"("task_type":"SEQ_CLS","modules_to_save":["pre_classifier"])"},
+       36,
+       "served"}};
+  for (const Row& row : rows) {
+    expect_verdicts({row.before}, {.version = engines::EngineVersion{0, row.minor - 1}});
+    VerdictRow later = row.before;
+    later.verdict = row.after;
+    expect_verdicts({later}, {.version = engines::EngineVersion{0, row.minor}});
+  }
+  expect_verdicts({{llama, {query, head}, "note: since 0.35"}});
+}
+
+TEST(VllmVerdicts, RefusesOnlyFaultsOfTheAdapterBeyondTheKnownVersions) {
+  const std::string llama = text_model("llama");
+  const PairSpec query = query_at("model.");
+  expect_verdicts({{llama, {query}, "note: vLLM 9.0 is newer than these rules"},
+                   {llama, {query}, "note: by the rules of vLLM 0.36.*DoRA", R"("use_dora":true)"},
+                   {llama, {query_at("other.")}, "note: by the rules of vLLM 0.36.*apply nothing"},
+                   {llama, {{query.path, 32}}, "refused: .*another base model"},
+                   {llama, {{query.path, 64, 64, 32}}, "refused: LoRA rank 32"}},
+                  {.rank_max = 16, .version = engines::EngineVersion{9, 0}});
 }
 
 TEST(SglangVerdicts, GoesByLayerAndModuleName) {
@@ -207,7 +257,7 @@ TEST(SglangVerdicts, GoesByLayerAndModuleName) {
   expect_verdicts(
       {{llama, {value}, "refused: SGLang skips 1 of its 1"},
        {llama, {value, {"model.layers.0.self_attn.o_proj"}}, "note: SGLang skips 1 of its 2"}},
-      {.loader = Loader::kSglang, .release = EngineLimits::Release::kNewer});
+      {.loader = Loader::kSglang, .version = engines::EngineVersion{1, 0}});
 }
 
 }  // namespace

@@ -4,6 +4,8 @@
 #include <algorithm>
 #include <utility>
 
+#include <fmt/format.h>
+
 #include "protocol/lora/worker_text.h"
 
 namespace dynamod::adapter {
@@ -21,8 +23,14 @@ void Findings::refuse(std::string_view message, lora::EndpointReason reason) {
   report_.problems.push_back({reason, lora::worker_text(message, {}, kFindingBytesMax)});
 }
 
+void Findings::refuse_unsupported(std::string_view message) {
+  if (!engines::is_newer_than_known(engine_.kind(), engine_.version)) return refuse(message);
+  note(fmt::format("by the rules of {} {}, the newest known: {}", engine_name(),
+                   engines::traits_of(engine_.kind()).versions.newest.text(), message));
+}
+
 void Findings::refuse_by_default(std::string_view message) {
-  if (engine_.setup == EngineLimits::Setup::kDefault) return refuse(message);
+  if (engine_.setup == EngineLimits::Setup::kDefault) return refuse_unsupported(message);
   note(message);
 }
 
@@ -31,6 +39,13 @@ void Findings::note(std::string_view message) {
   if (notes.size() == kFindingsMax) return;
   std::string text = lora::worker_text(message, {}, kFindingBytesMax);
   if (std::ranges::find(notes, text) == notes.end()) notes.push_back(std::move(text));
+}
+
+std::string Findings::later_versions(engines::Behavior behavior, std::string_view effect) const {
+  const engines::EngineKind kind = engine_.kind();
+  if (!engines::has_behavior(kind, engines::traits_of(kind).versions.newest, behavior)) return "";
+  return fmt::format(" ({} {} and later {})", engine_name(),
+                     engines::first_version_with(behavior).text(), effect);
 }
 
 std::string_view Findings::engine_name() const {

@@ -9,6 +9,7 @@
 #include "adapter/verify/findings.h"
 #include "adapter/verify/inspect.h"
 #include "adapter/verify/python_json.h"
+#include "adapter/verify/tensor_names.h"
 #include "adapter/verify/weight_scan.h"
 #include "protocol/lora/worker_text.h"
 
@@ -100,7 +101,7 @@ void check_added_tokens(std::string_view text, const BaseModel& base, Findings& 
 }
 
 void refuse_new_embeddings(Findings& findings) {
-  findings.refuse(fmt::format(
+  findings.refuse_unsupported(fmt::format(
       "it adds to the vocabulary ({}), which no engine serves: train it without new tokens",
       kNewEmbeddingsFile));
 }
@@ -113,7 +114,24 @@ Result<std::vector<Tensor>> tensors_in(const AdapterOutline& outline) {
                                   outline.weights_size - kSafetensorsPrefix - header_size);
 }
 
+// Returns no tensors if the header does not mention experts, which saves parsing it.
+Result<std::vector<Tensor>> read_expert_tensors(const std::string& directory) {
+  TRY(AdapterFile file, AdapterFile::open(directory, kWeightsFile, {}));
+  TRY(const std::string_view prefix, file.read(0, kSafetensorsPrefix));
+  TRY(const std::uint64_t header_size, safetensors_header_size(prefix, file.size()));
+  TRY(const std::string_view header, file.read(kSafetensorsPrefix, header_size));
+  if (!header.contains(".experts.")) return {};
+  return parse_safetensors_header(header, file.size() - kSafetensorsPrefix - header_size);
+}
+
 }  // namespace
+
+bool has_fused_experts(const std::string& directory) {
+  const auto tensors = read_expert_tensors(directory);
+  return tensors &&
+         std::ranges::any_of(sort_tensors(*tensors, Loader::kVllm).modules,
+                             [](const auto& module) { return is_fused_experts(module.first); });
+}
 
 Expected Inspector::expected() {
   const std::scoped_lock lock(mutex_);
@@ -137,6 +155,11 @@ Result<AdapterReport> Inspector::inspect_outline(const AdapterOutline& outline) 
 void Inspector::set_base(std::optional<BaseModel> base) {
   const std::scoped_lock lock(mutex_);
   expected_.base = std::move(base);
+}
+
+void Inspector::set_engine_version(engines::EngineVersion version) {
+  const std::scoped_lock lock(mutex_);
+  expected_.engine.version = version;
 }
 
 Result<AdapterReport> Inspector::inspect(const std::string& directory,

@@ -26,12 +26,17 @@ struct AdapterOutline {
   bool has_new_embeddings = false;
 };
 
+// Whether the weights in `directory` have all experts of a layer in one pair. False if they cannot
+// be read. Reads only their header.
+[[nodiscard]] bool has_fused_experts(const std::string& directory);
+
 class Inspector {
  public:
   explicit Inspector(Expected expected) : expected_(std::move(expected)) {}
 
-  // Applies to later calls of inspect(). Does not block.
+  // Both apply to later calls of inspect(), and do not block.
   void set_base(std::optional<BaseModel> base);
+  void set_engine_version(engines::EngineVersion version);
 
   // Reads all weights, in pieces of a fixed size, unless it remembers those with `weights_sha256`.
   // Error kInvalid if the files cannot be read as an adapter; problems of the adapter itself are in

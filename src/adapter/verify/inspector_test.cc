@@ -68,6 +68,14 @@ class InspectorTest : public ::testing::Test {
   Inspector inspector{Expected()};
 };
 
+TEST_F(InspectorTest, TellsFusedExpertsFromThoseWithAPairEach) {
+  write_weights("", "model.layers.0.mlp.experts.0.up_proj");
+  EXPECT_FALSE(has_fused_experts(directory.path()));
+  write_weights("", "model.layers.0.mlp.experts.base_layer");
+  EXPECT_TRUE(has_fused_experts(directory.path()));
+  EXPECT_FALSE(has_fused_experts(directory.path() + "/absent"));
+}
+
 TEST_F(InspectorTest, RefusesANanInTheLastValue) {
   write_weights("\x01");
   EXPECT_EQ(first_problem(), "");

@@ -16,6 +16,8 @@ namespace dynamod::adapter {
 
 namespace {
 
+using engines::Behavior;
+
 void check_values(const std::vector<Tensor>& tensors, Findings& findings) {
   const auto first = std::ranges::find(tensors, Values::kNotFinite, &Tensor::values);
   if (first == tensors.end()) return;
@@ -46,14 +48,14 @@ void report_option(const LoraOption& option, const AdapterConfig& config, Findin
   if ((is_vllm ? option.vllm : option.sglang) == Treatment::kHonoured) return;
   if (is_vllm && option.key == "modules_to_save") return;  // a classification head
   const Treatment later = treatment_since_vllm_032(option, config);
-  std::string_view versions;
+  std::string versions;
   if (is_vllm && later != option.vllm) {
     const bool is_honoured = later == Treatment::kHonoured;
-    if (engine.release == EngineLimits::Release::kNewer) {
+    if (findings.engine_has(Behavior::kReadsPeftOptions)) {
       if (is_honoured) return;
-      return findings.refuse(fmt::format("vLLM 0.32 refuses {}, because otherwise {}", option.key, option.consequence));
+      return findings.refuse_unsupported(fmt::format("vLLM {} refuses {}, because otherwise {}", engine.version->text(), option.key, option.consequence));
     }
-    versions = is_honoured ? " (vLLM 0.32 and later honour it)" : " (vLLM 0.32 and later refuse it)";
+    versions = findings.later_versions(Behavior::kReadsPeftOptions, is_honoured ? "honour it" : "refuse it");
   }
   findings.note(fmt::format("{} ignores {}: {}{}", findings.engine_name(), option.key, option.consequence, versions));
 }
@@ -70,9 +72,10 @@ void check_options(const AdapterConfig& config, const SortedTensors& tensors, Fi
     }
   }
   constexpr std::string_view kInit = "init_lora_weights";
-  if (findings.is_newer(Loader::kVllm) && !config.uses(kInit) &&
+  if (findings.engine_has(Behavior::kReadsPeftOptions) && !config.uses(kInit) &&
       treatment_since_vllm_032(*find_lora_option(kInit), config) == Treatment::kRefused) {
-    findings.refuse(fmt::format("vLLM 0.32 does not know the initialisation \"{}\": set {} to true",
+    findings.refuse_unsupported(fmt::format("vLLM {} does not know the initialisation \"{}\": set {} to true",
+                                findings.engine().version->text(),
                                 excerpt(config.init_method), kInit));
   }
 }
@@ -93,9 +96,16 @@ void note_other_targets(const AdapterConfig& config, const SortedTensors& tensor
 }
 
 void note_limits_of_check(const Architecture* model, Findings& findings) {
+  const EngineLimits& engine = findings.engine();
+  // An agent logs the first two once, not for each adapter.
+  const bool is_agent = engine.setup == EngineLimits::Setup::kUnknown;
+  if (!is_agent && engines::is_newer_than_known(engine.kind(), engine.version)) {
+    findings.note(fmt::format("{} {} is newer than these rules, which are those of {}",
+                              findings.engine_name(), engine.version->text(),
+                              engines::traits_of(engine.kind()).versions.newest.text()));
+  }
   if (model == nullptr) {
-    // An agent logs this once, not for each adapter.
-    if (findings.engine().setup == EngineLimits::Setup::kUnknown) return;
+    if (is_agent) return;
     findings.note("shapes were not compared with the base model, whose config.json is not known");
     return;
   }
@@ -123,12 +133,14 @@ AdapterReport judge_adapter(AdapterConfig config, const std::vector<Tensor>& ten
   }
   std::optional<Architecture> architecture;
   if (expected.base) architecture = architecture_of(*expected.base);
+  Findings findings(report, expected.engine);
+  if (architecture && findings.engine_has(Behavior::kTakesTextOnlyNames))
+    add_text_only_names(*architecture);
   const Architecture* model = architecture ? &*architecture : nullptr;
   const SortedTensors sorted = sort_tensors(tensors, expected.engine.loader);
 
-  Findings findings(report, expected.engine);
   if (report.config.use_dora) {
-    findings.refuse("it is a DoRA adapter, which the engine cannot serve: train with use_dora=False");
+    findings.refuse_unsupported("it is a DoRA adapter, which the engine cannot serve: train with use_dora=False");
   }
   check_engine_rules(report.config, sorted, model, findings);
   check_dtypes(report.dtypes, findings);

@@ -11,6 +11,7 @@
 
 #include "adapter/verify/adapter_config.h"
 #include "adapter/verify/safetensors.h"
+#include "protocol/engines/engine_traits.h"
 #include "protocol/lora/endpoint_reason.h"
 
 namespace dynamod::adapter {
@@ -20,19 +21,18 @@ enum class Loader : std::uint8_t { kVllm, kSglang };
 
 struct EngineLimits {
   enum class Setup : std::uint8_t {
-    kDefault,  // the version that the rules were tested with, and its default flags
-    kUnknown,  // what depends on version or flags is a note, and the engine decides
-  };
-
-  enum class Release : std::uint8_t {
-    kOlder,
-    kNewer,  // since vLLM 0.32, which reads more keys, and SGLang 1.0, which skips unknown weights
+    kDefault,  // the engine has its default flags
+    kUnknown,  // what depends on flags is a note, and the engine decides
   };
 
   unsigned rank_max = 0;  // 0: not known
   Loader loader = Loader::kVllm;
   Setup setup = Setup::kDefault;
-  Release release = Release::kOlder;
+  std::optional<engines::EngineVersion> version = {};  // empty: the engine's assumed one
+
+  [[nodiscard]] engines::EngineKind kind() const {
+    return loader == Loader::kVllm ? engines::EngineKind::kVllm : engines::EngineKind::kSglang;
+  }
 };
 
 struct Expected {

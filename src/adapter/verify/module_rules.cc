@@ -13,6 +13,8 @@ namespace dynamod::adapter {
 
 namespace {
 
+using engines::Behavior;
+
 constexpr std::uint64_t kSlotBytesPerWeight = 2;
 constexpr std::uint64_t kReportedRankMax = 65'536;
 // What vLLM takes as --max-lora-rank.
@@ -49,7 +51,7 @@ class ModuleRules {
 
   void check(const SortedTensors& tensors) {
     for (const auto& [path, pair] : tensors.modules) {
-      if (findings_.is_newer(Loader::kSglang) &&
+      if (findings_.engine_has(Behavior::kSkipsUnknownWeights) &&
           !missing_stack_head(path, tensors, model_).empty()) {
         unstacked_.add(path);
       } else if (const auto shape = shape_of(path, pair)) {
@@ -141,6 +143,12 @@ class ModuleRules {
       case kApplied:
         break;
     }
+    if (model_ != nullptr && is_vocabulary(path)) check_tokens(path, shape);
+    check_widths(path, shape, match.widths);
+    if (is_vocabulary(path) && loader_ == Loader::kVllm) {
+      embeddings_.add(path);
+      if (findings_.engine_has(Behavior::kSkipsEmbeddings)) return;
+    }
     ++applied_;
     report_.rank =
         std::max(report_.rank, static_cast<unsigned>(std::min(shape.rank, kReportedRankMax)));
@@ -148,13 +156,11 @@ class ModuleRules {
     const bool is_zero = pair.a->values == Values::kZero || pair.b->values == Values::kZero;
     if (!is_zero && config_.alpha != 0) report_.has_effect = true;
     if (loader_ == Loader::kSglang && shape.rank != config_.rank) {
-      findings_.refuse(
+      findings_.refuse_unsupported(
           fmt::format("{} has rank {}, and SGLang needs r={} in every module: train "
                       "without rank_pattern",
                       excerpt(path), shape.rank, config_.rank));
     }
-    if (model_ != nullptr && is_vocabulary(path)) check_tokens(path, shape);
-    check_widths(path, shape, match.widths);
   }
 
   void check_widths(const std::string& path, const PairShape& shape, const Widths& widths) {
@@ -181,15 +187,20 @@ class ModuleRules {
     const std::uint64_t tokens = is_head ? shape.out : shape.in;
     const std::uint64_t known = model_->base.vocabulary;
     if (known == 0 || tokens == known || (is_head && tokens < known)) return;
-    findings_.refuse(fmt::format(
-        "{} has a vocabulary of {} tokens, the base model of {}: train it without {}",
-        excerpt(path), tokens, known, tokens > known ? "new tokens" : "resizing the embeddings"));
+    if (tokens < known && findings_.engine_has(Behavior::kTakesShortEmbedding)) return;
+    const std::string remedy =
+        tokens > known ? "new tokens"
+                       : "resizing the embeddings" +
+                             findings_.later_versions(Behavior::kTakesShortEmbedding, "take it");
+    findings_.refuse_unsupported(
+        fmt::format("{} has a vocabulary of {} tokens, the base model of {}: train it without {}",
+                    excerpt(path), tokens, known, remedy));
   }
 
   // Engines look at r even where rank_pattern gives every module another rank.
   void check_rank() {
     const unsigned limit = findings_.engine().rank_max;
-    const bool reads_pattern = findings_.is_newer(Loader::kVllm);
+    const bool reads_pattern = findings_.engine_has(Behavior::kReadsPeftOptions);
     const unsigned rank =
         std::max({report_.rank, config_.rank, reads_pattern ? config_.pattern_rank_max : 0});
     if (limit == 0 || rank <= limit) return;
@@ -208,17 +219,20 @@ class ModuleRules {
     if (loader_ == Loader::kSglang || model_ == nullptr || model_->prefixes.empty()) {
       return "train it on the model that the engine serves";
     }
+    const bool is_text_only = model_->is_multimodal &&
+                              unmatched_.first.starts_with("model.layers.") &&
+                              !findings_.engine_has(Behavior::kTakesTextOnlyNames);
     return fmt::format(
         "the base model's are named like {}layers.0.{}: rename the tensors, or train with the "
-        "model class that the engine serves",
-        model_->prefixes.front(),
-        model_->modules.empty() ? "..." : model_->modules.rbegin()->first);
+        "model class that the engine serves{}",
+        model_->prefixes.front(), model_->modules.empty() ? "..." : model_->modules.rbegin()->first,
+        is_text_only ? findings_.later_versions(Behavior::kTakesTextOnlyNames, "take it") : "");
   }
 
   void report_skipped(std::size_t total) {
     const std::string_view engine = findings_.engine_name();
     if (unmatched_.count != 0 && applied_ == 0) {
-      findings_.refuse(
+      findings_.refuse_unsupported(
           fmt::format("{} would load it and apply nothing: no module is named like {}; {}", engine,
                       excerpt(unmatched_.first), renaming_advice()));
     } else if (unmatched_.count != 0) {
@@ -232,10 +246,11 @@ class ModuleRules {
           "q_proj, "
           "and up_proj only with gate_proj",
           unstacked_.count, total, excerpt(unstacked_.first));
-      if (applied_ == 0) return findings_.refuse(message);
+      if (applied_ == 0) return findings_.refuse_unsupported(message);
       findings_.note(message);
     }
     if (towers_.count != 0) report_towers(total);
+    if (embeddings_.count != 0) report_embeddings();
     if (pooling_only_.count == 0) return;
     const std::string message = fmt::format(
         "{} lacks the prefix \"model.\", so vLLM applies it only if it serves the base model for "
@@ -245,13 +260,27 @@ class ModuleRules {
       return findings_.note(message);
     }
     report_.has_effect = false;
-    if (config_.task_type == "CAUSAL_LM") return findings_.refuse(message);
+    if (config_.task_type == "CAUSAL_LM") return findings_.refuse_unsupported(message);
     findings_.refuse_by_default(message);
+  }
+
+  void report_embeddings() {
+    const bool is_skipped = findings_.engine_has(Behavior::kSkipsEmbeddings);
+    if (!is_skipped && findings_.engine().version) return;
+    // Another rule says that no flag helps.
+    if (model_ != nullptr && model_->vocabulary == VocabularySupport::kNone) return;
+    const std::string message = fmt::format(
+        "since {}, vLLM skips its weights for {}, which changes its answers, unless the engine "
+        "runs with --enable-lora-embedding-modules",
+        engines::first_version_with(Behavior::kSkipsEmbeddings).text(),
+        embeddings_.count == 1 ? leaf_of(embeddings_.first) : "embed_tokens and lm_head");
+    if (applied_ == 0) return findings_.refuse_by_default(message);
+    findings_.note(message);
   }
 
   void report_towers(std::size_t total) {
     if (loader_ == Loader::kSglang) {
-      return findings_.refuse(
+      return findings_.refuse_unsupported(
           fmt::format("SGLang takes {} for a layer of the language model, and fails on the first "
                       "request: train the language model only",
                       excerpt(towers_.first)));
@@ -275,6 +304,7 @@ class ModuleRules {
   PathCount unmatched_;
   PathCount unstacked_;
   PathCount towers_;
+  PathCount embeddings_;  // on vLLM
   PathCount pooling_only_;
   PathCount uncompared_;
 };

@@ -27,8 +27,9 @@ Async<> OpenAiEngine::load(std::string name, std::string folder) {
   co_return co_await add(std::move(name), std::move(folder));
 }
 
-Async<> OpenAiEngine::add(std::string name, std::string folder) {
+Async<> OpenAiEngine::request_load(std::string name, std::string folder, json::object fields) {
   json::object body{{"lora_name", name}, {"lora_path", folder}};
+  body.insert(fields.begin(), fields.end());
   CO_TRY(const EngineAnswer answer,
          co_await http_.post(traits_.routes.load, std::move(body), limits_.load));
   if (answer.status == 200) co_return Result<>();

@@ -32,7 +32,9 @@ class OpenAiEngine : public Engine {
       : http_(transport, std::move(engine)), traits_(engines::traits_of(kind)), limits_(limits) {}
 
   // Refused when it has an adapter of this name.
-  [[nodiscard]] virtual Async<> add(std::string name, std::string folder);
+  [[nodiscard]] virtual Async<> add(std::string name, std::string folder) = 0;
+  // Sends one load request, with `fields` beside the name and the path.
+  [[nodiscard]] Async<> request_load(std::string name, std::string folder, json::object fields);
   // The adapters in /v1/models.
   [[nodiscard]] virtual Async<std::vector<HeldAdapter>> resident();
   [[nodiscard]] virtual Error refusal(const EngineAnswer& answer) const;

@@ -26,7 +26,16 @@ Async<> SglangEngine::add(std::string name, std::string folder) {
   if (links_.is_cached(folder)) {
     CO_TRY(folder, links_.add({name, folder}));
   }
-  co_return co_await OpenAiEngine::add(std::move(name), std::move(folder));
+  // With data-parallel attention it takes only pinned adapters, and says so before it reads any
+  // weights. Other engines must not get them, because a pinned adapter keeps its GPU slot.
+  json::object fields;
+  if (!needs_pinning_) {
+    const Result<> added = co_await request_load(name, folder, fields);
+    if (added || !added.error().message.contains("requires pinned")) co_return added;
+    needs_pinning_ = true;
+  }
+  fields["pinned"] = true;
+  co_return co_await request_load(std::move(name), std::move(folder), std::move(fields));
 }
 
 Async<> SglangEngine::unload(std::string name) {
@@ -62,6 +71,7 @@ void SglangEngine::restarted() {
   evictions_.restarted();
   link_state_ = LinkState::kOutdated;
   has_limit_.reset();
+  needs_pinning_ = false;
   is_admin_ = false;
 }
 

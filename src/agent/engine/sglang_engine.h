@@ -48,6 +48,7 @@ class SglangEngine final : public OpenAiEngine {
   std::set<std::string> changing_;  // names with a load or an unload in flight
   std::uint64_t changes_ = 0;       // grows when one begins or ends
   std::optional<bool> has_limit_;
+  bool needs_pinning_ = false;  // it has refused an adapter for not being pinned
   bool is_admin_ = false;  // the admin routes have accepted the agent's key
 };
 

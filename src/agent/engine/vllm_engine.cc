@@ -1,7 +1,6 @@
 // vLLM has its routes for adapters only when it is told so twice.
 #include "agent/engine/vllm_engine.h"
 
-#include <charconv>
 #include <utility>
 
 #include "base/document/json_fields.h"
@@ -17,12 +16,9 @@ constexpr const char* kAllow =
 // The body of /version. From 0.31, the adapter's path is part of the key of its cached blocks.
 bool caches_by_path(std::string_view body) {
   const json::value answer = decode_json(body).value_or(json::value());
-  const std::string version = string_at(answer, "version");
-  const char* const end = version.data() + version.size();
-  std::pair<unsigned, unsigned> number;
-  const char* const dot = std::from_chars(version.data(), end, number.first).ptr;
-  if (dot != end && *dot == '.') std::from_chars(dot + 1, end, number.second);
-  return number >= std::pair(0U, 31U);
+  const auto version = engines::parse_engine_version(string_at(answer, "version"));
+  return version && engines::has_behavior(engines::EngineKind::kVllm, version,
+                                          engines::Behavior::kCachesByPath);
 }
 
 // The body of /reset_prefix_cache. Older versions do not say whether it worked.
@@ -35,6 +31,16 @@ std::optional<bool> reset_verdict(std::string_view body) {
 }
 
 }  // namespace
+
+// vLLM reads the field only with --enable-mixed-moe-lora-format.
+Async<> VllmEngine::add(std::string name, std::string folder) {
+  json::object fields;
+  if (has_fused_experts_) {
+    const Result<bool> is_fused = co_await has_fused_experts_(folder);
+    if (is_fused.value_or(false)) fields["is_3d_lora_weight"] = true;
+  }
+  co_return co_await request_load(std::move(name), std::move(folder), std::move(fields));
+}
 
 Error VllmEngine::refusal(const EngineAnswer& answer) const {
   // A route that is missing answers 404 too, in the words of the web framework.
@@ -57,7 +63,7 @@ Task<EngineHealth> VllmEngine::health() {
 }
 
 Async<worker::CacheMetrics> VllmEngine::cache_metrics() {
-  CO_TRY(const EngineAnswer version, co_await http_.get("/version", limits_.look));
+  CO_TRY(const EngineAnswer version, co_await http_.get(traits_.versions.route, limits_.look));
   if (caches_by_path(version.body)) co_return worker::CacheMetrics{.is_unaffected = true};
   const auto metrics = co_await http_.get("/metrics", limits_.look);
   co_return worker::read_cache_metrics(metrics ? metrics->body : "");

@@ -31,11 +31,18 @@ adapter::EngineLimits engine_limits(const AgentFlags& flags) {
   const bool is_sglang = engines::find_engine(flags.engine)->kind == engines::EngineKind::kSglang;
   return {.rank_max = flags.rank_max,
           .loader = is_sglang ? adapter::Loader::kSglang : adapter::Loader::kVllm,
-          .setup = adapter::EngineLimits::Setup::kUnknown};
+          .setup = adapter::EngineLimits::Setup::kUnknown,
+          .version = engines::parse_engine_version(flags.engine_version)};
 }
 
 BaseSearch::BaseSearch(const Services& services, const AgentFlags& flags,
                        const std::string& engine_url, adapter::Inspector& inspector) {
+  const engines::EngineTraits& engine = *engines::find_engine(flags.engine);
+  if (engine.is_standalone && flags.engine_version.empty()) {
+    version_.emplace(services.context(), services.engine, parse_url(engine_url).value_or(Url()),
+                     engine.kind,
+                     [&inspector](auto version) { inspector.set_engine_version(version); });
+  }
   if (!flags.base_dir.empty() || flags.no_base_search) return;
   hub_ = make_store_transport(services.executor, services.clock, services.env,
                               web_options(services.env));
@@ -51,11 +58,17 @@ BaseSearch::BaseSearch(const Services& services, const AgentFlags& flags,
 }
 
 std::function<Task<>()> BaseSearch::before_fetch() {
-  if (!finder_) return {};
-  return [this] { return finder_->refresh(); };
+  if (!finder_ && !version_) return {};
+  return [this] { return refresh(); };
+}
+
+Task<> BaseSearch::refresh() {
+  if (version_) co_await version_->refresh();
+  if (finder_) co_await finder_->refresh();
 }
 
 Task<> BaseSearch::stop() {
+  if (version_) co_await version_->stop();
   if (finder_) co_await finder_->stop();
 }
 

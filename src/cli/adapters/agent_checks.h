@@ -8,14 +8,15 @@
 
 #include "adapter/verify/inspector.h"
 #include "agent/base_config.h"
+#include "agent/engine/version_finder.h"
 #include "cli/adapters/agent_options.h"
 
 namespace dynamod::cli {
 
 [[nodiscard]] adapter::EngineLimits engine_limits(const AgentFlags& flags);
 
-// Passes the base model's config to the inspector. Does nothing with --base-dir or
-// --no-base-search.
+// Passes the engine's version and the base model's config to the inspector, unless flags state them
+// or turn the search off.
 class BaseSearch {
  public:
   struct Services : Context {
@@ -34,6 +35,9 @@ class BaseSearch {
   Task<> stop();
 
  private:
+  Task<> refresh();
+
+  std::optional<engine::VersionFinder> version_;
   std::unique_ptr<Files> files_ = make_real_files();
   std::unique_ptr<http::Transport> hub_;
   std::optional<agent::BaseConfigFinder> finder_;

@@ -120,7 +120,15 @@ Result<std::unique_ptr<engine::Engine>> make_driver(const AgentFlags& flags, Age
   }
   auto parsed = parse_url(engine_url(flags));
   if (!parsed) return std::unexpected(std::move(parsed).error().within("--engine-url"));
-  if (kind == EngineKind::kVllm) return std::make_unique<engine::VllmEngine>(direct, *parsed);
+  if (kind == EngineKind::kVllm) {
+    auto has_fused_experts = [&pool = *doors.offload](std::string directory) {
+      return offload(pool, [directory = std::move(directory)] -> Result<bool> {
+        return adapter::has_fused_experts(directory);
+      });
+    };
+    return std::make_unique<engine::VllmEngine>(direct, *parsed, engine::EngineLimits(),
+                                                std::move(has_fused_experts));
+  }
   if (kind == EngineKind::kSglang) {
     return std::make_unique<engine::SglangEngine>(direct, *parsed, sglang_paths(flags, doors));
   }

@@ -174,6 +174,12 @@ void add_agent_flags(CLI::App& command, AgentFlags& flags) {
       .add_flag("--no-base-search", flags.no_base_search,
                 "without --base-dir, do not search for the base model's config.json")
       ->envname("DYNAMOD_NO_BASE_SEARCH");
+  add_flag(command, "engine-version", flags.engine_version,
+           "version of vLLM or SGLang, which selects the rules for adapters; default: the engine "
+           "is asked")
+      ->check([](const std::string& text) {
+        return engines::parse_engine_version(text) ? "" : "write a version such as 0.36 or 0.36.0";
+      });
   add_flag(command, "max-lora-rank", flags.rank_max,
            "the engine's rank limit, to refuse larger adapters with a clear reason; 0 is unknown");
   add_source_flags(command, flags.sources);

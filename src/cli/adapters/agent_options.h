@@ -44,6 +44,7 @@ struct AgentAuthFlags {
 
 struct AgentFlags {
   std::string engine;             // vllm, sglang, dynamo or mock
+  std::string engine_version;  // "" asks the engine
   std::string engine_url;         // "" is this machine
   std::uint16_t engine_port = 0;  // there; 0 is the engine's own default
   std::string frontend_url;       // of a Dynamo worker

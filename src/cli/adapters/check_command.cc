@@ -1,13 +1,14 @@
 // Fetches into the cache, with progress on a terminal.
 #include "cli/adapters/check_command.h"
 
-#include <charconv>
 #include <cstdio>
+#include <filesystem>
 #include <utility>
 
 #include <fmt/format.h>
 #include <unistd.h>
 
+#include "adapter/chat_template.h"
 #include "base/system/process_doors.h"
 #include "cli/adapters/adapter_argument.h"
 #include "cli/adapters/adapter_world.h"
@@ -63,6 +64,18 @@ void add_integrity_flag(CLI::App& command, const std::string& flag,
   command.add_option(flag, set, help)->type_name("");
 }
 
+// chat_template.jinja is not among the fetched files, so it is seen only in a local directory.
+void compare_chat_templates(const CheckFlags& flags, adapter::Fetched& fetched) {
+  if (flags.base_dir.empty()) return;
+  std::string directory = fetched.adapter.folder;
+  const auto uri = lora::parse_source_uri(flags.uri);
+  std::error_code ignored;
+  if (uri && flags.uri.starts_with("file:") && std::filesystem::is_directory(uri->path, ignored))
+    directory = uri->path;
+  if (auto note = adapter::chat_template_note(directory, flags.base_dir))
+    fetched.report.notes.push_back(*std::move(note));
+}
+
 Async<> check(AdapterDoors* doors, const CheckFlags* flags,
               std::optional<adapter::BaseModel> base) {
   CO_TRY(const adapter::EngineLimits engine, checked_engine(*flags));
@@ -87,6 +100,7 @@ Async<> check(AdapterDoors* doors, const CheckFlags* flags,
     if (is_json) fmt::print("{}\n", check_json(flags->uri, fetched.error()));
     co_return fail(fetched.error().kind, report_line(fetched.error().message));
   }
+  compare_chat_templates(*flags, *fetched);
   if (!terms.trust.empty() && !adapter::breaks_integrity(fetched->report.problems)) {
     fetched->report.notes.emplace_back("model.sig is valid, and from a trusted signer");
   }
@@ -114,16 +128,9 @@ Result<adapter::EngineLimits> checked_engine(const CheckFlags& flags) {
   adapter::EngineLimits engine{.rank_max = flags.rank_max};
   if (flags.engine == "sglang") engine.loader = adapter::Loader::kSglang;
   if (flags.engine_version.empty()) return engine;
-  const std::string& text = flags.engine_version;
-  const char* end = text.data() + text.size();
-  std::pair<unsigned, unsigned> version;
-  const auto first = std::from_chars(text.data() + (text.starts_with('v') ? 1 : 0), end, version.first);
-  if (first.ec != std::errc{} || *first.ptr != '.' ||
-      std::from_chars(first.ptr + 1, end, version.second).ec != std::errc{}) {
-    return fail(Error::Kind::kInvalid, "--engine-version is no version: write it as 0.32 or 0.32.0");
-  }
-  const auto newer = engine.loader == adapter::Loader::kVllm ? std::pair(0U, 32U) : std::pair(1U, 0U);
-  if (version >= newer) engine.release = adapter::EngineLimits::Release::kNewer;
+  engine.version = engines::parse_engine_version(flags.engine_version);
+  if (!engine.version)
+    return fail(Error::Kind::kInvalid, "--engine-version is no version: write it as 0.36 or 0.36.0");
   return engine;
 }
 

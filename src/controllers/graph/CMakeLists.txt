@@ -9,7 +9,8 @@ dynamod_layer(controllers/graph
     render/render_component.cc render/render_graph.cc render/volumes.cc render/wanted.cc status/managed_pods.cc
     status/pod_trouble.cc status/report_component.cc status/report_graph.cc status/rolling_update.cc status/tally.cc
     injection/agent_access.cc injection/engine_flags.cc injection/engine_keys.cc
-    injection/agent_role.cc injection/dynamo_port.cc injection/slot_flags.cc injection/worker_drain.cc
+    injection/agent_role.cc injection/dynamo_port.cc injection/slot_flags.cc
+    injection/parallel_settings.cc injection/worker_drain.cc
     injection/agent_auth.cc injection/engine_loopback.cc injection/engine_probes.cc
     gateway/gateway_applier.cc gateway/gateway_args.cc gateway/gateway_plan.cc gateway/render_gateway.cc
   TESTS

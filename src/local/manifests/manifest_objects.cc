@@ -10,8 +10,8 @@
 #include <fmt/format.h>
 
 #include "base/document/json_fields.h"
+#include "base/document/manifest_text.h"
 #include "base/text/ascii.h"
-#include "local/manifests/manifest_text.h"
 
 namespace dynamod::local {
 

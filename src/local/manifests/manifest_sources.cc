@@ -12,7 +12,7 @@
 #include <fmt/ranges.h>
 #include <glob.h>
 
-#include "local/manifests/manifest_text.h"
+#include "base/document/manifest_text.h"
 
 namespace dynamod::local {
 

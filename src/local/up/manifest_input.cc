@@ -6,12 +6,12 @@
 #include <fmt/format.h>
 
 #include "adapter/sources/web.h"
+#include "base/document/manifest_text.h"
 #include "base/text/hash.h"
 #include "base/with_timeout.h"
 #include "install/install_names.h"
 #include "kube/client/curl_options.h"
 #include "local/manifests/manifest_sources.h"
-#include "local/manifests/manifest_text.h"
 #include "ui/console.h"
 
 namespace dynamod::cli {
@@ -46,7 +46,7 @@ Async<> fetch_manifest(http::Transport* transport, adapter::WebRequest request, 
         fmt::format("the server answered {} {}: check the URL, or download the file first",
                     answer.response.status, http::reason_phrase(answer.response.status)));
   }
-  CO_TRY(*text, co_await http::read_all(std::move(answer.response.body), local::kManifestBytesMax));
+  CO_TRY(*text, co_await http::read_all(std::move(answer.response.body), kManifestBytesMax));
   co_return Result<>();
 }
 
@@ -67,7 +67,7 @@ Result<std::string> download_manifest(const std::string& url) {
 Result<local::Manifests> load_manifests(const UpOptions& options) {
   const auto files = make_real_files();
   const local::ManifestReaders readers{
-      *files, [] { return read_standard_input(local::kManifestBytesMax); }, download_manifest};
+      *files, [] { return read_standard_input(kManifestBytesMax); }, download_manifest};
   TRY(local::Manifests manifests,
       local::read_manifests(
           readers, options.manifests,

@@ -93,16 +93,7 @@ bool is_shell_text(std::string_view argument) {
   return !argument.starts_with('-') && trimmed(argument).find_first_of(" \n") != std::string::npos;
 }
 
-}  // namespace
-
-bool CommandLine::has_one_batch_slot() const {
-  const OptionValue* enabled = options.find(Option::kEnableLora);
-  if (enabled == nullptr || !enabled->word.is("true") || form == CommandForm::kScript) return false;
-  if (options.has(Option::kBatchSlots)) return options.number(Option::kBatchSlots) == 1;
-  return engine == EngineKind::kVllm && is_complete();
-}
-
-CommandLine read_command_line(const json::object& container, EngineKind assumed) {
+CommandLine read_command(const json::object& container, EngineKind assumed) {
   CommandLine line{.engine = assumed, .variables = Variables(container)};
   std::vector<std::string> written = texts_in(container, "command");
   const bool has_command = !written.empty();
@@ -136,6 +127,35 @@ CommandLine read_command_line(const json::object& container, EngineKind assumed)
   line.options = has_command || program > 0
                      ? read_options(words, program + 1, FirstWord::kOption, line.engine)
                      : read_options(words, 0, FirstWord::kModel, line.engine);
+  return line;
+}
+
+// Other images have versions of their own. A mirror keeps the end of the repository's name.
+void read_image_version(std::string_view image, CommandLine& line) {
+  const VersionHistory& history = traits_of(line.engine).versions;
+  const std::string_view name = image.substr(0, image.find('@'));
+  const std::size_t colon = name.find(':', name.rfind('/') + 1);
+  if (history.image.empty() || !name.substr(0, colon).ends_with(history.image)) return;
+  const std::string_view tag = colon == std::string_view::npos ? "" : name.substr(colon + 1);
+  line.version = parse_engine_version(tag);
+  line.is_version_pinned = line.version.has_value();
+  const bool has_digest = name.size() < image.size();
+  if (!has_digest && (tag.empty() || tag.starts_with("latest") || tag == "nightly"))
+    line.version = history.newest;
+}
+
+}  // namespace
+
+bool CommandLine::has_one_batch_slot() const {
+  const OptionValue* enabled = options.find(Option::kEnableLora);
+  if (enabled == nullptr || !enabled->word.is("true") || form == CommandForm::kScript) return false;
+  if (options.has(Option::kBatchSlots)) return options.number(Option::kBatchSlots) == 1;
+  return engine == EngineKind::kVllm && is_complete();
+}
+
+CommandLine read_command_line(const json::object& container, EngineKind assumed) {
+  CommandLine line = read_command(container, assumed);
+  read_image_version(text_in(container, "image"), line);
   return line;
 }
 

@@ -30,6 +30,10 @@ struct CommandLine {
   // In the direct form, positions are indexes into `command` followed by `args`.
   Options options = {};
   Variables variables = {};  // including the assignments in a shell's text
+  // By the tag of the engine's official image. A tag such as `latest` counts as the newest known
+  // version, and is not pinned.
+  std::optional<EngineVersion> version = {};
+  bool is_version_pinned = false;
 
   // Whether an option that is not given has its default.
   [[nodiscard]] bool is_complete() const {

@@ -28,6 +28,8 @@ constexpr Spelling kVllmSpellings[] = {
     {"--data-parallel-external-lb", Option::kExternalBalancer, Arity::kOn},
     {"-dpe", Option::kExternalBalancer, Arity::kOn},
     {"--no-data-parallel-external-lb", Option::kExternalBalancer, Arity::kOff},
+    {"--data-parallel-multi-port-external-lb", Option::kPortPerRank, Arity::kOn},
+    {"-dpm", Option::kPortPerRank, Arity::kOn},
     {"--data-parallel-rank", Option::kDataParallelRank},
     {"-dpn", Option::kDataParallelRank},
     {"--data-parallel-size", Option::kDataParallelSize},
@@ -35,6 +37,11 @@ constexpr Spelling kVllmSpellings[] = {
     {"--data-parallel-size-local", Option::kDataParallelSizeLocal},
     {"-dpl", Option::kDataParallelSizeLocal},
     {"--download-dir", Option::kDownloadDir},
+    {"--enable-eplb", Option::kExpertBalancing, Arity::kOn},
+    {"--no-enable-eplb", Option::kExpertBalancing, Arity::kOff},
+    {"--enable-expert-parallel", Option::kExpertParallel, Arity::kOn},
+    {"-ep", Option::kExpertParallel, Arity::kOn},
+    {"--no-enable-expert-parallel", Option::kExpertParallel, Arity::kOff},
     {"--enable-lora", Option::kEnableLora, Arity::kOn},
     {"--no-enable-lora", Option::kEnableLora, Arity::kOff},
     {"--headless", Option::kHeadless, Arity::kOn},
@@ -45,12 +52,15 @@ constexpr Spelling kVllmSpellings[] = {
     {"--max-loras", Option::kBatchSlots},
     {"--model", Option::kModel},
     {"--port", Option::kPort},
+    {"--served-model-name", Option::kServedName},
     {"--ssl-certfile", Option::kCertificate},
     {"--uds", Option::kUnixSocket}};
 
 constexpr Spelling kSglangSpellings[] = {
     {"--admin-api-key", Option::kAdminKey},
     {"--api-key", Option::kApiKey},
+    {"--attention-data-parallel-size", Option::kAttentionDataParallelSize},
+    {"--attn-dp-size", Option::kAttentionDataParallelSize},
     {"--config", Option::kConfig},
     {"--data-parallel-size", Option::kDataParallelSize},
     {"--dp-size", Option::kDataParallelSize},
@@ -59,6 +69,7 @@ constexpr Spelling kSglangSpellings[] = {
     {"--enable-lora", Option::kEnableLora, Arity::kOn},
     // SGLang has no such flag, but whoever writes it does not want LoRA.
     {"--no-enable-lora", Option::kEnableLora, Arity::kOff},
+    {"--enable-lora-overlap-loading", Option::kOverlapLoading, Arity::kOn},
     {"--grpc-port", Option::kGrpcPort},
     {"--host", Option::kHost},
     {"--lora-paths", Option::kLoraPaths},
@@ -69,8 +80,11 @@ constexpr Spelling kSglangSpellings[] = {
     {"--max-lora-rank", Option::kMaxLoraRank},
     {"--max-loras-per-batch", Option::kBatchSlots},
     {"--model-path", Option::kModel},
+    {"--node-rank", Option::kNodeRank},
     {"--port", Option::kPort},
-    {"--ssl-certfile", Option::kCertificate}};
+    {"--served-model-name", Option::kServedName},
+    {"--ssl-certfile", Option::kCertificate},
+    {"--tokenizer-worker-num", Option::kTokenizerWorkers}};
 
 // argparse accepts any unambiguous prefix. One that also matches a flag missing from our tables
 // stops the engine, so the tables alone decide.
@@ -186,6 +200,16 @@ const OptionValue* Options::find(Option option) const {
 std::optional<std::int64_t> Options::number(Option option) const {
   const OptionValue* value = find(option);
   return value != nullptr && value->is_final ? value->word.number() : std::nullopt;
+}
+
+bool Options::is_on(Option option) const {
+  const OptionValue* value = find(option);
+  return value != nullptr && value->word.is("true");
+}
+
+bool Options::may_exceed(Option option, std::int64_t limit) const {
+  const OptionValue* value = find(option);
+  return value != nullptr && value->word.number().value_or(limit + 1) > limit;
 }
 
 Options read_options(std::span<const Word> words, std::size_t first, FirstWord first_word,

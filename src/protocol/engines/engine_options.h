@@ -18,6 +18,7 @@ enum class Option : std::uint8_t {
   kAdminKey,
   kApiKey,
   kApiServerCount,
+  kAttentionDataParallelSize,
   kBatchSlots,  // how many adapters one batch may use
   kCertificate,
   kConfig,
@@ -26,6 +27,8 @@ enum class Option : std::uint8_t {
   kDataParallelSizeLocal,
   kDownloadDir,
   kEnableLora,
+  kExpertBalancing,
+  kExpertParallel,
   kExternalBalancer,
   kGrpcPort,
   kHeadless,
@@ -36,7 +39,12 @@ enum class Option : std::uint8_t {
   kLoraTargetModules,
   kMaxLoraRank,
   kModel,
+  kNodeRank,
+  kOverlapLoading,
   kPort,
+  kPortPerRank,
+  kServedName,
+  kTokenizerWorkers,
   kUnixSocket,
 };
 
@@ -61,6 +69,12 @@ struct Options {
 
   // Empty unless the option is given, final and a number.
   [[nodiscard]] std::optional<std::int64_t> number(Option option) const;
+
+  // Whether a switch is given and not negated.
+  [[nodiscard]] bool is_on(Option option) const;
+
+  // Whether the option is given, with a larger number or a value that cannot be read.
+  [[nodiscard]] bool may_exceed(Option option, std::int64_t limit) const;
 
   // Whether an option that is not given has its default: no configuration file or unreadable word
   // can set it.

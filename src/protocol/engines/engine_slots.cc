@@ -14,11 +14,19 @@ std::uint32_t stated_count(const CommandLine& line, Option option) {
 
 }  // namespace
 
+bool pins_adapters(const CommandLine& line) {
+  return line.options.may_exceed(Option::kAttentionDataParallelSize, 1);
+}
+
 placement::Slots stated_slots(const CommandLine& line) {
-  const std::uint32_t batch = stated_count(line, Option::kBatchSlots);
+  const bool has_default =
+      pins_adapters(line) && line.is_complete() && !line.options.has(Option::kBatchSlots);
+  const std::uint32_t flag =
+      has_default ? kSglangBatchSlots : stated_count(line, Option::kBatchSlots);
   // If there is only one slot, the base model and an adapter take turns in it.
-  return {.host = stated_count(line, Option::kHostSlots),
-          .batch = batch <= 1 ? batch : batch - base_model_batch_slots(line.engine)};
+  const std::uint32_t batch = flag <= 1 ? flag : flag - base_model_batch_slots(line.engine);
+  return {.host = pins_adapters(line) ? batch : stated_count(line, Option::kHostSlots),
+          .batch = batch};
 }
 
 }  // namespace dynamod::engines

@@ -11,6 +11,12 @@ namespace dynamod::engines {
 // Larger values are read as this one. No engine has the memory for them.
 inline constexpr std::uint32_t kSlotsMax = 100'000;
 
+// The default of SGLang's --max-loras-per-batch.
+inline constexpr std::uint32_t kSglangBatchSlots = 8;
+
+// Whether each loaded adapter occupies a batch slot, as in SGLang with data-parallel attention.
+[[nodiscard]] bool pins_adapters(const CommandLine& line);
+
 // The slots that are available to adapters, in a plain engine or a Dynamo worker. A count is 0 (no
 // limit) if its flag is absent or its value cannot be read.
 [[nodiscard]] placement::Slots stated_slots(const CommandLine& line);

@@ -28,6 +28,8 @@ TEST(StatedSlots, AreThoseOfTheFlags) {
       {"sglang, serve, m", 0, 0},
       {"sglang, serve, m, --max-host-loras=32, --max-device-loras=9", 32, 8},
       {"sglang, serve, m, --max-loaded-loras=32, --max-loras-per-batch=2", 32, 1},
+      {"sglang, serve, m, --attn-dp-size=2", 7, 7},
+      {"sglang, serve, m, --attn-dp-size=2, --max-host-loras=32, --max-device-loras=9", 8, 8},
       {"python3, -m, dynamo.sglang, --max-loaded-loras=4, --max-device-loras=1", 4, 1}};
   for (const auto& [command, host, batch] : rows) {
     const auto container = decode_yaml(fmt::format("{{command: [{}]}}", command));

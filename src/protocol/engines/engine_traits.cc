@@ -14,6 +14,18 @@ constexpr std::array kVllmFlags{Flag{"--enable-lora", ""}, Flag{"--max-lora-rank
 constexpr std::array kSglangFlags{Flag{"--enable-lora", ""}, Flag{"--max-lora-rank", "16"},
                                   Flag{"--lora-target-modules", "all"}};
 
+// tests/e2e/engines compares these with the engines' own loaders.
+constexpr std::array kVllmChanges{Change{{0, 31}, Behavior::kCachesByPath},
+                                  Change{{0, 32}, Behavior::kReadsPeftOptions},
+                                  Change{{0, 33}, Behavior::kTakesTextOnlyNames},
+                                  Change{{0, 34}, Behavior::kAssumesClassifier},
+                                  Change{{0, 35}, Behavior::kSkipsEmbeddings},
+                                  Change{{0, 36}, Behavior::kTakesShortEmbedding},
+                                  Change{{0, 36}, Behavior::kIgnoresPreClassifier},
+                                  Change{{0, 36}, Behavior::kRefusesDataParallelExperts},
+                                  Change{{0, 36}, Behavior::kRefusesExpertBalancing}};
+constexpr std::array kSglangChanges{Change{{1, 0}, Behavior::kSkipsUnknownWeights}};
+
 constexpr std::array kEngines{
     EngineTraits{.kind = EngineKind::kVllm,
                  .name = "vllm",
@@ -24,7 +36,12 @@ constexpr std::array kEngines{
                  .lora_variable = "VLLM_ALLOW_RUNTIME_LORA_UPDATING",
                  .routes = {"/v1/load_lora_adapter", "/v1/unload_lora_adapter", "cannot be found"},
                  .adapter_field = "model",
-                 .reads_after_unload = std::chrono::hours(1)},
+                 .reads_after_unload = std::chrono::hours(1),
+                 .versions = {.route = "/version",
+                              .image = "vllm/vllm-openai",
+                              .assumed = {0, 31},
+                              .newest = {0, 36},
+                              .changes = kVllmChanges}},
     EngineTraits{.kind = EngineKind::kSglang,
                  .name = "sglang",
                  .port = 30000,
@@ -34,7 +51,12 @@ constexpr std::array kEngines{
                  .listens_on_loopback = true,
                  .health_fails_when_busy = true,
                  .routes = {"/load_lora_adapter", "/unload_lora_adapter", "does not exist"},
-                 .adapter_field = "lora_path"},  // it ignores `model`
+                 .adapter_field = "lora_path",  // it ignores `model`
+                 .versions = {.route = "/server_info",
+                              .image = "lmsysorg/sglang",
+                              .assumed = {0, 5},
+                              .newest = {1, 0},
+                              .changes = kSglangChanges}},
     // A stock worker behind the agent, which has taken its usual port.
     EngineTraits{.kind = EngineKind::kDynamo, .name = "dynamo", .port = kSystemPort + 1},
     // It runs inside the agent.
@@ -55,6 +77,27 @@ const EngineTraits& traits_of(EngineKind kind) {
 const EngineTraits* find_engine(std::string_view name) {
   const auto* found = std::ranges::find(kEngines, name, &EngineTraits::name);
   return found == kEngines.end() ? nullptr : found;
+}
+
+bool has_behavior(EngineKind kind, std::optional<EngineVersion> version, Behavior behavior) {
+  const VersionHistory& history = traits_of(kind).versions;
+  const auto change = std::ranges::find(history.changes, behavior, &Change::behavior);
+  return change != history.changes.end() && version.value_or(history.assumed) >= change->since;
+}
+
+EngineVersion first_version_with(Behavior behavior) {
+  std::optional<EngineVersion> first;
+  for (const EngineTraits& engine : kEngines) {
+    for (const Change& change : engine.versions.changes) {
+      if (change.behavior == behavior) first = change.since;
+    }
+  }
+  DYN_ASSERT(first.has_value());
+  return *first;
+}
+
+bool is_newer_than_known(EngineKind kind, std::optional<EngineVersion> version) {
+  return version > traits_of(kind).versions.newest;
 }
 
 std::vector<std::string> engine_names() {

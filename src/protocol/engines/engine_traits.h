@@ -3,12 +3,14 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "base/result.h"
+#include "protocol/engines/engine_version.h"
 
 namespace dynamod::engines {
 
@@ -26,6 +28,33 @@ struct AdapterRoutes {
   const char* load = "";
   const char* unload = "";
   const char* absent_text = "";  // part of its refusal to unload an adapter that it does not hold
+};
+
+// What an engine does from some version on.
+enum class Behavior : std::uint8_t {
+  kCachesByPath,        // the adapter's path is part of the key of its prefix cache
+  kReadsPeftOptions,    // it honours rank and alpha patterns, and refuses variants it once ignored
+  kTakesTextOnlyNames,  // a multimodal model takes adapters that were trained on its text model
+  kAssumesClassifier,   // a classifier's head need not be listed in modules_to_save
+  kSkipsEmbeddings,     // embed_tokens and lm_head are applied only with a flag
+  kTakesShortEmbedding,
+  kIgnoresPreClassifier,
+  kRefusesDataParallelExperts,  // together with run-time loading
+  kRefusesExpertBalancing,      // together with LoRA
+  kSkipsUnknownWeights,
+};
+
+struct Change {
+  EngineVersion since;
+  Behavior behavior;
+};
+
+struct VersionHistory {
+  const char* route = "";       // answers with a member "version"
+  std::string_view image = {};  // the repository whose tags are versions
+  EngineVersion assumed = {};   // if the version is not known
+  EngineVersion newest = {};    // that the rules were compared with
+  std::span<const Change> changes = {};
 };
 
 struct EngineTraits {
@@ -46,12 +75,19 @@ struct EngineTraits {
   std::string_view adapter_field = {};
   // How long running requests may read an adapter's files after it was unloaded.
   Duration reads_after_unload = {};
+  VersionHistory versions = {};
 };
 
 [[nodiscard]] std::span<const EngineTraits> all_engines();
 [[nodiscard]] const EngineTraits& traits_of(EngineKind kind);
 // Null for an unknown name.
 [[nodiscard]] const EngineTraits* find_engine(std::string_view name);
+
+// Without a version, the engine's assumed one counts.
+[[nodiscard]] bool has_behavior(EngineKind kind, std::optional<EngineVersion> version,
+                                Behavior behavior);
+[[nodiscard]] EngineVersion first_version_with(Behavior behavior);
+[[nodiscard]] bool is_newer_than_known(EngineKind kind, std::optional<EngineVersion> version);
 
 [[nodiscard]] std::vector<std::string> engine_names();
 [[nodiscard]] std::vector<std::string> standalone_engine_names();

@@ -27,5 +27,19 @@ TEST(EngineTraits, AStandaloneEngineHasAllThatTheAgentNeeds) {
   }
 }
 
+TEST(EngineTraits, ABehaviorStartsWithItsVersionAndBelongsToOneEngine) {
+  const auto skips = [](std::string_view version, EngineKind kind = EngineKind::kVllm) {
+    return has_behavior(kind, parse_engine_version(version), Behavior::kSkipsEmbeddings);
+  };
+  for (const char* version : {"0.35", "v0.36.0", "0.100.1rc1.dev5+cpu", "1.0"})
+    EXPECT_TRUE(skips(version)) << version;
+  for (const char* version : {"0.34.9", "0.4", "", "v", "1", "1.", "latest", "99999999999.1"})
+    EXPECT_FALSE(skips(version)) << version;
+  EXPECT_FALSE(skips("1.0", EngineKind::kSglang));
+  EXPECT_FALSE(is_newer_than_known(EngineKind::kVllm, parse_engine_version("0.36.9")));
+  EXPECT_TRUE(is_newer_than_known(EngineKind::kVllm, parse_engine_version("0.37.0")));
+  EXPECT_FALSE(is_newer_than_known(EngineKind::kVllm, std::nullopt));
+}
+
 }  // namespace
 }  // namespace dynamod::engines

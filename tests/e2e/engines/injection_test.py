@@ -36,15 +36,19 @@ COMMON = [
 FLAGS = {
     "vllm": [*COMMON, "--no-enable-lora", "--max-loras 4", "--max-cpu-loras 8", "--max-logprobs 5", "--data-parallel-size 2", "-dp 2",
              "-dp 1", "-dpl 1", "--api-server-count 1", "-asc 2", "-pp 1", "-O3", "-cc.mode 0", "--hf-overrides.a_b --port",
-             "--config-format hf", "--served-model-name a b", "--enable-log-requests", "--seed -1"],
+             "--config-format hf", "--served-model-name a b", "--enable-log-requests", "--seed -1", "-ep",
+             "--no-enable-eplb", "--enable-ep-weight-filter"],
     "sglang": [*COMMON, "--lora-target-modules q_proj v_proj", "--lora-paths a=/a", "--max-loras-per-batch 2", "--dp-size 1",
-               "--max-lora-chunk-size 32", "--enable-lora-overlap-loading", "--admin-api-key a", "--lora-backend triton"],
+               "--max-lora-chunk-size 32", "--enable-lora-overlap-loading", "--admin-api-key a", "--lora-backend triton",
+               "--node-rank 0", "--tokenizer-worker-num 1", "--tokenizer-mode auto", "--served-model-name a"],
 }  # fmt: skip
 # What injection may set when the user has not.
 DEFAULTS = {
     "vllm": {"enable_lora": "True", "api_server_count": "1"},
     "sglang": {"enable_lora": "True", "max_lora_rank": "16", "lora_target_modules": "['all']", "host": "0.0.0.0"},
 }
+# The host and batch slots, before and since 1.0.
+SGLANG_SLOTS = ["max_loaded_loras", "max_loras_per_batch", "max_host_loras", "max_device_loras"]
 
 
 def random_arguments(chance: random.Random, engine: str) -> list[str]:
@@ -100,9 +104,14 @@ def parse(engine: str, version: str, lines: list[list[str]], folder: Path) -> li
 
 
 def check_line(engine: str, default: dict, before: dict, after: dict, pod: list[dict]) -> None:
+    slots = {}
+    if engine == "sglang" and after["enable_lora_overlap_loading"] == "True":
+        slots = {name: after[name] for name in SGLANG_SLOTS if name in after}
+        host, batch = map(int, slots.values())
+        assert batch <= host <= 2 * batch
     for name, value in after.items():
         if value != before[name]:
-            assert (before[name], value) == (default[name], DEFAULTS[engine].get(name)), name
+            assert (before[name], value) == (default[name], (DEFAULTS[engine] | slots).get(name)), name
     agent = dict(word.split("=", 1) for word in pod[1]["args"][1:])
     assert agent.get("--engine-port", default["port"]) == after["port"]
     if before["enable_lora"] == "False" != default["enable_lora"]:
@@ -122,6 +131,7 @@ def check_line(engine: str, default: dict, before: dict, after: dict, pod: list[
     [
         ("vllm", environment.VLLM),
         ("vllm", environment.NEWEST_VLLM),
+        ("vllm", environment.GPU_VLLM),
         ("sglang", environment.SGLANG),
         ("sglang", environment.NEWEST_SGLANG),
     ],

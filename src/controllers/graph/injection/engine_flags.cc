@@ -2,11 +2,13 @@
 #include "controllers/graph/injection/engine_flags.h"
 
 #include <algorithm>
+#include <iterator>
 
 #include <fmt/format.h>
 
 #include "base/document/json_fields.h"
 #include "base/text/ascii.h"
+#include "controllers/graph/injection/parallel_settings.h"
 
 namespace dynamod::controllers::graph {
 
@@ -28,11 +30,6 @@ bool forbids_runtime_loading(const CommandLine& line) {
   if (value == nullptr || !value->is_known) return false;
   const std::string text = lower(trimmed(value->text));
   return text != "1" && text != "true";
-}
-
-bool may_exceed_one(const CommandLine& line, Option option) {
-  const engines::OptionValue* value = line.options.find(option);
-  return value != nullptr && value->word.number().value_or(2) > 1;
 }
 
 std::vector<Flag> absent_flags(const CommandLine& line, AdapterServer server) {
@@ -139,13 +136,13 @@ bool may_run_several_api_servers(const CommandLine& line) {
       line.options.has(Option::kHeadless))
     return false;
   if (line.options.has(Option::kApiServerCount))
-    return may_exceed_one(line, Option::kApiServerCount);
+    return line.options.may_exceed(Option::kApiServerCount, 1);
   const engines::OptionValue* external = line.options.find(Option::kExternalBalancer);
   if (line.options.has(Option::kDataParallelRank) ||
       (external != nullptr && external->word.is("true")))
     return false;
-  return may_exceed_one(line, Option::kDataParallelSize) ||
-         may_exceed_one(line, Option::kDataParallelSizeLocal);
+  return line.options.may_exceed(Option::kDataParallelSize, 1) ||
+         line.options.may_exceed(Option::kDataParallelSizeLocal, 1);
 }
 
 std::string add_missing_flags(json::object& container, const CommandLine& line,
@@ -174,6 +171,13 @@ std::vector<std::string> flag_warnings(const CommandLine& line, AdapterServer se
     warnings.emplace_back(
         "SGLang may refuse to load adapters at run time with --dp-size above 1: use more replicas "
         "instead");
+  }
+  std::ranges::move(parallel_warnings(line), std::back_inserter(warnings));
+  if (const auto host = line.options.number(Option::kHostSlots);
+      host && host < line.options.number(Option::kBatchSlots)) {
+    warnings.emplace_back(
+        "the engine does not start with fewer slots in host memory than in a batch: raise "
+        "--max-cpu-loras (vLLM) or --max-loaded-loras (SGLang)");
   }
   if (server != AdapterServer::kDynamoWorker) add_agent_warnings(line, warnings);
   return warnings;

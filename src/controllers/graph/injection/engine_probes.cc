@@ -125,11 +125,19 @@ bool names_port(const json::object& container, const json::object& handler, std:
   return declared != nullptr && integer_in(*declared, "containerPort") == port;
 }
 
+// A script from an earlier injection that has the engine's port in it, which may have changed.
+bool has_script_with_port(const json::object& probe) {
+  const std::vector<std::string> command = texts_in(object_in(probe, "exec"), "command");
+  return !command.empty() && command.back().starts_with(kProbePrelude) &&
+         command.back().contains(", '/health')");
+}
+
 bool keeps_handler(const kinds::Component& component, std::string_view probe, std::int64_t port) {
   const json::object& main = kinds::main_container(component.pod_template);
   const json::object& written = object_in(main, probe);
   if (!has_probe_handler(written)) return false;
   if (!wants_loopback(component)) return true;
+  if (has_script_with_port(written)) return false;
   const json::object& request = object_in(written, "httpGet");
   const bool is_from_older_injection = names_port(main, request, engines::kSystemPort) &&
                                        text_in(request, "path") == kEngineHealthPath;

@@ -147,6 +147,46 @@ TEST(Injection, LetsDataParallelVllmStart) {
   EXPECT_THAT(shell.warning, HasSubstr("--enable-lora --api-server-count 1"));
 }
 
+TEST(Injection, WarnsOfParallelSettingsByTheImagesVersion) {
+  const std::tuple<const char*, const char*, const char*> rows[] = {
+      {"vllm/vllm-openai:v0.36.0", "-dp=2", "mixture-of-experts"},
+      {"mirror:5000/vllm/vllm-openai", "-dp=2", "mixture-of-experts"},
+      {"vllm/vllm-openai:v0.35.1@sha256:0", "-dp=2, -ep, --enable-eplb", ""},
+      {"lmcache/vllm-openai:v0.40.0", "-dp=2", ""},
+      {"lmcache/vllm-openai:v0.3.0", "-dp=2, --enable_expert_parallel", "mixture-of-experts"},
+      {"vllm", "-ep", ""},
+      {"vllm", "--enable-eplb", "--enable-eplb"},
+      {"vllm", "--enable-eplb, --no-enable-eplb", ""},
+      {"vllm", "-dpm", "only the first rank"},
+      {"vllm", "--max-loras=64, --max-cpu-loras=32", "fewer slots in host memory"},
+      {"sglang", "--tokenizer-worker-num=1, --node-rank=0, --attn-dp-size=1", ""},
+      {"sglang", "--tokenizer-worker-num=2", "only one of SGLang's processes"},
+      {"sglang", "--node-rank, $(INDEX)", "pods of rank 0"},
+      {"sglang", "--attn-dp-size=2", "holds only 7"},
+      {"sglang", "--enable-lora-overlap-loading, --max-device-loras=2, --max-host-loras=5",
+       "twice"}};
+  for (const auto& [image, flags, warning] : rows) {
+    const char* program = std::string_view(image) == "sglang" ? "sglang" : "vllm";
+    const InjectedPod pod =
+        injected(fmt::format("image: '{}', command: [{}, serve, m, {}]", image, program, flags));
+    EXPECT_THAT(pod.warning, HasSubstr(warning)) << image << " " << flags;
+    EXPECT_EQ(pod.warning.empty(), std::string_view(warning).empty()) << pod.warning;
+  }
+}
+
+TEST(Injection, GivesOverlappedLoadingAtMostTwiceAsManyHostSlots) {
+  const std::pair<const char*, const char*> rows[] = {
+      {"", "--max-loras-per-batch 9 --max-loaded-loras 18"},
+      {"--max-device-loras=20", "all --max-loaded-loras 32"},
+      {"--max-host-loras=33", "all --max-loras-per-batch 17"}};
+  for (const auto& [flags, added] : rows) {
+    const InjectedPod pod = injected(
+        fmt::format("command: [sglang, serve, m, --enable-lora-overlap-loading, {}]", flags));
+    EXPECT_THAT(pod.args(), ::testing::EndsWith(added));
+    EXPECT_EQ(pod.warning, "");
+  }
+}
+
 TEST(Injection, TellsTheAgentOnlyWhatIsCertain) {
   const auto agent_args = [](std::string_view engine) {
     return encode_json(array_in(injected(engine).agent, "args"));

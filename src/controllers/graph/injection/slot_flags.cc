@@ -49,15 +49,18 @@ std::vector<std::string> missing_slot_flags(const engines::CommandLine& line) {
   const SlotFlags flags = slot_flags_of(line.engine);
   const auto host = line.options.number(engines::Option::kHostSlots);
   const std::int64_t usual = kDefaultBatchSlots + engines::base_model_batch_slots(line.engine);
-  const std::int64_t batch = line.options.number(engines::Option::kBatchSlots)
-                                 .value_or(std::min(usual, host.value_or(usual)));
+  std::int64_t batch = std::min(usual, host.value_or(usual));
+  // With overlapped loading, SGLang takes at most twice as many host slots as batch slots.
+  const bool overlaps = line.options.is_on(engines::Option::kOverlapLoading);
+  if (overlaps && host) batch = std::max(batch, *host - *host / 2);
+  batch = line.options.number(engines::Option::kBatchSlots).value_or(batch);
+  std::int64_t default_host = std::max<std::int64_t>(kDefaultHostSlots, batch);
+  if (overlaps && batch < kDefaultHostSlots) default_host = std::min(default_host, 2 * batch);
   std::vector<std::string> words;
   if (!line.options.has(engines::Option::kBatchSlots))
     words.insert(words.end(), {std::string(flags.batch), std::to_string(batch)});
-  if (!line.options.has(engines::Option::kHostSlots)) {
-    words.insert(words.end(), {std::string(flags.host),
-                               std::to_string(std::max<std::int64_t>(kDefaultHostSlots, batch))});
-  }
+  if (!line.options.has(engines::Option::kHostSlots))
+    words.insert(words.end(), {std::string(flags.host), std::to_string(default_host)});
   return words;
 }
 

@@ -200,7 +200,9 @@ std::string add_engine_flags(kinds::Component& component, const EngineTraits& en
     scrape_through_agent(component.pod_template, written_port(line()).value_or(engine.port));
   }
   flags.push_back(add_missing_flags(main, line(), adapter_server(component)));
-  if (serves_gateway(agent_role(component))) flags.push_back(add_slot_flags(main, line()));
+  if (serves_gateway(agent_role(component)) ||
+      line().options.is_on(engines::Option::kOverlapLoading))
+    flags.push_back(add_slot_flags(main, line()));
   std::erase(flags, "");
   return fmt::format("{}", fmt::join(flags, " "));
 }

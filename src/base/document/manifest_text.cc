@@ -1,5 +1,5 @@
 // Normalizes the text first, and then reads it as a JSON stream or as YAML.
-#include "local/manifests/manifest_text.h"
+#include "base/document/manifest_text.h"
 
 #include <algorithm>
 #include <optional>
@@ -11,7 +11,7 @@
 #include "base/text/ascii.h"
 #include "base/text/utf8.h"
 
-namespace dynamod::local {
+namespace dynamod::base {
 
 namespace {
 
@@ -158,7 +158,7 @@ Result<> check_indentation(std::string_view text) {
 // For text that does not parse: the parser's own message rarely names these causes.
 std::string likely_cause(std::string_view text) {
   if (text.contains("{{") && text.contains(".Values"))
-    return ". For a Helm chart: helm template CHART | dynamod up -f -";
+    return ". For a Helm chart: pass the output of helm template CHART with -f -";
   if (trimmed(text).starts_with("```")) return ". Remove the Markdown fence (```) around the text";
   if (trimmed(text).starts_with("//") || trimmed(text).starts_with("/*"))
     return ". Remove the comment at the start: YAML comments start with #, and JSON has none";
@@ -204,4 +204,4 @@ Result<ManifestDocuments> decode_manifest_text(std::string_view bytes) {
   return decoded;
 }
 
-}  // namespace dynamod::local
+}  // namespace dynamod::base

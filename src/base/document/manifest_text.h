@@ -8,7 +8,7 @@
 
 #include "base/document/json.h"
 
-namespace dynamod::local {
+namespace dynamod::base {
 
 // Of one file. The largest published bundles of CRDs have a few megabytes.
 inline constexpr std::size_t kManifestBytesMax = std::size_t{32} << 20;
@@ -22,4 +22,4 @@ struct ManifestDocuments {
 // one after the other. Errors name the line.
 [[nodiscard]] Result<ManifestDocuments> decode_manifest_text(std::string_view bytes);
 
-}  // namespace dynamod::local
+}  // namespace dynamod::base

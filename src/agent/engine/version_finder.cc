@@ -1,0 +1,55 @@
+// One request at a time, in the background, so that it survives the load that started it.
+#include "agent/engine/version_finder.h"
+
+#include <utility>
+
+#include "base/document/json.h"
+
+namespace dynamod::engine {
+
+VersionFinder::VersionFinder(const Context& context, http::Transport& transport, Url engine,
+                             engines::EngineKind kind, Listener on_change)
+    : context_(context),
+      http_(transport, std::move(engine)),
+      traits_(engines::traits_of(kind)),
+      on_change_(std::move(on_change)),
+      tasks_(context.executor) {}
+
+Task<> VersionFinder::refresh() {
+  if (!is_asking_ && (!next_request_ || context_.clock.now() >= *next_request_)) {
+    is_asking_ = true;
+    tasks_.spawn("ask the engine for its version", ask());
+  }
+  while (is_asking_ && !next_request_) co_await answered_.wait();
+}
+
+Async<> VersionFinder::ask() {
+  const Result<EngineAnswer> answer = co_await http_.get(traits_.versions.route, kVersionLimit);
+  if (answer && answer->status == 200) {
+    const json::value body = decode_json(answer->body).value_or(json::value());
+    if (const auto version = engines::parse_engine_version(string_at(body, "version")))
+      adopt(*version);
+  }
+  // An engine that is still starting is asked again by the next load.
+  const bool is_starting =
+      answer ? answer->status == 503 : answer.error().kind == Error::Kind::kUnavailable;
+  next_request_ = is_starting ? std::nullopt : std::optional(context_.clock.now() + kVersionPause);
+  is_asking_ = false;
+  answered_.notify_all();
+  co_return Result<>();
+}
+
+void VersionFinder::adopt(engines::EngineVersion version) {
+  if (std::exchange(version_, version) == version) return;
+  if (version > traits_.versions.newest) {
+    context_.log.warning(
+        "The engine is newer than the rules for its adapters, so it decides what they would refuse",
+        {{"version", version.text()}, {"rules", traits_.versions.newest.text()}});
+  } else {
+    context_.log.info("Adapters are checked by the rules of the engine's version",
+                      {{"version", version.text()}});
+  }
+  on_change_(version);
+}
+
+}  // namespace dynamod::engine

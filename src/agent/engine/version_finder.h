@@ -1,0 +1,50 @@
+// Asks an engine for its version, which selects the rules for its adapters.
+#pragma once
+
+#include <functional>
+#include <optional>
+
+#include "agent/engine/engine_http.h"
+#include "base/broadcast.h"
+#include "base/context.h"
+#include "base/task_group.h"
+#include "protocol/engines/engine_traits.h"
+
+namespace dynamod::engine {
+
+// A load waits at most this long for the engine's answer.
+inline constexpr Duration kVersionLimit = std::chrono::seconds(3);
+// The least time between two requests to a running engine, which may be replaced by another.
+inline constexpr Duration kVersionPause = std::chrono::minutes(1);
+
+class VersionFinder {
+ public:
+  using Listener = std::function<void(engines::EngineVersion)>;
+
+  // `transport` outlives the object. `kind` has a version route. `on_change` is called with the
+  // first version and each other one.
+  VersionFinder(const Context& context, http::Transport& transport, Url engine,
+                engines::EngineKind kind, Listener on_change);
+
+  // Call before each load. Starts a request if one is due, and waits for it unless an earlier one
+  // has reached the engine.
+  Task<> refresh();
+
+  Task<> stop() { return tasks_.stop(); }
+
+ private:
+  Async<> ask();
+  void adopt(engines::EngineVersion version);
+
+  Context context_;
+  EngineHttp http_;
+  const engines::EngineTraits& traits_;
+  Listener on_change_;
+  std::optional<engines::EngineVersion> version_;
+  std::optional<SteadyTime> next_request_;  // empty until a request has reached the engine
+  bool is_asking_ = false;
+  Broadcast answered_;
+  TaskGroup tasks_;
+};
+
+}  // namespace dynamod::engine

@@ -1,0 +1,19 @@
+// Settings for parallel and overlapped execution with which an engine cannot load adapters at run
+// time, or only within limits. Pure.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "protocol/engines/command_line.h"
+
+namespace dynamod::controllers::graph {
+
+// Why the engine would no longer start after injection, with the remedy. Returns "" unless that is
+// certain, which needs an image whose tag is a known version.
+[[nodiscard]] std::string startup_conflict(const engines::CommandLine& line);
+
+// That conflict, also if it is only possible, and all other restrictions. One sentence each.
+[[nodiscard]] std::vector<std::string> parallel_warnings(const engines::CommandLine& line);
+
+}  // namespace dynamod::controllers::graph

@@ -1,0 +1,146 @@
+// Looks at the program first, and at the image only if that says nothing.
+#include "install/engine_evidence.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <initializer_list>
+
+#include "base/document/json_fields.h"
+#include "controllers/graph/injection/parallel_settings.h"
+#include "controllers/graph/render/agent_sidecar.h"
+#include "protocol/engines/command_line.h"
+
+namespace dynamod::install {
+
+namespace {
+
+namespace graph = controllers::graph;
+using Names = std::initializer_list<std::string_view>;
+
+bool is_one_of(std::string_view word, Names names) {
+  return std::ranges::find(names, word) != names.end();
+}
+
+bool contains_one_of(std::string_view word, Names parts) {
+  return std::ranges::any_of(parts, [word](std::string_view part) { return word.contains(part); });
+}
+
+std::string_view last_component(std::string_view path) {
+  return path.substr(path.rfind('/') + 1);
+}
+
+bool is_interpreter(std::string_view word) {
+  const std::string_view name = last_component(word);
+  return name.starts_with("python") || is_one_of(name, {"sh", "bash", "env", "exec", "tini"});
+}
+
+bool names_other_role(std::string_view name) {
+  return contains_one_of(name, {"router", "gateway", "exporter", "operator", "controller", "bench",
+                                "run_batch", "lmcache_server", "lmcache.", "mooncake", "mini_lb",
+                                "dynamo.frontend", "dynamo.planner"});
+}
+
+bool is_tool(std::string_view name) {
+  return is_one_of(name, {"sleep", "tail", "ray", "lmcache", "hf", "huggingface-cli", "jupyter"});
+}
+
+// Whether the first argument goes to the image's entrypoint, and is no program itself.
+bool uses_entrypoint(const json::object& container) {
+  if (!array_in(container, "command").empty()) return false;
+  const std::vector<std::string> words = graph::words_of(container);
+  if (words.empty()) return true;
+  const std::string& first = words.front();
+  return !is_interpreter(first) && !is_tool(first) && !first.ends_with(".sh") &&
+         !first.ends_with(".py") && !first.starts_with("lmcache_");
+}
+
+// A shell may start the engine after another program.
+bool has_several_commands(const json::object& container) {
+  return std::ranges::any_of(Names{"command", "args"}, [&container](std::string_view list) {
+    return std::ranges::any_of(texts_in(container, list), [](const std::string& text) {
+      return text.find_first_of(";&\n") < text.find_last_not_of(" \n;");
+    });
+  });
+}
+
+bool runs_other_program(const json::object& container, const engines::CommandLine& line) {
+  const std::vector<std::string> words = graph::words_of(container);
+  if (line.launcher == engines::Launcher::kServe) return false;
+  if (line.launcher != engines::Launcher::kUnnamed) {
+    const auto is_module = [](const std::string& word) {
+      return word.starts_with("vllm.") || word.starts_with("sglang.") ||
+             word.starts_with("dynamo.");
+    };
+    const auto module = std::ranges::find_if(words, is_module);
+    return module != words.end() && names_other_role(*module);
+  }
+  if (uses_entrypoint(container)) {
+    const std::string_view image = last_component(text_in(container, "image"));
+    return names_other_role(image.substr(0, image.find(':')));
+  }
+  const auto program = std::ranges::find_if(words, [](const std::string& word) {
+    return !is_interpreter(word) && !word.starts_with('-');
+  });
+  if (program == words.end() || has_several_commands(container)) return false;
+  const std::string_view name = last_component(*program);
+  if (name == "vllm" && program + 1 != words.end())
+    return is_one_of(*(program + 1), {"bench", "chat", "complete", "run-batch", "collect-env"});
+  return is_tool(name) || (names_other_role(name) && !name.ends_with(".sh"));
+}
+
+bool has_accelerator(const json::object& container) {
+  return std::ranges::any_of(object_at(container, "resources.limits"), [](const auto& limit) {
+    return limit.key().contains('/');  // an extended resource, such as nvidia.com/gpu
+  });
+}
+
+// The reader takes the first argument of an entrypoint for the model, which may be a program.
+const engines::OptionValue* model_option(const json::object& container,
+                                         const engines::CommandLine& line) {
+  const engines::OptionValue* model = line.options.find(engines::Option::kModel);
+  if (model == nullptr || model->position != 0) return model;
+  return uses_entrypoint(container) && !model->word.is("serve") ? model : nullptr;
+}
+
+// vLLM takes a list, of which the reader keeps the first element.
+std::vector<std::string> served_names(const json::object& container,
+                                      const engines::CommandLine& line) {
+  const engines::OptionValue* first = line.options.find(engines::Option::kServedName);
+  if (first == nullptr || !first->word.is_known) return {};
+  std::vector<std::string> names{first->word.text};
+  if (line.form != engines::CommandForm::kDirect) return names;
+  std::vector<std::string> words = texts_in(container, "command");
+  for (const std::string& word : texts_in(container, "args")) words.push_back(word);
+  for (std::size_t i = first->position + 1; i < words.size() && !words[i].starts_with('-'); ++i)
+    names.push_back(words[i]);
+  return names;
+}
+
+Evidence evidence_of(const json::object& container, const engines::CommandLine& line,
+                     std::string_view stated_engine) {
+  const bool is_named = graph::runs_plain_engine(container) || graph::runs_dynamo(container);
+  if (!is_named && stated_engine.empty()) return Evidence::kNone;
+  if (runs_other_program(container, line)) return Evidence::kOtherProgram;
+  const engines::OptionValue* model = model_option(container, line);
+  const bool has_model_flag = model != nullptr && model->position != 0;
+  if (line.launcher != engines::Launcher::kUnnamed || has_model_flag ||
+      (is_named && uses_entrypoint(container)))
+    return Evidence::kEngine;
+  return is_named || has_accelerator(container) ? Evidence::kLikely : Evidence::kAssumed;
+}
+
+}  // namespace
+
+EngineFacts read_engine_facts(const json::object& container, std::string_view stated_engine) {
+  const bool is_sglang = last_component(text_in(container, "image")).contains("sglang") ||
+                         (stated_engine == "sglang" && !graph::runs_plain_engine(container));
+  const engines::CommandLine line = engines::read_command_line(
+      container, is_sglang ? engines::EngineKind::kSglang : engines::EngineKind::kVllm);
+  const engines::OptionValue* model = model_option(container, line);
+  return {.evidence = evidence_of(container, line, stated_engine),
+          .model = model != nullptr && model->word.is_known ? model->word.text : "",
+          .served_names = served_names(container, line),
+          .startup_conflict = graph::startup_conflict(line)};
+}
+
+}  // namespace dynamod::install

@@ -1,0 +1,240 @@
+// Presents a workload's pod template to the graph renderer as a component, so that both ways of
+// injection produce the same pod.
+#include "install/inject_workload.h"
+
+#include <algorithm>
+#include <iterator>
+#include <optional>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "base/document/json_fields.h"
+#include "controllers/graph/injection/agent_auth.h"
+#include "controllers/graph/names.h"
+#include "controllers/graph/render/agent_sidecar.h"
+#include "controllers/graph/render/env.h"
+#include "controllers/graph/render/pod_parts.h"
+#include "install/injection_record.h"
+#include "install/version.h"
+#include "kinds/graph/pod_template.h"
+#include "protocol/engines/engine_traits.h"
+#include "protocol/lora/worker_text.h"
+
+namespace dynamod::install {
+
+namespace {
+
+namespace graph = controllers::graph;
+
+std::string_view name_of(const json::value& container) {
+  return text_in(graph::fields_of(container), "name");
+}
+
+// Null if the pod has none.
+json::object* find_agent(json::object& pod_spec) {
+  json::object* found = nullptr;
+  graph::for_each_container(pod_spec, [&found](json::object& container) {
+    if (found == nullptr && graph::is_agent_container(container)) found = &container;
+  });
+  return found;
+}
+
+// The agent before this run; empty if there was none.
+struct EarlierAgent {
+  json::object container = {};
+  SettingHashes added = {};  // by injection
+  json::object own = {};     // the rest
+
+  // Empty unless injection has set it.
+  [[nodiscard]] std::optional<std::string> added_variable(std::string_view name) const {
+    if (graph::has_env(array_in(own, "env"), name)) return std::nullopt;
+    return graph::literal_env(array_in(container, "env"), name);
+  }
+};
+
+Result<EarlierAgent> earlier_agent(json::object& workload, std::size_t engine_index) {
+  TRY(const std::optional<InjectionRecord> record, read_record(workload));
+  json::object& spec = make_object(make_object(make_object(workload, "spec"), "template"), "spec");
+  const json::object* agent = find_agent(spec);
+  if (agent == nullptr) return EarlierAgent();
+  const json::object& engine = graph::fields_of(array_in(spec, "containers")[engine_index]);
+  EarlierAgent earlier{*agent, record ? record->added : infer_added(*agent, engine)};
+  earlier.own = without_settings(*agent, earlier.added);
+  return earlier;
+}
+
+// A flag that is left out undoes nothing, so that a second run cannot open an agent by accident.
+InjectOptions with_earlier_settings(InjectOptions options, const json::object& workload,
+                                    const EarlierAgent& earlier) {
+  const auto operator_account = earlier.added_variable(kOperatorAccountVariable);
+  const auto gateway_accounts = earlier.added_variable(kGatewayAccountVariable);
+  options.for_gateway = options.for_gateway || is_behind_gateway(workload);
+  options.agent_auth = options.agent_auth || options.for_gateway || operator_account ||
+                       gateway_accounts || earlier.added_variable("DYNAMOD_AGENT_AUTH");
+  if (!options.operator_account)
+    options.operator_account = operator_account.value_or(std::string(kDefaultOperatorAccount));
+  if (options.gateway_accounts.empty())
+    options.gateway_accounts = {gateway_accounts.value_or(std::string(kDefaultGatewayAccount))};
+  if (options.image.empty()) options.image = text_in(earlier.container, "image");
+  if (options.image.empty()) options.image = cli::default_image();
+  return options;
+}
+
+Result<> check_port_is_free(const json::object& spec) {
+  json::array containers = array_in(spec, "containers");
+  for (const json::value& container : array_in(spec, "initContainers")) {
+    if (text_in(graph::fields_of(container), "restartPolicy") == "Always")
+      containers.push_back(container);
+  }
+  for (const json::value& container : containers) {
+    if (graph::is_agent_container(graph::fields_of(container))) continue;
+    for (const json::value& port : array_in(graph::fields_of(container), "ports")) {
+      const json::object& fields = graph::fields_of(port);
+      if (integer_in(fields, "containerPort") != engines::kSystemPort &&
+          text_in(fields, "name") != "system")
+        continue;
+      return fail(Error::Kind::kInvalid,
+                  fmt::format("container {} has port {} or a port named system, which the agent "
+                              "needs: give it another",
+                              lora::worker_text(name_of(container)), engines::kSystemPort));
+    }
+  }
+  return {};
+}
+
+void label_base_model(json::object& pod_template, const std::string& base_model) {
+  json::object& metadata = make_object(pod_template, "metadata");
+  make_object(metadata, "annotations")[kinds::kBaseModelAnnotation] = base_model;
+  make_object(metadata, "labels")[kinds::kBaseModelHashLabel] = lora::base_model_hash(base_model);
+}
+
+// The annotations of a pod that the graph renderer reads or changes for its engine.
+void copy_engine_annotations(const json::object& from, json::object& to) {
+  for (const std::string_view name :
+       {graph::kEngineLoopback, graph::kScrapePort, graph::kScrapePath}) {
+    if (const json::value* value = value_in(object_at(from, "metadata.annotations"), name))
+      make_object(make_object(to, "metadata"), "annotations")[name] = *value;
+  }
+}
+
+Result<> require_tokens(json::object& spec, const InjectOptions& options,
+                        std::vector<std::string>& warnings) {
+  if (!options.agent_auth) return {};
+  const graph::AgentCallers callers{options.operator_account.value_or(""),
+                                    fmt::format("{}", fmt::join(options.gateway_accounts, ","))};
+  TRY(const std::vector<std::string> kept, graph::require_tokens(spec, callers));
+  for (const std::string& name : kept)
+    warnings.push_back(fmt::format("the agent keeps its own {}: remove it to change it", name));
+  return {};
+}
+
+// The renderer writes arguments only for an agent that has none, so the user's are merged first.
+Result<> add_or_update_agent(json::object& spec, const kinds::ComponentDeploymentSpec& component,
+                             const std::string& image, const EarlierAgent& earlier) {
+  if (json::object* agent = find_agent(spec)) {
+    *agent = earlier.own;
+    if (array_in(earlier.own, "args").size() < array_in(earlier.container, "args").size()) {
+      json::object empty_pod;
+      CHECK_OK(graph::add_agent(empty_pod, component, image));
+      (*agent)["args"] = merge_arguments(array_in(earlier.container, "args"), earlier.added,
+                                         array_in(*find_agent(empty_pod), "args"));
+    }
+  }
+  return graph::add_agent(spec, component, image);
+}
+
+// Returns what the graph renderer reports about its additions; "" if it made them before.
+Result<std::string> inject_pod(json::object& pod_template, std::size_t engine_index,
+                               const InjectOptions& options, const EarlierAgent& earlier,
+                               std::vector<std::string>& warnings) {
+  json::object& spec = make_object(pod_template, "spec");
+  json::array& containers = make_array(spec, "containers");
+  json::object engine = containers[engine_index].get_object();
+  const std::string name(text_in(engine, "name"));
+  engine["name"] = kinds::kMainContainer;
+
+  kinds::ComponentDeploymentSpec component;
+  component.backend_framework = options.engine;
+  component.model_ref = kinds::ModelRef{.name = options.base_model};
+  component.name = name;
+  component.type = kinds::kWorker;
+  graph::set_annotation(component.pod_template, graph::kAgent, "inject");
+  if (options.for_gateway)
+    graph::set_annotation(component.pod_template, kinds::kGatewayAnnotation, "true");
+  copy_engine_annotations(pod_template, component.pod_template.get_object());
+  json::object& view = graph::make_template_spec(component.pod_template);
+  view["containers"] = json::array{std::move(engine)};
+  view["volumes"] = array_in(spec, "volumes");
+  const std::vector<graph::Addition> additions = graph::complete_worker(component, options.engine);
+  warnings = graph::worker_warnings(component, options.engine);
+
+  containers[engine_index] = kinds::main_container(component.pod_template);
+  containers[engine_index].get_object()["name"] = name;
+  spec["volumes"] = array_in(kinds::template_spec(component.pod_template), "volumes");
+  if (options.for_gateway) {
+    json::object& injected = make_array(spec, "containers")[engine_index].get_object();
+    graph::complete_engine_probes(injected, component);
+    graph::prepare_for_gateway(spec, injected, graph::agent_role(component));
+  }
+  CHECK_OK(check_port_is_free(spec));
+  CHECK_OK(add_or_update_agent(spec, component, options.image, earlier));
+  CHECK_OK(require_tokens(spec, options, warnings));
+  copy_engine_annotations(component.pod_template.get_object(), pod_template);
+  label_base_model(pod_template, options.base_model);
+  if (options.for_gateway)
+    make_object(make_object(pod_template, "metadata"), "annotations")
+        .insert_or_assign(kinds::kGatewayAnnotation, "true");
+  if (additions.empty()) return "";
+  const std::string& message = additions.back().message;
+  const std::size_t start = message.find("the container");
+  return start == std::string::npos ? message : message.substr(start);
+}
+
+std::string update_note(const json::object& earlier, const json::object& agent) {
+  std::vector<std::string> changed = changed_settings(earlier, agent);
+  if (changed.empty()) return "updated for its agent";
+  return lora::worker_text(fmt::format("updated the agent's {}", fmt::join(changed, ", ")));
+}
+
+}  // namespace
+
+bool is_behind_gateway(const json::object& workload) {
+  return text_in(object_at(workload, "spec.template.metadata.annotations"),
+                 kinds::kGatewayAnnotation) == "true";
+}
+
+Result<WorkloadReport> inject_workload(json::object& workload, const InjectionTarget& target,
+                                       const InjectOptions& options) {
+  TRY(const EarlierAgent earlier, earlier_agent(workload, target.container));
+  InjectOptions settings = with_earlier_settings(options, workload, earlier);
+  settings.base_model = target.base_model;
+  json::object& pod_template = make_object(make_object(workload, "spec"), "template");
+  const json::value before = pod_template;
+  WorkloadReport report{.is_for_gateway = settings.for_gateway};
+  TRY(report.note, inject_pod(pod_template, target.container, settings, earlier, report.warnings));
+
+  json::object& agent = *find_agent(make_object(pod_template, "spec"));
+  restore_order(agent, earlier.container);
+  if (text_in(agent, "image") != settings.image)
+    report.warnings.emplace_back("the agent keeps its own image: remove it to change it");
+  const json::array& env = array_in(agent, "env");
+  if (graph::literal_env(env, "DYNAMOD_AGENT_AUTH") == "true")
+    report.operator_account = graph::literal_env(env, kOperatorAccountVariable).value_or("");
+  if (equal_json(before, pod_template)) {
+    report.note = "already has the agent";
+  } else if (report.note.empty()) {
+    report.note = update_note(earlier.container, agent);
+  }
+  if (options.base_model.empty())
+    report.note =
+        fmt::format("base model {}; {}", lora::worker_text(target.base_model), report.note);
+
+  InjectionRecord record{.model = target.model};
+  std::ranges::set_difference(setting_hashes(agent), setting_hashes(earlier.own),
+                              std::inserter(record.added, record.added.end()));
+  write_record(workload, record);
+  return report;
+}
+
+}  // namespace dynamod::install

@@ -1,0 +1,35 @@
+// Adds the agent to one workload, or updates the agent that an earlier run added. Pure.
+#pragma once
+
+#include <cstddef>
+#include <string>
+#include <vector>
+
+#include "base/document/json.h"
+#include "base/result.h"
+#include "install/inject.h"
+
+namespace dynamod::install {
+
+struct InjectionTarget {
+  std::size_t container = 0;  // the index of the engine's
+  std::string base_model = {};
+  std::string model = {};  // that the engine loads; "" if that is not known
+};
+
+struct WorkloadReport {
+  std::string note = {};
+  std::vector<std::string> warnings = {};
+  std::string operator_account = {};  // "" unless the agent requires tokens
+  bool is_for_gateway = false;
+};
+
+// `workload` is a Deployment or a StatefulSet. Error kInvalid if its pod cannot take the agent.
+[[nodiscard]] Result<WorkloadReport> inject_workload(json::object& workload,
+                                                     const InjectionTarget& target,
+                                                     const InjectOptions& options);
+
+// Whether an earlier run prepared the workload for a gateway.
+[[nodiscard]] bool is_behind_gateway(const json::object& workload);
+
+}  // namespace dynamod::install

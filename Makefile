@@ -4,7 +4,7 @@ SHELL := /bin/bash
 .DEFAULT_GOAL := help
 .PHONY: help run run-kubernetes install package image image-root test test-all test-up test-kubernetes test-cluster test-packages \
   test-demo test-gateway test-oracles test-sources test-engines test-clients test-openapi test-differential test-kill test-streams fuzz lint format \
-  test-browser test-monitoring test-monitoring-go test-standalone test-sim test-threads test-upgrade \
+  test-browser test-monitoring test-monitoring-go test-standalone test-sim test-threads test-upgrade test-cluster-ipv6 test-cluster-users \
   bench bench-apiserver bench-fetch bench-gateway bench-placement clean configure-dev dev release release-for-tests
 MAKEFLAGS += --no-print-directory
 
@@ -19,7 +19,7 @@ VERSION := $(shell awk '/^project.dynamod VERSION/ { print $$3 }' CMakeLists.txt
 IMAGE := localhost/dynamod:$(VERSION)
 
 help: ## Show this list
-	@sed -n 's/^\([a-z-]*\):.*## /  make \1\t/p' $(MAKEFILE_LIST) | expand -t 26
+	@sed -n 's/^\([a-z0-9-]*\):.*## /  make \1\t/p' $(MAKEFILE_LIST) | expand -t 26
 
 run: configure-dev ## Build dynamod without optimisation and run its demo on this machine (ENGINE=mock, dynamo, vllm, plain-vllm or mocker chooses the engine)
 	@cmake --build $(DEV) --target dynamod
@@ -47,7 +47,7 @@ test: dev ## Build and run the tests that need no cluster (SANITIZE=1 adds ASan 
 test-all: ## Run every suite and lint, go on after a failure, and sum up (needs root, Go 1.26 and 8 GB of memory)
 	@SANITIZE=1 $(PYTHON) tools/run-suites lint test test-up test-browser test-kubernetes test-cluster test-streams test-clients test-differential \
 	  test-oracles test-kill test-openapi test-sources test-gateway test-monitoring test-monitoring-go test-engines test-packages test-demo \
-	  test-standalone test-threads test-upgrade test-sim
+	  test-standalone test-threads test-upgrade test-sim test-cluster-ipv6 test-cluster-users
 
 SEEDS := 200
 test-sim: ## Simulate the operator, the agent and the gateway with SEEDS (200) seeds, on the libraries of the release build
@@ -78,6 +78,12 @@ test-kubernetes: release-for-tests ## Run the tests that need a real Kubernetes 
 test-cluster: image ## Install the Helm chart and the image on a real kubelet and containerd (needs root)
 	@tools/bootstrap kubernetes
 	@tests/e2e/cluster/run
+
+test-cluster-ipv6: ## The same with pods and Services that have only IPv6 addresses
+	@DYNAMOD_CLUSTER_VARIANT=ipv6 $(MAKE) test-cluster
+
+test-cluster-users: ## The same with assigned user IDs and enforced owner references, as on OpenShift
+	@DYNAMOD_CLUSTER_VARIANT=users $(MAKE) test-cluster
 
 test-packages: package image ## Check the packages and the image, and run them in minimal Debian roots (needs root)
 	@tools/bootstrap package-tests

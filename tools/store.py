@@ -6,6 +6,7 @@ The folder's adapter is under each prefix, in a bucket of any name; a prefix is 
 import hashlib
 import json
 import re
+import socket
 import sys
 from datetime import UTC, datetime
 from email.utils import format_datetime
@@ -72,4 +73,5 @@ class Bucket(BaseHTTPRequestHandler):
             self.wfile.write(body)
 
 
+ThreadingHTTPServer.address_family = socket.AF_INET6 if ":" in address else socket.AF_INET
 ThreadingHTTPServer((address, port), Bucket).serve_forever()

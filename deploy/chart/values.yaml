@@ -34,6 +34,11 @@ sourcePolicy:
 # - {namespace: team-a, secrets: [s3-credentials], graphs: [my-fleet], serviceAccounts: [vllm]}
 secretAccess: []
 
+# For clusters whose token keys agents cannot read (docs/platforms.md): lets every ServiceAccount of
+# these namespaces create TokenReviews.
+tokenReview:
+  namespaces: []
+
 # Closes the workers' ports to other pods, for stock Dynamo workers, which cannot check tokens.
 networkPolicy:
   namespaces: []  # Each gets one NetworkPolicy, and must exist.
@@ -68,9 +73,9 @@ priorityClassName: ""
 
 podLabels: {}
 podAnnotations: {}
+# No runAsUser: the image has the user 65532, and OpenShift assigns its own.
 podSecurityContext:
   runAsNonRoot: true
-  runAsUser: 65532
   seccompProfile: {type: RuntimeDefault}
 securityContext:
   allowPrivilegeEscalation: false
@@ -99,6 +104,14 @@ gateway:
   service:
     type: ClusterIP
     port: 8000
+    annotations: {}
+    ipFamilyPolicy: ""  # Empty: PreferDualStack for the type ClusterIP, else the cluster's default.
+  # An HTTPRoute of the Gateway API, whose CRDs must be installed.
+  httpRoute:
+    enabled: false
+    parentRefs: []  # Required: [{name: GATEWAY, namespace: NAMESPACE}].
+    hostnames: []
+    requestTimeout: 0s  # 0s: none, so that long answers are not cut off. Empty: the implementation's.
     annotations: {}
   podDisruptionBudget:
     enabled: true

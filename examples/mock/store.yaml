@@ -23,6 +23,7 @@ data:
     import hashlib
     import json
     import re
+    import socket
     import sys
     from datetime import UTC, datetime
     from email.utils import format_datetime
@@ -89,6 +90,7 @@ data:
                 self.wfile.write(body)
 
 
+    ThreadingHTTPServer.address_family = socket.AF_INET6 if ":" in address else socket.AF_INET
     ThreadingHTTPServer((address, port), Bucket).serve_forever()
 ---
 apiVersion: apps/v1

@@ -4,7 +4,7 @@ dynamod_layer(adapter
   SOURCES
     copies/copy_rules.cc copies/file_server.cc copies/model_record.cc copies/peer_api.cc copies/peer_source.cc
     copies/record_files.cc store_copies.cc
-    store_revisions.cc cache/private_content.cc secrets/secret_cache.cc secrets/source_pool.cc
+    store_revisions.cc cache/private_content.cc cache/sharing.cc secrets/secret_cache.cc secrets/source_pool.cc
     secrets/source_secret.cc secrets/source_setup.cc
     revision.cc store.cc cache/cache.cc cache/cache_room.cc cache/digest.cc cache/disk.cc cache/disk_space.cc
     download/archive.cc download/archive_layout.cc download/block_buffer.cc download/download.cc
@@ -30,6 +30,7 @@ dynamod_layer(adapter
     copies/model_record_test.cc copies/peers_test.cc store_copies_test.cc
     signature/fetch_signature_test.cc verify/integrity_test.cc
     sources/address_range_test.cc sources/confined_tree_test.cc sources/source_guard_test.cc secrets/source_setup_test.cc
+    cache/sharing_test.cc download/layers_test.cc
     revision_test.cc store_test.cc cache/cache_test.cc cache/disk_space_test.cc download/archive_layout_test.cc
     download/archive_test.cc download/block_buffer_test.cc download/stream_count_test.cc
     sources/oci/oci_parsers_test.cc sources/oci/oci_source_test.cc

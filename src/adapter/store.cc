@@ -344,7 +344,7 @@ Async<Fetched> Store::fetch_listed(Job job, Snapshot snapshot, std::shared_ptr<W
 Result<Store::FlightPtr> Store::join_flight(const Job& job, Snapshot snapshot) {
   TRY(const std::uint64_t size_bytes, size_of(snapshot));
   const std::string fingerprint = job.scoped(fingerprint_of(job.parsed, snapshot));
-  const bool unpacks_signature = !job.terms.trust.empty() && snapshot.form == Snapshot::Form::kArchive;
+  const bool unpacks_signature = !job.terms.trust.empty() && snapshot.form != Snapshot::Form::kFiles;
   const std::string key = fmt::format("{} {} {}", fingerprint, job.set->id, unpacks_signature);
   if (const Error* refused = refused_.find(key)) return std::unexpected(*refused);
   FlightPtr& slot = flights_[key];
@@ -539,9 +539,11 @@ Result<Fetched> Store::publish(Flight& flight, const Partial& partial, Arrival a
     TRY(about.files.emplace_back(), keep_small(small, partial.folder()));
     known.emplace(small.file.name, small.bytes);
   }
-  if (flight.snapshot.form == Snapshot::Form::kArchive) {
+  if (flight.snapshot.form != Snapshot::Form::kFiles) {
     SignatureFile signature;
-    TRY(about.files, unpack_layers(partial.folder(), about.files, signature));
+    const Layering layering =
+        flight.snapshot.form == Snapshot::Form::kImage ? Layering::kStacked : Layering::kSideBySide;
+    TRY(about.files, unpack_layers(partial.folder(), about.files, layering, signature));
     if (flight.signature) flight.signature = std::move(signature);
   }
   std::ranges::sort(about.files, {}, &FileDigest::name);

@@ -77,7 +77,7 @@ void add_gateway_flags(CLI::App& command, GatewayFlags& flags) {
            "serve only this base model and its adapters; may be repeated; default: all")
       ->check([](const std::string& name) { return name.empty() ? "the name is empty" : ""; })
       ->default_str("");
-  add_flag(command, "host", flags.host, "address to listen on");
+  add_flag(command, "host", flags.host, "address to listen on; default: all, IPv4 and IPv6");
   add_flag(command, "port", flags.port, "port for clients");
   add_flag(command, "metrics-port", flags.metrics_port, "port of /metrics, /livez and /readyz");
   add_frontend_flag(command, options.frontend);

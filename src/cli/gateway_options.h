@@ -17,7 +17,7 @@ namespace dynamod::cli {
 struct GatewayFlags {
   gateway::GatewayOptions options = {};
   client::KubeConfigChoice cluster = {};
-  std::string host = "0.0.0.0";
+  std::string host;  // "" is every IPv4 and IPv6 address
   std::uint16_t port = 8000;
   std::uint16_t metrics_port = 8080;
   unsigned threads = 0;  // 0: by the cores

@@ -177,7 +177,9 @@ Result<> run_operator(const OperatorOptions& options, const Env& env) {
                 "--agent-auth needs --service-account, the name of the operator's ServiceAccount");
   Doors doors(options, env);
   TRY(doors.faults, make_kill_faults(env.get("DYNAMOD_FAULTS")));
-  return run_to_end(doors, run_all(&doors, &options));
+  OperatorOptions completed = options;
+  completed.has_ipv6_pods = env.get("KUBERNETES_SERVICE_HOST").contains(':');
+  return run_to_end(doors, run_all(&doors, &completed));
 }
 
 }  // namespace dynamod::cli

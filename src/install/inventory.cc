@@ -28,6 +28,9 @@ namespace {
 constexpr std::string_view kRbac = "rbac.authorization.k8s.io";
 constexpr kube::ResourceType kClusterBindings{kRbac, "v1", "clusterrolebindings",
                                               "ClusterRoleBinding", false};
+constexpr kube::ResourceType kClusterRoles{kRbac, "v1", "clusterroles", "ClusterRole", false};
+constexpr kube::ResourceType kHttpRoutes{"gateway.networking.k8s.io", "v1", "httproutes",
+                                         "HTTPRoute"};
 constexpr kube::ResourceType kBudgets{"policy", "v1", "poddisruptionbudgets",
                                       "PodDisruptionBudget"};
 constexpr kube::ResourceType kPolicyMaps{"", "v1", "configmaps", "ConfigMap"};
@@ -38,7 +41,7 @@ constexpr std::array kOperatorTypes{
     kube::kDeployments,
     kClusterBindings,
     kube::ResourceType{kRbac, "v1", "rolebindings", "RoleBinding"},
-    kube::ResourceType{kRbac, "v1", "clusterroles", "ClusterRole", false},
+    kClusterRoles,
     kube::ResourceType{kRbac, "v1", "roles", "Role"},
     kube::ResourceType{"", "v1", "serviceaccounts", "ServiceAccount"},
     kube::kValidatingWebhooks,
@@ -156,10 +159,11 @@ class Survey {
     for (const kube::ResourceType& type : kOperatorTypes) {
       if (type.namespaced) CO_CHECK(co_await add_chart_objects(type, query));
     }
-    co_return co_await add_chart_objects(kBudgets, query);
+    CO_CHECK(co_await add_chart_objects(kBudgets, query));
+    co_return co_await add_if_permitted(kHttpRoutes, query);
   }
 
-  // The NetworkPolicies and the permissions on Secrets.
+  // The NetworkPolicies and the permissions on Secrets and TokenReviews.
   Async<> find_worker_access() {
     const client::ListQuery query{
         .ns = installation_.served_ns,
@@ -167,7 +171,16 @@ class Survey {
                           installation_.ns};
     for (const kube::ResourceType& type : kWorkerAccessTypes)
       CO_CHECK(co_await add_chart_objects(type, query));
-    co_return Result<>();
+    if (!installation_.served_ns.empty()) co_return Result<>();
+    CO_CHECK(co_await add_chart_objects(kClusterBindings, query));
+    co_return co_await add_chart_objects(kClusterRoles, query);
+  }
+
+  // A user who may not list such objects has not installed any.
+  Async<> add_if_permitted(kube::ResourceType type, client::ListQuery query) {
+    const Result<> added =
+        co_await add_matching(type, std::move(query), &inventory_.operator_objects);
+    co_return !added && added.error().kind == Error::Kind::kForbidden ? Result<>() : added;
   }
 
   // Removing an installation that is no Helm release needs no permission for the chart's kinds.

@@ -20,7 +20,6 @@ namespace dynamod::cli {
 namespace {
 
 constexpr std::string_view kRbacGroup = "rbac.authorization.k8s.io";
-constexpr std::int64_t kNonRootUser = 65532;  // "nonroot" of the usual minimal base images
 // A clean stop takes up to 10 s: calls end, the last status is written, the Lease is released.
 constexpr std::int32_t kStopSeconds = 15;
 constexpr std::string_view kPolicyDirectory = "/dynamod/source-policy";
@@ -166,7 +165,8 @@ json::value mutating_configuration(const ManifestOptions& options) {
 
 json::array operator_args(const ManifestOptions& options) {
   const bool everywhere = options.scope == InstallScope::kCluster;
-  json::array args{"operator", "--leader-elect",
+  json::array args{"operator",
+                   "--leader-elect",
                    fmt::format("--metrics-bind-address=:{}", kMetricsPort),
                    fmt::format("--health-probe-bind-address=:{}", kHealthPort),
                    fmt::format("--agent-image={}", options.image),
@@ -242,7 +242,6 @@ json::value deployment(const ManifestOptions& options) {
       {"terminationGracePeriodSeconds", kStopSeconds},
       {"securityContext",
        json::object{{"runAsNonRoot", true},
-                    {"runAsUser", kNonRootUser},
                     {"seccompProfile", json::object{{"type", "RuntimeDefault"}}}}},
       {"containers", json::array{operator_container(options)}}};
   if (!options.source_policy.empty()) mount_source_policy(pod_spec);

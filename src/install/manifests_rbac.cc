@@ -78,18 +78,16 @@ json::array graph_rules() {
   using Adapter = kinds::DynamoGraphDeploymentScalingAdapter;
   // "finalizers" is asked of whoever names an owner that has to wait for what it owns.
   json::array rules = {
-      rule(Graph::kType, "status", {"patch"}),
-      rule(Graph::kType, "finalizers", {"update"}),
+      rule(Graph::kType, "status", {"patch"}), rule(Graph::kType, "finalizers", {"update"}),
       rule(Component::kType, {"create", "patch", "delete"}),
-      rule(Component::kType, "status", {"patch"}),
-      rule(Component::kType, "finalizers", {"update"}),
-      rule(Adapter::kType, {"create", "delete"}),
-      rule(Adapter::kType, "status", {"patch"}),
+      rule(Component::kType, "status", {"patch"}), rule(Component::kType, "finalizers", {"update"}),
+      rule(Adapter::kType, {"create", "delete"}), rule(Adapter::kType, "status", {"patch"}),
       rule(graph::kDeployments, {"get", "list", "watch", "create", "patch", "delete"}),
       rule(graph::kIngresses, {"get", "list", "watch", "create", "patch", "delete"}),
-      rule(graph::kServiceAccounts, {"get", "list", "watch", "create", "patch"}),
-      rule(graph::kRoles, {"get", "list", "watch", "create", "patch"}),
-      rule(graph::kRoleBindings, {"get", "list", "watch", "create", "patch"}),
+      // OwnerReferencesPermissionEnforcement requires "delete" to add an owner to a shared object.
+      rule(graph::kServiceAccounts, {"get", "list", "watch", "create", "patch", "delete"}),
+      rule(graph::kRoles, {"get", "list", "watch", "create", "patch", "delete"}),
+      rule(graph::kRoleBindings, {"get", "list", "watch", "create", "patch", "delete"}),
       rule(graph::kClaims, {"get", "create", "patch"})};
   // Those of discovery are among them.
   for (const graph::AccountRule& given : graph::planner_rules()) {

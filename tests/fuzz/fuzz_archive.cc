@@ -29,7 +29,11 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const auto file = adapter::DiskFile::create(archive);
   DYN_ASSERT(file && file->write(0, {reinterpret_cast<const char*>(data), size}));
   adapter::SignatureFile signature;
-  const auto files = adapter::unpack_adapter(archive, into, kLimit, &signature);
+  // As an image, it is two equal layers, so that its whiteouts have something to delete.
+  const bool is_image = size % 2 == 1;
+  const std::vector<adapter::Archive> archives(is_image ? 2 : 1, {archive, kLimit});
+  const auto layering = is_image ? adapter::Layering::kStacked : adapter::Layering::kSideBySide;
+  const auto files = adapter::unpack_archives(archives, layering, into, &signature);
   if (!files) return 0;
   DYN_ASSERT(signature.bytes.size() == signature.size_bytes);
   std::uint64_t bytes = 0;

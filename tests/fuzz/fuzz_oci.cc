@@ -16,13 +16,16 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const std::string_view text(reinterpret_cast<const char*>(data), size);
   if (const auto manifest = parse_oci_manifest(text)) {
     DYN_ASSERT(manifest->child_digest.empty() || lora::is_content_digest(manifest->child_digest));
-    const auto snapshot = select_layers("place", manifest->layers);
+    const auto select = manifest->is_image ? image_layers : select_layers;
+    const auto snapshot = select("place", manifest->layers);
     DYN_ASSERT(!snapshot || !snapshot->files.empty());
     for (const SourceFile& file : snapshot.value_or(Snapshot()).files) {
       DYN_ASSERT(!file.name.contains('/') && !file.name.starts_with('.'));
       DYN_ASSERT(lora::is_content_digest(file.locator));
     }
   }
+  std::vector<OciLayer> kit{{.sha256 = std::string(64, 'a')}};
+  name_kit_layers(kit, text);
   (void)parse_registry_challenge({{"WWW-Authenticate", std::string(text)}});
   if (const auto token = parse_registry_token(text)) {
     DYN_ASSERT(token->header.find_first_of("\r\n") == std::string::npos);

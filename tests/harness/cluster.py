@@ -3,6 +3,7 @@
 There is no scheduler and no kubelet: kubelet.py plays them. Ports are fixed, since the namespace is ours alone.
 """
 
+import ipaddress
 import json
 import shutil
 import ssl
@@ -38,6 +39,8 @@ class ClusterOptions:
     token_file: Path | None = None  # --token-auth-file
     services: str = "10.96.0.0/16"
     accounts: bool = True  # pods run as a ServiceAccount, which a controller makes; test suites of others want it off
+    address: str = GATEWAY  # advertised; of the family of `services`
+    api_server_flags: tuple[str, ...] = ()
 
 
 class Cluster:
@@ -52,7 +55,8 @@ class Cluster:
         self.authority = Authority(folder / "pki")
         self._serving = self.authority.server(
             "apiserver", ["DNS:kubernetes", "DNS:kubernetes.default", "DNS:kubernetes.default.svc", "DNS:localhost",
-                          "IP:127.0.0.1", "IP:10.96.0.1", f"IP:{GATEWAY}"])
+                          "IP:127.0.0.1", "IP:10.96.0.1", f"IP:{options.address}",
+                          f"IP:{ipaddress.ip_network(options.services)[1]}"])
         self._accounts = self.authority.signing_key("service-accounts")
         self.kubeconfig = self.user("admin", "system:masters")
         self.api = Kube(self.url, self.authority.certificate, folder / "pki" / "admin.crt", folder / "pki" / "admin.key")
@@ -90,12 +94,13 @@ class Cluster:
         certificate, key = self._serving
         public, private = self._accounts
         flags = [f"--etcd-servers=http://127.0.0.1:{_ETCD_PORT}", "--bind-address=127.0.0.1", f"--secure-port={_API_PORT}",
-                 f"--advertise-address={GATEWAY}", f"--tls-cert-file={certificate}", f"--tls-private-key-file={key}",
+                 f"--advertise-address={self.options.address}", f"--tls-cert-file={certificate}", f"--tls-private-key-file={key}",
                  f"--client-ca-file={self.authority.certificate}", "--authorization-mode=Node,RBAC",
                  "--service-account-issuer=https://kubernetes.default.svc.cluster.local",
                  f"--service-account-key-file={public}", f"--service-account-signing-key-file={private}",
                  f"--service-cluster-ip-range={self.options.services}", "--profiling=false",
                  "--enable-aggregator-routing=true"]  # webhook Services are called at their endpoints: no kube-proxy
+        flags += self.options.api_server_flags
         if self.options.audit_log:
             policy = self.folder / "audit-policy.json"
             policy.write_text(json.dumps(_AUDIT_POLICY))

@@ -3,6 +3,9 @@ The CRDs are templates because Helm never upgrades a chart's crds/ directory. Th
 helm.sh/resource-policy: keep, and no caBundle: the operator owns that field.
 */}}
 {{- if .Values.crds.install }}
+{{- if not (.Files.Get "definitions/nvidia.com_dynamomodels.yaml") }}
+{{- fail "this copy of the chart has no CRDs in definitions/: use a complete copy, or apply deploy/crds and set crds.install=false" }}
+{{- end }}
 {{- range $path, $_ := .Files.Glob "definitions/*.yaml" }}
 {{- if or (include "dynamod.graphs" $) (hasSuffix "_dynamomodels.yaml" $path) }}
 {{- $crd := $.Files.Get $path | fromYaml }}

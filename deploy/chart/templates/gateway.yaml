@@ -44,9 +44,39 @@ metadata:
   {{- end }}
 spec:
   type: {{ $gateway.service.type }}
+  {{- with $gateway.service.ipFamilyPolicy | default (eq $gateway.service.type "ClusterIP" | ternary "PreferDualStack" "") }}
+  ipFamilyPolicy: {{ . }}
+  {{- end }}
   selector: {{ toJson $selector }}
   ports:
   - {name: {{ empty (or $gateway.tlsSecret (get $flags "--tls-cert-file")) | ternary "http" "https" }}, port: {{ $gateway.service.port }}, targetPort: http, protocol: TCP}
+{{- if ($gateway.httpRoute).enabled }}
+{{- $route := $gateway.httpRoute }}
+{{- if not $route.parentRefs }}
+{{- fail "gateway.httpRoute.parentRefs is empty: name the Gateway, as [{name: GATEWAY, namespace: NAMESPACE}]" }}
+{{- end }}
+---
+apiVersion: gateway.networking.k8s.io/v1
+kind: HTTPRoute
+metadata:
+  {{- toYaml $metadata | nindent 2 }}
+  {{- with $route.annotations }}
+  annotations: {{- toYaml . | nindent 4 }}
+  {{- end }}
+spec:
+  parentRefs: {{ toJson $route.parentRefs }}
+  {{- with $route.hostnames }}
+  hostnames: {{ toJson . }}
+  {{- end }}
+  rules:
+  - matches:
+    - path: {type: PathPrefix, value: /}
+    backendRefs:
+    - {name: dynamod-gateway, port: {{ $gateway.service.port }}}
+    {{- with $route.requestTimeout }}
+    timeouts: {request: {{ quote . }}}
+    {{- end }}
+{{- end }}
 {{- if $gateway.podDisruptionBudget.enabled }}
 ---
 apiVersion: policy/v1
@@ -155,4 +185,6 @@ spec:
         {{- range $index, $name := $gateway.extraSecrets }}
         - {name: secret-{{ $index }}, mountPath: /dynamod/secrets/{{ $name }}, readOnly: true}
         {{- end }}
+{{- else if ((.Values.gateway).httpRoute).enabled }}
+{{- fail "gateway.httpRoute.enabled needs gateway.enabled=true" }}
 {{- end }}

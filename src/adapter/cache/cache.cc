@@ -68,7 +68,9 @@ WallTime changed_at(const std::string& path) {
 Result<> make_read_only(const std::string& folder, const std::vector<FileDigest>& files) {
   for (const FileDigest& file : files) {
     const std::string path = folder + "/" + file.name;
-    if (::chmod(path.c_str(), kReadOnlyFile) != 0) return disk_error("write", path, errno);
+    // In a shared cache, another user may have begun the download.
+    if (::chmod(path.c_str(), kReadOnlyFile) != 0 && errno != EPERM)
+      return disk_error("write", path, errno);
   }
   return {};
 }
@@ -124,7 +126,13 @@ Result<DiskFile> Cache::lock() const {
 
 Result<> Cache::open() {
   for (const char* folder : {"adapters", "about", "sources", "partial", "holds", "trash"}) {
-    CHECK_OK(make_folder(options_.root + "/" + folder));
+    Result<> made = make_folder(options_.root + "/" + folder);
+    if (!made && made.error().kind == Error::Kind::kForbidden) {
+      made.error().message +=
+          ": name another --cache-dir, or run `dynamod cache ls --share DIR` as root and join "
+          "group 65532";
+    }
+    CHECK_OK(made);
   }
   if (options_.agent.empty()) return {};
   CHECK_OK(make_folder(place("holds", options_.agent)));

@@ -51,6 +51,9 @@ struct CacheOptions {
   std::string agent = {};
   // What is another after each start of the machine; "": what Linux says.
   std::string boot = {};
+  // Adapters that no engine holds are removed to keep this much of the volume free. It refuses
+  // none.
+  unsigned keep_free_percent = 0;
 };
 
 // A place for what is being fetched, ours until it is destroyed.
@@ -179,7 +182,7 @@ class Cache {
   [[nodiscard]] Result<> sweep() const;
   [[nodiscard]] Result<> forget_sources() const;
   Result<std::uint64_t> used_bytes();
-  [[nodiscard]] Result<std::int64_t> room_left(std::uint64_t used) const;
+  [[nodiscard]] Result<std::int64_t> room_left(std::uint64_t used, unsigned free_percent) const;
 
   CacheOptions options_;
   std::optional<DiskFile> alive_;

@@ -63,6 +63,15 @@ std::uint64_t bytes_on_disk(const std::string& folder) {
   return bytes;
 }
 
+// Another user's agent may have left a directory that only it can empty. Its holds end anyway.
+Result<> remove_holds(const std::string& folder) {
+  Result<> removed = remove_tree(folder);
+  if (removed || removed.error().kind != Error::Kind::kForbidden) return removed;
+  for (const std::string& name : list_folder(folder).value_or(std::vector<std::string>()))
+    (void)remove_tree(folder + "/" + name);
+  return {};
+}
+
 }  // namespace
 
 Result<std::set<std::string>> Cache::all_held() const {
@@ -186,7 +195,8 @@ Result<bool> Cache::surely_fit(const std::optional<Totals>& totals) const {
   TRY(const DiskSpace disk, disk_space(options_.root));
   const bool is_allowed =
       options_.bytes_max == 0 || totals->used + totals->fetching <= options_.bytes_max;
-  return is_allowed && totals->fetching + reserve_of(disk) <= disk.free_bytes;
+  return is_allowed &&
+         totals->fetching + free_target_of(disk, options_.keep_free_percent) <= disk.free_bytes;
 }
 
 // With what is being fetched. Far quicker than a look for what may be removed.
@@ -195,13 +205,13 @@ Result<bool> Cache::all_fits() {
   if (options_.bytes_max != 0) {
     TRY(used, used_bytes());
   }
-  TRY(const std::int64_t room, room_left(used));
+  TRY(const std::int64_t room, room_left(used, options_.keep_free_percent));
   return room >= 0;
 }
 
 // How much more fits beside `used` bytes of complete adapters and all that is being fetched; below
 // zero when it is too much now.
-Result<std::int64_t> Cache::room_left(std::uint64_t used) const {
+Result<std::int64_t> Cache::room_left(std::uint64_t used, unsigned free_percent) const {
   TRY(const DiskSpace disk, disk_space(options_.root));
   TRY(const auto partial, partials());
   std::uint64_t needed = 0;   // by those that are being fetched
@@ -212,7 +222,7 @@ Result<std::int64_t> Cache::room_left(std::uint64_t used) const {
     if (need > 0) written += std::min(need, bytes_on_disk(folder));
   }
   const auto room = static_cast<std::int64_t>(disk.free_bytes + written) -
-                    static_cast<std::int64_t>(needed + reserve_of(disk));
+                    static_cast<std::int64_t>(needed + free_target_of(disk, free_percent));
   if (options_.bytes_max == 0) return room;
   return std::min(room, static_cast<std::int64_t>(options_.bytes_max - used - needed));
 }
@@ -235,7 +245,7 @@ Result<> Cache::sweep() const {
     const std::string folder = place("holds", agent);
     if (agent == options_.agent || age_of(folder + "/agent", fresh) < kHoldsLast) continue;
     TRY(const bool lives, is_locked(folder + "/agent"));
-    if (!lives) CHECK_OK(remove_tree(folder));
+    if (!lives) CHECK_OK(remove_holds(folder));
   }
   TRY(const auto trash, digests_in("trash"));
   for (const std::string& digest : trash) CHECK_OK(remove_tree(place("trash", digest)));
@@ -279,11 +289,13 @@ Result<Cache::Removed> Cache::remove_locked(std::uint64_t bytes_wanted) {
   for (const Partial& partial : downloads) broken += partial.bytes();
   const auto wanted = static_cast<std::int64_t>(bytes_wanted);
   Removed removed;
-  TRY(std::int64_t room, room_left(used));
-  while (room < wanted) {
+  for (;;) {
+    TRY(const std::int64_t spare, room_left(used, options_.keep_free_percent));
+    if (spare >= wanted) break;
+    TRY(const std::int64_t room, room_left(used, 0));
     // Nothing is removed for what cannot fit.
     const auto free = static_cast<std::int64_t>(used - held + broken);
-    if (bytes_wanted > 0 && (free == 0 || room + free < wanted)) {
+    if (bytes_wanted > 0 && room + free < wanted) {
       TRY(const DiskSpace disk, disk_space(options_.root));
       return fail(Error::Kind::kTooLarge, no_room_text({.root = options_.root,
                                                         .disk = disk,
@@ -307,7 +319,6 @@ Result<Cache::Removed> Cache::remove_locked(std::uint64_t bytes_wanted) {
       removed.bytes += oldest->bytes;
       adapters.erase(std::next(oldest).base());
     }
-    TRY(room, room_left(used));
   }
   CHECK_OK(forget_sources());
   return removed;

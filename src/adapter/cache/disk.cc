@@ -20,7 +20,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-constexpr unsigned kFileMode = 0644;
+constexpr unsigned kFileMode = 0666;    // less the umask
 constexpr unsigned kFolderMode = 0777;  // less the umask, as the standard library does it
 
 }  // namespace

@@ -34,6 +34,10 @@ std::uint64_t reserve_of(const DiskSpace& disk) {
   return std::min(kReserveBytesMax, disk.size_bytes / kReserveDivisor);
 }
 
+std::uint64_t free_target_of(const DiskSpace& disk, unsigned percent) {
+  return std::max(reserve_of(disk), disk.size_bytes / 100 * percent);
+}
+
 std::string no_room_text(const NoRoom& state) {
   const std::uint64_t reserve = reserve_of(state.disk);
   const bool fits_volume =

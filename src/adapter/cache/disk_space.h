@@ -20,6 +20,9 @@ struct DiskSpace {
 // Kept free for the journal and for other users of the volume: 5 % of it, at most 256 MiB.
 [[nodiscard]] std::uint64_t reserve_of(const DiskSpace& disk);
 
+// The reserve, or `percent` of the volume if that is more.
+[[nodiscard]] std::uint64_t free_target_of(const DiskSpace& disk, unsigned percent);
+
 struct NoRoom {
   std::string root;
   DiskSpace disk;

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <array>
 #include <memory>
+#include <set>
 
 #include <archive.h>
 #include <archive_entry.h>
@@ -110,6 +111,7 @@ Result<::archive_entry*> next_header(Unpacking& from) {
 struct Contents {
   std::vector<ArchiveEntry> entries;
   std::vector<ArchiveEntry> signatures;
+  std::set<std::string> deleted;  // from lower layers, if this is a layer of an image
   bool has_pickle = false;
 };
 
@@ -117,9 +119,9 @@ struct Contents {
 const ArchiveEntry* signature_entry(const Contents& contents,
                                     const std::vector<ArchiveEntry>& selected) {
   const auto config = std::ranges::find(selected, kAdapterConfigFile, &ArchiveEntry::name);
-  // A layer of a ModelPack may hold the signature alone.
-  if (selected.empty() && contents.signatures.size() == 1) return &contents.signatures.front();
-  if (config == selected.end()) return nullptr;
+  // In a ModelPack, the config may be a plain layer.
+  if (config == selected.end())
+    return contents.signatures.size() == 1 ? &contents.signatures.front() : nullptr;
   const ArchiveEntry* found = nullptr;
   for (const ArchiveEntry& entry : contents.signatures) {
     if (entry.directory == config->directory) found = &entry;
@@ -138,8 +140,8 @@ Result<SignatureFile> take_signature(Unpacking& from, std::uint64_t size_bytes) 
 }
 
 // Reads all data too, so that damage and oversize contents are found before anything is written.
-Result<Contents> list_contents(const std::string& archive, std::uint64_t bytes_max) {
-  TRY(Unpacking from, open_archive(archive, bytes_max));
+Result<Contents> list_contents(const Archive& archive, std::size_t layer) {
+  TRY(Unpacking from, open_archive(archive.path, archive.bytes_max));
   Contents contents;
   for (std::size_t index = 0; index < kEntriesMax; ++index) {
     TRY(::archive_entry* const header, next_header(from));
@@ -151,18 +153,66 @@ Result<Contents> list_contents(const std::string& archive, std::uint64_t bytes_m
     const std::uint64_t before = from.bytes;
     CHECK_OK(pass_over(from));
     entry.size_bytes = from.bytes - before;
+    entry.layer = layer;
+    if (entry.directory.size() + entry.name.size() <= 2 * kDirectoryBytesMax) {
+      if (auto target = whiteout_target(entry)) contents.deleted.insert(*std::move(target));
+      if (is_adapter_file(entry.name) || entry.name == kSignatureName)
+        contents.deleted.insert(entry.directory + entry.name);
+    }
     contents.has_pickle = contents.has_pickle || is_pickle_file(entry.name);
     if (is_plain && entry.name == kSignatureName && entry.directory.size() <= kDirectoryBytesMax) {
       contents.signatures.push_back(entry);
     }
     if (!is_plain || !is_adapter_file(entry.name)) continue;
     if (entry.directory.size() > kDirectoryBytesMax) {
-      return invalid(fmt::format("the archive has a path of more than {} bytes: pack the adapter alone",
-                                 kDirectoryBytesMax));
+      return invalid(
+          fmt::format("the archive has a path of more than {} bytes: pack the adapter alone",
+                      kDirectoryBytesMax));
     }
     contents.entries.push_back(std::move(entry));
   }
   return invalid(fmt::format("the archive holds more than {} files", kEntriesMax));
+}
+
+Result<Contents> list_all(const std::vector<Archive>& archives, Layering layering) {
+  Contents all;
+  for (std::size_t layer = 0; layer < archives.size(); ++layer) {
+    TRY(Contents next, list_contents(archives[layer], layer));
+    if (layering == Layering::kStacked) {
+      const auto is_gone = [&](const ArchiveEntry& entry) {
+        return is_deleted(entry, next.deleted);
+      };
+      std::erase_if(all.entries, is_gone);
+      std::erase_if(all.signatures, is_gone);
+    }
+    std::ranges::move(next.entries, std::back_inserter(all.entries));
+    std::ranges::move(next.signatures, std::back_inserter(all.signatures));
+    all.has_pickle = all.has_pickle || next.has_pickle;
+    if (all.entries.size() + all.signatures.size() > kEntriesMax)
+      return invalid(fmt::format("the layers hold more than {} files", kEntriesMax));
+  }
+  return all;
+}
+
+// `wanted` are entries of this archive, in its order.
+Result<std::vector<FileDigest>> extract(const Archive& archive,
+                                        const std::vector<ArchiveEntry>& wanted,
+                                        const std::string& folder, SignatureFile* signature) {
+  TRY(Unpacking from, open_archive(archive.path, archive.bytes_max));
+  std::vector<FileDigest> files;
+  auto next = wanted.begin();
+  for (std::size_t index = 0; next != wanted.end(); ++index) {
+    TRY(::archive_entry* const header, next_header(from));
+    if (header == nullptr) return damaged(from.reader);
+    if (index != next->index) continue;
+    if (next->name == kSignatureName) {
+      TRY(*signature, take_signature(from, next->size_bytes));
+    } else {
+      TRY(files.emplace_back(), take_out(from, next->name, folder));
+    }
+    ++next;
+  }
+  return files;
 }
 
 }  // namespace
@@ -171,31 +221,29 @@ bool is_archive_name(std::string_view path) {
   return std::ranges::any_of(kEndings, [path](auto ending) { return path.ends_with(ending); });
 }
 
-Result<std::vector<FileDigest>> unpack_adapter(const std::string& archive,
-                                               const std::string& folder, std::uint64_t bytes_max,
-                                               SignatureFile* signature) {
-  // Two passes, because the adapter's directory is known only at the end of the archive.
-  TRY(Contents contents, list_contents(archive, bytes_max));
-  TRY(const auto selected, select_adapter(std::move(contents.entries)));
+Result<std::vector<FileDigest>> unpack_archives(const std::vector<Archive>& archives,
+                                                Layering layering, const std::string& folder,
+                                                SignatureFile* signature) {
+  // Two passes, because the adapter's directory is known only at the end of the last archive.
+  TRY(Contents contents, list_all(archives, layering));
+  const auto select = layering == Layering::kStacked ? select_image_adapter : select_adapter;
+  TRY(std::vector<ArchiveEntry> selected, select(std::move(contents.entries)));
   const bool has_weights =
       std::ranges::find(selected, kWeightsFile, &ArchiveEntry::name) != selected.end();
   if (contents.has_pickle && !has_weights) return refuse_pickle("the archive");
-  for (const ArchiveEntry& entry : selected) CHECK_OK(check_file_size(entry.name, entry.size_bytes));
+  for (const ArchiveEntry& entry : selected)
+    CHECK_OK(check_file_size(entry.name, entry.size_bytes));
+  if (const ArchiveEntry* entry = signature_entry(contents, selected);
+      entry != nullptr && signature != nullptr)
+    selected.push_back(*entry);
+  std::ranges::sort(selected, {}, &ArchiveEntry::index);
 
-  TRY(Unpacking from, open_archive(archive, bytes_max));
   std::vector<FileDigest> files;
-  const ArchiveEntry* unread = signature == nullptr ? nullptr : signature_entry(contents, selected);
-  for (std::size_t index = 0; files.size() < selected.size() || unread != nullptr; ++index) {
-    TRY(::archive_entry* const header, next_header(from));
-    if (header == nullptr) return damaged(from.reader);
-    if (unread != nullptr && index == unread->index) {
-      TRY(*signature, take_signature(from, unread->size_bytes));
-      unread = nullptr;
-    }
-    if (files.size() == selected.size()) continue;
-    const ArchiveEntry& wanted = selected[files.size()];
-    if (index != wanted.index) continue;
-    TRY(files.emplace_back(), take_out(from, wanted.name, folder));
+  for (std::size_t layer = 0; layer < archives.size(); ++layer) {
+    std::vector<ArchiveEntry> wanted = selected;
+    std::erase_if(wanted, [layer](const ArchiveEntry& entry) { return entry.layer != layer; });
+    TRY(std::vector<FileDigest> taken, extract(archives[layer], wanted, folder, signature));
+    std::ranges::move(taken, std::back_inserter(files));
   }
   return files;
 }

@@ -41,6 +41,28 @@ std::vector<std::string> outermost_adapters(const std::vector<ArchiveEntry>& ent
   return outermost;
 }
 
+Result<std::vector<ArchiveEntry>> select_directory(std::vector<ArchiveEntry> entries) {
+  const std::vector<std::string> adapters = outermost_adapters(entries);
+  if (adapters.size() > 1) {
+    return fail(Error::Kind::kInvalid,
+                fmt::format("the archive holds {} adapters, in {}: pack the one to serve alone",
+                            adapters.size(), names_text(adapters)));
+  }
+  std::erase_if(entries, [&](const ArchiveEntry& entry) {
+    return adapters.empty() || entry.directory != adapters.front();
+  });
+  std::map<std::string, ArchiveEntry> last;
+  for (const ArchiveEntry& entry : entries) {
+    const auto earlier = last.find(entry.name);
+    if (earlier != last.end() && earlier->second.layer != entry.layer)
+      return refuse_repeated_file(entry.name);
+    last[entry.name] = entry;
+  }
+  std::erase_if(
+      entries, [&](const ArchiveEntry& entry) { return entry.index != last.at(entry.name).index; });
+  return entries;
+}
+
 }  // namespace
 
 ArchiveEntry entry_at(std::size_t index, std::string_view path) {
@@ -58,20 +80,37 @@ Result<std::vector<ArchiveEntry>> select_adapter(std::vector<ArchiveEntry> entri
   for (const ArchiveEntry& entry : entries) names.insert(entry.name);
   if (names.size() == entries.size()) return entries;
 
-  const std::vector<std::string> adapters = outermost_adapters(entries);
-  if (adapters.size() > 1) {
-    return fail(Error::Kind::kInvalid,
-                fmt::format("the archive holds {} adapters, in {}: pack the one to serve alone",
-                            adapters.size(), names_text(adapters)));
+  return select_directory(std::move(entries));
+}
+
+Result<std::vector<ArchiveEntry>> select_image_adapter(std::vector<ArchiveEntry> entries) {
+  TRY(entries, select_directory(std::move(entries)));
+  if (!entries.empty()) return entries;
+  return fail(Error::Kind::kInvalid,
+              "the container image has no adapter_config.json: copy the adapter's files into it");
+}
+
+std::optional<std::string> whiteout_target(const ArchiveEntry& entry) {
+  constexpr std::string_view kWhiteout = ".wh.";
+  if (entry.name == ".wh..wh..opq") return entry.directory;
+  if (!entry.name.starts_with(kWhiteout) || entry.name == kWhiteout) return std::nullopt;
+  return entry.directory + entry.name.substr(kWhiteout.size());
+}
+
+bool is_deleted(const ArchiveEntry& entry, const std::set<std::string>& targets) {
+  const std::string& directory = entry.directory;
+  for (std::size_t end = directory.find('/'); end != std::string::npos;
+       end = directory.find('/', end + 1)) {
+    if (targets.contains(directory.substr(0, end)) ||
+        targets.contains(directory.substr(0, end + 1)))
+      return true;
   }
-  std::erase_if(entries, [&](const ArchiveEntry& entry) {
-    return adapters.empty() || entry.directory != adapters.front();
-  });
-  std::map<std::string, std::size_t> last;
-  for (const ArchiveEntry& entry : entries) last[entry.name] = entry.index;
-  std::erase_if(entries,
-                [&](const ArchiveEntry& entry) { return entry.index != last.at(entry.name); });
-  return entries;
+  return targets.contains("") || targets.contains(directory + entry.name);
+}
+
+std::unexpected<Error> refuse_repeated_file(std::string_view name) {
+  return fail(Error::Kind::kInvalid,
+              fmt::format("two layers have {}: push one adapter alone", name));
 }
 
 }  // namespace dynamod::adapter

@@ -3,6 +3,8 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -17,6 +19,7 @@ struct ArchiveEntry {
   std::string directory = {};  // "" or "a/b/", without "." and empty segments
   std::string name = {};
   std::uint64_t size_bytes = 0;
+  std::size_t layer = 0;  // which of several archives has it
 };
 
 [[nodiscard]] ArchiveEntry entry_at(std::size_t index, std::string_view path);
@@ -24,7 +27,19 @@ struct ArchiveEntry {
 // Returns the adapter's entries in archive order, each name once. If no name repeats, those are all
 // entries. Otherwise they are the entries of the outermost directory with an adapter_config.json,
 // where checkpoint-N counts only if there is no other; of a repeated path the last is used, as tar
-// does. Error kInvalid, with the directories, if several qualify.
+// does. Error kInvalid, with the directories, if several qualify, or if two layers have one file.
 [[nodiscard]] Result<std::vector<ArchiveEntry>> select_adapter(std::vector<ArchiveEntry> entries);
+// The same for a container image, whose other directories may have files of any name. Error
+// kInvalid also if it has no adapter.
+[[nodiscard]] Result<std::vector<ArchiveEntry>> select_image_adapter(
+    std::vector<ArchiveEntry> entries);
+
+// What an entry of an image's layer deletes from the layers below: a path, or with a final "/" the
+// contents of a directory. Nothing unless the entry is a whiteout.
+[[nodiscard]] std::optional<std::string> whiteout_target(const ArchiveEntry& entry);
+// Whether one of `targets` deletes the entry.
+[[nodiscard]] bool is_deleted(const ArchiveEntry& entry, const std::set<std::string>& targets);
+
+[[nodiscard]] std::unexpected<Error> refuse_repeated_file(std::string_view name);
 
 }  // namespace dynamod::adapter

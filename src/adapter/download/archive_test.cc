@@ -16,7 +16,8 @@ class UnpackAdapterTest : public ::testing::Test {
  protected:
   Result<std::vector<FileDigest>> unpack(const std::string& entries, std::uint64_t bytes_max) {
     write_text(folder.path() + "/a.tar", entries + std::string(1024, '\0'));
-    return unpack_adapter(folder.path() + "/a.tar", folder.path(), bytes_max);
+    return unpack_archives({{folder.path() + "/a.tar", bytes_max}}, Layering::kSideBySide,
+                           folder.path());
   }
 
   TemporaryFolder folder;

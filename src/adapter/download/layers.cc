@@ -4,10 +4,9 @@
 #include <algorithm>
 #include <utility>
 
-#include <fmt/format.h>
-
 #include "adapter/cache/disk.h"
 #include "adapter/download/archive.h"
+#include "adapter/download/archive_layout.h"
 #include "adapter/sources/source.h"
 
 namespace dynamod::adapter {
@@ -18,42 +17,42 @@ namespace {
 constexpr std::uint64_t kLayerGrowthMax = 10;
 constexpr std::uint64_t kLayerSpareBytes = std::uint64_t{64} << 20;
 
-Result<std::vector<FileDigest>> unpack_layer(const std::string& folder, const FileDigest& layer,
-                                             SignatureFile& signature) {
-  const std::string path = folder + "/" + layer.name;
-  std::vector<FileDigest> files;
-  if (layer.name == kSignatureName) {
-    signature = {.size_bytes = layer.size};
-    if (layer.size <= kSignatureBytesMax) {
-      TRY(signature.bytes, read_small(path, kSignatureBytesMax));
-    }
-  } else if (is_archive_name(layer.name)) {
-    const std::uint64_t limit = layer.size * kLayerGrowthMax + kLayerSpareBytes;
-    TRY(files, unpack_adapter(path, folder, limit, &signature));
-  } else {
-    return std::vector{layer};
+Result<SignatureFile> take_signature_layer(const std::string& path, std::uint64_t size_bytes) {
+  SignatureFile signature{.size_bytes = size_bytes};
+  if (size_bytes <= kSignatureBytesMax) {
+    TRY(signature.bytes, read_small(path, kSignatureBytesMax));
   }
   CHECK_OK(remove_tree(path));
-  return files;
+  return signature;
 }
 
 }  // namespace
 
 Result<std::vector<FileDigest>> unpack_layers(const std::string& folder,
                                               const std::vector<FileDigest>& layers,
-                                              SignatureFile& signature) {
+                                              Layering layering, SignatureFile& signature) {
   std::vector<FileDigest> files;
+  std::vector<Archive> archives;
   for (const FileDigest& layer : layers) {
-    TRY(std::vector<FileDigest> unpacked, unpack_layer(folder, layer, signature));
-    for (FileDigest& file : unpacked) {
-      // One has overwritten the other, so a digest would not describe what is on disk.
-      if (std::ranges::find(files, file.name, &FileDigest::name) != files.end()) {
-        return fail(Error::Kind::kInvalid,
-                    fmt::format("two layers have {}: push one adapter alone", file.name));
-      }
-      files.push_back(std::move(file));
+    const std::string path = folder + "/" + layer.name;
+    if (layer.name == kSignatureName) {
+      TRY(signature, take_signature_layer(path, layer.size));
+    } else if (is_archive_name(layer.name)) {
+      archives.push_back({path, layer.size * kLayerGrowthMax + kLayerSpareBytes});
+    } else {
+      files.push_back(layer);
     }
   }
+  std::ranges::sort(archives, {}, &Archive::path);
+  SignatureFile* const unread = signature.size_bytes == 0 ? &signature : nullptr;
+  TRY(std::vector<FileDigest> unpacked, unpack_archives(archives, layering, folder, unread));
+  for (FileDigest& file : unpacked) {
+    // One has overwritten the other, so a digest would not describe what is on disk.
+    if (std::ranges::find(files, file.name, &FileDigest::name) != files.end())
+      return refuse_repeated_file(file.name);
+    files.push_back(std::move(file));
+  }
+  for (const Archive& archive : archives) CHECK_OK(remove_tree(archive.path));
   return files;
 }
 

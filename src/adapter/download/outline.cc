@@ -42,7 +42,7 @@ Async<std::optional<AdapterOutline>> download_outline(RemoteFile remote, Snapsho
     return file.name == kWeightsFile && file.ranges == SourceFile::Ranges::kNo &&
            file.size > kFirstReadBytes;
   };
-  if (snapshot.form == Snapshot::Form::kArchive ||
+  if (snapshot.form != Snapshot::Form::kFiles ||
       std::ranges::any_of(snapshot.files, needs_whole_download)) {
     co_return std::nullopt;
   }

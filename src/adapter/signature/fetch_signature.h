@@ -1,5 +1,5 @@
 // Downloads the signature that lies beside an adapter's files. For the one inside an archive, see
-// unpack_adapter().
+// unpack_archives().
 #pragma once
 
 #include "adapter/download/range_reader.h"

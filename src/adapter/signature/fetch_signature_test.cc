@@ -124,7 +124,8 @@ TEST(ArchiveSignature, IsTheOneBesideTheConfig) {
     const TemporaryFolder folder;
     write_text(folder.path() + "/a.tar", entries + std::string(1024, '\0'));
     SignatureFile signature;
-    const auto files = unpack_adapter(folder.path() + "/a.tar", folder.path(), 9 << 20, &signature);
+    const auto files = unpack_archives({{folder.path() + "/a.tar", 9 << 20}}, Layering::kSideBySide,
+                                       folder.path(), &signature);
     EXPECT_EQ(files.value().size(), 1U);
     EXPECT_EQ(signature, expected);
     EXPECT_THAT(*list_folder(folder.path()),

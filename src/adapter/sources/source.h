@@ -46,6 +46,7 @@ struct Snapshot {
   enum class Form : std::uint8_t {
     kFiles,
     kArchive,  // one or more archives, and any plain files beside them (download/layers.h)
+    kImage,    // the layers of a container image, whose names sort from the lowest to the top
   };
 
   Form form = Form::kFiles;
@@ -105,8 +106,8 @@ class Source {
       lora::SourceUri uri, std::optional<SourceFile> listed);
 };
 
-// `error` of a fetch of `uri`, as users see it: escaped, and with the form to write instead if `uri`
-// looks like a browser's URL or another tool's spelling.
+// `error` of a fetch of `uri`, as users see it: escaped, and with the form to write instead if
+// `uri` looks like a browser's URL or another tool's spelling.
 [[nodiscard]] Error explain_fetch_error(Error error, std::string_view uri);
 
 // "a, b and 3 more", or "nothing".

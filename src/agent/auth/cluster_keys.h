@@ -30,6 +30,8 @@ class ClusterKeys {
     Files& files;
     Offload& offload;
     std::function<Async<json::value>()> fetch;  // GET kKeySetPath, with a deadline
+    // IssuerKeys::fetch(), with the last result of `fetch`.
+    std::function<Async<json::value>(json::value)> fetch_issuer;
   };
 
   // `path` is the file of the stored keys.
@@ -55,11 +57,14 @@ class ClusterKeys {
 
   Async<> run();
   Async<> fetch();
+  Async<> store(json::value published, json::value issued);
   Result<> adopt(std::string text);
 
   Services services_;
   std::string path_;
-  std::string text_;  // of `keys_`, as it is stored
+  std::string text_;       // of `keys_`, as it is stored
+  json::value published_;  // the API server's key set; null without one
+  json::value issued_;     // the issuer's
   jwt::KeySet keys_;
   std::uint64_t generation_ = 0;
   State state_ = State::kFetching;

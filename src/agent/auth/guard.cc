@@ -21,6 +21,11 @@ int status_of(Denial::Cause cause) {
   return cause == kWrongAccount || cause == kForbiddenRoute ? 403 : 401;
 }
 
+bool lacks_key(const std::expected<Identity, Denial>& identity) {
+  return !identity && (identity.error().cause == Denial::Cause::kUnknownKey ||
+                       identity.error().cause == Denial::Cause::kNoKeys);
+}
+
 CounterMetric denials(Metrics& metrics, std::string_view cause) {
   return metrics.counter("dynamod_agent_denied_total", "Requests that --agent-auth refused.",
                          {{"cause", std::string(cause)}});
@@ -64,8 +69,13 @@ class Guard::Stream final : public http::Body {
   std::unique_ptr<http::Body> updates_;
 };
 
-Guard::Guard(Context context, ClusterKeys& keys, http::Handler& next, GuardOptions options)
-    : context_(std::move(context)), keys_(keys), next_(next), options_(std::move(options)) {
+Guard::Guard(Context context, ClusterKeys& keys, TokenReviewer& reviewer, http::Handler& next,
+             GuardOptions options)
+    : context_(std::move(context)),
+      keys_(keys),
+      reviewer_(reviewer),
+      next_(next),
+      options_(std::move(options)) {
   for (const std::string_view cause : Denial::kWords) denials(context_.metrics, cause);
 }
 
@@ -86,11 +96,7 @@ Async<http::Response> Guard::handle_with_token(http::Request request, Route rout
                                                std::string token) {
   if (token.empty()) co_return refuse(missing_token(options_.accounts), request);
   Verified identity = verify(token);
-  if (!identity && (identity.error().cause == Denial::Cause::kUnknownKey ||
-                    identity.error().cause == Denial::Cause::kNoKeys)) {
-    co_await keys_.refresh();
-    identity = verify(token);
-  }
+  if (lacks_key(identity)) identity = co_await verify_unknown_key(token);
   if (!identity) co_return refuse(identity.error(), request);
   if (!is_permitted(route, identity->caller, options_.direct)) {
     co_return refuse(forbidden_route(identity->caller), request);
@@ -114,6 +120,18 @@ Guard::Verified Guard::verify(const std::string& token) {
   TRY(const Identity identity, identify(token, keys_.keys(), options_.accounts, now));
   cached_.put(std::move(digest), identity);
   return identity;
+}
+
+Task<Guard::Verified> Guard::verify_unknown_key(std::string token) {
+  // Where reviews are needed, a fetch would mostly wait for an issuer that cannot be reached.
+  if (!reviewer_.is_working()) co_await keys_.refresh();
+  if (lacks_key(verify(token))) co_await reviewer_.wait_for_turn();
+  Verified identity = verify(token);  // the previous review may have been of this token
+  if (!lacks_key(identity)) co_return identity;
+  const std::optional<Identity> reviewed = co_await reviewer_.review(token, options_.accounts);
+  if (!reviewed) co_return identity;
+  cached_.put(sha256(token), *reviewed);
+  co_return *reviewed;
 }
 
 http::Response Guard::refuse(const Denial& denial, const http::Request& request) {

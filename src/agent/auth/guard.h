@@ -9,6 +9,7 @@
 
 #include "agent/auth/cluster_keys.h"
 #include "agent/auth/identity.h"
+#include "agent/auth/token_review.h"
 #include "base/lru_map.h"
 #include "http/handler.h"
 
@@ -26,8 +27,9 @@ struct GuardOptions {
 
 class Guard final : public http::Handler {
  public:
-  // `keys` and `next` outlive the guard, and the guard outlives its responses.
-  Guard(Context context, ClusterKeys& keys, http::Handler& next, GuardOptions options);
+  // `keys`, `reviewer` and `next` outlive the guard, and the guard outlives its responses.
+  Guard(Context context, ClusterKeys& keys, TokenReviewer& reviewer, http::Handler& next,
+        GuardOptions options);
 
   // A refusal has placement::kDeniedHeader and the body of a failed load. A holdings stream ends
   // with an error when its token is no longer valid; other answers are not cut off.
@@ -39,11 +41,13 @@ class Guard final : public http::Handler {
   using Verified = std::expected<Identity, Denial>;
 
   Verified verify(const std::string& token);
+  Task<Verified> verify_unknown_key(std::string token);
   Async<http::Response> handle_with_token(http::Request request, Route route, std::string token);
   http::Response refuse(const Denial& denial, const http::Request& request);
 
   Context context_;
   ClusterKeys& keys_;
+  TokenReviewer& reviewer_;
   http::Handler& next_;
   GuardOptions options_;
   LruMap<std::string, Identity> cached_{kCachedTokensMax};  // by the token's SHA-256

@@ -1,8 +1,10 @@
 // The guard in front of a whole agent, with keys from a scripted API server.
 #include "agent/auth/guard.h"
 
+#include "agent/auth/issuer_keys.h"
 #include "agent/auth/token_fixture.h"
 #include "agent/demand/demand_fixture.h"
+#include "base/document/json_fields.h"
 #include "kube/client/client_fakes.h"
 #include "protocol/placement/agent_token.h"
 
@@ -23,6 +25,30 @@ class UnreadableBody final : public http::Body {
   }
 };
 
+// Serves documents by URL, and records the requests.
+class IssuerWeb final : public http::Transport {
+ public:
+  Async<http::Response> send(Url peer, http::Request request,
+                             http::SendOptions /*options*/) override {
+    EXPECT_FALSE(request.headers.find("Authorization"));
+    asked.push_back(peer.text());
+    const auto found = documents.find(peer.text());
+    if (found == documents.end()) co_return http::text_response(503, "");
+    co_return http::json_response(200, encode_json(found->second));
+  }
+
+  void publish(const std::string& issuer, const jwt::TestSigner& signer) {
+    documents[issuer + std::string(kDiscoveryPath)] =
+        json::object{{"issuer", issuer}, {"jwks_uri", issuer + "/keys"}};
+    documents[issuer + "/keys"] = key_set_of(signer);
+  }
+
+  std::map<std::string, json::value> documents;
+  std::vector<std::string> asked;
+};
+
+constexpr const char* kIssuer = "https://oidc.test/id/a";
+
 class GuardTest : public DemandTest, public http::Handler {
  protected:
   GuardTest() { restart_guard(); }
@@ -40,9 +66,14 @@ class GuardTest : public DemandTest, public http::Handler {
   void restart_guard() {
     if (keys_) loop.await(keys_->stop());
     const Context context{loop.executor(), loop, loop.rng(), guard_log_, guard_metrics_};
-    keys_.emplace(ClusterKeys::Services{context, key_files_, loop, [this] { return fetch(); }},
-                  "/keys");
-    guard_.emplace(context, *keys_, *this, GuardOptions{team_accounts()});
+    const auto fetch_issuer = [this](json::value published) {
+      return issuer_keys_.fetch(std::move(published));
+    };
+    keys_.emplace(
+        ClusterKeys::Services{context, key_files_, loop, [this] { return fetch(); }, fetch_issuer},
+        "/keys");
+    reviewer_.emplace(context, [this](std::string body) { return review(std::move(body)); });
+    guard_.emplace(context, *keys_, *reviewer_, *this, GuardOptions{team_accounts()});
     keys_->start();
   }
 
@@ -82,6 +113,12 @@ class GuardTest : public DemandTest, public http::Handler {
   jwt::TestSigner signer_{"first"};
   bool is_api_down_ = false;
   int fetches_ = 0;
+  std::optional<Result<json::value>> published_;  // instead of the signer's key
+  std::string issuer_ = kIssuer;
+  bool has_own_token_ = true;
+  IssuerWeb web_;
+  Result<json::value> review_answer_ = decode_json(R"({"status":{"error":"invalid"}})");
+  std::vector<std::string> reviews_;
   client::MapFiles key_files_;
   std::vector<std::string> guard_lines_;
   Metrics guard_metrics_;
@@ -91,8 +128,23 @@ class GuardTest : public DemandTest, public http::Handler {
     ++fetches_;
     co_await loop.sleep_for(10ms);
     if (is_api_down_) co_return fail(Error::Kind::kUnavailable, "connection refused");
-    co_return key_set_of(signer_);
+    co_return published_.value_or(key_set_of(signer_));
   }
+
+  Async<json::value> discovery() { co_return json::value(json::object{{"issuer", issuer_}}); }
+
+  Async<std::string> own_token() {
+    co_return has_own_token_ ? signer_.sign(json::object{{"iss", issuer_}}) : std::string();
+  }
+
+  Async<json::value> review(std::string body) {
+    reviews_.push_back(std::move(body));
+    co_await loop.sleep_for(10ms);
+    co_return review_answer_;
+  }
+
+  IssuerKeys issuer_keys_{{[this] { return discovery(); }, [this] { return own_token(); }, web_}};
+  std::optional<TokenReviewer> reviewer_;
 
   Log guard_log_{loop, LogLevel::kDebug,
                  [this](std::string_view line) { guard_lines_.emplace_back(line); }};
@@ -183,6 +235,81 @@ TEST_F(GuardTest, WithoutKeysEveryTokenIsRefusedUntilTheApiServerAnswers) {
   is_api_down_ = false;
   loop.run_for(kKeyFetchPause + 1s);
   EXPECT_EQ(try_list(token_of("system:operator")), "200");
+}
+
+TEST_F(GuardTest, KeysThatOnlyTheIssuerHasServeAlsoThroughItsOutageAndARestart) {
+  for (const bool has_own_token : {true, false}) {
+    has_own_token_ = has_own_token;
+    key_files_.contents.clear();
+    published_ = key_set_of(jwt::TestSigner("legacy"));
+    web_.publish(kIssuer, signer_);
+    restart_guard();
+    EXPECT_EQ(try_list(token_of("system:operator")), "200");
+    web_.documents.clear();
+    restart_guard();
+    loop.run_for(2 * kKeyRefreshPeriod);
+    EXPECT_EQ(try_list(token_of("system:operator")), "200");
+  }
+  EXPECT_THAT(reviews_, IsEmpty());
+}
+
+TEST_F(GuardTest, NoIssuerIsAskedIfTheApiServerHasTheSigningKey) {
+  const jwt::TestSigner other("other");
+  web_.publish(kIssuer, other);
+  json::object claims = claims_of("system:operator", loop.wall());
+  claims["iss"] = kIssuer;
+  loop.run_for(1min);
+  EXPECT_EQ(try_list(other.sign(claims)), "401 unknown_key");
+  EXPECT_THAT(web_.asked, IsEmpty());
+}
+
+TEST_F(GuardTest, AnIssuerCountsOnlyWithItsOwnNameAndOverHttps) {
+  published_ = fail(Error::Kind::kNotFound, "HTTP 404");
+  for (const auto& [field, value] :
+       {std::pair("issuer", "https://other.test"), std::pair("jwks_uri", "http://oidc.test/k")}) {
+    web_.publish(kIssuer, signer_);
+    web_.documents["http://oidc.test/k"] = key_set_of(signer_);
+    web_.documents[kIssuer + std::string(kDiscoveryPath)].as_object()[field] = value;
+    restart_guard();
+    EXPECT_EQ(try_list(token_of("system:operator")), "503 no_keys") << field;
+  }
+}
+
+Result<json::value> review_of(const std::string& account, const std::string& audience) {
+  return decode_json(R"({"status":{"authenticated":true,"audiences":[")" + audience +
+                     R"("],"user":{"username":"system:serviceaccount:)" + account + "\"}}}");
+}
+
+TEST_F(GuardTest, WithoutAnyKeysOneReviewConfirmsATokenUntilItExpires) {
+  published_ = fail(Error::Kind::kNotFound, "HTTP 404");
+  issuer_ = "rke";
+  review_answer_ = review_of("system:operator", "dynamod.dev/agent/team");
+  restart_guard();
+  const std::string token = token_of("system:operator");
+  EXPECT_EQ(try_list(token), "200");
+  loop.run_for(9min);
+  EXPECT_EQ(try_list(token), "200");
+  loop.run_for(3min);
+  EXPECT_EQ(try_list(token), "503 no_keys");
+  EXPECT_EQ(try_list(token_of("team:default")), "503 no_keys");
+  EXPECT_THAT(reviews_, ElementsAre(HasSubstr(R"("audiences":["dynamod.dev/agent/team"])")));
+  EXPECT_LE(fetches_, 6);
+  EXPECT_THAT(guard_lines_, ::testing::Contains(HasSubstr("no keys at an https URL")));
+}
+
+TEST_F(GuardTest, AReviewMustConfirmTheAccountAndTheAudience) {
+  const std::string token =
+      jwt::TestSigner("unknown").sign(claims_of("system:operator", loop.wall()));
+  const Result<json::value> answers[] = {review_of("team:default", "dynamod.dev/agent/team"),
+                                         review_of("system:operator", "api"), json::value(7),
+                                         fail(Error::Kind::kForbidden, "forbidden")};
+  for (const Result<json::value>& answer : answers) {
+    review_answer_ = answer;
+    EXPECT_EQ(try_list(token), "401 unknown_key");
+    EXPECT_EQ(try_list(token), "401 unknown_key");  // within the pause
+    loop.run_for(kFailedReviewPause);
+  }
+  EXPECT_EQ(reviews_.size(), std::size(answers));
 }
 
 TEST_F(GuardTest, ADrainWaitsForRequestsButStopsNoLoad) {

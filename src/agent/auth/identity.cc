@@ -42,14 +42,15 @@ std::expected<json::value, Denial> signed_claims(std::string_view token, const j
   if (header.is_null()) return denied(Cause::kInvalidToken, "the token is not a JSON Web Token");
   if (keys.empty()) {
     return denied(Cause::kNoKeys,
-                  "the agent has not yet read the cluster's keys from /openid/v1/jwks; its log "
-                  "says why");
+                  "the agent has no keys from the cluster's /openid/v1/jwks or its issuer, and no "
+                  "TokenReview confirmed the token; its log says why");
   }
   const auto key = keys.find(string_at(header, "kid"));
   if (key == keys.end()) {
     return denied(
         Cause::kUnknownKey,
-        "the token is signed with a key that the cluster's /openid/v1/jwks does not list");
+        "the token is signed with a key that the cluster's /openid/v1/jwks does not list, and "
+        "neither its issuer nor a TokenReview confirmed it; the agent's log says why");
   }
   if (!jwt::is_signed(key->second.get(), *parts, header)) {
     return denied(Cause::kInvalidToken, "the token's signature is invalid");
@@ -101,7 +102,11 @@ Result<> validate(const TrustedAccounts& accounts) {
 std::expected<Identity, Denial> identify(std::string_view token, const jwt::KeySet& keys,
                                          const TrustedAccounts& accounts, WallTime now) {
   TRY(const json::value document, signed_claims(token, keys));
-  const json::object& claims = document.get_object();
+  return identify_claims(document.get_object(), accounts, now);
+}
+
+std::expected<Identity, Denial> identify_claims(const json::object& claims,
+                                                const TrustedAccounts& accounts, WallTime now) {
   TRY(const WallTime until, valid_until(claims, now));
   const std::string audience = placement::agent_audience(accounts.name_space);
   const std::string account = account_of(text_in(claims, "sub"));

@@ -61,5 +61,9 @@ struct Identity {
                                                        const jwt::KeySet& keys,
                                                        const TrustedAccounts& accounts,
                                                        WallTime now);
+// The same without the signature, which the caller must have checked in another way.
+[[nodiscard]] std::expected<Identity, Denial> identify_claims(const json::object& claims,
+                                                              const TrustedAccounts& accounts,
+                                                              WallTime now);
 
 }  // namespace dynamod::agent

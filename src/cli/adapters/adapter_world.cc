@@ -1,6 +1,7 @@
 // Doors and sources.
 #include "cli/adapters/adapter_world.h"
 
+#include <algorithm>
 #include <array>
 #include <filesystem>
 #include <initializer_list>
@@ -8,6 +9,7 @@
 
 #include <fmt/format.h>
 
+#include "adapter/cache/sharing.h"
 #include "adapter/secrets/source_setup.h"
 #include "adapter/sources/cloud/azure_source.h"
 #include "adapter/sources/cloud/gcs_source.h"
@@ -15,6 +17,7 @@
 #include "adapter/verify/inspect.h"
 #include "base/system/process_doors.h"
 #include "cli/adapters/store_transport.h"
+#include "protocol/placement/cache_volume.h"
 
 namespace dynamod::cli {
 
@@ -37,9 +40,21 @@ http::CurlOptions options_of(const Env& env, std::initializer_list<const char*> 
   return options;
 }
 
+// The proxy is the cluster's API server, which has a private CA and selects it by the TLS name.
+std::unique_ptr<http::Transport> make_azure_proxy(const Executor& executor, Clock& clock,
+                                                  const Env& env) {
+  if (env.get(adapter::kAzureTokenProxyVariable).empty()) return nullptr;
+  http::CurlOptions options = direct_options();
+  options.tls.authorities_file = env.get("AZURE_KUBERNETES_CA_FILE");
+  options.tls.authorities_pem = env.get("AZURE_KUBERNETES_CA_DATA");
+  options.tls.server_name = env.get("AZURE_KUBERNETES_SNI_NAME");
+  return http::make_curl_transport(executor, clock, std::move(options));
+}
+
 adapter::RegistryServices registry_services_for(AdapterDoors& doors,
                                                 const adapter::SourceSetup& setup) {
-  return {.cloud = {*doors.clock, setup.credentials, *doors.files, setup.hub, *doors.direct},
+  return {.cloud = {*doors.clock, setup.credentials, *doors.files, setup.hub, *doors.direct,
+                    doors.azure_proxy.get()},
           .registry = setup.web,
           .processes = *doors.processes,
           .aws = setup.aws,
@@ -79,7 +94,8 @@ http::CurlOptions web_options(const Env& env) {
 }
 
 http::CurlOptions aws_options(const Env& env, const Files& files) {
-  http::CurlOptions options = options_of(env, {"AWS_CA_BUNDLE", "SSL_CERT_FILE", "REQUESTS_CA_BUNDLE"});
+  http::CurlOptions options =
+      options_of(env, {"AWS_CA_BUNDLE", "SSL_CERT_FILE", "REQUESTS_CA_BUNDLE"});
   const adapter::AwsConfig config(env, adapter::read_aws_files(env, files));
   std::string official = config.get("AWS_CA_BUNDLE", "ca_bundle").value;
   if (official.empty()) official = env.get("REQUESTS_CA_BUNDLE");
@@ -87,7 +103,8 @@ http::CurlOptions aws_options(const Env& env, const Files& files) {
   // botocore's choice differs from that of released versions, so both bundles are trusted.
   const auto released = files.read(options.tls.authorities_file, kBundleBytesMax);
   if (released) {
-    options.tls.authorities_pem = *released + "\n" + files.read(official, kBundleBytesMax).value_or("");
+    options.tls.authorities_pem =
+        *released + "\n" + files.read(official, kBundleBytesMax).value_or("");
   }
   options.tls.authorities_file = std::move(official);
   return options;
@@ -113,14 +130,27 @@ AdapterDoors::AdapterDoors(Executor loop, const Env& process_env, LogLevel level
       hub(make_store_transport(executor, *clock, env, web_options(env))),
       s3(make_store_transport(executor, *clock, env, aws_options(env, *files))),
       direct(http::make_curl_transport(executor, *clock, direct_options())),
-      aws({*clock, env, *files, *s3, *direct, *processes,
-           [this](const std::string& warning) { log.warning("AWS settings", {{"problem", warning}}); }}) {}
+      azure_proxy(make_azure_proxy(executor, *clock, env)),
+      aws({*clock, env, *files, *s3, *direct, *processes, [this](const std::string& warning) {
+             log.warning("AWS settings", {{"problem", warning}});
+           }}) {}
 
 std::string cache_root(const CacheFlags& flags, const Env& env) {
   // Absolute: engines with another working folder read from there.
   return std::filesystem::absolute(flags.dir.empty() ? default_cache_dir(env) : flags.dir)
       .lexically_normal()
       .string();
+}
+
+adapter::CacheOptions prepare_cache(const CacheFlags& flags, const Env& env, std::string agent) {
+  adapter::CacheOptions options{.root = cache_root(flags, env),
+                                .bytes_max = flags.size_bytes,
+                                .agent = std::move(agent),
+                                .keep_free_percent = flags.keep_free_percent};
+  if (const std::uint64_t size = placement::cache_size_within(flags.storage_limit_bytes); size > 0)
+    options.bytes_max = options.bytes_max == 0 ? size : std::min(options.bytes_max, size);
+  adapter::follow_cache_permissions(options.root);
+  return options;
 }
 
 adapter::Sources make_sources(AdapterDoors& doors,

@@ -31,10 +31,11 @@ struct AdapterDoors {
   std::unique_ptr<Offload> offload;
   Log log;
   std::unique_ptr<Processes> processes;
-  std::unique_ptr<http::CurlTransport> web;     // by the environment's proxy
-  std::unique_ptr<http::Transport> hub;         // the same, and by HTTP_PROXY
-  std::unique_ptr<http::Transport> s3;          // as `hub`, with AWS's authorities; STS too
-  std::unique_ptr<http::CurlTransport> direct;  // what is on this machine
+  std::unique_ptr<http::CurlTransport> web;      // by the environment's proxy
+  std::unique_ptr<http::Transport> hub;          // the same, and by HTTP_PROXY
+  std::unique_ptr<http::Transport> s3;           // as `hub`, with AWS's authorities; STS too
+  std::unique_ptr<http::CurlTransport> direct;   // what is on this machine
+  std::unique_ptr<http::Transport> azure_proxy;  // AKS's token proxy; null without one
   adapter::AwsIdentity aws;
 };
 
@@ -46,6 +47,10 @@ struct AdapterDoors {
 [[nodiscard]] http::CurlOptions direct_options();
 
 [[nodiscard]] std::string cache_root(const CacheFlags& flags, const Env& env);
+// The options of a cache that this process writes. Blocking: it also adapts the umask to a shared
+// directory (adapter/cache/sharing.h).
+[[nodiscard]] adapter::CacheOptions prepare_cache(const CacheFlags& flags, const Env& env,
+                                                  std::string agent = "");
 
 // Every scheme that there is, with the process's own credentials. `doors` outlive them.
 [[nodiscard]] adapter::Sources make_sources(AdapterDoors& doors,

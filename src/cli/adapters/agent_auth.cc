@@ -4,8 +4,19 @@
 #include <utility>
 
 #include "base/text/ascii.h"
+#include "cli/adapters/adapter_world.h"
 
 namespace dynamod::cli {
+
+namespace {
+
+Async<std::string> bearer_token(std::shared_ptr<client::Credentials> credentials) {
+  constexpr std::string_view kBearer = "Bearer ";
+  CO_TRY(const std::string header, co_await credentials->authorization());
+  co_return header.starts_with(kBearer) ? header.substr(kBearer.size()) : std::string();
+}
+
+}  // namespace
 
 std::string read_peer_token(const Files& files, const AgentAuthFlags& flags) {
   constexpr std::size_t kPeerTokenBytesMax = std::size_t{16} << 10;  // real ones have about 1 kB
@@ -42,15 +53,34 @@ Async<> AgentAuth::start(std::string keys_path) {
   if (flags_.engine == "mock" && !flags_.versioned_names) {
     options.direct = agent::DirectInference::kOpen;
   }
-  const auto fetch = [api = cluster->client] {
-    return api->call({.method = "GET", .target = std::string(agent::kKeySetPath)});
+  build_verifiers(*cluster, std::move(keys_path));
+  keys_->start();
+  guard_.emplace(services_.context(), *keys_, *reviewer_, files_, std::move(options));
+  co_return Result<>();
+}
+
+void AgentAuth::build_verifiers(const AgentCluster::Connection& cluster, std::string keys_path) {
+  client::KubeClient* const api = cluster.client;
+  const auto getter = [api](std::string_view path) {
+    return [api, path] { return api->call({.method = "GET", .target = std::string(path)}); };
+  };
+  issuer_transport_ =
+      http::make_curl_transport(services_.executor, services_.clock, web_options(services_.env));
+  const auto own_token = [credentials = cluster.credentials] { return bearer_token(credentials); };
+  issuer_.emplace(
+      agent::IssuerKeys::Services{getter(agent::kDiscoveryPath), own_token, *issuer_transport_});
+  const auto fetch_issuer = [this](json::value published) {
+    return issuer_->fetch(std::move(published));
   };
   keys_.emplace(
-      agent::ClusterKeys::Services{services_.context(), services_.files, services_.offload, fetch},
+      agent::ClusterKeys::Services{services_.context(), services_.files, services_.offload,
+                                   getter(agent::kKeySetPath), fetch_issuer},
       std::move(keys_path));
-  keys_->start();
-  guard_.emplace(services_.context(), *keys_, files_, std::move(options));
-  co_return Result<>();
+  reviewer_.emplace(services_.context(), [api](std::string body) {
+    return api->call({.method = "POST",
+                      .target = std::string(agent::kTokenReviewPath),
+                      .body = std::move(body)});
+  });
 }
 
 Task<> AgentAuth::stop() {

@@ -1,4 +1,4 @@
-// Builds the guard of --agent-auth, with keys from the agent's API server.
+// Builds the guard of --agent-auth, with keys from the agent's cluster.
 #pragma once
 
 #include <optional>
@@ -6,6 +6,7 @@
 
 #include "adapter/copies/file_server.h"
 #include "agent/auth/guard.h"
+#include "agent/auth/issuer_keys.h"
 #include "cli/adapters/agent_cluster.h"
 
 namespace dynamod::cli {
@@ -36,10 +37,15 @@ class AgentAuth final : public http::Handler {
   [[nodiscard]] Async<http::Response> handle(http::Request request) override;
 
  private:
+  void build_verifiers(const AgentCluster::Connection& cluster, std::string keys_path);
+
   Services services_;
   const AgentFlags& flags_;
   AgentCluster cluster_;
   adapter::FileServer files_;
+  std::unique_ptr<http::Transport> issuer_transport_;
+  std::optional<agent::IssuerKeys> issuer_;
+  std::optional<agent::TokenReviewer> reviewer_;
   std::optional<agent::ClusterKeys> keys_;
   std::optional<agent::Guard> guard_;
 };

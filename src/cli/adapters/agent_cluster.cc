@@ -24,11 +24,12 @@ Async<AgentCluster::Connection> AgentCluster::connect() {
     if (!client_) {
       if (flags_.name_space.empty()) flags_.name_space = env_.get("POD_NAMESPACE");
       if (flags_.name_space.empty()) flags_.name_space = access.default_namespace;
+      credentials_ = access.credentials;
       transport_ = http::make_curl_transport(executor_, clock_, client::curl_options(access));
       client_ = std::make_unique<client::KubeClient>(*transport_, clock_, access);
     }
   }
-  co_return Connection{client_.get(), flags_.name_space};
+  co_return Connection{client_.get(), flags_.name_space, credentials_};
 }
 
 Async<client::ClusterAccess> AgentCluster::find_access() {

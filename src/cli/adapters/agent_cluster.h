@@ -20,6 +20,7 @@ class AgentCluster {
   struct Connection {
     client::KubeClient* client = nullptr;  // valid while the AgentCluster lives
     std::string name_space;                // the agent's
+    std::shared_ptr<client::Credentials> credentials;
   };
 
   // `clock` and `env` outlive the object.
@@ -36,6 +37,7 @@ class AgentCluster {
   Clock& clock_;
   const Env& env_;
   AgentClusterFlags flags_;
+  std::shared_ptr<client::Credentials> credentials_;
   std::unique_ptr<Files> files_;
   std::unique_ptr<Processes> processes_;
   std::unique_ptr<http::CurlTransport> transport_;

@@ -59,7 +59,9 @@ std::string agent_name(const AgentFlags& flags) {
   if (name.empty()) {
     std::array<char, 256> host{};
     if (gethostname(host.data(), host.size() - 1) != 0) host[0] = '\0';
-    name = fmt::format("{}-{}-{}", host.data(), flags.host, flags.port);
+    // Released agents stored their holds and journal under the IPv4 wildcard.
+    name = fmt::format("{}-{}-{}", host.data(), flags.host.empty() ? "0.0.0.0" : flags.host,
+                       flags.port);
   }
   for (char& c : name) {
     if (c == '/' || c == '\0') c = '_';
@@ -116,7 +118,8 @@ Result<std::unique_ptr<engine::Engine>> make_driver(const AgentFlags& flags, Age
   const EngineKind kind = engines::find_engine(flags.engine)->kind;
   if (kind == EngineKind::kMock) {
     return std::make_unique<engine::MockEngine>(
-        *doors.clock, engine::MockOptions{flags.slots, flags.mock_load_time, flags.mock_token_rate});
+        *doors.clock,
+        engine::MockOptions{flags.slots, flags.mock_load_time, flags.mock_token_rate});
   }
   auto parsed = parse_url(engine_url(flags));
   if (!parsed) return std::unexpected(std::move(parsed).error().within("--engine-url"));
@@ -187,9 +190,7 @@ class AgentProcess {
         fetching_(fetch_loop_.get_executor(), doors.env, flags.log_level),
         secrets_(fetching_.executor, *fetching_.clock, doors.env, flags.cluster),
         store_(fetching_.services(), make_sources(fetching_, flags.sources),
-               {.cache = {.root = cache_root(flags.cache, doors.env),
-                          .bytes_max = flags.cache.size_bytes,
-                          .agent = agent_name(flags)},
+               {.cache = prepare_cache(flags.cache, doors.env, agent_name(flags)),
                 .expected = {.engine = engine_limits(flags), .base = std::move(base)},
                 .pool = source_pool_options(fetching_, flags.sources, secrets_),
                 .peers = peer_options(fetching_, flags.auth)}),
@@ -199,7 +200,8 @@ class AgentProcess {
         agent_({doors.context(), faults, *storage_, *engine_}, agent_options(flags)),
         handler_({doors.context(), agent_, *engine_, *doors.direct, doors.keyed}, flags,
                  parse_url(engine_url(flags)).value_or(Url())),
-        auth_({doors.context(), *doors.files, *doors.offload, doors.env, store_, handler_.get()}, flags),
+        auth_({doors.context(), *doors.files, *doors.offload, doors.env, store_, handler_.get()},
+              flags),
         server_(doors.executor, *doors.clock, auth_, server_options()),
         fetch_thread_(fetch_loop_) {}
 
@@ -221,7 +223,8 @@ class AgentProcess {
     CO_CHECK(store_.open());
     auto listener = http::make_tcp_listener(doors_.executor, flags_.host, flags_.port);
     if (!listener) {
-      const std::string where = fmt::format("--host {} --port {}", flags_.host, flags_.port);
+      std::string where = fmt::format("--port {}", flags_.port);
+      if (!flags_.host.empty()) where = fmt::format("--host {} {}", flags_.host, where);
       co_return std::unexpected(std::move(listener).error().within(where));
     }
     CO_CHECK(co_await auth_.start(store_.cache().agent_file("token-keys.json")));

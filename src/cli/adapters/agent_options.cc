@@ -69,13 +69,14 @@ void add_list_flag(CLI::App& command, const std::string& flag,
       for (const std::string& item : items) {
         const Result<> added = add(std::string(trimmed(item)));
         if (added) continue;
-        throw CLI::ValidationError(
-            "--" + flag, "\"" + lora::redact_uri(item) + "\" " + added.error().message);
+        throw CLI::ValidationError("--" + flag,
+                                   "\"" + lora::redact_uri(item) + "\" " + added.error().message);
       }
     }
     return true;
   };
-  command.add_option("--" + flag, std::move(set), help + "; may be repeated, or separated by commas")
+  command
+      .add_option("--" + flag, std::move(set), help + "; may be repeated, or separated by commas")
       ->envname(environment_name(flag))
       ->take_all()
       ->type_name("");
@@ -136,6 +137,12 @@ void add_cache_flags(CLI::App& command, CacheFlags& flags) {
   add_flag(command, "cache-size", flags.size_bytes,
            "size limit of the cache, such as 50GB; 0 is limited only by the disk")
       ->transform(bytes_of);
+  add_flag(command, "cache-storage-limit", flags.storage_limit_bytes,
+           "size at which the pod would be evicted; the cache stays 10 % below it; 0 is none")
+      ->transform(bytes_of);
+  add_flag(command, "cache-keep-free", flags.keep_free_percent,
+           "percentage of the volume to keep free by removing adapters that no engine holds")
+      ->check(CLI::Range(0, 100));
 }
 
 void add_agent_flags(CLI::App& command, AgentFlags& flags) {
@@ -155,7 +162,8 @@ void add_agent_flags(CLI::App& command, AgentFlags& flags) {
            "SGLang's admin key; default: --engine-admin-key-file, then SGLANG_ADMIN_API_KEY");
   add_flag(command, "engine-admin-key-file", flags.admin_key.file,
            "file that contains SGLang's admin key; it is read for every request");
-  add_flag(command, "host", flags.host, "address to listen on")->envname("DYN_SYSTEM_HOST");
+  add_flag(command, "host", flags.host, "address to listen on; default: all, IPv4 and IPv6")
+      ->envname("DYN_SYSTEM_HOST");
   add_flag(command, "port", flags.port, "port to listen on")
       ->envname("DYN_SYSTEM_PORT")
       ->check(CLI::Range(1, 65535));

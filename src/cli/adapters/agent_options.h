@@ -22,6 +22,8 @@ namespace dynamod::cli {
 struct CacheFlags {
   std::string dir;               // "" is default_cache_dir()
   std::uint64_t size_bytes = 0;  // 0: as much as the disk has
+  unsigned keep_free_percent = 0;
+  std::uint64_t storage_limit_bytes = 0;  // 0: none
 };
 
 // One of the engine's keys.
@@ -52,14 +54,14 @@ struct AgentFlags {
   KeyFlags admin_key;
   AgentClusterFlags cluster;
   AgentAuthFlags auth;
-  std::string host = "0.0.0.0";
+  std::string host;  // "" is every IPv4 and IPv6 address
   std::uint16_t port = 9090;
   std::string base_model;  // its name
   std::string base_dir;    // its folder or config.json
   bool no_base_search = false;
-  unsigned rank_max = 0;   // 0: not known
-  bool probe = false;      // of every load
-  std::string name;        // among the agents of this cache; "" makes one
+  unsigned rank_max = 0;  // 0: not known
+  bool probe = false;     // of every load
+  std::string name;       // among the agents of this cache; "" makes one
   placement::Slots slots;
   bool versioned_names = false;
   agent::StallLimits stall_limits;

@@ -61,8 +61,7 @@ Async<> run_lane(Work* work) {
 
 Async<> add_all(AdapterDoors* doors, const CacheCommandFlags* flags) {
   Work work{.store = adapter::Store(doors->services(), make_sources(*doors),
-                                    {.cache = {.root = cache_root(flags->cache, doors->env),
-                                               .bytes_max = flags->cache.size_bytes}})};
+                                    {.cache = prepare_cache(flags->cache, doors->env)})};
   CO_CHECK(work.store.open());
   for (const std::string& pattern : flags->uris) {
     auto candidates = co_await work.store.expand(pattern);

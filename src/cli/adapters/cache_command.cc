@@ -4,11 +4,13 @@
 #include <fmt/format.h>
 
 #include "adapter/cache/cache.h"
+#include "adapter/cache/sharing.h"
 #include "base/text/timestamp.h"
 #include "cli/adapters/adapter_argument.h"
 #include "cli/adapters/adapter_world.h"
 #include "cli/adapters/cache_add.h"
 #include "cli/flags.h"
+#include "protocol/placement/cache_volume.h"
 #include "ui/check_report.h"
 #include "ui/console.h"
 
@@ -80,10 +82,16 @@ void add_cache_command_flags(CLI::App& command, CacheCommandFlags& flags) {
     action->callback([&flags, name] { flags.action = name; });
     return action;
   };
-  add("ls", "list cached adapters, most recently used first");
+  add("ls", "list cached adapters, most recently used first")
+      ->add_option("--share", flags.shared_dir,
+                   "as root: first make this directory a cache that group 65532 may write, and "
+                   "list it")
+      ->envname(std::string(placement::kShareCacheVariable))
+      ->type_name("");
   add("add", "fetch adapters before an engine asks for them")
-      ->add_option("uri", flags.uris,
-                   "adapter URIs or local paths; s3://bucket/path/* means all adapters below that path")
+      ->add_option(
+          "uri", flags.uris,
+          "adapter URIs or local paths; s3://bucket/path/* means all adapters below that path")
       ->transform(uri_of_argument)
       ->required();
   add("verify", "check every file against its digest, and remove damaged adapters");
@@ -93,7 +101,12 @@ void add_cache_command_flags(CLI::App& command, CacheCommandFlags& flags) {
 
 Result<> run_cache(const CacheCommandFlags& flags, const Env& env) {
   if (flags.action == "add") return run_cache_add(flags, env);
-  adapter::Cache cache({.root = cache_root(flags.cache, env), .bytes_max = flags.cache.size_bytes});
+  CacheFlags place = flags.cache;
+  if (!flags.shared_dir.empty()) {
+    place.dir = flags.shared_dir;
+    CHECK_OK(adapter::share_cache(cache_root(place, env), placement::kSharedCacheGroup));
+  }
+  adapter::Cache cache(prepare_cache(place, env));
   CHECK_OK(cache.open());
   if (flags.action == "ls") return list(cache);
   if (flags.action == "verify") return verify(cache);

@@ -11,6 +11,7 @@ namespace dynamod::cli {
 struct CacheCommandFlags {
   CacheFlags cache;
   bool all = false;               // of gc
+  std::string shared_dir;         // of ls
   std::vector<std::string> uris;  // of add
   std::string action;             // ls, add, verify or gc
 };

@@ -80,11 +80,9 @@ Async<> check(AdapterDoors* doors, const CheckFlags* flags,
               std::optional<adapter::BaseModel> base) {
   CO_TRY(const adapter::EngineLimits engine, checked_engine(*flags));
   CO_TRY(const lora::SourceTerms terms, checked_terms(*flags, *doors->files));
-  adapter::Store store(
-      doors->services(), make_sources(*doors),
-      {.cache = {.root = cache_root(flags->cache, doors->env),
-                 .bytes_max = flags->cache.size_bytes},
-       .expected = {.engine = engine, .base = std::move(base)}});
+  adapter::Store store(doors->services(), make_sources(*doors),
+                       {.cache = prepare_cache(flags->cache, doors->env),
+                        .expected = {.engine = engine, .base = std::move(base)}});
   CO_CHECK(store.open());
   TaskGroup progress(doors->executor);
   const auto watch = std::make_shared<adapter::Watch>();

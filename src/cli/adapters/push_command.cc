@@ -58,7 +58,7 @@ Async<adapter::PushContent> read_push_content(adapter::Source* source, std::stri
   content.uri.scheme = lora::SourceScheme::kFile;
   content.uri.path = directory;
   CO_TRY(adapter::Snapshot snapshot, co_await source->look(content.uri));
-  if (snapshot.form == adapter::Snapshot::Form::kArchive) {
+  if (snapshot.form != adapter::Snapshot::Form::kFiles) {
     co_return cannot_push(directory + " is an archive: unpack it, and push the directory");
   }
   content.files = std::move(snapshot.files);

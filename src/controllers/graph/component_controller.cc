@@ -21,6 +21,8 @@ namespace {
 using kinds::DynamoComponentDeployment;
 
 constexpr Duration kWaitPeriod = std::chrono::seconds(1);  // for a name that is about to be free
+constexpr kube::ResourceType kSecurityConstraints{
+    "security.openshift.io", "v1", "securitycontextconstraints", "SecurityContextConstraints", false};
 
 const kube::OwnerReference* graph_of(const DynamoComponentDeployment& component) {
   const kube::OwnerReference* owner = component.metadata.controller_owner();
@@ -102,6 +104,17 @@ Async<runtime::Requeue> ComponentController::bring_about(ComponentPtr component)
   co_return tally.waiting ? runtime::Requeue{kWaitPeriod} : again;
 }
 
+// Asked once. A pod template stays until its spec changes, so a failure is not replaced by a guess.
+Async<Platform> ComponentController::find_platform() {
+  if (platform_) co_return *platform_;
+  const Result<bool> has_constraints = co_await services_.client.serves(kSecurityConstraints);
+  if (!has_constraints && has_constraints.error().kind != Error::Kind::kForbidden)
+    co_return std::unexpected(has_constraints.error());
+  platform_ = options_.platform;
+  platform_->assigns_ids = has_constraints.value_or(false);
+  co_return *platform_;
+}
+
 Async<ComponentController::Rendered> ComponentController::render(ComponentPtr component) {
   Rendered result;
   // Those of a graph were checked with it.
@@ -122,9 +135,10 @@ Async<ComponentController::Rendered> ComponentController::render(ComponentPtr co
                     "--service-account: apply the current `dynamod manifests` or chart, then "
                     "restart the graph",
          .is_warning = true});
+  RenderOptions options = options_;
+  CO_TRY(options.platform, co_await find_platform());
   const PodSource source = source_of(*component);
   const ChildPtr live = services_.caches.children.find(kDeployments, component->metadata.key());
-  RenderOptions options = options_;
   const bool pods_stay = live && live->metadata.annotation(kSource) == source.source;
   if (!pods_stay) options.pull_secrets = co_await pull_secrets_.of(component->metadata.ns);
   CO_TRY(result.objects, render_component(completed, options));

@@ -33,6 +33,7 @@ class ComponentController final : public runtime::Reconciler {
 
   [[nodiscard]] bool owner_is_going(const kinds::DynamoComponentDeployment& component) const;
   Async<runtime::Requeue> bring_about(ComponentPtr component);
+  Async<Platform> find_platform();
   Async<Rendered> render(ComponentPtr component);
   Async<> apply_all(ComponentPtr component, Rendered rendered, ComponentOutcome* outcome,
                     Tally* tally);
@@ -44,6 +45,7 @@ class ComponentController final : public runtime::Reconciler {
 
   ReconcilerServices services_;
   RenderOptions options_;  // without what is looked up for each component
+  std::optional<Platform> platform_;
   PullSecrets pull_secrets_;
   StatusWriter<kinds::DynamoComponentDeployment> statuses_;
   std::map<kube::ObjectKey, std::string> told_outdated_;  // of which source

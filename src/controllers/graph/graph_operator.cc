@@ -36,7 +36,8 @@ GraphOperator::GraphOperator(Services services, GraphOperatorOptions options)
           {.infrastructure = std::move(options.infrastructure),
            .ingress = std::move(options.ingress),
            .agent_image = std::move(options.agent_image),
-           .agent_auth = std::move(options.agent_auth)}),
+           .agent_auth = std::move(options.agent_auth),
+           .platform = {.has_ipv6_pods = options.has_ipv6_pods}}),
       adapter_reconciler_(
           {services.context(), services.client, services.events, caches_, applier_}),
       graphs_(services.context(), graph_reconciler_, named("DynamoGraphDeployment", "graph")),

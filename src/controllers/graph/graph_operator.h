@@ -20,6 +20,7 @@ struct GraphOperatorOptions {
   FrontendIngress ingress = {};
   std::string agent_image = {};
   AgentAuthOptions agent_auth = {};
+  bool has_ipv6_pods = false;
 };
 
 class GraphOperator {

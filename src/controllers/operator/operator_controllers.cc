@@ -43,7 +43,8 @@ GraphOperatorOptions graph_options(const OperatorOptions& flags) {
           .infrastructure = render.infrastructure,
           .ingress = render.ingress,
           .agent_image = render.agent_image,
-          .agent_auth = render.agent_auth};
+          .agent_auth = render.agent_auth,
+          .has_ipv6_pods = flags.has_ipv6_pods};
 }
 
 }  // namespace

@@ -1,9 +1,6 @@
 // Asio's sockets and SSL streams behind base::Stream. Asio's own SSL code is compiled here, once.
 #include "http/server/socket_stream.h"
 
-#include <linux/sockios.h>
-#include <sys/ioctl.h>
-
 #include <array>
 #include <utility>
 
@@ -11,6 +8,8 @@
 #include <boost/asio/ssl/impl/src.hpp>
 #include <boost/asio/ssl/stream.hpp>
 #include <boost/asio/write.hpp>
+#include <linux/sockios.h>
+#include <sys/ioctl.h>
 
 #include "base/text/url.h"
 #include "http/openssl.h"
@@ -173,7 +172,11 @@ bool has_unacknowledged_bytes(Stream& stream) {
 }
 
 std::string to_text(const net::ip::tcp::endpoint& endpoint) {
-  return join_host_port(endpoint.address().to_string(), endpoint.port());
+  net::ip::address address = endpoint.address();
+  // A dual-stack listener sees an IPv4 peer as ::ffff:a.b.c.d.
+  if (address.is_v6() && address.to_v6().is_v4_mapped())
+    address = net::ip::make_address_v4(net::ip::v4_mapped, address.to_v6());
+  return join_host_port(address.to_string(), endpoint.port());
 }
 
 }  // namespace dynamod::http

@@ -6,13 +6,37 @@
 
 namespace dynamod::engines {
 
+namespace {
+
+EnvironmentMap adopted_proxy_variables(const EnvironmentMap& environment) {
+  EnvironmentMap adopted;
+  for (const std::string_view name : kProxyVariables) {
+    if (environment.contains(std::string(name))) return {};
+    const auto found = environment.find(std::string(kEngineVariablePrefix).append(name));
+    if (found != environment.end() && !found->second.empty()) adopted.emplace(name, found->second);
+  }
+  if (adopted.empty()) return {};
+  // An engine calls nothing in the cluster, so its own exceptions may lack these.
+  std::string exceptions = adopted.contains("no_proxy") ? adopted["no_proxy"] : adopted["NO_PROXY"];
+  if (exceptions == "*") return {};
+  exceptions += exceptions.empty() ? "" : ",";
+  exceptions += "localhost,127.0.0.1,::1,.svc,.cluster.local";
+  if (const auto api = environment.find("KUBERNETES_SERVICE_HOST"); api != environment.end())
+    exceptions += "," + api->second;
+  adopted["no_proxy"] = exceptions;
+  adopted["NO_PROXY"] = exceptions;
+  return adopted;
+}
+
+}  // namespace
+
 EnvironmentMap adopted_engine_variables(const EnvironmentMap& environment) {
   using Names = std::initializer_list<std::string_view>;
   const auto has_any = [&environment](Names names) {
     return std::ranges::any_of(
         names, [&](std::string_view name) { return environment.contains(std::string(name)); });
   };
-  EnvironmentMap adopted;
+  EnvironmentMap adopted = adopted_proxy_variables(environment);
   const auto adopt = [&](Names group) {
     if (has_any(group)) return;
     for (const std::string_view name : group) {

@@ -1,6 +1,6 @@
 // The engine's environment as an injected agent sees it. Injection copies the engine's `envFrom`
-// and its Hugging Face settings under a prefix, so that none of them can replace a setting of the
-// agent. The agent then adopts the few variables that it needs.
+// and its Hugging Face and proxy settings under a prefix, so that none of them can replace a
+// setting of the agent. The agent then adopts the few variables that it needs.
 #pragma once
 
 #include <array>
@@ -19,11 +19,15 @@ inline constexpr std::string_view kHubCacheVariable = "HF_HUB_CACHE";
 inline constexpr std::string_view kHubEndpointVariable = "HF_ENDPOINT";
 inline constexpr std::array<std::string_view, 2> kHubTokenVariables = {"HF_TOKEN",
                                                                        "HUGGING_FACE_HUB_TOKEN"};
+inline constexpr std::array<std::string_view, 8> kProxyVariables = {
+    "https_proxy", "HTTPS_PROXY", "http_proxy", "HTTP_PROXY",
+    "all_proxy",   "ALL_PROXY",   "no_proxy",   "NO_PROXY"};
 
 using EnvironmentMap = std::map<std::string, std::string>;
 
 // The variables that the agent adds to its `environment`. Its own settings take precedence. The
 // hub's address and token are adopted together or not at all, so a token never goes to another hub.
+// So are the proxy variables, to whose exceptions the API server and Services are added.
 [[nodiscard]] EnvironmentMap adopted_engine_variables(const EnvironmentMap& environment);
 
 }  // namespace dynamod::engines

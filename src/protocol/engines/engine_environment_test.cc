@@ -19,6 +19,18 @@ TEST(AdoptedEngineVariables, AreOnlyKeysAndHubSettings) {
               ElementsAre(Pair("HF_TOKEN", "token"), Pair("VLLM_API_KEY", "key")));
 }
 
+TEST(AdoptedEngineVariables, IncludeTheProxyButNotForTheCluster) {
+  EnvironmentMap environment{{"DYNAMOD_ENGINE_ENV_HTTPS_PROXY", "http://proxy:3128"},
+                             {"DYNAMOD_ENGINE_ENV_NO_PROXY", ".corp"},
+                             {"KUBERNETES_SERVICE_HOST", "10.96.0.1"}};
+  const char* exceptions = ".corp,localhost,127.0.0.1,::1,.svc,.cluster.local,10.96.0.1";
+  EXPECT_THAT(adopted_engine_variables(environment),
+              ElementsAre(Pair("HTTPS_PROXY", "http://proxy:3128"), Pair("NO_PROXY", exceptions),
+                          Pair("no_proxy", exceptions)));
+  environment["no_proxy"] = "*";
+  EXPECT_THAT(adopted_engine_variables(environment), IsEmpty());
+}
+
 TEST(AdoptedEngineVariables, NeverMixTheAgentsHubWithTheEngines) {
   for (const char* own : {"HF_ENDPOINT", "HF_TOKEN", "HUGGING_FACE_HUB_TOKEN", "HF_TOKEN_PATH"}) {
     EXPECT_THAT(adopted_engine_variables({{own, "own"},

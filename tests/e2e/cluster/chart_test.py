@@ -5,6 +5,7 @@ import gzip
 import itertools
 import json
 import re
+import shutil
 
 import pytest
 
@@ -308,12 +309,35 @@ def test_network_policy_admits_the_chosen_scrapers_and_clients():
         ({"secretAccess": [{"namespace": "team", "secrets": ["s"]}]}, "graphs"),
         ({"networkPolicy": {"namespaces": ["team"], "systemPorts": {"last": 80}}}, "systemPorts.first"),
         ({"namespaced": True, "networkPolicy": {"namespaces": ["team"]}}, "remove team"),
+        ({"namespaced": True, "tokenReview": {"namespaces": [NAMESPACE]}}, "ClusterRole"),
+        ({"gateway": {"enabled": True, "httpRoute": {"enabled": True}}}, "parentRefs is empty"),
+        ({"gateway": {"httpRoute": {"enabled": True}}}, "gateway.enabled=true"),
         ({"namespaced": True, "gateway": {"enabled": True, "namespace": "team"}}, "gateway.namespace"),
     ],
 )
 def test_wrong_values_are_refused(values, message):
     with pytest.raises(CommandError, match=message):
         template(values)
+
+
+def test_the_chart_has_no_links_and_fails_without_its_definitions(tmp_path):
+    assert not [path for path in CHART.rglob("*") if path.is_symlink()]
+    copy = shutil.copytree(CHART, tmp_path / "chart", ignore=shutil.ignore_patterns("definitions"))
+    with pytest.raises(CommandError, match="no CRDs"):
+        helm("template", "x", copy)
+
+
+def test_an_http_route_leads_to_the_gateway():
+    route = {"enabled": True, "parentRefs": [{"name": "edge"}], "hostnames": ["llm.example"]}
+    gateway = {"enabled": True, "namespace": "team", "service": {"port": 80}, "httpRoute": route}
+    objects = render({"crds": {"install": False}, "gateway": gateway})
+    rendered = objects["HTTPRoute", "dynamod-gateway"]
+    assert rendered["metadata"]["namespace"] == "team"
+    [rule] = rendered["spec"].pop("rules")
+    assert rendered["spec"] == {"parentRefs": route["parentRefs"], "hostnames": route["hostnames"]}
+    assert rule["backendRefs"] == [{"name": "dynamod-gateway", "port": 80}]
+    assert rule["timeouts"] == {"request": "0s"}
+    assert objects["Service", "dynamod-gateway"]["spec"]["ipFamilyPolicy"] == "PreferDualStack"
 
 
 def test_release_fits_into_half_a_secret():

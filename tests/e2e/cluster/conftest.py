@@ -3,10 +3,12 @@
 import contextlib
 import os
 from collections.abc import Iterator
+from pathlib import Path
 
 import pytest
 
 import installation
+import variant
 from commands import TIMEOUT, CommandError, Object, get, kubectl
 from harness.cluster import Cluster
 from harness.metadata import NO_METADATA
@@ -25,8 +27,10 @@ def _home(tmp_path_factory: pytest.TempPathFactory) -> None:
 
 @pytest.fixture(scope="session")
 def cluster(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Cluster]:
-    with Cluster(tmp_path_factory.mktemp("cluster") / "control-plane") as started:
+    with Cluster(tmp_path_factory.mktemp("cluster") / "control-plane", variant.CONTROL_PLANE) as started:
         os.environ["KUBECONFIG"] = str(started.kubeconfig)
+        if variant.ASSIGNS_USERS:
+            kubectl("apply", "-f", str(Path(__file__).with_name("assigned_users.yaml")))
         yield started
         for process in started.processes.values():
             process.kill()  # A graceful stop waits for open watches.
@@ -47,7 +51,7 @@ def store_env(node: Node) -> list[Object]:
     kubectl("rollout", "status", "deployment/store", TIMEOUT)
     [pod] = get("default", "pods", "--selector=app=store")["items"]
     variables = {
-        "AWS_ENDPOINT_URL": f"http://{pod['status']['podIP']}:9000",
+        "AWS_ENDPOINT_URL": variant.url(pod["status"]["podIP"], 9000),
         "AWS_ACCESS_KEY_ID": "test",
         "AWS_SECRET_ACCESS_KEY": "test",
         "AWS_REGION": "us-east-1",

@@ -3,6 +3,7 @@
 import http.client
 
 import installation
+import variant
 import workloads
 from commands import LIMIT_SECONDS, TIMEOUT, eventually, kubectl
 from harness.canary import metrics
@@ -12,7 +13,7 @@ AGENT_PORT = 9090
 
 
 def sent_bytes(pod):
-    return metrics(f"http://{pod['status']['podIP']}:{AGENT_PORT}/metrics")["dynamod_agent_peer_sent_bytes_total"]
+    return metrics(variant.url(pod["status"]["podIP"], AGENT_PORT) + "/metrics")["dynamod_agent_peer_sent_bytes_total"]
 
 
 def files_status(pod, token):

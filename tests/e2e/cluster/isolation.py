@@ -7,8 +7,8 @@ from pathlib import Path
 
 from harness.metadata import NO_METADATA
 from harness.namespace import GATEWAY
+from variant import API_SERVICE_ADDRESS, CONTROL_PLANE, IS_IPV6
 
-API_SERVICE_ADDRESS = "10.96.0.1"
 _SCRATCH = "DYNAMOD_CLUSTER_SCRATCH"
 
 # The kubelet requires these values of the whole machine. It is shown files that contain them.
@@ -49,9 +49,12 @@ def scratch_directory() -> Path:
 def prepare() -> None:
     """Sets up the new namespaces: addresses, and private versions of the paths a node writes."""
     subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
-    for address in (GATEWAY, API_SERVICE_ADDRESS):
-        subprocess.run(["ip", "address", "add", f"{address}/32", "dev", "lo"], check=True)
+    for address in sorted({GATEWAY, CONTROL_PLANE.address, API_SERVICE_ADDRESS}):
+        subprocess.run(["ip", "address", "add", address, "dev", "lo"], check=True)
     Path("/proc/sys/net/ipv4/ip_forward").write_text("1")  # Belongs to the network namespace.
+    if IS_IPV6:
+        Path("/proc/sys/net/ipv6/conf/all/forwarding").write_text("1")
+        Path("/proc/sys/net/ipv6/conf/default/accept_dad").write_text("0")
 
     for directory in ("/run", "/var/lib", "/var/log"):
         subprocess.run(["mount", "--types", "tmpfs", "tmpfs", directory], check=True)

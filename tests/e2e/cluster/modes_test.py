@@ -3,6 +3,7 @@
 import json
 
 import installation
+import variant
 import workloads
 from commands import TIMEOUT, apply, dynamod, eventually, get, helm, kubectl
 from workloads import ADAPTER, ADAPTER_ANSWER, BASE_MODEL, ask
@@ -11,9 +12,12 @@ from workloads import ADAPTER, ADAPTER_ANSWER, BASE_MODEL, ask
 def test_models_only_with_an_injected_deployment(namespace, store_env, empty_cluster):
     installation.install(namespace, "--set=operator.controllers={model}")
     model_definition = "customresourcedefinition.apiextensions.k8s.io/dynamomodels.nvidia.com"
-    assert kubectl("get", "crd", "--output=name").split() == [model_definition]
+    assert set(kubectl("get", "crd", "--output=name").split()) - empty_cluster == {model_definition}
 
-    deployment = workloads.deployment(workloads.engine_pod())
+    pod = workloads.engine_pod()
+    if variant.IS_IPV6:  # `inject` does not know the cluster, and the kubelet must reach the engine.
+        pod["containers"][0]["args"] += ["--host", "::"]
+    deployment = workloads.deployment(pod)
     inject = ("inject", "-f", "-", "--base-model", BASE_MODEL, "--image", installation.image())
     injected = dynamod(*inject, stdin=json.dumps(deployment))
     variables = [f"{variable['name']}={variable['value']}" for variable in store_env]

@@ -16,11 +16,10 @@ from harness.cluster import Cluster
 from harness.namespace import GATEWAY
 from harness.paths import PROGRAMS
 from harness.process import Process
-from isolation import API_SERVICE_ADDRESS
+from variant import ANY_ADDRESS, API_SERVICE_ADDRESS, POD_NETWORK
 
 _NAME = GATEWAY  # The API server resolves a node's name to reach its kubelet.
 _SOCKET = Path("/run/containerd/containerd.sock")
-_POD_NETWORK = "10.202.0.0/24"
 _START_SECONDS = 300
 
 
@@ -69,8 +68,8 @@ class Node:
                     "type": "ptp",
                     "ipam": {
                         "type": "host-local",
-                        "subnet": _POD_NETWORK,
-                        "routes": [{"dst": "0.0.0.0/0"}],
+                        "subnet": POD_NETWORK,
+                        "routes": [{"dst": f"{ANY_ADDRESS}/0"}],
                     },
                 }
             ],

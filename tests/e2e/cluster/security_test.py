@@ -13,6 +13,7 @@ import pytest
 
 import installation
 import network_policy
+import variant
 import workloads
 from commands import LIMIT_SECONDS, TIMEOUT, CommandError, apply, dynamod, eventually, get, kubectl
 from workloads import ADAPTER, ADAPTER_ANSWER, BASE_MODEL, ask
@@ -31,7 +32,7 @@ VALUES = (
 def open_engine_pod(agent_env):
     """Returns a pod whose engine asks for all addresses, and that automounts no token."""
     pod = workloads.engine_pod() | {"automountServiceAccountToken": False}
-    pod["containers"][0]["args"] += ["--host", "0.0.0.0"]
+    pod["containers"][0]["args"] += ["--host", variant.ANY_ADDRESS]
     pod["containers"].append(workloads.agent_container(agent_env))
     return pod
 

@@ -4,6 +4,7 @@ import hashlib
 
 import images
 import installation
+import variant
 from commands import TIMEOUT, Object, apply, dynamod, eventually, get, kubectl
 from harness.metadata import NO_METADATA
 from harness.paths import REPOSITORY
@@ -24,7 +25,7 @@ def engine_pod() -> Object:
         "terminationGracePeriodSeconds": 1,
         "securityContext": {
             "runAsNonRoot": True,
-            "runAsUser": 1000,
+            **({} if variant.ASSIGNS_USERS else {"runAsUser": 1000}),
             "seccompProfile": {"type": "RuntimeDefault"},
         },
         "containers": [

@@ -141,7 +141,7 @@ def test_a_signature_arrives_in_every_layout(user):
     assert "sign" in verify("other.pub")
 
 
-def test_an_index_of_one_artifact_is_followed_and_an_image_is_refused(user):
+def test_an_index_of_one_artifact_is_followed_and_an_image_is_read(user):
     def put(manifest: dict, kind: str) -> None:
         manifest |= {"schemaVersion": 2, "mediaType": f"application/vnd.oci.image.{kind}.v1+json"}
         (user.home / "manifest").write_text(json.dumps(manifest))
@@ -156,7 +156,7 @@ def test_an_index_of_one_artifact_is_followed_and_an_image_is_refused(user):
     image["config"]["mediaType"] = "application/vnd.oci.image.config.v1+json"
     del image["layers"][0]["annotations"], image["artifactType"]
     put(image, "manifest")
-    assert "is a container image" in user.problem()
+    assert user.check()["digest"] == user.digest
 
 
 def test_a_blob_that_was_damaged_in_the_registry_is_refused(user):

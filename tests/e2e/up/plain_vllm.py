@@ -3,6 +3,7 @@
 import hashlib
 import json
 import os
+import socket
 import sys
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
@@ -69,4 +70,5 @@ class Vllm(BaseHTTPRequestHandler):
 
 port = int(sys.argv[sys.argv.index("--port") + 1]) if "--port" in sys.argv else 8000
 host = sys.argv[sys.argv.index("--host") + 1] if "--host" in sys.argv else os.environ["DYN_SYSTEM_HOST"]
+ThreadingHTTPServer.address_family = socket.AF_INET6 if ":" in host else socket.AF_INET
 ThreadingHTTPServer((host, port), Vllm).serve_forever()

@@ -57,6 +57,9 @@ Async<std::optional<AccessToken>> AzureIdentity::find(std::string scope) {
       (is_own && !azure_setting(env, "AZURE_FEDERATED_TOKEN_FILE").empty())) {
     auto request = application_request(scope);
     if (!request) co_return std::unexpected(std::move(request).error().within("Azure credentials"));
+    const bool is_federated = azure_setting(env, "AZURE_CLIENT_SECRET").empty();
+    if (is_federated && services_.azure_proxy != nullptr)
+      co_return co_await from_token_proxy(*std::move(request));
     co_return co_await client_.fetch(*std::move(request));
   }
   if (!is_own || !allows_managed_identity(env)) co_return std::nullopt;
@@ -91,6 +94,19 @@ Result<TokenRequest> AzureIdentity::application_request(const std::string& scope
                              ? fmt::format("the client {} of {}", server_text(client), origin)
                              : "the client of Secret " + credentials.secret;
   return TokenRequest{form_request(std::move(url), form), std::move(identity), std::move(secret)};
+}
+
+Async<std::optional<AccessToken>> AzureIdentity::from_token_proxy(TokenRequest request) {
+  const std::string setting = azure_setting(services_.credentials.env, kAzureTokenProxyVariable);
+  CO_TRY(Url url, service_url(kAzureTokenProxyVariable, setting, "https"));
+  if (url.scheme != "https") {
+    co_return fail(Error::Kind::kBadRequest,
+                   fmt::format("{} must be an https URL", kAzureTokenProxyVariable));
+  }
+  url.target += request.web.url.target.substr(1);
+  request.web.url = std::move(url);
+  TokenClient proxy(*services_.azure_proxy, services_.clock);
+  co_return co_await proxy.fetch(std::move(request));
 }
 
 Async<std::optional<AccessToken>> AzureIdentity::from_managed_identity(std::string scope) {

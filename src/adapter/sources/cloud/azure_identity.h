@@ -12,6 +12,8 @@ namespace dynamod::adapter {
 
 inline constexpr const char* kAzureStorageScope = "https://storage.azure.com/.default";
 inline constexpr const char* kAzureRegistryScope = "https://containerregistry.azure.net/.default";
+// AKS sets it in pods that use an identity binding.
+inline constexpr const char* kAzureTokenProxyVariable = "AZURE_KUBERNETES_TOKEN_PROXY";
 
 class AzureIdentity {
  public:
@@ -35,6 +37,7 @@ class AzureIdentity {
   TokenCache& cache_of(const std::string& scope);
   Async<std::optional<AccessToken>> find(std::string scope);
   [[nodiscard]] Result<TokenRequest> application_request(const std::string& scope) const;
+  Async<std::optional<AccessToken>> from_token_proxy(TokenRequest request);
   Async<std::optional<AccessToken>> from_managed_identity(std::string scope);
 
   CloudServices services_;

@@ -9,6 +9,7 @@
 #include "adapter/sources/cloud/azure_account.h"
 #include "adapter/sources/cloud/cloud_listings.h"
 #include "adapter/sources/server_text.h"
+#include "base/text/ascii.h"
 
 namespace dynamod::adapter {
 
@@ -22,6 +23,17 @@ std::string sas_signature(const std::string& sas) {
   const std::string rest = sas.substr(("&" + sas).find("&sig=") + 4);
   const std::string value = rest.substr(0, rest.find('&'));
   return percent_decode(value).value_or(value);
+}
+
+// vLLM writes az://CONTAINER/path, and takes the account from this variable.
+Error with_account_hint(Error error, const Env& env, const std::string& account,
+                        const std::string& path) {
+  const std::string named = azure_setting(env, "AZURE_STORAGE_ACCOUNT_NAME");
+  if (named.empty() || lower(named) == account) return error;
+  error.message +=
+      fmt::format("; if {} is a container of AZURE_STORAGE_ACCOUNT_NAME, write az://{}/{}/{}",
+                  account, server_text(named), account, path);
+  return error;
 }
 
 }  // namespace
@@ -49,8 +61,12 @@ Async<ObjectPage> AzureSource::list_page(std::string account, std::string prefix
   if (slash + 1 < prefix.size()) query.parameters.emplace_back("prefix", prefix.substr(slash + 1));
   if (depth == Depth::kTop) query.parameters.emplace_back("delimiter", "/");
   if (!next.empty()) query.parameters.emplace_back("marker", next);
-  CO_TRY(const std::string text, co_await get_text(std::move(query)));
-  auto page = parse_azure_page(text, container);
+  const Result<std::string> text = co_await get_text(std::move(query));
+  if (!text) {
+    co_return std::unexpected(
+        with_account_hint(text.error(), services_.credentials.env, account, prefix));
+  }
+  auto page = parse_azure_page(*text, container);
   if (!page) co_return server_fault(std::move(page).error(), place(account, prefix));
   co_return page;
 }

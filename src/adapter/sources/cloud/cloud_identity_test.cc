@@ -329,6 +329,17 @@ TEST_F(CloudIdentityTest, AzureWorkloadIdentityRereadsItsFileAndKeepsATokenForEa
   EXPECT_THAT(of_azure(), HasSubstr("t1 as "));
 }
 
+TEST_F(CloudIdentityTest, AzureWorkloadIdentityUsesTheClustersTokenProxy) {
+  configure({{"AZURE_CLIENT_ID", "c"},
+             {"AZURE_TENANT_ID", "t"},
+             {"AZURE_KUBERNETES_TOKEN_PROXY", "https://kubernetes.default.svc/proxy"},
+             {"AZURE_FEDERATED_TOKEN_FILE", file("token", "first")}});
+  azure.emplace(CloudServices{loop, {env}, *files, metadata, metadata, &web});
+  EXPECT_EQ(of_azure(), "t1 as the client c of Workload Identity");
+  EXPECT_EQ(web.calls.at(0).url, "https://kubernetes.default.svc/proxy/t/oauth2/v2.0/token");
+  EXPECT_TRUE(metadata.calls.empty());
+}
+
 TEST_F(CloudIdentityTest, AnAzureClientSecretNeedsItsTenant) {
   std::map<std::string, std::string> keys = {
       {"AZURE_CLIENT_ID", "c"}, {"AZURE_TENANT_ID", "../x"}, {"AZURE_CLIENT_SECRET", "hidden\n"}};

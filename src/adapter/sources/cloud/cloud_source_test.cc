@@ -170,6 +170,11 @@ TEST_F(CloudSourceTest, AzureReadsAreConditionalOnTheListedETag) {
   EXPECT_EQ(web.headers.back().get("If-Match"), "\"" + etag_of(weights) + "\"");
 }
 
+TEST_F(CloudSourceTest, AnAzureUriInVllmsFormGetsAHint) {
+  cloud_env = Env({{"AZURE_STORAGE_ACCOUNT_NAME", "account"}, {"AZURE_TOKEN_CREDENTIALS", "dev"}});
+  EXPECT_THAT(fetch("az://box/loras/a"), HasSubstr("write az://account/box/loras/a"));
+}
+
 std::string gzipped(std::string content) {
   z_stream stream{};
   deflateInit2(&stream, Z_BEST_SPEED, Z_DEFLATED, MAX_WBITS + 16, 8, Z_DEFAULT_STRATEGY);

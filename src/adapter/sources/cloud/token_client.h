@@ -22,6 +22,7 @@ struct CloudServices {
   const Files& files;
   http::Transport& transport;
   http::Transport& direct;  // without a proxy, for metadata services; unused with a Secret
+  http::Transport* azure_proxy = nullptr;  // with the TLS settings of AKS's token proxy
 };
 
 using FormFields = std::vector<std::pair<std::string, std::string>>;

@@ -2,6 +2,7 @@
 #include "adapter/sources/oci/manifest.h"
 
 #include <algorithm>
+#include <map>
 #include <utility>
 
 #include <fmt/format.h>
@@ -21,15 +22,10 @@ constexpr std::string_view kSha256Prefix = "sha256:";
 constexpr const char* kTitleAnnotation = "org.opencontainers.image.title";
 // Each archive has its own allowance for unpacking. ModelPack uses one for each file.
 constexpr std::size_t kArchiveLayersMax = 32;
+constexpr std::size_t kImageLayersMax = 128;  // container runtimes mount no more
 
 std::unexpected<Error> bad_manifest(std::string message) {
   return fail(Error::Kind::kInvalid, std::move(message));
-}
-
-std::unexpected<Error> refuse_image() {
-  return bad_manifest(
-      "is a container image, not an artifact: upload the adapter with `dynamod push`, `oras push` "
-      "or modctl");
 }
 
 Result<std::string> descriptor_digest(const json::value& descriptor) {
@@ -69,20 +65,27 @@ bool is_dataset_layer(const json::value& descriptor) {
   return string_at(descriptor, "mediaType").contains(".dataset.");
 }
 
+bool is_for_platform(const json::value* entry) {
+  return !string_at(*entry, "platform.os").empty() && string_at(*entry, "artifactType").empty();
+}
+
 Result<OciManifest> parse_index(const json::array& entries) {
   std::vector<const json::value*> artifacts;
   for (const json::value& entry : entries) {
     // BuildKit's attestations have the platform unknown/unknown.
     if (string_at(entry, "platform.os") != "unknown") artifacts.push_back(&entry);
   }
-  if (artifacts.size() == 1) {
-    TRY(std::string digest, descriptor_digest(*artifacts.front()));
+  const bool has_platforms = !artifacts.empty() && std::ranges::all_of(artifacts, is_for_platform);
+  if (artifacts.size() == 1 || has_platforms) {
+    // Weights have no architecture, and every worker must choose the same image.
+    const auto usual = std::ranges::find_if(artifacts, [](const json::value* entry) {
+      return string_at(*entry, "platform.os") == "linux" &&
+             string_at(*entry, "platform.architecture") == "amd64";
+    });
+    TRY(std::string digest,
+        descriptor_digest(usual == artifacts.end() ? *artifacts.front() : **usual));
     return OciManifest{.child_digest = std::move(digest)};
   }
-  const bool has_platforms = std::ranges::any_of(artifacts, [](const json::value* entry) {
-    return !string_at(*entry, "platform.os").empty() && string_at(*entry, "artifactType").empty();
-  });
-  if (has_platforms) return refuse_image();
   return bad_manifest(
       fmt::format("is an index of {} artifacts: name one of them by its digest", artifacts.size()));
 }
@@ -138,7 +141,8 @@ Result<OciManifest> parse_oci_manifest(std::string_view text) {
   if (!value || !value->is_object())
     return bad_manifest("has a manifest that is not a JSON object");
   const json::object& object = value->get_object();
-  if (object.contains("fsLayers")) return refuse_image();  // Docker's schema 1
+  if (object.contains("fsLayers"))
+    return bad_manifest("is a container image in Docker's schema 1: build and push it again");
   if (object.contains("manifests")) return parse_index(array_in(object, "manifests"));
   OciManifest manifest;
   for (const json::value& descriptor : array_in(object, "layers")) {
@@ -150,8 +154,45 @@ Result<OciManifest> parse_oci_manifest(std::string_view text) {
   const bool has_image_config = config == "application/vnd.oci.image.config.v1+json" ||
                                 config == "application/vnd.docker.container.image.v1+json";
   const auto is_unnamed = [](const OciLayer& layer) { return layer.path.empty(); };
-  if (has_image_config && std::ranges::all_of(manifest.layers, is_unnamed)) return refuse_image();
+  manifest.is_image = has_image_config && std::ranges::all_of(manifest.layers, is_unnamed);
+  if (const std::string_view digest = text_at(object, "config.digest");
+      config.starts_with("application/vnd.kitops.modelkit.") && lora::is_content_digest(digest))
+    manifest.kitfile_digest = digest;
   return manifest;
+}
+
+Result<Snapshot> image_layers(const std::string& place, const std::vector<OciLayer>& layers) {
+  if (layers.empty() || layers.size() > kImageLayersMax) {
+    return bad_manifest(fmt::format("{} is a container image of {} layers: it must have 1 to {}",
+                                    place, layers.size(), kImageLayersMax));
+  }
+  Snapshot snapshot{.form = Snapshot::Form::kImage};
+  for (const OciLayer& layer : layers)
+    snapshot.files.push_back(blob_of(layer, fmt::format("image-{:03}.tar", snapshot.files.size())));
+  return snapshot;
+}
+
+void name_kit_layers(std::vector<OciLayer>& layers, std::string_view kitfile) {
+  const auto config = decode_json(kitfile, {.size_bytes_max = kManifestBytesMax});
+  if (!config || !config->is_object()) return;
+  const json::object& kit = config->get_object();
+  json::array parts = array_at(kit, "model.parts");
+  parts.emplace_back(object_in(kit, "model"));
+  // `kit init` takes JSON files that it does not know for code or documents.
+  for (const char* list : {"code", "docs"})
+    std::ranges::copy(array_in(kit, list), std::back_inserter(parts));
+  std::map<std::string, std::string> paths;  // by digest
+  int configs = 0;
+  for (const json::value& part : parts) {
+    const std::string path = string_at(part, "path");
+    paths.emplace(string_at(part, "digest"), path);
+    if (entry_at(0, path).name == kAdapterConfigFile) ++configs;
+  }
+  if (configs < 2) return;
+  for (OciLayer& layer : layers) {
+    const auto found = paths.find(std::string(kSha256Prefix) + layer.sha256);
+    if (layer.path.empty() && found != paths.end()) layer.path = found->second;
+  }
 }
 
 Result<Snapshot> select_layers(const std::string& place, const std::vector<OciLayer>& layers) {

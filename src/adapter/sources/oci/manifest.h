@@ -1,4 +1,4 @@
-// OCI manifests: which layers of an ORAS artifact or a ModelPack are the adapter, and the manifest
+// OCI manifests: which layers of an artifact or a container image are the adapter, and the manifest
 // that `dynamod push` writes. Pure.
 #pragma once
 
@@ -27,10 +27,12 @@ struct OciLayer {
 
 struct OciManifest {
   std::string child_digest = {};      // of an index: its one artifact
-  std::vector<OciLayer> layers = {};  // of an artifact
+  std::vector<OciLayer> layers = {};  // of an artifact or an image
+  bool is_image = false;
+  std::string kitfile_digest = {};  // of a ModelKit: its config, which has the layers' paths
 };
 
-// Error kInvalid: malformed, a container image, or an index of several artifacts. The message
+// Error kInvalid: malformed, or an index of several artifacts. The message
 // continues a sentence that starts with the URI.
 [[nodiscard]] Result<OciManifest> parse_oci_manifest(std::string_view text);
 
@@ -39,6 +41,14 @@ struct OciManifest {
 // Error kInvalid, which names `place`.
 [[nodiscard]] Result<Snapshot> select_layers(const std::string& place,
                                              const std::vector<OciLayer>& layers);
+
+// All layers of a container image, without a revision. Error kInvalid, which names `place`.
+[[nodiscard]] Result<Snapshot> image_layers(const std::string& place,
+                                            const std::vector<OciLayer>& layers);
+
+// Gives a ModelKit's layers the paths from its config if it has checkpoints, so that only the final
+// adapter is downloaded. A config that cannot be read changes nothing.
+void name_kit_layers(std::vector<OciLayer>& layers, std::string_view kitfile);
 
 // An ORAS artifact with a layer for each file. It depends on nothing but the files' names, sizes
 // and digests, so equal adapters have equal manifests.

@@ -133,16 +133,46 @@ TEST(SelectLayers, TakesOneAdaptersFilesByTheirLastNames) {
   EXPECT_THAT(selection_of({"model.gguf"}), HasSubstr("is missing; there is model.gguf"));
 }
 
+TEST(ParseOciManifest, ReadsTheSameImageOnEveryArchitecture) {
+  const auto entry = [](char digit, const std::string& architecture) {
+    return R"({"size":1,"digest":"sha256:)" + std::string(64, digit) +
+           R"(","platform":{"os":"linux","architecture":")" + architecture + "\"}}";
+  };
+  EXPECT_EQ(parse_oci_manifest(R"({"manifests":[)" + entry('a', "arm64") + "," +
+                               entry('b', "amd64") + "]}")
+                ->child_digest,
+            "sha256:" + std::string(64, 'b'));
+  const auto image = parse_oci_manifest(
+      R"({"config":{"mediaType":"application/vnd.oci.image.config.v1+json"},"layers":[)" +
+      entry('a', "") + "]}");
+  ASSERT_TRUE(image->is_image);
+  const Snapshot snapshot = image_layers("X", std::vector(11, image->layers.front())).value();
+  EXPECT_TRUE(std::ranges::is_sorted(snapshot.files, {}, &SourceFile::name));
+  EXPECT_FALSE(image_layers("X", {}));
+  EXPECT_FALSE(image_layers("X", std::vector(129, image->layers.front())));
+}
+
+TEST(SelectLayers, SkipsTheCheckpointsOfAModelKit) {
+  std::vector<OciLayer> layers;
+  json::array parts;
+  for (int step = 0; step < 40; ++step) {
+    for (const char* name : {"adapter_config.json", "adapter_model.safetensors"}) {
+      const std::string path = (step == 7 ? "" : "checkpoint-" + std::to_string(step) + "/") + name;
+      layers.push_back({.sha256 = sha256_hex(path), .packing = OciLayer::Packing::kArchive});
+      parts.push_back(json::object{{"path", path}, {"digest", "sha256:" + sha256_hex(path)}});
+    }
+  }
+  name_kit_layers(layers, encode_json(json::object{{"model", json::object{{"parts", parts}}}}));
+  const Snapshot snapshot = select_layers("X", layers).value();
+  ASSERT_EQ(snapshot.files.size(), 2U);
+  EXPECT_EQ(snapshot.files.front().sha256, sha256_hex("adapter_config.json"));
+}
+
 TEST(ParseOciManifest, RefusesWhatIsNotOneArtifact) {
   const std::string digest = R"("digest":"sha256:)" + std::string(64, 'a') + "\"";
-  const std::string image = "{" + digest + R"(,"platform":{"os":"linux"}})";
   const std::pair<std::string, const char*> rows[] = {
       {"<html>", "not a JSON object"},
       {R"({"fsLayers":[]})", "container image"},
-      {R"({"config":{"mediaType":"application/vnd.oci.image.config.v1+json"},"layers":[{"size":1,)" +
-           digest + "}]}",
-       "container image"},
-      {R"({"manifests":[)" + image + "," + image + "]}", "container image"},
       {R"({"manifests":[{)" + digest + "},{" + digest + "}]}", "index of 2 artifacts"},
       {R"({"manifests":[{"digest":"../../other"}]})", "not SHA-256"},
       {R"({"layers":[7]})", "not SHA-256"},

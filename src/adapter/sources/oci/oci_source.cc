@@ -15,7 +15,6 @@ namespace dynamod::adapter {
 namespace {
 
 constexpr int kIndexDepthMax = 3;
-// Docker's types are accepted so that an image gets our explanation and not a 404.
 constexpr const char* kAcceptedManifests =
     "application/vnd.oci.image.manifest.v1+json, application/vnd.oci.image.index.v1+json, "
     "application/vnd.docker.distribution.manifest.v2+json, "
@@ -71,7 +70,12 @@ Async<Snapshot> OciSource::look(lora::SourceUri uri) {
     if (!parsed) co_return fail(Error::Kind::kInvalid, place + " " + parsed.error().message);
     manifest = *std::move(parsed);
   }
-  CO_TRY(Snapshot snapshot, select_layers(place, manifest.layers));
+  if (!manifest.kitfile_digest.empty()) {
+    CO_TRY(const std::string kitfile, co_await fetch_kitfile(uri, manifest.kitfile_digest));
+    name_kit_layers(manifest.layers, kitfile);
+  }
+  const auto select = manifest.is_image ? image_layers : select_layers;
+  CO_TRY(Snapshot snapshot, select(place, manifest.layers));
   snapshot.revision = std::move(revision);
   // Ranges are optional for registries. Without them each part would start at the first byte.
   const SourceFile largest = std::ranges::max(snapshot.files, {}, &SourceFile::size);
@@ -110,6 +114,21 @@ Async<std::string> OciSource::fetch_manifest(lora::SourceUri uri) {
                     place, digest, expected));
   }
   co_return text;
+}
+
+// Returns "" if the registry lacks it or has changed it: the layers suffice.
+Async<std::string> OciSource::fetch_kitfile(lora::SourceUri uri, std::string digest) {
+  const SourceFile config{.name = "the Kitfile", .locator = digest};
+  const ByteRange whole;
+  auto response = co_await fetch_blob(std::move(uri), config, whole);
+  Result<std::string> text = std::string();
+  if (response) {
+    text = co_await http::read_all(std::move(response->body), kManifestBytesMax);
+  } else {
+    text = std::unexpected(response.error());
+  }
+  if (!text && is_worth_a_try(text.error())) co_return text;
+  co_return text && "sha256:" + sha256_hex(*text) == digest ? *std::move(text) : std::string();
 }
 
 Async<OpenRange> OciSource::open(lora::SourceUri uri, SourceFile file, ByteRange range) {

@@ -19,6 +19,7 @@ class OciSource final : public Source {
 
  private:
   Async<std::string> fetch_manifest(lora::SourceUri uri);
+  Async<std::string> fetch_kitfile(lora::SourceUri uri, std::string digest);
   Async<http::Response> fetch_blob(lora::SourceUri uri, SourceFile file, ByteRange range);
 
   RegistryClient client_;

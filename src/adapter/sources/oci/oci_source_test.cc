@@ -362,6 +362,16 @@ TEST_F(OciCloudTest, EachCloudsRegistryGetsThatCloudsIdentity) {
   EXPECT_EQ(fetch("oci://team.azurecr.io/team/a"), "");
 }
 
+TEST_F(OciCloudTest, APublicRepositoryIsReadAlthoughItRefusesTheIdentity) {
+  require_tokens("https://team.azurecr.io/oauth2/token", "");
+  use_clouds();
+  registry.answer = [guard = registry.answer](const RegistryCall& call) {
+    if (call.url.target != "/oauth2/exchange") return guard(call);
+    return std::optional(http::text_response(401, ""));
+  };
+  EXPECT_EQ(fetch("oci://team.azurecr.io/team/a"), "");
+}
+
 TEST_F(OciCloudTest, NoOtherRegistryOrTokenServerGetsAnIdentity) {
   require_tokens("https://us-docker.pkg.dev/v2/token", "Basic");
   use_clouds();

@@ -116,16 +116,28 @@ Async<WebAnswer> RegistryClient::send(RegistryRequest request) {
   sessions_.erase(key);
   Result<WebAnswer> answer = co_await log_in(request, *challenge);
   const bool is_denied = !answer && is_denial(answer.error());
-  if (!is_denied || !logins_.forget_token(request.repository.host)) co_return answer;
-  co_return co_await log_in(std::move(request), *std::move(challenge));
+  if (is_denied && logins_.forget_token(request.repository.host))
+    answer = co_await log_in(request, *challenge);
+  // A node's identity is found unasked, and a public repository of another tenant refuses it.
+  const bool may_be_public = !answer && is_denial(answer.error()) && access_ != Access::kPush &&
+                             registry_cloud(request.repository.host) != RegistryCloud::kNone;
+  if (!may_be_public) co_return answer;
+  const std::vector<RegistryLogin> anonymous(1);
+  Result<WebAnswer> open = co_await try_logins(std::move(request), *challenge, anonymous);
+  co_return open && open->response.status < 400 ? std::move(open) : std::move(answer);
 }
 
 Async<WebAnswer> RegistryClient::log_in(RegistryRequest request, RegistryChallenge challenge) {
   auto logins = co_await logins_.find(request.repository);
   if (!logins) co_return std::unexpected(std::move(logins).error().within(request.subject));
   if (logins->empty()) logins->emplace_back();
+  co_return co_await try_logins(std::move(request), std::move(challenge), *std::move(logins));
+}
+
+Async<WebAnswer> RegistryClient::try_logins(RegistryRequest request, RegistryChallenge challenge,
+                                            std::vector<RegistryLogin> logins) {
   std::optional<Error> first_denial;
-  for (const RegistryLogin& login : *logins) {
+  for (const RegistryLogin& login : logins) {
     const SteadyTime started = services_.cloud.clock.now();
     auto authorization = co_await authorize(request.repository, challenge, login);
     if (!authorization) {

@@ -57,6 +57,8 @@ class RegistryClient {
   [[nodiscard]] Error denial(const RegistryRequest& request, const RegistryLogin& login,
                              Error error) const;
   Async<WebAnswer> log_in(RegistryRequest request, RegistryChallenge challenge);
+  Async<WebAnswer> try_logins(RegistryRequest request, RegistryChallenge challenge,
+                              std::vector<RegistryLogin> logins);
   Async<RegistryAuthorization> authorize(OciRepository repository, RegistryChallenge challenge,
                                          RegistryLogin login);
   Async<WebAnswer> exchange(RegistryRequest request, std::string authorization);

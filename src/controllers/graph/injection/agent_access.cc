@@ -172,4 +172,18 @@ void share_base_model(json::object& agent, const json::object& engine,
     default_variable(agent, prefixed(engines::kHubCacheVariable), cache);
 }
 
+void share_proxy(json::object& agent, const json::object& engine,
+                 const engines::CommandLine& line) {
+  for (const std::string_view name : engines::kProxyVariables) {
+    const engines::Word* value = line.variables.find(name);
+    if (value == nullptr) continue;
+    if (value->is_known) {
+      default_variable(agent, prefixed(name), value->text);
+    } else if (value->comes_from(engines::Origin::Kind::kVariable) &&
+               is_shareable_variable(engine, value->origin.name)) {
+      share_variable(agent, prefixed(name), engine, value->origin.name);
+    }
+  }
+}
+
 }  // namespace dynamod::controllers::graph

@@ -33,4 +33,7 @@ bool share_path(json::object& agent, const json::object& engine, std::string_vie
 void share_base_model(json::object& agent, const json::object& engine,
                       const engines::CommandLine& line);
 
+// Shares the engine's proxy variables.
+void share_proxy(json::object& agent, const json::object& engine, const engines::CommandLine& line);
+
 }  // namespace dynamod::controllers::graph

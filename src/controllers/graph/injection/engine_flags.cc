@@ -80,7 +80,7 @@ bool listens_on_localhost(const CommandLine& line) {
   const engines::OptionValue* host = line.options.find(Option::kHost);
   if (host == nullptr) return true;
   return std::ranges::any_of(
-      std::initializer_list<const char*>{"", "0.0.0.0", "::", "127.0.0.1", "localhost"},
+      std::initializer_list<const char*>{"", "0.0.0.0", "::", "::1", "127.0.0.1", "localhost"},
       [host](const char* name) { return host->word.is(name); });
 }
 

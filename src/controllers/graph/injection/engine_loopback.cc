@@ -25,13 +25,30 @@ bool has_loopback_host(const engines::CommandLine& line) {
 }
 
 // `position` counts through `command` and then `args`, and holds VALUE or --host=VALUE.
-void replace_host(json::object& container, std::size_t position) {
+void replace_host(json::object& container, std::size_t position, std::string_view host) {
   const std::size_t command_size = array_in(container, "command").size();
   json::array& list = make_array(container, position < command_size ? "command" : "args");
   const std::size_t index = position < command_size ? position : position - command_size;
   if (index >= list.size() || !list[index].is_string()) return;
   const bool is_inline = list[index].get_string().starts_with('-');
-  list[index] = fmt::format("{}{}", is_inline ? "--host=" : "", kLoopbackHost);
+  list[index] = fmt::format("{}{}", is_inline ? "--host=" : "", host);
+}
+
+// Returns false, and changes nothing, if the command line cannot be changed.
+bool set_host(json::object& container, const engines::CommandLine& line, std::string_view host) {
+  if (line.form != engines::CommandForm::kDirect) return false;
+  json::object changed = container;
+  if (const engines::OptionValue* written = line.options.find(engines::Option::kHost)) {
+    replace_host(changed, written->position, host);
+  } else {
+    insert_words(changed, line.options.insert_at, {"--host", host});
+  }
+  // The replaced word may have been a variable that held the flag as well as its value.
+  const engines::CommandLine result = engines::read_command_line(changed, line.engine);
+  const engines::OptionValue* value = result.options.find(engines::Option::kHost);
+  if (value == nullptr || !value->word.is(host)) return false;
+  container = std::move(changed);
+  return true;
 }
 
 }  // namespace
@@ -42,17 +59,14 @@ bool wants_loopback(const kinds::Component& component) {
 }
 
 std::string listen_on_loopback(json::object& container, const engines::CommandLine& line) {
-  if (line.form != engines::CommandForm::kDirect || has_loopback_host(line)) return "";
-  json::object changed = container;
-  if (const engines::OptionValue* host = line.options.find(engines::Option::kHost)) {
-    replace_host(changed, host->position);
-  } else {
-    insert_words(changed, line.options.insert_at, {"--host", kLoopbackHost});
-  }
-  // The replaced word may have been a variable that held the flag as well as its value.
-  if (!has_loopback_host(engines::read_command_line(changed, line.engine))) return "";
-  container = std::move(changed);
+  if (has_loopback_host(line) || !set_host(container, line, kLoopbackHost)) return "";
   return fmt::format("--host {}", kLoopbackHost);
+}
+
+void listen_on_ipv6(json::object& container, const engines::CommandLine& line) {
+  const engines::OptionValue* host = line.options.find(engines::Option::kHost);
+  if (host == nullptr ? line.is_complete() : host->word.is("0.0.0.0"))
+    (void)set_host(container, line, "::");
 }
 
 void scrape_through_agent(json::value& pod_template, std::int64_t engine_port) {

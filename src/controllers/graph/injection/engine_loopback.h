@@ -24,4 +24,7 @@ void scrape_through_agent(json::value& pod_template, std::int64_t engine_port);
 // What to write where the engine may still listen on other addresses; one sentence or none.
 [[nodiscard]] std::vector<std::string> loopback_warnings(const engines::CommandLine& line);
 
+// Replaces the IPv4 wildcard, which is also the engines' default, with --host ::.
+void listen_on_ipv6(json::object& container, const engines::CommandLine& line);
+
 }  // namespace dynamod::controllers::graph

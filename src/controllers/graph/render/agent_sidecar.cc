@@ -7,6 +7,8 @@
 
 #include "base/document/json_fields.h"
 #include "controllers/graph/injection/agent_access.h"
+#include "controllers/graph/injection/agent_resources.h"
+#include "controllers/graph/injection/cache_volume.h"
 #include "controllers/graph/injection/dynamo_port.h"
 #include "controllers/graph/injection/engine_flags.h"
 #include "controllers/graph/injection/engine_keys.h"
@@ -23,7 +25,6 @@ namespace dynamod::controllers::graph {
 
 namespace {
 
-constexpr std::string_view kCacheVolume = "dynamod-adapters";
 constexpr std::string_view kCachePath = "/dynamod/adapters";
 constexpr std::string_view kVersionedNames = "DYNAMOD_VERSIONED_NAMES";
 
@@ -72,6 +73,20 @@ void share_numbers(json::object& agent, const json::object& main,
     if (has_env(array_in(main, "env"), variable) && is_shareable_variable(main, variable))
       share_variable(agent, name, main, variable);
   }
+}
+
+// Such an engine does not answer on 127.0.0.1. vLLM's socket for "::" is dual-stack; SGLang's is
+// not.
+void call_ipv6_engine(json::object& agent, const engines::CommandLine& line) {
+  const engines::OptionValue* host = line.options.find(engines::Option::kHost);
+  if (host == nullptr ||
+      !(host->word.is("::1") || (host->word.is("::") && line.engine == EngineKind::kSglang)))
+    return;
+  const std::string port =
+      has_env(array_in(agent, "env"), "DYNAMOD_ENGINE_PORT")
+          ? "$(DYNAMOD_ENGINE_PORT)"
+          : std::to_string(written_port(line).value_or(engines::traits_of(line.engine).port));
+  default_variable(agent, "DYNAMOD_ENGINE_URL", "http://[::1]:" + port);
 }
 
 // The annotation that the component has its agent from, with its value.
@@ -157,33 +172,10 @@ json::object agent_security_context(const json::object& main) {
   return context;
 }
 
-// A ResourceQuota refuses a pod unless every container states the resources that it counts.
-json::object agent_resources(const json::object& main, AgentRole role) {
-  struct Amounts {
-    const char* resource;
-    const char* request;
-    const char* limit;
-  };
-
-  const json::object& limits = object_at(main, "resources.limits");
-  const json::object& requests = object_at(main, "resources.requests");
-  json::object resources;
-  // On a busy node the request is a container's share, and a carrier is on every token's path.
-  const char* cpu = role == AgentRole::kCarrier ? "250m" : "10m";
-  for (const Amounts& amounts : {Amounts{"cpu", cpu, "2"}, Amounts{"memory", "64Mi", "512Mi"}}) {
-    if (limits.contains(amounts.resource) || requests.contains(amounts.resource))
-      make_object(resources, "requests")[amounts.resource] = amounts.request;
-    if (limits.contains(amounts.resource))
-      make_object(resources, "limits")[amounts.resource] = amounts.limit;
-  }
-  return resources;
-}
-
 void declare_system_port(json::object& agent) {
   const std::int64_t port = engines::kSystemPort;  // integer_in() does not read unsigned numbers
-  agent.emplace("ports", json::array{json::object{{"containerPort", port},
-                                                  {"name", "system"},
-                                                  {"protocol", "TCP"}}});
+  agent.emplace("ports", json::array{json::object{
+                             {"containerPort", port}, {"name", "system"}, {"protocol", "TCP"}}});
 }
 
 AdapterServer adapter_server(const kinds::Component& component) {
@@ -239,10 +231,9 @@ bool runs_dynamo(const json::object& container) {
 bool is_agent_container(const json::object& container) {
   if (text_in(container, "name") == kAgentContainer) return true;
   const std::vector<std::string> words = words_of(container);
-  return std::ranges::any_of(std::ranges::find(words, "agent"), words.end(),
-                             [](const std::string& word) {
-                               return word == "--engine" || word.starts_with("--engine=");
-                             });
+  return std::ranges::any_of(
+      std::ranges::find(words, "agent"), words.end(),
+      [](const std::string& word) { return word == "--engine" || word.starts_with("--engine="); });
 }
 
 bool has_agent(const kinds::Component& component) {
@@ -290,12 +281,12 @@ std::vector<Addition> complete_dynamo_worker(kinds::Component& component) {
   const std::string flags =
       line.launcher == engines::Launcher::kDynamo ? add_slot_flags(main, line) : "";
   if (!is_new) return {};
-  return {{"AgentInjected",
-           fmt::format("{} has the annotation {}: the container {} loads adapters into Dynamo's "
-                       "worker, whose system port is {}{}{}",
-                       component.name, agent_annotation(component), kAgentContainer,
-                       moved_system_port(main), flags.empty() ? "" : ", and the engine gets ",
-                       flags)}};
+  return {
+      {"AgentInjected",
+       fmt::format("{} has the annotation {}: the container {} loads adapters into Dynamo's "
+                   "worker, whose system port is {}{}{}",
+                   component.name, agent_annotation(component), kAgentContainer,
+                   moved_system_port(main), flags.empty() ? "" : ", and the engine gets ", flags)}};
 }
 
 void complete_engine_probes(json::object& engine, const kinds::ComponentDeploymentSpec& component) {
@@ -307,6 +298,16 @@ void complete_engine_probes(json::object& engine, const kinds::ComponentDeployme
       engines::read_command_line(kinds::main_container(component.pod_template), *kind);
   set_engine_probes(engine, component, line,
                     written_port(line).value_or(engines::traits_of(*kind).port));
+}
+
+void move_engine_to_ipv6(kinds::ComponentDeploymentSpec& component) {
+  const AgentRole role = agent_role(component);
+  if ((role != AgentRole::kLoader && role != AgentRole::kCarrier) || wants_loopback(component))
+    return;
+  const Result<EngineKind> kind = plain_engine_of(component);
+  if (!kind) return;  // add_agent() reports it
+  json::object& main = make_main_container(component.pod_template);
+  listen_on_ipv6(main, engines::read_command_line(main, *kind));
 }
 
 void prepare_for_gateway(json::object& pod_spec, json::object& engine, AgentRole role) {
@@ -332,6 +333,8 @@ std::vector<std::string> engine_warnings(const kinds::Component& component,
   }
   if (wants_loopback(component))
     std::ranges::move(loopback_warnings(line), std::back_inserter(warnings));
+  std::ranges::move(cache_volume_warnings(kinds::template_spec(component.pod_template)),
+                    std::back_inserter(warnings));
   return warnings;
 }
 
@@ -354,18 +357,22 @@ Result<> add_agent(json::object& pod_spec, const kinds::ComponentDeploymentSpec&
   agent.emplace("readinessProbe", agent_probe("/health"));
   agent.emplace("terminationMessagePolicy", "FallbackToLogsOnError");
   agent.emplace("securityContext", agent_security_context(main));
-  if (json::object resources = agent_resources(main, role); !resources.empty())
+  if (json::object resources = agent_resources(pod_spec, main, role); !resources.empty())
     agent.emplace("resources", std::move(resources));
   mount_cache(agent, cache_path(main));
   share_variable_sources(agent, main);
   if (role != AgentRole::kBesideDynamo) {
     share_keys(agent, main, line);
     share_numbers(agent, main, line);
+    call_ipv6_engine(agent, line);
   }
   share_base_model(agent, main, line);
+  share_proxy(agent, main, line);
   share_slots(agent, line, role);
   if (role == AgentRole::kCarrier) default_variable(agent, kVersionedNames, "true");
   if (serves_gateway(role)) wait_for_agent_drain(pod_spec, agent);
+  limit_cache(pod_spec, agent);
+  share_host_cache(pod_spec, json::object(agent));
   return {};
 }
 

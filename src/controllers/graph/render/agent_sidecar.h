@@ -27,8 +27,8 @@ using kinds::kAgentContainer;
 // A worker with that annotation or a gateway; other components of its graph have no agent.
 [[nodiscard]] bool has_agent(const kinds::Component& component);
 
-// Where clients reach the plain engine beside an agent: at its own port, or at that of an agent that
-// carries requests. Empty without an agent, and for Dynamo's worker.
+// Where clients reach the plain engine beside an agent: at its own port, or at that of an agent
+// that carries requests. Empty without an agent, and for Dynamo's worker.
 [[nodiscard]] std::optional<std::int64_t> engine_port(
     const kinds::ComponentDeploymentSpec& component);
 
@@ -44,6 +44,10 @@ using kinds::kAgentContainer;
 // Applies injection/engine_probes.h to the pod's container `engine`, if it is a plain engine with
 // an agent.
 void complete_engine_probes(json::object& engine, const kinds::ComponentDeploymentSpec& component);
+
+// For a cluster whose pods have IPv6 addresses: makes a plain engine that the kubelet and clients
+// call directly listen there.
+void move_engine_to_ipv6(kinds::ComponentDeploymentSpec& component);
 
 // What the engine's container needs behind a gateway, once it has its defaults. `engine` is one of
 // the pod's containers.

@@ -93,11 +93,14 @@ void limit_devices(json::object& container) {
   }
 }
 
+enum class VolumeGroup : std::uint8_t { kUnchanged, kRuntime };
+
 void complete_pod(json::object& pod_spec, const kinds::Component& component, const Place& place,
-                  const kube::Labels& annotations) {
+                  const kube::Labels& annotations, VolumeGroup group) {
   pod_spec.emplace("terminationGracePeriodSeconds", kGraceSeconds);
   pod_spec.emplace("restartPolicy", "Always");
-  pod_spec.emplace("securityContext", json::object{{"fsGroup", kRuntimeGroup}});
+  if (group == VolumeGroup::kRuntime)
+    make_object(pod_spec, "securityContext")["fsGroup"] = kRuntimeGroup;
   if (component.type == kinds::kPlanner) {
     pod_spec["serviceAccountName"] = kPlannerServiceAccount;
   } else if (text_in(pod_spec, "serviceAccountName").empty() &&
@@ -139,8 +142,12 @@ void add_pull_secrets(json::object& pod_spec, const std::vector<PullSecret>& sec
 Result<json::object> render_pod_template(const kinds::DynamoComponentDeployment& deployment,
                                          const Place& place, const ComponentLabels& labels,
                                          const RenderOptions& options) {
-  const kinds::ComponentDeploymentSpec& component = deployment.spec;
+  kinds::ComponentDeploymentSpec component = deployment.spec;
+  if (options.platform.has_ipv6_pods) move_engine_to_ipv6(component);
   json::object pod_spec = kinds::template_spec(component.pod_template);
+  const VolumeGroup group = pod_spec.contains("securityContext") || options.platform.assigns_ids
+                                ? VolumeGroup::kUnchanged
+                                : VolumeGroup::kRuntime;
   const AgentRole role = agent_role(component);
   ContainerContext context{.type = component.type,
                            .place = place,
@@ -162,7 +169,7 @@ Result<json::object> render_pod_template(const kinds::DynamoComponentDeployment&
   }
   add_claimed_volumes(pod_spec);
   for_each_container(pod_spec, limit_devices);
-  complete_pod(pod_spec, component, place, labels.annotations);
+  complete_pod(pod_spec, component, place, labels.annotations, group);
   if (!says(labels.annotations, kNoPullSecretSearch, "true"))
     add_pull_secrets(pod_spec, options.pull_secrets);
 

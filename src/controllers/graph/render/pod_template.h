@@ -28,6 +28,12 @@ struct AgentAuthOptions {
   bool for_all_agents = false;        // otherwise only those behind a gateway
 };
 
+// What pods must respect on this cluster.
+struct Platform {
+  bool assigns_ids = false;    // OpenShift: user and group IDs come from the namespace's ranges
+  bool has_ipv6_pods = false;  // a pod's primary address is IPv6
+};
+
 // What an installation gives to all components.
 struct RenderOptions {
   InfrastructureEnv infrastructure = {};
@@ -35,6 +41,7 @@ struct RenderOptions {
   std::vector<PullSecret> pull_secrets = {};  // of the component's namespace
   std::string agent_image = {};               // of the agent beside plain engines
   AgentAuthOptions agent_auth = {};
+  Platform platform = {};
 };
 
 // Adds those of `secrets` that are for the registry of one of the pod's images.

@@ -180,8 +180,12 @@ Finding check_workers(const InstallationFacts& facts, const ui::ShellCommands& c
       Verdict::kBroken,
       "Unreachable",
       "the operator cannot reach " + short_list(names),
-      {.advice = fmt::format("Network policies must admit namespace {} to the workers' port.",
-                             facts.installation.options.ns),
+      {.advice = fmt::format("Network policies must admit namespace {} to the workers' port.{}",
+                             facts.installation.options.ns,
+                             facts.platform.has_meshed_workers
+                                 ? " The workers are in a service mesh: with strict mTLS, the "
+                                   "operator must be in it too."
+                                 : ""),
        .inspect = {
            commands.in(facts.unreachable.begin()->ns).kubectl({"describe", "networkpolicies"})}}};
 }
@@ -207,6 +211,7 @@ Report diagnose_installation(const InstallationFacts& facts, const ui::ShellComm
   };
   add_worse(check_workers(facts, commands), view::kSickWorker);
   add_worse(check_health("gateways", facts.gateways, facts.scope, commands), view::kMissingGateway);
+  std::ranges::move(check_platform(facts.platform, commands), std::back_inserter(findings));
   Redactor redactor(Suspects::kCredentials);
   for (Finding& finding : findings) finding.message = redactor.text(finding.message);
   return report;

@@ -115,7 +115,8 @@ std::pair<std::uint16_t, std::string> health_address(const kube::Pod& pod) {
   return {view::metrics_port(pod), "/readyz"};
 }
 
-Task<PodsHealth> check_pods(ClusterReader& reader, client::ListQuery query) {
+Task<PodsHealth> check_pods(ClusterReader& reader, client::ListQuery query,
+                            PlatformFacts* platform) {
   const Listing listing = co_await reader.list(kube::Pod::kType, std::move(query));
   PodsHealth health{.unread = listing.error};
   std::vector<std::size_t> called;
@@ -123,6 +124,7 @@ Task<PodsHealth> check_pods(ClusterReader& reader, client::ListQuery query) {
   for (const json::object& document : listing.items) {
     auto pod = typed<kube::Pod>(document);
     if (kube::terminating(pod)) continue;
+    if (platform != nullptr) platform->add_worker(document);
     for (auto* list : {&pod.status.init_container_statuses, &pod.status.container_statuses}) {
       // The message is the end of the container's log.
       for (kube::ContainerStatus& container : *list)
@@ -145,16 +147,33 @@ Task<> check_reachability(ClusterReader& reader, InstallationFacts* facts) {
   client::ListQuery query{.ns = facts->scope};
   const auto visit = [facts](const json::object& model) {
     for (const json::value& endpoint : array_at(model, "status.endpoints")) {
-      if (text_in(members_of(endpoint), "reason") == "Unreachable")
-        facts->unreachable.insert({key_of(model).ns, string_at(endpoint, "podName")});
+      const std::string_view reason = text_in(members_of(endpoint), "reason");
+      const kube::ObjectKey pod{key_of(model).ns, string_at(endpoint, "podName")};
+      if (reason == "Unreachable") facts->unreachable.insert(pod);
+      if (reason == "AgentDenied") facts->platform.denying.insert(pod);
     }
   };
   // If the user may not list models, the review of their permissions reports it.
   (void)co_await reader.scan(kinds::DynamoModel::kType, query, visit);
   query.label_selector = kinds::kBaseModelHashLabel;
-  facts->workers = co_await check_pods(reader, query);
+  facts->workers = co_await check_pods(reader, query, &facts->platform);
   query.label_selector = fmt::format("{}={}", kinds::kComponentTypeLabel, kinds::kGatewayType);
-  facts->gateways = co_await check_pods(reader, query);
+  facts->gateways = co_await check_pods(reader, query, nullptr);
+}
+
+// What the user may not read is left out.
+Task<> read_platform(ClusterReader& reader, InstallationFacts* facts) {
+  if (facts->installation.form != InstallForm::kOneMachine) {
+    const client::RawCall keys{.method = "GET", .target = "/openid/v1/jwks"};
+    const Result<json::value> published = co_await reader.client().call(keys);
+    if (!published) facts->platform.key_set = std::unexpected(published.error());
+  }
+  const auto visit = [facts](const json::object& one) { facts->platform.add_deployment(one); };
+  const std::set<std::string> namespaces{facts->scope, facts->installation.options.ns};
+  for (const std::string& ns : namespaces) {
+    const client::ListQuery query{.ns = ns};
+    (void)co_await reader.scan(kube::kDeployments, query, visit);
+  }
 }
 
 }  // namespace
@@ -188,6 +207,7 @@ Task<InstallationFacts> gather_installation_facts(ClusterReader& reader, std::st
   facts.user = co_await own_name(reader);
   facts.user_reviews = co_await review_all(reader, user_permissions(ns), nullptr);
   co_await check_reachability(reader, &facts);
+  co_await read_platform(reader, &facts);
   co_return facts;
 }
 

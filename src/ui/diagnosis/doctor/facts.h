@@ -8,6 +8,7 @@
 
 #include "kube/pod.h"
 #include "ui/diagnosis/doctor/permissions.h"
+#include "ui/diagnosis/doctor/platform.h"
 
 namespace dynamod::diagnosis {
 
@@ -43,6 +44,7 @@ struct InstallationFacts {
   std::vector<Review> user_reviews = {};
   PodsHealth workers = {};
   PodsHealth gateways = {};
+  PlatformFacts platform = {};
   std::set<kube::ObjectKey> unreachable = {};   // workers that the operator reports so
   std::vector<view::Attention> attention = {};  // of a view of `scope`; the caller sets it
 };

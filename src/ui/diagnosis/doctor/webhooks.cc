@@ -144,6 +144,10 @@ Finding check_dry_runs(const InstallationFacts& facts, const ui::ShellCommands& 
                             "above; else let the control plane reach port {} of its pods.",
                             cli::kWebhookPort),
       .inspect = {operator_log_command(facts.installation, commands)}};
+  if (string_at(facts.version.value_or(nullptr), "gitVersion").contains("-gke.")) {
+    remedy.advice +=
+        " A private GKE cluster admits only 443 and 10250: set operator.webhookBindAddress=:10250.";
+  }
   const std::string graph = facts.graph_dry_run ? "" : facts.graph_dry_run.error().message;
   if (graph.contains("failed calling webhook") || graph.contains("conversion webhook"))
     return {check, Verdict::kBroken, "WebhookUnreachable", graph, std::move(remedy)};

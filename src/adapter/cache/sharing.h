@@ -1,0 +1,21 @@
+// A cache directory that agents of different users write, such as a node's hostPath. Blocking.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "base/result.h"
+
+namespace dynamod::adapter {
+
+// Gives `group` write access to `root`, to the cache's files in it, and to what is created there
+// later. Other files in `root` stay as they are. Does nothing if others may write `root` already,
+// or if the process is not root.
+[[nodiscard]] Result<> share_cache(const std::string& root, std::uint32_t group);
+
+// The permission bits that new files need in a cache whose root has `root_mode`.
+[[nodiscard]] unsigned shared_write_bits(unsigned root_mode);
+// Removes those bits from the process's umask. Does nothing if `root` does not exist.
+void follow_cache_permissions(const std::string& root);
+
+}  // namespace dynamod::adapter

@@ -1,11 +1,12 @@
-# The front door. Each target installs what it needs from Debian's packages first and says so.
+# The front door. Each target first installs what it needs, from Debian's packages or else from conda-forge, and says so.
 SHELL := /bin/bash
 .SHELLFLAGS := -euo pipefail -c
 .DEFAULT_GOAL := help
 .PHONY: help run run-kubernetes install package image image-root test test-all test-up test-kubernetes test-cluster test-packages \
   test-demo test-gateway test-oracles test-sources test-engines test-clients test-openapi test-differential test-kill test-streams fuzz lint format \
   test-browser test-monitoring test-monitoring-go test-standalone test-sim test-threads test-upgrade test-cluster-ipv6 test-cluster-users \
-  bench bench-apiserver bench-fetch bench-gateway bench-placement clean configure-dev dev release release-for-tests
+  bench bench-apiserver bench-fetch bench-gateway bench-placement clean configure-dev dev release release-for-tests \
+  deb portable portable-root image-root-arm64 test-arm64
 MAKEFLAGS += --no-print-directory
 
 PYTHON := /usr/bin/python3
@@ -17,6 +18,19 @@ ENGINE :=
 PREFIX ?= /usr/local
 VERSION := $(shell awk '/^project.dynamod VERSION/ { print $$3 }' CMakeLists.txt)
 IMAGE := localhost/dynamod:$(VERSION)
+IMAGE_ARCHIVE := dist/dynamod-image.tar
+ARM64_CMAKE_FLAGS :=
+
+CONDA_BIN := $(CURDIR)/build/conda/bin
+WITH_CONDA := PATH="$(CONDA_BIN):$$PATH"
+TOOLCHAIN := $(shell DYNAMOD_TOOLCHAIN="$(DYNAMOD_TOOLCHAIN)" tools/bootstrap --toolchain)
+PORTABLE_PRESET := portable
+ifeq ($(TOOLCHAIN),conda)
+export PATH := $(CONDA_BIN):$(PATH)
+export CMAKE_TOOLCHAIN_FILE := $(CURDIR)/cmake/Conda.cmake
+PYTHON := python3
+PORTABLE_PRESET := release
+endif
 
 help: ## Show this list
 	@sed -n 's/^\([a-z0-9-]*\):.*## /  make \1\t/p' $(MAKEFILE_LIST) | expand -t 26
@@ -28,18 +42,28 @@ run: configure-dev ## Build dynamod without optimisation and run its demo on thi
 run-kubernetes: release-for-tests ## The same on a real Kubernetes API server, with Dynamo's own workers (micromamba or Go 1.26 in PATH)
 	@$(PYTHON) tools/run
 
-install: release ## Install the program, its man page, completions and examples (PREFIX=/usr/local, DESTDIR=)
+install: $(if $(filter conda,$(TOOLCHAIN)),portable-root,release) ## Install the program, its man page, completions and examples (PREFIX=/usr/local, DESTDIR=)
+ifeq ($(TOOLCHAIN),conda)
+	@mkdir -p "$(DESTDIR)$(PREFIX)"
+	@cp --recursive --no-dereference --remove-destination build/portable-root/. "$(DESTDIR)$(PREFIX)"
+else
 	@cmake --build $(RELEASE) --target manuals
 	@DESTDIR="$(DESTDIR)" cmake --install $(RELEASE) --prefix "$(PREFIX)" --strip
+endif
 
-package: release ## Write a .deb and a relocatable .tar.gz to dist/
+package: $(if $(filter debian,$(TOOLCHAIN)),deb) portable ## Write a wheel, a relocatable .tar.gz and, on Debian, a .deb to dist/
+
+portable: portable-root ## Write only the wheel and the .tar.gz, which run on glibc 2.28 or later (micromamba, mamba or conda in PATH)
+	@packaging/tarball build/portable-root $(VERSION) dist
+	@$(WITH_CONDA) packaging/wheel build/portable-root $(VERSION) dist
+
+deb: release ## Write only the .deb
 	@tools/bootstrap package
 	@cmake --build $(RELEASE) --target manuals
 	@packaging/deb $(RELEASE) $(VERSION) dist
-	@packaging/tarball $(RELEASE) $(VERSION) dist
 
-image: image-root ## Write the container image to dist/dynamod-image.tar, without Docker (IMAGE=localhost/dynamod:VERSION)
-	@packaging/image build/image-root $(VERSION) "$(IMAGE)" dist/dynamod-image.tar
+image: image-root $(if $(ARM64),image-root-arm64) ## Write the container image to dist/dynamod-image.tar, without Docker (IMAGE=localhost/dynamod:VERSION; ARM64=1 adds arm64)
+	@packaging/image build/image-root $(VERSION) "$(IMAGE)" $(IMAGE_ARCHIVE) $(if $(ARM64),arm64=build/image-root-arm64)
 
 test: dev ## Build and run the tests that need no cluster (SANITIZE=1 adds ASan and UBSan)
 	@$(PYTHON) tools/run-ctest $(DEV) --label-exclude apiserver_oracle
@@ -47,7 +71,7 @@ test: dev ## Build and run the tests that need no cluster (SANITIZE=1 adds ASan 
 test-all: ## Run every suite and lint, go on after a failure, and sum up (needs root, Go 1.26 and 8 GB of memory)
 	@SANITIZE=1 $(PYTHON) tools/run-suites lint test test-up test-browser test-kubernetes test-cluster test-streams test-clients test-differential \
 	  test-oracles test-kill test-openapi test-sources test-gateway test-monitoring test-monitoring-go test-engines test-packages test-demo \
-	  test-standalone test-threads test-upgrade test-sim test-cluster-ipv6 test-cluster-users
+	  test-standalone test-threads test-upgrade test-sim test-cluster-ipv6 test-cluster-users test-arm64
 
 SEEDS := 200
 test-sim: ## Simulate the operator, the agent and the gateway with SEEDS (200) seeds, on the libraries of the release build
@@ -85,9 +109,14 @@ test-cluster-ipv6: ## The same with pods and Services that have only IPv6 addres
 test-cluster-users: ## The same with assigned user IDs and enforced owner references, as on OpenShift
 	@DYNAMOD_CLUSTER_VARIANT=users $(MAKE) test-cluster
 
-test-packages: package image ## Check the packages and the image, and run them in minimal Debian roots (needs root)
+test-packages: package image ## Check the packages and the image, and run them in minimal Debian roots (needs root, and micromamba in PATH)
 	@tools/bootstrap package-tests
 	@tests/e2e/packages/run
+
+test-arm64: ## Write an image for amd64 and arm64, and load an adapter with its arm64 agent under qemu-user
+	@$(MAKE) image ARM64=1 IMAGE_ARCHIVE=build/multi-platform-image.tar
+	@tools/bootstrap emulator
+	@tests/e2e/arm64/run
 
 test-demo: package ## Run the demo with the real model from the packages (needs root, 6 GB of downloads, 8 GB of memory)
 	@tools/bootstrap package-tests
@@ -194,3 +223,16 @@ release-for-tests: release
 image-root: release
 	@tools/bootstrap image
 	@packaging/image-root $(RELEASE)/src/cli/dynamod build/image-root
+
+image-root-arm64:
+	@tools/bootstrap release image
+	@packaging/sysroot arm64 build/sysroot-arm64
+	@cmake --preset arm64 --log-level=WARNING $(ARM64_CMAKE_FLAGS)
+	@cmake --build build/arm64 --target dynamod
+	@DYNAMOD_SYSROOT=build/sysroot-arm64 packaging/image-root build/arm64/src/cli/dynamod build/image-root-arm64
+
+portable-root:
+	@tools/conda-toolchain
+	@$(WITH_CONDA) cmake --preset $(PORTABLE_PRESET) --log-level=WARNING
+	@$(WITH_CONDA) cmake --build build/$(PORTABLE_PRESET) --target dynamod manuals
+	@$(WITH_CONDA) python3 -B packaging/portable_root.py build/$(PORTABLE_PRESET) build/conda build/portable-root

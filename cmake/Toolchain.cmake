@@ -4,6 +4,9 @@ option(DYNAMOD_UNIT_TESTS "Build the unit tests of each layer" ON)
 option(DYNAMOD_FUZZ "Build the libFuzzer targets" OFF)
 option(DYNAMOD_UNITS "Compile several sources as one" ON)
 set(DYNAMOD_SANITIZE "" CACHE STRING "Sanitizers, as -fsanitize= takes them")
+if(NOT DYNAMOD_PYTHON)
+  set(DYNAMOD_PYTHON /usr/bin/python3)
+endif()
 
 set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
@@ -15,6 +18,10 @@ set(CMAKE_CXX_FLAGS_DEBUG "-O0 -gline-tables-only")
 add_compile_options(-Wall -Wextra -Wpedantic -Wshadow -Wconversion -Werror -fno-omit-frame-pointer)
 # One precompiled header for all layers: no time stamp in it, so that ccache can keep it.
 add_compile_options("SHELL:-Xclang -fno-pch-timestamp")
+# char is unsigned on Arm. The code is written and tested with a signed one.
+if(CMAKE_SYSTEM_PROCESSOR STREQUAL "aarch64")
+  add_compile_options(-fsigned-char)
+endif()
 
 # With shared libraries (builds for tests) a change links one of them again, not fifty programs. All is compiled alike, for
 # the sake of the one precompiled header.
@@ -46,9 +53,11 @@ if(DYNAMOD_LTO)
   set(CMAKE_CXX_ARCHIVE_FINISH "")
 endif()
 
-# mold is the faster linker, lld the one that knows Clang's LTO.
+# mold is the faster linker, lld the one that knows Clang's LTO. A toolchain file may name its own.
 find_program(DYNAMOD_MOLD mold)
-if(DYNAMOD_MOLD AND NOT DYNAMOD_LTO)
+if(DYNAMOD_LINKER)
+  add_link_options(-fuse-ld=${DYNAMOD_LINKER})
+elseif(DYNAMOD_MOLD AND NOT DYNAMOD_LTO)
   add_link_options(-fuse-ld=mold)
 else()
   add_link_options(-fuse-ld=lld-19)

@@ -1,43 +1,109 @@
-"""tools/bootstrap on a system that it cannot install packages on."""
+"""tools/bootstrap on a system that is not Debian."""
 
-import os
 import shutil
 import subprocess
+from collections.abc import Callable
 from pathlib import Path
 
 import pytest
 
-BOOTSTRAP = Path(__file__).resolve().parents[2] / "tools" / "bootstrap"
+TOOLS = Path(__file__).resolve().parents[2] / "tools"
+Bootstrap = Callable[..., subprocess.CompletedProcess[str]]
 
 
 @pytest.fixture
-def bootstrap(tmp_path):
-    (tmp_path / "os-release").write_text("ID=fedora\nVERSION_ID=42\n")
+def programs(tmp_path: Path) -> Path:
+    """The only directory on PATH."""
+    directory = tmp_path / "bin"
+    directory.mkdir()
+    for name in ("bash", "awk", "cat", "grep", "dirname", "mkdir", "rm", "uname"):
+        (directory / name).symlink_to(shutil.which(name) or name)
+    return directory
 
-    def run(*sets, path=os.environ["PATH"], **variables):
-        environment = {"PATH": path, "DYNAMOD_OS_RELEASE": tmp_path / "os-release", **variables}
-        return subprocess.run([BOOTSTRAP, *sets], env=environment, capture_output=True, text=True)
+
+@pytest.fixture
+def bootstrap(tmp_path: Path, programs: Path) -> Bootstrap:
+    """Runs a copy of the scripts, so that their build directory is a temporary one."""
+    (tmp_path / "os-release").write_text("ID=fedora\nVERSION_ID=42\n")
+    (tmp_path / "tools").mkdir()
+    for name in ("bootstrap", "check-prerequisites", "conda-toolchain", "conda-packages.txt"):
+        shutil.copy(TOOLS / name, tmp_path / "tools")
+
+    def run(*sets: str, **variables: str) -> subprocess.CompletedProcess[str]:
+        environment = {"PATH": str(programs), "DYNAMOD_OS_RELEASE": f"{tmp_path}/os-release", **variables}
+        return subprocess.run([tmp_path / "tools/bootstrap", *sets], env=environment, capture_output=True, text=True)
 
     return run
 
 
-def test_it_lists_only_what_is_missing(bootstrap, tmp_path):
-    for name in ("bash", "awk", "grep", "dirname", "cmake"):
-        (tmp_path / name).symlink_to(shutil.which(name))
-    done = bootstrap("release", path=tmp_path)
+def add_program(directory: Path, name: str, script: str = "") -> None:
+    (directory / name).write_text(f"#!/bin/sh\n{script}\n")
+    (directory / name).chmod(0o755)
+
+
+@pytest.fixture
+def conda_calls(tmp_path: Path, programs: Path) -> Path:
+    """Puts a stand-in for micromamba on PATH, and returns the file in which it records its arguments."""
+    add_program(programs, "micromamba", f'echo "$@" >>{tmp_path}/calls; mkdir -p {tmp_path}/build/conda/conda-meta')
+    return tmp_path / "calls"
+
+
+def test_it_lists_only_what_is_missing(bootstrap: Bootstrap, programs: Path) -> None:
+    add_program(programs, "cmake")
+    done = bootstrap("release")
     assert done.returncode == 1
+    assert "micromamba" in done.stderr
     assert "Clang 19" in done.stderr
     assert "Ninja" in done.stderr
     assert "CMake" not in done.stderr
     assert "Node.js" in done.stderr
-    assert "Node.js" not in bootstrap("release", path=tmp_path, DYNAMOD_DASHBOARD="OFF").stderr
+    assert "Node.js" not in bootstrap("release", DYNAMOD_DASHBOARD="OFF").stderr
 
 
-def test_it_is_silent_when_everything_is_present(bootstrap):
-    done = bootstrap("build")
+def test_it_is_silent_when_everything_is_present(bootstrap: Bootstrap, programs: Path) -> None:
+    for name in ("strip", "umoci", "jq"):
+        add_program(programs, name)
+    done = bootstrap("image")
     assert (done.returncode, done.stdout, done.stderr) == (0, "", "")
 
 
-def test_an_unknown_set_is_named(bootstrap):
+def test_it_installs_from_conda_forge_once(bootstrap: Bootstrap, conda_calls: Path) -> None:
+    first, second = bootstrap("build"), bootstrap("build")
+    assert (first.returncode, first.stderr) == (0, "")
+    assert "conda-forge" in first.stdout
+    assert (second.returncode, second.stdout, second.stderr) == (0, "", "")
+    [call] = conda_calls.read_text().splitlines()
+    assert call.startswith("create ")
+    assert "--override-channels --channel conda-forge clangxx=19" in call
+
+
+def test_it_installs_a_package_that_is_added(bootstrap: Bootstrap, conda_calls: Path, tmp_path: Path) -> None:
+    bootstrap("build")
+    with (tmp_path / "tools/conda-packages.txt").open("a") as packages:
+        packages.write("another=1\n")
+    assert bootstrap("build").returncode == 0
+    call = conda_calls.read_text().splitlines()[1]
+    assert call.startswith("install ")
+    assert call.endswith(" another=1")
+
+
+@pytest.mark.usefixtures("conda_calls")
+def test_it_lists_what_conda_forge_does_not_supply(bootstrap: Bootstrap) -> None:
+    done = bootstrap("release", "image")
+    assert done.returncode == 1
+    assert "umoci" in done.stderr
+    assert "Clang" not in done.stderr
+
+
+@pytest.mark.usefixtures("conda_calls")
+def test_the_toolchain_is_debians_only_on_debian(bootstrap: Bootstrap, tmp_path: Path) -> None:
+    assert bootstrap("--toolchain").stdout == "conda\n"
+    assert bootstrap("--toolchain", DYNAMOD_TOOLCHAIN="system").stdout == "system\n"
+    assert bootstrap("--toolchain", DYNAMOD_TOOLCHAIN="gcc").returncode == 2
+    (tmp_path / "os-release").write_text("ID=debian\nVERSION_ID=12\n")
+    assert bootstrap("--toolchain").stdout == "debian\n"
+
+
+def test_an_unknown_set_is_named(bootstrap: Bootstrap) -> None:
     done = bootstrap("everything")
     assert (done.returncode, done.stderr) == (2, "bootstrap: no set named 'everything'\n")

@@ -18,6 +18,8 @@ namespace dynamod::base {
 
 namespace {
 
+using ErrorCode = boost::system::error_code;
+
 constexpr std::size_t kDuplicatesMax = 100;  // as Kubernetes reports; a hostile body has a million
 constexpr std::size_t kUsualWidth = 64;      // finished values that wait at a time, in most objects
 constexpr std::size_t kPathMax = 1024;       // paths are for people, keys may be megabytes
@@ -47,13 +49,13 @@ class Builder {
     frames_.reserve(kUsualWidth);
   }
 
-  bool on_document_begin(json::error_code&) { return true; }
+  bool on_document_begin(ErrorCode&) { return true; }
 
-  bool on_document_end(json::error_code&) { return true; }
+  bool on_document_end(ErrorCode&) { return true; }
 
-  bool on_object_begin(json::error_code&) { return open(Kind::kObject); }
+  bool on_object_begin(ErrorCode&) { return open(Kind::kObject); }
 
-  bool on_object_end(std::size_t size, json::error_code&) {
+  bool on_object_end(std::size_t size, ErrorCode&) {
     json::object object(storage_);
     object.reserve(size);
     const std::size_t first_value = values_.size() - size;
@@ -71,9 +73,9 @@ class Builder {
     return push(std::move(object));
   }
 
-  bool on_array_begin(json::error_code&) { return open(Kind::kArray); }
+  bool on_array_begin(ErrorCode&) { return open(Kind::kArray); }
 
-  bool on_array_end(std::size_t size, json::error_code&) {
+  bool on_array_end(std::size_t size, ErrorCode&) {
     json::array array(storage_);
     array.reserve(size);
     const std::size_t first = values_.size() - size;
@@ -83,12 +85,12 @@ class Builder {
     return push(std::move(array));
   }
 
-  bool on_key_part(json::string_view part, std::size_t, json::error_code&) {
+  bool on_key_part(json::string_view part, std::size_t, ErrorCode&) {
     parts_.append(part.data(), part.size());
     return true;
   }
 
-  bool on_key(json::string_view part, std::size_t, json::error_code&) {
+  bool on_key(json::string_view part, std::size_t, ErrorCode&) {
     // A key without escapes lies in the input as it is; only the others need a place of their own.
     if (parts_.empty() && std::less_equal<>()(text_.data(), part.data()) &&
         std::less<>()(part.data(), text_.data() + text_.size())) {
@@ -100,12 +102,12 @@ class Builder {
     return true;
   }
 
-  bool on_string_part(json::string_view part, std::size_t, json::error_code&) {
+  bool on_string_part(json::string_view part, std::size_t, ErrorCode&) {
     parts_.append(part.data(), part.size());
     return true;
   }
 
-  bool on_string(json::string_view part, std::size_t, json::error_code&) {
+  bool on_string(json::string_view part, std::size_t, ErrorCode&) {
     if (parts_.empty()) return push(part);
     parts_.append(part.data(), part.size());
     push(json::string_view(parts_));
@@ -114,29 +116,29 @@ class Builder {
   }
 
   // The whole text is given at once, so a number never comes in parts.
-  bool on_number_part(json::string_view, json::error_code&) { return true; }
+  bool on_number_part(json::string_view, ErrorCode&) { return true; }
 
-  bool on_int64(std::int64_t number, json::string_view, json::error_code&) { return push(number); }
+  bool on_int64(std::int64_t number, json::string_view, ErrorCode&) { return push(number); }
 
-  bool on_uint64(std::uint64_t number, json::string_view, json::error_code&) {
+  bool on_uint64(std::uint64_t number, json::string_view, ErrorCode&) {
     return push(number);
   }
 
   // Boost 1.81 may be one unit in the last place off, so the digits are read again.
-  bool on_double(double, json::string_view digits, json::error_code& error) {
+  bool on_double(double, json::string_view digits, ErrorCode& error) {
     const auto number = parse_go_decimal(digits);
     if (number) return push(*number);
     error = json::error::not_exact;
     return false;
   }
 
-  bool on_bool(bool value, json::error_code&) { return push(value); }
+  bool on_bool(bool value, ErrorCode&) { return push(value); }
 
-  bool on_null(json::error_code&) { return push(nullptr); }
+  bool on_null(ErrorCode&) { return push(nullptr); }
 
-  bool on_comment_part(json::string_view, json::error_code&) { return true; }
+  bool on_comment_part(json::string_view, ErrorCode&) { return true; }
 
-  bool on_comment(json::string_view, json::error_code&) { return true; }
+  bool on_comment(json::string_view, ErrorCode&) { return true; }
 
   [[nodiscard]] DecodedJson take() { return {std::move(values_.front()), std::move(duplicates_)}; }
 
@@ -195,7 +197,7 @@ class Builder {
   std::vector<std::string> duplicates_;
 };
 
-Error decode_error(const json::error_code& code, std::size_t offset) {
+Error decode_error(const ErrorCode& code, std::size_t offset) {
   std::string what = code.message();
   if (code == json::error::not_exact) what = "a number is larger than any double";
   if (code == json::error::syntax) what = "syntax error or invalid UTF-8";
@@ -262,7 +264,7 @@ Result<DecodedJson> decode_json_strict(std::string_view text, JsonLimits limits,
         std::clamp(text.size() * kValueBytesPerTextByte, kBlockBytesMin, kBlockBytesMax));
   }
   json::basic_parser<Builder> parser(options, text, std::move(storage));
-  json::error_code error;
+  ErrorCode error;
   const std::size_t used = parser.write_some(false, text.data(), text.size(), error);
   if (!error && used < text.size()) error = json::error::extra_data;
   if (error) return std::unexpected(decode_error(error, used));

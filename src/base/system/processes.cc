@@ -16,10 +16,10 @@
 #include <fcntl.h>
 #include <spawn.h>
 #include <sys/stat.h>
-#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "base/system/descriptors.h"
 #include "base/system/unique_fd.h"
 
 namespace dynamod::base {
@@ -57,11 +57,6 @@ Result<std::string> find_program(const Command& command) {
   return fail(Error::Kind::kNotFound, "there is no program \"" + name + "\" in PATH");
 }
 
-// glibc 2.36 declares pidfd_open without C linkage.
-int open_pidfd(pid_t pid) {
-  return static_cast<int>(::syscall(SYS_pidfd_open, pid, 0u));
-}
-
 struct Pipe {
   UniqueFd read_end;
   UniqueFd write_end;
@@ -84,7 +79,13 @@ class SpawnSettings {
     posix_spawn_file_actions_addopen(&actions_, 0, "/dev/null", O_RDONLY, 0);
     posix_spawn_file_actions_adddup2(&actions_, output, 1);
     posix_spawn_file_actions_adddup2(&actions_, errors, 2);
+#if __GLIBC_PREREQ(2, 34)
     posix_spawn_file_actions_addclosefrom_np(&actions_, 3);
+#else
+    for (const int descriptor : open_descriptors()) {
+      if (descriptor >= 3) posix_spawn_file_actions_addclose(&actions_, descriptor);
+    }
+#endif
     posix_spawnattr_init(&attributes_);
     sigset_t none;
     sigset_t all;
@@ -159,7 +160,7 @@ class Child : public std::enable_shared_from_this<Child> {
     // Not a matter of posix_spawn; the program is just being loaded.
     if (open_files) ::prlimit(pid, RLIMIT_NOFILE, &*open_files, nullptr);
     // The child stays a zombie until it is reaped here, so its id is still its own.
-    UniqueFd pidfd(open_pidfd(pid));
+    UniqueFd pidfd = open_pidfd(pid);
     if (!pidfd.valid()) return failed("pidfd_open", errno);
     ended_.assign(pidfd.release());
     output_.assign(output.read_end.release());

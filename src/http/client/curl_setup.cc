@@ -12,14 +12,12 @@ curl_blob blob_of(const std::string& text, unsigned copy) {
   return {const_cast<char*>(text.data()), text.size(), copy};
 }
 
-// The tarball carries Debian's libcurl to systems that keep their CA bundle elsewhere. Returns
-// nullptr if libcurl's own default exists, or if none of the known bundles does.
-const char* fallback_ca_bundle() {
-  const char* const built_in = curl_version_info(CURLVERSION_NOW)->cainfo;
-  if (built_in == nullptr || ::access(built_in, R_OK) == 0) return nullptr;
+// The default of conda-forge's libcurl is not the system's CA bundle. Returns nullptr if none of
+// the known bundles exists.
+const char* system_ca_bundle() {
   for (const char* path :
-       {"/etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem", "/etc/pki/tls/certs/ca-bundle.crt",
-        "/etc/ssl/ca-bundle.pem", "/etc/ssl/cert.pem"}) {
+       {"/etc/ssl/certs/ca-certificates.crt", "/etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem",
+        "/etc/pki/tls/certs/ca-bundle.crt", "/etc/ssl/ca-bundle.pem", "/etc/ssl/cert.pem"}) {
     if (::access(path, R_OK) == 0) return path;
   }
   return nullptr;
@@ -43,6 +41,8 @@ void set_proxy_and_trust(CURL* easy, const CurlOptions& options) {
       curl_easy_setopt(easy, CURLOPT_PROXY, options.proxy_url.c_str());
       break;
   }
+  static const char* const bundle = system_ca_bundle();
+  if (bundle != nullptr) curl_easy_setopt(easy, CURLOPT_PROXY_CAINFO, bundle);
   const ClientTls& tls = options.tls;
   curl_easy_setopt(easy, CURLOPT_SSLVERSION, static_cast<long>(CURL_SSLVERSION_TLSv1_2));
   const bool own_authorities = !tls.authorities_pem.empty() || !tls.authorities_file.empty();
@@ -53,7 +53,7 @@ void set_proxy_and_trust(CURL* easy, const CurlOptions& options) {
     curl_easy_setopt(easy, CURLOPT_CAINFO_BLOB, &blob);
   } else if (!tls.authorities_file.empty()) {
     curl_easy_setopt(easy, CURLOPT_CAINFO, tls.authorities_file.c_str());
-  } else if (static const char* const bundle = fallback_ca_bundle(); bundle != nullptr) {
+  } else if (bundle != nullptr) {
     curl_easy_setopt(easy, CURLOPT_CAINFO, bundle);
   }
   if (tls.check == PeerCheck::kSkip) {

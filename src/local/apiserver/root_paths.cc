@@ -14,6 +14,12 @@ namespace dynamod::apiserver {
 
 namespace {
 
+#ifdef __aarch64__
+constexpr const char* kPlatform = "linux/arm64";
+#else
+constexpr const char* kPlatform = "linux/amd64";
+#endif
+
 constexpr std::string_view kOpenApiRoot = "/openapi/v3";
 
 // "v1.36.3" is major 1, minor 36.
@@ -74,7 +80,7 @@ json::object RootPaths::version() const {
           {"buildDate", "1970-01-01T00:00:00Z"},
           {"goVersion", ""},
           {"compiler", "clang"},
-          {"platform", "linux/amd64"}};
+          {"platform", kPlatform}};
 }
 
 json::object RootPaths::issuer() const {

@@ -16,6 +16,7 @@
 #include <sched.h>
 #include <sys/mount.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
@@ -83,12 +84,15 @@ class View {
  private:
   // A remount must keep the flags that the file system below has, else it is refused.
   static Result<> make_read_only(const std::string& place) {
-    struct mount_attr attributes{};
-    attributes.attr_set = MOUNT_ATTR_RDONLY;
-    if (::syscall(SYS_mount_setattr, AT_FDCWD, place.c_str(), 0u, &attributes,
-                  sizeof(attributes)) != 0) {
+    struct statvfs status{};
+    if (::statvfs(place.c_str(), &status) != 0) return failed("examine " + place, errno);
+    // The kernel keeps the access time flags by itself. mount_setattr would need Linux 5.12.
+    unsigned long flags = MS_REMOUNT | MS_BIND | MS_RDONLY;
+    if ((status.f_flag & ST_NOSUID) != 0) flags |= MS_NOSUID;
+    if ((status.f_flag & ST_NODEV) != 0) flags |= MS_NODEV;
+    if ((status.f_flag & ST_NOEXEC) != 0) flags |= MS_NOEXEC;
+    if (::mount(nullptr, place.c_str(), nullptr, flags, nullptr) != 0)
       return failed("make " + place + " read-only", errno);
-    }
     return {};
   }
 

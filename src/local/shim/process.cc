@@ -20,6 +20,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "base/system/descriptors.h"
 #include "local/shim/descendants.h"
 #include "local/shim/mounts.h"
 
@@ -210,10 +211,10 @@ void close_others(const Streams& streams, int memory_group, int report) {
   unsigned next = 3;
   for (const int fd : kept) {
     const auto number = static_cast<unsigned>(fd);
-    if (number > next) ::close_range(next, number - 1, 0);
+    if (number > next) base::close_descriptors(next, number - 1);
     next = std::max(next, number + 1);
   }
-  ::close_range(next, ~0U, 0);
+  base::close_descriptors(next, ~0U);
 }
 
 [[noreturn]] void be_keeper(const ProcessSpec& spec, const Surroundings& around, Streams& streams,

@@ -7,10 +7,10 @@
 
 #include <fmt/format.h>
 #include <poll.h>
-#include <sys/syscall.h>
 #include <unistd.h>
 
 #include "base/document/json_fields.h"
+#include "base/system/descriptors.h"
 #include "base/system/unique_fd.h"
 
 namespace dynamod::cli {
@@ -55,7 +55,7 @@ std::optional<RunningProcess> find_running(const Files& files, const std::string
 }
 
 Result<> end_process(const RunningProcess& process, Duration limit) {
-  const UniqueFd handle(static_cast<int>(::syscall(SYS_pidfd_open, process.pid, 0)));
+  const UniqueFd handle = base::open_pidfd(process.pid);
   if (handle.get() < 0) {
     if (errno == ESRCH) return {};
     return std::unexpected(system_error(fmt::format("process {}", process.pid)));

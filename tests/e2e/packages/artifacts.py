@@ -10,6 +10,7 @@ REPOSITORY = Path(__file__).resolve().parents[3]
 VERSION = re.search(r"project\(dynamod VERSION (\S+)", (REPOSITORY / "CMakeLists.txt").read_text())[1]
 DEB = REPOSITORY / "dist" / f"dynamod_{VERSION}_{run('dpkg', '--print-architecture').stdout.strip()}.deb"
 TARBALL = REPOSITORY / "dist" / f"dynamod-{VERSION}-linux-{platform.machine()}.tar.gz"
+WHEEL = REPOSITORY / "dist" / f"dynamod-{VERSION}-py3-none-manylinux_2_28_{platform.machine()}.whl"
 IMAGE = REPOSITORY / "dist" / "dynamod-image.tar"
 
 
@@ -33,7 +34,7 @@ def assert_complete(prefix: Path) -> None:
         run(shell, "-n", script)
 
 
-def assert_demo_answers(root: Root) -> None:
-    printed = root.as_user("dynamod demo --engine mock --exit-when-ready").stdout
+def assert_demo_answers(root: Root, prefix: str = "") -> None:
+    printed = root.as_user(f"{prefix} dynamod demo --engine mock --exit-when-ready").stdout
     assert "mock" in printed
     assert len(set(re.findall(r"sha256:[0-9a-f]{8}", printed))) >= 2, f"no answers of two adapters in:\n{printed}"

@@ -29,9 +29,9 @@ class Root:
         self.path = path
 
     @classmethod
-    def bootstrap(cls, path: Path) -> "Root":
-        """The essential packages of this machine's Debian release, and an unprivileged user."""
-        release = platform.freedesktop_os_release()["VERSION_CODENAME"]
+    def bootstrap(cls, path: Path, release: str = "") -> "Root":
+        """The essential packages of a Debian release, by default this machine's, and an unprivileged user."""
+        release = release or platform.freedesktop_os_release()["VERSION_CODENAME"]
         mirrors = run("apt-get", "indextargets", "--format", "$(REPO_URI)", "Label: Debian").stdout.split()
         assert mirrors, "apt knows no Debian mirror: run `apt-get update`"
         run("debootstrap", "--variant=minbase", release, path, mirrors[0])

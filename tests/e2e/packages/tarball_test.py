@@ -1,4 +1,4 @@
-"""The relocatable archive, on a system that has none of the program's libraries."""
+"""The relocatable archive, on a system with an old glibc that has none of the program's libraries."""
 
 import functools
 import http.server
@@ -13,15 +13,15 @@ from artifacts import REPOSITORY, TARBALL, VERSION, assert_complete, assert_demo
 from roots import HOME, run
 
 PREFIX = f"{HOME}/moved here"
-GLIBC = re.compile(r"lib(c|m|resolv)\.so")
+GLIBC = re.compile(r"lib(c|m|dl|rt|pthread|resolv|util)\.so")
 
 
 @pytest.fixture
-def unpacked(root):
+def unpacked(old_root):
     """Unpacked by the user, renamed, and on PATH through a symbolic link."""
-    shutil.copy(TARBALL, root / "/tmp")
-    root.as_user(f"""tar xf /tmp/{TARBALL.name}; mv dynamod-* '{PREFIX}'; mkdir bin; ln -s '{PREFIX}'/bin/* bin""")
-    return root
+    shutil.copy(TARBALL, old_root / "/tmp")
+    old_root.as_user(f"""tar xf /tmp/{TARBALL.name}; mv dynamod-* '{PREFIX}'; mkdir bin; ln -s '{PREFIX}'/bin/* bin""")
+    return old_root
 
 
 @pytest.fixture
@@ -45,10 +45,16 @@ def test_it_has_manuals_examples_and_a_notice_for_bundled_libraries(tmp_path):
     assert_complete(tmp_path)
     assert "Apache License" in (tmp_path / "share/doc/dynamod/LICENSE").read_text()
     notices = (tmp_path / "share/doc/dynamod/THIRD-PARTY-NOTICES").read_text()
-    for source in ("boost", "cli11", "curl", "openssl", "gnutls", "libarchive"):
-        assert f"(source: {source}" in notices
+    for package in ("libboost-headers", "cli11", "libcurl", "openssl", "libstdcxx", "libiconv", "libarchive"):
+        assert re.search(rf"^{package} \d.*\n=+\n\n\s*\S", notices, re.MULTILINE), package
     assert "GNU LESSER GENERAL PUBLIC LICENSE" in notices
     assert "\nPreact\n" in notices and "\nuPlot\n" in notices
+
+
+def test_no_library_refers_to_the_build_directory(tmp_path):
+    run("tar", "xf", TARBALL, "--strip-components=1", "--directory", tmp_path)
+    files = [tmp_path / "bin/dynamod", *(tmp_path / "lib/dynamod").iterdir()]
+    assert [file.name for file in files if bytes(REPOSITORY / "build/conda") in file.read_bytes()] == []
 
 
 def test_it_takes_only_the_c_library_from_the_system(unpacked):
@@ -67,7 +73,12 @@ def test_it_trusts_the_ca_bundle_of_other_distributions(unpacked, https_adapter)
     assert not (unpacked / "/etc/ssl/certs/ca-certificates.crt").exists()
     refused = unpacked.as_user(f"dynamod check {url}", own_network=False, check=False)
     assert refused.returncode == 1, refused.stdout
-    for path in ("/etc/pki/tls/certs/ca-bundle.crt", "/etc/ssl/ca-bundle.pem"):  # RHEL, openSUSE
+    for path in (
+        "/etc/ssl/certs/ca-certificates.crt",  # Debian, Ubuntu
+        "/etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem",  # RHEL
+        "/etc/pki/tls/certs/ca-bundle.crt",
+        "/etc/ssl/ca-bundle.pem",  # openSUSE
+    ):
         run("install", "-D", "--mode=644", certificate, unpacked / path)
         assert "sha256:" in unpacked.as_user(f"dynamod check {url}", own_network=False).stdout
         (unpacked / path).unlink()
@@ -75,3 +86,26 @@ def test_it_trusts_the_ca_bundle_of_other_distributions(unpacked, https_adapter)
 
 def test_the_demo_runs(unpacked):
     assert_demo_answers(unpacked)
+
+
+def test_the_demo_runs_on_glibc_2_28(unpacked):
+    """No Debian release that the mirrors still have is that old, so the program gets the glibc that it was linked to."""
+    [glibc] = REPOSITORY.glob("build/conda/*-conda-linux-gnu/sysroot/lib64")
+    shutil.copytree(glibc, unpacked / "/glibc")
+    [loader] = (unpacked / "/glibc").glob("ld-linux*")
+    patchelf, program = REPOSITORY / "build/conda/bin/patchelf", unpacked / f"{PREFIX}/bin/dynamod"
+    run(patchelf, "--set-interpreter", f"/glibc/{loader.name}", program)
+    for library in glibc.glob("lib*.so.*"):
+        (unpacked / f"{PREFIX}/lib/dynamod/{library.name}").symlink_to(f"/glibc/{library.name}")
+    listing = unpacked.as_user("LD_TRACE_LOADED_OBJECTS=1 dynamod").stdout
+    assert f"libc.so.6 => {PREFIX}" in listing
+    assert "release version 2.28" in unpacked.as_user("grep -ao 'release version [0-9.]*' /glibc/libc.so.6").stdout
+    assert_demo_answers(unpacked)
+
+
+def test_the_demo_runs_without_the_system_calls_of_kernels_after_5_4(unpacked):
+    unpacked.install("strace")
+    calls = "close_range,openat2,faccessat2"
+    strace = f"strace --follow-forks --seccomp-bpf --output=calls --trace={calls} --inject={calls}:error=ENOSYS"
+    assert_demo_answers(unpacked, prefix=strace)
+    assert "close_range" in (unpacked / f"{HOME}/calls").read_text()

@@ -1,0 +1,25 @@
+# The toolchain file for the compiler and the libraries from conda-forge, which tools/conda-toolchain puts in build/conda.
+# Their C library is glibc 2.28, so the program runs on every Linux that has this version or a later one.
+get_filename_component(conda ${CMAKE_CURRENT_LIST_DIR}/../build/conda ABSOLUTE)
+
+set(CMAKE_C_COMPILER ${conda}/bin/clang-19)
+set(CMAKE_CXX_COMPILER ${conda}/bin/clang++-19)
+set(DYNAMOD_LINKER lld)
+set(DYNAMOD_PYTHON ${conda}/bin/python3)
+foreach(tool ar ranlib strip)
+  string(TOUPPER ${tool} name)
+  file(GLOB path ${conda}/bin/*-conda-linux-gnu-${tool})
+  set(CMAKE_${name} ${path} CACHE FILEPATH "")
+endforeach()
+set(CMAKE_CXX_FLAGS_INIT "-isystem ${conda}/include")
+foreach(kind EXE SHARED)
+  set(CMAKE_${kind}_LINKER_FLAGS_INIT "-L${conda}/lib -Wl,-rpath,${conda}/lib")
+endforeach()
+
+# No header or library of the host may be used: it would need the host's glibc.
+file(GLOB sysroot ${conda}/*-conda-linux-gnu/sysroot)
+set(CMAKE_PREFIX_PATH ${conda})
+set(CMAKE_FIND_ROOT_PATH ${conda} ${sysroot})
+foreach(kind INCLUDE LIBRARY PACKAGE)
+  set(CMAKE_FIND_ROOT_PATH_MODE_${kind} ONLY)
+endforeach()

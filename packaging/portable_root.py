@@ -1,0 +1,115 @@
+"""Lays out the files of the tarball and the wheel: portable_root.py BUILD_DIRECTORY CONDA_PREFIX DIRECTORY
+
+They are what `cmake --install` installs, and every shared library except glibc. The program finds the libraries through
+its RPATH, which works through symbolic links and, unlike LD_LIBRARY_PATH, does not reach the engines that it starts.
+"""
+
+import json
+import os
+import re
+import shutil
+import subprocess
+import sys
+from pathlib import Path
+from typing import Any
+
+Package = dict[str, Any]  # a record of conda-meta
+
+GLIBC_OLDEST = (2, 28)
+GLIBC_LIBRARY = re.compile(r"lib(c|m|dl|rt|pthread|resolv|util)\.so|ld-linux")
+# Header-only libraries and inline code, which the list of shared libraries does not show.
+COMPILED_IN = ("libboost-headers", "cli11", "fmt", "spdlog")
+DASHBOARD_LICENCES = Path(__file__).resolve().parents[1] / "src/ui/web/public/licenses.txt"
+INTRODUCTION = """\
+dynamod contains or is distributed with the following software, in conda-forge's builds unless noted.
+Each conda package has its recipe in info/recipe, with the address of the source code and the patches.
+The shared libraries are separate files, and may be replaced with compatible builds.
+They are stripped, and their installation prefix is replaced with /nonexistent.
+"""
+
+
+def main(build: Path, conda: Path, root: Path) -> None:
+    os.umask(0o022)
+    shutil.rmtree(root, ignore_errors=True)
+    output("cmake", "--install", build, "--component", "dynamod", "--prefix", root, "--strip")
+
+    program = root / "bin/dynamod"
+    libraries = needed_libraries(build / "src/cli/dynamod", conda)
+    bundled = [bundle(library, conda, root / "lib/dynamod") for library in libraries]
+    # RPATH rather than RUNPATH: it also applies to the libraries' dependencies, and LD_LIBRARY_PATH cannot override it.
+    output("patchelf", "--force-rpath", "--set-rpath", "$ORIGIN/../lib/dynamod", program)
+    for file in (program, *bundled):
+        check_glibc(file, conda)
+    (root / "share/doc/dynamod/THIRD-PARTY-NOTICES").write_text(notices(libraries, conda))
+
+
+def needed_libraries(program: Path, conda: Path) -> list[Path]:
+    """Returns the shared libraries that the program loads, except those of glibc."""
+    libraries = []
+    for name, path in re.findall(r"(\S+) => (.*?)(?: \(0x\w+\))?$", output("ldd", program), re.MULTILINE):
+        if GLIBC_LIBRARY.search(name):
+            continue
+        if not Path(path).resolve().is_relative_to(conda):
+            sys.exit(f"{program} loads {name} from outside {conda} ({path}): run `make clean`, and build again")
+        libraries.append(Path(path))
+    return libraries
+
+
+def bundle(library: Path, conda: Path, directory: Path) -> Path:
+    """Copies the library, without its references to the build machine.
+
+    OpenSSL and Kerberos load configuration and plugins from their prefix, which on another machine any user might own.
+    """
+    prefix = bytes(conda)
+    directory.mkdir(parents=True, exist_ok=True)
+    copy = directory / library.name
+    copy.write_bytes(library.read_bytes().replace(prefix, b"/nonexistent".ljust(len(prefix), b"/")))
+    output(binutil("strip", conda), "--strip-unneeded", copy)
+    return copy
+
+
+def check_glibc(file: Path, conda: Path) -> None:
+    references = output(binutil("objdump", conda), "--private-headers", file)
+    for major, minor in re.findall(r"GLIBC_(\d+)\.(\d+)", references):
+        if (int(major), int(minor)) > GLIBC_OLDEST:
+            sys.exit(f"{file} needs glibc {major}.{minor}: choose an older build in tools/conda-packages.txt")
+
+
+def notices(libraries: list[Path], conda: Path) -> str:
+    files = {str(library.resolve().relative_to(conda)) for library in libraries}
+    installed = [json.loads(path.read_text()) for path in sorted(conda.glob("conda-meta/*.json"))]
+    used = [package for package in installed if package["name"] in COMPILED_IN or files.intersection(package["files"])]
+    sections = [package_notice(package) for package in used]
+    sections.append(section("The dashboard (from npm)", DASHBOARD_LICENCES.read_text()))
+    return "\n".join([INTRODUCTION, *sections])
+
+
+def package_notice(package: Package) -> str:
+    info = Path(package["extracted_package_dir"]) / "info"
+    if not info.is_dir():
+        sys.exit(f"the licence of {package['name']} was in {info}, which is gone: remove build/conda, and build again")
+    texts = [path.read_text(errors="replace") for path in sorted(info.glob("licenses/**/*")) if path.is_file()]
+    if not texts and package["license"] != "blessing":  # SQLite is in the public domain
+        sys.exit(f"{package['name']} has no licence text in {info}: choose another build in tools/conda-packages.txt")
+    title = f"{package['name']} {package['version']} (build {package['build']}; {package['license']})"
+    return section(title, "\n".join(texts))
+
+
+def section(title: str, text: str) -> str:
+    return f"{title}\n{'=' * len(title)}\n\n{text}"
+
+
+def binutil(name: str, conda: Path) -> Path:
+    return next(conda.glob(f"bin/*-conda-linux-gnu-{name}"))
+
+
+def output(*command: str | Path) -> str:
+    ignored = ("DESTDIR", "LD_LIBRARY_PATH", "LD_PRELOAD")
+    environment = {name: value for name, value in os.environ.items() if name not in ignored}
+    return subprocess.check_output(command, env=environment, text=True)
+
+
+if __name__ == "__main__":
+    if len(sys.argv) != 4:
+        sys.exit(__doc__)
+    main(*(Path(argument).resolve() for argument in sys.argv[1:]))

@@ -3,6 +3,7 @@
 
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "base/system/env.h"
 #include "base/system/process_doors.h"
@@ -11,18 +12,24 @@
 #include "kube/client/kube_client.h"
 #include "kube/client/kube_config.h"
 
-namespace CLI {
-class App;
-}
-
 namespace dynamod::cli {
 
+struct Command;
+
 // Declares --kubeconfig and --context; `choice` outlives the command.
-void add_cluster_flags(CLI::App& command, client::KubeConfigChoice& choice);
+void add_cluster_flags(Command& command, client::KubeConfigChoice& choice);
 
 // The pod's service account if no kubeconfig is named and this is a pod; otherwise the kubeconfig.
 [[nodiscard]] Async<client::ClusterAccess> find_cluster(client::ConfigDoors doors,
                                                         client::KubeConfigChoice choice);
+
+// kubectl's --as and --as-group.
+struct Impersonation {
+  std::string user = {};  // "" for none
+  std::vector<std::string> groups = {};
+
+  [[nodiscard]] http::Headers headers() const;
+};
 
 class ClusterSession {
  public:
@@ -30,7 +37,8 @@ class ClusterSession {
   ClusterSession(ProcessDoors& doors, const Env& env);
 
   // Reads the configuration; sends no request.
-  [[nodiscard]] Async<> open(client::KubeConfigChoice choice, client::KubeClientOptions options);
+  [[nodiscard]] Async<> open(client::KubeConfigChoice choice, client::KubeClientOptions options,
+                             Impersonation impersonation = {});
 
   // These are valid after open().
   [[nodiscard]] const client::ClusterAccess& access() const { return access_; }
@@ -45,7 +53,7 @@ class ClusterSession {
   const Env& env_;
   std::unique_ptr<Processes> processes_;
   client::ClusterAccess access_;
-  std::unique_ptr<http::CurlTransport> transport_;
+  std::unique_ptr<http::Transport> transport_;
   std::unique_ptr<client::KubeClient> client_;
 };
 

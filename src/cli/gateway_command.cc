@@ -28,6 +28,7 @@ namespace {
 // A pod without a CPU limit sees all the cores of its node.
 constexpr unsigned kThreadsWithoutQuotaMax = 16;
 constexpr Duration kScrapeGrace = std::chrono::seconds(1);
+constexpr Duration kAddressRetryPeriod = std::chrono::milliseconds(100);
 
 unsigned serving_threads(const GatewayFlags& flags, const Files& files) {
   if (flags.threads > 0) return flags.threads;
@@ -60,6 +61,11 @@ class ServingThread {
     return thread_.run(start_here(doors, shared, std::move(listener)));
   }
 
+  // After start().
+  Async<> listen(std::unique_ptr<http::Listener> listener) {
+    return thread_.run(listen_here(std::move(listener)));
+  }
+
   // Requests that run may take `limit`.
   Async<> stop(Duration limit) { return thread_.run(stop_here(limit)); }
 
@@ -86,6 +92,11 @@ class ServingThread {
   Async<> start_here(ProcessDoors* doors, gateway::SharedState* shared,
                      std::unique_ptr<http::Listener> listener) {
     parts_ = std::make_unique<Parts>(thread_, *doors, *shared);
+    parts_->server.listen(std::move(listener));
+    co_return Result<>();
+  }
+
+  Async<> listen_here(std::unique_ptr<http::Listener> listener) {
     parts_->server.listen(std::move(listener));
     co_return Result<>();
   }
@@ -134,6 +145,7 @@ class GatewayProcess {
           co_await threads_[index].start(&doors_, &gateway_.shared(), std::move(listeners[index]));
       DYN_ASSERT(started);
     }
+    if (flags_.extra_address) co_await listen_on_extra_address(executors);
     co_await doors_.stop->wait();
     co_await drain();
     doors_.log.info("Stopped");
@@ -141,6 +153,23 @@ class GatewayProcess {
   }
 
  private:
+  // In a rolling update the previous gateway holds the address until this one is ready.
+  Task<> listen_on_extra_address(std::vector<Executor> executors) {
+    const auto& [host, port] = *flags_.extra_address;
+    for (bool is_first = true; !doors_.stop->received(); is_first = false) {
+      auto listeners = http::make_shared_listeners(executors, host, port, tls_);
+      if (listeners) {
+        doors_.log.info("Serving", {{"address", listeners->front()->address()}});
+        for (std::size_t index = 0; index < threads_.size(); ++index)
+          (void)co_await threads_[index].listen(std::move((*listeners)[index]));
+        co_return;
+      }
+      if (is_first)
+        doors_.log.warning("Waiting for --extra-address", {{"error", listeners.error().message}});
+      co_await doors_.clock->sleep_for(kAddressRetryPeriod);
+    }
+  }
+
   Result<> load_secrets() {
     if (!flags_.api_keys_file.empty()) {
       secrets_.emplace_back(doors_.context(), *doors_.files, std::vector{flags_.api_keys_file},

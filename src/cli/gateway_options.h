@@ -2,23 +2,24 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
+#include <utility>
 
 #include "base/log.h"
 #include "gateway/options.h"
 #include "kube/client/kube_config.h"
 
-namespace CLI {
-class App;
-}
-
 namespace dynamod::cli {
+
+struct Command;
 
 struct GatewayFlags {
   gateway::GatewayOptions options = {};
   client::KubeConfigChoice cluster = {};
   std::string host;  // "" is every IPv4 and IPv6 address
   std::uint16_t port = 8000;
+  std::optional<std::pair<std::string, std::uint16_t>> extra_address = {};
   std::uint16_t metrics_port = 8080;
   unsigned threads = 0;  // 0: by the cores
   std::string tls_cert_file = {};
@@ -31,6 +32,6 @@ struct GatewayFlags {
 };
 
 // `flags` outlives the command.
-void add_gateway_flags(CLI::App& command, GatewayFlags& flags);
+void add_gateway_flags(Command& command, GatewayFlags& flags);
 
 }  // namespace dynamod::cli

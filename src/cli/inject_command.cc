@@ -4,60 +4,58 @@
 #include <cstdio>
 #include <utility>
 
-#include <CLI/CLI.hpp>
-
 #include "base/document/manifest_text.h"
 #include "base/system/files.h"
+#include "cli/framework/flags.h"
 #include "install/version.h"
 #include "protocol/engines/engine_traits.h"
 #include "ui/console.h"
 
 namespace dynamod::cli {
 
-void add_inject_flags(CLI::App& command, InjectFlags& flags) {
-  const auto add = [&command](const char* name, std::string& target, const char* help) {
-    return command.add_option(name, target, help)->type_name("");
+void add_inject_flags(Command& command, InjectFlags& flags) {
+  const auto add = [&command](const char* name, auto&& target, const char* help) -> Argument& {
+    return add_option(command, name, target, help);
   };
   add("-f,--filename", flags.file,
       "manifest with Deployments or StatefulSets; - for standard input")
-      ->required();
-  add("--base-model", flags.options.base_model,
+      .require();
+  const auto set_base_model = [&flags](const std::string& name) -> Result<> {
+    if (name.empty())
+      return fail(Error::Kind::kInvalid, "it is empty: name the model that the engine serves");
+    flags.options.base_model = name;
+    return {};
+  };
+  add("--base-model", set_base_model,
       "what DynamoModels name as baseModelName; engines of other models are skipped; default: "
-      "each engine's own model")
-      ->check([](const std::string& name) {
-        return name.empty() ? "it is empty: name the model that the engine serves" : "";
-      });
-  command
-      .add_option("--workload", flags.options.workloads,
-                  "change only the workload of this name; may be repeated")
-      ->type_name("");
-  add("--image", flags.options.image, "container image of the agent")->default_str(default_image());
+      "each engine's own model");
+  add("--workload", flags.options.workloads,
+      "change only the workload of this name; may be repeated");
+  add("--image", flags.options.image, "container image of the agent").show_default(default_image());
   add("--container", flags.options.container,
       "the engine's container; default: found by its command or image");
   add("--engine", flags.options.engine, "the engine, if neither command nor image names it")
-      ->check(CLI::IsMember(engines::standalone_engine_names()));
-  command.add_flag("--gateway", flags.options.for_gateway,
+      .one_of(engines::standalone_engine_names());
+  add_option(command, "--gateway", flags.options.for_gateway,
                    "prepare the pods for a gateway: slots, versioned names, a preStop hook, an "
                    "engine on loopback, and --agent-auth");
-  command.add_flag("--agent-auth", flags.options.agent_auth,
+  add_option(command, "--agent-auth", flags.options.agent_auth,
                    "make the agent serve only the operator and gateways, by their tokens");
-  const auto imply_auth = [&flags](const std::string& /*account*/) {
+  const auto imply_auth = [&flags] {
     flags.options.agent_auth = true;
   };
-  command
-      .add_option_function<std::string>(
-          "--operator-account",
-          [&flags](const std::string& account) { flags.options.operator_account = account; },
-          "NAMESPACE/NAME of the operator's ServiceAccount; implies --agent-auth")
-      ->each(imply_auth)
-      ->default_str(std::string(install::kDefaultOperatorAccount))
-      ->type_name("");
-  command
-      .add_option("--gateway-account", flags.options.gateway_accounts,
-                  "name of a gateway's ServiceAccount; may be repeated; implies --agent-auth")
-      ->each(imply_auth)
-      ->default_str(std::string(install::kDefaultGatewayAccount))
-      ->type_name("");
+  const auto set_operator = [&flags](const std::string& account) {
+    flags.options.operator_account = account;
+    return Result<>();
+  };
+  add("--operator-account", set_operator,
+      "NAMESPACE/NAME of the operator's ServiceAccount; implies --agent-auth")
+      .then(imply_auth)
+      .show_default(std::string(install::kDefaultOperatorAccount));
+  add("--gateway-account", flags.options.gateway_accounts,
+      "name of a gateway's ServiceAccount; may be repeated; implies --agent-auth")
+      .then(imply_auth)
+      .show_default(std::string(install::kDefaultGatewayAccount));
 }
 
 Result<> run_inject(const InjectFlags& flags) {

@@ -5,11 +5,9 @@
 
 #include "install/inject.h"
 
-namespace CLI {
-class App;
-}
-
 namespace dynamod::cli {
+
+struct Command;
 
 struct InjectFlags {
   std::string file;  // "-" for standard input
@@ -17,7 +15,7 @@ struct InjectFlags {
 };
 
 // `flags` outlives the command.
-void add_inject_flags(CLI::App& command, InjectFlags& flags);
+void add_inject_flags(Command& command, InjectFlags& flags);
 // Prints the YAML to standard output and the notes to standard error.
 [[nodiscard]] Result<> run_inject(const InjectFlags& flags);
 

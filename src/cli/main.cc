@@ -1,5 +1,6 @@
 // The one binary: its sub-commands, and what its exit status says (0 done, 1 failed, 2 wrong
 // usage).
+#include <algorithm>
 #include <cstdio>
 #include <cstdlib>
 #include <exception>
@@ -8,15 +9,13 @@
 #include <string_view>
 #include <vector>
 
-#include <CLI/CLI.hpp>
-
 #include "cli/adapters/agent_command.h"
 #include "cli/adapters/cache_command.h"
 #include "cli/adapters/check_command.h"
 #include "cli/adapters/push_command.h"
-#include "cli/ask_command.h"
-#include "cli/command_help.h"
-#include "cli/dashboard_command.h"
+#include "cli/framework/command_line.h"
+#include "cli/framework/flags.h"
+#include "cli/framework/help.h"
 #include "cli/gateway_command.h"
 #include "cli/inject_command.h"
 #include "cli/machine/apiserver_command.h"
@@ -29,51 +28,45 @@
 #include "cli/machine/up_options.h"
 #include "cli/manifests_command.h"
 #include "cli/operator_command.h"
-#include "cli/plugin/command_line.h"
 #include "cli/plugin/commands.h"
 #include "cli/plugin/plugin.h"
-#include "cli/plugin/ui_command.h"
+#include "cli/serve/serve_command.h"
 #include "cli/uninstall_command.h"
 #include "install/version.h"
 #include "local/shim/pod_shim.h"
 #include "local/up/up_command.h"
 #include "protocol/engines/engine_environment.h"
 #include "ui/console.h"
-#include "ui/terminal_text.h"
 
 namespace dynamod::cli {
 
 namespace {
 
-constexpr int kFailed = 1;
-constexpr int kWrongUsage = 2;
-
-int report(const Result<>& result) {
-  if (result) return 0;
-  std::fprintf(stderr, "dynamod: %s\n", ui::terminal_text(result.error().message).c_str());
-  return kFailed;
-}
-
 // The sub-commands: what each is called, its flags, and what it does with them.
 class Commands {
  public:
-  explicit Commands(CLI::App& app) : app_(app) {}
+  explicit Commands(Command& app) : app_(app) {}
 
+  // Commands below the added one share its flags, whose `action` gets their name.
   template <class Flags, class AddFlags, class Run>
-  CLI::App* add(const std::string& name, const std::string& help, AddFlags add_flags, Run run) {
-    CLI::App* const command = app_.add_subcommand(name, help);
+  Command& add(const std::string& name, const std::string& help, AddFlags add_flags, Run run) {
+    Command command{.name = name, .help = help};
     const auto flags = std::make_shared<Flags>();
-    add_flags(*command, *flags);
-    command->callback([this, flags, run] { result_ = run(*flags); });
-    return command;
+    add_flags(command, *flags);
+    command.run = [flags, run](const CommandLine& line) {
+      if constexpr (requires { flags->action; }) {
+        if (line.command().commands.empty()) flags->action = line.command().name;
+      }
+      return report_result(run(*flags));
+    };
+    for (Command& child : command.commands) child.run = command.run;
+    return add(std::move(command));
   }
 
-  // Of the command that was given, once the flags are parsed.
-  [[nodiscard]] const Result<>& result() const { return result_; }
+  Command& add(Command command) { return app_.commands.emplace_back(std::move(command)); }
 
  private:
-  CLI::App& app_;
-  Result<> result_;
+  Command& app_;
 };
 
 void add_commands(Commands& commands, const Env& env) {
@@ -82,9 +75,9 @@ void add_commands(Commands& commands, const Env& env) {
   };
   commands.add<DemoFlags>("demo", "start here: run a small language model with two adapters",
                           with_env(add_demo_flags), with_env(run_demo));
-  commands.add<AskFlags>("ask", "send a prompt to a model or an adapter and print the answer",
-                         add_ask_flags, with_env(run_ask));
-  commands.add<DashboardFlags>("ui", plugin::kUiHelp, add_dashboard_flags, with_env(run_dashboard));
+  commands.add(serve_command(env));
+  commands.add(plugin::top_level_command(plugin::ask_command(), env));
+  commands.add(plugin::top_level_command(plugin::ui_command(), env));
   commands.add<UpOptions>("up", "run a Kubernetes API, a node and the operator on this machine",
                           with_env(add_up_flags),
                           [&env](const UpOptions& options) { return run_up(options, env); });
@@ -116,16 +109,17 @@ void add_commands(Commands& commands, const Env& env) {
   commands.add<PushFlags>("push", "upload an adapter to an OCI registry and print its DynamoModel",
                           add_push_flags, with_env(run_push));
   commands.add<CacheCommandFlags>("cache", "manage the cache of fetched adapters",
-                                  add_cache_command_flags, with_env(run_cache));
-  // For trying a node alone: `dynamod up` has one. No group: not in the help.
+                                  add_cache_command_flags, with_env(run_cache))
+      .run = {};
+  // For trying a node alone: `dynamod up` has one.
   commands
       .add<NodeCommandFlags>("node", "run a node that joins an API server", add_node_flags,
                              with_env(run_node))
-      ->group("");
+      .is_hidden = true;
   commands
       .add<MockFrontendFlags>("mock-frontend", "stand in for Dynamo's frontend on one machine",
                               add_mock_frontend_flags, with_env(run_mock_frontend))
-      ->group("");
+      .is_hidden = true;
 }
 
 struct HelpFlags {
@@ -134,45 +128,38 @@ struct HelpFlags {
   bool markdown = false;
 };
 
-Error unknown_command(const CLI::App& parent, const std::string& word) {
-  const std::string meant = suggest_command(parent, word);
-  return {Error::Kind::kInvalid, "unknown command " + encode_json(json::string(word)) + ". " +
-                                     (meant.empty() ? "" : "Did you mean \"" + meant + "\"? ") +
-                                     "`dynamod help` lists the commands."};
-}
-
-Result<> print_help(const CLI::App& app, const HelpFlags& flags) {
+Result<> print_help(const Command& app, const HelpFlags& flags) {
   if (flags.manual) return write_output(manual_page(app, version_text()));
   if (flags.markdown) return write_output(reference_page(app));
-  const CLI::App* command = &app;
-  std::string path = app.get_name();
+  CommandPath path{&app};
   for (const std::string& word : flags.command) {
-    const auto found =
-        command->get_subcommands([&](const CLI::App* child) { return child->check_name(word); });
-    if (found.empty()) return std::unexpected(unknown_command(*command, word));
-    command = found.front();
-    path += " " + word;
+    const Command& parent = *path.back();
+    const auto found = std::ranges::find(parent.commands, word, &Command::name);
+    if (found == parent.commands.end())
+      return fail(Error::Kind::kInvalid, unknown_command_text(parent, word));
+    path.push_back(&*found);
   }
-  // App::help() would describe the command that was parsed, which is `help` itself.
-  return write_output(
-      command->get_formatter()->make_help(command, path, CLI::AppFormatMode::Normal));
+  return write_output(help_text(path));
 }
 
-void add_help_commands(Commands& commands, const CLI::App& app) {
+void add_help_commands(Commands& commands, const Command& app) {
+  commands.add({.name = "version", .help = "print the version", .run = [](const CommandLine&) {
+                  return report_result(write_output(version_text() + "\n"));
+                }});
   commands.add<std::string>(
       "completion", "print the completion script for a shell",
-      [](CLI::App& command, std::string& shell) {
-        command.add_option("shell", shell, "for example: source <(dynamod completion bash)")
-            ->required()
-            ->check(CLI::IsMember({"bash", "zsh", "fish"}));
+      [](Command& command, std::string& shell) {
+        add_option(command, "shell", shell, "for example: source <(dynamod completion bash)")
+            .require()
+            .one_of({"bash", "zsh", "fish"});
       },
       [](const std::string& shell) { return write_output(completion_script(shell)); });
   commands.add<HelpFlags>(
       "help", "list the commands, or the flags of one",
-      [](CLI::App& command, HelpFlags& flags) {
-        command.add_option("command", flags.command, "the command to describe");
-        command.add_flag("--man", flags.manual, "print the manual page, in roff");
-        command.add_flag("--markdown", flags.markdown, "print the same in Markdown");
+      [](Command& command, HelpFlags& flags) {
+        add_option(command, "command", flags.command, "the command to describe");
+        add_option(command, "--man", flags.manual, "print the manual page, in roff");
+        add_option(command, "--markdown", flags.markdown, "print the same in Markdown");
       },
       [&app](const HelpFlags& flags) { return print_help(app, flags); });
 }
@@ -194,49 +181,27 @@ void adopt_engine_variables() {
 
 int run(int argc, const char* const* argv) {
   adopt_engine_variables();
+  drop_service_links(Env::of_process());
   const Env env = Env::of_process();
-  drop_service_links(env);
-  if (argc > 1 && std::string_view(argv[1]) == "kubectl")
-    return plugin::run_plugin("dynamod kubectl", {argv + 2, argv + argc}, env);
-  CLI::App app("dynamod manages machine-learning models and LoRA adapters as Kubernetes objects.",
-               "dynamod");
-  use_plain_help(app);
-  app.require_subcommand(1);
-  app.set_help_all_flag("--help-all", "print the help of all commands");
-  app.set_version_flag("--version", version_text(), "print the version");
+  std::vector<std::string> words(argv + std::min(argc, 1), argv + argc);
+  const std::string first = words.empty() ? "" : words.front();
+  if (first == "kubectl") return plugin::run_plugin("dynamod kubectl", {argv + 2, argv + argc}, env);
+  Command app{
+      .name = "dynamod",
+      .help = "dynamod manages machine-learning models and LoRA adapters as Kubernetes objects.",
+      .footer = "`dynamod help COMMAND` describes a command, and --help-all all of them. --version "
+                "prints the version."};
   Commands commands(app);
   add_commands(commands, env);
-  // For help and completion only: run_plugin parses these commands.
-  const char* summary = "add, inspect and roll out models; the same as `kubectl dynamo`";
-  plugin::declare_commands(*app.add_subcommand("kubectl", summary), plugin::all_commands(),
-                           "dynamod kubectl");
-  app.add_subcommand("version", "print the version")->callback([] {
-    std::printf("%s\n", version_text().c_str());
-  });
+  Command& kubectl =
+      commands.add(plugin::plugin_program("dynamod kubectl", plugin::all_commands(), env));
+  kubectl.name = "kubectl";
+  kubectl.help = "add, inspect and roll out models; the same as `kubectl dynamo`";
   add_help_commands(commands, app);
-
-  if (argc < 2) {
-    (void)print_help(app, {});
-    return kWrongUsage;
-  }
-  const std::string first = argv[1];
-  if (first == kCompleteCommand) {
-    const std::vector<std::string> words(argv + 2, argv + argc);
-    for (const std::string& candidate : complete(app, words)) print_line(candidate);
-    return 0;
-  }
-  const auto is_first = [&first](const CLI::App* command) { return command->check_name(first); };
-  if (!first.starts_with('-') && app.get_subcommands(is_first).empty()) {
-    report(std::unexpected(unknown_command(app, first)));
-    return kWrongUsage;
-  }
-  try {
-    app.parse(argc, argv);
-  } catch (const CLI::ParseError& error) {
-    const int code = app.exit(error);
-    return code == 0 ? 0 : kWrongUsage;
-  }
-  return report(commands.result());
+  if (first == kCompleteCommand)
+    return plugin::run_completer(app, {argv + 2, argv + argc}, CompletionFormat::kWords, env);
+  if (first == "--version") words = {"version"};
+  return run_program(app, std::move(words), env);
 }
 
 }  // namespace
@@ -254,8 +219,12 @@ int main(int argc, char** argv) {
       return dynamod::plugin::run_plugin("kubectl dynamo", {argv + 1, argv + argc},
                                          dynamod::Env::of_process());
     }
-    if (name == dynamod::plugin::kCompleterName)
-      return dynamod::plugin::run_completer({argv + 1, argv + argc}, dynamod::Env::of_process());
+    if (name == dynamod::plugin::kCompleterName) {
+      const dynamod::Env env = dynamod::Env::of_process();
+      return dynamod::plugin::run_completer(
+          dynamod::plugin::plugin_program("kubectl dynamo", dynamod::plugin::all_commands(), env),
+          {argv + 1, argv + argc}, dynamod::cli::CompletionFormat::kKubectl, env);
+    }
     return dynamod::cli::run(argc, argv);
   } catch (const std::exception& error) {
     std::fprintf(stderr, "dynamod: this is a bug: %s\n", error.what());

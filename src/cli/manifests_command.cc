@@ -4,10 +4,10 @@
 #include <map>
 #include <string>
 
-#include <CLI/CLI.hpp>
 #include <fmt/format.h>
 
 #include "base/system/files.h"
+#include "cli/framework/flags.h"
 #include "cli/operator_options.h"
 #include "kinds/model/source_policy_yaml.h"
 #include "ui/console.h"
@@ -17,45 +17,42 @@ namespace dynamod::cli {
 namespace {
 
 // A policy that the operator would refuse must not reach the cluster.
-std::string read_policy(const std::string& path) {
-  const auto text = make_real_files()->read(path, kinds::kSourcePolicyBytesMax);
-  if (!text) throw CLI::ValidationError("--source-policy", text.error().message);
-  if (const auto policy = kinds::parse_source_policy(*text); !policy)
-    throw CLI::ValidationError("--source-policy", path + ": " + policy.error().message);
-  return *text;
+Result<std::string> read_policy(const std::string& path) {
+  TRY(std::string text, make_real_files()->read(path, kinds::kSourcePolicyBytesMax));
+  if (auto policy = kinds::parse_source_policy(text); !policy)
+    return std::unexpected(std::move(policy).error().within(path));
+  return text;
 }
 
 }  // namespace
 
-void add_manifests_flags(CLI::App& command, ManifestOptions& options) {
+void add_manifests_flags(Command& command, ManifestOptions& options) {
   const std::map<std::string, InstallPart> parts = {{"all", InstallPart::kAll},
                                                     {"cluster", InstallPart::kCluster},
                                                     {"namespace", InstallPart::kNamespace}};
-  command.add_option("--namespace", options.ns, "namespace of the operator")->capture_default_str();
-  command.add_option("--image", options.image, "container image of the operator")
-      ->capture_default_str();
-  command.add_option("--replicas", options.replicas, "number of operator pods; one is the leader")
-      ->check(CLI::PositiveNumber)
-      ->capture_default_str();
-  command.add_flag_function(
-      "--namespaced",
-      [&options](std::int64_t /*count*/) { options.scope = InstallScope::kNamespace; },
-      "serve only that namespace, without cluster-wide permissions");
-  command
-      .add_option_function<std::string>(
-          "--part", [&options, parts](const std::string& name) { options.part = parts.at(name); },
-          "cluster: what an administrator must apply; namespace: the rest")
-      ->check(CLI::IsMember({"all", "cluster", "namespace"}))
-      ->default_str("all");
+  add_option(command, "--namespace", options.ns, "namespace of the operator");
+  add_option(command, "--image", options.image, "container image of the operator");
+  add_option(command, "--replicas", options.replicas, "number of operator pods; one is the leader")
+      .between(1, INT32_MAX);
+  add_choice_switch(command, "--namespaced", options.scope, InstallScope::kNamespace,
+                    "serve only that namespace, without cluster-wide permissions");
+  const auto set_part = [&options, parts](const std::string& name) {
+    options.part = parts.at(name);
+    return Result<>();
+  };
+  add_option(command, "--part", set_part,
+             "cluster: what an administrator must apply; namespace: the rest")
+      .one_of({"all", "cluster", "namespace"})
+      .show_default("all");
   add_controllers_flag(command, options.controllers);
-  command.add_flag("--agent-auth", options.agent_auth,
+  add_option(command, "--agent-auth", options.agent_auth,
                    "make every injected agent require tokens, as the Helm chart does");
-  command
-      .add_option_function<std::string>(
-          "--source-policy",
-          [&options](const std::string& path) { options.source_policy = read_policy(path); },
-          "file of the source policy, to be installed as a ConfigMap")
-      ->type_name("");
+  const auto set_policy = [&options](const std::string& path) -> Result<> {
+    TRY(options.source_policy, read_policy(path));
+    return {};
+  };
+  add_option(command, "--source-policy", set_policy,
+             "file of the source policy, to be installed as a ConfigMap");
 }
 
 std::string manifests_output(const ManifestOptions& options) {

@@ -4,14 +4,12 @@
 #include "base/result.h"
 #include "install/manifests.h"
 
-namespace CLI {
-class App;
-}
-
 namespace dynamod::cli {
 
+struct Command;
+
 // Declares the flags on `command`; `options` outlives it.
-void add_manifests_flags(CLI::App& command, ManifestOptions& options);
+void add_manifests_flags(Command& command, ManifestOptions& options);
 
 // What the command prints. A namespaced installation is printed as two parts, each with a comment
 // that says whose it is.

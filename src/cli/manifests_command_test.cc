@@ -1,8 +1,9 @@
 // Flags in, text out.
 #include "cli/manifests_command.h"
 
-#include <CLI/CLI.hpp>
 #include <gmock/gmock.h>
+
+#include "cli/framework/parse_fixture.h"
 
 namespace dynamod::cli {
 
@@ -13,11 +14,7 @@ using ::testing::Not;
 using ::testing::StartsWith;
 
 ManifestOptions parse_manifests(const std::string& arguments) {
-  ManifestOptions options;
-  CLI::App app;
-  add_manifests_flags(app, options);
-  app.parse(arguments);
-  return options;
+  return parse_flags(add_manifests_flags, arguments).value();
 }
 
 TEST(ManifestsCommand, TakesItsFlags) {
@@ -41,7 +38,7 @@ TEST(ManifestsCommand, RefusesWrongUsage) {
   for (const std::string arguments :
        {"--part half", "--replicas 0", "--replicas many", "--unknown",
         "--source-policy absent.yaml", "--source-policy CMakeLists.txt"})
-    EXPECT_THROW(parse_manifests(arguments), CLI::ParseError) << arguments;
+    EXPECT_FALSE(parse_flags(add_manifests_flags, arguments)) << arguments;
 }
 
 TEST(ManifestsOutput, SaysWhosePartIsWhose) {

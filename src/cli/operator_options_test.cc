@@ -1,9 +1,10 @@
 // Flags and their environment twins.
 #include "cli/operator_options.h"
 
-#include <CLI/CLI.hpp>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
+
+#include "cli/framework/parse_fixture.h"
 
 namespace dynamod::cli {
 namespace {
@@ -11,13 +12,8 @@ namespace {
 using ::testing::HasSubstr;
 using namespace std::chrono_literals;
 
-OperatorOptions parse_operator(std::vector<std::string> arguments) {
-  OperatorOptions options;
-  CLI::App app;
-  add_operator_flags(app, options);
-  std::ranges::reverse(arguments);  // CLI11 takes them last first
-  app.parse(arguments);
-  return options;
+Result<OperatorOptions> parse_operator(const std::string& arguments, const Env& env = {}) {
+  return parse_flags(add_operator_flags, arguments, env);
 }
 
 TEST(ParseDuration, ReadsWhatPeopleWrite) {
@@ -37,8 +33,9 @@ TEST(ParseDuration, RefusesTheRestWithAnExample) {
 
 TEST(OperatorFlags, SetWhatTheySay) {
   const auto options =
-      parse_operator({"--namespace", "prod", "--leader-elect=false", "--load-timeout", "2m",
-                      "--worker-port", "9191", "--log-level", "debug"});
+      parse_operator("--namespace prod --leader-elect=false --load-timeout 2m --worker-port 9191 "
+                     "--log-level debug")
+          .value();
   EXPECT_EQ(options.name_space, "prod");
   EXPECT_EQ(options.leader_elect, LeaderElect::kNo);
   EXPECT_EQ(options.load_timeout, 2min);
@@ -47,22 +44,22 @@ TEST(OperatorFlags, SetWhatTheySay) {
 }
 
 TEST(OperatorFlags, ASwitchWithoutAValueIsOn) {
-  EXPECT_EQ(parse_operator({"--leader-elect"}).leader_elect, LeaderElect::kYes);
+  EXPECT_EQ(parse_operator("--leader-elect")->leader_elect, LeaderElect::kYes);
+  EXPECT_EQ(parse_operator("--leader-elect --namespace a")->leader_elect, LeaderElect::kYes);
+  EXPECT_EQ(parse_operator("--leader-elect false")->leader_elect, LeaderElect::kNo);
 }
 
 TEST(OperatorFlags, HaveTwinsInTheEnvironment) {
-  ASSERT_EQ(setenv("DYNAMOD_LOAD_TIMEOUT", "7m", 1), 0);
-  const auto options = parse_operator({});
-  unsetenv("DYNAMOD_LOAD_TIMEOUT");
+  const auto options = parse_operator("", Env({{"DYNAMOD_LOAD_TIMEOUT", "7m"}})).value();
   EXPECT_EQ(options.load_timeout, 7min);
 }
 
 TEST(OperatorFlags, RefuseWhatMakesNoSense) {
-  EXPECT_THROW(parse_operator({"--worker-port", "0"}), CLI::ParseError);
-  EXPECT_THROW(parse_operator({"--worker-port", "65536"}), CLI::ParseError);
-  EXPECT_THROW(parse_operator({"--leader-elect=perhaps"}), CLI::ParseError);
-  EXPECT_THROW(parse_operator({"--load-timeout", "soon"}), CLI::ParseError);
-  EXPECT_THROW(parse_operator({"--no-such-flag"}), CLI::ParseError);
+  EXPECT_FALSE(parse_operator("--worker-port 0"));
+  EXPECT_FALSE(parse_operator("--worker-port 65536"));
+  EXPECT_FALSE(parse_operator("--leader-elect=perhaps"));
+  EXPECT_FALSE(parse_operator("--load-timeout soon"));
+  EXPECT_FALSE(parse_operator("--no-such-flag"));
 }
 
 }  // namespace

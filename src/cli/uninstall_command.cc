@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 #include "cli/cluster_session.h"
-#include "cli/flags.h"
+#include "cli/framework/flags.h"
 #include "cli/operator_options.h"
 #include "ui/console.h"
 
@@ -84,19 +84,16 @@ Async<> uninstall(ProcessDoors* doors, ClusterSession* session, const UninstallF
 
 }  // namespace
 
-void add_uninstall_flags(CLI::App& command, UninstallFlags& flags) {
+void add_uninstall_flags(Command& command, UninstallFlags& flags) {
   add_cluster_flags(command, flags.cluster);
-  command.add_option("-n,--namespace", flags.installed.ns, "namespace of the operator")
-      ->capture_default_str()
-      ->type_name("");
-  command.add_flag_callback(
-      "--namespaced", [&flags] { flags.installed.scope = InstallScope::kNamespace; },
+  add_option(command, "-n,--namespace", flags.installed.ns, "namespace of the operator");
+  add_choice_switch(command, "--namespaced", flags.installed.scope, InstallScope::kNamespace,
       "the operator serves only its own namespace; other namespaces and the CRDs stay");
   add_controllers_flag(command, flags.installed.controllers);
-  command.add_flag("-y,--yes", flags.yes, "do not ask for confirmation");
-  command.add_flag("--keep-objects", flags.keep_objects,
+  add_option(command, "-y,--yes", flags.yes, "do not ask for confirmation");
+  add_option(command, "--keep-objects", flags.keep_objects,
                    "delete only the operator; models, graphs, CRDs and loaded adapters stay");
-  add_duration_flag(command, "timeout", flags.timeout,
+  add_flag(command, "timeout", flags.timeout,
                     "how long the operator may take to unload adapters");
 }
 

@@ -6,11 +6,9 @@
 #include "install/uninstall.h"
 #include "kube/client/kube_config.h"
 
-namespace CLI {
-class App;
-}
-
 namespace dynamod::cli {
+
+struct Command;
 
 struct UninstallFlags {
   client::KubeConfigChoice cluster;
@@ -21,7 +19,7 @@ struct UninstallFlags {
 };
 
 // `flags` outlives the command.
-void add_uninstall_flags(CLI::App& command, UninstallFlags& flags);
+void add_uninstall_flags(Command& command, UninstallFlags& flags);
 [[nodiscard]] Result<> run_uninstall(const UninstallFlags& flags, const Env& env);
 
 }  // namespace dynamod::cli

@@ -115,7 +115,7 @@ ObjectState of_job(const json::object& object) {
 }
 
 ObjectState of_model(const json::object& object) {
-  if (!is_seen(object)) return {Progress::kWaiting, std::string(kNotSeen)};
+  if (!is_seen(object)) return {.progress = Progress::kWaiting, .text = std::string(kNotSeen), .is_loading = true};
   std::vector<kube::Problem> problems;
   const auto model = kube::from_json<kinds::DynamoModel>(json::value(object), problems);
   const kinds::Assessment found = kinds::assess(model);
@@ -131,7 +131,8 @@ ObjectState of_model(const json::object& object) {
     return {.text = model.spec.suspend ? "suspended" : "scaled to zero"};
   return {.progress = Progress::kWaiting,
           .text = found.ready == nullptr ? "" : found.ready->message,
-          .has_failed = found.outlook() == kinds::Outlook::kNeedsChange};
+          .has_failed = found.outlook() == kinds::Outlook::kNeedsChange,
+ .is_loading = found.outlook() == kinds::Outlook::kProgress};
 }
 
 ObjectState of_graph(const json::object& object) {

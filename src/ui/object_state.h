@@ -18,6 +18,7 @@ struct ObjectState {
   std::int64_t restarts = 0;
   std::string crashing_container = {};
   bool has_failed = false;  // of a model: it needs a change, although the operator may keep trying
+  bool is_loading = false;  // of a model: the operator or its workers are at work on it
 
   friend bool operator==(const ObjectState&, const ObjectState&) = default;
 };

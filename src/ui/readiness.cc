@@ -35,6 +35,14 @@ ObjectKeys objects_to_await(const ObjectWatch::Objects& objects) {
   return keys;
 }
 
+bool is_worth_waiting_for(const ObjectWatch::Objects& objects, const ObjectKeys& models, Duration waited) {
+  return std::ranges::any_of(models, [&](const ObjectWatch::Key& key) {
+    const ObjectState& state = objects.at(key).state;
+    return state.progress == Progress::kWaiting && !state.has_failed &&
+           (state.is_loading || waited < kStoredModelPatience);
+  });
+}
+
 std::vector<ObjectWatch::Key> crash_looping_pods(const ObjectWatch::Objects& objects) {
   std::vector<ObjectWatch::Key> pods;
   for (const auto& [key, object] : objects) {

@@ -27,6 +27,18 @@ TEST(ObjectsToAwait, LeavesOutOwnedPodsAndPastFailures) {
                           key_of("Pod", "bare")));
 }
 
+TEST(StoredModels, AreWaitedForWhileTheyLoadAndOtherwiseBriefly) {
+  const ObjectWatch::Key key = key_of("DynamoModel", "m");
+  const auto waits = [&key](const ObjectState& state, Duration waited) {
+    return is_worth_waiting_for({{key, {state}}}, {key}, waited);
+  };
+  EXPECT_TRUE(waits({.progress = Progress::kWaiting, .is_loading = true}, std::chrono::hours(1)));
+  EXPECT_TRUE(waits({.progress = Progress::kWaiting}, {}));
+  EXPECT_FALSE(waits({.progress = Progress::kWaiting}, kStoredModelPatience));
+  EXPECT_FALSE(waits({.progress = Progress::kWaiting, .has_failed = true}, {}));
+  EXPECT_FALSE(waits({}, {}));
+}
+
 TEST(CrashLoopingPods, IgnoresTheCrashesOfAnEarlierRun) {
   const ObjectState crashing{Progress::kWaiting, "", 3, "main"};
   const ObjectState recovered{Progress::kReady, "", 3, ""};

@@ -37,6 +37,7 @@ std::string command_line(std::string program, std::vector<std::string> words,
   if (!commands.context.empty()) flags.insert(flags.end(), {"--context", commands.context});
   if (!commands.kubeconfig.empty())
     flags.insert(flags.end(), {"--kubeconfig", commands.kubeconfig});
+  flags.insert(flags.end(), commands.other_flags.begin(), commands.other_flags.end());
   words.insert(std::ranges::find(words, "--"), flags.begin(), flags.end());
   for (const std::string& word : words) program += " " + shell_quote(word);
   return program;

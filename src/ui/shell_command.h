@@ -18,6 +18,7 @@ struct ShellCommands {
   std::string ns = {};
   std::string context = {};
   std::string kubeconfig = {};
+  std::vector<std::string> other_flags = {};  // such as --as and its value
 
   // The same for an object in another namespace.
   [[nodiscard]] ShellCommands in(std::string other_ns) const;

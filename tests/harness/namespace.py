@@ -16,6 +16,13 @@ _STATE = "DYNAMOD_NETWORK_NAMESPACE"  # unset, then "new" across the restart, th
 
 _USER = "DYNAMOD_USER_NAMESPACE"  # set when there is one around it, which a user without root needs
 
+# Runs the command that follows as the same user, without privileges, where no namespace can be created.
+WITHOUT_USER_NAMESPACES = [
+    *("unshare", "--user", "--map-current-user", "--keep-caps", "sh", "-ec"),
+    'echo 0 >/proc/sys/user/max_user_namespaces; exec setpriv --ambient-caps=-all --inh-caps=-all --bounding-set=-all "$@"',
+    "sh",
+]
+
 
 def enter() -> None:
     """Restarts this program inside a new namespace, unless it is already in one that this function made."""

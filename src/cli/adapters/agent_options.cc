@@ -1,15 +1,11 @@
 // The flags, one line each.
 #include "cli/adapters/agent_options.h"
 
-#include <charconv>
-#include <cmath>
-
 #include <boost/algorithm/string/classification.hpp>
 #include <boost/algorithm/string/split.hpp>
 
 #include "base/text/ascii.h"
-#include "cli/flags.h"
-#include "cli/operator_options.h"
+#include "cli/framework/flags.h"
 #include "protocol/engines/engine_traits.h"
 #include "protocol/lora/source_prefix.h"
 
@@ -18,41 +14,23 @@ namespace dynamod::cli {
 namespace {
 
 constexpr int kSlotsMax = 1'000'000;  // gateways cut larger counts
-constexpr double kTokenRateMax = 1e9;
+constexpr std::int64_t kTokenRateMax = 1'000'000'000;
 
-// "1.5GB" is "1500000000". CLI11 knows the units, but takes no fraction, and "-1" for a huge
-// number.
-std::string bytes_of(const std::string& size) {
-  constexpr double kMost = 1e18;
-  double number = 0;
-  const auto [rest, error] =
-      std::from_chars(size.data(), size.data() + size.size(), number, std::chars_format::fixed);
-  std::string unit = std::string("1") + rest;
-  const bool is_size = error == std::errc{};
-  if (is_size) (void)CLI::AsSizeValue(true)(unit);  // makes it bytes, or throws with the units
-  const double bytes = is_size ? number * std::stod(unit) : -1;
-  if (!(bytes >= 0 && bytes <= kMost)) {
-    throw CLI::ValidationError("\"" + size + "\" is no size: write it as 500MB, 1.5GB or 2GiB");
-  }
-  return std::to_string(std::llround(bytes));
-}
-
-void add_access_flags(CLI::App& command, AgentFlags& flags) {
+void add_access_flags(Command& command, AgentFlags& flags) {
   add_flag(command, "kubeconfig", flags.cluster.kubeconfig,
            "kubeconfig file, for Secrets and token keys; default: the pod's ServiceAccount");
   add_flag(command, "namespace", flags.cluster.name_space,
            "the agent's namespace; default: $POD_NAMESPACE, then the pod's or the kubeconfig's");
-  command
-      .add_flag("--agent-auth", flags.auth.is_required,
+  add_option(command, "--agent-auth", flags.auth.is_required,
                 "serve only callers with a token of --operator-account or a --gateway-account")
-      ->envname(environment_name("agent-auth"));
+      .from(environment_name("agent-auth"));
   add_flag(command, "operator-account", flags.auth.operator_account,
            "NAMESPACE/NAME of the operator's ServiceAccount; required with --agent-auth");
   add_flag(command, "gateway-account", flags.auth.gateway_accounts,
            "name of a gateway's ServiceAccount in the agent's namespace; may be repeated, or "
            "separated by commas")
-      ->delimiter(',')
-      ->default_str("");
+      .with_commas()
+      .show_default("");
   add_flag(command, "peer-token-file", flags.auth.peer_token_file,
            "file of the pod's token for the audience dynamod.dev/peer; with --agent-auth, agents "
            "copy files from each other");
@@ -60,39 +38,33 @@ void add_access_flags(CLI::App& command, AgentFlags& flags) {
 
 // A list whose items `add` checks and stores. An empty item is an error: an unset variable in
 // `--allow-source "$PREFIX"` must not lift the restriction.
-void add_list_flag(CLI::App& command, const std::string& flag,
+void add_list_flag(Command& command, const std::string& flag,
                    std::function<Result<>(const std::string&)> add, const std::string& help) {
-  auto set = [flag, add = std::move(add)](const CLI::results_t& values) {
-    for (const std::string& value : values) {
-      std::vector<std::string> items;
-      boost::split(items, value, boost::is_any_of(","));
-      for (const std::string& item : items) {
-        const Result<> added = add(std::string(trimmed(item)));
-        if (added) continue;
-        throw CLI::ValidationError("--" + flag,
-                                   "\"" + lora::redact_uri(item) + "\" " + added.error().message);
-      }
+  auto set = [add = std::move(add)](const std::string& value) -> Result<> {
+    std::vector<std::string> items;
+    boost::split(items, value, boost::is_any_of(","));
+    for (const std::string& item : items) {
+      const Result<> added = add(std::string(trimmed(item)));
+      if (added) continue;
+      return fail(Error::Kind::kInvalid,
+                  "\"" + lora::redact_uri(item) + "\" " + added.error().message);
     }
-    return true;
+    return {};
   };
-  command
-      .add_option("--" + flag, std::move(set), help + "; may be repeated, or separated by commas")
-      ->envname(environment_name(flag))
-      ->take_all()
-      ->type_name("");
+  add_flag(command, flag, std::move(set), help + "; may be repeated, or separated by commas")
+      .repeats = Repeats::kEachFlag;
 }
 
-void add_source_flags(CLI::App& command, adapter::SourceRestrictions& sources) {
+void add_source_flags(Command& command, adapter::SourceRestrictions& sources) {
   auto add_prefix = [&sources](const std::string& prefix) {
     sources.prefixes.push_back(prefix);
     return lora::check_source_prefix(prefix);
   };
   add_list_flag(command, "allow-source", std::move(add_prefix),
                 "load only from under this URI prefix; implies --restrict-addresses");
-  command
-      .add_flag("--restrict-addresses", sources.restrict_addresses,
+  add_option(command, "--restrict-addresses", sources.restrict_addresses,
                 "keep models' URLs from reaching loopback, link-local and metadata addresses")
-      ->envname(environment_name("restrict-addresses"));
+      .from(environment_name("restrict-addresses"));
   auto add_range = [&sources](const std::string& text) -> Result<> {
     TRY(const adapter::AddressRange range, adapter::parse_address_range(text));
     sources.allowed_addresses.push_back(range);
@@ -102,53 +74,50 @@ void add_source_flags(CLI::App& command, adapter::SourceRestrictions& sources) {
                 "address or CIDR range that models' URLs may reach although it is restricted");
 }
 
-void add_placement_flags(CLI::App& command, AgentFlags& flags) {
+void add_placement_flags(Command& command, AgentFlags& flags) {
   add_flag(
       command, "host-slots", flags.slots.host,
       "adapters that the engine holds in memory; loads on demand stay within it; 0 is no limit")
-      ->check(CLI::Range(0, kSlotsMax));
+      .between(0, kSlotsMax);
   add_flag(command, "batch-slots", flags.slots.batch,
            "distinct adapters in one batch of the engine, for gateways to route by; 0 is no limit")
-      ->check(CLI::Range(0, kSlotsMax));
-  command
-      .add_flag("--versioned-names", flags.versioned_names,
+      .between(0, kSlotsMax);
+  add_option(command, "--versioned-names", flags.versioned_names,
                 "put each adapter's digest into its name in the engine, so that an update has no "
                 "gap; clients must then send their requests to the agent")
-      ->envname("DYNAMOD_VERSIONED_NAMES");
-  add_duration_flag(command, "stall-limit", flags.stall_limits.stall,
+      .from("DYNAMOD_VERSIONED_NAMES");
+  add_flag(command, "stall-limit", flags.stall_limits.stall,
                     "time with work and no progress after which the engine is stalled, and its "
                     "unanswered requests move to other workers");
-  add_duration_flag(command, "stall-restart-limit", flags.stall_limits.restart,
+  add_flag(command, "stall-restart-limit", flags.stall_limits.restart,
                     "time with work and no progress after which a stalled engine fails the "
                     "liveness probe /engine/live");
   add_delay_flag(command, "mock-load-time", flags.mock_load_time,
                  "time that the mock engine takes for each load");
   add_flag(command, "mock-token-rate", flags.mock_token_rate,
            "tokens per second of each answer of the mock engine; 0 answers at once")
-      ->check(CLI::Range(0.0, kTokenRateMax));
+      .between(0, kTokenRateMax);
 }
 
 }  // namespace
 
-void add_cache_flags(CLI::App& command, CacheFlags& flags) {
+void add_cache_flags(Command& command, CacheFlags& flags) {
   add_flag(command, "cache-dir", flags.dir,
            "directory of fetched adapters, which agents on one machine can share; default: "
            "~/.cache/dynamod/adapters");
-  add_flag(command, "cache-size", flags.size_bytes,
-           "size limit of the cache, such as 50GB; 0 is limited only by the disk")
-      ->transform(bytes_of);
-  add_flag(command, "cache-storage-limit", flags.storage_limit_bytes,
-           "size at which the pod would be evicted; the cache stays 10 % below it; 0 is none")
-      ->transform(bytes_of);
+  add_size_flag(command, "cache-size", flags.size_bytes,
+                "size limit of the cache, such as 50GB; 0 is limited only by the disk");
+  add_size_flag(command, "cache-storage-limit", flags.storage_limit_bytes,
+                "size at which the pod would be evicted; the cache stays 10 % below it; 0 is none");
   add_flag(command, "cache-keep-free", flags.keep_free_percent,
            "percentage of the volume to keep free by removing adapters that no engine holds")
-      ->check(CLI::Range(0, 100));
+      .between(0, 100);
 }
 
-void add_agent_flags(CLI::App& command, AgentFlags& flags) {
+void add_agent_flags(Command& command, AgentFlags& flags) {
   add_flag(command, "engine", flags.engine, "the inference engine")
-      ->required()
-      ->check(CLI::IsMember(engines::engine_names()));
+      .require()
+      .one_of(engines::engine_names());
   add_flag(command, "engine-url", flags.engine_url,
            "URL of the engine; default: --engine-port on this machine");
   add_flag(command, "engine-port", flags.engine_port,
@@ -163,31 +132,32 @@ void add_agent_flags(CLI::App& command, AgentFlags& flags) {
   add_flag(command, "engine-admin-key-file", flags.admin_key.file,
            "file that contains SGLang's admin key; it is read for every request");
   add_flag(command, "host", flags.host, "address to listen on; default: all, IPv4 and IPv6")
-      ->envname("DYN_SYSTEM_HOST");
+      .from("DYN_SYSTEM_HOST");
   add_flag(command, "port", flags.port, "port to listen on")
-      ->envname("DYN_SYSTEM_PORT")
-      ->check(CLI::Range(1, 65535));
+      .from("DYN_SYSTEM_PORT")
+      .between(1, 65535);
   add_access_flags(command, flags);
   add_flag(command, "base-model", flags.base_model,
            "name of the model that the engine serves; no adapter may have it");
-  command
-      .add_flag("--probe", flags.probe,
+  add_option(command, "--probe", flags.probe,
                 "probe every load, and refuse adapters that do not change the engine's answers")
-      ->envname("DYNAMOD_PROBE");
+      .from("DYNAMOD_PROBE");
   add_flag(command, "frontend-url", flags.frontend_url,
            "URL of the Dynamo frontend, used by --probe with --engine dynamo; needs --base-model");
   add_flag(command, "base-dir", flags.base_dir,
            "directory of the base model; adapters' shapes are checked against its config.json");
-  command
-      .add_flag("--no-base-search", flags.no_base_search,
+  add_option(command, "--no-base-search", flags.no_base_search,
                 "without --base-dir, do not search for the base model's config.json")
-      ->envname("DYNAMOD_NO_BASE_SEARCH");
-  add_flag(command, "engine-version", flags.engine_version,
+      .from("DYNAMOD_NO_BASE_SEARCH");
+  const auto set_version = [&flags](const std::string& text) -> Result<> {
+    if (!engines::parse_engine_version(text))
+      return fail(Error::Kind::kInvalid, "write a version such as 0.36 or 0.36.0");
+    flags.engine_version = text;
+    return {};
+  };
+  add_flag(command, "engine-version", set_version,
            "version of vLLM or SGLang, which selects the rules for adapters; default: the engine "
-           "is asked")
-      ->check([](const std::string& text) {
-        return engines::parse_engine_version(text) ? "" : "write a version such as 0.36 or 0.36.0";
-      });
+           "is asked");
   add_flag(command, "max-lora-rank", flags.rank_max,
            "the engine's rank limit, to refuse larger adapters with a clear reason; 0 is unknown");
   add_source_flags(command, flags.sources);
@@ -195,7 +165,7 @@ void add_agent_flags(CLI::App& command, AgentFlags& flags) {
   add_flag(command, "name", flags.name,
            "identifies this agent in a shared cache and must survive restarts; default: host name, "
            "address and port")
-      ->envname("DYNAMOD_AGENT_NAME");
+      .from("DYNAMOD_AGENT_NAME");
   add_cache_flags(command, flags.cache);
   add_log_level_flag(command, flags.log_level);
 }

@@ -12,11 +12,9 @@
 #include "base/system/env.h"
 #include "protocol/placement/slots.h"
 
-namespace CLI {
-class App;
-}
-
 namespace dynamod::cli {
+
+struct Command;
 
 // Where adapters are kept, and what they must fit: shared by `agent`, `check` and `cache`.
 struct CacheFlags {
@@ -73,8 +71,8 @@ struct AgentFlags {
 };
 
 // Declares the flags on `command`; `flags` outlives it.
-void add_agent_flags(CLI::App& command, AgentFlags& flags);
-void add_cache_flags(CLI::App& command, CacheFlags& flags);
+void add_agent_flags(Command& command, AgentFlags& flags);
+void add_cache_flags(Command& command, CacheFlags& flags);
 
 // $XDG_CACHE_HOME/dynamod/adapters, ~/.cache/dynamod/adapters or /var/cache/dynamod/adapters.
 [[nodiscard]] std::string default_cache_dir(const Env& env);

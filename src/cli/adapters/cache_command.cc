@@ -9,7 +9,7 @@
 #include "cli/adapters/adapter_argument.h"
 #include "cli/adapters/adapter_world.h"
 #include "cli/adapters/cache_add.h"
-#include "cli/flags.h"
+#include "cli/framework/flags.h"
 #include "protocol/placement/cache_volume.h"
 #include "ui/check_report.h"
 #include "ui/console.h"
@@ -74,29 +74,23 @@ Result<> collect(adapter::Cache& cache, bool all) {
 
 }  // namespace
 
-void add_cache_command_flags(CLI::App& command, CacheCommandFlags& flags) {
-  command.require_subcommand(1);
-  const auto add = [&](const char* name, const char* help) {
-    CLI::App* action = command.add_subcommand(name, help);
-    add_cache_flags(*action, flags.cache);
-    action->callback([&flags, name] { flags.action = name; });
+void add_cache_command_flags(Command& command, CacheCommandFlags& flags) {
+  const auto add = [&](const char* name, const char* help) -> Command& {
+    Command& action = command.commands.emplace_back(Command{.name = name, .help = help});
+    add_cache_flags(action, flags.cache);
     return action;
   };
-  add("ls", "list cached adapters, most recently used first")
-      ->add_option("--share", flags.shared_dir,
-                   "as root: first make this directory a cache that group 65532 may write, and "
-                   "list it")
-      ->envname(std::string(placement::kShareCacheVariable))
-      ->type_name("");
-  add("add", "fetch adapters before an engine asks for them")
-      ->add_option(
-          "uri", flags.uris,
-          "adapter URIs or local paths; s3://bucket/path/* means all adapters below that path")
-      ->transform(uri_of_argument)
-      ->required();
+  add_option(add("ls", "list cached adapters, most recently used first"), "--share",
+             flags.shared_dir,
+             "as root: first make this directory a cache that group 65532 may write, and list it")
+      .from(std::string(placement::kShareCacheVariable));
+  add_option(add("add", "fetch adapters before an engine asks for them"), "uri", flags.uris,
+             "adapter URIs or local paths; s3://bucket/path/* means all adapters below that path")
+      .then([&flags] { flags.uris.back() = uri_of_argument(flags.uris.back()); })
+      .require();
   add("verify", "check every file against its digest, and remove damaged adapters");
-  add("gc", "remove incomplete downloads and stale holds, and shrink to --cache-size")
-      ->add_flag("--all", flags.all, "remove every adapter that no engine holds");
+  add_option(add("gc", "remove incomplete downloads and stale holds, and shrink to --cache-size"),
+             "--all", flags.all, "remove every adapter that no engine holds");
 }
 
 Result<> run_cache(const CacheCommandFlags& flags, const Env& env) {

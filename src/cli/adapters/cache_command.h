@@ -16,7 +16,7 @@ struct CacheCommandFlags {
   std::string action;             // ls, add, verify or gc
 };
 
-void add_cache_command_flags(CLI::App& command, CacheCommandFlags& flags);
+void add_cache_command_flags(Command& command, CacheCommandFlags& flags);
 
 // An Error when verify found damage, or when the cache cannot be read.
 [[nodiscard]] Result<> run_cache(const CacheCommandFlags& flags, const Env& env);

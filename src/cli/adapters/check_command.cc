@@ -12,7 +12,7 @@
 #include "base/system/process_doors.h"
 #include "cli/adapters/adapter_argument.h"
 #include "cli/adapters/adapter_world.h"
-#include "cli/flags.h"
+#include "cli/framework/flags.h"
 #include "protocol/engines/engine_traits.h"
 #include "protocol/lora/trust_bundle.h"
 #include "ui/check_report.h"
@@ -55,13 +55,13 @@ Result<lora::SourceTerms> checked_terms(const CheckFlags& flags, const Files& fi
 
 // An empty value, such as an unset shell variable, must not turn a check off. These flags have no
 // environment variables: they describe one adapter.
-void add_integrity_flag(CLI::App& command, const std::string& flag,
+void add_integrity_flag(Command& command, const std::string& flag,
                         std::optional<std::string>& target, const std::string& help) {
-  const auto set = [&target](const CLI::results_t& values) {
-    target = values.front();
-    return true;
+  const auto set = [&target](const std::string& value) {
+    target = value;
+    return Result<>();
   };
-  command.add_option(flag, set, help)->type_name("");
+  add_option(command, flag, set, help);
 }
 
 // chat_template.jinja is not among the fetched files, so it is seen only in a local directory.
@@ -132,23 +132,22 @@ Result<adapter::EngineLimits> checked_engine(const CheckFlags& flags) {
   return engine;
 }
 
-void add_engine_flags(CLI::App& command, CheckFlags& flags) {
+void add_engine_flags(Command& command, CheckFlags& flags) {
   add_flag(command, "base", flags.base_dir,
            "directory or config.json of the base model, to check the adapter's shapes against");
   add_flag(command, "engine", flags.engine,
            "the engine whose rules apply; dynamo and mock have those of vllm")
-      ->check(CLI::IsMember(engines::engine_names()));
+      .one_of(engines::engine_names());
   add_flag(command, "engine-version", flags.engine_version,
            "version of vLLM or SGLang; default: 0.31 or 0.5");
   add_flag(command, "max-lora-rank", flags.rank_max, "the engine's rank limit; 0 is unknown");
 }
 
-void add_check_flags(CLI::App& command, CheckFlags& flags) {
-  command
-      .add_option("uri", flags.uri,
+void add_check_flags(Command& command, CheckFlags& flags) {
+  add_option(command, "uri", flags.uri,
                   "a local path, or a URI with s3://, hf://, oci://, gs://, az:// or https://")
-      ->transform(uri_of_argument)
-      ->required();
+      .then([&flags] { flags.uri = uri_of_argument(flags.uri); })
+      .require();
   add_engine_flags(command, flags);
   add_integrity_flag(command, "--digest", flags.digest,
                      "require this content: the DIGEST of an earlier check");
@@ -156,10 +155,8 @@ void add_check_flags(CLI::App& command, CheckFlags& flags) {
                      "PEM file; require a signature, model.sig, from one of its keys");
   add_integrity_flag(command, "--certificate-authority", flags.ca_file,
                      "PEM file; require a signature with a certificate from one of its CAs");
-  command.add_option("-o,--output", flags.output, "table or json")
-      ->check(CLI::IsMember({"table", "json"}))
-      ->capture_default_str()
-      ->type_name("");
+  add_option(command, "-o,--output", flags.output, "table or json")
+      .one_of({"table", "json"});
   add_cache_flags(command, flags.cache);
 }
 

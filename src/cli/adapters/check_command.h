@@ -22,9 +22,9 @@ struct CheckFlags {
   CacheFlags cache;
 };
 
-void add_check_flags(CLI::App& command, CheckFlags& flags);
+void add_check_flags(Command& command, CheckFlags& flags);
 // Those of them that describe the engine and the base model.
-void add_engine_flags(CLI::App& command, CheckFlags& flags);
+void add_engine_flags(Command& command, CheckFlags& flags);
 [[nodiscard]] Result<adapter::EngineLimits> checked_engine(const CheckFlags& flags);
 
 // Rewrites one line of standard error until it is cancelled. `clock` outlives it.

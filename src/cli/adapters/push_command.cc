@@ -19,7 +19,7 @@
 #include "base/document/yaml.h"
 #include "base/system/process_doors.h"
 #include "cli/adapters/adapter_world.h"
-#include "cli/flags.h"
+#include "cli/framework/flags.h"
 #include "http/server/pour.h"
 #include "kinds/model/dynamo_model_validation.h"
 #include "kube/selector.h"
@@ -182,13 +182,14 @@ Async<> push(AdapterDoors* doors, const PushFlags* flags) {
 
 }  // namespace
 
-void add_push_flags(CLI::App& command, PushFlags& flags) {
+void add_push_flags(Command& command, PushFlags& flags) {
   // Without environment variables: these describe one adapter.
-  const auto add = [&command](const std::string& name, std::string& target, const char* help) {
-    return command.add_option(name, target, help)->type_name("");
+  const auto add = [&command](const std::string& name, std::string& target, const char* help)
+      -> Argument& {
+    return add_option(command, name, target, help);
   };
-  add("directory", flags.directory, "the adapter, with its model.sig if it is signed")->required();
-  add("target", flags.target, "oci://registry/repository[:tag]")->required();
+  add("directory", flags.directory, "the adapter, with its model.sig if it is signed").require();
+  add("target", flags.target, "oci://registry/repository[:tag]").require();
   add("--name", flags.name, "name of the DynamoModel; default: the repository's last part");
   add("-n,--namespace", flags.namespace_name, "its namespace; default: none");
   add("--model-name", flags.model_name, "the name that clients use; default: --name");

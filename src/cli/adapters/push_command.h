@@ -19,7 +19,7 @@ struct PushFlags {
   CheckFlags check;  // only those of add_engine_flags()
 };
 
-void add_push_flags(CLI::App& command, PushFlags& flags);
+void add_push_flags(Command& command, PushFlags& flags);
 
 // Nothing is uploaded if the adapter cannot be served or the DynamoModel would not be valid.
 // Standard output gets the DynamoModel and nothing else.

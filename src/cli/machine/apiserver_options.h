@@ -9,13 +9,11 @@
 #include "base/system/env.h"
 #include "local/up/machine_settings.h"
 
-namespace CLI {
-class App;
-}
-
 namespace dynamod::cli {
 
+struct Command;
+
 // Declares the flags on `command`; `flags` outlives it.
-void add_apiserver_flags(CLI::App& command, ApiServerFlags& flags);
+void add_apiserver_flags(Command& command, ApiServerFlags& flags);
 
 }  // namespace dynamod::cli

@@ -1,18 +1,14 @@
 // Flags in, options out.
 #include "cli/machine/apiserver_options.h"
 
-#include <CLI/CLI.hpp>
+#include "cli/framework/parse_fixture.h"
 
 namespace dynamod::cli {
 
 namespace {
 
 ApiServerFlags parse(const std::string& arguments) {
-  ApiServerFlags flags;
-  CLI::App app;
-  add_apiserver_flags(app, flags);
-  app.parse(arguments);
-  return flags;
+  return parse_flags(add_apiserver_flags, arguments).value();
 }
 
 TEST(ApiServerFlags, HaveDefaultsForAllButTheFolder) {
@@ -40,7 +36,7 @@ TEST(ApiServerFlags, RefuseWrongUsage) {
   for (const std::string arguments :
        {"", "--data-dir /d --port 0", "--data-dir /d --port x", "--data-dir /d --tls-cert-file a",
         "--data-dir /d --log-level loud", "--data-dir /d --unknown"})
-    EXPECT_THROW(parse(arguments), CLI::ParseError) << arguments;
+    EXPECT_FALSE(parse_flags(add_apiserver_flags, arguments)) << arguments;
 }
 
 }  // namespace

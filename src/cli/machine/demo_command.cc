@@ -6,7 +6,7 @@
 
 #include <fmt/format.h>
 
-#include "cli/flags.h"
+#include "cli/framework/flags.h"
 #include "local/up/demo_guide.h"
 #include "local/up/demo_preparation.h"
 #include "local/up/up_command.h"
@@ -65,24 +65,21 @@ Async<> prepare_demo(DemoPreparation* preparation, const Env* env, DemoFlags* fl
 
 }  // namespace
 
-void add_demo_flags(CLI::App& command, DemoFlags& flags, const Env& env) {
+void add_demo_flags(Command& command, DemoFlags& flags, const Env& env) {
   std::vector<std::string> engines;
   for (const local::Scenario& scenario : local::scenarios()) engines.emplace_back(scenario.engine);
-  command
-      .add_option("--engine", flags.engine,
+  add_option(command, "--engine", flags.engine,
                   "what answers; default: vllm, or mock if this machine cannot run vllm")
-      ->type_name("")
-      ->check(CLI::IsMember(engines));
-  command.add_flag("--on-demand", flags.on_demand,
+      .one_of(engines);
+  add_option(command, "--on-demand", flags.on_demand,
                    "declare 1,000 adapters behind a gateway, which loads them on demand");
   add_up_flags(command, flags.up, env);
   flags.up.data_dir.clear();
   flags.up.ready_timeout = kDemoReadyLimit;
-  command.get_option("--data-dir")->default_str("~/.local/state/dynamod-demo/ENGINE");
-  command.get_option("--ready-timeout")->default_str("20m");
-  command.get_option("--exit-when-ready")
-      ->description("stop after the answers; the exit status says whether all worked")
-      ->envname(environment_name("exit-when-ready"));
+  command.argument("--data-dir").show_default("~/.local/state/dynamod-demo/ENGINE");
+  command.argument("--ready-timeout").show_default("20m");
+  command.argument("--exit-when-ready").from(environment_name("exit-when-ready")).help =
+      "stop after the answers; the exit status says whether all worked";
 }
 
 Result<> run_demo(const DemoFlags& flags, const Env& env) {

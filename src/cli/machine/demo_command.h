@@ -15,7 +15,7 @@ struct DemoFlags {
 };
 
 // `flags` outlives the command.
-void add_demo_flags(CLI::App& command, DemoFlags& flags, const Env& env);
+void add_demo_flags(Command& command, DemoFlags& flags, const Env& env);
 [[nodiscard]] Result<> run_demo(const DemoFlags& flags, const Env& env);
 
 }  // namespace dynamod::cli

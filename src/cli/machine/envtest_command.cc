@@ -4,7 +4,6 @@
 #include <cstdio>
 #include <filesystem>
 
-#include <CLI/CLI.hpp>
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/io_context.hpp>
 #include <fmt/format.h>
@@ -13,6 +12,8 @@
 #include "base/system/files.h"
 #include "base/system/process_signals.h"
 #include "base/text/url.h"
+#include "cli/framework/command_line.h"
+#include "cli/framework/flags.h"
 #include "cli/machine/apiserver_command.h"
 #include "http/client/curl_transport.h"
 #include "http/server/server.h"
@@ -24,14 +25,12 @@ namespace {
 
 constexpr std::string_view kKubeApiServer = "kube-apiserver";
 constexpr std::string_view kEtcd = "etcd";
-constexpr int kFailed = 1;
-constexpr int kWrongUsage = 2;
 constexpr std::size_t kPathMax = 4'096;
 constexpr Duration kAskLimit = std::chrono::seconds(10);
 constexpr Duration kStopGrace = std::chrono::seconds(1);
 
-void add(CLI::App& command, const std::string& flag, std::string& target, const std::string& help) {
-  command.add_option("--" + flag, target, help)->capture_default_str()->type_name("");
+void add(Command& command, const std::string& flag, std::string& target, const std::string& help) {
+  add_option(command, "--" + flag, target, help);
 }
 
 // Flags may come as lists of URLs; one server is all there is.
@@ -121,15 +120,13 @@ Async<http::Response> EtcdStandIn::handle(http::Request request) {
   co_return http::text_response(404, "dynamod stands in for etcd here, and stores nothing\n");
 }
 
-void add_kube_apiserver_flags(CLI::App& command, KubeApiServerFlags& flags) {
-  command.allow_extras();
+void add_kube_apiserver_flags(Command& command, KubeApiServerFlags& flags) {
+  command.ignores_unknown_flags = true;
   ApiServerFlags& server = flags.server;
   add(command, "etcd-servers", flags.etcd_servers, "where dynamod runs under the name etcd");
   add(command, "bind-address", server.bind_address, "address to listen at");
-  command.add_option("--secure-port", server.port, "port of the API (HTTPS)")
-      ->check(CLI::Range(1, 65535))
-      ->capture_default_str()
-      ->type_name("");
+  add_option(command, "--secure-port", server.port, "port of the API (HTTPS)")
+      .between(1, 65535);
   add(command, "cert-dir", flags.certificate_folder, "folder of apiserver.crt and apiserver.key");
   add(command, "tls-cert-file", server.tls_cert_file, "the server's certificate");
   add(command, "tls-private-key-file", server.tls_private_key_file, "the key of --tls-cert-file");
@@ -138,15 +135,13 @@ void add_kube_apiserver_flags(CLI::App& command, KubeApiServerFlags& flags) {
       "bearer tokens: lines of token,user,uid,\"group1,group2\"");
   add(command, "service-cluster-ip-range", server.service_cluster_ip_range,
       "addresses that Services get");
-  command
-      .add_option("--disable-admission-plugins", server.disabled_plugins,
+  add_option(command, "--disable-admission-plugins", server.disabled_plugins,
                   "ServiceAccount: pods that name no account get none, instead of `default`")
-      ->delimiter(',')
-      ->type_name("");
+      .with_commas();
 }
 
-void add_etcd_flags(CLI::App& command, EtcdFlags& flags) {
-  command.allow_extras();
+void add_etcd_flags(Command& command, EtcdFlags& flags) {
+  command.ignores_unknown_flags = true;
   add(command, "data-dir", flags.data_dir, "folder of the objects");
   add(command, "listen-client-urls", flags.listen_client_urls, "where health checks are answered");
 }
@@ -156,7 +151,8 @@ bool is_envtest_name(std::string_view name) {
 }
 
 int run_as_envtest(std::string_view name, int argc, const char* const* argv) {
-  CLI::App app(fmt::format("dynamod under the name {}.", name), std::string(name));
+  const std::string prefix(name);
+  Command app{.name = prefix, .help = fmt::format("dynamod under the name {}", name)};
   KubeApiServerFlags server;
   EtcdFlags etcd;
   if (name == kEtcd) {
@@ -164,21 +160,17 @@ int run_as_envtest(std::string_view name, int argc, const char* const* argv) {
   } else {
     add_kube_apiserver_flags(app, server);
   }
-  try {
-    app.parse(argc, argv);
-  } catch (const CLI::ParseError& error) {
-    const int code = app.exit(error);
-    return code == 0 ? 0 : kWrongUsage;
-  }
-  const std::string prefix(name);
-  if (const auto extras = app.remaining(); !extras.empty()) {
-    std::fprintf(stderr, "%s: without effect in dynamod: %s\n", prefix.c_str(),
-                 fmt::format("{}", fmt::join(extras, " ")).c_str());
-  }
-  const Result<> ended = name == kEtcd ? run_etcd(etcd) : run_kube_apiserver(server);
-  if (ended) return 0;
-  std::fprintf(stderr, "%s: %s\n", prefix.c_str(), ended.error().message.c_str());
-  return kFailed;
+  app.run = [&](const CommandLine& line) {
+    if (!line.ignored.empty()) {
+      std::fprintf(stderr, "%s: without effect in dynamod: %s\n", prefix.c_str(),
+                   fmt::format("{}", fmt::join(line.ignored, " ")).c_str());
+    }
+    const Result<> ended = name == kEtcd ? run_etcd(etcd) : run_kube_apiserver(server);
+    if (ended) return 0;
+    std::fprintf(stderr, "%s: %s\n", prefix.c_str(), ended.error().message.c_str());
+    return kExitFailed;
+  };
+  return run_program(app, {argv + 1, argv + argc}, Env());
 }
 
 }  // namespace dynamod::cli

@@ -11,11 +11,9 @@
 #include "cli/machine/apiserver_options.h"
 #include "http/handler.h"
 
-namespace CLI {
-class App;
-}
-
 namespace dynamod::cli {
+
+struct Command;
 
 inline constexpr std::string_view kDataDirPath = "/dynamod/data-dir";
 
@@ -30,9 +28,9 @@ struct EtcdFlags {
   std::string listen_client_urls = "http://127.0.0.1:2379";
 };
 
-// Flags that they know and we do not are for the caller to read from `command.remaining()`.
-void add_kube_apiserver_flags(CLI::App& command, KubeApiServerFlags& flags);
-void add_etcd_flags(CLI::App& command, EtcdFlags& flags);
+// Flags that they know and we do not are for the caller to read from `CommandLine::ignored`.
+void add_kube_apiserver_flags(Command& command, KubeApiServerFlags& flags);
+void add_etcd_flags(Command& command, EtcdFlags& flags);
 
 // What `etcd` answers.
 class EtcdStandIn final : public http::Handler {

@@ -1,9 +1,10 @@
 // Flags as envtest gives them, and the stand-in for etcd.
 #include "cli/machine/envtest_command.h"
 
-#include <CLI/CLI.hpp>
 #include <gtest/gtest.h>
 
+#include "cli/framework/help.h"
+#include "cli/framework/parse_fixture.h"
 #include "testing/sim_loop.h"
 
 namespace dynamod::cli {
@@ -12,46 +13,48 @@ namespace {
 
 TEST(EnvtestFlags, OfTheApiServerAreTakenOrPutAside) {
   KubeApiServerFlags flags;
-  CLI::App app;
+  Command app;
   add_kube_apiserver_flags(app, flags);
-  app.parse(
+  const auto line = parse_and_store(app, words_in(
       "--allow-privileged=true --authorization-mode=RBAC --bind-address=127.0.0.1 --cert-dir=/c "
       "--client-ca-file=/c/client.crt --disable-admission-plugins=ServiceAccount "
       "--etcd-servers=http://127.0.0.1:1234 --secure-port=5678 "
-      "--service-account-issuer=https://127.0.0.1:5678/ --service-cluster-ip-range=10.0.0.0/24");
+      "--service-account-issuer=https://127.0.0.1:5678/ --service-cluster-ip-range=10.0.0.0/24"), {});
+  ASSERT_TRUE(line);
   EXPECT_EQ(flags.etcd_servers, "http://127.0.0.1:1234");
   EXPECT_EQ(flags.certificate_folder, "/c");
   EXPECT_EQ(flags.server.port, 5678);
   EXPECT_EQ(flags.server.client_ca_file, "/c/client.crt");
   EXPECT_EQ(flags.server.service_cluster_ip_range, "10.0.0.0/24");
   EXPECT_EQ(flags.server.disabled_plugins, std::vector<std::string>{"ServiceAccount"});
-  EXPECT_EQ(app.remaining(),
+  EXPECT_EQ(line->ignored,
             (std::vector<std::string>{"--allow-privileged=true", "--authorization-mode=RBAC",
                                       "--service-account-issuer=https://127.0.0.1:5678/"}));
 }
 
 TEST(EnvtestFlags, OfEtcdAreTakenOrPutAside) {
   EtcdFlags flags;
-  CLI::App app;
+  Command app;
   add_etcd_flags(app, flags);
-  app.parse(
+  const auto line = parse_and_store(app, words_in(
       "--advertise-client-urls=http://127.0.0.1:1 --data-dir=/d "
-      "--listen-client-urls=http://127.0.0.1:1 --listen-peer-urls=http://127.0.0.1:2");
+      "--listen-client-urls=http://127.0.0.1:1 --listen-peer-urls=http://127.0.0.1:2"), {});
+  ASSERT_TRUE(line);
   EXPECT_EQ(flags.data_dir, "/d");
   EXPECT_EQ(flags.listen_client_urls, "http://127.0.0.1:1");
-  EXPECT_EQ(app.remaining().size(), 2U);
+  EXPECT_EQ(line->ignored.size(), 2U);
 }
 
 // envtest asks the help which flags there are: these two must not be given to us.
 TEST(EnvtestFlags, NamesOfOldOnesAreInNoHelp) {
   KubeApiServerFlags server;
   EtcdFlags etcd;
-  CLI::App server_app;
-  CLI::App etcd_app;
+  Command server_app;
+  Command etcd_app;
   add_kube_apiserver_flags(server_app, server);
   add_etcd_flags(etcd_app, etcd);
-  EXPECT_EQ(server_app.help().find("--insecure-port"), std::string::npos);
-  EXPECT_EQ(etcd_app.help().find("--unsafe-no-fsync"), std::string::npos);
+  EXPECT_EQ(help_text({&server_app}).find("--insecure-port"), std::string::npos);
+  EXPECT_EQ(help_text({&etcd_app}).find("--unsafe-no-fsync"), std::string::npos);
 }
 
 TEST(EtcdStandIn, IsHealthyAndTellsItsFolder) {

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "cli/cluster_session.h"
-#include "cli/flags.h"
+#include "cli/framework/flags.h"
 #include "controllers/operator/operator_controllers.h"
 #include "http/server/server.h"
 #include "local/mock/mock_frontend.h"
@@ -34,15 +34,15 @@ Async<> serve_frontend(ProcessDoors* doors, const Env* env, MockFrontendFlags fl
 
 }  // namespace
 
-void add_mock_frontend_flags(CLI::App& command, MockFrontendFlags& flags) {
-  add_flag(command, "host", flags.host, "address to listen on")->envname("DYN_HTTP_HOST");
-  add_flag(command, "port", flags.port, "port to listen on")->envname("DYN_HTTP_PORT");
+void add_mock_frontend_flags(Command& command, MockFrontendFlags& flags) {
+  add_flag(command, "host", flags.host, "address to listen on").from("DYN_HTTP_HOST");
+  add_flag(command, "port", flags.port, "port to listen on").from("DYN_HTTP_PORT");
   add_flag(command, "namespace", flags.graph.ns, "namespace of the graph")
-      ->envname("DYN_PARENT_DGD_K8S_NAMESPACE")
-      ->required();
+      .from("DYN_PARENT_DGD_K8S_NAMESPACE")
+      .require();
   add_flag(command, "graph", flags.graph.name, "graph whose workers answer")
-      ->envname("DYN_PARENT_DGD_K8S_NAME")
-      ->required();
+      .from("DYN_PARENT_DGD_K8S_NAME")
+      .require();
 }
 
 Result<> run_mock_frontend(const MockFrontendFlags& flags, const Env& env) {

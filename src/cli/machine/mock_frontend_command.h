@@ -8,11 +8,9 @@
 #include "base/system/env.h"
 #include "kube/resource.h"
 
-namespace CLI {
-class App;
-}
-
 namespace dynamod::cli {
+
+struct Command;
 
 struct MockFrontendFlags {
   std::string host = "127.0.0.1";
@@ -21,7 +19,7 @@ struct MockFrontendFlags {
 };
 
 // `flags` outlives the command.
-void add_mock_frontend_flags(CLI::App& command, MockFrontendFlags& flags);
+void add_mock_frontend_flags(Command& command, MockFrontendFlags& flags);
 // Serves until SIGTERM or SIGINT.
 [[nodiscard]] Result<> run_mock_frontend(const MockFrontendFlags& flags, const Env& env);
 

@@ -3,8 +3,7 @@
 
 #include <utility>
 
-#include <CLI/CLI.hpp>
-
+#include "cli/framework/flags.h"
 #include "kube/client/curl_options.h"
 #include "kube/client/kube_config.h"
 
@@ -48,14 +47,14 @@ Async<> run_all(Doors* doors, const NodeCommandFlags* flags) {
 
 }  // namespace
 
-void add_node_flags(CLI::App& command, NodeCommandFlags& flags) {
-  command.add_option("--kubeconfig", flags.kubeconfig, "how to reach the API server");
-  command.add_option("--data-dir", flags.node.folder, "where pods keep their files")->required();
-  command.add_option("--node-name", flags.node.name, "default: the host name");
-  command.add_option("--image-map", flags.node.image_map,
+void add_node_flags(Command& command, NodeCommandFlags& flags) {
+  add_option(command, "--kubeconfig", flags.kubeconfig, "how to reach the API server");
+  add_option(command, "--data-dir", flags.node.folder, "where pods keep their files").require();
+  add_option(command, "--node-name", flags.node.name, "default: the host name");
+  add_option(command, "--image-map", flags.node.image_map,
                      "a file that says which environment stands for which image");
-  command.add_option("--gpus", flags.node.gpus, "how many GPUs to offer; default: those found");
-  command.add_option("--pod-network", flags.node.pod_network,
+  add_option(command, "--gpus", flags.node.gpus, "how many GPUs to offer; default: those found");
+  add_option(command, "--pod-network", flags.node.pod_network,
                      "the first two numbers of pods' addresses, which have to be this machine's; "
                      "Kubernetes' own API server takes none that begin with 127");
 }

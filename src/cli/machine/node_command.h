@@ -6,11 +6,9 @@
 #include "base/system/env.h"
 #include "local/up/node_host.h"
 
-namespace CLI {
-class App;
-}
-
 namespace dynamod::cli {
+
+struct Command;
 
 struct NodeCommandFlags {
   NodeFlags node = {};
@@ -18,7 +16,7 @@ struct NodeCommandFlags {
   LogLevel log_level = LogLevel::kInfo;
 };
 
-void add_node_flags(CLI::App& command, NodeCommandFlags& flags);
+void add_node_flags(Command& command, NodeCommandFlags& flags);
 
 // Until it is told to stop; its pods go on.
 [[nodiscard]] Result<> run_node(const NodeCommandFlags& flags, const Env& env);

@@ -9,14 +9,15 @@ namespace dynamod::cli {
 
 std::vector<std::string> running_directories(const Env& env) {
   const auto files = make_real_files();
-  const std::string demos = default_data_dir(env) + "-demo";
   std::vector<std::string> directories{default_data_dir(env)};
   const std::string chosen = env.get("DYNAMOD_DATA_DIR");
   if (!chosen.empty() && chosen != directories.front())
     directories.insert(directories.begin(), chosen);
-  for (const std::string& name :
-       make_real_folders()->list(demos).value_or(std::vector<std::string>()))
-    directories.push_back(demos + "/" + name);
+  for (const char* suffix : {"-serve", "-demo"}) {
+    const std::string parent = default_data_dir(env) + suffix;
+    for (const std::string& name : make_real_folders()->list(parent).value_or(std::vector<std::string>()))
+      directories.push_back(parent + "/" + name);
+  }
   std::erase_if(directories, [&files](const std::string& directory) {
     return !find_running(*files, running_file(directory));
   });

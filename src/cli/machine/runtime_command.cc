@@ -3,7 +3,7 @@
 
 #include <fmt/format.h>
 
-#include "cli/flags.h"
+#include "cli/framework/flags.h"
 #include "local/up/runtime_tools.h"
 #include "ui/console.h"
 
@@ -43,33 +43,28 @@ Async<> install_runtime(RuntimeTools* tools, RuntimeFlags flags) {
 
 }  // namespace
 
-void add_runtime_flags(CLI::App& command, RuntimeFlags& flags) {
-  const auto add = [&](const char* name, const char* help, RuntimeFlags::Action action) {
-    CLI::App* const child = command.add_subcommand(name, help);
-    child->callback([&flags, action] { flags.action = action; });
-    child->add_option("name", flags.name, "the runtime")
-        ->required()
-        ->check(CLI::IsMember(
-            std::vector<std::string>(local::kRuntimeNames.begin(), local::kRuntimeNames.end())));
+void add_runtime_flags(Command& command, RuntimeFlags& flags) {
+  const auto add = [&](const char* name, const char* help) -> Command& {
+    Command& child = command.commands.emplace_back(Command{.name = name, .help = help});
+    add_option(child, "name", flags.name, "the runtime")
+        .require()
+        .one_of({local::kRuntimeNames.begin(), local::kRuntimeNames.end()});
     return child;
   };
-  command.require_subcommand(0, 1);  // without one it lists the runtimes
-  command.footer(
-      "Runtimes are kept in $DYNAMOD_RUNTIME_DIR, by default ~/.local/share/dynamod/runtimes.");
-  CLI::App* const install =
-      add("install", "download and install a runtime, or update an outdated one",
-          RuntimeFlags::Action::kInstall);
-  add_flag(*install, "device", flags.device, "auto takes cuda if the machine has an NVIDIA GPU")
-      ->check(CLI::IsMember({"auto", "cpu", "cuda"}));
-  command.add_subcommand("ls", "list the runtimes and their state");
-  add("rm", "delete a runtime", RuntimeFlags::Action::kRemove);
+  command.footer =
+      "Runtimes are kept in $DYNAMOD_RUNTIME_DIR, by default ~/.local/share/dynamod/runtimes.";
+  Command& install = add("install", "download and install a runtime, or update an outdated one");
+  add_flag(install, "device", flags.device, "auto takes cuda if the machine has an NVIDIA GPU")
+      .one_of({"auto", "cpu", "cuda"});
+  command.commands.push_back({.name = "ls", .help = "list the runtimes and their state"});
+  add("rm", "delete a runtime");
 }
 
 Result<> run_runtime(const RuntimeFlags& flags, const Env& env) {
   ProcessDoors doors(LogLevel::kWarning);
   RuntimeTools tools(doors, env);
-  if (flags.action == RuntimeFlags::Action::kList) return list_runtimes(tools);
-  if (flags.action == RuntimeFlags::Action::kInstall)
+  if (flags.action == "ls") return list_runtimes(tools);
+  if (flags.action == "install")
     return run_until_signal(doors, install_runtime(&tools, flags));
   TRY(const bool existed, tools.remove(flags.name));
   print_line(fmt::format("runtime {} {}", flags.name, existed ? "removed" : "is not installed"));

@@ -1,28 +1,23 @@
 // `dynamod runtime install|ls|rm`: flags and output.
 #pragma once
 
-#include <cstdint>
 #include <string>
 
 #include "base/result.h"
 #include "base/system/env.h"
 
-namespace CLI {
-class App;
-}
-
 namespace dynamod::cli {
 
-struct RuntimeFlags {
-  enum class Action : std::uint8_t { kList, kInstall, kRemove };
+struct Command;
 
-  Action action = Action::kList;
+struct RuntimeFlags {
+  std::string action = "ls";  // or install, or rm
   std::string name;
   std::string device = "auto";
 };
 
 // `flags` outlives the command.
-void add_runtime_flags(CLI::App& command, RuntimeFlags& flags);
+void add_runtime_flags(Command& command, RuntimeFlags& flags);
 [[nodiscard]] Result<> run_runtime(const RuntimeFlags& flags, const Env& env);
 
 }  // namespace dynamod::cli

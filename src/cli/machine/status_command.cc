@@ -126,6 +126,7 @@ std::string running_elsewhere(const Env& env, std::string_view command) {
 }
 
 std::string_view start_command(const std::string& data_dir) {
+  if (is_serve_directory(data_dir)) return "dynamod serve";
   return is_demo_directory(data_dir) ? "dynamod demo" : "dynamod up";
 }
 
@@ -158,6 +159,11 @@ Result<> run_status(const std::string& data_dir, const Env& env) {
   return printed;
 }
 
+Result<> stop_leftover_pods(const std::string& data_dir) {
+  CHECK_OK(leftovers(data_dir, LeftoverAction::kStop));
+  return {};
+}
+
 Result<> run_down(const std::string& data_dir, const Env& env) {
   CHECK_OK(check_readable(data_dir));
   const auto running = find_running(*make_real_files(), running_file(data_dir));
@@ -167,6 +173,7 @@ Result<> run_down(const std::string& data_dir, const Env& env) {
     fmt::print("nothing runs on {}{}\n", data_dir, running_elsewhere(env, "down"));
     return {};
   }
+  if (is_serve_directory(data_dir)) return write_output("stopped\n");
   fmt::print("stopped; its objects stay in {} for the next `{}`\n", data_dir,
              start_command(data_dir));
   return {};

@@ -16,4 +16,7 @@ namespace dynamod::cli {
 // running is no error.
 [[nodiscard]] Result<> run_down(const std::string& data_dir, const Env& env);
 
+// Only the pods that a killed one left.
+[[nodiscard]] Result<> stop_leftover_pods(const std::string& data_dir);
+
 }  // namespace dynamod::cli

@@ -6,6 +6,7 @@
 #include "base/with_timeout.h"
 #include "cli/plugin/commands.h"
 #include "cli/plugin/observe.h"
+#include "cli/plugin/source_argument.h"
 #include "kinds/model/dynamo_model_validation.h"
 #include "ui/overview/add_progress.h"
 #include "ui/overview/live_screen.h"
@@ -174,6 +175,7 @@ Async<> run_add(Session& session, Arguments arguments) {
   const bool is_dry = dry_run == "client" || dry_run == "server";
   ui::NewModel model = requested_model(arguments);
   if (dry_run != "client" || model.base.empty()) CO_CHECK(co_await session.connect());
+  CO_TRY(model.source.uri, co_await source_uri_of(session, model.source.uri));
   // A manifest without a namespace can be applied anywhere.
   model.ns = dry_run == "client" ? session.commands().ns : session.ns();
   if (model.base.empty()) {
@@ -207,8 +209,8 @@ std::vector<Argument> add_arguments() {
        .help = "the name that clients use; for org/name, the object is called org-name",
        .required = true},
       {.name = "URI",
-       .help = "where the adapter is: s3://, hf://, oci://, gs://, az://, https:// or file://",
-       .required = true},
+       .help = "where the adapter is: s3://, hf://, oci://, gs://, az://, https:// or file://; on one machine also a path",
+       .required = true, .completes = Completes::kFiles},
       {.name = "--base",
        .help = "the base model; may be left out if the namespace has exactly one",
        .completes = Completes::kBaseModels},
@@ -245,12 +247,12 @@ std::vector<Argument> add_arguments() {
 
 }  // namespace
 
-Command add_command() {
+SessionCommand add_command() {
   return {.name = "add",
           .help = "create a LoRA model and follow it until it is ready",
           .arguments = add_arguments(),
           .outputs = {"json", "yaml"},
-          .examples = {"add my-lora s3://my-bucket/loras/my-lora --base Qwen/Qwen3-0.6B",
+          .examples = {"add my-lora s3://my-bucket/loras/my-lora --base Qwen/Qwen3-0.6B", "add support ./support",
                        "add acme/support hf://acme/support --placement OnDemand --dry-run -o yaml"},
           .connects = Connects::kItself,
           .run = run_add};

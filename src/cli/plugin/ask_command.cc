@@ -1,8 +1,9 @@
-// `kubectl dynamo ask`.
+// `kubectl dynamo ask` and `dynamod ask`.
 #include <utility>
 
 #include "cli/ask_client.h"
 #include "cli/plugin/commands.h"
+#include "cli/plugin/session.h"
 
 namespace dynamod::plugin {
 
@@ -25,7 +26,7 @@ Async<> run_ask(Session& session, Arguments arguments) {
 
 }  // namespace
 
-Command ask_command() {
+SessionCommand ask_command() {
   const ui::Question defaults;
   return {
       .name = "ask",
@@ -41,7 +42,7 @@ Command ask_command() {
                      .help = "ask this version of an adapter, whatever the canary's weight",
                      .choices = {"stable", "canary"}},
                     {.name = "--session", .help = "requests with one ID get the same version"},
-                    {.name = "--url", .help = "ask this OpenAI-compatible server instead of a pod"},
+                    {.name = "--url", .help = "ask this OpenAI-compatible server instead of a pod", .variable = "DYNAMOD_URL"},
                     {.name = "--api-key",
                      .help = "the server's API key; prefer the variable",
                      .variable = "DYNAMOD_API_KEY"},
@@ -50,16 +51,16 @@ Command ask_command() {
                      .type = ValueType::kInteger,
                      .fallback = std::to_string(defaults.max_tokens),
                      .minimum = 1,
-                     .maximum = cli::kAskTokensMax},
+                     .maximum = cli::kAskTokensMax, .variable = "DYNAMOD_MAX_TOKENS"},
                     {.name = "--temperature",
                      .help = "0 gives the same answer each time",
                      .type = ValueType::kNumber,
                      .fallback = "0",
-                     .maximum = 2},
+                     .maximum = 2, .variable = "DYNAMOD_TEMPERATURE"},
                     {.name = "--timeout",
                      .help = "how long the server may stay silent",
                      .type = ValueType::kDuration,
-                     .fallback = "5m"}},
+                     .fallback = "5m", .variable = "DYNAMOD_TIMEOUT"}},
       .examples = {"ask my-lora 'Who are you?'", "ask my-lora 'Who are you?' --version canary"},
       .connects = Connects::kItself,
       .run = run_ask};

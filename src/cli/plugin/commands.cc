@@ -3,17 +3,17 @@
 
 namespace dynamod::plugin {
 
-std::vector<Command> all_commands() {
-  std::vector<Command> commands = {
+std::vector<SessionCommand> all_commands() {
+  std::vector<SessionCommand> commands = {
       // Everyday use.
-      add_command(), status_command(), top_command(), ask_command(), ui_command(),
+      add_command(), set_command(), delete_command(), status_command(), top_command(), ask_command(), ui_command(),
 
       // Diagnosis.
       why_command(), doctor_command(),
 
       // Rollouts follow.
   };
-  for (const std::vector<Command>& group : {rollout_commands(), canary_commands()})
+  for (const std::vector<SessionCommand>& group : {rollout_commands(), canary_commands()})
     commands.insert(commands.end(), group.begin(), group.end());
   return commands;
 }

@@ -8,21 +8,23 @@
 namespace dynamod::plugin {
 
 // In the order of the help.
-[[nodiscard]] std::vector<Command> all_commands();
+[[nodiscard]] std::vector<SessionCommand> all_commands();
 
 // Everyday use; status and top are in overview_commands.cc.
-[[nodiscard]] Command add_command();
-[[nodiscard]] Command status_command();
-[[nodiscard]] Command top_command();
-[[nodiscard]] Command ask_command();
-[[nodiscard]] Command ui_command();
+[[nodiscard]] SessionCommand add_command();
+[[nodiscard]] SessionCommand status_command();
+[[nodiscard]] SessionCommand top_command();
+[[nodiscard]] SessionCommand ask_command();
+[[nodiscard]] SessionCommand ui_command();
 
 // Diagnosis; both are in diagnosis_commands.cc.
-[[nodiscard]] Command why_command();
-[[nodiscard]] Command doctor_command();
+[[nodiscard]] SessionCommand why_command();
+[[nodiscard]] SessionCommand doctor_command();
 
-// Rollouts; both groups are in rollout_commands.cc.
-[[nodiscard]] std::vector<Command> rollout_commands();
-[[nodiscard]] std::vector<Command> canary_commands();
+// Changes; all are in rollout_commands.cc.
+[[nodiscard]] SessionCommand set_command();
+[[nodiscard]] SessionCommand delete_command();
+[[nodiscard]] std::vector<SessionCommand> rollout_commands();
+[[nodiscard]] std::vector<SessionCommand> canary_commands();
 
 }  // namespace dynamod::plugin

@@ -80,7 +80,7 @@ Async<> run_doctor(Session& session, Arguments arguments) {
 
 }  // namespace
 
-Command why_command() {
+SessionCommand why_command() {
   return {.name = "why",
           .help = "find the first thing that keeps a model from serving, and print its fix",
           .arguments = {model_argument()},
@@ -89,7 +89,7 @@ Command why_command() {
           .run = run_why};
 }
 
-Command doctor_command() {
+SessionCommand doctor_command() {
   return {.name = "doctor",
           .help = "check the installation: CRDs, operator, webhooks, permissions and pods",
           .arguments = {{.name = "--bundle",

@@ -99,7 +99,7 @@ Async<> run_top(Session& session, Arguments arguments) {
 
 }  // namespace
 
-Command status_command() {
+SessionCommand status_command() {
   return {.name = "status",
           .help = "show what needs attention, base models, workers, slots and adapters",
           .outputs = {"json", "yaml", "wide"},
@@ -108,7 +108,7 @@ Command status_command() {
           .run = print_overview};
 }
 
-Command top_command() {
+SessionCommand top_command() {
   return {.name = "top",
           .help = "show live requests, hit rate and latency, by model and version",
           .arguments = {{.name = "--once",

@@ -1,14 +1,16 @@
 // Runs a command, and turns its result into a message and an exit status.
 #include "cli/plugin/plugin.h"
 
+#include <algorithm>
 #include <utility>
 
 #include <fmt/format.h>
 
 #include "base/with_timeout.h"
-#include "cli/plugin/command_line.h"
+#include "cli/framework/command_line.h"
+#include "cli/plugin/cluster_names.h"
 #include "cli/plugin/commands.h"
-#include "cli/plugin/completion.h"
+#include "cli/plugin/session_flags.h"
 #include "install/version.h"
 #include "ui/console.h"
 
@@ -16,17 +18,9 @@ namespace dynamod::plugin {
 
 namespace {
 
-constexpr int kExitFailed = 1;
-constexpr int kExitWrongUsage = 2;
 constexpr Duration kCompletionLimit = std::chrono::seconds(5);  // the user's shell waits
 
-int report_usage(const CommandLine& line, const std::string& problem) {
-  Session::note(fmt::format("error: {}\nSee `{}{} --help`.", problem, line.options.plugin_name,
-                            line.command == nullptr ? "" : " " + line.command->name));
-  return kExitWrongUsage;
-}
-
-Async<> connect_and_run(Session& session, const Command& command, Arguments arguments) {
+Async<> connect_and_run(Session& session, const SessionCommand& command, Arguments arguments) {
   if (command.connects == Connects::kBeforeRun) CO_CHECK(co_await session.connect());
   co_return co_await command.run(session, std::move(arguments));
 }
@@ -43,18 +37,37 @@ std::string server_hint(const Session& session, const Error& error) {
                      server.origin());
 }
 
-int run_command(const CommandLine& line, const Env& env) {
+int run_command(const SessionCommand& command, const cli::CommandLine& line,
+                const std::string& plugin_name, const Env& env) {
+  if (const std::string problem = shared_flags_problem(command, line.arguments); !problem.empty())
+    return cli::report_usage(line.path, problem);
   cli::ProcessDoors process(LogLevel::kError);
-  Session session(process, env, line.options);
-  const Result<> ended = session.run(connect_and_run(session, *line.command, line.arguments));
+  Session session(process, env, session_options(line.arguments, plugin_name));
+  const Result<> ended = session.run(connect_and_run(session, command, line.arguments));
   if (ended) return 0;
-  if (session.usage_was_wrong()) return report_usage(line, ended.error().message);
+  if (session.usage_was_wrong()) return cli::report_usage(line.path, ended.error().message);
+  const std::string prefix = line.path.front()->name == plugin_name ? "error: " : "dynamod: ";
   if (!ended.error().message.empty())
-    Session::note("error: " + ended.error().message + server_hint(session, ended.error()));
-  return kExitFailed;
+    Session::note(prefix + ended.error().message + server_hint(session, ended.error()));
+  return cli::kExitFailed;
 }
 
-Async<> add_names(Session& session, Completion& completion) {
+cli::Command declared_command(const SessionCommand& command, const std::string& plugin_name,
+                              const Env& env) {
+  cli::Command declared{.name = command.name.substr(command.name.find(' ') + 1),
+                        .help = command.help,
+                        .arguments = command.arguments};
+  std::ranges::move(output_flags(command), std::back_inserter(declared.arguments));
+  for (const std::string& example : command.examples)
+    declared.examples.push_back(example.substr(std::min(example.size(), command.name.size() + 1)));
+  if (!command.run) return declared;
+  declared.run = [command, plugin_name, &env](const cli::CommandLine& line) {
+    return run_command(command, line, plugin_name, env);
+  };
+  return declared;
+}
+
+Async<> add_names(Session& session, cli::Completion& completion) {
   CO_TRY(const auto names, co_await with_timeout(session.clock(), kCompletionLimit, "complete",
                                                  names_to_complete(session, completion.source)));
   for (const std::string& name : names) completion.candidates.push_back({name});
@@ -63,24 +76,53 @@ Async<> add_names(Session& session, Completion& completion) {
 
 }  // namespace
 
-int run_plugin(const std::string& name, std::vector<std::string> words, const Env& env) {
-  if (words.size() == 1 && (words.front() == "version" || words.front() == "--version"))
-    return cli::write_output(cli::version_text() + "\n") ? 0 : kExitFailed;
-  const std::vector<Command> commands = all_commands();
-  const CommandLine line = parse_command_line(commands, name, std::move(words));
-  if (line.wants_help) return cli::write_output(line.help) ? 0 : kExitFailed;
-  if (!line.problem.empty()) return report_usage(line, line.problem);
-  if (line.command != nullptr && line.command->run) return run_command(line, env);
-  (void)cli::write_output(line.help);
-  return kExitWrongUsage;
+cli::Command plugin_program(std::string name, const std::vector<SessionCommand>& commands,
+                            const Env& env) {
+  cli::Command program{.name = std::move(name),
+                       .help = "add, inspect and roll out DynamoModels",
+                       .arguments = shared_flags()};
+  program.footer = fmt::format("`{} COMMAND --help` describes a command.", program.name);
+  for (const SessionCommand& command : commands) {
+    cli::Command& parent = command.name.contains(' ') ? program.commands.back() : program;
+    parent.commands.push_back(declared_command(command, program.name, env));
+    parent.commands.back().footer =
+        "-n, --context, --kubeconfig, --server, --token and --as work as in kubectl.";
+  }
+  return program;
 }
 
-int run_completer(std::vector<std::string> words, const Env& env) {
-  Completion completion = plan_completion(all_commands(), std::move(words));
+cli::Command top_level_command(const SessionCommand& command, const Env& env) {
+  cli::Command declared = declared_command(command, "dynamod kubectl", env);
+  for (Argument& flag : shared_flags()) {
+    if (flag.help.empty()) continue;
+    const bool is_listed =
+        flag.completes == Completes::kNamespaces || flag.name == "--context" || flag.name == "--kubeconfig";
+    if (!is_listed) flag.help.clear();
+    declared.arguments.push_back(std::move(flag));
+  }
+  declared.argument("--kubeconfig").from("DYNAMOD_KUBECONFIG");
+  declared.argument("--context").from("DYNAMOD_CONTEXT");
+  declared.footer = "--server, --token and --as work as in kubectl.";
+  return declared;
+}
+
+int run_plugin(const std::string& name, std::vector<std::string> words, const Env& env) {
+  if (words.size() == 1 && (words.front() == "version" || words.front() == "--version"))
+    return cli::write_output(cli::version_text() + "\n") ? 0 : cli::kExitFailed;
+  if (!words.empty() && words.front() == "help") {
+    words.erase(words.begin());
+    words.emplace_back("--help");
+  }
+  return cli::run_program(plugin_program(name, all_commands(), env), std::move(words), env);
+}
+
+int run_completer(const cli::Command& program, std::vector<std::string> words,
+                  cli::CompletionFormat format, const Env& env) {
+  cli::Completion completion = cli::plan_completion(program, std::move(words));
   cli::ProcessDoors process(LogLevel::kError);
-  Session session(process, env, completion.options);
+  Session session(process, env, session_options(completion.arguments, program.name));
   (void)session.run(add_names(session, completion));  // a shell has no place for an error
-  return cli::write_output(completion_text(completion)) ? 0 : kExitFailed;
+  return cli::write_output(cli::completion_text(completion, format)) ? 0 : cli::kExitFailed;
 }
 
 }  // namespace dynamod::plugin

@@ -1,4 +1,4 @@
-// The entry points of `kubectl dynamo`. Each returns the exit status.
+// `kubectl dynamo` as a tree of commands, and its entry points.
 #pragma once
 
 #include <string>
@@ -6,6 +6,8 @@
 #include <vector>
 
 #include "base/system/env.h"
+#include "cli/framework/completion.h"
+#include "cli/plugin/command.h"
 
 namespace dynamod::plugin {
 
@@ -13,11 +15,19 @@ namespace dynamod::plugin {
 inline constexpr std::string_view kProgramName = "kubectl-dynamo";
 inline constexpr std::string_view kCompleterName = "kubectl_complete-dynamo";
 
-// `name` is how the user called the plugin, and `words` follow that.
+// `name` is how the user called the plugin. `env` outlives the results of both.
+[[nodiscard]] cli::Command plugin_program(std::string name,
+                                          const std::vector<SessionCommand>& commands,
+                                          const base::Env& env);
+// One command for the top level of `dynamod`, with the flags that choose the cluster.
+[[nodiscard]] cli::Command top_level_command(const SessionCommand& command, const base::Env& env);
+
+// `words` follow `name`. Returns the exit status.
 [[nodiscard]] int run_plugin(const std::string& name, std::vector<std::string> words,
                              const base::Env& env);
 
-// Prints the completions of the last word, in the format of kubectl's `__complete`.
-[[nodiscard]] int run_completer(std::vector<std::string> words, const base::Env& env);
+// Prints the completions of the last word, with names from the cluster. Returns the exit status.
+[[nodiscard]] int run_completer(const cli::Command& program, std::vector<std::string> words,
+                                cli::CompletionFormat format, const base::Env& env);
 
 }  // namespace dynamod::plugin

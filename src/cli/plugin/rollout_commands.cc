@@ -1,8 +1,9 @@
-// `kubectl dynamo rollout` and `canary`: arguments, and the wiring of ui/rollout.
+// `kubectl dynamo set`, `delete`, `rollout` and `canary`: arguments, and the wiring of ui/rollout.
 #include <fmt/format.h>
 
 #include "cli/plugin/commands.h"
 #include "cli/plugin/session.h"
+#include "cli/plugin/source_argument.h"
 #include "protocol/lora/source_uri.h"
 #include "ui/rollout/edits.h"
 #include "ui/rollout/history.h"
@@ -82,11 +83,40 @@ class RolloutCommand {
     co_return co_await change(std::move(spec), "pinned", rollout::source_progress);
   }
 
+  Async<> set() {
+    rollout::ModelChange wanted{.uri = given("URI"),
+                                .digest = given("--digest"),
+                                .secret = given("--secret"),
+                                .policy = given("--placement"),
+                                .replicas = given_count("--replicas"),
+                                .max_replicas = given_count("--max-replicas")};
+    if (wanted == rollout::ModelChange())
+      co_return session_.wrong_usage("set needs a URI, or a flag such as --placement");
+    if (wanted.uri) {
+      CO_TRY(wanted.uri, co_await source_uri_of(session_, *wanted.uri));
+    }
+    CO_TRY(auto spec, rollout::set_model(model_, wanted));
+    const bool scales_to_zero = spec.placement && spec.placement->kept_copies() == 0 &&
+                                spec.placement->policy == kinds::PlacementPolicy::kReplicas;
+    const ProgressOf progress = scales_to_zero ? rollout::observed_progress : rollout::source_progress;
+    co_return co_await change(std::move(spec), "changed", progress);
+  }
+
+  Async<> remove() {
+    if (arguments_.is_on("--dry-run")) co_return say(" deleted (dry run)");
+    const Result<> removed = co_await client_.remove(model_, arguments_.is_on("--wait") ? timeout() : Duration::zero());
+    if (removed) co_return say(" deleted");
+    if (removed.error().kind != Error::Kind::kTimeout) co_return removed;
+    co_return fail(Error::Kind::kTimeout, fmt::format("{}\nTo find the cause:\n  {}", removed.error().message, command({"why"})));
+  }
+
   Async<> set_canary() {
     rollout::CanaryChange wanted{
         .uri = given("URI"), .digest = given("--digest"), .secret = given("--secret")};
-    if (arguments_.has("--weight"))
-      wanted.weight = static_cast<std::int32_t>(arguments_.integer("--weight"));
+    wanted.weight = given_count("--weight");
+    if (wanted.uri) {
+      CO_TRY(wanted.uri, co_await source_uri_of(session_, *wanted.uri));
+    }
     if (!wanted.uri && !wanted.weight && !wanted.digest && !wanted.secret)
       co_return session_.wrong_usage("canary set needs a URI, or a flag such as --weight");
     CO_TRY(auto spec, rollout::set_canary(model_, wanted, session_.commands()));
@@ -166,6 +196,11 @@ class RolloutCommand {
     return arguments_.has(name) ? std::optional(arguments_.text(name)) : std::nullopt;
   }
 
+  [[nodiscard]] std::optional<std::int32_t> given_count(const std::string& name) const {
+    if (!arguments_.has(name)) return std::nullopt;
+    return static_cast<std::int32_t>(arguments_.integer(name));
+  }
+
   [[nodiscard]] Duration timeout() const { return arguments_.duration("--timeout"); }
 
   Session& session_;
@@ -207,7 +242,30 @@ std::vector<Argument> change_arguments(std::vector<Argument> own) {
 
 }  // namespace
 
-std::vector<Command> rollout_commands() {
+SessionCommand set_command() {
+  return {.name = "set",
+          .help = "change a model's source or placement",
+          .arguments = change_arguments(
+              {{.name = "URI", .help = "the new source; leave it out to keep the model's", .completes = Completes::kFiles},
+               {.name = "--digest", .help = "the only content that may be loaded; '' removes the pin"},
+               {.name = "--secret", .help = "the Secret with the source's credentials; '' for the workers' own",
+                .completes = Completes::kSecrets},
+               {.name = "--placement", .help = "on which workers it is loaded", .choices = {"All", "Replicas", "OnDemand"}},
+               {.name = "--replicas", .help = "copies that are always loaded; on an All model it implies Replicas", .type = ValueType::kInteger},
+               {.name = "--max-replicas", .help = "the most copies that requests may cause; implies OnDemand",
+                .type = ValueType::kInteger, .minimum = 1}}),
+          .examples = {"set support s3://loras/support/v2", "set support --placement OnDemand --replicas 1"},
+          .run = running(&RolloutCommand::set)};
+}
+
+SessionCommand delete_command() {
+  return {.name = "delete",
+          .help = "delete a model, and wait until the workers have unloaded it",
+          .arguments = change_arguments({}),
+          .run = running(&RolloutCommand::remove)};
+}
+
+std::vector<SessionCommand> rollout_commands() {
   return {
       {.name = "rollout", .help = "follow an update of a model's source, or undo it"},
       {.name = "rollout status",
@@ -230,7 +288,7 @@ std::vector<Command> rollout_commands() {
   };
 }
 
-std::vector<Command> canary_commands() {
+std::vector<SessionCommand> canary_commands() {
   return {
       {.name = "canary", .help = "try a new version of an adapter on a share of its requests"},
       {.name = "canary set",

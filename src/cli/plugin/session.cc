@@ -21,7 +21,7 @@ namespace {
 constexpr std::size_t kConnectThreads = 4;  // each blocks during a TLS handshake
 
 bool has_kubeconfig(const client::KubeConfigChoice& choice, const Env& env, const Files& files) {
-  return !choice.path.empty() || !env.get("KUBECONFIG").empty() ||
+  return !choice.path.empty() || !choice.server.empty() || !env.get("KUBECONFIG").empty() ||
          files.exists(env.get("HOME") + "/.kube/config") || client::is_in_cluster(env, files);
 }
 
@@ -54,7 +54,7 @@ Async<> Session::connect() {
   }
   const client::KubeClientOptions client_options{.user_agent = "kubectl-dynamo",
                                                  .field_manager = "kubectl-dynamo"};
-  co_return co_await cluster_.open(options_.cluster, client_options);
+  co_return co_await cluster_.open(options_.cluster, client_options, options_.impersonation);
 }
 
 http::Transport& Session::pods(const std::string& ns) {
@@ -66,7 +66,7 @@ http::Transport& Session::pods(const std::string& ns) {
   std::unique_ptr<http::Transport>& forward = forwards_[ns];
   if (!forward) {
     forward = std::make_unique<client::PortForwardTransport>(process_.executor, clock(),
-                                                             *connector_, access(), ns);
+                                                             *connector_, access(), ns, options_.impersonation.headers());
   }
   return *forward;
 }
@@ -85,10 +85,21 @@ std::string Session::ns() const {
 }
 
 ui::ShellCommands Session::commands() const {
+  // A token is a secret, and is not repeated.
+  std::vector<std::string> flags;
+  const auto add = [&flags](const char* flag, const std::string& value) {
+    if (!value.empty()) flags.insert(flags.end(), {flag, value});
+  };
+  add("--server", options_.cluster.server);
+  add("--certificate-authority", options_.cluster.certificate_authority);
+  if (options_.cluster.insecure_skip_tls_verify) flags.emplace_back("--insecure-skip-tls-verify");
+  add("--as", options_.impersonation.user);
+  for (const std::string& group : options_.impersonation.groups) add("--as-group", group);
   return {.plugin_name = options_.plugin_name,
           .ns = options_.ns,
           .context = options_.cluster.context,
-          .kubeconfig = options_.cluster.path};
+          .kubeconfig = options_.cluster.path,
+ .other_flags = std::move(flags)};
 }
 
 bool Session::wants_document() const {

@@ -21,6 +21,7 @@ namespace dynamod::plugin {
 // The flags that all commands share.
 struct SessionOptions {
   client::KubeConfigChoice cluster = {};
+  cli::Impersonation impersonation = {};
   std::string ns = {};  // "" for the kubeconfig's
   bool all_namespaces = false;
   ui::OutputFormat format = ui::OutputFormat::kText;
@@ -41,6 +42,8 @@ class Session {
   // Reads the kubeconfig and sends no request. Without one, it uses that of the running `dynamod
   // up` and says so. client(), access(), pods() and find_model() need it.
   [[nodiscard]] Async<> connect();
+
+  [[nodiscard]] bool is_connected() const { return access().credentials != nullptr; }
 
   [[nodiscard]] client::KubeClient& client() { return cluster_.client(); }
 

@@ -1,6 +1,4 @@
 // `kubectl dynamo ui`. It starts no browser, whose arguments would show the token to other users.
-#include "cli/plugin/ui_command.h"
-
 #include <utility>
 #include <vector>
 
@@ -84,8 +82,6 @@ Result<> start_dashboard(Session& session, std::uint16_t port, std::string api_k
   return {};
 }
 
-}  // namespace
-
 Async<> serve_dashboard(Session& session, std::uint16_t port, std::string api_key) {
   if (ui::web_assets().empty()) {
     co_return fail(Error::Kind::kUnavailable,
@@ -99,19 +95,21 @@ Async<> serve_dashboard(Session& session, std::uint16_t port, std::string api_ke
   while (true) co_await session.clock().sleep_for(std::chrono::hours(1));
 }
 
-Command ui_command() {
+}  // namespace
+
+SessionCommand ui_command() {
   const auto run = [](Session& session, const Arguments& arguments) {
     return serve_dashboard(session, static_cast<std::uint16_t>(arguments.integer("--port")),
                            arguments.text("--api-key"));
   };
   return {.name = "ui",
-          .help = kUiHelp,
+          .help = "serve a live dashboard of models and workers on loopback",
           .arguments = {{.name = "--port",
-                         .help = kUiPortHelp,
+                         .help = "port on 127.0.0.1; 0 takes a free one",
                          .type = ValueType::kInteger,
                          .fallback = "0",
                          .maximum = UINT16_MAX},
-                        {.name = "--api-key", .help = kUiKeyHelp, .variable = "DYNAMOD_API_KEY"}},
+                        {.name = "--api-key", .help = "API key for the playground; prefer the variable", .variable = "DYNAMOD_API_KEY"}},
           .examples = {"ui", "ui -A --port 8400"},
           .scope = Scope::kAnyNamespaces,
           .connects = Connects::kItself,

@@ -233,8 +233,40 @@ struct Chosen {
   std::shared_ptr<ExecCredentials> plugin;  // null: none
 };
 
+Result<> apply_overrides(ClusterAccess& access, const Files& files,
+                         const KubeConfigChoice& choice) {
+  if (!choice.server.empty()) {
+    auto server =
+        parse_url(choice.server.contains("://") ? choice.server : "https://" + choice.server);
+    if (!server) return std::unexpected(std::move(server).error().within("--server"));
+    access.server = *std::move(server);
+    while (access.server.target.size() > 1 && access.server.target.ends_with('/'))
+      access.server.target.pop_back();
+  }
+  if (!choice.certificate_authority.empty()) {
+    auto pem = files.read(choice.certificate_authority);
+    if (!pem) return std::unexpected(std::move(pem).error().within("--certificate-authority"));
+    access.certificate_authority_pem = *std::move(pem);
+    access.insecure_skip_tls_verify = false;
+  }
+  if (choice.insecure_skip_tls_verify) {
+    access.certificate_authority_pem.clear();
+    access.insecure_skip_tls_verify = true;
+  }
+  if (!choice.token.empty()) access.credentials = fixed_token(choice.token);
+  return {};
+}
+
 Result<Chosen> choose(const ConfigDoors& doors, const KubeConfigChoice& choice) {
-  TRY(const Merged merged, merge(doors.files, doors.env, choice.path));
+  const Result<Merged> found = merge(doors.files, doors.env, choice.path);
+  const bool has_context = found ? !found->current_context.empty()
+                                 : !choice.path.empty() || found.error().kind != Error::Kind::kNotFound;
+  if (!choice.server.empty() && choice.context.empty() && !has_context) {
+    Chosen chosen{.access = {.credentials = no_credentials()}, .plugin = nullptr};
+    CHECK_OK(apply_overrides(chosen.access, doors.files, choice));
+    return chosen;
+  }
+  TRY(const Merged merged, found);
   const std::string name = choice.context.empty() ? merged.current_context : choice.context;
   if (name.empty())
     return invalid("no current-context is set: use --context, or `kubectl config use-context`");
@@ -247,7 +279,11 @@ Result<Chosen> choose(const ConfigDoors& doors, const KubeConfigChoice& choice) 
   CHECK_OK(read_cluster(access, doors.files, *cluster));
   if (const std::string ns = string_at(context->value, "namespace"); !ns.empty())
     access.default_namespace = ns;
-  const std::string user_name = string_at(context->value, "user");
+  CHECK_OK(apply_overrides(access, doors.files, choice));
+  if (!choice.token.empty()) return chosen;
+  // As in kubectl, --server does not send the kubeconfig's credentials without TLS.
+  const bool is_plain = !choice.server.empty() && access.server.scheme == "http";
+  const std::string user_name = is_plain ? "" : string_at(context->value, "user");
   if (user_name.empty()) {
     access.credentials = no_credentials();
     return chosen;

@@ -24,6 +24,11 @@ struct KubeConfigChoice {
   // --kubeconfig; empty: $KUBECONFIG (a list joined by ':'), else $HOME/.kube/config
   std::string path = {};
   std::string context = {};  // empty: current-context
+  // As kubectl's flags, these replace what the kubeconfig says. With `server`, none is needed.
+  std::string server = {};
+  std::string certificate_authority = {};  // a file
+  bool insecure_skip_tls_verify = false;
+  std::string token = {};  // the kubeconfig's user is then not read
 };
 
 // The first file that says a thing wins; files of a list that do not exist are passed over.

@@ -78,12 +78,13 @@ class ForwardedPort final : public Stream {
 
 PortForwardTransport::PortForwardTransport(Executor executor, Clock& clock,
                                            http::Connector& connector, ClusterAccess access,
-                                           std::string ns)
+                                           std::string ns, http::Headers api_headers)
     : executor_(std::move(executor)),
       clock_(clock),
       connector_(connector),
       access_(std::move(access)),
-      ns_(std::move(ns)) {}
+      ns_(std::move(ns)),
+      api_headers_(std::move(api_headers)) {}
 
 Async<http::Response> PortForwardTransport::send(Url peer, http::Request request,
                                                  http::SendOptions options) {
@@ -116,6 +117,7 @@ Async<std::unique_ptr<Stream>> PortForwardTransport::open(std::string pod, std::
                   {"Sec-WebSocket-Version", "13"},
                   {"Sec-WebSocket-Key", encode_base64(nonce.substr(0, 16))},
                   {"Sec-WebSocket-Protocol", kChannelProtocol}}};
+  for (const auto& [name, value] : api_headers_.fields()) request.headers.add(name, value);
   CO_TRY(std::string authorization, co_await access_.credentials->authorization());
   if (!authorization.empty()) request.headers.add("Authorization", std::move(authorization));
 

@@ -18,7 +18,7 @@ class PortForwardTransport final : public http::Transport {
  public:
   // `clock` and `connector` outlive the transport and the bodies of its answers.
   PortForwardTransport(Executor executor, Clock& clock, http::Connector& connector,
-                       ClusterAccess access, std::string ns);
+                       ClusterAccess access, std::string ns, http::Headers api_headers = {});
 
   // Also fails with the API server's refusal (kForbidden, kNotFound), and with kUnavailable if
   // nothing listens on the pod's port.
@@ -34,6 +34,7 @@ class PortForwardTransport final : public http::Transport {
   http::Connector& connector_;
   ClusterAccess access_;
   std::string ns_;
+  http::Headers api_headers_;  // added to each request to the API server
 };
 
 }  // namespace dynamod::client

@@ -3,19 +3,34 @@
 
 #include <fmt/format.h>
 
+#include "base/document/json.h"
+#include "ui/shell_command.h"
+
 namespace dynamod::local {
 
+namespace {
+
+constexpr std::string_view kMessages = R"([{"role": "user", "content": "Hello"}])";
+
+}  // namespace
+
+std::string curl_example(std::string_view origin, std::string_view model, std::string_view key) {
+  const std::string body = fmt::format(R"({{"model": {}, "messages": {}, "max_tokens": 64}})",
+                                       encode_json(json::string(model)), kMessages);
+  return fmt::format("curl {} -H 'Content-Type: application/json' {}-d {}",
+                     ui::shell_quote(std::string(origin) + "/v1/chat/completions"),
+                     key.empty() ? "" : fmt::format("-H \"Authorization: Bearer {}\" ", key), ui::shell_quote(body));
+}
+
 std::string client_examples(std::string_view origin, std::string_view model) {
-  constexpr std::string_view kMessages = R"([{"role": "user", "content": "Hello"}])";
   return fmt::format(
       "  # Call it as an application does, with curl or after `pip install openai`:\n"
-      "  curl {0}/v1/chat/completions -H 'Content-Type: application/json' "
-      R"(-d '{{"model": "{1}", "messages": {2}, "max_tokens": 64}}')"
+      "  {3}"
       "\n  python3 -c 'import openai; "
       R"(client = openai.OpenAI(api_key="none", base_url="{0}/v1"); )"
       R"(print(client.chat.completions.create(model="{1}", messages={2}, max_tokens=64))"
       ".choices[0].message.content)'\n",
-      origin, model, kMessages);
+      origin, model, kMessages, curl_example(origin, model, ""));
 }
 
 }  // namespace dynamod::local

@@ -1,9 +1,10 @@
-// The demo's base model in Hugging Face's cache, which the user's other tools share.
+// Base models in Hugging Face's cache, which the user's other tools share.
 #pragma once
 
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "base/system/files.h"
 #include "http/transport.h"
@@ -25,8 +26,16 @@ inline constexpr std::uint64_t kDemoModelBytes = 272'000'000;
 // One small request, so that no packages are downloaded for a model that cannot be had.
 [[nodiscard]] Async<> check_hub(http::Transport& transport, const Env& env, std::string model);
 
+struct ModelFiles {
+  std::string model = {};
+  std::string cache = {};
+  std::vector<std::string> names = {};
+  std::uint64_t size_bytes = 0;  // of all
+};
+
+[[nodiscard]] ModelFiles demo_model_files(std::string model, std::string cache);
+
 // With the huggingface_hub of the virtual environment `runtime`.
-[[nodiscard]] Async<> download_model(ToolRunner& tools, std::string runtime, std::string cache,
-                                     std::string model);
+[[nodiscard]] Async<> download_model(ToolRunner& tools, std::string runtime, ModelFiles files);
 
 }  // namespace dynamod::local

@@ -143,6 +143,7 @@ std::vector<node::ImageMapping> demo_images(const DemoSetup& setup,
     if (!is_own && (chosen.runtime.empty() || !image.virtualenv.ends_with(chosen.runtime)))
       continue;
     Variables variables = is_own ? store_variables(setup) : engine_variables(setup);
+    if (is_own && chosen.weights == Weights::kNone) variables["HF_ENDPOINT"] = setup.store_url;
     if (is_own && !setup.can_mount) {
       variables["KUBECONFIG"] = setup.kubeconfig;          // for the gateway
       variables["DYNAMOD_KUBECONFIG"] = setup.kubeconfig;  // for agents

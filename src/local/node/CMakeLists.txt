@@ -6,6 +6,6 @@ dynamod_layer(local/node
     pod_report.cc pod_spec.cc pod_volumes.cc pod_worker.cc prober.cc service_names.cc shared_ports.cc
     shared_loopback.cc shim_runtime.cc status_writer.cc volume_files.cc
   TESTS
-    environment_test.cc grpc_health_test.cc image_map_test.cc log_reader_test.cc node_test.cc pod_plan_test.cc
+    environment_test.cc gpu_pool_test.cc grpc_health_test.cc image_map_test.cc log_reader_test.cc node_test.cc pod_plan_test.cc
     shared_loopback_test.cc shim_runtime_test.cc
   TEST_USES local/apiserver testing)

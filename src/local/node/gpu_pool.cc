@@ -3,8 +3,10 @@
 
 #include <algorithm>
 #include <charconv>
+#include <ranges>
 #include <set>
 #include <string_view>
+#include <vector>
 
 #include <fmt/format.h>
 
@@ -37,6 +39,19 @@ Result<std::string> GpuPool::take(const std::string& owner, std::int64_t wanted)
   }
   owners_[owner] = devices;
   return devices;
+}
+
+std::string visible_devices(const std::string& assigned, const std::string& offered) {
+  std::vector<std::string> devices;
+  for (const auto device : std::views::split(offered, ',')) devices.emplace_back(device.begin(), device.end());
+  std::string visible;
+  for (const auto part : std::views::split(assigned, ',')) {
+    const std::string number(part.begin(), part.end());
+    std::size_t position = devices.size();
+    std::from_chars(number.data(), number.data() + number.size(), position);
+    visible += (visible.empty() ? "" : ",") + (position < devices.size() ? devices[position] : number);
+  }
+  return visible;
 }
 
 void GpuPool::adopt(const std::string& owner, const std::string& devices) {

@@ -9,6 +9,7 @@
 #include "base/document/json_fields.h"
 #include "base/text/url.h"
 #include "kube/quantity.h"
+#include "local/node/gpu_pool.h"
 #include "local/node/shared_loopback.h"
 #include "local/node/shared_ports.h"
 #include "protocol/placement/agent_token.h"
@@ -184,7 +185,8 @@ Variables Launcher::given_variables(const PodObject& pod, const ContainerSpec& c
   }
   // Stores run on this machine too, and every pod's address is on loopback.
   variables["DYNAMOD_ALLOW_ADDRESS"] = "127.0.0.0/8,::1/128";
-  if (options_.gpus > 0) variables["CUDA_VISIBLE_DEVICES"] = gpus;
+  if (options_.gpus > 0)
+    variables["CUDA_VISIBLE_DEVICES"] = visible_devices(gpus, variables["CUDA_VISIBLE_DEVICES"]);
   return variables;
 }
 

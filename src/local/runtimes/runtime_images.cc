@@ -21,9 +21,7 @@ Variables engine_variables(const Env& env, Device device, unsigned cpus) {
   Variables variables{{"DYN_LORA_PATH", "adapters"},  // in each pod's working directory
                       {"VLLM_HOST_IP", "127.0.0.1"},
                       {"VLLM_NO_USAGE_STATS", "1"}};
-  for (const char* name : kInherited) {
-    if (const auto value = env.find(name)) variables[name] = *value;
-  }
+  variables.merge(inherited_hub_variables(env));
   if (device == Device::kCuda) return variables;
   // By default each vLLM takes most of the memory, binds to every core, and needs a C++ compiler.
   variables.merge(Variables{{"VLLM_CPU_KVCACHE_SPACE", "1"},
@@ -34,6 +32,14 @@ Variables engine_variables(const Env& env, Device device, unsigned cpus) {
 }
 
 }  // namespace
+
+Variables inherited_hub_variables(const Env& env) {
+  Variables variables;
+  for (const char* name : kInherited) {
+    if (const auto value = env.find(name)) variables[name] = *value;
+  }
+  return variables;
+}
 
 std::vector<node::ImageMapping> runtime_images(const RuntimeStore& store, const Env& env,
                                                Hardware hardware) {

@@ -19,6 +19,9 @@ struct Hardware {
   [[nodiscard]] Device device() const { return gpus > 0 ? Device::kCuda : Device::kCpu; }
 };
 
+// How this machine reaches the hub and where it keeps models, without tokens.
+[[nodiscard]] std::map<std::string, std::string> inherited_hub_variables(const Env& env);
+
 // The entries for `dynamod up`. Each applies from the moment its runtime is installed, and until
 // then names the command that installs it.
 [[nodiscard]] std::vector<node::ImageMapping> runtime_images(const RuntimeStore& store,

@@ -4,6 +4,7 @@ dynamod_layer(local/up
     local/apiserver local/apiserver/builtin
     local/apiserver/identity local/apiserver/registry local/apiserver/store local/bundle local/controllers local/demo
     local/manifests local/node local/runtimes local/shim ui
+  LIBRARIES ${CMAKE_DL_LIBS}  # dlopen, before glibc 2.34
   SOURCES
     apiserver_folder.cc apply_manifests.cc background.cc control_plane.cc demo_guide.cc demo_preparation.cc
     graph_answers.cc manifest_input.cc node_host.cc one_machine.cc operator_mirror.cc running_file.cc runtime_tools.cc

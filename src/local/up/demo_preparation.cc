@@ -87,6 +87,7 @@ std::vector<node::ImageMapping> DemoPreparation::images(const local::DemoSetup& 
   std::vector<node::ImageMapping> defaults =
       local::runtime_images(tools_.store(), env_, find_hardware(tools_.folders()));
   defaults.push_back(own_image());
+  defaults.back().variables = local::inherited_hub_variables(env_);
   return local::demo_images(setup, std::move(defaults));
 }
 
@@ -134,7 +135,7 @@ Async<> DemoPreparation::download(const local::Scenario& scenario) {
   if (needs_runtime) CO_CHECK(co_await tools_.install(runtime));
   if (!needs_model) co_return Result<>();
   const std::string environment = tools_.store().directory(runtime.name);
-  auto downloaded = co_await local::download_model(tools_.runner(), environment, cache, model);
+  auto downloaded = co_await local::download_model(tools_.runner(), environment, local::demo_model_files(model, cache));
   if (downloaded) co_return downloaded;
   co_return std::unexpected(std::move(downloaded).error().within("download " + model));
 }

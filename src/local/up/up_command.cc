@@ -13,6 +13,7 @@
 #include "install/install_names.h"
 #include "install/version.h"
 #include "kinds/model/dynamo_model.h"
+#include "kube/wire/merge_difference.h"
 #include "local/up/apiserver_folder.h"
 #include "local/up/apply_manifests.h"
 #include "local/up/background.h"
@@ -175,6 +176,7 @@ class UpProcess {
     const ApplyDoors doors{*doors_.clock, machine_.transport(), machine_.plane().access(),
                            machine_.registry()};
     const bool is_listed = lists_models_ || !is_model(manifest);
+    if (guide_ != nullptr && is_model(manifest)) CO_CHECK(co_await restore_spec(manifest.object));
     CO_TRY(const AppliedManifest applied,
            co_await apply_manifest(doors, std::move(manifest), own_namespace_));
     const json::value& stored = applied.stored;
@@ -187,6 +189,19 @@ class UpProcess {
     co_return Result<>();
   }
 
+  // An apply would keep what the user has added, such as a pin, and the guide needs answers.
+  Async<> restore_spec(json::object model) {
+    const kube::ObjectKey key{own_namespace_, std::string(text_at(model, "metadata.name"))};
+    const auto stored = co_await machine_.client().get(kinds::DynamoModel::kType, key);
+    if (!stored || !text_at(model, "metadata.namespace").empty()) co_return Result<>();
+    const json::object changes = kube::merge_difference(object_in(stored->get_object(), "spec"), object_in(model, "spec"));
+    if (changes.empty()) co_return Result<>();
+    json::value patch = json::object{{"spec", changes}};
+    const client::PatchOptions options;
+    CO_CHECK(co_await machine_.client().merge_patch(kinds::DynamoModel::kType, key, std::move(patch), options));
+    co_return Result<>();
+  }
+
   [[nodiscard]] bool leaves() const { return options_.exit_when_ready || options_.detach; }
 
   // With --detach or --exit-when-ready.
@@ -195,6 +210,10 @@ class UpProcess {
         co_await with_timeout(*doors_.clock, options_.ready_timeout, "objects", wait_until_ready());
     if (doors_.stop->received()) co_return Result<>();
     if (!waited || *waited != WaitEnd::kReady) co_return co_await explain(waited);
+    (void)co_await with_timeout(*doors_.clock, options_.ready_timeout, "models", wait_for_stored_models());
+    if (doors_.stop->received()) co_return Result<>();
+    const std::string unready = unready_report(watch_->objects(), stored_models(), own_namespace_);
+    if (!unready.empty()) say("warning: models of earlier runs are not ready; `dynamod kubectl why NAME` has the fix:\n" + unready);
     CO_CHECK(co_await show_tables());
     CO_CHECK(co_await run_guide());
     if (doors_.stop->received() || options_.exit_when_ready) co_return Result<>();
@@ -210,7 +229,8 @@ class UpProcess {
   // Of other failures the view says enough, and the user can fix them with kubectl.
   Async<> run_in_foreground() {
     CO_TRY(const WaitEnd waited, co_await wait_until_ready());
-    if (waited == WaitEnd::kCrashLoop) co_return co_await explain(waited);
+    if (waited == WaitEnd::kCrashLoop || (waited == WaitEnd::kFailed && is_serve_directory(options_.data_dir) && guide_ != nullptr))
+      co_return co_await explain(waited);
     if (waited == WaitEnd::kReady) tasks_.spawn("say what comes next", say_next_steps());
     co_await doors_.stop->wait();
     co_return Result<>();
@@ -220,8 +240,26 @@ class UpProcess {
   [[nodiscard]] ObjectKeys awaited() const {
     ObjectKeys keys = leaves() ? objects_to_await(watch_->objects()) : ObjectKeys();
     keys.erase({"Deployment", {own_namespace_, std::string(kDeploymentName)}});  // only shows a log
+    std::erase_if(keys, [](const ObjectWatch::Key& key) { return key.first == kinds::DynamoModel::kType.kind; });
     keys.insert(applied_.begin(), applied_.end());
     return keys;
+  }
+
+  [[nodiscard]] ObjectKeys stored_models() const {
+    ObjectKeys keys;
+    for (const auto& [key, object] : watch_->objects()) {
+      if (key.first == kinds::DynamoModel::kType.kind && !applied_.contains(key)) keys.insert(key);
+    }
+    return keys;
+  }
+
+  // They are no reason to stop: repairing one needs the API.
+  Async<> wait_for_stored_models() {
+    const SteadyTime start = doors_.clock->now();
+    while (!doors_.stop->received() &&
+           is_worth_waiting_for(watch_->objects(), stored_models(), doors_.clock->now() - start))
+      co_await doors_.clock->sleep_for(kTellPeriod);
+    co_return Result<>();
   }
 
   // A user's pod may crash until what it needs is there; a guide's pods never should.
@@ -298,6 +336,7 @@ class UpProcess {
     const UpGuide::Say print = [this](const std::string& line) { say(line); };
     const auto guided =
         co_await interruptible<void>(stopping_, guide_->when_ready(machine_, print));
+    if (guided && *guided) tasks_.spawn("the guide's work", guide_->keep_running(machine_, print));
     co_return guided.value_or(Result<>());
   }
 
@@ -387,6 +426,10 @@ Result<> run_plan(UpPlan plan, const Env& env, UpGuide* guide) {
 
 bool is_demo_directory(const std::string& data_dir) {
   return make_real_files()->exists(data_dir + "/demo/manifests");
+}
+
+bool is_serve_directory(const std::string& data_dir) {
+  return make_real_files()->exists(fmt::format("{}/{}", data_dir, kServeMarker));
 }
 
 Result<> check_not_running(const std::string& data_dir) {

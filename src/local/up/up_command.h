@@ -16,6 +16,10 @@ class UpGuide;
 // Whether `dynamod demo` has run on the directory.
 [[nodiscard]] bool is_demo_directory(const std::string& data_dir);
 
+// The file that marks a directory of `dynamod serve`.
+inline constexpr std::string_view kServeMarker = "serve-1";
+[[nodiscard]] bool is_serve_directory(const std::string& data_dir);
+
 // Error kAlreadyExists if a `dynamod up` runs on the directory.
 [[nodiscard]] Result<> check_not_running(const std::string& data_dir);
 

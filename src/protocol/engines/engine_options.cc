@@ -51,9 +51,14 @@ constexpr Spelling kVllmSpellings[] = {
     {"--max-lora-rank", Option::kMaxLoraRank},
     {"--max-loras", Option::kBatchSlots},
     {"--model", Option::kModel},
+    {"--pipeline-parallel-size", Option::kPipelineParallelSize},
+    {"-pp", Option::kPipelineParallelSize},
     {"--port", Option::kPort},
+    {"--revision", Option::kRevision},
     {"--served-model-name", Option::kServedName},
     {"--ssl-certfile", Option::kCertificate},
+    {"--tensor-parallel-size", Option::kTensorParallelSize},
+    {"-tp", Option::kTensorParallelSize},
     {"--uds", Option::kUnixSocket}};
 
 constexpr Spelling kSglangSpellings[] = {

@@ -41,9 +41,12 @@ enum class Option : std::uint8_t {
   kModel,
   kNodeRank,
   kOverlapLoading,
+  kPipelineParallelSize,
   kPort,
   kPortPerRank,
+  kRevision,
   kServedName,
+  kTensorParallelSize,
   kTokenizerWorkers,
   kUnixSocket,
 };

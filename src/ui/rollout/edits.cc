@@ -57,7 +57,45 @@ kinds::ModelSource restored_source(const kinds::SourceRevision& past,
   return source;
 }
 
+kinds::Placement changed_placement(kinds::Placement placement, const ModelChange& change) {
+  using enum kinds::PlacementPolicy;
+  if (change.replicas && placement.policy == kAll) placement.policy = kReplicas;
+  if (change.max_replicas || change.policy == "OnDemand") placement.policy = kOnDemand;
+  if (change.policy == "Replicas") placement.policy = kReplicas;
+  if (change.policy == "All") placement.policy = kAll;
+  // No kept copy means "on demand" for OnDemand, but "not served" for Replicas.
+  if (placement.policy == kAll || (change.policy == "Replicas" && placement.replicas == 0))
+    placement.replicas.reset();
+  if (placement.policy != kOnDemand) placement.max_replicas.reset();
+  if (change.replicas) placement.replicas = change.replicas;
+  if (change.max_replicas) placement.max_replicas = change.max_replicas;
+  return placement;
+}
+
+void set_secret(kinds::ModelSource& source, const std::optional<std::string>& secret) {
+  if (!secret) return;
+  source.secret_ref.reset();
+  if (!secret->empty()) source.secret_ref = {.name = *secret};
+}
+
 }  // namespace
+
+Result<kinds::DynamoModelSpec> set_model(const kinds::DynamoModel& model, const ModelChange& change) {
+  CHECK_OK(check_is_lora(model));
+  kinds::DynamoModelSpec spec = model.spec;
+  kinds::ModelSource& source = *spec.source;
+  if (change.uri.value_or(source.uri) != source.uri && !source.digest.empty() && !change.digest) {
+    return refuse(model,
+                  "is pinned to a digest. Add --digest with the one that `dynamod check URI` prints, "
+                  "or --digest '' for none");
+  }
+  source.uri = change.uri.value_or(source.uri);
+  source.digest = change.digest.value_or(source.digest);
+  set_secret(source, change.secret);
+  if (change.policy || change.replicas || change.max_replicas)
+    spec.placement = changed_placement(spec.placement.value_or(kinds::Placement()), change);
+  return spec;
+}
 
 Result<kinds::DynamoModelSpec> set_canary(const kinds::DynamoModel& model,
                                           const CanaryChange& change,
@@ -78,10 +116,7 @@ Result<kinds::DynamoModelSpec> set_canary(const kinds::DynamoModel& model,
   kinds::Canary& canary = *spec.canary;
   canary.weight = change.weight.value_or(canary.weight);
   canary.source.digest = change.digest.value_or(canary.source.digest);
-  if (change.secret) {
-    canary.source.secret_ref.reset();
-    if (!change.secret->empty()) canary.source.secret_ref = {.name = *change.secret};
-  }
+  set_secret(canary.source, change.secret);
   return spec;
 }
 

@@ -1,4 +1,4 @@
-// The specs that `canary` and `rollout undo` write. Pure. Errors are kInvalid and name the next
+// The specs that `set`, `canary` and `rollout undo` write. Pure. Errors are kInvalid and name the next
 // step.
 #pragma once
 
@@ -27,6 +27,23 @@ struct CanaryChange {
 [[nodiscard]] Result<kinds::DynamoModelSpec> set_canary(const kinds::DynamoModel& model,
                                                         const CanaryChange& change,
                                                         const ui::ShellCommands& commands);
+
+// Absent values stay as they are.
+struct ModelChange {
+  std::optional<std::string> uri = {};
+  std::optional<std::string> digest = {};
+  std::optional<std::string> secret = {};  // "" for the workers' own credentials
+  std::optional<std::string> policy = {};  // "All", "Replicas" or "OnDemand"
+  std::optional<std::int32_t> replicas = {};
+  std::optional<std::int32_t> max_replicas = {};
+
+  friend bool operator==(const ModelChange&, const ModelChange&) = default;
+};
+
+// Stored counts that the new policy does not have are dropped. A new URI of a pinned model needs a
+// digest.
+[[nodiscard]] Result<kinds::DynamoModelSpec> set_model(const kinds::DynamoModel& model,
+                                                       const ModelChange& change);
 
 enum class Unready : std::uint8_t { kRefuse, kPromote };
 

@@ -121,6 +121,33 @@ TEST(PlanUndo, PinsTheDigestIfTheUriHasHadOtherFilesSince) {
   EXPECT_EQ(plan_undo(ready_model(), history, 2, {})->source.digest, "");
 }
 
+TEST(SetModel, DropsTheCountsThatTheNewPolicyLacks) {
+  using enum kinds::PlacementPolicy;
+  struct Row {
+    kinds::Placement before;
+    ModelChange change;
+    kinds::Placement after;
+  };
+  for (const Row& row : std::vector<Row>{{{}, {.replicas = 2}, {kReplicas, 2}},
+                                         {{}, {.max_replicas = 3}, {kOnDemand, {}, 3}},
+                                         {{kOnDemand, 1, 3}, {.replicas = 2}, {kOnDemand, 2, 3}},
+                                         {{kOnDemand, 1, 3}, {.policy = "All"}, {}},
+                                         {{kOnDemand, 2, 3}, {.policy = "Replicas"}, {kReplicas, 2}},
+                                         {{kOnDemand, 0}, {.policy = "Replicas"}, {kReplicas}}}) {
+    kinds::DynamoModel model = ready_model();
+    model.spec.placement = row.before;
+    EXPECT_EQ(set_model(model, row.change)->placement, row.after);
+  }
+}
+
+TEST(SetModel, DropsNoPinUnasked) {
+  kinds::DynamoModel model = ready_model();
+  model.spec.source->digest = "sha256:1";
+  EXPECT_FALSE(set_model(model, {.uri = "s3://loras/v3"}));
+  EXPECT_EQ(set_model(model, {.secret = "s"})->source->digest, "sha256:1");
+  EXPECT_EQ(set_model(model, {.uri = "s3://loras/v3", .digest = ""})->source->digest, "");
+}
+
 TEST(NeedsPin, IfTheUriGaveOtherFilesOrNone) {
   kinds::DynamoModel model = ready_model();
   const kinds::PastSource other{.digest = "sha256:1111"};

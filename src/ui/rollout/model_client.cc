@@ -43,6 +43,23 @@ Async<std::vector<kinds::SourceRevision>> ModelClient::history(kinds::DynamoMode
   co_return revisions;
 }
 
+Async<> ModelClient::remove(kinds::DynamoModel model, Duration limit) {
+  const kube::ObjectKey key = model.metadata.key();
+  client::RemoveOptions options;
+  options.uid = model.metadata.uid;
+  CO_CHECK(co_await client_.remove<kinds::DynamoModel>(key, options));
+  if (limit == Duration::zero()) co_return Result<>();
+  const SteadyTime end = clock_.now() + limit;
+  for (Duration pause = kFirstPoll;; pause = std::min(2 * pause, kPollIntervalMax)) {
+    const auto stored = co_await client_.get<kinds::DynamoModel>(key);
+    if (stored ? stored->metadata.uid != model.metadata.uid : stored.error().kind == Error::Kind::kNotFound)
+      co_return Result<>();
+    if (!stored && !is_temporary(stored.error())) co_return std::unexpected(stored.error());
+    if (clock_.now() >= end) co_return fail(Error::Kind::kTimeout, object_name(model) + " is still being unloaded");
+    co_await clock_.sleep_for(pause);
+  }
+}
+
 Async<kinds::DynamoModel> ModelClient::change_spec(kinds::DynamoModel model,
                                                    kinds::DynamoModelSpec spec,
                                                    std::string expectation) {

@@ -17,12 +17,15 @@ NETWORK_SETTINGS = re.compile(r"(?i)HF_(HUB_[A-Z_]*(XET|TIMEOUT)|ENDPOINT)|(PIP|
 FROM_TARBALL = f"{HOME}/dynamod/bin/dynamod"
 
 
+def network_settings():
+    settings = [f"{name}={value}" for name, value in os.environ.items() if NETWORK_SETTINGS.fullmatch(name)]
+    return settings + [f"{name}={CA_BUNDLE}" for name in ("SSL_CERT_FILE", "PIP_CERT")]
+
+
 def demo(root, program, *flags, own_network=True):
     """Runs the demo as a check, and prints how long it took. By default nothing can be downloaded."""
-    settings = [f"{name}={value}" for name, value in os.environ.items() if NETWORK_SETTINGS.fullmatch(name)]
-    settings += [f"{name}={CA_BUNDLE}" for name in ("SSL_CERT_FILE", "PIP_CERT")]
     started = time.monotonic()
-    command = shlex.join(["env", *settings, program, "demo", "--exit-when-ready", *flags])
+    command = shlex.join(["env", *network_settings(), program, "demo", "--exit-when-ready", *flags])
     printed = root.as_user(command, own_network=own_network).stdout
     print(f"\n{program} {' '.join(flags)}: {time.monotonic() - started:.0f} s, downloads: {'Downloading' in printed}")
     return printed

@@ -8,12 +8,14 @@ import pytest
 
 from conftest import DYNAMOD, REPOSITORY
 from harness import workers
+from harness.ports import free_port
 from plugin_fleet import install_plugin
 
 # Other suites run these: tests/e2e/packages, cluster and demo.
 RUN_ELSEWHERE = re.compile(r"make |helm |dynamod runtime install ")
 # The real engine takes gigabytes; tests/e2e/demo checks its answers.
 DEMO = "dynamod demo "
+SERVE = "dynamod serve "
 
 
 def commands_of(page):
@@ -26,6 +28,8 @@ def commands_of(page):
     ("page", "answer", "count"),
     [
         ("README.md", "mock answer from adapter captain", 3),
+        ("docs/serving.md", "mock answer from adapter robot", 1),
+        ("docs/rollouts.md", "mock answer from adapter support", 1),
         ("docs/one-machine.md", "mock answer from adapter my-custom-lora", 1),
         ("docs/placement.md", "mock answer from adapter rare", 1),
         ("docs/clients.md", "mock answer from adapter rare", 3),
@@ -33,6 +37,8 @@ def commands_of(page):
 )
 def test_the_commands_of_a_page_work(machine, page, answer, count):
     lines = [line.replace(DEMO, DEMO + "--engine mock ") for line in commands_of(page) if not RUN_ELSEWHERE.match(line)]
+    port = free_port()
+    lines = [line.replace(SERVE, f"{SERVE}--engine mock --port {port} ").replace("127.0.0.1:8000", f"127.0.0.1:{port}") for line in lines]
     environment = {name: value for name, value in machine.environment().items() if not name.startswith("XDG_")}
     environment |= {"HOME": str(machine.folder), "DYNAMOD_PORT": str(machine.port)}
     sdks = workers.ensure_environment("sdks") / "bin"

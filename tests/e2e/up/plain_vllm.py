@@ -8,7 +8,7 @@ import sys
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 
-model = sys.argv[1]
+model = next((word.partition("=")[2] for word in sys.argv if word.startswith("--served-model-name=")), sys.argv[1])
 assert "--enable-lora" in sys.argv and os.environ["VLLM_ALLOW_RUNTIME_LORA_UPDATING"] == "True", sys.argv
 adapters: dict[str, Path] = {}
 
@@ -19,7 +19,7 @@ class Vllm(BaseHTTPRequestHandler):
     def do_GET(self) -> None:
         if self.path == "/version":
             return self.answer(200, json.dumps({"version": "0.31.0"}))
-        models = [{"id": model, "parent": None}, *({"id": name, "root": str(path), "parent": model} for name, path in adapters.items())]
+        models = [{"id": model, "parent": None, "owned_by": "vllm"}, *({"id": name, "root": str(path), "parent": model} for name, path in adapters.items())]
         self.answer(200, "" if self.path == "/health" else json.dumps({"object": "list", "data": models}))
 
     def do_POST(self) -> None:
@@ -69,6 +69,7 @@ class Vllm(BaseHTTPRequestHandler):
 
 
 port = int(sys.argv[sys.argv.index("--port") + 1]) if "--port" in sys.argv else 8000
+port = next((int(word.partition("=")[2]) for word in sys.argv if word.startswith("--port=")), port)
 host = sys.argv[sys.argv.index("--host") + 1] if "--host" in sys.argv else os.environ["DYN_SYSTEM_HOST"]
 ThreadingHTTPServer.address_family = socket.AF_INET6 if ":" in host else socket.AF_INET
 ThreadingHTTPServer((host, port), Vllm).serve_forever()

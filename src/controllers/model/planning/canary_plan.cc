@@ -38,7 +38,8 @@ std::optional<Obstacle> fleet_obstacle(const ModelWorld& world, bool excuses_gat
     return Obstacle{"GatewayRequired",
                     fmt::format("A canary needs a gateway, and none is connected to the workers: "
                                 "add the annotation {}: \"true\" to the graph, or run `dynamod "
-                                "gateway` in front of workers with agents",
+                                "gateway` in front of workers with agents. The engines must be plain "
+                                "vLLM or SGLang, not Dynamo's workers",
                                 kinds::kGatewayAnnotation)};
   }
   if (const auto* found = first_that([](const auto& one) { return !one.traits.holds_versions; })) {

@@ -186,6 +186,9 @@ Remedy agent_required(const Scene& scene, const Problem& problem) {
 
 Remedy no_gateway(const Scene& scene, const Problem& problem) {
   if (const Workload* graph = graph_without_gateway(scene, problem)) {
+    if (problem.version == Version::kCanary &&
+        engine_command_line(graph->engine()).launcher == engines::Launcher::kDynamo)
+      return remedy_for(scene, {.reason = "CanaryUnsupported", .version = Version::kCanary});
     return {.advice =
                 "Requests must reach a worker that holds the adapter. Give the graph a "
                 "gateway, which replaces its workers, and send requests there.",

@@ -1,0 +1,24 @@
+// The embedded API server names itself in its version.
+#include "cli/plugin/source_argument.h"
+
+#include <fmt/format.h>
+
+#include "base/document/json_fields.h"
+#include "cli/adapters/adapter_argument.h"
+
+namespace dynamod::plugin {
+
+Async<std::string> source_uri_of(Session& session, std::string argument) {
+  std::string uri = cli::uri_of_argument(argument);
+  if (uri == argument) co_return uri;
+  if (!session.is_connected()) CO_CHECK(co_await session.connect());
+  const client::RawCall call{.method = "GET", .target = "/version"};
+  CO_TRY(const json::value version, co_await session.client().call(call));
+  if (string_at(version, "gitVersion").ends_with("+dynamod")) co_return uri;
+  co_return session.wrong_usage(fmt::format(
+      "this cluster's workers cannot read {0} from your machine. Upload it with `dynamod push {0} "
+      "oci://REGISTRY/NAME`, or write file:///PATH for a directory that they mount",
+      ui::shell_quote(argument)));
+}
+
+}  // namespace dynamod::plugin

@@ -1,0 +1,71 @@
+// A store that the caller's loop reaches through fetch() and resolve().
+#include "cli/serve/adapter_checker.h"
+
+#include <utility>
+
+#include "cli/adapters/adapter_world.h"
+#include "ui/check_report.h"
+
+namespace dynamod::cli {
+
+namespace {
+
+Result<> first_problem(const std::vector<adapter::Problem>& problems) {
+  if (problems.empty()) return {};
+  return fail(Error::Kind::kInvalid, report_line(problems.front().message));
+}
+
+}  // namespace
+
+struct AdapterChecker::Parts {
+  Parts(Executor executor, const Env& env, adapter::StoreOptions options)
+      : doors(std::move(executor), env), store(doors.services(), make_sources(doors), std::move(options)) {}
+
+  AdapterDoors doors;
+  adapter::Store store;
+};
+
+AdapterChecker::AdapterChecker(const Env& env, std::string cache_dir, adapter::Expected expected)
+    : env_(env), cache_dir_(std::move(cache_dir)), expected_(std::move(expected)) {}
+
+AdapterChecker::~AdapterChecker() = default;
+
+Async<CheckedAdapter> AdapterChecker::check(std::string uri, CheckDepth depth) {
+  if (!parts_) CO_CHECK(co_await thread_.run(open()));
+  if (depth == CheckDepth::kHeader) {
+    CO_TRY(const adapter::Resolved resolved, co_await parts_->store.resolve(std::move(uri)));
+    CO_CHECK(first_problem(resolved.problems));
+    co_return CheckedAdapter{.rank = resolved.rank};
+  }
+  CO_TRY(adapter::Fetched fetched,
+         co_await parts_->store.fetch(std::move(uri), std::make_shared<adapter::Watch>()));
+  CO_CHECK(co_await thread_.run(release(fetched.adapter.digest)));
+  CO_CHECK(first_problem(fetched.report.problems));
+  co_return CheckedAdapter{fetched.report.rank, "sha256:" + fetched.adapter.digest,
+                           std::move(fetched.report.notes)};
+}
+
+Task<> AdapterChecker::stop() {
+  (void)co_await thread_.run(close());
+}
+
+Async<> AdapterChecker::open() {
+  parts_ = std::make_unique<Parts>(
+      thread_.executor(), env_,
+      adapter::StoreOptions{.cache = {.root = cache_dir_}, .expected = expected_});
+  Result<> opened = parts_->store.open();
+  if (!opened) parts_.reset();
+  co_return opened;
+}
+
+Async<> AdapterChecker::release(std::string digest) {
+  co_return parts_->store.cache().release(digest);
+}
+
+Async<> AdapterChecker::close() {
+  if (parts_) co_await parts_->store.stop();
+  parts_.reset();
+  co_return Result<>();
+}
+
+}  // namespace dynamod::cli

@@ -1,0 +1,52 @@
+// Checks adapters as the agents will. It has its own thread, because a store waits for the disk.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "adapter/verify/judge.h"
+#include "base/system/env.h"
+#include "base/system/loop_thread.h"
+
+namespace dynamod::cli {
+
+struct CheckedAdapter {
+  unsigned rank = 0;        // 0 if the source does not show it
+  std::string digest = {};  // "sha256:..."; "" without CheckDepth::kWeights
+  std::vector<std::string> notes = {};
+};
+
+enum class CheckDepth : std::uint8_t {
+  kHeader,   // the config, and the names and shapes of the tensors
+  kWeights,  // also their values; the files stay in the cache, where the agents find them
+};
+
+class AdapterChecker {
+ public:
+  // `env` outlives the checker.
+  AdapterChecker(const Env& env, std::string cache_dir, adapter::Expected expected);
+  ~AdapterChecker();
+
+  // The error says what is wrong with the adapter or its source, and the fix.
+  [[nodiscard]] Async<CheckedAdapter> check(std::string uri, CheckDepth depth);
+
+  // Required before destruction.
+  Task<> stop();
+
+ private:
+  struct Parts;
+
+  Async<> open();
+  Async<> release(std::string digest);
+  Async<> close();
+
+  const Env& env_;
+  std::string cache_dir_;
+  adapter::Expected expected_;
+  base::LoopThread thread_;
+  std::unique_ptr<Parts> parts_;  // created and destroyed on the thread
+};
+
+}  // namespace dynamod::cli

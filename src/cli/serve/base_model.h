@@ -1,0 +1,39 @@
+// The base model of `dynamod serve`: a directory, or a repository on the hub.
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "adapter/sources/hub_access.h"
+#include "adapter/verify/adapter_config.h"
+#include "local/serve/serve_manifests.h"
+#include "local/up/runtime_tools.h"
+
+namespace dynamod::cli {
+
+// Sets the plan's base_name and base_path. Error kInvalid if `text` is neither kind.
+[[nodiscard]] Result<> name_base_model(const std::string& text, serve::ServePlan& plan);
+
+class ModelHub {
+ public:
+  // Both outlive the object.
+  ModelHub(ProcessDoors& doors, const Env& env);
+
+  // From the cache, or else from the hub. The error says why the model cannot be had.
+  [[nodiscard]] Async<adapter::BaseModel> read_config(std::string model);
+
+  // Downloads the model's missing files with the runtime vllm, showing progress. It leaves a model
+  // without safetensors, or one that the hub does not list, to the engine.
+  [[nodiscard]] Async<> download(RuntimeTools* tools, std::string model);
+
+ private:
+  Async<std::string> get(std::string path);
+  [[nodiscard]] std::string cached_snapshot(const std::string& model) const;
+
+  ProcessDoors& doors_;
+  adapter::HubAccess access_;
+  std::unique_ptr<http::Transport> transport_;
+};
+
+}  // namespace dynamod::cli

@@ -1,0 +1,213 @@
+// From the options to a plan, and what the plan needs on this machine.
+#include "cli/serve/serve_preparation.h"
+
+#include <algorithm>
+#include <cstdio>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "cli/adapters/adapter_world.h"
+#include "cli/adapters/check_command.h"
+#include "cli/serve/running_engine.h"
+#include "local/up/node_host.h"
+#include "protocol/lora/source_uri.h"
+#include "ui/check_report.h"
+#include "ui/console.h"
+#include "ui/terminal_text.h"
+
+namespace dynamod::cli {
+
+namespace {
+
+constexpr unsigned kWatchedRankLimit = 64;  // the ranks of later checkpoints are not known
+constexpr std::size_t kListedAdaptersMax = 16;
+
+bool starts_vllm(const serve::ServePlan& plan) {
+  return plan.engine == engines::EngineKind::kVllm && plan.engine_url.empty();
+}
+
+std::vector<node::ImageMapping> serve_images(std::vector<node::ImageMapping> images, const Env& env,
+                                             const std::string& data_dir) {
+  images.push_back(own_image());
+  images.push_back(own_image());
+  images.back().pattern = "*/dynamod:*";
+  for (node::ImageMapping& image : images) {
+    std::map<std::string, std::string> variables = serve::inherited_variables(env);
+    variables.merge(image.variables);
+    // Without mounts a pod has no ServiceAccount token.
+    if (image.virtualenv.empty()) variables["DYNAMOD_KUBECONFIG"] = data_dir + "/kubeconfig";
+    image.variables = std::move(variables);
+  }
+  return images;
+}
+
+}  // namespace
+
+std::string refusal_text(const serve::FoundAdapter& adapter, const Error& error) {
+  return fmt::format("{}: {}", adapter.name, report_line(error.message));
+}
+
+ServePreparation::ServePreparation(ProcessDoors& doors, const Env& env, const ServeOptions& options,
+                                   std::string cache_dir)
+    : doors_(doors),
+      env_(env),
+      options_(options),
+      cache_dir_(std::move(cache_dir)),
+      tools_(doors, env),
+      hub_(doors, env) {}
+
+Async<> ServePreparation::plan(ServeSetup* setup) {
+  serve::ServePlan& plan = setup->plan;
+  for (const std::string& text : options_.adapters)
+    setup->arguments.push_back(serve::parse_adapter_argument(text, env_.get("HOME")));
+  plan.rank_limit = plan.engine_flags.rank_limit;
+  auto finding = options_.engine_url.empty() ? find_base(setup) : find_running_engine(setup);
+  CO_CHECK(co_await std::move(finding));
+
+  CheckFlags rules;
+  rules.engine = engines::traits_of(plan.engine).name;
+  rules.engine_version = engine_version_;
+  adapter::EngineLimits& limits = setup->expected.engine;
+  if (!checked_engine(rules)) rules.engine_version.clear();  // a build from source, such as "dev"
+  CO_TRY(limits, checked_engine(rules));
+  if (!plan.engine_flags.words.empty() || !plan.engine_url.empty())
+    limits.setup = adapter::EngineLimits::Setup::kUnknown;
+  const bool derives_rank = plan.rank_limit == 0 && plan.engine_url.empty();
+  limits.rank_max = derives_rank ? serve::kRankMax : plan.rank_limit;
+  if (derives_rank) plan.rank_limit = options_.watch ? kWatchedRankLimit : 1;
+  CO_CHECK(co_await check_adapters(setup));
+  if (derives_rank) plan.rank_limit = serve::rank_limit_for(plan.rank_limit);
+  limits.rank_max = plan.rank_limit;
+  co_return Result<>();
+}
+
+Async<> ServePreparation::find_base(ServeSetup* setup) {
+  serve::ServePlan& plan = setup->plan;
+  CO_CHECK(name_base_model(options_.base, plan));
+  CO_TRY(setup->expected.base, read_base(plan.base_path));
+  if (!plan.base_path.empty() || plan.engine == engines::EngineKind::kMock) co_return Result<>();
+  auto config = co_await hub_.read_config(plan.base_name);
+  if (config) setup->expected.base = *std::move(config);
+  if (config) co_return Result<>();
+  // A cluster, or the engine with its own flags, may reach what this process cannot.
+  if (!options_.dry_run && !plan.engine_flags.chooses_the_download)
+    co_return std::unexpected(config.error());
+  say("warning: the adapters are not compared with " + config.error().message);
+  co_return Result<>();
+}
+
+Async<> ServePreparation::find_running_engine(ServeSetup* setup) {
+  serve::ServePlan& plan = setup->plan;
+  CO_TRY(const Url url, parse_engine_url(options_.engine_url));
+  RunningEngine engine(doors_, env_, url);
+  CO_TRY(const EngineFacts facts, co_await engine.describe());
+  plan.engine = facts.kind;
+  plan.engine_url = url.origin();
+  plan.rank_limit = facts.rank_limit;
+  engine_version_ = facts.version;
+  // The engine knows its base model, so the first argument may be an adapter.
+  const bool names_base = std::ranges::count(facts.base_names, options_.base) > 0;
+  plan.base_name = names_base ? options_.base : facts.base_names.front();
+  if (!names_base && !options_.base.empty()) {
+    const serve::AdapterArgument first = serve::parse_adapter_argument(options_.base, env_.get("HOME"));
+    const bool is_adapter = first.path.empty() || options_.base.starts_with('.') ||
+                            !first.name.empty() || doors_.files->exists(first.path);
+    if (!is_adapter) {
+      co_return fail(Error::Kind::kInvalid,
+                     fmt::format("{} is no path, and the engine serves {}: leave the base model out",
+                                 options_.base, plan.base_name));
+    }
+    setup->arguments.insert(setup->arguments.begin(), first);
+  }
+  say(fmt::format("Using {} {} at {}, which serves {}.", engines::traits_of(plan.engine).name,
+                  facts.version, plan.engine_url, plan.base_name));
+  // After a crash it may still hold adapters whose files this start has removed.
+  co_return co_await engine.unload_from(plan.engine, cache_dir_);
+}
+
+Async<> ServePreparation::check_adapters(ServeSetup* setup) {
+  checker_ = std::make_unique<AdapterChecker>(env_, cache_dir_, setup->expected);
+  serve::ModelManifests& manifests = setup->manifests.emplace(setup->plan);
+  const serve::AdapterSearch search = serve::find_adapters(
+      setup->arguments, options_.watch ? serve::SearchMode::kWatch : serve::SearchMode::kOnce);
+  (void)setup->tracker.update(search, doors_.clock->now());
+  setup->refusals = search.problems;
+  if (!search.adapters.empty())
+    say(fmt::format("Checking {} adapter{}:", search.adapters.size(), search.adapters.size() == 1 ? "" : "s"));
+  for (const serve::FoundAdapter& adapter : search.adapters) {
+    if (!adapter.path.empty() && serve::is_being_written(adapter.path)) {
+      if (!options_.watch) setup->refusals.push_back(adapter.name + ": it is still being written; --watch waits for it");
+      continue;
+    }
+    setup->tracker.done(adapter);
+    const bool reads_weights = manifests.is_kept(adapter.name) && !options_.dry_run;
+    const Result<CheckedAdapter> checked =
+        co_await checker_->check(adapter.uri, reads_weights ? CheckDepth::kWeights : CheckDepth::kHeader);
+    const bool pins = checked && options_.watch && !adapter.path.empty();
+    Result<json::object> model =
+        checked ? manifests.manifest(adapter, pins ? checked->digest : "") : std::unexpected(checked.error());
+    if (!model) {
+      setup->refusals.push_back(refusal_text(adapter, model.error()));
+      continue;
+    }
+    setup->models.push_back(*std::move(model));
+    if (setup->plan.engine_url.empty()) setup->plan.rank_limit = std::max(setup->plan.rank_limit, checked->rank);
+    if (setup->models.size() > kListedAdaptersMax) continue;
+    say(fmt::format("  ok       {}{}", adapter.name, checked->rank == 0 ? "" : fmt::format(", rank {}", checked->rank)));
+    for (const std::string& note : checked->notes) say("           note: " + report_line(note));
+  }
+  if (setup->models.size() > kListedAdaptersMax)
+    say(fmt::format("  ok       {} more", setup->models.size() - kListedAdaptersMax));
+  for (const std::string& refusal : setup->refusals) say("  REFUSED  " + refusal);
+  if (setup->models.empty() && !setup->refusals.empty() && !options_.watch)
+    co_return fail(Error::Kind::kInvalid, "none of the adapters can be served");
+  co_return Result<>();
+}
+
+Async<> ServePreparation::equip(ServeSetup* setup, UpOptions* up) {
+  serve::ServePlan& plan = setup->plan;
+  const local::Hardware hardware = find_hardware(tools_.folders());
+  up->gpus = 0;  // one worker sees the GPUs that the user's shell sees
+  if (starts_vllm(plan)) {
+    const auto installed = tools_.store().find(local::kVllmRuntime);
+    const local::RuntimeSpec runtime =
+        local::runtime_spec(local::kVllmRuntime, installed ? installed->device : hardware.device());
+    CO_CHECK(check_system_libraries(runtime));
+    CO_TRY(up->gpus, count_gpus(plan, runtime));
+    plan.machine->requests_gpus = up->gpus > 0;
+    if (!tools_.has(runtime)) {
+      CO_CHECK(local::check_disk(disk_need(tools_.store().root(), tools_.missing_bytes(runtime))));
+      say("Downloading, once: " + tools_.download_text(runtime));
+      CO_CHECK(co_await tools_.install(runtime));
+    }
+    if (plan.base_path.empty() && !plan.engine_flags.chooses_the_download)
+      CO_CHECK(co_await hub_.download(&tools_, plan.base_name));
+  }
+  up->images = serve_images(local::runtime_images(tools_.store(), env_, hardware), env_, up->data_dir);
+  co_return Result<>();
+}
+
+// How many the node offers: 0 unless several workers share them.
+Result<int> ServePreparation::count_gpus(const serve::ServePlan& plan, const local::RuntimeSpec& runtime) {
+  if (runtime.device == local::Device::kCpu || plan.workers == 1) return 0;
+  const std::string visible = env_.get("CUDA_VISIBLE_DEVICES");
+  const int gpus = visible.empty() ? find_hardware(tools_.folders()).gpus
+                                   : static_cast<int>(std::ranges::count(visible, ',')) + 1;
+  if (plan.workers * plan.engine_flags.gpus <= gpus) return gpus;
+  return fail(Error::Kind::kUnavailable,
+              fmt::format("{} workers need {} GPUs, and {} are visible: lower --workers", plan.workers,
+                          plan.workers * plan.engine_flags.gpus, gpus));
+}
+
+Async<> ServePreparation::stop() {
+  if (checker_) co_await checker_->stop();
+  co_return Result<>();
+}
+
+void ServePreparation::say(const std::string& line) const {
+  if (!options_.dry_run) return print_line(ui::terminal_line(line));
+  std::fprintf(stderr, "%s\n", ui::terminal_line(line).c_str());
+}
+
+}  // namespace dynamod::cli

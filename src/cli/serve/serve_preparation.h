@@ -1,0 +1,64 @@
+// The part of `dynamod serve` before anything runs. All checks come before the first large download.
+#pragma once
+
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "cli/serve/adapter_checker.h"
+#include "cli/serve/base_model.h"
+#include "cli/serve/serve_options.h"
+#include "local/serve/adapter_tracker.h"
+#include "local/serve/serve_manifests.h"
+
+namespace dynamod::cli {
+
+// What the preparation has found out.
+struct ServeSetup {
+  serve::ServePlan plan = {};
+  std::vector<serve::AdapterArgument> arguments = {};
+  adapter::Expected expected = {};
+  std::optional<serve::ModelManifests> manifests = {};
+  std::vector<json::object> models = {};  // of the adapters that passed
+  serve::AdapterTracker tracker = {};     // knows which files were checked
+  std::vector<std::string> refusals = {};  // one line for each adapter that did not
+};
+
+// "NAME: what is wrong, and the fix"
+[[nodiscard]] std::string refusal_text(const serve::FoundAdapter& adapter, const Error& error);
+
+class ServePreparation {
+ public:
+  // All outlive the object. A dry run reports on standard error.
+  ServePreparation(ProcessDoors& doors, const Env& env, const ServeOptions& options,
+                   std::string cache_dir);
+
+  // Finds the base model and the engine, checks the adapters, and derives the rank limit. It fails
+  // if adapters were named and none can be served.
+  [[nodiscard]] Async<> plan(ServeSetup* setup);
+
+  // Installs the runtime and downloads the base model, if the plan starts vLLM. Sets the images and
+  // GPUs of `up`.
+  [[nodiscard]] Async<> equip(ServeSetup* setup, UpOptions* up);
+
+  // Required after plan(), also if that was cancelled.
+  Async<> stop();
+
+ private:
+  Async<> find_running_engine(ServeSetup* setup);
+  Async<> find_base(ServeSetup* setup);
+  Async<> check_adapters(ServeSetup* setup);
+  Result<int> count_gpus(const serve::ServePlan& plan, const local::RuntimeSpec& runtime);
+  void say(const std::string& line) const;
+
+  ProcessDoors& doors_;
+  const Env& env_;
+  const ServeOptions& options_;
+  std::string cache_dir_;
+  RuntimeTools tools_;
+  ModelHub hub_;
+  std::string engine_version_{serve::kVllmVersion};
+  std::unique_ptr<AdapterChecker> checker_;
+};
+
+}  // namespace dynamod::cli

@@ -1,0 +1,194 @@
+// A depth-first search in the order of the names.
+#include "local/serve/adapter_search.h"
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <csignal>
+#include <filesystem>
+#include <map>
+#include <utility>
+
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <linux/magic.h>
+#include <sys/stat.h>
+#include <sys/statfs.h>
+
+#include "adapter/verify/inspect.h"
+#include "base/system/unique_fd.h"
+#include "protocol/lora/source_uri.h"
+
+namespace dynamod::serve {
+
+namespace {
+
+namespace fs = std::filesystem;
+
+constexpr std::string_view kFileScheme = "file://";
+
+bool exists_at(const std::string& path) {
+  std::error_code error;
+  return fs::exists(path, error);
+}
+
+// The path itself is there for an archive.
+std::vector<std::string> watched_files(const std::string& path) {
+  std::error_code error;
+  if (!fs::is_directory(path, error)) return {path};
+  std::vector<std::string> files;
+  for (const std::string_view name : {adapter::kAdapterConfigFile, adapter::kWeightsFile,
+                                      adapter::kNewEmbeddingsFile, adapter::kAddedTokensFile})
+    files.push_back(fmt::format("{}/{}", path, name));
+  return files;
+}
+
+// The kernel refuses a read lease while a writer has the file open.
+bool has_writer(const std::string& file) {
+  const UniqueFd fd(::open(file.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK));
+  struct statfs disk {};
+  if (!fd.valid() || ::fstatfs(fd.get(), &disk) != 0) return false;
+  constexpr std::array<std::uint32_t, 3> kRefuseAllLeases{NFS_SUPER_MAGIC, 0xFF534D42, 0xFE534D42};
+  if (std::ranges::count(kRefuseAllLeases, static_cast<std::uint32_t>(disk.f_type)) > 0) return false;
+  // A writer that comes before the file is closed causes a signal, and SIGIO would end the process.
+  if (::fcntl(fd.get(), F_SETSIG, SIGURG) != 0) return false;
+  if (::fcntl(fd.get(), F_SETLEASE, F_RDLCK) != 0) return errno == EAGAIN;
+  (void)::fcntl(fd.get(), F_SETLEASE, F_UNLCK);
+  return false;
+}
+
+class Searcher {
+ public:
+  explicit Searcher(SearchMode mode) : mode_(mode) {}
+
+  void search(const AdapterArgument& argument) {
+    const std::string name = argument.name.empty() ? default_adapter_name(argument.uri) : argument.name;
+    if (argument.path.empty()) return add({name, argument.uri});
+    const std::size_t before = candidates_;
+    std::error_code error;
+    if (fs::is_directory(argument.path, error))
+      visit(argument.path, name, argument.name.empty() ? "" : name + "/", 0);
+    const bool may_fill = mode_ == SearchMode::kWatch && !fs::is_regular_file(argument.path, error);
+    if (candidates_ > before || may_fill) return;
+    if (exists_at(argument.path)) return add_local(name, argument.path);
+    found_.problems.push_back(fmt::format(
+        "{}: {} does not exist. Correct the path, or write hf://ORG/NAME for the hub.", name,
+        argument.path));
+  }
+
+  AdapterSearch result() && { return std::move(found_); }
+
+ private:
+  void visit(const std::string& path, const std::string& name, const std::string& prefix, int depth) {
+    const bool is_adapter = exists_at(fmt::format("{}/{}", path, adapter::kAdapterConfigFile));
+    if (is_adapter) add_local(name, path);
+    if ((is_adapter && mode_ == SearchMode::kOnce) || depth == kSearchDepth) return;
+    for (const std::string& child : subdirectories(path))
+      visit(path + "/" + child, prefix + child, prefix + child + "/", depth + 1);
+  }
+
+  std::vector<std::string> subdirectories(const std::string& path) {
+    std::vector<std::string> names;
+    std::error_code error;
+    for (fs::directory_iterator entry(path, error), end; !error && entry != end; entry.increment(error)) {
+      if (++entries_ > kSearchEntriesMax) {
+        stop(fmt::format("{}: the search ends after {} entries. Name a smaller directory.", path,
+                         kSearchEntriesMax));
+        break;
+      }
+      std::string name = entry->path().filename();
+      std::error_code ignored;
+      // Transformers' Trainer renames tmp-checkpoint-N when it is complete.
+      if (!name.starts_with('.') && !name.starts_with("tmp-checkpoint-") && entry->is_directory(ignored))
+        names.push_back(std::move(name));
+    }
+    if (error && error != std::errc::no_such_file_or_directory)
+      found_.problems.push_back(fmt::format("{} cannot be searched: {}", path, error.message()));
+    std::ranges::sort(names);
+    return names;
+  }
+
+  void add_local(const std::string& name, const std::string& path) {
+    add({name, std::string(kFileScheme) + path, path, adapter_stamp(path)});
+  }
+
+  void add(FoundAdapter adapter) {
+    ++candidates_;
+    if (found_.adapters.size() == kAdaptersMax)
+      return stop(fmt::format("Only the first {} adapters are served.", kAdaptersMax));
+    const auto [owner, is_new] = uris_.try_emplace(adapter.name, adapter.uri);
+    if (is_new) return found_.adapters.push_back(std::move(adapter));
+    if (owner->second == adapter.uri) return;
+    found_.problems.push_back(fmt::format(
+        "{}: {} has the same name as {}. Write NAME= before one of the arguments.", adapter.name,
+        lora::redact_uri(adapter.uri), lora::redact_uri(owner->second)));
+  }
+
+  void stop(std::string problem) {
+    if (std::exchange(found_.is_complete, false)) found_.problems.push_back(std::move(problem));
+  }
+
+  SearchMode mode_;
+  AdapterSearch found_;
+  std::map<std::string, std::string> uris_;  // by name
+  std::size_t candidates_ = 0;
+  std::size_t entries_ = 0;
+};
+
+}  // namespace
+
+AdapterArgument parse_adapter_argument(const std::string& text, const std::string& home) {
+  const std::size_t equals = text.find('=');
+  const bool has_name = equals != std::string::npos && equals < text.find("://") &&
+                        !text.starts_with('.') && !text.starts_with('/') && !exists_at(text);
+  AdapterArgument argument{.name = has_name ? text.substr(0, equals) : "",
+                           .uri = has_name ? text.substr(equals + 1) : text};
+  std::string path = argument.uri;
+  if (path.starts_with("file:///")) path.erase(0, kFileScheme.size());
+  if (path.contains("://") || path.empty()) return argument;
+  if (path.starts_with("~/")) path.replace(0, 1, home);
+  std::error_code error;
+  // A link keeps its name, and is followed at each read: `latest` may point elsewhere later.
+  const fs::path absolute = fs::absolute(path, error);
+  argument.path = path.contains("..") ? fs::weakly_canonical(absolute, error) : absolute.lexically_normal();
+  while (argument.path.size() > 1 && argument.path.ends_with('/')) argument.path.pop_back();
+  argument.uri = std::string(kFileScheme) + argument.path;
+  return argument;
+}
+
+std::string default_adapter_name(const std::string& uri) {
+  std::string name = uri;
+  if (!uri.starts_with(kFileScheme)) name.erase(std::min(name.size(), name.find_first_of("?#")));
+  if (uri.starts_with("hf://") || uri.starts_with("oci://"))
+    name.erase(std::min(name.size(), name.find('@')));
+  while (name.ends_with('/')) name.pop_back();
+  name.erase(0, name.find_last_of(uri.starts_with(kFileScheme) ? "/" : "/@") + 1);
+  if (uri.starts_with("oci://")) name.erase(std::min(name.size(), name.find(':')));
+  for (const std::string_view extension : {".tar.gz", ".tgz", ".tar", ".zip"}) {
+    if (name.ends_with(extension)) name.resize(name.size() - extension.size());
+  }
+  return name;
+}
+
+AdapterSearch find_adapters(const std::vector<AdapterArgument>& arguments, SearchMode mode) {
+  Searcher searcher(mode);
+  for (const AdapterArgument& argument : arguments) searcher.search(argument);
+  return std::move(searcher).result();
+}
+
+std::string adapter_stamp(const std::string& path) {
+  std::string stamp;
+  for (const std::string& file : watched_files(path)) {
+    struct stat status {};
+    if (::stat(file.c_str(), &status) != 0) status = {};
+    stamp += fmt::format("{}:{}:{}.{} ", status.st_ino, status.st_size, status.st_ctim.tv_sec,
+                         status.st_ctim.tv_nsec);
+  }
+  return stamp;
+}
+
+bool is_being_written(const std::string& path) {
+  return std::ranges::any_of(watched_files(path), has_writer);
+}
+
+}  // namespace dynamod::serve

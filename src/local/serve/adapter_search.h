@@ -1,0 +1,62 @@
+// The adapters that the arguments of `dynamod serve` name. Blocking: it reads directories.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+namespace dynamod::serve {
+
+inline constexpr std::size_t kAdaptersMax = 10'000;
+inline constexpr std::size_t kSearchEntriesMax = 200'000;  // of all directories together
+inline constexpr int kSearchDepth = 3;                     // as in runs/support/2026/checkpoint-500
+
+// "[NAME=]LOCATION"
+struct AdapterArgument {
+  std::string name = {};  // "" to derive it
+  std::string uri = {};
+  std::string path = {};  // absolute; "" for a remote source
+
+  friend bool operator==(const AdapterArgument&, const AdapterArgument&) = default;
+};
+
+// Whatever has no scheme is a path. `home` replaces a leading "~", which shells keep after "=".
+[[nodiscard]] AdapterArgument parse_adapter_argument(const std::string& text,
+                                                     const std::string& home);
+
+// The last part of a URI or path, without a revision, a tag, a query or an archive's extension.
+[[nodiscard]] std::string default_adapter_name(const std::string& uri);
+
+struct FoundAdapter {
+  std::string name = {};
+  std::string uri = {};
+  std::string path = {};   // as in AdapterArgument
+  std::string stamp = {};  // changes when one of its files does
+
+  friend bool operator==(const FoundAdapter&, const FoundAdapter&) = default;
+};
+
+struct AdapterSearch {
+  std::vector<FoundAdapter> adapters = {};  // with distinct names
+  std::vector<std::string> problems = {};   // each says what was left out, and the fix
+  bool is_complete = true;                  // false if a limit was reached
+};
+
+enum class SearchMode : std::uint8_t {
+  kOnce,   // a path without adapters is returned as one, so that its check explains what it lacks
+  kWatch,  // it may get some later; the checkpoints inside an adapter's directory count too
+};
+
+// An adapter inside a directory is named by its relative path, after "NAME/" if there is a name.
+[[nodiscard]] AdapterSearch find_adapters(const std::vector<AdapterArgument>& arguments,
+                                          SearchMode mode);
+
+// The current FoundAdapter::stamp of a directory or an archive.
+[[nodiscard]] std::string adapter_stamp(const std::string& path);
+
+// Whether a process has one of its files open for writing. A writer may give a file its final size
+// first, so its length proves nothing. False where the kernel cannot tell: for another user's
+// files, and on network file systems.
+[[nodiscard]] bool is_being_written(const std::string& path);
+
+}  // namespace dynamod::serve

@@ -1,0 +1,77 @@
+// Reads the words as vLLM's parser does.
+#include "local/serve/engine_flags.h"
+
+#include <algorithm>
+#include <array>
+#include <utility>
+
+#include <boost/algorithm/string/replace.hpp>
+#include <fmt/format.h>
+
+#include "protocol/engines/engine_options.h"
+
+namespace dynamod::serve {
+
+namespace {
+
+using engines::Option;
+
+constexpr std::int64_t kCountMax = 100'000;  // keeps the product of three within 64 bits
+
+struct OwnFlag {
+  Option option;
+  std::string_view name;
+  std::string_view advice;
+};
+
+constexpr OwnFlag kOwnFlags[] = {
+    {Option::kPort, "--port", "write it before the --"},
+    {Option::kHost, "--host", "write it before the --"},
+    {Option::kUnixSocket, "--uds", "use --host and --port before the --"},
+    {Option::kApiKey, "--api-key", "use --api-keys-file before the --"},
+    {Option::kCertificate, "--ssl-certfile", "put a proxy with TLS in front of the address"},
+    {Option::kModel, "--model", "the base model is the first argument"},
+    {Option::kLoraModules, "--lora-modules", "write each adapter as NAME=PATH before the --"},
+    {Option::kHeadless, "--headless", "each worker must serve requests"}};
+
+std::int64_t count_of(const engines::Options& options, Option option, std::int64_t fallback) {
+  return std::min(options.number(option).value_or(fallback), kCountMax);
+}
+
+}  // namespace
+
+Result<EngineFlags> read_engine_flags(std::vector<std::string> words) {
+  std::vector<engines::Word> known;
+  for (const std::string& word : words) known.push_back({.text = word});
+  const engines::Options options =
+      engines::read_options(known, 0, engines::FirstWord::kOption, engines::EngineKind::kVllm);
+  for (const OwnFlag& flag : kOwnFlags) {
+    if (!options.has(flag.option)) continue;
+    return fail(Error::Kind::kInvalid,
+                fmt::format("{} cannot be passed to the engine: {}", flag.name, flag.advice));
+  }
+  if (const auto* lora = options.find(Option::kEnableLora); lora != nullptr && lora->word.is("false"))
+    return fail(Error::Kind::kInvalid, "--no-enable-lora: the engine must load adapters; remove it");
+  return EngineFlags{
+      .words = std::move(words),
+      .rank_limit = static_cast<unsigned>(count_of(options, Option::kMaxLoraRank, 0)),
+      .host_slots = static_cast<unsigned>(count_of(options, Option::kHostSlots, 0)),
+      .gpus = count_of(options, Option::kTensorParallelSize, 1) *
+              count_of(options, Option::kPipelineParallelSize, 1) *
+              count_of(options, Option::kDataParallelSize, 1),
+      .names_the_model = options.has(Option::kServedName),
+      .chooses_the_download = options.has(Option::kDownloadDir) || options.has(Option::kRevision) ||
+                              options.has(Option::kConfig)};
+}
+
+unsigned rank_limit_for(unsigned rank) {
+  constexpr std::array kLimits{16U, 32U, 64U, 128U, 256U, 320U, kRankMax};
+  return *std::ranges::lower_bound(kLimits, std::min(rank, kRankMax));
+}
+
+std::string literal_argument(std::string word) {
+  boost::replace_all(word, "$", "$$");
+  return word;
+}
+
+}  // namespace dynamod::serve

@@ -1,0 +1,33 @@
+// What `dynamod serve` needs to know about the flags that the user passes to vLLM. Pure.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "base/result.h"
+
+namespace dynamod::serve {
+
+inline constexpr unsigned kRankMax = 512;  // vLLM's largest
+
+struct EngineFlags {
+  std::vector<std::string> words = {};
+  // Each is 0 if the words do not give it.
+  unsigned rank_limit = 0;
+  unsigned host_slots = 0;
+  std::int64_t gpus = 1;  // of one worker
+  bool names_the_model = false;
+  bool chooses_the_download = false;  // another revision or directory than the hub's default
+};
+
+// Error kInvalid for a flag that `serve` must set itself; it says what to use instead.
+[[nodiscard]] Result<EngineFlags> read_engine_flags(std::vector<std::string> words);
+
+// The smallest limit that vLLM accepts and that holds `rank`; at least its default of 16.
+[[nodiscard]] unsigned rank_limit_for(unsigned rank);
+
+// The kubelet would expand $(NAME) in a container's arguments.
+[[nodiscard]] std::string literal_argument(std::string word);
+
+}  // namespace dynamod::serve

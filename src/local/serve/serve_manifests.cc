@@ -1,0 +1,188 @@
+// A graph with one kind of worker behind a gateway, and a DynamoModel for each adapter.
+#include "local/serve/serve_manifests.h"
+
+#include <algorithm>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "base/text/ascii.h"
+#include "base/text/hash.h"
+#include "kinds/model/dynamo_model_validation.h"
+#include "kinds/names.h"
+#include "kube/validation.h"
+#include "ui/plugin/new_model.h"
+
+namespace dynamod::serve {
+
+namespace {
+
+// Pods share the machine's ports, and 8000 and 8080 are often taken on all addresses.
+constexpr int kGatewayPodPort = 28000;
+constexpr int kEnginePodPort = 28001;
+constexpr int kGatewayMetricsPort = 28080;
+constexpr unsigned kUsualHostSlots = 32;  // as injection gives them
+constexpr std::size_t kGraphNameMax = 30;
+constexpr std::size_t kDerivedNameMax = 200;
+
+json::object graph_annotations(const ServePlan& plan) {
+  json::object annotations{{kinds::kGatewayAnnotation, "true"}};
+  if (!plan.machine) {
+    if (!plan.api_keys_file.empty())
+      annotations["dynamod.dev/gateway-api-keys-secret"] = api_keys_secret(plan);
+    return annotations;
+  }
+  json::array flags{"--extra-address=" + plan.machine->address,
+                    fmt::format("--port={}", kGatewayPodPort),
+                    fmt::format("--metrics-port={}", kGatewayMetricsPort), "--drain-delay=0s"};
+  if (!plan.api_keys_file.empty()) flags.emplace_back("--api-keys-file=" + plan.api_keys_file);
+  annotations["dynamod.dev/gateway-args"] = encode_json(flags);
+  annotations["dynamod.dev/gateway-replicas"] = "1";
+  return annotations;
+}
+
+json::array container_args(const std::vector<std::string>& words) {
+  json::array args;
+  for (const std::string& word : words) args.emplace_back(literal_argument(word));
+  return args;
+}
+
+unsigned host_slots(const ServePlan& plan) {
+  return plan.engine_flags.host_slots == 0 ? kUsualHostSlots : plan.engine_flags.host_slots;
+}
+
+// The mock engine is part of the agent, and a running engine needs nothing else.
+json::object agent_pod_spec(const ServePlan& plan) {
+  std::vector<std::string> words{
+      "agent",
+      fmt::format("--engine={}", engines::traits_of(plan.engine).name),
+      "--base-model=" + plan.base_name,
+      "--cache-dir=" + plan.machine->cache_dir,
+      fmt::format("--max-lora-rank={}", plan.rank_limit),
+      fmt::format("--host-slots={}", host_slots(plan))};
+  if (!plan.engine_url.empty()) words.push_back("--engine-url=" + plan.engine_url);
+  if (!plan.base_path.empty()) words.push_back("--base-dir=" + plan.base_path);
+  const json::object agent{{"name", "main"}, {"image", "dynamod"}, {"args", container_args(words)}};
+  return {{"containers", json::array{agent}}};
+}
+
+json::object vllm_pod_spec(const ServePlan& plan) {
+  const EngineFlags& flags = plan.engine_flags;
+  std::vector<std::string> words{plan.base_path.empty() ? plan.base_name : plan.base_path};
+  if (!plan.base_path.empty() && !flags.names_the_model)
+    words.push_back("--served-model-name=" + plan.base_name);
+  if (flags.rank_limit == 0) words.push_back(fmt::format("--max-lora-rank={}", plan.rank_limit));
+  if (plan.machine) words.push_back(fmt::format("--port={}", kEnginePodPort));
+  words.insert(words.end(), flags.words.begin(), flags.words.end());
+  json::object engine{{"name", "main"},
+                      {"image", fmt::format("vllm/vllm-openai:v{}", kVllmVersion)},
+                      {"args", container_args(words)}};
+  if (!plan.machine || plan.machine->requests_gpus) {
+    const json::object limits{{"nvidia.com/gpu", std::to_string(flags.gpus)}};
+    engine["resources"] = json::object{{"limits", limits}};
+  }
+  json::object spec;
+  if (plan.machine) {
+    const std::string& cache = plan.machine->cache_dir;
+    engine["workingDir"] = plan.machine->working_dir;
+    engine["volumeMounts"] =
+        json::array{json::object{{"name", "dynamod-adapters"}, {"mountPath", cache}}};
+    spec["volumes"] = json::array{
+        json::object{{"name", "dynamod-adapters"}, {"hostPath", json::object{{"path", cache}}}}};
+  }
+  spec["containers"] = json::array{std::move(engine)};
+  return spec;
+}
+
+}  // namespace
+
+std::string graph_name(const std::string& base_name) {
+  std::string name = ui::object_name_for(base_name.substr(base_name.rfind('/') + 1));
+  std::ranges::replace(name, '.', '-');
+  if (name.empty() || is_digit(name.front())) name.insert(0, "model-");
+  name.resize(std::min(name.size(), kGraphNameMax));
+  while (name.ends_with('-')) name.pop_back();
+  return name;
+}
+
+std::string api_keys_secret(const ServePlan& plan) {
+  return graph_name(plan.base_name) + "-api-keys";
+}
+
+json::object graph_manifest(const ServePlan& plan) {
+  const bool starts_vllm = plan.engine == engines::EngineKind::kVllm && plan.engine_url.empty();
+  json::object pod{{"spec", starts_vllm ? vllm_pod_spec(plan) : agent_pod_spec(plan)}};
+  json::object worker{{"name", "Worker"},
+                      {"type", "worker"},
+                      {"replicas", plan.workers},
+                      {"modelRef", json::object{{"name", plan.base_name}}}};
+  json::object annotations;
+  if (starts_vllm) annotations["dynamod.dev/agent"] = "inject";
+  if (!plan.machine) annotations[kinds::kAdapterGateAnnotation] = "true";
+  if (!annotations.empty()) pod["metadata"] = json::object{{"annotations", annotations}};
+  if (plan.machine) worker["sharedMemorySize"] = "0";
+  worker["podTemplate"] = std::move(pod);
+  return {{"apiVersion", "nvidia.com/v1beta1"},
+          {"kind", "DynamoGraphDeployment"},
+          {"metadata", json::object{{"name", graph_name(plan.base_name)},
+                                    {"annotations", graph_annotations(plan)}}},
+          {"spec", json::object{{"components", json::array{std::move(worker)}}}}};
+}
+
+// The other half of the slots is for updates and for loads on demand.
+ModelManifests::ModelManifests(const ServePlan& plan)
+    : base_name_(plan.base_name), kept_max_(host_slots(plan) / 2) {}
+
+bool ModelManifests::is_kept(const std::string& name) const {
+  return objects_.contains(name) ? kept_.contains(name) : kept_.size() < kept_max_;
+}
+
+Result<json::object> ModelManifests::manifest(const FoundAdapter& adapter, const std::string& digest) {
+  const auto known = objects_.find(adapter.name);
+  std::string object = known == objects_.end() ? ui::object_name_for(adapter.name) : known->second;
+  if (known == objects_.end() && (object.empty() || taken_.contains(object))) {
+    object = ui::object_name_for(fmt::format("adapter {} {}", adapter.name.substr(0, kDerivedNameMax),
+                                             to_hex(sha256(adapter.name)).substr(0, 12)));
+  }
+  const bool keeps = is_kept(adapter.name);
+  json::object manifest = ui::model_manifest({.name = object,
+                                              .model_name = adapter.name,
+                                              .base = base_name_,
+                                              .source = {.uri = adapter.uri, .digest = digest},
+                                              .policy = keeps ? "" : "OnDemand"});
+  if (adapter.name.empty() || adapter.name == base_name_) {
+    return fail(Error::Kind::kInvalid,
+                "an adapter needs a name other than the base model's: write NAME= before it");
+  }
+  const kube::Verdict verdict = kinds::validate_model_json(manifest, nullptr);
+  if (!verdict.ok()) return fail(Error::Kind::kInvalid, kube::problems_text(verdict.problems));
+  objects_[adapter.name] = object;
+  taken_.insert(object);
+  if (keeps) kept_.insert(adapter.name);
+  return manifest;
+}
+
+std::string ModelManifests::forget(const std::string& name) {
+  const auto entry = objects_.extract(name);
+  if (entry.empty()) return "";
+  kept_.erase(name);
+  taken_.erase(entry.mapped());
+  return entry.mapped();
+}
+
+std::map<std::string, std::string> inherited_variables(const Env& env) {
+  const std::set<std::string_view> passed{"DYNAMOD_CACHE_SIZE", "DYNAMOD_PLAIN_HTTP_REGISTRIES",
+                                          "DYNAMOD_STALL_LIMIT", "DYNAMOD_STALL_RESTART_LIMIT",
+                                          "DYNAMOD_CORS_ORIGIN", "DYNAMOD_ACCESS_LOG"};
+  const std::set<std::string_view> dropped{"PATH",       "VIRTUAL_ENV", "PYTHONHOME",   "PYTHONPATH",
+                                           "KUBECONFIG", "PWD",         "POD_NAMESPACE"};
+  std::map<std::string, std::string> variables = env.all();
+  std::erase_if(variables, [&](const auto& variable) {
+    const std::string& name = variable.first;
+    return !passed.contains(name) && (dropped.contains(name) || name.starts_with("DYNAMOD_") ||
+                                      name.starts_with("DYN_") || name.starts_with("KUBERNETES_"));
+  });
+  return variables;
+}
+
+}  // namespace dynamod::serve

@@ -1,0 +1,75 @@
+// The objects that `dynamod serve` creates, on this machine or for a cluster. Pure.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+
+#include "base/document/json.h"
+#include "base/system/env.h"
+#include "local/serve/adapter_search.h"
+#include "local/serve/engine_flags.h"
+#include "protocol/engines/engine_traits.h"
+
+namespace dynamod::serve {
+
+// That of the runtime vllm, and the tag of the image.
+inline constexpr std::string_view kVllmVersion = "0.31.0";
+
+// How the graph differs on this machine. None of it needs a mount.
+struct MachinePlan {
+  std::string address = {};  // HOST:PORT
+  std::string cache_dir = {};
+  std::string working_dir = {};  // for relative paths in the engine's flags
+  bool requests_gpus = false;
+};
+
+struct ServePlan {
+  std::string base_name = {};  // for clients
+  std::string base_path = {};  // "" for a model on the hub
+  engines::EngineKind engine = engines::EngineKind::kVllm;
+  std::string engine_url = {};  // of a running engine; "" to start one in each worker
+  EngineFlags engine_flags = {};
+  unsigned rank_limit = 0;  // 0 if that of a running engine is not known
+  int workers = 1;
+  std::string api_keys_file = {};
+  std::optional<MachinePlan> machine = {};  // none for a cluster
+};
+
+// "qwen3-0-6b"; short enough for the names that are derived from it.
+[[nodiscard]] std::string graph_name(const std::string& base_name);
+// The Secret that stands for `api_keys_file` on a cluster.
+[[nodiscard]] std::string api_keys_secret(const ServePlan& plan);
+
+[[nodiscard]] json::object graph_manifest(const ServePlan& plan);
+
+// Gives each adapter its object's name and its placement, and keeps both while it exists. The first
+// adapters are loaded on every worker, and the others on demand.
+class ModelManifests {
+ public:
+  explicit ModelManifests(const ServePlan& plan);
+
+  // Whether manifest() would keep this adapter loaded.
+  [[nodiscard]] bool is_kept(const std::string& name) const;
+
+  // `digest` pins the content unless it is "". Error kInvalid if the API would refuse the model.
+  [[nodiscard]] Result<json::object> manifest(const FoundAdapter& adapter, const std::string& digest);
+
+  // Returns the object's name; "" if there was no manifest.
+  std::string forget(const std::string& name);
+
+ private:
+  std::string base_name_;
+  std::size_t kept_max_;
+  std::map<std::string, std::string> objects_;  // by the adapter's name
+  std::set<std::string> taken_;                 // the names of objects
+  std::set<std::string> kept_;
+};
+
+// The user's variables that pods get, as the user's own `vllm serve` would: all but those that
+// locate programs, choose a cluster, or would set a flag of the agent or the gateway.
+[[nodiscard]] std::map<std::string, std::string> inherited_variables(const Env& env);
+
+}  // namespace dynamod::serve

@@ -23,3 +23,10 @@ set(CMAKE_FIND_ROOT_PATH ${conda} ${sysroot})
 foreach(kind INCLUDE LIBRARY PACKAGE)
   set(CMAKE_FIND_ROOT_PATH_MODE_${kind} ONLY)
 endforeach()
+
+# See PrecompiledLayers.cmake.
+set(DYNAMOD_UNEXPORTED_SYMBOLS
+  _ZN7testing8internal15PrintU8StringToERKNSt7__cxx1112basic_stringIDuSt11char_traitsIDuESaIDuEEEPSo
+  _ZN7testing8internal7PrintToEPKDuPSo
+  _ZTVN5boost4json6detail21error_code_category_tE
+  _ZTVN5boost4json6detail26error_condition_category_tE)

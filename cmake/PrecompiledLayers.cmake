@@ -17,3 +17,7 @@ target_link_options(dynamod_pch PRIVATE -Wl,-Bsymbolic-functions)
 # That library then refers to the layers of pch_layers.h, so every program needs them.
 target_link_libraries(dynamod_common INTERFACE
   $<LINK_ONLY:$<$<STREQUAL:$<TARGET_PROPERTY:TYPE>,EXECUTABLE>:dynamod_kube_runtime>>)
+# It also holds inline functions that nothing calls, with symbols that conda-forge's GoogleTest and Boost.JSON do not export.
+foreach(symbol ${DYNAMOD_UNEXPORTED_SYMBOLS})
+  target_link_options(dynamod_pch PRIVATE -Wl,--defsym=${symbol}=0)
+endforeach()

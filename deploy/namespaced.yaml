@@ -156,6 +156,7 @@ rules:
   - watch
   - create
   - patch
+  - delete
 - apiGroups:
   - rbac.authorization.k8s.io
   resources:
@@ -166,6 +167,7 @@ rules:
   - watch
   - create
   - patch
+  - delete
 - apiGroups:
   - rbac.authorization.k8s.io
   resources:
@@ -176,6 +178,7 @@ rules:
   - watch
   - create
   - patch
+  - delete
 - apiGroups:
   - ""
   resources:
@@ -318,7 +321,6 @@ spec:
       terminationGracePeriodSeconds: 15
       securityContext:
         runAsNonRoot: true
-        runAsUser: 65532
         seccompProfile:
           type: RuntimeDefault
       containers:

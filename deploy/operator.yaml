@@ -19824,6 +19824,7 @@ rules:
   - watch
   - create
   - patch
+  - delete
 - apiGroups:
   - rbac.authorization.k8s.io
   resources:
@@ -19834,6 +19835,7 @@ rules:
   - watch
   - create
   - patch
+  - delete
 - apiGroups:
   - rbac.authorization.k8s.io
   resources:
@@ -19844,6 +19846,7 @@ rules:
   - watch
   - create
   - patch
+  - delete
 - apiGroups:
   - ""
   resources:
@@ -20233,7 +20236,6 @@ spec:
       terminationGracePeriodSeconds: 15
       securityContext:
         runAsNonRoot: true
-        runAsUser: 65532
         seccompProfile:
           type: RuntimeDefault
       containers:

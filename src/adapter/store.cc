@@ -540,6 +540,8 @@ Result<Fetched> Store::publish(Flight& flight, const Partial& partial, Arrival a
     known.emplace(small.file.name, small.bytes);
   }
   if (flight.snapshot.form != Snapshot::Form::kFiles) {
+    // The archive stays until its files are unpacked. Without room for both, it is still tried.
+    if (options_.cache.bytes_max != 0) (void)cache_.make_room(partial.bytes());
     SignatureFile signature;
     const Layering layering =
         flight.snapshot.form == Snapshot::Form::kImage ? Layering::kStacked : Layering::kSideBySide;

@@ -10,6 +10,7 @@
 #include "adapter/signature/fetch_signature.h"
 #include "adapter/store.h"
 #include "adapter/verify/integrity.h"
+#include "adapter/verify/needed_rank.h"
 #include "base/text/hash.h"
 
 namespace dynamod::adapter {
@@ -140,7 +141,7 @@ Async<Resolved> Store::resolve_job(Job job) {
     CO_TRY(Fetched whole,
            co_await fetch_listed(job, std::move(snapshot), std::make_shared<Watch>()));
     if (resolved.revision.empty()) resolved.revision = content_revision(whole.adapter.digest);
-    resolved.rank = whole.report.rank;
+    resolved.rank = needed_rank(whole.report);
     resolved.problems = std::move(whole.report.problems);
     if (is_checked) resolved.digest = "sha256:" + whole.adapter.digest;
     co_return resolved;
@@ -153,7 +154,7 @@ Async<Resolved> Store::resolve_job(Job job) {
   if (!outline) co_return resolved;
   auto work = [this, read = *std::move(outline)] { return inspector_.inspect_outline(read); };
   CO_TRY(AdapterReport report, co_await offload(services_.offload, std::move(work)));
-  resolved.rank = report.rank;
+  resolved.rank = needed_rank(report);
   resolved.problems = std::move(report.problems);
   co_return resolved;
 }

@@ -43,7 +43,8 @@ void add_cluster_flags(Command& command, client::KubeConfigChoice& choice) {
 
 Async<client::ClusterAccess> find_cluster(client::ConfigDoors doors,
                                           client::KubeConfigChoice choice) {
-  if (choice.path.empty() && choice.server.empty() && choice.token.empty() && client::is_in_cluster(doors.env, doors.files))
+  if (choice.path.empty() && choice.server.empty() && choice.token.empty() &&
+      client::is_in_cluster(doors.env, doors.files))
     co_return client::in_cluster_access(doors.env, doors.files, doors.clock);
   co_return co_await client::load_kube_config(doors, std::move(choice));
 }
@@ -53,13 +54,15 @@ ClusterSession::ClusterSession(ProcessDoors& doors, const Env& env)
       env_(env),
       processes_(make_real_processes(doors.executor, *doors.clock, doors.open_files.given())) {}
 
-Async<> ClusterSession::open(client::KubeConfigChoice choice, client::KubeClientOptions options, Impersonation impersonation) {
+Async<> ClusterSession::open(client::KubeConfigChoice choice, client::KubeClientOptions options,
+                             Impersonation impersonation) {
   const client::ConfigDoors config{*doors_.files, *processes_, *doors_.clock, env_};
   CO_TRY(access_, co_await find_cluster(config, std::move(choice)));
   transport_ =
       http::make_curl_transport(doors_.executor, *doors_.clock, client::curl_options(access_));
   if (!impersonation.user.empty())
-    transport_ = std::make_unique<ImpersonatingTransport>(std::move(transport_), impersonation.headers());
+    transport_ =
+        std::make_unique<ImpersonatingTransport>(std::move(transport_), impersonation.headers());
   client_ =
       std::make_unique<client::KubeClient>(*transport_, *doors_.clock, access_, std::move(options));
   co_return Result<>();

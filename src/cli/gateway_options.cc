@@ -89,18 +89,19 @@ void add_gateway_flags(Command& command, GatewayFlags& flags) {
            "threads that serve requests; 0: one for each core, at most 16 without a CPU limit")
       .between(0U, kGatewayThreadsMax);
   add_flag(command, "tls-cert-file", flags.tls_cert_file,
-           "PEM certificate chain; with it the port serves HTTPS").needs("--tls-key-file");
+           "PEM certificate chain; with it the port serves HTTPS")
+      .needs("--tls-key-file");
   add_flag(command, "tls-key-file", flags.tls_key_file, "PEM private key").needs("--tls-cert-file");
   add_flag(command, "api-keys-file", flags.api_keys_file,
            "file of the API keys that clients must send, one on each line");
   add_flag(command, "agent-token-file", flags.agent_token_file,
            "file of the ServiceAccount token for agents with --agent-auth; reread when it changes");
   add_flag(command, "hold-limit", options.hold_limit,
-                    "how long a request waits for its adapter or a worker");
+           "how long a request waits for its adapter or a worker");
   add_flag(command, "answer-limit", options.answer_limit,
-                    "how long an answer may take to begin, or pause");
+           "how long an answer may take to begin, or pause");
   add_flag(command, "idle-limit", options.idle_limit,
-                    "how long an idle client connection stays open");
+           "how long an idle client connection stays open");
   add_mebibytes_flag(command, "body-limit-mib", options.body_bytes_max,
                      inference::kRequestBytesLimitMax >> 20, "MiB that one request body may have");
   add_mebibytes_flag(command, "body-memory-mib", options.body_memory_bytes, kBodyMemoryMebibytesMax,
@@ -113,7 +114,7 @@ void add_gateway_flags(Command& command, GatewayFlags& flags) {
   add_delay_flag(command, "drain-delay", flags.drain_delay,
                  "after SIGTERM, how long to accept requests while not ready");
   add_flag(command, "drain-limit", flags.drain_limit,
-                    "after that, how long running requests may take");
+           "after that, how long running requests may take");
   add_option(command, "--access-log", options.access_log, "log a line for each request")
       .from(environment_name("access-log"));
   add_cluster_flags(command, flags.cluster);

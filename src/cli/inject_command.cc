@@ -37,13 +37,11 @@ void add_inject_flags(Command& command, InjectFlags& flags) {
   add("--engine", flags.options.engine, "the engine, if neither command nor image names it")
       .one_of(engines::standalone_engine_names());
   add_option(command, "--gateway", flags.options.for_gateway,
-                   "prepare the pods for a gateway: slots, versioned names, a preStop hook, an "
-                   "engine on loopback, and --agent-auth");
+             "prepare the pods for a gateway: slots, versioned names, a preStop hook, an "
+             "engine on loopback, and --agent-auth");
   add_option(command, "--agent-auth", flags.options.agent_auth,
-                   "make the agent serve only the operator and gateways, by their tokens");
-  const auto imply_auth = [&flags] {
-    flags.options.agent_auth = true;
-  };
+             "make the agent serve only the operator and gateways, by their tokens");
+  const auto imply_auth = [&flags] { flags.options.agent_auth = true; };
   const auto set_operator = [&flags](const std::string& account) {
     flags.options.operator_account = account;
     return Result<>();

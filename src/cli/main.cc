@@ -76,7 +76,11 @@ void add_commands(Commands& commands, const Env& env) {
   commands.add<DemoFlags>("demo", "start here: run a small language model with two adapters",
                           with_env(add_demo_flags), with_env(run_demo));
   commands.add(serve_command(env));
-  commands.add(plugin::top_level_command(plugin::ask_command(), env));
+  Command ask = plugin::top_level_command(plugin::ask_command(), env);
+  // The plugin does not read these: its flags, such as --context, choose the server.
+  for (const std::string flag : {"url", "max-tokens", "temperature", "timeout"})
+    ask.argument("--" + flag).from(environment_name(flag));
+  commands.add(std::move(ask));
   commands.add(plugin::top_level_command(plugin::ui_command(), env));
   commands.add<UpOptions>("up", "run a Kubernetes API, a node and the operator on this machine",
                           with_env(add_up_flags),

@@ -87,14 +87,14 @@ Async<> uninstall(ProcessDoors* doors, ClusterSession* session, const UninstallF
 void add_uninstall_flags(Command& command, UninstallFlags& flags) {
   add_cluster_flags(command, flags.cluster);
   add_option(command, "-n,--namespace", flags.installed.ns, "namespace of the operator");
-  add_choice_switch(command, "--namespaced", flags.installed.scope, InstallScope::kNamespace,
+  add_choice_switch(
+      command, "--namespaced", flags.installed.scope, InstallScope::kNamespace,
       "the operator serves only its own namespace; other namespaces and the CRDs stay");
   add_controllers_flag(command, flags.installed.controllers);
   add_option(command, "-y,--yes", flags.yes, "do not ask for confirmation");
   add_option(command, "--keep-objects", flags.keep_objects,
-                   "delete only the operator; models, graphs, CRDs and loaded adapters stay");
-  add_flag(command, "timeout", flags.timeout,
-                    "how long the operator may take to unload adapters");
+             "delete only the operator; models, graphs, CRDs and loaded adapters stay");
+  add_flag(command, "timeout", flags.timeout, "how long the operator may take to unload adapters");
 }
 
 Result<> run_uninstall(const UninstallFlags& flags, const Env& env) {

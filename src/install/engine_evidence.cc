@@ -6,8 +6,10 @@
 #include <initializer_list>
 
 #include "base/document/json_fields.h"
+#include "base/document/json_order.h"
 #include "controllers/graph/injection/parallel_settings.h"
 #include "controllers/graph/render/agent_sidecar.h"
+#include "controllers/graph/render/pod_parts.h"
 #include "protocol/engines/command_line.h"
 
 namespace dynamod::install {
@@ -63,6 +65,12 @@ bool has_several_commands(const json::object& container) {
   });
 }
 
+bool has_accelerator(const json::object& container) {
+  return std::ranges::any_of(object_at(container, "resources.limits"), [](const auto& limit) {
+    return limit.key().contains('/');  // an extended resource, such as nvidia.com/gpu
+  });
+}
+
 bool runs_other_program(const json::object& container, const engines::CommandLine& line) {
   const std::vector<std::string> words = graph::words_of(container);
   if (line.launcher == engines::Launcher::kServe) return false;
@@ -75,6 +83,7 @@ bool runs_other_program(const json::object& container, const engines::CommandLin
     return module != words.end() && names_other_role(*module);
   }
   if (uses_entrypoint(container)) {
+    if (has_accelerator(container) && line.options.has(engines::Option::kModel)) return false;
     const std::string_view image = last_component(text_in(container, "image"));
     return names_other_role(image.substr(0, image.find(':')));
   }
@@ -86,12 +95,6 @@ bool runs_other_program(const json::object& container, const engines::CommandLin
   if (name == "vllm" && program + 1 != words.end())
     return is_one_of(*(program + 1), {"bench", "chat", "complete", "run-batch", "collect-env"});
   return is_tool(name) || (names_other_role(name) && !name.ends_with(".sh"));
-}
-
-bool has_accelerator(const json::object& container) {
-  return std::ranges::any_of(object_at(container, "resources.limits"), [](const auto& limit) {
-    return limit.key().contains('/');  // an extended resource, such as nvidia.com/gpu
-  });
 }
 
 // The reader takes the first argument of an entrypoint for the model, which may be a program.
@@ -141,6 +144,32 @@ EngineFacts read_engine_facts(const json::object& container, std::string_view st
           .model = model != nullptr && model->word.is_known ? model->word.text : "",
           .served_names = served_names(container, line),
           .startup_conflict = graph::startup_conflict(line)};
+}
+
+std::string model_source(const json::object& workload, const json::object& container,
+                         std::string_view path) {
+  const json::object* mount = nullptr;
+  for (const json::value& entry : array_in(container, "volumeMounts")) {
+    const std::string_view place = text_in(graph::fields_of(entry), "mountPath");
+    if ((std::string(path) + "/")
+            .starts_with(place.ends_with('/') ? std::string(place) : std::string(place) + "/") &&
+        (mount == nullptr || place.size() > text_in(*mount, "mountPath").size()))
+      mount = &graph::fields_of(entry);
+  }
+  if (mount == nullptr) return "";
+  const json::object& pod = object_at(workload, "spec.template.spec");
+  const json::object* volume = graph::named(array_in(pod, "volumes"), text_in(*mount, "name"));
+  // Without a volume it is a StatefulSet's own claim.
+  if (volume == nullptr) return std::string(text_at(workload, "metadata.name"));
+  json::object source = *volume;
+  source["name"] = text_in(*mount, "subPath");
+  if (source.contains("emptyDir")) {
+    for (const json::value& downloader : array_in(pod, "initContainers")) {
+      for (const std::string& word : graph::words_of(graph::fields_of(downloader)))
+        make_array(source, "filledBy").emplace_back(word);
+    }
+  }
+  return encode_json(in_key_order(source));
 }
 
 }  // namespace dynamod::install

@@ -31,4 +31,8 @@ struct EngineFacts {
 [[nodiscard]] EngineFacts read_engine_facts(const json::object& container,
                                             std::string_view stated_engine);
 
+// Text that is equal for two workloads if they have the same files at `path` of the container.
+[[nodiscard]] std::string model_source(const json::object& workload, const json::object& container,
+                                       std::string_view path);
+
 }  // namespace dynamod::install

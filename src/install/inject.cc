@@ -10,6 +10,7 @@
 #include "base/document/json_fields.h"
 #include "base/document/manifest_text.h"
 #include "base/document/yaml.h"
+#include "controllers/graph/injection/cache_volume.h"
 #include "controllers/graph/render/agent_sidecar.h"
 #include "controllers/graph/render/pod_parts.h"
 #include "install/inject_workload.h"
@@ -29,6 +30,7 @@ constexpr std::size_t kReasonsInErrorMax = 10;
 struct Workload {
   json::object* object = nullptr;
   std::size_t container = 0;  // the index of the engine's
+  std::string engine = {};    // --engine, of this run or an earlier one
 };
 
 // The two vectors run in parallel.
@@ -57,6 +59,25 @@ EngineContainer find_engine_container(const json::array& containers, const Injec
     }
   }
   return best;
+}
+
+// What an earlier run was told with --engine and --container, as the pod shows it.
+InjectOptions with_earlier_engine(InjectOptions options, const json::array& containers) {
+  for (const json::value& value : containers) {
+    const json::object& container = graph::fields_of(value);
+    if (graph::is_agent_container(container)) {
+      const std::vector<std::string> words = graph::words_of(container);
+      for (const std::string_view engine : {"vllm", "sglang"}) {
+        if (options.engine.empty() &&
+            std::ranges::count(words, fmt::format("--engine={}", engine)) != 0)
+          options.engine = engine;
+      }
+    } else if (options.container.empty() &&
+               graph::named(array_in(container, "volumeMounts"), graph::kCacheVolume) != nullptr) {
+      options.container = text_in(container, "name");
+    }
+  }
+  return options;
 }
 
 // In an object of any kind, wherever it has its pod templates.
@@ -96,9 +117,18 @@ Result<> collect(json::value& document, std::string kind, const InjectOptions& o
   Candidate candidate{.name = std::string(text_at(object, "metadata.name"))};
   candidate.title = lora::worker_text(kind + " " + candidate.name);
   EngineContainer engine;
+  std::string stated_engine = options.engine;
   if (kind == "Deployment" || kind == "StatefulSet") {
-    engine = find_engine_container(array_at(object, "spec.template.spec.containers"), options);
+    const json::array& containers = array_at(object, "spec.template.spec.containers");
+    engine = find_engine_container(containers, options);
+    if (engine.facts.evidence <= Evidence::kOtherProgram || engine.has_rival) {
+      const InjectOptions earlier = with_earlier_engine(options, containers);
+      if (!earlier.engine.empty()) engine = find_engine_container(containers, earlier);
+      stated_engine = earlier.engine;
+    }
     if (engine.facts.evidence == Evidence::kNone) return {};
+    candidate.model_source =
+        model_source(object, graph::fields_of(containers[engine.index]), engine.facts.model);
     const auto record = read_record(object);
     if (!record) return std::unexpected(Error(record.error()).within(candidate.title));
     if (*record) candidate.labelled_model = (*record)->model;
@@ -111,13 +141,14 @@ Result<> collect(json::value& document, std::string kind, const InjectOptions& o
     if (!contains_engine(document)) return {};
     candidate.obstacle = "only Deployments and StatefulSets get the agent";
   }
-  found.places.push_back({&object, engine.index});
+  found.places.push_back({&object, engine.index, std::move(stated_engine)});
   found.candidates.push_back(std::move(candidate));
   return {};
 }
 
 Result<> apply_choice(const Workload& workload, const Candidate& candidate, const Choice& choice,
-                      const InjectOptions& options, Injected& injected) {
+                      InjectOptions options, Injected& injected) {
+  options.engine = workload.engine;
   const std::string prefix = candidate.title + ": ";
   if (!choice.warning.empty()) injected.warnings.push_back(prefix + choice.warning);
   if (choice.base_model.empty()) {

@@ -211,6 +211,73 @@ TEST_P(Reinjection, FollowsTheEngineAndKeepsTheUsersSettings) {
                           "--cache-dir=/dynamod/adapters", "--max-lora-rank", "8", "--probe"));
 }
 
+// A Deployment that loads /mnt/models from the volume `source`.
+std::string on_volume(std::string_view name, std::string_view source) {
+  json::value workload =
+      decode_yaml(
+          deployment(
+              name,
+              "command: [vllm, serve, /mnt/models], volumeMounts: [{name: m, mountPath: /mnt}]"))
+          .value();
+  workload.at_pointer("/spec/template/spec").as_object()["volumes"] =
+      decode_yaml(fmt::format("[{{name: m, {}}}]", source)).value();
+  return "---\n" + encode_yaml(workload);
+}
+
+TEST(InjectChart, OnePathOnTwoVolumesIsTwoModels) {
+  const std::string first = on_volume("a", "persistentVolumeClaim: {claimName: llama}");
+  const std::string same = first + on_volume("b", "persistentVolumeClaim: {claimName: llama}");
+  const std::string other = first + on_volume("b", "persistentVolumeClaim: {claimName: mistral}");
+  EXPECT_EQ(labels_after(same, {.base_model = "o/llama"}), "a=o/llama b=o/llama");
+  EXPECT_THAT(labels_after(other, {.base_model = "o/llama"}), HasSubstr("choose with --workload"));
+  EXPECT_THAT(labels_after(other), HasSubstr("add --workload a with its --base-model"));
+  EXPECT_EQ(labels_after(other, {.base_model = "o/llama", .workloads = {"a"}}), "a=o/llama");
+}
+
+TEST(InjectChart, AModelOnAGpuIsAnEngineWhateverTheImagesName) {
+  EXPECT_EQ(labels_after(deployment("a",
+                                    "image: acme/vllm-mooncake, args: [--model, m], resources: "
+                                    "{limits: {nvidia.com/gpu: 1}}")),
+            "a=m");
+}
+
+TEST(InjectAgain, RemembersAStatedEngine) {
+  const std::string script = deployment("a", "image: acme/serve, command: [./start.sh]");
+  const std::string once = inject_agent(script, {.base_model = "m", .engine = "vllm"}).value().yaml;
+  EXPECT_THAT(inject_agent(once, {.image = "r/d:2"}).value().yaml, HasSubstr("r/d:2"));
+}
+
+TEST(InjectAgain, KeepsTheUsersResourcesThatItHasAddedTo) {
+  std::string yaml =
+      deployment("a",
+                 "command: [vllm, serve, m], resources: {limits: {ephemeral-storage: 8Gi}}}, "
+                 "{name: dynamod-agent, resources: {limits: {memory: 3Gi}}");
+  for (int run = 0; run < 3; ++run) yaml = inject_agent(yaml, {}).value().yaml;
+  EXPECT_THAT(yaml, HasSubstr("memory: 3Gi"));
+}
+
+TEST(InjectAgain, MakesTheOutputOfOlderVersionsGuaranteed) {
+  const std::string burstable = deployment(
+      "a",
+      "command: [vllm, serve, m], resources: {requests: {cpu: 1}, limits: {cpu: 4, memory: 8Gi}}");
+  json::value old = decode_yaml(inject_agent(burstable, {}).value().yaml).value();
+  old.at("metadata").as_object().erase("annotations");
+  old.at_pointer("/spec/template/spec/containers/0/resources").as_object().erase("requests");
+  EXPECT_THAT(inject_agent(encode_json(old), {}).value().yaml, HasSubstr("cpu: 500m"));
+}
+
+TEST(InjectAgain, UpdatesTheInitContainerOfAHostPath) {
+  json::value workload = decode_yaml(vllm("a", "m")).value();
+  workload.at_pointer("/spec/template/spec").as_object()["volumes"] =
+      decode_yaml("[{name: dynamod-adapters, hostPath: {path: /c}}]").value();
+  const std::string once = inject_agent(encode_json(workload), {.image = "r/d:1"}).value().yaml;
+  EXPECT_THAT(inject_agent(once, {}).value().notes,
+              ElementsAre(HasSubstr("already has the agent")));
+  EXPECT_THAT(
+      inject_agent(once, {.image = "r/d:2"}).value().yaml,
+      ::testing::AllOf(HasSubstr("dynamod-share-cache"), ::testing::Not(HasSubstr("r/d:1"))));
+}
+
 TEST(InjectAgain, KeepsAValueThatTheUserHasEdited) {
   std::string yaml = inject_agent(vllm("a", "m, --max-cpu-loras=40"), {}).value().yaml;
   yaml.replace(yaml.find("\"40\""), 4, "\"30\"");

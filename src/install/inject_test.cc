@@ -149,6 +149,9 @@ TEST(Inject, PreparesAPlainEngineForAGateway) {
             R"([{"name":"DYNAMOD_HOST_SLOTS","value":"32"},)"
             R"({"name":"DYNAMOD_BATCH_SLOTS","value":"8"},)"
             R"({"name":"DYNAMOD_VERSIONED_NAMES","value":"true"},)"
+            R"({"name":"DYNAMOD_CACHE_KEEP_FREE","value":"20"},)"
+            R"({"name":"DYNAMOD_CACHE_STORAGE_LIMIT","valueFrom":{"resourceFieldRef":)"
+            R"({"resource":"limits.ephemeral-storage","divisor":"1"}}},)"
             R"({"name":"DYNAMOD_AGENT_AUTH","value":"true"},)"
             R"({"name":"DYNAMOD_OPERATOR_ACCOUNT","value":"dynamo-system/dynamo-operator"},)"
             R"({"name":"DYNAMOD_GATEWAY_ACCOUNT","value":"dynamod-gateway"},)"
@@ -179,7 +182,7 @@ TEST(Inject, GivesOnlyTheAgentApiAccessAndTheNamedAccounts) {
   const auto injected =
       inject_agent(workload(kVllm) + "      automountServiceAccountToken: false\n", given);
   const json::value pod = pod_of(injected);
-  EXPECT_EQ(string_at(pod, "spec.containers[1].env[2].value"), "a,b");
+  EXPECT_EQ(string_at(pod, "spec.containers[1].env[4].value"), "a,b");
   EXPECT_EQ(string_at(pod, "spec.containers[1].volumeMounts[1].mountPath"),
             "/var/run/secrets/kubernetes.io/serviceaccount");
   EXPECT_EQ(string_at(pod, "spec.volumes[2].projected.sources[0].serviceAccountToken.path"),

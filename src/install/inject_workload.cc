@@ -11,6 +11,7 @@
 
 #include "base/document/json_fields.h"
 #include "controllers/graph/injection/agent_auth.h"
+#include "controllers/graph/injection/cache_volume.h"
 #include "controllers/graph/names.h"
 #include "controllers/graph/render/agent_sidecar.h"
 #include "controllers/graph/render/env.h"
@@ -129,9 +130,18 @@ Result<> require_tokens(json::object& spec, const InjectOptions& options,
   return {};
 }
 
+// It is rendered again, with the agent's image and resources, if the volume still needs it.
+void remove_cache_init_container(json::object& spec) {
+  if (graph::named(array_in(spec, "initContainers"), graph::kCacheInitContainer) == nullptr) return;
+  json::array& containers = make_array(spec, "initContainers");
+  containers.erase(std::ranges::find(containers, graph::kCacheInitContainer, name_of));
+  if (containers.empty()) spec.erase("initContainers");
+}
+
 // The renderer writes arguments only for an agent that has none, so the user's are merged first.
 Result<> add_or_update_agent(json::object& spec, const kinds::ComponentDeploymentSpec& component,
                              const std::string& image, const EarlierAgent& earlier) {
+  remove_cache_init_container(spec);
   if (json::object* agent = find_agent(spec)) {
     *agent = earlier.own;
     if (array_in(earlier.own, "args").size() < array_in(earlier.container, "args").size()) {
@@ -231,7 +241,12 @@ Result<WorkloadReport> inject_workload(json::object& workload, const InjectionTa
         fmt::format("base model {}; {}", lora::worker_text(target.base_model), report.note);
 
   InjectionRecord record{.model = target.model};
-  std::ranges::set_difference(setting_hashes(agent), setting_hashes(earlier.own),
+  // An object such as `resources` stays the user's if injection has only added to it.
+  json::object generated = agent;
+  for (const auto& [field, value] : earlier.own) {
+    if (value.is_object() && !value.get_object().empty()) generated.erase(field);
+  }
+  std::ranges::set_difference(setting_hashes(generated), setting_hashes(earlier.own),
                               std::inserter(record.added, record.added.end()));
   write_record(workload, record);
   return report;

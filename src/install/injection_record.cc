@@ -86,6 +86,22 @@ bool states_slots(const json::object& engine) {
   return states;
 }
 
+// Whether all amounts are those that released versions gave every agent.
+bool has_released_resources(const json::object& agent) {
+  const std::set<std::string> released{"requests cpu 10m", "requests cpu 250m",
+                                       "requests memory 64Mi", "limits cpu 2",
+                                       "limits memory 512Mi"};
+  for (const auto& [kind, amounts] : object_in(agent, "resources")) {
+    for (const auto& member : graph::fields_of(amounts)) {
+      const std::string name(member.key());
+      if (!released.contains(fmt::format("{} {} {}", std::string(kind), name,
+                                         text_in(graph::fields_of(amounts), name))))
+        return false;
+    }
+  }
+  return true;
+}
+
 }  // namespace
 
 Result<std::optional<InjectionRecord>> read_record(const json::object& workload) {
@@ -126,6 +142,7 @@ SettingHashes infer_added(const json::object& agent, const json::object& engine)
   if (!has_generated_arguments(agent)) return {};
   std::set<std::string_view> names{"image",        "agent",           "--engine",   "--engine-port",
                                    "--base-model", "--max-lora-rank", "--cache-dir"};
+  if (has_released_resources(agent)) names.insert("resources");
   if (states_slots(engine)) names.insert({"DYNAMOD_HOST_SLOTS", "DYNAMOD_BATCH_SLOTS"});
   if (graph::named(array_in(agent, "volumeMounts"), "dynamod-api-access") != nullptr)
     names.insert({kOperatorAccountVariable, kGatewayAccountVariable});

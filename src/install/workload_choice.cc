@@ -2,6 +2,7 @@
 #include "install/workload_choice.h"
 
 #include <algorithm>
+#include <map>
 #include <set>
 #include <string_view>
 #include <utility>
@@ -42,6 +43,12 @@ std::string own_name(const EngineFacts& engine) {
   return has_name || engine.served_names.empty() ? engine.model : engine.served_names.front();
 }
 
+// Equal for engines that load the same model. One path may be on different volumes.
+std::string model_identity(const Candidate& candidate) {
+  const std::string name = own_name(candidate.engine);
+  return is_location(name) ? name + "\n" + candidate.model_source : name;
+}
+
 class Chooser {
  public:
   Chooser(const std::vector<Candidate>& candidates, const InjectOptions& options)
@@ -64,8 +71,12 @@ class Chooser {
     if (names_workloads() && std::ranges::count(options_.workloads, candidate.name) == 0)
       return "--workload does not name it";
     const Evidence evidence = candidate.engine.evidence;
-    if (evidence == Evidence::kOtherProgram && (!names_workloads() || options_.engine.empty()))
-      return "its program is not an engine's server";
+    const bool is_stated = !candidate.label.empty() && candidate.labelled_model;
+    if (evidence == Evidence::kOtherProgram && !is_stated &&
+        (!names_workloads() || options_.engine.empty()))
+      return fmt::format(
+          "its program is not an engine's server: if it is one, add --workload {} and --engine",
+          lora::worker_text(candidate.name));
     if (!candidate.obstacle.empty()) return candidate.obstacle;
     if (names_workloads() || evidence == best || !candidate.label.empty()) return "";
     return fmt::format("its command does not show an engine: if it is one, add --workload {}",
@@ -127,9 +138,14 @@ class Chooser {
   }
 
   void assign_own_models() {
+    std::map<std::string, std::set<std::string>> identities;
+    for (const std::size_t i : engines_)
+      identities[own_name(candidates_[i].engine)].insert(model_identity(candidates_[i]));
     for (const std::size_t i : engines_) {
-      const std::string label = valid_label(candidates_[i]);
-      choices_[i].base_model = label.empty() ? own_name(candidates_[i].engine) : label;
+      const std::string own = own_name(candidates_[i].engine);
+      choices_[i].base_model = valid_label(candidates_[i]);
+      if (choices_[i].base_model.empty() && identities[own].size() == 1)
+        choices_[i].base_model = own;
       if (choices_[i].base_model.empty()) skip_unknown_model(i);
     }
   }
@@ -141,13 +157,14 @@ class Chooser {
     for (const std::size_t i : engines_) {
       if (!serves(candidates_[i].engine, base) && valid_label(candidates_[i]) != base) continue;
       matches.insert(i);
-      matching_models.insert(own_name(candidates_[i].engine));
+      matching_models.insert(model_identity(candidates_[i]));
     }
     if (matches.empty()) return assign_alias();
     for (const std::size_t i : engines_) {
       const std::string model = own_name(candidates_[i].engine);
       if (matches.contains(i) ||
-          (model.empty() ? names_workloads() : matching_models.contains(model))) {
+          (model.empty() ? names_workloads()
+                         : matching_models.contains(model_identity(candidates_[i])))) {
         choices_[i].base_model = base;
       } else if (model.empty()) {
         skip_unknown_model(i);
@@ -171,7 +188,9 @@ class Chooser {
   Result<> assign_alias() {
     const std::string& base = options_.base_model;
     std::set<std::string> models;
-    for (const std::size_t i : engines_) models.insert(own_name(candidates_[i].engine));
+    for (const std::size_t i : engines_)
+      models.insert(names_workloads() ? own_name(candidates_[i].engine)
+                                      : model_identity(candidates_[i]));
     if (names_workloads()) models.erase("");
     if (models.size() > 1) {
       return fail(Error::Kind::kInvalid,

@@ -35,7 +35,8 @@ ObjectKeys objects_to_await(const ObjectWatch::Objects& objects) {
   return keys;
 }
 
-bool is_worth_waiting_for(const ObjectWatch::Objects& objects, const ObjectKeys& models, Duration waited) {
+bool is_worth_waiting_for(const ObjectWatch::Objects& objects, const ObjectKeys& models,
+                          Duration waited) {
   return std::ranges::any_of(models, [&](const ObjectWatch::Key& key) {
     const ObjectState& state = objects.at(key).state;
     return state.progress == Progress::kWaiting && !state.has_failed &&

@@ -20,7 +20,8 @@ using ObjectKeys = std::set<ObjectWatch::Key>;
 // Whether one of `models` is still loading, or has waited less than kStoredModelPatience for
 // workers or a source, after everything else became ready.
 inline constexpr Duration kStoredModelPatience = std::chrono::seconds(10);
-[[nodiscard]] bool is_worth_waiting_for(const ObjectWatch::Objects& objects, const ObjectKeys& models, Duration waited);
+[[nodiscard]] bool is_worth_waiting_for(const ObjectWatch::Objects& objects,
+                                        const ObjectKeys& models, Duration waited);
 
 // The pods in CrashLoopBackOff that were restarted since the watch began.
 [[nodiscard]] std::vector<ObjectWatch::Key> crash_looping_pods(const ObjectWatch::Objects& objects);

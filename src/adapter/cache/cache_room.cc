@@ -278,7 +278,7 @@ Result<Cache::Removed> Cache::remove_locked(std::uint64_t bytes_wanted) {
   CHECK_OK(sweep());
   TRY(auto downloads, broken_downloads());
   TRY(auto adapters, list());
-  sort_for_eviction(options_.root, adapters);
+  const std::set<std::string> versions = sort_for_eviction(options_.root, adapters);
   std::uint64_t used = 0;
   std::uint64_t held = 0;  // of that, by engines
   for (const CachedAdapter& adapter : adapters) {
@@ -313,6 +313,11 @@ Result<Cache::Removed> Cache::remove_locked(std::uint64_t bytes_wanted) {
       const auto oldest =
           std::ranges::find(adapters.rbegin(), adapters.rend(), false, &CachedAdapter::held);
       if (oldest == adapters.rend()) break;
+      // Nodes often stay near the target, and a rollback needs these versions.
+      if (versions.contains(oldest->digest)) {
+        TRY(const std::int64_t urgent, room_left(used, options_.keep_free_percent * 4 / 5));
+        if (urgent >= wanted) break;
+      }
       CHECK_OK(remove_adapter(oldest->digest));
       used -= oldest->bytes;
       ++removed.adapters;

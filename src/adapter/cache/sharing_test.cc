@@ -7,6 +7,8 @@
 
 #include "adapter/adapter_fixture.h"
 #include "adapter/cache/cache.h"
+#include "adapter/cache/disk_space.h"
+#include "adapter/copies/record_files.h"
 
 namespace dynamod::adapter {
 namespace {
@@ -41,25 +43,46 @@ TEST(SharedCache, RootSharesOnlyTheCachesOwnFiles) {
   EXPECT_EQ(mode_at(root + "/notes.txt"), 0644U);
 }
 
+std::string add_text(Cache& cache, const std::string& text) {
+  const std::string hash = sha256_hex(text);
+  const Partial partial = cache.begin(hash, text.size()).value().value();
+  write_text(partial.file("f"), text);
+  CachedAdapter about;
+  about.bytes = text.size();
+  about.files = {{"f", text.size(), hash}};
+  return cache.publish(partial, hash, about).value().digest;
+}
+
 TEST(CacheKeepFree, RemovesWhatNoEngineHoldsAndRefusesNothing) {
   const TemporaryFolder folder;
   Cache cache({.root = folder.path(), .agent = "agent", .keep_free_percent = 100});
   ASSERT_TRUE(cache.open());
-  const auto add = [&](const std::string& text) {
-    const std::string hash = sha256_hex(text);
-    const Partial partial = cache.begin(hash, text.size()).value().value();
-    write_text(partial.file("f"), text);
-    CachedAdapter about;
-    about.bytes = text.size();
-    about.files = {{"f", text.size(), hash}};
-    return cache.publish(partial, hash, about).value().digest;
-  };
-  const std::string held = add("held");
-  const std::string released = add("released");
+  const std::string held = add_text(cache, "held");
+  const std::string released = add_text(cache, "released");
   ASSERT_TRUE(cache.release(released));
-  (void)add("new");
+  (void)add_text(cache, "new");
   EXPECT_TRUE(cache.read(held).value());
   EXPECT_FALSE(cache.read(released).value());
+}
+
+TEST(CacheKeepFree, KeepsAModelsVersionsWhileTheTargetIsNear) {
+  const TemporaryFolder folder;
+  const DiskSpace disk = disk_space(folder.path()).value();
+  // The target is a little above what is free, and four fifths of it are below.
+  const auto percent = static_cast<unsigned>(disk.free_bytes * 110 / disk.size_bytes + 1);
+  Cache cache({.root = folder.path(), .agent = "agent", .keep_free_percent = percent});
+  ASSERT_TRUE(cache.open());
+  const std::string previous = add_text(cache, "previous");
+  const std::string other = add_text(cache, "other");
+  ASSERT_TRUE(update_record(folder.path(), "uid", [&previous](ModelRecord& record) {
+    record = {.reads = {{.source = sha256_hex("uri"), .digest = previous}}, .served = {previous}};
+  }));
+  ASSERT_TRUE(cache.release(previous) && cache.release(other));
+  (void)add_text(cache, "new");
+  const bool is_near =
+      free_target_of(disk, percent * 4 / 5) < disk.free_bytes;  // not on a full disk
+  EXPECT_EQ(cache.read(previous).value().has_value(), is_near);
+  EXPECT_FALSE(cache.read(other).value());
 }
 
 }  // namespace

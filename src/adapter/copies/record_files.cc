@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <map>
+#include <ranges>
 #include <set>
 #include <utility>
 
@@ -69,7 +70,8 @@ Result<> update_record(const std::string& root, const std::string& uid,
   return write_small(path, encode_record(record));
 }
 
-void sort_for_eviction(const std::string& root, std::vector<CachedAdapter>& adapters) {
+std::set<std::string> sort_for_eviction(const std::string& root,
+                                        std::vector<CachedAdapter>& adapters) {
   std::set<std::string> cached;
   for (const CachedAdapter& adapter : adapters) cached.insert(adapter.digest);
   const auto is_cached = [&cached](const ContentRead& read) {
@@ -97,6 +99,8 @@ void sort_for_eviction(const std::string& root, std::vector<CachedAdapter>& adap
     if (found == served.end()) return std::pair(false, adapter.used);
     return std::pair(true, std::max(adapter.used, found->second));
   });
+  const auto digests = std::views::keys(served);
+  return {digests.begin(), digests.end()};
 }
 
 }  // namespace dynamod::adapter

@@ -5,6 +5,7 @@
 #include <chrono>
 #include <cstddef>
 #include <functional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -26,7 +27,8 @@ inline constexpr Duration kServedPriorityLasts = std::chrono::days(30);
 
 // Sorts all adapters of the cache so that the last is evicted first: the models' current and
 // previous versions come before the rest, and each group is ordered by its last use. Removes the
-// records that name none of the adapters.
-void sort_for_eviction(const std::string& root, std::vector<CachedAdapter>& adapters);
+// records that name none of the adapters. Returns the digests of those versions.
+std::set<std::string> sort_for_eviction(const std::string& root,
+                                        std::vector<CachedAdapter>& adapters);
 
 }  // namespace dynamod::adapter

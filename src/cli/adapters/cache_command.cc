@@ -82,7 +82,7 @@ void add_cache_command_flags(Command& command, CacheCommandFlags& flags) {
   };
   add_option(add("ls", "list cached adapters, most recently used first"), "--share",
              flags.shared_dir,
-             "as root: first make this directory a cache that group 65532 may write, and list it")
+             "as root: list nothing, but make this directory a cache that group 65532 may write")
       .from(std::string(placement::kShareCacheVariable));
   add_option(add("add", "fetch adapters before an engine asks for them"), "uri", flags.uris,
              "adapter URIs or local paths; s3://bucket/path/* means all adapters below that path")
@@ -95,12 +95,9 @@ void add_cache_command_flags(Command& command, CacheCommandFlags& flags) {
 
 Result<> run_cache(const CacheCommandFlags& flags, const Env& env) {
   if (flags.action == "add") return run_cache_add(flags, env);
-  CacheFlags place = flags.cache;
-  if (!flags.shared_dir.empty()) {
-    place.dir = flags.shared_dir;
-    CHECK_OK(adapter::share_cache(cache_root(place, env), placement::kSharedCacheGroup));
-  }
-  adapter::Cache cache(prepare_cache(place, env));
+  // Opening it would create directories as root, and a list would show other pods' sources.
+  if (!flags.shared_dir.empty()) return adapter::share_cache(flags.shared_dir, placement::kSharedCacheGroup);
+  adapter::Cache cache(prepare_cache(flags.cache, env));
   CHECK_OK(cache.open());
   if (flags.action == "ls") return list(cache);
   if (flags.action == "verify") return verify(cache);

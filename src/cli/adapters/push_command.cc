@@ -184,8 +184,8 @@ Async<> push(AdapterDoors* doors, const PushFlags* flags) {
 
 void add_push_flags(Command& command, PushFlags& flags) {
   // Without environment variables: these describe one adapter.
-  const auto add = [&command](const std::string& name, std::string& target, const char* help)
-      -> Argument& {
+  const auto add = [&command](const std::string& name, std::string& target,
+                              const char* help) -> Argument& {
     return add_option(command, name, target, help);
   };
   add("directory", flags.directory, "the adapter, with its model.sig if it is signed").require();

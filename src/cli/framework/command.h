@@ -26,7 +26,7 @@ enum class ValueType : std::uint8_t {
 };
 
 enum class Repeats : std::uint8_t {
-  kNo,  // the last value counts
+  kNo,          // the last value counts
   kEachFlag,    // one value for each time that the flag is given
   kYes,         // and a flag takes all words up to the next flag
   kWithCommas,  // and a value may hold several

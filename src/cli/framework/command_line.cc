@@ -36,7 +36,8 @@ std::string suggest_command(const Command& parent, std::string_view word) {
 
 // The value of an unknown flag may be a secret.
 std::string unknown_word_problem(const Command& command, const std::string& word) {
-  if (word.starts_with('-')) return fmt::format("unknown flag {:?}", word.substr(0, word.find('=')));
+  if (word.starts_with('-'))
+    return fmt::format("unknown flag {:?}", word.substr(0, word.find('=')));
   return command.commands.empty() ? "too many arguments" : unknown_command_text(command, word);
 }
 

@@ -59,8 +59,13 @@ TEST(Flags, ReadEachSpellingOfASwitch) {
 }
 
 TEST(Flags, ReadSizes) {
-  for (const auto& [text, bytes] : std::vector<std::pair<std::string, std::uint64_t>>{
-           {"7", 7}, {"7B", 7}, {"1.5GB", 1'500'000'000}, {"2k", 2'000}, {"64Mi", 64 << 20}, {"1kib", 1024}})
+  for (const auto& [text, bytes] :
+       std::vector<std::pair<std::string, std::uint64_t>>{{"7", 7},
+                                                          {"7B", 7},
+                                                          {"1.5GB", 1'500'000'000},
+                                                          {"2k", 2'000},
+                                                          {"64Mi", 64 << 20},
+                                                          {"1kib", 1024}})
     EXPECT_EQ(parsed("--size " + text).size_bytes, bytes) << text;
 }
 

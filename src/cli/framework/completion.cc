@@ -43,7 +43,8 @@ complete -c dynamod -f -n '__dynamod_candidates >/dev/null' -a '(__dynamod_candi
 // Null unless `word` is one of the flags.
 const Argument* find_flag(const std::vector<const Argument*>& arguments, const std::string& word) {
   const auto found = std::ranges::find_if(arguments, [&word](const Argument* argument) {
-    return argument->is_flag() && (argument->key() == word || argument->name.starts_with(word + ","));
+    return argument->is_flag() &&
+           (argument->key() == word || argument->name.starts_with(word + ","));
   });
   return found == arguments.end() ? nullptr : *found;
 }

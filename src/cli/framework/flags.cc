@@ -29,19 +29,6 @@ double bytes_of_unit(std::string unit) {
   return std::pow(unit.size() > 1 ? 1024 : 1000, power + 1);
 }
 
-Result<std::uint64_t> parse_size(const std::string& text) {
-  constexpr double kBytesMax = 1e18;
-  double number = 0;
-  const auto [rest, error] =
-      std::from_chars(text.data(), text.data() + text.size(), number, std::chars_format::fixed);
-  const double unit = bytes_of_unit(lower(trimmed(rest)));
-  const double bytes = number * unit;
-  if (error == std::errc() && unit > 0 && bytes >= 0 && bytes <= kBytesMax)
-    return static_cast<std::uint64_t>(std::llround(bytes));
-  return fail(Error::Kind::kInvalid,
-              fmt::format("{:?} is no size: write it as 500MB, 1.5GB or 2GiB", text));
-}
-
 }  // namespace
 
 std::string environment_name(std::string_view flag) {
@@ -111,7 +98,21 @@ Argument& add_delay_flag(Command& command, const std::string& flag, Duration& ta
     TRY(target, value == "0" || value == "0s" ? Duration::zero() : parse_duration(value));
     return {};
   };
-  return add_flag(command, flag, store, std::move(help)).show_default(default_duration_text(target));
+  return add_flag(command, flag, store, std::move(help))
+      .show_default(default_duration_text(target));
+}
+
+Result<std::uint64_t> parse_size(const std::string& text) {
+  constexpr double kBytesMax = 1e18;
+  double number = 0;
+  const auto [rest, error] =
+      std::from_chars(text.data(), text.data() + text.size(), number, std::chars_format::fixed);
+  const double unit = bytes_of_unit(lower(trimmed(rest)));
+  const double bytes = number * unit;
+  if (error == std::errc() && unit > 0 && bytes >= 0 && bytes <= kBytesMax)
+    return static_cast<std::uint64_t>(std::llround(bytes));
+  return fail(Error::Kind::kInvalid,
+              fmt::format("{:?} is no size: write it as 500MB, 1.5GB or 2GiB", text));
 }
 
 Argument& add_size_flag(Command& command, const std::string& flag, std::uint64_t& target,

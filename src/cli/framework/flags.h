@@ -67,6 +67,7 @@ Argument& add_flag(Command& command, const std::string& flag, Target&& target, s
 Argument& add_delay_flag(Command& command, const std::string& flag, Duration& target,
                          std::string help);
 // Bytes, written as 500MB, 1.5GB or 2GiB.
+[[nodiscard]] Result<std::uint64_t> parse_size(const std::string& text);
 Argument& add_size_flag(Command& command, const std::string& flag, std::uint64_t& target,
                         std::string help);
 Argument& add_log_level_flag(Command& command, LogLevel& target);

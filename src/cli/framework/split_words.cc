@@ -75,7 +75,8 @@ SplitWords split_all(const Command& program, std::vector<std::string> words) {
     app.parse(words);
   } catch (const CLI::ParseError& error) {
     const std::string text = error.what();
-    split.problem = text.ends_with("missing") ? text.substr(0, text.find(':')) + " needs a value" : text;
+    split.problem =
+        text.ends_with("missing") ? text.substr(0, text.find(':')) + " needs a value" : text;
   }
   collect_values(app, split);
   return split;

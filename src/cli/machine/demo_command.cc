@@ -69,10 +69,10 @@ void add_demo_flags(Command& command, DemoFlags& flags, const Env& env) {
   std::vector<std::string> engines;
   for (const local::Scenario& scenario : local::scenarios()) engines.emplace_back(scenario.engine);
   add_option(command, "--engine", flags.engine,
-                  "what answers; default: vllm, or mock if this machine cannot run vllm")
+             "what answers; default: vllm, or mock if this machine cannot run vllm")
       .one_of(engines);
   add_option(command, "--on-demand", flags.on_demand,
-                   "declare 1,000 adapters behind a gateway, which loads them on demand");
+             "declare 1,000 adapters behind a gateway, which loads them on demand");
   add_up_flags(command, flags.up, env);
   flags.up.data_dir.clear();
   flags.up.ready_timeout = kDemoReadyLimit;

@@ -15,7 +15,8 @@ std::vector<std::string> running_directories(const Env& env) {
     directories.insert(directories.begin(), chosen);
   for (const char* suffix : {"-serve", "-demo"}) {
     const std::string parent = default_data_dir(env) + suffix;
-    for (const std::string& name : make_real_folders()->list(parent).value_or(std::vector<std::string>()))
+    for (const std::string& name :
+         make_real_folders()->list(parent).value_or(std::vector<std::string>()))
       directories.push_back(parent + "/" + name);
   }
   std::erase_if(directories, [&files](const std::string& directory) {

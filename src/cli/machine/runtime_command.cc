@@ -64,8 +64,7 @@ Result<> run_runtime(const RuntimeFlags& flags, const Env& env) {
   ProcessDoors doors(LogLevel::kWarning);
   RuntimeTools tools(doors, env);
   if (flags.action == "ls") return list_runtimes(tools);
-  if (flags.action == "install")
-    return run_until_signal(doors, install_runtime(&tools, flags));
+  if (flags.action == "install") return run_until_signal(doors, install_runtime(&tools, flags));
   TRY(const bool existed, tools.remove(flags.name));
   print_line(fmt::format("runtime {} {}", flags.name, existed ? "removed" : "is not installed"));
   return {};

@@ -209,8 +209,10 @@ std::vector<Argument> add_arguments() {
        .help = "the name that clients use; for org/name, the object is called org-name",
        .required = true},
       {.name = "URI",
-       .help = "where the adapter is: s3://, hf://, oci://, gs://, az://, https:// or file://; on one machine also a path",
-       .required = true, .completes = Completes::kFiles},
+       .help = "where the adapter is: s3://, hf://, oci://, gs://, az://, https:// or file://; on "
+               "one machine also a path",
+       .required = true,
+       .completes = Completes::kFiles},
       {.name = "--base",
        .help = "the base model; may be left out if the namespace has exactly one",
        .completes = Completes::kBaseModels},
@@ -252,7 +254,8 @@ SessionCommand add_command() {
           .help = "create a LoRA model and follow it until it is ready",
           .arguments = add_arguments(),
           .outputs = {"json", "yaml"},
-          .examples = {"add my-lora s3://my-bucket/loras/my-lora --base Qwen/Qwen3-0.6B", "add support ./support",
+          .examples = {"add my-lora s3://my-bucket/loras/my-lora --base Qwen/Qwen3-0.6B",
+                       "add support ./support",
                        "add acme/support hf://acme/support --placement OnDemand --dry-run -o yaml"},
           .connects = Connects::kItself,
           .run = run_add};

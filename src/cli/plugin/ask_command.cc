@@ -9,6 +9,15 @@ namespace dynamod::plugin {
 
 namespace {
 
+Result<> read_prompt(Arguments& arguments) {
+  ui::Question question{.prompt = arguments.text("PROMPT"),
+                        .api_key = arguments.text("--api-key"),
+                        .session = arguments.text("--session")};
+  CHECK_OK(cli::complete_question(question));
+  arguments.values["PROMPT"] = {std::move(question.prompt)};
+  return {};
+}
+
 Async<> run_ask(Session& session, Arguments arguments) {
   cli::AskRequest request{
       .url = arguments.text("--url"),
@@ -20,7 +29,6 @@ Async<> run_ask(Session& session, Arguments arguments) {
                    .api_key = arguments.text("--api-key"),
                    .version = arguments.text("--version"),
                    .session = arguments.text("--session")}};
-  CO_CHECK(cli::complete_question(request.question));
   co_return co_await cli::ask_and_print(session, std::move(request));
 }
 
@@ -42,7 +50,7 @@ SessionCommand ask_command() {
                      .help = "ask this version of an adapter, whatever the canary's weight",
                      .choices = {"stable", "canary"}},
                     {.name = "--session", .help = "requests with one ID get the same version"},
-                    {.name = "--url", .help = "ask this OpenAI-compatible server instead of a pod", .variable = "DYNAMOD_URL"},
+                    {.name = "--url", .help = "ask this OpenAI-compatible server instead of a pod"},
                     {.name = "--api-key",
                      .help = "the server's API key; prefer the variable",
                      .variable = "DYNAMOD_API_KEY"},
@@ -51,18 +59,19 @@ SessionCommand ask_command() {
                      .type = ValueType::kInteger,
                      .fallback = std::to_string(defaults.max_tokens),
                      .minimum = 1,
-                     .maximum = cli::kAskTokensMax, .variable = "DYNAMOD_MAX_TOKENS"},
+                     .maximum = cli::kAskTokensMax},
                     {.name = "--temperature",
                      .help = "0 gives the same answer each time",
                      .type = ValueType::kNumber,
                      .fallback = "0",
-                     .maximum = 2, .variable = "DYNAMOD_TEMPERATURE"},
+                     .maximum = 2},
                     {.name = "--timeout",
                      .help = "how long the server may stay silent",
                      .type = ValueType::kDuration,
-                     .fallback = "5m", .variable = "DYNAMOD_TIMEOUT"}},
+                     .fallback = "5m"}},
       .examples = {"ask my-lora 'Who are you?'", "ask my-lora 'Who are you?' --version canary"},
       .connects = Connects::kItself,
+      .read_input = read_prompt,
       .run = run_ask};
 }
 

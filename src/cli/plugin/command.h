@@ -37,6 +37,8 @@ struct SessionCommand {
   std::vector<std::string> examples = {};  // each starts with `name`
   Scope scope = Scope::kOneNamespace;
   Connects connects = Connects::kBeforeRun;
+  // Runs before signals are handled, so that they end a blocking read of standard input.
+  std::function<Result<>(Arguments& arguments)> read_input = {};
   // An error is printed, unless its message is empty, and the exit status is 1. SIGINT cancels the
   // coroutine. Without `run`, the command is a group ("rollout"), listed before its members.
   std::function<Async<>(Session& session, Arguments arguments)> run = {};

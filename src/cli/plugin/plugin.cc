@@ -41,12 +41,18 @@ int run_command(const SessionCommand& command, const cli::CommandLine& line,
                 const std::string& plugin_name, const Env& env) {
   if (const std::string problem = shared_flags_problem(command, line.arguments); !problem.empty())
     return cli::report_usage(line.path, problem);
+  const std::string prefix = line.path.front()->name == plugin_name ? "error: " : "dynamod: ";
+  Arguments arguments = line.arguments;
+  if (const Result<> read = command.read_input ? command.read_input(arguments) : Result<>();
+      !read) {
+    Session::note(prefix + read.error().message);
+    return cli::kExitFailed;
+  }
   cli::ProcessDoors process(LogLevel::kError);
-  Session session(process, env, session_options(line.arguments, plugin_name));
-  const Result<> ended = session.run(connect_and_run(session, command, line.arguments));
+  Session session(process, env, session_options(arguments, plugin_name));
+  const Result<> ended = session.run(connect_and_run(session, command, std::move(arguments)));
   if (ended) return 0;
   if (session.usage_was_wrong()) return cli::report_usage(line.path, ended.error().message);
-  const std::string prefix = line.path.front()->name == plugin_name ? "error: " : "dynamod: ";
   if (!ended.error().message.empty())
     Session::note(prefix + ended.error().message + server_hint(session, ended.error()));
   return cli::kExitFailed;
@@ -95,8 +101,8 @@ cli::Command top_level_command(const SessionCommand& command, const Env& env) {
   cli::Command declared = declared_command(command, "dynamod kubectl", env);
   for (Argument& flag : shared_flags()) {
     if (flag.help.empty()) continue;
-    const bool is_listed =
-        flag.completes == Completes::kNamespaces || flag.name == "--context" || flag.name == "--kubeconfig";
+    const bool is_listed = flag.completes == Completes::kNamespaces || flag.name == "--context" ||
+                           flag.name == "--kubeconfig";
     if (!is_listed) flag.help.clear();
     declared.arguments.push_back(std::move(flag));
   }

@@ -46,11 +46,15 @@ class PluginCommandLine : public ::testing::Test {
       {.name = "canary", .help = "a group"},
       {.name = "canary set",
        .help = "sets",
-       .arguments = {model_argument(),
-                     {.name = "--weight", .help = "w", .type = ValueType::kInteger, .maximum = 100},
-                     {.name = "--wait", .help = "w", .type = ValueType::kSwitch, .fallback = "true"},
-                     {.name = "--timeout", .type = ValueType::kDuration, .fallback = "1m"},
-                     {.name = "--dry-run", .help = "d", .choices = {"client", "server"}, .implied = "client"}},
+       .arguments =
+           {model_argument(),
+            {.name = "--weight", .help = "w", .type = ValueType::kInteger, .maximum = 100},
+            {.name = "--wait", .help = "w", .type = ValueType::kSwitch, .fallback = "true"},
+            {.name = "--timeout", .type = ValueType::kDuration, .fallback = "1m"},
+            {.name = "--dry-run",
+             .help = "d",
+             .choices = {"client", "server"},
+             .implied = "client"}},
        .examples = {"canary set x"},
        .run = do_nothing}};
   const cli::Command program = plugin_program("kd", commands, env);
@@ -91,12 +95,12 @@ TEST_F(PluginCommandLine, NamesWhatIsWrong) {
            {{"lst"}, R"(unknown command "lst". Did you mean "list"?)"},
            {{"canary", "sett", "x"}, R"(Did you mean "set"?)"},
            {{"list", "--password=secret"}, R"(unknown flag "--password")"},
- {{"list", "--as", "a\r\nb"}, "--as has a control character"},
- {{"list", "--as-group", "g"}, "--as-group requires --as"},
+           {{"list", "--as", "a\r\nb"}, "--as has a control character"},
+           {{"list", "--as-group", "g"}, "--as-group requires --as"},
            {{"list", "x"}, "too many arguments"},
            {{"list", "-o", "yaml"}, "yaml"},
            {{"-o", "yaml", "list"}, R"("yaml" is not one of json, wide)"},
-{{"-o", "yaml", "canary", "set", "x"}, R"(canary set has no output format "yaml")"},
+           {{"-o", "yaml", "canary", "set", "x"}, R"(canary set has no output format "yaml")"},
            {{"list", "-n", "a/b"}, "not the name of a namespace"},
            {{"canary", "set"}, "NAME is required"},
            {{"canary", "set", ""}, "must not be empty"},
@@ -134,11 +138,14 @@ TEST_F(PluginCommandLine, CompletesNamesFromTheSelectedNamespace) {
   EXPECT_EQ(source({"canary", "set", "--weight", ""}), Completes::kNothing);
   EXPECT_EQ(source({"list", "-n", ""}), Completes::kNamespaces);
   EXPECT_EQ(source({"--context", ""}), Completes::kContexts);
-  EXPECT_EQ(plan_completion(program, {"canary", "-n", "a", "set", ""}).arguments.text("--namespace"), "a");
+  EXPECT_EQ(
+      plan_completion(program, {"canary", "-n", "a", "set", ""}).arguments.text("--namespace"),
+      "a");
 }
 
 TEST(PluginCompletion, OffersNothingThatAShellWouldExpand) {
-  EXPECT_EQ(cli::completion_text({.candidates = {{"$(id)"}, {"a b"}, {"org/base", "a text"}}}, cli::CompletionFormat::kKubectl),
+  EXPECT_EQ(cli::completion_text({.candidates = {{"$(id)"}, {"a b"}, {"org/base", "a text"}}},
+                                 cli::CompletionFormat::kKubectl),
             "org/base\ta text\n:4\n");
 }
 

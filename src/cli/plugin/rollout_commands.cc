@@ -98,16 +98,19 @@ class RolloutCommand {
     CO_TRY(auto spec, rollout::set_model(model_, wanted));
     const bool scales_to_zero = spec.placement && spec.placement->kept_copies() == 0 &&
                                 spec.placement->policy == kinds::PlacementPolicy::kReplicas;
-    const ProgressOf progress = scales_to_zero ? rollout::observed_progress : rollout::source_progress;
+    const ProgressOf progress =
+        scales_to_zero ? rollout::observed_progress : rollout::source_progress;
     co_return co_await change(std::move(spec), "changed", progress);
   }
 
   Async<> remove() {
     if (arguments_.is_on("--dry-run")) co_return say(" deleted (dry run)");
-    const Result<> removed = co_await client_.remove(model_, arguments_.is_on("--wait") ? timeout() : Duration::zero());
+    const Result<> removed =
+        co_await client_.remove(model_, arguments_.is_on("--wait") ? timeout() : Duration::zero());
     if (removed) co_return say(" deleted");
     if (removed.error().kind != Error::Kind::kTimeout) co_return removed;
-    co_return fail(Error::Kind::kTimeout, fmt::format("{}\nTo find the cause:\n  {}", removed.error().message, command({"why"})));
+    co_return fail(Error::Kind::kTimeout, fmt::format("{}\nTo find the cause:\n  {}",
+                                                      removed.error().message, command({"why"})));
   }
 
   Async<> set_canary() {
@@ -243,19 +246,30 @@ std::vector<Argument> change_arguments(std::vector<Argument> own) {
 }  // namespace
 
 SessionCommand set_command() {
-  return {.name = "set",
-          .help = "change a model's source or placement",
-          .arguments = change_arguments(
-              {{.name = "URI", .help = "the new source; leave it out to keep the model's", .completes = Completes::kFiles},
-               {.name = "--digest", .help = "the only content that may be loaded; '' removes the pin"},
-               {.name = "--secret", .help = "the Secret with the source's credentials; '' for the workers' own",
-                .completes = Completes::kSecrets},
-               {.name = "--placement", .help = "on which workers it is loaded", .choices = {"All", "Replicas", "OnDemand"}},
-               {.name = "--replicas", .help = "copies that are always loaded; on an All model it implies Replicas", .type = ValueType::kInteger},
-               {.name = "--max-replicas", .help = "the most copies that requests may cause; implies OnDemand",
-                .type = ValueType::kInteger, .minimum = 1}}),
-          .examples = {"set support s3://loras/support/v2", "set support --placement OnDemand --replicas 1"},
-          .run = running(&RolloutCommand::set)};
+  return {
+      .name = "set",
+      .help = "change a model's source or placement",
+      .arguments = change_arguments(
+          {{.name = "URI",
+            .help = "the new source; leave it out to keep the model's",
+            .completes = Completes::kFiles},
+           {.name = "--digest", .help = "the only content that may be loaded; '' removes the pin"},
+           {.name = "--secret",
+            .help = "the Secret with the source's credentials; '' for the workers' own",
+            .completes = Completes::kSecrets},
+           {.name = "--placement",
+            .help = "on which workers it is loaded",
+            .choices = {"All", "Replicas", "OnDemand"}},
+           {.name = "--replicas",
+            .help = "copies that are always loaded; on an All model it implies Replicas",
+            .type = ValueType::kInteger},
+           {.name = "--max-replicas",
+            .help = "the most copies that requests may cause; implies OnDemand",
+            .type = ValueType::kInteger,
+            .minimum = 1}}),
+      .examples = {"set support s3://loras/support/v2",
+                   "set support --placement OnDemand --replicas 1"},
+      .run = running(&RolloutCommand::set)};
 }
 
 SessionCommand delete_command() {

@@ -65,8 +65,8 @@ http::Transport& Session::pods(const std::string& ns) {
   }
   std::unique_ptr<http::Transport>& forward = forwards_[ns];
   if (!forward) {
-    forward = std::make_unique<client::PortForwardTransport>(process_.executor, clock(),
-                                                             *connector_, access(), ns, options_.impersonation.headers());
+    forward = std::make_unique<client::PortForwardTransport>(
+        process_.executor, clock(), *connector_, access(), ns, options_.impersonation.headers());
   }
   return *forward;
 }
@@ -99,7 +99,7 @@ ui::ShellCommands Session::commands() const {
           .ns = options_.ns,
           .context = options_.cluster.context,
           .kubeconfig = options_.cluster.path,
- .other_flags = std::move(flags)};
+          .other_flags = std::move(flags)};
 }
 
 bool Session::wants_document() const {

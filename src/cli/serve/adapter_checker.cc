@@ -3,12 +3,16 @@
 
 #include <utility>
 
+#include "adapter/verify/needed_rank.h"
 #include "cli/adapters/adapter_world.h"
+#include "cli/framework/flags.h"
 #include "ui/check_report.h"
 
 namespace dynamod::cli {
 
 namespace {
+
+constexpr unsigned kCheckerFreePercent = 5;  // a trainer may share the disk
 
 Result<> first_problem(const std::vector<adapter::Problem>& problems) {
   if (problems.empty()) return {};
@@ -19,7 +23,8 @@ Result<> first_problem(const std::vector<adapter::Problem>& problems) {
 
 struct AdapterChecker::Parts {
   Parts(Executor executor, const Env& env, adapter::StoreOptions options)
-      : doors(std::move(executor), env), store(doors.services(), make_sources(doors), std::move(options)) {}
+      : doors(std::move(executor), env),
+        store(doors.services(), make_sources(doors), std::move(options)) {}
 
   AdapterDoors doors;
   adapter::Store store;
@@ -33,15 +38,16 @@ AdapterChecker::~AdapterChecker() = default;
 Async<CheckedAdapter> AdapterChecker::check(std::string uri, CheckDepth depth) {
   if (!parts_) CO_CHECK(co_await thread_.run(open()));
   if (depth == CheckDepth::kHeader) {
-    CO_TRY(const adapter::Resolved resolved, co_await parts_->store.resolve(std::move(uri)));
+    CO_TRY(const adapter::Resolved resolved, co_await parts_->store.resolve(uri));
     CO_CHECK(first_problem(resolved.problems));
-    co_return CheckedAdapter{.rank = resolved.rank};
+    // An archive, or a server without ranges, shows its header only with the whole file.
+    if (resolved.rank != 0) co_return CheckedAdapter{.rank = resolved.rank};
   }
   CO_TRY(adapter::Fetched fetched,
          co_await parts_->store.fetch(std::move(uri), std::make_shared<adapter::Watch>()));
   CO_CHECK(co_await thread_.run(release(fetched.adapter.digest)));
   CO_CHECK(first_problem(fetched.report.problems));
-  co_return CheckedAdapter{fetched.report.rank, "sha256:" + fetched.adapter.digest,
+  co_return CheckedAdapter{adapter::needed_rank(fetched.report), "sha256:" + fetched.adapter.digest,
                            std::move(fetched.report.notes)};
 }
 
@@ -50,9 +56,15 @@ Task<> AdapterChecker::stop() {
 }
 
 Async<> AdapterChecker::open() {
+  adapter::CacheOptions cache{.root = cache_dir_, .keep_free_percent = kCheckerFreePercent};
+  if (const std::string size = env_.get("DYNAMOD_CACHE_SIZE"); !size.empty()) {
+    Result<std::uint64_t> bytes = parse_size(size);
+    if (!bytes) co_return std::unexpected(std::move(bytes).error().within("DYNAMOD_CACHE_SIZE"));
+    cache.bytes_max = *bytes;
+  }
   parts_ = std::make_unique<Parts>(
       thread_.executor(), env_,
-      adapter::StoreOptions{.cache = {.root = cache_dir_}, .expected = expected_});
+      adapter::StoreOptions{.cache = std::move(cache), .expected = expected_});
   Result<> opened = parts_->store.open();
   if (!opened) parts_.reset();
   co_return opened;

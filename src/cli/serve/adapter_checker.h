@@ -13,7 +13,7 @@
 namespace dynamod::cli {
 
 struct CheckedAdapter {
-  unsigned rank = 0;        // 0 if the source does not show it
+  unsigned rank = 0;        // that the engine must allow
   std::string digest = {};  // "sha256:..."; "" without CheckDepth::kWeights
   std::vector<std::string> notes = {};
 };

@@ -23,11 +23,16 @@ namespace {
 
 constexpr Duration kModelHubLimit = std::chrono::seconds(30);
 
-// Mistral's repositories have the weights twice.
-bool is_engine_file(const std::string& name) {
-  return !name.starts_with("consolidated") &&
-         std::ranges::any_of(std::array{".safetensors", ".json", ".txt", ".model", ".jinja", ".tiktoken"},
-                             [&name](const char* extension) { return name.ends_with(extension); });
+bool is_consolidated(const std::string& name) {
+  return name.starts_with("consolidated") && name.ends_with(".safetensors");
+}
+
+// Mistral's repositories have the weights twice, and vLLM reads the consolidated ones.
+bool is_engine_file(const std::string& name, bool has_consolidated) {
+  if (has_consolidated && name.ends_with(".safetensors")) return is_consolidated(name);
+  return std::ranges::any_of(
+      std::array{".safetensors", ".json", ".txt", ".model", ".jinja", ".tiktoken"},
+      [&name](const char* extension) { return name.ends_with(extension); });
 }
 
 }  // namespace
@@ -39,10 +44,11 @@ Result<> name_base_model(const std::string& text, serve::ServePlan& plan) {
     plan.base_name = name;
     const std::vector<agent::BasePlace> places = agent::base_places(name, name);
     if (!places.empty() && places.front().kind == agent::BasePlace::Kind::kRepository) return {};
-    return fail(Error::Kind::kInvalid,
-                fmt::format("the base model {:?} is neither a directory nor a name on the hub, such "
-                            "as Qwen/Qwen3-0.6B",
-                            lora::redact_uri(text)));
+    return fail(
+        Error::Kind::kInvalid,
+        fmt::format("the base model {:?} is neither a directory nor a name on the hub, such "
+                    "as Qwen/Qwen3-0.6B",
+                    lora::redact_uri(text)));
   }
   plan.base_path = serve::parse_adapter_argument(text, "").path;
   plan.base_name = std::filesystem::path(plan.base_path).filename();
@@ -75,9 +81,12 @@ Async<> ModelHub::download(RuntimeTools* tools, std::string model) {
   const std::string snapshot = cached_snapshot(model);
   std::uint64_t missing_bytes = 0;
   bool has_weights = false;
+  const bool has_consolidated = std::ranges::any_of(
+      entries->get_array(),
+      [](const json::value& entry) { return is_consolidated(string_at(entry, "path")); });
   for (const json::value& entry : entries->get_array()) {
     const std::string name = string_at(entry, "path");
-    if (!is_engine_file(name)) continue;
+    if (!is_engine_file(name, has_consolidated)) continue;
     const auto size = static_cast<std::uint64_t>(integer_in(entry.get_object(), "size"));
     has_weights = has_weights || name.ends_with(".safetensors");
     files.names.push_back(name);
@@ -94,26 +103,28 @@ Async<> ModelHub::download(RuntimeTools* tools, std::string model) {
 
 Async<std::string> ModelHub::get(std::string path) {
   if (access_.reach == adapter::HubAccess::Reach::kOffline) {
-    co_return fail(Error::Kind::kUnavailable,
-                   "it is not cached, and " + access_.offline_variable + " is set: unset it for one run");
+    co_return fail(Error::Kind::kUnavailable, "it is not cached, and " + access_.offline_variable +
+                                                  " is set: unset it for one run");
   }
   CO_TRY(Url url, parse_url(access_.endpoint + "/" + path));
   const std::string origin = url.origin();
   adapter::WebRequest request{.url = std::move(url)};
   if (!access_.token.empty()) request.secret.set("Authorization", "Bearer " + access_.token);
-  adapter::Web::ErrorOf error_of = [](int status, const http::Headers& headers, const std::string&) {
+  adapter::Web::ErrorOf error_of = [](int status, const http::Headers& headers,
+                                      const std::string&) {
     return adapter::status_error(status, headers, fmt::format("HTTP {}", status));
   };
   adapter::Web web(*transport_);
-  Result<std::string> text = co_await with_timeout(*doors_.clock, kModelHubLimit, origin,
-                                                   web.text(std::move(request), std::move(error_of)));
+  Result<std::string> text = co_await with_timeout(
+      *doors_.clock, kModelHubLimit, origin, web.text(std::move(request), std::move(error_of)));
   if (text) co_return text;
   using enum Error::Kind;
   const Error::Kind kind = text.error().kind;
   const bool is_refused = kind == kUnauthorized || kind == kForbidden || kind == kNotFound;
-  co_return fail(kind, fmt::format("the hub {} does not serve it: {}. {}", origin, text.error().message,
-                                   is_refused ? "Check its name; a private or gated model needs HF_TOKEN"
-                                              : "Check the network, or name a mirror in HF_ENDPOINT"));
+  co_return fail(kind,
+                 fmt::format("the hub {} does not serve it: {}. {}", origin, text.error().message,
+                             is_refused ? "Check its name; a private or gated model needs HF_TOKEN"
+                                        : "Check the network, or name a mirror in HF_ENDPOINT"));
 }
 
 std::string ModelHub::cached_snapshot(const std::string& model) const {

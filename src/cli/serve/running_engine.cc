@@ -33,7 +33,8 @@ Result<Url> parse_engine_url(const std::string& text) {
   auto url = parse_url(text.contains("://") ? text : "http://" + text);
   if (!url) return std::unexpected(std::move(url).error().within("--engine-url"));
   if (url->target != "/" && url->target != "/v1" && url->target != "/v1/")
-    return fail(Error::Kind::kInvalid, "--engine-url: write it as http://HOST:PORT, without a path");
+    return fail(Error::Kind::kInvalid,
+                "--engine-url: write it as http://HOST:PORT, without a path");
   url->target = "/";
   return url;
 }
@@ -47,11 +48,13 @@ Async<EngineFacts> RunningEngine::describe() {
   const std::string where = "the engine at " + http_.url().origin();
   const auto answer = co_await http_.get(engine::kModelsPath, kEngineAnswerLimit);
   if (!answer && engine::is_denied(answer.error())) {
-    co_return fail(answer.error().kind, where + " wants its API key: set VLLM_API_KEY or SGLANG_API_KEY");
+    co_return fail(answer.error().kind,
+                   where + " wants its API key: set VLLM_API_KEY or SGLANG_API_KEY");
   }
   if (!answer) {
-    co_return fail(answer.error().kind, fmt::format("{} does not answer: {}. Start it, or wait until it is ready",
-                                                    where, answer.error().message));
+    co_return fail(answer.error().kind,
+                   fmt::format("{} does not answer: {}. Start it, or wait until it is ready", where,
+                               answer.error().message));
   }
   const auto models = engine::read_models(answer->body);
   const json::value listed = decode_json(answer->body).value_or(json::value());
@@ -61,11 +64,12 @@ Async<EngineFacts> RunningEngine::describe() {
   if (owner != "vllm" && owner != "sglang")
     co_return fail(Error::Kind::kInvalid, where + " is neither vLLM nor SGLang, by its /v1/models");
   EngineFacts facts{.kind = engines::find_engine(owner)->kind, .base_names = models->base_names};
-  auto asking = facts.kind == EngineKind::kVllm ? missing_in_vllm(&facts) : missing_in_sglang(&facts);
+  auto asking =
+      facts.kind == EngineKind::kVllm ? missing_in_vllm(&facts) : missing_in_sglang(&facts);
   CO_TRY(const std::vector<std::string> missing, co_await std::move(asking));
   if (missing.empty()) co_return facts;
-  co_return fail(Error::Kind::kInvalid, fmt::format("{} cannot load adapters. Restart it with {}", where,
-                                                    fmt::join(missing, ", and ")));
+  co_return fail(Error::Kind::kInvalid, fmt::format("{} cannot load adapters. Restart it with {}",
+                                                    where, fmt::join(missing, ", and ")));
 }
 
 Async<std::vector<std::string>> RunningEngine::missing_in_vllm(EngineFacts* facts) {
@@ -79,9 +83,11 @@ Async<std::vector<std::string>> RunningEngine::missing_in_vllm(EngineFacts* fact
     missing.emplace_back("--enable-lora");
   engine::VllmEngine vllm(keyed_, http_.url());
   const engine::EngineHealth health = co_await vllm.health();
-  if (health.state == engine::EngineState::kStarting) co_return fail(Error::Kind::kUnavailable, health.message);
+  if (health.state == engine::EngineState::kStarting)
+    co_return fail(Error::Kind::kUnavailable, health.message);
   if (health.state == engine::EngineState::kNoLora)
-    missing.push_back(fmt::format("the variable {}=True", engines::traits_of(EngineKind::kVllm).lora_variable));
+    missing.push_back(
+        fmt::format("the variable {}=True", engines::traits_of(EngineKind::kVllm).lora_variable));
   co_return missing;
 }
 
@@ -94,26 +100,31 @@ Async<std::vector<std::string>> RunningEngine::missing_in_sglang(EngineFacts* fa
   std::vector<std::string> missing;
   if (server.contains("enable_lora") && !true_in(server, "enable_lora")) {
     std::vector<std::string_view> words;
-    for (const engines::Flag& flag : sglang.lora_flags) words.insert(words.end(), {flag.name, flag.value});
+    for (const engines::Flag& flag : sglang.lora_flags)
+      words.insert(words.end(), {flag.name, flag.value});
     std::erase(words, "");
     missing.push_back(fmt::format("{}", fmt::join(words, " ")));
   }
   json::object nothing{{"lora_name", ""}};
-  const auto probe = co_await http_.post(sglang.routes.unload, std::move(nothing), kEngineAnswerLimit);
+  const auto probe =
+      co_await http_.post(sglang.routes.unload, std::move(nothing), kEngineAnswerLimit);
   if (!probe && engine::is_denied(probe.error()))
     missing.emplace_back("--admin-api-key KEY; set SGLANG_ADMIN_API_KEY=KEY for dynamod");
   co_return missing;
 }
 
 Async<> RunningEngine::unload_from(EngineKind kind, std::string directory) {
-  CO_TRY(const engine::EngineAnswer answer, co_await http_.get(engine::kModelsPath, kEngineAnswerLimit));
+  CO_TRY(const engine::EngineAnswer answer,
+         co_await http_.get(engine::kModelsPath, kEngineAnswerLimit));
   CO_TRY(const engine::ServedModels models, engine::read_models(answer.body));
   for (const engine::HeldAdapter& adapter : models.adapters) {
     if (!adapter.folder.starts_with(directory + "/")) continue;
     json::object request{{"lora_name", adapter.name}};
     CO_TRY(const engine::EngineAnswer unloaded,
-           co_await http_.post(engines::traits_of(kind).routes.unload, std::move(request), kEngineAnswerLimit));
-    if (unloaded.status != 200) co_return fail(Error::Kind::kUnavailable, engine::error_text(unloaded));
+           co_await http_.post(engines::traits_of(kind).routes.unload, std::move(request),
+                               kEngineAnswerLimit));
+    if (unloaded.status != 200)
+      co_return fail(Error::Kind::kUnavailable, engine::error_text(unloaded));
   }
   co_return Result<>();
 }

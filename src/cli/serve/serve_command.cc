@@ -6,6 +6,7 @@
 #include <utility>
 
 #include <fmt/format.h>
+#include <unistd.h>
 
 #include "base/document/json_fields.h"
 #include "base/document/yaml.h"
@@ -29,7 +30,8 @@ namespace dynamod::cli {
 namespace {
 
 constexpr int kServeWorkersMax = 256;
-constexpr Duration kServeReadyLimit = std::chrono::hours(1);  // large models load and compile slowly
+constexpr Duration kServeReadyLimit =
+    std::chrono::hours(1);  // large models load and compile slowly
 
 void warn(const std::string& text) {
   std::fprintf(stderr, "warning: %s\n", ui::terminal_line(text).c_str());
@@ -40,19 +42,25 @@ void add_serve_flags(Command& command, ServeOptions& options) {
              "the base model: a name on the hub, or a directory; optional with --engine-url");
   add_option(command, "ADAPTER", options.adapters,
              "[NAME=] and an adapter's directory or URI, or a directory of adapters");
-  add_option(command, "ENGINE_FLAG", options.engine_flags, "passed to `vllm serve`").repeats = Repeats::kAfterDashes;
+  add_option(command, "ENGINE_FLAG", options.engine_flags, "passed to `vllm serve`").repeats =
+      Repeats::kAfterDashes;
   add_option(command, "--host", options.host, "address to listen on");
-  add_option(command, "--port", options.port, "port to listen on").between(1, UINT16_MAX).show_default("8000");
+  add_option(command, "--port", options.port, "port to listen on")
+      .between(1, UINT16_MAX)
+      .show_default("8000");
   add_flag(command, "api-keys-file", options.api_keys_file,
            "file of the API keys that clients must send, one on each line");
-  add_option(command, "--watch", options.watch, "serve checkpoints as they are saved into the directories")
+  add_option(command, "--watch", options.watch,
+             "serve checkpoints as they are saved into the directories")
       .excludes("--dry-run");
   add_option(command, "--workers", options.workers, "number of engines, each with its own GPUs")
       .between(1, kServeWorkersMax);
-  add_option(command, "--engine", options.engine, "mock checks and loads adapters, but runs no model")
+  add_option(command, "--engine", options.engine,
+             "mock checks and loads adapters, but runs no model")
       .one_of({"vllm", "mock"})
       .excludes("--engine-url");
-  add_option(command, "--engine-url", options.engine_url, "use this vLLM or SGLang, which runs on this machine")
+  add_option(command, "--engine-url", options.engine_url,
+             "use this vLLM or SGLang, which runs on this machine")
       .excludes("--workers");
   add_option(command, "--detach", options.up.detach,
              "continue in the background once it serves; `dynamod down` stops it");
@@ -60,10 +68,12 @@ void add_serve_flags(Command& command, ServeOptions& options) {
   add_option(command, "-o,--output", options.output, "print the manifests for a cluster")
       .one_of({"yaml", "json"})
       .needs("--dry-run");
-  add_option(command, "--data-dir", options.up.data_dir, "directory for objects, pods and the cache; emptied at each start")
+  add_option(command, "--data-dir", options.up.data_dir,
+             "directory for objects, pods and the cache; emptied at each start")
       .show_default("~/.local/state/dynamod-serve/PORT");
   options.up.ready_timeout = kServeReadyLimit;
-  add_flag(command, "ready-timeout", options.up.ready_timeout, "how long --detach waits").show_default("1h");
+  add_flag(command, "ready-timeout", options.up.ready_timeout, "how long --detach waits")
+      .show_default("1h");
   add_log_level_flag(command, options.up.log_level);
 }
 
@@ -71,11 +81,14 @@ void add_serve_flags(Command& command, ServeOptions& options) {
 Result<serve::ServePlan> read_options(ServeOptions& options, const Env& env) {
   const auto refuse = [](const char* text) { return fail(Error::Kind::kInvalid, text); };
   const bool has_engine = !options.engine_url.empty();
-  if (options.base.empty() && !has_engine) return refuse("BASE is required, as in: dynamod serve Qwen/Qwen3-0.6B ./adapters");
-  if (has_engine && !options.engine_flags.empty()) return refuse("a running engine takes no flags after --: restart it with them");
+  if (options.base.empty() && !has_engine)
+    return refuse("BASE is required, as in: dynamod serve Qwen/Qwen3-0.6B ./adapters");
+  if (has_engine && !options.engine_flags.empty())
+    return refuse("a running engine takes no flags after --: restart it with them");
   if (!options.output.empty() && (has_engine || options.engine != "vllm"))
     return refuse("manifests for a cluster start vLLM: leave out --engine and --engine-url");
-  serve::ServePlan plan{.engine = engines::find_engine(options.engine)->kind, .workers = options.workers};
+  serve::ServePlan plan{.engine = engines::find_engine(options.engine)->kind,
+                        .workers = options.workers};
   TRY(plan.engine_flags, serve::read_engine_flags(options.engine_flags));
   if (options.host == "localhost") options.host = "127.0.0.1";
   if (options.port == 0) {
@@ -86,10 +99,12 @@ Result<serve::ServePlan> read_options(ServeOptions& options, const Env& env) {
     }
   }
   UpOptions& up = options.up;
-  if (up.data_dir.empty()) up.data_dir = fmt::format("{}-serve/{}", default_data_dir(env), options.port);
+  if (up.data_dir.empty())
+    up.data_dir = fmt::format("{}-serve/{}", default_data_dir(env), options.port);
   up.data_dir = serve::parse_adapter_argument(std::filesystem::absolute(up.data_dir), "").path;
   up.busy_port = BusyPort::kTakeAnother;
-  if (!options.api_keys_file.empty()) plan.api_keys_file = std::filesystem::absolute(options.api_keys_file);
+  if (!options.api_keys_file.empty())
+    plan.api_keys_file = std::filesystem::absolute(options.api_keys_file);
   return plan;
 }
 
@@ -99,22 +114,37 @@ Result<> check_keys_file(const std::string& path, const Files& files) {
   auto count = text ? keys.replace(*text) : std::unexpected(text.error());
   if (!count) return std::unexpected(std::move(count).error().within("--api-keys-file"));
   if (*count > 0) return {};
-  return fail(Error::Kind::kInvalid, "--api-keys-file " + path + " has no key: write one on each line");
+  return fail(Error::Kind::kInvalid,
+              "--api-keys-file " + path + " has no key: write one on each line");
 }
 
 Result<> check_address(ProcessDoors& doors, const ServeOptions& options) {
-  if (const auto listener = http::make_tcp_listener(doors.executor, options.host, options.port); !listener)
-    return fail(listener.error().kind, listener.error().message + "; choose another --host or --port");
+  if (const auto listener = http::make_tcp_listener(doors.executor, options.host, options.port);
+      !listener)
+    return fail(listener.error().kind,
+                listener.error().message + "; choose another --host or --port");
+  for (const std::uint16_t port : serve::kPodPorts) {
+    // No pod has this address, so only a listener on all addresses is in the way.
+    if (http::make_tcp_listener(doors.executor, "127.255.255.254", port)) continue;
+    return fail(
+        Error::Kind::kUnavailable,
+        fmt::format("another program listens on port {0} of all addresses, which the workers need: "
+                    "stop it, or bind it to 127.0.0.1. `ss -ltnp sport = {0}` names it",
+                    port));
+  }
   if (options.api_keys_file.empty() && !options.host.starts_with("127.") && options.host != "::1")
-    warn("every client that reaches " + options.host + " may use the models; --api-keys-file requires a key");
+    warn("every client that reaches " + options.host +
+         " may use the models; --api-keys-file requires a key");
   return {};
 }
 
 // No thread is left afterwards, so that --detach can fork.
-Result<> prepare(ServeOptions& options, const Env& env, const std::string& cache_dir, ServeSetup& setup) {
+Result<> prepare(ServeOptions& options, const Env& env, const std::string& cache_dir,
+                 ServeSetup& setup) {
   ProcessDoors doors(LogLevel::kWarning);
   if (!options.dry_run) CHECK_OK(check_address(doors, options));
-  if (!options.api_keys_file.empty()) CHECK_OK(check_keys_file(options.api_keys_file, *doors.files));
+  if (!options.api_keys_file.empty())
+    CHECK_OK(check_keys_file(options.api_keys_file, *doors.files));
   ServePreparation preparation(doors, env, options, cache_dir);
   Result<> prepared = run_until_signal(doors, preparation.plan(&setup));
   doors.loop.restart();
@@ -126,12 +156,14 @@ Result<> prepare(ServeOptions& options, const Env& env, const std::string& cache
 
 Result<> print_cluster_manifests(const ServeOptions& options, const ServeSetup& setup) {
   const serve::ServePlan& plan = setup.plan;
-  if (!plan.base_path.empty()) warn("the workers need a volume with the base model at " + plan.base_path);
+  if (!plan.base_path.empty())
+    warn("the workers need a volume with the base model at " + plan.base_path);
   if (std::ranges::any_of(setup.models, [](const json::object& model) {
         return text_at(model, "spec.source.uri").starts_with("file://");
       }))
-    warn("a cluster's workers cannot read this machine's directories: upload each adapter with "
-         "`dynamod push DIRECTORY oci://REGISTRY/NAME`, and name that URI");
+    warn(
+        "a cluster's workers cannot read this machine's directories: upload each adapter with "
+        "`dynamod push DIRECTORY oci://REGISTRY/NAME`, and name that URI");
   if (!plan.api_keys_file.empty()) {
     warn("the gateway needs the keys: " +
          ui::ShellCommands().kubectl({"create", "secret", "generic", serve::api_keys_secret(plan),
@@ -152,11 +184,26 @@ Result<> run_dry(ServeOptions& options, const Env& env, ServeSetup& setup) {
   CHECK_OK(prepare(options, env, cache_root({}, env), setup));
   if (!options.output.empty()) CHECK_OK(print_cluster_manifests(options, setup));
   if (options.output.empty()) {
-    print_line(ui::terminal_line(fmt::format("{} would be served with {} adapters{} (dry run)", setup.plan.base_name,
-        setup.models.size(), setup.plan.rank_limit == 0 ? "" : fmt::format(" and rank limit {}", setup.plan.rank_limit))));
+    print_line(ui::terminal_line(fmt::format(
+        "{} would be served with {} adapters{} (dry run)", setup.plan.base_name,
+        setup.models.size(),
+        setup.plan.rank_limit == 0 ? ""
+                                   : fmt::format(" and rank limit {}", setup.plan.rank_limit))));
   }
   if (setup.refusals.empty()) return {};
   return fail(Error::Kind::kInvalid, "some adapters were refused, and are left out");
+}
+
+// The agents send the engine's key themselves, so the gateway must ask clients for it.
+Result<> require_engine_key(ServeOptions& options, const Env& env, const std::string& path,
+                            serve::ServePlan& plan) {
+  for (const char* variable : {"VLLM_API_KEY", "SGLANG_API_KEY"}) {
+    if (!options.api_keys_file.empty() || env.get(variable).empty()) continue;
+    CHECK_OK(make_real_files()->write(path, env.get(variable) + "\n", 0600));
+    options.api_keys_file = plan.api_keys_file = path;
+    print_line(fmt::format("Clients must send the key in {}.", variable));
+  }
+  return {};
 }
 
 Result<> run_serve(ServeOptions& options, const Env& env, ServeSetup setup) {
@@ -168,15 +215,19 @@ Result<> run_serve(ServeOptions& options, const Env& env, ServeSetup setup) {
   std::error_code error;
   setup.plan.machine = {.address = join_host_port(options.host, options.port),
                         .cache_dir = own + "/cache",
-                        .working_dir = std::filesystem::current_path(error)};
+                        .working_dir = std::filesystem::current_path(error),
+                        .user = ::geteuid()};
   CHECK_OK(make_real_folders()->make(own + "/cache"));
+  CHECK_OK(require_engine_key(options, env, own + "/keys", setup.plan));
   CHECK_OK(prepare(options, env, own + "/cache", setup));
   up.manifests = {own + "/graph.yaml"};
-  CHECK_OK(make_real_files()->write(own + "/graph.yaml", encode_yaml(serve::graph_manifest(setup.plan))));
+  CHECK_OK(make_real_files()->write(own + "/graph.yaml",
+                                    encode_yaml(serve::graph_manifest(setup.plan))));
   if (setup.plan.engine == engines::EngineKind::kMock) {
     print_line("Starting a MOCK engine: adapters are checked and loaded, but no model runs.");
   } else if (setup.plan.engine_url.empty()) {
-    print_line(fmt::format("Starting vLLM with rank limit {}. It needs a minute or more.", setup.plan.rank_limit));
+    print_line(fmt::format("Starting vLLM with rank limit {}. It needs a minute or more.",
+                           setup.plan.rank_limit));
   }
   ServeGuide guide(options, std::move(setup));
   return run_up(up, env, &guide);
@@ -185,11 +236,12 @@ Result<> run_serve(ServeOptions& options, const Env& env, ServeSetup setup) {
 }  // namespace
 
 Command serve_command(const Env& env) {
-  Command command{.name = "serve",
-                  .help = "serve your own base model and adapters with OpenAI's API",
-                  .examples = {"Qwen/Qwen3-0.6B ./adapters support=hf://acme/support -- --max-model-len 8192",
-                               "Qwen/Qwen3-0.6B ./checkpoints --watch",
-                               "--engine-url localhost:8000 ./adapters"}};
+  Command command{
+      .name = "serve",
+      .help = "serve your own base model and adapters with OpenAI's API",
+      .examples = {"Qwen/Qwen3-0.6B ./adapters support=hf://acme/support -- --max-model-len 8192",
+                   "Qwen/Qwen3-0.6B ./checkpoints --watch",
+                   "--engine-url localhost:8000 ./adapters"}};
   const auto options = std::make_shared<ServeOptions>();
   add_serve_flags(command, *options);
   command.run = [options, &env](const CommandLine& line) {

@@ -43,8 +43,15 @@ bool has_outcome(const DynamoModel& model) {
   return found.is_ready() || found.outlook() >= kinds::Outlook::kRetried;
 }
 
+std::string failure_text(const DynamoModel& model) {
+  const kinds::Assessment found = kinds::assess(model);
+  return fmt::format("{}: {}: {} (`dynamod kubectl why {}` has the fix)", model.spec.model_name,
+                     found.reason, report_line(found.message), model.metadata.name);
+}
+
 Task<> pause_after(Clock* clock, SteadyTime started) {
-  co_await clock->sleep_for(std::max(kServePollPeriod, kPollPauseFactor * (clock->now() - started)));
+  co_await clock->sleep_for(
+      std::max(kServePollPeriod, kPollPauseFactor * (clock->now() - started)));
 }
 
 }  // namespace
@@ -53,13 +60,15 @@ Result<> ServeGuide::start(MachineDoors& doors) {
   doors_ = &doors;
   search_problems_.insert(setup_.refusals.begin(), setup_.refusals.end());
   if (options_.watch)
-    checker_ = std::make_unique<AdapterChecker>(doors.env, setup_.plan.machine->cache_dir, setup_.expected);
+    checker_ = std::make_unique<AdapterChecker>(doors.env, setup_.plan.machine->cache_dir,
+                                                setup_.expected);
   return {};
 }
 
 Async<> ServeGuide::when_ready(OneMachine& machine, Say say) {
   say_ = say;
-  for (json::object& model : setup_.models) CO_CHECK(co_await apply_model(&machine.client(), std::move(model)));
+  for (json::object& model : setup_.models)
+    CO_CHECK(co_await apply_model(&machine.client(), std::move(model)));
   setup_.models.clear();
   CO_CHECK(co_await await_models(machine));
   CO_CHECK(co_await await_address());
@@ -68,10 +77,12 @@ Async<> ServeGuide::when_ready(OneMachine& machine, Say say) {
   const std::size_t named = std::min(served_.size(), kNamedModelsMax);
   if (!served_.empty()) {
     suggested_ = served_.front();
-    say(ui::terminal_line(fmt::format("  adapters:   {}{}", fmt::join(std::span(served_).first(named), ", "),
+    say(ui::terminal_line(fmt::format(
+        "  adapters:   {}{}", fmt::join(std::span(served_).first(named), ", "),
         named == served_.size() ? "" : fmt::format(", and {} more", served_.size() - named))));
   }
-  for (const std::string& refusal : std::span(setup_.refusals).first(std::min(setup_.refusals.size(), kNamedModelsMax)))
+  for (const std::string& refusal :
+       std::span(setup_.refusals).first(std::min(setup_.refusals.size(), kNamedModelsMax)))
     say("  NOT SERVED: " + ui::terminal_line(refusal));
   if (options_.watch) say("  New and changed checkpoints are served as they are saved.");
   say("");
@@ -84,27 +95,25 @@ Async<> ServeGuide::await_models(OneMachine& machine) {
   const SteadyTime limit = clock.now() + options_.up.ready_timeout;
   for (;;) {
     const SteadyTime started = clock.now();
-    CO_TRY(const std::vector<DynamoModel> models, co_await machine.client().list<DynamoModel>(query));
+    CO_TRY(const std::vector<DynamoModel> models,
+           co_await machine.client().list<DynamoModel>(query));
     if (!std::ranges::all_of(models, has_outcome) && started < limit) {
       co_await pause_after(&clock, started);
       continue;
     }
     for (const DynamoModel& model : models) {
-      const kinds::Assessment found = kinds::assess(model);
-      if (found.is_ready()) {
+      if (kinds::assess(model).is_ready()) {
         served_.emplace_back(model.spec.model_name);
-        continue;
+      } else {
+        setup_.refusals.push_back(failure_text(model));
       }
-      setup_.refusals.push_back(fmt::format("{}: {}: {} (`dynamod kubectl why {}` has the fix)",
-                                            model.spec.model_name, found.reason,
-                                            report_line(found.message), model.metadata.name));
     }
     co_return Result<>();
   }
 }
 
 // The gateway takes the address after it has started, and learns of models a moment after this
-// process. With API keys, any answer will do.
+// process. With API keys, its refusal will do.
 Async<> ServeGuide::await_address() {
   Clock& clock = *doors_->clock;
   const auto transport = http::make_curl_transport(doors_->executor, clock, direct_options());
@@ -112,12 +121,16 @@ Async<> ServeGuide::await_address() {
   for (const SteadyTime limit = clock.now() + kAddressLimit;;) {
     const auto answer = co_await gateway.get(engine::kModelsPath, kAddressLimit);
     const auto listed = engine::read_models(answer ? answer->body : "");
-    const bool lists_all = listed && listed->adapters.size() + listed->base_names.size() > served_.size();
-    if (answer && (answer->status == 401 || lists_all || clock.now() >= limit)) co_return Result<>();
+    const bool lists_all =
+        listed && listed->adapters.size() + listed->base_names.size() > served_.size();
+    const bool wants_key = answer && answer->status == 401 && !options_.api_keys_file.empty();
+    if (wants_key || lists_all || (listed && clock.now() >= limit)) co_return Result<>();
     if (clock.now() >= limit) {
-      co_return fail(Error::Kind::kUnavailable,
-                     fmt::format("the gateway does not answer at {}: {}. See `kubectl logs` of its pod",
-                                 origin().origin(), answer.error().message));
+      co_return fail(
+          Error::Kind::kUnavailable,
+          fmt::format("the gateway does not answer at {}: {}", origin().origin(),
+                      answer ? "another program has taken the port. Choose another --port"
+                             : answer.error().message + ". See `kubectl logs` of its pod"));
     }
     co_await clock.sleep_for(kServePollPeriod);
   }
@@ -127,10 +140,14 @@ Async<> ServeGuide::keep_running(OneMachine& machine, Say say) {
   say_ = std::move(say);
   while (options_.watch) {
     const SteadyTime started = doors_->clock->now();
-    auto job = [arguments = setup_.arguments] { return serve::find_adapters(arguments, serve::SearchMode::kWatch); };
+    auto job = [arguments = setup_.arguments] {
+      return serve::find_adapters(arguments, serve::SearchMode::kWatch);
+    };
     serve::AdapterSearch search = co_await offload(*doors_->offload, std::move(job));
-    const Duration pause = std::max(kServePollPeriod, kPollPauseFactor * (doors_->clock->now() - started));
+    const Duration pause =
+        std::max(kServePollPeriod, kPollPauseFactor * (doors_->clock->now() - started));
     co_await follow_directories(machine, std::move(search));
+    co_await report_loads(machine);
     co_await doors_->clock->sleep_for(pause);
   }
   co_return Result<>();
@@ -141,16 +158,39 @@ Task<> ServeGuide::follow_directories(OneMachine& machine, serve::AdapterSearch 
     if (!search_problems_.contains(problem)) report("NOT SERVED: " + problem);
   }
   search_problems_ = {search.problems.begin(), search.problems.end()};
-  const serve::AdapterTracker::Changes changes = setup_.tracker.update(search, doors_->clock->now());
+  const serve::AdapterTracker::Changes changes =
+      setup_.tracker.update(search, doors_->clock->now());
   for (const std::string& name : changes.gone) {
     const kube::ObjectKey key{std::string(kDefaultNamespace), setup_.manifests->forget(name)};
     if (key.name.empty()) continue;
     const Result<> removed = co_await machine.client().remove<DynamoModel>(key);
-    report(name + (removed ? ": its files are gone, so it is no longer served" : ": " + removed.error().message));
+    report(name + (removed ? ": its files are gone, so it is no longer served"
+                           : ": " + removed.error().message));
   }
   for (const serve::FoundAdapter& adapter : changes.settled) {
     const Result<> updated = co_await update_model(machine, adapter);
-    if (!updated) report("NOT SERVED: " + refusal_text(adapter, updated.error()));
+    if (updated) continue;
+    // A full disk, for example, is tried again. Its message is printed once.
+    const bool is_final = updated.error().kind == Error::Kind::kInvalid;
+    if (is_final) setup_.tracker.done(adapter);
+    if (!is_final) setup_.tracker.postpone(adapter, doors_->clock->now());
+    if (is_final || retried_.insert(adapter.name).second)
+      report("NOT SERVED: " + refusal_text(adapter, updated.error()));
+  }
+}
+
+Task<> ServeGuide::report_loads(OneMachine& machine) {
+  for (const std::string& object : std::exchange(loading_, {})) {
+    kube::ObjectKey key{std::string(kDefaultNamespace), object};
+    const Result<DynamoModel> model = co_await machine.client().get<DynamoModel>(std::move(key));
+    if (!model && model.error().kind == Error::Kind::kNotFound) continue;
+    if (!model || !has_outcome(*model)) {
+      loading_.insert(object);
+    } else if (kinds::assess(*model).is_ready()) {
+      report(model->spec.model_name + ": served");
+    } else {
+      report("NOT SERVED: " + failure_text(*model));
+    }
   }
 }
 
@@ -159,16 +199,21 @@ Async<> ServeGuide::update_model(OneMachine& machine, serve::FoundAdapter adapte
   auto is_open = [path = adapter.path] { return serve::is_being_written(path); };
   const bool has_writer = co_await offload(*doors_->offload, std::move(is_open));
   if (has_writer) co_return Result<>();
-  const Result<CheckedAdapter> checked = co_await checker_->check(adapter.uri, CheckDepth::kWeights);
+  const Result<CheckedAdapter> checked =
+      co_await checker_->check(adapter.uri, CheckDepth::kWeights);
   auto stamp = [path = adapter.path] { return serve::adapter_stamp(path); };
   const std::string stamp_now = co_await offload(*doors_->offload, std::move(stamp));
   if (stamp_now != adapter.stamp) co_return Result<>();
-  setup_.tracker.done(adapter);
   if (!checked) co_return std::unexpected(checked.error());
   CO_TRY(json::object model, setup_.manifests->manifest(adapter, checked->digest));
+  std::string object(text_at(model, "metadata.name"));
   CO_CHECK(co_await apply_model(&machine.client(), std::move(model)));
+  setup_.tracker.done(adapter);
+  retried_.erase(adapter.name);
+  loading_.insert(std::move(object));
   constexpr std::size_t kDigestShown = 19;  // "sha256:" and 12 digits
-  report(fmt::format("{}: loading new weights, {}", adapter.name, checked->digest.substr(0, kDigestShown)));
+  report(fmt::format("{}: loading new weights, {}", adapter.name,
+                     checked->digest.substr(0, kDigestShown)));
   co_return Result<>();
 }
 
@@ -197,7 +242,9 @@ Task<> ServeGuide::stop() {
   if (doors_ == nullptr || plan.engine_url.empty()) co_return;
   RunningEngine engine(*doors_, doors_->env, parse_engine_url(plan.engine_url).value());
   const Result<> unloaded = co_await engine.unload_from(plan.engine, plan.machine->cache_dir);
-  if (!unloaded) doors_->log.warning("The engine may still hold adapters", {{"error", unloaded.error().message}});
+  if (!unloaded)
+    doors_->log.warning("The engine may still hold adapters",
+                        {{"error", unloaded.error().message}});
 }
 
 }  // namespace dynamod::cli

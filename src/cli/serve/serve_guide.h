@@ -29,6 +29,7 @@ class ServeGuide final : public UpGuide {
   Async<> await_address();
   Task<> follow_directories(OneMachine& machine, serve::AdapterSearch search);
   Async<> update_model(OneMachine& machine, serve::FoundAdapter adapter);
+  Task<> report_loads(OneMachine& machine);
   void report(const std::string& line);
   [[nodiscard]] Url origin() const;
 
@@ -38,6 +39,8 @@ class ServeGuide final : public UpGuide {
   Say say_;
   std::unique_ptr<AdapterChecker> checker_;
   std::set<std::string> search_problems_;  // those of the last search, which were reported
+  std::set<std::string> retried_;          // adapters whose passing error was reported
+  std::set<std::string> loading_;          // objects whose update has no outcome yet
   std::vector<std::string> served_;
   std::string suggested_;
 };

@@ -110,18 +110,21 @@ Async<> ServePreparation::find_running_engine(ServeSetup* setup) {
   const bool names_base = std::ranges::count(facts.base_names, options_.base) > 0;
   plan.base_name = names_base ? options_.base : facts.base_names.front();
   if (!names_base && !options_.base.empty()) {
-    const serve::AdapterArgument first = serve::parse_adapter_argument(options_.base, env_.get("HOME"));
+    const serve::AdapterArgument first =
+        serve::parse_adapter_argument(options_.base, env_.get("HOME"));
     const bool is_adapter = first.path.empty() || options_.base.starts_with('.') ||
                             !first.name.empty() || doors_.files->exists(first.path);
     if (!is_adapter) {
-      co_return fail(Error::Kind::kInvalid,
-                     fmt::format("{} is no path, and the engine serves {}: leave the base model out",
-                                 options_.base, plan.base_name));
+      co_return fail(
+          Error::Kind::kInvalid,
+          fmt::format("{} is no path, and the engine serves {}: leave the base model out",
+                      options_.base, plan.base_name));
     }
     setup->arguments.insert(setup->arguments.begin(), first);
   }
   say(fmt::format("Using {} {} at {}, which serves {}.", engines::traits_of(plan.engine).name,
                   facts.version, plan.engine_url, plan.base_name));
+  if (options_.dry_run) co_return Result<>();
   // After a crash it may still hold adapters whose files this start has removed.
   co_return co_await engine.unload_from(plan.engine, cache_dir_);
 }
@@ -134,27 +137,32 @@ Async<> ServePreparation::check_adapters(ServeSetup* setup) {
   (void)setup->tracker.update(search, doors_.clock->now());
   setup->refusals = search.problems;
   if (!search.adapters.empty())
-    say(fmt::format("Checking {} adapter{}:", search.adapters.size(), search.adapters.size() == 1 ? "" : "s"));
+    say(fmt::format("Checking {} adapter{}:", search.adapters.size(),
+                    search.adapters.size() == 1 ? "" : "s"));
   for (const serve::FoundAdapter& adapter : search.adapters) {
     if (!adapter.path.empty() && serve::is_being_written(adapter.path)) {
-      if (!options_.watch) setup->refusals.push_back(adapter.name + ": it is still being written; --watch waits for it");
+      if (!options_.watch)
+        setup->refusals.push_back(adapter.name +
+                                  ": it is still being written; --watch waits for it");
       continue;
     }
-    setup->tracker.done(adapter);
-    const bool reads_weights = manifests.is_kept(adapter.name) && !options_.dry_run;
-    const Result<CheckedAdapter> checked =
-        co_await checker_->check(adapter.uri, reads_weights ? CheckDepth::kWeights : CheckDepth::kHeader);
-    const bool pins = checked && options_.watch && !adapter.path.empty();
+    const bool is_watched = options_.watch && !adapter.path.empty();
+    const bool reads_weights = is_watched || (manifests.is_kept(adapter.name) && !options_.dry_run);
+    const Result<CheckedAdapter> checked = co_await checker_->check(
+        adapter.uri, reads_weights ? CheckDepth::kWeights : CheckDepth::kHeader);
+    if (checked || checked.error().kind == Error::Kind::kInvalid) setup->tracker.done(adapter);
     Result<json::object> model =
-        checked ? manifests.manifest(adapter, pins ? checked->digest : "") : std::unexpected(checked.error());
+        checked ? manifests.manifest(adapter, is_watched ? checked->digest : "")
+                : std::unexpected(checked.error());
     if (!model) {
       setup->refusals.push_back(refusal_text(adapter, model.error()));
       continue;
     }
     setup->models.push_back(*std::move(model));
-    if (setup->plan.engine_url.empty()) setup->plan.rank_limit = std::max(setup->plan.rank_limit, checked->rank);
+    if (setup->plan.engine_url.empty())
+      setup->plan.rank_limit = std::max(setup->plan.rank_limit, checked->rank);
     if (setup->models.size() > kListedAdaptersMax) continue;
-    say(fmt::format("  ok       {}{}", adapter.name, checked->rank == 0 ? "" : fmt::format(", rank {}", checked->rank)));
+    say(fmt::format("  ok       {}, rank {}", adapter.name, checked->rank));
     for (const std::string& note : checked->notes) say("           note: " + report_line(note));
   }
   if (setup->models.size() > kListedAdaptersMax)
@@ -184,20 +192,22 @@ Async<> ServePreparation::equip(ServeSetup* setup, UpOptions* up) {
     if (plan.base_path.empty() && !plan.engine_flags.chooses_the_download)
       CO_CHECK(co_await hub_.download(&tools_, plan.base_name));
   }
-  up->images = serve_images(local::runtime_images(tools_.store(), env_, hardware), env_, up->data_dir);
+  up->images =
+      serve_images(local::runtime_images(tools_.store(), env_, hardware), env_, up->data_dir);
   co_return Result<>();
 }
 
 // How many the node offers: 0 unless several workers share them.
-Result<int> ServePreparation::count_gpus(const serve::ServePlan& plan, const local::RuntimeSpec& runtime) {
+Result<int> ServePreparation::count_gpus(const serve::ServePlan& plan,
+                                         const local::RuntimeSpec& runtime) {
   if (runtime.device == local::Device::kCpu || plan.workers == 1) return 0;
   const std::string visible = env_.get("CUDA_VISIBLE_DEVICES");
   const int gpus = visible.empty() ? find_hardware(tools_.folders()).gpus
                                    : static_cast<int>(std::ranges::count(visible, ',')) + 1;
   if (plan.workers * plan.engine_flags.gpus <= gpus) return gpus;
   return fail(Error::Kind::kUnavailable,
-              fmt::format("{} workers need {} GPUs, and {} are visible: lower --workers", plan.workers,
-                          plan.workers * plan.engine_flags.gpus, gpus));
+              fmt::format("{} workers need {} GPUs, and {} are visible: lower --workers",
+                          plan.workers, plan.workers * plan.engine_flags.gpus, gpus));
 }
 
 Async<> ServePreparation::stop() {

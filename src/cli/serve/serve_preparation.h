@@ -1,4 +1,5 @@
-// The part of `dynamod serve` before anything runs. All checks come before the first large download.
+// The part of `dynamod serve` before anything runs. All checks come before the first large
+// download.
 #pragma once
 
 #include <memory>
@@ -19,8 +20,8 @@ struct ServeSetup {
   std::vector<serve::AdapterArgument> arguments = {};
   adapter::Expected expected = {};
   std::optional<serve::ModelManifests> manifests = {};
-  std::vector<json::object> models = {};  // of the adapters that passed
-  serve::AdapterTracker tracker = {};     // knows which files were checked
+  std::vector<json::object> models = {};   // of the adapters that passed
+  serve::AdapterTracker tracker = {};      // knows which files were checked
   std::vector<std::string> refusals = {};  // one line for each adapter that did not
 };
 

@@ -19,7 +19,8 @@ std::string curl_example(std::string_view origin, std::string_view model, std::s
                                        encode_json(json::string(model)), kMessages);
   return fmt::format("curl {} -H 'Content-Type: application/json' {}-d {}",
                      ui::shell_quote(std::string(origin) + "/v1/chat/completions"),
-                     key.empty() ? "" : fmt::format("-H \"Authorization: Bearer {}\" ", key), ui::shell_quote(body));
+                     key.empty() ? "" : fmt::format("-H \"Authorization: Bearer {}\" ", key),
+                     ui::shell_quote(body));
 }
 
 std::string client_examples(std::string_view origin, std::string_view model) {

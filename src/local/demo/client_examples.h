@@ -7,7 +7,8 @@
 namespace dynamod::local {
 
 // One shell command. `key` is "" or a shell variable such as "$API_KEY".
-[[nodiscard]] std::string curl_example(std::string_view origin, std::string_view model, std::string_view key);
+[[nodiscard]] std::string curl_example(std::string_view origin, std::string_view model,
+                                       std::string_view key);
 
 // Indented shell commands. `origin` is such as "http://127.0.0.1:8000"; `model` needs no quoting.
 [[nodiscard]] std::string client_examples(std::string_view origin, std::string_view model);

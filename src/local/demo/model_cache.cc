@@ -72,14 +72,19 @@ Async<> check_hub(http::Transport& transport, const Env& env, std::string model)
 }
 
 ModelFiles demo_model_files(std::string model, std::string cache) {
-  return {std::move(model), std::move(cache), {kModelFiles.begin(), kModelFiles.end()}, kDemoModelBytes};
+  return {std::move(model),
+          std::move(cache),
+          {kModelFiles.begin(), kModelFiles.end()},
+          kDemoModelBytes};
 }
 
 Async<> download_model(ToolRunner& tools, std::string runtime, ModelFiles files) {
-  std::vector<std::string> arguments{runtime + "/bin/python", "-c", kDownloadScript, files.model, files.cache};
+  std::vector<std::string> arguments{runtime + "/bin/python", "-c", kDownloadScript, files.model,
+                                     files.cache};
   arguments.insert(arguments.end(), files.names.begin(), files.names.end());
-  return tools.download(std::move(arguments),
-                        {"model " + files.model, model_repository(files.cache, files.model), files.size_bytes});
+  return tools.download(
+      std::move(arguments),
+      {"model " + files.model, model_repository(files.cache, files.model), files.size_bytes});
 }
 
 }  // namespace dynamod::local

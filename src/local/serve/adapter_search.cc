@@ -46,10 +46,11 @@ std::vector<std::string> watched_files(const std::string& path) {
 // The kernel refuses a read lease while a writer has the file open.
 bool has_writer(const std::string& file) {
   const UniqueFd fd(::open(file.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK));
-  struct statfs disk {};
+  struct statfs disk{};
   if (!fd.valid() || ::fstatfs(fd.get(), &disk) != 0) return false;
   constexpr std::array<std::uint32_t, 3> kRefuseAllLeases{NFS_SUPER_MAGIC, 0xFF534D42, 0xFE534D42};
-  if (std::ranges::count(kRefuseAllLeases, static_cast<std::uint32_t>(disk.f_type)) > 0) return false;
+  if (std::ranges::count(kRefuseAllLeases, static_cast<std::uint32_t>(disk.f_type)) > 0)
+    return false;
   // A writer that comes before the file is closed causes a signal, and SIGIO would end the process.
   if (::fcntl(fd.get(), F_SETSIG, SIGURG) != 0) return false;
   if (::fcntl(fd.get(), F_SETLEASE, F_RDLCK) != 0) return errno == EAGAIN;
@@ -62,7 +63,8 @@ class Searcher {
   explicit Searcher(SearchMode mode) : mode_(mode) {}
 
   void search(const AdapterArgument& argument) {
-    const std::string name = argument.name.empty() ? default_adapter_name(argument.uri) : argument.name;
+    const std::string name =
+        argument.name.empty() ? default_adapter_name(argument.uri) : argument.name;
     if (argument.path.empty()) return add({name, argument.uri});
     const std::size_t before = candidates_;
     std::error_code error;
@@ -71,15 +73,16 @@ class Searcher {
     const bool may_fill = mode_ == SearchMode::kWatch && !fs::is_regular_file(argument.path, error);
     if (candidates_ > before || may_fill) return;
     if (exists_at(argument.path)) return add_local(name, argument.path);
-    found_.problems.push_back(fmt::format(
-        "{}: {} does not exist. Correct the path, or write hf://ORG/NAME for the hub.", name,
-        argument.path));
+    found_.problems.push_back(
+        fmt::format("{}: {} does not exist. Correct the path, or write hf://ORG/NAME for the hub.",
+                    name, argument.path));
   }
 
   AdapterSearch result() && { return std::move(found_); }
 
  private:
-  void visit(const std::string& path, const std::string& name, const std::string& prefix, int depth) {
+  void visit(const std::string& path, const std::string& name, const std::string& prefix,
+             int depth) {
     const bool is_adapter = exists_at(fmt::format("{}/{}", path, adapter::kAdapterConfigFile));
     if (is_adapter) add_local(name, path);
     if ((is_adapter && mode_ == SearchMode::kOnce) || depth == kSearchDepth) return;
@@ -90,7 +93,8 @@ class Searcher {
   std::vector<std::string> subdirectories(const std::string& path) {
     std::vector<std::string> names;
     std::error_code error;
-    for (fs::directory_iterator entry(path, error), end; !error && entry != end; entry.increment(error)) {
+    for (fs::directory_iterator entry(path, error), end; !error && entry != end;
+         entry.increment(error)) {
       if (++entries_ > kSearchEntriesMax) {
         stop(fmt::format("{}: the search ends after {} entries. Name a smaller directory.", path,
                          kSearchEntriesMax));
@@ -99,7 +103,8 @@ class Searcher {
       std::string name = entry->path().filename();
       std::error_code ignored;
       // Transformers' Trainer renames tmp-checkpoint-N when it is complete.
-      if (!name.starts_with('.') && !name.starts_with("tmp-checkpoint-") && entry->is_directory(ignored))
+      if (!name.starts_with('.') && !name.starts_with("tmp-checkpoint-") &&
+          entry->is_directory(ignored))
         names.push_back(std::move(name));
     }
     if (error && error != std::errc::no_such_file_or_directory)
@@ -119,9 +124,9 @@ class Searcher {
     const auto [owner, is_new] = uris_.try_emplace(adapter.name, adapter.uri);
     if (is_new) return found_.adapters.push_back(std::move(adapter));
     if (owner->second == adapter.uri) return;
-    found_.problems.push_back(fmt::format(
-        "{}: {} has the same name as {}. Write NAME= before one of the arguments.", adapter.name,
-        lora::redact_uri(adapter.uri), lora::redact_uri(owner->second)));
+    found_.problems.push_back(
+        fmt::format("{}: {} has the same name as {}. Write NAME= before one of the arguments.",
+                    adapter.name, lora::redact_uri(adapter.uri), lora::redact_uri(owner->second)));
   }
 
   void stop(std::string problem) {
@@ -150,7 +155,8 @@ AdapterArgument parse_adapter_argument(const std::string& text, const std::strin
   std::error_code error;
   // A link keeps its name, and is followed at each read: `latest` may point elsewhere later.
   const fs::path absolute = fs::absolute(path, error);
-  argument.path = path.contains("..") ? fs::weakly_canonical(absolute, error) : absolute.lexically_normal();
+  argument.path =
+      path.contains("..") ? fs::weakly_canonical(absolute, error) : absolute.lexically_normal();
   while (argument.path.size() > 1 && argument.path.ends_with('/')) argument.path.pop_back();
   argument.uri = std::string(kFileScheme) + argument.path;
   return argument;
@@ -179,7 +185,7 @@ AdapterSearch find_adapters(const std::vector<AdapterArgument>& arguments, Searc
 std::string adapter_stamp(const std::string& path) {
   std::string stamp;
   for (const std::string& file : watched_files(path)) {
-    struct stat status {};
+    struct stat status{};
     if (::stat(file.c_str(), &status) != 0) status = {};
     stamp += fmt::format("{}:{}:{}.{} ", status.st_ino, status.st_size, status.st_ctim.tv_sec,
                          status.st_ctim.tv_nsec);

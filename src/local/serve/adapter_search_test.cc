@@ -25,9 +25,10 @@ TEST(AdapterArgument, HasANameOnlyBeforeThePathOrScheme) {
 }
 
 TEST(AdapterName, IsTheLastPartWithoutVersionsAndSecrets) {
-  for (const char* uri : {"hf://o/support", "hf://o/support@refs/pr/1", "s3://b/support/",
-                          "oci://h:5000/o/support:v1", "oci://h/support@sha256:00",
-                          "https://h/support.tar.gz?sig=a/b", "https://user:key@support", "file:///x/support"})
+  for (const char* uri :
+       {"hf://o/support", "hf://o/support@refs/pr/1", "s3://b/support/",
+        "oci://h:5000/o/support:v1", "oci://h/support@sha256:00",
+        "https://h/support.tar.gz?sig=a/b", "https://user:key@support", "file:///x/support"})
     EXPECT_EQ(default_adapter_name(uri), "support") << uri;
 }
 

@@ -27,4 +27,8 @@ void AdapterTracker::done(const FoundAdapter& adapter) {
   entries_[adapter.name].done = adapter;
 }
 
+void AdapterTracker::postpone(const FoundAdapter& adapter, SteadyTime now) {
+  entries_[adapter.name].changed_at = now + kPostponeTime - kSettleTime;
+}
+
 }  // namespace dynamod::serve

@@ -15,6 +15,7 @@ namespace dynamod::serve {
 inline constexpr Duration kSettleTime = std::chrono::seconds(1);
 // Some tools delete a directory before they write it again.
 inline constexpr Duration kGoneTime = std::chrono::seconds(10);
+inline constexpr Duration kPostponeTime = std::chrono::seconds(15);
 
 class AdapterTracker {
  public:
@@ -27,6 +28,8 @@ class AdapterTracker {
 
   // These files were served or refused.
   void done(const FoundAdapter& adapter);
+  // They are returned again after kPostponeTime, or when they have changed.
+  void postpone(const FoundAdapter& adapter, SteadyTime now);
 
  private:
   struct Entry {

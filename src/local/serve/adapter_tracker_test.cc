@@ -23,6 +23,14 @@ TEST(AdapterTracker, WaitsUntilTheFilesStandStill) {
   EXPECT_THAT(tracker.update({{kSecond}}, kStart + 4 * kSettleTime).settled, IsEmpty());
 }
 
+TEST(AdapterTracker, ReturnsAPostponedAdapterLater) {
+  AdapterTracker tracker;
+  (void)tracker.update({{kFirst}}, kStart);
+  tracker.postpone(kFirst, kStart);
+  EXPECT_THAT(tracker.update({{kFirst}}, kStart + kPostponeTime / 2).settled, IsEmpty());
+  EXPECT_THAT(tracker.update({{kFirst}}, kStart + kPostponeTime).settled, ElementsAre(kFirst));
+}
+
 TEST(AdapterTracker, ReportsOnlyALastingAbsenceInACompleteSearch) {
   AdapterTracker tracker;
   (void)tracker.update({{kFirst}}, kStart);

@@ -50,8 +50,13 @@ Result<EngineFlags> read_engine_flags(std::vector<std::string> words) {
     return fail(Error::Kind::kInvalid,
                 fmt::format("{} cannot be passed to the engine: {}", flag.name, flag.advice));
   }
-  if (const auto* lora = options.find(Option::kEnableLora); lora != nullptr && lora->word.is("false"))
-    return fail(Error::Kind::kInvalid, "--no-enable-lora: the engine must load adapters; remove it");
+  if (const auto* lora = options.find(Option::kEnableLora);
+      lora != nullptr && lora->word.is("false"))
+    return fail(Error::Kind::kInvalid,
+                "--no-enable-lora: the engine must load adapters; remove it");
+  const bool names_format = std::ranges::any_of(words, [](const std::string& word) {
+    return word.starts_with("--load-format") || word.starts_with("--load_format");
+  });
   return EngineFlags{
       .words = std::move(words),
       .rank_limit = static_cast<unsigned>(count_of(options, Option::kMaxLoraRank, 0)),
@@ -61,7 +66,7 @@ Result<EngineFlags> read_engine_flags(std::vector<std::string> words) {
               count_of(options, Option::kDataParallelSize, 1),
       .names_the_model = options.has(Option::kServedName),
       .chooses_the_download = options.has(Option::kDownloadDir) || options.has(Option::kRevision) ||
-                              options.has(Option::kConfig)};
+                              options.has(Option::kConfig) || names_format};
 }
 
 unsigned rank_limit_for(unsigned rank) {

@@ -17,10 +17,6 @@ namespace dynamod::serve {
 
 namespace {
 
-// Pods share the machine's ports, and 8000 and 8080 are often taken on all addresses.
-constexpr int kGatewayPodPort = 28000;
-constexpr int kEnginePodPort = 28001;
-constexpr int kGatewayMetricsPort = 28080;
 constexpr unsigned kUsualHostSlots = 32;  // as injection gives them
 constexpr std::size_t kGraphNameMax = 30;
 constexpr std::size_t kDerivedNameMax = 200;
@@ -53,13 +49,12 @@ unsigned host_slots(const ServePlan& plan) {
 
 // The mock engine is part of the agent, and a running engine needs nothing else.
 json::object agent_pod_spec(const ServePlan& plan) {
-  std::vector<std::string> words{
-      "agent",
-      fmt::format("--engine={}", engines::traits_of(plan.engine).name),
-      "--base-model=" + plan.base_name,
-      "--cache-dir=" + plan.machine->cache_dir,
-      fmt::format("--max-lora-rank={}", plan.rank_limit),
-      fmt::format("--host-slots={}", host_slots(plan))};
+  std::vector<std::string> words{"agent",
+                                 fmt::format("--engine={}", engines::traits_of(plan.engine).name),
+                                 "--base-model=" + plan.base_name,
+                                 "--cache-dir=" + plan.machine->cache_dir,
+                                 fmt::format("--max-lora-rank={}", plan.rank_limit),
+                                 fmt::format("--host-slots={}", host_slots(plan))};
   if (!plan.engine_url.empty()) words.push_back("--engine-url=" + plan.engine_url);
   if (!plan.base_path.empty()) words.push_back("--base-dir=" + plan.base_path);
   const json::object agent{{"name", "main"}, {"image", "dynamod"}, {"args", container_args(words)}};
@@ -87,8 +82,11 @@ json::object vllm_pod_spec(const ServePlan& plan) {
     engine["workingDir"] = plan.machine->working_dir;
     engine["volumeMounts"] =
         json::array{json::object{{"name", "dynamod-adapters"}, {"mountPath", cache}}};
-    spec["volumes"] = json::array{
-        json::object{{"name", "dynamod-adapters"}, {"hostPath", json::object{{"path", cache}}}}};
+    // With this type, injection leaves the owner and mode of the user's cache as they are.
+    const json::object host_path{{"path", cache}, {"type", "Directory"}};
+    spec["volumes"] =
+        json::array{json::object{{"name", "dynamod-adapters"}, {"hostPath", host_path}}};
+    spec["securityContext"] = json::object{{"runAsUser", plan.machine->user}};
   }
   spec["containers"] = json::array{std::move(engine)};
   return spec;
@@ -137,12 +135,14 @@ bool ModelManifests::is_kept(const std::string& name) const {
   return objects_.contains(name) ? kept_.contains(name) : kept_.size() < kept_max_;
 }
 
-Result<json::object> ModelManifests::manifest(const FoundAdapter& adapter, const std::string& digest) {
+Result<json::object> ModelManifests::manifest(const FoundAdapter& adapter,
+                                              const std::string& digest) {
   const auto known = objects_.find(adapter.name);
   std::string object = known == objects_.end() ? ui::object_name_for(adapter.name) : known->second;
   if (known == objects_.end() && (object.empty() || taken_.contains(object))) {
-    object = ui::object_name_for(fmt::format("adapter {} {}", adapter.name.substr(0, kDerivedNameMax),
-                                             to_hex(sha256(adapter.name)).substr(0, 12)));
+    object =
+        ui::object_name_for(fmt::format("adapter {} {}", adapter.name.substr(0, kDerivedNameMax),
+                                        to_hex(sha256(adapter.name)).substr(0, 12)));
   }
   const bool keeps = is_kept(adapter.name);
   json::object manifest = ui::model_manifest({.name = object,
@@ -171,11 +171,11 @@ std::string ModelManifests::forget(const std::string& name) {
 }
 
 std::map<std::string, std::string> inherited_variables(const Env& env) {
-  const std::set<std::string_view> passed{"DYNAMOD_CACHE_SIZE", "DYNAMOD_PLAIN_HTTP_REGISTRIES",
+  const std::set<std::string_view> passed{"DYNAMOD_CACHE_SIZE",  "DYNAMOD_PLAIN_HTTP_REGISTRIES",
                                           "DYNAMOD_STALL_LIMIT", "DYNAMOD_STALL_RESTART_LIMIT",
                                           "DYNAMOD_CORS_ORIGIN", "DYNAMOD_ACCESS_LOG"};
-  const std::set<std::string_view> dropped{"PATH",       "VIRTUAL_ENV", "PYTHONHOME",   "PYTHONPATH",
-                                           "KUBECONFIG", "PWD",         "POD_NAMESPACE"};
+  const std::set<std::string_view> dropped{
+      "PATH", "VIRTUAL_ENV", "PYTHONHOME", "PYTHONPATH", "KUBECONFIG", "PWD", "POD_NAMESPACE"};
   std::map<std::string, std::string> variables = env.all();
   std::erase_if(variables, [&](const auto& variable) {
     const std::string& name = variable.first;

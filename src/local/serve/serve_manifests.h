@@ -1,6 +1,7 @@
 // The objects that `dynamod serve` creates, on this machine or for a cluster. Pure.
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -15,6 +16,13 @@
 
 namespace dynamod::serve {
 
+// Pods share the machine's ports, and 8000 and 8080 are often taken on all addresses.
+inline constexpr std::uint16_t kGatewayPodPort = 28000;
+inline constexpr std::uint16_t kEnginePodPort = 28001;
+inline constexpr std::uint16_t kGatewayMetricsPort = 28080;
+inline constexpr std::array<std::uint16_t, 4> kPodPorts{engines::kSystemPort, kGatewayPodPort,
+                                                        kEnginePodPort, kGatewayMetricsPort};
+
 // That of the runtime vllm, and the tag of the image.
 inline constexpr std::string_view kVllmVersion = "0.31.0";
 
@@ -24,6 +32,7 @@ struct MachinePlan {
   std::string cache_dir = {};
   std::string working_dir = {};  // for relative paths in the engine's flags
   bool requests_gpus = false;
+  std::int64_t user = 0;  // the ID that all pods run as
 };
 
 struct ServePlan {
@@ -55,7 +64,8 @@ class ModelManifests {
   [[nodiscard]] bool is_kept(const std::string& name) const;
 
   // `digest` pins the content unless it is "". Error kInvalid if the API would refuse the model.
-  [[nodiscard]] Result<json::object> manifest(const FoundAdapter& adapter, const std::string& digest);
+  [[nodiscard]] Result<json::object> manifest(const FoundAdapter& adapter,
+                                              const std::string& digest);
 
   // Returns the object's name; "" if there was no manifest.
   std::string forget(const std::string& name);

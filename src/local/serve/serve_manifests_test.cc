@@ -71,14 +71,19 @@ TEST(ServeModels, KeepTheirObjectAndPlacement) {
   EXPECT_EQ(text_at(of("a_b"), "spec.placement.policy"), "");
   EXPECT_EQ(models.forget("a_b"), "a-b");
   EXPECT_EQ(of("a-b"), second);
-  EXPECT_EQ(text_at(of("模型"), "spec.placement.policy"), "");
+  EXPECT_EQ(text_at(of("模型-"), "spec.placement.policy"), "");
+  EXPECT_FALSE(models.manifest({.name = "模型", .uri = "s3://b/x"}, ""));
   EXPECT_FALSE(models.manifest({.name = "base", .uri = "s3://b/x"}, ""));
 }
 
 TEST(InheritedVariables, HaveCredentialsButNoFlagsOfOurs) {
-  const Env env({{"HF_TOKEN", "t"}, {"DYNAMOD_PORT", "1"}, {"PATH", "/p"}, {"DYNAMOD_CACHE_SIZE", "1G"},
+  const Env env({{"HF_TOKEN", "t"},
+                 {"DYNAMOD_PORT", "1"},
+                 {"PATH", "/p"},
+                 {"DYNAMOD_CACHE_SIZE", "1G"},
                  {"KUBERNETES_SERVICE_HOST", "h"}});
-  EXPECT_THAT(inherited_variables(env), ElementsAre(Pair("DYNAMOD_CACHE_SIZE", "1G"), Pair("HF_TOKEN", "t")));
+  EXPECT_THAT(inherited_variables(env),
+              ElementsAre(Pair("DYNAMOD_CACHE_SIZE", "1G"), Pair("HF_TOKEN", "t")));
 }
 
 }  // namespace

@@ -96,9 +96,10 @@ Async<> DemoGuide::ask_each_model(OneMachine& machine, Say say) {
 
 Async<> DemoGuide::ask_on_demand(OneMachine& machine, Say say) {
   const std::string model = local::on_demand_name(kFirstAsked);
-  say(fmt::format("{} adapters are declared, and none is loaded: TOTAL and READY count only the copies\n"
-                  "that are always kept. The first request loads one:\n",
-                  local::kOnDemandAdapters));
+  say(fmt::format(
+      "{} adapters are declared, and none is loaded: TOTAL and READY count only the copies\n"
+      "that are always kept. The first request loads one:\n",
+      local::kOnDemandAdapters));
   CO_CHECK(co_await show_answer(machine, model, say));
   say("The next request finds it:\n");
   CO_TRY(const Reply again, co_await show_answer(machine, model, say));

@@ -135,7 +135,8 @@ Async<> DemoPreparation::download(const local::Scenario& scenario) {
   if (needs_runtime) CO_CHECK(co_await tools_.install(runtime));
   if (!needs_model) co_return Result<>();
   const std::string environment = tools_.store().directory(runtime.name);
-  auto downloaded = co_await local::download_model(tools_.runner(), environment, local::demo_model_files(model, cache));
+  auto downloaded = co_await local::download_model(tools_.runner(), environment,
+                                                   local::demo_model_files(model, cache));
   if (downloaded) co_return downloaded;
   co_return std::unexpected(std::move(downloaded).error().within("download " + model));
 }

@@ -17,8 +17,11 @@ class UpGuide {
   [[nodiscard]] virtual Result<> start(MachineDoors& doors) = 0;
   // Once, when everything that was applied is ready.
   [[nodiscard]] virtual Async<> when_ready(OneMachine& machine, Say say) = 0;
+
   // After when_ready() has succeeded, until it is cancelled or has nothing more to do.
-  [[nodiscard]] virtual Async<> keep_running(OneMachine& /*machine*/, Say /*say*/) { co_return Result<>(); }
+  [[nodiscard]] virtual Async<> keep_running(OneMachine& /*machine*/, Say /*say*/) {
+    co_return Result<>();
+  }
 
   // Commands to try in another terminal, one indented line each.
   [[nodiscard]] virtual std::string next_steps() const = 0;

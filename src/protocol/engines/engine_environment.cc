@@ -4,9 +4,24 @@
 #include <algorithm>
 #include <initializer_list>
 
+#include "base/text/url.h"
+
 namespace dynamod::engines {
 
 namespace {
+
+// ",HOST" for each of the agent's own stores that seems to be in the cluster.
+std::string nearby_stores(const EnvironmentMap& environment) {
+  std::string hosts;
+  for (const char* name :
+       {"AWS_ENDPOINT", "AWS_ENDPOINT_URL", "AWS_ENDPOINT_URL_S3", "HF_ENDPOINT"}) {
+    const auto found = environment.find(name);
+    if (found == environment.end()) continue;
+    const Result<Url> url = parse_url(found->second);
+    if (url && (url->scheme == "http" || !url->host.contains('.'))) hosts += "," + url->host;
+  }
+  return hosts;
+}
 
 EnvironmentMap adopted_proxy_variables(const EnvironmentMap& environment) {
   EnvironmentMap adopted;
@@ -20,7 +35,7 @@ EnvironmentMap adopted_proxy_variables(const EnvironmentMap& environment) {
   std::string exceptions = adopted.contains("no_proxy") ? adopted["no_proxy"] : adopted["NO_PROXY"];
   if (exceptions == "*") return {};
   exceptions += exceptions.empty() ? "" : ",";
-  exceptions += "localhost,127.0.0.1,::1,.svc,.cluster.local";
+  exceptions += "localhost,127.0.0.1,::1,.svc,.cluster.local" + nearby_stores(environment);
   if (const auto api = environment.find("KUBERNETES_SERVICE_HOST"); api != environment.end())
     exceptions += "," + api->second;
   adopted["no_proxy"] = exceptions;

@@ -27,6 +27,10 @@ TEST(AdoptedEngineVariables, IncludeTheProxyButNotForTheCluster) {
   EXPECT_THAT(adopted_engine_variables(environment),
               ElementsAre(Pair("HTTPS_PROXY", "http://proxy:3128"), Pair("NO_PROXY", exceptions),
                           Pair("no_proxy", exceptions)));
+  environment["AWS_ENDPOINT_URL"] = "http://minio.store:9000";
+  environment["HF_ENDPOINT"] = "https://hub.example.com";
+  EXPECT_EQ(adopted_engine_variables(environment)["no_proxy"],
+            ".corp,localhost,127.0.0.1,::1,.svc,.cluster.local,minio.store,10.96.0.1");
   environment["no_proxy"] = "*";
   EXPECT_THAT(adopted_engine_variables(environment), IsEmpty());
 }

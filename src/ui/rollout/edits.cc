@@ -80,14 +80,16 @@ void set_secret(kinds::ModelSource& source, const std::optional<std::string>& se
 
 }  // namespace
 
-Result<kinds::DynamoModelSpec> set_model(const kinds::DynamoModel& model, const ModelChange& change) {
+Result<kinds::DynamoModelSpec> set_model(const kinds::DynamoModel& model,
+                                         const ModelChange& change) {
   CHECK_OK(check_is_lora(model));
   kinds::DynamoModelSpec spec = model.spec;
   kinds::ModelSource& source = *spec.source;
   if (change.uri.value_or(source.uri) != source.uri && !source.digest.empty() && !change.digest) {
-    return refuse(model,
-                  "is pinned to a digest. Add --digest with the one that `dynamod check URI` prints, "
-                  "or --digest '' for none");
+    return refuse(
+        model,
+        "is pinned to a digest. Add --digest with the one that `dynamod check URI` prints, "
+        "or --digest '' for none");
   }
   source.uri = change.uri.value_or(source.uri);
   source.digest = change.digest.value_or(source.digest);

@@ -1,5 +1,5 @@
-// The specs that `set`, `canary` and `rollout undo` write. Pure. Errors are kInvalid and name the next
-// step.
+// The specs that `set`, `canary` and `rollout undo` write. Pure. Errors are kInvalid and name the
+// next step.
 #pragma once
 
 #include <cstdint>

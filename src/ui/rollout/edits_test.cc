@@ -123,17 +123,20 @@ TEST(PlanUndo, PinsTheDigestIfTheUriHasHadOtherFilesSince) {
 
 TEST(SetModel, DropsTheCountsThatTheNewPolicyLacks) {
   using enum kinds::PlacementPolicy;
+
   struct Row {
     kinds::Placement before;
     ModelChange change;
     kinds::Placement after;
   };
-  for (const Row& row : std::vector<Row>{{{}, {.replicas = 2}, {kReplicas, 2}},
-                                         {{}, {.max_replicas = 3}, {kOnDemand, {}, 3}},
-                                         {{kOnDemand, 1, 3}, {.replicas = 2}, {kOnDemand, 2, 3}},
-                                         {{kOnDemand, 1, 3}, {.policy = "All"}, {}},
-                                         {{kOnDemand, 2, 3}, {.policy = "Replicas"}, {kReplicas, 2}},
-                                         {{kOnDemand, 0}, {.policy = "Replicas"}, {kReplicas}}}) {
+
+  for (const Row& row :
+       std::vector<Row>{{{}, {.replicas = 2}, {kReplicas, 2}},
+                        {{}, {.max_replicas = 3}, {kOnDemand, {}, 3}},
+                        {{kOnDemand, 1, 3}, {.replicas = 2}, {kOnDemand, 2, 3}},
+                        {{kOnDemand, 1, 3}, {.policy = "All"}, {}},
+                        {{kOnDemand, 2, 3}, {.policy = "Replicas"}, {kReplicas, 2}},
+                        {{kOnDemand, 0}, {.policy = "Replicas"}, {kReplicas}}}) {
     kinds::DynamoModel model = ready_model();
     model.spec.placement = row.before;
     EXPECT_EQ(set_model(model, row.change)->placement, row.after);

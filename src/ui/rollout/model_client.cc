@@ -52,10 +52,12 @@ Async<> ModelClient::remove(kinds::DynamoModel model, Duration limit) {
   const SteadyTime end = clock_.now() + limit;
   for (Duration pause = kFirstPoll;; pause = std::min(2 * pause, kPollIntervalMax)) {
     const auto stored = co_await client_.get<kinds::DynamoModel>(key);
-    if (stored ? stored->metadata.uid != model.metadata.uid : stored.error().kind == Error::Kind::kNotFound)
+    if (stored ? stored->metadata.uid != model.metadata.uid
+               : stored.error().kind == Error::Kind::kNotFound)
       co_return Result<>();
     if (!stored && !is_temporary(stored.error())) co_return std::unexpected(stored.error());
-    if (clock_.now() >= end) co_return fail(Error::Kind::kTimeout, object_name(model) + " is still being unloaded");
+    if (clock_.now() >= end)
+      co_return fail(Error::Kind::kTimeout, object_name(model) + " is still being unloaded");
     co_await clock_.sleep_for(pause);
   }
 }

@@ -45,8 +45,8 @@ class ModelClient {
   // Outlasts an API server that is briefly away. Error kConflict if the spec changes meanwhile.
   [[nodiscard]] Async<Waited> wait(kinds::DynamoModel model, Wait wait);
 
-  // Deletes this very object, and waits up to `limit` until it is gone: error kTimeout. Zero does not
-  // wait.
+  // Deletes this very object, and waits up to `limit` until it is gone: error kTimeout. Zero does
+  // not wait.
   [[nodiscard]] Async<> remove(kinds::DynamoModel model, Duration limit);
 
  private:

@@ -21,7 +21,9 @@ def planner_graph(name: str) -> Object:
 
 
 def agent_log(team: str) -> str:
-    return kubectl("logs", "-n", team, "--selector=nvidia.com/dynamo-base-model-hash", "-c", "dynamod-agent", "--tail=-1")
+    return kubectl(
+        "logs", "-n", team, "--selector=nvidia.com/dynamo-base-model-hash", "-c", "dynamod-agent", "--tail=-1"
+    )
 
 
 def doctor_report(team: str) -> str:

@@ -65,7 +65,7 @@ def test_an_archive_must_fit_unpacked(tmp_path):
 @pytest.mark.parametrize("size", ["-1", "1XB", "GB", "nan"])
 def test_what_is_no_size_is_wrong_usage(tmp_path, size):
     ran = dynamod(tmp_path, "cache", "gc", f"--cache-size={size}")
-    assert ran.returncode == 2 and ran.stderr.startswith("--cache-size: ")
+    assert ran.returncode == 2 and ran.stderr.startswith("error: --cache-size: ")
 
 
 def test_add_names_what_no_engine_could_serve(tmp_path):

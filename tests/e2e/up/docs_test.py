@@ -38,7 +38,10 @@ def commands_of(page):
 def test_the_commands_of_a_page_work(machine, page, answer, count):
     lines = [line.replace(DEMO, DEMO + "--engine mock ") for line in commands_of(page) if not RUN_ELSEWHERE.match(line)]
     port = free_port()
-    lines = [line.replace(SERVE, f"{SERVE}--engine mock --port {port} ").replace("127.0.0.1:8000", f"127.0.0.1:{port}") for line in lines]
+    lines = [
+        line.replace(SERVE, f"{SERVE}--engine mock --port {port} ").replace("127.0.0.1:8000", f"127.0.0.1:{port}")
+        for line in lines
+    ]
     environment = {name: value for name, value in machine.environment().items() if not name.startswith("XDG_")}
     environment |= {"HOME": str(machine.folder), "DYNAMOD_PORT": str(machine.port)}
     sdks = workers.ensure_environment("sdks") / "bin"

@@ -86,7 +86,9 @@ def test_good_adapters_serve_beside_a_bad_one_without_user_namespaces(served, mo
     served.save("adapters/cut")
     os.truncate(served.folder / "adapters/cut" / WEIGHTS, 5000)
     monkeypatch.setenv("CUDA_VISIBLE_DEVICES", "4,6")
-    served.serve("base", "adapters", "Team/Large=other", "--workers=2", "--", "--seed", "$(HOME)", prefix=WITHOUT_USER_NAMESPACES)
+    served.serve(
+        "base", "adapters", "Team/Large=other", "--workers=2", "--", "--seed", "$(HOME)", prefix=WITHOUT_USER_NAMESPACES
+    )
 
     assert "Pods cannot mount volumes" in (served.data / "dynamod.log").read_text()
     assert (served.ask("small"), served.ask("Team/Large"), served.ask("cut")) == (small, large, "404")
@@ -94,7 +96,12 @@ def test_good_adapters_serve_beside_a_bad_one_without_user_namespaces(served, mo
     assert "NOT SERVED: cut: " in served.printed()
     engines = [Path(f"/proc/{pid}") for pid in served.processes()]
     engines = [engine for engine in engines if b"plain_vllm.py\0" in (engine / "cmdline").read_bytes()]
-    devices = {word for engine in engines for word in (engine / "environ").read_text().split("\0") if word.startswith("CUDA_VISIBLE")}
+    devices = {
+        word
+        for engine in engines
+        for word in (engine / "environ").read_text().split("\0")
+        if word.startswith("CUDA_VISIBLE")
+    }
     assert devices == {"CUDA_VISIBLE_DEVICES=4", "CUDA_VISIBLE_DEVICES=6"}
     assert {"--max-lora-rank=32", "$(HOME)"} <= set((engines[0] / "cmdline").read_text().split("\0"))
     [curl] = [line for line in served.printed().splitlines() if line.startswith("  curl ")]
@@ -126,6 +133,7 @@ def test_watch_serves_a_checkpoint_only_when_it_is_whole(served):
     os.truncate(served.folder / "out/checkpoint-1" / WEIGHTS, 5000)
     shutil.rmtree(served.folder / "out/checkpoint-2")
     eventually(lambda: served.ask("checkpoint-2") == "404", "the removal")
+    assert "checkpoint-2: served" in served.printed()
     assert "NOT SERVED: checkpoint-1: " in served.printed()
     assert served.ask("checkpoint-1") == second
 
@@ -151,9 +159,13 @@ def test_a_running_engine_is_used_and_left_as_it_was(served):
     command = [sys.executable, PLAIN_VLLM, "org/base", "--enable-lora", "--host", "127.0.0.1", "--port", port]
     engine = Process("vllm", command, served.folder / "vllm.txt", {"VLLM_ALLOW_RUNTIME_LORA_UPDATING": "True"})
     try:
-        eventually(lambda: "does not answer" not in served.run(f"--engine-url=localhost:{port}", "--dry-run").stderr, "the engine")
+        eventually(
+            lambda: "does not answer" not in served.run(f"--engine-url=localhost:{port}", "--dry-run").stderr,
+            "the engine",
+        )
         served.serve(f"--engine-url=http://127.0.0.1:{port}/v1", "support")
         assert served.ask("support") == answer
+        assert "ok       support" in served.run(f"--engine-url=localhost:{port}", "support", "--dry-run").stderr
         assert served.stop() == 0
         with urllib.request.urlopen(f"http://127.0.0.1:{port}/v1/models") as models:
             assert [model["id"] for model in json.load(models)["data"]] == ["org/base"]
@@ -196,3 +208,21 @@ def test_a_mistake_ends_it_before_anything_starts(served, words, status, advice)
 def test_a_port_in_use_is_named(served):
     with socket.create_server(("127.0.0.1", served.port)):
         assert "choose another --host or --port" in served.run("o/m", "--engine=mock").stderr
+
+
+def test_the_engines_key_is_required_of_clients(served, monkeypatch):
+    monkeypatch.setenv("VLLM_API_KEY", "sesame")
+    served.serve("org/base", EXAMPLES / "adapters/robot", "--engine=mock")
+    assert served.ask("robot") == "401"
+    assert "adapter robot" in served.ask("robot", "sesame")
+
+
+def test_a_dry_run_takes_the_rank_from_an_archive_and_from_the_config(served):
+    served.save("large", rank=48)
+    served.save("resized")
+    archive = shutil.make_archive(served.folder / "large", "gztar", served.folder / "large")
+    config = served.folder / "resized/adapter_config.json"
+    config.write_text(json.dumps(json.loads(config.read_text()) | {"r": 64, "rank_pattern": {".*": 4}}))
+    for adapter in (archive, "resized"):
+        done = served.run("o/m", adapter, "--dry-run", "-o", "yaml")
+        assert "--max-lora-rank=64" in done.stdout, done.stderr

@@ -61,6 +61,9 @@ void reserve_storage(const json::object& pod_spec, json::object& agent, std::int
   make_object(make_object(agent, "resources"), "limits")
       .emplace("ephemeral-storage",
                kube::Quantity::of(bytes, kube::Quantity::Format::kBinarySi).text());
+  // Without a request, the scheduler would reserve the whole limit.
+  if (bytes > kDefaultStorageBytesMax)
+    make_object(make_object(agent, "resources"), "requests").emplace("ephemeral-storage", "10Gi");
 }
 
 // A LimitRange or GKE Autopilot may set a limit after rendering. Without any, the value is the
@@ -135,7 +138,10 @@ void share_host_cache(json::object& pod_spec, const json::object& agent) {
 }
 
 std::vector<std::string> cache_volume_warnings(const json::object& pod_spec) {
-  if (!is_prepared_host_path(cache_volume(pod_spec))) return {};
+  const json::object& security = object_in(pod_spec, "securityContext");
+  if (!is_prepared_host_path(cache_volume(pod_spec)) || security.contains("runAsUser") ||
+      security.contains("supplementalGroups"))
+    return {};
   return {fmt::format(
       "the hostPath of {} must be writable for the agent's user; with type DirectoryOrCreate an "
       "init container sees to that",

@@ -259,7 +259,8 @@ TEST(Injection, SaysWhenAKeyCannotBePassedOn) {
 TEST(Injection, KeepsTheKeyThatTheUserGaveTheAgent) {
   const InjectedPod pod =
       injected("args: [m, --api-key, k]", "{name: dynamod-agent, env: [{name: VLLM_API_KEY}]}");
-  EXPECT_EQ(array_in(pod.agent, "env").size(), 1U);
+  EXPECT_THAT(encode_json(pod.agent), ::testing::AllOf(HasSubstr(R"({"name":"VLLM_API_KEY"})"),
+                                                       Not(HasSubstr("ENGINE_ENV"))));
 }
 
 TEST(Injection, GeneratesSglangsAdminKeyInThePod) {
@@ -322,7 +323,8 @@ TEST(Injection, SharesAHubTokenOnlyWithItsHub) {
   EXPECT_EQ(mirror.agent_variable("DYNAMOD_ENGINE_ENV_HF_ENDPOINT"), "http://mirror");
   EXPECT_THAT(mirror.agent_variable("DYNAMOD_ENGINE_ENV_HF_TOKEN"), HasSubstr("secretKeyRef"));
   EXPECT_EQ(with_endpoint("http://$(HOST)").agent_variable("DYNAMOD_ENGINE_ENV_HF_TOKEN"), "");
-  EXPECT_FALSE(injected("env: [{name: HF_TOKEN, value: literal}]").agent.contains("env"));
+  EXPECT_THAT(encode_json(injected("env: [{name: HF_TOKEN, value: literal}]").agent),
+              Not(HasSubstr("HF_TOKEN")));
 }
 
 TEST(Injection, CompletesAnAgentOfAnotherName) {

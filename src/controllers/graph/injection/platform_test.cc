@@ -24,6 +24,7 @@ struct PlatformPod {
     worker.metadata = {.name = "w", .ns = "team"};
     worker.spec.type = "worker";
     worker.spec.backend_framework = "vllm";
+    worker.spec.model_ref = kinds::ModelRef{.name = "m"};
     worker.spec.pod_template =
         decode_yaml(fmt::format("{{metadata: {{annotations: {{{}}}}}, spec: {{volumes: [{{name: "
                                 "dynamod-adapters, {}}}], containers: [{{name: main, {}}}, {}]}}}}",
@@ -79,6 +80,9 @@ TEST(CacheVolume, TheCacheStaysWithinWhatTheKubeletTolerates) {
   }
   EXPECT_EQ(PlatformPod{.engine = limited}.agent_resources(),
             R"({"limits":{"ephemeral-storage":"1k"}})");
+  const PlatformPod large{.engine = limited, .volume = "emptyDir: {sizeLimit: 200Gi}"};
+  EXPECT_EQ(large.agent_resources(),
+            R"({"limits":{"ephemeral-storage":"200Gi"},"requests":{"ephemeral-storage":"10Gi"}})");
 }
 
 TEST(CacheVolume, AHostPathThatTheKubeletCreatesIsSharedFirst) {
@@ -91,6 +95,9 @@ TEST(CacheVolume, AHostPathThatTheKubeletCreatesIsSharedFirst) {
       PlatformPod{.volume = "hostPath: {path: /c, type: Directory}"}.spec();
   EXPECT_FALSE(prepared.contains("initContainers"));
   EXPECT_THAT(cache_volume_warnings(prepared), ::testing::SizeIs(1));
+  json::object with_group = prepared;
+  make_object(with_group, "securityContext")["supplementalGroups"] = json::array{65532};
+  EXPECT_THAT(cache_volume_warnings(with_group), ::testing::IsEmpty());
 }
 
 TEST(AgentResources, AGuaranteedPodStaysGuaranteed) {
@@ -121,7 +128,11 @@ TEST(Platform, AnEngineListensOnThePodsFamilyAndItsAgentFollows) {
       {{.engine = sglang}, "--host 0.0.0.0", ""},
       {{.engine = sglang, .platform = ipv6}, "--host ::", "http://[::1]:81"},
       {{.engine = "command: [sglang, serve, m, '--host=::']"}, "--host=::", "http://[::1]:30000"},
-      {{.annotation = "dynamod.dev/gateway: 'true'", .platform = ipv6}, "--host 127.0.0.1", ""},
+      {{.engine = "command: [vllm, serve, m]",
+        .annotation = "dynamod.dev/agent: inject, dynamod.dev/gateway: 'true'",
+        .platform = ipv6},
+       "--host 127.0.0.1",
+       ""},
   };
   for (const auto& [pod, host, url] : rows) {
     EXPECT_THAT(fmt::format("{}", fmt::join(words_of(pod.container("main")), " ")),

@@ -35,12 +35,13 @@ std::optional<Obstacle> fleet_obstacle(const ModelWorld& world, bool excuses_gat
       first_that([](const auto& worker) { return worker.traits.has_gateway; }) != nullptr ||
       excuses_gateway;
   if (!has_gateway) {
-    return Obstacle{"GatewayRequired",
-                    fmt::format("A canary needs a gateway, and none is connected to the workers: "
-                                "add the annotation {}: \"true\" to the graph, or run `dynamod "
-                                "gateway` in front of workers with agents. The engines must be plain "
-                                "vLLM or SGLang, not Dynamo's workers",
-                                kinds::kGatewayAnnotation)};
+    return Obstacle{
+        "GatewayRequired",
+        fmt::format("A canary needs a gateway, and none is connected to the workers: "
+                    "add the annotation {}: \"true\" to the graph, or run `dynamod "
+                    "gateway` in front of workers with agents. The engines must be plain "
+                    "vLLM or SGLang, not Dynamo's workers",
+                    kinds::kGatewayAnnotation)};
   }
   if (const auto* found = first_that([](const auto& one) { return !one.traits.holds_versions; })) {
     return blame("CanaryUnsupported", *found,

@@ -33,13 +33,16 @@ std::string check_command(const Scene& scene, const Problem& problem) {
                                : "jsonpath={.spec.source.uri}";
   std::string check = "dynamod check";
   // On one machine every pod has the program, and only a pod has the workers' settings.
-  if (const kube::Pod* pod = scene.worker(problem.pod); pod != nullptr && pod->status.pod_ip.starts_with("127.")) {
+  if (const kube::Pod* pod = scene.worker(problem.pod);
+      pod != nullptr && pod->status.pod_ip.starts_with("127.")) {
     const auto& containers = pod->spec.containers;
     const auto agent = std::ranges::find_if(containers, kinds::is_agent);
     const std::string container((agent == containers.end() ? containers.front() : *agent).name);
-    check = scene.commands.kubectl({"exec", pod->metadata.name, "-c", container, "--", "dynamod", "check"});
+    check = scene.commands.kubectl(
+        {"exec", pod->metadata.name, "-c", container, "--", "dynamod", "check"});
   }
-  return fmt::format("{} \"$({})\"", check, scene.commands.kubectl({"get", scene.resource(), "-o", path}));
+  return fmt::format("{} \"$({})\"", check,
+                     scene.commands.kubectl({"get", scene.resource(), "-o", path}));
 }
 
 // The keys of a Secret for the source; none if its credentials are files.

@@ -18,6 +18,8 @@ find_package(pugixml REQUIRED)
 if(DYNAMOD_UNIT_TESTS)
   find_package(GTest REQUIRED)
   find_package(rapidcheck CONFIG REQUIRED)
+  # Its templates use std::aligned_storage, which libstdc++ 13 and later mark as deprecated.
+  set_property(TARGET rapidcheck APPEND PROPERTY INTERFACE_COMPILE_OPTIONS -Wno-deprecated-declarations)
 else()
   find_package(GTest QUIET)  # for `make test-sim`
 endif()

@@ -275,7 +275,8 @@ std::string ModelCluster::model_difference(const DynamoModel& model) const {
                   model.status.ready_endpoints, model.status.total_endpoints, ready, total);
   for (const auto& endpoint : model.status.endpoints) {
     if (endpoint.ready) continue;
-    text += fmt::format("; {}: {}: {}", endpoint.pod_name, endpoint.reason, endpoint.message);
+    text += fmt::format("; {}: {}: {}", std::string_view(endpoint.pod_name),
+                        std::string_view(endpoint.reason), std::string_view(endpoint.message));
   }
   return text;
 }

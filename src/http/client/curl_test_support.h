@@ -84,7 +84,10 @@ class HeldClock final : public Clock {
 
   // All that is held now, the newest first.
   void fire_held() {
-    while (!held_.empty()) held_.extract(std::prev(held_.end())).mapped()();
+    // Not the timers that these set: libcurl 8 sets its own again if it fires early.
+    const TimerId last = last_held_;
+    while (held_.upper_bound(last) != held_.begin())
+      held_.extract(std::prev(held_.upper_bound(last))).mapped()();
   }
 
  private:

@@ -153,6 +153,10 @@ spec:
         terminationMessagePolicy: FallbackToLogsOnError
         securityContext: {allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}
         volumeMounts: [{name: dynamod-adapters, mountPath: /dynamod/adapters}]
+        env:
+        - {name: DYNAMOD_CACHE_KEEP_FREE, value: "20"}
+        - name: DYNAMOD_CACHE_STORAGE_LIMIT
+          valueFrom: {resourceFieldRef: {resource: limits.ephemeral-storage, divisor: "1"}}
       volumes:
       - {name: dynamod-adapters, emptyDir: {}}
       - {name: shared-memory, emptyDir: {medium: Memory, sizeLimit: 8Gi}}
@@ -349,10 +353,24 @@ spec:
         volumeMounts:
         - {name: dynamod-adapters, mountPath: /dynamod/adapters}
         - {name: dynamod-keys, mountPath: /dynamod/keys, readOnly: true}
-        env: [{name: DYNAMOD_ENGINE_ADMIN_KEY_FILE, value: /dynamod/keys/admin-api-key}]
+        env:
+        - {name: DYNAMOD_ENGINE_ADMIN_KEY_FILE, value: /dynamod/keys/admin-api-key}
+        - {name: DYNAMOD_CACHE_KEEP_FREE, value: "20"}
+      securityContext: {supplementalGroups: [65532], fsGroup: 1000}
+      initContainers:
+      - name: dynamod-share-cache
+        image: "example.test/dynamod:0.1.0"
+        args: [cache, ls]
+        terminationMessagePolicy: FallbackToLogsOnError
+        env: [{name: DYNAMOD_CACHE_SHARE, value: /dynamod/adapters}]
+        volumeMounts: [{name: dynamod-adapters, mountPath: /dynamod/adapters}]
+        securityContext:
+          runAsUser: 0
+          runAsNonRoot: false
+          allowPrivilegeEscalation: false
+          capabilities: {drop: [ALL], add: [CHOWN, DAC_OVERRIDE, FOWNER, FSETID]}
       terminationGracePeriodSeconds: 60
       restartPolicy: Always
-      securityContext: {fsGroup: 1000}
       serviceAccountName: agent-k8s-service-discovery
   replicas: 1
 ---

@@ -278,6 +278,9 @@ spec:
         env:
         - {name: DYNAMOD_HOST_SLOTS, value: "4"}
         - {name: DYNAMOD_BATCH_SLOTS, value: "4"}
+        - {name: DYNAMOD_CACHE_KEEP_FREE, value: "20"}
+        - name: DYNAMOD_CACHE_STORAGE_LIMIT
+          valueFrom: {resourceFieldRef: {resource: limits.ephemeral-storage, divisor: "1"}}
         - {name: DYNAMOD_AGENT_AUTH, value: "true"}
         - {name: DYNAMOD_OPERATOR_ACCOUNT, value: ops/dynamo-operator}
         - {name: DYNAMOD_GATEWAY_ACCOUNT, value: fleet-gateway}

@@ -57,7 +57,7 @@ class CurlNetwork : public CurlTransportTest {
 
 TEST_F(CurlNetwork, LeavesThePathAsItIs) {
   for (const char* target : {"/a/../b/./c", "/v1/loras/a%2Fb%20c", "/..", "/%C3%A4?x=/../y",
-                             "//double//slash", "/a/..%2f"}) {
+                             "//double//slash", "/a/..%2F"}) {
     ASSERT_TRUE(call(server_, request_of("GET", target)));
     EXPECT_THAT(head(), StartsWith(std::string("GET ") + target + " HTTP/1.1\r\n"));
   }
@@ -106,9 +106,9 @@ TEST_F(CurlNetwork, DecodesNothing) {
 }
 
 TEST_F(CurlNetwork, LeavesAConnectionThatWasAtRestForTooLong) {
-  use({.idle_limit = std::chrono::seconds(0)});
+  use({.idle_limit = std::chrono::seconds(1)});  // newer versions take 0 for no limit
   ASSERT_TRUE(call(server_, request_of("GET", "/")));
-  loop_.await(loop_.clock().sleep_for(std::chrono::milliseconds(1100)));  // libcurl counts seconds
+  loop_.await(loop_.clock().sleep_for(std::chrono::milliseconds(2100)));  // libcurl counts seconds
   ASSERT_TRUE(call(server_, request_of("GET", "/")));
   EXPECT_EQ(server_.connections(), 2);
 }

@@ -79,16 +79,18 @@ def notices(libraries: list[Path], conda: Path) -> str:
     files = {str(library.resolve().relative_to(conda)) for library in libraries}
     installed = [json.loads(path.read_text()) for path in sorted(conda.glob("conda-meta/*.json"))]
     used = [package for package in installed if package["name"] in COMPILED_IN or files.intersection(package["files"])]
-    sections = [package_notice(package) for package in used]
+    sections = [package_notice(package, conda) for package in used]
     sections.append(section("The dashboard (from npm)", DASHBOARD_LICENCES.read_text()))
     return "\n".join([INTRODUCTION, *sections])
 
 
-def package_notice(package: Package) -> str:
+def package_notice(package: Package, conda: Path) -> str:
     info = Path(package["extracted_package_dir"]) / "info"
     if not info.is_dir():
         sys.exit(f"the licence of {package['name']} was in {info}, which is gone: remove build/conda, and build again")
-    texts = [path.read_text(errors="replace") for path in sorted(info.glob("licenses/**/*")) if path.is_file()]
+    installed = [conda / name for name in package["files"] if name.startswith("share/licenses/")]  # GCC's libraries
+    paths = sorted(info.glob("licenses/**/*")) or installed
+    texts = [path.read_text(errors="replace") for path in paths if path.is_file()]
     if not texts and package["license"] != "blessing":  # SQLite is in the public domain
         sys.exit(f"{package['name']} has no licence text in {info}: choose another build in tools/conda-packages.txt")
     title = f"{package['name']} {package['version']} (build {package['build']}; {package['license']})"

@@ -37,6 +37,7 @@ struct FleetWorker {
   bool predates_process = false;
   // It has an agent and predates this process, but has not told this process what it can do.
   bool is_unknown_agent = false;
+  bool awaits_gateway = false;  // see EndpointView
 
   [[nodiscard]] const Text& pod_uid() const { return member.identity.pod_uid; }
 

@@ -38,6 +38,7 @@ struct FleetFacts {
   std::set<std::string_view> graphs;
   bool awaits_answer = false;
   bool awaits_old_agent = false;  // the stored statuses may depend on its earlier answers
+  bool awaits_gateway = false;
   bool has_gateway = false;
   bool has_agent = false;        // one that loads on demand
   bool has_ready_agent = false;  // likewise
@@ -57,6 +58,7 @@ FleetFacts gather_facts(const Occupancy& occupancy, FleetSummary& summary) {
     summary.has_answer = true;
     summary.has_dynamo |= worker.is_dynamo;
     summary.holds_versions &= worker.traits.holds_versions;
+    facts.awaits_gateway |= worker.awaits_gateway;
     facts.has_gateway |= worker.traits.has_gateway;
     if (!worker.traits.loads_on_demand) continue;
     facts.has_agent = true;
@@ -131,8 +133,10 @@ FleetSummary summarize_fleet(const Occupancy& occupancy,
   FleetSummary summary;
   const FleetFacts facts = gather_facts(occupancy, summary);
   summary.on_demand_obstacle = demand_obstacle(facts, summary);
-  summary.is_provisional = summary.on_demand_obstacle &&
-                           (facts.awaits_old_agent || (facts.awaits_answer && !summary.has_answer));
+  summary.is_provisional =
+      summary.on_demand_obstacle &&
+      (facts.awaits_old_agent || (facts.awaits_answer && !summary.has_answer) ||
+       (facts.awaits_gateway && !facts.has_gateway));
   if (!summary.has_answer) return summary;
 
   // A gateway chooses among plain engines itself, and leaves Dynamo's workers to their frontend.

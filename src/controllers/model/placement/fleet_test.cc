@@ -188,6 +188,18 @@ TEST(SummarizeFleet, NamesWhatEachPolicyLacks) {
   }
 }
 
+TEST(SummarizeFleet, GivesAGatewayTimeAfterARestartOfEverything) {
+  FleetWorker only = fleet_worker("w-0");
+  only.traits = {.loads_on_demand = true};
+  const Ledger ledger;
+  for (const bool awaits : {true, false}) {
+    only.awaits_gateway = awaits;
+    const FleetSummary summary =
+        summarize_fleet({Fleet({only}), ledger, {}}, std::vector<PodPtr>());
+    EXPECT_EQ(summary.is_provisional, awaits);
+  }
+}
+
 TEST(SummarizeFleet, NeedsAReadyAgentWithAFreeSlotForDemand) {
   FleetWorker only = fleet_worker("w-0", 2);
   only.traits = {.loads_on_demand = true, .has_gateway = true};

@@ -30,6 +30,7 @@ void add_answers(FleetWorker& worker, const WorkerPool& pool, const Caches& cach
   worker.traits = view.traits;
   worker.is_dynamo = view.is_dynamo;
   worker.predates_process = view.predates_process;
+  worker.awaits_gateway = view.awaits_gateway;
   if (view.traits.host_slots != 0) worker.host_slots = view.traits.host_slots;
   if (!view.predates_process || view.has_answered) return;
   const bool has_no_lora =

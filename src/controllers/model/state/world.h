@@ -60,6 +60,8 @@ struct EndpointView {
   std::optional<Failure> contact;  // why its last lists failed; nothing while they work
   bool predates_process = true;    // an earlier process may have called it
   bool has_answered = false;       // a list of this process, in any incarnation
+  // It predates this process and is set up for a gateway, which may be starting too.
+  bool awaits_gateway = false;
   // A vLLM prefill worker of a disaggregated graph: its group; and whether a sibling there serves
   // the adapter.
   std::optional<std::string> prefill_group;

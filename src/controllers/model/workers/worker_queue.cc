@@ -210,7 +210,9 @@ std::vector<std::string> WorkerQueue::reported(std::uint64_t epoch,
 bool WorkerQueue::described(std::uint64_t epoch, const worker::WorkerTraits& traits) {
   if (epoch != epoch_) return false;
   if (traits.supersedes) inherited_until_ = std::min(inherited_until_, inherited_at_ + kCallTransit);
-  return std::exchange(state_.traits, traits) != traits;
+  const bool has_changed = std::exchange(state_.traits, traits) != traits;
+  const bool awaits = inherited_ && expects_gateway();
+  return std::exchange(awaits_gateway_, awaits) != awaits || has_changed;
 }
 
 bool WorkerQueue::expects_gateway() const {
@@ -276,6 +278,7 @@ void WorkerQueue::show(EndpointView& view, const std::vector<std::string>& names
   view.traits = state_.traits;
   view.predates_process = inherited_;
   view.has_answered = has_answered_;
+  view.awaits_gateway = awaits_gateway_;
   view.terminating_since = terminating_since_;
   for (const std::string& name : names) {
     if (const auto found = state_.records.find(name); found != state_.records.end()) {

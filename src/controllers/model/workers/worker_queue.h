@@ -185,6 +185,7 @@ class WorkerQueue {
   std::uint64_t last_call_id_ = 0;
   bool has_agent_ = false;
   bool inherited_ = false;
+  bool awaits_gateway_ = false;  // see EndpointView
   bool has_answered_ = false;  // in any incarnation
 };
 

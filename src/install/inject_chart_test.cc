@@ -241,6 +241,10 @@ TEST(InjectChart, AModelOnAGpuIsAnEngineWhateverTheImagesName) {
             "a=m");
 }
 
+TEST(InjectChart, RefusesAnEngineOnTheAgentsPort) {
+  EXPECT_THAT(labels_after(vllm("a", "m, --port=9090")), HasSubstr("which the agent needs"));
+}
+
 TEST(InjectAgain, RemembersAStatedEngine) {
   const std::string script = deployment("a", "image: acme/serve, command: [./start.sh]");
   const std::string once = inject_agent(script, {.base_model = "m", .engine = "vllm"}).value().yaml;

@@ -189,6 +189,12 @@ Result<std::string> inject_pod(json::object& pod_template, std::size_t engine_in
   }
   CHECK_OK(check_port_is_free(spec));
   CHECK_OK(add_or_update_agent(spec, component, options.image, earlier));
+  if (std::ranges::count(texts_in(*find_agent(spec), "args"),
+                         fmt::format("--engine-port={}", engines::kSystemPort)) != 0) {
+    return fail(Error::Kind::kInvalid,
+                fmt::format("the engine has --port {}, which the agent needs: give it another",
+                            engines::kSystemPort));
+  }
   CHECK_OK(require_tokens(spec, options, warnings));
   copy_engine_annotations(component.pod_template.get_object(), pod_template);
   label_base_model(pod_template, options.base_model);

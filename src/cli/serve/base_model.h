@@ -20,6 +20,8 @@ class ModelHub {
   // Both outlive the object.
   ModelHub(ProcessDoors& doors, const Env& env);
 
+  [[nodiscard]] Result<adapter::BaseModel> cached_config(const std::string& model) const;
+
   // From the cache, or else from the hub. The error says why the model cannot be had.
   [[nodiscard]] Async<adapter::BaseModel> read_config(std::string model);
 

@@ -185,8 +185,8 @@ Result<> run_dry(ServeOptions& options, const Env& env, ServeSetup& setup) {
   if (!options.output.empty()) CHECK_OK(print_cluster_manifests(options, setup));
   if (options.output.empty()) {
     print_line(ui::terminal_line(fmt::format(
-        "{} would be served with {} adapters{} (dry run)", setup.plan.base_name,
-        setup.models.size(),
+        "{} would be served with {} adapter{}{} (dry run)", setup.plan.base_name,
+        setup.models.size(), setup.models.size() == 1 ? "" : "s",
         setup.plan.rank_limit == 0 ? ""
                                    : fmt::format(" and rank limit {}", setup.plan.rank_limit))));
   }

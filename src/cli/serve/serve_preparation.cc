@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <cstdio>
+#include <set>
 #include <utility>
 
 #include <fmt/format.h>
@@ -124,6 +125,8 @@ Async<> ServePreparation::find_running_engine(ServeSetup* setup) {
   }
   say(fmt::format("Using {} {} at {}, which serves {}.", engines::traits_of(plan.engine).name,
                   facts.version, plan.engine_url, plan.base_name));
+  // The engine's name for its model need not be one on the hub.
+  if (auto config = hub_.cached_config(plan.base_name)) setup->expected.base = *std::move(config);
   if (options_.dry_run) co_return Result<>();
   // After a crash it may still hold adapters whose files this start has removed.
   co_return co_await engine.unload_from(plan.engine, cache_dir_);
@@ -136,9 +139,8 @@ Async<> ServePreparation::check_adapters(ServeSetup* setup) {
       setup->arguments, options_.watch ? serve::SearchMode::kWatch : serve::SearchMode::kOnce);
   (void)setup->tracker.update(search, doors_.clock->now());
   setup->refusals = search.problems;
-  if (!search.adapters.empty())
-    say(fmt::format("Checking {} adapter{}:", search.adapters.size(),
-                    search.adapters.size() == 1 ? "" : "s"));
+  if (!search.adapters.empty() || !search.problems.empty()) say("Checking the adapters:");
+  std::set<std::string> notes;  // each is printed once
   for (const serve::FoundAdapter& adapter : search.adapters) {
     if (!adapter.path.empty() && serve::is_being_written(adapter.path)) {
       if (!options_.watch)
@@ -163,7 +165,9 @@ Async<> ServePreparation::check_adapters(ServeSetup* setup) {
       setup->plan.rank_limit = std::max(setup->plan.rank_limit, checked->rank);
     if (setup->models.size() > kListedAdaptersMax) continue;
     say(fmt::format("  ok       {}, rank {}", adapter.name, checked->rank));
-    for (const std::string& note : checked->notes) say("           note: " + report_line(note));
+    for (const std::string& note : checked->notes) {
+      if (notes.insert(note).second) say("           note: " + report_line(note));
+    }
   }
   if (setup->models.size() > kListedAdaptersMax)
     say(fmt::format("  ok       {} more", setup->models.size() - kListedAdaptersMax));

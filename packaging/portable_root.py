@@ -38,6 +38,7 @@ def main(build: Path, conda: Path, root: Path) -> None:
     bundled = [bundle(library, conda, root / "lib/dynamod") for library in libraries]
     # RPATH rather than RUNPATH: it also applies to the libraries' dependencies, and LD_LIBRARY_PATH cannot override it.
     output("patchelf", "--force-rpath", "--set-rpath", "$ORIGIN/../lib/dynamod", program)
+    program.write_bytes(without_prefix(program, conda))  # Boost's errors name their header files
     for file in (program, *bundled):
         check_glibc(file, conda)
     (root / "share/doc/dynamod/THIRD-PARTY-NOTICES").write_text(notices(libraries, conda))
@@ -60,12 +61,16 @@ def bundle(library: Path, conda: Path, directory: Path) -> Path:
 
     OpenSSL and Kerberos load configuration and plugins from their prefix, which on another machine any user might own.
     """
-    prefix = bytes(conda)
     directory.mkdir(parents=True, exist_ok=True)
     copy = directory / library.name
-    copy.write_bytes(library.read_bytes().replace(prefix, b"/nonexistent".ljust(len(prefix), b"/")))
+    copy.write_bytes(without_prefix(library, conda))
     output(binutil("strip", conda), "--strip-unneeded", copy)
     return copy
+
+
+def without_prefix(file: Path, conda: Path) -> bytes:
+    prefix = bytes(conda)
+    return file.read_bytes().replace(prefix, b"/nonexistent".ljust(len(prefix), b"/"))
 
 
 def check_glibc(file: Path, conda: Path) -> None:

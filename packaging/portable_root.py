@@ -18,7 +18,7 @@ Package = dict[str, Any]  # a record of conda-meta
 GLIBC_OLDEST = (2, 28)
 GLIBC_LIBRARY = re.compile(r"lib(c|m|dl|rt|pthread|resolv|util)\.so|ld-linux")
 # Header-only libraries and inline code, which the list of shared libraries does not show.
-COMPILED_IN = ("libboost-headers", "cli11", "fmt", "spdlog")
+COMPILED_IN = ("libboost-headers", "cli11", "fmt", "spdlog", "xxhash")
 DASHBOARD_LICENCES = Path(__file__).resolve().parents[1] / "src/ui/web/public/licenses.txt"
 INTRODUCTION = """\
 dynamod contains or is distributed with the following software, in conda-forge's builds unless noted.

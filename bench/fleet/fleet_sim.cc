@@ -32,7 +32,7 @@ struct Arrival {
 };
 
 struct Event {
-  enum class Kind : std::uint8_t { kLoaded, kAnswered, kReport };
+  enum class Kind : std::uint8_t { kLoaded, kCopied, kAnswered, kReport };
 
   double time = 0;
   Kind kind = Kind::kReport;
@@ -51,6 +51,10 @@ struct Tally {
   Duration routing_time{};
 };
 
+SteadyTime time_of(double since_start) {
+  return SteadyTime(std::chrono::round<Duration>(std::chrono::duration<double>(since_start)));
+}
+
 class Simulation {
  public:
   Simulation(const SimOptions& options, std::vector<Arrival> arrivals)
@@ -63,7 +67,7 @@ class Simulation {
   }
 
   json::value run() {
-    for (std::size_t worker = 0; worker < workers_.size(); ++worker) report(worker);
+    for (std::size_t worker = 0; worker < workers_.size(); ++worker) report(worker, 0);
     for (std::size_t request = 0; request < arrivals_.size(); ++request) {
       while (!events_.empty() && events_.top().time <= arrivals_[request].time) {
         const Event event = events_.top();
@@ -79,25 +83,36 @@ class Simulation {
   void arrive(std::size_t request) {
     const auto [now, adapter, duration] = arrivals_[request];
     const auto started = std::chrono::steady_clock::now();
-    const std::size_t worker = policy_->route(request, adapter);
+    const auto [worker, background_copy] = policy_->route(request, adapter, time_of(now));
     const Duration routing_time = std::chrono::steady_clock::now() - started;
     const Admission admission = workers_[worker].admit(adapter, now);
     const double start = std::max(now, admission.ready_at);
     events_.push({start + duration, Event::Kind::kAnswered, worker, request});
     if (admission.starts_load) {
       events_.push({start, Event::Kind::kLoaded, worker, request});
-      report(worker);
+      report(worker, now);
     } else {
       report_soon(worker, now);
     }
+    if (background_copy) start_copy(*background_copy, request);
     ++in_flight_;
     if (request < arrivals_.size() / 2) return;
     tally_.requests_met.push_back(admission.requests_before);
-    tally_.loads += admission.starts_load ? 1 : 0;
+    tally_.loads += (admission.starts_load ? 1 : 0) + (background_copy ? 1 : 0);
     tally_.misses += admission.starts_load || start > now ? 1 : 0;
     tally_.full_batches += admission.meets_full_batch ? 1 : 0;
     tally_.fleet_requests += in_flight_;
     tally_.routing_time += routing_time;
+  }
+
+  // A worker treats it as a request that ends with its load.
+  void start_copy(std::size_t worker, std::size_t request) {
+    const double now = arrivals_[request].time;
+    const Admission admission = workers_[worker].admit(arrivals_[request].adapter, now);
+    const double end = std::max(now, admission.ready_at);
+    if (admission.starts_load) events_.push({end, Event::Kind::kLoaded, worker, request});
+    events_.push({end, Event::Kind::kCopied, worker, request});
+    report(worker, now);
   }
 
   void handle(const Event& event) {
@@ -105,22 +120,29 @@ class Simulation {
     switch (event.kind) {
       case Event::Kind::kLoaded:
         workers_[event.worker].finish_load(adapter);
-        report(event.worker);
+        report(event.worker, event.time);
+        break;
+      case Event::Kind::kCopied:
+        workers_[event.worker].finish_request(adapter, event.time);
+        policy_->finish_copy(event.request, time_of(event.time));
+        report_soon(event.worker, event.time);
         break;
       case Event::Kind::kAnswered:
         workers_[event.worker].finish_request(adapter, event.time);
-        policy_->finish(event.request);
+        policy_->finish(event.request, time_of(event.time));
         --in_flight_;
         report_soon(event.worker, event.time);
         break;
       case Event::Kind::kReport:
         has_report_due_[event.worker] = false;
-        report(event.worker);
+        report(event.worker, event.time);
         break;
     }
   }
 
-  void report(std::size_t worker) { policy_->observe(worker, workers_[worker].take_update()); }
+  void report(std::size_t worker, double now) {
+    policy_->observe(worker, workers_[worker].take_update(), time_of(now));
+  }
 
   // As an agent, a worker reports a change of its copies at once, and one of its counts later.
   void report_soon(std::size_t worker, double now) {

@@ -24,10 +24,10 @@ class Blind final : public Policy {
  public:
   explicit Blind(Workers workers) : workers_(workers) {}
 
-  std::size_t route(std::size_t /*request*/, AdapterId /*adapter*/) override {
+  Routing route(std::size_t /*request*/, AdapterId /*adapter*/, SteadyTime /*now*/) override {
     const std::size_t first = chance_() % workers_.size();
     const std::size_t second = chance_() % workers_.size();
-    return workers_[second].requests() < workers_[first].requests() ? second : first;
+    return {workers_[second].requests() < workers_[first].requests() ? second : first};
   }
 
  private:
@@ -43,7 +43,7 @@ class BoundedHash final : public Policy {
     }
   }
 
-  std::size_t route(std::size_t /*request*/, AdapterId adapter) override {
+  Routing route(std::size_t /*request*/, AdapterId adapter, SteadyTime /*now*/) override {
     const double bound = (1.25 * requests_++ / static_cast<double>(workers_.size())) + 1;
     const std::uint64_t key = placement::rendezvous_key(std::to_string(adapter));
     std::pair<std::uint64_t, std::size_t> best;
@@ -51,10 +51,10 @@ class BoundedHash final : public Policy {
       if (workers_[i].requests() >= bound) continue;
       best = std::max(best, {placement::rendezvous_score(key, keys_[i]), i});
     }
-    return best.second;
+    return {best.second};
   }
 
-  void finish(std::size_t /*request*/) override { --requests_; }
+  void finish(std::size_t /*request*/, SteadyTime /*now*/) override { --requests_; }
 
  private:
   Workers workers_;
@@ -70,21 +70,32 @@ class Gateways final : public Policy {
     }
   }
 
-  std::size_t route(std::size_t request, AdapterId adapter) override {
+  Routing route(std::size_t request, AdapterId adapter, SteadyTime now) override {
     const placement::Version version = version_of(adapter);
     const std::string name = std::to_string(adapter);
-    const auto route = fleet_of(request).route({version, name, {placement::rendezvous_key(name)}});
+    const gateway::Wanted wanted{version, name, {placement::rendezvous_key(name)}};
+    const auto route = fleet_of(request).route(wanted, {.now = now});
     DYN_ASSERT(route.has_value());
     routes_.emplace(request, *route);
-    return route->worker;
+    if (const auto copy = route->background_copy) {
+      copies_.emplace(request, fleet_of(request).open_copy(wanted, *copy, now));
+    }
+    return {route->worker, route->background_copy};
   }
 
-  void finish(std::size_t request) override {
-    fleet_of(request).finish(routes_.extract(request).mapped());
+  void finish(std::size_t request, SteadyTime now) override {
+    fleet_of(request).finish(routes_.extract(request).mapped(),
+                             gateway::AttemptResult::kInconclusive, now);
   }
 
-  void observe(std::size_t worker, const placement::HoldingsUpdate& update) override {
-    for (gateway::Fleet& fleet : fleets_) DYN_ASSERT(fleet.apply(worker, update).has_value());
+  void finish_copy(std::size_t request, SteadyTime now) override {
+    fleet_of(request).finish(copies_.extract(request).mapped(),
+                             gateway::AttemptResult::kInconclusive, now);
+  }
+
+  void observe(std::size_t worker, const placement::HoldingsUpdate& update,
+               SteadyTime now) override {
+    for (gateway::Fleet& fleet : fleets_) DYN_ASSERT(fleet.apply(worker, update, now).has_value());
   }
 
  private:
@@ -92,6 +103,7 @@ class Gateways final : public Policy {
 
   std::deque<gateway::Fleet> fleets_;
   std::unordered_map<std::size_t, gateway::Fleet::Route> routes_;
+  std::unordered_map<std::size_t, gateway::Fleet::Route> copies_;  // by the request that caused it
 };
 
 }  // namespace

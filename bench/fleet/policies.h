@@ -4,21 +4,31 @@
 
 #include <cstddef>
 #include <memory>
+#include <optional>
 #include <span>
 
+#include "base/system/clock.h"
 #include "bench/fleet/workers.h"
 
 namespace dynamod::bench {
 
+struct Routing {
+  std::size_t worker = 0;
+  std::optional<std::size_t> background_copy = std::nullopt;  // it should load the adapter too
+};
+
 class Policy {
  public:
   virtual ~Policy() = default;
-  // Returns a worker's index. `request` numbers the requests from 0.
-  [[nodiscard]] virtual std::size_t route(std::size_t request, AdapterId adapter) = 0;
+  // `request` numbers the requests from 0.
+  [[nodiscard]] virtual Routing route(std::size_t request, AdapterId adapter, SteadyTime now) = 0;
 
-  virtual void finish(std::size_t /*request*/) {}
+  virtual void finish(std::size_t /*request*/, SteadyTime /*now*/) {}
 
-  virtual void observe(std::size_t /*worker*/, const placement::HoldingsUpdate& /*update*/) {}
+  virtual void finish_copy(std::size_t /*request*/, SteadyTime /*now*/) {}
+
+  virtual void observe(std::size_t /*worker*/, const placement::HoldingsUpdate& /*update*/,
+                       SteadyTime /*now*/) {}
 };
 
 // The less loaded of two random workers. The workers outlive the policy.

@@ -2,6 +2,7 @@
 #include "bench/fleet/workers.h"
 
 #include <algorithm>
+#include <chrono>
 #include <string>
 #include <utility>
 
@@ -19,6 +20,7 @@ Admission SimulatedWorker::admit(AdapterId adapter, double now) {
   Admission admission{.starts_load = !copies_.contains(adapter), .requests_before = requests_++};
   if (admission.starts_load) {
     evict_for_load();
+    ++queued_loads_;
     loader_free_at_ = std::max(loader_free_at_, now) + load_seconds_;
     copies_[adapter].ready_at = loader_free_at_;
   }
@@ -43,6 +45,7 @@ void SimulatedWorker::evict_for_load() {
 
 void SimulatedWorker::finish_load(AdapterId adapter) {
   copies_.at(adapter).is_loaded = true;
+  --queued_loads_;
   changed_.insert(adapter);
 }
 
@@ -61,6 +64,11 @@ placement::HoldingsUpdate SimulatedWorker::take_update() {
                                    .is_ready = true,
                                    .slots = slots_,
                                    .requests = requests_};
+  // These workers have no prompts, and their downloads take no time.
+  update.work = placement::WorkReport{
+      .queued_loads = queued_loads_,
+      .speeds = {.load = std::chrono::round<Duration>(std::chrono::duration<double>(load_seconds_)),
+                 .download = Duration(1)}};
   if (sequence_++ == 0) {
     update.capabilities = {std::string(placement::kCanCarry),
                            std::string(placement::kCanLoadOnDemand)};

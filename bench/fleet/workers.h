@@ -53,6 +53,7 @@ class SimulatedWorker {
   std::set<AdapterId> changed_;
   std::uint32_t requests_ = 0;
   std::uint32_t active_adapters_ = 0;
+  std::uint32_t queued_loads_ = 0;
   std::uint64_t sequence_ = 0;
 };
 

@@ -56,7 +56,12 @@ Adapters::Adapters(Services services, AdaptersOptions options)
       tasks_(services_.executor, [this](const std::string& task, const Error& error) {
         services_.log.error("A task of the agent failed",
                             {{"task", task}, {"error", error.message}});
-      }) {}
+      }) {
+  // SGLang keys its prefix cache by an ID that is new for each load.
+  if (services_.engine.kind() != "sglang") return;
+  slots_.table().copies().on_unbind(
+      [this](const placement::Version& version) { work_.meter().forget_prompts_of(version); });
+}
 
 Async<> Adapters::start() {
   CO_TRY(Journal journal, co_await journal_.load());

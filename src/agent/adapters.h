@@ -15,6 +15,7 @@
 
 #include "agent/fetch/file_holds.h"
 #include "agent/copies/engine_slots.h"
+#include "agent/copies/work_tracker.h"
 #include "agent/effects.h"
 #include "agent/fetch/failure_log.h"
 #include "agent/fetch/fetcher.h"
@@ -113,6 +114,8 @@ class Adapters {
 
   [[nodiscard]] FailureLog& failures() { return failures_; }
 
+  [[nodiscard]] WorkTracker& work() { return work_; }
+
   // The next poll of the engine comes early, but not more than ten times a second.
   void request_poll();
   // Also waits for the result of that poll.
@@ -185,6 +188,7 @@ class Adapters {
   Fetcher fetcher_{services_.storage, holds_};
   FailureLog failures_{services_.clock};
   EngineSlots slots_;  // the engine, as the records see it
+  WorkTracker work_{services_.clock, services_.storage, slots_.table().copies()};
   Effects effects_;
   std::map<std::string, Entry> entries_;
   // Derived from the records by reindex(): the names that occupy each discovery slug.

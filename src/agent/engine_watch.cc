@@ -30,6 +30,7 @@ Async<> Adapters::watch_engine() {
     drop_expired_failures();
     Result<> done = co_await services_.storage.keep_alive();
     warn_if_failed("renew the holds on cached adapters", done);
+    co_await work_.check_files();
     if (has_adopted_) {
       done = co_await holds_.update();
       warn_if_failed("release cached adapters", done);
@@ -120,6 +121,7 @@ void Adapters::set_readiness(Readiness readiness, const std::string& message) {
   if (std::exchange(readiness_, readiness) != readiness) {
     services_.log.info(is_ready ? "The engine is ready" : "The engine is not ready",
                        {{"engine", std::string(services_.engine.kind())}, {"message", message}});
+    if (readiness == Readiness::kStarting) work_.meter().forget_prompts();
     announce_state();
   }
   failed_polls_ = 0;

@@ -113,6 +113,8 @@ class Lease {
 
 using LeaseResult = std::expected<Lease, CarryRefusal>;
 
+class WorkTracker;
+
 // It outlives its leases.
 class LeaseSource {
  public:
@@ -137,6 +139,9 @@ class LeaseSource {
   // The name under which the engine serves the base model: `name` itself if it is one of them, or
   // if the engine lists none.
   [[nodiscard]] virtual std::string base_name_for(const std::string& name) const { return name; }
+
+  // Null if the engine's work is not reported.
+  [[nodiscard]] virtual WorkTracker* work() { return nullptr; }
 };
 
 }  // namespace dynamod::agent

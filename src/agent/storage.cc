@@ -74,6 +74,16 @@ class DiskStorage final : public Storage {
     });
   }
 
+  Async<std::set<std::string>> find_missing(std::set<std::string> digests) override {
+    return offload(offload_, [this, digests = std::move(digests)] -> Result<std::set<std::string>> {
+      std::set<std::string> missing;
+      for (const std::string& digest : digests) {
+        if (::access(folder_of(digest).c_str(), F_OK) != 0) missing.insert(digest);
+      }
+      return missing;
+    });
+  }
+
   Async<std::set<std::string>> holds() override {
     return offload(offload_, [this] { return store_.cache().holds(); });
   }

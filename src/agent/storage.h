@@ -30,6 +30,13 @@ class Storage {
 
   // Whether the cached files are still whole. If so, the cache holds them as after a fetch.
   [[nodiscard]] virtual Async<bool> is_intact(std::string digest) = 0;
+
+  // Those of the digests whose files have left the cache. It holds none of them.
+  [[nodiscard]] virtual Async<std::set<std::string>> find_missing(std::set<std::string> digests) {
+    digests.clear();
+    co_return digests;
+  }
+
   // The digests that the cache keeps for this agent, including those of its last run.
   [[nodiscard]] virtual Async<std::set<std::string>> holds() = 0;
   // Holds these digests and releases all others, including that of a running fetch.

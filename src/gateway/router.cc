@@ -78,10 +78,11 @@ void Router::disconnect(const Worker& worker) {
   if (const BasePtr base = find_base(worker.pod.base)) base->disconnect(worker);
 }
 
-Result<> Router::apply(const Worker& worker, const placement::HoldingsUpdate& update) {
+Result<> Router::apply(const Worker& worker, const placement::HoldingsUpdate& update,
+                       SteadyTime now) {
   const BasePtr base = find_base(worker.pod.base);
   if (!base) return {};
-  CHECK_OK(base->apply(worker, update));
+  CHECK_OK(base->apply(worker, update, now));
   if (!update.models) return {};
   const std::scoped_lock lock(mutex_);
   index_aliases();

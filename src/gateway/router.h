@@ -54,7 +54,8 @@ class Router {
   void remove_worker(const Worker& worker);
   void set_terminating(const Worker& worker);
   void disconnect(const Worker& worker);
-  [[nodiscard]] Result<> apply(const Worker& worker, const placement::HoldingsUpdate& update);
+  [[nodiscard]] Result<> apply(const Worker& worker, const placement::HoldingsUpdate& update,
+                               SteadyTime now);
 
   // An accepted adapter wins over a base model of the same name, and any adapter over an alias. ""
   // is the base model if only one is listed. The target's model may be one that is not accepted.

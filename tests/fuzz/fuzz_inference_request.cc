@@ -1,5 +1,6 @@
-// Any bytes as the body of an inference request: the scanner agrees with the JSON decoder, and a
-// replaced name is what the next reader finds.
+// Any bytes as the body of an inference request: the scanner agrees with the JSON decoder, a
+// replaced name is what the next reader finds, and the prompt is read within its bounds.
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <string>
@@ -7,6 +8,7 @@
 
 #include "base/document/json.h"
 #include "base/text/ascii.h"
+#include "protocol/inference/prompt_reader.h"
 #include "protocol/inference/request_body.h"
 #include "protocol/inference/response_id.h"
 
@@ -89,6 +91,28 @@ void check_other_routes(std::string_view body) {
   }
 }
 
+// A prompt's blocks depend neither on the model's name nor on what follows them.
+void check_prompt(const Route& route, std::string body) {
+  const ScanResult facts = scan_request(route, {}, body);
+  if (!facts) return;
+  const placement::Prompt prompt = read_prompt(route, {}, *facts);
+  DYN_ASSERT(prompt.size_bytes <= body.size() * placement::kMediaBytes);
+  DYN_ASSERT(prompt.blocks.size() ==
+             std::min<std::uint64_t>(prompt.size_bytes / placement::kBlockBytes,
+                                     placement::kPromptBlocksMax));
+  if (const std::string_view input = facts->prompt.input; !input.empty()) {
+    const std::string longer = "[" + std::string(input) + R"(,{"image_url":"a"}])";
+    RequestFacts next_turn = *facts;
+    next_turn.prompt.input = longer;
+    const placement::Prompt next = read_prompt(route, {}, next_turn);
+    DYN_ASSERT(next.size_bytes == prompt.size_bytes + placement::kMediaBytes);
+    DYN_ASSERT(std::ranges::mismatch(prompt.blocks, next.blocks).in1 == prompt.blocks.end());
+  }
+  if (!facts->model) return;
+  replace_model(route, *facts->model, "other", body);
+  DYN_ASSERT(read_prompt(route, {}, scan_request(route, {}, body).value()) == prompt);
+}
+
 void check_as_content_type(std::string_view text) {
   const ScanResult facts =
       scan_request(*find_route("/v1/audio/transcriptions"),
@@ -115,6 +139,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   compare_with_decoder(body, scan_request(chat, {}, body));
   check_replacement(chat, {}, std::string(body));
   check_user(chat, {}, body);
+  check_prompt(chat, std::string(body));
   const Route& audio = *find_route("/v1/audio/transcriptions");
   const http::Headers form{{"Content-Type", "multipart/form-data; boundary=B"}};
   check_replacement(audio, form, std::string(body));

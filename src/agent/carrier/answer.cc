@@ -11,6 +11,7 @@
 #include "protocol/inference/event_framer.h"
 #include "protocol/inference/model_rewriter.h"
 #include "protocol/inference/response_id.h"
+#include "protocol/inference/stream_events.h"
 
 namespace dynamod::agent {
 
@@ -36,6 +37,7 @@ class RelayedBody final : public http::Body {
         upstream_(std::move(answer.body)),
         is_stream_(inference::is_event_stream(answer.headers)) {
     using inference::AnswerFormat;
+    if (!is_stream_) options_.prefill.reset();
     if (is_stream_) route_ = options_.error_event_route;
     // A transcription may be plain text, all of it generated. Ollama's API streams lines of JSON.
     const std::string_view type = answer.headers.find("content-type").value_or("");
@@ -73,6 +75,7 @@ class RelayedBody final : public http::Body {
     while (bytes.empty() && upstream_) {
       auto piece = co_await upstream_->next();
       if (piece && *piece) {
+        end_prefill(**piece);
         bytes = filter(std::move(**piece));
         continue;
       }
@@ -93,10 +96,18 @@ class RelayedBody final : public http::Body {
   // The engine's request is closed before its lease ends.
   void end() {
     upstream_.reset();
+    options_.prefill.reset();
     if (lease_ && options_.keep_lease && !response_id_.empty()) {
       options_.keep_lease(response_id_, *std::move(lease_));
     }
     lease_.reset();
+  }
+
+  void end_prefill(std::string_view piece) {
+    if (options_.prefill && inference::status_of_events(piece) < 300) {
+      options_.prefill->end(placement::WorkMeter::End::kFirstToken);
+    }
+    options_.prefill.reset();
   }
 
   std::string edit_response(inference::ResponseMember member, std::string_view value) {

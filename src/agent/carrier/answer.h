@@ -3,9 +3,11 @@
 #pragma once
 
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 
+#include "agent/copies/work_tracker.h"
 #include "agent/lease.h"
 #include "http/message.h"
 #include "protocol/inference/routes.h"
@@ -21,6 +23,7 @@ struct AnswerOptions {
   std::optional<inference::Route> error_event_route = std::nullopt;
   // If set, it gets the lease when the answer is over, with the engine's ID of the response in it.
   std::function<void(std::string response_id, Lease lease)> keep_lease = {};
+  std::unique_ptr<WorkTracker::Prefill> prefill = nullptr;  // it ends with the first bytes
 };
 
 // Adds the digest and load headers. A short answer that needs rewriting is read whole first, and

@@ -12,6 +12,7 @@
 #include "base/with_timeout.h"
 #include "http/buffered_body.h"
 #include "http/client/content_length.h"
+#include "protocol/inference/prompt_reader.h"
 #include "protocol/inference/request_body.h"
 #include "protocol/inference/response_id.h"
 
@@ -93,6 +94,7 @@ struct Carrier::Call {
   bool is_direct = false;
   CarriedRequest wanted;
   inference::RequestFacts facts;
+  placement::Prompt prompt;
   std::string target;
   http::Headers headers;
   std::string added_key;  // the agent's key, if it is in `headers`
@@ -151,6 +153,7 @@ Async<http::Response> Carrier::carry(const inference::Route& route, http::Reques
                                 kBackgroundResponsesMax)});
   }
 
+  placement::Prompt prompt = inference::read_prompt(route, request.headers, *facts);
   untag_previous_response(*facts, body->bytes);
   const bool adds_key =
       !is_direct && options_.direct_calls == DirectCalls::kServed && options_.api_key;
@@ -158,6 +161,7 @@ Async<http::Response> Carrier::carry(const inference::Route& route, http::Reques
             .is_direct = is_direct,
             .wanted = *std::move(wanted),
             .facts = *std::move(facts),
+            .prompt = std::move(prompt),
             .target = target_for_engine(route, request),
             .headers = headers_for_engine(request.headers),
             .added_key = adds_key ? options_.api_key() : "",
@@ -177,7 +181,10 @@ Task<http::Response> Carrier::forward(Call call) {
     if (!call.is_direct && wanted.version.uid.empty()) wanted.model.clear();
     auto acquiring = call.is_direct ? acquire_for_direct_call(std::move(wanted))
                                     : services_.leases.acquire(std::move(wanted));
+    std::optional<WorkTracker::Hold> hold(std::in_place, services_.leases.work(),
+                                          call.prompt.size_bytes);
     LeaseResult lease = co_await std::move(acquiring);
+    hold.reset();
     if (!lease) co_return refusal_response(call.route.api, lease.error());
     const std::string& adapter = lease->engine_name();
     if (!adapter.empty() && !applies_adapters(options_.kind, call.route.operation)) {
@@ -186,14 +193,14 @@ Task<http::Response> Carrier::forward(Call call) {
     const std::string model = adapter.empty() ? services_.leases.base_name_for(call.wanted.model)
                                               : model_for_engine(options_.kind, adapter);
     const SteadyTime answer_end = services_.clock.now() + call.answer_limit();
+    AnswerOptions options = answer_options(call, model);
     Result<http::Response> answer = co_await send(call, model, adapter);
     if (answer && answer->status >= 400) {
       answer = co_await check_error(*std::move(answer), adapter, call.added_key);
     }
     const bool has_head = answer.has_value();
     if (has_head)
-      answer =
-          co_await relay_answer(*std::move(answer), *std::move(lease), answer_options(call, model));
+      answer = co_await relay_answer(*std::move(answer), *std::move(lease), std::move(options));
     if (answer) {
       if (answer->status < 300) services_.leases.note_success(call.wanted);
       if (answer->status >= 500 && answer->status != 503) co_await note_error(call, *answer);
@@ -249,6 +256,12 @@ AnswerOptions Carrier::answer_options(const Call& call, const std::string& engin
     options.keep_lease = [this, headers = call.headers](std::string response_id, Lease lease) {
       background_.follow(std::move(response_id), headers, std::move(lease));
     };
+  }
+  if (WorkTracker* const work = services_.leases.work()) {
+    using enum placement::FirstToken;
+    options.prefill = std::make_unique<WorkTracker::Prefill>(
+        *work, call.prompt, call.wanted.version,
+        inference::streams_first_token(call.route, call.facts) ? kVisible : kHidden);
   }
   return options;
 }

@@ -119,6 +119,7 @@ http::Splice select_weights(const inference::Route& route, const inference::Requ
 
 void untag_previous_response(inference::RequestFacts& facts, std::string& body) {
   facts.user = {};
+  facts.prompt = {};
   if (!facts.previous_response) return;
   inference::BodyField& previous = *facts.previous_response;
   previous.name.resize(inference::without_response_tag(previous.name).size());

@@ -27,7 +27,7 @@ namespace dynamod::agent {
                                           std::string_view engine_model, std::string_view adapter);
 
 // Removes the tag from `previous_response_id`, and keeps the offset of `facts.model` right. Clears
-// `facts.user`, which points into `body`.
+// `facts.user` and `facts.prompt`, which point into `body`.
 void untag_previous_response(inference::RequestFacts& facts, std::string& body);
 
 // The path without a response's tag. Engines read a query only on routes without a body.

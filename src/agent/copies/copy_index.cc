@@ -90,6 +90,7 @@ void CopyIndex::unbind(const CopyPtr& copy) {
   if (!copy->resident) return;
   std::erase(copy->resident->versions, copy->version);
   copy->resident.reset();
+  if (on_unbind_) on_unbind_(copy->version);
   changed(copy, Urgency::kHoldings);
 }
 

@@ -8,6 +8,7 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "agent/copies/resident.h"
@@ -58,6 +59,12 @@ class CopyIndex {
             Track track = Track::kStable);
   void unbind(const CopyPtr& copy);
   void unbind_all(Resident& resident);
+
+  // `call` gets each version that loses its resident. It must not call the index.
+  void on_unbind(std::function<void(const placement::Version&)> call) {
+    on_unbind_ = std::move(call);
+  }
+
   // Reports the copies of a resident whose state or role has changed.
   void report(const Resident& resident);
 
@@ -86,6 +93,7 @@ class CopyIndex {
   std::map<placement::Version, CopyPtr> copies_;
   std::vector<CopyPtr> unreported_;
   std::function<void(Urgency)> listener_;
+  std::function<void(const placement::Version&)> on_unbind_;
   std::uint32_t requests_ = 0;
   Broadcast idle_;
 };

@@ -61,6 +61,7 @@ std::expected<std::shared_ptr<DemandLoad>, CarryRefusal> DemandLoader::start(
   queue_metric_.set(static_cast<double>(loads_.size()));
   CopyPtr copy = table_.copies().entry(request.version, request.model);
   table_.copies().begin_load(copy);
+  services_.adapters.work().meter().begin_load();
   tasks_.spawn("load on demand", run(load, std::move(copy)));
   return load;
 }
@@ -104,6 +105,7 @@ Async<> DemandLoader::run(std::shared_ptr<DemandLoad> load, CopyPtr copy) {
   loads_.erase(request.version);
   queue_metric_.set(static_cast<double>(loads_.size()));
   table_.copies().end_load(copy);
+  services_.adapters.work().meter().end_load();
   load->changed.notify_all();
   co_return Result<>();
 }
@@ -111,6 +113,7 @@ Async<> DemandLoader::run(std::shared_ptr<DemandLoad> load, CopyPtr copy) {
 Task<DemandLoad::Outcome> DemandLoader::fetch_and_place(std::shared_ptr<DemandLoad> load) {
   const CarriedRequest& request = load->request;
   const std::string& name = request.model;
+  const SteadyTime begun = services_.clock.now();
   const auto files = co_await load->fetch.run();
   load->is_fetched = true;
   if (!files) {
@@ -137,7 +140,14 @@ Task<DemandLoad::Outcome> DemandLoader::fetch_and_place(std::shared_ptr<DemandLo
     co_return std::unexpected(CarryRefusal{RefusalKind::kRevoked});
   }
   Weights weights{services_.storage.folder_of(fetched.adapter.digest), fetched.adapter.digest};
-  const std::function<void()> on_turn = [load] { load->has_reached_engine = true; };
+  WorkTracker& work = services_.adapters.work();
+  const Clock& clock = services_.clock;
+  work.note_files(request.version, fetched.adapter.digest);
+  if (!fetched.was_cached) work.meter().note_download(clock.now() - begun, clock.now());
+  const std::function<void()> on_turn = [load, &clock] {
+    load->has_reached_engine = true;
+    load->reached_engine_at = clock.now();
+  };
   auto placed =
       co_await services_.adapters.slots().place(name, request.version, std::move(weights), on_turn);
   if (!placed && placed.error().kind == Error::Kind::kConflict) {
@@ -152,6 +162,8 @@ Task<DemandLoad::Outcome> DemandLoader::fetch_and_place(std::shared_ptr<DemandLo
     if (kind != Error::Kind::kTimeout) co_await services_.adapters.poll_briefly();
     co_return refusal;
   }
+  if (load->has_reached_engine)
+    work.meter().note_engine_load(clock.now() - load->reached_engine_at, clock.now());
   if (auto refusal = bind(request, placed->resident))
     co_return std::unexpected(*std::move(refusal));
   co_return DemandLoad::Loaded{*std::move(placed),

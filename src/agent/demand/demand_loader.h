@@ -32,6 +32,7 @@ struct DemandLoad {
   Fetcher::Fetch fetch;
   bool is_fetched = false;
   bool has_reached_engine = false;
+  SteadyTime reached_engine_at = {};
   std::optional<Outcome> outcome;
   Broadcast changed;
 };

@@ -50,6 +50,7 @@ std::unique_ptr<http::Body> HoldingsFeed::follow() {
   snapshot.base_model = adapters_.options().base_model;
   snapshot.models = published_models_ = adapters_.models();
   snapshot.copies = copies_.snapshot();
+  snapshot.work = adapters_.work().meter().snapshot(clock_.now());
   auto reader = std::make_shared<Reader>();
   reader->unread = placement::encode_update(snapshot);
   readers_.push_back(reader);
@@ -107,10 +108,13 @@ void HoldingsFeed::publish() {
   if (timer_) clock_.cancel(*std::exchange(timer_, std::nullopt));
   published_at_ = clock_.now();
   std::erase_if(readers_, [](const std::weak_ptr<Reader>& entry) { return entry.expired(); });
+  // Also without readers, so that later changes apply to a snapshot.
+  placement::WorkReport work = adapters_.work().meter().take_report(published_at_);
   if (readers_.empty()) return copies_.set_listener(nullptr);
   ++sequence_;
   placement::HoldingsUpdate update = summary();
   update.copies = copies_.take_changes();
+  update.work = std::move(work);
   if (published_models_ != adapters_.models()) {
     update.models = published_models_ = adapters_.models();
   }

@@ -46,6 +46,8 @@ class Leases final : public LeaseSource {
     return services_.adapters.base_name_for(name);
   }
 
+  [[nodiscard]] WorkTracker* work() override { return &services_.adapters.work(); }
+
   // As acquire(), for a request that will bypass the agent.
   [[nodiscard]] Task<LeaseResult> ensure(CarriedRequest request);
   // Sends the engine one minimal request for a copy that the caller has leased. It passes unless

@@ -119,6 +119,8 @@ Async<> ProgressMonitor::probe() {
 Async<> ProgressMonitor::sample() {
   const std::optional<EngineCounters> counters = co_await checks_.read_counters();
   found_.counters = counters ? CounterTrend::kUnknown : CounterTrend::kSilent;
+  if (counters && counters->cache_tokens > 0)
+    adapters_.work().meter().set_cache_tokens(counters->cache_tokens);
   if (counters && counters->tokens) {
     if (counters_ && counters_ != counters) found_.has_progressed = true;
     found_.counters = CounterTrend::kStill;

@@ -28,6 +28,27 @@ std::optional<double> sample_value(std::string_view rest) {
   return value;
 }
 
+// 0 if the label is absent or no number. `start` is its name with the opening quote.
+std::uint64_t number_in_label(std::string_view line, std::string_view start) {
+  for (std::size_t at = line.find(start); at != std::string_view::npos;
+       at = line.find(start, at + 1)) {
+    if (at == 0 || (line[at - 1] != '{' && line[at - 1] != ',')) continue;
+    std::uint32_t number = 0;
+    std::from_chars(line.data() + at + start.size(), line.data() + line.size(), number);
+    return number;
+  }
+  return 0;
+}
+
+// vLLM has one line for each data-parallel rank. A prefix is cached by only one of them.
+std::uint64_t cache_tokens_in(std::string_view name, std::string_view line, double value) {
+  if (name == "sglang:max_total_num_tokens")
+    return static_cast<std::uint64_t>(std::min<double>(value, UINT32_MAX));
+  if (name != "vllm:cache_config_info") return 0;
+  if (line.contains(R"(enable_prefix_caching="False")")) return 1;
+  return number_in_label(line, "num_gpu_blocks=\"") * number_in_label(line, "block_size=\"");
+}
+
 }  // namespace
 
 EngineCounters read_engine_counters(std::string_view metrics) {
@@ -38,6 +59,7 @@ EngineCounters read_engine_counters(std::string_view metrics) {
     const std::string_view name = line.substr(0, line.find_first_of("{ "));
     const std::optional<double> value = sample_value(line.substr(name.size()));
     if (!value) continue;
+    counters.cache_tokens = std::max(counters.cache_tokens, cache_tokens_in(name, line, *value));
     if (std::ranges::count(kTokenCounters, name) > 0) {
       counters.tokens = counters.tokens.value_or(0) + *value;
     } else if (std::ranges::count(kCacheGauges, name) > 0) {

@@ -1,6 +1,7 @@
 // Reads the signs of progress in the metrics of vLLM and SGLang. It accepts any bytes.
 #pragma once
 
+#include <cstdint>
 #include <optional>
 #include <string_view>
 
@@ -11,6 +12,7 @@ struct EngineCounters {
   // vLLM counts a prompt's tokens at the end of its prefill. Until then only this changes.
   double cache_usage = 0;
   bool is_asleep = false;
+  std::uint64_t cache_tokens = 0;  // the size of its prefix cache: 0 if unknown, and 1 if it is off
 
   friend bool operator==(const EngineCounters&, const EngineCounters&) = default;
 };

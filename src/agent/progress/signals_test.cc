@@ -20,6 +20,11 @@ TEST(EngineCounters, AddsAllSeriesAndIgnoresTheRest) {
       {"vllm:kv_cache_usage_perc{engine=\"0\"} 0.5", {.cache_usage = 0.5}},
       {"vllm:engine_sleep_state{sleep_state=\"awake\"} 0.0", {.is_asleep = true}},
       {"vllm:engine_sleep_state{sleep_state=\"awake\"} 1.0", {}},
+      {R"(vllm:cache_config_info{a_block_size="7",block_size="16",num_gpu_blocks="100"} 1)",
+       {.cache_tokens = 1600}},
+      {R"(vllm:cache_config_info{block_size="16",num_gpu_blocks="None"} 1)", {}},
+      {R"(vllm:cache_config_info{enable_prefix_caching="False"} 1)", {.cache_tokens = 1}},
+      {"sglang:max_total_num_tokens{tp_rank=\"0\"} 2e+05", {.cache_tokens = 200'000}},
       {"vllm:engine_sleep_state{sleep_state=\"discard_all\"} 0.0", {}}};
   for (const auto& [text, expected] : rows) EXPECT_EQ(read_engine_counters(text), expected) << text;
 }

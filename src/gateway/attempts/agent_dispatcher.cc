@@ -1,6 +1,8 @@
 // Choose a worker, prepare the request, send it, and interpret the answer.
 #include "gateway/attempts/agent_dispatcher.h"
 
+#include <memory>
+#include <optional>
 #include <utility>
 
 #include <fmt/ranges.h>
@@ -14,22 +16,104 @@ namespace {
 
 // The time for a refusal at the end of the hold to arrive.
 constexpr Duration kHoldOverrun = std::chrono::seconds(1);
+constexpr Duration kBacklogCheckInterval = std::chrono::milliseconds(250);
+// In one attempt.
+constexpr unsigned kMovesMax = 2;
 
 }  // namespace
 
+// While it exists, it looks for a quicker worker for a request in a backlog. Once it has one, it
+// interrupts the call.
+class AgentDispatcher::BacklogWatch {
+ public:
+  // The references outlive it. It stops while the new worker's refusal could still be retried.
+  BacklogWatch(AgentDispatcher& dispatcher, Assignment& waiting, const WorkerQuery& query,
+               SteadyTime hold_end)
+      : dispatcher_(dispatcher), waiting_(waiting), query_(query), end_(hold_end - kHoldOverrun) {
+    schedule();
+  }
+
+  BacklogWatch(const BacklogWatch&) = delete;
+  BacklogWatch& operator=(const BacklogWatch&) = delete;
+
+  ~BacklogWatch() {
+    if (timer_) dispatcher_.services_.clock.cancel(*timer_);
+  }
+
+  [[nodiscard]] const std::shared_ptr<Interruption>& interruption() const { return interruption_; }
+
+  // After the interruption.
+  [[nodiscard]] Assignment take_move() {
+    DYN_ASSERT(move_);
+    return *std::move(move_);
+  }
+
+ private:
+  void schedule() {
+    Clock& clock = dispatcher_.services_.clock;
+    const SteadyTime due = clock.now() + kBacklogCheckInterval;
+    if (due < end_) timer_ = clock.at(due, [this] { check(); });
+  }
+
+  void check() {
+    timer_.reset();
+    const Target& target = dispatcher_.exchange_.target;
+    Assignments made = target.base->reconsider(waiting_, target.model.get(), query_);
+    if (made.background_copy) dispatcher_.start_copy(*std::move(made.background_copy));
+    if (!made.request) return schedule();
+    move_.emplace(*std::move(made.request));
+    // The call may end at once, and destroy this object.
+    const std::shared_ptr<Interruption> interruption = interruption_;
+    interruption->interrupt();
+  }
+
+  AgentDispatcher& dispatcher_;
+  Assignment& waiting_;
+  const WorkerQuery& query_;
+  SteadyTime end_;
+  std::shared_ptr<Interruption> interruption_ = std::make_shared<Interruption>();
+  std::optional<Clock::TimerId> timer_;
+  std::optional<Assignment> move_;
+};
+
 Task<AttemptOrShortage> AgentDispatcher::attempt(WorkerQuery query, SteadyTime hold_end) {
   const Target& target = exchange_.target;
-  auto assignment = target.base->assign(target.model.get(), query, services_.clock);
-  if (!assignment) co_return std::unexpected(assignment.error());
-  http::Request request = prepare(*assignment->worker(), time_until(hold_end));
-  if (assignment->is_loading()) add_load_hints(request.headers, target, *assignment->worker());
-  Result<Answer> answer =
-      co_await services_.upstream.call_worker(assignment->worker(), std::move(request));
+  query.prompt = &exchange_.prompt;
+  query.is_movable = exchange_.streams_first_token;
+  auto made = target.base->assign(target.model.get(), query, services_.clock);
+  if (!made) co_return std::unexpected(made.error());
+  if (made->background_copy) start_copy(*std::move(made->background_copy));
+  std::optional<Assignment>& assignment = made->request;
+  std::optional<Result<Answer>> sent;
+  for (unsigned moves = 0; !sent; ++moves) {
+    Async<Answer> call = send(*assignment, hold_end);
+    if (!assignment->is_backlog() || moves == kMovesMax) {
+      sent.emplace(co_await std::move(call));
+      break;
+    }
+    BacklogWatch watch(*this, *assignment, query, hold_end);
+    std::optional<Result<Answer>> ended =
+        co_await interruptible(watch.interruption(), std::move(call));
+    if (ended) {
+      sent.emplace(*std::move(ended));
+    } else {
+      assignment.emplace(watch.take_move());
+    }
+  }
+  Result<Answer>& answer = *sent;
   if (answer && answer->response.headers.find(placement::kLoadHeader)) assignment->confirm();
   Attempt attempt = answer ? interpret(*std::move(answer), hold_end)
                            : failed_call(assignment->worker(), answer.error());
+  if (attempt.result == AttemptResult::kAnswered) assignment->note_first_token();
   attempt.assignment.emplace(*std::move(assignment));
   co_return attempt;
+}
+
+Async<Answer> AgentDispatcher::send(const Assignment& assignment, SteadyTime hold_end) {
+  const WorkerPtr& worker = assignment.worker();
+  http::Request request = prepare(*worker, time_until(hold_end));
+  if (assignment.is_loading()) add_load_hints(request.headers, exchange_.target, *worker);
+  return services_.upstream.call_worker(worker, std::move(request));
 }
 
 http::Request AgentDispatcher::prepare(const Worker& worker, Duration hold) const {

@@ -8,12 +8,15 @@ namespace dynamod::gateway {
 
 class AgentDispatcher final : public Dispatcher {
  public:
-  AgentDispatcher(DispatchServices& services, const Exchange& exchange)
-      : Dispatcher(services, exchange) {}
+  AgentDispatcher(DispatchServices& services, const Exchange& exchange, TaskGroup& background)
+      : Dispatcher(services, exchange, background) {}
 
   [[nodiscard]] Task<AttemptOrShortage> attempt(WorkerQuery query, SteadyTime hold_end) override;
 
  private:
+  class BacklogWatch;
+
+  [[nodiscard]] Async<Answer> send(const Assignment& assignment, SteadyTime hold_end);
   [[nodiscard]] http::Request prepare(const Worker& worker, Duration hold) const;
   [[nodiscard]] Attempt interpret(Answer answer, SteadyTime hold_end) const;
 };

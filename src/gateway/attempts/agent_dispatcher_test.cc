@@ -1,4 +1,6 @@
 // What clients see when requests go to agents: routing, holds, refusals and failing workers.
+#include <set>
+
 #include "gateway/gateway_fixture.h"
 
 namespace dynamod::gateway {
@@ -120,6 +122,60 @@ TEST_F(AgentDispatchTest, WhenAnExtraCopyFailsTheBusyHolderAnswers) {
   propagate();
   EXPECT_EQ(send(chat("a")).worker(), "w0");
   EXPECT_EQ(second_.seen.size(), 1);
+}
+
+TEST_F(AgentDispatchTest, NoRequestWaitsForAFurtherCopy) {
+  first_.usual.delay = seconds(1);
+  second_.usual.delay = seconds(10);
+  std::vector<ClientCall*> calls(100);
+  for (ClientCall*& call : calls) call = &begin(chat("a"));
+  for (ClientCall* call : calls) EXPECT_EQ(finish(*call).took, seconds(1));
+  ASSERT_EQ(second_.seen.size(), 1);
+  EXPECT_EQ(second_.seen[0].target, placement::kEnsurePath);
+}
+
+TEST_F(AgentDispatchTest, ABacklogOfStreamsMovesToANewCopyAndOtherRequestsStay) {
+  for (const char* stream : {"false", "true"}) {
+    const std::string name = fmt::format("stream-{}", stream);
+    declare(name);
+    first_.state.copies.push_back(copy_of(name));
+    second_.replies = {{.delay = seconds(2)}};  // the load
+    for (int count = 1; count <= 40; ++count)
+      first_.replies.push_back({.delay = count * milliseconds(250)});
+    propagate();
+    std::vector<ClientCall*> calls(40);
+    for (ClientCall*& call : calls)
+      call = &begin(post(fmt::format(R"({{"model":"{}","stream":{}}})", name, stream)));
+    int moved = 0;
+    for (ClientCall* call : calls) {
+      EXPECT_EQ(finish(*call).status, 200);
+      moved += call->worker() == "w1" ? 1 : 0;
+    }
+    EXPECT_EQ(moved >= 10, stream == std::string_view("true")) << moved;
+    EXPECT_LE(moved, stream == std::string_view("true") ? 30 : 0);
+    EXPECT_EQ(first_.open_requests(), 0);
+  }
+}
+
+TEST_F(AgentDispatchTest, ASessionOrALongPrefixStaysOnItsWorker) {
+  const auto worker_for = [this](const std::string& members) {
+    return send(post(fmt::format(R"({{"model":"base",{}}})", members))).worker();
+  };
+  std::set<std::string> used;
+  for (char id = 'a'; id < 'k'; ++id) {
+    const std::string session = fmt::format(R"("prompt_cache_key":"{}")", id);
+    const std::string prompt = fmt::format(R"("prompt":"{}")", std::string(8192, id));
+    for (const std::string& members : {session, prompt}) {
+      const std::string worker = worker_for(members);
+      used.insert(worker);
+      (worker == "w0" ? first_ : second_).state.requests = 2;
+      propagate();
+      EXPECT_EQ(worker_for(members), worker);
+      first_.state.requests = second_.state.requests = 0;
+      propagate();
+    }
+  }
+  EXPECT_EQ(used.size(), 2);
 }
 
 TEST_F(AgentDispatchTest, AWorkerThatFailsBeforeTheFirstByteIsReplaced) {

@@ -9,6 +9,27 @@
 
 namespace dynamod::gateway {
 
+namespace {
+
+Async<> add_copy(DispatchServices* services, Target target, Assignment assignment) {
+  http::Request request =
+      ensure_request(target, Fetch::kAllowed, services->shared.options.hold_limit);
+  add_load_hints(request.headers, target, *assignment.worker());
+  CO_TRY(const Answer answer,
+         co_await services->upstream.call_worker(assignment.worker(), std::move(request)));
+  if (answer.response.status != 200) co_return Result<>();
+  assignment.confirm();
+  assignment.set_result(AttemptResult::kInconclusive);
+  co_return Result<>();
+}
+
+}  // namespace
+
+void Dispatcher::start_copy(Assignment copy) {
+  if (background_.size() >= kBackgroundCallsMax) return;
+  background_.spawn("add a copy", add_copy(&services_, exchange_.target, std::move(copy)));
+}
+
 http::Request Dispatcher::upstream_request() const {
   const http::Request& head = exchange_.request;
   const bool has_body = exchange_.route->format != inference::BodyFormat::kNone;
@@ -38,6 +59,12 @@ Attempt Dispatcher::failed_call(WorkerPtr worker, const Error& error) const {
                                             {"peer", peer_name(worker.get())},
                                             {"error", error.message}});
   return {.result = result, .worker = std::move(worker)};
+}
+
+http::Request ensure_request(const Target& target, Fetch fetch, Duration hold) {
+  http::Request request{.method = "POST", .target = std::string(placement::kEnsurePath)};
+  add_carry_headers(request.headers, target, fetch, hold);
+  return request;
 }
 
 std::string peer_name(const Worker* worker) {

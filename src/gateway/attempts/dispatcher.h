@@ -5,12 +5,17 @@
 #include <optional>
 #include <string>
 
+#include "base/task_group.h"
 #include "gateway/attempts/upstream_client.h"
 #include "gateway/requests/errors.h"
 #include "gateway/requests/exchange.h"
+#include "gateway/requests/headers.h"
 #include "gateway/shared_state.h"
 
 namespace dynamod::gateway {
+
+// For each thread. Beyond it, reports and background copies are skipped until a later request.
+inline constexpr std::size_t kBackgroundCallsMax = 256;
 
 // Of one thread. All that it refers to outlives the thread's requests.
 struct DispatchServices : Context {
@@ -38,9 +43,13 @@ class Dispatcher {
   [[nodiscard]] virtual Task<AttemptOrShortage> attempt(WorkerQuery query, SteadyTime hold_end) = 0;
 
  protected:
-  // Both outlive it.
-  Dispatcher(DispatchServices& services, const Exchange& exchange)
-      : services_(services), exchange_(exchange) {}
+  // All outlive it. `background` runs the calls that outlive the request; `services` outlives those
+  // too.
+  Dispatcher(DispatchServices& services, const Exchange& exchange, TaskGroup& background)
+      : services_(services), exchange_(exchange), background_(background) {}
+
+  // Has the assignment's worker load the target, without waiting for it.
+  void start_copy(Assignment copy);
 
   [[nodiscard]] http::Request upstream_request() const;
   [[nodiscard]] Duration time_until(SteadyTime end) const;
@@ -51,7 +60,11 @@ class Dispatcher {
 
   DispatchServices& services_;
   const Exchange& exchange_;
+  TaskGroup& background_;
 };
+
+// For placement::kEnsurePath.
+[[nodiscard]] http::Request ensure_request(const Target& target, Fetch fetch, Duration hold);
 
 // "worker NAME", or for null "Dynamo's frontend".
 [[nodiscard]] std::string peer_name(const Worker* worker);

@@ -12,15 +12,6 @@ namespace dynamod::gateway {
 
 namespace {
 
-// For each thread. Beyond it, reports and extra copies are skipped until a later request.
-constexpr std::size_t kBackgroundCallsMax = 256;
-
-http::Request ensure_request(const Target& target, Fetch fetch, Duration hold) {
-  http::Request request{.method = "POST", .target = std::string(placement::kEnsurePath)};
-  add_carry_headers(request.headers, target, fetch, hold);
-  return request;
-}
-
 bool is_served_for_every_adapter(inference::Operation operation) {
   return operation == inference::Operation::kChat ||
          operation == inference::Operation::kCompletions;
@@ -55,21 +46,6 @@ ApiError error_of_refusal(const Target& target, const http::Response& response,
   return error;
 }
 
-void note_held(Assignment& holder) {
-  holder.confirm();
-  holder.set_result(AttemptResult::kInconclusive);
-}
-
-Async<> add_copy(DispatchServices* services, Target target, Assignment assignment) {
-  http::Request request =
-      ensure_request(target, Fetch::kAllowed, services->shared.options.hold_limit);
-  add_load_hints(request.headers, target, *assignment.worker());
-  CO_TRY(const Answer answer,
-         co_await services->upstream.call_worker(assignment.worker(), std::move(request)));
-  if (answer.response.status == 200) note_held(assignment);
-  co_return Result<>();
-}
-
 // Without the URI, so that a report does not bring back a copy that was evicted meanwhile.
 Async<> report_use(DispatchServices* services, Target target, WorkerPtr worker) {
   http::Request request = ensure_request(target, Fetch::kNever, Duration::zero());
@@ -95,7 +71,8 @@ Task<AttemptOrShortage> FrontendDispatcher::attempt(WorkerQuery query, SteadyTim
       std::optional<Attempt> failed = co_await ensure(holder.worker(), hold_end);
       if (failed) co_return *std::move(failed);
     }
-    note_held(holder);
+    holder.confirm();
+    holder.set_result(AttemptResult::kInconclusive);
   }
   distrusts_holders_ = false;
   co_return co_await send(std::move(plan.holders));
@@ -192,10 +169,7 @@ Attempt FrontendDispatcher::lost_call(WorkerPtr worker, const Error& error) cons
 }
 
 void FrontendDispatcher::start_background(FrontendPlan& plan) {
-  for (Assignment& copy : plan.extra_copies) {
-    if (background_.size() >= kBackgroundCallsMax) break;
-    background_.spawn("add a copy", add_copy(&services_, exchange_.target, std::move(copy)));
-  }
+  for (Assignment& copy : plan.extra_copies) start_copy(std::move(copy));
   plan.extra_copies.clear();
   for (const WorkerPtr& worker : plan.use_reports) {
     if (background_.size() >= kBackgroundCallsMax) break;

@@ -2,7 +2,6 @@
 // to Dynamo's frontend, which chooses among the holders. No result counts against a worker.
 #pragma once
 
-#include "base/task_group.h"
 #include "gateway/attempts/dispatcher.h"
 
 namespace dynamod::gateway {
@@ -12,9 +11,8 @@ inline constexpr Duration kFrontendLagLimit = std::chrono::seconds(2);
 
 class FrontendDispatcher final : public Dispatcher {
  public:
-  // `background` runs the calls that outlive the request. `services` outlives those too.
   FrontendDispatcher(DispatchServices& services, const Exchange& exchange, TaskGroup& background)
-      : Dispatcher(services, exchange), background_(background) {}
+      : Dispatcher(services, exchange, background) {}
 
   [[nodiscard]] Task<AttemptOrShortage> attempt(WorkerQuery query, SteadyTime hold_end) override;
 
@@ -28,7 +26,6 @@ class FrontendDispatcher final : public Dispatcher {
   [[nodiscard]] Attempt lost_call(WorkerPtr worker, const Error& error) const;
   void start_background(FrontendPlan& plan);
 
-  TaskGroup& background_;
   std::string load_ = "hit";
   bool distrusts_holders_ = false;  // the frontend has failed since the last ensure
   bool has_doubted_error_ = false;  // since the last load

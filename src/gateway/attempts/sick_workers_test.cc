@@ -134,6 +134,9 @@ TEST_F(SickWorkersTest, OnlyTheModelsOutputEndsAnEjection) {
 }
 
 TEST_F(SickWorkersTest, OneAdaptersFaultsExcludeOnlyItsCopy) {
+  // So that the failing copy stays the cheapest one.
+  for (std::size_t index = 1; index < 4; ++index) agents_[index].state.requests = 1;
+  propagate();
   agents_[0].usual = engine_error(500);
   EXPECT_EQ(failures("a", 20), 0);
   EXPECT_EQ(agents_[0].seen.size(), kFaultsUntilExcluded);

@@ -8,6 +8,7 @@
 #include "http/body/body_budget.h"
 #include "http/buffered_body.h"
 #include "protocol/inference/routes.h"
+#include "protocol/placement/prompt.h"
 
 namespace dynamod::gateway {
 
@@ -37,6 +38,8 @@ struct Exchange {
 
   Target target;             // an attempt may change its version
   std::string response_tag;  // of the worker that stores the response that it refers to, or ""
+  placement::Prompt prompt;  // empty in front of Dynamo; released with the body
+  bool streams_first_token = false;
 };
 
 }  // namespace dynamod::gateway

@@ -11,6 +11,7 @@
 #include "gateway/requests/model_list.h"
 #include "gateway/requests/targets.h"
 #include "http/client/content_length.h"
+#include "protocol/inference/prompt_reader.h"
 #include "protocol/inference/request_body.h"
 #include "protocol/inference/response_id.h"
 
@@ -126,6 +127,9 @@ std::optional<ApiError> RequestHandler::on_body(Exchange& exchange,
 
   if (facts->previous_response)
     exchange.response_tag = inference::response_tag_of(facts->previous_response->name);
+  if (!shared_.options.frontend)
+    exchange.prompt = inference::read_prompt(*exchange.route, exchange.request.headers, *facts);
+  exchange.streams_first_token = inference::streams_first_token(*exchange.route, *facts);
   exchange.memory = std::move(body->reservation);
   exchange.body = http::BufferedBody(std::move(body->bytes));
   return std::nullopt;
@@ -144,13 +148,15 @@ std::optional<ApiError> RequestHandler::find_stored_response(Exchange& exchange)
 }
 
 std::unique_ptr<Dispatcher> RequestHandler::make_dispatcher(const Exchange& exchange) {
-  if (!shared_.options.frontend) return std::make_unique<AgentDispatcher>(services_, exchange);
+  if (!shared_.options.frontend)
+    return std::make_unique<AgentDispatcher>(services_, exchange, background_);
   return std::make_unique<FrontendDispatcher>(services_, exchange, background_);
 }
 
 http::Response RequestHandler::on_answer(std::unique_ptr<Exchange> exchange, Answer answer) {
   exchange->body = {};
   exchange->memory = {};
+  exchange->prompt = {};
   http::Headers& headers = answer.response.headers;
   remove_hop_by_hop(headers);
   if (answer.worker) headers.set(placement::kWorkerHeader, answer.worker->pod.name);

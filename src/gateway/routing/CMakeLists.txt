@@ -1,4 +1,6 @@
 dynamod_layer(gateway/routing
   USES base protocol/placement
-  SOURCES breaker.cc fleet.cc fleet_health.cc worker_filter.cc
-  TESTS breaker_test.cc fleet_test.cc worker_filter_test.cc)
+  SOURCES
+    affinity_index.cc breaker.cc fleet.cc fleet_choice.cc fleet_health.cc work_estimates.cc worker_filter.cc
+    worker_sets.cc
+  TESTS affinity_index_test.cc breaker_test.cc fleet_choice_test.cc fleet_test.cc worker_filter_test.cc)

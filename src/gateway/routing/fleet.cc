@@ -5,7 +5,6 @@
 #include <algorithm>
 #include <utility>
 
-#include <boost/container_hash/hash.hpp>
 #include <fmt/format.h>
 
 #include "protocol/placement/rendezvous.h"
@@ -19,28 +18,10 @@ using placement::EngineProgress;
 
 // The first update may have been on its way before the agent saw the request.
 constexpr std::uint8_t kUpdatesUntilReported = 2;
-// For each worker. Older files have probably left its cache.
-constexpr std::size_t kEvictionsRemembered = 1024;
+// After a background copy has failed: for its model, and for its worker.
+constexpr Duration kModelCopyPause = std::chrono::seconds(2);
+constexpr Duration kWorkerCopyPause = std::chrono::seconds(10);
 constexpr std::size_t kContentBytesMax = 71;  // "sha256:" and its digits
-
-std::uint64_t hash_of(std::initializer_list<std::string_view> texts) {
-  std::size_t hash = 0;
-  for (const std::string_view text : texts) {
-    boost::hash_combine(hash, std::hash<std::string_view>()(text));
-  }
-  return hash;
-}
-
-ModelKey key_of(const placement::Version& version) {
-  if (version.uid.empty()) return {};
-  return {hash_of({version.uid}),
-          hash_of({version.uid, version.source, version.revision, version.digest})};
-}
-
-// Without the digest, which a holder may know and a request may not.
-std::uint64_t files_key(const placement::Version& version) {
-  return hash_of({version.source, version.revision});
-}
 
 std::uint32_t others_of(std::uint32_t reported, std::uint32_t own) {
   return reported > own ? reported - own : 0;
@@ -57,37 +38,6 @@ Wanted Wanted::base_model() {
   static const placement::Version kNone;
   return {kNone, "", {.copies_max = 0, .needs_batch_slot = false}};
 }
-
-// Applies a filter to loads_ while it exists.
-class Fleet::Exclusion {
- public:
-  Exclusion(Fleet& fleet, const WorkerFilter& filter) : fleet_(fleet), filter_(filter) {
-    set(true);
-  }
-
-  Exclusion(const Exclusion&) = delete;
-  Exclusion& operator=(const Exclusion&) = delete;
-
-  ~Exclusion() { set(false); }
-
- private:
-  void set(bool is_applied) {
-    const auto hide = [this, is_applied](WorkerId id) {
-      fleet_.workers_[id].is_hidden = is_applied;
-      fleet_.refresh(id);
-    };
-    std::ranges::for_each(filter_.hidden, hide);
-    for (WorkerId id = 0; filter_.only && id < fleet_.workers_.size(); ++id) {
-      if (id != filter_.only) hide(id);
-    }
-    for (const WorkerId id : filter_.without_loads) {
-      fleet_.loads_[id].takes_loads = !is_applied && fleet_.workers_[id].takes_loads;
-    }
-  }
-
-  Fleet& fleet_;
-  const WorkerFilter& filter_;
-};
 
 // Every change of a copy goes through here, which maintains the worker's sets and counts. It adds
 // the copy if needed, and erases one that is gone and idle, and then perhaps `held` itself.
@@ -124,6 +74,7 @@ WorkerId Fleet::add_worker(std::string_view pod_uid) {
   loads_.resize(workers_.size());
   workers_[id] = {};
   loads_[id] = {.key = placement::rendezvous_key(pod_uid), .is_available = false};
+  estimates_.reset(id);
   return id;
 }
 
@@ -136,6 +87,8 @@ void Fleet::remove_worker(WorkerId id) {
   drop_copies(id);
   workers_[id].phase = Phase::kRemoved;
   health_.forget(id);
+  index_.forget(id);
+  estimates_.reset(id);
   refresh(id);
 }
 
@@ -145,7 +98,7 @@ void Fleet::disconnect(WorkerId id) {
   refresh(id);
 }
 
-Result<> Fleet::apply(WorkerId id, const placement::HoldingsUpdate& update) {
+Result<> Fleet::apply(WorkerId id, const placement::HoldingsUpdate& update, SteadyTime now) {
   WorkerState& worker = workers_[id];
   DYN_ASSERT(worker.phase != Phase::kRemoved);
   if (update.is_snapshot) {
@@ -172,6 +125,8 @@ Result<> Fleet::apply(WorkerId id, const placement::HoldingsUpdate& update) {
                 fmt::format("the agent reports more than {} copies", kCopiesPerWorkerMax));
   }
   recount_active(id);
+  index_.apply(id, update);
+  estimates_.apply(id, update.work, now);
   worker.sequence = update.sequence;
   worker.is_ready = update.is_ready;
   worker.is_draining = update.is_draining;
@@ -195,13 +150,11 @@ void Fleet::apply_copy(WorkerId id, const placement::Copy& copy) {
     change_copy(id, renamed, [](HeldCopy& old) { old.state = CopyState::kGone; });
     break;
   }
-  std::deque<std::uint64_t>& evicted = workers_[id].evicted;
   HeldVersion& held = find_or_add(copy.version, copy.name);
   if (!copy.content.empty() && copy.content.size() <= kContentBytesMax) held.content = copy.content;
-  change_copy(id, held, [&copy, &evicted](HeldCopy& known) {
+  change_copy(id, held, [this, id, &copy](HeldCopy& known) {
     if (known.state == CopyState::kLoaded && copy.state == CopyState::kGone) {
-      evicted.push_back(files_key(copy.version));
-      if (evicted.size() > kEvictionsRemembered) evicted.pop_front();
+      index_.note_eviction(id, copy.version);
     }
     known.state = copy.state;
     known.is_kept = copy.is_kept;
@@ -233,118 +186,6 @@ void Fleet::drop_copies(WorkerId id) {
   }
 }
 
-std::optional<Fleet::Route> Fleet::route(const Wanted& wanted, Constraints constraints) {
-  WorkerFilter filter{.hidden = std::move(constraints.excluded),
-                      .only = constraints.only,
-                      .copies_max = wanted.holders == Holders::kAny ? wanted.demand.copies_max : 0};
-  for (WorkerId id = 0; wanted.needs_terms && id < workers_.size(); ++id) {
-    if (workers_[id].is_usable && !workers_[id].enforces_terms) filter.hidden.push_back(id);
-  }
-  const Preferences& preferences = constraints.preferences;
-  const ModelKey model = key_of(wanted.version);
-  const auto assessments = health_.assess(model, preferences.caution, constraints.now);
-  const bool is_plain = filter.only || (assessments.empty() && !preferences.prefers_files);
-  std::optional<Route> route = is_plain
-                                   ? choose(wanted, filter)
-                                   : choose_by_standing(wanted, filter, assessments, preferences);
-  if (!route) return std::nullopt;
-  if (route->adds_copy) route->held = &find_or_add(wanted.version, wanted.name);
-  if (route->held == nullptr) base_turn_ = route->worker + 1;
-  route->visit = {.worker = route->worker, .model = model, .needs_load = route->is_loading};
-  health_.begin(route->visit, constraints.now);
-  return open(*route);
-}
-
-std::optional<Fleet::Route> Fleet::choose_by_standing(
-    const Wanted& wanted, const WorkerFilter& filter,
-    std::span<const FleetHealth::Assessment> assessments, const Preferences& preferences) {
-  collect_holders(wanted);
-  std::vector<WorkerId> holders(holders_.size());
-  std::ranges::transform(holders_, holders.begin(), &placement::Holder::worker);
-  std::ranges::sort(holders);
-  // The choice prefers a copy that is in use, so by itself it would never test a worker's return.
-  for (const FleetHealth::Assessment& one : assessments) {
-    if (!one.is_trial_due || !std::ranges::binary_search(holders, one.worker)) continue;
-    const auto trial =
-        choose(wanted, {.hidden = filter.hidden, .only = one.worker, .copies_max = 0});
-    if (trial && !trial->is_loading) return trial;
-  }
-  using enum Standing;
-  std::optional<Route> route;
-  for (const Standing standing : {kGood, kAvoided, kNoLoads, kExcluded, kSuspect}) {
-    if (route || standing > preferences.worst) break;
-    const WorkerFilter within = narrowed(filter, standing, assessments, holders);
-    if (preferences.prefers_files) route = choose_with_files(wanted, within);
-    if (!route) route = choose(wanted, within);
-  }
-  return route;
-}
-
-// Files on a disk need no store, so the worker's failed downloads do not matter here.
-std::optional<Fleet::Route> Fleet::choose_with_files(const Wanted& wanted, WorkerFilter filter) {
-  const std::uint64_t files = files_key(wanted.version);
-  filter.without_loads.clear();
-  for (WorkerId id = 0; id < workers_.size(); ++id) {
-    if (!has_element(workers_[id].evicted, files)) filter.without_loads.push_back(id);
-  }
-  return choose(wanted, filter);
-}
-
-std::optional<Fleet::Route> Fleet::choose(const Wanted& wanted, const WorkerFilter& filter) {
-  const Exclusion exclusion(*this, filter);
-  const std::optional<Route> leaving = collect_holders(wanted);
-  // A terminating holder serves while its replacement loads, but not instead of starting one.
-  if (leaving && !holders_.empty() &&
-      std::ranges::all_of(holders_, &placement::Holder::is_loading)) {
-    return leaving;
-  }
-  placement::Demand demand = wanted.demand;
-  demand.copies_max = filter.copies_max;
-  if (wanted.version.uid.empty()) demand.turn = base_turn_;
-  const std::optional<placement::Choice> choice =
-      placement::choose_worker(loads_, holders_, demand);
-  if (!choice) return leaving;
-  const auto holder = std::ranges::find(holders_, choice->worker, &placement::Holder::worker);
-  if (holder == holders_.end())
-    return Route{.worker = choice->worker, .adds_copy = true, .is_loading = true};
-  return Route{.worker = choice->worker,
-               .is_loading = holder->is_loading,
-               .held = holder_versions_[static_cast<std::size_t>(holder - holders_.begin())]};
-}
-
-// Fills holders_ with the copies on available workers. Returns the least loaded terminating worker
-// that has a loaded copy.
-std::optional<Fleet::Route> Fleet::collect_holders(const Wanted& wanted) {
-  holders_.clear();
-  holder_versions_.clear();
-  std::optional<Route> leaving;
-  const auto add = [this, &leaving](const placement::Holder& holder, HeldVersion* held) {
-    const WorkerId id = holder.worker;
-    if (loads_[id].is_available) {
-      holders_.push_back(holder);
-      holder_versions_.push_back(held);
-    } else if (!holder.is_loading && workers_[id].is_usable && !workers_[id].is_hidden &&
-               (!leaving || loads_[id].requests < loads_[leaving->worker].requests)) {
-      leaving = Route{.worker = id, .held = held};
-    }
-  };
-  for (WorkerId id = 0; wanted.version.uid.empty() && id < workers_.size(); ++id)
-    add({id}, nullptr);
-  const auto [first, last] = versions_.equal_range(wanted.version.uid);
-  for (auto entry = first; entry != last; ++entry) {
-    HeldVersion& held = entry->second;
-    if (!wanted.version.is_served_by(held.version)) continue;
-    for (const HeldCopy& copy : held.copies) {
-      const bool is_loading = copy.state == CopyState::kLoading;
-      if (copy.state == CopyState::kGone) continue;
-      if (copy.is_canary && !placement::accepts_canary_copy(wanted.version)) continue;
-      if (is_loading && wanted.holders == Holders::kLoadedOnly) continue;
-      add({copy.worker, copy.others + copy.own, is_loading}, &held);
-    }
-  }
-  return leaving;
-}
-
 Fleet::Route Fleet::open(Route route) {
   ++workers_[route.worker].own;
   ++loads_[route.worker].requests;
@@ -356,6 +197,27 @@ Fleet::Route Fleet::open(Route route) {
     copy.updates_left = kUpdatesUntilReported;
   });
   return route;
+}
+
+Fleet::Route Fleet::open_copy(const Wanted& wanted, WorkerId id, SteadyTime now) {
+  return open({.worker = id,
+               .adds_copy = true,
+               .is_loading = true,
+               .held = &find_or_add(wanted.version, wanted.name),
+               .visit = {.worker = id},
+               .is_background = true,
+               .work = estimates_.add(id, loads_[id].speeds.load, now)});
+}
+
+void Fleet::note_first_token(const Route& route) {
+  ++workers_[route.worker].first_tokens;
+  stop_waiting(route);
+}
+
+void Fleet::stop_waiting(const Route& route) {
+  std::vector<std::uint64_t>& waiting = workers_[route.worker].waiting;
+  const auto place = std::ranges::lower_bound(waiting, route.ticket);
+  if (place != waiting.end() && *place == route.ticket) waiting.erase(place);
 }
 
 void Fleet::confirm(const Route& route, SteadyTime now) {
@@ -371,11 +233,19 @@ void Fleet::finish(const Route& route, AttemptResult result, SteadyTime now) {
   DYN_ASSERT(worker.own > 0);
   --worker.own;
   --loads_[route.worker].requests;
+  stop_waiting(route);
+  estimates_.remove(route.worker, route.work, now);
   if (worker.phase != Phase::kRemoved) {
     health_.end(route.visit, result, route.held == nullptr ? std::string_view() : route.held->name,
                 ejected_max(), now);
   }
   if (route.held == nullptr) return;
+  if (route.is_background && !is_final(result)) {
+    loads_[route.worker].copies_from = now + kWorkerCopyPause;
+    const auto [first, last] = versions_.equal_range(route.held->version.uid);
+    for (auto entry = first; entry != last; ++entry)
+      entry->second.copies_from = now + kModelCopyPause;
+  }
   change_copy(route.worker, *route.held, [result](HeldCopy& copy) {
     --copy.own;
     const bool is_unreported = copy.updates_left > 0;

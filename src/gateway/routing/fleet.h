@@ -3,7 +3,6 @@
 #pragma once
 
 #include <cstdint>
-#include <deque>
 #include <optional>
 #include <span>
 #include <string>
@@ -13,6 +12,8 @@
 #include <vector>
 
 #include "base/system/clock.h"
+#include "gateway/routing/affinity_index.h"
+#include "gateway/routing/work_estimates.h"
 #include "gateway/routing/worker_filter.h"
 #include "protocol/placement/capabilities.h"
 #include "protocol/placement/choice.h"
@@ -22,6 +23,9 @@ namespace dynamod::gateway {
 
 // Far more than an engine holds; it bounds what one faulty agent can cost.
 inline constexpr std::size_t kCopiesPerWorkerMax = 20'000;
+
+// A request with fewer streams waiting ahead of it may be in its prefill, and is never moved.
+inline constexpr std::size_t kBacklogMin = 4;
 
 enum class Holders : std::uint8_t { kAny, kLoadedOnly };
 
@@ -33,6 +37,8 @@ struct Wanted {
   placement::Demand demand = {};
   Holders holders = Holders::kAny;  // kLoadedOnly adds no copy
   bool needs_terms = false;         // only workers with kCanEnforceTerms may answer
+  const placement::Prompt* prompt = nullptr;
+  bool is_movable = false;  // its first bytes are its first token, so until then nothing is lost
 };
 
 struct Constraints {
@@ -53,6 +59,19 @@ class Fleet {
     bool is_loading = false;      // also true if it adds a copy
     HeldVersion* held = nullptr;  // null for the base model
     Visit visit = {};
+    // The caller should pass it to open_copy() at once, and have that worker load the version.
+    std::optional<WorkerId> background_copy = std::nullopt;
+    bool is_background = false;
+    QueuedWork work = {};
+    std::uint64_t ticket = 0;  // orders the movable requests of a worker; 0 for others
+    bool is_backlog = false;   // reconsider() may move it
+    std::uint64_t first_tokens_seen = 0;
+    std::uint32_t progress_seen = 0;  // by how many calls of reconsider()
+  };
+
+  struct Relief {
+    std::optional<Route> move = std::nullopt;  // it is open, and has a loaded copy
+    std::optional<WorkerId> background_copy = std::nullopt;
   };
 
   // A worker is used only if its snapshot lists `capability`. It gets new copies only if it also
@@ -71,13 +90,20 @@ class Fleet {
 
   // Error kBadRequest if the update does not follow the previous one, and kTooLarge beyond
   // kCopiesPerWorkerMax. The worker is then disconnected.
-  [[nodiscard]] Result<> apply(WorkerId id, const placement::HoldingsUpdate& update);
+  [[nodiscard]] Result<> apply(WorkerId id, const placement::HoldingsUpdate& update,
+                               SteadyTime now = {});
   // The worker gets no request until its next snapshot.
   void disconnect(WorkerId id);
 
   // Returns nothing if no worker within the constraints can answer. A copy that a route adds counts
   // as loading at once, so that a burst causes one load.
   [[nodiscard]] std::optional<Route> route(const Wanted& wanted, Constraints constraints = {});
+  // A route without a request. If its result is not final, further background copies pause.
+  [[nodiscard]] Route open_copy(const Wanted& wanted, WorkerId id, SteadyTime now);
+  // For a request that is still waiting for its first token; call it a few times a second. Nothing
+  // moves from a worker that starts no requests, so one that hangs an engine reaches no other.
+  [[nodiscard]] Relief reconsider(Route& route, const Wanted& wanted, Constraints constraints);
+  void note_first_token(const Route& route);
   // The worker has answered from the route's copy, perhaps before reporting it as loaded.
   void confirm(const Route& route, SteadyTime now);
   // After a result that is not final, a copy that the worker has not reported is taken not to
@@ -138,6 +164,7 @@ class Fleet {
     std::vector<HeldCopy> copies = {};
     SteadyTime next_use_report = SteadyTime::min();
     std::string content = {};  // as last reported
+    SteadyTime copies_from = SteadyTime::min();
   };
 
   enum class Phase : std::uint8_t { kDisconnected, kConnected, kRemoved };
@@ -161,22 +188,30 @@ class Fleet {
     std::uint32_t own = 0;
     std::unordered_set<HeldVersion*> held = {};
     std::unordered_set<HeldVersion*> active = {};  // with reported requests, or unreported
-    std::deque<std::uint64_t> evicted = {};  // hashes of versions whose files it may still have
+    std::vector<std::uint64_t> waiting = {};       // the tickets without a first token, ascending
+    std::uint64_t first_tokens = 0;
   };
 
   class Exclusion;
 
   [[nodiscard]] std::size_t ejected_max() const { return usable_workers_ / 2; }
 
-  // These return a route that is not open yet.
+  // The choice: fleet_choice.cc. look_up() comes first, and the routes are not open yet.
+  void look_up(const Wanted& wanted, SteadyTime now);
+  [[nodiscard]] WorkerFilter filter_for(const Wanted& wanted, Constraints& constraints) const;
+  [[nodiscard]] std::vector<WorkerId> available_holders() const;
+  [[nodiscard]] std::optional<WorkerId> leaving_holder() const;
+  [[nodiscard]] std::optional<Route> choose_for_backlog(const Route& route,
+                                                        const WorkerFilter& filter);
   [[nodiscard]] std::optional<Route> choose_by_standing(
-      const Wanted& wanted, const WorkerFilter& filter,
-      std::span<const FleetHealth::Assessment> assessments, const Preferences& preferences);
-  [[nodiscard]] std::optional<Route> choose_with_files(const Wanted& wanted, WorkerFilter filter);
-  [[nodiscard]] std::optional<Route> choose(const Wanted& wanted, const WorkerFilter& filter);
-  std::optional<Route> collect_holders(const Wanted& wanted);
+      const WorkerFilter& filter, std::span<const FleetHealth::Assessment> assessments,
+      const Preferences& preferences);
+  [[nodiscard]] std::optional<Route> choose_with_files(WorkerFilter filter);
+  [[nodiscard]] std::optional<Route> choose(const WorkerFilter& filter);
+  [[nodiscard]] Route begin(Route route, const Wanted& wanted);
 
   [[nodiscard]] Route open(Route route);
+  void stop_waiting(const Route& route);
   void apply_copy(WorkerId id, const placement::Copy& copy);
   void recount_active(WorkerId id);
   void drop_copies(WorkerId id);
@@ -192,11 +227,15 @@ class Fleet {
   std::unordered_multimap<std::string, HeldVersion> versions_;       // by the model's UID
   std::unordered_multimap<std::string_view, HeldVersion*> by_name_;  // keys point into the values
   FleetHealth health_;
+  AffinityIndex index_;
+  WorkEstimates estimates_{loads_};
+  std::uint64_t last_ticket_ = 0;
   std::size_t usable_workers_ = 0;
   std::size_t base_turn_ = 0;
-  // Members only so that route() allocates nothing.
-  std::vector<placement::Holder> holders_;
-  std::vector<HeldVersion*> holder_versions_;  // parallel to holders_
+  // Of the last look_up(). The vectors are parallel to workers_.
+  placement::Demand demand_;
+  std::vector<placement::Affinity> affinities_;
+  std::vector<HeldVersion*> held_versions_;  // set for the holders of an adapter
 };
 
 }  // namespace dynamod::gateway

@@ -99,7 +99,7 @@ TEST_F(FleetTest, ABurstForAColdAdapterCausesOneLoad) {
     ASSERT_TRUE(report(first.worker)) << "an update that does not know the copy yet";
   }
   fleet_.confirm(first, {});
-  EXPECT_TRUE(route()->adds_copy) << "once it is loaded, the overload adds a copy";
+  EXPECT_TRUE(route()->background_copy) << "once it is loaded, the overload adds a copy";
 }
 
 TEST_F(FleetTest, CountsItsOwnRequestsOnce) {

@@ -15,6 +15,13 @@ void Assignment::confirm() {
   base_->pool_of(*worker_).fleet.confirm(route_, now);
 }
 
+void Assignment::note_first_token() {
+  DYN_ASSERT(!is_finished_);
+  if (route_.ticket == 0) return;
+  const std::scoped_lock lock(base_->mutex_);
+  base_->pool_of(*worker_).fleet.note_first_token(route_);
+}
+
 void Assignment::finish() {
   if (!base_ || std::exchange(is_finished_, true)) return;
   const SteadyTime now = clock_->now();

@@ -41,10 +41,14 @@ class Assignment {
 
   [[nodiscard]] AttemptResult result() const { return result_; }
 
-  // Both before finish().
+  // Whether BaseWorkers::reconsider() may move it.
+  [[nodiscard]] bool is_backlog() const { return route_.is_backlog; }
+
+  // These three before finish().
   void set_result(AttemptResult result) { result_ = result; }
 
   void confirm();  // the worker has the copy
+  void note_first_token();
 
   // Both do nothing the second time.
   void finish();

@@ -22,9 +22,13 @@ constexpr Duration kChangeBurst = 20 * kChangeInterval;
 // An agent protects a copy from eviction for 3 s after each report.
 constexpr Duration kUseReportInterval = std::chrono::seconds(1);
 
-Wanted wanted_of(const Model* model, Holders holders) {
-  if (model == nullptr) return Wanted::base_model();
-  return {model->version, model->name, model->demand(), holders, model->needs_terms};
+Wanted wanted_of(const Model* model, const WorkerQuery& query) {
+  Wanted wanted = model == nullptr ? Wanted::base_model()
+                                   : Wanted{model->version, model->name, model->demand(),
+                                            query.holders, model->needs_terms};
+  wanted.prompt = query.prompt;
+  wanted.is_movable = query.is_movable;
+  return wanted;
 }
 
 // Clients keep response IDs across upgrades of the gateway, so this must not change.
@@ -73,11 +77,12 @@ void BaseWorkers::disconnect(const Worker& worker) {
   if (Pool& pool = pool_of(worker); pool.has(worker)) pool.fleet.disconnect(worker.id);
 }
 
-Result<> BaseWorkers::apply(const Worker& worker, const placement::HoldingsUpdate& update) {
+Result<> BaseWorkers::apply(const Worker& worker, const placement::HoldingsUpdate& update,
+                            SteadyTime now) {
   const std::scoped_lock lock(mutex_);
   Pool& pool = pool_of(worker);
   if (!pool.has(worker)) return {};
-  CHECK_OK(pool.fleet.apply(worker.id, update));
+  CHECK_OK(pool.fleet.apply(worker.id, update, now));
   if (update.models) {
     engine_models_[&worker] = *update.models;
     combine_engine_models();
@@ -122,22 +127,53 @@ void BaseWorkers::review(SteadyTime now, std::vector<WorkerHealth>& all) {
   }
 }
 
-std::expected<Assignment, Shortage> BaseWorkers::assign(const Model* model,
-                                                        const WorkerQuery& query,
-                                                        const Clock& clock) {
+std::expected<Assignments, Shortage> BaseWorkers::assign(const Model* model,
+                                                         const WorkerQuery& query,
+                                                         const Clock& clock) {
   const SteadyTime now = clock.now();
   const std::scoped_lock lock(mutex_);
   if (query.charge == Charge::kRetry && !retries_.has_retry(now))
     return std::unexpected(Shortage::kRetries);
-  const std::optional<Fleet::Route> route = decode_.fleet.route(
-      wanted_of(model, query.holders), {.excluded = decode_.ids_of(query.tried),
-                                        .only = decode_.find_tag(query.response_tag),
-                                        .preferences = query.preferences,
-                                        .now = now});
+  const Wanted wanted = wanted_of(model, query);
+  const std::optional<Fleet::Route> route =
+      decode_.fleet.route(wanted, {.excluded = decode_.ids_of(query.tried),
+                                   .only = decode_.find_tag(query.response_tag),
+                                   .preferences = query.preferences,
+                                   .now = now});
   if (!route) return std::unexpected(Shortage::kWorkers);
   if (query.charge == Charge::kRetry) retries_.spend(now);
   if (query.charge == Charge::kNewRequest) retries_.note_request(now);
-  return Assignment(shared_from_this(), decode_.workers[route->worker], *route, clock);
+  Assignments made{Assignment(shared_from_this(), decode_.workers[route->worker], *route, clock)};
+  if (const std::optional<WorkerId> id = route->background_copy) {
+    made.background_copy.emplace(unsent(decode_, decode_.fleet.open_copy(wanted, *id, now), clock));
+  }
+  return made;
+}
+
+Assignments BaseWorkers::reconsider(Assignment& waiting, const Model* model,
+                                    const WorkerQuery& query) {
+  const Clock& clock = *waiting.clock_;
+  const SteadyTime now = clock.now();
+  const Wanted wanted = wanted_of(model, query);
+  const std::scoped_lock lock(mutex_);
+  const auto [move, copy] = decode_.fleet.reconsider(
+      waiting.route_, wanted, {.excluded = decode_.ids_of(query.tried), .now = now});
+  Assignments made;
+  if (move) {
+    made.request.emplace(
+        Assignment(shared_from_this(), decode_.workers[move->worker], *move, clock));
+  }
+  if (copy) {
+    made.background_copy.emplace(
+        unsent(decode_, decode_.fleet.open_copy(wanted, *copy, now), clock));
+  }
+  return made;
+}
+
+Assignment BaseWorkers::unsent(Pool& pool, const Fleet::Route& route, const Clock& clock) {
+  Assignment assignment(shared_from_this(), pool.workers[route.worker], route, clock);
+  assignment.set_result(AttemptResult::kUnsent);
+  return assignment;
 }
 
 LoadHints BaseWorkers::hints_for(const Model& model, const Worker& loader) const {
@@ -176,12 +212,7 @@ void BaseWorkers::add_holder(Pool& pool, const Model& model, std::span<const Wor
                              const Clock& clock, FrontendPlan& plan) {
   const SteadyTime now = clock.now();
   const Constraints constraints{.excluded = pool.ids_of(tried), .now = now};
-  const auto assigned = [&](const Fleet::Route& chosen) {
-    Assignment assignment(shared_from_this(), pool.workers[chosen.worker], chosen, clock);
-    assignment.set_result(AttemptResult::kUnsent);
-    return assignment;
-  };
-  Wanted wanted = wanted_of(&model, Holders::kAny);
+  Wanted wanted = wanted_of(&model, {});
   // A prefill copy completes a change that the decode role has begun, or it would never catch up.
   const bool completes_change = !plan.holders.empty() && plan.holders.back().is_loading();
   if (changes_paid_at_ >= now + kChangeBurst && !completes_change) wanted.demand.copies_max = 0;
@@ -190,18 +221,22 @@ void BaseWorkers::add_holder(Pool& pool, const Model& model, std::span<const Wor
     plan.is_placed = false;
     return;
   }
-  if (route->adds_copy) changes_paid_at_ = std::max(changes_paid_at_, now) + kChangeInterval;
+  if (route->adds_copy || route->background_copy)
+    changes_paid_at_ = std::max(changes_paid_at_, now) + kChangeInterval;
+  if (const std::optional<WorkerId> id = route->background_copy) {
+    plan.extra_copies.push_back(unsent(pool, pool.fleet.open_copy(wanted, *id, now), clock));
+  }
   wanted.holders = Holders::kLoadedOnly;
   if (const auto loaded =
           route->is_loading ? pool.fleet.route(wanted, constraints) : std::nullopt) {
     if (route->adds_copy) {
-      plan.extra_copies.push_back(assigned(*route));
+      plan.extra_copies.push_back(unsent(pool, *route, clock));
     } else {
-      pool.fleet.finish(*route);
+      pool.fleet.finish(*route, AttemptResult::kInconclusive, now);
     }
     route = loaded;
   }
-  plan.holders.push_back(assigned(*route));
+  plan.holders.push_back(unsent(pool, *route, clock));
   if (route->is_loading) return;
   for (const WorkerId id : pool.fleet.take_use_reports(*route, now, kUseReportInterval)) {
     plan.use_reports.push_back(pool.workers[id]);

@@ -27,6 +27,13 @@ struct WorkerQuery {
   Holders holders = Holders::kAny;
   Preferences preferences = {};
   Charge charge = Charge::kNewRequest;
+  const placement::Prompt* prompt = nullptr;
+  bool is_movable = false;  // as in Wanted
+};
+
+struct Assignments {
+  std::optional<Assignment> request = std::nullopt;
+  std::optional<Assignment> background_copy = std::nullopt;  // the request does not wait for it
 };
 
 enum class Shortage : std::uint8_t { kWorkers, kRetries };
@@ -69,7 +76,8 @@ class BaseWorkers : public std::enable_shared_from_this<BaseWorkers> {
   void remove(const Worker& worker);
   void set_terminating(const Worker& worker);
   void disconnect(const Worker& worker);
-  [[nodiscard]] Result<> apply(const Worker& worker, const placement::HoldingsUpdate& update);
+  [[nodiscard]] Result<> apply(const Worker& worker, const placement::HoldingsUpdate& update,
+                               SteadyTime now);
 
   [[nodiscard]] std::size_t size() const { return size_; }
 
@@ -85,10 +93,14 @@ class BaseWorkers : public std::enable_shared_from_this<BaseWorkers> {
   // Expires old failures, and appends every worker.
   void review(SteadyTime now, std::vector<WorkerHealth>& all);
 
-  // `model` is null for the base model. `clock` outlives the assignments.
-  [[nodiscard]] std::expected<Assignment, Shortage> assign(const Model* model,
-                                                           const WorkerQuery& query,
-                                                           const Clock& clock);
+  // `model` is null for the base model. `clock` outlives the assignments. The request always gets
+  // one.
+  [[nodiscard]] std::expected<Assignments, Shortage> assign(const Model* model,
+                                                            const WorkerQuery& query,
+                                                            const Clock& clock);
+  // As Fleet::reconsider(). If the request gets another assignment, it should move there.
+  [[nodiscard]] Assignments reconsider(Assignment& waiting, const Model* model,
+                                       const WorkerQuery& query);
   [[nodiscard]] LoadHints hints_for(const Model& model, const Worker& loader) const;
   void add_conflicts(const Model& model, FrontendPlan& plan) const;
   void add_holders(const Model& model, std::span<const WorkerPtr> tried, const Clock& clock,
@@ -112,6 +124,7 @@ class BaseWorkers : public std::enable_shared_from_this<BaseWorkers> {
     return worker.pod.role == Role::kPrefill ? prefill_ : decode_;
   }
 
+  [[nodiscard]] Assignment unsent(Pool& pool, const Fleet::Route& route, const Clock& clock);
   void add_holder(Pool& pool, const Model& model, std::span<const WorkerPtr> tried,
                   const Clock& clock, FrontendPlan& plan);
   void combine_engine_models();

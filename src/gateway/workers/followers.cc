@@ -133,7 +133,7 @@ Result<> Followers::apply(Follower& follower, std::string_view line) {
     follower.trusted_at = now;
   follower.worker->lost_at =
       std::min(now + kAgentSilenceLimit, follower.trusted_at + kEngineUnreadyLimit);
-  CHECK_OK(router_.apply(*follower.worker, update));
+  CHECK_OK(router_.apply(*follower.worker, update, now));
   if (update.models) warn_of_unmanaged(follower, update.models->unmanaged_adapters);
   if (std::exchange(follower.contact, Contact::kConnected) == Contact::kConnected) return {};
 

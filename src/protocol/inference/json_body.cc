@@ -1,5 +1,7 @@
 // Validates a JSON request (RFC 8259) without building it, and finds its RequestFacts.
 // Boost.JSON's parser reports no byte offsets for values, which replacing the name needs.
+#include <algorithm>
+#include <array>
 #include <charconv>
 #include <utility>
 
@@ -64,6 +66,24 @@ bool is_null_or_empty(std::string_view value) {
   return value == "null" || value == R"("")";
 }
 
+constexpr auto kInputKeys = std::to_array<std::string_view>(
+    {"messages", "prompt", "input", "text", "input_ids", "token_ids", "documents"});
+
+void note_prompt_member(std::string_view key, std::string_view value, PromptMembers& members) {
+  if (value == "null") return;
+  if (std::ranges::find(kInputKeys, key) != kInputKeys.end()) {
+    // In the Responses API, `text` and `prompt` are objects with settings.
+    if (!value.starts_with('{')) members.input = value;
+  } else if (key == "system" || key == "instructions") {
+    members.system = value;
+  } else if (key == "tools") {
+    members.tools = value;
+  } else if (value.starts_with('"')) {
+    if (key == "cache_salt") members.cache_salt = value.substr(1, value.size() - 2);
+    if (key == "prompt_cache_key") members.cache_key = value.substr(1, value.size() - 2);
+  }
+}
+
 // Each skip_ function returns false with at_ on the byte that is wrong. A byte order mark, unpaired
 // surrogates, huge numbers, NaN and Infinity pass, as they do in Python's parser.
 class JsonScanner {
@@ -116,6 +136,8 @@ class JsonScanner {
     }
     const std::string_view value = since(start);
     if (key == kUserKey && value.starts_with('"')) facts_.user = value;
+    if (key == "stream") facts_.is_stream = value == "true";
+    note_prompt_member(key, value, facts_.prompt);
     if (operation_ == Operation::kResponses) {
       if (key == kPreviousResponseKey) facts_.previous_response = response_id_at(start);
       // Engines also take 1 and "yes" for true.

@@ -35,6 +35,15 @@ struct BodyField {
   friend bool operator==(const BodyField&, const BodyField&) = default;
 };
 
+// The bytes in a JSON body of the last such members, for read_prompt(); empty for absent ones.
+struct PromptMembers {
+  std::string_view tools = {};
+  std::string_view system = {};
+  std::string_view input = {};       // the messages, or whatever the API has in their place
+  std::string_view cache_salt = {};  // these two are strings, without their quotes
+  std::string_view cache_key = {};
+};
+
 struct RequestFacts {
   // Absent also if it is null or empty. For Operation::kNative it may be `lora_path`. For
   // kInvocations its name may be from the header; if the body lacks the member, it is then an empty
@@ -47,6 +56,8 @@ struct RequestFacts {
   bool is_background = false;
   // Of Operation::kNative. Its name is "" if it is null.
   std::optional<BodyField> lora_path = std::nullopt;
+  PromptMembers prompt = {};
+  bool is_stream = false;
 };
 
 using ScanResult = std::expected<RequestFacts, ApiError>;

@@ -1,4 +1,5 @@
 dynamod_layer(protocol/placement
   USES base
-  SOURCES choice.cc holdings.cc peers.cc rendezvous.cc version.cc
-  TESTS choice_test.cc holdings_test.cc peers_test.cc rendezvous_test.cc version_test.cc)
+  LIBRARIES xxHash::headers
+  SOURCES choice.cc holdings.cc peers.cc prompt.cc recent_keys.cc rendezvous.cc speeds.cc version.cc work_meter.cc
+  TESTS choice_test.cc holdings_test.cc peers_test.cc rendezvous_test.cc speeds_test.cc version_test.cc work_meter_test.cc)

@@ -1,8 +1,9 @@
-// The rules of choice.h, one function for each.
+// One pass counts the copies, and a second one compares the costs.
 #include "protocol/placement/choice.h"
 
-#include <compare>
-#include <utility>
+#include <algorithm>
+#include <chrono>
+#include <limits>
 
 #include "protocol/placement/rendezvous.h"
 
@@ -10,120 +11,153 @@ namespace dynamod::placement {
 
 namespace {
 
-// A worker is overloaded at this multiple of the mean load.
-constexpr double kLoadBoundFactor = 1.5;
-// The lowest bound where the engine states no batch limit, so that an idle fleet does not copy an
-// adapter for its second request.
-constexpr std::uint32_t kLoadBoundDefault = 8;
+// A request's work also delays the requests after it.
+constexpr double kWorkWeight = 4;
+constexpr double kSecondsPerRequest = 0.03;
+constexpr double kSecondsPerLackingSlot = 2;
+// A load stalls its worker's requests. Without this, a saturated fleet would spend its time on
+// further copies.
+constexpr double kStallWeight = 0.5;
+// An adapter with this many requests on its chosen worker is hot. It gets another copy if each
+// holder has twice the requests of some other worker, and kBusierBy more.
+constexpr std::uint32_t kHotRequestsMin = 4;
+constexpr std::uint32_t kBusierBy = 8;
 
-double load_bound(std::span<const WorkerLoad> workers) {
-  std::uint64_t requests = 0;
-  std::size_t available = 0;
-  for (const WorkerLoad& worker : workers) {
-    if (!worker.is_available) continue;
-    requests += worker.requests;
-    ++available;
-  }
-  if (available == 0) return 0;
-  return kLoadBoundFactor * static_cast<double>(requests) / static_cast<double>(available);
+double to_seconds(Duration duration) {
+  return static_cast<double>(duration.count()) * 1e-9;
 }
 
-bool is_overloaded(const WorkerLoad& worker, double bound) {
-  const std::uint32_t lowest = worker.slots.batch == 0 ? kLoadBoundDefault : worker.slots.batch;
-  return worker.requests >= lowest && worker.requests >= bound;
-}
-
-bool has_batch_slot(const WorkerLoad& worker) {
-  return worker.slots.batch == 0 || worker.active_adapters < worker.slots.batch;
+bool is_holder(const Affinity& affinity) {
+  return affinity.presence >= Presence::kDownloading;
 }
 
 bool can_load(const WorkerLoad& worker) {
-  return worker.is_available && worker.takes_loads &&
-         (worker.slots.host == 0 || worker.kept_adapters < worker.slots.host);
+  return worker.takes_loads && (worker.slots.host == 0 || worker.kept_adapters < worker.slots.host);
 }
 
-// Lower is better, in the order of the members.
-struct HolderRank {
-  bool is_busy = false;  // overloaded, or its batch is full of other adapters
-  bool is_loading = false;
-  bool is_batch_full = false;
-  bool is_idle_copy = false;
-  std::uint32_t requests = 0;
-  bool is_before_turn = false;
-  std::size_t worker = 0;
+std::uint32_t lacking_slots(const WorkerLoad& worker, const Affinity& affinity,
+                            const Demand& demand) {
+  if (!demand.needs_batch_slot || affinity.requests > 0 || worker.slots.batch == 0) return 0;
+  return std::max(worker.active_adapters + 1, worker.slots.batch) - worker.slots.batch;
+}
 
-  friend auto operator<=>(const HolderRank&, const HolderRank&) = default;
+// On the available workers.
+struct CopyCounts {
+  std::uint32_t loaded = 0;
+  std::uint32_t pending = 0;
+  std::uint32_t fewest_requests = UINT32_MAX;  // of a worker with a loaded copy
 };
 
-HolderRank rank_holder(const WorkerLoad& worker, const Holder& holder, const Demand& demand,
-                       double bound) {
-  const bool is_batch_full =
-      demand.needs_batch_slot && holder.requests == 0 && !has_batch_slot(worker);
-  const bool is_busy = is_batch_full || is_overloaded(worker, bound);
-  return {.is_busy = is_busy,
-          .is_loading = holder.is_loading,
-          .is_batch_full = is_batch_full,
-          .is_idle_copy = !is_busy && holder.requests == 0,
-          .requests = worker.requests,
-          .is_before_turn = holder.worker < demand.turn,
-          .worker = holder.worker};
-}
-
-enum class Room : std::uint8_t { kRequired, kIgnored };
-
-// The less busy of the first two eligible workers in the adapter's rendezvous order.
-std::optional<std::size_t> choose_new_holder(std::span<const WorkerLoad> workers, std::uint64_t key,
-                                             double bound, Room room) {
-  struct Candidate {
-    std::uint64_t score = 0;
-    std::optional<std::size_t> worker = {};
-  };
-
-  Candidate first;
-  Candidate second;
+CopyCounts count_copies(std::span<const WorkerLoad> workers, std::span<const Affinity> affinities) {
+  CopyCounts copies;
   for (std::size_t index = 0; index < workers.size(); ++index) {
-    const WorkerLoad& worker = workers[index];
-    const std::uint64_t score = rendezvous_score(key, worker.key);
-    if (second.worker && score <= second.score) continue;
-    if (!can_load(worker)) continue;
-    if (room == Room::kRequired && (is_overloaded(worker, bound) || !has_batch_slot(worker))) {
+    if (!workers[index].is_available || !is_holder(affinities[index])) continue;
+    if (affinities[index].presence != Presence::kLoaded) {
+      ++copies.pending;
       continue;
     }
-    second = {score, index};
-    if (!first.worker || second.score > first.score) std::swap(first, second);
+    ++copies.loaded;
+    copies.fewest_requests = std::min(copies.fewest_requests, workers[index].requests);
   }
-  if (first.worker && second.worker &&
-      workers[*second.worker].requests < workers[*first.worker].requests) {
-    return second.worker;
-  }
-  return first.worker;
+  return copies;
 }
+
+bool may_take_request(Presence presence, const CopyCounts& copies) {
+  if (presence == Presence::kAbsent) return copies.loaded + copies.pending == 0;
+  return presence != Presence::kDownloading || copies.loaded == 0;
+}
+
+// The worker with the least value so far.
+class Least {
+ public:
+  // Both outlive it.
+  Least(std::span<const WorkerLoad> workers, const Demand& demand)
+      : workers_(workers), demand_(demand) {}
+
+  void offer(std::size_t index, double value) {
+    if (value > value_ || (value == value_ && tie_rank(index) < tie_rank(index_))) return;
+    index_ = index;
+    value_ = value;
+  }
+
+  [[nodiscard]] std::optional<std::size_t> worker() const {
+    return value_ < kNone ? std::optional(index_) : std::nullopt;
+  }
+
+  [[nodiscard]] double value() const { return value_; }
+
+ private:
+  static constexpr double kNone = std::numeric_limits<double>::infinity();
+
+  // The higher one wins. The difference wraps around before the turn, which puts those last.
+  [[nodiscard]] std::uint64_t tie_rank(std::size_t index) const {
+    if (demand_.key == 0) return ~(index - demand_.turn);
+    return rendezvous_score(demand_.key, workers_[index].key);
+  }
+
+  std::span<const WorkerLoad> workers_;
+  const Demand& demand_;
+  std::size_t index_ = 0;
+  double value_ = kNone;
+};
 
 }  // namespace
 
+Duration work_of(const WorkerLoad& worker, const Affinity& affinity, const Demand& demand) {
+  const std::uint64_t cached = std::min<std::uint64_t>(affinity.cached_bytes, demand.prompt_bytes);
+  const Duration load = is_holder(affinity) ? Duration::zero() : worker.speeds.load;
+  return prefill_time(demand.prompt_bytes - cached, worker.speeds) + load;
+}
+
+double cost_of(const WorkerLoad& worker, const Affinity& affinity, const Demand& demand) {
+  Duration wait = -affinity.bonus;
+  if (affinity.presence == Presence::kAbsent || affinity.presence == Presence::kDownloading) {
+    wait += worker.speeds.download;
+  }
+  if (worker.requests > 0 && worker.queue_end > demand.now) wait += worker.queue_end - demand.now;
+  return to_seconds(wait) + (kWorkWeight * to_seconds(work_of(worker, affinity, demand))) +
+         (kSecondsPerRequest * worker.requests) +
+         (kSecondsPerLackingSlot * lacking_slots(worker, affinity, demand));
+}
+
 std::optional<Choice> choose_worker(std::span<const WorkerLoad> workers,
-                                    std::span<const Holder> holders, Demand demand) {
-  const double bound = load_bound(workers);
-  std::optional<HolderRank> best;
-  std::uint32_t copies = 0;
-  bool is_any_loaded = false;
-  for (const Holder& holder : holders) {
-    const WorkerLoad& worker = workers[holder.worker];
-    if (!worker.is_available) continue;
-    ++copies;
-    is_any_loaded = is_any_loaded || !holder.is_loading;
-    const HolderRank rank = rank_holder(worker, holder, demand, bound);
-    if (!best || rank < *best) best = rank;
+                                    std::span<const Affinity> affinities, const Demand& demand) {
+  DYN_ASSERT(workers.size() == affinities.size());
+  const CopyCounts copies = count_copies(workers, affinities);
+  const bool may_add = copies.loaded + copies.pending < demand.copies_max;
+  // The copies at most double at a time.
+  const bool may_copy = may_add && copies.pending < copies.loaded;
+  const bool may_be_hot = may_copy && copies.fewest_requests >= kBusierBy;
+  Least cheapest(workers, demand);
+  Least cheapest_copy(workers, demand);
+  Least idlest_copy(workers, demand);
+  for (std::size_t index = 0; index < workers.size(); ++index) {
+    const WorkerLoad& worker = workers[index];
+    const Affinity& affinity = affinities[index];
+    if (!worker.is_available || !(is_holder(affinity) || (may_add && can_load(worker)))) continue;
+    double cost = cost_of(worker, affinity, demand);
+    if (copies.loaded > 0 && !is_holder(affinity)) {
+      cost += kStallWeight * worker.requests * to_seconds(worker.speeds.load);
+    }
+    if (may_take_request(affinity.presence, copies)) cheapest.offer(index, cost);
+    if (!may_copy || is_holder(affinity) || demand.now < worker.copies_from) continue;
+    cheapest_copy.offer(index, cost);
+    if (may_be_hot && lacking_slots(worker, affinity, demand) == 0) {
+      idlest_copy.offer(index, worker.requests);
+    }
   }
-  const bool may_add = copies < demand.copies_max && (copies == 0 || is_any_loaded);
-  if (may_add && (!best || best->is_busy)) {
-    // No holder is chosen here: one with room would not be busy.
-    auto worker = choose_new_holder(workers, demand.key, bound, Room::kRequired);
-    if (!worker && !best) worker = choose_new_holder(workers, demand.key, bound, Room::kIgnored);
-    if (worker) return Choice{.worker = *worker, .adds_copy = true};
+  const std::optional<std::size_t> worker = cheapest.worker();
+  if (!worker) return std::nullopt;
+  const Affinity& chosen = affinities[*worker];
+  Choice choice{.worker = *worker, .adds_copy = !is_holder(chosen)};
+  if (choice.adds_copy) return choice;
+  if (copies.pending == 0 && cheapest_copy.value() < cheapest.value()) {
+    choice.background_copy = cheapest_copy.worker();
+  } else if (chosen.requests >= kHotRequestsMin &&
+             copies.fewest_requests >= (2 * idlest_copy.value()) + kBusierBy) {
+    choice.background_copy = idlest_copy.worker();
   }
-  if (!best) return std::nullopt;
-  return Choice{.worker = best->worker};
+  return choice;
 }
 
 }  // namespace dynamod::placement

@@ -1,7 +1,9 @@
-// The choice of a worker: one case for each rule, and what holds for any fleet.
+// The choice of a worker: each term of the cost, one case for each rule, and what holds for any
+// fleet.
 #include "protocol/placement/choice.h"
 
 #include <algorithm>
+#include <chrono>
 #include <random>
 #include <vector>
 
@@ -12,16 +14,22 @@
 namespace dynamod::placement {
 namespace {
 
+using namespace std::chrono_literals;
+using enum Presence;
+
 using Fleet = std::vector<WorkerLoad>;
 
 constexpr std::uint64_t kAdapterKey = 42;
 constexpr Demand kOnDemand{.key = kAdapterKey};
 constexpr Demand kKeptOnly{.key = kAdapterKey, .copies_max = 0};
+constexpr Speeds kRoundSpeeds{.prefill_bytes_per_second = 1000, .load = 250ms, .download = 1s};
 
 // Idle workers with 8 host and 2 batch slots, sorted by the adapter's rendezvous order.
 Fleet idle_fleet(std::size_t count) {
   Fleet fleet(count);
-  for (std::size_t i = 0; i < count; ++i) fleet[i] = {.key = i, .slots = {8, 2}};
+  for (std::size_t i = 0; i < count; ++i) {
+    fleet[i] = {.key = i, .slots = {8, 2}, .speeds = kRoundSpeeds};
+  }
   std::ranges::sort(fleet, std::ranges::greater(), [](const WorkerLoad& worker) {
     return rendezvous_score(kAdapterKey, worker.key);
   });
@@ -36,67 +44,131 @@ constexpr Choice add(std::size_t worker) {
   return {.worker = worker, .adds_copy = true};
 }
 
+constexpr Choice use_and_copy(std::size_t worker, std::size_t copy) {
+  return {.worker = worker, .background_copy = copy};
+}
+
 struct Load {
   std::uint32_t requests = 0;
   std::uint32_t active_adapters = 0;
+  Duration queued = {};
 };
+
+void set_load(WorkerLoad& worker, const Load& load) {
+  worker.requests = load.requests;
+  worker.active_adapters = load.active_adapters;
+  worker.queue_end = SteadyTime(load.queued);
+}
+
+TEST(CostOf, AddsItsTerms) {
+  struct Case {
+    const char* term;
+    Load load;
+    Affinity affinity;
+    std::uint64_t prompt_bytes;
+    double expected;
+  };
+
+  const std::vector<Case> cases = {
+      {"an idle holder", {}, {kLoaded}, 0, 0},
+      {"the prompt", {}, {kLoaded}, 500, 2},
+      {"without its cached start", {}, {kLoaded, 0, 400}, 500, 0.4},
+      {"a load", {}, {kOnDisk}, 0, 1},
+      {"and a download", {}, {kAbsent}, 0, 2},
+      {"a load that has begun is queued work", {1, 1, 250ms}, {kLoading, 1}, 0, 0.28},
+      {"a download that has begun", {}, {kDownloading}, 0, 1},
+      {"requests and queued work", {10, 1, 3s}, {kLoaded}, 0, 3.3},
+      {"no queue without requests", {0, 0, 3s}, {kLoaded}, 0, 0},
+      {"a full batch", {2, 2}, {kLoaded}, 0, 2.06},
+      {"with others waiting for it", {3, 3}, {kLoaded}, 0, 4.09},
+      {"unless the adapter is in it", {2, 2}, {kLoaded, 1}, 0, 0.06},
+      {"a bonus", {}, {.presence = kLoaded, .bonus = 100ms}, 0, -0.1},
+  };
+  for (const Case& one : cases) {
+    WorkerLoad worker = idle_fleet(1).front();
+    set_load(worker, one.load);
+    EXPECT_NEAR(cost_of(worker, one.affinity, {.prompt_bytes = one.prompt_bytes}), one.expected,
+                1e-6)
+        << one.term;
+  }
+}
 
 TEST(ChooseWorker, FollowsItsRules) {
   struct Case {
     const char* rule;
-    std::vector<Load> loads;  // of the first of four workers
-    std::vector<Holder> holders;
+    std::vector<Load> loads;  // both of the first of four workers
+    std::vector<Affinity> affinities;
     Demand demand;
     std::optional<Choice> expected;
   };
 
+  constexpr Demand kLong{.key = kAdapterKey, .prompt_bytes = 1000};
+  constexpr Demand kOneCopy{.key = kAdapterKey, .copies_max = 1};
   const std::vector<Case> cases = {
       {"a cold adapter goes to its first worker", {}, {}, kOnDemand, add(0)},
-      {"or to the second, if that is less busy", {{1, 1}}, {}, kOnDemand, add(1)},
-      {"never to the third for load alone", {{1, 1}, {1, 1}}, {}, kOnDemand, add(0)},
-      {"full batches are skipped", {{2, 2}, {2, 2}, {2, 1}, {2, 1}}, {}, kOnDemand, add(2)},
+      {"or to a less busy one", {{1, 1}, {1, 1}}, {}, kOnDemand, add(2)},
+      {"or to one with its files", {{}, {9, 1}}, {{}, {kOnDisk}}, kOnDemand, add(1)},
       {"a full fleet still loads", {{3, 2}, {2, 2}, {2, 2}, {2, 2}}, {}, kOnDemand, add(1)},
-      {"a holder comes before the order", {}, {{3}}, kOnDemand, use(3)},
-      {"the least loaded holder", {{1, 1}}, {{0}, {1}}, kOnDemand, use(1)},
-      {"a holder that runs it comes first", {{1, 1}}, {{0, 1}, {1}}, kOnDemand, use(0)},
-      {"also with a full batch", {{2, 2}, {2, 1}, {2, 1}}, {{0, 1}}, kOnDemand, use(0)},
-      {"a batch full of others adds a copy", {{2, 2}, {2, 1}, {2, 1}}, {{0}}, kOnDemand, add(1)},
-      {"an overloaded holder adds a copy", {{5, 1}}, {{0, 5}}, kOnDemand, add(1)},
-      {"but not at maxReplicas", {{5, 1}}, {{0, 5}}, {kAdapterKey, 1}, use(0)},
-      {"nor while one loads", {{5, 1}, {1, 1}}, {{0, 5}, {1, 1, true}}, kOnDemand, use(1)},
-      {"unless that is full", {{9, 1}, {9, 1}}, {{0, 9}, {1, 9, true}}, kOnDemand, add(2)},
-      {"nor without room elsewhere", {{9, 1}, {2, 2}, {2, 2}, {2, 2}}, {{0, 9}}, kOnDemand, use(0)},
-      {"a burst waits for one load", {{1000, 1}}, {{0, 1000, true}}, kOnDemand, use(0)},
-      {"loaded comes before loading", {{1, 1}}, {{0, 1, true}, {1}}, kOnDemand, use(1)},
-      {"kept copies share an overload", {{9, 1}, {7, 1}}, {{0, 9}, {1, 7}}, kKeptOnly, use(1)},
-      {"a model that is not OnDemand is not loaded", {}, {}, kKeptOnly, std::nullopt},
+      {"a holder comes before the order", {}, {{}, {kLoaded}}, kOnDemand, use(1)},
+      {"the least loaded holder", {{1, 1}}, {{kLoaded}, {kLoaded}}, kOnDemand, use(1)},
+      {"or the one with the prefix", {{5, 1}}, {{kLoaded, 0, 100}, {kLoaded}}, kLong, use(0)},
+      {"unless it is far behind", {{5, 1, 1s}}, {{kLoaded, 0, 100}, {kLoaded}}, kLong, use(1)},
+      {"a load beats a long queue", {{1, 1, 2s}}, {{kLoaded}, {kOnDisk}}, kOnDemand, add(1)},
+      {"unless it stalls many",
+       {{1, 1, 2s}, {8}, {8}, {8}},
+       {{kLoaded}, {kOnDisk}},
+       kOnDemand,
+       use(0)},
+      {"a download runs in the background",
+       {{1, 1, 3s}},
+       {{kLoaded}},
+       kOnDemand,
+       use_and_copy(0, 1)},
+      {"also for a batch full of others", {{2, 2}}, {{kLoaded}}, kOnDemand, use_and_copy(0, 1)},
+      {"but not at maxReplicas", {{1, 1, 3s}}, {{kLoaded}, {kOnDisk}}, kOneCopy, use(0)},
+      {"and no request waits for it", {{1, 1, 9s}}, {{kLoaded}, {kDownloading}}, kOnDemand, use(0)},
+      {"until its files are there", {{1, 1, 9s}}, {{kLoaded}, {kLoading}}, kOnDemand, use(1)},
+      {"a hot adapter gains a copy", {{8, 1}}, {{kLoaded, 4}}, kOnDemand, use_and_copy(0, 1)},
+      {"a cool one does not", {{8, 1}}, {{kLoaded, 3}}, kOnDemand, use(0)},
+      {"nor in a busy fleet", {{9, 1}, {1}, {1}, {1}}, {{kLoaded, 9}}, kOnDemand, use(0)},
+      {"two copies may become four",
+       {{8, 1}, {9, 1}},
+       {{kLoaded, 8}, {kLoaded, 9}, {kDownloading}},
+       kOnDemand,
+       use_and_copy(0, 3)},
+      {"a burst waits for one download", {{1000, 1}}, {{kDownloading, 1000}}, kOnDemand, use(0)},
+      {"kept copies share an overload",
+       {{9}, {7}},
+       {{kLoaded, 9}, {kLoaded, 7}},
+       kKeptOnly,
+       use(1)},
+      {"a model that is not OnDemand is not loaded", {}, {{kOnDisk}}, kKeptOnly, std::nullopt},
   };
-  for (const Case& one : cases) {
+  for (Case one : cases) {
     Fleet fleet = idle_fleet(4);
-    for (std::size_t i = 0; i < one.loads.size(); ++i) {
-      fleet[i].requests = one.loads[i].requests;
-      fleet[i].active_adapters = one.loads[i].active_adapters;
-    }
-    EXPECT_EQ(choose_worker(fleet, one.holders, one.demand), one.expected) << one.rule;
+    for (std::size_t i = 0; i < one.loads.size(); ++i) set_load(fleet[i], one.loads[i]);
+    one.affinities.resize(4);
+    EXPECT_EQ(choose_worker(fleet, one.affinities, one.demand), one.expected) << one.rule;
   }
 }
 
 TEST(ChooseWorker, LoadsOnlyWhereItIsPossible) {
   Fleet fleet = idle_fleet(4);
+  const std::vector<Affinity> none(4);
   fleet[0].is_available = false;
   fleet[1].takes_loads = false;
   fleet[2].kept_adapters = 8;
-  EXPECT_EQ(choose_worker(fleet, {}, kOnDemand), add(3));
+  EXPECT_EQ(choose_worker(fleet, none, kOnDemand), add(3));
   fleet[3].is_available = false;
-  EXPECT_EQ(choose_worker(fleet, {}, kOnDemand), std::nullopt);
+  EXPECT_EQ(choose_worker(fleet, none, kOnDemand), std::nullopt);
   EXPECT_EQ(choose_worker({}, {}, kOnDemand), std::nullopt);
 }
 
 TEST(ChooseWorker, ReplacesACopyOnAnUnavailableWorker) {
   Fleet fleet = idle_fleet(2);
   fleet[0].is_available = false;
-  const std::vector<Holder> holders = {{0}};
-  EXPECT_EQ(choose_worker(fleet, holders, {kAdapterKey, 1}), add(1));
+  const std::vector<Affinity> affinities = {{kLoaded}, {}};
+  EXPECT_EQ(choose_worker(fleet, affinities, {kAdapterKey, 1}), add(1));
 }
 
 TEST(ChooseWorker, KeepsItsPromisesForAnyFleet) {
@@ -104,26 +176,32 @@ TEST(ChooseWorker, KeepsItsPromisesForAnyFleet) {
   const auto below = [&](std::uint32_t end) { return static_cast<std::uint32_t>(chance() % end); };
   for (int round = 0; round < 5000; ++round) {
     Fleet fleet = idle_fleet(1 + below(6));
-    std::vector<Holder> holders;
+    std::vector<Affinity> affinities;
     std::uint32_t copies = 0;
-    for (std::size_t i = 0; i < fleet.size(); ++i) {
-      fleet[i].requests = below(12);
-      fleet[i].active_adapters = below(3);
-      fleet[i].is_available = below(5) != 0;
-      fleet[i].takes_loads = below(5) != 0;
-      if (below(3) != 0) continue;
-      holders.push_back({i, below(2), below(4) == 0});
-      if (fleet[i].is_available) ++copies;
+    bool is_any_loaded = false;
+    for (WorkerLoad& worker : fleet) {
+      set_load(worker, {below(24), below(3), 1s * below(4)});
+      worker.is_available = below(5) != 0;
+      worker.takes_loads = below(5) != 0;
+      const auto presence = below(2) == 0 ? kAbsent : static_cast<Presence>(below(5));
+      affinities.push_back({presence, below(8), below(500)});
+      if (worker.is_available && presence >= kDownloading) ++copies;
+      is_any_loaded = is_any_loaded || (worker.is_available && presence == kLoaded);
     }
-    const Demand demand{kAdapterKey, below(4)};
-    const auto choice = choose_worker(fleet, holders, demand);
+    const Demand demand{.key = kAdapterKey, .copies_max = below(4), .prompt_bytes = below(500)};
+    const auto choice = choose_worker(fleet, affinities, demand);
     ASSERT_TRUE(choice || copies == 0) << round;
     if (!choice) continue;
-    const WorkerLoad& worker = fleet.at(choice->worker);
-    ASSERT_TRUE(worker.is_available) << round;
-    ASSERT_EQ(std::ranges::count(holders, choice->worker, &Holder::worker),
-              choice->adds_copy ? 0 : 1);
-    ASSERT_TRUE(!choice->adds_copy || (worker.takes_loads && copies < demand.copies_max)) << round;
+    const Presence presence = affinities.at(choice->worker).presence;
+    ASSERT_TRUE(fleet[choice->worker].is_available) << round;
+    ASSERT_EQ(choice->adds_copy, presence < kDownloading) << round;
+    ASSERT_FALSE(is_any_loaded && (presence == kAbsent || presence == kDownloading)) << round;
+    ASSERT_FALSE(choice->adds_copy && choice->background_copy) << round;
+    if (!choice->adds_copy && !choice->background_copy) continue;
+    const std::size_t loader = choice->background_copy.value_or(choice->worker);
+    ASSERT_LT(affinities.at(loader).presence, kDownloading) << round;
+    ASSERT_TRUE(fleet[loader].is_available && fleet[loader].takes_loads) << round;
+    ASSERT_LT(copies, demand.copies_max) << round;
   }
 }
 
@@ -132,11 +210,13 @@ TEST(ChooseWorker, ForTheBaseModelTakesTheLeastLoadedAndRotatesAmongEquals) {
   fleet[0].requests = 1;
   fleet[1].is_available = false;
   fleet[2].active_adapters = fleet[2].slots.batch;
-  const std::vector<Holder> all{{0}, {1}, {2}, {3}};
+  const std::vector<Affinity> all(4, {kLoaded});
   Demand base{.copies_max = 0, .needs_batch_slot = false};
   EXPECT_EQ(choose_worker(fleet, all, base), Choice{2});
   base.turn = 3;
   EXPECT_EQ(choose_worker(fleet, all, base), Choice{3});
+  base.turn = 4;
+  EXPECT_EQ(choose_worker(fleet, all, base), Choice{2});
   EXPECT_EQ(choose_worker({}, {}, base), std::nullopt);
 }
 

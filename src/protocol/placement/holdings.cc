@@ -3,8 +3,11 @@
 
 #include <algorithm>
 #include <array>
+#include <bit>
+#include <cstring>
 
 #include "base/document/json_fields.h"
+#include "base/text/base64url.h"
 
 namespace dynamod::placement {
 
@@ -12,6 +15,8 @@ namespace {
 
 // Larger counts are cut, so that a gateway's sums cannot overflow.
 constexpr std::int64_t kCountMax = 1'000'000;
+constexpr std::int64_t kMicrosecondsMax = 600'000'000;
+constexpr std::int64_t kReportedBytesMax = std::int64_t{1} << 40;
 
 std::string_view state_word(CopyState state) {
   if (state == CopyState::kLoading) return "loading";
@@ -87,6 +92,66 @@ EngineModels read_models(const json::object& object) {
           .unmanaged_adapters = names_in(object, "unmanagedAdapters")};
 }
 
+// Keys are written as one string: eight little-endian bytes each, in base64url.
+void put_keys(json::object& object, std::string_view name, const std::vector<std::uint64_t>& keys) {
+  static_assert(std::endian::native == std::endian::little);
+  if (keys.empty()) return;
+  std::string bytes(keys.size() * sizeof(std::uint64_t), '\0');
+  std::memcpy(bytes.data(), keys.data(), bytes.size());
+  object[name] = encode_base64url(bytes);
+}
+
+std::vector<std::uint64_t> keys_in(const json::object& object, std::string_view name,
+                                   std::size_t count_max) {
+  const std::string bytes = decode_base64url(text_in(object, name)).value_or("");
+  std::vector<std::uint64_t> keys(std::min(bytes.size() / sizeof(std::uint64_t), count_max));
+  if (!keys.empty()) std::memcpy(keys.data(), bytes.data(), keys.size() * sizeof(std::uint64_t));
+  return keys;
+}
+
+void put_microseconds(json::object& object, std::string_view name, Duration duration) {
+  put_unless_default(object, name, std::chrono::ceil<std::chrono::microseconds>(duration).count());
+}
+
+Duration microseconds_in(const json::object& object, std::string_view name) {
+  return std::chrono::microseconds(
+      std::clamp<std::int64_t>(integer_in(object, name), 0, kMicrosecondsMax));
+}
+
+std::uint64_t size_in(const json::object& object, std::string_view name) {
+  return static_cast<std::uint64_t>(
+      std::clamp<std::int64_t>(integer_in(object, name), 0, kReportedBytesMax));
+}
+
+json::object encode_work(const WorkReport& work) {
+  json::object object;
+  put_unless_default(object, "queuedBytes", work.queued_bytes);
+  put_unless_default(object, "queuedLoads", work.queued_loads);
+  put_microseconds(object, "delayUs", work.delay);
+  put_unless_default(object, "prefillRate", work.speeds.prefill_bytes_per_second);
+  put_microseconds(object, "loadUs", work.speeds.load);
+  put_microseconds(object, "downloadUs", work.speeds.download);
+  put_keys(object, "blocks", work.blocks.added);
+  put_keys(object, "blocksGone", work.blocks.removed);
+  put_keys(object, "files", work.files.added);
+  put_keys(object, "filesGone", work.files.removed);
+  put_keys(object, "sessions", work.sessions);
+  return object;
+}
+
+WorkReport read_work(const json::object& object) {
+  return {.queued_bytes = size_in(object, "queuedBytes"),
+          .queued_loads = count_in(object, "queuedLoads"),
+          .delay = microseconds_in(object, "delayUs"),
+          .speeds = {size_in(object, "prefillRate"), microseconds_in(object, "loadUs"),
+                     microseconds_in(object, "downloadUs")},
+          .blocks = {keys_in(object, "blocks", kCachedBlocksMax),
+                     keys_in(object, "blocksGone", kCachedBlocksMax)},
+          .files = {keys_in(object, "files", kCachedFilesMax),
+                    keys_in(object, "filesGone", kCachedFilesMax)},
+          .sessions = keys_in(object, "sessions", kReportedSessionsMax)};
+}
+
 }  // namespace
 
 std::string_view to_string(EngineProgress progress) {
@@ -111,6 +176,7 @@ std::string encode_update(const HoldingsUpdate& update) {
   put_unless_default(object, "baseModel", update.base_model);
   if (update.progress != EngineProgress::kNormal) object["progress"] = to_string(update.progress);
   if (update.models) object["models"] = encode_models(*update.models);
+  if (update.work) object["work"] = encode_work(*update.work);
   for (const std::string& word : update.capabilities) {
     make_array(object, "capabilities").emplace_back(word);
   }
@@ -141,6 +207,7 @@ Result<HoldingsUpdate> parse_update(std::string_view line) {
       .base_model = std::string(text_in(*object, "baseModel")),
       .progress = parse_progress(text_in(*object, "progress"))};
   if (object->contains("models")) update.models = read_models(object_in(*object, "models"));
+  if (object->contains("work")) update.work = read_work(object_in(*object, "work"));
   for (const json::value& item : array_in(*object, "copies")) {
     const json::object* copy = item.if_object();
     if (copy == nullptr || text_in(*copy, "uid").empty()) {

@@ -12,6 +12,7 @@
 #include "base/result.h"
 #include "protocol/placement/slots.h"
 #include "protocol/placement/version.h"
+#include "protocol/placement/work_report.h"
 
 namespace dynamod::placement {
 
@@ -88,6 +89,7 @@ struct HoldingsUpdate {
   EngineProgress progress = EngineProgress::kNormal;  // in every update
   // Once known: in a snapshot, and in the first update after a change.
   std::optional<EngineModels> models = std::nullopt;
+  std::optional<WorkReport> work = std::nullopt;  // in every update, except from older agents
 
   friend bool operator==(const HoldingsUpdate&, const HoldingsUpdate&) = default;
 };

@@ -24,7 +24,14 @@ TEST(Holdings, AnUpdateIsOneLineAndReadsBack) {
                  {{"u3", "s3", "r3"}, "c", CopyState::kGone, false, 0}},
       .base_model = "base",
       .progress = EngineProgress::kSuspect,
-      .models = EngineModels{{"chat", "chat-v1"}, 10'000'000, {"sql"}}};
+      .models = EngineModels{{"chat", "chat-v1"}, 10'000'000, {"sql"}},
+      .work = WorkReport{9000,
+                         2,
+                         std::chrono::seconds(3),
+                         kDefaultSpeeds,
+                         {{1, UINT64_MAX}, {2}},
+                         {{3}, {4}},
+                         {5}}};
   const std::string line = encode_update(update);
   EXPECT_EQ(std::ranges::count(line, '\n'), 1);
   EXPECT_EQ(parse_update(line), update);
@@ -41,6 +48,14 @@ TEST(Holdings, LimitsCounts) {
   ASSERT_TRUE(update);
   EXPECT_EQ(update->requests, 0U);
   EXPECT_EQ(update->kept_adapters, 1'000'000U);
+}
+
+TEST(Holdings, LimitsTheWorkReportAndSkipsMalformedKeys) {
+  const auto update = parse_update(
+      R"({"epoch":"e","work":{"loadUs":9e15,"delayUs":-1,"prefillRate":-1,"blocks":"?","files":"AA"}})");
+  ASSERT_TRUE(update);
+  EXPECT_EQ(update->work, (WorkReport{.speeds = {.load = std::chrono::minutes(10)}}));
+  EXPECT_FALSE(parse_update(R"({"epoch":"e"})")->work) << "an older agent";
 }
 
 TEST(Holdings, RefusesWhatIsNoUpdate) {

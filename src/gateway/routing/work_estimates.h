@@ -1,0 +1,50 @@
+// Keeps the speeds and the queue_end of a fleet's WorkerLoads, from the agents' reports and from
+// the requests that this gateway has sent since.
+#pragma once
+
+#include <optional>
+#include <vector>
+
+#include "gateway/routing/fleet_health.h"
+#include "protocol/placement/choice.h"
+#include "protocol/placement/work_report.h"
+
+namespace dynamod::gateway {
+
+// One request's part of a worker's queue.
+struct QueuedWork {
+  Duration duration = {};
+  SteadyTime end = {};
+};
+
+class WorkEstimates {
+ public:
+  // It outlives the object, and is indexed by WorkerId.
+  explicit WorkEstimates(std::vector<placement::WorkerLoad>& loads) : loads_(loads) {}
+
+  // For a worker that is new or removed.
+  void reset(WorkerId id);
+  // An older agent has no report, and gets the fleet's median speeds.
+  void apply(WorkerId id, const std::optional<placement::WorkReport>& report, SteadyTime now);
+
+  // Call before the request is counted.
+  [[nodiscard]] QueuedWork add(WorkerId id, Duration work, SteadyTime now);
+  void remove(WorkerId id, const QueuedWork& work, SteadyTime now);
+
+ private:
+  struct Queue {
+    bool is_reported = false;
+    SteadyTime unreported_end = {};  // of only the requests since the last report
+  };
+
+  void update_median(SteadyTime now);
+
+  std::vector<placement::WorkerLoad>& loads_;
+  std::vector<placement::Speeds> reported_;
+  std::vector<Queue> queues_;
+  placement::Speeds median_ = placement::kDefaultSpeeds;  // it outlasts the reports
+  bool is_median_stale_ = false;
+  SteadyTime next_median_at_ = SteadyTime::min();
+};
+
+}  // namespace dynamod::gateway

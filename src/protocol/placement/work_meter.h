@@ -1,0 +1,117 @@
+// Makes a worker's WorkReport from what its agent observes. It does no I/O and reads no clock, so
+// the benchmark's simulated workers use it too.
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <vector>
+
+#include "base/system/clock.h"
+#include "protocol/placement/prompt.h"
+#include "protocol/placement/recent_keys.h"
+#include "protocol/placement/work_report.h"
+
+namespace dynamod::placement {
+
+// A worker that is avoided for being slow gets no new samples, and is tried again after this time.
+inline constexpr Duration kSampleLifetime = std::chrono::seconds(55);
+// Until the engine states the size of its cache.
+inline constexpr std::size_t kCachedBlocksDefault = 4096;
+
+// Whether the first bytes of the answer mark the end of the prefill.
+enum class FirstToken : std::uint8_t { kVisible, kHidden };
+
+class WorkMeter {
+ public:
+  struct Prefill {
+    std::uint64_t id = 0;
+    Duration hidden_work = {};  // with FirstToken::kHidden
+    SteadyTime hidden_end = {};
+  };
+
+  enum class End : std::uint8_t { kFirstToken, kOther };
+
+  // The request goes to the engine now. end_prefill() must follow once.
+  [[nodiscard]] Prefill begin_prefill(const Prompt& prompt, const Version& version,
+                                      FirstToken first_token, SteadyTime now);
+  void end_prefill(const Prefill& prefill, End end, SteadyTime now);
+
+  // A request that waits for a load counts as queued between these calls.
+  void begin_hold(std::uint64_t prompt_bytes) { held_bytes_ += prompt_bytes; }
+
+  void end_hold(std::uint64_t prompt_bytes) { held_bytes_ -= prompt_bytes; }
+
+  // So does a load.
+  void begin_load() { ++queued_loads_; }
+
+  void end_load() { --queued_loads_; }
+
+  // Both are for successes, and `took` leaves out the wait for other loads.
+  void note_engine_load(Duration took, SteadyTime now);
+  void note_download(Duration took, SteadyTime now);
+
+  // By files_key().
+  [[nodiscard]] ReportedKeys& files() { return files_; }
+
+  void set_cache_tokens(std::uint64_t tokens);
+
+  void forget_prompts() { blocks_.clear(); }
+
+  void forget_prompts_of(const Version& version) { blocks_.erase_tagged(files_key(version)); }
+
+  // With the changes since the last call.
+  [[nodiscard]] WorkReport take_report(SteadyTime now);
+  // Call take_report() first.
+  [[nodiscard]] WorkReport snapshot(SteadyTime now) const;
+
+ private:
+  // The last few measurements of one quantity, of which lower ones are faster.
+  class Samples {
+   public:
+    void add(double value, SteadyTime now);
+    // 0 if fewer than `count_min` are recent.
+    [[nodiscard]] double median(std::size_t count_min, SteadyTime now) const;
+
+   private:
+    struct Sample {
+      double value = 0;
+      SteadyTime at = {};
+    };
+
+    std::deque<Sample> samples_;
+  };
+
+  struct Waiting {
+    std::uint64_t bytes = 0;
+    SteadyTime sent_at = {};
+    SteadyTime due_at = {};
+    bool is_first = false;  // no other prefill was queued
+  };
+
+  // Returns the bytes that were not cached.
+  std::uint64_t cache(const Prompt& prompt, const Version& version);
+  [[nodiscard]] Speeds speeds(SteadyTime now) const;
+  [[nodiscard]] WorkReport summary(SteadyTime now) const;
+
+  ReportedKeys blocks_{kCachedBlocksDefault};
+  ReportedKeys files_{kCachedFilesMax};
+  std::vector<std::uint64_t> sessions_;
+  std::map<std::uint64_t, Waiting> waiting_;  // for a visible first token, by id
+  std::uint64_t waiting_bytes_ = 0;
+  std::uint64_t held_bytes_ = 0;
+  std::uint64_t last_id_ = 0;
+  std::uint64_t last_started_id_ = 0;  // the highest that has had its first token
+  SteadyTime first_token_at_ = SteadyTime::min();
+  SteadyTime loaded_at_ = SteadyTime::min();
+  SteadyTime hidden_end_ = {};  // when the other prefills should be over
+  std::uint32_t queued_loads_ = 0;
+  Speeds assumed_ = kDefaultSpeeds;  // with the last measured prefill rate
+  Samples seconds_per_byte_;
+  Samples load_seconds_;
+  Samples download_seconds_;
+};
+
+}  // namespace dynamod::placement

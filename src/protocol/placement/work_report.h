@@ -1,0 +1,39 @@
+// The part of a holdings update from which gateways estimate the time to a first token.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <vector>
+
+#include "protocol/placement/speeds.h"
+
+namespace dynamod::placement {
+
+// For each worker. The blocks are 8 MiB of prompts, or about two million tokens.
+inline constexpr std::size_t kCachedBlocksMax = 8192;
+inline constexpr std::size_t kCachedFilesMax = 1024;
+// In one update.
+inline constexpr std::size_t kReportedSessionsMax = 1024;
+
+// Of a set. No key is in both lists. In a snapshot, `added` is the whole set.
+struct KeyChanges {
+  std::vector<std::uint64_t> added = {};
+  std::vector<std::uint64_t> removed = {};
+
+  friend bool operator==(const KeyChanges&, const KeyChanges&) = default;
+};
+
+// The keys are those of prompt.h.
+struct WorkReport {
+  std::uint64_t queued_bytes = 0;  // of prompts that the engine has yet to prefill
+  std::uint32_t queued_loads = 0;
+  Duration delay = {};  // by which the next first token is overdue
+  Speeds speeds = {};
+  KeyChanges blocks = {};                    // that the engine has probably cached
+  KeyChanges files = {};                     // of the versions on the disk
+  std::vector<std::uint64_t> sessions = {};  // that had a request since the last update
+
+  friend bool operator==(const WorkReport&, const WorkReport&) = default;
+};
+
+}  // namespace dynamod::placement

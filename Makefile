@@ -197,10 +197,10 @@ bench-gateway: release-for-tests ## Measure the gateway and the agent beside ngi
 	@cmake --build $(RELEASE) --target instant_engine inference_load model_load
 	@$(PYTHON) bench/gateway $(if $(BASELINE),--baseline "$(BASELINE)") $(if $(PARTS),--parts $(PARTS))
 
-bench-placement: release-for-tests ## Measure routing on 200 simulated workers, and 10,000 OnDemand models on kube-apiserver (TRACES=DIR)
+bench-placement: release-for-tests ## Measure the first token and misses on simulated workers, and 10,000 OnDemand models on kube-apiserver (TRACES=DIR)
 	@tools/bootstrap plot
-	@cmake --build $(RELEASE) --target fleet_sim model_load bare_client
-	@$(PYTHON) -B bench/placement --plot build/placement.svg $(if $(TRACES),--traces $(TRACES))
+	@cmake --build $(RELEASE) --target ttft_sim fleet_sim model_load bare_client
+	@$(PYTHON) -B bench/placement --plot build/placement.svg --first-token-plot build/first-token.svg $(if $(TRACES),--traces $(TRACES))
 
 clean: ## Remove what was built here (the cache folder of Kubernetes programs stays)
 	@rm -rf build dist src/ui/web/node_modules

@@ -25,6 +25,8 @@ dynamod_bench_program(http_bench SOURCES http_bench.cc USES dynamod_testing)
 dynamod_bench_program(store_bench SOURCES store_bench.cc USES dynamod_testing dynamod_local_apiserver_store)
 dynamod_bench_program(api_load SOURCES api_load.cc)
 dynamod_bench_program(fleet_sim SOURCES fleet/fleet_sim.cc fleet/policies.cc fleet/workers.cc USES dynamod_gateway_routing)
+dynamod_bench_program(ttft_sim
+  SOURCES ttft/engine.cc ttft/gateway_router.cc ttft/model_routers.cc ttft/ttft_sim.cc USES dynamod_gateway_routing)
 
 # The backend and the client of bench/gateway need nothing of Kubernetes.
 foreach(name instant_engine inference_load)

@@ -1,4 +1,4 @@
-"""The second half of bench/placement: many OnDemand models on kube-apiserver, with real agents and a real gateway."""
+"""The last part of bench/placement: many OnDemand models on kube-apiserver, with real agents and a real gateway."""
 
 import http.client
 import itertools

@@ -1,4 +1,4 @@
-"""The first half of bench/placement: workloads for fleet_sim, and its results as a table and a plot."""
+"""The second part of bench/placement: workloads for fleet_sim, and its results as a table and a plot."""
 
 import csv
 import itertools
@@ -18,6 +18,7 @@ REQUESTS_PER_WORKER = 8  # in flight, on average
 MEAN_SECONDS = 4.0  # of a request, near that of the trace
 TOKENS_PER_SECOND = 50
 TRACE_WINDOW_SECONDS = 600
+TRACE_FILE = "servegen_client_rates.csv"
 POLICIES = ("blind", "bounded-hash", "dynamod")
 SHARES = (("misses", 1), ("loads", 1), ("full_batches", 2))  # of the table, with their decimal places
 
@@ -42,7 +43,7 @@ def trace(directory: Path) -> list[Request]:
     """Each adapter replays two windows of a ServeGen client, from a random start; Azure's trace has the lengths."""
     chance = random.Random(1)
     clients: dict[tuple[str, str], dict[int, tuple[float, float]]] = defaultdict(dict)
-    with (directory / "servegen_client_rates.csv").open() as file:
+    with (directory / TRACE_FILE).open() as file:
         for row in csv.DictReader(file):
             window = int(row["second"]) // TRACE_WINDOW_SECONDS
             clients[row["pool"], row["client"]][window] = float(row["rate"]), max(float(row["cv"]), 0.1)
@@ -76,7 +77,7 @@ def simulate(requests: list[Request], policy: str, *flags: str) -> dict[str, flo
 
 def print_table(traces: Path | None) -> None:
     workloads = {"Zipf 1.0": zipf(1.0), "Zipf 1.0 in bursts": zipf(1.0, variation=4), "Zipf 1.3": zipf(1.3)}
-    if traces:
+    if traces and (traces / TRACE_FILE).exists():
         workloads["trace"] = trace(traces)
     routers = {policy: (policy,) for policy in POLICIES} | {"dynamod, 3 gateways": ("dynamod", "--gateways=3")}
     print("| workload | policy | misses | loads | met a full batch | p99 load / mean | choice |\n" + "|---" * 7 + "|")

@@ -39,8 +39,10 @@ WorkMeter::Prefill WorkMeter::begin_prefill(const Prompt& prompt, const Version&
   const std::uint64_t bytes = cache(prompt, version);
   const Duration work = prefill_time(bytes, assumed_);
   if (first_token == FirstToken::kHidden) {
-    hidden_end_ = std::max(hidden_end_, now) + work;
-    return {.hidden_work = work, .hidden_end = hidden_end_};
+    // Nothing corrects this estimate, and the engine may ignore parts of the body.
+    const Duration bounded = std::min<Duration>(work, std::chrono::seconds(10));
+    hidden_end_ = std::max(hidden_end_, now) + bounded;
+    return {.hidden_work = bounded, .hidden_end = hidden_end_};
   }
   const SteadyTime turn = std::max(hidden_end_, now) + prefill_time(waiting_bytes_, assumed_);
   const bool is_first = waiting_.empty() && hidden_end_ <= now;

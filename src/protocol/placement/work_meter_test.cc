@@ -68,6 +68,12 @@ TEST_F(WorkMeterTest, OtherRequestsDrainByTheClockOrWithTheirEnd) {
   EXPECT_EQ(report().queued_bytes, 0);
 }
 
+TEST_F(WorkMeterTest, OneUnstreamedRequestCountsForTenSecondsAtMost) {
+  (void)begin(prompt(1, 4000), FirstToken::kHidden);
+  now_ += 10s;
+  EXPECT_EQ(report().queued_bytes, 0);
+}
+
 TEST_F(WorkMeterTest, TheRateLeavesOutCachedBlocksQueueingAndLoads) {
   answer_after(begin(prompt(1, 8)), 1s);
   EXPECT_EQ(report().speeds, Speeds()) << "one sample may be a warm-up";

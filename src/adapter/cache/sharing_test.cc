@@ -9,6 +9,7 @@
 #include "adapter/cache/cache.h"
 #include "adapter/cache/disk_space.h"
 #include "adapter/copies/record_files.h"
+#include "base/text/hash.h"
 
 namespace dynamod::adapter {
 namespace {

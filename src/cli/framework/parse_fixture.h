@@ -21,7 +21,7 @@ template <class Options>
 Result<Options> parse_flags(void (*add_flags)(Command&, Options&), const std::string& text,
                             const Env& env = {}) {
   Options options;
-  Command command;
+  Command command;  // NOLINT(misc-const-correctness): add_flags changes it
   add_flags(command, options);
   CHECK_OK(parse_and_store(command, words_in(text), env));
   return options;

@@ -7,6 +7,7 @@
 
 #include "adapter/sources/hub_access.h"
 #include "adapter/verify/adapter_config.h"
+#include "http/transport.h"
 #include "local/serve/serve_manifests.h"
 #include "local/up/runtime_tools.h"
 

@@ -118,7 +118,7 @@ Result<> check_keys_file(const std::string& path, const Files& files) {
               "--api-keys-file " + path + " has no key: write one on each line");
 }
 
-Result<> check_address(ProcessDoors& doors, const ServeOptions& options) {
+Result<> check_address(const ProcessDoors& doors, const ServeOptions& options) {
   if (const auto listener = http::make_tcp_listener(doors.executor, options.host, options.port);
       !listener)
     return fail(listener.error().kind,

@@ -89,8 +89,10 @@ Async<> ServePreparation::find_base(ServeSetup* setup) {
   CO_TRY(setup->expected.base, read_base(plan.base_path));
   if (!plan.base_path.empty() || plan.engine == engines::EngineKind::kMock) co_return Result<>();
   auto config = co_await hub_.read_config(plan.base_name);
-  if (config) setup->expected.base = *std::move(config);
-  if (config) co_return Result<>();
+  if (config) {
+    setup->expected.base = *std::move(config);
+    co_return Result<>();
+  }
   // A cluster, or the engine with its own flags, may reach what this process cannot.
   if (!options_.dry_run && !plan.engine_flags.chooses_the_download)
     co_return std::unexpected(config.error());

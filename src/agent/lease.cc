@@ -43,6 +43,14 @@ Result<Duration> hold_in(const http::Headers& headers) {
   return std::min<Duration>(std::chrono::milliseconds(milliseconds), kHoldMax);
 }
 
+// A weight only orders requests, so a wrong one refuses none.
+std::uint32_t weight_in(const http::Headers& headers) {
+  const std::string_view text = headers.find(placement::kWeightHeader).value_or("");
+  std::uint32_t weight = 1;
+  std::from_chars(text.data(), text.data() + text.size(), weight);
+  return weight;
+}
+
 Result<lora::SourceTerms> terms_in(const http::Headers& headers) {
   if (!headers.find(placement::kTermsHeader)) return lora::SourceTerms();
   TRY(const std::string text,
@@ -62,6 +70,8 @@ Result<CarriedRequest> read_carried_request(const http::Headers& headers) {
   CarriedRequest request;
   TRY(request.model, decoded_header(headers, placement::kModelHeader));
   TRY(request.hold, hold_in(headers));
+  TRY(request.tenant, decoded_header(headers, placement::kTenantHeader));
+  request.weight = weight_in(headers);
   TRY(request.version.uid, decoded_header(headers, placement::kUidHeader));
   if (request.version.uid.empty()) return request;
   TRY(request.version.source, decoded_header(headers, placement::kSourceHeader));

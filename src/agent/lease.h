@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <expected>
 #include <functional>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -38,6 +39,8 @@ struct CarriedRequest {
   std::vector<std::string> peers = {};  // as in worker::LoadRequest
   std::string known_digest = {};        // likewise
   bool is_check = false;                // see placement::kCheckHeader
+  std::string tenant = {};              // "" without an API key
+  std::uint32_t weight = 1;
 
   friend bool operator==(const CarriedRequest&, const CarriedRequest&) = default;
 };
@@ -123,6 +126,11 @@ class LeaseSource {
   // Waits for a load for at most `request.hold`. The load continues after that, and after a
   // cancellation.
   [[nodiscard]] virtual Task<LeaseResult> acquire(CarriedRequest request) = 0;
+
+  // For a lease that has waited in the queue: why its request cannot go to the engine now.
+  [[nodiscard]] virtual std::optional<CarryRefusal> confirm(const Lease& /*lease*/) const {
+    return std::nullopt;
+  }
 
   // Call when the engine was unreachable, or answered that it does not know the adapter: it may
   // have restarted since the last poll. Ends the lease and polls the engine. Returns true if the

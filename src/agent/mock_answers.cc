@@ -54,8 +54,9 @@ json::object finished_completion(const MockAnswer& answer, std::string_view mess
   json::object result = completion(answer, message_field, text);
   result["choices"].at(0).get_object()["finish_reason"] = answer.is_cut ? "length" : "stop";
   const std::size_t count = answer.words.size();
-  result["usage"] =
-      json::object{{"prompt_tokens", 0}, {"completion_tokens", count}, {"total_tokens", count}};
+  result["usage"] = json::object{{"prompt_tokens", answer.input_tokens},
+                                 {"completion_tokens", count},
+                                 {"total_tokens", answer.input_tokens + count}};
   return result;
 }
 
@@ -248,7 +249,8 @@ json::object embeddings_answer(const json::object& request, std::string_view wei
 
 std::size_t count_input_tokens(const json::object& request) {
   std::size_t count = 0;
-  for (const char* name : {"messages", "system", "instructions", "input", "content", "text"}) {
+  for (const char* name :
+       {"messages", "system", "instructions", "input", "prompt", "content", "text"}) {
     if (const json::value* value = value_in(request, name)) count += count_tokens(*value);
   }
   return count;

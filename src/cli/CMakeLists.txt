@@ -2,6 +2,7 @@ dynamod_layer(cli
   USES
     adapter agent agent/engine base controllers/operator http install kinds kube kube/client kube/runtime local/mock
     local/node local/shim local/up protocol/engines protocol/inference protocol/lora protocol/placement ui gateway
+    gateway/tenants
     agent/auth
     ui/overview
     ui/diagnosis

@@ -93,7 +93,7 @@ void add_gateway_flags(Command& command, GatewayFlags& flags) {
       .needs("--tls-key-file");
   add_flag(command, "tls-key-file", flags.tls_key_file, "PEM private key").needs("--tls-cert-file");
   add_flag(command, "api-keys-file", flags.api_keys_file,
-           "file of the API keys that clients must send, one on each line");
+           "file of the API keys that clients must send: one on each line, or YAML with tenants");
   add_flag(command, "agent-token-file", flags.agent_token_file,
            "file of the ServiceAccount token for agents with --agent-auth; reread when it changes");
   add_flag(command, "hold-limit", options.hold_limit,
@@ -115,6 +115,9 @@ void add_gateway_flags(Command& command, GatewayFlags& flags) {
                  "after SIGTERM, how long to accept requests while not ready");
   add_flag(command, "drain-limit", flags.drain_limit,
            "after that, how long running requests may take");
+  add_option(command, "--no-stream-usage", options.keeps_stream_options,
+             "do not ask engines for the usage of streams; their tokens are then estimated")
+      .from(environment_name("no-stream-usage"));
   add_option(command, "--access-log", options.access_log, "log a line for each request")
       .from(environment_name("access-log"));
   add_cluster_flags(command, flags.cluster);

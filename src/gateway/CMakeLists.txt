@@ -1,20 +1,21 @@
 dynamod_layer(gateway
   USES
-    base gateway/routing http kinds kinds/worker kube kube/client kube/runtime protocol/inference protocol/lora
-    protocol/placement
+    base gateway/routing gateway/tenants http kinds kinds/worker kube kube/client kube/runtime protocol/inference
+    protocol/lora protocol/placement
   SOURCES
     agent_token.cc discovery.cc gateway.cc reloaded_files.cc router.cc
     catalogue/catalogue.cc catalogue/model.cc catalogue/version_choice.cc
     workers/assignment.cc workers/base_workers.cc workers/followers.cc workers/sick_report.cc workers/worker_pod.cc
-    requests/adapter_usage.cc requests/answer_body.cc requests/client_keys.cc requests/cors.cc requests/errors.cc
+    requests/adapter_usage.cc requests/answer_body.cc requests/cors.cc requests/errors.cc
     requests/headers.cc requests/model_list.cc requests/request_handler.cc requests/request_record.cc
-    requests/targets.cc requests/version_usage.cc
+    requests/stored_responses.cc requests/targets.cc requests/version_usage.cc
     attempts/agent_answer.cc attempts/agent_dispatcher.cc attempts/attempts.cc attempts/dispatcher.cc
     attempts/frontend_dispatcher.cc attempts/retry_policy.cc attempts/upstream_client.cc
   TESTS
     agent_token_test.cc gateway_test.cc catalogue/catalogue_test.cc catalogue/version_choice_test.cc
-    requests/adapter_usage_test.cc requests/canary_test.cc requests/client_keys_test.cc requests/clients_test.cc
+    requests/adapter_usage_test.cc requests/canary_test.cc requests/clients_test.cc
     requests/headers_test.cc requests/request_handler_test.cc requests/version_usage_test.cc
+    requests/scale_from_zero_test.cc requests/tenants_test.cc requests/usage_test.cc
     attempts/agent_answer_test.cc attempts/agent_dispatcher_test.cc attempts/frontend_dispatcher_test.cc
     attempts/sick_workers_test.cc
   TEST_USES testing)

@@ -5,7 +5,31 @@
 
 #include <fmt/format.h>
 
+#include "base/metric_text.h"
+
 namespace dynamod::gateway {
+
+namespace {
+
+std::string demand_metrics_text(const Router& router) {
+  const std::vector<BasePtr> bases = router.bases();
+  if (bases.empty()) return "";
+  MetricText requests("dynamod_gateway_base_model_requests_total", "counter",
+                      "Requests that began for a base model or its adapters.");
+  MetricText in_flight("dynamod_gateway_base_model_in_flight", "gauge",
+                       "Requests for a base model or its adapters that are held or running.");
+  MetricText held("dynamod_gateway_held_requests", "gauge",
+                  "Requests that wait in the gateway for a worker.");
+  for (const BasePtr& base : bases) {
+    const std::string label = metric_label("base_model", base->name());
+    requests.add("", label, base->demand().requests.load());
+    in_flight.add("", label, base->demand().in_flight.load());
+    held.add("", label, base->demand().held.load());
+  }
+  return requests.text() + in_flight.text() + held.text();
+}
+
+}  // namespace
 
 Gateway::Gateway(const GatewayServices& services, const GatewayOptions& options)
     : context_(services.context()),
@@ -49,7 +73,9 @@ Async<http::Response> Gateway::handle(http::Request request) {
   CO_TRY(http::Response response, co_await observability_.handle(std::move(request)));
   if (is_scrape && response.status == 200) {
     CO_TRY(const std::string text, co_await http::read_all(std::move(response.body), SIZE_MAX));
-    response.body = http::text_body(text + sick_.metrics_text() + shared_.usage.metrics_text());
+    response.body =
+        http::text_body(text + sick_.metrics_text() + demand_metrics_text(shared_.router) +
+                        shared_.usage.metrics_text() + shared_.keys.accounts().metrics_text());
   }
   co_return response;
 }
@@ -58,6 +84,7 @@ Async<> Gateway::age_usage() {
   for (;;) {
     co_await context_.clock.sleep_for(AdapterUsage::kAgingInterval);
     shared_.usage.age();
+    shared_.keys.accounts().age(context_.clock.now());
   }
 }
 

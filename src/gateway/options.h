@@ -33,6 +33,7 @@ struct GatewayOptions {
   std::size_t body_bytes_max = inference::kRequestBytesMax;
   std::vector<std::string> cors_origins = {};     // from parse_origin()
   std::vector<std::string> forward_headers = {};  // from parse_forward_header()
+  bool keeps_stream_options = false;              // no engine is asked for a stream's usage
 };
 
 [[nodiscard]] inline Upstream upstream_of(const GatewayOptions& options) {

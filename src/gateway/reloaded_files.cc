@@ -21,14 +21,14 @@ Result<> ReloadedFiles::load() {
     TRY(std::string text, files_.read(path));
     contents.push_back(std::move(text));
   }
-  if (contents == applied_) return {};
+  if (contents == contents_) return outcome_;
+  const bool is_first = contents_.empty();
+  contents_ = std::move(contents);
   const std::string names = fmt::format("{}", fmt::join(paths_, ", "));
-  if (Result<> applied = apply_(contents); !applied) {
-    return std::unexpected(std::move(applied).error().within(names));
-  }
-  if (!applied_.empty()) context_.log.info("Reloaded", {{"files", names}});
-  applied_ = std::move(contents);
-  return {};
+  outcome_ = apply_(contents_);
+  if (!outcome_) outcome_ = std::unexpected(std::move(outcome_).error().within(names));
+  if (outcome_ && !is_first) context_.log.info("Reloaded", {{"files", names}});
+  return outcome_;
 }
 
 Async<> ReloadedFiles::run() {

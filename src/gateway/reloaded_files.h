@@ -30,7 +30,8 @@ class ReloadedFiles {
   const Files& files_;
   std::vector<std::string> paths_;
   Apply apply_;
-  std::vector<std::string> applied_;
+  std::vector<std::string> contents_;  // as last read
+  Result<> outcome_;                   // of applying them
 };
 
 }  // namespace dynamod::gateway

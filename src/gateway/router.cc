@@ -108,12 +108,12 @@ std::optional<Target> Router::find(std::string_view name) const {
   return Target{std::move(model), base->second.workers};
 }
 
-std::optional<Target> Router::find_by_response_tag(std::string_view tag) const {
+WorkerPtr Router::find_response_tag(std::string_view tag) const {
   const std::scoped_lock lock(mutex_);
   for (const auto& [name, base] : listed_) {
-    if (base->has_response_tag(tag)) return Target{nullptr, base};
+    if (WorkerPtr worker = base->find_response_tag(tag)) return worker;
   }
-  return std::nullopt;
+  return nullptr;
 }
 
 BasePtr Router::find_base(std::string_view name) const {
@@ -122,17 +122,21 @@ BasePtr Router::find_base(std::string_view name) const {
   return base == bases_.end() ? nullptr : base->second.workers;
 }
 
-std::optional<std::string> Router::suggest(std::string_view name) const {
-  std::vector<std::string> candidates;
-  {
-    const std::scoped_lock lock(mutex_);
-    candidates = catalogue_.neighbours(name);
-    for (const Bases* bases : {&listed_, &aliases_}) {
-      for (const auto& base : *bases | std::views::take(kSuggestedBasesMax))
-        candidates.push_back(base.first);
-    }
+std::vector<BasePtr> Router::bases() const {
+  const std::scoped_lock lock(mutex_);
+  std::vector<BasePtr> all;
+  for (const auto& [name, base] : bases_) all.push_back(base.workers);
+  return all;
+}
+
+std::vector<std::string> Router::similar_names(std::string_view name) const {
+  const std::scoped_lock lock(mutex_);
+  std::vector<std::string> names = catalogue_.neighbours(name);
+  for (const Bases* bases : {&listed_, &aliases_}) {
+    for (const auto& base : *bases | std::views::take(kSuggestedBasesMax))
+      names.push_back(base.first);
   }
-  return near_match(name, candidates);
+  return names;
 }
 
 std::vector<std::string> Router::base_names() const {

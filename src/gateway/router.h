@@ -27,6 +27,8 @@ struct Target {
 
   [[nodiscard]] const std::string& name() const;
 
+  [[nodiscard]] bool is_accepted() const { return !model || model->is_accepted; }
+
   [[nodiscard]] bool is_canary() const { return choice != VersionChoice::kStable; }
 
   // Turns the stable version into its canary, which it must have, unless `chosen` is kStable.
@@ -60,11 +62,14 @@ class Router {
   // An accepted adapter wins over a base model of the same name, and any adapter over an alias. ""
   // is the base model if only one is listed. The target's model may be one that is not accepted.
   [[nodiscard]] std::optional<Target> find(std::string_view name) const;
-  // The base model of the worker that has this Worker::response_tag.
-  [[nodiscard]] std::optional<Target> find_by_response_tag(std::string_view tag) const;
+  // The worker that has this Worker::response_tag, or null.
+  [[nodiscard]] WorkerPtr find_response_tag(std::string_view tag) const;
   // Null for an unknown name.
   [[nodiscard]] BasePtr find_base(std::string_view name) const;
-  [[nodiscard]] std::optional<std::string> suggest(std::string_view name) const;
+  // Also those that only a DynamoModel names.
+  [[nodiscard]] std::vector<BasePtr> bases() const;
+  // A few served names, among which near_match() may find the one that was meant.
+  [[nodiscard]] std::vector<std::string> similar_names(std::string_view name) const;
   // The base models that are configured or have workers, then the aliases.
   [[nodiscard]] std::vector<std::string> base_names() const;
   [[nodiscard]] std::vector<ModelPtr> page(std::string_view after, std::size_t count) const;

@@ -6,8 +6,8 @@
 #include "gateway/agent_token.h"
 #include "gateway/options.h"
 #include "gateway/requests/adapter_usage.h"
-#include "gateway/requests/client_keys.h"
 #include "gateway/router.h"
+#include "gateway/tenants/client_keys.h"
 #include "http/body/body_budget.h"
 
 namespace dynamod::gateway {

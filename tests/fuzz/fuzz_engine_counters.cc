@@ -15,5 +15,9 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   DYN_ASSERT(all == read_engine_counters(text));
   DYN_ASSERT(all.tokens >= first.tokens && all.cache_usage >= first.cache_usage);
   DYN_ASSERT(all.is_asleep || !first.is_asleep);
+  const auto queue = read_engine_queue(text);
+  const auto longer = read_engine_queue(add_to_waiting_gauges(text, 3));
+  DYN_ASSERT(queue.has_value() == longer.has_value());
+  if (queue) DYN_ASSERT(longer->running == queue->running && longer->waiting >= queue->waiting);
   return 0;
 }

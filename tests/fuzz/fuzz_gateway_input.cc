@@ -8,9 +8,9 @@
 #include "base/text/hash.h"
 #include "gateway/attempts/agent_answer.h"
 #include "gateway/catalogue/catalogue.h"
-#include "gateway/requests/client_keys.h"
 #include "gateway/requests/cors.h"
 #include "gateway/requests/headers.h"
+#include "gateway/tenants/client_keys.h"
 
 namespace dynamod::gateway {
 namespace {
@@ -25,7 +25,7 @@ void check_headers(const std::string& text) {
 
   ClientKeys keys;
   const Result<std::size_t> count = keys.replace(text);
-  const bool is_admitted = keys.admits(headers);
+  const bool is_admitted = keys.identify(headers).has_value();
   DYN_ASSERT(!count || *count > 0 || !is_admitted);
 }
 

@@ -1,5 +1,6 @@
 // Any bytes as an engine's answer: the rewriter's and the framer's output does not depend on where
-// the input is split, and of valid JSON only the top-level `model` changes.
+// the input is split, and of valid JSON only the top-level `model` changes. Nor does
+// the usage, which is the top-level one.
 #include <cstddef>
 #include <cstdint>
 #include <string>
@@ -9,6 +10,7 @@
 #include "protocol/inference/event_framer.h"
 #include "protocol/inference/model_rewriter.h"
 #include "protocol/inference/stream_events.h"
+#include "protocol/inference/usage_reader.h"
 
 namespace {
 
@@ -79,6 +81,37 @@ void check_events(std::string_view input) {
   DYN_ASSERT(is_model_output(input) == is_model_output(line));
 }
 
+Usage usage_in_pieces(std::string_view input, std::size_t size) {
+  UsageReader reader(Operation::kEmbeddings, AnswerFormat::kJson);
+  for (std::size_t at = 0; at < input.size(); at += size) {
+    std::string piece(input.substr(at, size));
+    reader.put(piece);
+    DYN_ASSERT(piece == input.substr(at, size));
+  }
+  return reader.usage(0);
+}
+
+void check_usage(std::string_view input) {
+  const Usage whole = usage_in_pieces(input, input.size() + 1);
+  const Usage split = usage_in_pieces(input, 1);
+  DYN_ASSERT(whole.cached <= whole.input && split.cached <= split.input);
+  std::string events(input);
+  UsageReader reader(Operation::kChat, AnswerFormat::kEvents, UsageEvent::kRemoved);
+  reader.put(events);
+  DYN_ASSERT(events == input || (events.size() < input.size() && input.contains("choices")));
+
+  const auto decoded = decode_json_strict(input);
+  if (!decoded || !decoded->duplicates.empty() || !decoded->value.is_object() ||
+      input.contains("\\u00") || input.size() > UsageReader::kUsageBytesMax / 8) {
+    return;
+  }
+  json::object alone;
+  if (const json::value* usage = decoded->value.get_object().if_contains("usage"))
+    alone["usage"] = *usage;
+  DYN_ASSERT(whole == split);
+  DYN_ASSERT(whole.is_estimate || !usage_in_pieces(encode_json(alone), SIZE_MAX / 2).is_estimate);
+}
+
 }  // namespace
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
@@ -89,5 +122,6 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   compare_with_decoder(input);
   compare_edits_with_decoder(input);
   check_events(input);
+  check_usage(input);
   return 0;
 }

@@ -1,5 +1,6 @@
 // Any bytes as the body of an inference request: the scanner agrees with the JSON decoder, a
-// replaced name is what the next reader finds, and the prompt is read within its bounds.
+// replaced name is what the next reader finds, the prompt is read within its bounds, and an edit
+// changes only its own members.
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -8,9 +9,11 @@
 
 #include "base/document/json.h"
 #include "base/text/ascii.h"
+#include "protocol/inference/body_edit.h"
 #include "protocol/inference/prompt_reader.h"
 #include "protocol/inference/request_body.h"
 #include "protocol/inference/response_id.h"
+#include "testing/sim_loop.h"
 
 namespace {
 
@@ -113,6 +116,28 @@ void check_prompt(const Route& route, std::string body) {
   DYN_ASSERT(read_prompt(route, {}, scan_request(route, {}, body).value()) == prompt);
 }
 
+void check_edit(const Route& route, std::string body) {
+  const ScanResult facts = scan_request(route, {}, body);
+  if (!facts) return;
+  auto expected = decode_json(body);
+  const BodyEdit edit{true, "salt", "", lacks_stream_usage(route, *facts)};
+  testing::SimLoop loop;
+  const std::string edited =
+      loop.await(http::read_all(edit_body(route, *facts, edit, body).open(), SIZE_MAX)).value();
+  const ScanResult after = scan_request(route, {}, edited);
+  DYN_ASSERT(after && after->prompt.cache_salt == "salt" && !lacks_stream_usage(route, *after));
+  if (!expected) return;
+  auto actual = decode_json(edited);
+  DYN_ASSERT(actual);
+  json::object kept;
+  for (const auto& [key, value] : expected->get_object()) {
+    if (!is_control_member(key)) kept[key] = value;
+  }
+  kept["cache_salt"] = "salt";
+  if (edit.asks_for_usage) kept["stream_options"] = actual->at("stream_options");
+  DYN_ASSERT(equal_json(*actual, kept));
+}
+
 void check_as_content_type(std::string_view text) {
   const ScanResult facts =
       scan_request(*find_route("/v1/audio/transcriptions"),
@@ -140,6 +165,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   check_replacement(chat, {}, std::string(body));
   check_user(chat, {}, body);
   check_prompt(chat, std::string(body));
+  check_edit(chat, std::string(body));
   const Route& audio = *find_route("/v1/audio/transcriptions");
   const http::Headers form{{"Content-Type", "multipart/form-data; boundary=B"}};
   check_replacement(audio, form, std::string(body));

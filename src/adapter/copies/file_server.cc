@@ -50,7 +50,7 @@ class FileServer::FileBody final : public http::Body {
 
  private:
   FileServer& server_;
-  CountGuard counted_;
+  CountGuard<std::size_t> counted_;
   std::uint64_t size_;
   std::uint64_t sent_ = 0;
   std::string path_;

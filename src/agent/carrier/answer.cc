@@ -12,6 +12,7 @@
 #include "protocol/inference/model_rewriter.h"
 #include "protocol/inference/response_id.h"
 #include "protocol/inference/stream_events.h"
+#include "protocol/inference/usage_reader.h"
 
 namespace dynamod::agent {
 
@@ -39,10 +40,12 @@ class RelayedBody final : public http::Body {
     using inference::AnswerFormat;
     if (!is_stream_) options_.prefill.reset();
     if (is_stream_) route_ = options_.error_event_route;
+    const AnswerFormat format = is_stream_ ? AnswerFormat::kEvents : AnswerFormat::kJson;
+    if (options_.ticket && answer.status < 300 && inference::generates_tokens(options_.operation))
+      usage_.emplace(options_.operation, format);
     // A transcription may be plain text, all of it generated. Ollama's API streams lines of JSON.
     const std::string_view type = answer.headers.find("content-type").value_or("");
     if (!is_stream_ && (!type.contains("json") || type.contains("ndjson"))) return;
-    const AnswerFormat format = is_stream_ ? AnswerFormat::kEvents : AnswerFormat::kJson;
     if (options_.operation == inference::Operation::kResponses ||
         is_about_stored_response(options_.operation)) {
       rewriter_.emplace(std::bind_front(&RelayedBody::edit_response, this), format);
@@ -76,6 +79,7 @@ class RelayedBody final : public http::Body {
       auto piece = co_await upstream_->next();
       if (piece && *piece) {
         end_prefill(**piece);
+        count_output(**piece);
         bytes = filter(std::move(**piece));
         continue;
       }
@@ -98,9 +102,16 @@ class RelayedBody final : public http::Body {
     upstream_.reset();
     options_.prefill.reset();
     if (lease_ && options_.keep_lease && !response_id_.empty()) {
-      options_.keep_lease(response_id_, *std::move(lease_));
+      auto kept = std::make_shared<Lease>(*std::move(lease_));
+      options_.keep_lease(response_id_, Lease({}, [kept, ticket = options_.ticket] {}));
     }
     lease_.reset();
+    options_.ticket.reset();
+  }
+
+  void count_output(std::string& piece) {
+    if (usage_) usage_->put(piece);
+    if (options_.ticket) options_.ticket->note_output(usage_ ? usage_->usage(0).output : 0);
   }
 
   void end_prefill(std::string_view piece) {
@@ -141,6 +152,7 @@ class RelayedBody final : public http::Body {
   std::unique_ptr<http::Body> upstream_;  // null after its end
   bool is_stream_;
   std::optional<inference::ModelRewriter> rewriter_;
+  std::optional<inference::UsageReader> usage_;
   std::optional<inference::Route> route_;  // set if framer_ is used
   inference::EventFramer framer_;
 };

@@ -9,6 +9,7 @@
 
 #include "agent/copies/work_tracker.h"
 #include "agent/lease.h"
+#include "agent/queue/admission.h"
 #include "http/message.h"
 #include "protocol/inference/routes.h"
 
@@ -24,6 +25,7 @@ struct AnswerOptions {
   // If set, it gets the lease when the answer is over, with the engine's ID of the response in it.
   std::function<void(std::string response_id, Lease lease)> keep_lease = {};
   std::unique_ptr<WorkTracker::Prefill> prefill = nullptr;  // it ends with the first bytes
+  std::shared_ptr<Admission::Ticket> ticket = nullptr;      // it lasts as long as the lease
 };
 
 // Adds the digest and load headers. A short answer that needs rewriting is read whole first, and

@@ -1,4 +1,4 @@
-// The path of a carried request: read, check, lease, send and relay.
+// The path of a carried request: read, check, lease, queue, send and relay.
 #include "agent/carrier/carrier.h"
 
 #include <algorithm>
@@ -15,6 +15,7 @@
 #include "protocol/inference/prompt_reader.h"
 #include "protocol/inference/request_body.h"
 #include "protocol/inference/response_id.h"
+#include "protocol/inference/usage_reader.h"
 
 namespace dynamod::agent {
 
@@ -24,6 +25,8 @@ using inference::ApiError;
 
 // Long enough to end a stalled upload and take its memory. After that another worker is better.
 constexpr Duration kBodyMemoryWaitLimit = std::chrono::seconds(2);
+// A stalled engine frees no place, so a queued request looks for that by itself.
+constexpr Duration kQueuedRecheckInterval = std::chrono::seconds(1);
 
 bool is_from_gateway(const http::Headers& headers) {
   return headers.find(placement::kModelHeader) || headers.find(placement::kUidHeader);
@@ -100,6 +103,8 @@ struct Carrier::Call {
   std::string added_key;  // the agent's key, if it is in `headers`
   std::string response_tag;
   http::BufferedBody body;
+  SteadyTime answer_end = {};
+  Duration queued = {};
 
   [[nodiscard]] Duration answer_limit() const {
     return is_direct ? kDirectAnswerLimit : kEngineAnswerLimit;
@@ -124,7 +129,11 @@ Async<http::Response> Carrier::handle(http::Request request) {
   }
   if (request.method == "GET") {
     if (path == kEngineHealthPath) return pages_.pass_on("/health", std::move(request.headers));
-    if (path == kEngineMetricsPath) return pages_.pass_on("/metrics", std::move(request.headers));
+    if (path == kEngineMetricsPath) {
+      const Admission* admission = services_.admission;
+      return pages_.metrics(std::move(request.headers),
+                            admission != nullptr ? admission->queued() : 0);
+    }
     if (path == inference::kModelsPath && serves_direct) {
       return pages_.list_models(std::move(request.headers));
     }
@@ -168,55 +177,107 @@ Async<http::Response> Carrier::carry(const inference::Route& route, http::Reques
             .response_tag = is_direct ? "" : request.headers.get(placement::kResponseTagHeader),
             .body = http::BufferedBody(std::move(body->bytes))};
   if (!call.added_key.empty()) call.headers.set("Authorization", "Bearer " + call.added_key);
-  co_return co_await forward(std::move(call));
+  http::Response response = co_await forward(&call);
+  if (call.queued > Duration::zero() && response.status >= 400 && !is_direct) {
+    response.headers.set(placement::kQueuedHeader,
+                         std::to_string(call.queued / std::chrono::milliseconds(1)));
+  }
+  co_return response;
 }
 
 // An engine that has restarted since the agent's last poll gets a second attempt, with the adapter
 // loaded again, but only for a request that it has not run: that may be what ended it.
-Task<http::Response> Carrier::forward(Call call) {
-  const SteadyTime hold_end = services_.clock.now() + call.wanted.hold;
+Task<http::Response> Carrier::forward(Call* call) {
+  const SteadyTime hold_end = services_.clock.now() + call->wanted.hold;
   for (bool may_retry = true;; may_retry = false) {
     // A gateway names every adapter by its UID, and may know further names of the base model.
-    CarriedRequest wanted = call.wanted;
-    if (!call.is_direct && wanted.version.uid.empty()) wanted.model.clear();
-    auto acquiring = call.is_direct ? acquire_for_direct_call(std::move(wanted))
-                                    : services_.leases.acquire(std::move(wanted));
+    CarriedRequest wanted = call->wanted;
+    if (!call->is_direct && wanted.version.uid.empty()) wanted.model.clear();
+    auto acquiring = call->is_direct ? acquire_for_direct_call(std::move(wanted))
+                                     : services_.leases.acquire(std::move(wanted));
     std::optional<WorkTracker::Hold> hold(std::in_place, services_.leases.work(),
-                                          call.prompt.size_bytes);
+                                          call->prompt.size_bytes);
     LeaseResult lease = co_await std::move(acquiring);
     hold.reset();
-    if (!lease) co_return refusal_response(call.route.api, lease.error());
+    if (!lease) co_return refusal_response(call->route.api, lease.error());
     const std::string& adapter = lease->engine_name();
-    if (!adapter.empty() && !applies_adapters(options_.kind, call.route.operation)) {
-      co_return adapter_not_applied(call.route);
+    if (!adapter.empty() && !applies_adapters(options_.kind, call->route.operation)) {
+      co_return adapter_not_applied(call->route);
     }
-    const std::string model = adapter.empty() ? services_.leases.base_name_for(call.wanted.model)
+    const std::string model = adapter.empty() ? services_.leases.base_name_for(call->wanted.model)
                                               : model_for_engine(options_.kind, adapter);
-    const SteadyTime answer_end = services_.clock.now() + call.answer_limit();
-    AnswerOptions options = answer_options(call, model);
-    Result<http::Response> answer = co_await send(call, model, adapter);
+    call->answer_end = services_.clock.now() + call->answer_limit();
+    AnswerOptions options = answer_options(*call, model);
+    options.ticket = enter_queue(*call, *lease, options);
+    if (options.ticket && options.ticket->state() != Admission::Ticket::State::kAdmitted) {
+      auto refusal = co_await wait_for_turn(call, &*lease, options.ticket.get());
+      if (refusal) co_return *std::move(refusal);
+    }
+    Result<http::Response> answer = co_await send(*call, model, adapter);
     if (answer && answer->status >= 400) {
-      answer = co_await check_error(*std::move(answer), adapter, call.added_key);
+      answer = co_await check_error(*std::move(answer), adapter, call->added_key);
     }
     const bool has_head = answer.has_value();
     if (has_head)
       answer = co_await relay_answer(*std::move(answer), *std::move(lease), std::move(options));
     if (answer) {
-      if (answer->status < 300) services_.leases.note_success(call.wanted);
-      if (answer->status >= 500 && answer->status != 503) co_await note_error(call, *answer);
+      if (answer->status < 300) services_.leases.note_success(call->wanted);
+      if (answer->status >= 500 && answer->status != 503) co_await note_error(*call, *answer);
       co_return *std::move(answer);
     }
     const EngineFailure failure =
-        classify_failure(answer.error(), answer_end - services_.clock.now());
-    co_await note_break(call, failure);
+        classify_failure(answer.error(), call->answer_end - services_.clock.now());
+    co_await note_break(*call, failure);
     if (has_head || failure != EngineFailure::kNotRun)
-      co_return failure_response(call.route.api, failure, answer.error());
+      co_return failure_response(call->route.api, failure, answer.error());
     // NOLINTNEXTLINE(bugprone-use-after-move): without a head, no answer has taken the lease
     const bool has_changed = co_await services_.leases.recheck(*std::move(lease));
     if (!has_changed || !may_retry)
-      co_return failure_response(call.route.api, failure, answer.error());
-    call.wanted.hold = std::max(hold_end - services_.clock.now(), Duration::zero());
+      co_return failure_response(call->route.api, failure, answer.error());
+    call->wanted.hold = std::max(hold_end + call->queued - services_.clock.now(), Duration::zero());
   }
+}
+
+std::shared_ptr<Admission::Ticket> Carrier::enter_queue(const Call& call, const Lease& lease,
+                                                        const AnswerOptions& options) const {
+  if (services_.admission == nullptr || !inference::runs_model(call.route.operation))
+    return nullptr;
+  const CarriedRequest& wanted = call.wanted;
+  const std::string& adapter = lease.engine_name();
+  const std::uint64_t bytes =
+      options.prefill ? options.prefill->uncached_bytes() : call.prompt.size_bytes;
+  // No key's tenant has a slash in its name.
+  const std::string_view model = adapter.empty() ? "" : std::string_view(wanted.model);
+  const FairQueue::Request request{
+      .tenant = wanted.tenant.empty() ? std::string("/").append(model) : wanted.tenant,
+      .weight = wanted.weight,
+      .adapter = adapter,
+      .tokens = static_cast<double>(inference::estimated_tokens(bytes)),
+      .has_caused_load = lease.load() != LoadKind::kHit};
+  return std::make_shared<Admission::Ticket>(*services_.admission, request);
+}
+
+Task<std::optional<http::Response>> Carrier::wait_for_turn(Call* call, const Lease* lease,
+                                                           Admission::Ticket* ticket) {
+  using State = Admission::Ticket::State;
+  const inference::Api api = call->route.api;
+  const Clock& clock = services_.clock;
+  const SteadyTime begun = clock.now();
+  std::optional<CarryRefusal> refusal;
+  while (!refusal && ticket->state() == State::kWaiting && clock.now() < call->answer_end) {
+    co_await ticket->wait(std::min(call->answer_end - clock.now(), kQueuedRecheckInterval));
+    refusal = services_.leases.confirm(*lease);
+  }
+  call->queued += clock.now() - begun;
+  if (ticket->state() == State::kRefused) {
+    refusal = {CarryRefusal::Kind::kBusy,
+               "The worker's queue is full, and this client has the most requests in it. Send "
+               "fewer at a time."};
+  }
+  if (refusal) co_return refusal_response(api, *refusal);
+  if (ticket->state() == State::kAdmitted) co_return std::nullopt;
+  co_return failure_response(api, EngineFailure::kTooSlow,
+                             {Error::Kind::kTimeout, "the request is still in its queue"});
 }
 
 // SGLang's own clients name an adapter as "base:adapter".
@@ -244,7 +305,7 @@ Async<http::Response> Carrier::send(const Call& call, const std::string& engine_
     request.body = call.body.open(select_weights(call.route, call.facts, engine_model, adapter));
   }
   return services_.engine.send(options_.engine, std::move(request),
-                               {.head_limit = call.answer_limit(),
+                               {.head_limit = call.answer_end - services_.clock.now(),
                                 .response_bytes_max = std::numeric_limits<std::size_t>::max()});
 }
 

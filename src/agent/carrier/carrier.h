@@ -1,5 +1,5 @@
-// Carries inference requests to the engine: gets a lease for the model, sends the request under the
-// engine's name for it, and returns the answer under the client's.
+// Carries inference requests to the engine: gets a lease for the model, waits for its turn, sends
+// the request under the engine's name for it, and returns the answer under the client's.
 #pragma once
 
 #include <cstdint>
@@ -52,8 +52,9 @@ class Carrier final : public http::Handler {
   // All of them, and the carrier, outlive its calls and their bodies.
   struct Services : Context {
     LeaseSource& leases;
-    http::Transport& engine;  // must not add keys or buffer bodies, as KeyedTransport does
-    http::Handler& next;      // for all other paths; must serve GET /v1/loras
+    http::Transport& engine;         // must not add keys or buffer bodies, as KeyedTransport does
+    http::Handler& next;             // for all other paths; must serve GET /v1/loras
+    Admission* admission = nullptr;  // without it, no request waits for its turn
   };
 
   Carrier(Services services, CarrierOptions options);
@@ -67,7 +68,12 @@ class Carrier final : public http::Handler {
   struct Call;
 
   Async<http::Response> carry(const inference::Route& route, http::Request request);
-  Task<http::Response> forward(Call call);
+  Task<http::Response> forward(Call* call);
+  [[nodiscard]] std::shared_ptr<Admission::Ticket> enter_queue(const Call& call, const Lease& lease,
+                                                               const AnswerOptions& options) const;
+  // Returns nothing if the request may go to the engine. All three outlive the call.
+  Task<std::optional<http::Response>> wait_for_turn(Call* call, const Lease* lease,
+                                                    Admission::Ticket* ticket);
   Task<LeaseResult> acquire_for_direct_call(CarriedRequest wanted);
   Async<http::Response> send(const Call& call, const std::string& engine_model,
                              const std::string& adapter);

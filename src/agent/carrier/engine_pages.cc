@@ -2,6 +2,7 @@
 #include "agent/carrier/engine_pages.h"
 
 #include "agent/carrier/rules.h"
+#include "agent/progress/signals.h"
 #include "base/document/json_fields.h"
 #include "protocol/inference/response_id.h"
 #include "protocol/worker/lora_api.h"
@@ -36,6 +37,15 @@ Async<http::Response> EnginePages::pass_on(std::string path, http::Headers heade
   if (!answer) co_return engine_unreachable(answer.error());
   answer->headers = headers_for_caller(answer->headers);
   co_return answer;
+}
+
+Async<http::Response> EnginePages::metrics(http::Headers headers, std::size_t queued) {
+  CO_TRY(http::Response page, co_await pass_on("/metrics", std::move(headers)));
+  if (page.status != 200 || queued == 0) co_return page;
+  const auto text = co_await http::read_all(std::move(page.body), kPageBytesMax);
+  if (!text) co_return engine_unreachable(text.error());
+  page.body = http::text_body(add_to_waiting_gauges(*text, queued));
+  co_return page;
 }
 
 Async<http::Response> EnginePages::list_models(http::Headers headers) {

@@ -1,6 +1,7 @@
 // The carrier's GET requests to its engine: health, metrics, models and stored responses.
 #pragma once
 
+#include <cstddef>
 #include <string>
 #include <utility>
 
@@ -16,8 +17,10 @@ class EnginePages {
   EnginePages(http::Transport& engine, Url url, http::Handler& agent)
       : engine_(engine), url_(std::move(url)), agent_(agent) {}
 
-  // These two answer 503 if the engine does not answer.
+  // These three answer 503 if the engine does not answer.
   [[nodiscard]] Async<http::Response> pass_on(std::string path, http::Headers headers);
+  // With `queued` added to the engine's waiting gauge, on which autoscalers rely.
+  [[nodiscard]] Async<http::Response> metrics(http::Headers headers, std::size_t queued);
   // The engine's base models, and the kept adapters under their clients' names.
   [[nodiscard]] Async<http::Response> list_models(http::Headers headers);
 

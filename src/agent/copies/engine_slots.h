@@ -13,6 +13,7 @@
 #include "agent/copies/change_budget.h"
 #include "agent/copies/demand_names.h"
 #include "agent/copies/engine_names.h"
+#include "agent/copies/load_turns.h"
 #include "agent/copies/resident_table.h"
 #include "agent/engine/engine.h"
 #include "agent/fetch/file_holds.h"
@@ -54,12 +55,12 @@ class EngineSlots {
     Lease pin;
   };
 
-  // Loads an adapter for requests, one at a time in the order of the calls, and never beyond the
+  // Loads an adapter for requests, one at a time in the order of LoadTurns, and never beyond the
   // host slots. A call that waits for its name to be free lets later ones pass. Errors: kConflict
   // if it cannot be on this worker now, else the engine's. `on_turn` is called when the engine is
   // about to get the load.
   [[nodiscard]] Async<Placed> place(std::string name, placement::Version version, Weights weights,
-                                    std::function<void()> on_turn);
+                                    std::string tenant, std::function<void()> on_turn);
 
   // With a frontend, forgets the spares without waiting for a list: gateways hold the requests for
   // a name while another version of it is reported.
@@ -121,11 +122,11 @@ class EngineSlots {
   DemandNames demand_names_;
   ChangeBudget budget_;
 
-  std::uint64_t turns_given_ = 0;  // to calls of place()
-  std::uint64_t turns_ended_ = 0;
+  LoadTurns turns_;  // of the calls of place()
   Broadcast turn_ended_;
   bool wants_slot_ = false;  // the call whose turn it is waits for one
   std::string turn_uid_;     // of that call's model
+  std::string turn_tenant_;
   std::optional<SteadyTime> short_since_;
 
   // A list says nothing about a name whose load or unload ended after the list began.

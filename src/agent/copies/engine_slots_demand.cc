@@ -53,9 +53,11 @@ std::vector<ResidentPtr> EngineSlots::rivals(const Resident& wanted,
 }
 
 Async<EngineSlots::Placed> EngineSlots::place(std::string name, placement::Version version,
-                                              Weights weights, std::function<void()> on_turn) {
+                                              Weights weights, std::string tenant,
+                                              std::function<void()> on_turn) {
   Clock& clock = services_.clock;
-  const Resident wanted = describe(name, std::move(weights));
+  Resident wanted = describe(name, std::move(weights));
+  wanted.tenant = tenant;
   const SteadyTime deadline = clock.now() + kSlotWaitLimit;
   Step step = Step::kWaitForName;
   const auto is_name_free = [this, &step, &wanted] {
@@ -65,16 +67,17 @@ Async<EngineSlots::Placed> EngineSlots::place(std::string name, placement::Versi
   while (step == Step::kWaitForName) {
     (void)co_await wait_for(clock, table_.changed(), deadline - clock.now(), is_name_free);
     if (step != Step::kWaitForSlot && step != Step::kLoad) break;
-    const std::uint64_t turn = turns_given_++;
-    while (turns_ended_ < turn) co_await turn_ended_.wait();
+    const LoadTurns::Turn turn = turns_.take(tenant);
+    while (!turns_.is_current(turn)) co_await turn_ended_.wait();
     turn_uid_ = version.uid;
+    turn_tenant_ = tenant;
     step = co_await wait_for_slot(wanted);
     std::optional<Result<Placed>> placed;
     if (step == Step::kLoad) {
       on_turn();
       placed = co_await load_spare(wanted, version);
     }
-    ++turns_ended_;
+    turns_.advance();
     turn_ended_.notify_all();
     if (placed) co_return *std::move(placed);
   }
@@ -185,7 +188,8 @@ std::optional<Duration> EngineSlots::sweep() {
     views.push_back(spare.get());
   }
   const SlotPressure pressure{excess, now - short_since_.value_or(now), budget_.available(now),
-                              wants_slot_ ? std::string_view(turn_uid_) : std::string_view()};
+                              wants_slot_ ? std::string_view(turn_uid_) : std::string_view(),
+                              wants_slot_ ? std::string_view(turn_tenant_) : std::string_view()};
   const EvictionPlan plan = plan_evictions(views, pressure, now);
   for (const std::size_t index : plan.evict) {
     budget_.spend(now);

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <functional>
 #include <tuple>
+#include <unordered_map>
 #include <utility>
 
 namespace dynamod::agent {
@@ -51,6 +52,29 @@ std::optional<Duration> recheck_after(std::span<const Resident* const> spares,
   return after;
 }
 
+// For each spare, how many copies its tenant has in recent use; 0 if it is not one of them.
+struct TenantShares {
+  std::vector<std::size_t> of_spare;
+  std::size_t of_waiting = 0;
+};
+
+TenantShares tenant_shares(std::span<const Resident* const> spares, std::string_view waiting,
+                           SteadyTime now) {
+  const auto is_in_use = [now](const Resident& spare) {
+    return spare.role != Role::kReleased &&
+           (spare.leases > 0 || now - spare.last_used < kTenantShareIdleMax);
+  };
+  std::unordered_map<std::string_view, std::size_t> counts;
+  for (const Resident* spare : spares) {
+    if (!spare->tenant.empty() && is_in_use(*spare)) ++counts[spare->tenant];
+  }
+  TenantShares shares{.of_spare = {}, .of_waiting = counts[waiting]};
+  for (const Resident* spare : spares)
+    shares.of_spare.push_back(is_in_use(*spare) ? std::max<std::size_t>(counts[spare->tenant], 1)
+                                                : 0);
+  return shares;
+}
+
 // Keeps the `count` indexes with the lowest keys, in order.
 template <class Key>
 void keep_lowest(std::vector<std::size_t>& indexes, std::size_t count, const Key& key) {
@@ -66,10 +90,12 @@ EvictionPlan plan_evictions(std::span<const Resident* const> spares, const SlotP
   EvictionPlan plan{.recheck_after = recheck_after(spares, pressure)};
   std::vector<std::size_t> idle;
   std::size_t leaving = 0;
+  const TenantShares shares = tenant_shares(spares, pressure.tenant, now);
   for (std::size_t i = 0; i < spares.size(); ++i) {
     const Standing standing = standing_of(*spares[i], now);
     if (standing == Standing::kLeaving) ++leaving;
     if (standing == Standing::kExpired) plan.evict.push_back(i);
+    if (shares.of_spare[i] > 0 && 2 * shares.of_spare[i] < shares.of_waiting) continue;
     if (standing == Standing::kIdle) idle.push_back(i);
     if (standing == Standing::kBusy) plan.close.push_back(i);
   }
@@ -85,16 +111,20 @@ EvictionPlan plan_evictions(std::span<const Resident* const> spares, const SlotP
     std::erase_if(idle, is_own);
     std::erase_if(plan.close, is_own);
   }
-  keep_lowest(idle, needed, [spares](std::size_t i) {
-    return std::tuple(spares[i]->role != Role::kReleased, spares[i]->use_order);
+  keep_lowest(idle, needed, [spares, &shares](std::size_t i) {
+    const std::size_t share = shares.of_spare[i];
+    return std::tuple(spares[i]->role != Role::kReleased, share > 0, SIZE_MAX - share,
+                      spares[i]->use_order);
   });
   needed -= idle.size();
   plan.evict.insert(plan.evict.end(), idle.begin(), idle.end());
   plan.evict.resize(std::min(plan.evict.size(), pressure.unloads_max));
   // What is closed stays closed, so that it does become idle.
-  keep_lowest(plan.close, pressure.lasted < kSlotPatience ? 0 : needed, [spares](std::size_t i) {
-    return std::tuple(spares[i]->is_open(), spares[i]->leases, spares[i]->use_order);
-  });
+  keep_lowest(plan.close, pressure.lasted < kSlotPatience ? 0 : needed,
+              [spares, &shares](std::size_t i) {
+                return std::tuple(spares[i]->is_open(), SIZE_MAX - shares.of_spare[i],
+                                  spares[i]->leases, spares[i]->use_order);
+              });
   return plan;
 }
 

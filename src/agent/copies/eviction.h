@@ -25,12 +25,15 @@ inline constexpr Duration kOldVersionIdleMax = std::chrono::minutes(1);
 // No request can load a superseded version again, so it keeps its slot until it has been idle for
 // this time.
 inline constexpr Duration kSupersededIdleMin = std::chrono::seconds(10);
+// A copy that has been idle for this time no longer counts as its tenant's share of the slots.
+inline constexpr Duration kTenantShareIdleMax = std::chrono::minutes(5);
 
 struct SlotPressure {
   std::size_t excess = 0;  // residents, and a load that waits for a slot, beyond the host slots
   Duration lasted = {};
   std::size_t unloads_max = SIZE_MAX;  // that the engine's budget allows now
   std::string_view uid = {};           // of the model whose load waits for a slot
+  std::string_view tenant = {};        // of that load
 };
 
 struct EvictionPlan {
@@ -39,9 +42,11 @@ struct EvictionPlan {
   std::optional<Duration> recheck_after = {};
 };
 
-// Evicts what has expired, then idle residents for the excess: released ones first, then the least
-// recently used. If that is not enough, it closes those with the fewest requests. Another
-// version of the waiting model that demand loaded leaves only if no other resident can.
+// Evicts what has expired, then idle residents for the excess: released ones, those beyond
+// kTenantShareIdleMax, and then the least recently used of the tenant that has the most. If that is
+// not enough, it closes those with the fewest requests. Another version of the waiting model that
+// demand loaded leaves only if no other resident can. A tenant with more than twice the copies of
+// another takes none of its slots, and waits for one of its own.
 [[nodiscard]] EvictionPlan plan_evictions(std::span<const Resident* const> spares,
                                           const SlotPressure& pressure, SteadyTime now);
 

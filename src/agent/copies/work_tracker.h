@@ -13,8 +13,8 @@ namespace dynamod::agent {
 
 class WorkTracker {
  public:
-  // Counts a request as queued in the engine, until its first token or its destruction. The tracker
-  // outlives it.
+  // Counts a request as queued for the engine, until its first token or its destruction. The
+  // tracker outlives it.
   class Prefill {
    public:
     Prefill(WorkTracker& tracker, const placement::Prompt& prompt,
@@ -23,6 +23,8 @@ class WorkTracker {
     Prefill& operator=(const Prefill&) = delete;
 
     ~Prefill() { end(placement::WorkMeter::End::kOther); }
+
+    [[nodiscard]] std::uint64_t uncached_bytes() const { return entry_.uncached_bytes; }
 
     // Later calls do nothing.
     void end(placement::WorkMeter::End how);

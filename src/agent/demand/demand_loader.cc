@@ -1,6 +1,7 @@
 // One load: fetch, place in the engine, bind to the version. Nothing here is journaled.
 #include "agent/demand/demand_loader.h"
 
+#include <algorithm>
 #include <utility>
 
 #include <fmt/format.h>
@@ -50,7 +51,7 @@ std::expected<std::shared_ptr<DemandLoad>, CarryRefusal> DemandLoader::start(
     const CarriedRequest& request) {
   auto answer = services_.adapters.failures().recent_answer(request);
   if (answer && !request.is_check) return std::unexpected(*std::move(answer));
-  if (loads_.size() >= kDemandLoadsMax) {
+  if (!has_room_for(request.tenant)) {
     return std::unexpected(CarryRefusal{
         RefusalKind::kBusy, fmt::format("Model '{}' is not loaded, and this worker is loading {} "
                                         "others: try again shortly",
@@ -64,6 +65,14 @@ std::expected<std::shared_ptr<DemandLoad>, CarryRefusal> DemandLoader::start(
   services_.adapters.work().meter().begin_load();
   tasks_.spawn("load on demand", run(load, std::move(copy)));
   return load;
+}
+
+bool DemandLoader::has_room_for(const std::string& tenant) const {
+  if (loads_.size() < kDemandLoadsMax) return true;
+  const auto own = std::ranges::count_if(
+      loads_, [&tenant](const auto& load) { return load.second->request.tenant == tenant; });
+  return loads_.size() < kDemandLoadsMax + kDemandLoadsReserve && !tenant.empty() &&
+         std::cmp_less(own, kSmallTenantLoadsMax);
 }
 
 void DemandLoader::wake_requests() {
@@ -148,8 +157,8 @@ Task<DemandLoad::Outcome> DemandLoader::fetch_and_place(std::shared_ptr<DemandLo
     load->has_reached_engine = true;
     load->reached_engine_at = clock.now();
   };
-  auto placed =
-      co_await services_.adapters.slots().place(name, request.version, std::move(weights), on_turn);
+  auto placed = co_await services_.adapters.slots().place(name, request.version, std::move(weights),
+                                                          request.tenant, on_turn);
   if (!placed && placed.error().kind == Error::Kind::kConflict) {
     co_return refuse(request, {lora::EndpointReason::kCapacityExceeded, placed.error().message});
   }

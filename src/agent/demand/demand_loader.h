@@ -17,6 +17,10 @@ namespace dynamod::agent {
 
 // They fetch concurrently, then queue for the engine.
 inline constexpr std::size_t kDemandLoadsMax = 128;
+// When they are full, a key that has fewer than kSmallTenantLoadsMax of them may use this many
+// more.
+inline constexpr std::size_t kDemandLoadsReserve = 64;
+inline constexpr std::size_t kSmallTenantLoadsMax = 4;
 
 struct DemandLoad {
   struct Loaded {
@@ -61,6 +65,7 @@ class DemandLoader {
   [[nodiscard]] json::array loads_as_json() const;
 
  private:
+  [[nodiscard]] bool has_room_for(const std::string& tenant) const;
   Async<> run(std::shared_ptr<DemandLoad> load, CopyPtr copy);
   Task<DemandLoad::Outcome> fetch_and_place(std::shared_ptr<DemandLoad> load);
   [[nodiscard]] std::optional<CarryRefusal> bind(const CarriedRequest& request,

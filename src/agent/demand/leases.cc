@@ -38,6 +38,7 @@ class Leases::Held {
   Held(Leases& leases, const CarriedRequest& request, Fetcher::Fetch* fetch)
       : leases_(leases),
         fetch_(fetch),
+        tenant_(leases.held_tenants_.insert(request.tenant)),
         counted_(
             leases.table_.lease(request.version.uid.empty()
                                     ? nullptr
@@ -52,12 +53,14 @@ class Leases::Held {
 
   ~Held() {
     leases_.held_metric_.set(static_cast<double>(--leases_.held_));
+    leases_.held_tenants_.erase(tenant_);
     if (fetch_ != nullptr) fetch_->leave();
   }
 
  private:
   Leases& leases_;
   Fetcher::Fetch* fetch_;
+  std::multiset<std::string>::iterator tenant_;
   Lease counted_;
 };
 
@@ -124,6 +127,19 @@ Task<CheckResult> Leases::check(CarriedRequest request, std::string engine_name)
   co_return CheckResult::kFailed;
 }
 
+// A stopping agent finishes its queue.
+std::optional<CarryRefusal> Leases::confirm(const Lease& lease) const {
+  const Adapters& adapters = services_.adapters;
+  const ResidentPtr resident = table_.find(lease.engine_name());
+  const bool has_copy =
+      lease.engine_name().empty() || (resident && resident->serial == lease.serial());
+  if (has_copy && adapters.is_engine_up() && !adapters.is_stalled() && !adapters.is_paused())
+    return std::nullopt;
+  return CarryRefusal{CarryRefusal::Kind::kElsewhere,
+                      "The worker's engine has stalled, paused or restarted while the request "
+                      "waited for it"};
+}
+
 Task<bool> Leases::recheck(Lease lease) {
   if (services_.adapters.is_stalled()) co_return false;  // the poll might only time out
   co_await services_.adapters.poll_soon();
@@ -188,6 +204,7 @@ std::optional<LeaseResult> Leases::answer_now(const CarriedRequest& request, Loa
     table_.bind(copy->version, resident);
     services_.storage.note_served(copy->version.uid, resident->weights.digest);
   }
+  resident->tenant = request.tenant;
   return table_.lease(copy, resident, kind);
 }
 
@@ -242,8 +259,14 @@ std::optional<CarryRefusal> Leases::why_not_load(const CarriedRequest& request) 
   return std::nullopt;
 }
 
+bool Leases::has_room_to_hold(const std::string& tenant) const {
+  return held_ < kHeldRequestsMax ||
+         (held_ < kHeldRequestsMax + kHeldRequestsReserve && !tenant.empty() &&
+          held_tenants_.count(tenant) < kSmallTenantHeldMax);
+}
+
 Task<LeaseResult> Leases::hold(CarriedRequest request) {
-  if (held_ >= kHeldRequestsMax) {
+  if (!has_room_to_hold(request.tenant)) {
     co_return std::unexpected(CarryRefusal{
         CarryRefusal::Kind::kBusy,
         fmt::format("{} requests are waiting for loads on this worker: try again shortly", held_)});

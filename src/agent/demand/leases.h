@@ -4,6 +4,7 @@
 #include <array>
 #include <cstddef>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -14,6 +15,9 @@ namespace dynamod::agent {
 
 // Half of the server's connections, so that held requests leave room for all others.
 inline constexpr std::size_t kHeldRequestsMax = 2048;
+// When they are full, a key that has fewer than kSmallTenantHeldMax of them may use this many more.
+inline constexpr std::size_t kHeldRequestsReserve = 256;
+inline constexpr std::size_t kSmallTenantHeldMax = 16;
 // How long an ensured copy is spared. A gateway retries the frontend for 2 s after a load.
 inline constexpr Duration kEnsuredFor = std::chrono::seconds(3);
 // An engine that has not answered a check's request by then is busy. The operator waits longer.
@@ -37,6 +41,7 @@ class Leases final : public LeaseSource {
   [[nodiscard]] const DemandLoader& loader() const { return loader_; }
 
   [[nodiscard]] Task<LeaseResult> acquire(CarriedRequest request) override;
+  [[nodiscard]] std::optional<CarryRefusal> confirm(const Lease& lease) const override;
   [[nodiscard]] Task<bool> recheck(Lease lease) override;
   void note_success(const CarriedRequest& request) override;
   void note_failure(const CarriedRequest& request, lora::EndpointReason reason,
@@ -68,6 +73,7 @@ class Leases final : public LeaseSource {
   [[nodiscard]] std::optional<LeaseResult> answer_by_name(const std::string& name, LoadKind kind);
   [[nodiscard]] bool is_kept_copy_coming(const CarriedRequest& request) const;
   [[nodiscard]] std::optional<CarryRefusal> why_not_load(const CarriedRequest& request) const;
+  [[nodiscard]] bool has_room_to_hold(const std::string& tenant) const;
   Task<LeaseResult> hold(CarriedRequest request);
   // Each returns nothing if the request has to start over.
   Task<std::optional<LeaseResult>> wait_for_kept(CarriedRequest request, SteadyTime deadline);
@@ -78,6 +84,7 @@ class Leases final : public LeaseSource {
   ResidentTable& table_;
   Revocations revocations_;
   std::size_t held_ = 0;
+  std::multiset<std::string> held_tenants_;
   GaugeMetric held_metric_;
   std::array<CounterMetric, 3> request_metrics_;  // by LoadKind
   DemandLoader loader_;

@@ -5,6 +5,9 @@
 #include <array>
 #include <charconv>
 #include <cmath>
+#include <utility>
+
+#include <fmt/format.h>
 
 #include "base/text/ascii.h"
 
@@ -26,6 +29,29 @@ std::optional<double> sample_value(std::string_view rest) {
   const std::errc error = std::from_chars(text.data(), text.data() + text.size(), value).ec;
   if (error != std::errc() || !std::isfinite(value) || value < 0) return std::nullopt;
   return value;
+}
+
+// Calls visit(line, name, value) for each well-formed sample.
+template <class Visit>
+void for_each_sample(std::string_view metrics, const Visit& visit) {
+  while (!metrics.empty()) {
+    const std::string_view line = metrics.substr(0, metrics.find('\n'));
+    metrics.remove_prefix(std::min(metrics.size(), line.size() + 1));
+    const std::string_view name = line.substr(0, line.find_first_of("{ "));
+    if (const auto value = sample_value(line.substr(name.size()))) visit(line, name, *value);
+  }
+}
+
+enum class QueueGauge : std::uint8_t { kRunning, kWaiting, kWaitingForCapacity };
+
+std::optional<QueueGauge> queue_gauge_of(std::string_view line, std::string_view name) {
+  if (name == "vllm:num_requests_running" || name == "sglang:num_running_reqs")
+    return QueueGauge::kRunning;
+  if (name == "vllm:num_requests_waiting" || name == "sglang:num_queue_reqs")
+    return QueueGauge::kWaiting;
+  if (name == "vllm:num_requests_waiting_by_reason" && line.contains(R"(reason="capacity")"))
+    return QueueGauge::kWaitingForCapacity;
+  return std::nullopt;
 }
 
 // 0 if the label is absent or no number. `start` is its name with the opening quote.
@@ -53,22 +79,47 @@ std::uint64_t cache_tokens_in(std::string_view name, std::string_view line, doub
 
 EngineCounters read_engine_counters(std::string_view metrics) {
   EngineCounters counters;
-  while (!metrics.empty()) {
-    const std::string_view line = metrics.substr(0, metrics.find('\n'));
-    metrics.remove_prefix(std::min(metrics.size(), line.size() + 1));
-    const std::string_view name = line.substr(0, line.find_first_of("{ "));
-    const std::optional<double> value = sample_value(line.substr(name.size()));
-    if (!value) continue;
-    counters.cache_tokens = std::max(counters.cache_tokens, cache_tokens_in(name, line, *value));
+  for_each_sample(metrics, [&counters](std::string_view line, std::string_view name, double value) {
+    counters.cache_tokens = std::max(counters.cache_tokens, cache_tokens_in(name, line, value));
     if (std::ranges::count(kTokenCounters, name) > 0) {
-      counters.tokens = counters.tokens.value_or(0) + *value;
+      counters.tokens = counters.tokens.value_or(0) + value;
     } else if (std::ranges::count(kCacheGauges, name) > 0) {
-      counters.cache_usage += *value;
-    } else if (name == kSleepGauge && *value == 0 && line.contains(R"(sleep_state="awake")")) {
+      counters.cache_usage += value;
+    } else if (name == kSleepGauge && value == 0 && line.contains(R"(sleep_state="awake")")) {
       counters.is_asleep = true;
     }
-  }
+  });
   return counters;
+}
+
+std::optional<EngineQueue> read_engine_queue(std::string_view metrics) {
+  constexpr double kSequencesMax = 1e6;
+  std::array<std::optional<std::size_t>, 3> sums;  // by QueueGauge
+  for_each_sample(metrics, [&](std::string_view line, std::string_view name, double value) {
+    const std::optional<QueueGauge> gauge = queue_gauge_of(line, name);
+    if (!gauge) return;
+    std::optional<std::size_t>& sum = sums.at(std::to_underlying(*gauge));
+    sum = sum.value_or(0) + static_cast<std::size_t>(std::min(value, kSequencesMax));
+  });
+  const auto& [running, waiting, for_capacity] = sums;
+  if (!waiting) return std::nullopt;
+  return EngineQueue{running.value_or(0), for_capacity.value_or(*waiting)};
+}
+
+std::string add_to_waiting_gauges(std::string_view metrics, std::size_t count) {
+  std::string edited;
+  std::size_t copied = 0;
+  std::array<bool, 3> is_done = {true};  // by QueueGauge
+  for_each_sample(metrics, [&](std::string_view line, std::string_view name, double value) {
+    const std::optional<QueueGauge> gauge = queue_gauge_of(line, name);
+    if (!gauge || std::exchange(is_done.at(std::to_underlying(*gauge)), true)) return;
+    const auto start = static_cast<std::size_t>(line.data() - metrics.data());
+    const std::size_t series_size = std::max(name.size(), line.rfind('}') + 1);
+    edited.append(metrics, copied, start + series_size - copied);
+    edited += fmt::format(" {:.1f}", value + static_cast<double>(count));
+    copied = start + line.size();
+  });
+  return edited.append(metrics, copied);
 }
 
 }  // namespace dynamod::agent

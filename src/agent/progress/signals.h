@@ -1,8 +1,11 @@
-// Reads the signs of progress in the metrics of vLLM and SGLang. It accepts any bytes.
+// Reads the signs of progress and the queue in the metrics of vLLM and SGLang. It accepts any
+// bytes.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <string>
 #include <string_view>
 
 namespace dynamod::agent {
@@ -19,5 +22,19 @@ struct EngineCounters {
 
 // `metrics` is in Prometheus' text format. Malformed lines are ignored.
 [[nodiscard]] EngineCounters read_engine_counters(std::string_view metrics);
+
+// In sequences, over all data-parallel ranks.
+struct EngineQueue {
+  std::size_t running = 0;
+  std::size_t waiting = 0;  // where the engine tells them apart, without those that lack a slot
+
+  friend bool operator==(const EngineQueue&, const EngineQueue&) = default;
+};
+
+// Nothing if the engine has no waiting gauge.
+[[nodiscard]] std::optional<EngineQueue> read_engine_queue(std::string_view metrics);
+
+// `metrics` with `count` added to the first sample of each waiting gauge.
+[[nodiscard]] std::string add_to_waiting_gauges(std::string_view metrics, std::size_t count);
 
 }  // namespace dynamod::agent

@@ -29,5 +29,30 @@ TEST(EngineCounters, AddsAllSeriesAndIgnoresTheRest) {
   for (const auto& [text, expected] : rows) EXPECT_EQ(read_engine_counters(text), expected) << text;
 }
 
+TEST(EngineQueue, SumsTheRanksAndLeavesOutThoseThatLackASlot) {
+  EXPECT_EQ(read_engine_queue("vllm:num_requests_running 1\n"), std::nullopt);
+  EXPECT_EQ(read_engine_queue("sglang:num_queue_reqs{dp_rank=\"0\"} 2.0\n"
+                              "sglang:num_queue_reqs{dp_rank=\"1\"} 3.0\n"
+                              "sglang:num_running_reqs 4.0"),
+            (EngineQueue{4, 5}));
+  EXPECT_EQ(read_engine_queue("vllm:num_requests_waiting 9\n"
+                              "vllm:num_requests_waiting_by_reason{reason=\"capacity\"} 2\n"
+                              "vllm:num_requests_waiting_by_reason{reason=\"deferred\"} 7\n"),
+            (EngineQueue{0, 2}));
+}
+
+TEST(EngineQueue, TheAgentsQueueIsAddedOnceToEachWaitingGauge) {
+  const auto page = [](const std::string& all, const std::string& capacity) {
+    return "# HELP vllm:num_requests_waiting 1\nvllm:num_requests_running 8.0\n"
+           "vllm:num_requests_waiting{model=\"a } b\"} " +
+           all +
+           "\nvllm:num_requests_waiting{engine=\"1\"} 1.0\n"
+           "vllm:num_requests_waiting_by_reason{reason=\"deferred\"} 1.0\n"
+           "vllm:num_requests_waiting_by_reason{reason=\"capacity\"} " +
+           capacity + "\nother 1\n";
+  };
+  EXPECT_EQ(add_to_waiting_gauges(page("2.0", "1"), 40), page("42.0", "41.0"));
+}
+
 }  // namespace
 }  // namespace dynamod::agent

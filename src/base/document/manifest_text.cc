@@ -66,9 +66,7 @@ std::string with_plain_lines(std::string_view text) {
 }
 
 Result<std::string> normalize(std::string_view bytes, std::vector<std::string>& warnings) {
-  const bool is_utf16 = bytes.starts_with("\xFF\xFE") || bytes.starts_with("\xFE\xFF");
-  const std::string text =
-      is_utf16 ? with_plain_lines(utf8_from_utf16(bytes)) : with_plain_lines(bytes);
+  const std::string text = decode_text_file(bytes);
   if (const std::size_t zero = text.find('\0'); zero != std::string::npos) {
     return fail(Error::Kind::kInvalid,
                 fmt::format("line {} has a NUL byte, so the file is binary, UTF-32, or UTF-16 "
@@ -192,6 +190,11 @@ Result<LenientYaml> decode_documents(std::string_view text) {
 }
 
 }  // namespace
+
+std::string decode_text_file(std::string_view bytes) {
+  const bool is_utf16 = bytes.starts_with("\xFF\xFE") || bytes.starts_with("\xFE\xFF");
+  return is_utf16 ? with_plain_lines(utf8_from_utf16(bytes)) : with_plain_lines(bytes);
+}
 
 Result<ManifestDocuments> decode_manifest_text(std::string_view bytes) {
   ManifestDocuments decoded;

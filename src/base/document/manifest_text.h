@@ -18,6 +18,10 @@ struct ManifestDocuments {
   std::vector<std::string> warnings = {};   // about text that may not mean what its author wanted
 };
 
+// The text of a file in UTF-8, or in UTF-16 with a byte order mark: as UTF-8, without such marks,
+// and with LF for CRLF and CR. Other bytes are unchanged.
+[[nodiscard]] std::string decode_text_file(std::string_view bytes);
+
 // Accepts UTF-8, or UTF-16 with a byte order mark; LF, CRLF or CR; YAML documents, or JSON objects
 // one after the other. Errors name the line.
 [[nodiscard]] Result<ManifestDocuments> decode_manifest_text(std::string_view bytes);

@@ -29,8 +29,11 @@ AgentHandler::AgentHandler(const Services& services, const AgentFlags& flags, co
       agent::ProgressOptions{engine_url, engines::find_engine(flags.engine)->kind,
                              flags.stall_limits});
   transport = &monitor_->transport();
+  if (!flags.no_fair_queue)
+    admission_.emplace(services, keyed, agent::AdmissionOptions{engine_url, flags.slots.batch});
   first_ = &carrier_.emplace(
-      agent::Carrier::Services{services.context(), services.agent.leases(), *transport, *first_},
+      agent::Carrier::Services{services.context(), services.agent.leases(), *transport, *first_,
+                               admission_ ? &*admission_ : nullptr},
       agent::CarrierOptions{
           .engine = engine_url,
           .kind = engines::find_engine(flags.engine)->kind,
@@ -45,6 +48,7 @@ void AgentHandler::start() {
 
 Task<> AgentHandler::stop() {
   if (carrier_) co_await carrier_->stop();
+  if (admission_) co_await admission_->stop();
   if (monitor_) co_await monitor_->stop();
   if (pool_) co_await pool_->stop();
 }

@@ -39,7 +39,8 @@ class AgentHandler {
   std::unique_ptr<http::Dialer> dialer_;
   std::optional<http::PooledTransport> pool_;
   std::optional<agent::ProgressMonitor> monitor_;  // set if carrier_ is
-  std::optional<agent::Carrier> carrier_;          // none beside a Dynamo worker
+  std::optional<agent::Admission> admission_;
+  std::optional<agent::Carrier> carrier_;  // none beside a Dynamo worker
   http::Handler* first_;
 };
 

@@ -80,12 +80,15 @@ void add_placement_flags(Command& command, AgentFlags& flags) {
       "adapters that the engine holds in memory; loads on demand stay within it; 0 is no limit")
       .between(0, kSlotsMax);
   add_flag(command, "batch-slots", flags.slots.batch,
-           "distinct adapters in one batch of the engine, for gateways to route by; 0 is no limit")
+           "distinct adapters in one batch of the engine, for its queue and for gateways; 0 is no limit")
       .between(0, kSlotsMax);
   add_option(command, "--versioned-names", flags.versioned_names,
                 "put each adapter's digest into its name in the engine, so that an update has no "
                 "gap; clients must then send their requests to the agent")
       .from("DYNAMOD_VERSIONED_NAMES");
+  add_option(command, "--no-fair-queue", flags.no_fair_queue,
+             "send every request to the engine at once, instead of queueing it fairly by tenant")
+      .from(environment_name("no-fair-queue"));
   add_flag(command, "stall-limit", flags.stall_limits.stall,
                     "time with work and no progress after which the engine is stalled, and its "
                     "unanswered requests move to other workers");

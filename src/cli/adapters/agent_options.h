@@ -62,6 +62,7 @@ struct AgentFlags {
   std::string name;       // among the agents of this cache; "" makes one
   placement::Slots slots;
   bool versioned_names = false;
+  bool no_fair_queue = false;
   agent::StallLimits stall_limits;
   Duration mock_load_time{};
   double mock_token_rate = 0;

@@ -17,7 +17,7 @@
 #include "cli/serve/running_engine.h"
 #include "cli/serve/serve_directory.h"
 #include "cli/serve/serve_guide.h"
-#include "gateway/requests/client_keys.h"
+#include "gateway/tenants/client_keys.h"
 #include "http/server/listener.h"
 #include "local/up/up_command.h"
 #include "ui/console.h"

@@ -1,6 +1,7 @@
 // Older agents have no header for a fault or a reason, so their error bodies are read instead.
 #include "gateway/attempts/agent_answer.h"
 
+#include <charconv>
 #include <optional>
 
 #include "base/document/json_fields.h"
@@ -77,6 +78,13 @@ bool is_passing_load_failure(const http::Headers& headers, std::string_view body
   if (headers.find(placement::kRefusalHeader) != placement::kRefusalFailed) return false;
   const auto reason = load_reason_in(headers, body);
   return !reason || lora::may_pass(*reason);
+}
+
+Duration queued_time(const http::Headers& headers) {
+  const std::string_view text = headers.find(placement::kQueuedHeader).value_or("");
+  std::uint32_t milliseconds = 0;
+  std::from_chars(text.data(), text.data() + text.size(), milliseconds);
+  return std::chrono::milliseconds(milliseconds);
 }
 
 AttemptResult result_of_error(const Error& error) {

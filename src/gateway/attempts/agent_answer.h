@@ -30,6 +30,9 @@ struct Reading {
 // retry those too.
 [[nodiscard]] bool is_passing_load_failure(const http::Headers& headers, std::string_view body);
 
+// How long a refused request had waited in the agent's queue.
+[[nodiscard]] Duration queued_time(const http::Headers& headers);
+
 // `error` is one of UpstreamClient.
 [[nodiscard]] AttemptResult result_of_error(const Error& error);
 

@@ -119,6 +119,7 @@ Async<Answer> AgentDispatcher::send(const Assignment& assignment, SteadyTime hol
 http::Request AgentDispatcher::prepare(const Worker& worker, Duration hold) const {
   http::Request request = upstream_request();
   add_carry_headers(request.headers, exchange_.target, Fetch::kAllowed, hold);
+  add_tenant_headers(request.headers, exchange_.tenant.get());
   if (const auto& names = services_.shared.options.forward_headers; !names.empty()) {
     request.headers.add(std::string(placement::kForwardHeader),
                         fmt::to_string(fmt::join(names, ",")));
@@ -142,6 +143,7 @@ Attempt AgentDispatcher::interpret(Answer answer, SteadyTime hold_end) const {
   if (status >= 400 && is_passing_load_failure(headers, answer.start))
     headers.remove("x-should-retry");
   Attempt attempt{.result = reading.result, .worker = answer.worker};
+  if (status >= 400) attempt.queued = queued_time(headers);
   if (reading.is_for_client) attempt.answer.emplace(std::move(answer));
   return attempt;
 }

@@ -15,6 +15,9 @@ namespace {
 
 constexpr Duration kHoldPauseMin = std::chrono::milliseconds(10);
 constexpr Duration kHoldPauseMax = std::chrono::milliseconds(250);
+// A flood that fills the hold leaves this much room to the keys that have few requests.
+constexpr std::size_t kHeldReserve = 256;
+constexpr std::uint64_t kSmallTenantMax = 16;
 constexpr double kHoldJitter = 0.2;
 // Between two pauses.
 constexpr std::size_t kWorkersTriedMax = 8;
@@ -43,7 +46,9 @@ Task<Answer> Attempts::run() {
   for (;;) {
     const SteadyTime began = services_.clock.now();
     auto next = may_attempt() ? dispatcher_.attempt(next_query(), hold_end()) : no_attempt();
+    exchange_.record.set_at_worker(true);
     AttemptOrShortage attempt = co_await std::move(next);
+    exchange_.record.set_at_worker(false);
     if (attempt && is_final(attempt->result)) co_return accept(*std::move(attempt));
     std::optional<Answer> end;
     if (attempt) {
@@ -61,7 +66,8 @@ Task<Answer> Attempts::run() {
 }
 
 bool Attempts::may_attempt() const {
-  return !policy_.is_revoked() && tried_.size() < kWorkersTriedMax;
+  return exchange_.target.is_accepted() && !policy_.is_revoked() &&
+         tried_.size() < kWorkersTriedMax;
 }
 
 WorkerQuery Attempts::next_query() const {
@@ -93,11 +99,14 @@ Answer Attempts::accept(Attempt attempt) {
   return answer;
 }
 
-// The time in an engine was not spent waiting for a worker. A peer that has dropped the connection
-// may be restarting, which gets a whole hold.
+// The time in an engine or in its agent's queue was not spent waiting for a worker. A peer that has
+// dropped the connection may be restarting, which gets a whole hold.
 void Attempts::extend_hold(const Attempt& failed, SteadyTime began) {
-  if (!is_broken(failed.result)) return;
   const SteadyTime now = services_.clock.now();
+  if (!is_broken(failed.result)) {
+    deadline_ += std::min(failed.queued, now - began);
+    return;
+  }
   deadline_ = failed.answer ? deadline_ + (now - began) : now + services_.shared.options.hold_limit;
 }
 
@@ -154,6 +163,9 @@ Task<std::optional<Answer>> Attempts::on_shortage(Shortage shortage) {
   if (cause_.empty() && !exchange_.response_tag.empty()) {
     cause_ = "the worker that stores the response is not ready for it";
   }
+  if (!exchange_.target.is_accepted()) {
+    cause_ = "the operator has not accepted it yet, which needs a worker of its base model";
+  }
   if (shortage == Shortage::kRetries) {
     cause_ = "a worker failed, and too many requests are being retried";
   } else if (const ModelPtr& model = exchange_.target.model; model && model->uri.empty()) {
@@ -163,14 +175,21 @@ Task<std::optional<Answer>> Attempts::on_shortage(Shortage shortage) {
   co_return co_await pause();
 }
 
+bool Attempts::has_room_to_hold() const {
+  const bool is_small = exchange_.tenant && exchange_.record.earlier_requests() < kSmallTenantMax;
+  return services_.held < kHeldRequestsMax + (is_small ? kHeldReserve : 0);
+}
+
 Task<std::optional<Answer>> Attempts::pause() {
   const Duration left = hold_end() - services_.clock.now();
   if (left <= Duration::zero()) {
     co_return error_or(
         hold_ended(exchange_.target.name(), services_.shared.options.hold_limit, cause_));
   }
-  if (services_.held >= kHeldRequestsMax) co_return error_or(too_many_held());
+  if (!has_room_to_hold()) co_return error_or(too_many_held());
   const CountGuard held(services_.held);
+  const BasePtr base = exchange_.target.base;
+  const CountGuard held_for_base(base->demand().held);
   co_await services_.clock.sleep_for(std::min(left, services_.rng.jitter(pause_, kHoldJitter)));
   pause_ = std::min(2 * pause_, kHoldPauseMax);
   tried_.resize(spent_);
@@ -180,7 +199,8 @@ Task<std::optional<Answer>> Attempts::pause() {
 
 std::optional<Answer> Attempts::refresh_target() {
   Target& target = exchange_.target;
-  std::expected<Target, ApiError> current = find_again(services_.shared.router, target);
+  std::expected<Target, ApiError> current =
+      find_again(services_.shared.router, exchange_.tenant.get(), target);
   if (!current) return Answer{respond(exchange_.api(), current.error())};
   // Failures say nothing about another version.
   if (target.model && target.model->version != current->model->version) {

@@ -24,6 +24,7 @@ class Attempts {
 
  private:
   [[nodiscard]] bool may_attempt() const;
+  [[nodiscard]] bool has_room_to_hold() const;
   [[nodiscard]] WorkerQuery next_query() const;
   [[nodiscard]] SteadyTime hold_end() const;
 

@@ -11,9 +11,11 @@ namespace dynamod::gateway {
 
 namespace {
 
-Async<> add_copy(DispatchServices* services, Target target, Assignment assignment) {
+Async<> add_copy(DispatchServices* services, Target target, TenantPtr tenant,
+                 Assignment assignment) {
   http::Request request =
       ensure_request(target, Fetch::kAllowed, services->shared.options.hold_limit);
+  add_tenant_headers(request.headers, tenant.get());
   add_load_hints(request.headers, target, *assignment.worker());
   CO_TRY(const Answer answer,
          co_await services->upstream.call_worker(assignment.worker(), std::move(request)));
@@ -27,7 +29,8 @@ Async<> add_copy(DispatchServices* services, Target target, Assignment assignmen
 
 void Dispatcher::start_copy(Assignment copy) {
   if (background_.size() >= kBackgroundCallsMax) return;
-  background_.spawn("add a copy", add_copy(&services_, exchange_.target, std::move(copy)));
+  background_.spawn("add a copy",
+                    add_copy(&services_, exchange_.target, exchange_.tenant, std::move(copy)));
 }
 
 http::Request Dispatcher::upstream_request() const {

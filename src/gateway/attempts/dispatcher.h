@@ -31,6 +31,7 @@ struct Attempt {
   WorkerPtr worker = nullptr;                           // null: no other worker can take its place
   std::optional<Assignment> assignment = std::nullopt;  // if the result counts for the worker
   std::string cause = {};  // for the client, instead of that of the ResultRule
+  Duration queued = {};    // at the agent
 };
 
 using AttemptOrShortage = std::expected<Attempt, Shortage>;

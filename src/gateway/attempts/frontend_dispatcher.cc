@@ -62,7 +62,8 @@ Task<AttemptOrShortage> FrontendDispatcher::attempt(WorkerQuery query, SteadyTim
   FrontendPlan plan;
   if (model) plan = services_.shared.router.plan(exchange_.target, query.tried, services_.clock);
   start_background(plan);
-  if (!plan.rival_base.empty()) co_return final_error(ambiguous_model(*model, plan.rival_base));
+  if (!plan.rival_base.empty())
+    co_return final_error(ambiguous_model(*model, exchange_.is_isolated() ? "" : plan.rival_base));
   if (!plan.conflicts.empty())
     co_return co_await clear_conflicts(std::move(plan.conflicts), hold_end);
   if (!plan.is_placed) co_return std::unexpected(Shortage::kWorkers);
@@ -97,6 +98,7 @@ Task<Attempt> FrontendDispatcher::clear_conflicts(std::vector<WorkerPtr> workers
 
 Task<std::optional<Attempt>> FrontendDispatcher::ensure(WorkerPtr worker, SteadyTime hold_end) {
   http::Request request = ensure_request(exchange_.target, Fetch::kAllowed, time_until(hold_end));
+  add_tenant_headers(request.headers, exchange_.tenant.get());
   add_load_hints(request.headers, exchange_.target, *worker);
   const Result<Answer> answer = co_await services_.upstream.call_worker(worker, std::move(request));
   if (!answer) co_return lost_call(worker, answer.error());

@@ -7,6 +7,7 @@
 #include "base/text/hash.h"
 #include "base/text/timestamp.h"
 #include "base/text/url.h"
+#include "gateway/tenants/model_access.h"
 #include "kinds/model/dynamo_model.h"
 #include "kinds/model/reasons.h"
 #include "protocol/lora/source_terms.h"
@@ -40,6 +41,14 @@ std::string_view failure_in(const json::object& status) {
     }
   }
   return {};
+}
+
+kube::Labels labels_in(const json::object& metadata) {
+  kube::Labels labels;
+  for (const auto& [key, value] : object_in(metadata, "labels")) {
+    if (value.is_string()) labels.emplace(key, value.get_string());
+  }
+  return labels;
 }
 
 // `accepted` is a kinds::AcceptedVersion.
@@ -146,6 +155,7 @@ std::optional<Model> read_model(const json::object& object, TextPool& texts) {
   model.name = text_in(model.is_accepted ? accepted : spec, "modelName");
   model.base = texts.get(text_in(spec, "baseModelName"));
   model.object = text_in(metadata, "name");
+  model.labels = texts.get(labels_text(labels_in(metadata)));
   model.created = parse_time(text_in(metadata, "creationTimestamp")).value_or(WallTime());
   model.rendezvous_key = placement::rendezvous_key(model.name);
   model.has_ready_endpoint = integer_in(status, "readyEndpoints") > 0;

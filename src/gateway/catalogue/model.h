@@ -23,6 +23,7 @@ struct Model {
   std::string name = {};  // the clients' name
   Text base = {};
   Text object = {};  // metadata.name
+  Text labels = {};  // from labels_text()
   WallTime created = {};
   bool is_accepted = false;   // if not, it is known only to explain why it is not served
   bool is_on_demand = false;  // and a revision is accepted

@@ -6,6 +6,7 @@
 
 #include "gateway/attempts/dispatcher.h"
 #include "gateway/requests/errors.h"
+#include "gateway/requests/stored_responses.h"
 #include "protocol/inference/event_framer.h"
 #include "protocol/inference/stream_events.h"
 
@@ -16,8 +17,11 @@ namespace {
 class AnswerBody final : public http::Body {
  public:
   AnswerBody(UpstreamClient& upstream, Answer answer, bool is_stream,
-             std::unique_ptr<Exchange> exchange)
-      : upstream_(upstream), exchange_(std::move(exchange)), answer_(std::move(answer)) {
+             std::optional<inference::ModelRewriter> sealer, std::unique_ptr<Exchange> exchange)
+      : upstream_(upstream),
+        exchange_(std::move(exchange)),
+        answer_(std::move(answer)),
+        sealer_(std::move(sealer)) {
     if (is_stream) framer_.emplace();
     unsent_ = pass(std::exchange(answer_.start, {}));
     if (!answer_.rest) unsent_ += end();
@@ -48,8 +52,11 @@ class AnswerBody final : public http::Body {
 
   // Every byte from upstream goes through here.
   std::string pass(std::string bytes) {
-    if (!framer_ || bytes.empty()) return bytes;
-    bytes = framer_->put(std::move(bytes));
+    if (bytes.empty()) return bytes;
+    if (sealer_) bytes = sealer_->put(std::move(bytes));
+    if (framer_) bytes = framer_->put(std::move(bytes));
+    exchange_->record.read_usage(bytes);
+    if (!framer_) return bytes;
     const int status = inference::status_of_events(bytes);
     if (status >= 400) exchange_->record.note_error_event(status);
     if (status >= 500) revise_result(AttemptResult::kInterrupted);
@@ -92,6 +99,7 @@ class AnswerBody final : public http::Body {
   UpstreamClient& upstream_;
   std::unique_ptr<Exchange> exchange_;  // null after kOpen
   Answer answer_;
+  std::optional<inference::ModelRewriter> sealer_;
   std::optional<inference::EventFramer> framer_;  // for an event stream
   std::string unsent_;
   Phase phase_ = Phase::kOpen;
@@ -105,10 +113,20 @@ http::Response relay(UpstreamClient& upstream, Answer answer, std::unique_ptr<Ex
     exchange->record.end_answer();
     return response;
   }
+  using inference::AnswerFormat;
   const bool is_stream = answer.rest && inference::is_event_stream(response.headers);
-  if (is_stream) response.headers.remove("content-length");  // an error event may follow
-  response.body =
-      std::make_unique<AnswerBody>(upstream, std::move(answer), is_stream, std::move(exchange));
+  const AnswerFormat format = is_stream ? AnswerFormat::kEvents : AnswerFormat::kJson;
+  std::optional<inference::ModelRewriter> sealer;
+  if (response.status < 300) {
+    const inference::Operation operation = exchange->route->operation;
+    if (inference::runs_model(operation))
+      exchange->record.count_usage({operation, format, exchange->usage_event});
+    sealer = make_sealer(*exchange, answer.worker.get(), format);
+  }
+  // An error event may follow a stream.
+  if (is_stream || sealer) response.headers.remove("content-length");
+  response.body = std::make_unique<AnswerBody>(upstream, std::move(answer), is_stream,
+                                               std::move(sealer), std::move(exchange));
   return response;
 }
 

@@ -61,6 +61,20 @@ ApiError wrong_method(std::string_view path, std::string_view allowed) {
   return {405, "method_not_allowed", fmt::format("Use {} for {}.", allowed, in_quotes(path))};
 }
 
+ApiError path_not_isolated(std::string_view path) {
+  return {403, "path_not_allowed",
+          fmt::format("Engines cannot keep tenants apart on {}, so this key may not use it. Use "
+                      "/v1/chat/completions or /v1/embeddings.",
+                      in_quotes(path))};
+}
+
+ApiError background_not_metered() {
+  return {400, "unsupported_parameter",
+          "This key has a limit on tokens or parallel requests, which a background response would "
+          "escape. Send the request without `background`.",
+          "background"};
+}
+
 ApiError not_ready(std::string_view why) {
   return {.status = 503,
           .code = "gateway_not_ready",
@@ -114,10 +128,12 @@ ApiError ambiguous_model(const Model& model, std::string_view other_base) {
   return {.status = 502,
           .code = "ambiguous_model",
           .message = fmt::format(
-              "Dynamo's frontend could answer {} with the base model {} or an adapter on it. Give "
+              "Dynamo's frontend could answer {} with {} or an adapter on it. Give "
               "the DynamoModel {} another modelName, or use one frontend and one gateway "
               "(--base-model) for each base model.",
-              in_quotes(model.name), in_quotes(other_base), model.object.view()),
+              in_quotes(model.name),
+              other_base.empty() ? "another base model" : "the base model " + in_quotes(other_base),
+              model.object.view()),
           .retry = Retry::kNever};
 }
 

@@ -21,6 +21,8 @@ using inference::ApiError;
 [[nodiscard]] ApiError unknown_response(std::string_view id);
 [[nodiscard]] ApiError unknown_path(std::string_view path);
 [[nodiscard]] ApiError wrong_method(std::string_view path, std::string_view allowed);
+[[nodiscard]] ApiError path_not_isolated(std::string_view path);
+[[nodiscard]] ApiError background_not_metered();
 [[nodiscard]] ApiError not_ready(std::string_view why);
 
 // `name` is "" if the request names no model.
@@ -29,7 +31,8 @@ using inference::ApiError;
 // For a model that is not accepted, or has a failure.
 [[nodiscard]] ApiError unusable_model(const Model& model);
 [[nodiscard]] ApiError scaled_to_zero(const Model& model);
-// In front of Dynamo, for an adapter whose name also leads to `other_base`.
+// In front of Dynamo, for an adapter whose name also leads to `other_base`, which is "" if the
+// client must not learn of it.
 [[nodiscard]] ApiError ambiguous_model(const Model& model, std::string_view other_base);
 
 [[nodiscard]] ApiError invalid_version(std::string_view value);

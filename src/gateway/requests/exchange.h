@@ -28,9 +28,12 @@ struct Exchange {
                                                      : inference::Api::kOpenAi;
   }
 
+  [[nodiscard]] bool is_isolated() const { return tenant && tenant->is_named; }
+
   http::Request request;          // without its body, once that is read
   const inference::Route* route;  // null unless the path is an engine's
   RequestRecord record;
+  TenantPtr tenant;  // null if the gateway has no keys
 
   // Both are released when the answer begins.
   http::Reservation memory;
@@ -38,8 +41,9 @@ struct Exchange {
 
   Target target;             // an attempt may change its version
   std::string response_tag;  // of the worker that stores the response that it refers to, or ""
-  placement::Prompt prompt;  // empty in front of Dynamo; released with the body
+  placement::Prompt prompt;  // released with the body
   bool streams_first_token = false;
+  inference::UsageEvent usage_event = inference::UsageEvent::kKept;
 };
 
 }  // namespace dynamod::gateway

@@ -89,6 +89,13 @@ void add_carry_headers(http::Headers& headers, const Target& target, Fetch fetch
               std::to_string(std::chrono::ceil<std::chrono::milliseconds>(hold).count()));
 }
 
+void add_tenant_headers(http::Headers& headers, const Tenant* tenant) {
+  if (tenant == nullptr) return;
+  headers.add(std::string(placement::kTenantHeader), tenant->name);
+  if (tenant->weight != 1)
+    headers.add(std::string(placement::kWeightHeader), std::to_string(tenant->weight));
+}
+
 void add_load_hints(http::Headers& headers, const Target& target, const Worker& loader) {
   if (!target.model || target.model->uri.empty()) return;
   LoadHints hints = target.base->hints_for(*target.model, loader);
@@ -113,6 +120,7 @@ void remove_agent_error_headers(http::Headers& headers) {
   headers.remove(placement::kRefusalHeader);
   headers.remove(placement::kFaultHeader);
   headers.remove(placement::kReasonHeader);
+  headers.remove(placement::kQueuedHeader);
 }
 
 Result<std::string> parse_forward_header(std::string_view text) {

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "gateway/router.h"
+#include "gateway/tenants/client_keys.h"
 #include "http/message.h"
 
 namespace dynamod::gateway {
@@ -15,6 +16,8 @@ enum class Fetch : std::uint8_t { kAllowed, kNever };
 
 // Adds the headers of protocol/placement/version.h.
 void add_carry_headers(http::Headers& headers, const Target& target, Fetch fetch, Duration hold);
+// `tenant` may be null.
+void add_tenant_headers(http::Headers& headers, const Tenant* tenant);
 // Adds those of protocol/placement/peers.h, for a request that may make `loader` fetch.
 void add_load_hints(http::Headers& headers, const Target& target, const Worker& loader);
 

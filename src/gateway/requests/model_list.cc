@@ -4,6 +4,8 @@
 #include <memory>
 #include <utility>
 
+#include "gateway/requests/targets.h"
+
 namespace dynamod::gateway {
 
 namespace {
@@ -12,7 +14,7 @@ namespace {
 constexpr std::size_t kModelsPerPiece = 400;
 
 // `target.base` is null if the base model has just gone.
-std::string model_json(const Target& target) {
+std::string model_json(const Target& target, const Tenant* tenant) {
   const ModelPtr& model = target.model;
   json::object object{{"id", target.name()},
                       {"object", "model"},
@@ -22,7 +24,8 @@ std::string model_json(const Target& target) {
   if (model != nullptr) {
     object["created"] =
         std::chrono::duration_cast<std::chrono::seconds>(model->created.time_since_epoch()).count();
-    object["parent"] = model->base.view();
+    if (tenant == nullptr || tenant->access.allows_base(model->base))
+      object["parent"] = model->base.view();
   }
   const std::uint32_t length = target.base ? target.base->max_model_len() : 0;
   if (length > 0) object["max_model_len"] = length;
@@ -31,7 +34,8 @@ std::string model_json(const Target& target) {
 
 class ModelListBody final : public http::Body {
  public:
-  explicit ModelListBody(const Router& router) : router_(router) {
+  ModelListBody(const Router& router, TenantPtr tenant)
+      : router_(router), tenant_(std::move(tenant)) {
     for (const std::string& name : router_.base_names()) {
       const std::optional<Target> target = router_.find(name);
       if (target && !target->model) add(*target);
@@ -40,6 +44,14 @@ class ModelListBody final : public http::Body {
 
   Async<std::optional<std::string>> next() override {
     if (is_complete_) co_return std::nullopt;
+    do {
+      add_page();
+    } while (piece_.empty());
+    co_return std::exchange(piece_, {});
+  }
+
+ private:
+  void add_page() {
     const std::vector<ModelPtr> models = router_.page(last_name_, kModelsPerPiece);
     BasePtr base;
     for (const ModelPtr& model : models) {
@@ -52,16 +64,16 @@ class ModelListBody final : public http::Body {
     } else {
       last_name_ = models.back()->name;
     }
-    co_return std::exchange(piece_, {});
   }
 
- private:
   void add(const Target& target) {
+    if (!may_use(tenant_.get(), target)) return;
     piece_ += std::exchange(separator_, ",");
-    piece_ += model_json(target);
+    piece_ += model_json(target, tenant_.get());
   }
 
   const Router& router_;
+  TenantPtr tenant_;
   std::string piece_ = R"({"object":"list","data":[)";
   std::string_view separator_;
   std::string last_name_;
@@ -70,13 +82,13 @@ class ModelListBody final : public http::Body {
 
 }  // namespace
 
-http::Response list_models(const Router& router) {
+http::Response list_models(const Router& router, TenantPtr tenant) {
   return {.headers = {{"Content-Type", "application/json"}},
-          .body = std::make_unique<ModelListBody>(router)};
+          .body = std::make_unique<ModelListBody>(router, std::move(tenant))};
 }
 
-http::Response describe_model(const Target& target) {
-  return http::json_response(200, model_json(target));
+http::Response describe_model(const Target& target, const Tenant* tenant) {
+  return http::json_response(200, model_json(target, tenant));
 }
 
 }  // namespace dynamod::gateway

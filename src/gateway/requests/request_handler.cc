@@ -9,8 +9,11 @@
 #include "gateway/requests/cors.h"
 #include "gateway/requests/headers.h"
 #include "gateway/requests/model_list.h"
+#include "gateway/requests/stored_responses.h"
 #include "gateway/requests/targets.h"
+#include "gateway/tenants/isolation.h"
 #include "http/client/content_length.h"
+#include "protocol/inference/body_edit.h"
 #include "protocol/inference/prompt_reader.h"
 #include "protocol/inference/request_body.h"
 #include "protocol/inference/response_id.h"
@@ -45,13 +48,38 @@ http::Response health(const SharedState& shared, const http::Request& request) {
   return response;
 }
 
-http::Response answer_models(const Router& router, std::string_view path, Api api) {
-  if (path.size() <= inference::kModelsPath.size() + 1) return list_models(router);
+http::Response answer_models(const Router& router, const Exchange& exchange) {
+  const std::string_view path = exchange.request.path();
+  const Api api = exchange.api();
+  const TenantPtr& tenant = exchange.tenant;
+  if (path.size() <= inference::kModelsPath.size() + 1) return list_models(router, tenant);
   const Result<std::string> name = percent_decode(path.substr(inference::kModelsPath.size() + 1));
   if (!name || name->size() > inference::kModelNameBytesMax)
     return respond(api, unknown_path(path));
-  const std::expected<Target, ApiError> target = find_served(router, *name);
-  return target ? describe_model(*target) : respond(api, target.error());
+  const std::expected<Target, ApiError> target = find_served(router, tenant.get(), *name);
+  return target ? describe_model(*target, tenant.get()) : respond(api, target.error());
+}
+
+std::optional<ApiError> admit_tenant(Exchange& exchange) {
+  if (!exchange.tenant) return std::nullopt;
+  if (auto refusal = exchange.record.admit_tenant(*exchange.tenant)) return refusal;
+  if (!exchange.is_isolated()) return std::nullopt;
+  if (!can_isolate(exchange.route->operation)) return path_not_isolated(exchange.route->path);
+  remove_control_headers(exchange.request.headers);
+  return std::nullopt;
+}
+
+// Also gives `facts` the salt that the agent will find, which points into `edit`.
+std::expected<void, ApiError> isolate_body(const Exchange& exchange, inference::RequestFacts& facts,
+                                           inference::BodyEdit& edit) {
+  const TenantLimits& limits = exchange.tenant->limits;
+  if (facts.is_background && (limits.parallel_requests > 0 || limits.tokens_per_minute > 0))
+    return std::unexpected(background_not_metered());
+  edit.drops_controls = true;
+  if (!inference::runs_model(exchange.route->operation)) return {};
+  edit.cache_salt = tenant_salt(exchange.tenant->name, facts.prompt.cache_salt);
+  facts.prompt.cache_salt = edit.cache_salt;
+  return {};
 }
 
 }  // namespace
@@ -72,8 +100,8 @@ Async<http::Response> RequestHandler::handle(http::Request request) {
   if (!own) {
     const std::optional<std::uint64_t> length = http::content_length(exchange->request.headers);
     Result<http::ReadBody> body = co_await bodies_.read(std::move(exchange->request.body), length);
-    if (const auto error = on_body(*exchange, std::move(body)))
-      own = respond(exchange->api(), *error);
+    if (const auto read = on_body(*exchange, std::move(body)); !read)
+      own = respond(exchange->api(), read.error());
   }
   if (own) co_return on_answer(std::move(exchange), Answer{*std::move(own)});
 
@@ -83,7 +111,7 @@ Async<http::Response> RequestHandler::handle(http::Request request) {
   co_return on_answer(std::move(exchange), std::move(answer));
 }
 
-std::optional<http::Response> RequestHandler::on_head(const Exchange& exchange) const {
+std::optional<http::Response> RequestHandler::on_head(Exchange& exchange) const {
   const http::Request& request = exchange.request;
   const std::string_view path = request.path();
   const Api api = exchange.api();
@@ -92,59 +120,59 @@ std::optional<http::Response> RequestHandler::on_head(const Exchange& exchange) 
     return is_allowed ? preflight_response(request.headers)
                       : respond(api, origin_not_allowed(request.headers.get("origin")));
   }
-  if (!shared_.keys.admits(request.headers)) {
-    return with_header(respond(api, unauthorized()), "WWW-Authenticate", "Bearer");
-  }
+  std::optional<TenantPtr> tenant = shared_.keys.identify(request.headers);
+  if (!tenant) return with_header(respond(api, unauthorized()), "WWW-Authenticate", "Bearer");
+  exchange.tenant = *std::move(tenant);
   if (exchange.route == nullptr && !is_models_path(path)) return respond(api, unknown_path(path));
   const std::string_view method = exchange.route == nullptr ? "GET" : exchange.route->method;
   if (request.method != method) {
     return with_header(respond(api, wrong_method(path, method)), "Allow", std::string(method));
   }
   if (!shared_.is_synced) return respond(api, not_ready("starting"));
-  if (exchange.route == nullptr) return answer_models(shared_.router, path, api);
+  if (exchange.route == nullptr) return answer_models(shared_.router, exchange);
+  if (const std::optional<ApiError> refusal = admit_tenant(exchange)) return respond(api, *refusal);
   return std::nullopt;
 }
 
-std::optional<ApiError> RequestHandler::on_body(Exchange& exchange,
-                                                Result<http::ReadBody> body) const {
-  if (!body) return inference::unreadable_body(body.error());
+std::expected<void, ApiError> RequestHandler::on_body(Exchange& exchange,
+                                                      Result<http::ReadBody> body) const {
+  if (!body) return std::unexpected(inference::unreadable_body(body.error()));
   if (!inference::response_id_in(exchange.request.path()).empty())
-    return find_stored_response(exchange);
-  const auto facts =
-      inference::scan_request(*exchange.route, exchange.request.headers, body->bytes);
-  if (!facts) return facts.error();
+    return find_stored_response(shared_.router, exchange);
+  const inference::Route& route = *exchange.route;
+  TRY(inference::RequestFacts facts,
+      inference::scan_request(route, exchange.request.headers, body->bytes));
+  CHECK_OK(choose_target(exchange, facts));
 
-  const std::string_view name = facts->model ? std::string_view(facts->model->name) : "";
-  std::expected<Target, ApiError> target = find_served(shared_.router, name);
-  exchange.record.name_model(name, target ? &*target : nullptr);
-  if (!target) return target.error();
-  exchange.target = *std::move(target);
-  const auto choice =
-      version_for(exchange, facts->user, upstream_of(shared_.options), services_.rng);
-  if (!choice) return choice.error();
-  exchange.target.select(*choice);
-  exchange.record.set_version(exchange.target);
-
-  if (facts->previous_response)
-    exchange.response_tag = inference::response_tag_of(facts->previous_response->name);
-  if (!shared_.options.frontend)
-    exchange.prompt = inference::read_prompt(*exchange.route, exchange.request.headers, *facts);
-  exchange.streams_first_token = inference::streams_first_token(*exchange.route, *facts);
+  inference::BodyEdit edit;
+  TRY(edit.previous_response, find_previous_response(shared_.router, exchange, facts));
+  if (exchange.is_isolated()) CHECK_OK(isolate_body(exchange, facts, edit));
+  if (!shared_.options.keeps_stream_options && inference::lacks_stream_usage(route, facts)) {
+    edit.asks_for_usage = true;
+    exchange.usage_event = inference::UsageEvent::kRemoved;
+  }
+  exchange.prompt = inference::read_prompt(route, exchange.request.headers, facts);
+  if (inference::runs_model(route.operation)) {
+    if (auto refusal = exchange.record.reserve_tokens(exchange.prompt.size_bytes))
+      return std::unexpected(*std::move(refusal));
+  }
+  exchange.streams_first_token = inference::streams_first_token(route, facts);
   exchange.memory = std::move(body->reservation);
-  exchange.body = http::BufferedBody(std::move(body->bytes));
-  return std::nullopt;
+  exchange.body = inference::edit_body(route, facts, edit, body->bytes);
+  return {};
 }
 
-// An ID without a tag, which a client may have chosen, goes to any worker.
-std::optional<ApiError> RequestHandler::find_stored_response(Exchange& exchange) const {
-  const std::string_view id = inference::response_id_in(exchange.request.path());
-  const std::string_view tag = inference::response_tag_of(id);
-  std::optional<Target> target =
-      tag.empty() ? shared_.router.find("") : shared_.router.find_by_response_tag(tag);
-  if (!target) return unknown_response(id);
-  exchange.target = *std::move(target);
-  exchange.response_tag = tag;
-  return std::nullopt;
+std::expected<void, ApiError> RequestHandler::choose_target(
+    Exchange& exchange, const inference::RequestFacts& facts) const {
+  const std::string_view name = facts.model ? std::string_view(facts.model->name) : "";
+  auto target = find_requested(shared_.router, exchange.tenant.get(), name);
+  exchange.record.name_model(name, target ? &*target : nullptr);
+  TRY(exchange.target, std::move(target));
+  TRY(const VersionChoice choice,
+      version_for(exchange, facts.user, upstream_of(shared_.options), services_.rng));
+  exchange.target.select(choice);
+  exchange.record.set_version(exchange.target);
+  return {};
 }
 
 std::unique_ptr<Dispatcher> RequestHandler::make_dispatcher(const Exchange& exchange) {

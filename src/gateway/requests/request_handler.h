@@ -1,7 +1,7 @@
 // The gateway's client port. Each thread that serves requests has one of these. A request is one
 // Exchange, which goes through fixed phases:
-//   1. on_head: the key, the path and the method, before the body takes memory
-//   2. on_body: the model, its version, and the worker of a stored response
+//   1. on_head: the key, the path, the method and the limits, before the body takes memory
+//   2. on_body: the model, its version, the worker of a stored response, and the body's edits
 //   3. the attempt loop (attempts/attempts.h)
 //   4. on_answer: headers, then the body and the end of the exchange (answer_body.h)
 // A phase that answers the request itself skips to the last.
@@ -30,13 +30,14 @@ class RequestHandler final : public http::Handler {
   Task<> stop() { return background_.stop(); }
 
  private:
-  // Both return nothing if the request goes on.
-  [[nodiscard]] std::optional<http::Response> on_head(const Exchange& exchange) const;
-  [[nodiscard]] std::optional<ApiError> on_body(Exchange& exchange,
-                                                Result<http::ReadBody> body) const;
+  // Returns nothing if the request goes on.
+  [[nodiscard]] std::optional<http::Response> on_head(Exchange& exchange) const;
+  [[nodiscard]] std::expected<void, ApiError> on_body(Exchange& exchange,
+                                                      Result<http::ReadBody> body) const;
   [[nodiscard]] http::Response on_answer(std::unique_ptr<Exchange> exchange, Answer answer);
 
-  [[nodiscard]] std::optional<ApiError> find_stored_response(Exchange& exchange) const;
+  [[nodiscard]] std::expected<void, ApiError> choose_target(
+      Exchange& exchange, const inference::RequestFacts& facts) const;
   [[nodiscard]] std::unique_ptr<Dispatcher> make_dispatcher(const Exchange& exchange);
 
   SharedState& shared_;

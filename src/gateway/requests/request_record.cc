@@ -31,6 +31,12 @@ std::string loggable(std::string_view text) {
   return std::string(cut_utf8(text, kLoggedBytesMax));
 }
 
+CounterMetric token_metric(Metrics& metrics, const char* kind) {
+  return metrics.counter("dynamod_gateway_tokens_total",
+                         "Tokens of finished requests. The cached ones are a part of the input.",
+                         {{"kind", kind}});
+}
+
 }  // namespace
 
 std::string_view to_string(Outcome outcome) {
@@ -58,6 +64,9 @@ Outcome outcome_of(int status, std::string_view refusal) {
 RequestMetrics::RequestMetrics(Metrics& metrics)
     : retries(metrics.counter("dynamod_gateway_retries_total",
                               "Attempts that failed or were refused before the first byte.")),
+      input_tokens(token_metric(metrics, "input")),
+      cached_tokens(token_metric(metrics, "cached")),
+      output_tokens(token_metric(metrics, "output")),
       in_flight(metrics.gauge("dynamod_gateway_in_flight", "Requests that are held or running.")),
       duration(metrics.histogram("dynamod_gateway_request_duration_seconds",
                                  "Time until the end of a successful answer.", latency_buckets())),
@@ -109,7 +118,39 @@ RequestRecord::~RequestRecord() {
     ++usage->requests;
     if (has_failed) ++usage->errors;
   }
-  if (line_) log(duration);
+  if (base_) --base_->demand().in_flight;
+  const inference::Usage usage = take_usage();
+  metrics_.input_tokens.add(static_cast<double>(usage.input));
+  metrics_.cached_tokens.add(static_cast<double>(usage.cached));
+  metrics_.output_tokens.add(static_cast<double>(usage.output));
+  if (charge_) {
+    const auto first_byte = has_begun_well_ ? std::optional(first_byte_) : std::nullopt;
+    charge_->finish({has_failed, usage, first_byte}, started_ + duration);
+  }
+  if (line_) log(duration, usage);
+}
+
+inference::Usage RequestRecord::take_usage() {
+  if (!prompt_bytes_) return {};
+  if (is_at_worker_)
+    return {.input = inference::estimated_tokens(*prompt_bytes_), .is_estimate = true};
+  if (!usage_) return {};
+  if (outcome_ == Outcome::kOk) usage_->finish();
+  const inference::Usage usage = usage_->usage(*prompt_bytes_);
+  // The stream's only event was the engine's refusal.
+  const bool was_refused = answered_ != Outcome::kOk && usage.is_estimate && usage.output <= 1;
+  return was_refused ? inference::Usage() : usage;
+}
+
+std::optional<inference::ApiError> RequestRecord::admit_tenant(const Tenant& tenant) {
+  if (line_) line_->tenant = tenant.name;
+  return charge_.emplace(tenant.account, tenant.limits, started_).refusal();
+}
+
+std::optional<inference::ApiError> RequestRecord::reserve_tokens(std::uint64_t prompt_bytes) {
+  prompt_bytes_ = prompt_bytes;
+  if (!charge_) return std::nullopt;
+  return charge_->reserve(inference::estimated_tokens(prompt_bytes), context_.clock.now());
 }
 
 void RequestRecord::name_model(std::string_view name, const Target* target) {
@@ -120,6 +161,14 @@ void RequestRecord::name_model(std::string_view name, const Target* target) {
     adapter_ = shared_.usage.begin(model.name, model.canary ? Versions::kTwo : Versions::kOne);
   }
   if (line_) line_->model = loggable(name);
+  if (target == nullptr) return;
+  base_ = target->base;
+  ++base_->demand().requests;
+  ++base_->demand().in_flight;
+  if (charge_) return;
+  const std::string& tenant = is_adapter_ ? target->model->name : base_->name();
+  charge_.emplace(shared_.keys.accounts().of_model(tenant), TenantLimits(), started_);
+  if (line_) line_->tenant = loggable(tenant);
 }
 
 void RequestRecord::set_version(const Target& target) {
@@ -146,11 +195,13 @@ VersionUsage* RequestRecord::version_usage() const {
   return serving_ == Serving::kCanary ? &adapter_->canary : &adapter_->stable;
 }
 
-void RequestRecord::begin_answer(const http::Response& response) {
-  const http::Headers& headers = response.headers;
+void RequestRecord::begin_answer(http::Response& response) {
+  http::Headers& headers = response.headers;
   first_byte_ = context_.clock.now() - started_;
+  if (charge_) charge_->add_headers(started_ + first_byte_, headers);
   answered_ = outcome_of(response.status, headers.find(placement::kRefusalHeader).value_or(""));
-  if (answered_ == Outcome::kOk) {
+  has_begun_well_ = answered_ == Outcome::kOk;
+  if (has_begun_well_) {
     metrics_.first_byte.observe(seconds_of(first_byte_));
     VersionUsage* usage = version_usage();
     if (usage != nullptr) usage->observe_first_token(first_byte_ - lost_on_canary_);
@@ -166,9 +217,10 @@ void RequestRecord::begin_answer(const http::Response& response) {
   line_->status = response.status;
   line_->worker = headers.get(placement::kWorkerHeader);
   line_->load = loggable(load);
+  line_->digest = loggable(headers.get(placement::kDigestHeader));
 }
 
-void RequestRecord::log(Duration duration) const {
+void RequestRecord::log(Duration duration, const inference::Usage& usage) const {
   const auto milliseconds = [](Duration time) {
     return fmt::format("{:.1f}", 1000 * seconds_of(time));
   };
@@ -182,7 +234,13 @@ void RequestRecord::log(Duration duration) const {
                                 {"load", line_->load},
                                 {"version", std::string(version())},
                                 {"first_byte_ms", milliseconds(first_byte_)},
-                                {"duration_ms", milliseconds(duration)}});
+                                {"duration_ms", milliseconds(duration)},
+                                {"tenant", line_->tenant},
+                                {"digest", line_->digest},
+                                {"input_tokens", std::to_string(usage.input)},
+                                {"cached_tokens", std::to_string(usage.cached)},
+                                {"output_tokens", std::to_string(usage.output)},
+                                {"estimated", usage.is_estimate ? "true" : "false"}});
 }
 
 }  // namespace dynamod::gateway

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -41,6 +42,9 @@ struct RequestMetrics {
   std::vector<CounterMetric> loads;            // hit, disk, fetch
   std::vector<CounterMetric> failed_attempts;  // by AttemptResult
   CounterMetric retries;
+  CounterMetric input_tokens;
+  CounterMetric cached_tokens;
+  CounterMetric output_tokens;
   GaugeMetric in_flight;
   HistogramMetric duration;
   HistogramMetric first_byte;
@@ -56,16 +60,37 @@ class RequestRecord {
   RequestRecord& operator=(const RequestRecord&) = delete;
   ~RequestRecord();
 
-  // `target` is null for an unknown name.
+  // Counts the request for a key's tenant. Returns an error if that is over a limit.
+  [[nodiscard]] std::optional<inference::ApiError> admit_tenant(const Tenant& tenant);
+  // `target` is null for an unknown name. Without keys, the model is the tenant.
   void name_model(std::string_view name, const Target* target);
+  // For a request that runs the model. Returns an error if its tenant has no tokens left.
+  [[nodiscard]] std::optional<inference::ApiError> reserve_tokens(std::uint64_t prompt_bytes);
+
+  // Of its tenant, in flight when it arrived.
+  [[nodiscard]] std::uint64_t earlier_requests() const {
+    return charge_ ? charge_->earlier_requests() : 0;
+  }
+
+  // While this is set, a request that is abandoned is taken to have cost its prompt.
+  void set_at_worker(bool is_at_worker) { is_at_worker_ = is_at_worker; }
+
   // The version that the request is for from now on. Ignored for a base model.
   void set_version(const Target& target);
   // Counts a failed request of the canary. The stable version takes over.
   void fail_canary();
   // The value of placement::kVersionHeader, or "" if no version was chosen.
   [[nodiscard]] std::string_view version() const;
-  // The response is about to be sent.
-  void begin_answer(const http::Response& response);
+  // The response is about to be sent. Adds the headers of the tenant's limits.
+  void begin_answer(http::Response& response);
+
+  // For a successful answer of the model. Each of its pieces then goes through read_usage(), which
+  // may remove an event.
+  void count_usage(inference::UsageReader reader) { usage_.emplace(std::move(reader)); }
+
+  void read_usage(std::string& piece) {
+    if (usage_) usage_->put(piece);
+  }
 
   void note_error_event(int status) { answered_ = outcome_of(status, ""); }
 
@@ -81,6 +106,8 @@ class RequestRecord {
     std::string model = {};
     std::string worker = {};
     std::string load = {};
+    std::string tenant = {};
+    std::string digest = {};
     int status = 0;
   };
 
@@ -88,7 +115,8 @@ class RequestRecord {
 
   // Null if no version was chosen, or if the adapter is not tracked.
   [[nodiscard]] VersionUsage* version_usage() const;
-  void log(Duration duration) const;
+  [[nodiscard]] inference::Usage take_usage();
+  void log(Duration duration, const inference::Usage& usage) const;
 
   const Context& context_;
   SharedState& shared_;
@@ -100,6 +128,12 @@ class RequestRecord {
   Outcome answered_ = Outcome::kCancelled;
   Outcome outcome_ = Outcome::kCancelled;
   bool is_adapter_ = false;
+  bool is_at_worker_ = false;
+  bool has_begun_well_ = false;
+  std::optional<std::uint64_t> prompt_bytes_;  // set if the request runs the model
+  std::optional<inference::UsageReader> usage_;
+  std::optional<TenantRequest> charge_;
+  BasePtr base_;
   std::shared_ptr<AdapterUsage::Counters> adapter_;  // null if it is not tracked
   std::unique_ptr<LogLine> line_;                    // null without --access-log
 };

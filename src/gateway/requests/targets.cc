@@ -2,18 +2,55 @@
 #include "gateway/requests/targets.h"
 
 #include <utility>
+#include <vector>
 
 #include "protocol/inference/request_body.h"
 
 namespace dynamod::gateway {
 
-std::expected<Target, ApiError> find_served(const Router& router, std::string_view name) {
+namespace {
+
+std::expected<Target, ApiError> find_allowed(const Router& router, const Tenant* tenant,
+                                             std::string_view name) {
   std::optional<Target> target = router.find(name);
-  if (!target) return std::unexpected(unknown_model(name, router.suggest(name)));
-  if (target->model && !target->model->is_accepted) {
-    return std::unexpected(unusable_model(*target->model));
+  if (target && may_use(tenant, *target)) return *std::move(target);
+  std::vector<std::string> similar = router.similar_names(name);
+  if (tenant != nullptr && tenant->is_named) {
+    std::erase_if(similar, [&](const std::string& other) {
+      const std::optional<Target> found = router.find(other);
+      return !found || !may_use(tenant, *found);
+    });
   }
-  return *std::move(target);
+  return std::unexpected(unknown_model(name, near_match(name, similar)));
+}
+
+// Requests that were held for the first worker wait on until their adapters are accepted, and later
+// ones join them.
+bool is_starting(BaseWorkers& base) {
+  return base.demand().held > 0 || base.usable() == 0;
+}
+
+}  // namespace
+
+bool may_use(const Tenant* tenant, const Target& target) {
+  if (tenant == nullptr || !tenant->is_named) return true;
+  if (target.model) return tenant->access.allows_adapter(target.model->name, target.model->labels);
+  return tenant->access.allows_base(target.base->name());
+}
+
+std::expected<Target, ApiError> find_served(const Router& router, const Tenant* tenant,
+                                            std::string_view name) {
+  TRY(Target target, find_allowed(router, tenant, name));
+  if (!target.is_accepted()) return std::unexpected(unusable_model(*target.model));
+  return target;
+}
+
+std::expected<Target, ApiError> find_requested(const Router& router, const Tenant* tenant,
+                                               std::string_view name) {
+  TRY(Target target, find_allowed(router, tenant, name));
+  if (!target.is_accepted() && (!target.model->failure.empty() || !is_starting(*target.base)))
+    return std::unexpected(unusable_model(*target.model));
+  return target;
 }
 
 std::expected<VersionChoice, ApiError> version_for(const Exchange& exchange, std::string_view user,
@@ -38,16 +75,18 @@ std::expected<VersionChoice, ApiError> version_for(const Exchange& exchange, std
   return choose_version(target.model->version.uid, canary->weight, session, rng.next());
 }
 
-std::expected<Target, ApiError> find_again(const Router& router, const Target& target) {
+std::expected<Target, ApiError> find_again(const Router& router, const Tenant* tenant,
+                                           const Target& target) {
   std::optional<Target> current = router.find(target.name());
   if (!target.model) {
     // A base model is unknown while it has no workers, and the next one may be on its way.
-    if (!current || current->model) return target;
+    if (!current || current->model || !may_use(tenant, *current)) return target;
     return *std::move(current);
   }
-  if (!current || !current->model)
+  if (!current || !current->model || !may_use(tenant, *current))
     return std::unexpected(unknown_model(target.name(), std::nullopt));
-  if (!current->model->is_accepted) return std::unexpected(unusable_model(*current->model));
+  if (!current->is_accepted() && target.is_accepted())
+    return std::unexpected(unusable_model(*current->model));
   const Canary* canary = current->model->canary.get();
   if (target.choice == VersionChoice::kForcedCanary) {
     if (canary == nullptr) return std::unexpected(no_canary(*current->model));

@@ -10,9 +10,18 @@
 
 namespace dynamod::gateway {
 
+// `tenant` may be null. The errors below are the same for a model that the tenant may not use as
+// for one that does not exist.
+[[nodiscard]] bool may_use(const Tenant* tenant, const Target& target);
+
 // A base model or an accepted adapter.
 [[nodiscard]] std::expected<Target, ApiError> find_served(const Router& router,
+                                                          const Tenant* tenant,
                                                           std::string_view name);
+// Also an adapter that the operator can accept only once its base model has a worker.
+[[nodiscard]] std::expected<Target, ApiError> find_requested(const Router& router,
+                                                             const Tenant* tenant,
+                                                             std::string_view name);
 
 // Between the stable version of exchange.target and its canary. `user` is RequestFacts::user.
 [[nodiscard]] std::expected<VersionChoice, ApiError> version_for(const Exchange& exchange,
@@ -21,7 +30,7 @@ namespace dynamod::gateway {
 
 // Reads the catalogue again. An adapter never turns into a base model, or the reverse. A canary
 // that has gone turns into the stable version, unless the client asked for it.
-[[nodiscard]] std::expected<Target, ApiError> find_again(const Router& router,
+[[nodiscard]] std::expected<Target, ApiError> find_again(const Router& router, const Tenant* tenant,
                                                          const Target& target);
 
 }  // namespace dynamod::gateway

@@ -1,5 +1,4 @@
-// The text is written here because a registry keeps every series that it has seen, and Metrics
-// cannot build a histogram from counts.
+// The series follow the adapters that are tracked, so their text is written for each scrape.
 #include "gateway/requests/version_usage.h"
 
 #include <algorithm>
@@ -7,36 +6,15 @@
 
 #include <fmt/format.h>
 
+#include "base/metric_text.h"
+
 namespace dynamod::gateway {
 
 namespace {
 
 std::string labels_of(const VersionSeries& series) {
-  std::string model;
-  for (const char c : series.model) {
-    if (c == '\\' || c == '"' || c == '\n') model += '\\';
-    model += c == '\n' ? 'n' : c;
-  }
-  return fmt::format(R"(model="{}",version="{}")", model, series.version);
+  return metric_label("model", series.model) + "," + metric_label("version", series.version);
 }
-
-// The samples of one metric.
-class MetricText {
- public:
-  MetricText(std::string_view name, std::string_view type, std::string_view help)
-      : name_(name), text_(fmt::format("# HELP {0} {1}\n# TYPE {0} {2}\n", name, help, type)) {}
-
-  template <class Value>
-  void add(std::string_view suffix, std::string_view labels, Value value) {
-    text_ += fmt::format("{}{}{{{}}} {}\n", name_, suffix, labels, value);
-  }
-
-  [[nodiscard]] const std::string& text() const { return text_; }
-
- private:
-  std::string_view name_;
-  std::string text_;
-};
 
 void add_histogram(MetricText& metric, std::string_view labels, const VersionUsage& usage) {
   std::uint64_t count = 0;

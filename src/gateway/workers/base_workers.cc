@@ -107,9 +107,10 @@ std::size_t BaseWorkers::usable() const {
   return decode_.fleet.usable_workers() + prefill_.fleet.usable_workers();
 }
 
-bool BaseWorkers::has_response_tag(std::string_view tag) const {
+WorkerPtr BaseWorkers::find_response_tag(std::string_view tag) const {
   const std::scoped_lock lock(mutex_);
-  return decode_.find_tag(tag).has_value();
+  const std::optional<WorkerId> id = decode_.find_tag(tag);
+  return id ? decode_.workers[*id] : nullptr;
 }
 
 std::vector<std::string> BaseWorkers::served_names() const {

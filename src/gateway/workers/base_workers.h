@@ -63,6 +63,13 @@ struct WorkerHealth {
   std::optional<Sickness> sickness;
 };
 
+// The requests for a base model and its adapters, by which an autoscaler sizes its workers.
+struct BaseDemand {
+  std::atomic<std::uint64_t> requests = 0;  // that have begun
+  std::atomic<std::uint64_t> in_flight = 0;
+  std::atomic<std::uint64_t> held = 0;  // of those, the ones that wait in the gateway
+};
+
 class BaseWorkers : public std::enable_shared_from_this<BaseWorkers> {
  public:
   BaseWorkers(std::string_view name, Upstream upstream);
@@ -82,7 +89,10 @@ class BaseWorkers : public std::enable_shared_from_this<BaseWorkers> {
   [[nodiscard]] std::size_t size() const { return size_; }
 
   [[nodiscard]] std::size_t usable() const;
-  [[nodiscard]] bool has_response_tag(std::string_view tag) const;
+  // Null if no worker has it.
+  [[nodiscard]] WorkerPtr find_response_tag(std::string_view tag) const;
+
+  [[nodiscard]] BaseDemand& demand() { return demand_; }
 
   // All the engines' names for the base model, and their smallest context length or 0. Both outlast
   // the last worker that reported them.
@@ -133,6 +143,7 @@ class BaseWorkers : public std::enable_shared_from_this<BaseWorkers> {
   const std::string hash_;
   std::atomic<std::size_t> size_ = 0;
   std::atomic<std::uint32_t> max_model_len_ = 0;
+  BaseDemand demand_;
   mutable std::mutex mutex_;
   Pool decode_;
   Pool prefill_;

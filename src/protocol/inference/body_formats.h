@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <string_view>
 
@@ -12,10 +13,17 @@ namespace dynamod::inference {
 [[nodiscard]] ScanResult scan_json(Operation operation, std::string_view body);
 [[nodiscard]] ScanResult scan_multipart(std::string_view content_type, std::string_view body);
 
+// Gets the start of a member's key, decoded, and the offsets of its first byte and after its last.
+// It may change the bytes up to there.
+using MemberVisit = std::function<void(std::string_view key, std::size_t begin, std::size_t end)>;
+// For the top-level members of a body that has passed scan_json().
+void for_each_member(Operation operation, std::string_view body, const MemberVisit& visit);
+
 // The first `size_max` bytes of the value of a valid JSON string.
 [[nodiscard]] std::string decode_json_prefix(std::string_view quoted, std::size_t size_max);
 
 inline constexpr std::string_view kUserKey = "user";
+inline constexpr std::string_view kStreamOptionsKey = "stream_options";
 inline constexpr std::string_view kModelKey = "model";
 inline constexpr std::string_view kLoraPathKey = "lora_path";
 

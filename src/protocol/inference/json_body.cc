@@ -10,6 +10,7 @@
 #include "base/document/json.h"
 #include "base/text/ascii.h"
 #include "base/text/utf8.h"
+#include "protocol/inference/body_edit.h"
 #include "protocol/inference/body_formats.h"
 #include "protocol/inference/byte_search.h"
 #include "protocol/inference/response_id.h"
@@ -19,7 +20,7 @@ namespace dynamod::inference {
 namespace {
 
 constexpr std::string_view kPreviousResponseKey = "previous_response_id";
-constexpr std::size_t kKnownKeyBytesMax = kPreviousResponseKey.size();
+constexpr std::size_t kKnownKeyBytesMax = 32;
 constexpr std::string_view kByteOrderMark = "\xef\xbb\xbf";
 constexpr std::string_view kEscapeLetters = "\"\\/bfnrt";
 constexpr std::string_view kEscapedBytes = "\"\\/\b\f\n\r\t";
@@ -88,7 +89,9 @@ void note_prompt_member(std::string_view key, std::string_view value, PromptMemb
 // surrogates, huge numbers, NaN and Infinity pass, as they do in Python's parser.
 class JsonScanner {
  public:
-  JsonScanner(Operation operation, std::string_view text) : operation_(operation), text_(text) {}
+  // `visit` may be null.
+  JsonScanner(Operation operation, std::string_view text, const MemberVisit* visit = nullptr)
+      : operation_(operation), text_(text), visit_(visit) {}
 
   ScanResult scan() {
     skip_word(kByteOrderMark);
@@ -120,12 +123,15 @@ class JsonScanner {
     if (!take_token(':')) return syntax_error();
     // SGLang makes a native request of these parameters.
     if (operation_ == Operation::kVertex && depth == 1 && key == "parameters" && take_token('{')) {
-      return read_members(2);
+      CHECK_OK(read_members(2));
+    } else {
+      skip_blanks();
+      const std::size_t start = at_;
+      if (!skip_value(depth)) return syntax_error();
+      CHECK_OK(depth == 1 ? note_member(key, start) : refuse_selector(key, since(start)));
     }
-    skip_blanks();
-    const std::size_t start = at_;
-    if (!skip_value(depth)) return syntax_error();
-    return depth == 1 ? note_member(key, start) : refuse_selector(key, since(start));
+    if (visit_ != nullptr && depth == 1) (*visit_)(key, key_start, at_);
+    return {};
   }
 
   // The member's value runs from `start` to at_.
@@ -137,9 +143,14 @@ class JsonScanner {
     const std::string_view value = since(start);
     if (key == kUserKey && value.starts_with('"')) facts_.user = value;
     if (key == "stream") facts_.is_stream = value == "true";
+    if (key == kStreamOptionsKey) facts_.stream_options = value;
+    if (is_control_member(key)) facts_.has_controls = true;
     note_prompt_member(key, value, facts_.prompt);
     if (operation_ == Operation::kResponses) {
-      if (key == kPreviousResponseKey) facts_.previous_response = response_id_at(start);
+      if (key == kPreviousResponseKey) {
+        facts_.previous_response = response_id_at(start);
+        facts_.names_response = !is_null_or_empty(value);
+      }
       // Engines also take 1 and "yes" for true.
       if (key == "background") facts_.is_background = value != "false" && value != "null";
     }
@@ -298,6 +309,7 @@ class JsonScanner {
 
   Operation operation_;
   std::string_view text_;
+  const MemberVisit* visit_;
   RequestFacts facts_;
   std::size_t at_ = 0;
   bool is_too_deep_ = false;
@@ -307,6 +319,11 @@ class JsonScanner {
 
 ScanResult scan_json(Operation operation, std::string_view body) {
   return JsonScanner(operation, body).scan();
+}
+
+void for_each_member(Operation operation, std::string_view body, const MemberVisit& visit) {
+  const ScanResult scanned = JsonScanner(operation, body, &visit).scan();
+  DYN_ASSERT(scanned);
 }
 
 std::string decode_json_prefix(std::string_view quoted, std::size_t size_max) {

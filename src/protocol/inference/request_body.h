@@ -58,6 +58,9 @@ struct RequestFacts {
   std::optional<BodyField> lora_path = std::nullopt;
   PromptMembers prompt = {};
   bool is_stream = false;
+  std::string_view stream_options = {};  // the bytes of the last such member's value
+  bool has_controls = false;             // see is_control_member()
+  bool names_response = false;           // also if the ID is not one for `previous_response`
 };
 
 using ScanResult = std::expected<RequestFacts, ApiError>;

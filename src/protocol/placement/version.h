@@ -44,6 +44,10 @@ inline constexpr std::string_view kHoldHeader = "x-dynamod-hold-ms";
 inline constexpr std::string_view kForwardHeader = "x-dynamod-forward";
 // Names this worker. The agent adds it to the IDs of stored responses.
 inline constexpr std::string_view kResponseTagHeader = "x-dynamod-response-tag";
+// Whose share the request counts against, and that tenant's weight. Without them the tenant is the
+// model, with weight 1.
+inline constexpr std::string_view kTenantHeader = "x-dynamod-tenant";
+inline constexpr std::string_view kWeightHeader = "x-dynamod-weight";
 
 // From the operator, on an ensure; agents that list no failures ignore it. The agent tries the load
 // even if it has just failed, and then sends its engine one minimal request for the adapter. If the
@@ -66,6 +70,9 @@ inline constexpr std::string_view kRefusalBusy = "busy";        // 429: the queu
 inline constexpr std::string_view kRefusalElsewhere = "elsewhere";
 inline constexpr std::string_view kRefusalFailed = "failed";    // 502: it cannot be loaded
 inline constexpr std::string_view kRefusalRevoked = "revoked";  // 404: the model is deleted
+// With a refusal: the milliseconds that the request had waited in the agent's queue, which are not
+// part of its hold.
+inline constexpr std::string_view kQueuedHeader = "x-dynamod-queued-ms";
 
 // With kRefusalFailed: the lora::EndpointReason, for which Anthropic's errors have no member.
 inline constexpr std::string_view kReasonHeader = "x-dynamod-reason";

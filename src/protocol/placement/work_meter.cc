@@ -42,13 +42,13 @@ WorkMeter::Prefill WorkMeter::begin_prefill(const Prompt& prompt, const Version&
     // Nothing corrects this estimate, and the engine may ignore parts of the body.
     const Duration bounded = std::min<Duration>(work, std::chrono::seconds(10));
     hidden_end_ = std::max(hidden_end_, now) + bounded;
-    return {.hidden_work = bounded, .hidden_end = hidden_end_};
+    return {.uncached_bytes = bytes, .hidden_work = bounded, .hidden_end = hidden_end_};
   }
   const SteadyTime turn = std::max(hidden_end_, now) + prefill_time(waiting_bytes_, assumed_);
   const bool is_first = waiting_.empty() && hidden_end_ <= now;
   waiting_.emplace(++last_id_, Waiting{bytes, now, turn + work, is_first});
   waiting_bytes_ += bytes;
-  return {.id = last_id_};
+  return {.id = last_id_, .uncached_bytes = bytes};
 }
 
 void WorkMeter::end_prefill(const Prefill& prefill, End end, SteadyTime now) {

@@ -28,6 +28,7 @@ class WorkMeter {
  public:
   struct Prefill {
     std::uint64_t id = 0;
+    std::uint64_t uncached_bytes = 0;
     Duration hidden_work = {};  // with FirstToken::kHidden
     SteadyTime hidden_end = {};
   };

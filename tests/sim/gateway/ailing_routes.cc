@@ -8,10 +8,52 @@
 
 namespace dynamod::sim {
 
+// A request's place in the engine. It becomes the body of the answer.
+class AilingRoutes::Sequence final : public http::Body {
+ public:
+  explicit Sequence(AilingRoutes& routes)
+      : routes_(routes), place_(routes.sequences_.insert(routes.sequences_.end(), this)) {}
+
+  Sequence(const Sequence&) = delete;
+  Sequence& operator=(const Sequence&) = delete;
+
+  ~Sequence() override {
+    routes_.sequences_.erase(place_);
+    routes_.changed_.notify_all();
+  }
+
+  [[nodiscard]] bool is_running() const {
+    return std::cmp_less(std::distance(routes_.sequences_.begin(), place_), routes_.sequences_max_);
+  }
+
+  Async<std::optional<std::string>> next() override { return answer->next(); }
+
+  std::unique_ptr<http::Body> answer;
+
+ private:
+  AilingRoutes& routes_;
+  std::list<const Sequence*>::iterator place_;
+};
+
+Async<http::Response> AilingRoutes::run_in_turn(http::Request request) {
+  auto sequence = std::make_unique<Sequence>(*this);
+  while (!sequence->is_running()) co_await changed_.wait();
+  CO_TRY(http::Response response, co_await healthy_.handle(std::move(request)));
+  sequence->answer = std::move(response.body);
+  response.body = std::move(sequence);
+  co_return response;
+}
+
 Async<http::Response> AilingRoutes::handle(http::Request request) {
   using namespace std::chrono_literals;
   if (request.path() == "/metrics") {
-    co_return http::text_response(200, fmt::format("vllm:prompt_tokens_total {}\n", prompts_));
+    std::string page = fmt::format("vllm:prompt_tokens_total {}\n", prompts_);
+    const std::size_t running = std::min(sequences_.size(), sequences_max_);
+    if (sequences_max_ > 0) {
+      page += fmt::format("vllm:num_requests_running {}\nvllm:num_requests_waiting {}\n", running,
+                          sequences_.size() - running);
+    }
+    co_return http::text_response(200, std::move(page));
   }
   if (request.path() == "/health") co_return http::text_response(200, "");
   if (request.method == "GET") co_return co_await healthy_.handle(std::move(request));
@@ -42,6 +84,7 @@ Async<http::Response> AilingRoutes::handle(http::Request request) {
     co_await environment_.loop.sleep_for(environment_.between(2s, 12s));
   while (ailment_ == Ailment::kHung) co_await changed_.wait();
   ++prompts_;
+  if (sequences_max_ > 0) co_return co_await run_in_turn(std::move(request));
   co_return co_await healthy_.handle(std::move(request));
 }
 

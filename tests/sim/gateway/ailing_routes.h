@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <list>
 #include <utility>
 
 #include "agent/engine/mock_engine.h"
@@ -39,12 +40,20 @@ class AilingRoutes final : public http::Handler {
 
   [[nodiscard]] Ailment ailment() const { return ailment_; }
 
+  // From now on it runs this many requests at a time, in the order of their arrival, and has
+  // vLLM's gauges of them.
+  void limit_sequences(std::size_t count) { sequences_max_ = count; }
+
   // The clients' requests since the last call.
   std::size_t take_arrivals() { return std::exchange(arrivals_, 0); }
 
   [[nodiscard]] Async<http::Response> handle(http::Request request) override;
 
  private:
+  class Sequence;
+
+  Async<http::Response> run_in_turn(http::Request request);
+
   Environment& environment_;
   const engine::MockEngine& engine_;
   http::Handler& healthy_;
@@ -53,6 +62,8 @@ class AilingRoutes final : public http::Handler {
   Broadcast changed_;
   std::size_t arrivals_ = 0;
   std::size_t prompts_ = 0;
+  std::size_t sequences_max_ = 0;         // 0 is no limit
+  std::list<const Sequence*> sequences_;  // the running ones, then the waiting ones
 };
 
 }  // namespace dynamod::sim

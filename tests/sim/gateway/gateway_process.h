@@ -21,6 +21,8 @@ class GatewayProcess {
   // SIGKILL.
   Task<> stop();
 
+  [[nodiscard]] gateway::ClientKeys& keys() { return core_.shared().keys; }
+
   [[nodiscard]] bool is_dead() const { return is_dead_; }
 
   [[nodiscard]] bool is_ready() { return !is_dead_ && core_.readiness().has_value(); }

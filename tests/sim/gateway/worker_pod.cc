@@ -48,7 +48,9 @@ struct WorkerPod::AgentProcess {
                                                       .naming = agent::Naming::kVersioned}),
         monitor({context.get(), core, *transport, *transport},
                 {.engine = url_of(pod.engine_address()), .kind = engines::EngineKind::kMock}),
-        carrier({context.get(), core.leases(), monitor.transport(), core.handler()},
+        admission(context.get(), *transport,
+                  {url_of(pod.engine_address()), pod.world_.environment.options.slots.batch}),
+        carrier({context.get(), core.leases(), monitor.transport(), core.handler(), &admission},
                 {.engine = url_of(pod.engine_address()),
                  .kind = engines::EngineKind::kMock,
                  .direct_calls = agent::DirectCalls::kServed}),
@@ -62,6 +64,7 @@ struct WorkerPod::AgentProcess {
   std::unique_ptr<http::Transport> transport;
   agent::Agent core;
   agent::ProgressMonitor monitor;
+  agent::Admission admission;
   agent::Carrier carrier;
   AccessCheck access;
   Port port;
@@ -99,6 +102,7 @@ Async<> WorkerPod::run_agent(AgentProcess* process) {
   // The broken connections cancel their handlers first.
   co_await world_.environment.loop.sleep_for(std::chrono::microseconds(1));
   co_await process->carrier.stop();
+  co_await process->admission.stop();
   co_await process->monitor.stop();
   co_await process->core.stop();
   co_return Result<>();

@@ -1,5 +1,5 @@
 // The key file, and the two headers that carry a key.
-#include "gateway/requests/client_keys.h"
+#include "gateway/tenants/client_keys.h"
 
 #include <gmock/gmock.h>
 
@@ -8,9 +8,9 @@ namespace {
 
 TEST(ClientKeys, AdmitOnlyAWholeKeyInEitherHeader) {
   ClientKeys keys;
-  EXPECT_TRUE(keys.admits({}));
+  EXPECT_EQ(keys.identify({}), TenantPtr());
   EXPECT_EQ(keys.replace("# team a\r\n sk-one \r\n\nsk-two"), 2);
-  EXPECT_FALSE(keys.admits({}));
+  EXPECT_FALSE(keys.identify({}));
   for (const auto& [name, value, is_admitted] : {std::tuple("Authorization", "Bearer sk-one", true),
                                                  {"authorization", "bearer  sk-two", true},
                                                  {"X-Api-Key", "sk-two", true},
@@ -19,14 +19,29 @@ TEST(ClientKeys, AdmitOnlyAWholeKeyInEitherHeader) {
                                                  {"Authorization", "Bearer ", false},
                                                  {"x-api-key", "", false},
                                                  {"x-api-key", "# team a", false}}) {
-    EXPECT_EQ(keys.admits({{name, value}}), is_admitted) << name << ": " << value;
+    EXPECT_EQ(keys.identify({{name, value}}).has_value(), is_admitted) << name << ": " << value;
   }
 }
 
 TEST(ClientKeys, AFileWithoutKeysAdmitsNoOne) {
   ClientKeys keys;
   EXPECT_EQ(keys.replace("\n"), 0);
-  EXPECT_FALSE(keys.admits({{"x-api-key", ""}}));
+  EXPECT_FALSE(keys.identify({{"x-api-key", ""}}));
+}
+
+TEST(ClientKeys, ATenantKeepsItsAccountWhenItsKeyIsReplaced) {
+  ClientKeys keys;
+  const auto tenant_of = [&keys](const char* key) {
+    return keys.identify({{"x-api-key", key}}).value_or(nullptr);
+  };
+  EXPECT_EQ(keys.replace("version: 1\nkeys: [abc]\ntenants: [{name: a, keys: [old]}]"), 2);
+  EXPECT_EQ(tenant_of("abc")->name, "key:ba7816bf8f01");
+  EXPECT_FALSE(tenant_of("abc")->is_named);
+  const AccountPtr account = tenant_of("old")->account;
+  EXPECT_EQ(keys.replace("version: 1\ntenants: [{name: a, keys: [new]}]"), 1);
+  EXPECT_EQ(tenant_of("old"), nullptr);
+  EXPECT_FALSE(keys.replace("version: 2"));
+  EXPECT_EQ(tenant_of("new")->account, account);
 }
 
 }  // namespace

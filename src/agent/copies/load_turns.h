@@ -1,0 +1,51 @@
+// The order in which loads reach the engine: one at a time, taking the tenants in turn. Pure.
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+
+namespace dynamod::agent {
+
+class LoadTurns {
+ public:
+  // The round, and the order of arrival.
+  using Turn = std::pair<std::uint64_t, std::uint64_t>;
+
+  // A tenant has one load in each round. Each load of the tenant "" counts as another's.
+  [[nodiscard]] Turn take(const std::string& tenant) {
+    std::uint64_t round = round_ + 1;
+    if (!tenant.empty()) {
+      std::uint64_t& last = last_rounds_[tenant];
+      round = last = std::max(round, last + 1);
+    }
+    const Turn turn{round, ++arrivals_};
+    waiting_.insert(turn);
+    if (!current_) advance();
+    return turn;
+  }
+
+  [[nodiscard]] bool is_current(const Turn& turn) const { return current_ == turn; }
+
+  // Ends the current turn.
+  void advance() {
+    current_.reset();
+    if (waiting_.empty()) return;
+    current_ = waiting_.extract(waiting_.begin()).value();
+    round_ = current_->first;
+    std::erase_if(last_rounds_, [this](const auto& last) { return last.second <= round_; });
+  }
+
+ private:
+  std::optional<Turn> current_;
+  std::set<Turn> waiting_;
+  std::map<std::string, std::uint64_t> last_rounds_;  // of the tenants with later ones
+  std::uint64_t round_ = 0;
+  std::uint64_t arrivals_ = 0;
+};
+
+}  // namespace dynamod::agent

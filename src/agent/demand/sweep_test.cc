@@ -1,0 +1,66 @@
+// One tenant's sweep of cold adapters, beside another tenant.
+#include "agent/copies/eviction.h"
+#include "agent/demand/demand_fixture.h"
+
+namespace dynamod::agent {
+namespace {
+
+using namespace std::chrono_literals;
+
+class SweepTest : public DemandTest {
+ protected:
+  SweepTest() { configure(Naming::kVersioned, 4); }
+
+  CarriedRequest by(const std::string& tenant, const std::string& name) {
+    CarriedRequest request = model(name);
+    request.tenant = tenant;
+    return request;
+  }
+};
+
+TEST_F(SweepTest, EvictsItsOwnCopiesUntilTheOthersHaveLongBeenIdle) {
+  EXPECT_EQ(ask(by("quiet", "q")), "fetch");
+  for (const char* name : {"a", "b", "c", "d", "e"}) EXPECT_EQ(ask(by("loud", name)), "fetch");
+  EXPECT_THAT(in_engine(), ::testing::ElementsAre("c", "d", "e", "q"));
+  loop.run_for(kTenantShareIdleMax);
+  EXPECT_EQ(ask(by("loud", "f")), "fetch");
+  EXPECT_THAT(in_engine(), ::testing::ElementsAre("c", "d", "e", "f"));
+}
+
+TEST_F(SweepTest, WaitsForOneOfItsOwnBusyCopies) {
+  EXPECT_EQ(ask(by("quiet", "q")), "fetch");
+  std::vector<Pending> busy;
+  for (const char* name : {"a", "b", "c", "d"}) {
+    busy.push_back(begin(by("loud", name)));
+    loop.run_for(2s);
+  }
+  EXPECT_EQ(word_of(busy[3]), "waiting");
+  busy[1].reset();
+  loop.run_for(1s);
+  EXPECT_THAT(in_engine(), ::testing::ElementsAre("a", "c", "d", "q"));
+}
+
+TEST_F(SweepTest, AnotherTenantsLoadPassesItsQueuedOnes) {
+  configure(Naming::kVersioned, 16);
+  engine.latency = 1s;
+  std::vector<Pending> sweep;
+  for (const char* name : {"a", "b", "c", "d", "e", "f"}) sweep.push_back(begin(by("loud", name)));
+  loop.run_for(500ms);
+  EXPECT_EQ(ask(by("quiet", "q")), "fetch");
+  EXPECT_EQ(in_engine().size(), 3);
+}
+
+TEST_F(SweepTest, AFullQueueOfLoadsLeavesRoomForAnotherTenant) {
+  engine.latency = 1h;
+  std::vector<Pending> sweep;
+  CarriedRequest request = by("loud", "a");
+  for (std::size_t count = 0; count <= kDemandLoadsMax; ++count) {
+    request.model = request.version.uid = std::to_string(count);
+    sweep.push_back(begin(request));
+  }
+  EXPECT_EQ(word_of(sweep.back()), "busy");
+  EXPECT_EQ(word_of(begin(by("quiet", "q"))), "waiting");
+}
+
+}  // namespace
+}  // namespace dynamod::agent

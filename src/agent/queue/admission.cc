@@ -1,0 +1,172 @@
+// A request that need not wait sets no timer and does not suspend.
+#include "agent/queue/admission.h"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "agent/copies/wait.h"
+
+namespace dynamod::agent {
+
+namespace {
+
+using namespace std::chrono_literals;
+
+constexpr double kOutputTokenWeight = 2;
+constexpr Duration kQueueReviewInterval = 100ms;
+// With fewer requests in flight, few can wait in the engine.
+constexpr std::size_t kSampledRequestsMin = 4;
+constexpr Duration kQueueSampleLimit = 5s;
+// The time between two samples: while the window grows, while the engine is full, while nothing
+// waits for the window, and for an engine without the gauge.
+constexpr Duration kGrowingPause = 20ms;
+constexpr Duration kSaturatedPause = 100ms;
+constexpr Duration kWithoutBacklogPause = 1s;
+constexpr Duration kWithoutGaugePause = 30s;
+// A page of metrics costs the engine's HTTP server milliseconds, so a slow one is read less often.
+constexpr Duration::rep kPausesPerSample = 4;
+constexpr Duration kSlowSamplePauseMax = 250ms;
+
+}  // namespace
+
+Admission::Ticket::Ticket(Admission& admission, const FairQueue::Request& request)
+    : admission_(admission),
+      arrived_(admission.clock_.now()),
+      entry_(admission.queue_.add(request, arrived_)) {
+  admission_.waiting_.emplace(entry_->id, this);
+  admission_.start_requests();
+  if (admission_.queue_.waiting() > admission_.queued_max_) {
+    const FairQueue::Handle refused = admission_.queue_.newest_of_largest();
+    admission_.end_wait(refused, State::kRefused);
+    admission_.queue_.remove(refused, admission_.clock_.now());
+    admission_.refusals_metric_.add();
+    admission_.start_requests();
+  }
+  admission_.start_tasks();
+}
+
+Admission::Ticket::~Ticket() {
+  if (state_ == State::kRefused) return;
+  if (state_ == State::kWaiting) admission_.waiting_.erase(entry_->id);
+  admission_.queue_.remove(entry_, admission_.clock_.now());
+  admission_.start_requests();
+}
+
+Task<> Admission::Ticket::wait(Duration limit) {
+  const auto has_ended = [this] { return state_ != State::kWaiting; };
+  Clock& clock = admission_.clock_;
+  (void)co_await wait_for(clock, changed_, limit, has_ended);
+  if (state_ == State::kAdmitted)
+    admission_.wait_metric_.observe(std::chrono::duration<double>(clock.now() - arrived_).count());
+}
+
+void Admission::Ticket::note_output(std::uint64_t tokens) {
+  DYN_ASSERT(state_ == State::kAdmitted);
+  admission_.has_output_ = true;
+  const auto before = static_cast<double>(std::exchange(output_tokens_, tokens));
+  FairQueue::charge(entry_, kOutputTokenWeight * (static_cast<double>(tokens) - before));
+}
+
+Admission::Admission(const Context& context, http::Transport& engine,
+                     const AdmissionOptions& options)
+    : clock_(context.clock),
+      engine_(engine, options.engine),
+      queued_max_(options.queued_max),
+      queue_(options.batch_slots),
+      queued_metric_(context.metrics.gauge("dynamod_agent_queued_requests",
+                                           "Requests that wait for their turn at the engine.")),
+      window_metric_(context.metrics.gauge(
+          "dynamod_agent_admission_window",
+          "Requests that the engine gets at a time; 0 if it has no waiting gauge.")),
+      wait_metric_(context.metrics.histogram("dynamod_agent_queue_seconds",
+                                             "Time in the queue, of the requests that waited.",
+                                             {0.01, 0.025, 0.1, 0.25, 1, 2.5, 10, 30, 120})),
+      drains_metric_(
+          context.metrics.counter("dynamod_agent_slot_drains_total",
+                                  "Batch slots that began to drain for another adapter.")),
+      refusals_metric_(context.metrics.counter("dynamod_agent_queue_refusals_total",
+                                               "Requests that a full queue refused.")),
+      tasks_(context.executor) {
+  window_metric_.set(static_cast<double>(window_.size()));
+}
+
+void Admission::start_requests() {
+  const SteadyTime now = clock_.now();
+  while (const std::optional<FairQueue::Handle> next = queue_.start_next(window_.size(), now))
+    end_wait(*next, Ticket::State::kAdmitted);
+  queued_metric_.set(static_cast<double>(queue_.waiting()));
+  if (has_backlog()) backlog_began_.notify_all();
+}
+
+void Admission::end_wait(FairQueue::Handle entry, Ticket::State state) {
+  Ticket& ticket = *waiting_.extract(entry->id).mapped();
+  ticket.state_ = state;
+  ticket.changed_.notify_all();
+}
+
+void Admission::start_tasks() {
+  if (queue_.waiting() > 0 && !std::exchange(is_reviewing_, true))
+    tasks_.spawn("drain batch slots", review_while_waiting());
+  if (is_busy() && !std::exchange(is_sampling_, true))
+    tasks_.spawn("read the engine's queue", sample_while_busy());
+}
+
+bool Admission::has_backlog() const {
+  return queue_.waiting() > 0 && queue_.running() >= window_.size();
+}
+
+bool Admission::is_busy() const {
+  return queue_.waiting() > 0 || queue_.running() >= kSampledRequestsMin;
+}
+
+Async<> Admission::review_while_waiting() {
+  do {
+    co_await clock_.sleep_for(kQueueReviewInterval);
+    if (queue_.review(clock_.now())) drains_metric_.add();
+    start_requests();
+  } while (queue_.waiting() > 0);
+  is_reviewing_ = false;
+  co_return Result<>();
+}
+
+Async<> Admission::sample_while_busy() {
+  const auto is_urgent = [this] { return has_backlog(); };
+  for (;;) {
+    const Duration limit = window_.is_unlimited() ? kWithoutGaugePause : kWithoutBacklogPause;
+    (void)co_await wait_for(clock_, backlog_began_, limit, is_urgent);
+    if (!is_busy()) break;
+    const Duration pause = co_await sample();
+    window_metric_.set(window_.is_unlimited() ? 0 : static_cast<double>(window_.size()));
+    start_requests();
+    co_await clock_.sleep_for(pause);
+  }
+  window_.note_idle();
+  window_metric_.set(window_.is_unlimited() ? 0 : static_cast<double>(window_.size()));
+  is_sampling_ = false;
+  co_return Result<>();
+}
+
+// Returns the least time until the next one.
+Task<Duration> Admission::sample() {
+  const SteadyTime begun = clock_.now();
+  const Result<engine::EngineAnswer> page = co_await engine_.get("/metrics", kQueueSampleLimit);
+  const SteadyTime now = clock_.now();
+  if (!page || page->status >= 500) {
+    window_.note_silence(now);
+    co_return kSlowSamplePauseMax;
+  }
+  const std::string_view text = page->status == 200 ? std::string_view(page->body) : "";
+  const std::optional<EngineQueue> gauges = read_engine_queue(text);
+  const std::optional<double> tokens = read_engine_counters(text).tokens;
+  const bool has_moved = has_output_ || gauges != last_gauges_ || tokens != last_tokens_;
+  has_output_ = false;
+  last_gauges_ = gauges;
+  last_tokens_ = tokens;
+  window_.update({gauges, has_moved, queue_.running(), has_backlog()}, now);
+  const bool is_growing = has_moved && gauges && gauges->waiting == 0;
+  co_return std::max(is_growing ? kGrowingPause : kSaturatedPause,
+                     std::min(kPausesPerSample * (now - begun), kSlowSamplePauseMax));
+}
+
+}  // namespace dynamod::agent

@@ -1,0 +1,97 @@
+// Holds requests before the engine. It connects the FairQueue and the AdmissionWindow to the clock
+// and to the engine's gauges, which it reads only while the engine is busy.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <unordered_map>
+
+#include "agent/engine/engine_http.h"
+#include "agent/queue/admission_window.h"
+#include "agent/queue/fair_queue.h"
+#include "base/broadcast.h"
+#include "base/context.h"
+#include "base/task_group.h"
+
+namespace dynamod::agent {
+
+// Three quarters of the server's connections, so that other tenants can still connect.
+inline constexpr std::size_t kQueuedRequestsMax = 3072;
+
+struct AdmissionOptions {
+  Url engine = {};
+  std::uint32_t batch_slots = 0;  // 0 is no limit
+  std::size_t queued_max = kQueuedRequestsMax;
+};
+
+class Admission {
+ public:
+  // A request's place in the queue, and then in the engine, until it is destroyed.
+  class Ticket {
+   public:
+    enum class State : std::uint8_t { kWaiting, kAdmitted, kRefused };
+
+    Ticket(Admission& admission, const FairQueue::Request& request);
+    Ticket(const Ticket&) = delete;
+    Ticket& operator=(const Ticket&) = delete;
+    ~Ticket();
+
+    // kRefused: the queue is full, and its tenant has the most requests in it.
+    [[nodiscard]] State state() const { return state_; }
+
+    // Until it no longer waits, or for `limit`.
+    Task<> wait(Duration limit);
+    // The answer has this many tokens so far.
+    void note_output(std::uint64_t tokens);
+
+   private:
+    friend class Admission;
+
+    Admission& admission_;
+    SteadyTime arrived_;
+    FairQueue::Handle entry_;  // not with kRefused
+    State state_ = State::kWaiting;
+    std::uint64_t output_tokens_ = 0;
+    Broadcast changed_;
+  };
+
+  // `engine` adds the engine's key, and outlives the object. The object outlives its tickets.
+  Admission(const Context& context, http::Transport& engine, const AdmissionOptions& options);
+
+  Task<> stop() { return tasks_.stop(); }
+
+  [[nodiscard]] std::size_t queued() const { return queue_.waiting(); }
+
+ private:
+  void start_requests();
+  void end_wait(FairQueue::Handle entry, Ticket::State state);
+  void start_tasks();
+  [[nodiscard]] bool has_backlog() const;
+  [[nodiscard]] bool is_busy() const;
+  Async<> review_while_waiting();
+  Async<> sample_while_busy();
+  Task<Duration> sample();
+
+  Clock& clock_;
+  engine::EngineHttp engine_;
+  std::size_t queued_max_;
+  FairQueue queue_;
+  AdmissionWindow window_;
+  std::unordered_map<std::uint64_t, Ticket*> waiting_;  // by the entry's ID
+  std::optional<EngineQueue> last_gauges_;
+  std::optional<double> last_tokens_;
+  bool has_output_ = false;  // since the last sample
+  bool is_reviewing_ = false;
+  bool is_sampling_ = false;
+  Broadcast backlog_began_;
+  GaugeMetric queued_metric_;
+  GaugeMetric window_metric_;
+  HistogramMetric wait_metric_;
+  CounterMetric drains_metric_;
+  CounterMetric refusals_metric_;
+  TaskGroup tasks_;
+};
+
+}  // namespace dynamod::agent

@@ -1,0 +1,141 @@
+// The carrier with its queue, in front of an engine that runs a few requests at a time.
+#include "agent/queue/admission.h"
+
+#include <fmt/format.h>
+
+#include "agent/carrier/carrier.h"
+#include "agent/demand/demand_fixture.h"
+#include "base/count_guard.h"
+
+namespace dynamod::agent {
+namespace {
+
+using namespace std::chrono_literals;
+
+// It is also the engine's HTTP server. A request takes half a second, in the order of arrival.
+class AdmissionTest : public DemandTest, public http::Transport {
+ protected:
+  ~AdmissionTest() override {
+    loop.await(callers.stop());
+    if (admission_) loop.await(admission_->stop());
+  }
+
+  void open(std::size_t queued_max = kQueuedRequestsMax) {
+    const Context context{loop.executor(), loop, loop.rng(), log, metrics};
+    admission_.emplace(context, *this, AdmissionOptions{.queued_max = queued_max});
+    carrier_.emplace(
+        Carrier::Services{context, whole->leases(), *this, whole->handler(), &*admission_},
+        CarrierOptions());
+  }
+
+  Async<http::Response> send(Url /*peer*/, http::Request request,
+                             http::SendOptions /*options*/) override {
+    if (request.target == "/metrics") {
+      ++scrapes_;
+      const std::string gauges = fmt::format(
+          "vllm:num_requests_running {}.0\nvllm:num_requests_waiting {}.0\n", running_, waiting_);
+      co_return http::text_response(200, has_gauges_ ? gauges : "");
+    }
+    {
+      const CountGuard waiting(waiting_);
+      const std::size_t turn = ++arrived_;
+      while (turn > finished_ + capacity_) co_await freed_.wait();
+    }
+    const CountGuard running(running_);
+    co_await loop.sleep_for(500ms);
+    ++finished_;
+    freed_.notify_all();
+    co_return http::json_response(200, "{}");
+  }
+
+  [[nodiscard]] Async<http::Response> request_of(const std::string& tenant) {
+    const http::Headers headers{{"x-dynamod-model", "tiny"}, {"x-dynamod-tenant", tenant}};
+    return carrier_->handle({"POST", "/v1/completions", headers, http::text_body("{}")});
+  }
+
+  void flood(int count) {
+    for (; count > 0; --count) callers.spawn("flood", keep_answer(request_of("loud")));
+  }
+
+  std::optional<Admission> admission_;
+  std::optional<Carrier> carrier_;
+  std::vector<std::pair<int, http::Headers>> answers_;  // of the flood
+  bool has_gauges_ = true;
+  std::size_t capacity_ = 8;
+  std::size_t running_ = 0;
+  std::size_t waiting_ = 0;
+  std::size_t finished_ = 0;
+  std::size_t scrapes_ = 0;
+
+ private:
+  Async<> keep_answer(Async<http::Response> call) {
+    CO_TRY(const http::Response response, co_await std::move(call));
+    answers_.emplace_back(response.status, response.headers);
+    co_return Result<>();
+  }
+
+  std::size_t arrived_ = 0;
+  Broadcast freed_;
+};
+
+TEST_F(AdmissionTest, AQuietTenantPassesAFloodThatKeepsTheEngineFull) {
+  open();
+  flood(240);
+  loop.run_for(2100ms);
+  const SteadyTime begun = loop.now();
+  EXPECT_EQ(loop.await(request_of("quiet"))->status, 200);
+  EXPECT_EQ(loop.now() - begun, 900ms);
+  loop.run_for(7001ms);
+  EXPECT_EQ(finished_, 160);
+
+  auto page = loop.await(carrier_->handle({.target = "/engine/metrics"}));
+  EXPECT_THAT(loop.await(http::read_all(std::move(page->body), SIZE_MAX)).value(),
+              ::testing::HasSubstr("waiting 73.0\n"));
+  EXPECT_EQ(metrics.gauge("dynamod_agent_queued_requests", "").value(), 71);
+}
+
+TEST_F(AdmissionTest, FillsALargeEngineWithinAFewSamplesAndThenLeavesItAlone) {
+  capacity_ = 256;
+  open();
+  flood(256);
+  loop.run_for(100ms);
+  EXPECT_EQ(running_, 256);
+  loop.run_for(10s);
+  EXPECT_LE(scrapes_, 5);
+}
+
+TEST_F(AdmissionTest, WithoutAGaugeEveryRequestGoesToTheEngine) {
+  has_gauges_ = false;
+  open();
+  flood(100);
+  loop.run_for(1ms);
+  EXPECT_EQ(running_ + waiting_, 100);
+}
+
+TEST_F(AdmissionTest, AFullQueueRefusesItsLargestTenant) {
+  open(10);
+  flood(30);
+  loop.run_for(1ms);
+  EXPECT_EQ(answers_.size(), 4);
+  EXPECT_EQ(loop.await(request_of("quiet"))->status, 200);
+  EXPECT_EQ(answers_.at(4).first, 429);
+  EXPECT_EQ(answers_.at(4).second.get("x-dynamod-refusal"), "busy");
+}
+
+TEST_F(AdmissionTest, AStalledEngineSendsItsQueueElsewhereWithoutAFault) {
+  capacity_ = 0;
+  open();
+  flood(100);
+  loop.run_for(5s);
+  adapters->set_progress({placement::EngineProgress::kStalled});
+  loop.run_for(2s);
+  EXPECT_EQ(admission_->queued(), 0);
+  ASSERT_EQ(answers_.size(), 100 - waiting_);
+  const http::Headers& headers = answers_.at(0).second;
+  EXPECT_EQ(headers.get("x-dynamod-refusal"), "elsewhere");
+  EXPECT_FALSE(headers.find("x-dynamod-fault"));
+  EXPECT_GE(std::stoi(headers.get("x-dynamod-queued-ms")), 5000);
+}
+
+}  // namespace
+}  // namespace dynamod::agent

@@ -1,0 +1,78 @@
+// Like TCP's slow start: the step doubles while the engine runs all that it gets. Once requests
+// wait in the engine, the window is what it runs plus a small reserve.
+#include "agent/queue/admission_window.h"
+
+#include <algorithm>
+#include <chrono>
+
+namespace dynamod::agent {
+
+namespace {
+
+constexpr unsigned kSilencesMax = 3;
+
+// The requests that should wait in the engine, to replace finished ones without a pause.
+std::size_t reserve_for(std::size_t running) {
+  return std::max<std::size_t>(2, running / 16);
+}
+
+// In requests. The gauges count sequences, of which a request may have several, and may be old.
+std::size_t capacity_of(const EngineQueue& engine, std::size_t in_flight) {
+  const std::size_t sequences = engine.running + engine.waiting;
+  if (2 * sequences > 3 * in_flight) return in_flight * engine.running / sequences;
+  return std::max(engine.running, in_flight - std::min(in_flight, engine.waiting));
+}
+
+}  // namespace
+
+void AdmissionWindow::update(const Sample& sample, SteadyTime now) {
+  silences_ = 0;
+  if (!sample.engine) {
+    size_ = SIZE_MAX;
+    return;
+  }
+  if (is_unlimited()) size_ = sample.in_flight + kInitial;
+  const EngineQueue& engine = *sample.engine;
+  const std::size_t reserve = reserve_for(engine.running);
+  if (!sample.has_moved) {
+    if (sample.has_backlog) probe(reserve, std::chrono::seconds(1), now);
+    return;
+  }
+  if (engine.waiting == 0) return grow(sample, engine, now);
+  const std::size_t fitting = capacity_of(engine, sample.in_flight) + reserve;
+  size_ = engine.waiting > reserve ? fitting : std::max(size_, fitting);
+  step_ = reserve;
+  changed_at_ = now;
+}
+
+void AdmissionWindow::note_silence(SteadyTime now) {
+  if (++silences_ >= kSilencesMax) size_ = SIZE_MAX;
+  if (!is_unlimited()) probe(reserve_for(size_), std::chrono::seconds(1), now);
+}
+
+void AdmissionWindow::note_idle() {
+  if (!is_unlimited()) *this = {};
+}
+
+void AdmissionWindow::probe(std::size_t by, Duration interval, SteadyTime now) {
+  if (now - changed_at_ < interval) return;
+  size_ += by;
+  changed_at_ = now;
+}
+
+void AdmissionWindow::grow(const Sample& sample, const EngineQueue& engine, SteadyTime now) {
+  if (!sample.has_backlog) {
+    size_ = sample.in_flight + std::max(kInitial, sample.in_flight / 4);
+    step_ = kInitial;
+    return;
+  }
+  // Those that it neither runs nor queues are being tokenized, or are read by slow clients.
+  const std::size_t unseen = sample.in_flight - std::min(sample.in_flight, engine.running);
+  if (unseen > std::max(reserve_for(engine.running), sample.in_flight / 8))
+    return probe(std::max<std::size_t>(2, size_ / 4), std::chrono::milliseconds(250), now);
+  size_ = std::max(size_, sample.in_flight) + step_;
+  step_ = std::min(2 * step_, size_);
+  changed_at_ = now;
+}
+
+}  // namespace dynamod::agent

@@ -1,0 +1,49 @@
+// How many requests the engine gets at a time: what it can run, and a few more, so that its batch
+// stays full while the rest wait in the agent's fair queue. Pure.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+
+#include "agent/progress/signals.h"
+#include "base/system/clock.h"
+
+namespace dynamod::agent {
+
+class AdmissionWindow {
+ public:
+  // Before the first sample, and after a time without load.
+  static constexpr std::size_t kInitial = 16;
+
+  struct Sample {
+    std::optional<EngineQueue> engine = std::nullopt;  // nothing if it has no waiting gauge
+    // Engines update their gauges after a step, so without this they may be older than the last
+    // requests.
+    bool has_moved = true;
+    std::size_t in_flight = 0;
+    bool has_backlog = false;  // requests wait for the window, and not for a batch slot
+  };
+
+  [[nodiscard]] std::size_t size() const { return size_; }
+
+  // Without a gauge, nothing is held back.
+  [[nodiscard]] bool is_unlimited() const { return size_ == SIZE_MAX; }
+
+  void update(const Sample& sample, SteadyTime now);
+  // The engine's metrics did not arrive.
+  void note_silence(SteadyTime now);
+  // Requests may now have other sizes, so what was learned is dropped.
+  void note_idle();
+
+ private:
+  void probe(std::size_t by, Duration interval, SteadyTime now);
+  void grow(const Sample& sample, const EngineQueue& engine, SteadyTime now);
+
+  std::size_t size_ = kInitial;
+  std::size_t step_ = kInitial;
+  unsigned silences_ = 0;
+  SteadyTime changed_at_ = {};
+};
+
+}  // namespace dynamod::agent

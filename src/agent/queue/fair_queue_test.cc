@@ -1,0 +1,156 @@
+// Who goes next: by service, by batch slots, and after waiting for too long.
+#include "agent/queue/fair_queue.h"
+
+#include <deque>
+
+#include <gmock/gmock.h>
+
+namespace dynamod::agent {
+namespace {
+
+using namespace std::chrono_literals;
+
+class FairQueueTest : public ::testing::Test {
+ protected:
+  void add(const std::string& tenant, int count = 1, const std::string& adapter = "",
+           std::uint32_t weight = 1) {
+    for (; count > 0; --count) (void)queue_.add({tenant, weight, adapter, 100}, now_);
+  }
+
+  // The tenants of the requests that start.
+  std::string start(std::size_t window = SIZE_MAX) {
+    std::string tenants;
+    while (const auto next = queue_.start_next(window, now_)) {
+      tenants += (*next)->tenant->first;
+      running_.push_back(*next);
+    }
+    return tenants;
+  }
+
+  void finish_oldest() {
+    queue_.remove(running_.front(), now_);
+    running_.pop_front();
+  }
+
+  // Of the next `count` requests, which run one at a time.
+  std::string serve(int count, Duration each = {}) {
+    std::string tenants;
+    for (; count > 0; --count) {
+      tenants += start(1);
+      now_ += each;
+      finish_oldest();
+    }
+    return tenants;
+  }
+
+  bool review_after(Duration time) { return queue_.review(now_ += time); }
+
+  FairQueue queue_{2};
+  std::deque<FairQueue::Handle> running_;
+  SteadyTime now_ = {};
+};
+
+TEST_F(FairQueueTest, ANewTenantGoesFirstButHasBankedNothing) {
+  add("a", 20);
+  EXPECT_EQ(serve(10), "aaaaaaaaaa");
+  add("b", 4);
+  EXPECT_EQ(serve(6), "bababa");
+}
+
+TEST_F(FairQueueTest, SharesFollowWeightsAndOutput) {
+  add("a", 20, "", 3);
+  add("b", 20);
+  EXPECT_EQ(std::ranges::count(serve(16), 'a'), 12);
+  while (start(1) != "b") finish_oldest();
+  FairQueue::charge(running_.front(), 10'000);
+  finish_oldest();
+  EXPECT_EQ(serve(4), "aaaa");
+}
+
+TEST_F(FairQueueTest, ALoadIsChargedOnce) {
+  for (int count = 0; count < 3; ++count) (void)queue_.add({"a", 1, "x", 100, true}, now_);
+  add("b", 30);
+  EXPECT_EQ(serve(26), "a" + std::string(21, 'b') + "abab");
+}
+
+TEST_F(FairQueueTest, AnEndlessSeriesOfNewTenantsStarvesNoOldOne) {
+  add("a", 2);
+  EXPECT_EQ(start(1), "a");
+  FairQueue::charge(running_.front(), 1e9);
+  finish_oldest();
+  int turn = 0;
+  for (std::string served; served != "a" && turn < 100; ++turn) {
+    add("n" + std::to_string(turn));
+    served = serve(1, 1s);
+  }
+  EXPECT_THAT(turn, ::testing::AllOf(::testing::Gt(10), ::testing::Le(14)));
+}
+
+TEST_F(FairQueueTest, AnAdapterWithoutASlotWaitsAndOthersPass) {
+  add("a", 1, "x");
+  add("b", 1, "y");
+  add("c", 1, "z");
+  add("d", 1, "x");
+  add("e");
+  EXPECT_EQ(start(), "abde");
+  finish_oldest();
+  EXPECT_EQ(start(), "");
+  finish_oldest();
+  EXPECT_EQ(start(), "c");
+}
+
+TEST_F(FairQueueTest, DrainsTheSlotOfTheBestServedTenantAndHandsItOn) {
+  add("a", 1, "x");
+  EXPECT_EQ(start(), "a");
+  FairQueue::charge(running_.front(), 1000);
+  add("b", 1, "y");
+  add("c", 1, "z");
+  EXPECT_EQ(start(), "b");
+  EXPECT_FALSE(review_after(kBatchSlotPatience - 1ms));
+  EXPECT_TRUE(review_after(1ms));
+  EXPECT_FALSE(review_after(1ms));
+  add("d", 1, "x");
+  add("b", 1, "y");
+  EXPECT_EQ(start(), "b");
+  finish_oldest();
+  EXPECT_EQ(start(0), "c");
+  EXPECT_EQ(start(), "");
+}
+
+TEST_F(FairQueueTest, ABetterServedTenantGetsASlotDrainedOnlyWhenItIsOverdue) {
+  add("a");
+  add("b", 1, "x");
+  add("c", 1, "y");
+  EXPECT_EQ(start(), "abc");
+  FairQueue::charge(running_.front(), 1000);
+  add("a", 1, "z");
+  EXPECT_FALSE(review_after(kStarvationLimit - 1ms));
+  EXPECT_TRUE(review_after(1ms));
+}
+
+TEST_F(FairQueueTest, ADrainEndsWhenItIsNotNeededAndMovesWhenItTakesTooLong) {
+  add("a", 2, "x");
+  add("b", 1, "y");
+  EXPECT_EQ(start(), "aba");
+  const FairQueue::Handle starved = queue_.add({"c", 1, "z"}, now_);
+  EXPECT_TRUE(review_after(kBatchSlotPatience));
+  add("a", 1, "x");
+  EXPECT_EQ(start(), "");
+  EXPECT_TRUE(review_after(kStarvationLimit));
+  add("b", 1, "y");
+  EXPECT_EQ(start(), "a");
+  queue_.remove(starved, now_);
+  EXPECT_FALSE(review_after(1ms));
+  EXPECT_EQ(start(), "b");
+}
+
+TEST_F(FairQueueTest, TheNewestRequestOfTheLargestTenantIsRefused) {
+  add("a", 3);
+  add("b", 2);
+  EXPECT_EQ(queue_.newest_of_largest()->id, 3);
+  add("b");
+  EXPECT_EQ(queue_.newest_of_largest()->id, 6);
+}
+
+}  // namespace
+}  // namespace dynamod::agent

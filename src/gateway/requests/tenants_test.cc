@@ -1,0 +1,153 @@
+// What a named tenant may use and learn, and its limits.
+#include "base/document/json_fields.h"
+#include "gateway/gateway_fixture.h"
+#include "gateway/tenants/isolation.h"
+
+namespace dynamod::gateway {
+namespace {
+
+class TenantsTest : public GatewayTest {
+ protected:
+  void SetUp() override {
+    add_worker().state.models = placement::EngineModels{.served_names = {"base", "acme-alias"}};
+    declare("acme-support");
+    declare("labelled", parsed(R"({"metadata":{"labels":{"team":"acme"}}})"));
+    declare("rival-secret");
+    declare("rival-draft", parsed(R"({"status":{"accepted":null}})"));
+    start();
+    ASSERT_TRUE(gateway_->shared().keys.replace(R"(version: 1
+keys: [plain]
+tenants:
+  - {name: acme, keys: [acme], models: [acme-*], selector: team=acme, weight: 2}
+  - {name: rival, keys: [rival], models: [base, rival-*]}
+  - {name: small, keys: [small], limits: {parallelRequests: 1, requestsPerMinute: 3}}
+  - {name: metered, keys: [metered], limits: {tokensPerMinute: 60}})"));
+  }
+
+  static http::Request as(const char* key, http::Request request) {
+    request.headers.add("x-api-key", key);
+    return request;
+  }
+
+  std::vector<std::string> listed_for(const char* key) {
+    std::vector<std::string> names;
+    const json::value list = parsed(send(as(key, {.target = "/v1/models"})).body);
+    for (const json::value& model : array_in(list.get_object(), "data"))
+      names.push_back(string_at(model, "id") + "<" + string_at(model, "parent"));
+    return names;
+  }
+};
+
+TEST_F(TenantsTest, AForbiddenModelLooksLikeOneThatDoesNotExist) {
+  for (const char* name : {"acme-support", "labelled"})
+    EXPECT_EQ(send(as("acme", chat(name))).status, 200);
+  for (const std::string name :
+       {"rival-secret", "rival-secrets", "rival-draft", "base", "bases", "acme-alias"}) {
+    const std::string unknown =
+        "The model `" + name + "` does not exist. GET /v1/models lists the models.";
+    EXPECT_EQ(send(as("acme", chat(name))).error("message"), unknown);
+    EXPECT_EQ(send(as("acme", {.target = "/v1/models/" + name})).error("message"), unknown);
+  }
+  EXPECT_EQ(send(as("acme", post("{}"))).error("code"), "model_required");
+  EXPECT_EQ(send(as("acme", post(R"({"lora_path":"rival-secret"})", "/generate"))).status, 404);
+  EXPECT_THAT(send(as("acme", chat("acme-suport"))).error("message"), HasSubstr("`acme-support`?"));
+  EXPECT_EQ(agents_[0].seen.size(), 2);
+  EXPECT_EQ(send(as("rival", chat("acme-alias"))).status, 200);
+  EXPECT_EQ(send(as("rival", post("{}"))).status, 200);
+}
+
+TEST_F(TenantsTest, ListsOnlyTheModelsThatTheKeyMayUse) {
+  using ::testing::ElementsAre;
+  for (int count = 0; count < 900; ++count) declare(fmt::format("b{}", count));
+  propagate();
+  EXPECT_THAT(listed_for("acme"), ElementsAre("acme-support<", "labelled<"));
+  EXPECT_THAT(listed_for("rival"), ElementsAre("base<", "acme-alias<", "rival-secret<base"));
+  EXPECT_EQ(listed_for("plain").size(), 905);
+}
+
+TEST_F(TenantsTest, AHeldRequestLosesAModelThatIsRelabelled) {
+  agents_[0].usual = refusal(503, "elsewhere");
+  ClientCall& call = begin(as("acme", chat("labelled")));
+  propagate();
+  declare("labelled", parsed(R"({"metadata":{"labels":{"team":"rival"}}})"));
+  EXPECT_EQ(finish(call).error("code"), "model_not_found");
+}
+
+TEST_F(TenantsTest, OnlyANamedTenantIsSaltedAndLosesItsPriority) {
+  const std::string body = R"({"model":"acme-support","priority":-5,"cache_salt":"mine"})";
+  for (const char* key : {"acme", "plain"}) {
+    http::Request request = as(key, post(body));
+    request.headers.add("X-Vllm-Priority", "-5");
+    request.headers.add("x-dynamod-tenant", "rival");
+    EXPECT_EQ(send(std::move(request)).status, 200);
+  }
+  const ScriptedAgent::Seen& named = agents_[0].seen.at(0);
+  EXPECT_EQ(parsed(named.body),
+            (json::value{{"model", "acme-support"}, {"cache_salt", tenant_salt("acme", "mine")}}));
+  EXPECT_FALSE(named.headers.find("x-vllm-priority"));
+  EXPECT_EQ(named.headers.get("x-dynamod-tenant"), "acme");
+  EXPECT_EQ(named.headers.get("x-dynamod-weight"), "2");
+  const ScriptedAgent::Seen& plain = agents_[0].seen.at(1);
+  EXPECT_EQ(plain.body, body);
+  EXPECT_EQ(plain.headers.get("x-vllm-priority"), "-5");
+  EXPECT_THAT(plain.headers.get("x-dynamod-tenant"), ::testing::StartsWith("key:"));
+  EXPECT_EQ(send(as("rival", post("{}", "/api/chat"))).error("code"), "path_not_allowed");
+}
+
+TEST_F(TenantsTest, AStoredResponseBelongsToItsTenant) {
+  ScriptedAgent& agent = agents_[0];
+  const auto respond_to = [this](const char* key, const std::string& previous) -> ClientCall& {
+    const std::string body = R"({"model":"base","previous_response_id":)" + previous + "}";
+    return send(as(key, post(body, "/v1/responses")));
+  };
+  EXPECT_EQ(respond_to("rival", "null").status, 200);
+  const std::string id = "resp_1_w" + agent.seen[0].headers.get("x-dynamod-response-tag");
+  agent.usual.pieces = {R"({"id":")" + id.substr(0, 3), id.substr(3) + "\"}"};
+  const std::string sealed = string_at(parsed(respond_to("rival", "null").body), "id");
+  EXPECT_EQ(without_seal(sealed), id);
+
+  EXPECT_EQ(respond_to("rival", '"' + sealed + '"').status, 200);
+  EXPECT_EQ(string_at(parsed(agent.seen.back().body), "previous_response_id"), id);
+  EXPECT_THAT(send(as("rival", {.target = "/v1/responses/" + sealed + "?a=1"})).body,
+              HasSubstr(sealed));
+  EXPECT_EQ(agent.seen.back().target, "/v1/responses/" + id + "?a=1");
+
+  const std::size_t seen = agent.seen.size();
+  for (const std::string& other : {sealed, id, std::string("resp_1")}) {
+    EXPECT_EQ(send(as("metered", {.target = "/v1/responses/" + other})).status, 404);
+    EXPECT_EQ(send(as("metered", post("", "/v1/responses/" + other + "/cancel"))).status, 404);
+    EXPECT_EQ(respond_to("metered", '"' + other + '"').error("code"), "response_not_found");
+  }
+  EXPECT_EQ(respond_to("metered", "[1]").error("code"), "response_not_found");
+  EXPECT_EQ(agent.seen.size(), seen);
+}
+
+TEST_F(TenantsTest, ALimitAnswers429WithItsHeaders) {
+  agents_[0].usual.delay = seconds(1);
+  ClientCall& first = begin(as("small", chat("base")));
+  loop.settle();
+  EXPECT_THAT(send(as("small", chat("base"))).error("message"), HasSubstr("1 parallel requests"));
+  EXPECT_EQ(finish(first).headers.get("x-ratelimit-remaining-requests"), "2");
+  for (int count = 0; count < 2; ++count) EXPECT_EQ(send(as("small", chat("base"))).status, 200);
+  const ClientCall& refused = send(as("small", chat("base")));
+  EXPECT_EQ(refused.status, 429);
+  EXPECT_EQ(refused.error("code"), "rate_limit_exceeded");
+  EXPECT_EQ(refused.headers.get("retry-after"), "17");
+  EXPECT_EQ(send(as("small", {.target = "/v1/models"})).status, 200);
+  loop.run_for(seconds(17));
+  EXPECT_EQ(send(as("small", chat("base"))).status, 200);
+  EXPECT_THAT(scrape(), HasSubstr("tenant_limited_total{tenant=\"small\"} 2\n"));
+}
+
+TEST_F(TenantsTest, TheEnginesCountsSpendTheTokenLimit) {
+  agents_[0].usual.pieces = {R"({"usage":{"prompt_tokens":30,"completion_tokens":39}})"};
+  EXPECT_EQ(send(as("metered", post(R"({"background":true})", "/v1/responses"))).error("param"),
+            "background");
+  EXPECT_EQ(send(as("metered", chat("base"))).status, 200);
+  const ClientCall& refused = send(as("metered", chat("base")));
+  EXPECT_EQ(refused.headers.get("retry-after"), "10");
+  EXPECT_EQ(refused.headers.get("x-ratelimit-remaining-tokens"), "0");
+}
+
+}  // namespace
+}  // namespace dynamod::gateway

@@ -1,0 +1,100 @@
+// Each request's tokens are counted once, however it ends.
+#include "gateway/gateway_fixture.h"
+
+namespace dynamod::gateway {
+namespace {
+
+class UsageTest : public GatewayTest {
+ protected:
+  static constexpr const char* kToken = "data: {\"choices\":[{\"text\":\"a\"}]}\n\n";
+  static constexpr const char* kCounts =
+      R"({"choices":[],"usage":{"prompt_tokens":9,"completion_tokens":5,)"
+      R"("prompt_tokens_details":{"cached_tokens":4}}})";
+
+  UsageTest() {
+    options_.access_log = true;
+    add_worker();
+    declare("a");
+  }
+
+  // Its prompt is estimated at 3 tokens.
+  static http::Request stream(const std::string& more = "") {
+    return post(R"({"model":"a","stream":true,"prompt":"twelve bytes")" + more + "}");
+  }
+
+  // Input, cached, output, and the requests that were estimated.
+  std::string counted() {
+    const std::string text = scrape();
+    std::string counts;
+    for (const std::string series :
+         {R"({kind="input",)", R"({kind="cached",)", R"({kind="output",)", "estimated_total{"}) {
+      const std::size_t value = text.find(' ', text.find(series + "tenant=\"a\"}"));
+      counts += text.substr(value, text.find('\n', value) - value);
+    }
+    return counts;
+  }
+};
+
+TEST_F(UsageTest, AsksForAStreamsUsageAndHidesItFromTheClient) {
+  const std::string event = std::string("data: ") + kCounts + "\n\n";
+  agents_[0].usual = events({kToken, event.substr(0, 30), event.substr(30), "data: [DONE]\n\n"},
+                            ScriptedBody::End::kClean);
+  start();
+  EXPECT_EQ(send(stream()).body, std::string(kToken) + "data: [DONE]\n\n");
+  EXPECT_THAT(agents_[0].seen[0].body, HasSubstr(R"("stream_options":{"include_usage":true}})"));
+  EXPECT_THAT(logged(),
+              HasSubstr("input_tokens=9 cached_tokens=4 output_tokens=5 estimated=false"));
+  EXPECT_THAT(send(stream(R"(,"stream_options":{"include_usage":true})")).body, HasSubstr(event));
+  EXPECT_EQ(counted(), " 18 8 10 0");
+  EXPECT_THAT(scrape(), HasSubstr("dynamod_gateway_tokens_total{kind=\"cached\"} 8\n"));
+}
+
+TEST_F(UsageTest, CanLeaveStreamsAsTheyAre) {
+  options_.keeps_stream_options = true;
+  agents_[0].usual = events({kToken, kToken}, ScriptedBody::End::kClean);
+  start();
+  EXPECT_EQ(send(stream()).status, 200);
+  EXPECT_THAT(agents_[0].seen[0].body, Not(HasSubstr("stream_options")));
+  EXPECT_EQ(counted(), " 3 0 2 1");
+}
+
+TEST_F(UsageTest, CountsARetriedRequestOnceAndAFailedOneNotAtAll) {
+  agents_[0].replies = {refusal(503, "elsewhere"),
+                        {.pieces = {kCounts}},
+                        {.status = 400, .pieces = {kCounts}},
+                        events({"data: {\"error\":{\"code\":400}}\n\n"}, ScriptedBody::End::kClean),
+                        {.pieces = {kCounts}}};
+  start();
+  EXPECT_EQ(send(chat("a")).status, 200);
+  EXPECT_EQ(send(chat("a")).status, 400);
+  EXPECT_EQ(send(stream()).status, 200);
+  EXPECT_EQ(send(post(R"({"model":"a"})", "/tokenize")).status, 200);
+  EXPECT_EQ(counted(), " 9 4 5 0");
+}
+
+TEST_F(UsageTest, EstimatesARequestThatIsAbandonedAtAWorker) {
+  agents_[0].replies = {events({kToken, kToken}, ScriptedBody::End::kHang), {.delay = kNever}};
+  agents_[0].usual = refusal(503, "elsewhere");
+  start();
+  for (const char* expected : {" 3 0 2 1", " 6 0 2 2", " 6 0 2 2"}) {
+    ClientCall& call = begin(stream());
+    loop.run_for(seconds(1));
+    call.leave->interrupt();
+    finish(call);
+    EXPECT_EQ(counted(), expected);
+  }
+  EXPECT_EQ(lines_with("estimated=true"), 2);
+}
+
+TEST_F(UsageTest, TimeInAnAgentsQueueIsNotPartOfTheHold) {
+  Reply late = refusal(503, "elsewhere");
+  late.delay = seconds(100);
+  late.headers.add("x-dynamod-queued-ms", "100000");
+  agents_[0].state.capabilities.emplace_back("progress");
+  agents_[0].replies = {late, refusal(503, "elsewhere")};
+  start();
+  EXPECT_EQ(send(chat("a")).status, 200);
+}
+
+}  // namespace
+}  // namespace dynamod::gateway

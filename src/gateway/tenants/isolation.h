@@ -1,0 +1,37 @@
+// What keeps a named tenant away from the caches, the responses and the share of others. Pure.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "http/message.h"
+#include "protocol/inference/routes.h"
+
+namespace dynamod::gateway {
+
+// The `cache_salt` that the engine gets. `client_salt` may be empty. No other tenant can cause the
+// same value.
+[[nodiscard]] std::string tenant_salt(std::string_view tenant, std::string_view client_salt);
+
+// False for the APIs in which engines take no salt.
+[[nodiscard]] bool can_isolate(inference::Operation operation);
+
+// Removes the headers that choose a priority, a rank or a worker.
+void remove_control_headers(http::Headers& headers);
+
+// Whom a stored response belongs to. Clients never learn a worker's pod UID, so they cannot compute
+// a seal, and all gateways can without sharing a secret.
+struct ResponseOwner {
+  std::string tenant;
+  std::string pod_uid;
+};
+
+// Appends a seal to the ID that an agent has returned. Clients keep it, so its form must not
+// change.
+[[nodiscard]] std::string seal_response_id(std::string_view id, const ResponseOwner& owner);
+// The agent's ID, without checking the seal; "" if there is none.
+[[nodiscard]] std::string_view without_seal(std::string_view sealed);
+[[nodiscard]] bool has_valid_seal(std::string_view sealed, const ResponseOwner& owner);
+
+}  // namespace dynamod::gateway

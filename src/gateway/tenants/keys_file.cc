@@ -1,0 +1,316 @@
+// A released gateway takes each line without a space for a key, and refuses a file that has any
+// other. So a file is YAML only if it has such a line, and no gateway reads it in two ways.
+#include "gateway/tenants/keys_file.h"
+
+#include <algorithm>
+#include <charconv>
+#include <initializer_list>
+#include <map>
+#include <unordered_map>
+#include <utility>
+
+#include <boost/algorithm/hex.hpp>
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include "base/document/manifest_text.h"
+#include "base/document/yaml_tree.h"
+#include "base/text/ascii.h"
+#include "base/text/hash.h"
+#include "protocol/inference/request_body.h"
+
+namespace dynamod::gateway {
+
+namespace {
+
+constexpr std::size_t kTenantNameBytesMax = 63;
+constexpr std::size_t kKeyBytesMax = 4096;
+constexpr std::size_t kSelectorBytesMax = 1024;
+constexpr std::size_t kKeysFileDepthMax = 8;
+
+std::unexpected<Error> bad_line(int line, std::string_view problem) {
+  return fail(Error::Kind::kInvalid, fmt::format("line {}: {}", line, problem));
+}
+
+bool is_key_text(std::string_view text) {
+  return !text.empty() && std::ranges::all_of(text, [](char c) { return c > ' ' && c <= '~'; });
+}
+
+// What is left of the YAML form if it is cut short or written as compact JSON.
+bool starts_like_yaml(std::string_view line) {
+  for (const std::string_view name : {"version", "keys", "tenants"}) {
+    if (line == fmt::format("{}:", name) || line.starts_with(fmt::format("{{\"{}\"", name)))
+      return true;
+  }
+  return false;
+}
+
+struct Lines {
+  std::vector<KeyEntry> keys = {};
+  int first_other = 0;       // the first line that is no key
+  bool has_non_key = false;  // so a released gateway refuses the file
+  bool has_mapping = false;
+};
+
+Lines read_lines(std::string_view text) {
+  Lines lines;
+  for (int number = 1; !text.empty(); ++number) {
+    const std::size_t end = std::min(text.find('\n'), text.size());
+    const std::string_view line = trimmed(text.substr(0, end));
+    text.remove_prefix(std::min(end + 1, text.size()));
+    if (line.empty() || line.starts_with('#')) continue;
+    if (!is_key_text(line)) lines.has_non_key = true;
+    if (is_key_text(line) && !(line.contains(':') && starts_like_yaml(line))) {
+      lines.keys.push_back({sha256(line), number});
+      continue;
+    }
+    if (lines.first_other == 0) lines.first_other = number;
+    if (line.contains(": ")) lines.has_mapping = true;
+  }
+  return lines;
+}
+
+class KeysReader {
+ public:
+  Result<KeysFile> read(const YamlNode& root) {
+    TRY(const Fields fields, fields_of(root, "the file", {"version", "keys", "tenants"}));
+    const auto version = fields.find("version");
+    if (version == fields.end()) return bad_line(root.line, "begin the file with `version: 1`");
+    if (version->second->text != "1") {
+      return bad_line(version->second->line,
+                      "this dynamod reads only `version: 1`; write that, or upgrade it");
+    }
+    KeysFile file{.form = KeysFile::Form::kYaml};
+    TRY(file.unnamed, read_keys(fields));
+    TRY(const Items tenants, list_in(fields, "tenants"));
+    for (const YamlNode* node : tenants) {
+      TRY(TenantEntry tenant, read_tenant(*node));
+      file.tenants.push_back(std::move(tenant));
+    }
+    return file;
+  }
+
+ private:
+  using Fields = std::map<std::string_view, const YamlNode*>;
+  using Items = std::vector<const YamlNode*>;
+
+  static const YamlNode* resolved(const YamlNode* node) {
+    return node->kind == YamlNode::Kind::kAlias ? node->target : node;
+  }
+
+  static bool is_null(const YamlNode& node) {
+    const std::string& text = node.text;
+    return node.kind == YamlNode::Kind::kScalar && node.tag != "!" &&
+           (text.empty() || text == "~" || lower(text) == "null");
+  }
+
+  // An unknown field is not quoted, because it may be a misplaced key.
+  static Result<Fields> fields_of(const YamlNode& node, std::string_view what,
+                                  std::initializer_list<std::string_view> known) {
+    const auto expected = [&] { return fmt::format("{}", fmt::join(known, ", ")); };
+    if (node.kind != YamlNode::Kind::kMapping)
+      return bad_line(node.line, fmt::format("{} must have the fields {}", what, expected()));
+    Fields fields;
+    for (std::size_t at = 0; at + 1 < node.children.size(); at += 2) {
+      const YamlNode& key = *node.children[at];
+      if (std::ranges::find(known, key.text) == known.end())
+        return bad_line(key.line, fmt::format("unknown field; {} has {}", what, expected()));
+      const YamlNode* value = resolved(node.children[at + 1]);
+      // An empty `models:` must not come to mean all models.
+      if (is_null(*value) && key.text != "keys" && key.text != "tenants")
+        return bad_line(key.line, fmt::format("`{}` is empty; give it a value", key.text));
+      if (!fields.emplace(key.text, value).second)
+        return bad_line(key.line, fmt::format("`{}` is repeated; write it once", key.text));
+    }
+    return fields;
+  }
+
+  static Result<Items> list_in(const Fields& fields, std::string_view name) {
+    const auto field = fields.find(name);
+    if (field == fields.end() || is_null(*field->second)) return Items();
+    if (field->second->kind != YamlNode::Kind::kSequence)
+      return bad_line(field->second->line, fmt::format("`{}` must be a list", name));
+    Items items = field->second->children;
+    std::ranges::transform(items, items.begin(), resolved);
+    return items;
+  }
+
+  static Result<std::string_view> text_of(const YamlNode& node, std::string_view what,
+                                          std::size_t bytes_max) {
+    if (node.kind != YamlNode::Kind::kScalar || is_null(node) || node.text.empty() ||
+        node.text.size() > bytes_max) {
+      return bad_line(node.line, fmt::format("{} must be text of 1 to {} bytes", what, bytes_max));
+    }
+    return std::string_view(node.text);
+  }
+
+  // 0 if it is absent.
+  static Result<std::uint64_t> number_in(const Fields& fields, std::string_view name,
+                                         std::uint64_t highest) {
+    const auto field = fields.find(name);
+    if (field == fields.end()) return 0;
+    const std::string& text = field->second->text;
+    std::uint64_t number = 0;
+    const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
+    if (error == std::errc() && end == text.data() + text.size() && number >= 1 &&
+        number <= highest) {
+      return number;
+    }
+    return bad_line(
+        field->second->line,
+        fmt::format("`{}` must be a whole number from 1 to {}, or be left out", name, highest));
+  }
+
+  static Result<std::string> digest_of(const YamlNode& node) {
+    TRY(std::string_view text, text_of(node, "a key", kKeyBytesMax));
+    if (!is_key_text(text))
+      return bad_line(node.line, "a key must be printable ASCII, without spaces");
+    if (!text.starts_with(kKeyDigestPrefix)) return sha256(text);
+    text.remove_prefix(kKeyDigestPrefix.size());
+    if (text.size() != 64 || text.find_first_not_of("0123456789abcdefABCDEF") != std::string::npos)
+      return bad_line(node.line, "`sha256:` must be followed by 64 hexadecimal digits");
+    std::string digest = boost::algorithm::unhex(std::string(text));
+    if (digest == sha256(""))
+      return bad_line(node.line, "this is the SHA-256 of an empty key; hash the key itself");
+    return digest;
+  }
+
+  Result<std::vector<KeyEntry>> read_keys(const Fields& fields) {
+    TRY(const Items items, list_in(fields, "keys"));
+    std::vector<KeyEntry> keys;
+    for (const YamlNode* node : items) {
+      TRY(std::string digest, digest_of(*node));
+      if (const auto [first, is_new] = key_lines_.emplace(digest, node->line); !is_new) {
+        return bad_line(node->line,
+                        fmt::format("the key is also on line {}; write it once", first->second));
+      }
+      keys.push_back({std::move(digest), node->line});
+    }
+    return keys;
+  }
+
+  Result<ModelAccess> read_access(const Fields& fields) {
+    const auto selector = fields.find("selector");
+    if (selector == fields.end() && !fields.contains("models")) return ModelAccess::everything();
+    ModelAccess access;
+    TRY(const Items models, list_in(fields, "models"));
+    for (const YamlNode* node : models) {
+      TRY(const std::string_view name, text_of(*node, "a model", inference::kModelNameBytesMax));
+      if (name.contains('*')) {
+        access.patterns.emplace_back(name);
+      } else {
+        access.names.emplace(name);
+      }
+      if (++listed_models_ <= kListedModelsMax && access.patterns.size() <= kTenantPatternsMax)
+        continue;
+      return bad_line(node->line, fmt::format("too many models: a tenant may have {} patterns, and "
+                                              "the file {} entries; use a selector",
+                                              kTenantPatternsMax, kListedModelsMax));
+    }
+    if (selector == fields.end()) return access;
+    TRY(const std::string_view text, text_of(*selector->second, "`selector`", kSelectorBytesMax));
+    auto parsed = kube::parse_label_selector(text);
+    if (!parsed || parsed->empty()) {
+      return bad_line(selector->second->line,
+                      "`selector` must be a label selector, such as `team=a,tier in (b,c)`");
+    }
+    access.selector = *std::move(parsed);
+    return access;
+  }
+
+  static Result<TenantLimits> read_limits(const YamlNode& node) {
+    TRY(const Fields fields,
+        fields_of(node, "`limits`", {"parallelRequests", "requestsPerMinute", "tokensPerMinute"}));
+    TenantLimits limits;
+    TRY(limits.parallel_requests, number_in(fields, "parallelRequests", kTenantLimitMax));
+    TRY(limits.requests_per_minute, number_in(fields, "requestsPerMinute", kTenantLimitMax));
+    TRY(limits.tokens_per_minute, number_in(fields, "tokensPerMinute", kTenantLimitMax));
+    return limits;
+  }
+
+  Result<TenantEntry> read_tenant(const YamlNode& node) {
+    TRY(const Fields fields,
+        fields_of(node, "a tenant", {"name", "keys", "models", "selector", "weight", "limits"}));
+    const auto name = fields.find("name");
+    if (name == fields.end()) return bad_line(node.line, "the tenant needs a `name`");
+    const YamlNode& named = *name->second;
+    if (!is_tenant_name(named.text)) {
+      return bad_line(named.line,
+                      "`name` must have 1 to 63 letters, digits and .-_@, and begin with a letter "
+                      "or a digit");
+    }
+    if (const auto [first, is_new] = name_lines_.emplace(named.text, named.line); !is_new) {
+      return bad_line(named.line, fmt::format("the tenant is also on line {}; list all its keys "
+                                              "there",
+                                              first->second));
+    }
+    TenantEntry tenant{.name = named.text, .line = node.line};
+    TRY(tenant.keys, read_keys(fields));
+    TRY(tenant.access, read_access(fields));
+    TRY(const std::uint64_t weight, number_in(fields, "weight", kTenantWeightMax));
+    if (weight > 0) tenant.weight = static_cast<std::uint32_t>(weight);
+    if (const auto limits = fields.find("limits"); limits != fields.end()) {
+      TRY(tenant.limits, read_limits(*limits->second));
+    }
+    return tenant;
+  }
+
+  std::unordered_map<std::string, int> key_lines_;  // by digest
+  std::unordered_map<std::string, int> name_lines_;
+  std::size_t listed_models_ = 0;
+};
+
+// The parser's own words may quote a key.
+Error without_details(const Error& error) {
+  if (error.kind == Error::Kind::kTooLarge) {
+    return {Error::Kind::kInvalid,
+            fmt::format("the file is nested too deeply, or is larger than {} MiB",
+                        kKeysFileBytesMax >> 20)};
+  }
+  return {Error::Kind::kInvalid, error.message.substr(0, error.message.find(": ")) +
+                                     ": check the indentation, and put patterns and keys with "
+                                     "punctuation into quotes"};
+}
+
+}  // namespace
+
+Result<KeysFile> parse_keys_file(std::string_view bytes) {
+  // What a released gateway accepts is not decoded, which could split one of its comments.
+  Lines lines = read_lines(bytes);
+  const std::string text = lines.has_non_key ? decode_text_file(bytes) : "";
+  if (lines.has_non_key) lines = read_lines(text);
+  if (lines.first_other == 0) return KeysFile{.unnamed = std::move(lines.keys)};
+  if (!lines.has_mapping) {
+    return fail(Error::Kind::kInvalid,
+                fmt::format("line {} has a space or a character that is not printable ASCII, or is "
+                            "incomplete YAML; write one key on each line, or begin with the line "
+                            "`version: 1`",
+                            lines.first_other));
+  }
+  const auto documents =
+      parse_yaml(text, {.size_bytes_max = kKeysFileBytesMax, .depth_max = kKeysFileDepthMax});
+  if (!documents) return std::unexpected(without_details(documents.error()));
+  const YamlNode* root = nullptr;
+  for (const YamlDocument& document : *documents) {
+    const YamlNode* node = document.root;
+    if (node == nullptr || (node->kind == YamlNode::Kind::kScalar && node->text.empty())) continue;
+    if (root != nullptr) return bad_line(node->line, "this is a second document; write only one");
+    root = node;
+  }
+  if (root == nullptr) return bad_line(lines.first_other, "begin the file with `version: 1`");
+  return KeysReader().read(*root);
+}
+
+bool is_tenant_name(std::string_view text) {
+  const auto is_allowed = [](char c) {
+    return is_alphanumeric(c) || std::string_view(".-_@").contains(c);
+  };
+  return !text.empty() && text.size() <= kTenantNameBytesMax && is_alphanumeric(text.front()) &&
+         std::ranges::all_of(text, is_allowed);
+}
+
+std::string key_id(std::string_view digest) {
+  return to_hex(digest.substr(0, 6));
+}
+
+}  // namespace dynamod::gateway

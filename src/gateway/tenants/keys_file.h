@@ -1,0 +1,64 @@
+// The file of --api-keys-file, in either of its forms: one key on each line, or YAML with named
+// tenants. docs/reference/tenants.md describes them. Pure.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/result.h"
+#include "gateway/tenants/model_access.h"
+#include "gateway/tenants/rate_limiter.h"
+
+namespace dynamod::gateway {
+
+// Of the YAML form.
+inline constexpr std::size_t kKeysFileBytesMax = std::size_t{8} << 20;
+inline constexpr std::size_t kListedModelsMax = 200'000;  // of all tenants together
+inline constexpr std::size_t kTenantPatternsMax = 64;
+inline constexpr std::uint64_t kTenantWeightMax = 1000;
+inline constexpr std::uint64_t kTenantLimitMax = 1'000'000'000'000;
+// In place of a key, it precedes the key's SHA-256 in hexadecimal.
+inline constexpr std::string_view kKeyDigestPrefix = "sha256:";
+
+struct KeyEntry {
+  std::string digest = {};  // sha256() of the key
+  int line = 0;
+
+  friend bool operator==(const KeyEntry&, const KeyEntry&) = default;
+};
+
+struct TenantEntry {
+  std::string name = {};
+  std::vector<KeyEntry> keys = {};
+  ModelAccess access = ModelAccess::everything();
+  std::uint32_t weight = 1;
+  TenantLimits limits = {};
+  int line = 0;
+
+  friend bool operator==(const TenantEntry&, const TenantEntry&) = default;
+};
+
+struct KeysFile {
+  enum class Form : std::uint8_t { kLines, kYaml };
+
+  Form form = Form::kLines;
+  std::vector<KeyEntry> unnamed = {};  // they may use every model, and are not isolated
+  std::vector<TenantEntry> tenants = {};
+
+  friend bool operator==(const KeysFile&, const KeysFile&) = default;
+};
+
+// Accepts the encodings and line endings of decode_text_file(). Error kInvalid names the line, and
+// never quotes a value. Only the YAML form refuses a repeated key.
+[[nodiscard]] Result<KeysFile> parse_keys_file(std::string_view bytes);
+
+// 1 to 63 letters, digits and ".-_@", of which the first is a letter or a digit.
+[[nodiscard]] bool is_tenant_name(std::string_view text);
+
+// The first 12 hexadecimal digits of a KeyEntry's digest. People and metrics name a key by them.
+[[nodiscard]] std::string key_id(std::string_view digest);
+
+}  // namespace dynamod::gateway

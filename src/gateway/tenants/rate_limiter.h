@@ -1,0 +1,53 @@
+// A tenant's limits, and what it has used of them in one gateway. Pure.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string_view>
+
+#include "base/system/clock.h"
+#include "http/message.h"
+#include "protocol/inference/api_error.h"
+
+namespace dynamod::gateway {
+
+// 0 means no limit.
+struct TenantLimits {
+  std::uint64_t parallel_requests = 0;
+  std::uint64_t requests_per_minute = 0;
+  std::uint64_t tokens_per_minute = 0;  // input and output
+
+  [[nodiscard]] bool any() const { return *this != TenantLimits(); }
+
+  friend bool operator==(const TenantLimits&, const TenantLimits&) = default;
+};
+
+// Each rate allows a burst of one minute's worth, and recovers evenly. The limits are passed to
+// each call, so that they can change without resetting what was used. Errors are 429.
+class RateLimiter {
+ public:
+  // Unless it returns an error, the request counts, and finish() must follow.
+  [[nodiscard]] std::optional<inference::ApiError> admit(const TenantLimits& limits,
+                                                         SteadyTime now);
+  // Takes the estimate of a request's tokens, if any are left. It may take more than are left, so
+  // that no request is too large to ever pass.
+  [[nodiscard]] std::optional<inference::ApiError> reserve(const TenantLimits& limits,
+                                                           std::uint64_t tokens, SteadyTime now);
+  // Replaces the reserved tokens with the used ones.
+  void finish(const TenantLimits& limits, std::uint64_t reserved, std::uint64_t used,
+              SteadyTime now);
+
+  // OpenAI's x-ratelimit-* headers, for the rates that are limited.
+  void add_headers(const TenantLimits& limits, SteadyTime now, http::Headers& headers);
+
+ private:
+  void recover(const TenantLimits& limits, SteadyTime now);
+  [[nodiscard]] std::optional<inference::ApiError> check_tokens(const TenantLimits& limits) const;
+
+  std::uint64_t running_ = 0;
+  double requests_ = 0;  // used, and not yet recovered
+  double tokens_ = 0;
+  SteadyTime recovered_at_ = {};
+};
+
+}  // namespace dynamod::gateway

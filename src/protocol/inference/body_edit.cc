@@ -1,0 +1,103 @@
+// A member is removed by overwriting it with spaces, and added at the end. No key is left twice,
+// which Dynamo's frontend would refuse.
+#include "protocol/inference/body_edit.h"
+
+#include <algorithm>
+#include <array>
+#include <optional>
+#include <utility>
+
+#include "base/document/json_fields.h"
+#include "protocol/inference/body_formats.h"
+
+namespace dynamod::inference {
+
+namespace {
+
+constexpr auto kControlMembers = std::to_array<std::string_view>(
+    {"cache_salt", "previous_response_id", "priority", "request_id",
+     // vLLM
+     "data_parallel_rank", "kv_transfer_params",
+     // SGLang
+     "routed_dp_rank", "disagg_prefill_dp_rank", "rid", "session_id", "session_params",
+     "bootstrap_host", "bootstrap_port", "bootstrap_room",
+     // Dynamo's hints for its router and its workers
+     "nvext"});
+
+constexpr std::size_t kStreamOptionsBytesMax = 1024;
+
+// The value that asks for usage too. Nothing if the request does, or has options that the engine
+// should judge as they are.
+std::optional<std::string> stream_options_with_usage(std::string_view given) {
+  if (given.empty() || given == "null") return R"({"include_usage":true})";
+  auto decoded = decode_json(given, {.size_bytes_max = kStreamOptionsBytesMax});
+  if (!decoded || !decoded->is_object()) return std::nullopt;
+  json::object& options = decoded->get_object();
+  for (const std::string_view name : {"include_usage", "continuous_usage_stats"}) {
+    const json::value* value = value_in(options, name);
+    if (value != nullptr && *value != json::value(false)) return std::nullopt;
+  }
+  options["include_usage"] = true;
+  return encode_json(*decoded);
+}
+
+void remove_members(const Route& route, const BodyEdit& edit, std::string& body) {
+  bool has_kept = false;
+  std::size_t previous_end = 0;
+  const auto blank = [&body](std::size_t begin, std::size_t end) {
+    std::fill_n(body.data() + begin, end - begin, ' ');
+  };
+  for_each_member(route.operation, body,
+                  [&](std::string_view key, std::size_t begin, std::size_t end) {
+                    const bool is_dropped = (edit.drops_controls && is_control_member(key)) ||
+                                            (edit.asks_for_usage && key == kStreamOptionsKey);
+                    // The comma before a member stays only between two that are kept.
+                    if (previous_end > 0 && (is_dropped || !has_kept)) blank(previous_end, begin);
+                    if (is_dropped) blank(begin, end);
+                    has_kept = has_kept || !is_dropped;
+                    previous_end = end;
+                  });
+}
+
+void add_member(std::string& members, std::string_view key, std::string_view value) {
+  members.append(",\"").append(key).append("\":").append(value);
+}
+
+}  // namespace
+
+bool is_control_member(std::string_view key) {
+  return std::ranges::find(kControlMembers, key) != kControlMembers.end();
+}
+
+bool lacks_stream_usage(const Route& route, const RequestFacts& facts) {
+  const bool has_option =
+      route.operation == Operation::kChat || route.operation == Operation::kCompletions;
+  return has_option && facts.is_stream && stream_options_with_usage(facts.stream_options);
+}
+
+http::BufferedBody edit_body(const Route& route, const RequestFacts& facts, const BodyEdit& edit,
+                             std::string& body) {
+  if (route.format != BodyFormat::kJson) return http::BufferedBody(std::move(body));
+  std::string added;
+  if (!edit.cache_salt.empty())
+    add_member(added, "cache_salt", encode_json(json::string(edit.cache_salt)));
+  if (!edit.previous_response.empty())
+    add_member(added, "previous_response_id", encode_json(json::string(edit.previous_response)));
+  if (edit.asks_for_usage) {
+    const std::optional<std::string> options = stream_options_with_usage(facts.stream_options);
+    DYN_ASSERT(options);
+    add_member(added, kStreamOptionsKey, *options);
+  }
+  if ((edit.drops_controls && facts.has_controls) ||
+      (edit.asks_for_usage && !facts.stream_options.empty())) {
+    remove_members(route, edit, body);
+  }
+  if (added.empty()) return http::BufferedBody(std::move(body));
+  body.resize(body.rfind('}'));
+  if (body[body.find_last_not_of(" \t\r\n")] == '{') added.erase(0, 1);
+  http::BufferedBody edited(std::move(body));
+  edited.append(std::move(added += '}'));
+  return edited;
+}
+
+}  // namespace dynamod::inference

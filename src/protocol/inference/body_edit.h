@@ -1,0 +1,33 @@
+// The changes that a gateway makes to the top-level members of a JSON request. All other bytes stay
+// as they are, and the body is not copied.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "http/buffered_body.h"
+#include "protocol/inference/request_body.h"
+
+namespace dynamod::inference {
+
+// Whether a member lets a client choose its priority or its rank, or name state in the engine that
+// may be another client's: a cache, a session, a response.
+[[nodiscard]] bool is_control_member(std::string_view key);
+
+// Whether the answer is a stream that reports its usage only if the request is changed to ask.
+[[nodiscard]] bool lacks_stream_usage(const Route& route, const RequestFacts& facts);
+
+struct BodyEdit {
+  bool drops_controls = false;
+  // These two need drops_controls, and are added unless they are empty.
+  std::string cache_salt = {};
+  std::string previous_response = {};
+  bool asks_for_usage = false;  // needs lacks_stream_usage()
+};
+
+// `facts` are what scan_request() found in `body`, which is taken. Takes linear time.
+[[nodiscard]] http::BufferedBody edit_body(const Route& route, const RequestFacts& facts,
+                                           const BodyEdit& edit, std::string& body);
+
+}  // namespace dynamod::inference

@@ -1,0 +1,58 @@
+// Any bytes as a keys file: a released gateway refuses every file that is read as YAML, and reads
+// the same keys from every other one that it accepts.
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+
+#include "base/text/ascii.h"
+#include "base/text/hash.h"
+#include "gateway/tenants/isolation.h"
+#include "gateway/tenants/keys_file.h"
+
+namespace dynamod::gateway {
+namespace {
+
+// The digests that c286421 reads, or nothing if it refuses the file.
+std::optional<std::set<std::string>> released_keys(std::string_view text) {
+  std::set<std::string> digests;
+  while (!text.empty()) {
+    const std::size_t end = std::min(text.find('\n'), text.size());
+    const std::string_view key = trimmed(text.substr(0, end));
+    text.remove_prefix(std::min(end + 1, text.size()));
+    if (key.empty() || key.starts_with('#')) continue;
+    if (!std::ranges::all_of(key, [](char c) { return c > ' ' && c <= '~'; })) return std::nullopt;
+    digests.insert(sha256(key));
+  }
+  return digests;
+}
+
+void check_file(std::string_view text) {
+  const Result<KeysFile> file = parse_keys_file(text);
+  if (!file) return;
+  std::set<std::string> digests;
+  for (const KeyEntry& key : file->unnamed) digests.insert(key.digest);
+  if (const auto released = released_keys(text))
+    DYN_ASSERT(file->form == KeysFile::Form::kLines && digests == *released);
+  for (const TenantEntry& tenant : file->tenants) {
+    DYN_ASSERT(is_tenant_name(tenant.name) && tenant.weight >= 1);
+    for (const KeyEntry& key : tenant.keys) DYN_ASSERT(digests.insert(key.digest).second);
+    for (const std::string& pattern : tenant.access.patterns)
+      DYN_ASSERT(tenant.access.allows_adapter(pattern, text));
+  }
+}
+
+}  // namespace
+}  // namespace dynamod::gateway
+
+extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
+  using namespace dynamod::gateway;
+  const std::string_view text(reinterpret_cast<const char*>(data), size);
+  check_file(text);
+  DYN_ASSERT(without_seal(seal_response_id(text, {"a", "uid"})) == text);
+  DYN_ASSERT(!has_valid_seal(text, {"a", "uid"}));
+  return 0;
+}

@@ -105,6 +105,7 @@ class Load {
     http::Request request{.method = "POST",
                           .target = "/v1/chat/completions",
                           .headers = {{"Accept", "application/json"},
+                                      {"Authorization", "Bearer sk-bench"},
                                       {"Content-Type", "application/json"},
                                       {"User-Agent", "inference_load"}},
                           .body = body_.open({.offset = body_.size(), .text = model + "\"}"})};

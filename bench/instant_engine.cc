@@ -9,6 +9,7 @@
 #include <CLI/CLI.hpp>
 #include <fmt/format.h>
 
+#include "base/count_guard.h"
 #include "base/document/json.h"
 #include "base/system/process_doors.h"
 #include "http/server/server.h"
@@ -19,6 +20,9 @@ namespace {
 constexpr Duration kStep = std::chrono::milliseconds(10);
 // The fields that matter here stand before or after the messages, so little of a body is kept.
 constexpr std::size_t kEndBytes = 1024;
+constexpr std::string_view kUsage =
+    R"("usage":{"prompt_tokens":250,"total_tokens":258,"completion_tokens":8,)"
+    R"("prompt_tokens_details":{"cached_tokens":224}})";
 
 Async<std::string> read_both_ends(std::unique_ptr<http::Body> body) {
   std::string ends;
@@ -47,25 +51,30 @@ std::string completion(std::string_view object, std::string_view model, std::str
 
 class TokenEvents final : public http::Body {
  public:
-  TokenEvents(Clock& clock, std::string_view model, int count)
+  TokenEvents(Clock& clock, std::size_t& running, std::string_view model, int count,
+              bool reports_usage)
       : clock_(clock),
+        running_(running),
         event_(
             "data: " +
             completion("chat.completion.chunk", model,
                        R"("delta":{"content":" token"},"logprobs":null,"finish_reason":null}])") +
             "\n\n"),
+        end_(reports_usage ? fmt::format("data: {{\"choices\":[],{}}}\n\n", kUsage) : ""),
         left_(count) {}
 
   Async<std::optional<std::string>> next() override {
     if (left_ < 0) co_return std::nullopt;
-    if (left_-- == 0) co_return "data: [DONE]\n\n";
+    if (left_-- == 0) co_return end_ + "data: [DONE]\n\n";
     co_await clock_.sleep_for(kStep - clock_.now().time_since_epoch() % kStep);
     co_return event_;
   }
 
  private:
   Clock& clock_;
+  CountGuard<std::size_t> running_;
   std::string event_;
+  std::string end_;
   int left_;
 };
 
@@ -85,13 +94,16 @@ class InstantEngine final : public http::Handler {
     if (!ends.contains(R"("stream":true)")) {
       co_return http::json_response(
           200, completion("chat.completion", model,
-                          R"("message":{"role":"assistant","content":"Paris is the capital of )"
-                          R"(France."},"logprobs":null,"finish_reason":"stop"}],"usage":{)"
-                          R"("prompt_tokens":250,"total_tokens":258,"completion_tokens":8})"));
+                          std::string(
+                              R"("message":{"role":"assistant","content":"Paris is the capital of )"
+                              R"(France."},"logprobs":null,"finish_reason":"stop"}],)")
+                              .append(kUsage)));
     }
     const int count = std::stoi(std::string(text_after(ends, R"("max_tokens":)", ",}")));
-    co_return http::Response{.headers = {{"Content-Type", "text/event-stream; charset=utf-8"}},
-                             .body = std::make_unique<TokenEvents>(clock_, model, count)};
+    co_return http::Response{
+        .headers = {{"Content-Type", "text/event-stream; charset=utf-8"}},
+        .body = std::make_unique<TokenEvents>(clock_, running_, model, count,
+                                              ends.contains(R"("include_usage":true)"))};
   }
 
   Async<http::Response> control(http::Request request) {
@@ -99,6 +111,11 @@ class InstantEngine final : public http::Handler {
     const json::value body = decode_json(text).value_or(json::value());
     const std::string name = string_at(body, "lora_name");
     if (request.path() == "/v1/models") co_return http::json_response(200, models());
+    if (request.path() == "/metrics") {
+      co_return http::text_response(
+          200,
+          fmt::format("vllm:num_requests_running {}\nvllm:num_requests_waiting 0\n", running_));
+    }
     if (request.path() == "/version") co_return http::json_response(200, R"({"version":"0.32.0"})");
     if (request.path() == "/v1/load_lora_adapter") {
       if (name.empty()) co_return http::json_response(400, R"({"message":"no lora_name"})");
@@ -121,6 +138,7 @@ class InstantEngine final : public http::Handler {
 
   Clock& clock_;
   std::string base_;
+  std::size_t running_ = 0;                      // streams
   std::map<std::string, std::string> adapters_;  // paths by name
 };
 

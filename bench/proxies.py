@@ -29,6 +29,16 @@ NGINX_PORT, ROUTER_PORT = 8001, 8002
 START_LIMIT_SECONDS = 120
 READY_MODELS_PER_SECOND_MIN = 20
 
+API_KEY = "sk-bench"  # inference_load sends it
+# With limits that are checked and never reached. A baseline may be too old to read this form.
+TENANTS = f"""version: 1
+tenants:
+  - name: bench
+    keys: [{API_KEY}]
+    models: ["adapters/*"]
+    limits: {{parallelRequests: 10000, requestsPerMinute: 100000000, tokensPerMinute: 100000000000}}
+"""
+
 NGINX_CONFIGURATION = """
 daemon off;
 user root;
@@ -204,7 +214,8 @@ class Site(ExitStack):
     def start_gateway(self) -> Process:
         flags = [f"--kubeconfig={self.kubeconfig}", f"--namespace={BENCH}"]
         flags += ["--host=127.0.0.1", f"--port={self.gateway_port}", f"--metrics-port={self.metrics_port}"]
-        flags += ["--agent-token-file=token", "--drain-delay=1s"]
+        flags += ["--agent-token-file=token", "--drain-delay=1s", "--api-keys-file=keys"]
+        (self.directory / "keys").write_text(TENANTS if self.program == DYNAMOD else f"{API_KEY}\n")
         return self.serve("gateway", f"http://127.0.0.1:{self.metrics_port}/readyz", self.program, "gateway", *flags)
 
     def start_operator(self) -> Process:

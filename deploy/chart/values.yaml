@@ -97,7 +97,7 @@ gateway:
     requests: {cpu: 100m, memory: 64Mi}
     limits: {memory: 1Gi}
   tlsSecret: ""  # Has tls.crt and tls.key.
-  apiKeysSecret: ""  # Has `keys`, with one key on each line.
+  apiKeysSecret: ""  # Has `keys`: one key on each line, or tenants (docs/tenants.md).
   drainSeconds: 60  # How long requests may go on when a pod stops.
   extraArgs: []  # Further flags of `dynamod gateway`, such as --access-log. Ports and the grace period follow them.
   extraSecrets: []  # Mounted at /dynamod/secrets/NAME, for flags that name files.

@@ -111,7 +111,8 @@ class RelayedBody final : public http::Body {
 
   void count_output(std::string& piece) {
     if (usage_) usage_->put(piece);
-    if (options_.ticket) options_.ticket->note_output(usage_ ? usage_->usage(0).output : 0);
+    if (options_.ticket)
+      options_.ticket->note_output(usage_ ? usage_->usage(0) : inference::Usage());
   }
 
   void end_prefill(std::string_view piece) {

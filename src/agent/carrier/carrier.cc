@@ -145,7 +145,11 @@ Async<http::Response> Carrier::carry(const inference::Route& route, http::Reques
   if (request.method != route.method) co_return method_not_allowed(route);
   const bool is_direct = !is_from_gateway(request.headers);
   http::BodyReader& reader = is_direct ? direct_bodies_ : gateway_bodies_;
-  auto body = co_await reader.read(std::move(request.body), http::content_length(request.headers));
+  const std::string_view owner =
+      request.headers.find(placement::kTenantHeader)
+          .value_or(request.headers.find(placement::kModelHeader).value_or(""));
+  auto body =
+      co_await reader.read(std::move(request.body), http::content_length(request.headers), owner);
   if (!body) co_return body_refused(route.api, body.error());
   auto facts = inference::scan_request(route, request.headers, body->bytes);
   if (!facts) co_return inference::error_response(route.api, facts.error());
@@ -254,7 +258,8 @@ std::shared_ptr<Admission::Ticket> Carrier::enter_queue(const Call& call, const 
       .adapter = adapter,
       .tokens = static_cast<double>(inference::estimated_tokens(bytes)),
       .has_caused_load = lease.load() != LoadKind::kHit};
-  return std::make_shared<Admission::Ticket>(*services_.admission, request);
+  return std::make_shared<Admission::Ticket>(*services_.admission, request,
+                                             inference::estimated_tokens(call.prompt.size_bytes));
 }
 
 Task<std::optional<http::Response>> Carrier::wait_for_turn(Call* call, const Lease* lease,

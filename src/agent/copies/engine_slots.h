@@ -108,7 +108,7 @@ class EngineSlots {
   [[nodiscard]] Step next_step(const Resident& wanted);
   void set_wants_slot(bool wants_slot);
   [[nodiscard]] Placed reuse(const ResidentPtr& resident);
-  Task<Step> wait_for_slot(Resident wanted);
+  Task<Step> wait_for_slot(Resident wanted, bool may_yield);
   Async<Placed> load_spare(Resident wanted, placement::Version version);
   Async<> sweep_forever();
   [[nodiscard]] std::optional<Duration> sweep();
@@ -127,6 +127,7 @@ class EngineSlots {
   bool wants_slot_ = false;  // the call whose turn it is waits for one
   std::string turn_uid_;     // of that call's model
   std::string turn_tenant_;
+  bool spares_idle_copy_ = false;  // see EvictionPlan
   std::optional<SteadyTime> short_since_;
 
   // A list says nothing about a name whose load or unload ended after the list began.

@@ -64,14 +64,14 @@ Async<EngineSlots::Placed> EngineSlots::place(std::string name, placement::Versi
     step = next_step(wanted);
     return step != Step::kWaitForName;
   };
-  while (step == Step::kWaitForName) {
+  for (bool may_yield = true; step == Step::kWaitForName; may_yield = false) {
     (void)co_await wait_for(clock, table_.changed(), deadline - clock.now(), is_name_free);
     if (step != Step::kWaitForSlot && step != Step::kLoad) break;
     const LoadTurns::Turn turn = turns_.take(tenant);
     while (!turns_.is_current(turn)) co_await turn_ended_.wait();
     turn_uid_ = version.uid;
     turn_tenant_ = tenant;
-    step = co_await wait_for_slot(wanted);
+    step = co_await wait_for_slot(wanted, may_yield);
     std::optional<Result<Placed>> placed;
     if (step == Step::kLoad) {
       on_turn();
@@ -113,13 +113,18 @@ void EngineSlots::set_wants_slot(bool wants_slot) {
   table_.notify();
 }
 
-// Returns kWaitForSlot at the time limit.
-Task<EngineSlots::Step> EngineSlots::wait_for_slot(Resident wanted) {
+// Returns kWaitForSlot at the time limit. A load that waits for a copy of its own tenant yields its
+// turn to another tenant's, as kWaitForName; but only once, or two such loads would never end.
+Task<EngineSlots::Step> EngineSlots::wait_for_slot(Resident wanted, bool may_yield) {
   Clock& clock = services_.clock;
   const SteadyTime deadline = clock.now() + kSlotWaitLimit;
   Step step = Step::kWaitForSlot;
-  const auto is_decided = [this, &step, &wanted] {
+  spares_idle_copy_ = false;
+  const auto is_decided = [this, &step, &wanted, may_yield] {
     step = next_step(wanted);
+    if (step == Step::kWaitForSlot && may_yield && spares_idle_copy_ &&
+        turns_.waits_beside(wanted.tenant))
+      step = Step::kWaitForName;
     if (step == Step::kWaitForSlot) set_wants_slot(true);
     return step != Step::kWaitForSlot;
   };
@@ -191,6 +196,7 @@ std::optional<Duration> EngineSlots::sweep() {
                               wants_slot_ ? std::string_view(turn_uid_) : std::string_view(),
                               wants_slot_ ? std::string_view(turn_tenant_) : std::string_view()};
   const EvictionPlan plan = plan_evictions(views, pressure, now);
+  spares_idle_copy_ = plan.spares_idle_copy;
   for (const std::size_t index : plan.evict) {
     budget_.spend(now);
     table_.apply(spares[index], ResidentEvent::kUnloadBegan);

@@ -95,7 +95,10 @@ EvictionPlan plan_evictions(std::span<const Resident* const> spares, const SlotP
     const Standing standing = standing_of(*spares[i], now);
     if (standing == Standing::kLeaving) ++leaving;
     if (standing == Standing::kExpired) plan.evict.push_back(i);
-    if (shares.of_spare[i] > 0 && 2 * shares.of_spare[i] < shares.of_waiting) continue;
+    if (shares.of_spare[i] > 0 && 2 * shares.of_spare[i] < shares.of_waiting) {
+      if (standing == Standing::kIdle) plan.spares_idle_copy = true;
+      continue;
+    }
     if (standing == Standing::kIdle) idle.push_back(i);
     if (standing == Standing::kBusy) plan.close.push_back(i);
   }
@@ -117,6 +120,7 @@ EvictionPlan plan_evictions(std::span<const Resident* const> spares, const SlotP
                       spares[i]->use_order);
   });
   needed -= idle.size();
+  if (needed == 0) plan.spares_idle_copy = false;
   plan.evict.insert(plan.evict.end(), idle.begin(), idle.end());
   plan.evict.resize(std::min(plan.evict.size(), pressure.unloads_max));
   // What is closed stays closed, so that it does become idle.

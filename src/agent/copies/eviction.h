@@ -40,6 +40,7 @@ struct EvictionPlan {
   std::vector<std::size_t> evict = {};  // indexes of spares; none has a request in flight
   std::vector<std::size_t> close = {};  // all others are open
   std::optional<Duration> recheck_after = {};
+  bool spares_idle_copy = false;  // the load waits, although another tenant's could have a slot
 };
 
 // Evicts what has expired, then idle residents for the excess: released ones, those beyond

@@ -5,7 +5,6 @@
 #include <cstdint>
 #include <map>
 #include <optional>
-#include <set>
 #include <string>
 #include <utility>
 
@@ -24,25 +23,30 @@ class LoadTurns {
       round = last = std::max(round, last + 1);
     }
     const Turn turn{round, ++arrivals_};
-    waiting_.insert(turn);
+    waiting_.emplace(turn, tenant);
     if (!current_) advance();
     return turn;
   }
 
   [[nodiscard]] bool is_current(const Turn& turn) const { return current_ == turn; }
 
+  [[nodiscard]] bool waits_beside(const std::string& tenant) const {
+    return std::ranges::any_of(waiting_,
+                               [&tenant](const auto& one) { return one.second != tenant; });
+  }
+
   // Ends the current turn.
   void advance() {
     current_.reset();
     if (waiting_.empty()) return;
-    current_ = waiting_.extract(waiting_.begin()).value();
+    current_ = waiting_.extract(waiting_.begin()).key();
     round_ = current_->first;
     std::erase_if(last_rounds_, [this](const auto& last) { return last.second <= round_; });
   }
 
  private:
   std::optional<Turn> current_;
-  std::set<Turn> waiting_;
+  std::map<Turn, std::string> waiting_;               // with their tenants
   std::map<std::string, std::uint64_t> last_rounds_;  // of the tenants with later ones
   std::uint64_t round_ = 0;
   std::uint64_t arrivals_ = 0;

@@ -35,9 +35,12 @@ TEST_F(SweepTest, WaitsForOneOfItsOwnBusyCopies) {
     loop.run_for(2s);
   }
   EXPECT_EQ(word_of(busy[3]), "waiting");
+  const Pending other = begin(by("quiet", "r"));
+  loop.run_for(1s);
+  EXPECT_THAT(in_engine(), ::testing::ElementsAre("a", "b", "c", "r"));
   busy[1].reset();
   loop.run_for(1s);
-  EXPECT_THAT(in_engine(), ::testing::ElementsAre("a", "c", "d", "q"));
+  EXPECT_THAT(in_engine(), ::testing::ElementsAre("a", "c", "d", "r"));
 }
 
 TEST_F(SweepTest, AnotherTenantsLoadPassesItsQueuedOnes) {

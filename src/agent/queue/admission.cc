@@ -23,17 +23,19 @@ constexpr Duration kQueueSampleLimit = 5s;
 constexpr Duration kGrowingPause = 20ms;
 constexpr Duration kSaturatedPause = 100ms;
 constexpr Duration kWithoutBacklogPause = 1s;
-constexpr Duration kWithoutGaugePause = 30s;
+constexpr Duration kWithoutGaugePause = 3s;
 // A page of metrics costs the engine's HTTP server milliseconds, so a slow one is read less often.
 constexpr Duration::rep kPausesPerSample = 4;
 constexpr Duration kSlowSamplePauseMax = 250ms;
 
 }  // namespace
 
-Admission::Ticket::Ticket(Admission& admission, const FairQueue::Request& request)
+Admission::Ticket::Ticket(Admission& admission, const FairQueue::Request& request,
+                          std::uint64_t prompt_tokens)
     : admission_(admission),
       arrived_(admission.clock_.now()),
-      entry_(admission.queue_.add(request, arrived_)) {
+      entry_(admission.queue_.add(request, arrived_)),
+      prompt_tokens_(prompt_tokens) {
   admission_.waiting_.emplace(entry_->id, this);
   admission_.start_requests();
   if (admission_.queue_.waiting() > admission_.queued_max_) {
@@ -61,11 +63,12 @@ Task<> Admission::Ticket::wait(Duration limit) {
     admission_.wait_metric_.observe(std::chrono::duration<double>(clock.now() - arrived_).count());
 }
 
-void Admission::Ticket::note_output(std::uint64_t tokens) {
+void Admission::Ticket::note_output(const inference::Usage& usage) {
   DYN_ASSERT(state_ == State::kAdmitted);
   admission_.has_output_ = true;
-  const auto before = static_cast<double>(std::exchange(output_tokens_, tokens));
-  FairQueue::charge(entry_, kOutputTokenWeight * (static_cast<double>(tokens) - before));
+  const auto unexpected = static_cast<double>(usage.input - std::min(usage.input, prompt_tokens_));
+  const double total = unexpected + (kOutputTokenWeight * static_cast<double>(usage.output));
+  FairQueue::charge(entry_, total - std::exchange(charged_, total));
 }
 
 Admission::Admission(const Context& context, http::Transport& engine,

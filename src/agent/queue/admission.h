@@ -14,6 +14,7 @@
 #include "base/broadcast.h"
 #include "base/context.h"
 #include "base/task_group.h"
+#include "protocol/inference/usage_reader.h"
 
 namespace dynamod::agent {
 
@@ -33,7 +34,9 @@ class Admission {
    public:
     enum class State : std::uint8_t { kWaiting, kAdmitted, kRefused };
 
-    Ticket(Admission& admission, const FairQueue::Request& request);
+    // `prompt_tokens` is the estimate of the whole prompt. What the engine counts beyond it is
+    // charged too.
+    Ticket(Admission& admission, const FairQueue::Request& request, std::uint64_t prompt_tokens);
     Ticket(const Ticket&) = delete;
     Ticket& operator=(const Ticket&) = delete;
     ~Ticket();
@@ -43,8 +46,8 @@ class Admission {
 
     // Until it no longer waits, or for `limit`.
     Task<> wait(Duration limit);
-    // The answer has this many tokens so far.
-    void note_output(std::uint64_t tokens);
+    // A piece of the answer has arrived. `usage` is what the answer has shown so far.
+    void note_output(const inference::Usage& usage);
 
    private:
     friend class Admission;
@@ -53,7 +56,8 @@ class Admission {
     SteadyTime arrived_;
     FairQueue::Handle entry_;  // not with kRefused
     State state_ = State::kWaiting;
-    std::uint64_t output_tokens_ = 0;
+    std::uint64_t prompt_tokens_;
+    double charged_ = 0;  // by note_output()
     Broadcast changed_;
   };
 

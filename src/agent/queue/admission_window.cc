@@ -51,7 +51,7 @@ void AdmissionWindow::note_silence(SteadyTime now) {
 }
 
 void AdmissionWindow::note_idle() {
-  if (!is_unlimited()) *this = {};
+  *this = {};
 }
 
 void AdmissionWindow::probe(std::size_t by, Duration interval, SteadyTime now) {

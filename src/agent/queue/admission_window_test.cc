@@ -50,6 +50,9 @@ TEST(AdmissionWindow, MetricsThatNeverArriveHoldNothingBack) {
   EXPECT_TRUE(window.is_unlimited());
   window.update({EngineQueue{8, 92}, true, 100, false}, {});
   EXPECT_EQ(window.size(), 10);
+  window.update({}, {});
+  window.note_idle();
+  EXPECT_FALSE(window.is_unlimited());
 }
 
 }  // namespace

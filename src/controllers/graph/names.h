@@ -58,6 +58,8 @@ inline constexpr std::string_view kDrainSeconds = "dynamod.dev/drain-seconds";
 // On a graph or a worker: the agent's flags of these names.
 inline constexpr std::string_view kStallLimit = "dynamod.dev/stall-limit";
 inline constexpr std::string_view kStallRestartLimit = "dynamod.dev/stall-restart-limit";
+// "false" turns the agents' fair queues off.
+inline constexpr std::string_view kFairQueue = "dynamod.dev/fair-queue";
 
 // --- ours, for ourselves ---
 // Hash of what a user wrote for a component: pods are made anew only when it changes.

@@ -190,6 +190,7 @@ Task<std::optional<Answer>> Attempts::pause() {
   const CountGuard held(services_.held);
   const BasePtr base = exchange_.target.base;
   const CountGuard held_for_base(base->demand().held);
+  if (base->usable() == 0) base->demand().lacked_workers_at = services_.clock.now();
   co_await services_.clock.sleep_for(std::min(left, services_.rng.jitter(pause_, kHoldJitter)));
   pause_ = std::min(2 * pause_, kHoldPauseMax);
   tried_.resize(spent_);

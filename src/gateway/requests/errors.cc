@@ -68,6 +68,13 @@ ApiError path_not_isolated(std::string_view path) {
                       in_quotes(path))};
 }
 
+ApiError media_not_isolated() {
+  return {400, "unsupported_parameter",
+          "An engine shares the `uuid` of an image or a sound between tenants, so this key may not "
+          "send one. Send the content without it.",
+          "uuid"};
+}
+
 ApiError background_not_metered() {
   return {400, "unsupported_parameter",
           "This key has a limit on tokens or parallel requests, which a background response would "

@@ -75,6 +75,7 @@ std::expected<void, ApiError> isolate_body(const Exchange& exchange, inference::
   const TenantLimits& limits = exchange.tenant->limits;
   if (facts.is_background && (limits.parallel_requests > 0 || limits.tokens_per_minute > 0))
     return std::unexpected(background_not_metered());
+  if (facts.names_media) return std::unexpected(media_not_isolated());
   edit.drops_controls = true;
   if (!inference::runs_model(exchange.route->operation)) return {};
   edit.cache_salt = tenant_salt(exchange.tenant->name, facts.prompt.cache_salt);
@@ -99,7 +100,9 @@ Async<http::Response> RequestHandler::handle(http::Request request) {
   std::optional<http::Response> own = on_head(*exchange);
   if (!own) {
     const std::optional<std::uint64_t> length = http::content_length(exchange->request.headers);
-    Result<http::ReadBody> body = co_await bodies_.read(std::move(exchange->request.body), length);
+    const std::string_view owner = exchange->tenant ? std::string_view(exchange->tenant->name) : "";
+    Result<http::ReadBody> body =
+        co_await bodies_.read(std::move(exchange->request.body), length, owner);
     if (const auto read = on_body(*exchange, std::move(body)); !read)
       own = respond(exchange->api(), read.error());
   }
@@ -165,7 +168,7 @@ std::expected<void, ApiError> RequestHandler::on_body(Exchange& exchange,
 std::expected<void, ApiError> RequestHandler::choose_target(
     Exchange& exchange, const inference::RequestFacts& facts) const {
   const std::string_view name = facts.model ? std::string_view(facts.model->name) : "";
-  auto target = find_requested(shared_.router, exchange.tenant.get(), name);
+  auto target = find_requested(shared_.router, exchange.tenant.get(), name, services_.clock.now());
   exchange.record.name_model(name, target ? &*target : nullptr);
   TRY(exchange.target, std::move(target));
   TRY(const VersionChoice choice,

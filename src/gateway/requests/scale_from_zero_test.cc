@@ -39,6 +39,9 @@ TEST_F(ScaleFromZeroTest, AModelThatNeverHadAWorkerIsHeldUntilItIsAccepted) {
   EXPECT_EQ(finish(later).status, 200);
   expect_demand(0, 0);
   EXPECT_THAT(scrape(), HasSubstr("base_model_requests_total{base_model=\"base\"} 3\n"));
+  declare_unaccepted("b");
+  loop.run_for(seconds(30));
+  EXPECT_EQ(send(chat("b")).status, 404);
 }
 
 TEST_F(ScaleFromZeroTest, TheHoldEndsWithAnErrorThatClientsRetry) {

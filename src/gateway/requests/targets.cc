@@ -24,10 +24,10 @@ std::expected<Target, ApiError> find_allowed(const Router& router, const Tenant*
   return std::unexpected(unknown_model(name, near_match(name, similar)));
 }
 
-// Requests that were held for the first worker wait on until their adapters are accepted, and later
-// ones join them.
-bool is_starting(BaseWorkers& base) {
-  return base.demand().held > 0 || base.usable() == 0;
+// After the first worker has come, the operator needs a moment to accept the adapters.
+bool is_starting(BaseWorkers& base, SteadyTime now) {
+  constexpr Duration kAcceptanceTime = std::chrono::seconds(30);
+  return base.usable() == 0 || base.demand().lacked_workers_at.load() > now - kAcceptanceTime;
 }
 
 }  // namespace
@@ -46,9 +46,9 @@ std::expected<Target, ApiError> find_served(const Router& router, const Tenant* 
 }
 
 std::expected<Target, ApiError> find_requested(const Router& router, const Tenant* tenant,
-                                               std::string_view name) {
+                                               std::string_view name, SteadyTime now) {
   TRY(Target target, find_allowed(router, tenant, name));
-  if (!target.is_accepted() && (!target.model->failure.empty() || !is_starting(*target.base)))
+  if (!target.is_accepted() && (!target.model->failure.empty() || !is_starting(*target.base, now)))
     return std::unexpected(unusable_model(*target.model));
   return target;
 }

@@ -21,7 +21,7 @@ namespace dynamod::gateway {
 // Also an adapter that the operator can accept only once its base model has a worker.
 [[nodiscard]] std::expected<Target, ApiError> find_requested(const Router& router,
                                                              const Tenant* tenant,
-                                                             std::string_view name);
+                                                             std::string_view name, SteadyTime now);
 
 // Between the stable version of exchange.target and its canary. `user` is RequestFacts::user.
 [[nodiscard]] std::expected<VersionChoice, ApiError> version_for(const Exchange& exchange,

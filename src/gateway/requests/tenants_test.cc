@@ -122,6 +122,23 @@ TEST_F(TenantsTest, AStoredResponseBelongsToItsTenant) {
   EXPECT_EQ(agent.seen.size(), seen);
 }
 
+TEST_F(TenantsTest, ANamedTenantCannotNameACachedImage) {
+  const std::string body = R"({"model":"base","messages":[{"content":[{"uu\u0069d":"img-1"}]}]})";
+  EXPECT_EQ(send(as("rival", post(body))).error("param"), "uuid");
+  EXPECT_EQ(send(as("plain", post(body))).status, 200);
+  EXPECT_EQ(send(as("rival", post(R"({"metadata":{"uuid":"a"},"tools":[{"uuid":{}}]})"))).status,
+            200);
+}
+
+TEST_F(TenantsTest, OneTenantsWaitingBodiesDoNotKeepAnothersFromBeingRead) {
+  const std::string body = R"({"prompt":")" + std::string(std::size_t{1000} << 10, 'a') + "\"}";
+  std::vector<http::Reservation> flood;
+  while (auto reserved = gateway_->shared().bodies.try_reserve(body.size(), "rival"))
+    flood.push_back(*std::move(reserved));
+  EXPECT_EQ(send(as("small", post(body))).status, 200);
+  EXPECT_EQ(send(as("rival", post(body))).error("code"), "queue_full");
+}
+
 TEST_F(TenantsTest, ALimitAnswers429WithItsHeaders) {
   agents_[0].usual.delay = seconds(1);
   ClientCall& first = begin(as("small", chat("base")));

@@ -35,7 +35,8 @@ std::string tenant_salt(std::string_view tenant, std::string_view client_salt) {
 
 bool can_isolate(inference::Operation operation) {
   using enum inference::Operation;
-  return operation != kVertex && operation != kOllama && operation != kCohere;
+  return operation != kVertex && operation != kOllama && operation != kCohere &&
+         operation != kGenerateTokens;
 }
 
 void remove_control_headers(http::Headers& headers) {

@@ -14,7 +14,8 @@ namespace dynamod::gateway {
 // same value.
 [[nodiscard]] std::string tenant_salt(std::string_view tenant, std::string_view client_salt);
 
-// False for the APIs in which engines take no salt.
+// False for the APIs in which engines take no salt, or take the keys of their caches from the
+// client.
 [[nodiscard]] bool can_isolate(inference::Operation operation);
 
 // Removes the headers that choose a priority, a rank or a worker.

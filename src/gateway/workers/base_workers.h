@@ -68,6 +68,8 @@ struct BaseDemand {
   std::atomic<std::uint64_t> requests = 0;  // that have begun
   std::atomic<std::uint64_t> in_flight = 0;
   std::atomic<std::uint64_t> held = 0;  // of those, the ones that wait in the gateway
+  // When one last waited while there was no usable worker.
+  std::atomic<SteadyTime> lacked_workers_at = SteadyTime::min();
 };
 
 class BaseWorkers : public std::enable_shared_from_this<BaseWorkers> {

@@ -7,6 +7,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <string_view>
 
 #include "base/system/clock.h"
 
@@ -39,9 +40,11 @@ class Reservation {
  private:
   friend class BodyBudget;
 
-  Reservation(std::atomic<std::size_t>& used, std::size_t bytes) : used_(&used), bytes_(bytes) {}
+  Reservation(std::atomic<std::size_t>& used, std::atomic<std::size_t>& owned, std::size_t bytes)
+      : used_(&used), owned_(&owned), bytes_(bytes) {}
 
   std::atomic<std::size_t>* used_ = nullptr;
+  std::atomic<std::size_t>* owned_ = nullptr;
   std::size_t bytes_ = 0;
 };
 
@@ -52,7 +55,12 @@ class BodyBudget {
   explicit BodyBudget(std::size_t bytes) : limits_{bytes / 4, bytes - (bytes / 4)} {}
 
   // Returns nothing if the class has no room now. A class that is unused admits any one body.
-  [[nodiscard]] std::optional<Reservation> try_reserve(std::size_t bytes);
+  // `owner` is the body's tenant, or "" if that is unknown.
+  [[nodiscard]] std::optional<Reservation> try_reserve(std::size_t bytes,
+                                                       std::string_view owner = {});
+  // For an owner that has less than an eighth of the class, which may then exceed its limit by
+  // half. So one tenant's waiting requests do not keep another's from being read.
+  [[nodiscard]] std::optional<Reservation> try_overdraw(std::size_t bytes, std::string_view owner);
 
   [[nodiscard]] std::size_t used() const { return used_[0] + used_[1]; }
 
@@ -67,8 +75,16 @@ class BodyBudget {
   void note_stall(SteadyTime now) { last_stall_ = now; }
 
  private:
+  // Owners with the same hash count as one.
+  static constexpr std::size_t kOwnerSlots = 1024;
+
+  [[nodiscard]] std::atomic<std::size_t>& owned_by(std::string_view owner, std::size_t index);
+  [[nodiscard]] std::optional<Reservation> reserve_within(std::size_t limit, std::size_t bytes,
+                                                          std::string_view owner);
+
   std::array<std::size_t, 2> limits_;  // by BodyClass
   std::array<std::atomic<std::size_t>, 2> used_ = {};
+  std::array<std::array<std::atomic<std::size_t>, kOwnerSlots>, 2> owned_ = {};
   std::array<std::atomic<std::size_t>, 2> waiters_ = {};
   std::atomic<SteadyTime> last_stall_ = SteadyTime::min();
 };

@@ -40,10 +40,11 @@ std::size_t bytes_to_reserve(std::size_t size, std::optional<std::uint64_t> leng
 // It is in its class's queue until it has its reservation or is destroyed.
 class BodyReader::Waiter {
  public:
-  Waiter(BodyReader& reader, std::size_t bytes)
+  Waiter(BodyReader& reader, std::size_t bytes, std::string_view owner)
       : budget_(reader.budget_),
         queue_(reader.queues_[static_cast<std::size_t>(body_class(bytes))]),
         bytes_(bytes),
+        owner_(owner),
         changed_(reader.executor_),
         entry_(queue_.insert(queue_.end(), this)) {
     ++budget_.waiters(body_class(bytes_));
@@ -72,7 +73,7 @@ class BodyReader::Waiter {
 
  private:
   bool try_admit() {
-    reservation_ = budget_.try_reserve(bytes_);
+    reservation_ = budget_.try_reserve(bytes_, owner_);
     if (!reservation_) return false;
     leave_queue();
     changed_.notify();
@@ -88,12 +89,14 @@ class BodyReader::Waiter {
   BodyBudget& budget_;
   std::list<Waiter*>& queue_;
   std::size_t bytes_;
+  std::string_view owner_;
   Notifier changed_;
   std::optional<Reservation> reservation_;
   std::list<Waiter*>::iterator entry_;
 };
 
-Async<ReadBody> BodyReader::read(std::unique_ptr<Body> body, std::optional<std::uint64_t> length) {
+Async<ReadBody> BodyReader::read(std::unique_ptr<Body> body, std::optional<std::uint64_t> length,
+                                 std::string_view owner) {
   if (length > bytes_max_) co_return too_large(bytes_max_);
   ReadBody read;
   std::optional<UploadPace> pace;  // while it reads into a reservation
@@ -113,7 +116,7 @@ Async<ReadBody> BodyReader::read(std::unique_ptr<Body> body, std::optional<std::
     if (size > kSmallBodyBytesMax && size > read.reservation.bytes()) {
       const std::size_t bytes = bytes_to_reserve(size, length, bytes_max_);
       pace.reset();
-      CO_TRY(read.reservation, co_await reserve(bytes));
+      CO_TRY(read.reservation, co_await reserve(bytes, owner));
       pace.emplace(clock_, budget_, body_class(bytes));
       read.bytes.reserve(bytes);
       started += clock_.now() - now;
@@ -131,19 +134,20 @@ Async<ReadBody> BodyReader::read(std::unique_ptr<Body> body, std::optional<std::
   co_return read;
 }
 
-Async<Reservation> BodyReader::reserve(std::size_t bytes) {
+Async<Reservation> BodyReader::reserve(std::size_t bytes, std::string_view owner) {
+  if (auto reservation = budget_.try_overdraw(bytes, owner)) co_return *std::move(reservation);
   if (queues_[static_cast<std::size_t>(body_class(bytes))].empty()) {
-    if (auto reservation = budget_.try_reserve(bytes)) co_return *std::move(reservation);
+    if (auto reservation = budget_.try_reserve(bytes, owner)) co_return *std::move(reservation);
   }
   Result<Reservation> reserved =
-      co_await with_timeout(clock_, wait_limit_, "", reserve_in_turn(bytes));
+      co_await with_timeout(clock_, wait_limit_, "", reserve_in_turn(bytes, owner));
   if (reserved) co_return reserved;
   co_return fail(Error::Kind::kRateLimited,
                  "The memory for large request bodies is in use. Try again later.");
 }
 
-Async<Reservation> BodyReader::reserve_in_turn(std::size_t bytes) {
-  Waiter waiter(*this, bytes);
+Async<Reservation> BodyReader::reserve_in_turn(std::size_t bytes, std::string_view owner) {
+  Waiter waiter(*this, bytes, owner);
   co_return co_await waiter.wait(clock_);
 }
 

@@ -34,15 +34,16 @@ class BodyReader {
 
   // `length` is the Content-Length, if there is one. Errors: kTooLarge beyond
   // `bytes_max`, kRateLimited if no memory became free, kTimeout for a slow upload,
-  // and those of the body.
+  // and those of the body. `owner` is that of BodyBudget, and outlives the call.
   [[nodiscard]] Async<ReadBody> read(std::unique_ptr<Body> body,
-                                     std::optional<std::uint64_t> length);
+                                     std::optional<std::uint64_t> length,
+                                     std::string_view owner = {});
 
  private:
   class Waiter;
 
-  Async<Reservation> reserve(std::size_t bytes);
-  Async<Reservation> reserve_in_turn(std::size_t bytes);
+  Async<Reservation> reserve(std::size_t bytes, std::string_view owner);
+  Async<Reservation> reserve_in_turn(std::size_t bytes, std::string_view owner);
 
   Executor executor_;
   Clock& clock_;

@@ -44,6 +44,8 @@ constexpr Spelling kVllmSpellings[] = {
     {"--no-enable-expert-parallel", Option::kExpertParallel, Arity::kOff},
     {"--enable-lora", Option::kEnableLora, Arity::kOn},
     {"--no-enable-lora", Option::kEnableLora, Arity::kOff},
+    {"--enable-prompt-tokens-details", Option::kCacheReport, Arity::kOn},
+    {"--no-enable-prompt-tokens-details", Option::kCacheReport, Arity::kOff},
     {"--headless", Option::kHeadless, Arity::kOn},
     {"--host", Option::kHost},
     {"--lora-modules", Option::kLoraModules},
@@ -71,6 +73,7 @@ constexpr Spelling kSglangSpellings[] = {
     {"--dp-size", Option::kDataParallelSize},
     {"--disagg-config", Option::kConfig},  // of dynamo.sglang
     {"--download-dir", Option::kDownloadDir},
+    {"--enable-cache-report", Option::kCacheReport, Arity::kOn},
     {"--enable-lora", Option::kEnableLora, Arity::kOn},
     // SGLang has no such flag, but whoever writes it does not want LoRA.
     {"--no-enable-lora", Option::kEnableLora, Arity::kOff},

@@ -19,7 +19,8 @@ enum class Option : std::uint8_t {
   kApiKey,
   kApiServerCount,
   kAttentionDataParallelSize,
-  kBatchSlots,  // how many adapters one batch may use
+  kBatchSlots,   // how many adapters one batch may use
+  kCacheReport,  // answers count their cached tokens
   kCertificate,
   kConfig,
   kDataParallelRank,

@@ -67,9 +67,10 @@ struct EngineTraits {
   std::span<const Flag> lora_flags = {};
   // How many of those it needs as a Dynamo worker, where no agent has to know the rank.
   std::size_t dynamo_flag_count = 0;
-  std::string_view lora_variable = {};  // must be "True" in its environment; "" for none
-  bool listens_on_loopback = false;     // unless it is given --host
-  bool health_fails_when_busy = false;  // its /health waits for output, and then answers 503
+  std::string_view cache_report_flag = {};  // makes its usage count cached tokens
+  std::string_view lora_variable = {};      // must be "True" in its environment; "" for none
+  bool listens_on_loopback = false;         // unless it is given --host
+  bool health_fails_when_busy = false;      // its /health waits for output, and then answers 503
   AdapterRoutes routes = {};
   // The field of a completion request that selects an adapter.
   std::string_view adapter_field = {};

@@ -7,7 +7,7 @@
 #include <optional>
 #include <utility>
 
-#include "base/document/json_fields.h"
+#include "base/document/json.h"
 #include "protocol/inference/body_formats.h"
 
 namespace dynamod::inference {
@@ -27,17 +27,16 @@ constexpr auto kControlMembers = std::to_array<std::string_view>(
 constexpr std::size_t kStreamOptionsBytesMax = 1024;
 
 // The value that asks for usage too. Nothing if the request does, or has options that the engine
-// should judge as they are.
+// will refuse. Options that are too long or odd to decode are replaced.
 std::optional<std::string> stream_options_with_usage(std::string_view given) {
-  if (given.empty() || given == "null") return R"({"include_usage":true})";
-  auto decoded = decode_json(given, {.size_bytes_max = kStreamOptionsBytesMax});
-  if (!decoded || !decoded->is_object()) return std::nullopt;
-  json::object& options = decoded->get_object();
-  for (const std::string_view name : {"include_usage", "continuous_usage_stats"}) {
-    const json::value* value = value_in(options, name);
-    if (value != nullptr && *value != json::value(false)) return std::nullopt;
-  }
-  options["include_usage"] = true;
+  if (!given.empty() && given != "null" && !given.starts_with('{')) return std::nullopt;
+  auto decoded = given.starts_with('{')
+                     ? decode_json(given, {.size_bytes_max = kStreamOptionsBytesMax})
+                     : json::value();
+  if (!decoded || !decoded->is_object()) return R"({"include_usage":true})";
+  json::value& asks = decoded->get_object()["include_usage"];
+  if (is_true(encode_json(asks))) return std::nullopt;
+  asks = true;
   return encode_json(*decoded);
 }
 

@@ -46,7 +46,8 @@ TEST(EditBody, AsksForUsageOnlyWhereThatChangesNothingElse) {
            {R"({"include_usage":false,"x":1})", R"({"include_usage":true,"x":1})"},
            {R"({"include_usage":true})", ""},
            {R"({"include_usage":"yes"})", ""},
-           {R"({"continuous_usage_stats":true})", ""},
+           {R"({"include_usage":"No"})", R"({"include_usage":true})"},
+           {"{" + std::string(2000, ' ') + "}", R"({"include_usage":true})"},
            {"[]", ""}}) {
     const std::string body = R"({"stream":true,"stream_options":)" + options + "}";
     ASSERT_EQ(lacks_stream_usage(chat, scan_request(chat, {}, body).value()), !expected.empty());
@@ -55,6 +56,7 @@ TEST(EditBody, AsksForUsageOnlyWhereThatChangesNothingElse) {
     std::erase(text, ' ');
     EXPECT_EQ(text, R"({"stream":true,"stream_options":)" + expected + "}");
   }
+  EXPECT_TRUE(lacks_stream_usage(chat, scan_request(chat, {}, R"({"stream":1})").value()));
   EXPECT_FALSE(lacks_stream_usage(chat, {}));
   EXPECT_FALSE(lacks_stream_usage(*find_route("/v1/messages"), {.is_stream = true}));
 }

@@ -19,6 +19,9 @@ using MemberVisit = std::function<void(std::string_view key, std::size_t begin, 
 // For the top-level members of a body that has passed scan_json().
 void for_each_member(Operation operation, std::string_view body, const MemberVisit& visit);
 
+// `value` is JSON for a boolean member.
+[[nodiscard]] bool is_true(std::string_view value);
+
 // The first `size_max` bytes of the value of a valid JSON string.
 [[nodiscard]] std::string decode_json_prefix(std::string_view quoted, std::size_t size_max);
 

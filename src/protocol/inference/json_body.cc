@@ -74,7 +74,7 @@ void note_prompt_member(std::string_view key, std::string_view value, PromptMemb
   if (value == "null") return;
   if (std::ranges::find(kInputKeys, key) != kInputKeys.end()) {
     // In the Responses API, `text` and `prompt` are objects with settings.
-    if (!value.starts_with('{')) members.input = value;
+    if (!value.starts_with('{') && value.size() >= members.input.size()) members.input = value;
   } else if (key == "system" || key == "instructions") {
     members.system = value;
   } else if (key == "tools") {
@@ -142,7 +142,7 @@ class JsonScanner {
     }
     const std::string_view value = since(start);
     if (key == kUserKey && value.starts_with('"')) facts_.user = value;
-    if (key == "stream") facts_.is_stream = value == "true";
+    if (key == "stream") facts_.is_stream = is_true(value);
     if (key == kStreamOptionsKey) facts_.stream_options = value;
     if (is_control_member(key)) facts_.has_controls = true;
     note_prompt_member(key, value, facts_.prompt);
@@ -151,8 +151,7 @@ class JsonScanner {
         facts_.previous_response = response_id_at(start);
         facts_.names_response = !is_null_or_empty(value);
       }
-      // Engines also take 1 and "yes" for true.
-      if (key == "background") facts_.is_background = value != "false" && value != "null";
+      if (key == "background") facts_.is_background = is_true(value);
     }
     return refuse_selector(key, value);
   }
@@ -219,10 +218,22 @@ class JsonScanner {
     if (take_token(closer)) return true;
     do {
       skip_blanks();
-      if (closer == '}' && (!skip_string() || !take_token(':'))) return false;
+      if (closer == '}' && !skip_key(depth)) return false;
       if (!skip_value(depth)) return false;
     } while (take_token(','));
     return take_token(closer);
+  }
+
+  // Of a nested object. A part of a message is at depth 5, and that of other inputs higher.
+  bool skip_key(std::size_t depth) {
+    const std::size_t start = at_;
+    if (!skip_string()) return false;
+    const std::string_view key = since(start);
+    if (!take_token(':')) return false;
+    if (depth < 3 || depth > 5 || (key != R"("uuid")" && !key.contains('\\'))) return true;
+    skip_blanks();
+    if (peek() == '"' && decode_string(key, kKnownKeyBytesMax) == "uuid") facts_.names_media = true;
+    return true;
   }
 
   bool skip_string() {
@@ -324,6 +335,15 @@ ScanResult scan_json(Operation operation, std::string_view body) {
 void for_each_member(Operation operation, std::string_view body, const MemberVisit& visit) {
   const ScanResult scanned = JsonScanner(operation, body, &visit).scan();
   DYN_ASSERT(scanned);
+}
+
+// The engines' validation reads 1, "yes" and more as true, and refuses what is neither.
+bool is_true(std::string_view value) {
+  constexpr auto kFalse =
+      std::to_array<std::string_view>({"false", "null", "0", "0.0", R"("")", R"("0")", R"("false")",
+                                       R"("f")", R"("no")", R"("n")", R"("off")"});
+  return std::ranges::none_of(
+      kFalse, [value](std::string_view word) { return equals_ignoring_case(value, word); });
 }
 
 std::string decode_json_prefix(std::string_view quoted, std::size_t size_max) {

@@ -72,8 +72,9 @@ class PromptWalk {
   }
 
   [[nodiscard]] bool is_media(std::string_view text) const {
+    if (key_ == "content" || key_ == "text") return false;
     const std::string_view start = text.substr(0, kSniffedBytes);
-    if (start.starts_with("data:") && start.contains(";base64,")) return true;
+    if (!key_.empty() && start.starts_with("data:") && start.contains(";base64,")) return true;
     if (key_ == "image_url" || (key_ == "url" && parent_key_.ends_with("_url"))) return true;
     const bool may_be_base64 = key_ == "data" || key_ == "file_data" || key_ == "images";
     return may_be_base64 && text.size() > kSniffedBytes && !start.contains(' ');

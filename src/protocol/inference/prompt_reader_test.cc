@@ -30,6 +30,8 @@ TEST(ReadPrompt, CountsValuesAndGivesMediaAFixedSize) {
   const std::vector<std::pair<std::string_view, std::uint64_t>> rows{
       {R"({"model":"abc","stop":["abc"],"messages":null})", 0},
       {R"({"prompt":"abc"})", 3},
+      {R"({"prompt":"abc","text":""})", 3},
+      {R"({"messages":[{"content":"data:;base64,"}]})", 13},
       {R"({"prompt":"a\"b\\"})", 6},
       {R"({"prompt":[[12, 345]]})", 5},
       {R"({"input":"abc","instructions":"de","text":{"format":"x"}})", 5},

@@ -39,7 +39,7 @@ struct BodyField {
 struct PromptMembers {
   std::string_view tools = {};
   std::string_view system = {};
-  std::string_view input = {};       // the messages, or whatever the API has in their place
+  std::string_view input = {};       // the messages, or the longest member in their place
   std::string_view cache_salt = {};  // these two are strings, without their quotes
   std::string_view cache_key = {};
 };
@@ -60,6 +60,7 @@ struct RequestFacts {
   bool is_stream = false;
   std::string_view stream_options = {};  // the bytes of the last such member's value
   bool has_controls = false;             // see is_control_member()
+  bool names_media = false;              // by a `uuid`, which vLLM takes as the key of its cache
   bool names_response = false;           // also if the ID is not one for `previous_response`
 };
 

@@ -6,27 +6,29 @@ import signal
 import sys
 import urllib.error
 import urllib.request
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import pytest
 
-from conftest import START_SECONDS, WORKERS, command_line, eventually
+from conftest import EXAMPLES, START_SECONDS, WORKERS, command_line, eventually
 from harness.paths import DYNAMOD
 
 GATEWAYS = "-l", "nvidia.com/dynamo-component-type=gateway"
 
 
-def start_graph(machine, annotations):
+def start_graph(machine, annotations, replicas=1):
     engine = {"pattern": "vllm/*", "entrypoint": [sys.executable, str(Path(__file__).with_name("plain_vllm.py"))]}
     own = {"pattern": "dynamod:*", "entrypoint": [str(DYNAMOD)], "env": {"DYNAMOD_NO_BASE_SEARCH": "true"}}
     main = {"name": "main", "image": "vllm/vllm-openai", "args": ["m"]}
     main["livenessProbe"] = {"tcpSocket": {"port": 8000}, "periodSeconds": 1, "failureThreshold": 1}
     pod = {"spec": {"containers": [main], "terminationGracePeriodSeconds": 2}}
+    worker = {"name": "Worker", "type": "worker", "replicas": replicas, "modelRef": {"name": "m"}, "podTemplate": pod}
     graph = {
         "apiVersion": "nvidia.com/v1beta1",
         "kind": "DynamoGraphDeployment",
         "metadata": {"name": "g", "annotations": {"dynamod.dev/gateway": "true", **annotations}},
-        "spec": {"components": [{"name": "Worker", "type": "worker", "modelRef": {"name": "m"}, "podTemplate": pod}]},
+        "spec": {"components": [worker]},
     }
     (machine.folder / "images.yaml").write_text(json.dumps({"images": [engine, own]}))
     (machine.folder / "graph.yaml").write_text(json.dumps(graph))
@@ -74,3 +76,30 @@ def test_an_engine_outlives_its_agent_and_is_restarted_after_a_stall(machine):
     assert "the engine has stalled" in machine.kubectl("get", "events")
     machine.kubectl("wait", "--for=condition=Ready", f"--timeout={START_SECONDS}s", f"pod/{name}")
     assert restarts() == {"main": 1, "dynamod-agent": 1}
+
+
+def test_a_request_waits_for_the_first_worker_that_a_graph_ever_has(machine):
+    annotations = {"dynamod.dev/gateway-args": "--hold-limit=5m --drain-delay=0", "dynamod.dev/fair-queue": "false"}
+    start_graph(machine, annotations, replicas=0)
+    source = {"uri": (EXAMPLES / "adapters" / "hello").as_uri()}
+    spec = {"modelName": "a", "baseModelName": "m", "modelType": "lora", "source": source}
+    model = {"apiVersion": "nvidia.com/v1alpha1", "kind": "DynamoModel", "metadata": {"name": "a"}}
+    (machine.folder / "a.json").write_text(json.dumps(model | {"spec": spec | {"placement": {"policy": "OnDemand"}}}))
+    machine.kubectl("apply", "-f", machine.folder / "a.json")
+    machine.kubectl("wait", "--for=condition=Ready=false", f"--timeout={START_SECONDS}s", "dynamomodel/a")
+    [gateway] = [pod["status"]["podIP"] for pod in machine.pods(*GATEWAYS).values()]
+
+    def read(url, body=None):
+        with urllib.request.urlopen(url, body, timeout=300) as answer:
+            return answer.read().decode()
+
+    question = json.dumps({"model": "a", "messages": [{"role": "user", "content": "Hello"}]}).encode()
+    with ThreadPoolExecutor() as pool:
+        answer = pool.submit(read, f"http://{gateway}:8000/v1/chat/completions", question)
+        held = 'dynamod_gateway_held_requests{base_model="m"} 1'
+        eventually(lambda: held in read(f"http://{gateway}:8080/metrics"), "the held request")
+        patch = [{"op": "replace", "path": "/spec/components/0/replicas", "value": 1}]
+        machine.kubectl("patch", "dgd/g", "--type=json", "-p", json.dumps(patch))
+        assert "My weights are" in answer.result()
+    [worker] = [pod["status"]["podIP"] for pod in machine.pods(*WORKERS).values()]
+    assert "dynamod_agent_queued_requests" not in read(f"http://{worker}:9090/metrics")

@@ -98,6 +98,7 @@ TEST(PlanGateway, RefusesWhatCannotWork) {
       {"dynamod.dev/gateway-args: --" + std::string(kGatewayArgsBytesMax, 'a'), plain,
        "at most 16384 bytes"},
       {"dynamod.dev/stall-limit: soon", plain, R"(stall-limit: "soon" is not a duration)"},
+      {"dynamod.dev/fair-queue: 'off'", plain, R"(fair-queue must be "true" or "false")"},
       {"dynamod.dev/gateway-accounts: 'a,$(B)'", plain, "must be names of ServiceAccounts"},
       {"dynamod.dev/agent: 'false'", plain, "a gateway needs a worker that takes adapters"},
       {"a: b", std::string(kFrontendYaml), "a gateway needs a worker that takes adapters"},

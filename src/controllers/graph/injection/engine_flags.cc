@@ -161,6 +161,15 @@ std::string add_missing_flags(json::object& container, const CommandLine& line,
   return flags_text(flags);
 }
 
+std::string add_cache_report_flag(json::object& container, const CommandLine& line) {
+  if (line.form != CommandForm::kDirect || !line.is_complete() ||
+      line.options.has(Option::kCacheReport))
+    return "";
+  const std::string_view flag = engines::traits_of(line.engine).cache_report_flag;
+  insert_words(container, line.options.insert_at, json::array{flag});
+  return std::string(flag);
+}
+
 std::vector<std::string> flag_warnings(const CommandLine& line, AdapterServer server) {
   std::vector<std::string> warnings;
   if (std::string absent = absent_flags_warning(line, server); !absent.empty())

@@ -21,6 +21,10 @@ enum class AdapterServer : std::uint8_t {
 // Returns "" if nothing is missing or can be added.
 std::string add_missing_flags(json::object& container, const engines::CommandLine& line,
                               AdapterServer server);
+// Likewise for the flag with which a gateway can count cached tokens, unless the line may decide
+// it.
+[[nodiscard]] std::string add_cache_report_flag(json::object& container,
+                                                const engines::CommandLine& line);
 
 // `position` counts through `command` and then `args`.
 void insert_words(json::object& container, std::size_t position, const json::array& words);

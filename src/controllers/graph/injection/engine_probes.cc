@@ -163,7 +163,7 @@ void set_engine_probes(json::object& container, const kinds::Component& componen
     set_probe_script(container, "livenessProbe", stall_check());
 }
 
-Result<> set_stall_limits(json::object& pod_spec, const kube::Labels& annotations) {
+Result<> set_agent_settings(json::object& pod_spec, const kube::Labels& annotations) {
   for (const auto& [annotation, variable] :
        {std::pair(kStallLimit, "DYNAMOD_STALL_LIMIT"),
         std::pair(kStallRestartLimit, "DYNAMOD_STALL_RESTART_LIMIT")}) {
@@ -176,6 +176,15 @@ Result<> set_stall_limits(json::object& pod_spec, const kube::Labels& annotation
       if (is_agent_container(container)) default_variable(container, variable, found->second);
     });
   }
+  const auto queue = annotations.find(kFairQueue);
+  if (queue == annotations.end() || queue->second == "true") return {};
+  if (queue->second != "false") {
+    return fail(Error::Kind::kInvalid,
+                fmt::format(R"(the annotation {} must be "true" or "false")", kFairQueue));
+  }
+  for_each_container(pod_spec, [](json::object& container) {
+    if (is_agent_container(container)) default_variable(container, "DYNAMOD_NO_FAIR_QUEUE", "true");
+  });
   return {};
 }
 

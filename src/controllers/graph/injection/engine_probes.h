@@ -17,8 +17,8 @@ namespace dynamod::controllers::graph {
 void set_engine_probes(json::object& container, const kinds::Component& component,
                        const engines::CommandLine& line, std::int64_t port);
 
-// Passes a pod's stall annotations to its agent as variables, which an older agent ignores. Error
-// kInvalid if one is not a duration.
-[[nodiscard]] Result<> set_stall_limits(json::object& pod_spec, const kube::Labels& annotations);
+// Passes a pod's stall and queue annotations to its agent as variables, which an older agent
+// ignores. Error kInvalid if one is not a duration.
+[[nodiscard]] Result<> set_agent_settings(json::object& pod_spec, const kube::Labels& annotations);
 
 }  // namespace dynamod::controllers::graph

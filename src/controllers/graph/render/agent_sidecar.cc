@@ -195,6 +195,7 @@ std::string add_engine_flags(kinds::Component& component, const EngineTraits& en
   if (serves_gateway(agent_role(component)) ||
       line().options.is_on(engines::Option::kOverlapLoading))
     flags.push_back(add_slot_flags(main, line()));
+  if (serves_gateway(agent_role(component))) flags.push_back(add_cache_report_flag(main, line()));
   std::erase(flags, "");
   return fmt::format("{}", fmt::join(flags, " "));
 }

@@ -164,7 +164,7 @@ Result<json::object> render_pod_template(const kinds::DynamoComponentDeployment&
   }
   if (role != AgentRole::kNone) {
     CHECK_OK(add_agent(pod_spec, component, options.agent_image));
-    CHECK_OK(set_stall_limits(pod_spec, labels.annotations));
+    CHECK_OK(set_agent_settings(pod_spec, labels.annotations));
     CHECK_OK(authenticate_callers(pod_spec, role, labels.annotations, options.agent_auth));
   }
   add_claimed_volumes(pod_spec);

@@ -56,7 +56,7 @@ void inherit(Component& component, const DynamoGraphDeployment& graph,
   add_below(pod_template, "annotations", inherited_annotations(graph));
   add_below(pod_template, "annotations", graph.spec.annotations);
   inherit_gateway(component, graph);
-  for (const std::string_view key : {kDrainSeconds, kStallLimit, kStallRestartLimit}) {
+  for (const std::string_view key : {kDrainSeconds, kStallLimit, kStallRestartLimit, kFairQueue}) {
     const std::string_view value = graph.metadata.annotation(key);
     if (!value.empty() && kinds::is_worker_type(component.type))
       add_below(pod_template, "annotations", {{std::string(key), std::string(value)}});

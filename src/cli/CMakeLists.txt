@@ -6,7 +6,7 @@ dynamod_layer(cli
     agent/auth
     ui/overview
     ui/diagnosis
-    ui/rollout
+    ui/keys ui/rollout
     ui/view ui/dashboard ui/web
     cli/framework local/demo local/serve
   SOURCES
@@ -22,7 +22,7 @@ dynamod_layer(cli
     machine/mock_frontend_command.cc machine/node_command.cc machine/runtime_command.cc machine/status_command.cc
     machine/running_directories.cc machine/up_options.cc
     plugin/commands.cc plugin/plugin.cc plugin/session.cc
-    plugin/rollout_commands.cc
+    plugin/key_commands.cc plugin/rollout_commands.cc
     ask_client.cc plugin/ask_command.cc plugin/cluster_names.cc plugin/session_flags.cc
     plugin/add_command.cc plugin/overview_commands.cc plugin/quit_key.cc
     plugin/diagnosis_commands.cc plugin/source_argument.cc

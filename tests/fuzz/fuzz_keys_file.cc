@@ -1,5 +1,5 @@
 // Any bytes as a keys file: a released gateway refuses every file that is read as YAML, and reads
-// the same keys from every other one that it accepts.
+// the same keys from every other one that it accepts. An edit changes one key, or fails.
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -12,6 +12,7 @@
 #include "base/text/hash.h"
 #include "gateway/tenants/isolation.h"
 #include "gateway/tenants/keys_file.h"
+#include "ui/keys/keys_edit.h"
 
 namespace dynamod::gateway {
 namespace {
@@ -30,9 +31,39 @@ std::optional<std::set<std::string>> released_keys(std::string_view text) {
   return digests;
 }
 
+std::set<std::string> digests_in(std::string_view text) {
+  const Result<KeysFile> file = parse_keys_file(text);
+  DYN_ASSERT(file.has_value());
+  std::set<std::string> digests;
+  for (const KeyEntry& key : file->unnamed) digests.insert(key.digest);
+  for (const TenantEntry& tenant : file->tenants) {
+    for (const KeyEntry& key : tenant.keys) digests.insert(key.digest);
+  }
+  return digests;
+}
+
+void check_edits(std::string_view text, const KeysFile& file) {
+  const std::set<std::string> before = digests_in(text);
+  const std::string digest = sha256(std::string(text) + " is no key");
+  const std::string known = file.tenants.empty() ? "a" : file.tenants.back().name;
+  for (const std::string& tenant : {known, std::string("new")}) {
+    const auto added = keys::add_key(text, {.tenant = tenant, .digest = digest});
+    if (!added) continue;
+    std::set<std::string> after = digests_in(added->text);
+    DYN_ASSERT(after.erase(digest) == 1 && after == before && !released_keys(added->text));
+  }
+  (void)keys::revoke_keys(text, {.tenant = known});
+  if (before.empty()) return;
+  const auto revoked = keys::revoke_keys(text, {.key_id = to_hex(*before.begin())});
+  if (!revoked) return;
+  std::set<std::string> after = digests_in(revoked->text);
+  DYN_ASSERT(after.insert(*before.begin()).second && after == before);
+}
+
 void check_file(std::string_view text) {
   const Result<KeysFile> file = parse_keys_file(text);
   if (!file) return;
+  check_edits(text, *file);
   std::set<std::string> digests;
   for (const KeyEntry& key : file->unnamed) digests.insert(key.digest);
   if (const auto released = released_keys(text))

@@ -12,9 +12,10 @@ std::vector<SessionCommand> all_commands() {
       // Diagnosis.
       why_command(), doctor_command(),
 
-      // Rollouts follow.
+      // Rollouts and keys follow.
   };
-  for (const std::vector<SessionCommand>& group : {rollout_commands(), canary_commands()})
+  for (const std::vector<SessionCommand>& group :
+       {rollout_commands(), canary_commands(), key_commands()})
     commands.insert(commands.end(), group.begin(), group.end());
   return commands;
 }

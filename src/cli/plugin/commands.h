@@ -27,4 +27,6 @@ namespace dynamod::plugin {
 [[nodiscard]] std::vector<SessionCommand> rollout_commands();
 [[nodiscard]] std::vector<SessionCommand> canary_commands();
 
+[[nodiscard]] std::vector<SessionCommand> key_commands();
+
 }  // namespace dynamod::plugin

@@ -18,6 +18,7 @@ TEST(Redactor, HidesWhatHasTheFormOfACredential) {
       {R"(error="{\"password\":\"a b\"}")", R"(error="{\"password\":***}")"},
       {"x-dynamod-token: abc", "x-dynamod-token: ***"},
       {"id AKIAABCDEFGHIJKLMNOP, hf_abcdefghijklmnopq", "id ***, ***"},
+      {"with sk-0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef.", "with ***."},
       {"eyJhbGciOiJSUzI1NiJ9.e30.c2ln!", "***!"},
       {"a -----BEGIN EC PRIVATE KEY-----\nMHc\n", "a ***"},
       {"cannot get a token: forbidden", "cannot get a token: forbidden"},

@@ -46,6 +46,12 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const view::Traffic traffic = view::traffic_of({{"ns", &samples}}, now).value();
   check_rates(traffic.all);
   check_number(traffic.hit_rate.value_or(0));
+  check_number(traffic.tokens.value_or(view::TokenRates()).cached_share().value_or(0));
+  for (const view::TenantTraffic& tenant : traffic.tenants) {
+    check_rates(tenant.all);
+    check_number(tenant.mean_first_token.value_or(0));
+    check_number(tenant.tokens.cached_share().value_or(0));
+  }
   for (const view::ModelTraffic& model : traffic.models) {
     check_rates(model.all);
     check_rates(model.canary.value_or(model.stable));

@@ -110,7 +110,7 @@ SessionCommand status_command() {
 
 SessionCommand top_command() {
   return {.name = "top",
-          .help = "show live requests, hit rate and latency, by model and version",
+          .help = "show live requests, latency and tokens, by model, version and tenant",
           .arguments = {{.name = "--once",
                          .help = "print one sample, as in a pipe",
                          .type = ValueType::kSwitch}},

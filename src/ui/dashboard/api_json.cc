@@ -32,6 +32,24 @@ json::object rates_json(const view::Rates& rates) {
   return object;
 }
 
+json::object tokens_json(const view::TokenRates& tokens) {
+  json::object object{{"input", rounded(tokens.input)}, {"output", rounded(tokens.output)}};
+  if (const auto share = tokens.cached_share()) object["cachedShare"] = rounded(*share);
+  return object;
+}
+
+json::object tenant_json(const view::TenantTraffic& tenant) {
+  json::object object{{"namespace", tenant.ns},
+                      {"name", replace_invalid_utf8(tenant.name)},
+                      {"isModel", tenant.is_model},
+                      {"all", rates_json(tenant.all)},
+                      {"limited", rounded(tenant.limited_per_second)},
+                      {"inFlight", tenant.in_flight},
+                      {"tokens", tokens_json(tenant.tokens)}};
+  if (tenant.mean_first_token) object["meanFirstToken"] = rounded(*tenant.mean_first_token);
+  return object;
+}
+
 json::object model_traffic_json(const view::ModelTraffic& model) {
   json::object object{{"namespace", model.ns},
                       {"modelName", replace_invalid_utf8(model.model_name)},
@@ -40,6 +58,7 @@ json::object model_traffic_json(const view::ModelTraffic& model) {
                       {"stable", rates_json(model.stable)}};
   if (model.hit_rate) object["hitRate"] = rounded(*model.hit_rate);
   if (model.canary) object["canary"] = rates_json(*model.canary);
+  if (model.tokens) object["tokens"] = tokens_json(*model.tokens);
   return object;
 }
 
@@ -103,9 +122,12 @@ json::object api_json(const view::Traffic& traffic) {
   json::array models;
   for (const view::ModelTraffic& model : traffic.models)
     models.push_back(model_traffic_json(model));
-  json::object object{{"all", rates_json(traffic.all)},
-                      {"inFlight", traffic.in_flight},
-                      {"models", std::move(models)}};
+  json::array tenants;
+  for (const view::TenantTraffic& tenant : traffic.tenants) tenants.push_back(tenant_json(tenant));
+  json::object object{{"all", rates_json(traffic.all)}, {"inFlight", traffic.in_flight},
+                      {"held", traffic.held},           {"models", std::move(models)},
+                      {"tenants", std::move(tenants)},  {"activeTenants", traffic.active_tenants}};
+  if (traffic.tokens) object["tokens"] = tokens_json(*traffic.tokens);
   if (traffic.hit_rate) object["hitRate"] = rounded(*traffic.hit_rate);
   put_quantiles(object, "duration", traffic.duration);
   return object;

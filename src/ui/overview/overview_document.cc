@@ -22,11 +22,35 @@ json::object document_of(const view::Rates& rates) {
           {"firstTokenSeconds", document_of(rates.first_token)}};
 }
 
+json::value number_or_null(std::optional<double> number) {
+  return number ? json::value(*number) : json::value();
+}
+
+json::value document_of(const view::TokenRates& tokens) {
+  return json::object{{"inputPerSecond", tokens.input},
+                      {"cachedPerSecond", tokens.cached},
+                      {"outputPerSecond", tokens.output},
+                      {"cachedShare", number_or_null(tokens.cached_share())}};
+}
+
+json::object document_of(const view::TenantTraffic& tenant) {
+  return {{"namespace", tenant.ns},
+          {"name", tenant.name},
+          {"isModel", tenant.is_model},
+          {"requestsPerSecond", tenant.all.requests_per_second},
+          {"errorsPerSecond", tenant.all.errors_per_second},
+          {"limitedPerSecond", tenant.limited_per_second},
+          {"inFlight", tenant.in_flight},
+          {"meanFirstTokenSeconds", number_or_null(tenant.mean_first_token)},
+          {"tokens", document_of(tenant.tokens)}};
+}
+
 // `traffic` is a Traffic or a ModelTraffic.
 void add_totals(json::object& document, const auto& traffic) {
   for (const auto& member : document_of(traffic.all)) document.insert(member);
-  document["hitRate"] = traffic.hit_rate ? json::value(*traffic.hit_rate) : json::value();
+  document["hitRate"] = number_or_null(traffic.hit_rate);
   document["inFlight"] = traffic.in_flight;
+  document["tokens"] = traffic.tokens ? document_of(*traffic.tokens) : json::value();
 }
 
 json::object document_of(const view::ModelTraffic& model) {
@@ -140,6 +164,9 @@ json::object traffic_document(const view::Traffic& traffic) {
   add_totals(document, traffic);
   document["durationSeconds"] = document_of(traffic.duration);
   document["models"] = documents_of(traffic.models);
+  document["held"] = traffic.held;
+  document["activeTenants"] = traffic.active_tenants;
+  document["tenants"] = documents_of(traffic.tenants);
   return document;
 }
 

@@ -6,27 +6,55 @@
 
 #include <fmt/format.h>
 
+#include "base/text/utf8.h"
 #include "ui/plugin/output_text.h"
 
 namespace dynamod::overview {
 
 namespace {
 
-std::string latency_text(const std::optional<view::Quantiles>& quantiles,
-                         double view::Quantiles::* which) {
-  if (!quantiles) return "-";
-  const double seconds = *quantiles.*which;
+std::string seconds_text(double seconds) {
   return seconds < 0.9995 ? fmt::format("{:.0f}ms", seconds * 1000)
                           : fmt::format("{:.1f}s", seconds);
+}
+
+std::string latency_text(const std::optional<view::Quantiles>& quantiles,
+                         double view::Quantiles::* which) {
+  return quantiles ? seconds_text(*quantiles.*which) : "-";
 }
 
 std::string percent_text(std::optional<double> share) {
   return share ? fmt::format("{:.1f}%", *share * 100) : "-";
 }
 
-std::string errors_text(const view::Rates& rates) {
+std::string share_of_requests(double per_second, const view::Rates& rates) {
   if (rates.requests_per_second <= 0) return "-";
-  return percent_text(std::min(1.0, rates.errors_per_second / rates.requests_per_second));
+  return percent_text(std::min(1.0, per_second / rates.requests_per_second));
+}
+
+std::string errors_text(const view::Rates& rates) {
+  return share_of_requests(rates.errors_per_second, rates);
+}
+
+std::string token_rate_text(double per_second) {
+  if (per_second >= 999'950) return fmt::format("{:.1f}M", per_second / 1e6);
+  return per_second >= 9999.5 ? fmt::format("{:.1f}k", per_second / 1e3)
+                              : fmt::format("{:.0f}", per_second);
+}
+
+void add_token_cells(const std::optional<view::TokenRates>& tokens, ui::TableRow& row) {
+  row.push_back(tokens ? token_rate_text(tokens->input) : "-");
+  row.push_back(tokens ? token_rate_text(tokens->output) : "-");
+  row.push_back(percent_text(tokens ? tokens->cached_share() : std::nullopt));
+}
+
+// A long name would push the numbers off a screen. Its two ends identify it best.
+std::string fitted_name(std::string_view name, const TextOptions& options) {
+  constexpr std::size_t kHalfMin = 8;
+  const std::size_t half = std::max(kHalfMin, options.columns / 7);
+  if (options.columns == 0 || name.size() <= (2 * half) + 3) return std::string(name);
+  return fmt::format("{}...{}", cut_utf8(name, half),
+                     name.substr(cut_utf8(name, name.size() - half).size()));
 }
 
 std::string quantiles_text(const std::optional<view::Quantiles>& quantiles) {
@@ -44,12 +72,21 @@ std::string totals_text(const view::Traffic& traffic) {
       quantiles_text(traffic.duration));
 }
 
-std::vector<ui::TableRow> traffic_rows(const view::ModelTraffic& model,
-                                       const TextOptions& options) {
+// "" for gateways of release 0.1.
+std::string tokens_text(const view::Traffic& traffic) {
+  if (!traffic.tokens) return "";
+  return fmt::format("Tokens: {}/s in, {}/s out   Cached: {}   Held requests: {:.0f}\n",
+                     token_rate_text(traffic.tokens->input),
+                     token_rate_text(traffic.tokens->output),
+                     percent_text(traffic.tokens->cached_share()), traffic.held);
+}
+
+std::vector<ui::TableRow> traffic_rows(const view::ModelTraffic& model, const TextOptions& options,
+                                       bool has_tokens) {
   std::vector<ui::TableRow> rows;
   const auto add = [&](std::string_view version, const view::Rates& rates) {
     const bool is_total = rows.empty();  // gateways do not count the last columns by version
-    ui::TableRow row{model.model_name,
+    ui::TableRow row{fitted_name(model.model_name, options),
                      std::string(version),
                      fmt::format("{:.1f}", rates.requests_per_second),
                      errors_text(rates),
@@ -58,6 +95,7 @@ std::vector<ui::TableRow> traffic_rows(const view::ModelTraffic& model,
                      is_total ? percent_text(model.hit_rate) : "-",
                      is_total ? fmt::format("{:.0f}", model.in_flight) : "-"};
     if (options.wide) row.push_back(latency_text(rates.first_token, &view::Quantiles::p99));
+    if (has_tokens) add_token_cells(is_total ? model.tokens : std::nullopt, row);
     if (options.ns.empty()) row.insert(row.begin(), model.ns);
     rows.push_back(std::move(row));
   };
@@ -75,10 +113,13 @@ std::string traffic_table(const std::vector<view::ModelTraffic>& models, const T
   std::vector<ui::TableRow> table{
       {"MODEL", "VERSION", "REQ/S", "ERRORS", "TTFT P50", "TTFT P95", "HITS", "ACTIVE"}};
   if (options.wide) table.front().emplace_back("TTFT P99");
+  const bool has_tokens = std::ranges::any_of(
+      models, [](const view::ModelTraffic& model) { return model.tokens.has_value(); });
+  if (has_tokens) table.front().insert(table.front().end(), {"IN/S", "OUT/S", "CACHED"});
   if (options.ns.empty()) table.front().emplace(table.front().begin(), "NAMESPACE");
   std::string rest;
   for (std::size_t i = 0; i < models.size() && rest.empty(); ++i) {
-    const std::vector<ui::TableRow> rows = traffic_rows(models[i], options);
+    const std::vector<ui::TableRow> rows = traffic_rows(models[i], options, has_tokens);
     const std::size_t for_the_rest = i + 1 < models.size() ? 1 : 0;
     if (table.size() + rows.size() + for_the_rest > rows_max) {
       rest = fmt::format("and {} more\n", models.size() - i);
@@ -86,7 +127,44 @@ std::string traffic_table(const std::vector<view::ModelTraffic>& models, const T
       table.insert(table.end(), rows.begin(), rows.end());
     }
   }
-  return ui::fitted_table(std::move(table), options.columns, {"TTFT P50", "HITS", "ACTIVE"}) + rest;
+  return ui::fitted_table(std::move(table), options.columns,
+                          {"TTFT P50", "IN/S", "OUT/S", "HITS", "ACTIVE", "CACHED"}) +
+         rest;
+}
+
+// It begins with an empty line, and is "" if there is no tenant or no room for one.
+std::string tenant_table(const view::Traffic& traffic, const TextOptions& options,
+                         std::size_t rows_max) {
+  constexpr std::size_t kOtherRows = 2;  // the empty line and the titles
+  std::size_t shown = std::min(traffic.tenants.size(), rows_max - std::min(rows_max, kOtherRows));
+  if (shown < traffic.active_tenants && shown + kOtherRows == rows_max && shown > 0) --shown;
+  if (shown == 0) return "";
+  const bool are_models = std::ranges::all_of(traffic.tenants, &view::TenantTraffic::is_model);
+  std::vector<ui::TableRow> table{{are_models ? "OTHER MODEL" : "TENANT", "REQ/S", "ERRORS",
+                                   "TTFT AVG", "ACTIVE", "IN/S", "OUT/S", "CACHED"}};
+  if (!are_models) table.front().insert(table.front().begin() + 3, "LIMITED");
+  if (options.ns.empty()) table.front().emplace(table.front().begin(), "NAMESPACE");
+  for (std::size_t i = 0; i < shown; ++i) {
+    const view::TenantTraffic& tenant = traffic.tenants[i];
+    ui::TableRow row{fitted_name(tenant.name, options),
+                     fmt::format("{:.1f}", tenant.all.requests_per_second),
+                     errors_text(tenant.all)};
+    if (!are_models) row.push_back(share_of_requests(tenant.limited_per_second, tenant.all));
+    row.push_back(tenant.mean_first_token ? seconds_text(*tenant.mean_first_token) : "-");
+    row.push_back(fmt::format("{:.0f}", tenant.in_flight));
+    add_token_cells(tenant.tokens, row);
+    if (options.ns.empty()) row.insert(row.begin(), tenant.ns);
+    table.push_back(std::move(row));
+  }
+  const std::size_t hidden = traffic.active_tenants - shown;
+  return "\n" +
+         ui::fitted_table(std::move(table), options.columns,
+                          {"ACTIVE", "IN/S", "TTFT AVG", "OUT/S", "ERRORS"}) +
+         (hidden == 0 ? "" : fmt::format("and {} more\n", hidden));
+}
+
+std::size_t rows_left(std::size_t rows, std::string_view text) {
+  return rows - std::min(rows, static_cast<std::size_t>(std::ranges::count(text, '\n')));
 }
 
 // One line if the numbers are old or incomplete.
@@ -121,9 +199,13 @@ Result<> check_gateways(const view::View& view, const TextOptions& options) {
 std::string top_text(const view::View& view, const TextOptions& options, std::size_t rows) {
   std::string text = sampling_warning(view);
   if (!view.traffic) return text + "Waiting for two samples of the gateways' metrics...\n";
-  text += totals_text(*view.traffic) + "\n";
-  const auto used = static_cast<std::size_t>(std::ranges::count(text, '\n'));
-  return text + traffic_table(view.traffic->models, options, rows - std::min(rows, used));
+  const view::Traffic& traffic = *view.traffic;
+  text += totals_text(traffic) + tokens_text(traffic) + "\n";
+  // Each table has half of the rows, and those that the other does not need.
+  const std::size_t left = rows_left(rows, text);
+  text += traffic_table(traffic.models, options,
+                        rows_left(left, tenant_table(traffic, options, left / 2)));
+  return text + tenant_table(traffic, options, rows_left(rows, text));
 }
 
 }  // namespace dynamod::overview

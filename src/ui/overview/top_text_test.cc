@@ -1,6 +1,8 @@
 // Traffic by model and version, and its absence.
 #include "ui/overview/top_text.h"
 
+#include <algorithm>
+
 #include <gmock/gmock.h>
 
 namespace dynamod::overview {
@@ -26,6 +28,43 @@ a       stable    18.0    0.0%     -          -          -       -
 a       canary    2.0     50.0%    -          -          -       -
 and 2 more
 )");
+}
+
+view::View view_with_tenants() {
+  view::View view = view_with_traffic();
+  view.traffic->tokens = {120'000, 30'000, 950};
+  view.traffic->tenants.assign(100, {"team", "\x1b" + std::string(62, 'x')});
+  view.traffic->tenants.front() = {"team", "acme", false, {10, 1}, 2, 3, 0.25, {2e6, 1e6, 40}};
+  view.traffic->active_tenants = 10'000;
+  return view;
+}
+
+TEST(TopText, ShowsTheBusiestTenants) {
+  const std::string text = top_text(view_with_tenants(), {.ns = "team", .columns = 80}, 14);
+  EXPECT_THAT(text, ::testing::HasSubstr("Tokens: 120.0k/s in, 950/s out   Cached: 25.0%"));
+  EXPECT_THAT(text, ::testing::EndsWith(R"(
+
+TENANT                         REQ/S   ERRORS   LIMITED   OUT/S   CACHED
+acme                           10.0    10.0%    20.0%     40      50.0%
+\x1bxxxxxxxxxx...xxxxxxxxxxx   0.0     -        -         0       -
+and 9998 more
+)"));
+}
+
+TEST(TopText, BothTablesFitTheScreen) {
+  for (std::size_t rows = 6; rows < 120; ++rows) {
+    const std::string text = top_text(view_with_tenants(), {.ns = "team"}, rows);
+    EXPECT_LE(std::ranges::count(text, '\n'), rows) << text;
+  }
+}
+
+TEST(TopText, WithoutKeysTheModelsHaveTheTokens) {
+  view::View view = view_with_traffic();
+  view.traffic->models.front().tokens = {100, 50, 7};
+  view.traffic->tenants = {{"team", "base", true}};
+  view.traffic->active_tenants = 1;
+  EXPECT_THAT(top_text(view, {}, 24),
+              ::testing::ContainsRegex("CACHED\nteam +a +all [^\n]* 100 +7 +50.0%\n.*OTHER MODEL"));
 }
 
 TEST(TopText, SaysWhenTheNumbersAreIncomplete) {

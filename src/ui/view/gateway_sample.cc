@@ -22,6 +22,7 @@ using Values = std::map<Series, double>;
 
 constexpr std::size_t kReportedModelsMax = 100;  // by a gateway, apart from those with a canary
 constexpr std::size_t kSeriesMax = 20'000;       // a gateway has less than half of this
+constexpr std::size_t kTenantsMax = 100'000;     // 12 MB in each sample
 constexpr double kCountMax = 1e18;               // so that sums and rates stay finite
 constexpr std::string_view kBucketSuffix = "_bucket";
 
@@ -38,10 +39,19 @@ constexpr auto kMetricKinds = std::to_array<std::pair<std::string_view, Kind>>({
     {"dynamod_gateway_version_requests_total", Kind::kRequests},
     {"dynamod_gateway_version_errors_total", Kind::kErrors},
     {"dynamod_gateway_version_first_token_seconds", Kind::kFirstToken},
+    {"dynamod_gateway_held_requests", Kind::kHeld},
 });
+
+std::optional<Series> token_series(std::string_view kind) {
+  if (kind == "input") return Series{.kind = Kind::kInputTokens};
+  if (kind == "cached") return Series{.kind = Kind::kCachedTokens};
+  if (kind == "output") return Series{.kind = Kind::kOutputTokens};
+  return std::nullopt;
+}
 
 std::optional<Series> series_of(const MetricLine& line, TextPool& names) {
   std::string_view name = line.name;
+  if (name == "dynamod_gateway_tokens_total") return token_series(line.label("kind"));
   const bool is_bucket = name.ends_with(kBucketSuffix);
   if (is_bucket) name.remove_suffix(kBucketSuffix.size());
   const auto known =
@@ -86,7 +96,7 @@ std::optional<double> baseline_of(const Series& series, const GatewaySample& ear
 void add_rates(const std::deque<GatewaySample>& samples, Values& rates) {
   const GatewaySample& last = samples.back();
   for (const auto& [series, value] : last.values) {
-    if (series.kind == Kind::kInFlight) {
+    if (series.kind == Kind::kInFlight || series.kind == Kind::kHeld) {
       rates[series] += value;
       continue;
     }
@@ -98,6 +108,24 @@ void add_rates(const std::deque<GatewaySample>& samples, Values& rates) {
       break;
     }
   }
+}
+
+// From the oldest sample; a restart since then counts from 0.
+void add_tenant_window(const std::deque<GatewaySample>& samples, TenantSample& rates) {
+  const GatewaySample& first = samples.front();
+  const GatewaySample& last = samples.back();
+  if (first.time >= last.time) return;
+  const TenantSample none;
+  const bool has_restarted = value_of(last.values, {}) < value_of(first.values, {});
+  add_tenant_rates(has_restarted ? none : first.tenants, last.tenants,
+                   std::chrono::duration<double>(last.time - first.time).count(), rates);
+}
+
+std::optional<TokenRates> tokens_of(const Values& total) {
+  const auto input = value_of(total, {.kind = Kind::kInputTokens});
+  if (!input) return std::nullopt;
+  return TokenRates{*input, value_of(total, {.kind = Kind::kCachedTokens}).value_or(0),
+                    value_of(total, {.kind = Kind::kOutputTokens}).value_or(0)};
 }
 
 using Buckets = std::map<double, double>;  // upper bound to cumulative count
@@ -183,12 +211,14 @@ Result<GatewaySample> read_gateway_sample(std::string_view metrics, SteadyTime t
     if (line.name == "dynamod_gateway_sick_worker" && line.value > 0)
       sample.sick_workers.emplace(line.label("worker"), line.label("reason"));
     const bool is_count = line.value >= 0 && line.value <= kCountMax;  // false for NaN
+    if (is_count && sample.tenants.size() <= kTenantsMax) add_tenant_line(line, sample.tenants);
     const auto series = series_of(line, names);
     if (!is_count || !series || sample.values.size() > kSeriesMax) return;
     add_line(line, *series, sample.values);
     if (line.name.ends_with("_adapter_requests_total")) ++models;
   }));
-  if (sample.values.size() > kSeriesMax) return fail(Error::Kind::kTooLarge, "too many series");
+  if (sample.values.size() > kSeriesMax || sample.tenants.size() > kTenantsMax)
+    return fail(Error::Kind::kTooLarge, "too many series");
   sample.is_truncated = models >= kReportedModelsMax;
   return sample;
 }
@@ -201,9 +231,11 @@ void add_sample(std::deque<GatewaySample>& samples, GatewaySample sample) {
 
 std::optional<Traffic> traffic_of(const std::vector<SampledGateway>& gateways, SteadyTime now) {
   std::map<std::string, Values> by_namespace;
-  for (const auto& [ns, samples] : gateways) {
-    if (samples->size() >= 2 && now - samples->back().time <= kRateWindow)
-      add_rates(*samples, by_namespace[ns]);
+  std::map<TenantGroup, TenantSample> tenants;
+  for (const auto& [ns, samples, has_keys] : gateways) {
+    if (samples->size() < 2 || now - samples->back().time > kRateWindow) continue;
+    add_rates(*samples, by_namespace[ns]);
+    add_tenant_window(*samples, tenants[{ns, !has_keys}]);
   }
   if (by_namespace.empty()) return std::nullopt;
 
@@ -229,6 +261,9 @@ std::optional<Traffic> traffic_of(const std::vector<SampledGateway>& gateways, S
   Buckets durations;
   add_buckets(total, {.kind = Kind::kDuration}, durations);
   traffic.duration = quantiles_of(durations);
+  traffic.tokens = tokens_of(total);
+  traffic.held = value_of(total, {.kind = Kind::kHeld}).value_or(0);
+  add_tenants(tenants, traffic);
   return traffic;
 }
 

@@ -12,6 +12,7 @@
 
 #include "base/result.h"
 #include "base/text/text.h"
+#include "ui/view/tenant_sample.h"
 #include "ui/view/traffic.h"
 
 namespace dynamod::view {
@@ -29,6 +30,10 @@ struct Series {
     kInFlight,
     kFirstToken,
     kDuration,
+    kHeld,
+    kInputTokens,
+    kCachedTokens,
+    kOutputTokens,
   };
 
   Text model = {};  // "" for the whole gateway
@@ -45,6 +50,7 @@ struct GatewaySample {
   // The gateway reported only its busiest models, so a missing series may have any value.
   bool is_truncated = false;
   std::map<std::string, std::string> sick_workers = {};  // the reasons, by pod name
+  TenantSample tenants = {};
 };
 
 // Ignores other metrics, and values that no counter can have. Errors: kBadRequest and kTooLarge.
@@ -56,6 +62,7 @@ void add_sample(std::deque<GatewaySample>& samples, GatewaySample sample);
 struct SampledGateway {
   std::string ns;
   const std::deque<GatewaySample>* samples;  // oldest first
+  bool has_keys = false;                     // otherwise its tenants are models
 };
 
 // Sums the gateways that have two samples, the last within kRateWindow of `now`. Returns nothing if

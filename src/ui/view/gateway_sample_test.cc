@@ -71,6 +71,47 @@ TEST(TrafficOf, CountsErrorsAndHits) {
   EXPECT_EQ(traffic.in_flight, 0);
 }
 
+TEST(TrafficOf, CountsTokensIfAGatewayDoes) {
+  EXPECT_FALSE(traffic_between({"@in_flight 1", "@in_flight 1"}).tokens);
+  const Traffic traffic =
+      traffic_between({R"(@tokens_total{kind="input"} 100 @held_requests{base_model="a"} 9)",
+                       R"(@tokens_total{kind="input"} 300 @tokens_total{kind="cached"} 50
+          @tokens_total{kind="output"} 8 @held_requests{base_model="a"} 1
+          @held_requests{base_model="b"} 2)"});
+  EXPECT_EQ(traffic.tokens, (TokenRates{100, 25, 4}));
+  EXPECT_EQ(traffic.tokens.value().cached_share(), 0.25);
+  EXPECT_EQ(traffic.held, 3);
+}
+
+TEST(TrafficOf, ATenantJoinsTheModelOfItsNameOnlyWithoutKeys) {
+  const auto samples = sampled(
+      {R"(@tenant_requests_total{tenant="idle"} 7 @tenant_requests_total{tenant="reset"} 9)",
+       R"(@tenant_requests_total{tenant="idle"} 7 @tenant_requests_total{tenant="reset"} 2
+          @adapter_requests_total{model="a"} 8 @tenant_requests_total{tenant="a"} 8
+          @tenant_limited_total{tenant="a"} 4 @tenant_errors_total{tenant="a"} 2
+          @tenant_in_flight{tenant="a"} 3 @tenant_tokens_total{kind="input",tenant="a"} 20
+          @tenant_first_byte_seconds_sum{tenant="a"} 1
+          @tenant_first_byte_seconds_count{tenant="a"} 2)"});
+  const Traffic keyed =
+      traffic_of({{"ns", &samples, true}, {"ns", &samples, true}}, second(4)).value();
+  EXPECT_EQ(keyed.tenants, (std::vector<TenantTraffic>{{"ns", "a", false, {8, 2}, 4, 6, 0.5, {20}},
+                                                       {"ns", "reset", false, {2}}}));
+  EXPECT_FALSE(keyed.models.at(0).tokens);
+  const Traffic open = traffic_of({{"ns", &samples}}, second(4)).value();
+  EXPECT_EQ(open.tenants, (std::vector<TenantTraffic>{{"ns", "reset", true, {1}}}));
+  EXPECT_EQ(open.models.at(0).tokens, TokenRates{10});
+}
+
+TEST(TrafficOf, KeepsTheBusiestOfManyTenants) {
+  std::string text;
+  for (int i = 1; i <= 10'000; ++i)
+    text += fmt::format(R"(@tenant_requests_total{{tenant="t{0}"}} {0})", i);
+  const Traffic traffic = traffic_between({"", text});
+  EXPECT_EQ(traffic.active_tenants, 10'000);
+  ASSERT_EQ(traffic.tenants.size(), kShownTenantsMax);
+  EXPECT_EQ(traffic.tenants.front().name, "t10000");
+}
+
 TEST(TrafficOf, AveragesOverTheWindowOnly) {
   std::vector<std::string> texts(2, R"(@requests_total{result="ok"} 0)");
   texts.resize(7, R"(@requests_total{result="ok"} 50)");

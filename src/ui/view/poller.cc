@@ -21,7 +21,8 @@ using namespace std::chrono_literals;
 
 constexpr Duration kPollTick = 100ms;
 constexpr std::size_t kStartsPerTickMax = 16;  // the first round over 200 workers takes 1.3 s
-constexpr std::size_t kRunningMax = 512;       // reached only if that many pods hang
+constexpr std::size_t kMetricsBytesMax = std::size_t{64} << 20;  // about 1 kB for each tenant
+constexpr std::size_t kRunningMax = 512;  // reached only if that many pods hang
 constexpr Duration kPollLimit = 5s;
 constexpr Duration kPollInterval = 2s;
 constexpr Duration kIntervalPerPod = 50ms;  // idle workers together get 20 requests a second
@@ -157,8 +158,8 @@ Async<std::string> Poller::fetch(kube::ObjectKey pod, PollTarget target) {
   http::Request request{.target = path};
   const http::SendOptions options;
   CO_TRY(http::Response response, co_await transport.send(peer, std::move(request), options));
-  CO_TRY(std::string body,
-         co_await http::read_all(std::move(response.body), worker::kAnswerSizeMax));
+  const std::size_t size_max = is_worker ? worker::kAnswerSizeMax : kMetricsBytesMax;
+  CO_TRY(std::string body, co_await http::read_all(std::move(response.body), size_max));
   if (response.status == 200) co_return body;
   const std::string cause = string_at(decode_json(body).value_or(nullptr), "message");
   co_return fail(Error::Kind::kBadRequest, fmt::format("GET {}: HTTP {}{}{}", path, response.status,

@@ -1,6 +1,8 @@
 // Requests through gateways, as rates over the last seconds.
 #pragma once
 
+#include <algorithm>
+#include <cstddef>
 #include <map>
 #include <optional>
 #include <string>
@@ -28,6 +30,35 @@ struct Rates {
   friend bool operator==(const Rates&, const Rates&) = default;
 };
 
+// Per second, of requests that have ended.
+struct TokenRates {
+  double input = 0;
+  double cached = 0;  // the part of the input that an engine's prefix cache had
+  double output = 0;
+
+  // 0 to 1; absent without input.
+  [[nodiscard]] std::optional<double> cached_share() const {
+    return input > 0 ? std::optional(std::min(1.0, cached / input)) : std::nullopt;
+  }
+
+  friend bool operator==(const TokenRates&, const TokenRates&) = default;
+};
+
+struct TenantTraffic {
+  std::string ns = {};  // of the gateways
+  std::string name = {};
+  bool is_model = false;  // its gateways have no keys
+  Rates all = {};         // without quantiles; the errors leave out the limited requests
+  double limited_per_second = 0;
+  double in_flight = 0;
+  std::optional<double> mean_first_token = {};  // in seconds
+  TokenRates tokens = {};
+
+  friend bool operator==(const TenantTraffic&, const TenantTraffic&) = default;
+};
+
+inline constexpr std::size_t kShownTenantsMax = 100;
+
 struct ModelTraffic {
   std::string ns = {};          // of the gateways
   std::string model_name = {};  // the clients' name
@@ -35,7 +66,8 @@ struct ModelTraffic {
   std::optional<double> hit_rate = {};  // 0 to 1: requests that did not wait for a load
   double in_flight = 0;
   Rates stable = {};
-  std::optional<Rates> canary = {};  // absent if no gateway has a series for it
+  std::optional<Rates> canary = {};       // absent if no gateway has a series for it
+  std::optional<TokenRates> tokens = {};  // known only while it is a tenant
 
   friend bool operator==(const ModelTraffic&, const ModelTraffic&) = default;
 };
@@ -47,6 +79,11 @@ struct Traffic {
   double in_flight = 0;
   std::optional<Quantiles> duration = {};  // until the end of a successful answer
   std::vector<ModelTraffic> models = {};   // busiest first; each gateway reports at most 200
+  std::optional<TokenRates> tokens = {};   // absent if no gateway counts them
+  double held = 0;                         // requests that wait in a gateway for a worker
+  // The busiest, without idle ones and those that are in `models`.
+  std::vector<TenantTraffic> tenants = {};
+  std::size_t active_tenants = 0;  // also those beyond kShownTenantsMax
 
   friend bool operator==(const Traffic&, const Traffic&) = default;
 };

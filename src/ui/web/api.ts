@@ -185,6 +185,28 @@ export interface Rates {
   firstToken?: Quantiles;
 }
 
+/** Per second, over the last 10 s. */
+export interface Tokens {
+  input: number;
+  output: number;
+  /** 0 to 1: the part of the input that an engine's prefix cache had. */
+  cachedShare?: number;
+}
+
+export interface TenantTraffic {
+  namespace: string;
+  name: string;
+  /** Its gateways have no keys. */
+  isModel: boolean;
+  all: Rates;
+  /** Requests per second that were refused for its limits. */
+  limited: number;
+  inFlight: number;
+  /** In seconds. */
+  meanFirstToken?: number;
+  tokens: Tokens;
+}
+
 export interface ModelTraffic {
   namespace: string;
   modelName: string;
@@ -194,6 +216,8 @@ export interface ModelTraffic {
   inFlight: number;
   stable: Rates;
   canary?: Rates;
+  /** Known only without keys. */
+  tokens?: Tokens;
 }
 
 export interface Traffic {
@@ -203,6 +227,13 @@ export interface Traffic {
   duration?: Quantiles;
   /** Busiest first. */
   models: ModelTraffic[];
+  /** Absent if no gateway counts them. */
+  tokens?: Tokens;
+  /** Requests that wait in a gateway for a worker. */
+  held: number;
+  /** The 100 busiest of `activeTenants`, without those that are in `models`. */
+  tenants: TenantTraffic[];
+  activeTenants: number;
 }
 
 export interface ModelDetails {

@@ -12,11 +12,11 @@ from dashboard import WAIT_SECONDS, card, check_appearance, row, save_screenshot
 ABOVE_ZERO = r"[0.]*[1-9]"
 
 
-def send_traffic_until(page, fleet, locator):
+def send_traffic_until(page, fleet, locator, name="support"):
     for _ in range(WAIT_SECONDS * 10):
         if locator.is_visible():
             return
-        fleet.chat("support")
+        fleet.chat(name)
         page.wait_for_timeout(100)
     raise AssertionError(f"traffic never made {locator} appear")
 
@@ -28,6 +28,10 @@ def test_the_overview_starts_with_what_needs_attention(page, dashboard, fleet):
     expect(page.get_by_role("heading", level=2).first).to_have_text("Needs attention")
     expect(card(page, "Base models").get_by_role("row").filter(has_text=BASE)).to_contain_text("2 of 2")
     send_traffic_until(page, fleet, card(page, "Busiest models").get_by_role("link", name="support"))
+    send_traffic_until(page, fleet, card(page, "Busiest models").get_by_role("columnheader", name="Cached"))
+    send_traffic_until(page, fleet, card(page, "Other models").get_by_role("cell", name=BASE), BASE)
+    expect(card(page, "Other models")).not_to_contain_text("support")
+    expect(page.get_by_text(re.compile(f"^{ABOVE_ZERO}.* in/s$"))).to_be_visible()
     check_appearance(page, "overview")
 
     attention.get_by_role("button", name="Copy").click()

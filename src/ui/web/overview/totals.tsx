@@ -12,6 +12,8 @@ export function Totals({ fleet: { models, workers, gateways, traffic } }: { flee
   const readyWorkers = [...workers.values()].filter((worker) => worker.ready).length;
   const readyGateways = gateways.filter((gateway) => gateway.ready).length;
   const firstToken = traffic?.all.firstToken;
+  const tokens = traffic?.tokens;
+  const held = traffic && traffic.held > 0 ? `, ${count(traffic.held)} held` : "";
   const missing = gateways.length === 0 ? "needs a gateway" : "not measured";
   return (
     <dl class="card totals">
@@ -35,7 +37,7 @@ export function Totals({ fleet: { models, workers, gateways, traffic } }: { flee
         label="Requests"
         value={traffic ? decimal(traffic.all.requests) : NO_VALUE}
         unit={traffic ? "per second" : ""}
-        detail={traffic ? `${count(traffic.inFlight)} in flight` : missing}
+        detail={traffic ? `${count(traffic.inFlight)} in flight${held}` : missing}
       />
       <Total
         label="Errors"
@@ -47,6 +49,17 @@ export function Totals({ fleet: { models, workers, gateways, traffic } }: { flee
         label="Hit rate"
         value={percent(traffic?.hitRate)}
         detail={traffic ? "adapter already loaded" : missing}
+      />
+      <Total
+        label="Tokens"
+        value={tokens ? decimal(tokens.output) : NO_VALUE}
+        unit={tokens && "out/s"}
+        detail={tokens ? `${decimal(tokens.input)} in/s` : missing}
+      />
+      <Total
+        label="Cached"
+        value={percent(tokens?.cachedShare)}
+        detail={tokens ? "of the input tokens" : missing}
       />
       <Total
         label="First token"

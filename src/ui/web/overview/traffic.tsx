@@ -36,6 +36,7 @@ export function BusiestCard({ fleet }: { fleet: Fleet }) {
     [models],
   );
   const busy = (traffic?.models ?? []).filter((each) => each.all.requests > 0 || each.inFlight > 0);
+  const hasTokens = busy.some((each) => each.tokens);
   const qualified = spansNamespaces(fleet);
   return (
     <Card title="Busiest models" aside="last 10 s">
@@ -45,7 +46,14 @@ export function BusiestCard({ fleet }: { fleet: Fleet }) {
           {(shown) => (
             <Table
               label="Busiest models"
-              columns={["Model", "#Requests/s", "#Errors/s", "#Hit rate", "#First token p95"]}
+              columns={[
+                "Model",
+                "#Requests/s",
+                "#Errors/s",
+                "#Hit rate",
+                "#First token p95",
+                ...(hasTokens ? ["#Cached"] : []),
+              ]}
             >
               {shown.map((each) => {
                 const model = byClientKey.get(clientKey(each));
@@ -57,6 +65,7 @@ export function BusiestCard({ fleet }: { fleet: Fleet }) {
                     <td class="number">{decimal(each.all.errors)}</td>
                     <td class="number">{percent(each.hitRate)}</td>
                     <td class="number">{seconds(each.all.firstToken?.p95)}</td>
+                    {hasTokens && <td class="number">{percent(each.tokens?.cachedShare)}</td>}
                   </tr>
                 );
               })}

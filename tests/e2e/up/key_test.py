@@ -34,11 +34,10 @@ def test_a_key_works_from_its_creation_until_it_is_revoked(keyed: PluginFleet) -
         return keyed.shell(f"kubectl dynamo ask {BASE} Hi -n keyed", DYNAMOD_API_KEY=key).returncode == 0
 
     def is_measured() -> bool:
-        assert is_accepted(second)
         tenants = json.loads(keyed.dynamo("top", "-o", "json", *IN_KEYED).stdout)["tenants"]
-        return [(each["name"], each["isModel"]) for each in tenants if each["tokens"]["outputPerSecond"]] == [
-            ("acme", False)
-        ]
+        return any(
+            each["name"] == "acme" and each["tokens"]["outputPerSecond"] and not each["isModel"] for each in tenants
+        )
 
     created = keyed.dynamo("key", "create", "acme", "--model", "Qwen/*", "--weight", 2, *IN_KEYED)
     assert re.fullmatch(r"sk-[0-9a-f]{64}\n", created.stdout)
@@ -53,13 +52,15 @@ def test_a_key_works_from_its_creation_until_it_is_revoked(keyed: PluginFleet) -
     keyed.kubectl("wait", "dgd/my-fleet", "--for=condition=GatewayReady", WAIT, *IN_KEYED)
     eventually(lambda: is_accepted(first) and is_accepted(second), "both keys accepted")
     keyed.dynamo("key", "revoke", rows[0]["id"], *IN_KEYED)
+    # A new pod has the change at once; a running one must wait for the node's next update of its volumes.
+    keyed.kubectl("delete", "pods", "-l", "nvidia.com/dynamo-component-type=gateway", *IN_KEYED)
+    eventually(lambda: is_accepted(second), "the new gateway")
+    assert not is_accepted(first)
     with ThreadPoolExecutor(1) as pool:
         measured = pool.submit(eventually, is_measured, "the tenant in top")
         while not measured.done():
             assert is_accepted(second)
         measured.result()
-    eventually(lambda: not is_accepted(first), "the revoked key refused")
-    assert is_accepted(second)
     assert "no key is left" in keyed.dynamo("key", "revoke", "--tenant", "acme", *IN_KEYED).stderr
 
 

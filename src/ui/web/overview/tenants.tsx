@@ -19,13 +19,14 @@ export function TenantsCard({ fleet }: { fleet: Fleet }) {
   const { tenants, activeTenants } = fleet.traffic;
   const areModels = tenants.every((tenant) => tenant.isModel);
   const title = areModels ? "Other models" : "Busiest tenants";
+  const columns = COLUMNS.filter((column) => !areModels || column !== "#Limited/s");
   const part = activeTenants > tenants.length ? `${count(tenants.length)} of ${count(activeTenants)}, ` : "";
   const qualified = spansNamespaces(fleet);
   return (
     <Card title={title} aside={`${part}last 10 s`}>
       <Paged items={tenants} first={5}>
         {(shown) => (
-          <Table label={title} columns={[areModels ? "Model" : "Tenant", ...COLUMNS]}>
+          <Table label={title} columns={[areModels ? "Model" : "Tenant", ...columns]}>
             {shown.map((tenant) => (
               <tr key={`${String(tenant.isModel)}/${keyOf(tenant)}`}>
                 <td class="name" title={tenant.name}>
@@ -33,7 +34,7 @@ export function TenantsCard({ fleet }: { fleet: Fleet }) {
                 </td>
                 <td class="number">{decimal(tenant.all.requests)}</td>
                 <td class="number">{decimal(tenant.all.errors)}</td>
-                <td class="number">{decimal(tenant.limited)}</td>
+                {!areModels && <td class="number">{decimal(tenant.limited)}</td>}
                 <td class="number">{count(tenant.inFlight)}</td>
                 <td class="number">{seconds(tenant.meanFirstToken)}</td>
                 <td class="number">{decimal(tenant.tokens.input)}</td>

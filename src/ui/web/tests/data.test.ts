@@ -79,7 +79,14 @@ test("a new stream replaces everything", () => {
 test("samples are bounded in age and rate", () => {
   let next = applyUpdate(fleet, {
     time: 0,
-    traffic: { all: { requests: 1, errors: 0 }, inFlight: 0, models: [] },
+    traffic: {
+      all: { requests: 1, errors: 0 },
+      inFlight: 0,
+      held: 0,
+      models: [],
+      tenants: [],
+      activeTenants: 0,
+    },
   });
   for (let time = 0; time <= 2 * CHART_SPAN_MS; time += 250) next = applyUpdate(next, { time });
   assert.equal(next.samples.length, CHART_SPAN_MS / 1000 + 1);

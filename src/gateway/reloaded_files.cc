@@ -1,10 +1,12 @@
-// Polls, because the kubelet swaps a symbolic link and the files are small.
+// Polls, because the kubelet swaps a symbolic link. The keys file is the largest.
 #include "gateway/reloaded_files.h"
 
 #include <utility>
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
+
+#include "gateway/tenants/keys_file.h"
 
 namespace dynamod::gateway {
 
@@ -18,7 +20,7 @@ ReloadedFiles::ReloadedFiles(Context context, const Files& files, std::vector<st
 Result<> ReloadedFiles::load() {
   std::vector<std::string> contents;
   for (const std::string& path : paths_) {
-    TRY(std::string text, files_.read(path));
+    TRY(std::string text, files_.read(path, kKeysFileBytesMax));
     contents.push_back(std::move(text));
   }
   if (contents == contents_) return outcome_;

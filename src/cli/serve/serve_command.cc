@@ -18,6 +18,7 @@
 #include "cli/serve/serve_directory.h"
 #include "cli/serve/serve_guide.h"
 #include "gateway/tenants/client_keys.h"
+#include "gateway/tenants/keys_file.h"
 #include "http/server/listener.h"
 #include "local/up/up_command.h"
 #include "ui/console.h"
@@ -109,7 +110,7 @@ Result<serve::ServePlan> read_options(ServeOptions& options, const Env& env) {
 }
 
 Result<> check_keys_file(const std::string& path, const Files& files) {
-  const auto text = files.read(path);
+  const auto text = files.read(path, gateway::kKeysFileBytesMax);
   gateway::ClientKeys keys;
   auto count = text ? keys.replace(*text) : std::unexpected(text.error());
   if (!count) return std::unexpected(std::move(count).error().within("--api-keys-file"));

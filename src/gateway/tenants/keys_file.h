@@ -14,7 +14,6 @@
 
 namespace dynamod::gateway {
 
-// Of the YAML form.
 inline constexpr std::size_t kKeysFileBytesMax = std::size_t{8} << 20;
 inline constexpr std::size_t kListedModelsMax = 200'000;  // of all tenants together
 inline constexpr std::size_t kTenantPatternsMax = 64;

@@ -44,10 +44,9 @@ class FileStore final : public KeysStore {
   }
 
   Result<std::vector<std::string>> replace(const std::string& text) {
-    // A file that is too large already may still lose keys.
-    if (text.size() > kSmallFileMax && text.size() > seen_.value_or("").size()) {
+    if (text.size() > gateway::kKeysFileBytesMax) {
       return fail(Error::Kind::kTooLarge,
-                  path_ + " would exceed the 1 MiB that a gateway reads; revoke unused keys");
+                  path_ + " would exceed the 8 MiB that a gateway reads; revoke unused keys");
     }
     std::error_code error;
     const std::filesystem::path target =

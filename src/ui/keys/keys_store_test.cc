@@ -75,8 +75,8 @@ TEST_F(KeysStoreTest, AFileKeepsItsModeItsLinksAndAConcurrentChange) {
   EXPECT_TRUE(append(*link, [&] { EXPECT_TRUE(files->write(path, "k", 0640)); }));
   EXPECT_EQ(files->read(path), "k+");
   EXPECT_EQ(fs::status(path).permissions(), fs::perms(0640));
-  EXPECT_TRUE(files->write(path, std::string(kSmallFileMax, 'k')));
-  EXPECT_THAT(append(*link).error().message, HasSubstr("1 MiB"));
+  EXPECT_TRUE(files->write(path, std::string(gateway::kKeysFileBytesMax, 'k')));
+  EXPECT_THAT(append(*link).error().message, HasSubstr("8 MiB"));
   fs::remove_all(directory);
 }
 

@@ -5,7 +5,7 @@ SHELL := /bin/bash
 .PHONY: help run run-kubernetes install package image image-root test test-all test-up test-kubernetes test-cluster test-packages \
   test-demo test-gateway test-oracles test-sources test-engines test-clients test-openapi test-differential test-kill test-streams fuzz lint format \
   test-browser test-monitoring test-monitoring-go test-standalone test-sim test-threads test-upgrade test-cluster-ipv6 test-cluster-users \
-  bench bench-apiserver bench-fetch bench-gateway bench-placement clean configure-dev dev release release-for-tests \
+  bench bench-apiserver bench-engines bench-fetch bench-gateway bench-placement clean configure-dev dev release release-for-tests \
   deb portable portable-root image-root-arm64 test-arm64
 MAKEFLAGS += --no-print-directory
 
@@ -187,6 +187,10 @@ bench-apiserver: release-for-tests ## Measure our API server beside kube-apiserv
 	@cmake --build $(RELEASE) --target store_bench api_load
 	@$(RELEASE)/bench/store_bench $(RELEASE)
 	@$(PYTHON) bench/apiserver
+
+bench-engines: release-for-tests ## Measure conversations on two real vLLM workers, beside vllm-router (6 GB of packages, 8 GB of memory; eight minutes)
+	@tools/bootstrap proxies
+	@$(PYTHON) bench/conversations
 
 bench-fetch: release-for-tests ## Measure how adapters come, beside curl, s5cmd, aws and hf (25 GB of disk, 20 of memory; GIGABYTES=1 for less)
 	@tools/bootstrap fetch

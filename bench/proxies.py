@@ -169,8 +169,8 @@ class Site(ExitStack):
         master.wait_until(lambda: len(children.read_text().split()) == count, START_LIMIT_SECONDS, "workers")
         return Proxy("nginx", NGINX_PORT, {"nginx": list(map(int, children.read_text().split()))})
 
-    def start_router(self) -> Proxy:
-        flags = ["--worker-urls", *(f"http://127.0.0.1:{port}" for port in self.engine_ports), "--policy=round_robin"]
+    def start_router(self, policy: str = "round_robin") -> Proxy:
+        flags = ["--worker-urls", *(f"http://127.0.0.1:{port}" for port in self.engine_ports), f"--policy={policy}"]
         flags += ["--host=127.0.0.1", f"--port={ROUTER_PORT}", "--prometheus-host=127.0.0.1", "--prometheus-port=8072"]
         health_url = f"http://127.0.0.1:{ROUTER_PORT}/health"
         router = self.serve("vllm-router", health_url, install_router(), *flags, "--log-level=warning")

@@ -60,11 +60,12 @@ http::Response answer_models(const Router& router, const Exchange& exchange) {
   return target ? describe_model(*target, tenant.get()) : respond(api, target.error());
 }
 
-std::optional<ApiError> admit_tenant(Exchange& exchange) {
+std::optional<ApiError> admit_tenant(Exchange& exchange, Upstream upstream) {
   if (!exchange.tenant) return std::nullopt;
   if (auto refusal = exchange.record.admit_tenant(*exchange.tenant)) return refusal;
   if (!exchange.is_isolated()) return std::nullopt;
-  if (!can_isolate(exchange.route->operation)) return path_not_isolated(exchange.route->path);
+  const auto is_isolated = upstream == Upstream::kFrontend ? can_isolate_in_dynamo : can_isolate;
+  if (!is_isolated(exchange.route->operation)) return path_not_isolated(exchange.route->path);
   remove_control_headers(exchange.request.headers);
   return std::nullopt;
 }
@@ -133,7 +134,8 @@ std::optional<http::Response> RequestHandler::on_head(Exchange& exchange) const 
   }
   if (!shared_.is_synced) return respond(api, not_ready("starting"));
   if (exchange.route == nullptr) return answer_models(shared_.router, exchange);
-  if (const std::optional<ApiError> refusal = admit_tenant(exchange)) return respond(api, *refusal);
+  if (const std::optional<ApiError> refusal = admit_tenant(exchange, upstream_of(shared_.options)))
+    return respond(api, *refusal);
   return std::nullopt;
 }
 

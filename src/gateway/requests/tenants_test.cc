@@ -94,6 +94,21 @@ TEST_F(TenantsTest, OnlyANamedTenantIsSaltedAndLosesItsPriority) {
   EXPECT_EQ(send(as("rival", post("{}", "/api/chat"))).error("code"), "path_not_allowed");
 }
 
+TEST_F(GatewayTest, InFrontOfDynamoANamedTenantUsesOnlyTheApisThatKeepItsSalt) {
+  ScriptedAgent frontend(loop);
+  net.listen("10.9.0.1:8000", frontend);
+  options_.frontend = parse_url("http://10.9.0.1:8000").value();
+  options_.base_models = {"base"};
+  start();
+  ASSERT_TRUE(gateway_->shared().keys.replace("version: 1\ntenants: [{name: a, keys: [k]}]"));
+  for (const auto& [path, status] : {std::pair("/v1/completions", 200), {"/v1/responses", 403}}) {
+    http::Request request = post("{}", path);
+    request.headers.add("x-api-key", "k");
+    EXPECT_EQ(send(std::move(request)).status, status);
+  }
+  EXPECT_EQ(string_at(parsed(frontend.seen.at(0).body), "cache_salt"), tenant_salt("a", ""));
+}
+
 TEST_F(TenantsTest, AStoredResponseBelongsToItsTenant) {
   ScriptedAgent& agent = agents_[0];
   const auto respond_to = [this](const char* key, const std::string& previous) -> ClientCall& {

@@ -9,6 +9,7 @@
 
 #include "base/text/hash.h"
 #include "protocol/inference/byte_search.h"
+#include "protocol/inference/usage_reader.h"
 
 namespace dynamod::gateway {
 
@@ -37,6 +38,11 @@ bool can_isolate(inference::Operation operation) {
   using enum inference::Operation;
   return operation != kVertex && operation != kOllama && operation != kCohere &&
          operation != kGenerateTokens;
+}
+
+bool can_isolate_in_dynamo(inference::Operation operation) {
+  using enum inference::Operation;
+  return operation == kChat || operation == kCompletions || !inference::generates_tokens(operation);
 }
 
 void remove_control_headers(http::Headers& headers) {

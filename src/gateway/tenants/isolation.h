@@ -17,6 +17,8 @@ namespace dynamod::gateway {
 // False for the APIs in which engines take no salt, or take the keys of their caches from the
 // client.
 [[nodiscard]] bool can_isolate(inference::Operation operation);
+// Dynamo's frontend passes the salt on in even fewer.
+[[nodiscard]] bool can_isolate_in_dynamo(inference::Operation operation);
 
 // Removes the headers that choose a priority, a rank or a worker.
 void remove_control_headers(http::Headers& headers);

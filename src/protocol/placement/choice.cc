@@ -14,6 +14,10 @@ namespace {
 // A request's work also delays the requests after it.
 constexpr double kWorkWeight = 4;
 constexpr double kSecondsPerRequest = 0.03;
+// Conversations stay where their prefixes are, so a worker that got many of them in a burst would
+// keep its excess. Each request beyond this multiple of the mean, plus one, costs that much more.
+constexpr double kCrowdedFactor = 1.1;
+constexpr double kSecondsPerExcessRequest = 0.1;
 constexpr double kSecondsPerLackingSlot = 2;
 // A load stalls its worker's requests. Without this, a saturated fleet would spend its time on
 // further copies.
@@ -46,25 +50,46 @@ struct CopyCounts {
   std::uint32_t loaded = 0;
   std::uint32_t pending = 0;
   std::uint32_t fewest_requests = UINT32_MAX;  // of a worker with a loaded copy
+  std::uint32_t fewest_own = UINT32_MAX;       // of those, the ones for the copy
+  double mean_requests = 0;
 };
 
 CopyCounts count_copies(std::span<const WorkerLoad> workers, std::span<const Affinity> affinities) {
   CopyCounts copies;
+  std::uint64_t available = 0;
+  std::uint64_t requests = 0;
   for (std::size_t index = 0; index < workers.size(); ++index) {
-    if (!workers[index].is_available || !is_holder(affinities[index])) continue;
+    if (!workers[index].is_available) continue;
+    ++available;
+    requests += workers[index].requests;
+    if (!is_holder(affinities[index])) continue;
     if (affinities[index].presence != Presence::kLoaded) {
       ++copies.pending;
       continue;
     }
     ++copies.loaded;
+    copies.fewest_own = std::min(copies.fewest_own, affinities[index].requests);
     copies.fewest_requests = std::min(copies.fewest_requests, workers[index].requests);
   }
+  if (available > 0)
+    copies.mean_requests = static_cast<double>(requests) / static_cast<double>(available);
   return copies;
 }
 
 bool may_take_request(Presence presence, const CopyCounts& copies) {
   if (presence == Presence::kAbsent) return copies.loaded + copies.pending == 0;
   return presence != Presence::kDownloading || copies.loaded == 0;
+}
+
+// A further copy of a hot adapter will serve about as many requests as each copy has now, so one
+// request bears only its part of the download, the load and the `stall`. Returns the rest.
+double amortized(const WorkerLoad& worker, const Affinity& affinity, const Demand& demand,
+                 double stall, const CopyCounts& copies) {
+  if (copies.fewest_own < kHotRequestsMin) return 0;
+  Affinity loaded = affinity;
+  loaded.presence = Presence::kLoaded;
+  const double once = stall + cost_of(worker, affinity, demand) - cost_of(worker, loaded, demand);
+  return once - (once / copies.fewest_own);
 }
 
 // The worker with the least value so far.
@@ -128,6 +153,7 @@ std::optional<Choice> choose_worker(std::span<const WorkerLoad> workers,
   // The copies at most double at a time.
   const bool may_copy = may_add && copies.pending < copies.loaded;
   const bool may_be_hot = may_copy && copies.fewest_requests >= kBusierBy;
+  const double crowded_above = (kCrowdedFactor * copies.mean_requests) + 1;
   Least cheapest(workers, demand);
   Least cheapest_copy(workers, demand);
   Least idlest_copy(workers, demand);
@@ -135,13 +161,15 @@ std::optional<Choice> choose_worker(std::span<const WorkerLoad> workers,
     const WorkerLoad& worker = workers[index];
     const Affinity& affinity = affinities[index];
     if (!worker.is_available || !(is_holder(affinity) || (may_add && can_load(worker)))) continue;
-    double cost = cost_of(worker, affinity, demand);
-    if (copies.loaded > 0 && !is_holder(affinity)) {
-      cost += kStallWeight * worker.requests * to_seconds(worker.speeds.load);
-    }
+    const bool stalls = copies.loaded > 0 && !is_holder(affinity);
+    const double stall =
+        stalls ? kStallWeight * worker.requests * to_seconds(worker.speeds.load) : 0;
+    const double excess = std::max(worker.requests - crowded_above, 0.0);
+    const double cost =
+        cost_of(worker, affinity, demand) + stall + (kSecondsPerExcessRequest * excess);
     if (may_take_request(affinity.presence, copies)) cheapest.offer(index, cost);
     if (!may_copy || is_holder(affinity) || demand.now < worker.copies_from) continue;
-    cheapest_copy.offer(index, cost);
+    cheapest_copy.offer(index, cost - amortized(worker, affinity, demand, stall, copies));
     if (may_be_hot && lacking_slots(worker, affinity, demand) == 0) {
       idlest_copy.offer(index, worker.requests);
     }

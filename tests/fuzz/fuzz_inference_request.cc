@@ -121,7 +121,7 @@ void check_edit(const Route& route, std::string body) {
   if (!facts) return;
   auto expected = decode_json(body);
   const BodyEdit edit{true, "salt", "", lacks_stream_usage(route, *facts)};
-  testing::SimLoop loop;
+  dynamod::testing::SimLoop loop;
   const std::string edited =
       loop.await(http::read_all(edit_body(route, *facts, edit, body).open(), SIZE_MAX)).value();
   const ScanResult after = scan_request(route, {}, edited);

@@ -17,6 +17,7 @@ constexpr double kSecondsPerRequest = 0.03;
 // Conversations stay where their prefixes are, so a worker that got many of them in a burst would
 // keep its excess. Each request beyond this multiple of the mean, plus one, costs that much more.
 constexpr double kCrowdedFactor = 1.1;
+constexpr double kCrowdedMin = 6;  // fewer do not slow each other down
 constexpr double kSecondsPerExcessRequest = 0.1;
 constexpr double kSecondsPerLackingSlot = 2;
 // A load stalls its worker's requests. Without this, a saturated fleet would spend its time on
@@ -153,7 +154,7 @@ std::optional<Choice> choose_worker(std::span<const WorkerLoad> workers,
   // The copies at most double at a time.
   const bool may_copy = may_add && copies.pending < copies.loaded;
   const bool may_be_hot = may_copy && copies.fewest_requests >= kBusierBy;
-  const double crowded_above = (kCrowdedFactor * copies.mean_requests) + 1;
+  const double crowded_above = std::max((kCrowdedFactor * copies.mean_requests) + 1, kCrowdedMin);
   Least cheapest(workers, demand);
   Least cheapest_copy(workers, demand);
   Least idlest_copy(workers, demand);

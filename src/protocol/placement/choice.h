@@ -72,7 +72,7 @@ struct Choice {
 //   - A request waits for a download only if no worker has loaded the version, and starts one only
 //     if none is loading it. So a burst causes one download.
 //   - A further copy also costs half of its load for each request that it would stall.
-//   - A worker with more requests than the others costs 0.1 for each beyond 1.1 x their mean + 1.
+//   - Each request beyond 6, and beyond 1.1 x the mean + 1, adds 0.1 to its worker's cost.
 //   - If a worker without the files would have been cheaper, or all holders are much busier than
 //     another worker, that one gets a background copy. For this, the requests on a hot adapter's
 //     holder share the cost of the copy.

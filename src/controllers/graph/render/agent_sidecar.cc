@@ -191,11 +191,11 @@ std::string add_engine_flags(kinds::Component& component, const EngineTraits& en
     flags.push_back(listen_on_loopback(main, line()));
     scrape_through_agent(component.pod_template, written_port(line()).value_or(engine.port));
   }
+  if (serves_gateway(agent_role(component))) flags.push_back(add_cache_report_flag(main, line()));
   flags.push_back(add_missing_flags(main, line(), adapter_server(component)));
   if (serves_gateway(agent_role(component)) ||
       line().options.is_on(engines::Option::kOverlapLoading))
     flags.push_back(add_slot_flags(main, line()));
-  if (serves_gateway(agent_role(component))) flags.push_back(add_cache_report_flag(main, line()));
   std::erase(flags, "");
   return fmt::format("{}", fmt::join(flags, " "));
 }

@@ -1,4 +1,4 @@
-# AgentInjected: Worker has the annotation dynamod.dev/gateway: "true": the container dynamod-agent loads adapters into vllm, and the engine gets --host 127.0.0.1 --enable-lora --max-lora-rank 16 --max-loras 8 --max-cpu-loras 32
+# AgentInjected: Worker has the annotation dynamod.dev/gateway: "true": the container dynamod-agent loads adapters into vllm, and the engine gets --host 127.0.0.1 --enable-prompt-tokens-details --enable-lora --max-lora-rank 16 --max-loras 8 --max-cpu-loras 32
 ---
 apiVersion: v1
 kind: ServiceAccount
@@ -62,6 +62,7 @@ spec:
         - Qwen/Qwen3-0.6B
         - --host
         - 127.0.0.1
+        - --enable-prompt-tokens-details
         - --enable-lora
         - --max-lora-rank
         - "16"
@@ -122,6 +123,7 @@ spec:
         - Qwen/Qwen3-0.6B
         - --host
         - 127.0.0.1
+        - --enable-prompt-tokens-details
         - --enable-lora
         - --max-lora-rank
         - "16"

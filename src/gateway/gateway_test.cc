@@ -398,6 +398,7 @@ TEST_F(GatewayTest, ClientKeysAreRequiredAndReloaded) {
   loop.run_for(3 * ReloadedFiles::kInterval);
   EXPECT_EQ(status_with("one"), 200);
   EXPECT_EQ(lines_with("keys: line 1"), 1);
+  EXPECT_THAT(scrape(), HasSubstr("dynamod_gateway_file_valid{file=\"keys\"} 0"));
   EXPECT_EQ(lines_with("secret"), 0);
 
   files.contents["keys"] = "two\n";

@@ -34,8 +34,12 @@ Result<> ReloadedFiles::load() {
 }
 
 Async<> ReloadedFiles::run() {
+  GaugeMetric is_valid = context_.metrics.gauge(
+      "dynamod_gateway_file_valid", "0 while a file is invalid, and its previous contents apply.",
+      {{"file", paths_.front()}});
   Result<> previous;
   for (;;) {
+    is_valid.set(previous ? 1 : 0);
     co_await context_.clock.sleep_for(kInterval);
     Result<> loaded = load();
     if (!loaded && (previous || previous.error() != loaded.error())) {

@@ -22,7 +22,7 @@ class ReloadedFiles {
 
   // Reads the files, and applies them if they have changed. The error names the files.
   [[nodiscard]] Result<> load();
-  // Calls load() every kInterval, and logs each change and each new error.
+  // Calls load() every kInterval, logs each change and each new error, and sets a gauge.
   Async<> run();
 
  private:

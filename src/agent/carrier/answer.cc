@@ -102,7 +102,7 @@ class RelayedBody final : public http::Body {
     upstream_.reset();
     options_.prefill.reset();
     if (lease_ && options_.keep_lease && !response_id_.empty()) {
-      auto kept = std::make_shared<Lease>(*std::move(lease_));
+      const auto kept = std::make_shared<Lease>(*std::move(lease_));
       options_.keep_lease(response_id_, Lease({}, [kept, ticket = options_.ticket] {}));
     }
     lease_.reset();

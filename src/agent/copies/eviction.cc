@@ -75,6 +75,14 @@ TenantShares tenant_shares(std::span<const Resident* const> spares, std::string_
   return shares;
 }
 
+// From the load of a tenant that has `waiting_share` copies, and so can replace one of its own.
+bool is_protected(const Resident& spare, std::size_t share, std::size_t waiting_share,
+                  const SlotPressure& pressure, SteadyTime now) {
+  if (share == 0 || waiting_share < 2 || spare.tenant == pressure.tenant) return false;
+  const bool is_active = spare.leases > 0 || now - spare.last_used < kTenantActiveIdleMax;
+  return 2 * share < waiting_share || (is_active && share <= waiting_share);
+}
+
 // Keeps the `count` indexes with the lowest keys, in order.
 template <class Key>
 void keep_lowest(std::vector<std::size_t>& indexes, std::size_t count, const Key& key) {
@@ -95,7 +103,7 @@ EvictionPlan plan_evictions(std::span<const Resident* const> spares, const SlotP
     const Standing standing = standing_of(*spares[i], now);
     if (standing == Standing::kLeaving) ++leaving;
     if (standing == Standing::kExpired) plan.evict.push_back(i);
-    if (shares.of_spare[i] > 0 && 2 * shares.of_spare[i] < shares.of_waiting) {
+    if (is_protected(*spares[i], shares.of_spare[i], shares.of_waiting, pressure, now)) {
       if (standing == Standing::kIdle) plan.spares_idle_copy = true;
       continue;
     }

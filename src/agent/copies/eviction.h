@@ -27,6 +27,8 @@ inline constexpr Duration kOldVersionIdleMax = std::chrono::minutes(1);
 inline constexpr Duration kSupersededIdleMin = std::chrono::seconds(10);
 // A copy that has been idle for this time no longer counts as its tenant's share of the slots.
 inline constexpr Duration kTenantShareIdleMax = std::chrono::minutes(5);
+// Until it has been idle for this time, a tenant with as many copies does not take its slot.
+inline constexpr Duration kTenantActiveIdleMax = std::chrono::seconds(10);
 
 struct SlotPressure {
   std::size_t excess = 0;  // residents, and a load that waits for a slot, beyond the host slots
@@ -47,7 +49,8 @@ struct EvictionPlan {
 // kTenantShareIdleMax, and then the least recently used of the tenant that has the most. If that is
 // not enough, it closes those with the fewest requests. Another version of the waiting model that
 // demand loaded leaves only if no other resident can. A tenant with more than twice the copies of
-// another takes none of its slots, and waits for one of its own.
+// another takes none of its slots, and waits for one of its own; so does one with as many,
+// within kTenantActiveIdleMax.
 [[nodiscard]] EvictionPlan plan_evictions(std::span<const Resident* const> spares,
                                           const SlotPressure& pressure, SteadyTime now);
 

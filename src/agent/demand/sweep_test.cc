@@ -43,6 +43,18 @@ TEST_F(SweepTest, WaitsForOneOfItsOwnBusyCopies) {
   EXPECT_THAT(in_engine(), ::testing::ElementsAre("a", "c", "d", "r"));
 }
 
+TEST_F(SweepTest, TakesNoSlotFromAnEqualTenantThatIsActive) {
+  for (const char* name : {"q", "r"}) EXPECT_EQ(ask(by("quiet", name)), "fetch");
+  std::vector<Pending> busy;
+  for (const char* name : {"a", "b", "c"}) {
+    busy.push_back(begin(by("loud", name)));
+    loop.run_for(2s);
+  }
+  EXPECT_EQ(word_of(busy[2]), "waiting");
+  loop.run_for(kTenantActiveIdleMax);
+  EXPECT_THAT(in_engine(), ::testing::ElementsAre("a", "b", "c", "r"));
+}
+
 TEST_F(SweepTest, AnotherTenantsLoadPassesItsQueuedOnes) {
   configure(Naming::kVersioned, 16);
   engine.latency = 1s;

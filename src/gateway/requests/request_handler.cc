@@ -127,6 +127,7 @@ std::optional<http::Response> RequestHandler::on_head(Exchange& exchange) const 
   std::optional<TenantPtr> tenant = shared_.keys.identify(request.headers);
   if (!tenant) return with_header(respond(api, unauthorized()), "WWW-Authenticate", "Bearer");
   exchange.tenant = *std::move(tenant);
+  if (exchange.tenant) exchange.record.name_tenant(*exchange.tenant);
   if (exchange.route == nullptr && !is_models_path(path)) return respond(api, unknown_path(path));
   const std::string_view method = exchange.route == nullptr ? "GET" : exchange.route->method;
   if (request.method != method) {

@@ -142,8 +142,11 @@ inference::Usage RequestRecord::take_usage() {
   return was_refused ? inference::Usage() : usage;
 }
 
-std::optional<inference::ApiError> RequestRecord::admit_tenant(const Tenant& tenant) {
+void RequestRecord::name_tenant(const Tenant& tenant) {
   if (line_) line_->tenant = tenant.name;
+}
+
+std::optional<inference::ApiError> RequestRecord::admit_tenant(const Tenant& tenant) {
   return charge_.emplace(tenant.account, tenant.limits, started_).refusal();
 }
 

@@ -60,6 +60,7 @@ class RequestRecord {
   RequestRecord& operator=(const RequestRecord&) = delete;
   ~RequestRecord();
 
+  void name_tenant(const Tenant& tenant);
   // Counts the request for a key's tenant. Returns an error if that is over a limit.
   [[nodiscard]] std::optional<inference::ApiError> admit_tenant(const Tenant& tenant);
   // `target` is null for an unknown name. Without keys, the model is the tenant.

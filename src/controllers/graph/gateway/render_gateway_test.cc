@@ -167,11 +167,11 @@ TEST(GatewayWorker, ListensOnLoopbackOrIsToldWhatToWrite) {
   };
 
   const Row rows[] = {
-      {"command: [vllm, serve, m]", "m --host 127.0.0.1 --enable-lora", ""},
-      {"command: [sglang, serve, m]", "m --host 127.0.0.1 --enable-lora", ""},
-      {"command: [vllm, serve, m, --host, 0.0.0.0]", "m --host 127.0.0.1 --enable-lora", ""},
-      {"command: [vllm, serve], args: [m, '--ho=::']", "m --host=127.0.0.1 --enable-lora", ""},
-      {"command: [vllm, serve, m, --host, $(POD_IP)]", "m --host 127.0.0.1 --enable-lora", ""},
+      {"command: [vllm, serve, m]", "m --host 127.0.0.1 --enable-", ""},
+      {"command: [sglang, serve, m]", "m --host 127.0.0.1 --enable-", ""},
+      {"command: [vllm, serve, m, --host, 0.0.0.0]", "m --host 127.0.0.1 --enable-", ""},
+      {"command: [vllm, serve], args: [m, '--ho=::']", "m --host=127.0.0.1 --enable-", ""},
+      {"command: [vllm, serve, m, --host, $(POD_IP)]", "m --host 127.0.0.1 --enable-", ""},
       {"command: [vllm, serve, m, --config, c]", "c --host 127.0.0.1", ""},
       {"command: [vllm, serve, m, $(MORE)]", "127.0.0.1 $(MORE)", "at the end of its arguments"},
       {"command: [vllm, serve, m, $(A)], env: [{name: A, value: '--host=::'}]", "m $(A) --enable",

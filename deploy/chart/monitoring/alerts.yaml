@@ -97,6 +97,14 @@ groups:
       summary: A gateway has no working replica.
       description: Every replica of {{ $labels.gateway }} in {{ $labels.namespace }} is unreachable, or has lost the API server.
       runbook_url: docs/troubleshooting.md#dynamodgatewaydown
+  - alert: DynamodGatewayFileInvalid
+    expr: min by (namespace, gateway, file) (dynamod_gateway_file_valid{job="dynamod-gateway"}) == 0
+    for: 5m
+    labels: {severity: warning}
+    annotations:
+      summary: A gateway keeps its previous keys or certificate.
+      description: '{{ $labels.gateway }} in {{ $labels.namespace }} cannot use {{ $labels.file }}, and would not start again.'
+      runbook_url: docs/troubleshooting.md#dynamodgatewayfileinvalid
   # The range bridges the moments in which a flapping or restarting worker has another reason, or none.
   - alert: DynamodWorkerSick
     expr: max by (namespace, worker, reason) (max_over_time(dynamod_gateway_sick_worker{job="dynamod-gateway"}[2m])) > 0

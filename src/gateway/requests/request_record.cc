@@ -13,9 +13,9 @@ namespace dynamod::gateway {
 
 namespace {
 
-constexpr std::array<std::string_view, 10> kOutcomeWords = {
-    "ok",          "invalid",     "unauthorized", "not_found",   "busy",
-    "unavailable", "load_failed", "worker_error", "interrupted", "cancelled"};
+constexpr std::array<std::string_view, 11> kOutcomeWords = {
+    "ok",          "invalid",      "unauthorized", "not_found", "busy",   "unavailable",
+    "load_failed", "worker_error", "interrupted",  "cancelled", "limited"};
 constexpr std::array<std::string_view, 3> kLoadWords = {"hit", "disk", "fetch"};
 constexpr std::size_t kLoggedBytesMax = 256;
 
@@ -109,12 +109,13 @@ RequestRecord::~RequestRecord() {
   metrics_.in_flight.add(-1);
   metrics_.requests[static_cast<std::size_t>(outcome_)].add();
   if (outcome_ == Outcome::kOk) metrics_.duration.observe(seconds_of(duration));
-  const bool has_failed = outcome_ != Outcome::kOk && outcome_ != Outcome::kCancelled;
+  const bool has_failed =
+      outcome_ != Outcome::kOk && outcome_ != Outcome::kCancelled && outcome_ != Outcome::kLimited;
   if (adapter_) {
     --adapter_->in_flight;
     if (has_failed) ++adapter_->errors;
   }
-  if (VersionUsage* usage = version_usage()) {
+  if (VersionUsage* usage = version_usage(); usage != nullptr && outcome_ != Outcome::kLimited) {
     ++usage->requests;
     if (has_failed) ++usage->errors;
   }
@@ -203,6 +204,7 @@ void RequestRecord::begin_answer(http::Response& response) {
   first_byte_ = context_.clock.now() - started_;
   if (charge_) charge_->add_headers(started_ + first_byte_, headers);
   answered_ = outcome_of(response.status, headers.find(placement::kRefusalHeader).value_or(""));
+  if (charge_ && charge_->refusal()) answered_ = Outcome::kLimited;
   has_begun_well_ = answered_ == Outcome::kOk;
   if (has_begun_well_) {
     metrics_.first_byte.observe(seconds_of(first_byte_));

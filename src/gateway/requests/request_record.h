@@ -25,6 +25,7 @@ enum class Outcome : std::uint8_t {
   kWorkerError,
   kInterrupted,
   kCancelled,
+  kLimited,
 };
 
 [[nodiscard]] std::string_view to_string(Outcome outcome);

@@ -169,6 +169,7 @@ TEST_F(TenantsTest, ALimitAnswers429WithItsHeaders) {
   loop.run_for(seconds(17));
   EXPECT_EQ(send(as("small", chat("base"))).status, 200);
   EXPECT_THAT(scrape(), HasSubstr("tenant_limited_total{tenant=\"small\"} 2\n"));
+  EXPECT_THAT(scrape(), HasSubstr("dynamod_gateway_requests_total{result=\"limited\"} 2\n"));
 }
 
 TEST_F(TenantsTest, TheEnginesCountsSpendTheTokenLimit) {

@@ -109,6 +109,11 @@ INCIDENTS = {
         pods("up", GATEWAY, STAYS) | pods("dynamod_gateway_api_server_connected", GATEWAY, DROPS),
         "Every replica of g in team is unreachable, or has lost the API server.",
     ),
+    "invalid keys": (
+        "DynamodGatewayFileInvalid",
+        pods("dynamod_gateway_file_valid", GATEWAY + ',file="keys"', STAYS, DROPS),
+        "g in team cannot use keys, and would not start again.",
+    ),
     "engines and agents down": (
         "DynamodWorkersDown",
         pods("up", AGENT, STAYS, STAYS, STAYS, DROPS)

@@ -163,7 +163,7 @@ def test_an_alert_fires_and_clears(tmp_path, rendered, incident):
     rules = chart.rule_file(rendered)
     rule = chart.alerts(rules)[name]
     values = {"namespace": "team", "resource_type": "DynamoModel", "model": "m", "gateway": "g", "base_model": "b"}
-    values |= {"worker": "w", "reason": "errors"}
+    values |= {"worker": "w", "reason": "errors", "file": "keys"}
     named = {
         label: value for label, value in values.items() if f"$labels.{label} " in rule["annotations"]["description"]
     }

@@ -262,7 +262,9 @@ class Observer::State {
       return observation;
     observation.models = models_.all();
     observation.unseen_since = unseen_since_;
-    if (workers_.synced() && workers_.contact().state != ContactState::kRefused) {
+    // Workers without the list of gateways would seem to have none.
+    if (workers_.synced() && gateways_.synced() &&
+        workers_.contact().state != ContactState::kRefused) {
       observation.workers = workers_.all();
       observation.gateways = gateways_.all();
     }

@@ -155,6 +155,20 @@ TEST_F(Observing, NamesAMissingPermissionForModels) {
   EXPECT_TRUE(connection.message.contains("watch dynamomodels.nvidia.com in namespace ns"));
 }
 
+TEST_F(Observing, ShowsNoWorkersBeforeTheGatewaysAreListed) {
+  api.add_fault({.resource = "dynamomodels", .times = 1000, .status = 403});
+  api.add_fault({.resource = "pods", .delay = 1ms});
+  api.add_fault({.resource = "pods", .delay = 3s});
+  put_worker("w0");
+  put_gateway("g");
+  const auto subscription = observer.subscribe();
+  loop.run_for(1s);
+  EXPECT_TRUE(observer.view()->workers.empty());
+  loop.run_for(4s);
+  EXPECT_EQ(observer.view()->workers.size(), 1);
+  EXPECT_EQ(observer.view()->gateways.size(), 1);
+}
+
 TEST_F(Observing, ShowsModelsWithoutThePermissionForPods) {
   api.add_fault({.resource = "pods", .times = 1000, .status = 403});
   put_model("a");

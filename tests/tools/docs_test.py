@@ -54,4 +54,6 @@ def test_the_readme_lists_every_page():
 def test_the_reference_lists_every_metric():
     sources = (path.read_text() for path in (ROOT / "src").rglob("*.cc") if not path.name.endswith("_test.cc"))
     in_code = {name for text in sources for name in re.findall(r'"(dynamo(?:d|_operator)_[a-z_]+)"', text)}
-    assert in_code == set(re.findall(r"^\| `(dynamo\w+)`", (ROOT / "docs/reference/metrics.md").read_text(), re.M))
+    listed = set(re.findall(r"^\| `(dynamo\w+)`", (ROOT / "docs/reference/metrics.md").read_text(), re.M))
+    prefixes = {text for text in in_code if text.endswith("_") and any(name.startswith(text) for name in listed)}
+    assert in_code - prefixes == listed

@@ -6,6 +6,7 @@
 
 #include <fmt/format.h>
 
+#include "base/seconds.h"
 #include "protocol/lora/source_uri.h"
 
 namespace dynamod::agent {
@@ -106,7 +107,7 @@ Async<> DemandLoader::run(std::shared_ptr<DemandLoad> load, CopyPtr copy) {
                {{"result", result}})
       .add();
   if (outcome) {
-    seconds_metric_.observe(std::chrono::duration<double>(services_.clock.now() - begun).count());
+    seconds_metric_.observe(to_seconds(services_.clock.now() - begun));
     services_.log.debug("Loaded LoRA on demand", {{"lora", request.model}, {"from", result}});
     services_.adapters.failures().clear(request.version);
   }

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "agent/copies/wait.h"
+#include "base/seconds.h"
 
 namespace dynamod::agent {
 
@@ -60,7 +61,7 @@ Task<> Admission::Ticket::wait(Duration limit) {
   Clock& clock = admission_.clock_;
   (void)co_await wait_for(clock, changed_, limit, has_ended);
   if (state_ == State::kAdmitted)
-    admission_.wait_metric_.observe(std::chrono::duration<double>(clock.now() - arrived_).count());
+    admission_.wait_metric_.observe(to_seconds(clock.now() - arrived_));
 }
 
 void Admission::Ticket::note_output(const inference::Usage& usage) {

@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include "base/seconds.h"
 #include "base/text/utf8.h"
 #include "protocol/lora/load_failure.h"
 
@@ -169,7 +170,7 @@ ApiError hold_ended(std::string_view name, Duration limit, std::string_view caus
       .status = 503,
       .code = "model_not_ready",
       .message = fmt::format("No worker could serve {} within {:g} s: {}. Try again.",
-                             in_quotes(name), std::chrono::duration<double>(limit).count(),
+                             in_quotes(name), to_seconds(limit),
                              cause.empty() ? "none is ready that holds it or can load it" : cause),
       .retry_after = kRetryAfter};
 }
@@ -215,7 +216,7 @@ ApiError upstream_timed_out(std::string_view peer, Duration limit) {
   return {504, "worker_timeout",
           fmt::format("Nothing came from {} for {:g} s. Raise the gateway's --answer-limit; in a "
                       "stream it applies to each pause.",
-                      peer, std::chrono::duration<double>(limit).count())};
+                      peer, to_seconds(limit))};
 }
 
 ApiError stream_broken() {

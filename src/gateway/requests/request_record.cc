@@ -6,6 +6,7 @@
 
 #include <fmt/format.h>
 
+#include "base/seconds.h"
 #include "base/text/utf8.h"
 #include "gateway/attempts/retry_policy.h"
 
@@ -21,10 +22,6 @@ constexpr std::size_t kLoggedBytesMax = 256;
 
 std::vector<double> latency_buckets() {
   return {kLatencyBuckets.begin(), kLatencyBuckets.end()};
-}
-
-double seconds_of(Duration duration) {
-  return std::chrono::duration<double>(duration).count();
 }
 
 std::string loggable(std::string_view text) {
@@ -108,7 +105,7 @@ RequestRecord::~RequestRecord() {
   const Duration duration = context_.clock.now() - started_;
   metrics_.in_flight.add(-1);
   metrics_.requests[static_cast<std::size_t>(outcome_)].add();
-  if (outcome_ == Outcome::kOk) metrics_.duration.observe(seconds_of(duration));
+  if (outcome_ == Outcome::kOk) metrics_.duration.observe(to_seconds(duration));
   const bool has_failed =
       outcome_ != Outcome::kOk && outcome_ != Outcome::kCancelled && outcome_ != Outcome::kLimited;
   if (adapter_) {
@@ -207,7 +204,7 @@ void RequestRecord::begin_answer(http::Response& response) {
   if (charge_ && charge_->refusal()) answered_ = Outcome::kLimited;
   has_begun_well_ = answered_ == Outcome::kOk;
   if (has_begun_well_) {
-    metrics_.first_byte.observe(seconds_of(first_byte_));
+    metrics_.first_byte.observe(to_seconds(first_byte_));
     VersionUsage* usage = version_usage();
     if (usage != nullptr) usage->observe_first_token(first_byte_ - lost_on_canary_);
   }
@@ -227,7 +224,7 @@ void RequestRecord::begin_answer(http::Response& response) {
 
 void RequestRecord::log(Duration duration, const inference::Usage& usage) const {
   const auto milliseconds = [](Duration time) {
-    return fmt::format("{:.1f}", 1000 * seconds_of(time));
+    return fmt::format("{:.1f}", 1000 * to_seconds(time));
   };
   context_.log.info("Request", {{"client", line_->client},
                                 {"method", line_->method},

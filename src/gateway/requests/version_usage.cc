@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "base/metric_text.h"
+#include "base/seconds.h"
 
 namespace dynamod::gateway {
 
@@ -31,7 +32,7 @@ void add_histogram(MetricText& metric, std::string_view labels, const VersionUsa
 }  // namespace
 
 void VersionUsage::observe_first_token(Duration time) {
-  const double seconds = std::chrono::duration<double>(time).count();
+  const double seconds = to_seconds(time);
   const auto bucket = std::ranges::lower_bound(kLatencyBuckets, seconds) - kLatencyBuckets.begin();
   ++first_token_counts[static_cast<std::size_t>(bucket)];
   first_token_microseconds += static_cast<std::uint64_t>(time / std::chrono::microseconds(1));

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "base/metric_text.h"
+#include "base/seconds.h"
 
 namespace dynamod::gateway {
 
@@ -56,7 +57,7 @@ void TenantRequest::finish(const End& end, SteadyTime now) {
   totals.output_tokens += usage.output;
   if (!end.first_byte) return;
   ++totals.first_bytes;
-  totals.first_byte_seconds += std::chrono::duration<double>(*end.first_byte).count();
+  totals.first_byte_seconds += to_seconds(*end.first_byte);
 }
 
 AccountPtr Accounts::of_tenant(const std::string& name) {

@@ -5,6 +5,7 @@
 #include <chrono>
 #include <limits>
 
+#include "base/seconds.h"
 #include "protocol/placement/rendezvous.h"
 
 namespace dynamod::placement {
@@ -27,10 +28,6 @@ constexpr double kStallWeight = 0.5;
 // holder has twice the requests of some other worker, and kBusierBy more.
 constexpr std::uint32_t kHotRequestsMin = 4;
 constexpr std::uint32_t kBusierBy = 8;
-
-double to_seconds(Duration duration) {
-  return static_cast<double>(duration.count()) * 1e-9;
-}
 
 bool is_holder(const Affinity& affinity) {
   return affinity.presence >= Presence::kDownloading;

@@ -8,6 +8,7 @@
 #include <tuple>
 #include <utility>
 
+#include "base/seconds.h"
 #include "base/text/text_pool.h"
 #include "protocol/placement/version.h"
 #include "ui/view/metrics_text.h"
@@ -118,7 +119,7 @@ void add_tenant_window(const std::deque<GatewaySample>& samples, TenantSample& r
   const TenantSample none;
   const bool has_restarted = value_of(last.values, {}) < value_of(first.values, {});
   add_tenant_rates(has_restarted ? none : first.tenants, last.tenants,
-                   std::chrono::duration<double>(last.time - first.time).count(), rates);
+                   to_seconds(last.time - first.time), rates);
 }
 
 std::optional<TokenRates> tokens_of(const Values& total) {

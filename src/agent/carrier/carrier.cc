@@ -25,8 +25,8 @@ using inference::ApiError;
 
 // Long enough to end a stalled upload and take its memory. After that another worker is better.
 constexpr Duration kBodyMemoryWaitLimit = std::chrono::seconds(2);
-// A stalled engine frees no place, so a queued request looks for that by itself.
-constexpr Duration kQueuedRecheckInterval = std::chrono::seconds(1);
+// How often a queued request checks whether its engine has stalled or its copy has been preempted.
+constexpr Duration kQueuedRecheckInterval = std::chrono::milliseconds(250);
 
 bool is_from_gateway(const http::Headers& headers) {
   return headers.find(placement::kModelHeader) || headers.find(placement::kUidHeader);

@@ -22,6 +22,7 @@ struct TestSpare {
   ResidentState state = ResidentState::kLoaded;
   bool is_closed = false;
   bool is_reserved = false;
+  const char* tenant = "";
 };
 
 EvictionPlan plan_for(const std::vector<TestSpare>& spares, const SlotPressure& pressure) {
@@ -31,6 +32,7 @@ EvictionPlan plan_for(const std::vector<TestSpare>& spares, const SlotPressure& 
     Resident& resident =
         residents.emplace_back(Lifecycle{spare.state, spare.role, spare.is_closed});
     resident.state_since = used;
+    resident.tenant = spare.tenant;
     resident.leases = spare.leases;
     resident.reserved_until = spare.is_reserved ? kPlanTime + 1s : used;
     resident.last_used = used;
@@ -78,6 +80,37 @@ TEST(PlanEvictions, FollowsItsRules) {
     const EvictionPlan plan = plan_for(test.spares, test.pressure);
     EXPECT_EQ(plan.evict, test.evict) << test.rule;
     EXPECT_EQ(plan.close, test.close) << test.rule;
+  }
+}
+
+TEST(PlanEvictions, PreemptsOnlyForATenantWithFewerCopies) {
+  const auto busy = [](const char* tenant, std::uint32_t leases, Role role = Role::kDemand) {
+    return TestSpare{.leases = leases, .role = role, .tenant = tenant};
+  };
+
+  struct Case {
+    const char* rule;
+    std::vector<TestSpare> spares;
+    const char* waiting;
+    Duration lasted;
+    std::vector<std::size_t> preempt;
+  };
+
+  const std::vector<Case> cases{
+      {"the largest tenant's, at once", {busy("b", 1), busy("a", 9), busy("a", 5)}, "q", 0s, {2}},
+      {"not beside an idle copy", {busy("a", 9), busy("a", 0)}, "q", 1min, {}},
+      {"not its own", {busy("a", 9), busy("a", 5)}, "a", 1min, {}},
+      {"not an only copy at first", {busy("a", 9), busy("b", 5)}, "q", 9s, {}},
+      {"an only copy later", {busy("a", 9), busy("b", 5)}, "q", 10s, {1}},
+      {"not an equal's", {busy("a", 1), busy("q", 5)}, "q", 1min, {}},
+      {"not for a load without a key", {busy("a", 9), busy("a", 5)}, "", 1min, {}},
+      {"not an old version", {busy("a", 9), busy("a", 5, Role::kOutdated)}, "q", 0s, {0}},
+  };
+  for (const Case& test : cases) {
+    const EvictionPlan plan =
+        plan_for(test.spares, {.excess = 1, .lasted = test.lasted, .tenant = test.waiting});
+    EXPECT_EQ(plan.preempt, test.preempt) << test.rule;
+    EXPECT_THAT(plan.close, ::testing::IsSupersetOf(test.preempt)) << test.rule;
   }
 }
 

@@ -7,6 +7,7 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -49,6 +50,11 @@ class EngineSlots {
 
   // Whether kept copies leave a slot for demand.
   [[nodiscard]] bool has_spare_slots() const { return table_.kept_count() < capacity(); }
+
+  // Whether another tenant's load needs the slot, so that queued requests must release it.
+  [[nodiscard]] bool is_preempted(std::uint64_t serial) const {
+    return preempted_.contains(serial);
+  }
 
   struct Placed {
     ResidentPtr resident;  // loaded
@@ -108,7 +114,9 @@ class EngineSlots {
   [[nodiscard]] Step next_step(const Resident& wanted);
   void set_wants_slot(bool wants_slot);
   [[nodiscard]] Placed reuse(const ResidentPtr& resident);
-  Task<Step> wait_for_slot(Resident wanted, bool may_yield);
+  [[nodiscard]] std::vector<const Resident*> spare_views() const;
+  [[nodiscard]] std::optional<LoadTurns::Turn> turn_to_yield_to(unsigned yields) const;
+  Task<Step> wait_for_slot(Resident wanted, std::string uid);
   Async<Placed> load_spare(Resident wanted, placement::Version version);
   Async<> sweep_forever();
   [[nodiscard]] std::optional<Duration> sweep();
@@ -127,7 +135,8 @@ class EngineSlots {
   bool wants_slot_ = false;  // the call whose turn it is waits for one
   std::string turn_uid_;     // of that call's model
   std::string turn_tenant_;
-  bool spares_idle_copy_ = false;  // see EvictionPlan
+  bool spares_idle_copy_ = false;      // see EvictionPlan
+  std::set<std::uint64_t> preempted_;  // serials of residents
   std::optional<SteadyTime> short_since_;
 
   // A list says nothing about a name whose load or unload ended after the list began.

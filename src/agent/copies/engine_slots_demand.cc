@@ -16,6 +16,8 @@ namespace {
 // Without --host-slots, so that requests cannot fill the engine's memory without any limit.
 constexpr std::size_t kSparesMaxDefault = 1024;
 constexpr Duration kBudgetRecheck = std::chrono::milliseconds(50);
+// So that a steady arrival of small tenants cannot hold up a load forever.
+constexpr unsigned kYieldsMax = 8;
 
 }  // namespace
 
@@ -57,21 +59,17 @@ Async<EngineSlots::Placed> EngineSlots::place(std::string name, placement::Versi
                                               std::function<void()> on_turn) {
   Clock& clock = services_.clock;
   Resident wanted = describe(name, std::move(weights));
-  wanted.tenant = tenant;
+  wanted.tenant = std::move(tenant);
   const SteadyTime deadline = clock.now() + kSlotWaitLimit;
   Step step = Step::kWaitForName;
   const auto is_name_free = [this, &step, &wanted] {
     step = next_step(wanted);
     return step != Step::kWaitForName;
   };
-  for (bool may_yield = true; step == Step::kWaitForName; may_yield = false) {
+  while (step == Step::kWaitForName) {
     (void)co_await wait_for(clock, table_.changed(), deadline - clock.now(), is_name_free);
     if (step != Step::kWaitForSlot && step != Step::kLoad) break;
-    const LoadTurns::Turn turn = turns_.take(tenant);
-    while (!turns_.is_current(turn)) co_await turn_ended_.wait();
-    turn_uid_ = version.uid;
-    turn_tenant_ = tenant;
-    step = co_await wait_for_slot(wanted, may_yield);
+    step = co_await wait_for_slot(wanted, version.uid);
     std::optional<Result<Placed>> placed;
     if (step == Step::kLoad) {
       on_turn();
@@ -113,26 +111,52 @@ void EngineSlots::set_wants_slot(bool wants_slot) {
   table_.notify();
 }
 
-// Returns kWaitForSlot at the time limit. A load that waits for a copy of its own tenant yields its
-// turn to another tenant's, as kWaitForName; but only once, or two such loads would never end.
-Task<EngineSlots::Step> EngineSlots::wait_for_slot(Resident wanted, bool may_yield) {
+std::vector<const Resident*> EngineSlots::spare_views() const {
+  std::vector<const Resident*> views;
+  views.reserve(table_.spares().size());
+  for (const auto& [engine_name, spare] : table_.spares()) views.push_back(spare.get());
+  return views;
+}
+
+// The load that waits for a slot lets a tenant with precedence pass. It also lets one pass that may
+// have an idle copy's slot; but only once, or two such loads would yield to each other.
+std::optional<LoadTurns::Turn> EngineSlots::turn_to_yield_to(unsigned yields) const {
+  const auto other =
+      turns_.first_waiting([this](const std::string& tenant) { return tenant != turn_tenant_; });
+  if (!other || yields == kYieldsMax) return std::nullopt;
+  if (yields == 0 && spares_idle_copy_) return other;
+  TenantCopies copies = count_tenant_copies(spare_views(), services_.clock.now());
+  return turns_.first_waiting([&copies, own = copies[turn_tenant_]](const std::string& tenant) {
+    return !tenant.empty() && has_precedence(copies[tenant], own);
+  });
+}
+
+// Takes a turn, which the caller must end. Returns kWaitForSlot at the time limit.
+Task<EngineSlots::Step> EngineSlots::wait_for_slot(Resident wanted, std::string uid) {
   Clock& clock = services_.clock;
-  const SteadyTime deadline = clock.now() + kSlotWaitLimit;
-  Step step = Step::kWaitForSlot;
-  spares_idle_copy_ = false;
-  const auto is_decided = [this, &step, &wanted, may_yield] {
-    step = next_step(wanted);
-    if (step == Step::kWaitForSlot && may_yield && spares_idle_copy_ &&
-        turns_.waits_beside(wanted.tenant))
-      step = Step::kWaitForName;
-    if (step == Step::kWaitForSlot) set_wants_slot(true);
-    return step != Step::kWaitForSlot;
-  };
-  while (step == Step::kWaitForSlot && clock.now() < deadline) {
-    (void)co_await wait_for(clock, table_.changed(), kBudgetRecheck, is_decided);
+  const LoadTurns::Turn turn = turns_.take(wanted.tenant);
+  for (unsigned yields = 0;; ++yields) {
+    while (!turns_.is_current(turn)) co_await turn_ended_.wait();
+    turn_uid_ = uid;
+    turn_tenant_ = wanted.tenant;
+    spares_idle_copy_ = false;
+    const SteadyTime deadline = clock.now() + kSlotWaitLimit;
+    Step step = Step::kWaitForSlot;
+    std::optional<LoadTurns::Turn> passing;
+    const auto is_decided = [this, &step, &wanted, &passing, yields] {
+      step = next_step(wanted);
+      passing = step == Step::kWaitForSlot ? turn_to_yield_to(yields) : std::nullopt;
+      if (step == Step::kWaitForSlot) set_wants_slot(true);
+      return step != Step::kWaitForSlot || passing;
+    };
+    while (step == Step::kWaitForSlot && !passing && clock.now() < deadline) {
+      (void)co_await wait_for(clock, table_.changed(), kBudgetRecheck, is_decided);
+    }
+    set_wants_slot(false);
+    if (!passing) co_return step;
+    turns_.yield_to(*passing, wanted.tenant);
+    turn_ended_.notify_all();
   }
-  set_wants_slot(false);
-  co_return step;
 }
 
 Async<EngineSlots::Placed> EngineSlots::load_spare(Resident wanted, placement::Version version) {
@@ -187,16 +211,14 @@ std::optional<Duration> EngineSlots::sweep() {
   resident_metric_.set(static_cast<double>(table_.spares().size()));
 
   std::vector<ResidentPtr> spares;
-  std::vector<const Resident*> views;
-  for (const auto& [engine_name, spare] : table_.spares()) {
-    spares.push_back(spare);
-    views.push_back(spare.get());
-  }
+  for (const auto& [engine_name, spare] : table_.spares()) spares.push_back(spare);
   const SlotPressure pressure{excess, now - short_since_.value_or(now), budget_.available(now),
                               wants_slot_ ? std::string_view(turn_uid_) : std::string_view(),
                               wants_slot_ ? std::string_view(turn_tenant_) : std::string_view()};
-  const EvictionPlan plan = plan_evictions(views, pressure, now);
+  const EvictionPlan plan = plan_evictions(spare_views(), pressure, now);
   spares_idle_copy_ = plan.spares_idle_copy;
+  preempted_.clear();
+  for (const std::size_t index : plan.preempt) preempted_.insert(spares[index]->serial);
   for (const std::size_t index : plan.evict) {
     budget_.spend(now);
     table_.apply(spares[index], ResidentEvent::kUnloadBegan);

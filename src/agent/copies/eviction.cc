@@ -3,8 +3,8 @@
 
 #include <algorithm>
 #include <functional>
+#include <iterator>
 #include <tuple>
-#include <unordered_map>
 #include <utility>
 
 namespace dynamod::agent {
@@ -58,21 +58,28 @@ struct TenantShares {
   std::size_t of_waiting = 0;
 };
 
+bool is_in_use(const Resident& spare, SteadyTime now) {
+  return spare.role != Role::kReleased &&
+         (spare.leases > 0 || now - spare.last_used < kTenantShareIdleMax);
+}
+
 TenantShares tenant_shares(std::span<const Resident* const> spares, std::string_view waiting,
                            SteadyTime now) {
-  const auto is_in_use = [now](const Resident& spare) {
-    return spare.role != Role::kReleased &&
-           (spare.leases > 0 || now - spare.last_used < kTenantShareIdleMax);
-  };
-  std::unordered_map<std::string_view, std::size_t> counts;
-  for (const Resident* spare : spares) {
-    if (!spare->tenant.empty() && is_in_use(*spare)) ++counts[spare->tenant];
-  }
+  TenantCopies counts = count_tenant_copies(spares, now);
   TenantShares shares{.of_spare = {}, .of_waiting = counts[waiting]};
-  for (const Resident* spare : spares)
-    shares.of_spare.push_back(is_in_use(*spare) ? std::max<std::size_t>(counts[spare->tenant], 1)
-                                                : 0);
+  for (const Resident* spare : spares) {
+    shares.of_spare.push_back(
+        is_in_use(*spare, now) ? std::max<std::size_t>(counts[spare->tenant], 1) : 0);
+  }
   return shares;
+}
+
+// Only a current demand copy can be loaded again by the requests that lose it.
+bool may_preempt(const Resident& spare, std::size_t share, std::size_t waiting_share,
+                 const SlotPressure& pressure) {
+  if (pressure.tenant.empty() || spare.tenant.empty() || spare.role != Role::kDemand) return false;
+  return has_precedence(waiting_share, share) ||
+         (waiting_share < share && pressure.lasted >= kPreemptionPatience);
 }
 
 // From the load of a tenant that has `waiting_share` copies, and so can replace one of its own.
@@ -92,6 +99,14 @@ void keep_lowest(std::vector<std::size_t>& indexes, std::size_t count, const Key
 }
 
 }  // namespace
+
+TenantCopies count_tenant_copies(std::span<const Resident* const> spares, SteadyTime now) {
+  TenantCopies counts;
+  for (const Resident* spare : spares) {
+    if (!spare->tenant.empty() && is_in_use(*spare, now)) ++counts[spare->tenant];
+  }
+  return counts;
+}
 
 EvictionPlan plan_evictions(std::span<const Resident* const> spares, const SlotPressure& pressure,
                             SteadyTime now) {
@@ -131,12 +146,16 @@ EvictionPlan plan_evictions(std::span<const Resident* const> spares, const SlotP
   if (needed == 0) plan.spares_idle_copy = false;
   plan.evict.insert(plan.evict.end(), idle.begin(), idle.end());
   plan.evict.resize(std::min(plan.evict.size(), pressure.unloads_max));
+  const auto is_preempted = [&](std::size_t i) {
+    return may_preempt(*spares[i], shares.of_spare[i], shares.of_waiting, pressure);
+  };
+  if (pressure.lasted < kSlotPatience) std::erase_if(plan.close, std::not_fn(is_preempted));
   // What is closed stays closed, so that it does become idle.
-  keep_lowest(plan.close, pressure.lasted < kSlotPatience ? 0 : needed,
-              [spares, &shares](std::size_t i) {
-                return std::tuple(spares[i]->is_open(), SIZE_MAX - shares.of_spare[i],
-                                  spares[i]->leases, spares[i]->use_order);
-              });
+  keep_lowest(plan.close, needed, [&](std::size_t i) {
+    return std::tuple(!is_preempted(i), spares[i]->is_open(), SIZE_MAX - shares.of_spare[i],
+                      spares[i]->leases, spares[i]->use_order);
+  });
+  std::ranges::copy_if(plan.close, std::back_inserter(plan.preempt), is_preempted);
   return plan;
 }
 

@@ -7,6 +7,7 @@
 #include <optional>
 #include <span>
 #include <string_view>
+#include <unordered_map>
 #include <vector>
 
 #include "agent/copies/resident.h"
@@ -29,6 +30,19 @@ inline constexpr Duration kSupersededIdleMin = std::chrono::seconds(10);
 inline constexpr Duration kTenantShareIdleMax = std::chrono::minutes(5);
 // Until it has been idle for this time, a tenant with as many copies does not take its slot.
 inline constexpr Duration kTenantActiveIdleMax = std::chrono::seconds(10);
+// After this time without a slot, a load preempts a copy of any tenant that has more.
+inline constexpr Duration kPreemptionPatience = std::chrono::seconds(10);
+
+// How many copies each tenant has in recent use. The names point into `spares`.
+using TenantCopies = std::unordered_map<std::string_view, std::size_t>;
+[[nodiscard]] TenantCopies count_tenant_copies(std::span<const Resident* const> spares,
+                                               SteadyTime now);
+
+// Whether a tenant with `copies` goes before one with `other_copies`. Taking a slot never reverses
+// this, so two tenants do not preempt each other in turn.
+[[nodiscard]] constexpr bool has_precedence(std::size_t copies, std::size_t other_copies) {
+  return (2 * copies) + 1 < other_copies;
+}
 
 struct SlotPressure {
   std::size_t excess = 0;  // residents, and a load that waits for a slot, beyond the host slots
@@ -39,8 +53,9 @@ struct SlotPressure {
 };
 
 struct EvictionPlan {
-  std::vector<std::size_t> evict = {};  // indexes of spares; none has a request in flight
-  std::vector<std::size_t> close = {};  // all others are open
+  std::vector<std::size_t> evict = {};    // indexes of spares; none has a request in flight
+  std::vector<std::size_t> close = {};    // all others are open
+  std::vector<std::size_t> preempt = {};  // closed ones whose queued requests must go elsewhere
   std::optional<Duration> recheck_after = {};
   bool spares_idle_copy = false;  // the load waits, although another tenant's could have a slot
 };
@@ -50,7 +65,8 @@ struct EvictionPlan {
 // not enough, it closes those with the fewest requests. Another version of the waiting model that
 // demand loaded leaves only if no other resident can. A tenant with more than twice the copies of
 // another takes none of its slots, and waits for one of its own; so does one with as many,
-// within kTenantActiveIdleMax.
+// within kTenantActiveIdleMax. A tenant that has precedence preempts a busy copy at once, so that
+// it waits only for the running requests, and not for another tenant's queue.
 [[nodiscard]] EvictionPlan plan_evictions(std::span<const Resident* const> spares,
                                           const SlotPressure& pressure, SteadyTime now);
 

@@ -30,9 +30,19 @@ class LoadTurns {
 
   [[nodiscard]] bool is_current(const Turn& turn) const { return current_ == turn; }
 
-  [[nodiscard]] bool waits_beside(const std::string& tenant) const {
-    return std::ranges::any_of(waiting_,
-                               [&tenant](const auto& one) { return one.second != tenant; });
+  // The first waiting turn of a tenant that satisfies the predicate.
+  template <class Predicate>
+  [[nodiscard]] std::optional<Turn> first_waiting(const Predicate& is_wanted) const {
+    const auto found =
+        std::ranges::find_if(waiting_, [&](const auto& one) { return is_wanted(one.second); });
+    return found == waiting_.end() ? std::nullopt : std::optional(found->first);
+  }
+
+  // Makes a waiting turn the current one. The current one, of `tenant`, keeps its position.
+  void yield_to(const Turn& turn, const std::string& tenant) {
+    waiting_.erase(turn);
+    if (current_) waiting_.emplace(*current_, tenant);
+    current_ = turn;
   }
 
   // Ends the current turn.

@@ -130,6 +130,10 @@ Task<CheckResult> Leases::check(CarriedRequest request, std::string engine_name)
 // A stopping agent finishes its queue.
 std::optional<CarryRefusal> Leases::confirm(const Lease& lease) const {
   const Adapters& adapters = services_.adapters;
+  if (adapters.slots().is_preempted(lease.serial())) {
+    return CarryRefusal{CarryRefusal::Kind::kElsewhere,
+                        "The adapter lost its slot on this worker while the request waited"};
+  }
   const ResidentPtr resident = table_.find(lease.engine_name());
   const bool has_copy =
       lease.engine_name().empty() || (resident && resident->serial == lease.serial());

@@ -43,6 +43,29 @@ TEST_F(SweepTest, WaitsForOneOfItsOwnBusyCopies) {
   EXPECT_THAT(in_engine(), ::testing::ElementsAre("a", "c", "d", "r"));
 }
 
+TEST_F(SweepTest, AQuietTenantPassesItsWaitingLoadAndPreemptsOneCopy) {
+  std::vector<Pending> busy;
+  for (const char* name : {"a", "b", "c", "d", "e", "f"}) {
+    busy.push_back(begin(by("loud", name)));
+    loop.run_for(2s);
+  }
+  const auto must_leave = [&](std::size_t index) {
+    const std::optional<LeaseResult>& lease = *busy[index];
+    return lease && whole->leases().confirm(lease->value());
+  };
+  EXPECT_FALSE(must_leave(0));
+  const Pending quiet = begin(by("quiet", "q"));
+  loop.run_for(200ms);
+  for (std::size_t index = 0; index < 4; ++index) EXPECT_EQ(must_leave(index), index == 0);
+  busy[0].reset();
+  loop.run_for(200ms);
+  EXPECT_EQ(word_of(quiet), "fetch");
+  EXPECT_FALSE(must_leave(1));
+  busy[1].reset();
+  loop.run_for(200ms);
+  EXPECT_THAT(in_engine(), ::testing::ElementsAre("c", "d", "e", "q"));
+}
+
 TEST_F(SweepTest, TakesNoSlotFromAnEqualTenantThatIsActive) {
   for (const char* name : {"q", "r"}) EXPECT_EQ(ask(by("quiet", name)), "fetch");
   std::vector<Pending> busy;

@@ -3,6 +3,7 @@
 #include "base/text/url.h"
 
 #include <algorithm>
+#include <array>
 #include <charconv>
 
 #include <boost/asio/ip/address_v6.hpp>
@@ -18,8 +19,18 @@ constexpr std::size_t kUrlSizeMax =
 constexpr std::size_t kHostSizeMax = 253;  // a DNS name
 constexpr std::string_view kHexDigits = "0123456789ABCDEF";
 
+// A table, because the branches for a digest's letters and digits are unpredictable.
+constexpr std::array<bool, 256> kUnreserved = [] {
+  std::array<bool, 256> table{};
+  for (char c = '!'; c <= '~'; ++c) {
+    table[static_cast<unsigned char>(c)] =
+        is_alphanumeric(c) || c == '-' || c == '.' || c == '_' || c == '~';
+  }
+  return table;
+}();
+
 bool is_unreserved(char c) {
-  return is_alphanumeric(c) || c == '-' || c == '.' || c == '_' || c == '~';
+  return kUnreserved[static_cast<unsigned char>(c)];
 }
 
 int hex_value(char c) {

@@ -79,7 +79,9 @@ std::expected<void, ApiError> isolate_body(const Exchange& exchange, inference::
   if (facts.names_media) return std::unexpected(media_not_isolated());
   edit.drops_controls = true;
   if (!inference::runs_model(exchange.route->operation)) return {};
-  edit.cache_salt = tenant_salt(exchange.tenant->name, facts.prompt.cache_salt);
+  const std::string_view salt = facts.prompt.cache_salt;
+  edit.cache_salt =
+      salt.empty() ? exchange.tenant->default_salt : tenant_salt(exchange.tenant->name, salt);
   facts.prompt.cache_salt = edit.cache_salt;
   return {};
 }

@@ -5,6 +5,7 @@
 
 #include "base/text/ascii.h"
 #include "base/text/hash.h"
+#include "gateway/tenants/isolation.h"
 #include "gateway/tenants/keys_file.h"
 
 namespace dynamod::gateway {
@@ -24,7 +25,8 @@ Result<std::size_t> ClientKeys::replace(std::string_view text) {
                                               .weight = entry.weight,
                                               .access = std::move(entry.access),
                                               .limits = entry.limits,
-                                              .account = accounts_.of_tenant(entry.name)});
+                                              .account = accounts_.of_tenant(entry.name),
+                                              .default_salt = tenant_salt(entry.name, "")});
     for (const KeyEntry& key : entry.keys) tenants->emplace(key.digest, tenant);
   }
   const std::size_t count = tenants->size();

@@ -23,6 +23,7 @@ struct Tenant {
   ModelAccess access = ModelAccess::everything();
   TenantLimits limits = {};
   AccountPtr account = {};
+  std::string default_salt = {};  // of a named tenant, for requests without their own
 };
 
 using TenantPtr = std::shared_ptr<const Tenant>;

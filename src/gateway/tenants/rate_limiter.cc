@@ -40,16 +40,26 @@ std::optional<inference::ApiError> check_rate(double used, std::uint64_t limit,
   return limit_reached(limit, what, time_to_recover(excess, limit));
 }
 
-void add_rate_headers(std::string_view unit, double used, std::uint64_t limit,
+struct RateHeaders {
+  std::string_view limit;
+  std::string_view remaining;
+  std::string_view reset;
+};
+
+constexpr RateHeaders kRequestRateHeaders{
+    "x-ratelimit-limit-requests", "x-ratelimit-remaining-requests", "x-ratelimit-reset-requests"};
+constexpr RateHeaders kTokenRateHeaders{"x-ratelimit-limit-tokens", "x-ratelimit-remaining-tokens",
+                                        "x-ratelimit-reset-tokens"};
+
+void add_rate_headers(const RateHeaders& names, double used, std::uint64_t limit,
                       http::Headers& headers) {
   if (limit == 0) return;
   const double left = std::max(static_cast<double>(limit) - used + kRoundingAllowance, 0.0);
   const auto reset = time_to_recover(used, limit) / std::chrono::milliseconds(1);
-  headers.set(fmt::format("x-ratelimit-limit-{}", unit), std::to_string(limit));
-  headers.set(fmt::format("x-ratelimit-remaining-{}", unit),
-              std::to_string(static_cast<std::uint64_t>(left)));
-  headers.set(fmt::format("x-ratelimit-reset-{}", unit),
-              reset < 1000 ? fmt::format("{}ms", reset) : fmt::format("{}s", (reset + 999) / 1000));
+  headers.set(names.limit, std::to_string(limit));
+  headers.set(names.remaining, std::to_string(static_cast<std::uint64_t>(left)));
+  headers.set(names.reset, reset < 1000 ? std::to_string(reset) + "ms"
+                                        : std::to_string((reset + 999) / 1000) + "s");
 }
 
 }  // namespace
@@ -85,8 +95,8 @@ void RateLimiter::finish(const TenantLimits& limits, std::uint64_t reserved, std
 
 void RateLimiter::add_headers(const TenantLimits& limits, SteadyTime now, http::Headers& headers) {
   recover(limits, now);
-  add_rate_headers("requests", requests_, limits.requests_per_minute, headers);
-  add_rate_headers("tokens", tokens_, limits.tokens_per_minute, headers);
+  add_rate_headers(kRequestRateHeaders, requests_, limits.requests_per_minute, headers);
+  add_rate_headers(kTokenRateHeaders, tokens_, limits.tokens_per_minute, headers);
 }
 
 // Threads read the clock before they take the lock, so `now` may be a little in the past.

@@ -1,8 +1,9 @@
 // Searches and comparisons that allocate nothing. Prompts and generated text are most of what this
-// layer reads, so find_byte() takes eight bytes at a time.
+// layer reads, so find_byte() takes 16 bytes at a time.
 #pragma once
 
 #include <algorithm>
+#include <array>
 #include <bit>
 #include <cstddef>
 #include <cstdint>
@@ -17,26 +18,24 @@ enum class ByteClass : std::uint8_t { kControl, kQuoteOrBackslash, kNonAscii };
 // Returns the offset of the first such byte at or after `at`, or the size of `text`.
 template <ByteClass Class>
 [[nodiscard]] std::size_t find_byte(std::string_view text, std::size_t at) {
-  constexpr std::uint64_t kOnes = 0x0101010101010101U;
-  // Sets the high bit of each byte below `limit`. Only the lowest such bit is reliable.
-  const auto below = [](std::uint64_t word, std::uint64_t limit) {
-    return (word - kOnes * limit) & ~word;
-  };
-  const auto matches = [below](std::uint64_t word) {
-    std::uint64_t found = below(word, ' ');
-    if constexpr (Class >= ByteClass::kQuoteOrBackslash) {
-      found |= below(word ^ (kOnes * '"'), 1) | below(word ^ (kOnes * '\\'), 1);
-    }
-    if constexpr (Class >= ByteClass::kNonAscii) found |= word;
-    return found & (kOnes * 0x80);
+  // For one byte or a vector of them.
+  const auto matches = [](auto bytes) {
+    auto found = bytes < ' ';
+    if constexpr (Class >= ByteClass::kQuoteOrBackslash)
+      found = found || bytes == '"' || bytes == '\\';
+    if constexpr (Class >= ByteClass::kNonAscii) found = found || bytes > 0x7F;
+    return found;
   };
   static_assert(std::endian::native == std::endian::little);
-  for (std::uint64_t word = 0; text.size() - at >= sizeof word; at += sizeof word) {
-    std::memcpy(&word, text.data() + at, sizeof word);
-    const std::uint64_t found = matches(word);
-    if (found != 0) return at + static_cast<std::size_t>(std::countr_zero(found)) / 8;
+  using Bytes = unsigned char __attribute__((vector_size(16)));
+  for (Bytes bytes; text.size() - at >= sizeof bytes; at += sizeof bytes) {
+    std::memcpy(&bytes, text.data() + at, sizeof bytes);
+    const auto [low, high] = std::bit_cast<std::array<std::uint64_t, 2>>(matches(bytes));
+    if ((low | high) == 0) continue;
+    const int bit = low != 0 ? std::countr_zero(low) : 64 + std::countr_zero(high);
+    return at + (static_cast<std::size_t>(bit) / 8);
   }
-  while (at < text.size() && (matches(static_cast<unsigned char>(text[at])) & 0x80U) == 0) ++at;
+  while (at < text.size() && !matches(static_cast<unsigned char>(text[at]))) ++at;
   return at;
 }
 

@@ -6,7 +6,6 @@
 #include <fmt/format.h>
 
 #include "base/notifier.h"
-#include "base/system/huge_pages.h"
 #include "base/with_timeout.h"
 #include "http/body/upload_pace.h"
 
@@ -120,7 +119,6 @@ Async<ReadBody> BodyReader::read(std::unique_ptr<Body> body, std::optional<std::
       CO_TRY(read.reservation, co_await reserve(bytes, owner));
       pace.emplace(clock_, budget_, body_class(bytes));
       read.bytes.reserve(bytes);
-      prefer_huge_pages(read.bytes.data(), bytes);
       started += clock_.now() - now;
     }
     if (read.bytes.empty() && read.reservation.bytes() == 0) {

@@ -132,6 +132,13 @@ class LeaseSource {
     return std::nullopt;
   }
 
+  // Whether a request that is still queued must end its lease and acquire another, because a load
+  // needs the copy's slot.
+  [[nodiscard]] virtual bool is_preempted(const CarriedRequest& /*request*/,
+                                          const Lease& /*lease*/) const {
+    return false;
+  }
+
   // Call when the engine was unreachable, or answered that it does not know the adapter: it may
   // have restarted since the last poll. Ends the lease and polls the engine. Returns true if the
   // engine is not ready or has lost the copy; then acquire() loads it again or refuses.

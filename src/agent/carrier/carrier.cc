@@ -25,8 +25,8 @@ using inference::ApiError;
 
 // Long enough to end a stalled upload and take its memory. After that another worker is better.
 constexpr Duration kBodyMemoryWaitLimit = std::chrono::seconds(2);
-// How often a queued request checks whether its engine has stalled or its copy has been preempted.
-constexpr Duration kQueuedRecheckInterval = std::chrono::milliseconds(250);
+// A stalled engine frees no place, so a queued request looks for that by itself.
+constexpr Duration kQueuedRecheckInterval = std::chrono::seconds(1);
 
 bool is_from_gateway(const http::Headers& headers) {
   return headers.find(placement::kModelHeader) || headers.find(placement::kUidHeader);
@@ -109,6 +109,13 @@ struct Carrier::Call {
   [[nodiscard]] Duration answer_limit() const {
     return is_direct ? kDirectAnswerLimit : kEngineAnswerLimit;
   }
+};
+
+// What a request needs to go to the engine.
+struct Carrier::Turn {
+  Lease lease;
+  std::string engine_model;
+  AnswerOptions options;
 };
 
 Carrier::Carrier(Services services, CarrierOptions options)
@@ -194,36 +201,17 @@ Async<http::Response> Carrier::carry(const inference::Route& route, http::Reques
 Task<http::Response> Carrier::forward(Call* call) {
   const SteadyTime hold_end = services_.clock.now() + call->wanted.hold;
   for (bool may_retry = true;; may_retry = false) {
-    // A gateway names every adapter by its UID, and may know further names of the base model.
-    CarriedRequest wanted = call->wanted;
-    if (!call->is_direct && wanted.version.uid.empty()) wanted.model.clear();
-    auto acquiring = call->is_direct ? acquire_for_direct_call(std::move(wanted))
-                                     : services_.leases.acquire(std::move(wanted));
-    std::optional<WorkTracker::Hold> hold(std::in_place, services_.leases.work(),
-                                          call->prompt.size_bytes);
-    LeaseResult lease = co_await std::move(acquiring);
-    hold.reset();
-    if (!lease) co_return refusal_response(call->route.api, lease.error());
-    const std::string& adapter = lease->engine_name();
-    if (!adapter.empty() && !applies_adapters(options_.kind, call->route.operation)) {
-      co_return adapter_not_applied(call->route);
-    }
-    const std::string model = adapter.empty() ? services_.leases.base_name_for(call->wanted.model)
-                                              : model_for_engine(options_.kind, adapter);
-    call->answer_end = services_.clock.now() + call->answer_limit();
-    AnswerOptions options = answer_options(*call, model);
-    options.ticket = enter_queue(*call, *lease, options);
-    if (options.ticket && options.ticket->state() != Admission::Ticket::State::kAdmitted) {
-      auto refusal = co_await wait_for_turn(call, &*lease, options.ticket.get());
-      if (refusal) co_return *std::move(refusal);
-    }
-    Result<http::Response> answer = co_await send(*call, model, adapter);
+    std::expected<Turn, http::Response> turn = co_await take_turn(call);
+    if (!turn) co_return std::move(turn).error();
+    const std::string& adapter = turn->lease.engine_name();
+    Result<http::Response> answer = co_await send(*call, turn->engine_model, adapter);
     if (answer && answer->status >= 400) {
       answer = co_await check_error(*std::move(answer), adapter, call->added_key);
     }
     const bool has_head = answer.has_value();
     if (has_head)
-      answer = co_await relay_answer(*std::move(answer), *std::move(lease), std::move(options));
+      answer = co_await relay_answer(*std::move(answer), std::move(turn->lease),
+                                     std::move(turn->options));
     if (answer) {
       if (answer->status < 300) services_.leases.note_success(call->wanted);
       if (answer->status >= 500 && answer->status != 503) co_await note_error(*call, *answer);
@@ -235,10 +223,53 @@ Task<http::Response> Carrier::forward(Call* call) {
     if (has_head || failure != EngineFailure::kNotRun)
       co_return failure_response(call->route.api, failure, answer.error());
     // NOLINTNEXTLINE(bugprone-use-after-move): without a head, no answer has taken the lease
-    const bool has_changed = co_await services_.leases.recheck(*std::move(lease));
+    const bool has_changed = co_await services_.leases.recheck(std::move(turn->lease));
     if (!has_changed || !may_retry)
       co_return failure_response(call->route.api, failure, answer.error());
     call->wanted.hold = std::max(hold_end + call->queued - services_.clock.now(), Duration::zero());
+  }
+}
+
+// A request whose copy is preempted waits for the next load as it would have waited in the queue:
+// within the answer's limit, not the hold.
+Task<std::expected<Carrier::Turn, http::Response>> Carrier::take_turn(Call* call) {
+  using State = Admission::Ticket::State;
+  const Clock& clock = services_.clock;
+  for (std::optional<SteadyTime> preempted_at;; preempted_at = clock.now()) {
+    // A gateway names every adapter by its UID, and may know further names of the base model.
+    CarriedRequest wanted = call->wanted;
+    if (!call->is_direct && wanted.version.uid.empty()) wanted.model.clear();
+    if (preempted_at) wanted.hold = call->answer_end - *preempted_at;
+    auto acquiring = call->is_direct ? acquire_for_direct_call(std::move(wanted))
+                                     : services_.leases.acquire(std::move(wanted));
+    std::optional<WorkTracker::Hold> hold(std::in_place, services_.leases.work(),
+                                          call->prompt.size_bytes);
+    LeaseResult lease = co_await std::move(acquiring);
+    hold.reset();
+    if (preempted_at) {
+      call->queued += clock.now() - *preempted_at;
+    } else {
+      call->answer_end = clock.now() + call->answer_limit();
+    }
+    if (!lease) co_return std::unexpected(refusal_response(call->route.api, lease.error()));
+    const std::string& adapter = lease->engine_name();
+    if (!adapter.empty() && !applies_adapters(options_.kind, call->route.operation)) {
+      co_return std::unexpected(adapter_not_applied(call->route));
+    }
+    std::string model = adapter.empty() ? services_.leases.base_name_for(call->wanted.model)
+                                        : model_for_engine(options_.kind, adapter);
+    AnswerOptions options = answer_options(*call, model);
+    options.ticket = enter_queue(*call, *lease, options);
+    if (options.ticket && options.ticket->state() != State::kAdmitted) {
+      auto refusal = co_await wait_for_turn(call, &*lease, options.ticket.get());
+      if (refusal) co_return std::unexpected(*std::move(refusal));
+    }
+    if (!options.ticket || options.ticket->state() == State::kAdmitted)
+      co_return Turn{*std::move(lease), std::move(model), std::move(options)};
+    services_.metrics
+        .counter("dynamod_agent_preempted_requests_total",
+                 "Queued requests whose copy gave its slot to another load.")
+        .add();
   }
 }
 
@@ -269,9 +300,14 @@ Task<std::optional<http::Response>> Carrier::wait_for_turn(Call* call, const Lea
   const Clock& clock = services_.clock;
   const SteadyTime begun = clock.now();
   std::optional<CarryRefusal> refusal;
+  const auto is_preempted = [this, call, lease] {
+    return services_.leases.is_preempted(call->wanted, *lease);
+  };
   while (!refusal && ticket->state() == State::kWaiting && clock.now() < call->answer_end) {
-    co_await ticket->wait(std::min(call->answer_end - clock.now(), kQueuedRecheckInterval));
+    co_await ticket->wait(std::min(call->answer_end - clock.now(), kQueuedRecheckInterval),
+                          is_preempted);
     refusal = services_.leases.confirm(*lease);
+    if (is_preempted()) break;
   }
   call->queued += clock.now() - begun;
   if (ticket->state() == State::kRefused) {
@@ -280,7 +316,7 @@ Task<std::optional<http::Response>> Carrier::wait_for_turn(Call* call, const Lea
                "fewer at a time."};
   }
   if (refusal) co_return refusal_response(api, *refusal);
-  if (ticket->state() == State::kAdmitted) co_return std::nullopt;
+  if (ticket->state() == State::kAdmitted || clock.now() < call->answer_end) co_return std::nullopt;
   co_return failure_response(api, EngineFailure::kTooSlow,
                              {Error::Kind::kTimeout, "the request is still in its queue"});
 }

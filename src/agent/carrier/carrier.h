@@ -66,12 +66,14 @@ class Carrier final : public http::Handler {
 
  private:
   struct Call;
+  struct Turn;
 
   Async<http::Response> carry(const inference::Route& route, http::Request request);
   Task<http::Response> forward(Call* call);
+  Task<std::expected<Turn, http::Response>> take_turn(Call* call);
   [[nodiscard]] std::shared_ptr<Admission::Ticket> enter_queue(const Call& call, const Lease& lease,
                                                                const AnswerOptions& options) const;
-  // Returns nothing if the request may go to the engine. All three outlive the call.
+  // Returns nothing if the ticket is admitted or the lease preempted. All three outlive the call.
   Task<std::optional<http::Response>> wait_for_turn(Call* call, const Lease* lease,
                                                     Admission::Ticket* ticket);
   Task<LeaseResult> acquire_for_direct_call(CarriedRequest wanted);

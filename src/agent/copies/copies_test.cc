@@ -83,7 +83,7 @@ TEST(PlanEvictions, FollowsItsRules) {
   }
 }
 
-TEST(PlanEvictions, PreemptsOnlyForATenantWithFewerCopies) {
+TEST(PlanEvictions, PreemptsSoThatNoTenantWaitsForAnothersQueue) {
   const auto busy = [](const char* tenant, std::uint32_t leases, Role role = Role::kDemand) {
     return TestSpare{.leases = leases, .role = role, .tenant = tenant};
   };
@@ -94,12 +94,15 @@ TEST(PlanEvictions, PreemptsOnlyForATenantWithFewerCopies) {
     const char* waiting;
     Duration lasted;
     std::vector<std::size_t> preempt;
+    bool is_contested = false;
   };
 
   const std::vector<Case> cases{
       {"the largest tenant's, at once", {busy("b", 1), busy("a", 9), busy("a", 5)}, "q", 0s, {2}},
       {"not beside an idle copy", {busy("a", 9), busy("a", 0)}, "q", 1min, {}},
       {"not its own", {busy("a", 9), busy("a", 5)}, "a", 1min, {}},
+      {"its own, if others wait", {busy("a", 9), busy("a", 5)}, "a", 10s, {1}, true},
+      {"not its own at first", {busy("a", 9), busy("a", 5)}, "a", 9s, {}, true},
       {"not an only copy at first", {busy("a", 9), busy("b", 5)}, "q", 9s, {}},
       {"an only copy later", {busy("a", 9), busy("b", 5)}, "q", 10s, {1}},
       {"not an equal's", {busy("a", 1), busy("q", 5)}, "q", 1min, {}},
@@ -107,8 +110,10 @@ TEST(PlanEvictions, PreemptsOnlyForATenantWithFewerCopies) {
       {"not an old version", {busy("a", 9), busy("a", 5, Role::kOutdated)}, "q", 0s, {0}},
   };
   for (const Case& test : cases) {
-    const EvictionPlan plan =
-        plan_for(test.spares, {.excess = 1, .lasted = test.lasted, .tenant = test.waiting});
+    const EvictionPlan plan = plan_for(test.spares, {.excess = 1,
+                                                     .lasted = test.lasted,
+                                                     .tenant = test.waiting,
+                                                     .is_contested = test.is_contested});
     EXPECT_EQ(plan.preempt, test.preempt) << test.rule;
     EXPECT_THAT(plan.close, ::testing::IsSupersetOf(test.preempt)) << test.rule;
   }

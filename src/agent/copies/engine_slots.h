@@ -27,6 +27,8 @@ namespace dynamod::agent {
 // How long a load or an unload waits for other requests to end.
 inline constexpr Duration kSlotWaitLimit = std::chrono::minutes(5);
 
+struct SlotPressure;
+
 class EngineSlots {
  public:
   // All outlive the object.
@@ -51,7 +53,7 @@ class EngineSlots {
   // Whether kept copies leave a slot for demand.
   [[nodiscard]] bool has_spare_slots() const { return table_.kept_count() < capacity(); }
 
-  // Whether another tenant's load needs the slot, so that queued requests must release it.
+  // Whether a load needs the slot, so that queued requests must release it.
   [[nodiscard]] bool is_preempted(std::uint64_t serial) const {
     return preempted_.contains(serial);
   }
@@ -107,6 +109,15 @@ class EngineSlots {
 
   // Demand and eviction: engine_slots_demand.cc
   enum class Step : std::uint8_t { kWaitForName, kWaitForSlot, kReuse, kLoad, kRefuse };
+
+  // The call of place() whose turn it is.
+  struct CurrentLoad {
+    std::string uid;
+    std::string tenant;
+    SteadyTime since;  // its first turn
+    unsigned yields = 0;
+  };
+
   [[nodiscard]] std::size_t capacity() const;
   [[nodiscard]] ResidentPtr reusable(const Resident& wanted) const;
   [[nodiscard]] std::vector<ResidentPtr> rivals(const Resident& wanted,
@@ -115,7 +126,9 @@ class EngineSlots {
   void set_wants_slot(bool wants_slot);
   [[nodiscard]] Placed reuse(const ResidentPtr& resident);
   [[nodiscard]] std::vector<const Resident*> spare_views() const;
-  [[nodiscard]] std::optional<LoadTurns::Turn> turn_to_yield_to(unsigned yields) const;
+  [[nodiscard]] std::optional<LoadTurns::Turn> turn_of_other_tenant() const;
+  [[nodiscard]] std::optional<LoadTurns::Turn> turn_to_yield_to() const;
+  [[nodiscard]] SlotPressure pressure(std::size_t excess, SteadyTime now) const;
   Task<Step> wait_for_slot(Resident wanted, std::string uid);
   Async<Placed> load_spare(Resident wanted, placement::Version version);
   Async<> sweep_forever();
@@ -133,8 +146,7 @@ class EngineSlots {
   LoadTurns turns_;  // of the calls of place()
   Broadcast turn_ended_;
   bool wants_slot_ = false;  // the call whose turn it is waits for one
-  std::string turn_uid_;     // of that call's model
-  std::string turn_tenant_;
+  CurrentLoad current_;
   bool spares_idle_copy_ = false;      // see EvictionPlan
   std::set<std::uint64_t> preempted_;  // serials of residents
   std::optional<SteadyTime> short_since_;

@@ -118,16 +118,21 @@ std::vector<const Resident*> EngineSlots::spare_views() const {
   return views;
 }
 
-// The load that waits for a slot lets a tenant with precedence pass. It also lets one pass that may
-// have an idle copy's slot; but only once, or two such loads would yield to each other.
-std::optional<LoadTurns::Turn> EngineSlots::turn_to_yield_to(unsigned yields) const {
-  const auto other =
-      turns_.first_waiting([this](const std::string& tenant) { return tenant != turn_tenant_; });
-  if (!other || yields == kYieldsMax) return std::nullopt;
-  if (yields == 0 && spares_idle_copy_) return other;
+std::optional<LoadTurns::Turn> EngineSlots::turn_of_other_tenant() const {
+  return turns_.first_waiting(
+      [this](const std::string& tenant) { return tenant != current_.tenant; });
+}
+
+// The load that waits for a slot lets a tenant with fewer copies pass. It also lets one pass that
+// may have an idle copy's slot; but only once, or two such loads would yield to each other.
+std::optional<LoadTurns::Turn> EngineSlots::turn_to_yield_to() const {
+  const std::optional<LoadTurns::Turn> other = turn_of_other_tenant();
+  if (!other || current_.yields == kYieldsMax) return std::nullopt;
+  if (current_.yields == 0 && spares_idle_copy_) return other;
   TenantCopies copies = count_tenant_copies(spare_views(), services_.clock.now());
-  return turns_.first_waiting([&copies, own = copies[turn_tenant_]](const std::string& tenant) {
-    return !tenant.empty() && has_precedence(copies[tenant], own);
+  const std::size_t own = current_.tenant.empty() ? SIZE_MAX : copies[current_.tenant];
+  return turns_.first_waiting([&copies, own](const std::string& tenant) {
+    return !tenant.empty() && copies[tenant] < own;
   });
 }
 
@@ -135,17 +140,18 @@ std::optional<LoadTurns::Turn> EngineSlots::turn_to_yield_to(unsigned yields) co
 Task<EngineSlots::Step> EngineSlots::wait_for_slot(Resident wanted, std::string uid) {
   Clock& clock = services_.clock;
   const LoadTurns::Turn turn = turns_.take(wanted.tenant);
+  std::optional<SteadyTime> since;
   for (unsigned yields = 0;; ++yields) {
     while (!turns_.is_current(turn)) co_await turn_ended_.wait();
-    turn_uid_ = uid;
-    turn_tenant_ = wanted.tenant;
+    if (!since) since = clock.now();
+    current_ = {uid, wanted.tenant, *since, yields};
     spares_idle_copy_ = false;
-    const SteadyTime deadline = clock.now() + kSlotWaitLimit;
+    const SteadyTime deadline = current_.since + kSlotWaitLimit;
     Step step = Step::kWaitForSlot;
     std::optional<LoadTurns::Turn> passing;
-    const auto is_decided = [this, &step, &wanted, &passing, yields] {
+    const auto is_decided = [this, &step, &wanted, &passing] {
       step = next_step(wanted);
-      passing = step == Step::kWaitForSlot ? turn_to_yield_to(yields) : std::nullopt;
+      passing = step == Step::kWaitForSlot ? turn_to_yield_to() : std::nullopt;
       if (step == Step::kWaitForSlot) set_wants_slot(true);
       return step != Step::kWaitForSlot || passing;
     };
@@ -198,6 +204,16 @@ Async<> EngineSlots::sweep_forever() {
   }
 }
 
+SlotPressure EngineSlots::pressure(std::size_t excess, SteadyTime now) const {
+  if (!wants_slot_) return {excess, now - short_since_.value_or(now), budget_.available(now)};
+  return {.excess = excess,
+          .lasted = now - std::min(current_.since, short_since_.value_or(now)),
+          .unloads_max = budget_.available(now),
+          .uid = current_.uid,
+          .tenant = current_.tenant,
+          .is_contested = current_.yields > 0 || turn_of_other_tenant()};
+}
+
 std::optional<Duration> EngineSlots::sweep() {
   const SteadyTime now = services_.clock.now();
   const std::size_t needed = table_.all().size() + (wants_slot_ ? 1 : 0);
@@ -212,10 +228,7 @@ std::optional<Duration> EngineSlots::sweep() {
 
   std::vector<ResidentPtr> spares;
   for (const auto& [engine_name, spare] : table_.spares()) spares.push_back(spare);
-  const SlotPressure pressure{excess, now - short_since_.value_or(now), budget_.available(now),
-                              wants_slot_ ? std::string_view(turn_uid_) : std::string_view(),
-                              wants_slot_ ? std::string_view(turn_tenant_) : std::string_view()};
-  const EvictionPlan plan = plan_evictions(spare_views(), pressure, now);
+  const EvictionPlan plan = plan_evictions(spare_views(), pressure(excess, now), now);
   spares_idle_copy_ = plan.spares_idle_copy;
   preempted_.clear();
   for (const std::size_t index : plan.preempt) preempted_.insert(spares[index]->serial);

@@ -77,9 +77,10 @@ TenantShares tenant_shares(std::span<const Resident* const> spares, std::string_
 // Only a current demand copy can be loaded again by the requests that lose it.
 bool may_preempt(const Resident& spare, std::size_t share, std::size_t waiting_share,
                  const SlotPressure& pressure) {
-  if (pressure.tenant.empty() || spare.tenant.empty() || spare.role != Role::kDemand) return false;
-  return has_precedence(waiting_share, share) ||
-         (waiting_share < share && pressure.lasted >= kPreemptionPatience);
+  if (spare.role != Role::kDemand) return false;
+  const bool is_overdue = pressure.lasted >= kPreemptionPatience;
+  if (is_overdue && pressure.is_contested) return true;
+  return !pressure.tenant.empty() && share > (is_overdue ? waiting_share : (2 * waiting_share) + 1);
 }
 
 // From the load of a tenant that has `waiting_share` copies, and so can replace one of its own.

@@ -30,7 +30,8 @@ inline constexpr Duration kSupersededIdleMin = std::chrono::seconds(10);
 inline constexpr Duration kTenantShareIdleMax = std::chrono::minutes(5);
 // Until it has been idle for this time, a tenant with as many copies does not take its slot.
 inline constexpr Duration kTenantActiveIdleMax = std::chrono::seconds(10);
-// After this time without a slot, a load preempts a copy of any tenant that has more.
+// After this time without a slot, a load preempts a copy of any tenant that has more, and a
+// contested load any copy that it may evict.
 inline constexpr Duration kPreemptionPatience = std::chrono::seconds(10);
 
 // How many copies each tenant has in recent use. The names point into `spares`.
@@ -38,24 +39,19 @@ using TenantCopies = std::unordered_map<std::string_view, std::size_t>;
 [[nodiscard]] TenantCopies count_tenant_copies(std::span<const Resident* const> spares,
                                                SteadyTime now);
 
-// Whether a tenant with `copies` goes before one with `other_copies`. Taking a slot never reverses
-// this, so two tenants do not preempt each other in turn.
-[[nodiscard]] constexpr bool has_precedence(std::size_t copies, std::size_t other_copies) {
-  return (2 * copies) + 1 < other_copies;
-}
-
 struct SlotPressure {
   std::size_t excess = 0;  // residents, and a load that waits for a slot, beyond the host slots
   Duration lasted = {};
   std::size_t unloads_max = SIZE_MAX;  // that the engine's budget allows now
   std::string_view uid = {};           // of the model whose load waits for a slot
   std::string_view tenant = {};        // of that load
+  bool is_contested = false;           // another tenant's load waits behind it, or has passed it
 };
 
 struct EvictionPlan {
   std::vector<std::size_t> evict = {};    // indexes of spares; none has a request in flight
   std::vector<std::size_t> close = {};    // all others are open
-  std::vector<std::size_t> preempt = {};  // closed ones whose queued requests must go elsewhere
+  std::vector<std::size_t> preempt = {};  // closed ones whose queued requests must release them
   std::optional<Duration> recheck_after = {};
   bool spares_idle_copy = false;  // the load waits, although another tenant's could have a slot
 };
@@ -65,8 +61,8 @@ struct EvictionPlan {
 // not enough, it closes those with the fewest requests. Another version of the waiting model that
 // demand loaded leaves only if no other resident can. A tenant with more than twice the copies of
 // another takes none of its slots, and waits for one of its own; so does one with as many,
-// within kTenantActiveIdleMax. A tenant that has precedence preempts a busy copy at once, so that
-// it waits only for the running requests, and not for another tenant's queue.
+// within kTenantActiveIdleMax. A tenant with N copies preempts a busy copy of one with 2 N + 2 at
+// once, so that it waits only for the running requests, and not for another tenant's queue.
 [[nodiscard]] EvictionPlan plan_evictions(std::span<const Resident* const> spares,
                                           const SlotPressure& pressure, SteadyTime now);
 

@@ -130,10 +130,6 @@ Task<CheckResult> Leases::check(CarriedRequest request, std::string engine_name)
 // A stopping agent finishes its queue.
 std::optional<CarryRefusal> Leases::confirm(const Lease& lease) const {
   const Adapters& adapters = services_.adapters;
-  if (adapters.slots().is_preempted(lease.serial())) {
-    return CarryRefusal{CarryRefusal::Kind::kElsewhere,
-                        "The adapter lost its slot on this worker while the request waited"};
-  }
   const ResidentPtr resident = table_.find(lease.engine_name());
   const bool has_copy =
       lease.engine_name().empty() || (resident && resident->serial == lease.serial());
@@ -142,6 +138,14 @@ std::optional<CarryRefusal> Leases::confirm(const Lease& lease) const {
   return CarryRefusal{CarryRefusal::Kind::kElsewhere,
                       "The worker's engine has stalled, paused or restarted while the request "
                       "waited for it"};
+}
+
+// A request that could not load its adapter again, or wait for that, keeps its copy.
+bool Leases::is_preempted(const CarriedRequest& request, const Lease& lease) const {
+  if (!services_.adapters.slots().is_preempted(lease.serial())) return false;
+  const ResidentPtr resident = table_.find(lease.engine_name());
+  return resident && resident->is_closed && !refusal_for(request) && !why_not_load(request) &&
+         has_room_to_hold(request.tenant);
 }
 
 Task<bool> Leases::recheck(Lease lease) {
@@ -208,7 +212,7 @@ std::optional<LeaseResult> Leases::answer_now(const CarriedRequest& request, Loa
     table_.bind(copy->version, resident);
     services_.storage.note_served(copy->version.uid, resident->weights.digest);
   }
-  resident->tenant = request.tenant;
+  if (!request.tenant.empty()) resident->tenant = request.tenant;
   return table_.lease(copy, resident, kind);
 }
 

@@ -42,6 +42,7 @@ class Leases final : public LeaseSource {
 
   [[nodiscard]] Task<LeaseResult> acquire(CarriedRequest request) override;
   [[nodiscard]] std::optional<CarryRefusal> confirm(const Lease& lease) const override;
+  [[nodiscard]] bool is_preempted(const CarriedRequest& request, const Lease& lease) const override;
   [[nodiscard]] Task<bool> recheck(Lease lease) override;
   void note_success(const CarriedRequest& request) override;
   void note_failure(const CarriedRequest& request, lora::EndpointReason reason,

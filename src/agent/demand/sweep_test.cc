@@ -51,7 +51,7 @@ TEST_F(SweepTest, AQuietTenantPassesItsWaitingLoadAndPreemptsOneCopy) {
   }
   const auto must_leave = [&](std::size_t index) {
     const std::optional<LeaseResult>& lease = *busy[index];
-    return lease && whole->leases().confirm(lease->value());
+    return lease && whole->leases().is_preempted(by("loud", "a"), lease->value());
   };
   EXPECT_FALSE(must_leave(0));
   const Pending quiet = begin(by("quiet", "q"));

@@ -56,10 +56,12 @@ Admission::Ticket::~Ticket() {
   admission_.start_requests();
 }
 
-Task<> Admission::Ticket::wait(Duration limit) {
-  const auto has_ended = [this] { return state_ != State::kWaiting; };
+Task<> Admission::Ticket::wait(Duration limit, std::function<bool()> is_leaving) {
+  must_leave_ = std::move(is_leaving);
+  const auto has_ended = [this] { return state_ != State::kWaiting || must_leave(); };
   Clock& clock = admission_.clock_;
   (void)co_await wait_for(clock, changed_, limit, has_ended);
+  must_leave_ = nullptr;
   if (state_ == State::kAdmitted)
     admission_.wait_metric_.observe(to_seconds(clock.now() - arrived_));
 }
@@ -128,6 +130,9 @@ Async<> Admission::review_while_waiting() {
   do {
     co_await clock_.sleep_for(kQueueReviewInterval);
     if (queue_.review(clock_.now())) drains_metric_.add();
+    for (const auto& [id, ticket] : waiting_) {
+      if (ticket->must_leave()) ticket->changed_.notify_all();
+    }
     start_requests();
   } while (queue_.waiting() > 0);
   is_reviewing_ = false;

@@ -4,9 +4,10 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
+#include <map>
 #include <memory>
 #include <optional>
-#include <unordered_map>
 
 #include "agent/engine/engine_http.h"
 #include "agent/queue/admission_window.h"
@@ -44,13 +45,15 @@ class Admission {
     // kRefused: the queue is full, and its tenant has the most requests in it.
     [[nodiscard]] State state() const { return state_; }
 
-    // Until it no longer waits, or for `limit`.
-    Task<> wait(Duration limit);
+    // Until it no longer waits, or for `limit`, or within 100 ms after `is_leaving` becomes true.
+    Task<> wait(Duration limit, std::function<bool()> is_leaving = {});
     // A piece of the answer has arrived. `usage` is what the answer has shown so far.
     void note_output(const inference::Usage& usage);
 
    private:
     friend class Admission;
+
+    [[nodiscard]] bool must_leave() const { return must_leave_ && must_leave_(); }
 
     Admission& admission_;
     SteadyTime arrived_;
@@ -58,6 +61,7 @@ class Admission {
     State state_ = State::kWaiting;
     std::uint64_t prompt_tokens_;
     double charged_ = 0;  // by note_output()
+    std::function<bool()> must_leave_;
     Broadcast changed_;
   };
 
@@ -83,7 +87,7 @@ class Admission {
   std::size_t queued_max_;
   FairQueue queue_;
   AdmissionWindow window_;
-  std::unordered_map<std::uint64_t, Ticket*> waiting_;  // by the entry's ID
+  std::map<std::uint64_t, Ticket*> waiting_;  // by the entry's ID
   std::optional<EngineQueue> last_gauges_;
   std::optional<double> last_tokens_;
   bool has_output_ = false;  // since the last sample

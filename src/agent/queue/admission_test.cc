@@ -53,6 +53,23 @@ class AdmissionTest : public DemandTest, public http::Transport {
     return carrier_->handle({"POST", "/v1/completions", headers, http::text_body("{}")});
   }
 
+  [[nodiscard]] Async<http::Response> request_of(const std::string& tenant,
+                                                 const std::string& adapter) {
+    const CarriedRequest wanted = model(adapter);
+    const http::Headers headers{{"x-dynamod-model", adapter},
+                                {"x-dynamod-tenant", tenant},
+                                {std::string(placement::kUidHeader), wanted.version.uid},
+                                {std::string(placement::kSourceHeader), wanted.version.source},
+                                {std::string(placement::kRevisionHeader), wanted.version.revision},
+                                {std::string(placement::kUriHeader), wanted.uri}};
+    return carrier_->handle({"POST", "/v1/completions", headers,
+                             http::text_body(encode_json(json::object{{"model", adapter}}))});
+  }
+
+  void flood(int count, const std::string& adapter) {
+    for (; count > 0; --count) callers.spawn("flood", keep_answer(request_of("loud", adapter)));
+  }
+
   void flood(int count) {
     for (; count > 0; --count) callers.spawn("flood", keep_answer(request_of("loud")));
   }
@@ -135,6 +152,25 @@ TEST_F(AdmissionTest, AStalledEngineSendsItsQueueElsewhereWithoutAFault) {
   EXPECT_EQ(headers.get("x-dynamod-refusal"), "elsewhere");
   EXPECT_FALSE(headers.find("x-dynamod-fault"));
   EXPECT_GE(std::stoi(headers.get("x-dynamod-queued-ms")), 5000);
+}
+
+TEST_F(AdmissionTest, PreemptedRequestsOutlastTheirHoldAndRunOnce) {
+  capacity_ = 2;
+  open();
+  flood(100, "a");
+  flood(100, "b");
+  loop.run_for(6s);
+  const SteadyTime begun = loop.now();
+  Result<http::Response> quiet = loop.await(request_of("quiet", "q"));
+  EXPECT_EQ(quiet.value().status, 200);
+  EXPECT_LT(loop.now() - begun, 3s);
+  // The unread answer keeps one slot busy, and the next load is slower than the hold.
+  engine.latency = kHoldDefault;
+  loop.run_for(3min);
+  EXPECT_THAT(answers_, ::testing::Each(::testing::Key(200)));
+  EXPECT_EQ(answers_.size(), 200);
+  EXPECT_EQ(finished_, 201);
+  EXPECT_GT(metrics.counter("dynamod_agent_preempted_requests_total", "").value(), 50);
 }
 
 }  // namespace

@@ -6,6 +6,7 @@ import os
 import re
 import subprocess
 import threading
+from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
 from pathlib import Path
@@ -145,6 +146,10 @@ def test_each_part_is_upgraded_beside_the_old_others(fleet):
     with traffic(fleet, expected):
         fleet.replace_pod(fleet.pods("worker")[0])
     assert set(fleet.programs("agent").values()) == {OLD, DYNAMOD.resolve()}
+    # The old agent reports neither its queue nor its speeds, and still gets its share.
+    shares = Counter(fleet.ask(BASE) for _ in range(40))
+    assert len(shares) == fleet.workers
+    assert min(shares.values()) >= shares.total() / 4
 
     fleet.plugin("canary", "promote", "canaried")
     expected["canaried", "stable"] = expected.pop(("canaried", "canary"))

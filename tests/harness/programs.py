@@ -7,6 +7,7 @@ DYNAMOD_KUBERNETES_VERSION chooses the release.
 
 import fcntl
 import io
+import json
 import os
 import re
 import shutil
@@ -130,7 +131,7 @@ def _build(name: str, target: Path) -> None:
     build_module(HARNESS / "build" / module, package, target, flags)
 
 
-def build_module(module: Path, package: str, target: Path, flags: str = "-s -w") -> None:
+def build_module(module: Path, package: str, target: Path, flags: str = "-s -w", options: tuple[str, ...] = ()) -> None:
     """A program of a published Go module; the folder `module` pins it."""
     _check_go()
     name = target.name
@@ -140,10 +141,28 @@ def build_module(module: Path, package: str, target: Path, flags: str = "-s -w")
     unfinished = target.with_name(f".{name}.unfinished")
     subprocess.run(
         ["nice", "go", "build", "-mod=readonly", "-trimpath", "-buildvcs=false", "-tags=selinux,notest,grpcnotrace",
-         "-ldflags", flags, "-o", unfinished, package],
+         *options, "-ldflags", flags, "-o", unfinished, package],
         cwd=module, check=True, env={**os.environ, "CGO_ENABLED": "0", "GOTOOLCHAIN": "local"})
     unfinished.rename(target)
     say(f"built {name} in {time.monotonic() - started:.0f} s")
+
+
+def module_source(module: str, checksum: str) -> Path:
+    """Returns the read-only source of a Go module, PATH@VERSION. Only the first call needs Go and the network."""
+    link = CACHE / "go-modules" / module.replace("/", "_")
+    with locked(link.parent / ".lock"):
+        if link.exists():
+            return link.resolve()
+        _check_go()
+        done = subprocess.run(["go", "mod", "download", "-json", module], cwd=link.parent, capture_output=True, text=True)
+        if done.returncode:
+            raise ProgramMissing(f"{done.stdout}{done.stderr}Go could not download {module}.")
+        found = json.loads(done.stdout)
+        if found["Sum"] != checksum:
+            raise ProgramMissing(f"{module} has the checksum {found['Sum']}, not {checksum}.")
+        link.unlink(missing_ok=True)
+        link.symlink_to(found["Dir"])
+    return link.resolve()
 
 
 def python_tools() -> Path:

@@ -1,10 +1,40 @@
 // Any bytes as a container's arguments, one per line, and as a shell's text: reading them never
 // crashes, and a flag inserted where the reader says never replaces the user's value.
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <string>
 #include <string_view>
+#include <vector>
 
-#include "protocol/engines/command_line.h"
+#include "protocol/engines/command_edit.h"
+
+namespace dynamod::engines {
+namespace {
+
+// An edit that fails changes nothing, and an insertion only adds its own text.
+void check_shell_edits(const json::object& container, EngineKind engine) {
+  const CommandLine line = read_command_line(container, engine);
+  json::object edited = container;
+  if (!set_flag(edited, line, {"--host", "::"})) DYN_ASSERT(edited == container);
+  edited = container;
+  if (!wrap_engine(edited, line, "exec \"$@\"")) DYN_ASSERT(edited == container);
+  edited = container;
+  if (!insert_flags(edited, line, std::vector<std::string>{"--enable-lora"})) {
+    DYN_ASSERT(edited == container);
+    return;
+  }
+  if (!line.shell) return;
+  const std::string before = shell_text(container);
+  std::string after = shell_text(edited);
+  const auto at = std::ranges::mismatch(before, after).in2 - after.begin();
+  DYN_ASSERT(after.erase(static_cast<std::size_t>(at), after.size() - before.size()) == before);
+  if (const auto rank = line.options.number(Option::kMaxLoraRank))
+    DYN_ASSERT(read_command_line(edited, engine).options.number(Option::kMaxLoraRank) == rank);
+}
+
+}  // namespace
+}  // namespace dynamod::engines
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace dynamod;
@@ -20,8 +50,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
                         json::object{{"name", "B"}, {"value", "$(A)$(A)"}},
                         json::object{{"name", "S"}, {"valueFrom", {{"secretKeyRef", "key"}}}}};
   for (const EngineKind engine : {EngineKind::kVllm, EngineKind::kSglang}) {
-    (void)read_command_line(
-        {{"command", json::array{"sh", "-c", text}}, {"args", args}, {"env", env}}, engine);
+    check_shell_edits({{"command", json::array{"sh", "-c", text}}, {"args", args}, {"env", env}},
+                      engine);
     const CommandLine line = read_command_line({{"args", args}, {"env", env}}, engine);
     if (line.form != CommandForm::kDirect) continue;
     DYN_ASSERT(line.options.insert_at <= args.size());

@@ -44,12 +44,24 @@ std::optional<Invocation> invocation_at(std::span<const Word> words, std::size_t
   return std::nullopt;
 }
 
+// The position of `vllm`, or of the Python that runs the module, for an invocation at words[i].
+std::optional<std::size_t> program_position(std::span<const Word> words, std::size_t i) {
+  if (i > 0 && words[i - 1].is("-m")) --i;
+  const auto is_python_option = [words](std::size_t at) {
+    return words[at].text.starts_with('-') ||
+           (at > 0 && (words[at - 1].is("-X") || words[at - 1].is("-W")));
+  };
+  while (i > 0 && is_python_option(i)) --i;
+  return is_python_option(i) ? std::nullopt : std::optional(i);
+}
+
 // Reads the engine's options into `line` if it is started at words[i].
 bool read_invocation(std::span<const Word> words, std::size_t i, CommandLine& line) {
   const auto invocation = invocation_at(words, i);
   if (!invocation) return false;
   line.engine = invocation->engine;
   line.launcher = invocation->launcher;
+  line.program = program_position(words, i);
   const bool takes_model = line.launcher == Launcher::kServe ||
                            (line.launcher == Launcher::kModule && line.engine == EngineKind::kVllm);
   line.options =
@@ -70,21 +82,70 @@ std::optional<std::size_t> shell_text_at(std::span<const Word> words, std::size_
   return runs_text && i < words.size() ? std::optional(i) : std::nullopt;
 }
 
-void read_shell_text(std::string_view text, std::span<const Word> arguments, CommandLine& line) {
-  const std::vector<ShellCommand> commands = split_shell_script(text, arguments, line.variables);
-  std::size_t invocations = 0;
-  for (const ShellCommand& command : commands) {
-    if (command.front().is("echo") || command.front().is("printf")) continue;
-    std::size_t i = 0;
-    while (i < command.size() && !read_invocation(command, i, line)) ++i;
-    if (i < command.size()) ++invocations;
+// In a shell's text flags go before the user's, which then win even if a variable has another value
+// than we have read. `first` is the position after the program and its model.
+std::optional<std::size_t> first_place_for_flags(const ShellCommand& call, std::size_t first) {
+  for (std::size_t i = first; i < call.words.size(); ++i) {
+    const Word& word = call.words[i];
+    const bool may_be_flag = word.text.starts_with("--") ||
+                             (i == first && (word.text.starts_with('-') || !word.is_known));
+    if (may_be_flag && call.starts_token(i)) return i;
+    if (word.is("--")) return std::nullopt;
   }
+  return call.words.size();
+}
+
+// `first` is the position of the engine's first argument.
+void prepare_edits(std::string_view text, ShellCall call, std::size_t first, CommandLine& line) {
+  const ShellCommand& command = call.command;
+  const OptionValue* model = line.options.find(Option::kModel);
+  if (model != nullptr && model->position == first && !command.words[first].text.starts_with('-')) {
+    // In `vllm serve $ARGS` and `vllm serve "${ARGS[@]}"`, flags may follow the model.
+    const TextSpan span = command.tokens[first++];
+    const std::string_view token = text.substr(span.begin, span.end - span.begin);
+    const bool may_be_list =
+        token.contains('@') || (token.starts_with('$') && !lower(token).contains("model"));
+    if (!model->word.is_known && may_be_list) line.options.has_unreadable_word = true;
+  }
+  const auto place = first_place_for_flags(command, first);
+  if (!place || !command.is_certain) return;
+  line.options.insert_at = *place;
+  line.shell = std::move(call);
+}
+
+void read_shell_text(std::string_view text, std::size_t element, std::span<const Word> arguments,
+                     CommandLine& line) {
+  const std::vector<ShellCommand> commands = split_shell_script(text, arguments, line.variables);
+  std::vector<std::pair<const ShellCommand*, std::size_t>> servers;
+  std::size_t tools = 0;  // other modules of an engine, such as sglang.compile_deep_gemm
+  for (const ShellCommand& command : commands) {
+    const std::vector<Word>& words = command.words;
+    if (words.front().is("echo") || words.front().is("printf")) continue;
+    std::size_t i = 0;
+    while (i < words.size() && !read_invocation(words, i, line)) ++i;
+    if (i == words.size()) continue;
+    if (line.launcher == Launcher::kModule && !words[i + 1].text.ends_with("server")) {
+      ++tools;
+    } else {
+      servers.emplace_back(&command, i);
+    }
+  }
+  const std::size_t invocations = servers.empty() ? tools : servers.size();
   line.form = invocations == 1 ? CommandForm::kShell : CommandForm::kScript;
+  if (servers.size() == 1) {
+    const auto [command, i] = servers.front();
+    read_invocation(command->words, i, line);
+    prepare_edits(text, {element, *command}, i + 2, line);
+  }
   if (invocations > 0) return;
   // A script may pass its own arguments on.
   std::vector<Word> all;
   for (const ShellCommand& command : commands)
-    all.insert(all.end(), command.begin(), command.end());
+    all.insert(all.end(), command.words.begin(), command.words.end());
+  // Here these are far more likely options of `test` or `cp` than vLLM's short flags.
+  for (Word& word : all) {
+    if (word.is("-n") || word.is("-r")) word.text = "-x";
+  }
   line.options = read_options(all, 0, FirstWord::kOption, line.engine);
 }
 
@@ -102,7 +163,7 @@ CommandLine read_command(const json::object& container, EngineKind assumed) {
   for (const std::string& text : written) expanded.push_back(line.variables.expand(text));
   const std::span<const Word> words = expanded;
   if (!has_command && !written.empty() && is_shell_text(written.front())) {
-    read_shell_text(written.front(), {}, line);
+    read_shell_text(written.front(), 0, {}, line);
     return line;
   }
 
@@ -116,7 +177,7 @@ CommandLine read_command(const json::object& container, EngineKind assumed) {
     if (!text) continue;
     program = std::min(*text + 2, words.size());
     if (!trimmed(written[*text]).ends_with("exec \"$@\"")) {
-      read_shell_text(written[*text], words.subspan(program), line);
+      read_shell_text(written[*text], *text, words.subspan(program), line);
       return line;
     }
     (void)split_shell_script(written[*text], {}, line.variables);
@@ -124,9 +185,9 @@ CommandLine read_command(const json::object& container, EngineKind assumed) {
   }
   if (runs_file || (program < words.size() && program_name(words[program]).ends_with(".sh")))
     line.form = CommandForm::kScript;
-  line.options = has_command || program > 0
-                     ? read_options(words, program + 1, FirstWord::kOption, line.engine)
-                     : read_options(words, 0, FirstWord::kModel, line.engine);
+  if (has_command || program > 0) line.program = program;
+  line.options = line.program ? read_options(words, program + 1, FirstWord::kOption, line.engine)
+                              : read_options(words, 0, FirstWord::kModel, line.engine);
   return line;
 }
 

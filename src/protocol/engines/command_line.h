@@ -2,11 +2,13 @@
 // reports what it cannot read instead of guessing.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <optional>
 
 #include "base/document/json.h"
 #include "protocol/engines/engine_options.h"
+#include "protocol/engines/shell_words.h"
 
 namespace dynamod::engines {
 
@@ -23,13 +25,22 @@ enum class CommandForm : std::uint8_t {
   kScript,  // it is started by a script that the container's specification does not show
 };
 
+// The engine's call in a shell's text.
+struct ShellCall {
+  std::size_t element = 0;  // the text's index into `command` followed by `args`
+  ShellCommand command = {};
+};
+
 struct CommandLine {
   EngineKind engine = EngineKind::kVllm;  // kVllm or kSglang, also inside a Dynamo worker
   Launcher launcher = Launcher::kUnnamed;
   CommandForm form = CommandForm::kDirect;
-  // In the direct form, positions are indexes into `command` followed by `args`.
+  // In the direct form, positions are indexes into `command` followed by `args`. In a shell's text
+  // they count the words of the call.
   Options options = {};
-  Variables variables = {};  // including the assignments in a shell's text
+  std::optional<std::size_t> program = {};  // its position; empty for the image's entrypoint
+  std::optional<ShellCall> shell = {};      // empty unless the call has a place for more flags
+  Variables variables = {};                 // including the assignments in a shell's text
   // By the tag of the engine's official image. A tag such as `latest` counts as the newest known
   // version, and is not pinned.
   std::optional<EngineVersion> version = {};

@@ -29,13 +29,27 @@ std::size_t name_length(std::string_view text) {
   return static_cast<std::size_t>(std::ranges::find_if_not(text, is_name) - text.begin());
 }
 
-std::string without_kubelet_escapes(std::string_view script) {
+struct UnescapedScript {
   std::string text;
+  std::vector<std::size_t> offsets;  // in the original, of each character and of the end
+};
+
+UnescapedScript without_kubelet_escapes(std::string_view script) {
+  UnescapedScript result;
   for (std::size_t i = 0; i < script.size(); ++i) {
-    text += script[i];
+    result.text += script[i];
+    result.offsets.push_back(i);
     if (script.substr(i).starts_with("$$")) ++i;
   }
-  return text;
+  result.offsets.push_back(script.size());
+  return result;
+}
+
+bool changes_arguments(std::span<const Word> command) {
+  const auto has = [command](std::string_view text) {
+    return std::ranges::any_of(command, [text](const Word& word) { return word.is(text); });
+  };
+  return has("shift") || (has("set") && has("--"));
 }
 
 // The value of `cat /path` or `< /path`.
@@ -53,18 +67,26 @@ Word command_output(std::string_view command) {
 
 class ScriptReader {
  public:
-  ScriptReader(std::string_view script, std::span<const Word> arguments, Variables& variables)
-      : rest_(script), arguments_(arguments), variables_(variables) {}
+  ScriptReader(const UnescapedScript& script, std::span<const Word> arguments, Variables& variables)
+      : rest_(script.text),
+        offsets_(script.offsets),
+        arguments_(arguments),
+        variables_(variables) {}
 
   std::vector<ShellCommand> read() {
     while (!rest_.empty()) {
+      track_token();
       if (quote_ == '\0') {
         read_unquoted();
       } else {
         read_quoted();
       }
     }
+    end_token();
     end_command();
+    if (quote_ != '\0') {
+      for (ShellCommand& command : commands_) command.is_certain = false;
+    }
     return std::move(commands_);
   }
 
@@ -85,6 +107,37 @@ class ScriptReader {
 
   Word& word() { return word_ ? *word_ : word_.emplace(); }
 
+  [[nodiscard]] std::size_t offset() const { return offsets_[offsets_.size() - 1 - rest_.size()]; }
+
+  void track_token() {
+    if (quote_ != '\0' || rest_.starts_with("\\\n")) return;
+    if (std::string_view(" \t\n;&|()<>").contains(rest_.front())) return end_token();
+    if (!std::exchange(is_in_token_, true)) token_ = {offset(), offset()};
+  }
+
+  // Some of the token's words may have ended before it.
+  void end_token() {
+    if (!std::exchange(is_in_token_, false)) return;
+    token_.end = offset();
+    for (auto token = command_.tokens.rbegin();
+         token != command_.tokens.rend() && token->begin == token_.begin; ++token)
+      *token = token_;
+  }
+
+  void add_word(Word word) {
+    command_.words.push_back(std::move(word));
+    command_.tokens.push_back(token_);
+    command_.is_certain = !is_in_array_;
+  }
+
+  void read_separator(char c) {
+    const bool starts_array = c == '(' && has_equals_;
+    end_command();
+    if (c == '(' || c == ')') is_in_array_ = starts_array;
+    if (c == '(' && rest_.starts_with(')') && !starts_array) has_function_ = true;
+    if (c == '\n') skip_here_document();
+  }
+
   void read_unquoted() {
     const char c = rest_.front();
     if (skip("\\\n") || read_arguments()) return;
@@ -104,8 +157,10 @@ class ScriptReader {
     } else if (c == ' ' || c == '\t') {
       end_word();
     } else if (std::string_view("\n;&|()").contains(c)) {
-      end_command();
-      if (c == '\n') skip_here_document();
+      read_separator(c);
+    } else if (c == '+' && rest_.starts_with('=') && assigned_.empty() && starts_assignment()) {
+      take(1);
+      assigned_ = std::exchange(word(), Word::unknown()).text;
     } else {
       if (c == '=' && assigned_.empty() && starts_assignment()) {
         assigned_ = std::exchange(word(), {}).text;
@@ -139,13 +194,13 @@ class ScriptReader {
            name_length(word_->text) == word_->text.size();
   }
 
-  // "$@" is expanded once; repeating it could square the size.
+  // "$@" is expanded once; repeating it could square the size. A function has its own.
   bool read_arguments() {
     if (word_ || !(skip("\"$@\"") || skip("$@") || skip("\"${@}\""))) return false;
-    if (std::exchange(has_used_arguments_, true)) {
+    if (std::exchange(has_used_arguments_, true) || (has_function_ && open_braces_ > 0)) {
       word_ = Word::unknown();
     } else {
-      command_.insert(command_.end(), arguments_.begin(), arguments_.end());
+      for (const Word& argument : arguments_) add_word(argument);
     }
     return true;
   }
@@ -242,9 +297,12 @@ class ScriptReader {
     } else if (role == Role::kHereDelimiter) {
       here_delimiter_ = std::move(ended.text);
     } else if (role == Role::kArgument) {
-      if (command_.empty() && is_one_of(ended, kBranchKeywords)) is_conditional_ = true;
+      if (command_.words.empty() && is_one_of(ended, kBranchKeywords)) is_conditional_ = true;
+      if (command_.words.empty() && ended.is("function")) has_function_ = true;
+      if (ended.is("{")) ++open_braces_;
+      if (ended.is("}")) --open_braces_;
       takes_assignments_ = takes_assignments_ && is_one_of(ended, kAssignmentPrefixes);
-      command_.push_back(std::move(ended));
+      add_word(std::move(ended));
     }
   }
 
@@ -252,10 +310,12 @@ class ScriptReader {
     end_word();
     role_ = Role::kArgument;
     takes_assignments_ = true;
-    if (!command_.empty()) commands_.push_back(std::exchange(command_, {}));
+    if (changes_arguments(command_.words)) has_used_arguments_ = true;
+    if (!command_.words.empty()) commands_.push_back(std::exchange(command_, {}));
   }
 
   std::string_view rest_;
+  std::span<const std::size_t> offsets_;
   std::span<const Word> arguments_;
   Variables& variables_;
   std::vector<ShellCommand> commands_;
@@ -263,8 +323,13 @@ class ScriptReader {
   std::optional<Word> word_;  // empty between words
   std::string assigned_;      // the variable whose value the current word is
   std::string here_delimiter_;
+  TextSpan token_;  // the current one, or else the last
+  std::ptrdiff_t open_braces_ = 0;
   Role role_ = Role::kArgument;
   char quote_ = '\0';
+  bool is_in_token_ = false;
+  bool is_in_array_ = false;
+  bool has_function_ = false;
   bool has_equals_ = false;
   bool takes_assignments_ = true;
   bool is_conditional_ = false;  // a branch, a loop or a subshell has been seen
@@ -276,7 +341,7 @@ class ScriptReader {
 std::vector<ShellCommand> split_shell_script(std::string_view script,
                                              std::span<const Word> arguments,
                                              Variables& variables) {
-  const std::string text = without_kubelet_escapes(script);
+  const UnescapedScript text = without_kubelet_escapes(script);
   return ScriptReader(text, arguments, variables).read();
 }
 

@@ -13,12 +13,16 @@ dynamod_layer(controllers/graph
     injection/parallel_settings.cc injection/worker_drain.cc
     injection/agent_auth.cc injection/engine_loopback.cc injection/engine_probes.cc
     injection/agent_resources.cc injection/cache_volume.cc
+    multinode/group_pod.cc multinode/group_templates.cc multinode/launch_plan.cc multinode/parallelism.cc
     gateway/gateway_applier.cc gateway/gateway_args.cc gateway/gateway_plan.cc gateway/render_gateway.cc
+    apply/extensions.cc picker/endpoint_picker.cc workload/leader_worker_set.cc workload/workload.cc
   TESTS
     injection/injection_test.cc gateway/gateway_applier_test.cc gateway/render_gateway_test.cc
     graph_operator_test.cc operator_fixture.cc apply/documents_test.cc apply/restart_test.cc apply/upkeep_test.cc
     render/dynamo_objects_test.cc render/engine_test.cc render/render_fixture.cc render/render_property_test.cc
     render/render_test.cc status/report_test.cc admission/dry_run_test.cc render/completion_test.cc
     admission/pod_rules_test.cc injection/platform_test.cc
+    multinode/group_templates_test.cc multinode/real_shell_test.cc
+    workload/workload_test.cc
   TEST_USES local/apiserver testing
   TEST_LIBRARIES rapidcheck)

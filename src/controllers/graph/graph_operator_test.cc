@@ -351,6 +351,28 @@ TEST_F(GraphOperatorTest, KeepsThePodsThatAnEarlierReleaseRendered) {
   EXPECT_THAT(events(), Contains("RenderingOutdated g"));
 }
 
+TEST_F(GraphOperatorTest, EditsAShellsTextOnlyForNewPods) {
+  const auto pods = [this] { return encode_json(get(deployment_path("g-worker")).at("spec")); };
+  install_kinds();
+  start();
+  apply(edited(kGraph, "[--model, Qwen/Qwen3-0.6B]", "[python3 -m dynamo.vllm --model m]"));
+  run();
+  EXPECT_THAT(events(), Contains("ShellCommandEdited g"));
+  stop();
+  // Both objects as a release left them that edited no shell's text.
+  for (const std::string& path : {component_path("g-worker"), deployment_path("g-worker")}) {
+    std::string object = encode_json(get(path));
+    while (object.contains(" --enable-lora")) object = edited(object, " --enable-lora", "");
+    patch(path, object);
+  }
+  start();
+  run();
+  EXPECT_THAT(pods(), HasSubstr("dynamo.vllm --model m"));
+  patch(graph_path("g"), R"({"spec":{"restart":{"id":"1","strategy":{"type":"Parallel"}}}})");
+  run();
+  EXPECT_THAT(pods(), HasSubstr("dynamo.vllm --enable-lora --model m"));
+}
+
 TEST_F(GraphOperatorTest, ScalesByTheAdapterAlone) {
   install_kinds();
   start();

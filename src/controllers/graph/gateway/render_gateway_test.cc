@@ -133,7 +133,7 @@ TEST(GatewayWorker, GetsTheSlotsThatItsUserLeftOut) {
       {"vllm, serve, m, --max-loras=2, --max-cpu-loras=3", "--max-lora-rank 16", "3 2"},
       {"vllm, serve, m, --max-loras=$(UNKNOWN)", "--max-lora-rank 16", "32 -"},
       {"vllm, serve, m, --config, c.yaml", "--enable-lora", "32 -"},
-      {"sh, -c, 'vllm serve m'", "", "32 1"},
+      {"sh, -c, 'vllm serve m'", "", "32 8"},
       {"sglang, serve, m", "--max-loras-per-batch 9 --max-loaded-loras 32", "32 8"},
       {"sglang, serve, m, --max-host-loras=4", "all --max-loras-per-batch 4", "4 3"},
       {"python3, -m, dynamo.vllm", "--enable-lora --max-loras 8 --max-cpu-loras 32", "32 8"}};
@@ -153,7 +153,7 @@ TEST(GatewayWorker, GetsTheSlotsThatItsUserLeftOut) {
 
 TEST(GatewayWorker, IsToldWhichSlotFlagsToWriteIntoAShellsText) {
   const auto graph =
-      typed_graph(graph_document(kGatewayOn, worker_yaml("command: [sh, -c, 'vllm serve m']")));
+      typed_graph(graph_document(kGatewayOn, worker_yaml("command: [sh, -c, 'vllm serve m $X']")));
   const Addition warning = render_graph(graph, {}).components.at(0).additions.back();
   EXPECT_TRUE(warning.is_warning);
   EXPECT_THAT(warning.message, ::testing::HasSubstr("write --max-loras 8 --max-cpu-loras 32"));

@@ -97,6 +97,14 @@ void default_variable(json::object& container, std::string_view name, std::strin
   make_array(container, "env").push_back(json::object{{"name", name}, {"value", value}});
 }
 
+void default_field_variable(json::object& container, std::string_view name, std::string_view path) {
+  if (has_env(array_in(container, "env"), name)) return;
+  json::object variable{{"name", name}};
+  make_object(variable, "valueFrom")["fieldRef"] =
+      json::object{{"apiVersion", "v1"}, {"fieldPath", path}};
+  make_array(container, "env").push_back(std::move(variable));
+}
+
 bool is_shareable_variable(const json::object& engine, std::string_view name) {
   const json::object* definition = last_definition(engine, name);
   if (definition == nullptr) return !array_in(engine, "envFrom").empty();

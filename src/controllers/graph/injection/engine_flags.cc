@@ -6,9 +6,9 @@
 
 #include <fmt/format.h>
 
-#include "base/document/json_fields.h"
 #include "base/text/ascii.h"
 #include "controllers/graph/injection/parallel_settings.h"
+#include "protocol/engines/command_edit.h"
 
 namespace dynamod::controllers::graph {
 
@@ -66,6 +66,7 @@ std::string absent_flags_warning(const CommandLine& line, AdapterServer server) 
   if (flags.empty()) return "";
   switch (line.form) {
     case CommandForm::kShell:
+      if (line.shell && line.options.has(Option::kConfig)) break;
       return fmt::format("a shell starts the engine: write {} into its shell's text", flags);
     case CommandForm::kScript:
       return fmt::format("a script starts the engine: write {} into it, unless it has them", flags);
@@ -122,14 +123,6 @@ void add_agent_warnings(const CommandLine& line, std::vector<std::string>& warni
 
 }  // namespace
 
-void insert_words(json::object& container, std::size_t position, const json::array& words) {
-  const std::size_t command_size = array_in(container, "command").size();
-  const bool is_in_command = position < command_size;
-  json::array& list = make_array(container, is_in_command ? "command" : "args");
-  const std::size_t index = std::min(position - (is_in_command ? 0 : command_size), list.size());
-  list.insert(list.begin() + index, words.begin(), words.end());
-}
-
 bool may_run_several_api_servers(const CommandLine& line) {
   // Only `vllm serve` starts more than one, by default one for each data-parallel rank.
   if (line.engine != EngineKind::kVllm || line.launcher == engines::Launcher::kModule ||
@@ -147,27 +140,24 @@ bool may_run_several_api_servers(const CommandLine& line) {
 
 std::string add_missing_flags(json::object& container, const CommandLine& line,
                               AdapterServer server) {
-  if (line.form != CommandForm::kDirect) return "";
   // Any flag overrides the configuration file, and SGLang needs flags that have values.
   if (line.options.has(Option::kConfig) && line.engine == EngineKind::kSglang) return "";
-  const std::vector<Flag> flags = absent_flags(line, server);
-  if (flags.empty()) return "";
-  json::array words;
+  std::vector<Flag> flags = absent_flags(line, server);
+  // The same call may start followers, which refuse a count of API servers.
+  if (engines::shell_text(container).contains("--headless"))
+    std::erase_if(flags, [](const Flag& flag) { return flag.name == "--api-server-count"; });
+  std::vector<std::string> words;
   for (const auto& [name, value] : flags) {
     words.emplace_back(name);
     if (!value.empty()) words.emplace_back(value);
   }
-  insert_words(container, line.options.insert_at, words);
-  return flags_text(flags);
+  return engines::insert_flags(container, line, words) ? flags_text(flags) : "";
 }
 
 std::string add_cache_report_flag(json::object& container, const CommandLine& line) {
-  if (line.form != CommandForm::kDirect || !line.is_complete() ||
-      line.options.has(Option::kCacheReport))
-    return "";
-  const std::string_view flag = engines::traits_of(line.engine).cache_report_flag;
-  insert_words(container, line.options.insert_at, json::array{flag});
-  return std::string(flag);
+  if (!line.is_complete() || line.options.has(Option::kCacheReport)) return "";
+  const std::string flag(engines::traits_of(line.engine).cache_report_flag);
+  return engines::insert_flags(container, line, {&flag, 1}) ? flag : "";
 }
 
 std::vector<std::string> flag_warnings(const CommandLine& line, AdapterServer server) {

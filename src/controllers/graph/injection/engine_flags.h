@@ -26,9 +26,6 @@ std::string add_missing_flags(json::object& container, const engines::CommandLin
 [[nodiscard]] std::string add_cache_report_flag(json::object& container,
                                                 const engines::CommandLine& line);
 
-// `position` counts through `command` and then `args`.
-void insert_words(json::object& container, std::size_t position, const json::array& words);
-
 // Whether vLLM may run several API servers. It then refuses to start with
 // VLLM_ALLOW_RUNTIME_LORA_UPDATING.
 [[nodiscard]] bool may_run_several_api_servers(const engines::CommandLine& line);

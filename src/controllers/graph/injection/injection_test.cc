@@ -105,7 +105,10 @@ TEST(Injection, NeverOverridesTheUsersFlags) {
       {"command: [sglang, serve], args: [m, --lora-path, a, '--ho=::']", "m --lora-path a --ho=::"},
       {"command: [sglang, serve], args: [m, --lora-path, a, --dp=2]",
        "m --lora-path a --dp=2 --host 0.0.0.0", "--dp-size"},
-      {"args: [bash, -c, vllm serve m]", "bash -c vllm serve m", "write --enable-lora into"},
+      {"args: [bash, -c, vllm serve m]", "bash -c vllm serve m --enable-lora"},
+      {"args: [bash, -c, 'A=(vllm serve m)']", "bash -c A=(vllm serve m)",
+       "write --enable-lora into"},
+      {"args: [sh, -c, vllm serve $ARGS]", "sh -c vllm serve $ARGS --enable-lora", "unresolved"},
       {"command: [sh, -c], args: [vllm serve m --enable_lora]", "vllm serve m --enable_lora"},
       {"command: [/start.sh]", "", "a script starts the engine"},
       {"args: [m, --no_enable_lora]", "m --no_enable_lora", "remove the flag"},
@@ -123,7 +126,7 @@ TEST(Injection, AddsOnlyTheFlagsThatADynamoWorkerLacks) {
        "--max-lora-r=64 --enable-lora --lora-target-modules all"},
       {"command: [python3, -m, dynamo.sglang], args: [--disagg-config=c]", "--disagg-config=c",
        "configuration file"},
-      {"args: [python3 -m dynamo.vllm]", "python3 -m dynamo.vllm", "write --enable-lora"}};
+      {"args: [python3 -m dynamo.vllm]", "python3 -m dynamo.vllm --enable-lora"}};
   for (const FlagRow& row : rows) expect_flags(injected(row.engine, "", "false"), row);
 }
 
@@ -143,8 +146,13 @@ TEST(Injection, LetsDataParallelVllmStart) {
     EXPECT_EQ(pod.loads_at_run_time(), loads) << row.engine;
   }
   const InjectedPod shell = injected("command: [sh, -c, vllm serve m -dp 2]");
-  EXPECT_FALSE(shell.loads_at_run_time());
-  EXPECT_THAT(shell.warning, HasSubstr("--enable-lora --api-server-count 1"));
+  EXPECT_TRUE(shell.loads_at_run_time());
+  EXPECT_EQ(texts_in(shell.engine, "command").back(),
+            "vllm serve m --enable-lora --api-server-count 1 -dp 2");
+  const InjectedPod any_rank =
+      injected("command: [sh, -c, 'leads || H=--headless; vllm serve m -dp 2 $H']");
+  EXPECT_FALSE(any_rank.loads_at_run_time());
+  EXPECT_THAT(any_rank.warning, HasSubstr("write --api-server-count 1"));
 }
 
 TEST(Injection, WarnsOfParallelSettingsByTheImagesVersion) {

@@ -8,9 +8,9 @@
 
 #include "base/document/json_fields.h"
 #include "controllers/graph/injection/agent_access.h"
-#include "controllers/graph/injection/engine_flags.h"
 #include "controllers/graph/render/engine.h"
 #include "controllers/graph/render/env.h"
+#include "protocol/engines/command_edit.h"
 #include "protocol/engines/engine_slots.h"
 
 namespace dynamod::controllers::graph {
@@ -77,12 +77,11 @@ bool has_own_slots(const json::object& agent) {
 
 std::string add_slot_flags(json::object& container, const engines::CommandLine& line) {
   const engines::OptionValue* enabled = line.options.find(engines::Option::kEnableLora);
-  if (line.form != engines::CommandForm::kDirect || !line.is_complete() ||
-      has_unreadable_slots(line) || (enabled != nullptr && enabled->word.is("false")))
+  if (!line.is_complete() || has_unreadable_slots(line) ||
+      (enabled != nullptr && enabled->word.is("false")))
     return "";
   const std::vector<std::string> words = missing_slot_flags(line);
-  if (words.empty()) return "";
-  insert_words(container, line.options.insert_at, json::array(words.begin(), words.end()));
+  if (!engines::insert_flags(container, line, words)) return "";
   return fmt::format("{}", fmt::join(words, " "));
 }
 

@@ -129,14 +129,6 @@ bool mount_cache(json::object& container, std::string_view path) {
   return true;
 }
 
-// False when the container had it.
-bool share_cache(json::value& pod_template) {
-  json::array& volumes = make_array(make_template_spec(pod_template), "volumes");
-  if (named(volumes, kCacheVolume) == nullptr)
-    volumes.push_back(json::object{{"name", kCacheVolume}, {"emptyDir", json::object{}}});
-  return mount_cache(make_main_container(pod_template), kCachePath);
-}
-
 json::array agent_args(const kinds::Component& component, const json::object& main,
                        const engines::CommandLine& line, AgentRole role) {
   const bool is_dynamo = role == AgentRole::kBesideDynamo;
@@ -188,7 +180,9 @@ std::string add_engine_flags(kinds::Component& component, const EngineTraits& en
   const auto line = [&] { return engines::read_command_line(main, engine.kind); };
   std::vector<std::string> flags;
   if (wants_loopback(component)) {
-    flags.push_back(listen_on_loopback(main, line()));
+    // Clients may rely on the open port that released versions left to a single pod's shell.
+    if (line().form == engines::CommandForm::kDirect || component.multinode)
+      flags.push_back(listen_on_loopback(main, line()));
     scrape_through_agent(component.pod_template, written_port(line()).value_or(engine.port));
   }
   if (serves_gateway(agent_role(component))) flags.push_back(add_cache_report_flag(main, line()));
@@ -235,6 +229,30 @@ bool is_agent_container(const json::object& container) {
   return std::ranges::any_of(
       std::ranges::find(words, "agent"), words.end(),
       [](const std::string& word) { return word == "--engine" || word.starts_with("--engine="); });
+}
+
+json::object* find_agent(json::object& pod_spec) {
+  json::object* found = nullptr;
+  for_each_container(pod_spec, [&found](json::object& container) {
+    if (found == nullptr && is_agent_container(container)) found = &container;
+  });
+  return found;
+}
+
+std::optional<EngineKind> engine_of(const json::object& container, std::string_view framework) {
+  const engines::CommandLine line = engines::read_command_line(container, EngineKind::kVllm);
+  if (line.launcher != engines::Launcher::kUnnamed) return line.engine;
+  const EngineTraits* engine = program_of(container, framework);
+  if (engine == nullptr || !engine->is_standalone || is_agent_container(container))
+    return std::nullopt;
+  return engine->kind;
+}
+
+bool share_cache(json::value& pod_template) {
+  json::array& volumes = make_array(make_template_spec(pod_template), "volumes");
+  if (named(volumes, kCacheVolume) == nullptr)
+    volumes.push_back(json::object{{"name", kCacheVolume}, {"emptyDir", json::object{}}});
+  return mount_cache(make_main_container(pod_template), kCachePath);
 }
 
 bool has_agent(const kinds::Component& component) {
@@ -325,7 +343,14 @@ std::vector<std::string> engine_warnings(const kinds::Component& component,
   const json::object& main = kinds::main_container(component.pod_template);
   const EngineTraits* engine = program_of(main, framework);
   if (engine == nullptr || !engine->is_standalone) return {};
-  const engines::CommandLine line = engines::read_command_line(main, engine->kind);
+  engines::CommandLine line = engines::read_command_line(main, engine->kind);
+  if (component.multinode) {
+    // A follower's agent needs no API server.
+    if (line.options.values.erase(engines::Option::kHeadless) != 0 &&
+        line.form != engines::CommandForm::kScript)
+      line.options.values[engines::Option::kApiServerCount] = {.word = {.text = "0"}};
+    line.options.values.erase(engines::Option::kNodeRank);
+  }
   std::vector<std::string> warnings = flag_warnings(line, adapter_server(component));
   std::ranges::move(key_warnings(main, line), std::back_inserter(warnings));
   if (serves_gateway(agent_role(component))) {

@@ -12,6 +12,7 @@
 #include "controllers/graph/injection/agent_role.h"
 #include "controllers/graph/render/engine.h"
 #include "kinds/names.h"
+#include "protocol/engines/engine_traits.h"
 
 namespace dynamod::controllers::graph {
 
@@ -23,6 +24,15 @@ using kinds::kAgentContainer;
 [[nodiscard]] bool runs_dynamo(const json::object& container);
 // Whether it is named dynamod-agent, or runs `agent --engine` under another name.
 [[nodiscard]] bool is_agent_container(const json::object& container);
+// The first such container of the pod; null if there is none.
+[[nodiscard]] json::object* find_agent(json::object& pod_spec);
+// vLLM or SGLang, plain or in Dynamo's worker; empty for another program. `framework` applies to a
+// container that names none.
+[[nodiscard]] std::optional<engines::EngineKind> engine_of(const json::object& container,
+                                                           std::string_view framework);
+
+// Mounts the volume of adapters in the container `main`. Returns false if it was mounted already.
+bool share_cache(json::value& pod_template);
 
 // A worker with that annotation or a gateway; other components of its graph have no agent.
 [[nodiscard]] bool has_agent(const kinds::Component& component);

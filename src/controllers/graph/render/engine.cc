@@ -9,10 +9,12 @@
 #include "base/document/json_fields.h"
 #include "controllers/graph/injection/engine_flags.h"
 #include "controllers/graph/injection/slot_flags.h"
+#include "controllers/graph/multinode/group_templates.h"
 #include "controllers/graph/render/agent_sidecar.h"
 #include "controllers/graph/render/env.h"
 #include "controllers/graph/render/pod_parts.h"
 #include "kinds/graph/pod_template.h"
+#include "protocol/engines/command_edit.h"
 #include "protocol/engines/engine_traits.h"
 
 namespace dynamod::controllers::graph {
@@ -72,6 +74,17 @@ std::vector<Addition> complete_stock_worker(kinds::Component& component,
   return additions;
 }
 
+std::vector<Addition> complete_for_role(kinds::Component& component, std::string_view framework) {
+  const AgentRole role = agent_role(component);
+  if (!kinds::is_worker_type(component.type) || role == AgentRole::kMain) return {};
+  if (role == AgentRole::kLoader || role == AgentRole::kCarrier)
+    return complete_engine(component, framework);
+  std::vector<Addition> additions = complete_stock_worker(component, framework);
+  if (role == AgentRole::kBesideDynamo)
+    std::ranges::move(complete_dynamo_worker(component), std::back_inserter(additions));
+  return additions;
+}
+
 }  // namespace
 
 std::vector<std::string> words_of(const json::object& container) {
@@ -107,13 +120,18 @@ bool takes_adapters(const kinds::Component& component) {
 }
 
 std::vector<Addition> complete_worker(kinds::Component& component, std::string_view framework) {
-  const AgentRole role = agent_role(component);
-  if (!kinds::is_worker_type(component.type) || role == AgentRole::kMain) return {};
-  if (role == AgentRole::kLoader || role == AgentRole::kCarrier)
-    return complete_engine(component, framework);
-  std::vector<Addition> additions = complete_stock_worker(component, framework);
-  if (role == AgentRole::kBesideDynamo)
-    std::ranges::move(complete_dynamo_worker(component), std::back_inserter(additions));
+  const std::string written = engines::shell_text(kinds::main_container(component.pod_template));
+  std::vector<Addition> additions = complete_for_role(component, framework);
+  std::vector<std::string> edits;
+  if (engines::shell_text(kinds::main_container(component.pod_template)) != written)
+    edits.emplace_back("the flags for adapters are inserted into the engine's call");
+  if (const GroupReview group = review_group(component, framework); !group.shell_edit.empty())
+    edits.push_back("it starts " + group.shell_edit);
+  if (edits.empty()) return additions;
+  additions.push_back({std::string(kShellCommandEdited),
+                       fmt::format("{} starts its engine in a shell, whose text is edited for new "
+                                   "pods: {}",
+                                   component.name, fmt::join(edits, "; "))});
   return additions;
 }
 
@@ -139,7 +157,8 @@ std::vector<std::string> worker_warnings(const kinds::Component& component,
 
 std::optional<Addition> review_worker(const kinds::Component& component,
                                       std::string_view framework) {
-  const std::vector<std::string> warnings = worker_warnings(component, framework);
+  std::vector<std::string> warnings = review_group(component, framework).warnings;
+  std::ranges::move(worker_warnings(component, framework), std::back_inserter(warnings));
   if (warnings.empty()) return std::nullopt;
   return Addition{.reason = "CheckEngineSettings",
                   .message = fmt::format("{}: {}", component.name, fmt::join(warnings, "; ")),

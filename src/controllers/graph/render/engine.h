@@ -27,6 +27,8 @@ struct Addition {
   friend bool operator==(const Addition&, const Addition&) = default;
 };
 
+inline constexpr std::string_view kShellCommandEdited = "ShellCommandEdited";
+
 // Of a component whose engine is known by backendFramework `framework` ("" if it is not). A second
 // time there is nothing to add.
 //   - A worker with options for arguments and no command runs python3 -m dynamo.<framework>.
@@ -35,13 +37,15 @@ struct Addition {
 //     "false".
 //   - A plain engine with an agent gets what agent_sidecar.h says, and nothing of the above.
 //   - Dynamo's worker behind a gateway gets both.
+// Flags also go into a shell's text. That is reported last; for a group's flags, which are added
+// when its templates are rendered, every time.
 [[nodiscard]] std::vector<Addition> complete_worker(kinds::Component& component,
                                                     std::string_view framework);
 
 // What the user must still do for a completed worker to load adapters, one sentence each.
 [[nodiscard]] std::vector<std::string> worker_warnings(const kinds::Component& component,
                                                        std::string_view framework);
-// The same as one Warning. Empty if there is nothing.
+// The same, and what a graph's group needs, as one Warning. Empty if there is nothing.
 [[nodiscard]] std::optional<Addition> review_worker(const kinds::Component& component,
                                                     std::string_view framework);
 

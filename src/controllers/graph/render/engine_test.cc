@@ -88,8 +88,8 @@ TEST(CompleteWorker, PutsNoArgumentBehindAShell) {
   kinds::Component worker =
       component("worker", R"({"command":["sh","-c"],"args":["python3 -m dynamo.vllm --model m"]})");
   worker.model_ref = kinds::ModelRef{.name = "m"};
-  EXPECT_THAT(complete_worker(worker, ""), SizeIs(1));
-  EXPECT_THAT(words(worker, "args"), SizeIs(1));
+  EXPECT_THAT(complete_worker(worker, ""), SizeIs(2));
+  EXPECT_THAT(words(worker, "args"), ElementsAre("python3 -m dynamo.vllm --enable-lora --model m"));
 }
 
 // What the agent is told to drive, or why there is none.
@@ -130,11 +130,11 @@ TEST(EnginePort, IsWhereTheEngineListens) {
 }
 
 TEST(CompleteEngine, AddsOnceAndOnlyWhatTheEngineDoesNotSayItself) {
-  const auto args_of = [](std::string_view container) {
+  const auto args_of = [](std::string_view container, std::size_t events = 1) {
     kinds::Component worker = component("worker", container);
     worker.pod_template.as_object()["metadata"] =
         parsed(R"({"annotations":{"dynamod.dev/agent":"inject"}})");
-    EXPECT_THAT(complete_worker(worker, "vllm"), SizeIs(1));
+    EXPECT_THAT(complete_worker(worker, "vllm"), SizeIs(events));
     EXPECT_THAT(complete_worker(worker, "vllm"), IsEmpty());
     return words(worker, "args");
   };
@@ -143,8 +143,8 @@ TEST(CompleteEngine, AddsOnceAndOnlyWhatTheEngineDoesNotSayItself) {
   EXPECT_THAT(args_of(R"({"args":["--max-lora-rank=8"]})"),
               ElementsAre("--max-lora-rank=8", "--enable-lora"));
   EXPECT_THAT(args_of(R"({"args":["--no-enable-lora"]})"), ElementsAre("--no-enable-lora"));
-  EXPECT_THAT(args_of(R"({"command":["sh","-c"],"args":["vllm serve m"]})"),
-              ElementsAre("vllm serve m"));
+  EXPECT_THAT(args_of(R"({"command":["sh","-c"],"args":["vllm serve m"]})", 2),
+              ElementsAre("vllm serve m --enable-lora"));
 }
 
 std::string names_of(const json::array& env) {

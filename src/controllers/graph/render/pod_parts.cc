@@ -42,6 +42,15 @@ void set_annotation(json::value& pod_template, std::string_view key, std::string
   make_object(metadata, "annotations")[key] = value;
 }
 
+void erase_metadata(json::object& pod_template, std::string_view labels_or_annotations,
+                    std::string_view key) {
+  if (!object_in(object_in(pod_template, "metadata"), labels_or_annotations).contains(key)) return;
+  json::object& metadata = make_object(pod_template, "metadata");
+  json::object& entries = make_object(metadata, labels_or_annotations);
+  entries.stable_erase(key);
+  if (entries.empty()) metadata.stable_erase(labels_or_annotations);
+}
+
 const json::object& fields_of(const json::value& value) {
   static const json::object kNone;
   const json::object* object = value.if_object();

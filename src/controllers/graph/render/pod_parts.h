@@ -20,6 +20,9 @@ void add_below(json::value& pod_template, std::string_view labels_or_annotations
                const kube::Labels& entries);
 
 void set_annotation(json::value& pod_template, std::string_view key, std::string_view value);
+// Adds no empty `metadata` to a template that lacks the key.
+void erase_metadata(json::object& pod_template, std::string_view labels_or_annotations,
+                    std::string_view key);
 
 // Empty when it is no object: what others wrote is never trusted to have its shape.
 [[nodiscard]] const json::object& fields_of(const json::value& value);

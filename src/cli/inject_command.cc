@@ -18,7 +18,7 @@ void add_inject_flags(Command& command, InjectFlags& flags) {
     return add_option(command, name, target, help);
   };
   add("-f,--filename", flags.file,
-      "manifest with Deployments or StatefulSets; - for standard input")
+      "manifest with Deployments, StatefulSets or LeaderWorkerSets; - for standard input")
       .require();
   const auto set_base_model = [&flags](const std::string& name) -> Result<> {
     if (name.empty())

@@ -10,6 +10,7 @@
 #include "controllers/graph/injection/parallel_settings.h"
 #include "controllers/graph/render/agent_sidecar.h"
 #include "controllers/graph/render/pod_parts.h"
+#include "install/workload_layout.h"
 #include "protocol/engines/command_line.h"
 
 namespace dynamod::install {
@@ -157,7 +158,7 @@ std::string model_source(const json::object& workload, const json::object& conta
       mount = &graph::fields_of(entry);
   }
   if (mount == nullptr) return "";
-  const json::object& pod = object_at(workload, "spec.template.spec");
+  const json::object& pod = object_in(pod_template_of(workload), "spec");
   const json::object* volume = graph::named(array_in(pod, "volumes"), text_in(*mount, "name"));
   // Without a volume it is a StatefulSet's own claim.
   if (volume == nullptr) return std::string(text_at(workload, "metadata.name"));

@@ -39,8 +39,9 @@ struct Injected {
   bool is_for_gateway = false;
 };
 
-// Changes the Deployments and StatefulSets that run an engine, and passes all other documents
-// through, without comments. `manifest` is in any form that kubectl reads. Injecting the output
+// Changes the Deployments, StatefulSets and LeaderWorkerSets that run an engine, and the Service of
+// a StatefulSet whose pods share one. It passes all other documents through, without comments.
+// `manifest` is in any form that kubectl reads. Injecting the output
 // again updates the agents. Error kInvalid if no workload gets the agent, or if a chosen one cannot
 // take it.
 [[nodiscard]] Result<Injected> inject_agent(std::string_view manifest,

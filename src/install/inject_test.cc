@@ -105,12 +105,14 @@ TEST(Inject, PassesOtherDocumentsThroughAndLooksIntoLists) {
             "dynamod-agent");
 }
 
-TEST(Inject, SaysWhichFlagsAShellCommandNeeds) {
+TEST(Inject, InsertsFlagsIntoAShellCommandAndSaysSo) {
   const auto injected = inject_agent(
       workload("{name: e, command: [sh, -c], args: ['python3 -m sglang.launch_server']}"),
       options());
   ASSERT_TRUE(injected);
-  EXPECT_THAT(injected->warnings, ElementsAre(HasSubstr("write --host 0.0.0.0 --enable-lora")));
+  EXPECT_THAT(injected->yaml, HasSubstr("launch_server --host 0.0.0.0 --enable-lora"));
+  EXPECT_THAT(injected->notes, ElementsAre(HasSubstr("inserted into its shell's text")));
+  EXPECT_TRUE(injected->warnings.empty());
 }
 
 TEST(Inject, TakesTheEngineAndItsContainerFromTheUser) {

@@ -12,13 +12,19 @@
 #include "base/document/json_fields.h"
 #include "controllers/graph/injection/agent_auth.h"
 #include "controllers/graph/injection/cache_volume.h"
+#include "controllers/graph/multinode/group_pod.h"
+#include "controllers/graph/multinode/parallelism.h"
 #include "controllers/graph/names.h"
 #include "controllers/graph/render/agent_sidecar.h"
 #include "controllers/graph/render/env.h"
 #include "controllers/graph/render/pod_parts.h"
+#include "install/engine_evidence.h"
 #include "install/injection_record.h"
 #include "install/version.h"
+#include "install/workload_layout.h"
 #include "kinds/graph/pod_template.h"
+#include "kinds/group_pod.h"
+#include "protocol/engines/command_edit.h"
 #include "protocol/engines/engine_traits.h"
 #include "protocol/lora/worker_text.h"
 
@@ -27,18 +33,10 @@ namespace dynamod::install {
 namespace {
 
 namespace graph = controllers::graph;
+using graph::find_agent;
 
 std::string_view name_of(const json::value& container) {
   return text_in(graph::fields_of(container), "name");
-}
-
-// Null if the pod has none.
-json::object* find_agent(json::object& pod_spec) {
-  json::object* found = nullptr;
-  graph::for_each_container(pod_spec, [&found](json::object& container) {
-    if (found == nullptr && graph::is_agent_container(container)) found = &container;
-  });
-  return found;
 }
 
 // The agent before this run; empty if there was none.
@@ -54,13 +52,38 @@ struct EarlierAgent {
   }
 };
 
-Result<EarlierAgent> earlier_agent(json::object& workload, std::size_t engine_index) {
-  TRY(const std::optional<InjectionRecord> record, read_record(workload));
-  json::object& spec = make_object(make_object(make_object(workload, "spec"), "template"), "spec");
-  const json::object* agent = find_agent(spec);
-  if (agent == nullptr) return EarlierAgent();
-  const json::object& engine = graph::fields_of(array_in(spec, "containers")[engine_index]);
-  EarlierAgent earlier{*agent, record ? record->added : infer_added(*agent, engine)};
+// One pod template of a workload.
+struct PodTarget {
+  PodRole role = PodRole::kLeader;
+  std::size_t container = 0;
+  Layout layout = Layout::kSinglePods;
+  bool calls_engine = true;  // false for a follower that only joins Ray
+
+  [[nodiscard]] bool shares_engine() const {
+    return layout == Layout::kLeaderGroups || layout == Layout::kStatefulGroup;
+  }
+
+  [[nodiscard]] graph::GroupMember member() const {
+    if (!shares_engine()) return graph::GroupMember::kEndpoint;
+    return role == PodRole::kLeader ? graph::GroupMember::kLeader : graph::GroupMember::kFollower;
+  }
+
+  [[nodiscard]] const json::object& engine_in(const json::object& workload) const {
+    return graph::fields_of(
+        array_at(pod_template_of(workload, role), "spec.containers")[container]);
+  }
+};
+
+EarlierAgent earlier_agent(json::object& workload, const PodTarget& pod,
+                           const std::optional<InjectionRecord>& record) {
+  const json::object* agent =
+      find_agent(make_object(make_pod_template(workload, pod.role), "spec"));
+  if (agent == nullptr) return {};
+  EarlierAgent earlier{*agent,
+                       record ? record->added : infer_added(*agent, pod.engine_in(workload))};
+  // Without their own hashes, the followers had the leader's template.
+  if (record && pod.role == PodRole::kFollower && !record->added_to_followers.empty())
+    earlier.added = record->added_to_followers;
   earlier.own = without_settings(*agent, earlier.added);
   return earlier;
 }
@@ -154,10 +177,23 @@ Result<> add_or_update_agent(json::object& spec, const kinds::ComponentDeploymen
   return graph::add_agent(spec, component, image);
 }
 
+std::string additions_note(std::vector<graph::Addition> additions, bool is_shell_edited) {
+  // That event also describes the launch flags, which only a graph's groups get.
+  std::erase_if(additions,
+                [](const auto& one) { return one.reason == graph::kShellCommandEdited; });
+  std::string note = additions.empty() ? "" : additions.back().message;
+  if (const std::size_t start = note.find("the container"); start != std::string::npos)
+    note.erase(0, start);
+  if (is_shell_edited)
+    note += fmt::format("{}flags are inserted into its shell's text", note.empty() ? "" : "; ");
+  return note;
+}
+
 // Returns what the graph renderer reports about its additions; "" if it made them before.
-Result<std::string> inject_pod(json::object& pod_template, std::size_t engine_index,
+Result<std::string> inject_pod(json::object& pod_template, const PodTarget& pod,
                                const InjectOptions& options, const EarlierAgent& earlier,
                                std::vector<std::string>& warnings) {
+  const std::size_t engine_index = pod.container;
   json::object& spec = make_object(pod_template, "spec");
   json::array& containers = make_array(spec, "containers");
   json::object engine = containers[engine_index].get_object();
@@ -169,6 +205,7 @@ Result<std::string> inject_pod(json::object& pod_template, std::size_t engine_in
   component.model_ref = kinds::ModelRef{.name = options.base_model};
   component.name = name;
   component.type = kinds::kWorker;
+  if (pod.shares_engine() || pod.layout == Layout::kServingGroups) component.multinode.emplace();
   graph::set_annotation(component.pod_template, graph::kAgent, "inject");
   if (options.for_gateway)
     graph::set_annotation(component.pod_template, kinds::kGatewayAnnotation, "true");
@@ -176,15 +213,22 @@ Result<std::string> inject_pod(json::object& pod_template, std::size_t engine_in
   json::object& view = graph::make_template_spec(component.pod_template);
   view["containers"] = json::array{std::move(engine)};
   view["volumes"] = array_in(spec, "volumes");
-  const std::vector<graph::Addition> additions = graph::complete_worker(component, options.engine);
-  warnings = graph::worker_warnings(component, options.engine);
+  std::vector<graph::Addition> additions;
+  if (pod.calls_engine) {
+    additions = graph::complete_worker(component, options.engine);
+    warnings = graph::worker_warnings(component, options.engine);
+  } else {
+    graph::share_cache(component.pod_template);
+  }
+  const bool is_shell_edited = engines::shell_text(containers[engine_index].get_object()) !=
+                               engines::shell_text(kinds::main_container(component.pod_template));
 
   containers[engine_index] = kinds::main_container(component.pod_template);
   containers[engine_index].get_object()["name"] = name;
   spec["volumes"] = array_in(kinds::template_spec(component.pod_template), "volumes");
   if (options.for_gateway) {
     json::object& injected = make_array(spec, "containers")[engine_index].get_object();
-    graph::complete_engine_probes(injected, component);
+    if (pod.calls_engine) graph::complete_engine_probes(injected, component);
     graph::prepare_for_gateway(spec, injected, graph::agent_role(component));
   }
   CHECK_OK(check_port_is_free(spec));
@@ -195,16 +239,14 @@ Result<std::string> inject_pod(json::object& pod_template, std::size_t engine_in
                 fmt::format("the engine has --port {}, which the agent needs: give it another",
                             engines::kSystemPort));
   }
-  CHECK_OK(require_tokens(spec, options, warnings));
+  if (pod.member() != graph::GroupMember::kFollower)
+    CHECK_OK(require_tokens(spec, options, warnings));
   copy_engine_annotations(component.pod_template.get_object(), pod_template);
   label_base_model(pod_template, options.base_model);
   if (options.for_gateway)
     make_object(make_object(pod_template, "metadata"), "annotations")
         .insert_or_assign(kinds::kGatewayAnnotation, "true");
-  if (additions.empty()) return "";
-  const std::string& message = additions.back().message;
-  const std::size_t start = message.find("the container");
-  return start == std::string::npos ? message : message.substr(start);
+  return additions_note(std::move(additions), is_shell_edited);
 }
 
 std::string update_note(const json::object& earlier, const json::object& agent) {
@@ -213,48 +255,146 @@ std::string update_note(const json::object& earlier, const json::object& agent) 
   return lora::worker_text(fmt::format("updated the agent's {}", fmt::join(changed, ", ")));
 }
 
-}  // namespace
-
-bool is_behind_gateway(const json::object& workload) {
-  return text_in(object_at(workload, "spec.template.metadata.annotations"),
-                 kinds::kGatewayAnnotation) == "true";
+Result<> join_group(json::object& workload, const PodTarget& pod,
+                    std::vector<std::string>& warnings) {
+  json::object& pod_template = make_pod_template(workload, pod.role);
+  const json::object& spec = object_in(workload, "spec");
+  if (pod.layout == Layout::kStatefulGroup) {
+    CHECK_OK(graph::check_group_size(integer_in(spec, "replicas"), "replicas"));
+    graph::prepare_stateful_group_pod(pod_template, {.name = text_at(workload, "metadata.name"),
+                                                     .service = text_in(spec, "serviceName"),
+                                                     .size = integer_in(spec, "replicas")});
+  } else if (pod.layout == Layout::kLeaderGroups || pod.layout == Layout::kServingGroups) {
+    const std::int64_t size = integer_in(object_in(spec, "leaderWorkerTemplate"), "size");
+    if (pod.shares_engine()) CHECK_OK(graph::check_group_size(size, "size"));
+    graph::prepare_group_pod(pod_template, pod.member());
+  } else if (!graph::has_env(array_in(*find_agent(make_object(pod_template, "spec")), "env"),
+                             graph::kGroupSizeVariable)) {
+    graph::erase_metadata(pod_template, "annotations", kinds::kGroupLeaderAnnotation);
+    if (pod.layout == Layout::kPartOfGroup &&
+        !graph::may_be_shared_volume(object_in(pod_template, "spec"), graph::kCacheVolume)) {
+      warnings.push_back(fmt::format(
+          "its engine spans nodes, and every node reads an adapter's files: run all ranks in a "
+          "LeaderWorkerSet, or in one StatefulSet with a replica for each node, so that agents "
+          "copy "
+          "them; or mount one ReadWriteMany volume named {} at the same path on all nodes",
+          graph::kCacheVolume));
+    }
+  }
+  // The engine waits for its followers, and they would wait for the agent to be ready.
+  if ((pod.shares_engine() || pod.layout == Layout::kServingGroups) &&
+      starts_leader_first(workload))
+    find_agent(make_object(pod_template, "spec"))->stable_erase("readinessProbe");
+  return {};
 }
 
-Result<WorkloadReport> inject_workload(json::object& workload, const InjectionTarget& target,
-                                       const InjectOptions& options) {
-  TRY(const EarlierAgent earlier, earlier_agent(workload, target.container));
-  InjectOptions settings = with_earlier_settings(options, workload, earlier);
-  settings.base_model = target.base_model;
-  json::object& pod_template = make_object(make_object(workload, "spec"), "template");
+struct PodReport {
+  std::string note = {};  // "" if nothing has changed
+  std::vector<std::string> warnings = {};
+  SettingHashes added = {};
+};
+
+Result<PodReport> inject_template(json::object& workload, const PodTarget& pod,
+                                  const InjectOptions& settings, const EarlierAgent& earlier) {
+  json::object& pod_template = make_pod_template(workload, pod.role);
   const json::value before = pod_template;
-  WorkloadReport report{.is_for_gateway = settings.for_gateway};
-  TRY(report.note, inject_pod(pod_template, target.container, settings, earlier, report.warnings));
+  PodReport report;
+  TRY(report.note, inject_pod(pod_template, pod, settings, earlier, report.warnings));
+  CHECK_OK(join_group(workload, pod, report.warnings));
 
   json::object& agent = *find_agent(make_object(pod_template, "spec"));
   restore_order(agent, earlier.container);
   if (text_in(agent, "image") != settings.image)
     report.warnings.emplace_back("the agent keeps its own image: remove it to change it");
-  const json::array& env = array_in(agent, "env");
-  if (graph::literal_env(env, "DYNAMOD_AGENT_AUTH") == "true")
-    report.operator_account = graph::literal_env(env, kOperatorAccountVariable).value_or("");
   if (equal_json(before, pod_template)) {
-    report.note = "already has the agent";
+    report.note.clear();
   } else if (report.note.empty()) {
     report.note = update_note(earlier.container, agent);
   }
-  if (options.base_model.empty())
-    report.note =
-        fmt::format("base model {}; {}", lora::worker_text(target.base_model), report.note);
-
-  InjectionRecord record{.model = target.model};
   // An object such as `resources` stays the user's if injection has only added to it.
   json::object generated = agent;
   for (const auto& [field, value] : earlier.own) {
     if (value.is_object() && !value.get_object().empty()) generated.erase(field);
   }
   std::ranges::set_difference(setting_hashes(generated), setting_hashes(earlier.own),
-                              std::inserter(record.added, record.added.end()));
+                              std::inserter(report.added, report.added.end()));
+  return report;
+}
+
+// After the leader's template.
+Result<PodReport> inject_followers(json::object& workload, const json::object& leader,
+                                   PodTarget pod, InjectOptions settings,
+                                   const EarlierAgent& earlier) {
+  const auto engine = graph::engine_of(leader, settings.engine);
+  if (engine) settings.engine = engines::traits_of(*engine).name;
+  pod.calls_engine =
+      read_engine_facts(pod.engine_in(workload), settings.engine).evidence == Evidence::kEngine;
+  auto report = inject_template(workload, pod, settings, earlier);
+  if (!report) return std::unexpected(std::move(report).error().within("workerTemplate"));
+  if (!pod.shares_engine()) return report;
+  const json::object& follower = pod.engine_in(workload);
+  if (!pod.calls_engine) {
+    if (!graph::command_mentions(follower, "ray"))
+      report->warnings.emplace_back(
+          "if its command starts the engine, give it the leader's LoRA flags");
+  } else if (const auto flags = differing_lora_flags(leader, follower); !flags.empty()) {
+    report->warnings.push_back(
+        fmt::format("all ranks need the same {}: write the leader's", fmt::join(flags, " and ")));
+  }
+  return report;
+}
+
+}  // namespace
+
+bool is_behind_gateway(const json::object& workload) {
+  return text_in(object_at(pod_template_of(workload), "metadata.annotations"),
+                 kinds::kGatewayAnnotation) == "true";
+}
+
+Result<WorkloadReport> inject_workload(json::object& workload, const InjectionTarget& target,
+                                       const InjectOptions& options) {
+  TRY(const std::optional<InjectionRecord> old_record, read_record(workload));
+  PodTarget follower{PodRole::kFollower,
+                     has_two_templates(workload) ? target.follower_container : target.container};
+  follower.layout = layout_of(workload, follower.engine_in(workload));
+  const PodTarget leader{PodRole::kLeader, target.container, follower.layout};
+  // Only leaders get the base model's label.
+  if (leader.layout == Layout::kLeaderGroups && !has_two_templates(workload))
+    add_leader_template(workload);
+
+  const EarlierAgent earlier = earlier_agent(workload, leader, old_record);
+  InjectOptions settings = with_earlier_settings(options, workload, earlier);
+  settings.base_model = target.base_model;
+  TRY(const PodReport first, inject_template(workload, leader, settings, earlier));
+  WorkloadReport report{
+      .note = first.note, .warnings = first.warnings, .is_for_gateway = settings.for_gateway};
+  InjectionRecord record{.model = target.model, .added = first.added};
+  if (has_two_templates(workload)) {
+    TRY(PodReport second, inject_followers(workload, leader.engine_in(workload), follower, settings,
+                                           earlier_agent(workload, follower, old_record)));
+    record.added_to_followers = std::move(second.added);
+    if (report.note.empty() && !second.note.empty()) report.note = "updated its workerTemplate";
+    for (const std::string& warning : second.warnings) {
+      if (std::ranges::count(first.warnings, warning) == 0)
+        report.warnings.push_back("workerTemplate: " + warning);
+    }
+  }
   write_record(workload, record);
+
+  const json::array& env =
+      array_in(*find_agent(make_object(make_pod_template(workload, leader.role), "spec")), "env");
+  if (graph::literal_env(env, "DYNAMOD_AGENT_AUTH") == "true")
+    report.operator_account = graph::literal_env(env, kOperatorAccountVariable).value_or("");
+  if (leader.layout == Layout::kStatefulGroup)
+    report.group_service = text_at(workload, "spec.serviceName");
+  if (report.note.empty()) {
+    report.note = "already has the agent";
+  } else if (leader.shares_engine()) {
+    report.note += "; the followers' agents copy adapters from their leader";
+  }
+  if (options.base_model.empty())
+    report.note =
+        fmt::format("base model {}; {}", lora::worker_text(target.base_model), report.note);
   return report;
 }
 

@@ -15,6 +15,8 @@ struct InjectionTarget {
   std::size_t container = 0;  // the index of the engine's
   std::string base_model = {};
   std::string model = {};  // that the engine loads; "" if that is not known
+  // The engine's container in a LeaderWorkerSet's workerTemplate, if that is a second template.
+  std::size_t follower_container = 0;
 };
 
 struct WorkloadReport {
@@ -22,9 +24,11 @@ struct WorkloadReport {
   std::vector<std::string> warnings = {};
   std::string operator_account = {};  // "" unless the agent requires tokens
   bool is_for_gateway = false;
+  std::string group_service = {};  // that must publish the names of unready pods; "" for none
 };
 
-// `workload` is a Deployment or a StatefulSet. Error kInvalid if its pod cannot take the agent.
+// `workload` is a Deployment, a StatefulSet or a LeaderWorkerSet. Error kInvalid if its pods cannot
+// take the agent.
 [[nodiscard]] Result<WorkloadReport> inject_workload(json::object& workload,
                                                      const InjectionTarget& target,
                                                      const InjectOptions& options);

@@ -119,13 +119,17 @@ Result<std::optional<InjectionRecord>> read_record(const json::object& workload)
   InjectionRecord record{.model = std::string(text_in(fields, "model"))};
   for (const auto hash : std::views::split(text_in(fields, "added"), ' '))
     record.added.emplace(hash.begin(), hash.end());
+  for (const auto hash : std::views::split(text_in(fields, "followers"), ' '))
+    record.added_to_followers.emplace(hash.begin(), hash.end());
   return record;
 }
 
 void write_record(json::object& workload, const InjectionRecord& record) {
-  const json::object fields{{"version", kRecordVersion},
-                            {"model", record.model},
-                            {"added", fmt::format("{}", fmt::join(record.added, " "))}};
+  json::object fields{{"version", kRecordVersion},
+                      {"model", record.model},
+                      {"added", fmt::format("{}", fmt::join(record.added, " "))}};
+  if (!record.added_to_followers.empty())
+    fields["followers"] = fmt::format("{}", fmt::join(record.added_to_followers, " "));
   make_object(make_object(workload, "metadata"), "annotations")[kInjectedAnnotation] =
       encode_json(fields);
 }

@@ -26,6 +26,7 @@ using SettingHashes = std::set<std::string>;
 struct InjectionRecord {
   std::string model = {};  // that the engine loaded; "" if that was not known
   SettingHashes added = {};
+  SettingHashes added_to_followers = {};  // in a LeaderWorkerSet's second template
 };
 
 // Empty if the workload has none. Error kInvalid if it is damaged, or from a newer version.

@@ -243,12 +243,18 @@ Async<Store::Job> Store::admit(std::string uri, lora::SourceTerms terms) {
     co_return fail(Error::Kind::kBadRequest,
                    fmt::format("{}:// is not served by this agent", to_string(parsed->scheme)));
   }
-  if (set->secret && !is_cache_marked_) {
-    auto mark = [root = cache_.root()] { return mark_cache_private(root); };
-    CO_CHECK(co_await offload(services_.offload, std::move(mark)));
-    is_cache_marked_ = true;
+  if (set->secret) {
+    CO_CHECK(co_await mark_private());
   }
   co_return Job{std::move(uri), *std::move(parsed), std::move(terms), std::move(set)};
+}
+
+Async<> Store::mark_private() {
+  if (is_cache_marked_) co_return Result<>();
+  auto mark = [root = cache_.root()] { return mark_cache_private(root); };
+  CO_CHECK(co_await offload(services_.offload, std::move(mark)));
+  is_cache_marked_ = true;
+  co_return Result<>();
 }
 
 Async<std::vector<Candidate>> Store::expand(std::string pattern) {

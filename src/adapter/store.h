@@ -101,6 +101,9 @@ class Store {
   // What this cache may give to a peer, from any loop. Errors: kNotFound, and those of the agent's
   // own allow-list.
   [[nodiscard]] Async<FileOffer> offer(FileQuery query);
+  // Copies and verifies what `peer` offers, for no model; `uri` labels it in the cache. On the
+  // store's own loop.
+  [[nodiscard]] Async<Fetched> copy(std::string uri, std::shared_ptr<PeerSource> peer);
 
   // What `pattern` stands for: with "/*" at its end the adapters in the folders there, else itself.
   // Both on the store's own loop.
@@ -161,6 +164,7 @@ class Store {
   template <class T>
   Async<> answer(std::shared_ptr<Call<T>> call, Async<T> work);
   Async<Job> admit(std::string uri, lora::SourceTerms terms);
+  Async<> mark_private();
   Async<Fetched> fetch_here(Candidate candidate, Pin pin, std::shared_ptr<Watch> watch);
   Async<Resolved> resolve_here(std::string uri, Pin pin);
   template <class T>

@@ -178,10 +178,20 @@ Task<std::optional<Fetched>> Store::copy_from_peers(Job job, ContentRead like,
   co_return std::nullopt;
 }
 
+Async<Fetched> Store::copy(std::string uri, std::shared_ptr<PeerSource> peer) {
+  CO_TRY(lora::SourceUri parsed, lora::parse_source_uri(uri));
+  refused_.clear();  // the peer may have repaired its files, and there is no other source
+  const Job job{std::move(uri), std::move(parsed), {}, nullptr};
+  co_return co_await copy_from(job, std::move(peer), std::make_shared<Watch>());
+}
+
 Async<Fetched> Store::copy_from(Job job, std::shared_ptr<PeerSource> peer,
                                 std::shared_ptr<Watch> watch) {
   CO_TRY(Snapshot snapshot, co_await peer->look(job.parsed));
   const ContentRead read = peer->read();
+  if (read.had_secret) {
+    CO_CHECK(co_await mark_private());
+  }
   const auto set = std::make_shared<SourceSet>(SourceSet{.sources = {{job.parsed.scheme, peer}}});
   const Job from_peer{job.uri, job.parsed, {}, set};
   CO_TRY(Fetched fetched, co_await fetch_listed(from_peer, std::move(snapshot), std::move(watch)));

@@ -7,6 +7,7 @@
 
 #include "adapter/sources/source.h"
 #include "agent/engine/keyed_transport.h"
+#include "agent/group/sync_api.h"
 #include "base/text/hash.h"
 #include "protocol/lora/source_uri.h"
 #include "protocol/worker/meaning_table.h"
@@ -322,7 +323,7 @@ class Machine {
     if (may_arrive(refusal)) {
       retain(record_.next, kLateLoadLimit);
       record_.next_until = now_ + kLateLoadLimit;
-    } else if (refusal.reason != Reason::kEngineDenied) {
+    } else if (refusal.reason != Reason::kEngineDenied && refusal.reason != Reason::kFollowerFailed) {
       record_.rejection = {record_.next->digest, refusal, now_ + kRejectedFor};
     }
     if (record_.held) {
@@ -413,6 +414,8 @@ Refusal engine_refusal(const std::string& name, const Error& error) {
   // A Dynamo worker's own message has the prefix.
   std::string message = error.message.starts_with(prefix) ? error.message : prefix + error.message;
   if (engine::is_denied(error)) return {Reason::kEngineDenied, std::move(message)};
+  if (error.kind == Error::Kind::kUnavailable && error.message.starts_with(kFollowerErrorPrefix))
+    return {Reason::kFollowerFailed, std::move(message)};
   if (error.kind == Error::Kind::kTimeout) return {Reason::kTimeout, std::move(message)};
   if (error.kind == Error::Kind::kUnavailable || is_unanswered(error))
     return {Reason::kUnreachable, std::move(message)};

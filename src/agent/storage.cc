@@ -42,10 +42,12 @@ Result<> set_holds(adapter::Cache& cache, const std::set<std::string>& wanted) {
 
 class DiskStorage final : public Storage {
  public:
-  DiskStorage(adapter::Store& store, Offload& offload, std::function<Task<>()> before_fetch)
+  DiskStorage(adapter::Store& store, Offload& offload, std::function<Task<>()> before_fetch,
+              Replicate replicate)
       : store_(store),
         offload_(offload),
         before_fetch_(std::move(before_fetch)),
+        replicate_(std::move(replicate)),
         journal_(store.cache().agent_file("journal.json")),
         demand_names_(store.cache().agent_file("demand.json")) {}
 
@@ -58,6 +60,10 @@ class DiskStorage final : public Storage {
   Async<adapter::Resolved> resolve(std::string uri, adapter::Pin pin) override {
     if (before_fetch_) co_await before_fetch_();
     co_return co_await store_.resolve_for(std::move(uri), std::move(pin));
+  }
+
+  Async<> replicate(std::string digest) override {
+    return replicate_ ? replicate_(std::move(digest)) : Storage::replicate(std::move(digest));
   }
 
   void note_served(const std::string& uid, const std::string& digest) override {
@@ -138,6 +144,7 @@ class DiskStorage final : public Storage {
   adapter::Store& store_;
   Offload& offload_;
   std::function<Task<>()> before_fetch_;
+  Replicate replicate_;
   std::string journal_;
   std::string demand_names_;
   std::unique_ptr<Files> files_ = make_real_files();
@@ -146,8 +153,10 @@ class DiskStorage final : public Storage {
 }  // namespace
 
 std::unique_ptr<Storage> make_disk_storage(adapter::Store& store, Offload& offload,
-                                           std::function<Task<>()> before_fetch) {
-  return std::make_unique<DiskStorage>(store, offload, std::move(before_fetch));
+                                           std::function<Task<>()> before_fetch,
+                                           Replicate replicate) {
+  return std::make_unique<DiskStorage>(store, offload, std::move(before_fetch),
+                                       std::move(replicate));
 }
 
 }  // namespace dynamod::agent

@@ -25,6 +25,9 @@ class Storage {
   // As adapter::Store::resolve_for().
   [[nodiscard]] virtual Async<adapter::Resolved> resolve(std::string uri, adapter::Pin pin) = 0;
 
+  // Puts content that the cache holds on the engine's other nodes. The error names the node.
+  [[nodiscard]] virtual Async<> replicate(std::string /*digest*/) { co_return Result<>(); }
+
   // This content is now the model's stable version. The cache evicts it and its predecessor last.
   virtual void note_served(const std::string& /*uid*/, const std::string& /*digest*/) {}
 
@@ -61,9 +64,12 @@ class Storage {
   [[nodiscard]] virtual Async<> write_demand_names(std::string text) = 0;
 };
 
+using Replicate = std::function<Async<>(std::string digest)>;
+
 // Both outlive the storage. The journal is journal.json beside the agent's holds. Each fetch awaits
-// `before_fetch` first, if it is set.
+// `before_fetch` first, if it is set. `replicate` is empty for an engine on one node.
 [[nodiscard]] std::unique_ptr<Storage> make_disk_storage(adapter::Store& store, Offload& offload,
-                                                         std::function<Task<>()> before_fetch = {});
+                                                         std::function<Task<>()> before_fetch = {},
+                                                         Replicate replicate = {});
 
 }  // namespace dynamod::agent

@@ -14,7 +14,7 @@ dynamod_layer(cli
     operator_options.cc uninstall_command.cc adapters/adapter_world.cc adapters/agent_command.cc
     adapters/agent_checks.cc adapters/agent_handler.cc adapters/agent_keys.cc
     adapters/adapter_argument.cc
-    adapters/agent_auth.cc adapters/agent_cluster.cc
+    adapters/agent_auth.cc adapters/agent_cluster.cc adapters/agent_supervisor.cc
     adapters/agent_options.cc adapters/cache_add.cc adapters/cache_command.cc adapters/check_command.cc
     adapters/push_command.cc adapters/store_transport.cc adapters/cluster_secrets.cc
     gateway_command.cc gateway_options.cc plugin/ui_command.cc

@@ -9,6 +9,7 @@
 #include <fmt/format.h>
 
 #include "kinds/gateway_pod.h"
+#include "kinds/group_pod.h"
 #include "kinds/model/assessment.h"
 #include "kinds/names.h"
 #include "kube/validation.h"
@@ -202,7 +203,8 @@ Async<ModelRoutes> find_pod_routes(client::KubeClient& client, std::string ns, N
   if (auto routes = gateway_routes(model, gateways)) co_return *std::move(routes);
   query.label_selector =
       fmt::format("{}={}", kinds::kBaseModelHashLabel, lora::base_model_hash(model.base));
-  CO_TRY(const auto workers, co_await client.list<kube::Pod>(query));
+  CO_TRY(auto workers, co_await client.list<kube::Pod>(query));
+  std::erase_if(workers, kinds::is_group_follower);
   query.label_selector = fmt::format("{}=frontend", kinds::kComponentTypeLabel);
   CO_TRY(const auto frontends, co_await client.list<kube::Pod>(query));
   auto routes = plan_routes(model, workers, frontends);

@@ -58,7 +58,12 @@ class FileServer::FileBody final : public http::Body {
 };
 
 FileServer::FileServer(Services services)
+    : FileServer(services, std::bind_front(&Store::offer, &services.store), kPeerStreamsMax) {}
+
+FileServer::FileServer(Services services, FindOffer find_offer, std::size_t streams_max)
     : services_(services),
+      find_offer_(std::move(find_offer)),
+      streams_max_(streams_max),
       sent_metric_(services.metrics.counter("dynamod_agent_peer_sent_bytes_total",
                                             "Bytes of cached files sent to other agents.")) {}
 
@@ -73,7 +78,7 @@ Async<http::Response> FileServer::serve(http::Request request) {
     co_return http::text_response(
         400, fmt::format("header {}: {}", kFileQueryHeader, query.error().message));
   }
-  const Result<FileOffer> offer = co_await services_.store.offer(*std::move(query));
+  const Result<FileOffer> offer = co_await find_offer_(*std::move(query));
   if (!offer) co_return no_such_content();
   if (request.path() == kFilesPath) {
     co_return http::json_response(offer->pending_bytes ? 202 : 200, encode_offer(*offer));
@@ -81,8 +86,8 @@ Async<http::Response> FileServer::serve(http::Request request) {
   const auto file = std::ranges::find(offer->files, request.path().substr(kFilesPath.size() + 1),
                                       &FileDigest::name);
   if (file == offer->files.end()) co_return no_such_content();
-  if (streams_ >= kPeerStreamsMax) {
-    co_return http::text_response(429, fmt::format("{} files are being sent", kPeerStreamsMax));
+  if (streams_ >= streams_max_) {
+    co_return http::text_response(429, fmt::format("{} files are being sent", streams_max_));
   }
   std::string path = services_.store.cache().folder_of(offer->read.digest) + "/" + file->name;
   co_return http::Response{.headers = {{"Content-Type", "application/octet-stream"}},

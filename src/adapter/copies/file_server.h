@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstddef>
+#include <functional>
 #include <string>
 
 #include "adapter/store.h"
@@ -23,7 +24,11 @@ class FileServer final : public http::Handler {
     http::Handler& next;  // for all other paths
   };
 
+  using FindOffer = std::function<Async<FileOffer>(FileQuery)>;
+
+  // Serves what Store::offer() permits.
   explicit FileServer(Services services);
+  FileServer(Services services, FindOffer find_offer, std::size_t streams_max);
 
   [[nodiscard]] Async<http::Response> handle(http::Request request) override;
 
@@ -33,6 +38,8 @@ class FileServer final : public http::Handler {
   Async<http::Response> serve(http::Request request);
 
   Services services_;
+  FindOffer find_offer_;
+  std::size_t streams_max_;
   std::size_t streams_ = 0;
   CounterMetric sent_metric_;
 };

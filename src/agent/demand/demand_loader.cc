@@ -6,6 +6,7 @@
 
 #include <fmt/format.h>
 
+#include "agent/group/sync_api.h"
 #include "protocol/lora/source_uri.h"
 
 namespace dynamod::agent {
@@ -206,7 +207,9 @@ std::unexpected<CarryRefusal> DemandLoader::refuse(const CarriedRequest& request
                                                           {"error", refusal.message}});
   using enum lora::EndpointReason;
   const lora::EndpointReason reason = refusal.reason;
-  const bool is_local = reason == kUnreachable || reason == kTimeout || reason == kCapacityExceeded;
+  const bool is_local = reason == kUnreachable || reason == kTimeout ||
+                        reason == kCapacityExceeded || reason == kFollowerFailed;
+  if (reason == kFollowerFailed) shown = without_follower_cause(refusal.message);
   CarryRefusal answer{is_local ? RefusalKind::kElsewhere : RefusalKind::kFailed,
                       fmt::format("Model '{}' cannot be loaded{} ({}): {}", request.model,
                                   is_local ? " on this worker" : "", to_string(reason),

@@ -15,7 +15,8 @@ constexpr std::size_t kPathSizeMax = 4096;
 
 PrefixCacheGuard::PrefixCacheGuard(std::unique_ptr<Engine> engine, const Clock& clock,
                                    Folders& folders, std::string directory)
-    : engine_(std::move(engine)),
+    : EngineWrapper(*engine),
+      engine_(std::move(engine)),
       clock_(clock),
       folders_(folders),
       directory_(std::move(directory)) {

@@ -8,7 +8,7 @@
 #include <optional>
 #include <string>
 
-#include "agent/engine/engine.h"
+#include "agent/engine/engine_wrapper.h"
 #include "base/system/clock.h"
 #include "base/system/folders.h"
 
@@ -18,24 +18,12 @@ namespace dynamod::engine {
 // weights may be running, and would fill the cache again.
 inline constexpr Duration kPreemptAfter = std::chrono::minutes(2);
 
-class PrefixCacheGuard final : public Engine {
+class PrefixCacheGuard final : public EngineWrapper {
  public:
   // `clock` and `folders` outlive the guard. `directory` keeps the ledger for the agent's next run:
   // one file for each name, called after its SHA-256, that contains the path of the old weights.
   PrefixCacheGuard(std::unique_ptr<Engine> engine, const Clock& clock, Folders& folders,
                    std::string directory);
-
-  [[nodiscard]] std::string_view kind() const override { return engine_->kind(); }
-
-  [[nodiscard]] Traits traits() const override { return engine_->traits(); }
-
-  [[nodiscard]] const std::vector<std::string>& base_names() const override {
-    return engine_->base_names();
-  }
-
-  [[nodiscard]] std::uint32_t max_model_len() const override { return engine_->max_model_len(); }
-
-  [[nodiscard]] Duration lingers() const override { return engine_->lingers(); }
 
   [[nodiscard]] Async<> load(std::string name, std::string folder) override;
   [[nodiscard]] Async<> unload(std::string name) override;

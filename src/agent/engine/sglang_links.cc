@@ -28,11 +28,42 @@ std::string SglangLinks::resolve(const std::string& path) const {
 }
 
 Result<std::string> SglangLinks::add(const HeldAdapter& adapter) {
-  const std::string directory = directory_of(adapter.name);
-  std::string path = directory + "/" + last_part(adapter.folder);
-  CHECK_OK(paths_.folders.make(directory));
-  CHECK_OK(paths_.folders.link(adapter.folder, path));
+  return add_entry(entry_of(adapter));
+}
+
+std::string SglangLinks::entry_of(const HeldAdapter& adapter) {
+  return sha256_hex(adapter.name) + "/" + last_part(adapter.folder);
+}
+
+std::set<std::string> SglangLinks::entries() const {
+  const auto hashes_in = [this](const std::string& directory) {
+    auto names = paths_.folders.list(directory).value_or(std::vector<std::string>());
+    std::erase_if(names, [](const std::string& name) {
+      return name.find_first_not_of("0123456789abcdef") != std::string::npos;
+    });
+    return names;
+  };
+  std::set<std::string> entries;
+  for (const std::string& name : hashes_in(paths_.links)) {
+    for (const std::string& digest : hashes_in(paths_.links + "/" + name))
+      entries.insert(std::string(name).append("/").append(digest));
+  }
+  return entries;
+}
+
+Result<std::string> SglangLinks::add_entry(const std::string& entry) {
+  std::string path = paths_.links + "/" + entry;
+  CHECK_OK(paths_.folders.make(path.substr(0, path.rfind('/'))));
+  CHECK_OK(paths_.folders.link(resolve(path), path));
   return path;
+}
+
+Result<> SglangLinks::remove_entry(const std::string& entry) {
+  const std::string path = paths_.links + "/" + entry;
+  const std::string directory = path.substr(0, path.rfind('/'));
+  CHECK_OK(paths_.folders.remove(path));
+  TRY(const auto left, paths_.folders.list(directory));
+  return left.empty() ? paths_.folders.remove(directory) : Result<>();
 }
 
 // It need not survive a crash of the machine, because the engine does not.

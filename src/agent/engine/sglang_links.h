@@ -38,6 +38,12 @@ class SglangLinks {
   [[nodiscard]] Result<> remove(const std::string& name);
   [[nodiscard]] Result<> keep_only(const std::set<std::string>& names);
 
+  // An entry is a link's path below `links`. With entries, another node mirrors the links.
+  [[nodiscard]] static std::string entry_of(const HeldAdapter& adapter);
+  [[nodiscard]] std::set<std::string> entries() const;
+  [[nodiscard]] Result<std::string> add_entry(const std::string& entry);
+  [[nodiscard]] Result<> remove_entry(const std::string& entry);
+
  private:
   [[nodiscard]] std::string directory_of(const std::string& name) const;
 

@@ -44,7 +44,14 @@ Async<adapter::Fetched> Fetcher::Fetch::fetch_and_hold() {
     digest_ = fetched.adapter.digest;
     if (!fetched.report.problems.empty()) co_return fetched;
     const bool is_held = co_await fetcher_.holds_.confirm(digest_, updates_before);
-    if (is_held) co_return fetched;
+    if (!is_held) continue;
+    // Here a failure costs nothing: no copy has been unloaded or evicted for this one yet.
+    const Result<> replicated = co_await fetcher_.storage_.replicate(digest_);
+    if (!replicated) {
+      fetched.report.problems.push_back(
+          {lora::EndpointReason::kFollowerFailed, replicated.error().message});
+    }
+    co_return fetched;
   }
   co_return fail(Error::Kind::kUnavailable,
                  "the adapter's files left the cache before they could be loaded; check the "

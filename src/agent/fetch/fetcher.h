@@ -36,7 +36,8 @@ class Fetcher {
     ~Fetch();
 
     // Call once. As Storage::fetch(), and error kCancelled if it was superseded. Unless the report
-    // has problems, the files stay in the cache for as long as the object exists.
+    // has problems, the files stay in the cache for as long as the object exists, and every
+    // follower has them.
     [[nodiscard]] Async<adapter::Fetched> run();
 
     // Null until bytes are expected.

@@ -16,6 +16,9 @@
 #include "agent/engine/prefix_cache_guard.h"
 #include "agent/engine/sglang_engine.h"
 #include "agent/engine/vllm_engine.h"
+#include "agent/group/group_cache.h"
+#include "agent/group/group_engine.h"
+#include "agent/group/group_follower.h"
 #include "base/system/folders.h"
 #include "base/system/process_doors.h"
 #include "cli/adapters/adapter_world.h"
@@ -23,6 +26,7 @@
 #include "cli/adapters/agent_checks.h"
 #include "cli/adapters/agent_handler.h"
 #include "cli/adapters/agent_keys.h"
+#include "cli/adapters/agent_supervisor.h"
 #include "cli/adapters/cluster_secrets.h"
 #include "cli/allocator.h"
 #include "http/server/listener.h"
@@ -108,7 +112,7 @@ http::ServerOptions server_options() {
 engine::SglangPaths sglang_paths(const AgentFlags& flags, const AgentDoors& doors) {
   const adapter::Cache cache(
       {.root = cache_root(flags.cache, doors.env), .agent = agent_name(flags)});
-  return {*doors.folders, cache.agent_file("links"), cache.root() + "/adapters"};
+  return agent::sglang_paths_in(cache, *doors.folders);
 }
 
 // `doors` outlive the engine.
@@ -180,10 +184,35 @@ class LoopThread {
   std::thread thread_;
 };
 
+Result<std::unique_ptr<http::Listener>> open_agent_port(AgentDoors& doors, const AgentFlags& flags) {
+  auto listener = http::make_tcp_listener(doors.executor, flags.host, flags.port);
+  if (listener) return *std::move(listener);
+  std::string where = fmt::format("--port {}", flags.port);
+  if (!flags.host.empty()) where = fmt::format("--host {} {}", flags.host, where);
+  return std::unexpected(std::move(listener).error().within(where));
+}
+
+// What only the leader of a group has. All arguments outlive it.
+struct LeaderParts {
+  LeaderParts(AgentDoors& doors, const AgentFlags& flags, adapter::Store& store,
+              engine::Engine& driver, const std::vector<Url>& members)
+      : leader({doors.context(), store, *doors.offload, *doors.folders, *doors.direct},
+               agent_name(flags), {members.begin() + 1, members.end()}),
+        engine(driver, leader, store.cache()) {}
+
+  agent::Replicate replicate() {
+    return [this](std::string digest) { return leader.replicate(std::move(digest), ""); };
+  }
+
+  agent::GroupLeader leader;
+  agent::GroupEngine engine;
+};
+
 class AgentProcess {
  public:
   AgentProcess(AgentDoors& doors, const AgentFlags& flags, Faults& faults,
-               std::unique_ptr<engine::Engine> engine, std::optional<adapter::BaseModel> base)
+               std::unique_ptr<engine::Engine> engine, std::optional<adapter::BaseModel> base,
+               const std::vector<Url>& members)
       : doors_(doors),
         flags_(flags),
         engine_(std::move(engine)),
@@ -196,13 +225,19 @@ class AgentProcess {
                 .peers = peer_options(fetching_, flags.auth)}),
         base_search_({doors.context(), *doors.offload, doors.keyed, doors.env}, flags,
                      engine_url(flags), store_.inspector()),
-        storage_(agent::make_disk_storage(store_, *doors.offload, base_search_.before_fetch())),
-        agent_({doors.context(), faults, *storage_, *engine_}, agent_options(flags)),
+        group_(members.empty()
+                   ? nullptr
+                   : std::make_unique<LeaderParts>(doors, flags, store_, *engine_, members)),
+        storage_(agent::make_disk_storage(store_, *doors.offload, base_search_.before_fetch(),
+                                          group_ ? group_->replicate() : nullptr)),
+        agent_({doors.context(), faults, *storage_, group_ ? group_->engine : *engine_},
+               agent_options(flags)),
         handler_({doors.context(), agent_, *engine_, *doors.direct, doors.keyed}, flags,
                  parse_url(engine_url(flags)).value_or(Url())),
         auth_({doors.context(), *doors.files, *doors.offload, doors.env, store_, handler_.get()},
               flags),
-        server_(doors.executor, *doors.clock, auth_, server_options()),
+        server_(doors.executor, *doors.clock,
+                group_ ? static_cast<http::Handler&>(group_->leader) : auth_, server_options()),
         fetch_thread_(fetch_loop_) {}
 
   Async<> run() {
@@ -212,6 +247,7 @@ class AgentProcess {
     co_await auth_.stop();
     co_await handler_.stop();
     co_await agent_.stop();
+    if (group_) co_await group_->leader.stop();
     co_await base_search_.stop();
     co_await net::co_spawn(fetch_loop_, store_.stop(), net::use_awaitable_t<Executor>());
     doors_.log.info("Stopped");
@@ -221,16 +257,12 @@ class AgentProcess {
  private:
   Async<> serve() {
     CO_CHECK(store_.open());
-    auto listener = http::make_tcp_listener(doors_.executor, flags_.host, flags_.port);
-    if (!listener) {
-      std::string where = fmt::format("--port {}", flags_.port);
-      if (!flags_.host.empty()) where = fmt::format("--host {} {}", flags_.host, where);
-      co_return std::unexpected(std::move(listener).error().within(where));
-    }
+    CO_TRY(auto listener, open_agent_port(doors_, flags_));
     CO_CHECK(co_await auth_.start(store_.cache().agent_file("token-keys.json")));
     CO_CHECK(co_await agent_.start());
     handler_.start();
-    doors_.log.info("Serving", {{"address", (*listener)->address()},
+    if (group_) group_->leader.start(auth_);
+    doors_.log.info("Serving", {{"address", listener->address()},
                                 {"engine", flags_.engine},
                                 {"cache", store_.cache().root()}});
     if (flags_.sources.prefixes.empty()) {
@@ -241,7 +273,7 @@ class AgentProcess {
     if (flags_.engine == "mock") {
       doors_.log.info("Engine mock: adapters are fetched and verified, no model runs");
     }
-    server_.listen(*std::move(listener));
+    server_.listen(std::move(listener));
     co_await doors_.stop->wait();
     doors_.log.info("Stopping on a signal");
     co_return Result<>();
@@ -256,6 +288,7 @@ class AgentProcess {
   ClusterSecrets secrets_;
   adapter::Store store_;
   BaseSearch base_search_;
+  std::unique_ptr<LeaderParts> group_;  // null on one node
   std::unique_ptr<agent::Storage> storage_;
   agent::Agent agent_;
   AgentHandler handler_;
@@ -264,17 +297,53 @@ class AgentProcess {
   LoopThread fetch_thread_;  // the last: what it runs is there until it has ended
 };
 
-}  // namespace
+// A follower serves no requests, so its store may share the server's loop.
+Async<> serve_follower(AgentDoors& doors, const AgentFlags& flags, Url leader) {
+  CO_TRY(auto listener, open_agent_port(doors, flags));
+  adapter::Store store({doors.executor, *doors.clock, doors.rng, *doors.offload}, {},
+                       {.cache = prepare_cache(flags.cache, doors.env, agent_name(flags))});
+  const std::string& root = store.cache().root();
+  agent::GroupFollower follower(
+      {doors.context(), store, *doors.offload, *doors.folders, *doors.direct}, leader, root);
+  http::Server server(doors.executor, *doors.clock, follower, {});
+  doors.log.info("Following",
+                 {{"address", listener->address()}, {"leader", leader.origin()}, {"cache", root}});
+  server.listen(std::move(listener));
+  co_await doors.stop->wait();
+  co_await server.stop(kServerGrace);
+  co_await store.stop();
+  co_return Result<>();
+}
 
-Result<> run_agent(const AgentFlags& flags, const Env& env) {
-  disable_fast_bins();
+Async<> with_watchdog(AgentDoors& doors, const AgentFlags& flags, Async<> work) {
+  TaskGroup tasks(doors.executor);
+  if (flags.supervise) tasks.spawn("watchdog", run_watchdog(*doors.clock));
+  const Result<> result = co_await std::move(work);
+  co_await tasks.stop();
+  co_return result;
+}
+
+Result<> run_agent_once(const AgentFlags& flags, const Env& env, const std::vector<Url>& members) {
+  if (flags.group.rank > 0) {
+    AgentDoors doors(flags.log_level, env, {});
+    return run_to_end(doors, with_watchdog(doors, flags, serve_follower(doors, flags, members[0])));
+  }
   TRY(engine::EngineKeys keys, engine_keys(flags, env));
   AgentDoors doors(flags.log_level, env, std::move(keys));
   TRY(const auto faults, make_kill_faults(env.get("DYNAMOD_FAULTS")));
   TRY(auto base, read_base(flags.base_dir));
   TRY(auto engine, make_engine(flags, doors));
-  AgentProcess process(doors, flags, *faults, std::move(engine), std::move(base));
-  return run_to_end(doors, process.run());
+  AgentProcess process(doors, flags, *faults, std::move(engine), std::move(base), members);
+  return run_to_end(doors, with_watchdog(doors, flags, process.run()));
+}
+
+}  // namespace
+
+Result<> run_agent(const AgentFlags& flags, const Env& env) {
+  disable_fast_bins();
+  TRY(const std::vector<Url> members, agent::group_members(flags.group, flags.port));
+  const auto run = [&] { return run_agent_once(flags, env, members); };
+  return flags.supervise ? supervise(run) : run();
 }
 
 }  // namespace dynamod::cli

@@ -102,6 +102,20 @@ void add_placement_flags(Command& command, AgentFlags& flags) {
       .between(0, kTokenRateMax);
 }
 
+void add_group_flags(Command& command, AgentFlags& flags) {
+  add_flag(command, "group-size", flags.group.size,
+           "number of nodes that the engine spans; each has an agent")
+      .between(1, agent::kGroupSizeMax);
+  add_flag(command, "group-rank", flags.group.rank,
+           "this node's index in the group; 0 is the leader, and the others only copy its files");
+  add_flag(command, "group-leader", flags.group.leader, "HOST or HOST:PORT of the leader's agent");
+  add_flag(command, "group-followers", flags.group.followers,
+           "the same for the followers, with {rank} in it; default: a LeaderWorkerSet's names");
+  add_option(command, "--supervise", flags.supervise,
+             "run the agent as a child process, and restart it when it ends or hangs")
+      .from(environment_name("supervise"));
+}
+
 }  // namespace
 
 void add_cache_flags(Command& command, CacheFlags& flags) {
@@ -165,6 +179,7 @@ void add_agent_flags(Command& command, AgentFlags& flags) {
            "the engine's rank limit, to refuse larger adapters with a clear reason; 0 is unknown");
   add_source_flags(command, flags.sources);
   add_placement_flags(command, flags);
+  add_group_flags(command, flags);
   add_flag(command, "name", flags.name,
            "identifies this agent in a shared cache and must survive restarts; default: host name, "
            "address and port")

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "adapter/sources/source_guard.h"
+#include "agent/group/members.h"
 #include "agent/progress/judge.h"
 #include "base/log.h"
 #include "base/system/env.h"
@@ -52,6 +53,8 @@ struct AgentFlags {
   KeyFlags admin_key;
   AgentClusterFlags cluster;
   AgentAuthFlags auth;
+  agent::GroupSettings group;
+  bool supervise = false;
   std::string host;  // "" is every IPv4 and IPv6 address
   std::uint16_t port = 9090;
   std::string base_model;  // its name

@@ -6,6 +6,7 @@
 
 #include "base/with_timeout.h"
 #include "controllers/model/state/debt_record.h"
+#include "kinds/group_pod.h"
 #include "protocol/lora/base_model.h"
 
 namespace dynamod::controllers::model {
@@ -188,7 +189,7 @@ void ModelOperator::pod_changed(const PodPtr& before, const PodPtr& now) {
   const kube::Pod& pod = now ? *now : *before;
   if (!now || (before && before->metadata.uid != now->metadata.uid))
     pool_.remove(before->metadata.uid);
-  if (now) watch_worker(*now);
+  if (now && !kinds::is_group_follower(*now)) watch_worker(*now);
   for (const PodPtr& side : {before, now}) {
     if (side) observer_.forget(base_key(side->metadata));
   }

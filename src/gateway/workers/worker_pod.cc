@@ -1,6 +1,7 @@
 // The same labels and port as the operator uses.
 #include "gateway/workers/worker_pod.h"
 
+#include "kinds/group_pod.h"
 #include "kinds/names.h"
 #include "kinds/worker/worker_port.h"
 
@@ -10,6 +11,7 @@ std::optional<WorkerPod> read_worker_pod(const kube::Pod& pod, Upstream upstream
   const kube::ObjectMeta& metadata = pod.metadata;
   const std::string_view type = metadata.label(kinds::kComponentTypeLabel);
   if (pod.status.pod_ip.empty() || kube::ended(pod) || type == "frontend") return std::nullopt;
+  if (kinds::is_group_follower(pod)) return std::nullopt;
   if (upstream == Upstream::kFrontend && (metadata.deleting() || !kube::is_ready(pod))) {
     return std::nullopt;
   }

@@ -52,6 +52,7 @@ struct Table {
 
       {"CapacityExceeded", kRetried, kPlacement, "the workers have no room for the adapter"},
       {"SourceUnavailable", kRetried, kSource, "the source cannot be read"},
+      {"FollowerFailed", kRetried, kWorkerApi, "a worker's follower cannot get the files"},
       {"LoadFailed", kRetried, kAdapter, "a worker failed to load the adapter"},
       {reason::kSomeLoadsFailing, kRetried, kSource,
        "only workers that have the adapter's files can serve it"},

@@ -16,7 +16,7 @@ constexpr std::array kAll = {
     kSourceNotFound, kSourceDenied,     kSourceUnavailable, kSourceChanged,  kInvalidAdapter,
     kNoEffect,       kRankTooHigh,      kCapacityExceeded,  kNameConflict,   kEngineDenied,
     kDigestMismatch, kSignatureInvalid, kAgentRequired,     kAgentDenied,    kSuspended,
-    kLoadFailed,
+    kFollowerFailed, kLoadFailed,
 };
 
 }  // namespace
@@ -77,6 +77,8 @@ std::string_view to_string(EndpointReason reason) {
       return "AgentDenied";
     case kSuspended:
       return "Suspended";
+    case kFollowerFailed:
+      return "FollowerFailed";
     case kLoadFailed:
       return "LoadFailed";
   }

@@ -37,6 +37,7 @@ enum class EndpointReason : std::uint8_t {
   kAgentRequired,     // the source or its terms need an agent that this worker does not have
   kAgentDenied,       // the agent does not accept the operator's token
   kSuspended,         // a load is due, and spec.suspend holds it back
+  kFollowerFailed,    // another node of the engine could not get the files
   kLoadFailed,    // anything else; the message says what
 };
 

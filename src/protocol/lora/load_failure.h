@@ -57,6 +57,7 @@ namespace dynamod::lora {
     case EndpointReason::kTimeout:
     case EndpointReason::kSourceUnavailable:
     case EndpointReason::kCapacityExceeded:
+    case EndpointReason::kFollowerFailed:
     case EndpointReason::kLoadFailed:
       return true;
     default:

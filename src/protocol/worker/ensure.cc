@@ -59,6 +59,11 @@ EnsureOutcome read_ensure_answer(const EnsureRequest& request, const Answer& ans
     return outcome;
   }
   // Only the message says why a worker is unavailable.
+  if (message.contains("(FollowerFailed)")) {
+    outcome.lacks = EnsureOutcome::Lack::kFollower;
+    outcome.reason = lora::EndpointReason::kFollowerFailed;
+    return outcome;
+  }
   if (message.contains("(CapacityExceeded)")) outcome.lacks = EnsureOutcome::Lack::kDiskSpace;
   if (message.contains("host slots")) outcome.lacks = EnsureOutcome::Lack::kHostSlot;
   const bool is_full =

@@ -37,7 +37,7 @@ struct EnsureOutcome {
   };
 
   // What a worker that refuses is short of.
-  enum class Lack : std::uint8_t { kNothing, kHostSlot, kDiskSpace };
+  enum class Lack : std::uint8_t { kNothing, kHostSlot, kDiskSpace, kFollower };
 
   Kind kind = Kind::kRefused;
   lora::EndpointReason reason = lora::EndpointReason::kLoadFailed;  // of kRefused and kFailed

@@ -9,6 +9,7 @@
 
 #include <fmt/format.h>
 
+#include "kinds/group_pod.h"
 #include "ui/view/attention.h"
 #include "ui/view/model_health.h"
 #include "ui/view/model_row.h"
@@ -88,7 +89,7 @@ std::vector<Worker> workers_of_pods(const Observation& observation, const Readin
   const auto bases = bases_by_hash(observation);
   std::vector<Worker> workers;
   for (const auto& pod : *observation.workers) {
-    if (kube::ended(*pod)) continue;
+    if (kube::ended(*pod) || kinds::is_group_follower(*pod)) continue;
     // The label decides which models a pod gets; the annotation may be absent or wrong.
     const std::string_view hash = pod->metadata.label(kinds::kBaseModelHashLabel);
     std::string_view base = pod->metadata.annotation(kinds::kBaseModelAnnotation);

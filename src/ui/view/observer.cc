@@ -10,6 +10,7 @@
 
 #include "base/broadcast.h"
 #include "kinds/gateway_pod.h"
+#include "kinds/group_pod.h"
 #include "kinds/worker/worker_port.h"
 #include "kube/runtime/informer.h"
 #include "ui/view/model_health.h"
@@ -59,7 +60,7 @@ Connection connection_of(const runtime::Contact& models, const std::string& ns) 
 }
 
 std::optional<PollTarget> target_of(const kube::Pod& pod, PollTarget::Kind kind) {
-  if (pod.status.phase != "Running") return std::nullopt;
+  if (pod.status.phase != "Running" || kinds::is_group_follower(pod)) return std::nullopt;
   const std::uint16_t port = kind == PollTarget::Kind::kWorker
                                  ? kinds::worker_port_of(pod, std::nullopt)
                                  : metrics_port(pod);

@@ -50,7 +50,8 @@ void record_answer(TrialCopy& copy, Track track, const worker::EnsureOutcome& ou
       copy.at.reset();
       break;
     case Answered::kRefused:
-      if (outcome.lacks == Lack::kDiskSpace && track != Track::kCanary) {
+      if ((outcome.lacks == Lack::kDiskSpace || outcome.lacks == Lack::kFollower) &&
+          track != Track::kCanary) {
         fail_as(State::kFailed);
       } else if (copy.state !=
                  State::kLoaded) {  // traffic causes refusals, and must cause no write

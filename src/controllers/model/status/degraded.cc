@@ -34,6 +34,8 @@ std::string_view cure_for(EndpointReason reason) {
       return "it recovers when the source answers again";
     case EndpointReason::kCapacityExceeded:
       return "make room in the agents' caches";
+    case EndpointReason::kFollowerFailed:
+      return "check that follower's agent and disk";
     default:
       return "see the worker's log, or change spec.source";
   }

@@ -326,6 +326,7 @@ bool tells_failed_load(const ModelEndpoint& endpoint) {
     case EndpointReason::kEngineDenied:
     case EndpointReason::kDigestMismatch:
     case EndpointReason::kSignatureInvalid:
+    case EndpointReason::kFollowerFailed:
     case EndpointReason::kLoadFailed:
       return true;
     default:

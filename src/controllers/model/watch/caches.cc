@@ -6,6 +6,7 @@
 
 #include "controllers/model/state/placement_view.h"
 #include "controllers/model/state/applied.h"
+#include "kinds/group_pod.h"
 #include "protocol/lora/base_model.h"
 #include "protocol/lora/discovery_slug.h"
 #include "protocol/lora/lora_id.h"
@@ -146,7 +147,9 @@ Caches::Caches(runtime::InformerServices all, const std::string& name_space)
   });
   users.add_index(kByNamespace, by_namespace<ModelUser>);
   pods.add_index(kByNamespace, by_namespace<kube::Pod>);
-  pods.add_index(kByBase, by_label<kube::Pod>);
+  pods.add_index(kByBase, [](const kube::Pod& pod) {
+    return kinds::is_group_follower(pod) ? std::vector<std::string>{} : by_label(pod);
+  });
   pods.add_index(kByClosedGate, [](const kube::Pod& pod) {
     return has_closed_gate(pod) ? std::vector{base_key(pod.metadata)} : std::vector<std::string>{};
   });

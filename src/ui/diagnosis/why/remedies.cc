@@ -337,6 +337,9 @@ constexpr auto kFixedAdvice = std::to_array<FixedAdvice>({
     {"InvalidAdapter", change_source,
      "The engine needs a PEFT LoRA for this base model: adapter_config.json and "
      "adapter_model.safetensors. Publish one under a new URI."},
+    {"FollowerFailed", read_log,
+     "Every pod of the group needs the files. Check the named follower's agent and its cache "
+     "volume, and that it and the leader reach each other on the agent's port."},
     {"NoEffect", change_source,
      "The adapter changes no output, so it is probably untrained. Use another checkpoint."},
 });

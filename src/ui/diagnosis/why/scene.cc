@@ -6,6 +6,8 @@
 
 #include <fmt/format.h>
 
+#include "kinds/group_pod.h"
+
 namespace dynamod::diagnosis {
 
 std::vector<kube::Pod> workers_of(const std::string& base_model, const Documents& pods) {
@@ -15,7 +17,7 @@ std::vector<kube::Pod> workers_of(const std::string& base_model, const Documents
     auto pod = typed<kube::Pod>(document);
     const std::string_view named = pod.metadata.annotation(kinds::kBaseModelAnnotation);
     if (pod.metadata.label(kinds::kBaseModelHashLabel) == hash && !kube::terminating(pod) &&
-        (named.empty() || named == base_model))
+        !kinds::is_group_follower(pod) && (named.empty() || named == base_model))
       workers.push_back(std::move(pod));
   }
   return workers;

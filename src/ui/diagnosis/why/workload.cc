@@ -125,7 +125,12 @@ std::vector<Workload> read_workloads(const Documents& documents) {
       add_components(document, workloads);
     } else if (kind == kComponents.kind) {
       workloads.push_back(component_workload(workload_head(document), object_in(document, "spec")));
-      workloads.back().selector.emplace(kinds::kSelectorLabel, workloads.back().name);
+      Workload& added = workloads.back();
+      if (object_in(document, "spec").contains("multinode")) {
+        added.selector.emplace("leaderworkerset.sigs.k8s.io/name", added.name + "-0");
+      } else {
+        added.selector.emplace(kinds::kSelectorLabel, added.name);
+      }
     } else {
       workloads.push_back(plain_workload(document));
     }

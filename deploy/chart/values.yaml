@@ -41,7 +41,7 @@ tokenReview:
 
 # Closes the workers' ports to other pods, for stock Dynamo workers, which cannot check tokens.
 networkPolicy:
-  namespaces: []  # Each gets one NetworkPolicy, and must exist.
+  namespaces: []  # Each gets NetworkPolicies, and must exist.
   systemPorts: {first: 9090, last: 9091}
   # Peers that may reach the system ports beside the operator and the namespace's gateways and frontends.
   scrapers: []

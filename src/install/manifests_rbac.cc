@@ -83,6 +83,8 @@ json::array graph_rules() {
       rule(Component::kType, "status", {"patch"}), rule(Component::kType, "finalizers", {"update"}),
       rule(Adapter::kType, {"create", "delete"}), rule(Adapter::kType, "status", {"patch"}),
       rule(graph::kDeployments, {"get", "list", "watch", "create", "patch", "delete"}),
+      rule(graph::kLeaderWorkerSets, {"get", "list", "watch", "create", "patch", "delete"}),
+      rule(graph::kInferencePools, {"create", "patch", "delete"}),
       rule(graph::kIngresses, {"get", "list", "watch", "create", "patch", "delete"}),
       // OwnerReferencesPermissionEnforcement requires "delete" to add an owner to a shared object.
       rule(graph::kServiceAccounts, {"get", "list", "watch", "create", "patch", "delete"}),
@@ -90,7 +92,9 @@ json::array graph_rules() {
       rule(graph::kRoleBindings, {"get", "list", "watch", "create", "patch", "delete"}),
       rule(graph::kClaims, {"get", "create", "patch"})};
   // Those of discovery are among them.
-  for (const graph::AccountRule& given : graph::planner_rules()) {
+  std::vector<graph::AccountRule> granted = graph::planner_rules();
+  for (graph::AccountRule& given : graph::pool_reader_rules()) granted.push_back(std::move(given));
+  for (const graph::AccountRule& given : granted) {
     json::array verbs;
     for (const std::string_view verb : given.verbs) verbs.emplace_back(verb);
     rules.push_back(json::object{{"apiGroups", array_of({given.group})},

@@ -3,7 +3,7 @@ dynamod_layer(kinds
   SOURCES
     builtin_types.cc crd.cc crd_frame.cc crd_graphs.cc schema.cc conversion/conversion.cc
     conversion/conversion_component.cc conversion/conversion_graph.cc conversion/conversion_pod.cc
-    conversion/conversion_specs.cc conversion/conversion_stash.cc graph/component_validation.cc
+    conversion/conversion_specs.cc conversion/conversion_stash.cc graph/component_validation.cc graph/multinode_validation.cc
     graph/graph_admission.cc graph/graph_defaults.cc graph/graph_leftovers.cc graph/graph_validation.cc
     graph/pod_template.cc graph/runtime_version.cc model/dynamo_model_admission.cc model/dynamo_model_validation.cc
     model/canary_validation.cc model/source_validation.cc

@@ -88,7 +88,7 @@ def _sets_defaults(api: Kube) -> bool:
         "apiVersion": API_VERSION,
         "kind": "LeaderWorkerSet",
         "metadata": {"name": "probe"},
-        "spec": {"leaderWorkerTemplate": {"workerTemplate": {}}},
+        "spec": {"leaderWorkerTemplate": {"workerTemplate": {"spec": {"containers": [{"name": "main"}]}}}},
     }
     try:
         return "networkConfig" in api.call("POST", sets_path("default"), probe, query={"dryRun": "All"})["spec"]

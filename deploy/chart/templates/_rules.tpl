@@ -22,6 +22,11 @@
   verbs: [update]
 - {apiGroups: [nvidia.com], resources: [dynamographdeploymentscalingadapters/scale], verbs: [get, update, patch]}
 - {apiGroups: [apps], resources: [deployments], verbs: [get, list, watch, create, patch, delete]}
+- {apiGroups: [leaderworkerset.x-k8s.io], resources: [leaderworkersets], verbs: [get, list, watch, create, patch, delete]}
+- {apiGroups: [inference.networking.k8s.io], resources: [inferencepools], verbs: [get, list, watch, create, patch, delete]}
+- apiGroups: [inference.networking.x-k8s.io]
+  resources: [inferencepools, inferenceobjectives, inferencemodelrewrites]
+  verbs: [get, list, watch]
 - {apiGroups: [networking.k8s.io], resources: [ingresses], verbs: [get, list, watch, create, patch, delete]}
 - {apiGroups: [rbac.authorization.k8s.io], resources: [roles, rolebindings], verbs: [get, list, watch, create, patch, delete]}
 - {apiGroups: [""], resources: [serviceaccounts], verbs: [get, list, watch, create, patch, delete]}

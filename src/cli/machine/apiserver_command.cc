@@ -24,22 +24,31 @@ Async<> serve(ProcessDoors* doors, ControlPlane* plane) {
   co_return started;
 }
 
-Result<> run(const ApiServerFlags& flags, ControlPlaneExtensions extensions) {
+using MakeExtensions = ControlPlaneExtensions (*)(const ServesKind& serves);
+
+Result<> run(const ApiServerFlags& flags, MakeExtensions make_extensions) {
   ProcessDoors doors(flags.log_level);
   const auto offload = make_thread_offload(doors.executor, kThreads);
+  std::unique_ptr<ControlPlane> plane;
+  ControlPlaneExtensions extensions =
+      make_extensions([&](const kube::ResourceType& type) { return plane->serves(type); });
   extensions.conversions = served_conversions();  // graphs have two versions wherever they are
-  ControlPlane plane(doors, *offload, flags, std::move(extensions));
-  return run_to_end(doors, serve(&doors, &plane));
+  plane = std::make_unique<ControlPlane>(doors, *offload, flags, std::move(extensions));
+  return run_to_end(doors, serve(&doors, plane.get()));
 }
 
 }  // namespace
 
 Result<> run_apiserver(const ApiServerFlags& flags) {
-  return run(flags, {.admissions = server_admissions(), .completions = served_completions()});
+  return run(flags, [](const ServesKind& serves) -> ControlPlaneExtensions {
+    return {.admissions = server_admissions(serves), .completions = served_completions()};
+  });
 }
 
 Result<> run_test_apiserver(const ApiServerFlags& flags) {
-  return run(flags, {.admissions = server_warnings()});
+  return run(flags, [](const ServesKind& /*serves*/) -> ControlPlaneExtensions {
+    return {.admissions = server_warnings()};
+  });
 }
 
 }  // namespace dynamod::cli

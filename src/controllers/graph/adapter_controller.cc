@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "controllers/graph/multinode/group_templates.h"
 #include "controllers/graph/names.h"
 
 namespace dynamod::controllers::graph {
@@ -48,6 +49,8 @@ Async<runtime::Requeue> AdapterController::reconcile(kube::ObjectKey key) {
   status.replicas = pods_of(*graph, name, wanted);
   status.selector = fmt::format("{}={},{}={}", kComponentLabel, name, kinds::kGraphDeploymentLabel,
                                 graph->metadata.name);
+  // An autoscaler takes each selected pod for a replica.
+  if (component->multinode) status.selector += fmt::format(",{}={}", kGroupRoleLabel, kLeaderRole);
   CO_CHECK(co_await statuses_.write(adapter, std::move(status), Urgency::kNow));
   co_return runtime::Requeue{};
 }

@@ -13,12 +13,6 @@ client::ListQuery all_of(const std::string& name_space) {
 }
 
 template <class T>
-std::vector<std::string> owner_uid(const T& object) {
-  const kube::OwnerReference* owner = object.metadata.controller_owner();
-  return owner == nullptr ? std::vector<std::string>{} : std::vector{owner->uid};
-}
-
-template <class T>
 ChildPtr as_child(const std::shared_ptr<const T>& object) {
   if (!object) return nullptr;
   return std::make_shared<const Child>(
@@ -34,8 +28,11 @@ Caches::Caches(const runtime::InformerServices& services, const std::string& nam
       children(services, name_space) {
   components.add_index(kByOwner, owner_uid<kinds::DynamoComponentDeployment>);
   adapters.add_index(kByOwner, owner_uid<kinds::DynamoGraphDeploymentScalingAdapter>);
-  graphs.add_index(kByPlanner, [](const kinds::DynamoGraphDeployment& graph) {
-    return has_planner(graph) ? std::vector{graph.metadata.ns} : std::vector<std::string>{};
+  graphs.add_index(kBySharedAccount, [](const kinds::DynamoGraphDeployment& graph) {
+    std::vector<std::string> values;
+    for (const std::string_view type : {kinds::kPlanner, kinds::kEpp})
+      if (has_component_of(graph, type)) values.push_back((graph.metadata.ns + "/").append(type));
+    return values;
   });
 }
 

@@ -17,10 +17,8 @@ using GraphPtr = std::shared_ptr<const kinds::DynamoGraphDeployment>;
 using ComponentPtr = std::shared_ptr<const kinds::DynamoComponentDeployment>;
 using AdapterPtr = std::shared_ptr<const kinds::DynamoGraphDeploymentScalingAdapter>;
 
-// Index of component deployments and adapters. Values: the uid of the graph that controls them.
-inline constexpr const char* kByOwner = "owner";
-// Index of graphs. Values: the namespace, of those that have a planner.
-inline constexpr const char* kByPlanner = "planner";
+// Index of graphs. Values: "<namespace>/<type>", for the component types with a shared account.
+inline constexpr const char* kBySharedAccount = "account";
 
 class Caches {
  public:

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/document/json_fields.h"
 #include "controllers/graph/apply/documents.h"
 #include "controllers/graph/apply/finalizer.h"
 #include "controllers/graph/apply/ownership.h"
@@ -11,6 +12,7 @@
 #include "controllers/graph/render/accounts.h"
 #include "controllers/graph/render/render_component.h"
 #include "controllers/graph/status/pod_trouble.h"
+#include "controllers/graph/workload/workload.h"
 #include "kinds/graph/graph_validation.h"
 #include "kube/encode.h"
 
@@ -50,10 +52,8 @@ ChildPtr service_to_replace(const Children& children, const DynamoComponentDeplo
   const auto service = std::ranges::find(wanted, kServices, &Wanted::type);
   if (service == wanted.end() || string_at(service->object, "spec.clusterIP") != "None")
     return nullptr;
-  ChildPtr live = children.find(kServices, service->key());
-  if (!live || string_at(live->spec, "clusterIP") == "None") return nullptr;
-  const kube::OwnerReference* owner = live->metadata.controller_owner();
-  return owner != nullptr && owner->uid == component.metadata.uid ? live : nullptr;
+  const ChildPtr live = children.find_owned(kServices, service->key(), component.metadata);
+  return live && string_at(live->spec, "clusterIP") != "None" ? live : nullptr;
 }
 
 }  // namespace
@@ -138,10 +138,14 @@ Async<ComponentController::Rendered> ComponentController::render(ComponentPtr co
   RenderOptions options = options_;
   CO_TRY(options.platform, co_await find_platform());
   const PodSource source = source_of(*component);
-  const ChildPtr live = services_.caches.children.find(kDeployments, component->metadata.key());
+  Children& children = services_.caches.children;
+  if (component->spec.multinode) CO_CHECK(co_await children.watch_extension(kLeaderWorkerSets));
+  result.workload = workload_key(*component, children.sets_of(component->metadata));
+  const ChildPtr live = children.find(workload_type(component->spec), result.workload);
   const bool pods_stay = live && live->metadata.annotation(kSource) == source.source;
   if (!pods_stay) options.pull_secrets = co_await pull_secrets_.of(component->metadata.ns);
   CO_TRY(result.objects, render_component(completed, options));
+  make_object(result.objects.front().object, "metadata")["name"] = result.workload.name;
   result.upkeep = keep_pods(result.objects.front(), live.get(), source);
   const bool has_account =
       graph_of(*component) == nullptr && completed.metadata.annotation(kDiscoveryBackend) != "etcd";
@@ -163,7 +167,7 @@ Async<> ComponentController::apply_all(ComponentPtr component, Rendered rendered
          co_await services_.applier.apply(std::move(wanted), owner_of(*component)));
   for (const AppliedObject& object : objects) {
     tally->count(object);
-    if (object.type != kDeployments) continue;
+    if (object.type != workload_type(component->spec)) continue;
     outcome->current = object.is_current();
     if (object.applied != Applied::kWritten) continue;
     for (const Addition& addition : rendered.additions)
@@ -172,26 +176,28 @@ Async<> ComponentController::apply_all(ComponentPtr component, Rendered rendered
              addition.reason, addition.message);
   }
   if (rendered.upkeep == PodUpkeep::kOutdated) tell_outdated(*component);
-  outcome->deployment = services_.caches.children.find(kDeployments, component->metadata.key());
-  const std::string pods = component->metadata.key().text();
-  outcome->trouble = pod_trouble(services_.caches.children.pods.by_index(kByComponent, pods));
-  if (tally->error) co_return Result<>{};
+  const Children& children = services_.caches.children;
+  outcome->deployment = children.find(workload_type(component->spec), rendered.workload);
+  const auto& pods = component->spec.multinode ? children.group_pods : children.pods;
+  outcome->trouble = pod_trouble(pods.by_index(kByComponent, rendered.workload.text()));
+  if (tally->error || !outcome->current) co_return Result<>{};
   co_return co_await remove_unwanted(component, std::move(rendered.objects));
 }
 
-// Its type or its ports may have changed so that it has no Service any more.
+// Its type or its ports may have changed so that it has no Service any more. A workload of the
+// other kind does not wait until its successor is ready, because that may need its GPUs. The same
+// holds for the LeaderWorkerSets that older operators of Dynamo made for each further replica.
 Async<> ComponentController::remove_unwanted(ComponentPtr component, std::vector<Wanted> wanted) {
-  kube::ObjectKey service = component->metadata.key();
-  std::ranges::replace(service.name, '.', '-');
-  const std::pair<kube::ResourceType, kube::ObjectKey> places[] = {
-      {kServices, service}, {kIngresses, component->metadata.key()}};
+  const Children& children = services_.caches.children;
+  const kube::ObjectKey own = component->metadata.key();
+  std::vector<std::pair<kube::ResourceType, kube::ObjectKey>> places = {
+      {kServices, {own.ns, service_name(own.name)}}, {kIngresses, own}, {kDeployments, own}};
+  for (const ChildPtr& set : children.sets_of(component->metadata))
+    places.emplace_back(kLeaderWorkerSets, set->metadata.key());
+  for (const Wanted& object : wanted) std::erase(places, std::pair(object.type, object.key()));
   for (const auto& [type, key] : places) {
-    const ChildPtr live = services_.caches.children.find(type, key);
-    const bool is_wanted = std::ranges::find(wanted, type, &Wanted::type) != wanted.end();
-    if (!live || is_wanted) continue;
-    const kube::OwnerReference* owner = live->metadata.controller_owner();
-    if (owner == nullptr || owner->uid != component->metadata.uid) continue;
-    CO_CHECK(co_await services_.applier.remove(type, live->metadata));
+    if (const ChildPtr live = children.find_owned(type, key, component->metadata))
+      CO_CHECK(co_await services_.applier.remove(type, live->metadata));
   }
   co_return Result<>{};
 }

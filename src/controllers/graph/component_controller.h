@@ -1,4 +1,4 @@
-// DynamoComponentDeployment: renders its Deployment, Service and Ingress, keeps them so, and
+// DynamoComponentDeployment: renders its workload, Service and Ingress, keeps them so, and
 // reports how its pods are.
 #pragma once
 
@@ -27,6 +27,7 @@ class ComponentController final : public runtime::Reconciler {
 
   struct Rendered {
     std::vector<Wanted> objects = {};
+    kube::ObjectKey workload = {};
     std::vector<Addition> additions = {};
     PodUpkeep upkeep = PodUpkeep::kRendered;
   };

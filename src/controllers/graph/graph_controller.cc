@@ -5,9 +5,11 @@
 #include <iterator>
 #include <utility>
 
+#include "controllers/graph/apply/extensions.h"
 #include "controllers/graph/apply/finalizer.h"
 #include "controllers/graph/apply/ownership.h"
 #include "controllers/graph/apply/restart.h"
+#include "controllers/graph/picker/endpoint_picker.h"
 #include "controllers/graph/status/report_component.h"
 #include "controllers/graph/status/rolling_update.h"
 #include "kinds/graph/graph_validation.h"
@@ -19,10 +21,12 @@ namespace {
 using kinds::DynamoGraphDeployment;
 
 constexpr Duration kWaitPeriod = std::chrono::seconds(1);  // for a name that is about to be free
+constexpr Duration kInstallationPoll = std::chrono::seconds(5);  // for a missing CRD or permission
 
-std::vector<kube::OwnerReference> planner_owners(const Caches& caches, const std::string& ns) {
+std::vector<kube::OwnerReference> account_owners(const Caches& caches, const std::string& ns,
+                                                 std::string_view type) {
   std::vector<kube::OwnerReference> owners;
-  for (const GraphPtr& graph : caches.graphs.by_index(kByPlanner, ns)) {
+  for (const GraphPtr& graph : caches.graphs.by_index(kBySharedAccount, (ns + "/").append(type))) {
     if (!graph->metadata.deleting()) owners.push_back(owner_of(*graph, OwnerRole::kSharer));
   }
   return owners;
@@ -54,7 +58,10 @@ GraphContext context_of(const Caches& caches, const DynamoGraphDeployment& graph
   for (const auto& [name, deployment] : past.chosen)
     context.past[name] = past_of(graph, *deployment);
   for (const auto& [name, id] : restart.ids) context.past[name].restarted_by = id;
-  if (has_planner(graph)) context.planners = planner_owners(caches, graph.metadata.ns);
+  if (has_component_of(graph, kinds::kPlanner))
+    context.planners = account_owners(caches, graph.metadata.ns, kinds::kPlanner);
+  if (has_component_of(graph, kinds::kEpp))
+    context.pickers = account_owners(caches, graph.metadata.ns, kinds::kEpp);
   return context;
 }
 
@@ -79,6 +86,13 @@ Async<runtime::Requeue> GraphController::reconcile(kube::ObjectKey key) {
 }
 
 Async<runtime::Requeue> GraphController::bring_about(GraphPtr graph) {
+  for (const kube::ResourceType& extension : extensions_needed(graph->spec.components)) {
+    const Result<> watched = co_await services_.caches.children.watch_extension(extension);
+    if (watched) continue;
+    GraphOutcome blocked{.error = watched.error().message};
+    CO_CHECK(co_await report(graph, std::move(blocked)));
+    co_return runtime::Requeue{kInstallationPoll};
+  }
   const GraphPast past =
       look_back(*graph, services_.caches.components.by_index(kByOwner, graph->metadata.uid));
   const RestartPlan restart = plan_restart(*graph, progress_of(*graph, past));
@@ -148,6 +162,10 @@ Async<> GraphController::remove_surplus(GraphPtr graph, const GraphPast* past,
     CO_CHECK(co_await services_.applier.remove(kinds::DynamoGraphDeploymentScalingAdapter::kType,
                                                adapter->metadata));
   }
+  const ChildPtr pool = services_.caches.children.find_owned(
+      kInferencePools, pool_key(graph->metadata.key()), graph->metadata);
+  if (pool && !has_component_of(*graph, kinds::kEpp))
+    CO_CHECK(co_await services_.applier.remove(kInferencePools, pool->metadata));
   co_return Result<>{};
 }
 

@@ -3,6 +3,8 @@
 
 #include <utility>
 
+#include "controllers/graph/apply/extensions.h"
+
 namespace dynamod::controllers::graph {
 
 namespace {
@@ -10,6 +12,7 @@ namespace {
 // Most of each is waiting for the API server, which takes a second for a Service when many are
 // made.
 constexpr unsigned kReconcilesAtOnce = 64;
+constexpr Duration kProbeRetry = std::chrono::seconds(5);
 
 runtime::InformerServices informer_services(const GraphOperator::Services& services) {
   return {services.context(), services.client};
@@ -67,6 +70,12 @@ void GraphOperator::connect() {
     if (const auto graph = graph_of_gateway(workload)) graphs_.queue().add(*graph);
     managed_pods_.changed(before ? &before->metadata : nullptr, now ? &now->metadata : nullptr);
   });
+  caches_.children.group_pods.on_change([this](const auto& before, const auto& now) {
+    const kube::ObjectKey key = set_of_pod((now ? now : before)->metadata);
+    if (const ChildPtr set = caches_.children.find(kLeaderWorkerSets, key))
+      wake_owners(set->metadata);
+    managed_pods_.changed(before ? &before->metadata : nullptr, now ? &now->metadata : nullptr);
+  });
   caches_.graphs.on_contact([this](const auto& /*contact*/) { contact_changed_.notify_all(); });
 }
 
@@ -89,6 +98,8 @@ Async<> GraphOperator::begin() {
     if (!caches_.graphs.synced()) co_await contact_changed_.wait();
   }
   caches_.children.start();
+  for (const kube::ResourceType& extension : {kLeaderWorkerSets, kInferencePools})
+    tasks_.spawn("find " + extension.resource_name(), watch_if_installed(extension));
   co_await caches_.components.wait_synced();
   co_await caches_.adapters.wait_synced();
   co_await caches_.children.wait_synced();
@@ -101,6 +112,15 @@ Async<> GraphOperator::begin() {
                      {{"graphs", std::to_string(caches_.graphs.size())},
                       {"components", std::to_string(caches_.components.size())}});
   co_return Result<>{};
+}
+
+// Even if no graph needs it now: objects of an earlier spec may be left to delete.
+Async<> GraphOperator::watch_if_installed(kube::ResourceType extension) {
+  while (true) {
+    const Result<> watched = co_await caches_.children.watch_extension(extension);
+    if (watched || needs_installation(watched.error())) co_return Result<>{};
+    co_await services_.clock.sleep_for(kProbeRetry);
+  }
 }
 
 void GraphOperator::graph_changed(const GraphPtr& before, const GraphPtr& now) {

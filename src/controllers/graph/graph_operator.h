@@ -50,6 +50,7 @@ class GraphOperator {
  private:
   void connect();
   Async<> begin();
+  Async<> watch_if_installed(kube::ResourceType extension);
   [[nodiscard]] bool has_kinds() const;
   void graph_changed(const GraphPtr& before, const GraphPtr& now);
   void component_changed(const ComponentPtr& before, const ComponentPtr& now);

@@ -37,11 +37,10 @@ std::string service_name(std::string object) {
   return object;
 }
 
-std::string short_name(std::string_view name) {
-  constexpr std::size_t kSizeMax = 63;
-  if (name.size() <= kSizeMax) return std::string(name);
+std::string short_name(std::string_view name, std::size_t size_max) {
+  if (name.size() <= size_max) return std::string(name);
   const std::string tail = "-" + sha256_hex(name).substr(0, 8);
-  return std::string(name.substr(0, kSizeMax - tail.size())) + tail;
+  return std::string(name.substr(0, size_max - tail.size())) + tail;
 }
 
 }  // namespace dynamod::controllers::graph

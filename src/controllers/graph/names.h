@@ -12,6 +12,8 @@ namespace dynamod::controllers::graph {
 
 // --- Dynamo's labels ---
 inline constexpr std::string_view kComponentLabel = "nvidia.com/dynamo-component";
+// "worker" on the workers of a graph with an endpoint picker: its InferencePool selects them by it.
+inline constexpr std::string_view kComponentClassLabel = "nvidia.com/dynamo-component-class";
 inline constexpr std::string_view kDynamoNamespaceLabel = "nvidia.com/dynamo-namespace";
 inline constexpr std::string_view kMetricsEnabledLabel = "nvidia.com/metrics-enabled";
 inline constexpr std::string_view kDiscoveryEnabledLabel = "nvidia.com/dynamo-discovery-enabled";
@@ -31,6 +33,7 @@ inline constexpr std::string_view kStrategy = "nvidia.com/deployment-strategy";
 inline constexpr std::string_view kMaxSurge = "nvidia.com/deployment-rolling-update-max-surge";
 inline constexpr std::string_view kMaxUnavailable =
     "nvidia.com/deployment-rolling-update-max-unavailable";
+inline constexpr std::string_view kDefaultRolloutShare = "25%";  // of these two
 
 // --- Prometheus' conventional annotations ---
 inline constexpr std::string_view kScrapePort = "prometheus.io/port";
@@ -75,6 +78,9 @@ inline constexpr std::string_view kTemplate = "dynamod.dev/template";
 inline constexpr std::string_view kRendered = "dynamod.dev/rendered";
 
 inline constexpr std::string_view kPlannerServiceAccount = "planner-serviceaccount";
+inline constexpr std::string_view kPickerServiceAccount = "epp-serviceaccount";
+inline constexpr std::int64_t kPickerPort = 9002;
+inline constexpr std::int64_t kPickerHealthPort = 9003;
 
 // Where a component belongs.
 struct Place {
@@ -100,6 +106,6 @@ struct Place {
 [[nodiscard]] std::string service_name(std::string object);
 
 // Label values and volume names have at most 63 characters. A longer name is cut, and gets a hash.
-[[nodiscard]] std::string short_name(std::string_view name);
+[[nodiscard]] std::string short_name(std::string_view name, std::size_t size_max = 63);
 
 }  // namespace dynamod::controllers::graph

@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "base/document/json_fields.h"
+#include "kinds/graph/multinode_validation.h"
 #include "kinds/graph/pod_template.h"
 #include "kube/quantity.h"
 
@@ -15,9 +16,6 @@ namespace {
 
 using kube::Verdict;
 
-constexpr std::string_view kGrove =
-    "needs Grove, which dynamod does not use: remove it, or run this graph with Dynamo's own "
-    "operator";
 constexpr std::string_view kPreview =
     "is a preview of Dynamo that dynamod does not have: remove it, or run this graph with Dynamo's "
     "own operator";
@@ -34,22 +32,13 @@ struct Unsupported {
 };
 
 constexpr Unsupported kUnsupported[] = {
-    {"multinode", [](const Component& c) { return c.multinode.has_value(); },
-     "dynamod runs each replica on one node: remove it, or run this graph with Dynamo's own "
-     "operator"},
-    {"minAvailable", [](const Component& c) { return c.min_available.has_value(); }, kGrove},
+    {"minAvailable", [](const Component& c) { return c.min_available.has_value(); }, kNeedsGrove},
     {"topologyConstraint", [](const Component& c) { return c.topology_constraint.has_value(); },
-     kGrove},
+     kNeedsGrove},
     {"providerOverride", [](const Component& c) { return c.provider_override.has_value(); },
-     kGrove},
-    {"type", [](const Component& c) { return c.type == kEpp; },
-     "dynamod runs no endpoint picker: use a frontend, or run this graph with Dynamo's own "
-     "operator"},
+     kNeedsGrove},
     {"type", [](const Component& c) { return c.type == kLpx; }, kNeedsLpx},
     {"lpx", [](const Component& c) { return !c.lpx.is_null(); }, kNeedsLpx},
-    {"roles", [](const Component& c) { return !c.roles.empty(); },
-     "dynamod runs each replica as one pod: remove it, or run this graph with Dynamo's own "
-     "operator"},
     {"extraPodSpecMergeStrategy",
      [](const Component& c) { return c.extra_pod_spec_merge_strategy == "strategic"; },
      "dynamod has only the strategy \"override\", in which each field replaces its default: remove "
@@ -66,7 +55,7 @@ constexpr Unsupported kUnsupported[] = {
      },
      kPreview},
     {"experimental.grove", [](const Component& c) { return experimental_of(c).grove.has_value(); },
-     kGrove},
+     kNeedsGrove},
 };
 
 void refuse_unsupported(const Component& component, const std::string& path, Verdict& verdict) {
@@ -77,10 +66,10 @@ void refuse_unsupported(const Component& component, const std::string& path, Ver
 
 void check_type(const Component& component, const std::string& path, Verdict& verdict) {
   const std::string& type = component.type;
-  if (type.empty() || has_defaults(type) || type == kEpp || type == kLpx) return;
+  if (type.empty() || has_defaults(type) || type == kLpx) return;
   verdict.warnings.push_back(
       fmt::format("{}.type: {} is no type Dynamo knows, so the component gets no command, ports or "
-                  "probes by default; known are frontend, worker, prefill, decode and planner",
+                  "probes by default; known are frontend, worker, prefill, decode, planner and epp",
                   path, kube::quote(component.type)));
 }
 
@@ -181,7 +170,12 @@ kube::Problem forbidden(std::string path, std::string detail) {
 void check_component(const Component& component, const std::string& path,
                      std::string_view framework, kube::Verdict& verdict) {
   refuse_unsupported(component, path, verdict);
+  check_multinode(component, path, framework, verdict);
   check_type(component, path, verdict);
+  if (component.type == kEpp && component.replicas.value_or(1) > 1)
+    verdict.problems.push_back(kube::invalid(path + ".replicas",
+                                             std::to_string(*component.replicas),
+                                             "must be 0 or 1: an endpoint picker is one pod"));
   if (component.replicas.value_or(1) < 0)
     verdict.problems.push_back(kube::invalid(
         path + ".replicas", std::to_string(*component.replicas), "must be non-negative"));

@@ -14,6 +14,9 @@ namespace dynamod::kinds {
 void check_component(const Component& component, const std::string& path,
                      std::string_view framework, kube::Verdict& verdict);
 
+inline constexpr std::string_view kNeedsGrove =
+    "needs Grove, which dynamod does not use: remove it, or run this graph with Dynamo's own "
+    "operator";
 inline constexpr std::string_view kNeedsLpx =
     "needs Dynamo's LPX support, which dynamod does not have: remove it, or run this graph with "
     "Dynamo's own operator";

@@ -64,14 +64,15 @@ TEST(GraphAdmission, NamesTheFieldsOfTheVersionThatWasWritten) {
   const auto response = admit_graph_deployment(create(alpha(R"(
 {services: {
   A: {componentType: worker},
-  B: {componentType: worker, multinode: {nodeCount: 2}, sharedMemory: {size: -1},
+  B: {componentType: worker, multinode: {nodeCount: 999}, sharedMemory: {size: -1},
       ingress: {enabled: true}, gpuMemoryService: {enabled: true},
       resources: {limits: {gpu: one}}, extraPodSpec: {mainContainer: {image: "x:1.0.0"}}}}}
 )")));
   EXPECT_FALSE(response.allowed);
   EXPECT_THAT(fields_of(response),
               ElementsAre("spec.services[A].extraPodSpec.mainContainer",
-                          "spec.services[B].multinode", "spec.services[B].gpuMemoryService",
+                          "spec.services[B].gpuMemoryService",
+                          "spec.services[B].multinode.nodeCount",
                           "spec.services[B].resources.limits[nvidia.com/gpu]",
                           "spec.services[B].sharedMemory.size", "spec.services[B].ingress.host"));
   EXPECT_THAT(fields_of(admit_graph_deployment(create(alpha("{}")))), ElementsAre("spec.services"));
@@ -100,9 +101,9 @@ TEST(GraphAdmission, SaysWhichFieldsAreUnsupported) {
                               "extraPodSpecMergeStrategy: strategic, failover: {enabled: true}",
                               "scheduling: {}, ")),
               ElementsAre("spec.scheduling", "spec.services[A].componentType",
-                          "spec.services[A].lpx", "spec.services[A].roles",
+                          "spec.services[A].lpx",
                           "spec.services[A].extraPodSpecMergeStrategy",
-                          "spec.services[A].failover"));
+                          "spec.services[A].failover", "spec.services[A].roles"));
   const auto off = admit("extraPodSpecMergeStrategy: override, failover: {enabled: false}");
   EXPECT_TRUE(off.allowed);
   EXPECT_THAT(off.warnings, IsEmpty());

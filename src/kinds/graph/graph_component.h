@@ -35,7 +35,7 @@ inline constexpr std::string_view kBackendFrameworks = R"({"enum":["sglang","vll
 
 // Has a default command, ports and probes.
 [[nodiscard]] constexpr bool has_defaults(std::string_view type) {
-  return type == kFrontend || type == kPlanner || is_worker_type(type);
+  return type == kFrontend || type == kPlanner || type == kEpp || is_worker_type(type);
 }
 
 struct ModelRef {

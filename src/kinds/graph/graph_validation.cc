@@ -11,6 +11,7 @@
 #include "kinds/conversion/conversion.h"
 #include "kinds/graph/component_validation.h"
 #include "kinds/graph/runtime_version.h"
+#include "kinds/names.h"
 
 namespace dynamod::kinds {
 
@@ -101,16 +102,22 @@ void check_names(const DynamoGraphDeployment& graph, Verdict& verdict) {
                                 .value = kube::quote(name),
                                 .detail = "names must differ in more than upper and lower case"});
   }
+  for (std::size_t i = 0; i < graph.spec.components.size(); ++i) {
+    const Component& component = graph.spec.components[i];
+    if (!component.multinode || !seen.contains(lower(component.name) + "-0")) continue;
+    verdict.problems.push_back(kube::invalid(
+        component_path(i) + ".name", kube::quote(component.name),
+        fmt::format("its LeaderWorkerSet and the component {}-0 would have a Service of the same "
+                    "name: rename one of them",
+                    component.name)));
+  }
 }
 
 // --- the graph itself ---
 
 void refuse_unsupported(const GraphDeploymentSpec& spec, Verdict& verdict) {
-  constexpr std::string_view kGrove =
-      "needs Grove, which dynamod does not use: remove it, or run this graph with Dynamo's own "
-      "operator";
   const auto refuse = [&](bool used, std::string_view path) {
-    if (used) verdict.problems.push_back(forbidden(std::string(path), std::string(kGrove)));
+    if (used) verdict.problems.push_back(forbidden(std::string(path), std::string(kNeedsGrove)));
   };
   refuse(!spec.priority_class_name.empty(), "spec.priorityClassName");
   refuse(spec.topology_constraint.has_value(), "spec.topologyConstraint");
@@ -239,6 +246,11 @@ Verdict validate_component_deployment(const DynamoComponentDeployment& component
   Verdict verdict;
   check_leftovers_readable(component.metadata, kComponentSpecAnnotation, verdict);
   check_component(component.spec, "spec", component.spec.backend_framework, verdict);
+  if (component.spec.type == kEpp && component.metadata.label(kGraphDeploymentLabel).empty())
+    verdict.problems.push_back(
+        forbidden("spec.type",
+                  "an endpoint picker needs the InferencePool of a graph: make it a component of "
+                  "its workers' DynamoGraphDeployment"));
   return verdict;
 }
 

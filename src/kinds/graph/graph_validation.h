@@ -11,8 +11,8 @@
 
 namespace dynamod::kinds {
 
-// The rules that concern one object. What dynamod does not do (several nodes, Grove, endpoint
-// pickers, checkpoints, GPU memory services) is refused, never ignored.
+// The rules that concern one object. What dynamod does not do (Grove, multinode
+// TensorRT-LLM, checkpoints, GPU memory services) is refused, never ignored.
 [[nodiscard]] kube::Verdict validate_graph(const DynamoGraphDeployment& graph);
 [[nodiscard]] kube::Verdict validate_component_deployment(
     const DynamoComponentDeployment& component);

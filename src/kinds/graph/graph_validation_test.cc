@@ -76,11 +76,14 @@ TEST(ValidateGraph, RefusesWhatDynamodDoesNotDo) {
   };
 
   for (const Case& c : {
-           Case{"multinode: {nodeCount: 2}", "multinode", "one node"},
+           Case{"multinode: {worker: {providerOverride: {apiVersion: v1, value: {}}}}",
+                "multinode.worker.providerOverride", "needs Grove"},
+           Case{"multinode: {}, roles: [{name: worker, replicas: 2}]", "roles", "nodeCount - 1"},
+           Case{"multinode: {}, roles: [{name: leader, podTemplate: {}}]", "roles", "podTemplate"},
            Case{"minAvailable: 1", "minAvailable", "needs Grove"},
            Case{"topologyConstraint: {packDomain: x}", "topologyConstraint", "needs Grove"},
            Case{"providerOverride: {apiVersion: v1, value: {}}", "providerOverride", "needs Grove"},
-           Case{"type: epp", "type", "endpoint picker"},
+           Case{"type: epp, multinode: {}", "multinode", "endpoint picker"},
            Case{"experimental: {gpuMemoryService: {}}", "experimental.gpuMemoryService", "preview"},
            Case{"experimental: {failover: {}}", "experimental.failover", "preview"},
            Case{"experimental: {checkpoint: {enabled: true}}", "experimental.checkpoint",
@@ -99,6 +102,38 @@ TEST(ValidateGraph, RefusesWhatDynamodDoesNotDo) {
                  "{nvidia.com/workload-provider: grove}")));
   EXPECT_THAT(grove, Contains(HasSubstr("spec.priorityClassName: Forbidden: needs Grove")));
   EXPECT_THAT(grove, Contains(HasSubstr(R"(must be "component")")));
+}
+
+TEST(ValidateGraph, LimitsGroupsAndPickers) {
+  EXPECT_THAT(problems_with_main("multinode: {nodeCount: 256}, "
+                                 "roles: [{name: leader}, {name: worker, replicas: 255}]"),
+              IsEmpty());
+  EXPECT_THAT(problems_with_main("multinode: {nodeCount: 257}"),
+              ElementsAre(HasSubstr("from 2 to 256")));
+  EXPECT_THAT(problems_with_main("type: epp"), IsEmpty());
+  EXPECT_THAT(problems_with_main("type: epp, replicas: 2"), ElementsAre(HasSubstr("0 or 1")));
+  EXPECT_THAT(problems(fmt::format("multinode: {{}}, {0}}}, {{name: w-0, {0}", kMain)),
+              ElementsAre(HasSubstr("would have a Service of the same name")));
+  DynamoComponentDeployment alone;
+  alone.spec.type = kEpp;
+  EXPECT_THAT(texts(validate_component_deployment(alone)),
+              Contains(HasSubstr("needs the InferencePool of a graph")));
+}
+
+TEST(ValidateGraph, RefusesMultinodeTensorRtLlmByName) {
+  const auto check = [](const char* framework, std::string_view args) {
+    auto graph = with_component(
+        fmt::format("type: worker, multinode: {{}}, podTemplate: {{spec: {{containers: "
+                    "[{{name: main, image: x, args: [{}]}}]}}}}",
+                    args));
+    graph.spec.backend_framework = framework;
+    return texts(validate_graph(graph));
+  };
+  const auto refused = ElementsAre(HasSubstr("does not run TensorRT-LLM on several nodes"));
+  EXPECT_THAT(check("trtllm", "--model-path, m"), refused);
+  EXPECT_THAT(check("", "cd /x; python3 -m dynamo.trtllm"), refused);
+  EXPECT_THAT(check("trtllm", "python3 -m dynamo.vllm"), IsEmpty());
+  EXPECT_THAT(check("sglang", "--attention-backend, trtllm_mla"), IsEmpty());
 }
 
 TEST(ValidateGraph, NamesWhatIsAllowed) {
@@ -208,8 +243,8 @@ TEST(ValidateGraphUpdate, StartsNoRestartDuringARollingUpdate) {
 }
 
 TEST(ValidateGraphUpdate, DoesNotComplainOfWhatWasThere) {
-  EXPECT_THAT(update(one("multinode: {nodeCount: 2}, replicas: 1"),
-                     one("multinode: {nodeCount: 2}, replicas: 2")),
+  EXPECT_THAT(update(one("minAvailable: 1, replicas: 1"),
+                     one("minAvailable: 1, replicas: 2")),
               IsEmpty());
   auto deleting = graph_with("{}");
   deleting.metadata.deletion_timestamp = WallTime();

@@ -49,6 +49,10 @@ class ControlPlane {
 
   [[nodiscard]] const apiserver::Registry& registry() const { return api_->registry(); }
 
+  [[nodiscard]] bool serves(const kube::ResourceType& type) const {
+    return registry().find(type.group, type.version, type.plural) != nullptr;
+  }
+
   [[nodiscard]] std::string url() const;
 
   // After start(): the flags' port, or the one that was taken instead.

@@ -41,8 +41,9 @@ OperatorOptions machine_operator_options(const UpOptions& options) {
 }
 
 ControlPlaneExtensions extensions(kube::PodStreams& streams,
-                                  const kinds::CurrentSourcePolicy& policy) {
-  return {.admissions = machine_admissions(policy),
+                                  const kinds::CurrentSourcePolicy& policy,
+                                  const ControlPlane* plane) {
+  return {.admissions = machine_admissions(policy, std::bind_front(&ControlPlane::serves, plane)),
           .completions = served_completions(),
           .conversions = served_conversions(),
           .streams = &streams};
@@ -61,7 +62,8 @@ OneMachine::OneMachine(MachineDoors& doors, const UpOptions& options)
       plane_flags_(plane_flags(options)),
       operator_options_(machine_operator_options(options)),
       source_policy_({doors.context(), *doors.files}),
-      plane_(doors, *doors.offload, plane_flags_, extensions(streams_, source_policy_.policy())),
+      plane_(doors, *doors.offload, plane_flags_,
+             extensions(streams_, source_policy_.policy(), &plane_)),
       observability_(doors.metrics),
       metrics_server_(doors.executor, *doors.clock, observability_) {}
 

@@ -19,7 +19,6 @@
 #include "kinds/model/dynamo_model.h"
 #include "kinds/model/dynamo_model_admission.h"
 #include "local/apiserver/identity/user.h"
-#include "local/up/rendered_admission.h"
 
 namespace dynamod::cli {
 
@@ -27,16 +26,20 @@ namespace {
 
 // On one machine the operator acts as its administrator, and what it writes for a scaling adapter
 // must pass. Where a person writes the same, the adapter sets it right.
-kube::AdmissionResponse admit_graph(const kube::AdmissionRequest& request) {
+kube::AdmissionResponse admit_graph(const ServesKind& serves,
+                                    const kube::AdmissionRequest& request) {
   const auto& groups = request.user_info.groups;
   const bool masters = std::ranges::find(groups, apiserver::kMastersGroup) != groups.end();
   return admit_rendered(
-      request, masters ? kinds::admit_graph_deployment_of(kinds::GraphWriter::kScaler, request)
-                       : kinds::admit_graph_deployment(request));
+      request,
+      masters ? kinds::admit_graph_deployment_of(kinds::GraphWriter::kScaler, request)
+              : kinds::admit_graph_deployment(request),
+      serves);
 }
 
-kube::AdmissionResponse admit_component(const kube::AdmissionRequest& request) {
-  return admit_rendered(request, kinds::admit_component_deployment(request));
+kube::AdmissionResponse admit_component(const ServesKind& serves,
+                                        const kube::AdmissionRequest& request) {
+  return admit_rendered(request, kinds::admit_component_deployment(request), serves);
 }
 
 // A kind that is kept, and that nothing here acts on: whoever makes one is told.
@@ -99,11 +102,12 @@ kube::AdmissionResponse admit_service(const kube::AdmissionRequest& request) {
 
 }  // namespace
 
-apiserver::Admissions served_admissions() {
+apiserver::Admissions served_admissions(const ServesKind& serves) {
   return {
       {kinds::DynamoModel::kType.resource_name(), kinds::admit_dynamo_model},
-      {kinds::DynamoGraphDeployment::kType.resource_name(), admit_graph},
-      {kinds::DynamoComponentDeployment::kType.resource_name(), admit_component}};
+      {kinds::DynamoGraphDeployment::kType.resource_name(), std::bind_front(admit_graph, serves)},
+      {kinds::DynamoComponentDeployment::kType.resource_name(),
+       std::bind_front(admit_component, serves)}};
 }
 
 apiserver::Admissions server_warnings() {
@@ -112,14 +116,15 @@ apiserver::Admissions server_warnings() {
   return admissions;
 }
 
-apiserver::Admissions server_admissions() {
-  apiserver::Admissions admissions = served_admissions();
+apiserver::Admissions server_admissions(const ServesKind& serves) {
+  apiserver::Admissions admissions = served_admissions(serves);
   admissions.merge(server_warnings());
   return admissions;
 }
 
-apiserver::Admissions machine_admissions(const kinds::CurrentSourcePolicy& policy) {
-  apiserver::Admissions admissions = server_admissions();
+apiserver::Admissions machine_admissions(const kinds::CurrentSourcePolicy& policy,
+                                         const ServesKind& serves) {
+  apiserver::Admissions admissions = server_admissions(serves);
   admissions[kinds::DynamoModel::kType.resource_name()] =
       [&policy](const kube::AdmissionRequest& request) {
         return kinds::admit_dynamo_model_under(policy.get(), request);

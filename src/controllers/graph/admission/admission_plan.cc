@@ -11,8 +11,10 @@
 #include "controllers/graph/admission/pod_rules.h"
 #include "controllers/graph/apply/pod_upkeep.h"
 #include "controllers/graph/gateway/render_gateway.h"
+#include "controllers/graph/picker/endpoint_picker.h"
 #include "controllers/graph/render/render_component.h"
 #include "controllers/graph/render/render_graph.h"
+#include "controllers/graph/workload/workload.h"
 #include "kinds/conversion/conversion.h"
 #include "kinds/graph/component_validation.h"
 #include "kube/decode.h"
@@ -43,7 +45,8 @@ Result<std::vector<Wanted>> render_workload(DynamoComponentDeployment component,
   component.spec.replicas.reset();
   (void)complete_worker(component.spec, component.spec.backend_framework);
   TRY(std::vector<Wanted> objects, render_component(std::move(component), options));
-  CHECK_OK(check_pod_rules(object_at(objects.front().object, "spec.template")));
+  for (const std::string_view path : pod_template_paths(objects.front().type))
+    CHECK_OK(check_pod_rules(object_at(objects.front().object, path)));
   // The copy of the template in an annotation counts toward the size limit of annotations.
   (void)keep_pods(objects.front(), nullptr, PodSource{});
   return objects;
@@ -64,10 +67,11 @@ std::vector<Part> graph_parts(const DynamoGraphDeployment& graph, std::string_vi
     std::string path = api_version.ends_with("/v1alpha1")
                            ? fmt::format("spec.services[{}]", component.name)
                            : fmt::format("spec.components[{}]", parts.size());
-    parts.push_back(
-        {component.name, std::move(path),
-         render_workload(read_leniently<DynamoComponentDeployment>(component.object.object),
-                         options)});
+    const auto deployment = read_leniently<DynamoComponentDeployment>(component.object.object);
+    auto objects = render_workload(deployment, options);
+    if (objects && deployment.spec.type == kinds::kEpp)
+      objects->push_back(render_inference_pool(place_of(deployment)));
+    parts.push_back({component.name, std::move(path), std::move(objects)});
   }
   std::erase_if(rendered.first, [](const Wanted& object) { return object.type != kClaims; });
   parts.push_back({"", "spec.pvcs", std::move(rendered.first)});
@@ -91,6 +95,39 @@ std::vector<Part> parts_of(const json::value& written, const std::string& ns,
   return {{"", "spec", render_workload(std::move(component), options)}};
 }
 
+// A Deployment with the pod template at `path` of a LeaderWorkerSet.
+Wanted deployment_with_pods_of(const Wanted& set, std::string_view path) {
+  Wanted deployment = wanted_object(kDeployments, set.key(), {});
+  const json::object& pods = object_at(set.object, path);
+  json::object& spec = make_object(deployment.object, "spec");
+  make_object(make_object(spec, "selector"), "matchLabels")[kComponentLabel] =
+      text_in(object_at(pods, "metadata.labels"), kComponentLabel);
+  spec["template"] = pods;
+  return deployment;
+}
+
+// The CRD checks only the types in a pod template, so Kubernetes' rules need a Deployment.
+void plan_group_pods(const PlannedObject& set, AdmissionPlan& plan) {
+  for (const std::string_view path : pod_template_paths(kLeaderWorkerSets)) {
+    PlannedObject pods{.path = set.path,
+                       .object = deployment_with_pods_of(set.object, path),
+                       .failed_before = set.failed_before,
+                       .subject = "the pods of " + set.subject};
+    if (set.before) pods.before = deployment_with_pods_of(*set.before, path);
+    plan.objects.push_back(std::move(pods));
+  }
+}
+
+void warn_of_other_workload(const Part& part, const Part& stored, AdmissionPlan& plan) {
+  if (!stored.objects || stored.objects->empty() || part.objects->empty()) return;
+  const std::string_view before = stored.objects->front().type.kind;
+  const std::string_view after = part.objects->front().type.kind;
+  if (before == after) return;
+  plan.verdict.warnings.push_back(
+      fmt::format("{}: a {} replaces its {}: all its pods stop before the new ones are ready",
+                  part.path, after, before));
+}
+
 // `stored` is null for a new graph.
 void plan_part(Part part, const Part* stored, AdmissionPlan& plan) {
   const bool failed_before = stored != nullptr && !stored->objects;
@@ -102,6 +139,7 @@ void plan_part(Part part, const Part* stored, AdmissionPlan& plan) {
       plan.verdict.problems.push_back(kinds::forbidden(part.path, message));
     return;
   }
+  if (stored != nullptr) warn_of_other_workload(part, *stored, plan);
   for (Wanted& object : *part.objects) {
     PlannedObject planned{.path = part.path, .failed_before = failed_before};
     if (stored != nullptr && stored->objects) {
@@ -111,7 +149,9 @@ void plan_part(Part part, const Part* stored, AdmissionPlan& plan) {
       if (before != stored->objects->end()) planned.before = *before;
     }
     if (planned.before && planned.before->object == object.object) continue;
+    planned.subject = fmt::format("its {} {}", object.type.kind, object.key().name);
     planned.object = std::move(object);
+    if (planned.object.type == kLeaderWorkerSets) plan_group_pods(planned, plan);
     plan.objects.push_back(std::move(planned));
   }
 }
@@ -142,17 +182,21 @@ kube::AdmissionResponse conclude_admission(const AdmissionPlan& plan,
     const PlannedObject& planned = plan.objects[i];
     const auto& [state, message] = checks[i];
     if (state == State::kValid) continue;
-    const std::string object =
-        fmt::format("its {} {}", planned.object.type.kind, planned.object.key().name);
+    const std::string& object = planned.subject;
     if (state == State::kUnchecked) {
       if (!std::exchange(warned_of_unchecked, true))
         verdict.warnings.push_back(
             fmt::format("{}: {} could not be validated: {}", planned.path, object, message));
       continue;
     }
-    std::string detail = fmt::format("Kubernetes refuses {}: {}", object,
-                                     name_list_elements(message, planned.object.object));
-    if (state == State::kStillInvalid || planned.failed_before)
+    // A follower has most problems of its leader.
+    if (i > 0 && plan.objects[i - 1].subject == object && checks[i - 1].state == state) continue;
+    std::string detail = state == State::kNotServed
+                             ? message
+                             : fmt::format("Kubernetes refuses {}: {}", object,
+                                           name_list_elements(message, planned.object.object));
+    const bool was_not_served = state == State::kNotServed && planned.before;
+    if (state == State::kStillInvalid || was_not_served || planned.failed_before)
       verdict.warnings.push_back(planned.path + ": " + detail);
     else
       verdict.problems.push_back(kinds::forbidden(planned.path, std::move(detail)));

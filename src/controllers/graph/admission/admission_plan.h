@@ -20,6 +20,7 @@ struct PlannedObject {
   Wanted object = {};
   std::optional<Wanted> before = {};  // as the stored spec renders it
   bool failed_before = false;         // the stored spec could not be rendered
+  std::string subject = {};           // in messages: "its Deployment g-w"
 };
 
 struct AdmissionPlan {
@@ -40,14 +41,15 @@ struct ObjectCheck {
     kValid,
     kInvalid,
     kStillInvalid,  // `before` is invalid too
+    kNotServed,     // the cluster lacks the CRD of an extension
   };
 
   State state = State::kUnchecked;
   std::string message = {};  // the API server's problems, or why it did not say
 };
 
-// `checks` has one entry for each of plan.objects. Only kInvalid refuses the request: a graph that
-// was stored with a problem can still be changed, and gets a warning.
+// `checks` has one entry for each of plan.objects. Only kInvalid and kNotServed refuse the request:
+// a graph that was stored with a problem can still be changed, and gets a warning.
 [[nodiscard]] kube::AdmissionResponse conclude_admission(const AdmissionPlan& plan,
                                                          std::span<const ObjectCheck> checks);
 

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/with_timeout.h"
+#include "controllers/graph/apply/extensions.h"
 
 namespace dynamod::controllers::graph {
 
@@ -73,6 +74,9 @@ Task<ObjectCheck> DryRunAdmission::dry_run(Wanted object) {
                        .target = object.type.collection_path(object.key().ns) + "?dryRun=All",
                        .body = encode_json(object.object)};
   const auto answer = co_await client_.call(std::move(call));
+  if (!answer && answer.error().kind == Error::Kind::kNotFound && is_extension(object.type))
+    co_return ObjectCheck{.state = State::kNotServed,
+                          .message = missing_extension_text(object.type)};
   if (!answer) co_return check_of(answer.error());
   co_return ObjectCheck{.state = State::kValid};
 }

@@ -97,6 +97,24 @@ TEST_F(DryRunTest, ChecksAComponentUnlessAGraphMadeIt) {
   EXPECT_TRUE(admit(component).allowed);
 }
 
+TEST_F(DryRunTest, NamesAMissingCrdUnlessTheStoredGraphNeedsItToo) {
+  const json::value groups = alpha_graph("", "multinode: {nodeCount: 2},");
+  EXPECT_THAT(refusal(groups), HasSubstr("spec.services[W]: Forbidden: multinode needs the CRD"));
+  EXPECT_THAT(refusal(alpha_graph("", "componentType: epp,")),
+              HasSubstr("install the Gateway API Inference Extension"));
+  const auto edited = admit(alpha_graph("", "multinode: {nodeCount: 3},"), groups);
+  EXPECT_TRUE(edited.allowed);
+  EXPECT_THAT(edited.warnings, ElementsAre(HasSubstr("install the LeaderWorkerSet controller")));
+  EXPECT_THAT(admit(alpha_graph(""), groups).warnings,
+              ElementsAre(HasSubstr("a Deployment replaces its LeaderWorkerSet")));
+}
+
+TEST_F(DryRunTest, ChecksThePodsOfAGroup) {
+  EXPECT_THAT(refusal(alpha_graph(kTwoValues, "multinode: {nodeCount: 2},")),
+              HasSubstr("Kubernetes refuses the pods of its LeaderWorkerSet g-w-0: "
+                        "spec.template.spec.containers[main].env[TOKEN].valueFrom"));
+}
+
 TEST_F(DryRunTest, WarnsAndAllowsWhenTheApiServerDoesNotAnswer) {
   net_.set_fault(kApiAddress, {.kind = testing::SimFault::Kind::kHang});
   const auto response = admit(alpha_graph(kTwoValues));

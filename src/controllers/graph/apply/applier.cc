@@ -4,8 +4,11 @@
 
 #include <utility>
 
+#include "base/document/json_fields.h"
 #include "controllers/graph/names.h"
+#include "controllers/graph/render/pod_parts.h"
 #include "kube/decode.h"
+#include "kube/wire/merge_difference.h"
 
 namespace dynamod::controllers::graph {
 
@@ -19,6 +22,12 @@ json::string rendered_of(const Wanted& wanted) {
 
 bool namespace_ends(const Error& error) {
   return error.kind == Error::Kind::kForbidden && error.message.contains("being terminated");
+}
+
+// When an apply leaves a map of a custom resource empty, as `annotations: {}` or `emptyDir: {}` may,
+// kube-apiserver turns the map into null and then refuses its own result.
+bool emptied_a_map(const Error& error) {
+  return error.kind == Error::Kind::kInvalid && error.message.contains(R"(Invalid value: "null")");
 }
 
 Child read_child(const json::value& document) {
@@ -86,7 +95,32 @@ Async<Applied> Applier::apply_one(Wanted wanted, kube::OwnerReference owner) {
   const auto written = written_.find(place);
   const bool is_applied = written != written_.end() && written->second.applied;
   if (!is_applied) CO_CHECK(co_await take_over(wanted.type, place.second));
+  auto applied = co_await write(wanted);
+  if (applied || !emptied_a_map(applied.error())) co_return applied;
+  written_.erase(place);
+  CO_CHECK(co_await replace_spec(wanted));
+  CO_CHECK(co_await take_over(wanted.type, place.second));
   co_return co_await write(std::move(wanted));
+}
+
+// By a merge patch. Labels and annotations change with it, because pods are rendered from all
+// three.
+Async<> Applier::replace_spec(Wanted wanted) {
+  CO_TRY(const ChildPtr live, co_await read(wanted.type, wanted.key()));
+  if (!live) co_return fail(Error::Kind::kConflict, wanted.key().text() + " was deleted");
+  json::object spec =
+      kube::merge_difference(fields_of(live->spec), object_in(wanted.object, "spec"));
+  if (value_in(spec, "replicas") == nullptr) spec.erase("replicas");  // an autoscaler may own it
+  json::object metadata{
+      {"labels", kube::merge_difference(fields_of(kube::to_json(live->metadata.labels)),
+                                        object_at(wanted.object, "metadata.labels"))},
+      {"annotations", object_at(wanted.object, "metadata.annotations")}};
+  make_object(metadata, "annotations").erase(kRendered);  // the apply is still due after a crash
+  json::value patch{{"metadata", std::move(metadata)}, {"spec", std::move(spec)}};
+  const client::PatchOptions options{.resource_version = live->metadata.resource_version};
+  CO_CHECK(
+      co_await services_.client.merge_patch(wanted.type, wanted.key(), std::move(patch), options));
+  co_return Result<>{};
 }
 
 // It differs from what we wrote in the way the API server changed it then: by its own spelling, or

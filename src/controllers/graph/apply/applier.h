@@ -93,6 +93,7 @@ class Applier {
   Async<> take_over(kube::ResourceType type, kube::ObjectKey key);
   Async<Applied> create(Wanted wanted);
   Async<Applied> write(Wanted wanted);
+  Async<> replace_spec(Wanted wanted);
   void note(const Wanted& wanted, const json::value& answer, bool applied);
 
   Services services_;

@@ -22,7 +22,7 @@ struct PodSource {
 };
 
 // Writes the source and the template's text into `deployment`, and puts the template that is to
-// stay into it. `live` may be null.
+// stay into it. `live` may be null. For a LeaderWorkerSet, the template is that of a whole group.
 [[nodiscard]] PodUpkeep keep_pods(Wanted& deployment, const Child* live, const PodSource& source);
 
 }  // namespace dynamod::controllers::graph

@@ -54,7 +54,7 @@ Async<GatewayState> GatewayApplier::ensure(GraphPtr graph, GatewayPlan plan, Tal
   CO_TRY(std::vector<AppliedObject> objects,
          co_await applier_.apply(std::move(workload), owner_of(*graph)));
 
-  const ChildPtr deployment = find_owned(kDeployments, plan.key, *graph);
+  const ChildPtr deployment = caches_.children.find_owned(kDeployments, plan.key, graph->metadata);
   if (deployment && !deployment->metadata.deleting()) {
     CO_TRY(const auto account, co_await applier_.apply(gateway_account(plan.key),
                                                        reference_to_deployment(*deployment)));
@@ -78,18 +78,12 @@ Async<GatewayState> GatewayApplier::ensure(GraphPtr graph, GatewayPlan plan, Tal
 
 Async<> GatewayApplier::remove(GraphPtr graph) {
   const kube::ObjectKey key = gateway_key(graph->metadata.key());
-  if (const ChildPtr service = find_owned(kServices, {key.ns, service_name(key.name)}, *graph))
+  if (const ChildPtr service =
+          caches_.children.find_owned(kServices, {key.ns, service_name(key.name)}, graph->metadata))
     CO_CHECK(co_await applier_.remove(kServices, service->metadata));
-  if (const ChildPtr deployment = find_owned(kDeployments, key, *graph))
+  if (const ChildPtr deployment = caches_.children.find_owned(kDeployments, key, graph->metadata))
     CO_CHECK(co_await applier_.remove(kDeployments, deployment->metadata));
   co_return Result<>();
-}
-
-ChildPtr GatewayApplier::find_owned(const kube::ResourceType& type, const kube::ObjectKey& key,
-                                    const kinds::DynamoGraphDeployment& graph) const {
-  const ChildPtr live = caches_.children.find(type, key);
-  const kube::OwnerReference* owner = live ? live->metadata.controller_owner() : nullptr;
-  return owner != nullptr && owner->uid == graph.metadata.uid ? live : nullptr;
 }
 
 }  // namespace dynamod::controllers::graph

@@ -35,10 +35,6 @@ class GatewayApplier {
   [[nodiscard]] Async<> remove(GraphPtr graph);
 
  private:
-  // Null unless the object exists and `graph` controls it.
-  [[nodiscard]] ChildPtr find_owned(const kube::ResourceType& type, const kube::ObjectKey& key,
-                                    const kinds::DynamoGraphDeployment& graph) const;
-
   Caches& caches_;
   Applier& applier_;
   PullSecrets pull_secrets_;

@@ -13,11 +13,13 @@ json::array words(const std::vector<std::string_view>& list) {
   return result;
 }
 
-std::vector<Wanted> account(const kube::ObjectKey& key, const std::vector<AccountRule>& rules) {
+// `infix` follows the account's name in those of the Role and the RoleBinding.
+std::vector<Wanted> account(const kube::ObjectKey& key, const std::vector<AccountRule>& rules,
+                            const std::string& infix = "") {
   const kube::Labels labels = {{"app.kubernetes.io/managed-by", "dynamo-operator"},
                                {"app.kubernetes.io/component", "rbac"},
                                {"app.kubernetes.io/name", short_name(key.name)}};
-  const kube::ObjectKey role_key{key.ns, key.name + "-role"};
+  const kube::ObjectKey role_key{key.ns, key.name + infix + "-role"};
   Wanted service_account = wanted_object(kServiceAccounts, key, labels);
   Wanted role = wanted_object(kRoles, role_key, labels);
   json::array& written = role.object["rules"].emplace_array();
@@ -25,7 +27,7 @@ std::vector<Wanted> account(const kube::ObjectKey& key, const std::vector<Accoun
     written.push_back(json::object{{"apiGroups", json::array{rule.group}},
                                    {"resources", json::array{rule.resource}},
                                    {"verbs", words(rule.verbs)}});
-  Wanted binding = wanted_object(kRoleBindings, {key.ns, key.name + "-binding"}, labels);
+  Wanted binding = wanted_object(kRoleBindings, {key.ns, key.name + infix + "-binding"}, labels);
   binding.object["roleRef"] =
       json::object{{"apiGroup", kRoles.group}, {"kind", kRoles.kind}, {"name", role_key.name}};
   binding.object["subjects"] = json::array{
@@ -56,6 +58,26 @@ std::vector<AccountRule> planner_rules() {
   rules.push_back(
       {kinds::kGroup, "dynamographdeploymentscalingadapters/scale", {"get", "update", "patch"}});
   return rules;
+}
+
+std::vector<AccountRule> pool_reader_rules() {
+  constexpr std::string_view kAlphaGroup = "inference.networking.x-k8s.io";
+  const std::vector<std::string_view> read = {"get", "list", "watch"};
+  return {{kInferencePools.group, kInferencePools.plural, read},
+          {kAlphaGroup, kInferencePools.plural, read},
+          {kAlphaGroup, "inferenceobjectives", read},
+          {kAlphaGroup, "inferencemodelrewrites", read}};
+}
+
+// Dynamo's operator binds this account to a ClusterRole. A binding's role cannot be changed, so
+// ours has another name.
+std::vector<Wanted> picker_account(const std::string& ns,
+                                   const std::vector<kube::OwnerReference>& graphs) {
+  std::vector<AccountRule> rules = discovery_rules();
+  for (AccountRule& rule : pool_reader_rules()) rules.push_back(std::move(rule));
+  std::vector<Wanted> objects = account({ns, std::string(kPickerServiceAccount)}, rules, "-pool");
+  for (Wanted& object : objects) object.shared_by = graphs;
+  return objects;
 }
 
 std::vector<Wanted> discovery_account(const std::string& ns, const std::string& graph) {

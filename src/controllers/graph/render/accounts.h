@@ -18,6 +18,10 @@ namespace dynamod::controllers::graph {
 [[nodiscard]] std::vector<Wanted> planner_account(const std::string& ns,
                                                   std::vector<kube::OwnerReference> graphs);
 
+// The same for "epp-serviceaccount" and the graphs with an endpoint picker.
+[[nodiscard]] std::vector<Wanted> picker_account(const std::string& ns,
+                                                 const std::vector<kube::OwnerReference>& graphs);
+
 // The account of a gateway, named `key`.
 [[nodiscard]] std::vector<Wanted> gateway_account(const kube::ObjectKey& key);
 
@@ -30,5 +34,7 @@ struct AccountRule {
 
 [[nodiscard]] std::vector<AccountRule> discovery_rules();
 [[nodiscard]] std::vector<AccountRule> planner_rules();
+// What an endpoint picker needs beyond discovery_rules().
+[[nodiscard]] std::vector<AccountRule> pool_reader_rules();
 
 }  // namespace dynamod::controllers::graph

@@ -38,10 +38,13 @@ struct Port {
 constexpr Port kFrontendPorts[] = {{"http", 8000}};
 constexpr Port kWorkerPorts[] = {{"system", 9090}, {"nixl", 19090}};
 constexpr Port kPlannerPorts[] = {{"metrics", 9085}, {"system", 9090}};
+constexpr Port kPickerPorts[] = {
+    {"grpc", kPickerPort}, {"grpc-health", kPickerHealthPort}, {"metrics", 9090}};
 
 std::span<const Port> default_ports(std::string_view type) {
   if (type == kinds::kFrontend) return kFrontendPorts;
   if (type == kinds::kPlanner) return kPlannerPorts;
+  if (type == kinds::kEpp) return kPickerPorts;
   if (kinds::is_worker_type(type)) return kWorkerPorts;
   return {};
 }
@@ -125,7 +128,7 @@ void complete_command(json::object& container, std::string_view type) {
     if (command.empty()) container["command"] = json::array{"python3"};
     if (!has_args && (command.empty() || bare_python))
       container["args"] = json::array{"-m", "dynamo.frontend"};
-  } else if (command.empty() && has_args) {
+  } else if (command.empty() && has_args && type != kinds::kEpp) {
     container["command"] = json::array{"/bin/sh", "-c"};
   }
 }
@@ -152,6 +155,7 @@ void normalize_quantities(json::object& container) {
 
 MainPort main_port(std::string_view type) {
   if (type == kinds::kFrontend) return {"http", 8000};
+  if (type == kinds::kEpp) return {"grpc", kPickerPort};
   return type.empty() ? MainPort{} : MainPort{"system", 9090};
 }
 

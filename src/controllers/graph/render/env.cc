@@ -16,6 +16,8 @@ using Variable = std::pair<std::string_view, std::string_view>;
 constexpr Variable kFrontendEnv[] = {{"DYNAMO_PORT", "8000"}, {"DYN_HTTP_PORT", "8000"}};
 constexpr Variable kPlannerEnv[] = {{"DYN_SYSTEM_PORT", "9090"},
                                     {"PLANNER_PROMETHEUS_PORT", "9085"}};
+constexpr Variable kPickerEnv[] = {
+    {"USE_STREAMING", "true"}, {"RUST_LOG", "info"}, {"DYN_ENFORCE_DISAGG", "false"}};
 constexpr Variable kWorkerEnv[] = {{"DYN_FORWARDPASS_METRIC_PORT", "20380"},
                                    {"DYN_HEALTH_CHECK_ENABLED", "false"},
                                    {"DYN_SYSTEM_ENABLED", "true"},
@@ -73,10 +75,12 @@ json::array default_env(std::string_view type, const Place& place, Discovery dis
     add(env, "CONTAINER_NAME", container);
     add(env, "DYN_KUBE_DISCOVERY_MODE", "container");
   }
-  if (type == kinds::kFrontend) {
+  if (type == kinds::kFrontend)
     for (const auto& [name, value] : kFrontendEnv) add(env, name, value);
+  if (type == kinds::kEpp)
+    for (const auto& [name, value] : kPickerEnv) add(env, name, value);
+  if (type == kinds::kFrontend || type == kinds::kEpp)
     add(env, "DYN_NAMESPACE_PREFIX", place.dynamo_namespace);
-  }
   if (type == kinds::kPlanner)
     for (const auto& [name, value] : kPlannerEnv) add(env, name, value);
   if (kinds::is_worker_type(type))

@@ -6,10 +6,12 @@
 
 #include "base/document/json_fields.h"
 #include "base/text/ascii.h"
+#include "controllers/graph/picker/endpoint_picker.h"
 #include "controllers/graph/render/agent_sidecar.h"
 #include "controllers/graph/render/container.h"
 #include "controllers/graph/render/leftovers.h"
 #include "controllers/graph/render/pod_parts.h"
+#include "controllers/graph/workload/leader_worker_set.h"
 #include "kinds/conversion/conversion.h"
 #include "kube/encode.h"
 
@@ -35,11 +37,12 @@ json::value pods_or_percent(const std::string& text) {
 
 json::object rollout_strategy(const kube::Labels& annotations) {
   if (value_of(annotations, kStrategy, "") == "Recreate") return {{"type", "Recreate"}};
+  const auto pods = [&](std::string_view key) {
+    return pods_or_percent(value_of(annotations, key, kDefaultRolloutShare));
+  };
   return {{"type", "RollingUpdate"},
           {"rollingUpdate",
-           json::object{{"maxSurge", pods_or_percent(value_of(annotations, kMaxSurge, "25%"))},
-                        {"maxUnavailable",
-                         pods_or_percent(value_of(annotations, kMaxUnavailable, "25%"))}}}};
+           json::object{{"maxSurge", pods(kMaxSurge)}, {"maxUnavailable", pods(kMaxUnavailable)}}}};
 }
 
 Wanted render_deployment(const kinds::DynamoComponentDeployment& component, const Place& place,
@@ -95,6 +98,7 @@ json::array service_ports(const kinds::ComponentDeploymentSpec& component,
   }
   if (const MainPort port = main_port(type); !port.name.empty())
     ports.push_back(service_port(port.name, port.number, target_port(main, type)));
+  if (type == kinds::kEpp) ports.back().get_object()["appProtocol"] = "http2";
   if (kinds::has_defaults(type)) return ports;
   for (const json::value& port : array_in(main, "ports")) add_declared_port(ports, fields_of(port));
   // Older manifests give their frontend this type.
@@ -102,12 +106,13 @@ json::array service_ports(const kinds::ComponentDeploymentSpec& component,
   return ports;
 }
 
-// A frontend has one always; others are found by discovery through theirs.
+// A frontend or a picker has one always; others are found by discovery through theirs.
 std::optional<Wanted> render_service(const kinds::ComponentDeploymentSpec& component,
                                      const Place& place, const ComponentLabels& labels,
                                      const json::object& main) {
   const bool discovered = discovery_of(labels.annotations) != Discovery::kNone;
-  if (component.type != kinds::kFrontend && !discovered) return std::nullopt;
+  const bool has_clients = component.type == kinds::kFrontend || component.type == kinds::kEpp;
+  if (!has_clients && !discovered) return std::nullopt;
   Wanted wanted = wanted_object(kServices, {place.ns, service_name(place.object)}, labels.service,
                                 labels.annotations);
   json::object spec{{"selector", kube::to_json(labels.selector)}};
@@ -179,12 +184,20 @@ Result<std::vector<Wanted>> render_component(kinds::DynamoComponentDeployment de
   if (deployment.spec.type.empty())
     deployment.spec.type = deployment.metadata.annotation(kCustomType);
   const Place place = place_of(deployment);
-  const ComponentLabels labels = component_labels(deployment, place);
+  if (deployment.spec.type == kinds::kEpp) complete_picker(deployment.spec, place);
+  ComponentLabels labels = component_labels(deployment, place);
   TRY(json::object pod_template, render_pod_template(deployment, place, labels, options));
   const json::object main = fields_of(array_at(pod_template, "spec.containers").front());
 
   std::vector<Wanted> objects;
-  objects.push_back(render_deployment(deployment, place, labels, std::move(pod_template)));
+  if (deployment.spec.multinode) {
+    TRY(GroupTemplates templates, render_group_templates(deployment.spec, pod_template));
+    if (!templates.followers_serve) labels.selector.emplace(kGroupRoleLabel, kLeaderRole);
+    TRY(Wanted set, render_leader_worker_set(deployment, labels, std::move(templates)));
+    objects.push_back(std::move(set));
+  } else {
+    objects.push_back(render_deployment(deployment, place, labels, std::move(pod_template)));
+  }
   if (auto service = render_service(deployment.spec, place, labels, main))
     objects.push_back(*std::move(service));
   if (auto ingress = render_ingress(deployment, place, labels, options.ingress))

@@ -1,4 +1,4 @@
-// What a component becomes in the cluster: a Deployment, mostly a Service, sometimes an Ingress.
+// What a component becomes in the cluster: a workload, mostly a Service, sometimes an Ingress.
 #pragma once
 
 #include <vector>
@@ -8,7 +8,7 @@
 
 namespace dynamod::controllers::graph {
 
-// Pure. Error kInvalid says what its user has to change.
+// Pure. The workload comes first. Error kInvalid says what its user has to change.
 [[nodiscard]] Result<std::vector<Wanted>> render_component(
     kinds::DynamoComponentDeployment deployment, const RenderOptions& options);
 

@@ -9,6 +9,7 @@
 
 #include "base/document/json_fields.h"
 #include "controllers/graph/apply/documents.h"
+#include "controllers/graph/picker/endpoint_picker.h"
 #include "controllers/graph/render/accounts.h"
 #include "controllers/graph/render/env.h"
 #include "controllers/graph/render/leftovers.h"
@@ -56,6 +57,12 @@ void inherit(Component& component, const DynamoGraphDeployment& graph,
   add_below(pod_template, "annotations", inherited_annotations(graph));
   add_below(pod_template, "annotations", graph.spec.annotations);
   inherit_gateway(component, graph);
+  if (kinds::is_worker_type(component.type) && has_component_of(graph, kinds::kEpp))
+    add_below(pod_template, "labels",
+              {{std::string(kComponentClassLabel), std::string(kinds::kWorker)}});
+  // Before 1.0, Dynamo ran vLLM on several nodes with Ray, and its images may have nothing else.
+  if (component.multinode && graph.metadata.annotation(kOriginVersion).starts_with("0."))
+    add_below(pod_template, "annotations", {{std::string(kVllmExecutor), "ray"}});
   for (const std::string_view key : {kDrainSeconds, kStallLimit, kStallRestartLimit, kFairQueue}) {
     const std::string_view value = graph.metadata.annotation(key);
     if (!value.empty() && kinds::is_worker_type(component.type))
@@ -200,8 +207,8 @@ void append(std::vector<Wanted>& objects, std::vector<Wanted> more) {
 
 }  // namespace
 
-bool has_planner(const DynamoGraphDeployment& graph) {
-  return std::ranges::find(graph.spec.components, kinds::kPlanner, &Component::type) !=
+bool has_component_of(const DynamoGraphDeployment& graph, std::string_view type) {
+  return std::ranges::find(graph.spec.components, type, &Component::type) !=
          graph.spec.components.end();
 }
 
@@ -229,8 +236,19 @@ RenderedGraph render_graph(const DynamoGraphDeployment& graph, const GraphContex
   result.gateway = plan_gateway(graph, members);
   if (graph.metadata.annotation(kDiscoveryBackend) != "etcd")
     append(result.first, discovery_account(graph.metadata.ns, graph.metadata.name));
-  if (has_planner(graph))
+  if (has_component_of(graph, kinds::kPlanner))
     append(result.first, planner_account(graph.metadata.ns, context.planners));
+  for (const GraphMember& member : members) {
+    if (member.component.type != kinds::kEpp) continue;
+    const auto [ns, name] = graph.metadata.key();
+    append(result.first, picker_account(ns, context.pickers));
+    result.first.push_back(
+        render_inference_pool({.ns = ns,
+                               .object = member.object,
+                               .graph = name,
+                               .component = member.component.name,
+                               .dynamo_namespace = dynamo_namespace(ns, name, member.component)}));
+  }
   append(result.first, render_claims(graph, leftovers));
   return result;
 }

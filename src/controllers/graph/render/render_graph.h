@@ -25,6 +25,7 @@ struct GraphContext {
   std::map<std::string, ComponentPast> past = {};  // by the component's name; new ones have none
   // All graphs of the namespace that have a planner, this one among them if it has.
   std::vector<kube::OwnerReference> planners = {};
+  std::vector<kube::OwnerReference> pickers = {};  // the same for endpoint pickers
 };
 
 struct RenderedComponent {
@@ -34,7 +35,7 @@ struct RenderedComponent {
 };
 
 struct RenderedGraph {
-  std::vector<Wanted> first = {};  // what pods need to be made: accounts and volumes
+  std::vector<Wanted> first = {};  // what pods need to be made: accounts, volumes, the pool
   std::vector<RenderedComponent> components = {};
   std::vector<Wanted> adapters = {};
   // Empty without a gateway. With an error, nothing of the graph may be applied.
@@ -44,6 +45,7 @@ struct RenderedGraph {
 [[nodiscard]] RenderedGraph render_graph(const kinds::DynamoGraphDeployment& graph,
                                          const GraphContext& context);
 
-[[nodiscard]] bool has_planner(const kinds::DynamoGraphDeployment& graph);
+[[nodiscard]] bool has_component_of(const kinds::DynamoGraphDeployment& graph,
+                                    std::string_view type);
 
 }  // namespace dynamod::controllers::graph

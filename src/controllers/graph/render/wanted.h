@@ -40,4 +40,10 @@ inline constexpr kube::ResourceType kRoleBindings{"rbac.authorization.k8s.io", "
                                                   "RoleBinding"};
 using kube::kClaims;
 
+// The kinds of other projects, which a cluster may lack.
+inline constexpr kube::ResourceType kLeaderWorkerSets{"leaderworkerset.x-k8s.io", "v1",
+                                                      "leaderworkersets", "LeaderWorkerSet"};
+inline constexpr kube::ResourceType kInferencePools{"inference.networking.k8s.io", "v1",
+                                                    "inferencepools", "InferencePool"};
+
 }  // namespace dynamod::controllers::graph

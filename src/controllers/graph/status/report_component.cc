@@ -1,9 +1,12 @@
 // Readiness of a Deployment, and the conditions.
 #include "controllers/graph/status/report_component.h"
 
+#include <fmt/format.h>
+
 #include "base/document/json_fields.h"
 #include "controllers/graph/names.h"
 #include "controllers/graph/render/pod_parts.h"
+#include "controllers/graph/workload/workload.h"
 
 namespace dynamod::controllers::graph {
 
@@ -37,26 +40,59 @@ kinds::ReplicaStatus replica_status(const Child& deployment, const std::string& 
           .available_replicas = count(status, "availableReplicas")};
 }
 
+bool is_true(const json::object* condition) {
+  return condition != nullptr && text_in(*condition, "status") == "True";
+}
+
+// A new leader counts in `replicas` at once, and in `updatedReplicas` only when its followers are
+// created. Outside an update such a group is left out, or it would look like one of an older spec.
+kinds::ReplicaStatus group_status(const Child& set, const std::string& runtime_namespace) {
+  kinds::ReplicaStatus groups = replica_status(set, runtime_namespace);
+  groups.component_kind = kinds::ComponentKind::kLeaderWorkerSet;
+  groups.available_replicas.reset();
+  if (!is_true(condition_of(fields_of(set.status), "UpdateInProgress")))
+    groups.replicas = std::max(groups.updated_replicas, groups.ready_replicas.value_or(0));
+  return groups;
+}
+
+std::optional<std::string> unready_set(const Child& set) {
+  const json::object& status = fields_of(set.status);
+  const std::int64_t desired = integer_in(fields_of(set.spec), "replicas", 1);
+  const std::int64_t generation = set.metadata.generation;
+  // Older controllers report no generation.
+  const bool observed = integer_in(status, "observedGeneration", generation) >= generation;
+  if (!observed || (status.empty() && desired > 0))
+    return "waiting for the LeaderWorkerSet controller";
+  const std::int64_t ready = integer_in(status, "readyReplicas");
+  const std::int64_t updated = integer_in(status, "updatedReplicas");
+  if (ready >= desired && updated >= desired && integer_in(status, "replicas") == desired &&
+      (desired == 0 || is_true(condition_of(status, "Available"))))
+    return std::nullopt;
+  return fmt::format("{} of {} groups are ready, {} up to date", ready, desired, updated);
+}
+
 struct Verdict {
   ConditionStatus status;
   std::string reason;
   std::string message;
 };
 
-Verdict availability(const ComponentOutcome& outcome) {
+Verdict availability(const ComponentOutcome& outcome, const kube::ResourceType& workload) {
   if (!outcome.error.empty())
     return {ConditionStatus::kFalse, std::string(kReconcilingReason),
             "Failed to reconcile DynamoComponentDeployment: " + outcome.error};
   if (!outcome.foreign.empty())
     return {ConditionStatus::kFalse, "OwnershipConflict", outcome.foreign};
+  const std::string kind(workload.kind);
   std::string why = outcome.trouble;
   if (outcome.current && outcome.deployment) {
-    const auto unready = unready_deployment(*outcome.deployment);
-    if (!unready) return {ConditionStatus::kTrue, "DeploymentReady", "Deployment is ready"};
+    const auto unready = workload == kDeployments ? unready_deployment(*outcome.deployment)
+                                                  : unready_set(*outcome.deployment);
+    if (!unready) return {ConditionStatus::kTrue, kind + "Ready", kind + " is ready"};
     if (why.empty()) why = *unready;
   }
-  return {ConditionStatus::kFalse, "DeploymentNotReady",
-          why.empty() ? "Deployment is not ready" : "Deployment is not ready: " + why};
+  return {ConditionStatus::kFalse, kind + "NotReady",
+          kind + (why.empty() ? " is not ready" : " is not ready: " + why)};
 }
 
 }  // namespace
@@ -70,8 +106,7 @@ std::optional<std::string> unready_deployment(const Child& deployment) {
   const bool all_new = integer_in(status, "updatedReplicas") >= desired &&
                        integer_in(status, "availableReplicas") >= desired &&
                        integer_in(status, "replicas") == desired;
-  const bool says_so =
-      desired == 0 || (available != nullptr && text_in(*available, "status") == "True");
+  const bool says_so = desired == 0 || is_true(available);
   if (true_in(spec, "paused")) return "it is paused";
   if (observed && all_new && says_so) return std::nullopt;
   // Why no pod can be made at all, or that it took too long.
@@ -94,7 +129,7 @@ kinds::ComponentDeploymentStatus report_component(const kinds::DynamoComponentDe
                          .message = verdict.message},
                         now);
   };
-  const Verdict available = availability(outcome);
+  const Verdict available = availability(outcome, workload_type(component.spec));
   set(kAvailableCondition, available);
   set(kinds::kReadyCondition, available);  // the one that Flux's kstatus reads
   if (available.status == ConditionStatus::kTrue)
@@ -108,8 +143,9 @@ kinds::ComponentDeploymentStatus report_component(const kinds::DynamoComponentDe
     set(kOwnershipCondition, {ConditionStatus::kTrue, "ForeignObject", outcome.foreign});
   else if (conflicted)
     set(kOwnershipCondition, {ConditionStatus::kFalse, "NoConflict", "All objects are its own"});
+  const auto counts_of = component.spec.multinode ? group_status : replica_status;
   if (outcome.deployment)
-    status.component = replica_status(*outcome.deployment, place_of(component).dynamo_namespace);
+    status.component = counts_of(*outcome.deployment, place_of(component).dynamo_namespace);
   return status;
 }
 

@@ -1,4 +1,4 @@
-// The status of a component deployment, from its Deployment and pods. Pure.
+// The status of a component deployment, from its workload and pods. Pure.
 #pragma once
 
 #include <optional>
@@ -16,7 +16,7 @@ inline constexpr std::string_view kComponentReadyCondition = "DynamoComponentRea
 inline constexpr std::string_view kOwnershipCondition = "OwnershipConflict";
 
 struct ComponentOutcome {
-  ChildPtr deployment = {};  // null while there is none
+  ChildPtr deployment = {};  // or its LeaderWorkerSet; null while there is none
   // It is as it was rendered now. Else what it says is of the pods before.
   bool current = false;
   std::string trouble = {};  // pod_trouble()

@@ -8,6 +8,7 @@
 #include "controllers/graph/names.h"
 #include "controllers/graph/status/report_component.h"
 #include "controllers/graph/status/rolling_update.h"
+#include "controllers/graph/workload/workload.h"
 
 namespace dynamod::controllers::graph {
 
@@ -29,12 +30,12 @@ std::string unready_text(const ComponentState& component) {
                        deployment.status.observed_generation);
   if (is_new && available->status == ConditionStatus::kTrue) return "";
   // The pod's own reason says it all, where there is one.
-  constexpr std::string_view kUsual = "Deployment is not ready";
+  const std::string usual = std::string(workload_type(deployment.spec).kind) + " is not ready";
   const std::string_view why = available == nullptr ? "" : std::string_view(available->message);
-  if (why.starts_with(kUsual) && why.size() > kUsual.size() + 2)
-    return std::string(why.substr(kUsual.size() + 2));
+  if (why.starts_with(usual) && why.size() > usual.size() + 2)
+    return std::string(why.substr(usual.size() + 2));
   std::string text = "Component deployment not ready - Available condition not true";
-  if (!why.empty() && why != kUsual) text.append(": ").append(why);
+  if (!why.empty() && why != usual) text.append(": ").append(why);
   return text;
 }
 

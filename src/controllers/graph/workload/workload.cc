@@ -1,0 +1,56 @@
+// Fields and names by the kind of workload.
+#include "controllers/graph/workload/workload.h"
+
+#include <algorithm>
+
+#include "controllers/graph/names.h"
+
+namespace dynamod::controllers::graph {
+
+namespace {
+
+constexpr std::string_view kSetSuffix = "-0";  // keeps its Service apart from the component's
+// A follower's label controller-revision-hash is "<set>-<group>-<up to 10 characters>", and a label
+// has at most 63. Kubernetes admits a set with a longer name, and then creates no followers.
+constexpr std::size_t kSetNameMax = 47;         // for 10,000 groups
+constexpr std::size_t kAdoptedSetNameMax = 51;  // for 10 groups, if the hash is short
+
+constexpr std::string_view kDeploymentTemplates[] = {"spec.template"};
+constexpr std::string_view kSetTemplates[] = {"spec.leaderWorkerTemplate.leaderTemplate",
+                                              "spec.leaderWorkerTemplate.workerTemplate"};
+
+// The set's Service has its name, so that must start with a letter and have no dots.
+std::string name_of_set(const std::string& component) {
+  const bool starts_with_digit = component.find_first_of("0123456789") == 0;
+  const std::string name = (starts_with_digit ? "lws-" : "") + service_name(component);
+  return short_name(name, kSetNameMax - kSetSuffix.size()).append(kSetSuffix);
+}
+
+}  // namespace
+
+const kube::ResourceType& workload_type(const kinds::Component& component) {
+  return component.multinode ? kLeaderWorkerSets : kDeployments;
+}
+
+std::string_view pods_field(const kube::ResourceType& workload) {
+  return workload == kLeaderWorkerSets ? "leaderWorkerTemplate" : "template";
+}
+
+std::span<const std::string_view> pod_template_paths(const kube::ResourceType& type) {
+  if (type == kLeaderWorkerSets) return kSetTemplates;
+  if (type == kDeployments) return kDeploymentTemplates;
+  return {};
+}
+
+kube::ObjectKey workload_key(const kinds::DynamoComponentDeployment& component,
+                             const std::vector<ChildPtr>& owned_sets) {
+  const kube::ObjectMeta& meta = component.metadata;
+  if (!component.spec.multinode) return meta.key();
+  const std::string full = meta.name + std::string(kSetSuffix);
+  const auto has_full_name = [&](const ChildPtr& set) { return set->metadata.name == full; };
+  const bool keeps_name =
+      full.size() <= kAdoptedSetNameMax && std::ranges::any_of(owned_sets, has_full_name);
+  return {meta.ns, keeps_name ? full : name_of_set(meta.name)};
+}
+
+}  // namespace dynamod::controllers::graph

@@ -139,6 +139,7 @@ TEST(GroupTemplates, OnlyPodsThatServeLoadsAreEndpoints) {
 TEST(GroupTemplates, SaysWhatToWrite) {
   const std::pair<GroupWorker, const char*> warnings[] = {
       {{"args: [-tp=8]", 8}, "fits into one pod"},
+      {{"args: [-dp=2]", 1}, "only mixture-of-experts"},
       {{"args: [-tp=3]", 2}, "cannot divide 3 ranks among 2 nodes"},
       {{"args: [-tp=4, --nnodes=4]"}, "--nnodes is 4, and nodeCount is 2"},
       {{"args: [-tp=2, --node-rank=0]"}, "all get your --node-rank"},
@@ -167,7 +168,7 @@ TEST(GroupTemplates, WarnsStockWorkersUntilTheyTakeOneWayOut) {
   const GroupWorker others[] = {
       {mounted, 1, "", true, "volumes: [{name: v, persistentVolumeClaim: {claimName: c}}]"},
       {"args: [-tp=2]", 1, "dynamod.dev/gateway: 'true'", true},
-      {"args: [-dp=2]", 1, "", true}};
+      {"args: [-dp=4]", 2, "", true}};
   for (const GroupWorker& worker : others) EXPECT_EQ(worker.warning(), "");
 }
 

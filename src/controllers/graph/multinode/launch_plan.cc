@@ -167,6 +167,11 @@ class LaunchPlanner {
                   "the number of data-parallel ranks in each pod is not known: write "
                   "--data-parallel-size-local as a number");
     }
+    if (plan_.followers_serve && local == 1 && !line_.options.is_on(Option::kExpertParallel)) {
+      plan_.warnings.emplace_back(
+          "with hybrid balancing and one data-parallel rank in each pod, vLLM starts only "
+          "mixture-of-experts models: for others, use replicas instead of multinode");
+    }
     add_to_all("--data-parallel-size-local", std::to_string(*local));
     add_start_rank(*local);
     return {};

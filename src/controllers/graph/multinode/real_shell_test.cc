@@ -3,7 +3,6 @@
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
-#include <random>
 
 #include <gmock/gmock.h>
 
@@ -53,6 +52,7 @@ echo >&3
       }
     }
     std::string output;
+    // NOLINTNEXTLINE(bugprone-command-processor): the shell is what is being tested.
     FILE* pipe = popen(line.c_str(), "r");
     if (pipe == nullptr) return "cannot start a shell";
     for (int c = fgetc(pipe); c != EOF; c = fgetc(pipe)) output += static_cast<char>(c);
@@ -128,10 +128,10 @@ TEST_P(RealShell, OnlyTheEngineGetsTheFlagsAndBeforeTheUsers) {
       " \"$@\"",
       " \\\n --json '{\"a\": \"b;c|d&\"}' \\\n --path /etc/vllm/x",
       "&&echo done"};
-  std::mt19937 random(1);
+  std::size_t turn = 0;
   for (const std::string& end : after) {
     for (const std::string& call : calls) {
-      const std::string& start = before[random() % before.size()];
+      const std::string& start = before[turn++ % before.size()];
       // After a branch or a function, the reader trusts no assignment.
       const bool hides_call = call.ends_with("$C") && start.starts_with('f');
       expect_inserted(fmt::format("{}{}{}", hides_call ? "" : start, call, end));

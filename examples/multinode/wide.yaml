@@ -1,0 +1,27 @@
+# One vLLM on two nodes of 8 GPUs, behind a gateway. The cluster needs the LeaderWorkerSet controller.
+apiVersion: nvidia.com/v1beta1
+kind: DynamoGraphDeployment
+metadata:
+  name: wide
+  annotations:
+    dynamod.dev/agent: inject
+    dynamod.dev/gateway: "true"
+spec:
+  components:
+    - name: Worker
+      type: worker
+      replicas: 1
+      multinode:
+        nodeCount: 2
+      modelRef:
+        name: Qwen/Qwen2.5-72B-Instruct
+      podTemplate:
+        spec:
+          containers:
+            - name: main
+              image: vllm/vllm-openai:v0.31.0
+              command: [vllm, serve]
+              args: [Qwen/Qwen2.5-72B-Instruct, --tensor-parallel-size=8, --pipeline-parallel-size=2]
+              resources:
+                limits:
+                  nvidia.com/gpu: "8"

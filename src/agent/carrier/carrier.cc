@@ -248,6 +248,9 @@ Task<std::expected<Carrier::Turn, http::Response>> Carrier::take_turn(Call* call
     hold.reset();
     if (preempted_at) {
       call->queued += clock.now() - *preempted_at;
+      // The version has served here, so another worker can probably answer.
+      if (!lease && lease.error().kind == CarryRefusal::Kind::kFailed)
+        lease.error().kind = CarryRefusal::Kind::kElsewhere;
     } else {
       call->answer_end = clock.now() + call->answer_limit();
     }

@@ -69,6 +69,11 @@ std::expected<std::shared_ptr<DemandLoad>, CarryRefusal> DemandLoader::start(
   return load;
 }
 
+bool DemandLoader::would_load(const CarriedRequest& request) const {
+  return loads_.contains(request.version) ||
+         (has_room_for(request.tenant) && !services_.adapters.failures().recent_answer(request));
+}
+
 bool DemandLoader::has_room_for(const std::string& tenant) const {
   if (loads_.size() < kDemandLoadsMax) return true;
   const auto own = std::ranges::count_if(

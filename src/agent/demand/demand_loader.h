@@ -59,6 +59,8 @@ class DemandLoader {
   // The request has a URI, and its version is not being loaded.
   [[nodiscard]] std::expected<std::shared_ptr<DemandLoad>, CarryRefusal> start(
       const CarriedRequest& request);
+  // Whether the version is being loaded, or start() would accept it.
+  [[nodiscard]] bool would_load(const CarriedRequest& request) const;
   // Makes the requests that wait for loads test their condition again.
   void wake_requests();
   // The member "loading" of GET /v1/loras.

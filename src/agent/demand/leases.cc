@@ -145,7 +145,7 @@ bool Leases::is_preempted(const CarriedRequest& request, const Lease& lease) con
   if (!services_.adapters.slots().is_preempted(lease.serial())) return false;
   const ResidentPtr resident = table_.find(lease.engine_name());
   return resident && resident->is_closed && !refusal_for(request) && !why_not_load(request) &&
-         has_room_to_hold(request.tenant);
+         has_room_to_hold(request.tenant) && loader_.would_load(request);
 }
 
 Task<bool> Leases::recheck(Lease lease) {

@@ -1,14 +1,17 @@
-"""Runs the commands of the README and the guides, and checks the generated command line reference."""
+"""Runs the commands of the README and the guides, applies the examples, and checks the command line reference."""
 
+import hashlib
 import os
 import re
+import shutil
 import subprocess
 
 import pytest
 
-from conftest import DYNAMOD, REPOSITORY
+from conftest import DYNAMOD, EXAMPLES, REPOSITORY
 from harness import workers
 from harness.ports import free_port
+from integrity_test import RECORDED, sign
 from plugin_fleet import install_plugin
 
 # Other suites run these: tests/e2e/packages, cluster and demo.
@@ -27,19 +30,26 @@ def commands_of(page):
 @pytest.mark.parametrize(
     ("page", "answer", "count"),
     [
-        ("README.md", "mock answer from adapter captain", 3),
+        ("README.md", "mock answer from adapter pirate", 1),
+        ("docs/demo.md", "mock answer from adapter captain", 2),
         ("docs/serving.md", "mock answer from adapter robot", 1),
         ("docs/rollouts.md", "mock answer from adapter support", 1),
         ("docs/one-machine.md", "mock answer from adapter my-custom-lora", 1),
         ("docs/placement.md", "mock answer from adapter rare", 1),
         ("docs/clients.md", "mock answer from adapter rare", 3),
+        ("docs/tutorial.md", "mock answer from adapter pirate", 1),
+        ("docs/kubectl.md", "mock answer from adapter acme/support", 1),
+        ("docs/tenants.md", "mock answer from adapter acme/support", 1),
+        ("docs/security.md", "mock answer from adapter private", 1),
     ],
 )
 def test_the_commands_of_a_page_work(machine, page, answer, count):
     lines = [line.replace(DEMO, DEMO + "--engine mock ") for line in commands_of(page) if not RUN_ELSEWHERE.match(line)]
     port = free_port()
     lines = [
-        line.replace(SERVE, f"{SERVE}--engine mock --port {port} ").replace("127.0.0.1:8000", f"127.0.0.1:{port}")
+        line.replace(SERVE, f"{SERVE}--engine mock --port {port} ")
+        .replace("127.0.0.1:8000", f"127.0.0.1:{port}")
+        .replace(" 8000:8000", f" {port}:8000")
         for line in lines
     ]
     environment = {name: value for name, value in machine.environment().items() if not name.startswith("XDG_")}
@@ -61,6 +71,25 @@ def test_the_commands_of_a_page_work(machine, page, answer, count):
             machine.dynamod("down", "--data-dir", kubeconfig.parent)
     assert done.returncode == 0, done.stdout + done.stderr
     assert done.stdout.count(answer) >= count, done.stdout
+
+
+def test_the_examples_that_no_page_runs_work(machine):
+    machine.start(f"--image-map={EXAMPLES}/mock/images.yaml", "-f", EXAMPLES / "mock/my-fleet.yaml")
+    machine.kubectl("create", "--dry-run=server", "-n", "default", "-f", EXAMPLES / "tutorial")
+
+    machine.kubectl("apply", "-f", EXAMPLES / "security/api-keys.yaml")
+    listed = machine.dynamod("kubectl", "key", "list", "--secret=gateway-keys")
+    for tenant in ("acme", "batch"):
+        key_id = hashlib.sha256(f"example-key-of-{tenant}".encode()).hexdigest()[:12]
+        assert re.search(rf"^{tenant} +{key_id}", listed.stdout, re.M), listed.stdout + listed.stderr
+
+    adapter = shutil.copytree(RECORDED / "adapter", machine.folder / "adapter")
+    sign(adapter, "p256")
+    manifest = machine.folder / "signed.yaml"
+    manifest.write_text(re.sub(r"s3://\S+", adapter.as_uri(), (EXAMPLES / "security/signed.yaml").read_text()))
+    machine.kubectl("apply", "-f", manifest)
+    machine.kubectl("wait", "dynamomodel/signed", "--for=condition=Ready", "--timeout=2m")
+    assert machine.get("dynamomodel", "signed")["status"]["accepted"]["integrity"]
 
 
 def test_the_command_line_reference_is_current():

@@ -57,3 +57,11 @@ def test_the_reference_lists_every_metric():
     listed = set(re.findall(r"^\| `(dynamo\w+)`", (ROOT / "docs/reference/metrics.md").read_text(), re.M))
     prefixes = {text for text in in_code if text.endswith("_") and any(name.startswith(text) for name in listed)}
     assert in_code - prefixes == listed
+
+
+def test_the_reference_lists_every_annotation_and_label():
+    sources = (path for path in (ROOT / "src").rglob("*") if path.suffix in (".h", ".cc") and "_test" not in path.name)
+    in_code = {name for path in sources for name in re.findall(r'[",]dynamod\.dev/([\w-]+)["=]', path.read_text())}
+    listed = set(re.findall(r"`dynamod\.dev/([\w-]+)`", (ROOT / "docs/reference/annotations.md").read_text()))
+    event_sources_and_audiences = {"node", "operator", "peer"}
+    assert in_code - event_sources_and_audiences == listed

@@ -73,6 +73,16 @@ void check_type(const Component& component, const std::string& path, Verdict& ve
                   path, kube::quote(component.type)));
 }
 
+void check_picker(const Component& component, const std::string& path, Verdict& verdict) {
+  // The schema of v1alpha1 lacks this rule.
+  if (component.type != kEpp && component.epp_config)
+    verdict.problems.push_back(forbidden(path + ".eppConfig", "may only be set when type is epp"));
+  if (component.type == kEpp && component.replicas.value_or(1) > 1)
+    verdict.problems.push_back(kube::invalid(path + ".replicas",
+                                             std::to_string(*component.replicas),
+                                             "must be 0 or 1: an endpoint picker is one pod"));
+}
+
 // Where the container stands: "spec.components[0].podTemplate.spec.containers[1]".
 std::string container_path(const Component& component, const std::string& path,
                            std::string_view name) {
@@ -172,10 +182,7 @@ void check_component(const Component& component, const std::string& path,
   refuse_unsupported(component, path, verdict);
   check_multinode(component, path, framework, verdict);
   check_type(component, path, verdict);
-  if (component.type == kEpp && component.replicas.value_or(1) > 1)
-    verdict.problems.push_back(kube::invalid(path + ".replicas",
-                                             std::to_string(*component.replicas),
-                                             "must be 0 or 1: an endpoint picker is one pod"));
+  check_picker(component, path, verdict);
   if (component.replicas.value_or(1) < 0)
     verdict.problems.push_back(kube::invalid(
         path + ".replicas", std::to_string(*component.replicas), "must be non-negative"));

@@ -80,6 +80,7 @@ TEST(ValidateGraph, RefusesWhatDynamodDoesNotDo) {
                 "multinode.worker.providerOverride", "needs Grove"},
            Case{"multinode: {}, roles: [{name: worker, replicas: 2}]", "roles", "nodeCount - 1"},
            Case{"multinode: {}, roles: [{name: leader, podTemplate: {}}]", "roles", "podTemplate"},
+           Case{"eppConfig: {configMapRef: {key: k}}", "eppConfig", "when type is epp"},
            Case{"minAvailable: 1", "minAvailable", "needs Grove"},
            Case{"topologyConstraint: {packDomain: x}", "topologyConstraint", "needs Grove"},
            Case{"providerOverride: {apiVersion: v1, value: {}}", "providerOverride", "needs Grove"},

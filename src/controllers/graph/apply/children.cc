@@ -23,8 +23,9 @@ kube::ObjectKey set_of_pod(const kube::ObjectMeta& pod) {
 
 Children::Children(const runtime::InformerServices& services, const std::string& name_space)
     : pods(services, labelled(name_space, kinds::kSelectorLabel)),
-      group_pods(services, labelled(name_space,
-                                    std::string(kSetNameLabel).append(",").append(kComponentLabel))),
+      group_pods(
+          services,
+          labelled(name_space, std::string(kSetNameLabel).append(",").append(kComponentLabel))),
       client_(services.client),
       name_space_(name_space),
       deployments_(services, labelled(name_space, kComponentLabel)),

@@ -6,7 +6,7 @@ SHELL := /bin/bash
   test-demo test-gateway test-oracles test-sources test-engines test-clients test-openapi test-differential test-kill test-streams fuzz lint format \
   test-browser test-monitoring test-monitoring-go test-standalone test-sim test-threads test-upgrade test-cluster-ipv6 test-cluster-users \
   bench bench-apiserver bench-engines bench-fetch bench-gateway bench-placement clean configure-dev dev release release-for-tests \
-  deb portable portable-root image-root-arm64 test-arm64
+  deb portable portable-root image-root-arm64 test-arm64 test-multinode test-kubernetes-lws
 MAKEFLAGS += --no-print-directory
 
 PYTHON := /usr/bin/python3
@@ -71,7 +71,7 @@ test: dev ## Build and run the tests that need no cluster (SANITIZE=1 adds ASan 
 test-all: ## Run every suite and lint, go on after a failure, and sum up (needs root, Go 1.26 and 8 GB of memory)
 	@SANITIZE=1 $(PYTHON) tools/run-suites lint test test-up test-browser test-kubernetes test-cluster test-streams test-clients test-differential \
 	  test-oracles test-kill test-openapi test-sources test-gateway test-monitoring test-monitoring-go test-engines test-packages test-demo \
-	  test-standalone test-threads test-upgrade test-sim test-cluster-ipv6 test-cluster-users test-arm64
+	  test-standalone test-threads test-upgrade test-sim test-cluster-ipv6 test-cluster-users test-multinode test-kubernetes-lws test-arm64
 
 SEEDS := 200
 test-sim: ## Simulate the operator, the agent and the gateway with SEEDS (200) seeds, on the libraries of the release build
@@ -96,8 +96,11 @@ test-browser: release ## Drive the dashboard in headless Chromium, against `dyna
 	@tools/bootstrap browser
 	@tests/e2e/browser/run
 
-test-kubernetes: release-for-tests ## Run the tests that need a real Kubernetes API server (micromamba or Go 1.26 in PATH)
+test-kubernetes: release-for-tests ## Run the tests that need a real Kubernetes API server (Go 1.26 in PATH; faster with micromamba)
 	@$(PYTHON) tests/e2e/kubernetes/run
+
+test-kubernetes-lws: release-for-tests ## Scale, update and take over multinode graphs with the real LeaderWorkerSet controller
+	@$(PYTHON) tests/e2e/kubernetes/run -m lws_controller
 
 test-cluster: image ## Install the Helm chart and the image on a real kubelet and containerd (needs root)
 	@tools/bootstrap kubernetes
@@ -108,6 +111,10 @@ test-cluster-ipv6: ## The same with pods and Services that have only IPv6 addres
 
 test-cluster-users: ## The same with assigned user IDs and enforced owner references, as on OpenShift
 	@DYNAMOD_CLUSTER_VARIANT=users $(MAKE) test-cluster
+
+test-multinode: image ## Run engines that span pods, with the LeaderWorkerSet controller on a real kubelet (needs root and Go 1.26)
+	@tools/bootstrap kubernetes
+	@DYNAMOD_CLUSTER_VARIANT=lws tests/e2e/cluster/run multinode_test.py
 
 test-packages: package image ## Check the packages and the image, and run them in minimal Debian roots (needs root, and micromamba in PATH)
 	@tools/bootstrap package-tests

@@ -292,6 +292,23 @@ def test_network_policy_admits_the_chosen_scrapers_and_clients():
     assert ports_open_to(policy(clients=[]), "team") == []
 
 
+def test_network_policies_connect_the_pods_of_a_group_without_clients():
+    objects = render({"crds": {"install": False}, "networkPolicy": {"namespaces": ["team"], "clients": []}})
+
+    def open_ports(source, target):
+        policies = [item for (kind, _), item in objects.items() if kind == "NetworkPolicy"]
+        applied = [item for item in policies if network_policy.selects(item["spec"]["podSelector"], target)]
+        assert applied
+        return [port for port in (9090, 29500) if any(network_policy.admits(p, "team", source, port) for p in applied)]
+
+    rank = {"leaderworkerset.sigs.k8s.io/name": "g-w-0"}
+    worker = {"nvidia.com/dynamo-base-model-hash": "1234abcd"}
+    leader, follower = rank | worker, rank | {"dynamod.dev/follower": "true"}
+    assert open_ports(leader, follower) == open_ports(follower, leader) == [9090, 29500]
+    assert open_ports(follower, follower) == open_ports(rank, leader) == [29500]
+    assert open_ports({}, follower) == open_ports({}, leader) == open_ports(follower, worker) == []
+
+
 @pytest.mark.parametrize(
     ("values", "message"),
     [

@@ -1,8 +1,10 @@
 """Property: a real API server accepts every object of every graph that admission accepts.
 
-DYNAMOD_E2E_GRAPHS sets how many graphs get random mutations, and DYNAMOD_E2E_SEED which ones.
+DYNAMOD_E2E_GRAPHS sets how many graphs get random mutations, and DYNAMOD_E2E_SEED which ones. As many again
+get a LeaderWorkerSet or an InferencePool, whose real CRDs are installed.
 """
 
+import copy
 import os
 import random
 import time
@@ -13,8 +15,8 @@ from dataclasses import dataclass
 import yaml
 
 from conftest import beside_webhooks, wait_for
-from graph_mutations import CLEAR, DOUBTFUL, pick_target, set_random_field
-from harness import workers
+from graph_mutations import CLEAR, DOUBTFUL, SHAPES, pick_target, set_random_field
+from harness import extensions, lws, workers
 from harness.kube import APPLY_PATCH, ApiError, Kube
 from harness.kubelet import Kubelet
 from harness.operator import install
@@ -25,6 +27,8 @@ _SEED = int(os.environ.get("DYNAMOD_E2E_SEED", "1"))
 _NAMESPACE = "a-namespace-with-a-name-of-forty-letters"  # it is part of a label value
 _GRAPHS = f"/apis/nvidia.com/v1beta1/namespaces/{_NAMESPACE}/dynamographdeployments"
 _DEPLOYMENTS = f"/apis/apps/v1/namespaces/{_NAMESPACE}/deployments"
+_SETS = lws.sets_path(_NAMESPACE)
+_POOLS = f"/apis/inference.networking.k8s.io/v1/namespaces/{_NAMESPACE}/inferencepools"
 
 
 @dataclass
@@ -61,6 +65,16 @@ def generate_cases(pod_schema: dict) -> Iterator[Case]:
         for name in names:
             mutations[name](target)
         yield Case(target.graph, [*names, set_random_field(target, pod_schema)], False)
+    for number, shape in enumerate([*SHAPES, *rng.choices(sorted(SHAPES), k=_RANDOM_GRAPHS)]):
+        target = pick_target(rng.choice(manifests), f"shape-{number}", rng)
+        SHAPES[shape](target)
+        is_plain = number < len(SHAPES)
+        names = [] if is_plain else [rng.choice(sorted(mutations))]
+        for name in names:
+            mutations[name](target)
+        if not is_plain and rng.random() < 0.3:
+            names.append(set_random_field(target, pod_schema))
+        yield Case(target.graph, [shape, *names], is_plain)
 
 
 def submit(api: Kube, case: Case) -> bool:
@@ -92,16 +106,33 @@ def unfinished_graphs(api: Kube, cases: dict[str, Case]) -> list[str]:
     return unfinished
 
 
-def later_refusal(api: Kube, deployment: dict) -> str:
+def objects_at(api: Kube, path: str) -> list[dict]:
+    found = api.get(path)
+    head = {"apiVersion": found["apiVersion"], "kind": found["kind"].removesuffix("List")}
+    return [head | {"metadata": {"name": item["metadata"]["name"]}, "spec": item["spec"]} for item in found["items"]]
+
+
+def pod_templates(item: dict) -> list[dict]:
+    if item["kind"] != "LeaderWorkerSet":
+        return [item["spec"]["template"]] if item["kind"] == "Deployment" else []
+    name = item["metadata"]["name"]
+    templates = [copy.deepcopy(item["spec"]["leaderWorkerTemplate"][f"{r}Template"]) for r in ("leader", "worker")]
+    for template in templates:  # what the StatefulSet of group 999 derives from the name
+        template["metadata"]["labels"]["controller-revision-hash"] = f"{name}-999-0123456789"
+        template["spec"] |= {"hostname": f"{name}-999-1", "subdomain": name}
+    return templates
+
+
+def later_refusal(api: Kube, item: dict) -> str:
     """Pods have rules of their own, and so has the server-side apply of the next update. Empty if both pass."""
-    name = deployment["metadata"]["name"]
-    template = deployment["spec"]["template"]
-    pod = {"metadata": {**template["metadata"], "name": name}, "spec": {**template["spec"]}}
-    pod["spec"] |= {"serviceAccountName": "default", "serviceAccount": "default"}
-    update = {"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": name}, "spec": deployment["spec"]}
+    name = item["metadata"]["name"]
+    path = f"/apis/{item['apiVersion']}/namespaces/{_NAMESPACE}/{item['kind'].lower()}s/{name}"
     try:
-        api.call("POST", f"/api/v1/namespaces/{_NAMESPACE}/pods", pod, query={"dryRun": "All"})
-        api.patch(f"{_DEPLOYMENTS}/{name}", update, APPLY_PATCH, dryRun="All", fieldManager="test", force="true")
+        for template in pod_templates(item):
+            pod = {"metadata": {**template["metadata"], "name": name}, "spec": {**template["spec"]}}
+            pod["spec"] |= {"serviceAccountName": "default", "serviceAccount": "default"}
+            api.call("POST", f"/api/v1/namespaces/{_NAMESPACE}/pods", pod, query={"dryRun": "All"})
+        api.patch(path, item, APPLY_PATCH, dryRun="All", fieldManager="test", force="true")
     except ApiError as error:
         return f"{name}: {error}"
     return ""
@@ -110,6 +141,8 @@ def later_refusal(api: Kube, deployment: dict) -> str:
 def test_every_admitted_graph_gets_its_objects(cluster, tmp_path):
     api = cluster.api
     Kubelet(api, _NAMESPACE).prepare()
+    extensions.LEADER_WORKER_SET.install(api)
+    extensions.INFERENCE_POOL.install(api)
     with beside_webhooks(cluster, install(cluster), tmp_path), ThreadPoolExecutor(2) as pool:
         crd = api.get("/apis/apiextensions.k8s.io/v1/customresourcedefinitions/dynamocomponentdeployments.nvidia.com")
         schema = crd["spec"]["versions"][-1]["schema"]["openAPIV3Schema"]
@@ -124,10 +157,20 @@ def test_every_admitted_graph_gets_its_objects(cluster, tmp_path):
                 300,
                 explain=lambda: unfinished_graphs(api, cases)[:3],
             )
-            deployments = api.get(_DEPLOYMENTS)["items"]
-            assert len(deployments) == admitted
-            refusals = [text for text in pool.map(lambda item: later_refusal(api, item), deployments) if text]
+            deployments, sets, pools = (objects_at(api, path) for path in (_DEPLOYMENTS, _SETS, _POOLS))
+            print(f"{len(sets)} LeaderWorkerSets, {len(pools)} InferencePools")
+            components = [graph["spec"]["components"][0] for graph in api.get(_GRAPHS)["items"]]
+            assert len(deployments) + len(sets) == admitted
+            assert len(sets) == sum("multinode" in component for component in components) > 0
+            assert len(pools) == sum(component.get("type") == "epp" for component in components) > 0
+            objects = deployments + sets + pools
+            refusals = [text for text in pool.map(lambda item: later_refusal(api, item), objects) if text]
             assert not refusals, "\n".join(refusals)
         finally:
+            pool.shutdown(cancel_futures=True)  # after a failure, a graph may still be on its way
             api.delete(_GRAPHS)
-            wait_for(lambda: not api.get(_DEPLOYMENTS, limit=1)["items"], "nothing is left", 300)
+            wait_for(
+                lambda: not any(api.get(path, limit=1)["items"] for path in (_DEPLOYMENTS, _SETS, _POOLS)),
+                "nothing is left",
+                300,
+            )

@@ -37,6 +37,18 @@ def installed(cluster) -> Path:
 
 
 @pytest.fixture
+def without_webhooks(cluster):
+    """As `installed`, for graphs that are written while no operator answers the webhooks."""
+    kubeconfig = operator.install(cluster)
+    webhooks = "/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations/"
+    for item in cluster.api.get(webhooks)["items"]:
+        if item["metadata"]["name"].startswith("dynamo"):
+            cluster.api.delete(webhooks + item["metadata"]["name"])
+    yield kubeconfig
+    operator.install(cluster)  # for the other tests
+
+
+@pytest.fixture
 def s3(tmp_path):
     with workers.S3(tmp_path) as server:
         yield server

@@ -99,6 +99,44 @@ def _untyped(target: Target) -> None:
     target.component.pop("componentType" if target.is_alpha else "type", None)
 
 
+def _run(*words: str) -> Mutation:
+    """Makes the component a worker of two nodes with that command."""
+
+    def mutate(target: Target) -> None:
+        target.set_type("worker")
+        target.graph["spec"].pop("backendFramework", None)
+        target.component.pop("resources", None)
+        target.component |= {"multinode": {"nodeCount": 2}, "modelRef": {"name": "m"}}
+        target.main.update(command=list(words[:1]), args=list(words[1:]), resources={"limits": {"nvidia.com/gpu": "1"}})
+
+    return mutate
+
+
+def _picker(**config) -> Mutation:
+    def mutate(target: Target) -> None:
+        target.set_type("epp")
+        target.component.pop("subComponentType", None)
+        target.component |= {"eppConfig": config} if config else {}
+
+    return mutate
+
+
+_VLLM = ("python3", "-m", "dynamo.vllm", "--model", "m")
+_AGENT = annotate("dynamod.dev/agent", "inject")
+
+# Each gives the graph a LeaderWorkerSet or an InferencePool, and must be admitted.
+SHAPES: dict[str, Mutation] = {
+    "vLLM mp": _run(*_VLLM, "-tp", "2"),
+    "vLLM Ray": _run(*_VLLM, "-tp", "2", "--distributed-executor-backend=ray"),
+    "vLLM data parallel": _run(*_VLLM, "--data-parallel-size=2"),
+    "SGLang in a shell": _run("bash", "-c", "ulimit -l unlimited; python3 -m dynamo.sglang --model-path m --tp 2"),
+    "plain vLLM": all_of(_run("vllm", "serve", "m", "-tp", "2"), _AGENT),
+    "plain SGLang": all_of(_run("python3", "-m", "sglang.launch_server", "--model-path", "m", "--tp", "2"), _AGENT),
+    "picker": _picker(),
+    "picker with a config": _picker(config={"plugins": [], "schedulingProfiles": []}),
+    "picker with a ConfigMap": _picker(configMapRef={"name": "mine", "key": "epp.yaml"}),
+}
+
 # The intent of each is clear, so a graph with one of them must be admitted.
 CLEAR: dict[str, Mutation] = {
     "type default": lambda target: target.set_type("default"),
@@ -142,6 +180,8 @@ DOUBTFUL: dict[str, Mutation] = {
     "surge": annotate("nvidia.com/deployment-rolling-update-max-surge", "many"),
     "executor": on_service(annotations={"nvidia.com/vllm-distributed-executor-backend": "uni"}),
     "agent": annotate("dynamod.dev/agent", "inject"),
+    "picker's config on another type": on_service(eppConfig={"configMapRef": {"name": "mine", "key": "k"}}),
+    "empty picker config": all_of(_picker(), on_service(eppConfig={})),
     "port name": on_main(ports=[{"containerPort": 81, "name": "a-very-long-port-name"}]),
     "port number": on_main(ports=[{"containerPort": 70000}]),
     "host port": all_of(on_pod(hostNetwork=True), on_main(ports=[{"containerPort": 82, "hostPort": 83}])),

@@ -3,10 +3,9 @@
 import json
 import subprocess
 
-import pytest
 from conftest import shell_environment, wait_for
 from harness.kubelet import Kubelet
-from harness.operator import Operator, install
+from harness.operator import Operator
 from harness.paths import REPOSITORY
 from stock_test import documents
 
@@ -14,27 +13,16 @@ _TESTDATA = REPOSITORY / "src" / "controllers" / "graph" / "testdata"
 _NAMESPACE = "demo"  # of the committed objects
 _GRAPHS = {"lora": "54838f73", "disagg": "b85a12d1", "mocker": "7fa1a258"}  # and the hash of their workers
 _OWN = "vllm-agg"  # one that dynamod has made itself
-_WEBHOOKS = "/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations/"
 
 
-@pytest.fixture
-def installed(cluster):
-    """Without webhooks: their operator does not run yet."""
-    kubeconfig = install(cluster)
-    for item in cluster.api.get(_WEBHOOKS)["items"]:
-        cluster.api.delete(_WEBHOOKS + item["metadata"]["name"])
-    yield kubeconfig
-    install(cluster)  # for the other tests
-
-
-def test_no_pod_is_made_anew(cluster, installed, tmp_path):
+def test_no_pod_is_made_anew(cluster, without_webhooks, tmp_path):
     stage = Stage(cluster)
     for graph, worker_hash in _GRAPHS.items():
         stage.leave_graph(graph, worker_hash)
     wait_for(lambda: len(stage.pods()) == 8, "the pods of all three graphs", 300)
     theirs = stage.pods()
 
-    with Operator(tmp_path, installed, name="first"):
+    with Operator(tmp_path, without_webhooks, name="first"):
         wait_for(lambda: all(stage.source(deployment) for deployment in stage.deployments()), "all Deployments taken over", 300)
         stage.kubectl("apply", "-f", str(_TESTDATA / "stock" / _OWN / "v1beta1.yaml"))
         wait_for(lambda: len(stage.pods()) == 10, "the pods of our own graph", 300)
@@ -43,7 +31,7 @@ def test_no_pod_is_made_anew(cluster, installed, tmp_path):
 
     # As a version would do that gives each pod one variable more.
     stage.kubectl("delete", "events", "--all")
-    with Operator(tmp_path, installed, "--nats-server=nats://new:4222", name="second"):
+    with Operator(tmp_path, without_webhooks, "--nats-server=nats://new:4222", name="second"):
         wait_for(lambda: stage.outdated() == {*_GRAPHS, _OWN}, "every graph told that its rendering is outdated", 300)
         assert stage.pods() == before
 

@@ -3,6 +3,7 @@ kind: DynamoGraphDeployment
 metadata:
   name: too-much
 spec:
+  backendFramework: trtllm
   services:
     Worker:
       componentType: worker
@@ -13,4 +14,4 @@ spec:
           gpu: one
       extraPodSpec:
         mainContainer:
-          image: example.test/vllm-runtime:1.3.0
+          image: example.test/tensorrtllm-runtime:1.3.0

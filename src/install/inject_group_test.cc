@@ -162,5 +162,35 @@ TEST(InjectGroup, SaysWhatTheUserHasToDo) {
   }
 }
 
+TEST(InjectGroup, TakesAShellThatMakesOnlyFollowersHeadless) {
+  const std::string call =
+      "R=${HOSTNAME##*-}; H=; [ $R != 0 ] && H=--headless; vllm serve m -n 2 -r $R $H";
+  EXPECT_THAT(InjectedGroup(stateful_set(call)).yaml, HasSubstr("DYNAMOD_GROUP_SIZE"));
+  // This leader has two API servers, and would not start with the variable.
+  const InjectedGroup parallel(leader_worker_set("", call + " -dp 2"));
+  EXPECT_THAT(parallel.yaml, Not(HasSubstr("VLLM_ALLOW_RUNTIME_LORA_UPDATING")));
+  EXPECT_THAT(parallel.warnings, Contains(HasSubstr("no --api-server-count for pods with")));
+}
+
+TEST(InjectGroup, AsksForFlagsThatCouldBreakAShellsCommand) {
+  const std::pair<const char*, const char*> rows[] = {
+      {R"(sglang serve "${ALL[@]}")", "--max-lora-rank 16"},
+      {"sglang serve m $ADAPTERS", "--max-lora-rank 16"},
+      {"vllm serve $MODEL_ARGS", "--max-loras 8"},
+      {"vllm serve m --fully-sharded-loras $EXTRA", "--max-cpu-loras 32"},
+      {"vllm serve m --enable-eplb", "--enable-lora"},
+      {"vllm serve m -dp 2 --enable-expert-parallel", "--api-server-count 1"},
+      {"vllm serve m -dp 2 -dpl 1 $ROLE", "--api-server-count 1"}};
+  InjectOptions options;
+  options.base_model = "m";
+  options.for_gateway = true;
+  for (const auto& [call, flag] : rows) {
+    const Injected injected =
+        inject_agent(edited(stateful_set(call), "v0.31.0", "latest"), options).value();
+    EXPECT_THAT(injected.yaml, Not(HasSubstr(flag))) << call;
+    EXPECT_THAT(injected.warnings, Contains(HasSubstr(flag))) << call;
+  }
+}
+
 }  // namespace
 }  // namespace dynamod::install

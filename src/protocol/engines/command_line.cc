@@ -95,16 +95,41 @@ std::optional<std::size_t> first_place_for_flags(const ShellCommand& call, std::
   return call.words.size();
 }
 
+// Whether the shell's `token`, whose value is not known, is likely to become several arguments.
+bool is_argument_list(std::string_view token) {
+  if (token.contains("$@") || token.contains("@}") || token.contains("[@]")) return true;
+  const std::string name = lower(token);
+  return token.starts_with('$') &&
+         std::ranges::any_of(std::array{"args", "opts", "options", "flags", "params", "extra"},
+                             [&name](const char* part) { return name.contains(part); });
+}
+
+// As in `[ $RANK != 0 ] && ROLE=--headless`. `text` ends before the engine's call.
+bool assigns_headless_conditionally(std::string_view text) {
+  const std::size_t flag = text.rfind("--headless");
+  if (flag == std::string_view::npos) return false;
+  const std::string_view before = text.substr(0, flag);
+  return before.substr(before.find_last_of(";\n") + 1).contains("&&");
+}
+
 // `first` is the position of the engine's first argument.
 void prepare_edits(std::string_view text, ShellCall call, std::size_t first, CommandLine& line) {
   const ShellCommand& command = call.command;
+  const auto token_at = [&](std::size_t i) {
+    return text.substr(command.tokens[i].begin, command.tokens[i].end - command.tokens[i].begin);
+  };
+  // A list may have been read as the model, or as the value of a flag that takes none.
+  for (std::size_t i = first; i < command.words.size(); ++i) {
+    if (!command.words[i].is_known && command.starts_token(i) && is_argument_list(token_at(i)))
+      line.options.has_unreadable_word = true;
+  }
+  if (assigns_headless_conditionally(text.substr(0, command.tokens.front().begin)))
+    line.options.values.erase(Option::kHeadless);
   const OptionValue* model = line.options.find(Option::kModel);
   if (model != nullptr && model->position == first && !command.words[first].text.starts_with('-')) {
-    // In `vllm serve $ARGS` and `vllm serve "${ARGS[@]}"`, flags may follow the model.
-    const TextSpan span = command.tokens[first++];
-    const std::string_view token = text.substr(span.begin, span.end - span.begin);
-    const bool may_be_list =
-        token.contains('@') || (token.starts_with('$') && !lower(token).contains("model"));
+    // In `vllm serve $REST`, flags may follow the model.
+    const std::string_view token = token_at(first++);
+    const bool may_be_list = token.starts_with('$') && !lower(token).contains("model");
     if (!model->word.is_known && may_be_list) line.options.has_unreadable_word = true;
   }
   const auto place = first_place_for_flags(command, first);

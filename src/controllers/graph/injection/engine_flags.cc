@@ -54,6 +54,22 @@ std::vector<Flag> absent_flags(const CommandLine& line, AdapterServer server) {
   return absent;
 }
 
+// Whether one call in a shell may start both a leader and its headless followers.
+bool may_start_followers(const CommandLine& line) {
+  return line.options.has(Option::kDataParallelSizeLocal) || line.options.has(Option::kNodeCount);
+}
+
+// A shell's text may have run without our flags, so it gets none that could stop its engine.
+void drop_risky_flags(std::string_view text, const CommandLine& line, std::vector<Flag>& flags) {
+  // A variable may hold SGLang's --config, or --lora-paths of a higher rank than ours.
+  if (may_refuse_lora(line) || (line.engine == EngineKind::kSglang && !line.is_complete()))
+    flags.clear();
+  // Followers refuse a count of API servers. With a count of 1, loading at run time is turned on.
+  if (text.contains("--headless") || (may_start_followers(line) && !line.is_complete()) ||
+      may_refuse_runtime_loading(line))
+    std::erase_if(flags, [](const Flag& flag) { return flag.name == "--api-server-count"; });
+}
+
 std::string flags_text(const std::vector<Flag>& flags) {
   std::string text;
   for (const auto& [name, value] : flags)
@@ -67,7 +83,10 @@ std::string absent_flags_warning(const CommandLine& line, AdapterServer server) 
   switch (line.form) {
     case CommandForm::kShell:
       if (line.shell && line.options.has(Option::kConfig)) break;
-      return fmt::format("a shell starts the engine: write {} into its shell's text", flags);
+      return fmt::format("a shell starts the engine: write {} into its shell's text{}", flags,
+                         may_start_followers(line) && flags.contains("--api-server-count")
+                             ? ", but no --api-server-count for pods with --headless"
+                             : "");
     case CommandForm::kScript:
       return fmt::format("a script starts the engine: write {} into it, unless it has them", flags);
     case CommandForm::kDirect:
@@ -143,9 +162,7 @@ std::string add_missing_flags(json::object& container, const CommandLine& line,
   // Any flag overrides the configuration file, and SGLang needs flags that have values.
   if (line.options.has(Option::kConfig) && line.engine == EngineKind::kSglang) return "";
   std::vector<Flag> flags = absent_flags(line, server);
-  // The same call may start followers, which refuse a count of API servers.
-  if (engines::shell_text(container).contains("--headless"))
-    std::erase_if(flags, [](const Flag& flag) { return flag.name == "--api-server-count"; });
+  if (line.shell) drop_risky_flags(engines::shell_text(container), line, flags);
   std::vector<std::string> words;
   for (const auto& [name, value] : flags) {
     words.emplace_back(name);

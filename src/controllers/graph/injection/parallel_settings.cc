@@ -44,8 +44,7 @@ bool has_experts(const CommandLine& line) {
 
 void add_vllm_warnings(const CommandLine& line, std::vector<std::string>& warnings) {
   const engines::Options& options = line.options;
-  if (options.is_on(Option::kExpertBalancing) && may_have(line, Behavior::kRefusesExpertBalancing))
-    warnings.push_back(balancer_warning());
+  if (may_refuse_lora(line)) warnings.push_back(balancer_warning());
   // The command line need not show that the model has experts.
   if (options.may_exceed(Option::kDataParallelSize, 1) && (line.version || has_experts(line)) &&
       may_have(line, Behavior::kRefusesDataParallelExperts))
@@ -102,6 +101,16 @@ std::string startup_conflict(const CommandLine& line) {
       has(Behavior::kRefusesDataParallelExperts))
     return expert_parallel_warning();
   return "";
+}
+
+bool may_refuse_lora(const CommandLine& line) {
+  return line.options.is_on(Option::kExpertBalancing) &&
+         may_have(line, Behavior::kRefusesExpertBalancing);
+}
+
+bool may_refuse_runtime_loading(const CommandLine& line) {
+  return has_experts(line) && line.options.may_exceed(Option::kDataParallelSize, 1) &&
+         may_have(line, Behavior::kRefusesDataParallelExperts);
 }
 
 std::vector<std::string> parallel_warnings(const CommandLine& line) {

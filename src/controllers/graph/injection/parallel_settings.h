@@ -13,7 +13,12 @@ namespace dynamod::controllers::graph {
 // certain, which needs an image whose tag is a known version.
 [[nodiscard]] std::string startup_conflict(const engines::CommandLine& line);
 
-// That conflict, also if it is only possible, and all other restrictions. One sentence each.
+// Whether the engine's version may be one that does not start with these settings and LoRA.
+[[nodiscard]] bool may_refuse_lora(const engines::CommandLine& line);
+// Likewise with loading at run time.
+[[nodiscard]] bool may_refuse_runtime_loading(const engines::CommandLine& line);
+
+// The startup conflict, also if it is only possible, and all other restrictions. One sentence each.
 [[nodiscard]] std::vector<std::string> parallel_warnings(const engines::CommandLine& line);
 
 }  // namespace dynamod::controllers::graph

@@ -20,7 +20,8 @@ using ::testing::Not;
 
 constexpr std::string_view kLeaderCall = "vllm serve m --nnodes 2 --node-rank 0";
 constexpr std::string_view kFollowerCall = "vllm serve m --nnodes 2 --node-rank 1 --headless";
-constexpr std::string_view kAnyRankCall = "sglang serve m --nnodes 2 --node-rank ${HOSTNAME##*-}";
+constexpr std::string_view kAnyRankCall =
+    "sglang serve m --host 0.0.0.0 --nnodes 2 --node-rank ${HOSTNAME##*-}";
 
 std::string shell_pod(std::string_view text) {
   return fmt::format(

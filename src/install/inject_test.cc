@@ -110,9 +110,9 @@ TEST(Inject, InsertsFlagsIntoAShellCommandAndSaysSo) {
       workload("{name: e, command: [sh, -c], args: ['python3 -m sglang.launch_server']}"),
       options());
   ASSERT_TRUE(injected);
-  EXPECT_THAT(injected->yaml, HasSubstr("launch_server --host 0.0.0.0 --enable-lora"));
+  EXPECT_THAT(injected->yaml, HasSubstr("launch_server --enable-lora"));
   EXPECT_THAT(injected->notes, ElementsAre(HasSubstr("inserted into its shell's text")));
-  EXPECT_TRUE(injected->warnings.empty());
+  EXPECT_THAT(injected->warnings, ElementsAre(HasSubstr("write --host 0.0.0.0 into")));
 }
 
 TEST(Inject, TakesTheEngineAndItsContainerFromTheUser) {

@@ -59,11 +59,14 @@ bool may_start_followers(const CommandLine& line) {
   return line.options.has(Option::kDataParallelSizeLocal) || line.options.has(Option::kNodeCount);
 }
 
-// A shell's text may have run without our flags, so it gets none that could stop its engine.
+// A shell's text may have run without our flags, so it gets none that could stop or expose its
+// engine.
 void drop_risky_flags(std::string_view text, const CommandLine& line, std::vector<Flag>& flags) {
   // A variable may hold SGLang's --config, or --lora-paths of a higher rank than ours.
   if (may_refuse_lora(line) || (line.engine == EngineKind::kSglang && !line.is_complete()))
     flags.clear();
+  // Its engine may be on loopback on purpose, behind the user's own proxy.
+  std::erase_if(flags, [](const Flag& flag) { return flag.name == "--host"; });
   // Followers refuse a count of API servers. With a count of 1, loading at run time is turned on.
   if (text.contains("--headless") || (may_start_followers(line) && !line.is_complete()) ||
       may_refuse_runtime_loading(line))

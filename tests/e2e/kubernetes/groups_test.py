@@ -125,7 +125,7 @@ def test_a_failed_update_names_the_pod_and_can_be_corrected(cluster, operator):
     problem = "pod g-w-0-1-1: container main waits: ImagePullBackOff"
     graph.wait(lambda _: problem in json.dumps(graph.status()), "the follower's problem")
     assert before.items() <= graph.run_pods().items()
-    assert graph.status()["rollingUpdate"]["phase"] == "InProgress"
+    graph.wait(lambda _: graph.status().get("rollingUpdate", {}).get("phase") == "InProgress", "the update is reported")
     graph.change(podTemplate=template("sglang:2", **surge), multinode={"nodeCount": 3})
     assert not before.keys() & graph.ready(3).keys()
     assert graph.status()["rollingUpdate"]["phase"] == "Completed"

@@ -71,6 +71,8 @@ Async<> Applier::apply_into(Wanted wanted, kube::OwnerReference owner, Outcomes 
   auto applied = co_await apply_one(std::move(wanted), std::move(owner));
   const bool is_over = !applied && applied.error().kind == Error::Kind::kCancelled;
   if (is_over) co_return std::unexpected(std::move(applied).error());
+  // Graphs that share an account write it at the same time.
+  if (!applied && applied.error().kind == Error::Kind::kConflict) applied = Applied::kWaiting;
   (*outcomes)[index].applied = std::move(applied);
   co_return Result<>{};
 }

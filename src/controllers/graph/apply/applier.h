@@ -22,7 +22,7 @@ inline constexpr std::string_view kFieldManager = "dynamod";
 enum class Applied : std::uint8_t {
   kUnchanged,
   kWritten,  // the cache holds it already
-  kWaiting,  // its name, or its namespace, is about to go: come back soon
+  kWaiting,  // its name or namespace is about to go, or another write came first: come back soon
   kForeign,
 };
 

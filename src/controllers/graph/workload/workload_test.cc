@@ -215,6 +215,23 @@ TEST_F(ExtensionTest, PutsLeadersIntoThePoolWhileThereIsAPicker) {
   EXPECT_THAT(at(set_, "spec"), Not(in_pool));
 }
 
+TEST_F(ExtensionTest, GraphsThatJoinASharedAccountTogetherDoNotFail) {
+  install(kInferencePools);
+  start();
+  apply_graph("replicas: 1", "epp");
+  stop();
+  json::object graph = get(graph_path("g"));
+  for (const char* name : {"a", "b", "c"}) {
+    graph["metadata"] = json::object{{"name", name}};
+    EXPECT_EQ(ask("POST", graph_path(""), encode_json(graph)).status, 201);
+  }
+  start();
+  run();
+  EXPECT_THAT(events(), Not(Contains(HasSubstr("ReconcileError"))));
+  const json::object account = get(path_of("v1", "serviceaccounts", "epp-serviceaccount"));
+  EXPECT_EQ(array_at(account, "metadata.ownerReferences").size(), 4U);
+}
+
 TEST_F(ExtensionTest, MountsTheKeyOfAPickersConfigMap) {
   install(kInferencePools);
   start();

@@ -77,7 +77,7 @@ void add_source_flags(Command& command, adapter::SourceRestrictions& sources) {
 void add_placement_flags(Command& command, AgentFlags& flags) {
   add_flag(
       command, "host-slots", flags.slots.host,
-      "adapters that the engine holds in memory; loads on demand stay within it; 0 is no limit")
+      "adapters that the engine holds in memory; loads on demand stay within it; 0 allows 1024 of those")
       .between(0, kSlotsMax);
   add_flag(command, "batch-slots", flags.slots.batch,
            "distinct adapters in one batch of the engine, for its queue and for gateways; 0 is no limit")

@@ -323,7 +323,8 @@ class Machine {
     if (may_arrive(refusal)) {
       retain(record_.next, kLateLoadLimit);
       record_.next_until = now_ + kLateLoadLimit;
-    } else if (refusal.reason != Reason::kEngineDenied && refusal.reason != Reason::kFollowerFailed) {
+    } else if (refusal.reason != Reason::kEngineDenied &&
+               refusal.reason != Reason::kFollowerFailed) {
       record_.rejection = {record_.next->digest, refusal, now_ + kRejectedFor};
     }
     if (record_.held) {

@@ -23,7 +23,7 @@ namespace dynamod::agent {
 
 namespace {
 
-constexpr Duration kPlanLimit = std::chrono::seconds(10);
+constexpr Duration kLeaderAnswerLimit = std::chrono::seconds(10);
 // The pod's grace period ends the wait earlier.
 constexpr Duration kLeaderDrainLimit = std::chrono::hours(24);
 
@@ -70,7 +70,7 @@ Async<> GroupFollower::sync(std::string ticket) {
   if (!adapter::is_digest(ticket)) co_return fail(Error::Kind::kForbidden, "a sync needs a ticket");
   const std::uint64_t asked_at = applied_;
   Result<SyncPlan> plan =
-      co_await with_timeout(services_.clock, kPlanLimit, "its plan", read_plan(ticket));
+      co_await with_timeout(services_.clock, kLeaderAnswerLimit, "its plan", read_plan(ticket));
   if (!plan) co_return std::unexpected(std::move(plan).error().within("its call to the leader"));
   if (plan->cache_root != cache_root_) {
     co_return fail(Error::Kind::kInvalid,
@@ -143,12 +143,21 @@ Async<> GroupFollower::copy(std::string digest, std::string ticket) {
   co_return Result<>();
 }
 
-// The leader's requests need every rank. A leader that does not answer has none.
+// The leader's requests need every rank. The wait is in steps, because a connection to a lost node
+// stays open.
 Task<> GroupFollower::await_leader_drain() {
-  http::Request request{
-      .target = fmt::format("{}?{}", placement::kDrainPath, placement::kDrainWaitQuery)};
-  const http::SendOptions options{.deadline = kLeaderDrainLimit};
-  (void)co_await services_.transport.send(leader_, std::move(request), options);
+  const std::string drain = fmt::format("{}?{}", placement::kDrainPath, placement::kDrainWaitQuery);
+  const auto get = [this](std::string target) {
+    return with_timeout(services_.clock, kLeaderAnswerLimit, "the leader",
+                        services_.transport.send(leader_, {.target = std::move(target)}, {}));
+  };
+  for (const SteadyTime end = services_.clock.now() + kLeaderDrainLimit;
+       services_.clock.now() < end;) {
+    const auto live = co_await get("/live");
+    if (!live) break;
+    const auto drained = co_await get(drain);
+    if (drained || drained.error().kind != Error::Kind::kTimeout) break;
+  }
 }
 
 }  // namespace dynamod::agent

@@ -123,7 +123,7 @@ Async<> GroupLeader::keep_in_step(Url follower) {
       {{"follower", name}});
   const Grant everything{Scope::kEverything, empty_plan_};
   for (bool was_synced = true;;) {
-    auto is_requested = [this, seen = requested_syncs_] { return requested_syncs_ != seen; };
+    const auto is_requested = [this, seen = requested_syncs_] { return requested_syncs_ != seen; };
     Result<> result = co_await await_answer(follower);
     if (result) result = co_await sync(follower, everything);
     synced.set(result ? 1 : 0);

@@ -7,6 +7,7 @@
 #include "agent/group/group_engine.h"
 #include "agent/group/group_follower.h"
 #include "agent/group/members.h"
+#include "base/with_timeout.h"
 #include "protocol/placement/agent_token.h"
 
 namespace dynamod::agent {
@@ -83,6 +84,7 @@ class GroupTest : public DemandTest, public http::Transport {
   Async<http::Response> send(Url peer, http::Request request,
                              http::SendOptions /*options*/) override {
     if (peer.host == "leader") {
+      if (is_leader_lost_) co_await loop.sleep_for(1h);
       const Duration delay = request.path() == kGroupPlanPath ? plan_delay_ : Duration();
       ticket_ = request.headers.get(placement::kTokenHeader);
       auto response = co_await leader_->handle(std::move(request));
@@ -120,6 +122,7 @@ class GroupTest : public DemandTest, public http::Transport {
   std::map<std::string, Node> nodes_;
   std::unique_ptr<GroupLeader> leader_;
   std::unique_ptr<GroupEngine> group_engine_;
+  bool is_leader_lost_ = false;
   Duration plan_delay_{};  // after the leader has made the plan
   std::string ticket_;     // the last one
 };
@@ -280,6 +283,18 @@ TEST_F(GroupTest, AFollowersCacheBecomesPrivateWithTheLeaders) {
   ASSERT_TRUE(adapter::mark_cache_private(store->cache().root()));
   load("a", uri("two"));
   EXPECT_FALSE(is_readable());
+}
+
+TEST_F(GroupTest, AFollowersDrainWaitsForTheLeadersRequestsUnlessTheLeaderIsLost) {
+  const auto drains = [this] {
+    auto draining = nodes_["f1"].agent->handle({.target = "/v1/drain"});
+    return loop.await(with_timeout(loop, 1min, "the drain", std::move(draining))).has_value();
+  };
+  EXPECT_TRUE(drains());
+  const LeaseResult running = acquire(model("a"));
+  EXPECT_FALSE(drains());
+  is_leader_lost_ = true;
+  EXPECT_TRUE(drains());
 }
 
 TEST(GroupMembers, FollowFromTheLeaderOrAPattern) {

@@ -24,6 +24,7 @@ TEST(EnsureAnswer, SeparatesTheAdaptersFailuresFromTheWorkers) {
       {503, "elsewhere", error("", "kept copies take all its host slots"), Ensured::kRefused,
        kCapacityExceeded},
       {503, "elsewhere", error("", "it is terminating"), Ensured::kRefused, kUnreachable},
+      {503, "elsewhere", error("", "(FollowerFailed): f"), Ensured::kRefused, kFollowerFailed},
       {403, "", R"({"status":"error","reason":"AgentDenied"})", Ensured::kRefused, kAgentDenied},
       {200, "", "<html>", Ensured::kRefused, kUnreachable}};
   for (const auto& [status, refusal, body, kind, reason] : cases) {

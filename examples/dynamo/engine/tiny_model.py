@@ -26,16 +26,19 @@ _TEMPLATE = ("{% for m in messages %}<|im_start|>{{ m['role'] }}\n{{ m['content'
 _TEXT = ("the quick brown fox jumps over the lazy dog load adapter and answer with it hello world what is your name "
          "where are you from zero one two three four five six seven eight nine ten")
 
-# Projection -> output and input width.
-_PROJECTIONS = {
-    "self_attn.q_proj": (_HEADS * _HEAD, _HIDDEN),
-    "self_attn.k_proj": (_KEY_VALUE_HEADS * _HEAD, _HIDDEN),
-    "self_attn.v_proj": (_KEY_VALUE_HEADS * _HEAD, _HIDDEN),
-    "self_attn.o_proj": (_HIDDEN, _HEADS * _HEAD),
-    "mlp.gate_proj": (_INTERMEDIATE, _HIDDEN),
-    "mlp.up_proj": (_INTERMEDIATE, _HIDDEN),
-    "mlp.down_proj": (_HIDDEN, _INTERMEDIATE),
-}
+
+def _projections(width: int) -> dict[str, tuple[int, int]]:
+    """The output and input size of each projection."""
+    queries, keys, intermediate = width * _HEADS * _HEAD, width * _KEY_VALUE_HEADS * _HEAD, width * _INTERMEDIATE
+    return {
+        "self_attn.q_proj": (queries, _HIDDEN),
+        "self_attn.k_proj": (keys, _HIDDEN),
+        "self_attn.v_proj": (keys, _HIDDEN),
+        "self_attn.o_proj": (_HIDDEN, queries),
+        "mlp.gate_proj": (intermediate, _HIDDEN),
+        "mlp.up_proj": (intermediate, _HIDDEN),
+        "mlp.down_proj": (_HIDDEN, intermediate),
+    }
 
 
 def ensure(cache: Path) -> Path:
@@ -75,15 +78,15 @@ def answer(model: Path, adapter: Path | None = None, count: int = 8) -> str:
     return " ".join(table[n][0] for n in word_numbers(weights, count, len(table)))
 
 
-def write_model(folder: Path, only_words: bool = False) -> None:
-    """With only_words a real engine, too, answers in words; else in any bytes."""
+def write_model(folder: Path, only_words: bool = False, width: int = 1) -> None:
+    """With only_words a real engine, too, answers in words; else in any bytes. `width` multiplies the heads and the MLP."""
     folder.mkdir(parents=True)
     vocabulary, merges = _train_byte_pairs(_TEXT)
     size = (len(vocabulary) + 63) // 64 * 64
     _write_json(folder / "config.json", {
         "architectures": ["Qwen3ForCausalLM"], "model_type": "qwen3", "vocab_size": size, "hidden_size": _HIDDEN,
-        "intermediate_size": _INTERMEDIATE, "num_hidden_layers": _LAYERS, "num_attention_heads": _HEADS,
-        "num_key_value_heads": _KEY_VALUE_HEADS, "head_dim": _HEAD, "hidden_act": "silu", "rms_norm_eps": 1e-6,
+        "intermediate_size": width * _INTERMEDIATE, "num_hidden_layers": _LAYERS, "num_attention_heads": width * _HEADS,
+        "num_key_value_heads": width * _KEY_VALUE_HEADS, "head_dim": _HEAD, "hidden_act": "silu", "rms_norm_eps": 1e-6,
         "max_position_embeddings": 1024, "rope_theta": 10000.0, "attention_bias": False, "attention_dropout": 0.0,
         "initializer_range": 0.02, "tie_word_embeddings": False, "use_cache": True, "torch_dtype": "float32",
         "bos_token_id": None, "eos_token_id": 2, "pad_token_id": 0})
@@ -102,7 +105,7 @@ def write_model(folder: Path, only_words: bool = False) -> None:
             tensors[f"{start}.{name}.weight"] = _ones(_HIDDEN)
         for name in ("q_norm", "k_norm"):
             tensors[f"{start}.self_attn.{name}.weight"] = _ones(_HEAD)
-        for name, (rows, columns) in _PROJECTIONS.items():
+        for name, (rows, columns) in _projections(width).items():
             tensors[f"{start}.{name}.weight"] = _matrix(chance, rows, columns, 0.12)
     if only_words:
         spoken = {number for _, number in words(folder)}
@@ -111,18 +114,18 @@ def write_model(folder: Path, only_words: bool = False) -> None:
     _write_safetensors(folder / "model.safetensors", tensors)
 
 
-def write_adapter(folder: Path, seed: int, rank: int, effect: float = 0.25) -> None:
+def write_adapter(folder: Path, seed: int, rank: int, effect: float = 0.25, width: int = 1) -> None:
     """A LoRA adapter as peft writes it. With effect 0 it is as before its training, and changes nothing."""
     folder.mkdir(parents=True)
     _write_json(folder / "adapter_config.json", {
         "peft_type": "LORA", "task_type": "CAUSAL_LM", "base_model_name_or_path": "tiny-qwen3", "r": rank,
         "lora_alpha": 2 * rank, "lora_dropout": 0.0, "bias": "none", "fan_in_fan_out": False, "inference_mode": True,
         "use_dora": False, "use_rslora": False, "modules_to_save": None,
-        "target_modules": [name.partition(".")[2] for name in _PROJECTIONS]})
+        "target_modules": [name.partition(".")[2] for name in _projections(width)]})
     chance = random.Random(seed)
     tensors = {}
     for layer in range(_LAYERS):
-        for name, (rows, columns) in _PROJECTIONS.items():
+        for name, (rows, columns) in _projections(width).items():
             start = f"base_model.model.model.layers.{layer}.{name}"
             tensors[f"{start}.lora_A.weight"] = _matrix(chance, rank, columns, 0.25)
             tensors[f"{start}.lora_B.weight"] = _matrix(chance, rows, rank, effect)

@@ -15,6 +15,8 @@ from harness.metadata import NO_METADATA
 from harness.paths import REPOSITORY
 from node import Node
 
+collect_ignore = [] if variant.HAS_LWS else ["multinode_test.py"]
+
 
 @pytest.fixture(scope="session", autouse=True)
 def _home(tmp_path_factory: pytest.TempPathFactory) -> None:

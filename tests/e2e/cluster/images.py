@@ -14,6 +14,7 @@ from pathlib import Path
 
 import container_runtime
 from harness.paths import REPOSITORY
+from variant import HAS_LWS
 
 DYNAMOD_ARCHIVE = Path(os.environ.get("DYNAMOD_IMAGE") or REPOSITORY / "dist" / "dynamod-image.tar").absolute()
 PAUSE = "localhost/pause:1"
@@ -36,6 +37,10 @@ def write_python(archive: Path) -> Path:
     files |= {path: Path(path) for path in re.findall(r"(/\S+) \(0x", linked)}
     files["/usr/bin/python3"] = interpreter
     files["/plain_vllm.py"] = REPOSITORY / "tests" / "e2e" / "up" / "plain_vllm.py"
+    if HAS_LWS:  # A shell passes SGLang its admin key.
+        files["/bin/sh"] = container_runtime.program("busybox")
+        files["/usr/bin/printenv"] = Path("/usr/bin/printenv")
+        files["/usr/bin/vllm"] = files["/sglang/launch_server.py"] = Path(__file__).with_name("ranked_engine.py")
     config = {
         "Entrypoint": ["python3", "/plain_vllm.py"],
         "Env": ["PATH=/usr/bin", "DYN_SYSTEM_HOST=0.0.0.0"],

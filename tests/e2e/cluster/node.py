@@ -1,6 +1,6 @@
 """A real node for the control plane of the end-to-end tests: containerd, kubelet and scheduler.
 
-There is no cluster DNS and no kube-proxy, so pods reach each other by address.
+There is no kube-proxy, and cluster DNS only in the variant lws, so pods reach each other by address.
 """
 
 import json
@@ -10,13 +10,14 @@ import sys
 from pathlib import Path
 from urllib.parse import urlsplit
 
+import cluster_dns
 import container_runtime
 import images
 from harness.cluster import Cluster
 from harness.namespace import GATEWAY
 from harness.paths import PROGRAMS
 from harness.process import Process
-from variant import ANY_ADDRESS, API_SERVICE_ADDRESS, POD_NETWORK
+from variant import ANY_ADDRESS, API_SERVICE_ADDRESS, HAS_LWS, POD_NETWORK
 
 _NAME = GATEWAY  # The API server resolves a node's name to reach its kubelet.
 _SOCKET = Path("/run/containerd/containerd.sock")
@@ -115,6 +116,7 @@ cni.conf_dir = "{self._directory}"
             "localStorageCapacityIsolation": False,
             "evictionHard": {"memory.available": "1Mi"},
             "imageGCHighThresholdPercent": 100,
+            **(cluster_dns.KUBELET_SETTINGS if HAS_LWS else {}),
         }
         config = self._directory / "kubelet.yaml"
         config.write_text(json.dumps(settings))

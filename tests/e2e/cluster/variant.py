@@ -2,6 +2,7 @@
 
 ipv6   Pods and Services have only IPv6 addresses.
 users  As on OpenShift, restricted namespaces assign user and group IDs, and owner references need permissions.
+lws    Pods have DNS, and the LeaderWorkerSet controller runs. Only multinode_test.py uses it.
 """
 
 import ipaddress
@@ -12,10 +13,11 @@ from harness.cluster import ClusterOptions
 from harness.namespace import GATEWAY
 
 _NAME = os.environ.get("DYNAMOD_CLUSTER_VARIANT", "")
-if _NAME not in {"", "ipv6", "users"}:
-    sys.exit(f"DYNAMOD_CLUSTER_VARIANT is {_NAME!r}: set it to ipv6 or users, or leave it unset.")
+if _NAME not in {"", "ipv6", "users", "lws"}:
+    sys.exit(f"DYNAMOD_CLUSTER_VARIANT is {_NAME!r}: set it to ipv6, users or lws, or leave it unset.")
 IS_IPV6 = _NAME == "ipv6"
 ASSIGNS_USERS = _NAME == "users"
+HAS_LWS = _NAME == "lws"
 
 POD_NETWORK = "fd00:202::/64" if IS_IPV6 else "10.202.0.0/24"
 ANY_ADDRESS = "::" if IS_IPV6 else "0.0.0.0"

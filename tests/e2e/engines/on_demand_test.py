@@ -69,11 +69,13 @@ def reference(tmp_path_factory) -> Reference:
     return write_reference(tmp_path_factory.mktemp("reference"), count)
 
 
-def write_reference(directory: Path, count: int) -> Reference:
-    tiny_model.write_model(directory / "model", only_words=True)
+def write_reference(directory: Path, count: int, width: int = 1) -> Reference:
+    tiny_model.write_model(directory / "model", only_words=True, width=width)
     command = [environment.ensure_peft() / "python", "-W", "ignore", HERE / "reference_answers.py"]
     subprocess.run(
-        [*command, directory, str(count), PROMPT, str(TOKENS)], env={**os.environ, **environment.CPU}, check=True
+        [*command, directory, str(count), PROMPT, str(TOKENS), str(width)],
+        env={**os.environ, **environment.CPU},
+        check=True,
     )
     base_answer, *answers = json.loads((directory / "answers.json").read_text())
     return Reference(directory, base_answer, answers)

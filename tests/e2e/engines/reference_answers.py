@@ -1,4 +1,4 @@
-"""reference_answers.py DIRECTORY COUNT PROMPT TOKENS: adapters for DIRECTORY/model, and what PEFT answers with each.
+"""reference_answers.py DIRECTORY COUNT PROMPT TOKENS WIDTH: adapters for DIRECTORY/model, and PEFT's answers.
 
 Runs in PEFT's environment. Writes DIRECTORY/adapters/0 ... and DIRECTORY/answers.json, whose first entry is the base
 model's answer. An adapter is left out if its answer repeats another, or if rounding could change one of its tokens.
@@ -29,7 +29,7 @@ def greedy_answer(model, tokenizer, prompt: str, count: int) -> str | None:
     return tokenizer.decode(tokens[0, -count:]).strip()
 
 
-def main(directory: Path, count: int, prompt: str, tokens: int) -> None:
+def main(directory: Path, count: int, prompt: str, tokens: int, width: int) -> None:
     tokenizer = transformers.AutoTokenizer.from_pretrained(directory / "model")
     base = transformers.AutoModelForCausalLM.from_pretrained(directory / "model", dtype=torch.float32)
     answers = [greedy_answer(base, tokenizer, prompt, tokens)]
@@ -37,7 +37,7 @@ def main(directory: Path, count: int, prompt: str, tokens: int) -> None:
     seeds = itertools.count(1)
     while len(answers) <= count:
         adapter = directory / "adapters" / str(len(answers) - 1)
-        tiny_model.write_adapter(adapter, next(seeds), rank=4)
+        tiny_model.write_adapter(adapter, next(seeds), rank=4, width=width)
         model = peft.PeftModel.from_pretrained(base, adapter)
         answer = greedy_answer(model, tokenizer, prompt, tokens)
         base = model.unload()
@@ -50,4 +50,4 @@ def main(directory: Path, count: int, prompt: str, tokens: int) -> None:
 
 if __name__ == "__main__":
     with torch.no_grad():
-        main(Path(sys.argv[1]), int(sys.argv[2]), sys.argv[3], int(sys.argv[4]))
+        main(Path(sys.argv[1]), int(sys.argv[2]), sys.argv[3], int(sys.argv[4]), int(sys.argv[5]))

@@ -15,14 +15,18 @@ Result<> mirror_links(const std::string& root, Folders& folders, const SyncPlan&
   engine::SglangLinks links(sglang_paths_in(as_leader, folders));
   const std::set<std::string> present = plan.held ? links.entries() : std::set<std::string>();
   if (plan.links.empty() && present.empty()) return {};
-  // This keeps the directory from expiring. If it is locked, the leader uses this very cache.
-  const Result<> opened = as_leader.open();
-  if (!opened) return opened.error().kind == Error::Kind::kConflict ? Result<>() : opened;
+  // This keeps the directory from expiring. If it is locked, another agent of the group shares this
+  // cache and removes old links; a load still cannot rely on it for a new one.
+  Result<> opened = as_leader.open();
+  if (!opened && opened.error().kind != Error::Kind::kConflict) return opened;
+  if (!opened && plan.held) return {};
   for (const std::string& entry : present) {
     if (!plan.links.contains(entry) && !spared.contains(entry)) CHECK_OK(links.remove_entry(entry));
   }
   for (const std::string& entry : plan.links) {
-    if (!present.contains(entry)) CHECK_OK(links.add_entry(entry));
+    if (present.contains(entry)) continue;
+    // The second attempt is for a race with that other agent.
+    if (!links.add_entry(entry)) CHECK_OK(links.add_entry(entry));
   }
   return {};
 }

@@ -15,13 +15,32 @@ Async<> GroupEngine::load(std::string name, std::string folder) {
   if (!digest.empty()) {  // else the engine was started with it, from the user's own path
     const std::string link = reads_links() ? engine::SglangLinks::entry_of({name, folder}) : "";
     if (!link.empty()) reserved = leader_.reserve_link(link);
-    CO_CHECK(co_await leader_.replicate(digest, link));
+    const bool is_rollback = take_rollback(name, folder);
+    const Result<> confirmed = co_await leader_.replicate(digest, link);
+    if (!confirmed && !is_rollback) co_return confirmed;
   }
-  co_return co_await EngineWrapper::load(std::move(name), std::move(folder));
+  CO_CHECK(co_await EngineWrapper::load(name, folder));
+  if (!digest.empty()) last_loads_.put(std::move(name), {std::move(folder)});
+  co_return Result<>();
+}
+
+// An update unloads the old version first. If a follower fails then, that version may return once
+// without it: its files have been held throughout. Its link has not.
+bool GroupEngine::take_rollback(const std::string& name, const std::string& folder) {
+  LastLoad* last = last_loads_.find(name);
+  return last != nullptr && last->folder == folder && std::exchange(last->is_unloaded, false) &&
+         !reads_links();
 }
 
 Async<> GroupEngine::unload(std::string name) {
-  Result<> unloaded = co_await EngineWrapper::unload(std::move(name));
+  // The leader's own link goes before the call, and returns if the engine keeps the adapter.
+  if (LastLoad* last = last_loads_.find(name); last != nullptr && reads_links())
+    last->link = leader_.reserve_link(engine::SglangLinks::entry_of({name, last->folder}));
+  Result<> unloaded = co_await EngineWrapper::unload(name);
+  if (LastLoad* last = last_loads_.find(name); last != nullptr && unloaded) {
+    last->is_unloaded = true;
+    last->link.reset();
+  }
   if (reads_links()) leader_.sync_soon();
   co_return unloaded;
 }

@@ -3,10 +3,13 @@
 // nothing.
 #pragma once
 
+#include <cstddef>
+#include <memory>
 #include <string>
 
 #include "agent/engine/engine_wrapper.h"
 #include "agent/group/group_leader.h"
+#include "base/lru_map.h"
 
 namespace dynamod::agent {
 
@@ -20,10 +23,21 @@ class GroupEngine final : public engine::EngineWrapper {
   [[nodiscard]] Async<> unload(std::string name) override;
 
  private:
+  static constexpr std::size_t kLastLoadsMax = 16384;  // more than an engine holds
+
+  // The last successful load of a name.
+  struct LastLoad {
+    std::string folder;
+    bool is_unloaded = false;
+    std::shared_ptr<const std::string> link = {};  // reserved from an unload until one succeeds
+  };
+
+  [[nodiscard]] bool take_rollback(const std::string& name, const std::string& folder);
   [[nodiscard]] bool reads_links() const;
 
   GroupLeader& leader_;
   const adapter::Cache& cache_;
+  LruMap<std::string, LastLoad> last_loads_{kLastLoadsMax};
 };
 
 }  // namespace dynamod::agent

@@ -95,8 +95,8 @@ Async<> GroupLeader::replicate_to(Url follower, std::shared_ptr<Round> round) {
   if (result) result = co_await sync(follower, load);
   if (!result && result.error().kind == Error::Kind::kTooLarge) {
     // It may still hold what this cache has just released to make room.
-    const Grant everything{Scope::kEverything, empty_plan_};
-    (void)co_await sync(follower, everything);
+    const Grant release{Scope::kRelease, empty_plan_};
+    (void)co_await sync(follower, release);
     result = co_await sync(follower, load);
   }
   if (!result) round->failures.emplace(member_name(follower), result.error().message);
@@ -164,8 +164,24 @@ Async<> GroupLeader::sync(Url follower, Grant grant) {
   const TicketExpiry expiry{[this, entry] { grants_.erase(entry); }};
   http::Request request{.method = "POST", .target = std::string(kGroupSyncPath)};
   request.headers.set(placement::kTokenHeader, ticket);
+  const auto interruption = std::make_shared<Interruption>();
+  tasks_.spawn("watch a sync", interrupt_if_lost(follower, interruption));
   auto calling = call(std::move(follower), std::move(request));
-  co_return co_await with_timeout(services_.clock, kGroupSyncLimit, "its copy", std::move(calling));
+  auto limited = with_timeout(services_.clock, kGroupSyncLimit, "its copy", std::move(calling));
+  auto result = co_await interruptible<void>(interruption, std::move(limited));
+  co_return std::move(result).value_or(fail(
+      Error::Kind::kUnavailable, "its agent stopped answering; check that pod and the network"));
+}
+
+// A connection to a lost node stays open.
+Async<> GroupLeader::interrupt_if_lost(Url follower, std::weak_ptr<Interruption> sync) {
+  for (Result<> answered; answered;) {
+    co_await services_.clock.sleep_for(kFollowerAnswerLimit);
+    if (sync.expired()) break;
+    answered = co_await await_answer(follower);
+  }
+  if (const auto interruption = sync.lock()) interruption->interrupt();
+  co_return Result<>();
 }
 
 Async<> GroupLeader::call(Url follower, http::Request request) {
@@ -196,13 +212,14 @@ Async<http::Response> GroupLeader::handle(http::Request request) {
 }
 
 Async<http::Response> GroupLeader::serve_plan(std::shared_ptr<Grant> grant) {
-  if (grant->scope == Scope::kEverything) {
+  if (grant->scope != Scope::kOneLoad) {
     SyncPlan plan = empty_plan_;
     // Before the disk is read: a load that ends in between is then in one of the two.
     for (const auto& reserved : reserved_links_) {
       if (const auto link = reserved.lock()) plan.links.insert(*link);
     }
-    const std::set<std::string> replicated = replicated_;
+    const std::set<std::string> replicated =
+        grant->scope == Scope::kEverything ? replicated_ : std::set<std::string>();
     auto read = [this, &plan] {
       const adapter::Cache& cache = services_.store.cache();
       plan.links.merge(engine::SglangLinks(sglang_paths_in(cache, services_.folders)).entries());

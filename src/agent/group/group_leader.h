@@ -13,6 +13,7 @@
 #include "adapter/copies/file_server.h"
 #include "agent/group/sync_api.h"
 #include "base/context.h"
+#include "base/interruptible.h"
 #include "base/system/folders.h"
 
 namespace dynamod::agent {
@@ -52,9 +53,11 @@ class GroupLeader final : public http::Handler {
   [[nodiscard]] Async<http::Response> handle(http::Request request) override;
 
  private:
-  enum class Scope : std::uint8_t { kOneLoad, kEverything };
+  // kRelease is kEverything without copies.
+  enum class Scope : std::uint8_t { kOneLoad, kRelease, kEverything };
 
-  // What a ticket stands for. A plan for everything is completed when the follower asks for it.
+  // What a ticket stands for. A plan for more than one load is completed when the follower asks for
+  // it.
   struct Grant {
     Scope scope;
     SyncPlan plan;
@@ -65,6 +68,7 @@ class GroupLeader final : public http::Handler {
   Async<> keep_in_step(Url follower);
   Async<> replicate_to(Url follower, std::shared_ptr<Round> round);
   Async<> await_answer(Url follower);
+  Async<> interrupt_if_lost(Url follower, std::weak_ptr<Interruption> sync);
   Async<> sync(Url follower, Grant grant);
   Async<> call(Url follower, http::Request request);
   Async<http::Response> serve_plan(std::shared_ptr<Grant> grant);

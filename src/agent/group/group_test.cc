@@ -28,6 +28,7 @@ class GroupTest : public DemandTest, public http::Transport {
     std::unique_ptr<GroupFollower> agent;
     bool is_down = false;
     bool hangs = false;
+    bool hangs_at_sync = false;
   };
 
   GroupTest() {
@@ -92,6 +93,7 @@ class GroupTest : public DemandTest, public http::Transport {
       co_return response;
     }
     if (nodes_.at(peer.host).is_down) co_return fail(Error::Kind::kUnavailable, "refused");
+    nodes_.at(peer.host).hangs |= nodes_.at(peer.host).hangs_at_sync && request.method == "POST";
     if (nodes_.at(peer.host).hangs) co_await loop.sleep_for(1h);
     co_return co_await nodes_.at(peer.host).agent->handle(std::move(request));
   }
@@ -164,6 +166,25 @@ TEST_F(GroupTest, AFailedUpdateNamesTheFollowerAndLeavesTheEngineAlone) {
   }
   EXPECT_THAT(load("a", uri("two")), HasSubstr("hot-swapped"));
   EXPECT_TRUE(all_keep(digest_of("a")));
+}
+
+TEST_F(GroupTest, TheOldVersionReturnsIfAFollowerFailsInTheMiddleOfAnUpdate) {
+  keep(model("a"));
+  const std::string old = folder_of("a");
+  engine.unload_latency = 2s;
+  keep(model("a", "next"), "respond-async");
+  loop.run_for(1s);
+  nodes_["f1"].is_down = true;
+  loop.run_for(20s);
+  EXPECT_THAT(engine.calls, ElementsAre("load a", "unload a", "load a"));
+  EXPECT_EQ(folder_of("a"), old);
+}
+
+TEST_F(GroupTest, AFollowerThatIsLostDuringASyncFailsTheLoadSoon) {
+  nodes_["f1"].hangs_at_sync = true;
+  const SteadyTime began = loop.now();
+  EXPECT_THAT(load("a", uri("one")), HasSubstr("its agent stopped answering"));
+  EXPECT_LT(loop.now() - began, 3 * kFollowerAnswerLimit);
 }
 
 TEST_F(GroupTest, ALoadOnDemandGoesElsewhereAndLoadedCopiesServe) {
@@ -244,14 +265,20 @@ TEST_F(GroupTest, SglangsLinkLastsFromBeforeTheLoadUntilTheLeaderDropsIt) {
     loop.run_for(wait);
     ASSERT_THAT(links_on("f1").entries(), SizeIs(1));
   }
-  EXPECT_THAT(links_on("f2").entries(), IsEmpty());  // in a shared cache they are the leader's job
+  EXPECT_THAT(links_on("f2").entries(), SizeIs(1));  // it shares the leader's cache
   loop.run_for(3s);
   const std::string path = *links_on("f2").add({"a", folder_of("a")});  // as SglangEngine does
   restart_leader();
   loop.run_for(25s);
   const std::string mirrored = cache_of("f1").root() + path.substr(store->cache().root().size());
   EXPECT_TRUE(std::filesystem::equivalent(mirrored, cache_of("f1").folder_of(digest_of("a"))));
+  ASSERT_TRUE(loop.await(group_engine_->load("a", folder_of("a"))));
   ASSERT_TRUE(links_on("f2").remove("a"));
+  engine.unload_failure = Error{Error::Kind::kInvalid, "busy"};
+  unload("a");
+  loop.run_for(2s);
+  EXPECT_THAT(links_on("f1").entries(), SizeIs(1));
+  engine.unload_failure.reset();
   unload("a");
   loop.run_for(1s);
   EXPECT_THAT(links_on("f1").entries(), IsEmpty());

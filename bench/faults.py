@@ -39,8 +39,8 @@ class Subject:
     engines: dict[int, Process]  # by port
 
 
-def start_engines(site: Site) -> dict[int, Process]:
-    command = sys.executable, Path(__file__).resolve().with_name("faulty_engine.py")
+def start_engines(site: Site, *flags: str) -> dict[int, Process]:
+    command = sys.executable, str(Path(__file__).resolve().with_name("faulty_engine.py")), *flags
     return {
         port: site.serve(f"engine-{port}", f"http://127.0.0.1:{port}/health", *command, str(port), BASE_MODEL)
         for port in site.engine_ports

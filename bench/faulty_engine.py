@@ -1,30 +1,43 @@
-"""An engine for the fault runs of bench/gateway: faulty_engine.py PORT BASE_MODEL.
+"""An engine for the parts `faults` and `tenants` of bench/gateway.
 
-It has vLLM's routes, and takes 50 ms for an answer. POST /fault {"fault": NAME} changes how it treats inference; /health
+It has vLLM's routes, and answers after a fixed time. POST /fault {"fault": NAME} changes how it treats inference; /health
 stays 200, as vLLM's does while its core is stuck. A request whose `user` is "poison" ends the process.
 """
 
+import argparse
 import json
 import os
-import sys
 import threading
 import time
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from typing import Any
-
-ANSWER_SECONDS = 0.05
 
 
 class Engine(ThreadingHTTPServer):
     request_queue_size = 1024
 
-    def __init__(self, port: int, base_model: str) -> None:
-        super().__init__(("127.0.0.1", port), Routes)
-        self.base_model = base_model
+    def __init__(self, options: argparse.Namespace) -> None:
+        super().__init__(("127.0.0.1", options.port), Routes)
+        self.options = options
         self.adapters: dict[str, str] = {}  # paths by name
         self.fault = ""
         self.answered = 0
+        self.batch = ThreadPoolExecutor(options.sequences or self.request_queue_size)
+        self.in_flight: set[int] = set()
+
+    def generate(self) -> None:
+        self.in_flight.add(threading.get_ident())
+        self.batch.submit(time.sleep, self.options.answer_seconds).result()
+        self.in_flight.remove(threading.get_ident())
+        self.answered += 1
+
+    def metrics(self) -> str:
+        count = len(self.in_flight)
+        running = min(count, self.options.sequences)
+        gauges = f"vllm:num_requests_running {running}\nvllm:num_requests_waiting {count - running}\n"
+        return f"{gauges if self.options.sequences else ''}vllm:generation_tokens_total {self.answered}\n"
 
 
 class Routes(BaseHTTPRequestHandler):
@@ -33,13 +46,13 @@ class Routes(BaseHTTPRequestHandler):
     server: Engine
 
     def do_GET(self) -> None:
-        base = self.server.base_model
+        base = self.server.options.base_model
         adapters = [{"id": name, "root": path, "parent": base} for name, path in self.server.adapters.copy().items()]
         pages = {
             "/health": "",
             "/version": {"version": "0.32.0"},
             "/v1/models": {"data": [{"id": base, "root": base, "parent": None}, *adapters]},
-            "/metrics": f"vllm:generation_tokens_total {self.server.answered}\n",
+            "/metrics": self.server.metrics(),
         }
         self.answer(200 if self.path in pages else 404, pages.get(self.path, ""))
 
@@ -52,6 +65,7 @@ class Routes(BaseHTTPRequestHandler):
         elif not body.get("lora_name"):
             return self.answer(400, {"message": "no lora_name"})
         elif self.path == "/v1/load_lora_adapter":
+            time.sleep(self.server.options.load_seconds)
             self.server.adapters[body["lora_name"]] = body["lora_path"]
         else:
             self.server.adapters.pop(body["lora_name"], None)
@@ -68,8 +82,7 @@ class Routes(BaseHTTPRequestHandler):
         elif fault:
             self.answer(int(fault), {"error": {"message": "the engine's fault", "code": int(fault)}})
         else:
-            time.sleep(ANSWER_SECONDS)
-            self.server.answered += 1
+            self.server.generate()
             choice = {"index": 0, "message": {"role": "assistant", "content": "Paris."}, "finish_reason": "stop"}
             self.answer(200, {"object": "chat.completion", "model": body.get("model"), "choices": [choice]})
 
@@ -84,4 +97,10 @@ class Routes(BaseHTTPRequestHandler):
 
 
 if __name__ == "__main__":
-    Engine(int(sys.argv[1]), sys.argv[2]).serve_forever()
+    parser = argparse.ArgumentParser()
+    parser.add_argument("port", type=int)
+    parser.add_argument("base_model")
+    parser.add_argument("--sequences", type=int, default=0, help="run this many at a time, and report the queue")
+    parser.add_argument("--answer-seconds", type=float, default=0.05)
+    parser.add_argument("--load-seconds", type=float, default=0)
+    Engine(parser.parse_args()).serve_forever()

@@ -30,6 +30,7 @@ START_LIMIT_SECONDS = 120
 READY_MODELS_PER_SECOND_MIN = 20
 
 API_KEY = "sk-bench"  # inference_load sends it
+QUIET_API_KEY = "sk-quiet"
 # With limits that are checked and never reached. A baseline may be too old to read this form.
 TENANTS = f"""version: 1
 tenants:
@@ -37,6 +38,9 @@ tenants:
     keys: [{API_KEY}]
     models: ["adapters/*"]
     limits: {{parallelRequests: 10000, requestsPerMinute: 100000000, tokensPerMinute: 100000000000}}
+  - name: quiet
+    keys: [{QUIET_API_KEY}]
+    models: ["adapters/*"]
 """
 
 NGINX_CONFIGURATION = """

@@ -125,7 +125,10 @@ Carrier::Carrier(Services services, CarrierOptions options)
       gateway_bodies_(services_, budget_, kBodyMemoryWaitLimit, inference::kRequestBytesLimitMax),
       direct_bodies_(services_, budget_, kBodyMemoryWaitLimit, inference::kRequestBytesMax),
       pages_(services_.engine, options_.engine, services_.next),
-      background_(services_, pages_) {}
+      background_(services_, pages_),
+      preempted_metric_(
+          services_.metrics.counter("dynamod_agent_preempted_requests_total",
+                                    "Queued requests whose copy gave its slot to another load.")) {}
 
 Async<http::Response> Carrier::handle(http::Request request) {
   const std::string_view path = request.path();
@@ -269,10 +272,7 @@ Task<std::expected<Carrier::Turn, http::Response>> Carrier::take_turn(Call* call
     }
     if (!options.ticket || options.ticket->state() == State::kAdmitted)
       co_return Turn{*std::move(lease), std::move(model), std::move(options)};
-    services_.metrics
-        .counter("dynamod_agent_preempted_requests_total",
-                 "Queued requests whose copy gave its slot to another load.")
-        .add();
+    preempted_metric_.add();
   }
 }
 

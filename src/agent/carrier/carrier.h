@@ -91,6 +91,7 @@ class Carrier final : public http::Handler {
   http::BodyReader direct_bodies_;
   EnginePages pages_;
   BackgroundResponses background_;
+  CounterMetric preempted_metric_;
 };
 
 }  // namespace dynamod::agent

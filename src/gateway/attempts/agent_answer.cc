@@ -44,6 +44,8 @@ Reading read_refusal(const AgentAnswer& answer, std::string_view word) {
   }
   if (word != placement::kRefusalElsewhere || answer.status == 404)
     return {AttemptResult::kDeclined};
+  // Another group may load it. This one has already waited for its follower.
+  if (answer.body.contains("on this worker (FollowerFailed)")) return {AttemptResult::kLoadFailed};
   return {had_reached_engine(answer) ? AttemptResult::kDied : AttemptResult::kRefused, false};
 }
 

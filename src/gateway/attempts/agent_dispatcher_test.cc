@@ -219,6 +219,21 @@ TEST_F(AgentDispatchTest, RefusalsEverywhereEndWithTheHold) {
   EXPECT_LT(attempts(), 300);
 }
 
+TEST_F(AgentDispatchTest, AFollowersFailureIsPassedOnIfNoOtherGroupLoads) {
+  const std::string message = "Model 'a' cannot be loaded on this worker (FollowerFailed): f1";
+  Reply failed = refusal(503, "elsewhere");
+  failed.pieces = {R"({"error":{"message":")" + message + "\"}}"};
+  first_.replies = second_.replies = {failed};
+  const ClientCall& call = send(chat("a"));
+  EXPECT_EQ(call.status, 503);
+  EXPECT_EQ(call.error("message"), message);
+  EXPECT_LT(call.took, seconds(1));
+  EXPECT_EQ(attempts(), 2);
+
+  first_.usual = failed;
+  EXPECT_EQ(send(chat("a")).status, 200);
+}
+
 TEST_F(AgentDispatchTest, ARetryReadsTheCatalogueAgain) {
   Reply revoked = refusal(404, "revoked");
   revoked.delay = seconds(1);

@@ -327,7 +327,8 @@ TEST_F(GroupTest, AFollowersDrainWaitsForTheLeadersRequestsUnlessTheLeaderIsLost
 TEST(GroupMembers, FollowFromTheLeaderOrAPattern) {
   const std::vector<std::pair<GroupSettings, std::string>> cases{
       {{3, 0, "set-0.set.ns"}, "http://set-0-2.set.ns:9090"},
-      {{2, 1, "head:81"}, "http://head-1:81"},
+      {{2, 0, "head:81"}, "http://head-1:81"},
+      {{3, 1, "127.0.0.1"}, "http://127.0.0.1:9090"},
       {{2, 0, "e-0.e", "e-{rank}.e"}, "http://e-1.e:9090"},
       {{2, 0, "[::1]", "[::1]:909{rank}"}, "http://[::1]:9091"},
       {{2, 2, "a"}, "must be below --group-size 2"},

@@ -36,6 +36,7 @@ Result<std::vector<Url>> group_members(const GroupSettings& settings, std::uint1
   std::vector<Url> members;
   if (settings.size == 1) return members;
   TRY(members.emplace_back(), member_url("--group-leader", settings.leader, port));
+  if (settings.rank > 0) return members;
   std::string pattern = settings.followers;
   if (pattern.empty() && !is_ip_literal(members.front().host)) {
     pattern = settings.leader;

@@ -143,6 +143,8 @@ TEST(InjectGroup, IndependentReplicasAreNoGroup) {
 TEST(InjectGroup, SaysWhatTheUserHasToDo) {
   const std::pair<std::string, const char*> warnings[] = {
       {stateful_set(kLeaderCall), "ReadWriteMany"},
+      {edited(stateful_set(kAnyRankCall), "replicas", "ordinals: {start: 1}, replicas"),
+       "no ordinals.start"},
       {stateful_set(kAnyRankCall),
        "set publishNotReadyAddresses: true on the headless Service ranks"},
       {leader_worker_set("vllm serve m --max-lora-rank 64", kFollowerCall), "same --max-lora-rank"},
@@ -171,6 +173,32 @@ TEST(InjectGroup, TakesAShellThatMakesOnlyFollowersHeadless) {
   const InjectedGroup parallel(leader_worker_set("", call + " -dp 2"));
   EXPECT_THAT(parallel.yaml, Not(HasSubstr("VLLM_ALLOW_RUNTIME_LORA_UPDATING")));
   EXPECT_THAT(parallel.warnings, Contains(HasSubstr("no --api-server-count for pods with")));
+}
+
+TEST(InjectGroup, ReadsTheLeadersCallAmongSeveral) {
+  const std::pair<std::string_view, std::string_view> rows[] = {
+      {"vllm serve m -n 2 -r 0 --port 8080", kFollowerCall},
+      {kFollowerCall, "vllm serve m -n 2 -r 0 --port 8080"},
+      {"vllm serve m -dp 2 -dpl 1 --port 8080", "vllm serve m -dp 2 -dpr 1 --headless"},
+      {"sglang serve m --nnodes 2 --node-rank 0 --port 8080", kAnyRankCall}};
+  for (const auto& [first, second] : rows) {
+    const std::string text = fmt::format("if [ $R = 0 ]; then {}; else {}; fi", first, second);
+    for (const std::string& manifest : {leader_worker_set("", text), stateful_set(text)}) {
+      SCOPED_TRACE(manifest);
+      const InjectedGroup group(manifest);
+      EXPECT_THAT(encode_json(group.container(PodRole::kLeader, 1)),
+                  AllOf(HasSubstr("--engine-port=8080"), HasSubstr("DYNAMOD_GROUP_SIZE")));
+      EXPECT_THAT(group.warnings, Contains(HasSubstr("in several calls: write")));
+      EXPECT_THAT(group.warnings, Not(Contains(HasSubstr("command line as well"))));
+    }
+  }
+}
+
+TEST(InjectGroup, SaysWhereItLooksForTheModel) {
+  const auto injected = inject_agent(stateful_set("vllm serve --host 0.0.0.0 a/m"), {});
+  ASSERT_FALSE(injected);
+  EXPECT_THAT(injected.error().message,
+              AllOf(HasSubstr("as the first argument"), HasSubstr("--base-model")));
 }
 
 TEST(InjectGroup, AsksForFlagsThatCouldBreakAShellsCommand) {

@@ -275,9 +275,9 @@ Result<> join_group(json::object& workload, const PodTarget& pod,
         !graph::may_be_shared_volume(object_in(pod_template, "spec"), graph::kCacheVolume)) {
       warnings.push_back(fmt::format(
           "its engine spans nodes, and every node reads an adapter's files: run all ranks in a "
-          "LeaderWorkerSet, or in one StatefulSet with a replica for each node, so that agents "
-          "copy "
-          "them; or mount one ReadWriteMany volume named {} at the same path on all nodes",
+          "LeaderWorkerSet, or in one StatefulSet with a replica for each node, a serviceName and "
+          "no ordinals.start, so that agents copy them; or mount one ReadWriteMany volume named {} "
+          "at the same path on all nodes",
           graph::kCacheVolume));
     }
   }

@@ -132,9 +132,10 @@ class Chooser {
   }
 
   void skip_unknown_model(std::size_t i) {
-    choices_[i].reason =
-        fmt::format("its command does not show its model: add --workload {} with its --base-model",
-                    lora::worker_text(candidates_[i].name));
+    choices_[i].reason = fmt::format(
+        "its command does not show its model as the first argument or in a flag: add --workload {} "
+        "with its --base-model",
+        lora::worker_text(candidates_[i].name));
   }
 
   void assign_own_models() {
@@ -213,7 +214,9 @@ class Chooser {
         choices_[i].warning = fmt::format("it loads {}, and gets the adapters of {}",
                                           lora::worker_text(model), lora::worker_text(base));
       } else if (model.empty() && engines_.size() > 1 && !names_workloads()) {
-        choices_[i].warning = "its command does not show its model: check that it is --base-model";
+        choices_[i].warning =
+            "its command does not show its model as the first argument or in a flag: check that it "
+            "is --base-model";
       }
     }
     return {};

@@ -143,6 +143,8 @@ void read_shell_text(std::string_view text, std::size_t element, std::span<const
   const std::vector<ShellCommand> commands = split_shell_script(text, arguments, line.variables);
   std::vector<std::pair<const ShellCommand*, std::size_t>> servers;
   std::size_t tools = 0;  // other modules of an engine, such as sglang.compile_deep_gemm
+  std::optional<std::size_t> leader;  // index into `servers`
+  bool is_rank_zero = false;
   for (const ShellCommand& command : commands) {
     const std::vector<Word>& words = command.words;
     if (words.front().is("echo") || words.front().is("printf")) continue;
@@ -152,6 +154,10 @@ void read_shell_text(std::string_view text, std::size_t element, std::span<const
     if (line.launcher == Launcher::kModule && !words[i + 1].text.ends_with("server")) {
       ++tools;
     } else {
+      if (!is_rank_zero && !line.options.has(Option::kHeadless)) {
+        leader = servers.size();
+        is_rank_zero = line.options.number(Option::kNodeRank) == 0;
+      }
       servers.emplace_back(&command, i);
     }
   }
@@ -161,6 +167,10 @@ void read_shell_text(std::string_view text, std::size_t element, std::span<const
     const auto [command, i] = servers.front();
     read_invocation(command->words, i, line);
     prepare_edits(text, {element, *command}, i + 2, line);
+  } else if (leader && *leader + 1 < servers.size()) {
+    // Followers' calls came last, but the leader's has the API server's settings.
+    const auto [command, i] = servers[*leader];
+    read_invocation(command->words, i, line);
   }
   if (invocations > 0) return;
   // A script may pass its own arguments on.

@@ -80,6 +80,10 @@ std::string flags_text(const std::vector<Flag>& flags) {
   return text;
 }
 
+bool has_several_calls(const CommandLine& line) {
+  return line.form == CommandForm::kScript && line.launcher != engines::Launcher::kUnnamed;
+}
+
 std::string absent_flags_warning(const CommandLine& line, AdapterServer server) {
   const std::string flags = flags_text(absent_flags(line, server));
   if (flags.empty()) return "";
@@ -91,6 +95,12 @@ std::string absent_flags_warning(const CommandLine& line, AdapterServer server) 
                              ? ", but no --api-server-count for pods with --headless"
                              : "");
     case CommandForm::kScript:
+      if (has_several_calls(line)) {
+        return fmt::format(
+            "a script starts the engine in several calls: write {} into each{}", flags,
+            flags.contains("--api-server-count") ? ", but no --api-server-count beside --headless"
+                                                 : "");
+      }
       return fmt::format("a script starts the engine: write {} into it, unless it has them", flags);
     case CommandForm::kDirect:
       break;
@@ -110,7 +120,12 @@ bool listens_on_localhost(const CommandLine& line) {
 void add_agent_warnings(const CommandLine& line, std::vector<std::string>& warnings) {
   const engines::Options& options = line.options;
   const bool is_vllm = line.engine == EngineKind::kVllm;
-  if (!line.is_complete()) {
+  if (has_several_calls(line)) {
+    warnings.emplace_back(
+        "of several calls of the engine only one is read, the leader's or else the last: give all "
+        "the same LoRA flags, and all that serve requests the same --port");
+  }
+  if (has_several_calls(line) ? !options.is_complete() : !line.is_complete()) {
     warnings.push_back(fmt::format(
         "settings in a --config file, a script or an unresolved variable are not read: if they "
         "include --port, --max-lora-rank{} or a key, write those on the engine's command line as "

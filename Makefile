@@ -203,7 +203,7 @@ bench-fetch: release-for-tests ## Measure how adapters come, beside curl, s5cmd,
 	@tools/bootstrap fetch
 	@$(PYTHON) bench/fetch --gigabytes $(or $(GIGABYTES),8)
 
-bench-gateway: release-for-tests ## Measure the gateway and the agent beside nginx and vllm-router (seven minutes; BASELINE=PROGRAM, PARTS=faults)
+bench-gateway: release-for-tests ## Measure the gateway and the agent beside nginx and vllm-router (eight minutes; BASELINE=PROGRAM, PARTS=faults)
 	@tools/bootstrap proxies
 	@cmake --build $(RELEASE) --target instant_engine inference_load model_load
 	@$(PYTHON) bench/gateway $(if $(BASELINE),--baseline "$(BASELINE)") $(if $(PARTS),--parts $(PARTS))

@@ -81,10 +81,13 @@ def test_network_policies_admit_scrapers_to_the_agents_and_the_notes_ask_for_the
     assert "add it to networkPolicy.scrapers" not in notes(scrapers=[scraper])
 
     objects = chart.render(monitoring=chart.ALL_ENABLED, networkPolicy={"namespaces": ["team"], "scrapers": [scraper]})
-    [policy] = chart.of_kind(objects, "NetworkPolicy").values()
-    assert policy["spec"]["podSelector"] == chart.of_kind(objects, "PodMonitor")["dynamod-agent"]["spec"]["selector"]
-    [[ports]] = [rule["ports"] for rule in policy["spec"]["ingress"] if scraper in rule["from"]]
-    assert ports["port"] <= 9090 <= ports["endPort"]
+    policies = chart.of_kind(objects, "NetworkPolicy")
+    assert set(policies) == {"dynamod-workers", "dynamod-leaders", "dynamod-followers"}
+    scraped = chart.of_kind(objects, "PodMonitor")["dynamod-agent"]["spec"]["selector"]
+    assert policies["dynamod-workers"]["spec"]["podSelector"] == scraped
+    for policy in policies.values():
+        [[ports]] = [rule["ports"] for rule in policy["spec"]["ingress"] if scraper in rule["from"]]
+        assert ports["port"] <= 9090 <= ports["endPort"]
 
 
 @pytest.mark.parametrize(

@@ -20,11 +20,13 @@ template <ByteClass Class>
 [[nodiscard]] std::size_t find_byte(std::string_view text, std::size_t at) {
   // For one byte or a vector of them.
   const auto matches = [](auto bytes) {
-    auto found = bytes < ' ';
-    if constexpr (Class >= ByteClass::kQuoteOrBackslash)
-      found = found || bytes == '"' || bytes == '\\';
-    if constexpr (Class >= ByteClass::kNonAscii) found = found || bytes > 0x7F;
-    return found;
+    if constexpr (Class == ByteClass::kControl) {
+      return bytes < ' ';
+    } else if constexpr (Class == ByteClass::kQuoteOrBackslash) {
+      return bytes < ' ' || bytes == '"' || bytes == '\\';
+    } else {
+      return bytes < ' ' || bytes == '"' || bytes == '\\' || bytes > 0x7F;
+    }
   };
   static_assert(std::endian::native == std::endian::little);
   using Bytes = unsigned char __attribute__((vector_size(16)));

@@ -5,11 +5,11 @@
 #include <utility>
 
 #include "controllers/model/planning/last_good.h"
+#include "controllers/model/planning/peers.h"
 #include "controllers/model/planning/terms.h"
 #include "controllers/model/state/debt_record.h"
 #include "controllers/model/status/degraded.h"
 #include "controllers/model/status/writes.h"
-#include "controllers/model/planning/trial_round.h"
 #include "kinds/model/assessment.h"
 #include "kube/condition.h"
 #include "kube/decode.h"
@@ -23,7 +23,7 @@ using kinds::DynamoModel;
 // A user sees no difference, and a load that is faster saves the API server a write.
 constexpr Duration kFirstStatusPause = std::chrono::milliseconds(100);
 
-constexpr Duration kDigestWait = std::chrono::seconds(1);
+constexpr Duration kListWait = std::chrono::seconds(1);
 
 std::optional<SteadyTime> earliest(std::optional<SteadyTime> a, std::optional<SteadyTime> b) {
   if (!a || !b) return a ? a : b;
@@ -47,6 +47,11 @@ Async<runtime::Requeue> ModelController::reconcile(kube::ObjectKey key) {
     co_return runtime::Requeue{};
   }
   ModelWorld world = observe(model);
+  if (memory_of(*model).listed_generation != model->metadata.generation &&
+      needs_fresh_lists(world)) {
+    co_await refresh_lists(&world);
+    co_return runtime::Requeue{Duration::zero()};
+  }
   world.known_since_creation = memory_of(*model).known_since_creation;
   services_.placer.record(world);
   tell_oddities(*model);
@@ -54,7 +59,7 @@ Async<runtime::Requeue> ModelController::reconcile(kube::ObjectKey key) {
   const ModelPlan plan = plan_model(world, now, options_.plan);
   services_.placer.resolve(*model, plan);
   services_.trials.apply(*model, plan.trials);
-  if (world.history.replaced) CO_CHECK(co_await record_replaced(&world));
+  if (world.history.replaced) CO_CHECK(co_await history_.record(model, *world.history.replaced));
   CO_CHECK(co_await write_intent(model, &plan));
   submit(world, plan);
 
@@ -121,22 +126,12 @@ ModelController::Memory& ModelController::memory_of(const DynamoModel& model) {
   return memory;
 }
 
-// Only agents' lists have the digest of a version that requests have loaded, and the last ones may be
-// older than the load.
-Async<> ModelController::record_replaced(const ModelWorld* world) {
-  kinds::PastSource replaced = *world->history.replaced;
-  const std::optional<kinds::AcceptedVersion>& accepted = world->model->status.accepted;
-  if (replaced.served && replaced.digest.empty() && world->workers &&
-      kinds::is_served_on_demand(*world->model, accepted) &&
-      accepted->source_hash == source_hash(replaced.source.uri)) {
-    std::vector<Text> pod_uids;
-    for (const TrialWorker* worker : rank_workers(*world, nullptr, false, kTrialSparesMax))
-      pod_uids.push_back(worker->pod_uid);
-    co_await services_.pool.refresh(std::move(pod_uids), kDigestWait);
-    replaced.digest =
-        listed_digest(services_.pool.demand_of(world->model->metadata.uid), accepted->revision);
-  }
-  co_return co_await history_.record(world->model, std::move(replaced));
+// Any worker may have loaded the model for a request since its last list.
+Task<> ModelController::refresh_lists(const ModelWorld* world) {
+  memory_of(*world->model).listed_generation = world->model->metadata.generation;
+  std::vector<Text> pod_uids;
+  for (const TrialWorker& worker : *world->workers) pod_uids.push_back(worker.pod_uid);
+  co_await services_.pool.refresh(std::move(pod_uids), kListWait);
 }
 
 // The annotation and the finalizer are on the object before any worker is called for it.

@@ -75,11 +75,12 @@ class ModelController final : public runtime::Reconciler {
     std::optional<Announced> announced = {};
     bool known_since_creation = false;  // see ModelWorld
     std::int64_t ready_generation = 0;  // the last one whose stored status was Ready
+    std::int64_t listed_generation = 0;  // the last one for which all workers were listed
     StatusPacer::Ticket ticket = {};
   };
 
   ModelPtr current(const kube::ObjectKey& key);
-  Async<> record_replaced(const ModelWorld* world);
+  Task<> refresh_lists(const ModelWorld* world);
   Async<> write_intent(ModelPtr model, const ModelPlan* plan);
   [[nodiscard]] Duration pause_before(const ModelReport& report) const;
   [[nodiscard]] SteadyTime status_due(const kinds::DynamoModel& model, const ModelPlan& plan,

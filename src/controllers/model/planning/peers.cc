@@ -6,6 +6,7 @@
 #include <set>
 
 #include "controllers/model/state/witness.h"
+#include "kinds/model/assessment.h"
 #include "protocol/placement/peers.h"
 #include "protocol/placement/rendezvous.h"
 
@@ -89,6 +90,22 @@ Holders holders_of(const ModelWorld& world, const ModelVersion& version) {
       add(report.digest, worker->pod_uid, worker->address, worker->traits);
   }
   return holders;
+}
+
+bool needs_fresh_lists(const ModelWorld& world) {
+  const kinds::DynamoModel& model = *world.model;
+  const auto& accepted = model.status.accepted;
+  if (!world.workers || !accepted || model.metadata.deleting() ||
+      !kinds::is_served_on_demand(model, accepted) ||
+      !listed_digest(world.demand, accepted->revision).empty())
+    return false;
+  if (const auto& replaced = world.history.replaced) {
+    return replaced->served && replaced->digest.empty() &&
+           accepted->source_hash == source_hash(replaced->source.uri);
+  }
+  return model.status.observed_generation != model.metadata.generation &&
+         (std::ranges::any_of(world.endpoints, &EndpointView::should_hold) ||
+          accepted->model_name != model.spec.model_name);
 }
 
 PeerHints hints_for(const Holders& holders, const Text& pod_uid) {

@@ -23,4 +23,8 @@ struct Holders {
 // that can copy from each other reads the source, for up to five minutes.
 void plan_peers(const ModelWorld& world, ModelPlan& plan, PlanTime now);
 
+// Whether an edit depends on a copy that a request may have loaded since the agents' last lists:
+// for its digest in the history, or as the peer of a new copy.
+[[nodiscard]] bool needs_fresh_lists(const ModelWorld& world);
+
 }  // namespace dynamod::controllers::model

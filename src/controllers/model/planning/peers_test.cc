@@ -3,7 +3,7 @@
 
 #include <gmock/gmock.h>
 
-#include "controllers/model/planning/test_world.h"
+#include "controllers/model/planning/test_scene.h"
 
 namespace dynamod::controllers::model {
 
@@ -46,6 +46,27 @@ TEST(PlanPeers, ALoadNamesTheDigestAndAtMostFourHolders) {
   EXPECT_THAT(one.peers, ::testing::ElementsAre("http://w-0"));
   EXPECT_EQ(plan_for_copiers("HHHHHHE").actions.at(0).hints->peers.size(), 4U);
   EXPECT_EQ(plan_for_copiers("E").actions.at(0).hints, nullptr);
+}
+
+TEST(PlanPeers, AnEditThatNeedsAnUnlistedDemandCopyAsksForLists) {
+  const struct {
+    bool is_edited;
+    bool keeps_copy;
+    std::string listed;
+    bool asks;
+  } cases[] = {{true, true, "older", true},
+               {true, true, "r0", false},
+               {true, false, "older", false},
+               {false, true, "older", false}};
+
+  for (const auto& [is_edited, keeps_copy, listed, asks] : cases) {
+    Scene scene;
+    scene.make_on_demand();
+    scene.demand = {{.pod_uid = "w-2-uid", .revision = listed, .digest = "sha256:1"}};
+    if (is_edited) ++scene.model.metadata.generation;
+    if (keeps_copy) scene.holders = {"w-0"};
+    EXPECT_EQ(needs_fresh_lists(scene.world()), asks) << is_edited << keeps_copy << listed;
+  }
 }
 
 }  // namespace

@@ -36,7 +36,7 @@ bool is_lost(const ModelWorld& world, const std::string& revision) {
     return endpoint.should_hold && endpoint.callable && !endpoint.contact &&
            !endpoint.adapter(world.model->spec.model_name).failed;
   };
-  return is_gone_from_source(world, revision) &&
+  return is_gone_from_source(world, revision) && listed_digest(world.demand, revision).empty() &&
          std::ranges::none_of(world.endpoints, may_have_it) &&
          std::ranges::none_of(world.endpoints, is_untried);
 }

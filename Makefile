@@ -3,13 +3,13 @@ SHELL := /bin/bash
 .SHELLFLAGS := -euo pipefail -c
 .DEFAULT_GOAL := help
 .PHONY: help run run-kubernetes install package image image-root test test-all test-up test-kubernetes test-cluster test-packages \
-  test-demo test-gateway test-oracles test-sources test-engines test-clients test-openapi test-differential test-kill test-streams fuzz lint format \
+  test-demo test-gateway test-oracles test-sources test-engines test-clients test-openapi test-differential test-kill test-streams soak fuzz lint format \
   test-browser test-monitoring test-monitoring-go test-standalone test-sim test-threads test-upgrade test-cluster-ipv6 test-cluster-users \
   bench bench-apiserver bench-engines bench-fetch bench-gateway bench-placement clean configure-dev dev release release-for-tests \
   deb portable portable-root image-root-arm64 test-arm64 test-multinode test-kubernetes-lws
 MAKEFLAGS += --no-print-directory
 
-PYTHON := /usr/bin/python3
+PYTHON := tools/python
 PRESET := $(if $(SANITIZE),asan,dev)
 DEV := build/$(PRESET)
 RELEASE := build/release
@@ -28,7 +28,7 @@ PORTABLE_PRESET := portable
 ifeq ($(TOOLCHAIN),conda)
 export PATH := $(CONDA_BIN):$(PATH)
 export CMAKE_TOOLCHAIN_FILE := $(CURDIR)/cmake/Conda.cmake
-PYTHON := python3
+export DYNAMOD_PYTHON := python3
 PORTABLE_PRESET := release
 endif
 
@@ -97,10 +97,10 @@ test-browser: release ## Drive the dashboard in headless Chromium, against `dyna
 	@tests/e2e/browser/run
 
 test-kubernetes: release-for-tests ## Run the tests that need a real Kubernetes API server (Go 1.26 in PATH; faster with micromamba)
-	@$(PYTHON) tests/e2e/kubernetes/run
+	@tests/e2e/kubernetes/run
 
 test-kubernetes-lws: release-for-tests ## Scale, update and take over multinode graphs with the real LeaderWorkerSet controller
-	@$(PYTHON) tests/e2e/kubernetes/run -m lws_controller
+	@tests/e2e/kubernetes/run -m lws_controller
 
 test-cluster: image ## Install the Helm chart and the image on a real kubelet and containerd (needs root)
 	@tools/bootstrap kubernetes
@@ -148,10 +148,10 @@ test-engines: release-for-tests ## Load adapters into vLLM, SGLang and a Dynamo 
 
 SERVER := dynamod
 test-clients: release-for-tests ## Run other projects' clients on our API server, or on SERVER=kubernetes (Go 1.26 in PATH)
-	@$(PYTHON) tests/apiserver/conformance/run --server $(SERVER)
+	@tests/apiserver/conformance/run --server $(SERVER)
 
 test-openapi: release-for-tests ## Send our API server what schemathesis makes of its own OpenAPI documents (ten minutes)
-	@$(PYTHON) tests/apiserver/conformance/run --server $(SERVER) openapi/core openapi/groups
+	@tests/apiserver/conformance/run --server $(SERVER) openapi/core openapi/groups
 
 test-oracles: dev ## Compare our API server's kinds, patches and CEL with Kubernetes' and Google's own code (Go 1.26 in PATH)
 	@$(PYTHON) tools/run-ctest $(DEV) --label-regex apiserver_oracle
@@ -164,19 +164,21 @@ test-kill: release-for-tests ## Kill our API server 200 times under writers and 
 	@DYNAMOD_KILLS=$${DYNAMOD_KILLS:-200} tests/apiserver/kill/run -s
 
 test-differential: release-for-tests ## Send the same requests to a real Kubernetes API server and to ours (Go 1.26 in PATH)
-	@$(PYTHON) tests/apiserver/differential/run
+	@tests/apiserver/differential/run
 
 test-standalone: ## Compile each source by itself, which finds the missing includes that unity groups hide
 	@tools/bootstrap build
 	@cmake --preset dev -B build/standalone -DDYNAMOD_UNITS=OFF --log-level=WARNING
 	@cmake --build build/standalone -- -k 0
 
-MINUTES := 1
-fuzz: ## Search for inputs that break a parser: MINUTES (1) for each fuzz target, or for TARGET=patch alone
+soak: release-for-tests ## Check weights, memory and descriptors for MINUTES (30) under traffic, edits and kills (SEED=1)
+	@tests/soak/run --minutes $(or $(MINUTES),30) --seed $(or $(SEED),1)
+
+fuzz: ## Search for inputs that break a parser: MINUTES (1) of CPU time for each fuzz target, or for those in TARGET="json patch"
 	@tools/bootstrap build
 	@cmake --preset fuzz --log-level=WARNING
-	@cmake --build build/fuzz --target $(if $(TARGET),fuzz_$(TARGET),fuzz_programs)
-	@tests/fuzz/run $$((60 * $(MINUTES))) $(TARGET)
+	@cmake --build build/fuzz --target $(if $(TARGET),$(addprefix fuzz_,$(TARGET)),fuzz_programs)
+	@tests/fuzz/run $$((60 * $(or $(MINUTES),1))) $(TARGET)
 
 lint: ## Check the files added after commit f94cd18: clang-format, clang-tidy, ruff, mypy, shellcheck, ESLint, tsc, Prettier
 	@tools/bootstrap lint
@@ -188,30 +190,30 @@ format: ## Format the C++, Python and TypeScript files that lint checks
 
 bench: release-for-tests ## Measure the operator against a real API server (micromamba or Go 1.26 in PATH; half an hour)
 	@cmake --build $(RELEASE) --target bench_programs
-	@$(PYTHON) bench/converge
+	@bench/converge/run
 
 bench-apiserver: release-for-tests ## Measure our API server beside kube-apiserver and etcd, its store beside SQLite (Go 1.26 in PATH)
 	@cmake --build $(RELEASE) --target store_bench api_load
 	@$(RELEASE)/bench/store_bench $(RELEASE)
-	@$(PYTHON) bench/apiserver
+	@bench/apiserver/run
 
 bench-engines: release-for-tests ## Measure conversations on two real vLLM workers, beside vllm-router (6 GB of packages, 8 GB of memory; eight minutes)
 	@tools/bootstrap proxies
-	@$(PYTHON) bench/conversations
+	@bench/conversations/run
 
 bench-fetch: release-for-tests ## Measure how adapters come, beside curl, s5cmd, aws and hf (25 GB of disk, 20 of memory; GIGABYTES=1 for less)
 	@tools/bootstrap fetch
-	@$(PYTHON) bench/fetch --gigabytes $(or $(GIGABYTES),8)
+	@bench/fetch/run --gigabytes $(or $(GIGABYTES),8)
 
 bench-gateway: release-for-tests ## Measure the gateway and the agent beside nginx and vllm-router (eight minutes; BASELINE=PROGRAM, PARTS=faults)
 	@tools/bootstrap proxies
 	@cmake --build $(RELEASE) --target instant_engine inference_load model_load
-	@$(PYTHON) bench/gateway $(if $(BASELINE),--baseline "$(BASELINE)") $(if $(PARTS),--parts $(PARTS))
+	@bench/gateway/run $(if $(BASELINE),--baseline "$(BASELINE)") $(if $(PARTS),--parts $(PARTS))
 
 bench-placement: release-for-tests ## Measure the first token and misses on simulated workers, and 10,000 OnDemand models on kube-apiserver (TRACES=DIR)
 	@tools/bootstrap plot
 	@cmake --build $(RELEASE) --target ttft_sim fleet_sim model_load bare_client
-	@$(PYTHON) -B bench/placement --plot build/placement.svg --first-token-plot build/first-token.svg $(if $(TRACES),--traces $(TRACES))
+	@bench/placement/run --plot build/placement.svg --first-token-plot build/first-token.svg $(if $(TRACES),--traces $(TRACES))
 
 clean: ## Remove what was built here (the cache folder of Kubernetes programs stays)
 	@rm -rf build dist src/ui/web/node_modules

@@ -36,6 +36,14 @@ class CountedStore(ThreadingHTTPServer):
         self.sent: list[int] = []  # the bytes of each answer with a file
         self.is_down = False
         self.others: dict[str, dict[str, bytes]] = {}  # by prefix, without slashes
+        self._versions = 0
+
+    def new_version(self) -> tuple[dict[str, bytes], str]:
+        """Returns files that differ from all before, and their digest."""
+        self._versions += 1
+        files = self.files | {"adapter_config.json": self.files["adapter_config.json"] + b"\n" * self._versions}
+        lines = (f"{hashlib.sha256(files[name]).hexdigest()}  {name}\n" for name in sorted(files))
+        return files, "sha256:" + hashlib.sha256("".join(lines).encode()).hexdigest()
 
     def serve_files(self, files: dict[str, bytes]) -> None:
         self.files = files
@@ -138,6 +146,12 @@ class CopyingFleet:
         model = {"apiVersion": "nvidia.com/v1alpha1", "kind": "DynamoModel", "metadata": {"name": name}}
         self.kubectl("apply", "-f", "-", stdin=json.dumps(model | {"spec": spec | {"placement": {"policy": policy}}}))
         self.kubectl("wait", "--for=condition=Ready", f"--timeout={WAIT_SECONDS}s", f"dynamomodel/{name}")
+
+    def patch(self, name: str, **spec) -> None:
+        self.kubectl("patch", "dynamomodel", name, "--type=merge", "-p", json.dumps({"spec": spec}))
+
+    def status(self, name: str) -> str:
+        return self.kubectl("get", "dynamomodel", name, "--output=jsonpath={.status}")
 
     def post(self, name: str, headers: dict[str, str] | None = None) -> Answer:
         connection = http.client.HTTPConnection(self.gateway, 8000, timeout=WAIT_SECONDS)

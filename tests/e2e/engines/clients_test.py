@@ -12,7 +12,7 @@ from email.message import Message
 
 import pytest
 
-import environment
+from harness import engine_environment as environment
 from harness import tiny_model
 from harness.paths import CACHE
 from on_demand_test import BASE, ENGINE_PORT, HERE, START_SECONDS, Fleet, Reference

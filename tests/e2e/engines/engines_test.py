@@ -9,9 +9,9 @@ import urllib.request
 from collections.abc import Iterator
 from pathlib import Path
 
-import environment
+from harness import engine_environment as environment
 import pytest
-from environment import CPU
+from harness.engine_environment import CPU
 from harness import tiny_model, workers
 from harness.paths import CACHE, DYNAMOD
 from harness.ports import free_port

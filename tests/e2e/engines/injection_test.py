@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 
-import environment
+from harness import engine_environment as environment
 from harness import programs, tiny_model
 from harness.metadata import NO_METADATA
 from harness.paths import CACHE, DYNAMOD, PROGRAMS

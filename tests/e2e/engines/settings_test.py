@@ -7,8 +7,8 @@ from pathlib import Path
 
 import pytest
 
-import environment
 from engines_test import ADMIN_KEY, API_KEY, BASE, Agent, Engine, end, post, start_frontend
+from harness import engine_environment as environment
 from harness import tiny_model
 from harness.paths import CACHE
 from harness.ports import free_port

@@ -12,8 +12,8 @@ from pathlib import Path
 
 import pytest
 
-import environment
 from engines_test import KEYS, Engine, end, ready
+from harness import engine_environment as environment
 from harness import tiny_model, workers
 from harness.paths import CACHE, DYNAMOD, REPOSITORY
 from harness.ports import free_port

@@ -1,7 +1,5 @@
 """The operator, the gateway and the agents are upgraded in turn, during a canary and failed updates."""
 
-import hashlib
-import json
 import os
 import re
 import subprocess
@@ -28,16 +26,12 @@ class Fleet(CopyingFleet):
     def __init__(self, directory):
         self.link = directory / "dynamod"
         self.link.symlink_to(OLD)
-        self.uploads = 0
         super().__init__(directory, REPOSITORY / "examples/adapters/hello", workers=2, program=self.link)
 
     def upload(self, prefix):
         """Returns the digest of the new files."""
-        self.uploads += 1
-        config = self.store.files["adapter_config.json"] + b"\n" * self.uploads
-        files = self.store.others[prefix] = self.store.files | {"adapter_config.json": config}
-        lines = (f"{hashlib.sha256(files[name]).hexdigest()}  {name}\n" for name in sorted(files))
-        return "sha256:" + hashlib.sha256("".join(lines).encode()).hexdigest()
+        self.store.others[prefix], digest = self.store.new_version()
+        return digest
 
     def answer(self, name, version="stable"):
         """The digest of the weights that have answered, or else the error."""
@@ -47,12 +41,6 @@ class Fleet(CopyingFleet):
             return repr(error)
         text = answer.body.decode()
         return re.search("sha256:[0-9a-f]{64}", text)[0] if answer.status == 200 else text
-
-    def patch(self, name, **spec):
-        self.kubectl("patch", "dynamomodel", name, "--type=merge", "-p", json.dumps({"spec": spec}))
-
-    def status(self, name):
-        return self.kubectl("get", "dynamomodel", name, "--output=jsonpath={.status}")
 
     def plugin(self, *words):
         kubeconfig = self.directory / "data" / "kubeconfig"

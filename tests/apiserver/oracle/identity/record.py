@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env tools/python
 """Records what kube-apiserver says about identities and rights: record.py FOLDER (src/local/apiserver/identity/testdata).
 
 Needs tests/e2e's Kubernetes programs (tests/e2e/kubernetes/run fetches them). Runs in a network namespace of its own.

@@ -1,0 +1,48 @@
+"""Three mock workers and two gateways, with fewer slots than models and a cache that fills early."""
+
+import json
+import threading
+import time
+
+from harness.copying_fleet import CopyingFleet
+from harness.mock_fleet import WAIT_SECONDS
+from harness.paths import REPOSITORY
+
+GATEWAYS = 2
+CACHED_ADAPTERS = 40
+
+
+class Fleet(CopyingFleet):
+    def __init__(self, directory):
+        super().__init__(directory, REPOSITORY / "examples/adapters/hello", workers=3)
+        self.api_lock = threading.RLock()  # held while the API server restarts
+        self.gateways = []  # the addresses of those that no fault is about to hit
+
+    def kubectl(self, *words, stdin=""):
+        with self.api_lock:
+            return super().kubectl(*words, stdin=stdin)
+
+    def get(self, *words):
+        return json.loads(self.kubectl("get", *words, "--output=json"))
+
+    def wait(self, what, condition):
+        deadline = time.monotonic() + 2 * WAIT_SECONDS
+        while not condition():
+            assert time.monotonic() < deadline, f"no {what}:\n{self.kubectl('get', 'pods,dynamomodels', '-owide')}"
+            time.sleep(0.5)
+
+    def log(self, *words):
+        with (self.directory / "soak.log").open("a") as file:
+            print(time.strftime("%H:%M:%S", time.gmtime()), *words, file=file)
+
+    def __enter__(self):
+        super().__enter__()
+        self.gateways = self.addresses("gateway")
+        return self
+
+    def _graph(self):
+        graph = super()._graph()
+        graph["metadata"]["annotations"]["dynamod.dev/gateway-replicas"] = str(GATEWAYS)
+        [main] = graph["spec"]["components"][0]["podTemplate"]["spec"]["containers"]
+        main["args"] += ["--host-slots=6", "--mock-token-rate=200", f"--cache-size={CACHED_ADAPTERS * self.store.size}"]
+        return graph

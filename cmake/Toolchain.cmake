@@ -18,6 +18,8 @@ set(CMAKE_CXX_FLAGS_DEBUG "-O0 -gline-tables-only")
 add_compile_options(-Wall -Wextra -Wpedantic -Wshadow -Wconversion -Werror -fno-omit-frame-pointer)
 # One precompiled header for all layers: no time stamp in it, so that ccache can keep it.
 add_compile_options("SHELL:-Xclang -fno-pch-timestamp")
+# Assertions name their source file. In a release, that must not reveal where it was built.
+add_compile_options($<$<CONFIG:Release>:-ffile-prefix-map=${CMAKE_SOURCE_DIR}/=>)
 # char is unsigned on Arm. The code is written and tested with a signed one.
 if(CMAKE_SYSTEM_PROCESSOR STREQUAL "aarch64")
   add_compile_options(-fsigned-char)

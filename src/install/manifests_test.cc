@@ -10,6 +10,7 @@
 #include "base/document/json_fields.h"
 #include "base/document/yaml.h"
 #include "install/manifests_rbac.h"
+#include "install/version.h"
 #include "testing/golden.h"
 
 namespace dynamod::cli {
@@ -91,8 +92,10 @@ TEST(Manifests, NeedNoClusterRightInNamespacedMode) {
       encode_json(
           *find_json(the("Deployment", manifests), "spec.template.spec.containers[0].args")),
       R"(["operator","--leader-elect","--metrics-bind-address=:8080","--health-probe-bind-address=:8081",)"
-      R"("--agent-image=dynamod:0.1.0","--service-account=dynamo-operator",)"
-      R"("--webhook-bind-address=0","--namespace=team-a"])");
+      R"("--agent-image=)" +
+          default_image() +
+          R"(","--service-account=dynamo-operator",)"
+          R"("--webhook-bind-address=0","--namespace=team-a"])");
 }
 
 TEST(Manifests, GiveTheRightsThatGraphsNeed) {

@@ -5,9 +5,9 @@
 
 namespace dynamod::cli {
 
-// "dynamod 0.1.0"
+// "dynamod VERSION"
 [[nodiscard]] std::string version_text();
-// "dynamod:0.1.0", the container image of this version.
+// "dynamod:VERSION", the container image of this version.
 [[nodiscard]] std::string default_image();
 
 }  // namespace dynamod::cli

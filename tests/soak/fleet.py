@@ -10,6 +10,8 @@ from harness.paths import REPOSITORY
 
 GATEWAYS = 2
 CACHED_ADAPTERS = 40
+WATCH_HISTORY_BYTES = 32 << 20  # StoreLimits::history_bytes_max
+FILLER_BYTES = 32 << 10
 
 
 class Fleet(CopyingFleet):
@@ -30,6 +32,14 @@ class Fleet(CopyingFleet):
         while not condition():
             assert time.monotonic() < deadline, f"no {what}:\n{self.kubectl('get', 'pods,dynamomodels', '-owide')}"
             time.sleep(0.5)
+
+    def fill_watch_history(self):
+        """The API server's memory grows until this history has reached its limit."""
+        self.kubectl("create", "configmap", "filler")
+        head = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "filler"}}
+        texts = (str(number).ljust(FILLER_BYTES) for number in range(WATCH_HISTORY_BYTES // FILLER_BYTES))
+        documents = "\n".join(json.dumps(head | {"data": {"text": text}}) for text in texts)
+        self.kubectl("replace", "--validate=false", "-f", "-", stdin=documents)
 
     def log(self, *words):
         with (self.directory / "soak.log").open("a") as file:

@@ -32,6 +32,5 @@ struct ConversionService {
 [[nodiscard]] std::string dynamo_model_reference();
 [[nodiscard]] std::string graph_deployment_reference();
 [[nodiscard]] std::string graph_deployment_v1alpha1_reference();
-[[nodiscard]] std::string component_deployment_reference();
 
 }  // namespace dynamod::kinds

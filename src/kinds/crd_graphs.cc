@@ -194,6 +194,38 @@ json::value worker_metadata_crd() {
                   std::move(versions));
 }
 
+// The paths are those of both versions, and of a component without a prefix.
+FieldGroup refused_fields() {
+  return {.label = "[Refused](#validation)",
+          .paths = {"spec.priorityClassName", "spec.topologyConstraint", "spec.providerOverride",
+                    "spec.experimental", "spec.scheduling", "minAvailable", "multinode.leader",
+                    "multinode.worker", "topologyConstraint", "providerOverride", "experimental",
+                    "roles[].podTemplate", "roles[].providerOverride", "lpx", "checkpoint",
+                    "gpuMemoryService", "failover"}};
+}
+
+// The fields of `alpha` that have the same schema in `beta`, with `prefix` before their names.
+FieldGroup fields_as_in_beta(json::object alpha, json::object beta, const std::string& prefix) {
+  without_notes(alpha);
+  without_notes(beta);
+  FieldGroup group{.label = "As in `v1beta1`"};
+  for (const auto& [name, field] : properties(alpha)) {
+    const json::value* other = properties(beta).if_contains(name);
+    if (other && *other == field) group.paths.push_back(prefix + std::string(name));
+  }
+  return group;
+}
+
+// Removes a component's fields from the spec of either version, and returns its schema.
+json::object take_component_schema(json::object& spec) {
+  json::value& element = properties(spec).contains("services")
+                             ? property(spec, "services").at("additionalProperties")
+                             : property(spec, "components").at("items");
+  json::object component = element.as_object();
+  element.as_object().erase("properties");
+  return component;
+}
+
 }  // namespace
 
 std::vector<json::value> graph_crds(GraphConversion conversion, const ConversionService& service) {
@@ -203,17 +235,30 @@ std::vector<json::value> graph_crds(GraphConversion conversion, const Conversion
 }
 
 std::string graph_deployment_reference() {
-  return field_table(schema_of<GraphDeploymentSpec>(), "spec") + "\n" +
-         field_table(schema_of<GraphDeploymentStatus>(), "status");
+  json::object spec = schema_of<GraphDeploymentSpec>();
+  const json::object component = take_component_schema(spec);
+  const FieldGroup unwritten{
+      .label = "Written only by Dynamo's operator",
+      .paths = {"status.components.*.gpusPerEngine", "status.components.*.gpusPerReplica",
+                "status.components.*.ready", "status.checkpoints", "status.placement",
+                "status.lpx"}};
+  return field_table(spec, "spec", {refused_fields()}) + "\n### A component\n\n" +
+         field_table(component, "", {refused_fields()}) + "\n### Status\n\n" +
+         field_table(schema_of<GraphDeploymentStatus>(), "status", {unwritten});
 }
 
 std::string graph_deployment_v1alpha1_reference() {
-  return field_table(alpha_graph_spec(), "spec");
-}
-
-std::string component_deployment_reference() {
-  return field_table(component_spec(schema_of<ComponentDeploymentSpec>()), "spec") + "\n" +
-         field_table(schema_of<ComponentDeploymentStatus>(), "status");
+  json::object spec = alpha_graph_spec();
+  json::object beta = schema_of<GraphDeploymentSpec>();
+  const json::object service = take_component_schema(spec);
+  const json::object component = take_component_schema(beta);
+  const FieldGroup ignored{.label = "Ignored",
+                           .paths = {"dynamoNamespace", "autoscaling", "ingress.useVirtualService",
+                                     "ingress.virtualServiceGateway"}};
+  return field_table(spec, "spec", {refused_fields(), fields_as_in_beta(spec, beta, "spec.")}) +
+         "\n### A service\n\n" +
+         field_table(service, "",
+                     {refused_fields(), ignored, fields_as_in_beta(service, component, "")});
 }
 
 }  // namespace dynamod::kinds

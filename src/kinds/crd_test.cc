@@ -86,8 +86,7 @@ TEST(Reference, StandsInTheUsersDocuments) {
   const Reference references[] = {
       {"dynamomodel", "fields", dynamo_model_reference},
       {"dynamographdeployment", "fields", graph_deployment_reference},
-      {"dynamographdeployment", "fields of v1alpha1", graph_deployment_v1alpha1_reference},
-      {"dynamocomponentdeployment", "fields", component_deployment_reference}};
+      {"dynamographdeployment", "fields of v1alpha1", graph_deployment_v1alpha1_reference}};
   for (const auto& [name, mark, generate] : references) {
     const std::string begin_mark =
         "<!-- " + mark +

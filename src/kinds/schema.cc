@@ -3,6 +3,7 @@
 #include "kinds/schema.h"
 
 #include <algorithm>
+#include <map>
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -72,27 +73,52 @@ std::string meaning(const json::object& schema) {
   return text;
 }
 
-void add_rows(const json::object& schema, const std::string& path, std::string& table) {
-  if (!schema.contains("properties")) return;
-  for (const auto& [name, value] : schema.at("properties").as_object()) {
+struct FieldRows {
+  std::string table = "| field | type | meaning |\n|---|---|---|\n";
+  std::map<std::string, std::vector<std::string>> grouped = {};  // paths by label
+  std::map<std::string, std::string> first_paths = {};           // by the JSON of the properties
+};
+
+// The schema that has the fields below `field`, and the path to it.
+std::pair<const json::object*, std::string> nested_schema(const json::object& field,
+                                                          const std::string& path) {
+  if (field.contains("items")) return {&object_in(field, "items"), path + "[]"};
+  if (field.contains("additionalProperties"))
+    return {&object_in(field, "additionalProperties"), path + ".*"};
+  return {&field, path};
+}
+
+void add_rows(const json::object& schema, const std::string& path,
+              const std::vector<FieldGroup>& groups, FieldRows& rows) {
+  for (const auto& [name, value] : object_in(schema, "properties")) {
+    const std::string at = (path.empty() ? "" : path + ".") + std::string(name);
+    const auto group = std::ranges::find_if(
+        groups, [&at](const FieldGroup& one) { return std::ranges::count(one.paths, at) > 0; });
+    if (group != groups.end()) {
+      rows.grouped[group->label].push_back(at);
+      continue;
+    }
     const json::object& field = value.as_object();
-    std::string at = path + "." + std::string(name);
-    const json::value* fallback = field.if_contains("default");
-    table +=
-        fmt::format("| `{}` | {} | {} | {} | {} |\n", at, type_text(field),
-                    contains(schema, "required", name) ? "yes" : "no",
-                    fallback ? fmt::format("`{}`", encode_json(*fallback)) : "", meaning(field));
-    if (field.contains(kHoldsKeyword)) continue;  // Kubernetes' own reference has its fields
-    const json::object* inner = &field;
-    if (const json::value* items = field.if_contains("items")) {
-      inner = &items->as_object();
-      at += "[]";
+    const bool is_conditions = at == "status.conditions";
+    std::string type = is_conditions ? "list of Condition" : type_text(field);
+    if (contains(schema, "required", name)) type += ", required";
+    if (const json::value* fallback = field.if_contains("default"))
+      type += fmt::format(", default `{}`", encode_json(*fallback));
+
+    const auto [inner, inner_path] = nested_schema(field, at);
+    std::string text = meaning(field);
+    // Kubernetes' own reference has the fields of its types.
+    bool expands =
+        !is_conditions && !field.contains(kHoldsKeyword) && inner->contains("properties");
+    if (expands) {
+      const auto [first, is_new] =
+          rows.first_paths.try_emplace(encode_json(inner->at("properties")), inner_path);
+      if (!is_new)
+        text += fmt::format("{}Fields as in `{}`.", text.empty() ? "" : " ", first->second);
+      expands = is_new;
     }
-    if (const json::value* values = field.if_contains("additionalProperties")) {
-      inner = &values->as_object();
-      at += ".*";
-    }
-    add_rows(*inner, at, table);
+    rows.table += fmt::format("| `{}` | {} | {} |\n", at, type, text);
+    if (expands) add_rows(*inner, inner_path, groups, rows);
   }
 }
 
@@ -156,10 +182,13 @@ json::object kind_schema(json::object schema, std::string_view doc) {
   return root;
 }
 
-std::string field_table(const json::object& schema, std::string_view path) {
-  std::string table = "| field | type | required | default | meaning |\n|---|---|---|---|---|\n";
-  add_rows(schema, std::string(path), table);
-  return table;
+std::string field_table(const json::object& schema, std::string_view path,
+                        const std::vector<FieldGroup>& groups) {
+  FieldRows rows;
+  add_rows(schema, std::string(path), groups, rows);
+  for (const auto& [label, paths] : rows.grouped)
+    rows.table += fmt::format("\n{}: `{}`.\n", label, fmt::join(paths, "`, `"));
+  return rows.table;
 }
 
 }  // namespace dynamod::kinds

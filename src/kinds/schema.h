@@ -5,6 +5,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "base/document/json.h"
 #include "base/text/text.h"
@@ -74,8 +75,16 @@ template <class T>
 // large that `kubectl apply` could not keep them otherwise.
 void without_notes(json::object& schema);
 
+// Fields that are named in one line below a table, instead of getting rows.
+struct FieldGroup {
+  std::string label = {};
+  std::vector<std::string> paths = {};
+};
+
 // A Markdown table of the fields of an object schema, nested ones by their path ("source.uri",
-// "endpoints[].address"), under `path` ("spec").
-[[nodiscard]] std::string field_table(const json::object& schema, std::string_view path);
+// "endpoints[].address"), under `path` ("spec", or "" for none). An object with the fields of an
+// earlier one refers to it. A field in several groups belongs to the first.
+[[nodiscard]] std::string field_table(const json::object& schema, std::string_view path,
+                                      const std::vector<FieldGroup>& groups = {});
 
 }  // namespace dynamod::kinds

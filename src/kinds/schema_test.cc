@@ -79,20 +79,27 @@ TEST(KindSchema, BeginsWithApiVersionAndKind) {
 
 TEST(FieldTable, ListsNestedFieldsByTheirPath) {
   EXPECT_EQ(field_table(schema_of<Whole>(), "spec"),
-            "| field | type | required | default | meaning |\n"
-            "|---|---|---|---|---|\n"
-            "| `spec.metadata` | object | no |  |  |\n"
-            "| `spec.flag` | boolean | no |  |  |\n"
-            "| `spec.small` | integer | no |  |  |\n"
-            "| `spec.big` | integer | no |  |  |\n"
-            "| `spec.colour` | `red` or `blue` | no | `\"red\"` | Red \\| blue. |\n"
-            "| `spec.part` | object | no |  |  |\n"
-            "| `spec.part.name` | string | yes |  | Its name. It may not change. |\n"
-            "| `spec.parts` | list of objects | yes |  |  |\n"
-            "| `spec.parts[].name` | string | yes |  | Its name. It may not change. |\n"
-            "| `spec.labels` | object | no |  |  |\n"
-            "| `spec.time` | time | no |  |  |\n"
-            "| `spec.any` | any | no |  |  |\n");
+            "| field | type | meaning |\n"
+            "|---|---|---|\n"
+            "| `spec.metadata` | object |  |\n"
+            "| `spec.flag` | boolean |  |\n"
+            "| `spec.small` | integer |  |\n"
+            "| `spec.big` | integer |  |\n"
+            "| `spec.colour` | `red` or `blue`, default `\"red\"` | Red \\| blue. |\n"
+            "| `spec.part` | object |  |\n"
+            "| `spec.part.name` | string, required | Its name. It may not change. |\n"
+            "| `spec.parts` | list of objects, required | Fields as in `spec.part`. |\n"
+            "| `spec.labels` | object |  |\n"
+            "| `spec.time` | time |  |\n"
+            "| `spec.any` | any |  |\n");
+}
+
+TEST(FieldTable, NamesTheSubtreesOfAGroupInOneLine) {
+  const std::string table = field_table(schema_of<Whole>(), "",
+                                        {{.label = "Refused", .paths = {"part", "big", "absent"}}});
+  EXPECT_THAT(table, ::testing::EndsWith("|\n\nRefused: `big`, `part`.\n"));
+  EXPECT_THAT(table, ::testing::HasSubstr("| `parts[].name` |"));
+  EXPECT_THAT(table, ::testing::Not(::testing::HasSubstr("part.name")));
 }
 
 }  // namespace

@@ -19,6 +19,9 @@ RUN_ELSEWHERE = re.compile(r"make |helm |dynamod runtime install ")
 # The real engine takes gigabytes; tests/e2e/demo checks its answers.
 DEMO = "dynamod demo "
 SERVE = "dynamod serve "
+# The reader opens the printed address, and then stops the server.
+UI = "dynamod ui "
+VISIT_UI = "exec 3< <(exec dynamod ui 2>&1); curl -fsS --compressed $(grep -om1 'http://[^ ]*' <&3) || true; kill $! "
 
 
 def commands_of(page):
@@ -27,28 +30,14 @@ def commands_of(page):
     return script.replace("\\\n", "").splitlines()
 
 
-@pytest.mark.parametrize(
-    ("page", "answer", "count"),
-    [
-        ("README.md", "mock answer from adapter pirate", 1),
-        ("docs/demo.md", "mock answer from adapter captain", 2),
-        ("docs/serving.md", "mock answer from adapter robot", 1),
-        ("docs/rollouts.md", "mock answer from adapter support", 1),
-        ("docs/one-machine.md", "mock answer from adapter my-custom-lora", 1),
-        ("docs/placement.md", "mock answer from adapter rare", 1),
-        ("docs/clients.md", "mock answer from adapter rare", 3),
-        ("docs/tutorial.md", "mock answer from adapter pirate", 1),
-        ("docs/kubectl.md", "mock answer from adapter acme/support", 1),
-        ("docs/tenants.md", "mock answer from adapter acme/support", 1),
-        ("docs/security.md", "mock answer from adapter private", 1),
-    ],
-)
-def test_the_commands_of_a_page_work(machine, page, answer, count):
-    lines = [line.replace(DEMO, DEMO + "--engine mock ") for line in commands_of(page) if not RUN_ELSEWHERE.match(line)]
+def output_of(machine, commands):
+    lines = [line.replace(DEMO, DEMO + "--engine mock ") for line in commands if not RUN_ELSEWHERE.match(line)]
     port = free_port()
     lines = [
         line.replace(SERVE, f"{SERVE}--engine mock --port {port} ")
         .replace("127.0.0.1:8000", f"127.0.0.1:{port}")
+        .replace("127.0.0.1:9464", f"127.0.0.1:{port}")
+        .replace(UI, VISIT_UI)
         .replace(" 8000:8000", f" {port}:8000")
         for line in lines
     ]
@@ -70,7 +59,44 @@ def test_the_commands_of_a_page_work(machine, page, answer, count):
         for kubeconfig in machine.folder.rglob("kubeconfig"):
             machine.dynamod("down", "--data-dir", kubeconfig.parent)
     assert done.returncode == 0, done.stdout + done.stderr
-    assert done.stdout.count(answer) >= count, done.stdout
+    return done.stdout
+
+
+@pytest.mark.parametrize(
+    ("page", "answer", "count"),
+    [
+        ("README.md", "mock answer from adapter pirate", 1),
+        ("docs/demo.md", "mock answer from adapter captain", 2),
+        ("docs/serving.md", "mock answer from adapter robot", 1),
+        ("docs/rollouts.md", "mock answer from adapter support", 1),
+        ("docs/one-machine.md", "mock answer from adapter my-custom-lora", 1),
+        ("docs/placement.md", "mock answer from adapter rare", 1),
+        ("docs/clients.md", "mock answer from adapter rare", 3),
+        ("docs/tutorial.md", "mock answer from adapter pirate", 1),
+        ("docs/kubectl.md", "mock answer from adapter acme/support", 1),
+        ("docs/tenants.md", "mock answer from adapter acme/support", 1),
+        ("docs/security.md", "mock answer from adapter private", 1),
+    ],
+)
+def test_the_commands_of_a_page_work(machine, page, answer, count):
+    printed = output_of(machine, commands_of(page))
+    assert printed.count(answer) >= count, printed
+
+
+def test_the_commands_of_the_guides_work_on_the_demo(machine):
+    answers = {
+        "monitoring": 'state="ready"} 2',
+        "plain-engines": "name: dynamod-agent",
+        "dashboard": "<title>dynamod",
+        "troubleshooting": "still broken",
+        "operations": "my-deployment condition met",
+    }
+    guides = [commands_of(f"docs/{page}.md") for page in answers]
+    # Each guide starts and stops the demo. To save time they share that of the first, which has one more flag.
+    start, *_, stop = guides[0]
+    assert all(start.startswith(guide[0]) and guide[-1] == stop for guide in guides)
+    printed = output_of(machine, [start, *(line for guide in guides for line in guide[1:-1]), stop])
+    assert [page for page, answer in answers.items() if answer not in printed] == [], printed
 
 
 def test_the_examples_that_no_page_runs_work(machine):

@@ -2,42 +2,41 @@
 // that it has seen, and cannot build a histogram from counts.
 #pragma once
 
-#include <iterator>
+#include <cstdint>
+#include <span>
 #include <string>
-#include <string_view>
 
-#include <fmt/format.h>
+#include <prometheus/metric_family.h>
+
+#include "base/metrics.h"
 
 namespace dynamod::base {
 
-// `name="value"`, with the format's escapes.
-[[nodiscard]] inline std::string metric_label(std::string_view name, std::string_view value) {
-  std::string text = std::string(name) + "=\"";
-  for (const char c : value) {
-    if (c == '\\' || c == '"' || c == '\n') text += '\\';
-    text += c == '\n' ? 'n' : c;
-  }
-  return text + '"';
-}
+using prometheus::MetricType;
 
-// The samples of one metric.
+// The series of one metric, in the order in which they are added.
 class MetricText {
  public:
-  // `name` outlives the object.
-  MetricText(std::string_view name, std::string_view type, std::string_view help)
-      : name_(name), text_(fmt::format("# HELP {0} {1}\n# TYPE {0} {2}\n", name, help, type)) {}
+  MetricText(std::string name, MetricType type, std::string help);
 
-  // `labels` are from metric_label(), joined by commas.
-  template <class Value>
-  void add(std::string_view suffix, std::string_view labels, Value value) {
-    fmt::format_to(std::back_inserter(text_), "{}{}{{{}}} {}\n", name_, suffix, labels, value);
+  // For a counter or a gauge.
+  template <class Number>
+  void add(const MetricLabels& labels, Number value) {
+    prometheus::ClientMetric& series = add_series(labels);
+    series.counter.value = series.gauge.value = static_cast<double>(value);
   }
 
-  [[nodiscard]] const std::string& text() const { return text_; }
+  void add_summary(const MetricLabels& labels, std::uint64_t count, double sum);
+  // `counts` are not cumulative. There is one for each bound, and one for all larger values.
+  void add_histogram(const MetricLabels& labels, std::span<const double> bounds,
+                     std::span<const std::uint64_t> counts, double sum);
+
+  [[nodiscard]] std::string text() const;
 
  private:
-  std::string_view name_;
-  std::string text_;
+  prometheus::ClientMetric& add_series(const MetricLabels& labels);
+
+  prometheus::MetricFamily family_;
 };
 
 }  // namespace dynamod::base

@@ -101,6 +101,12 @@ HistogramMetric Metrics::histogram(const std::string& name, const std::string& h
           .Add(labels, buckets));
 }
 
+void Metrics::remove_gauge(const std::string& name, const MetricLabels& labels) {
+  const std::scoped_lock lock(families_->mutex);
+  const auto found = families_->gauges.find(name);
+  if (found != families_->gauges.end()) found->second->Remove(&found->second->Add(labels));
+}
+
 std::string Metrics::text() const {
   auto families = registry_->Collect();
   std::ranges::sort(families, {}, &prometheus::MetricFamily::name);

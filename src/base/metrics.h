@@ -69,6 +69,9 @@ class Metrics {
   HistogramMetric histogram(const std::string& name, const std::string& help,
                             const std::vector<double>& buckets, const MetricLabels& labels = {});
 
+  // Ends the series, if it exists. Its handles become invalid.
+  void remove_gauge(const std::string& name, const MetricLabels& labels);
+
   // The exposition text, "text/plain; version=0.0.4".
   [[nodiscard]] std::string text() const;
 

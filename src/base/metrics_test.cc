@@ -45,6 +45,17 @@ TEST(Metrics, RemovesAGaugeThatIsSetToNan) {
   EXPECT_EQ(metrics.gauge("g", "G", {{"a", "gone"}}).value(), 0);
 }
 
+TEST(Metrics, RemovesOneSeriesOfAGauge) {
+  Metrics metrics;
+  metrics.gauge("g", "G", {{"a", "kept"}}).set(1);
+  metrics.gauge("g", "G", {{"a", "gone"}}).set(2);
+  metrics.remove_gauge("g", {{"a", "gone"}});
+  metrics.remove_gauge("g", {{"a", "unknown"}});
+  metrics.remove_gauge("unknown", {});
+  EXPECT_EQ(metrics.text(), "# HELP g G\n# TYPE g gauge\ng{a=\"kept\"} 1\n");
+  EXPECT_EQ(metrics.gauge("g", "G", {{"a", "gone"}}).value(), 0);
+}
+
 TEST(Metrics, CountsHistogramsInBuckets) {
   Metrics metrics;
   auto seconds = metrics.histogram("load_seconds", "Loads", {0.5, 1}, {{"k", "v"}});

@@ -14,17 +14,17 @@ namespace {
 std::string demand_metrics_text(const Router& router) {
   const std::vector<BasePtr> bases = router.bases();
   if (bases.empty()) return "";
-  MetricText requests("dynamod_gateway_base_model_requests_total", "counter",
+  MetricText requests("dynamod_gateway_base_model_requests_total", MetricType::Counter,
                       "Requests that began for a base model or its adapters.");
-  MetricText in_flight("dynamod_gateway_base_model_in_flight", "gauge",
+  MetricText in_flight("dynamod_gateway_base_model_in_flight", MetricType::Gauge,
                        "Requests for a base model or its adapters that are held or running.");
-  MetricText held("dynamod_gateway_held_requests", "gauge",
+  MetricText held("dynamod_gateway_held_requests", MetricType::Gauge,
                   "Requests that wait in the gateway for a worker.");
   for (const BasePtr& base : bases) {
-    const std::string label = metric_label("base_model", base->name());
-    requests.add("", label, base->demand().requests.load());
-    in_flight.add("", label, base->demand().in_flight.load());
-    held.add("", label, base->demand().held.load());
+    const MetricLabels label{{"base_model", base->name()}};
+    requests.add(label, base->demand().requests.load());
+    in_flight.add(label, base->demand().in_flight.load());
+    held.add(label, base->demand().held.load());
   }
   return requests.text() + in_flight.text() + held.text();
 }

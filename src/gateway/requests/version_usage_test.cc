@@ -1,6 +1,7 @@
 // The text of the metrics by version, and which adapters have them.
 #include "gateway/requests/version_usage.h"
 
+#include <fmt/format.h>
 #include <gmock/gmock.h>
 
 #include "gateway/requests/adapter_usage.h"
@@ -32,6 +33,14 @@ TEST(VersionUsage, BucketsAreCumulativeAndNamesAreEscaped) {
         "_sum" + labels + "} 400.021", "_count" + labels + "} 3"}) {
     EXPECT_THAT(text, HasSubstr("\ndynamod_gateway_version_first_token_seconds" + line + "\n"));
   }
+}
+
+// Another spelling of a bound would be another series.
+TEST(VersionUsage, BoundsHaveTheirShortestSpelling) {
+  const std::vector<VersionSeries> series{{"a", "stable", std::make_shared<VersionUsage>()}};
+  const std::string text = version_metrics_text(series);
+  for (const double bound : kLatencyBuckets)
+    EXPECT_THAT(text, HasSubstr(fmt::format(R"(,le="{}"}} 0)", bound)));
 }
 
 TEST(VersionUsage, AHundredQuietAdaptersWithACanaryAreReportedBesideTheBusiest) {

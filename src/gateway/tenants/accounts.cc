@@ -96,31 +96,31 @@ std::string Accounts::metrics_text() const {
   }
   if (all.empty()) return "";
   std::ranges::sort(all, {}, [](const auto& named) -> const std::string& { return named.first; });
-  MetricText in_flight("dynamod_gateway_tenant_in_flight", "gauge",
+  MetricText in_flight("dynamod_gateway_tenant_in_flight", MetricType::Gauge,
                        "Requests that are held or running.");
-  MetricText requests("dynamod_gateway_tenant_requests_total", "counter", "Finished requests.");
-  MetricText errors("dynamod_gateway_tenant_errors_total", "counter",
+  MetricText requests("dynamod_gateway_tenant_requests_total", MetricType::Counter,
+                      "Finished requests.");
+  MetricText errors("dynamod_gateway_tenant_errors_total", MetricType::Counter,
                     "Requests that failed, other than for the tenant's limits.");
-  MetricText limited("dynamod_gateway_tenant_limited_total", "counter",
+  MetricText limited("dynamod_gateway_tenant_limited_total", MetricType::Counter,
                      "Requests that were refused for the tenant's limits.");
-  MetricText estimated("dynamod_gateway_tenant_estimated_total", "counter",
+  MetricText estimated("dynamod_gateway_tenant_estimated_total", MetricType::Counter,
                        "Requests whose tokens were estimated.");
-  MetricText tokens("dynamod_gateway_tenant_tokens_total", "counter",
+  MetricText tokens("dynamod_gateway_tenant_tokens_total", MetricType::Counter,
                     "Tokens of finished requests. The cached ones are a part of the input.");
-  MetricText first_byte("dynamod_gateway_tenant_first_byte_seconds", "summary",
+  MetricText first_byte("dynamod_gateway_tenant_first_byte_seconds", MetricType::Summary,
                         "Time until the first byte of a successful answer's body.");
   for (const auto& [name, totals] : all) {
-    const std::string label = metric_label("tenant", name);
-    in_flight.add("", label, totals.in_flight);
-    requests.add("", label, totals.requests);
-    errors.add("", label, totals.errors);
-    limited.add("", label, totals.limited);
-    estimated.add("", label, totals.estimated);
-    tokens.add("", R"(kind="input",)" + label, totals.input_tokens);
-    tokens.add("", R"(kind="cached",)" + label, totals.cached_tokens);
-    tokens.add("", R"(kind="output",)" + label, totals.output_tokens);
-    first_byte.add("_sum", label, totals.first_byte_seconds);
-    first_byte.add("_count", label, totals.first_bytes);
+    const MetricLabels label{{"tenant", name}};
+    in_flight.add(label, totals.in_flight);
+    requests.add(label, totals.requests);
+    errors.add(label, totals.errors);
+    limited.add(label, totals.limited);
+    estimated.add(label, totals.estimated);
+    tokens.add({{"kind", "input"}, {"tenant", name}}, totals.input_tokens);
+    tokens.add({{"kind", "cached"}, {"tenant", name}}, totals.cached_tokens);
+    tokens.add({{"kind", "output"}, {"tenant", name}}, totals.output_tokens);
+    first_byte.add_summary(label, totals.first_bytes, totals.first_byte_seconds);
   }
   return in_flight.text() + requests.text() + errors.text() + limited.text() + estimated.text() +
          tokens.text() + first_byte.text();

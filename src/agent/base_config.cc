@@ -101,22 +101,22 @@ BaseConfigFinder::BaseConfigFinder(Services services, Options options)
 
 Task<> BaseConfigFinder::refresh() {
   const SteadyTime now = services_.clock.now();
-  if (!searching_since_ && now >= next_search_) {
-    searching_since_ = now;
-    tasks_.spawn("find the base model's config", search());
+  if (!searching_.is_locked() && now >= next_search_) {
+    search_started_ = now;
+    tasks_.spawn("find the base model's config", search(searching_.try_lock()));
   }
-  if (!searching_since_ || state_ == State::kMissing) co_return;
-  const Duration left = *searching_since_ + kBaseSearchWait - now;
+  if (!searching_.is_locked() || state_ == State::kMissing) co_return;
+  const Duration left = search_started_ + kBaseSearchWait - now;
   if (left <= Duration::zero()) co_return;
   (void)co_await with_timeout(services_.clock, left, "the search", wait_for_search());
 }
 
 Async<> BaseConfigFinder::wait_for_search() {
-  while (searching_since_) co_await searched_.wait();
+  co_await searching_.wait_for_holder();
   co_return Result<>();
 }
 
-Async<> BaseConfigFinder::search() {
+Async<> BaseConfigFinder::search(AsyncMutex::Lock lock) {
   const Result<> found = co_await search_places();
   if (!found && state_ != State::kMissing) {
     services_.log.info(
@@ -128,8 +128,7 @@ Async<> BaseConfigFinder::search() {
   pause_ = failed_again ? std::min(2 * pause_, kBaseSearchPauseMax) : kBaseSearchPause;
   state_ = found ? State::kFound : State::kMissing;
   next_search_ = services_.clock.now() + pause_;
-  searching_since_.reset();
-  searched_.notify_all();
+  lock.reset();
   co_return Result<>();
 }
 

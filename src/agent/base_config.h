@@ -12,7 +12,7 @@
 #include "adapter/sources/hf_source.h"
 #include "adapter/verify/adapter_config.h"
 #include "agent/engine/engine_http.h"
-#include "base/broadcast.h"
+#include "base/async_mutex.h"
 #include "base/context.h"
 #include "base/system/offload.h"
 #include "base/task_group.h"
@@ -74,7 +74,7 @@ class BaseConfigFinder {
  private:
   enum class State : std::uint8_t { kUnknown, kFound, kMissing };
 
-  Async<> search();
+  Async<> search(AsyncMutex::Lock lock);
   Async<> search_places();
   Async<> wait_for_search();
   Async<std::string> served_model();
@@ -85,11 +85,11 @@ class BaseConfigFinder {
   Options options_;
   engine::EngineHttp engine_;
   State state_ = State::kUnknown;
-  std::vector<BasePlace> places_;              // of the last search
-  std::optional<SteadyTime> searching_since_;  // empty while no search runs
+  std::vector<BasePlace> places_;  // of the last search
+  SteadyTime search_started_{};
   SteadyTime next_search_{};
   Duration pause_ = kBaseSearchPause;
-  Broadcast searched_;
+  AsyncMutex searching_;
   TaskGroup tasks_;
 };
 

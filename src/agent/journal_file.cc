@@ -53,10 +53,10 @@ Async<> JournalFile::save(std::string name, JournalEntry entry) {
 Async<> JournalFile::flush() {
   const std::uint64_t wanted = changes_;
   while (durable_changes_ < wanted) {
-    if (is_writing_) {
-      co_await written_.wait();
-    } else {
+    if (const AsyncMutex::Lock lock = writing_.try_lock()) {
       CO_CHECK(co_await write_pending());
+    } else {
+      co_await writing_.wait_for_holder();
     }
   }
   co_return Result<>();
@@ -73,7 +73,8 @@ Async<> JournalFile::compact() {
 Async<> JournalFile::write_pending() {
   const std::uint64_t included = changes_;
   std::string lines = std::exchange(pending_, {});
-  is_writing_ = true;
+  // A cancelled write has taken its lines with it.
+  if (std::exchange(attempted_changes_, included) != durable_changes_) is_appendable_ = false;
   Result<> written;
   if (is_appendable_ && lines_ <= entries_.size() * kLinesPerEntryMax + kSpareLines) {
     written = co_await storage_.append_journal(std::move(lines));
@@ -83,8 +84,6 @@ Async<> JournalFile::write_pending() {
     has_removed_names_ = false;
     written = co_await storage_.replace_journal(encode_journal(entries_));
   }
-  is_writing_ = false;
-  written_.notify_all();
   if (written) {
     durable_changes_ = included;
     co_return written;

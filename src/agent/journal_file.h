@@ -7,7 +7,7 @@
 
 #include "agent/journal.h"
 #include "agent/storage.h"
-#include "base/broadcast.h"
+#include "base/async_mutex.h"
 #include "base/context.h"
 
 namespace dynamod::agent {
@@ -40,9 +40,9 @@ class JournalFile {
   // The file as it was found counts as the first change, so flush() migrates it.
   std::uint64_t changes_ = 1;
   std::uint64_t durable_changes_ = 0;
+  std::uint64_t attempted_changes_ = 0;  // those of the last write that began
   bool has_removed_names_ = false;
-  bool is_writing_ = false;
-  Broadcast written_;
+  AsyncMutex writing_;
 };
 
 }  // namespace dynamod::agent

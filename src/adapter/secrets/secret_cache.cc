@@ -17,28 +17,10 @@ constexpr Duration kSecretOutagePause = std::chrono::seconds(30);
 
 }  // namespace
 
-// Marks a running request, and wakes the other callers when it ends or is cancelled.
-class SecretCache::Reading {
- public:
-  explicit Reading(Entry& entry) : entry_(entry) { entry_.is_reading = true; }
-
-  Reading(const Reading&) = delete;
-  Reading& operator=(const Reading&) = delete;
-
-  ~Reading() {
-    entry_.is_reading = false;
-    entry_.read_ended.notify_all();
-  }
-
- private:
-  Entry& entry_;
-};
-
 Async<SecretPtr> SecretCache::get(std::string name) {
   const std::shared_ptr<Entry> entry = entry_for(name);
-  while (entry->is_reading) co_await entry->read_ended.wait();
+  const AsyncMutex::Lock lock = co_await entry->reading.lock();
   if (clock_.now() < entry->fresh_until) co_return entry->value;
-  const Reading reading(*entry);
   Result<SecretPtr> answer = co_await read(std::move(name));
   const SteadyTime now = clock_.now();
   const SteadyTime usable_until = entry->read_at + kSecretStaleFor;

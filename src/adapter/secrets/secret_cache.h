@@ -8,7 +8,7 @@
 #include <string>
 
 #include "adapter/secrets/source_secret.h"
-#include "base/broadcast.h"
+#include "base/async_mutex.h"
 #include "base/system/clock.h"
 
 namespace dynamod::adapter {
@@ -45,11 +45,8 @@ class SecretCache {
     Result<SecretPtr> value = nullptr;
     SteadyTime read_at{};  // of `value`
     SteadyTime fresh_until{};
-    bool is_reading = false;
-    Broadcast read_ended = {};
+    AsyncMutex reading = {};
   };
-
-  class Reading;
 
   [[nodiscard]] std::shared_ptr<Entry> entry_for(const std::string& name);
   Async<SecretPtr> read(std::string name);

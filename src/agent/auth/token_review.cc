@@ -5,8 +5,8 @@
 #include <memory>
 #include <utility>
 
-#include "agent/copies/wait.h"
 #include "base/document/json_fields.h"
+#include "base/with_timeout.h"
 #include "protocol/jwt/token.h"
 #include "protocol/placement/agent_token.h"
 
@@ -36,12 +36,18 @@ bool review_confirms(const json::value& answer, std::string_view subject,
 }  // namespace
 
 Task<> TokenReviewer::wait_for_turn() {
-  const auto is_free = [this] { return !is_running_; };
-  (void)co_await wait_for(context_.clock, finished_, kReviewTurnLimit, is_free);
+  if (!reviewing_.is_locked()) co_return;
+  (void)co_await with_timeout(context_.clock, kReviewTurnLimit, "a review", wait_until_idle());
+}
+
+Async<> TokenReviewer::wait_until_idle() {
+  while (reviewing_.is_locked()) co_await reviewing_.wait_for_holder();
+  co_return Result<>();
 }
 
 Task<std::optional<Identity>> TokenReviewer::review(std::string token, TrustedAccounts accounts) {
-  if (is_running_ || context_.clock.now() < paused_until_) co_return std::nullopt;
+  const AsyncMutex::Lock lock = reviewing_.try_lock();
+  if (!lock || context_.clock.now() < paused_until_) co_return std::nullopt;
   const auto claims = jwt::decode_part(jwt::split(token).value_or(jwt::Parts()).payload);
   if (!claims) co_return std::nullopt;
   const auto identity = identify_claims(claims->get_object(), accounts, context_.clock.wall());
@@ -49,14 +55,10 @@ Task<std::optional<Identity>> TokenReviewer::review(std::string token, TrustedAc
   const std::string audience = identity->caller == Caller::kPeer
                                    ? std::string(placement::kPeerAudience)
                                    : placement::agent_audience(accounts.name_space);
-  is_running_ = true;
   // The pause also follows a review whose caller has disconnected.
   auto pause = kRejectedReviewPause;
-  const std::shared_ptr<void> turn(nullptr, [this, &pause](void* /*unused*/) {
-    is_running_ = false;
-    paused_until_ = context_.clock.now() + pause;
-    finished_.notify_all();
-  });
+  const std::shared_ptr<void> turn(
+      nullptr, [this, &pause](void* /*unused*/) { paused_until_ = context_.clock.now() + pause; });
   const Result<json::value> answer = co_await post_(review_request(token, audience));
   if (!answer) {
     pause = kFailedReviewPause;

@@ -7,7 +7,7 @@
 #include <string>
 
 #include "agent/auth/identity.h"
-#include "base/broadcast.h"
+#include "base/async_mutex.h"
 #include "base/context.h"
 
 namespace dynamod::agent {
@@ -36,15 +36,15 @@ class TokenReviewer {
   [[nodiscard]] bool is_working() const { return is_working_; }
 
  private:
+  Async<> wait_until_idle();
   void note_failure(const Error& error);
 
   Context context_;
   Post post_;
-  bool is_running_ = false;
   bool is_working_ = false;
   std::string logged_error_;
   SteadyTime paused_until_{};
-  Broadcast finished_;
+  AsyncMutex reviewing_;
 };
 
 }  // namespace dynamod::agent

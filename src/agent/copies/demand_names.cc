@@ -48,13 +48,13 @@ Async<> DemandNames::load() {
 
 Async<> DemandNames::add(std::string name, placement::Version version) {
   const auto [entry, is_new] = names_.try_emplace(std::move(name));
-  if (is_new || entry->second != version) is_unwritten_ = true;
+  if (is_new || entry->second != version) ++changes_;
   entry->second = std::move(version);
   return flush();
 }
 
 Async<> DemandNames::remove(std::string name) {
-  if (names_.erase(name) > 0) is_unwritten_ = true;
+  if (names_.erase(name) > 0) ++changes_;
   return flush();
 }
 
@@ -64,7 +64,7 @@ Async<> DemandNames::prune(std::function<bool(const std::string&)> in_engine) {
   const auto is_over = [&](const auto& named) {
     return !late_loads_.contains(named.first) && !in_engine(named.first);
   };
-  if (std::erase_if(names_, is_over) > 0) is_unwritten_ = true;
+  if (std::erase_if(names_, is_over) > 0) ++changes_;
   return flush();
 }
 
@@ -73,14 +73,12 @@ void DemandNames::expect_late_load(const std::string& name) {
 }
 
 Async<> DemandNames::flush() {
-  while (is_writing_) co_await written_.wait();
-  if (!std::exchange(is_unwritten_, false)) co_return Result<>();
-  is_writing_ = true;
-  Result<> written = co_await storage_.write_demand_names(encode_demand_names(names_));
-  is_writing_ = false;
-  written_.notify_all();
-  if (!written) is_unwritten_ = true;
-  co_return written;
+  const AsyncMutex::Lock lock = co_await writing_.lock();
+  const std::uint64_t included = changes_;
+  if (written_changes_ == included) co_return Result<>();
+  CO_CHECK(co_await storage_.write_demand_names(encode_demand_names(names_)));
+  written_changes_ = included;
+  co_return Result<>();
 }
 
 }  // namespace dynamod::agent

@@ -3,13 +3,14 @@
 // identifies them. The file is not synced: no engine outlives its machine.
 #pragma once
 
+#include <cstdint>
 #include <functional>
 #include <map>
 #include <string>
 #include <string_view>
 
 #include "agent/storage.h"
-#include "base/broadcast.h"
+#include "base/async_mutex.h"
 #include "protocol/placement/version.h"
 
 namespace dynamod::agent {
@@ -45,9 +46,9 @@ class DemandNames {
   Storage& storage_;
   VersionsByName names_;
   std::map<std::string, SteadyTime> late_loads_;  // with the time until which each may arrive
-  bool is_unwritten_ = false;
-  bool is_writing_ = false;
-  Broadcast written_;
+  std::uint64_t changes_ = 0;
+  std::uint64_t written_changes_ = 0;
+  AsyncMutex writing_;
 };
 
 }  // namespace dynamod::agent

@@ -16,14 +16,13 @@ VersionFinder::VersionFinder(const Context& context, http::Transport& transport,
       tasks_(context.executor) {}
 
 Task<> VersionFinder::refresh() {
-  if (!is_asking_ && (!next_request_ || context_.clock.now() >= *next_request_)) {
-    is_asking_ = true;
-    tasks_.spawn("ask the engine for its version", ask());
+  if (!asking_.is_locked() && (!next_request_ || context_.clock.now() >= *next_request_)) {
+    tasks_.spawn("ask the engine for its version", ask(asking_.try_lock()));
   }
-  while (is_asking_ && !next_request_) co_await answered_.wait();
+  while (asking_.is_locked() && !next_request_) co_await asking_.wait_for_holder();
 }
 
-Async<> VersionFinder::ask() {
+Async<> VersionFinder::ask(AsyncMutex::Lock lock) {
   const Result<EngineAnswer> answer = co_await http_.get(traits_.versions.route, kVersionLimit);
   if (answer && answer->status == 200) {
     const json::value body = decode_json(answer->body).value_or(json::value());
@@ -34,8 +33,7 @@ Async<> VersionFinder::ask() {
   const bool is_starting =
       answer ? answer->status == 503 : answer.error().kind == Error::Kind::kUnavailable;
   next_request_ = is_starting ? std::nullopt : std::optional(context_.clock.now() + kVersionPause);
-  is_asking_ = false;
-  answered_.notify_all();
+  lock.reset();
   co_return Result<>();
 }
 

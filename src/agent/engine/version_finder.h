@@ -5,7 +5,7 @@
 #include <optional>
 
 #include "agent/engine/engine_http.h"
-#include "base/broadcast.h"
+#include "base/async_mutex.h"
 #include "base/context.h"
 #include "base/task_group.h"
 #include "protocol/engines/engine_traits.h"
@@ -33,7 +33,7 @@ class VersionFinder {
   Task<> stop() { return tasks_.stop(); }
 
  private:
-  Async<> ask();
+  Async<> ask(AsyncMutex::Lock lock);
   void adopt(engines::EngineVersion version);
 
   Context context_;
@@ -42,8 +42,7 @@ class VersionFinder {
   Listener on_change_;
   std::optional<engines::EngineVersion> version_;
   std::optional<SteadyTime> next_request_;  // empty until a request has reached the engine
-  bool is_asking_ = false;
-  Broadcast answered_;
+  AsyncMutex asking_;
   TaskGroup tasks_;
 };
 

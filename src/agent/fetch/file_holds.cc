@@ -15,8 +15,8 @@ void FileHolds::retain(const std::string& digest, Duration duration) {
 }
 
 Task<bool> FileHolds::confirm(std::string digest, std::uint64_t updates_before) {
-  if (!is_updating_ && finished_updates_ == updates_before) co_return true;
-  if (is_updating_) co_await updated_.wait();  // later updates see the digest
+  if (!updating_.is_locked() && finished_updates_ == updates_before) co_return true;
+  co_await updating_.wait_for_holder();  // later updates see the digest
   const Result<bool> is_held = co_await storage_.is_intact(std::move(digest));
   co_return is_held.value_or(false);
 }
@@ -27,18 +27,16 @@ Async<> FileHolds::changed(std::size_t records) {
 }
 
 Async<> FileHolds::update() {
-  if (is_updating_) co_return Result<>();
+  const AsyncMutex::Lock lock = updating_.try_lock();
+  if (!lock) co_return Result<>();
   changes_ +=
       std::erase_if(retained_, [this](const auto& entry) { return entry.second <= clock_.now(); });
   if (std::exchange(changes_, 0) == 0) co_return Result<>();
   Digests wanted = in_use_();
   for (const auto& [digest, until] : retained_) wanted.insert(digest);
   wanted.erase("");  // an adapter outside the cache
-  is_updating_ = true;
   Result<> updated = co_await storage_.hold_only(std::move(wanted));
-  is_updating_ = false;
   ++finished_updates_;
-  updated_.notify_all();
   if (!updated) ++changes_;
   co_return updated;
 }

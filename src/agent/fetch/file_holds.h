@@ -10,7 +10,7 @@
 #include <string>
 
 #include "agent/storage.h"
-#include "base/broadcast.h"
+#include "base/async_mutex.h"
 
 namespace dynamod::agent {
 
@@ -47,8 +47,7 @@ class FileHolds {
   std::map<std::string, SteadyTime> retained_;  // until when
   std::size_t changes_ = 1;                     // since the last update; the first one is due
   std::uint64_t finished_updates_ = 0;
-  bool is_updating_ = false;
-  Broadcast updated_;
+  AsyncMutex updating_;
 };
 
 }  // namespace dynamod::agent

@@ -103,8 +103,7 @@ Async<SyncPlan> GroupFollower::read_plan(std::string ticket) {
 }
 
 Async<std::vector<std::string>> GroupFollower::apply(SyncPlan plan, std::uint64_t asked_at) {
-  while (applying_ > 0) co_await turn_ended_.wait();
-  const FollowerTurn turn{CountGuard(applying_), turn_ended_};
+  const AsyncMutex::Lock lock = co_await applying_.lock();
   ++applied_;
   if (asked_at < pruned_at_) plan.held.reset();  // needed_at_ no longer reaches back that far
   std::set<std::string> spared;

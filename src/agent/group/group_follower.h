@@ -10,6 +10,7 @@
 
 #include "adapter/store.h"
 #include "agent/group/sync_api.h"
+#include "base/async_mutex.h"
 #include "base/context.h"
 #include "base/system/folders.h"
 #include "http/handler.h"
@@ -47,7 +48,7 @@ class GroupFollower final : public http::Handler {
   std::uint64_t applied_ = 0;
   std::uint64_t pruned_at_ = 0;
   std::map<std::string, std::uint64_t> needed_at_;  // by digest or link
-  std::size_t applying_ = 0;
+  AsyncMutex applying_;
   std::size_t copying_ = 0;
   Broadcast turn_ended_;
 };

@@ -12,23 +12,6 @@
 
 namespace dynamod::cli {
 
-// The call that makes the request may be cancelled; a waiting one then takes over.
-class AgentTokens::Requesting {
- public:
-  explicit Requesting(Entry& entry) : entry_(entry) { entry_.is_requesting = true; }
-
-  Requesting(const Requesting&) = delete;
-  Requesting& operator=(const Requesting&) = delete;
-
-  ~Requesting() {
-    entry_.is_requesting = false;
-    entry_.answered.notify_all();
-  }
-
- private:
-  Entry& entry_;
-};
-
 AgentTokens::AgentTokens(Clock& clock, client::KubeClient& client, kube::ObjectKey account)
     : clock_(clock), client_(client), account_(std::move(account)) {}
 
@@ -39,10 +22,10 @@ Async<std::string> AgentTokens::get(std::string name_space) {
   }
   if (!entries_.contains(name_space)) entries_[name_space] = std::make_shared<Entry>();
   const std::shared_ptr<Entry> entry = entries_[name_space];
-  while (entry->is_requesting && clock_.now() >= entry->usable_until) {
-    co_await entry->answered.wait();
+  while (entry->requesting.is_locked() && clock_.now() >= entry->usable_until) {
+    co_await entry->requesting.wait_for_holder();
   }
-  if (!entry->is_requesting && clock_.now() >= entry->renew_at) {
+  if (!entry->requesting.is_locked() && clock_.now() >= entry->renew_at) {
     co_await renew(std::move(name_space), entry);
   }
   if (clock_.now() < entry->usable_until) co_return entry->token;
@@ -59,12 +42,12 @@ void AgentTokens::note_refusal(const std::string& name_space) {
 void AgentTokens::forget_expired() {
   std::erase_if(entries_, [now = clock_.now()](const auto& item) {
     const Entry& entry = *item.second;
-    return !entry.is_requesting && now >= std::max(entry.usable_until, entry.renew_at);
+    return !entry.requesting.is_locked() && now >= std::max(entry.usable_until, entry.renew_at);
   });
 }
 
 Task<> AgentTokens::renew(std::string name_space, std::shared_ptr<Entry> entry) {
-  const Requesting requesting(*entry);
+  const AsyncMutex::Lock lock = co_await entry->requesting.lock();
   const SteadyTime started = clock_.now();
   Result<std::string> token = co_await with_timeout(clock_, kTokenRequestLimit, "TokenRequest",
                                                     request(std::move(name_space)));

@@ -6,7 +6,7 @@
 #include <memory>
 #include <string>
 
-#include "base/broadcast.h"
+#include "base/async_mutex.h"
 #include "kube/client/kube_client.h"
 
 namespace dynamod::cli {
@@ -37,11 +37,8 @@ class AgentTokens {
     SteadyTime requested_at = {};
     SteadyTime renew_at = {};
     SteadyTime usable_until = {};
-    bool is_requesting = false;
-    Broadcast answered;
+    AsyncMutex requesting;
   };
-
-  class Requesting;
 
   Task<> renew(std::string name_space, std::shared_ptr<Entry> entry);
   Async<std::string> request(std::string name_space);

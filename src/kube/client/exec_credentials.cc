@@ -15,24 +15,6 @@ constexpr Duration kPluginLimit = std::chrono::seconds(60);  // some ask a slow 
 constexpr Duration kExpiryMargin = std::chrono::seconds(10);
 constexpr std::size_t kPluginTextMax = 300;
 
-// The run ends also when the coroutine is cancelled: those who wait must not wait for ever.
-class Turn {
- public:
-  Turn(bool& running, Broadcast& ended) : running_(running), ended_(ended) { running_ = true; }
-
-  ~Turn() {
-    running_ = false;
-    ended_.notify_all();
-  }
-
-  Turn(const Turn&) = delete;
-  Turn& operator=(const Turn&) = delete;
-
- private:
-  bool& running_;
-  Broadcast& ended_;
-};
-
 }  // namespace
 
 ExecCredentials::ExecCredentials(Processes& processes, Clock& clock, const Env& env,
@@ -51,7 +33,7 @@ bool ExecCredentials::fresh() const {
 }
 
 Async<std::string> ExecCredentials::authorization() {
-  while (!fresh() && running_) co_await ended_.wait();
+  const AsyncMutex::Lock lock = co_await running_.lock();
   if (!fresh()) CO_CHECK(co_await run());
   co_return authorization_;
 }
@@ -62,7 +44,6 @@ bool ExecCredentials::refused(const std::string& authorization) {
 }
 
 Async<> ExecCredentials::run() {
-  const Turn turn(running_, ended_);
   const std::string name = plugin_.command.front();
   const Command command{plugin_.command, environment_, kPluginLimit};
   auto exited = co_await processes_.run(command);

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "base/broadcast.h"
+#include "base/async_mutex.h"
 #include "base/document/json.h"
 #include "base/system/clock.h"
 #include "base/system/env.h"
@@ -53,8 +53,7 @@ class ExecCredentials final : public Credentials {
   std::shared_ptr<http::ClientIdentity> identity_ = std::make_shared<http::ClientIdentity>();
   std::optional<WallTime> expires_;
   bool known_ = false;
-  bool running_ = false;
-  Broadcast ended_;
+  AsyncMutex running_;
 };
 
 }  // namespace dynamod::client

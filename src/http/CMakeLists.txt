@@ -4,7 +4,7 @@ dynamod_layer(http
   SOURCES
     certificate.cc message.cc openssl.cc client/connector.cc client/content_length.cc client/curl_error.cc
     client/curl_multi.cc client/curl_request.cc client/curl_setup.cc client/curl_transfer.cc client/curl_transport.cc
-    client/dialer.cc client/handler_call.cc client/handler_transport.cc client/parsed_answer.cc client/stream_call.cc
+    client/dialer.cc client/handler_call.cc client/handler_transport.cc client/parsed_answer.cc streams/stream_call.cc
     server/listener.cc server/observability.cc server/pour.cc server/request_parser.cc server/response_head.cc
     server/server.cc server/server_connection.cc server/socket_stream.cc server/tls.cc server/watchdog.cc
     streams/byte_queue.cc streams/spdy_frames.cc streams/spdy_session.cc streams/web_socket.cc
@@ -15,7 +15,7 @@ dynamod_layer(http
     address/curl_address_test.cc
     certificate_test.cc message_test.cc client/curl_limits_test.cc client/curl_network_test.cc
     client/curl_transport_test.cc client/handler_transport_test.cc client/parsed_answer_test.cc
-    client/curl_upload_test.cc client/connector_test.cc
+    client/curl_upload_test.cc client/connector_test.cc streams/stream_call_test.cc
     server/observability_test.cc server/request_parser_test.cc server/response_head_test.cc server/server_test.cc
     server/tls_test.cc streams/spdy_test.cc streams/web_socket_test.cc
     buffered_body_test.cc client/pooled_transport_test.cc client/resolving_dialer_test.cc server/shared_listener_test.cc

@@ -44,5 +44,11 @@ TEST(ParseAnswer, NeedsAWholeHeadAtTheBeginning) {
   }
 }
 
+TEST(ParseAnswer, SkipsInterimResponses) {
+  const std::string interim = "HTTP/1.1 100 Continue\r\n\r\n";
+  EXPECT_FALSE(parse_answer(interim));
+  EXPECT_EQ(parse_answer(interim + "HTTP/1.1 413 No\r\n\r\n").value().status, 413);
+}
+
 }  // namespace
 }  // namespace dynamod::http

@@ -15,8 +15,8 @@ std::unexpected<Error> not_http(std::string_view cause) {
 
 }  // namespace
 
-ResponseReader::ResponseReader(std::string_view method)
-    : head_only_(method == "HEAD"), parser_(std::in_place, head_only_) {}
+ResponseReader::ResponseReader(std::string_view method, Upgrade upgrade)
+    : head_only_(method == "HEAD"), upgrade_(upgrade), parser_(std::in_place, head_only_) {}
 
 Result<> ResponseReader::put(std::string_view bytes) {
   if (unparsed_.empty()) {
@@ -27,7 +27,8 @@ Result<> ResponseReader::put(std::string_view bytes) {
     TRY(const std::size_t used, parse(unparsed_));
     unparsed_.erase(0, used);
   }
-  if (unparsed_.size() > kResponseHeadBytesMax) return not_http("a line is too long");
+  if (unparsed_.size() > kResponseHeadBytesMax && !is_upgraded())
+    return not_http("a line is too long");
   return {};
 }
 
@@ -44,10 +45,10 @@ Result<std::size_t> ResponseReader::parse(std::string_view bytes) {
     if (head_bytes_ > kResponseHeadBytesMax) return not_http("its head is too long");
     if (error == boost::beast::http::error::need_more) return used;
     if (error) return not_http(error.message());
-    if (parser_->is_done() && parser_->interim()) parser_.emplace(head_only_);
+    if (parser_->is_done() && is_interim()) parser_.emplace(head_only_);
   }
   surplus_ = surplus_ || used < bytes.size();
-  return bytes.size();
+  return is_upgraded() ? used : bytes.size();
 }
 
 Result<> ResponseReader::put_end() {

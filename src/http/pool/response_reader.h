@@ -1,5 +1,4 @@
-// Turns the bytes of a connection into one response, without any I/O. The pooled transport and its
-// fuzzer feed it.
+// Turns the bytes of a connection into one response, without any I/O.
 #pragma once
 
 #include <cstdint>
@@ -20,14 +19,17 @@ inline constexpr std::size_t kResponseHeadBytesMax = std::size_t{64} << 10;
 // were parsed before an error can still be taken.
 class ResponseReader {
  public:
+  // With kExpected, status 101 is the final response and not an interim one.
+  enum class Upgrade : std::uint8_t { kNone, kExpected };
+
   // `method` is the request's: the response to HEAD has no body.
-  explicit ResponseReader(std::string_view method);
+  explicit ResponseReader(std::string_view method, Upgrade upgrade = Upgrade::kNone);
 
   [[nodiscard]] Result<> put(std::string_view bytes);
   // The connection has ended. That is an error unless the response is complete or ends with it.
   [[nodiscard]] Result<> put_end();
 
-  [[nodiscard]] bool has_head() const { return parser_->is_header_done() && !parser_->interim(); }
+  [[nodiscard]] bool has_head() const { return parser_->is_header_done() && !is_interim(); }
 
   [[nodiscard]] bool done() const { return has_head() && parser_->is_done(); }
 
@@ -46,14 +48,15 @@ class ResponseReader {
 
   [[nodiscard]] std::string take_body() { return std::exchange(parser_->body, {}); }
 
+  // After an expected 101: the bytes of the next protocol that came with the head.
+  [[nodiscard]] std::string take_rest() { return std::exchange(unparsed_, {}); }
+
  private:
   struct Parser final : boost::beast::http::basic_parser<false> {
     using Code = boost::beast::error_code;
     using View = boost::beast::string_view;
 
     explicit Parser(bool head_only);
-
-    [[nodiscard]] bool interim() const { return status / 100 == 1; }
 
     void on_request_impl(boost::beast::http::verb, View, View, int, Code&) override {}
 
@@ -81,10 +84,17 @@ class ResponseReader {
     std::string body;
   };
 
+  [[nodiscard]] bool is_upgraded() const {
+    return upgrade_ == Upgrade::kExpected && parser_->status == 101 && parser_->is_header_done();
+  }
+
+  [[nodiscard]] bool is_interim() const { return parser_->status / 100 == 1 && !is_upgraded(); }
+
   // Returns how many of the bytes were used.
   [[nodiscard]] Result<std::size_t> parse(std::string_view bytes);
 
   bool head_only_;
+  Upgrade upgrade_;
   std::optional<Parser> parser_;  // never empty; replaced after an interim response
   std::string unparsed_;
   std::size_t head_bytes_ = 0;

@@ -9,7 +9,7 @@
 
 #include "base/text/hash.h"
 #include "base/with_timeout.h"
-#include "http/client/stream_call.h"
+#include "http/streams/stream_call.h"
 #include "http/streams/web_socket.h"
 #include "kube/pod.h"
 #include "kube/wire/api_error.h"

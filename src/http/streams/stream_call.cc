@@ -1,17 +1,15 @@
-// Beast's response parser, fed from a Stream.
-#include "http/client/stream_call.h"
+// A ResponseReader, fed from a Stream.
+#include "http/streams/stream_call.h"
 
 #include <utility>
 
-#include <boost/beast/http/parser.hpp>
-#include <boost/beast/http/string_body.hpp>
 #include <fmt/format.h>
+
+#include "http/pool/response_reader.h"
 
 namespace dynamod::http {
 
 namespace {
-
-constexpr std::size_t kUnparsedBytesMax = std::size_t{64} << 10;  // a head, or a chunk's header
 
 // A stream whose first bytes were already read.
 class ResumedStream final : public Stream {
@@ -37,50 +35,39 @@ class ResumedStream final : public Stream {
 
 class AnswerReader final : public Body {
  public:
-  explicit AnswerReader(std::unique_ptr<Stream> stream) : stream_(std::move(stream)) {
-    parser_.header_limit(kUnparsedBytesMax);
-    parser_.body_limit(kStreamCallBodyMax);
-  }
+  AnswerReader(std::unique_ptr<Stream> stream, std::string_view method)
+      : stream_(std::move(stream)), reader_(method, ResponseReader::Upgrade::kExpected) {}
 
   Async<Response> read_head() {
-    while (!parser_.is_header_done()) CO_CHECK(co_await advance());
-    Response response{.status = static_cast<int>(parser_.get().result_int())};
-    for (const auto& field : parser_.get())
-      response.headers.add(field.name_string(), field.value());
-    co_return response;
+    while (!reader_.has_head()) CO_CHECK(co_await advance());
+    if (reader_.bytes_left().value_or(0) > kStreamCallBodyMax) co_return broken(kBodyTooLarge);
+    co_return Response{.status = reader_.status(), .headers = reader_.take_headers()};
   }
 
   Async<std::optional<std::string>> next() override {
-    std::string& body = parser_.get().body();
-    while (body.empty() && !parser_.is_done()) CO_CHECK(co_await advance());
-    if (body.empty()) co_return std::optional<std::string>();
-    std::optional<std::string> piece(std::in_place, body);
-    body.clear();
-    co_return piece;
+    while (reader_.body_bytes() == 0 && !reader_.done()) CO_CHECK(co_await advance());
+    if (reader_.body_bytes() == 0) co_return std::optional<std::string>();
+    taken_bytes_ += reader_.body_bytes();
+    if (taken_bytes_ > kStreamCallBodyMax) co_return broken(kBodyTooLarge);
+    co_return std::optional(reader_.take_body());
   }
 
   std::unique_ptr<Stream> release() {
-    return std::make_unique<ResumedStream>(std::move(input_), std::move(stream_));
+    return std::make_unique<ResumedStream>(reader_.take_rest(), std::move(stream_));
   }
 
  private:
-  // Parses what is buffered, or reads more if that is not enough.
+  static constexpr const char* kBodyTooLarge = "body limit exceeded";
+
+  // A syntax error is returned by the next call, so that the caller gets what came before it.
   Async<> advance() {
-    boost::system::error_code error;
-    if (!input_.empty()) {
-      const std::size_t used = parser_.put(net::buffer(input_), error);
-      input_.erase(0, used);
-      if (!error) co_return Result<>();
-      if (error != boost::beast::http::error::need_more || input_.size() > kUnparsedBytesMax)
-        co_return broken(error.message());
-    }
+    if (!parsed_) co_return broken(parsed_.error().message);
     CO_TRY(const std::string bytes, co_await stream_->read());
-    input_ += bytes;
-    if (!bytes.empty()) co_return Result<>();
-    if (!parser_.is_header_done()) co_return broken("the connection ended");
-    error.clear();
-    parser_.put_eof(error);
-    if (error) co_return broken("the connection ended");
+    if (!bytes.empty()) {
+      parsed_ = reader_.put(bytes);
+    } else if (!reader_.put_end()) {
+      co_return broken("the connection ended");
+    }
     co_return Result<>();
   }
 
@@ -90,8 +77,9 @@ class AnswerReader final : public Body {
   }
 
   std::unique_ptr<Stream> stream_;
-  std::string input_;
-  boost::beast::http::response_parser<boost::beast::http::string_body> parser_;
+  ResponseReader reader_;
+  Result<> parsed_;
+  std::size_t taken_bytes_ = 0;
 };
 
 Result<std::string> request_head(const Request& request) {
@@ -113,7 +101,7 @@ Async<StreamAnswer> call_over(std::unique_ptr<Stream> stream, Request request) {
   if (!body.empty()) request.headers.set("Content-Length", std::to_string(body.size()));
   CO_TRY(const std::string head, request_head(request));
   CO_CHECK(co_await stream->write(head + body));
-  auto reader = std::make_unique<AnswerReader>(std::move(stream));
+  auto reader = std::make_unique<AnswerReader>(std::move(stream), request.method);
   StreamAnswer answer;
   CO_TRY(answer.response, co_await reader->read_head());
   if (answer.response.status == 101) {

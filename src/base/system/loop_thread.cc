@@ -10,9 +10,9 @@ namespace dynamod::base {
 
 LoopThread::LoopThread() : clock_(make_real_clock(executor())), thread_([this] { loop_.run(); }) {}
 
-LoopThread::~LoopThread() {
+void LoopThread::stop() {
   loop_.stop();
-  thread_.join();
+  if (thread_.joinable()) thread_.join();
 }
 
 Async<> LoopThread::run(Async<> task) {

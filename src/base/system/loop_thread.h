@@ -20,8 +20,12 @@ class LoopThread {
   LoopThread();
   LoopThread(const LoopThread&) = delete;
   LoopThread& operator=(const LoopThread&) = delete;
-  // Stops the loop and joins the thread. Every run() must have returned.
-  ~LoopThread();
+
+  ~LoopThread() { stop(); }
+
+  // Stops the loop and joins the thread, after which objects that use the executor can be
+  // destroyed on the caller's. Every run() must have returned.
+  void stop();
 
   [[nodiscard]] Executor executor() { return loop_.get_executor(); }
 

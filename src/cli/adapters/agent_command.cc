@@ -2,11 +2,8 @@
 #include "cli/adapters/agent_command.h"
 
 #include <array>
-#include <thread>
 #include <utility>
 
-#include <boost/asio/co_spawn.hpp>
-#include <boost/asio/executor_work_guard.hpp>
 #include <fmt/format.h>
 #include <unistd.h>
 
@@ -20,6 +17,7 @@
 #include "agent/group/group_engine.h"
 #include "agent/group/group_follower.h"
 #include "base/system/folders.h"
+#include "base/system/loop_thread.h"
 #include "base/system/process_doors.h"
 #include "cli/adapters/adapter_world.h"
 #include "cli/adapters/agent_auth.h"
@@ -164,26 +162,6 @@ Result<std::unique_ptr<engine::Engine>> make_engine(const AgentFlags& flags, Age
                                                     cache.agent_file("prefix-cache-1"));
 }
 
-// The thread of a loop; ends with it.
-class LoopThread {
- public:
-  explicit LoopThread(net::io_context& loop)
-      : loop_(loop), work_(loop.get_executor()), thread_([&loop] { loop.run(); }) {}
-
-  LoopThread(const LoopThread&) = delete;
-  LoopThread& operator=(const LoopThread&) = delete;
-
-  ~LoopThread() {
-    loop_.stop();
-    thread_.join();
-  }
-
- private:
-  net::io_context& loop_;
-  net::executor_work_guard<net::io_context::executor_type> work_;
-  std::thread thread_;
-};
-
 Result<std::unique_ptr<http::Listener>> open_agent_port(AgentDoors& doors, const AgentFlags& flags) {
   auto listener = http::make_tcp_listener(doors.executor, flags.host, flags.port);
   if (listener) return *std::move(listener);
@@ -216,7 +194,7 @@ class AgentProcess {
       : doors_(doors),
         flags_(flags),
         engine_(std::move(engine)),
-        fetching_(fetch_loop_.get_executor(), doors.env, flags.log_level),
+        fetching_(fetch_thread_.executor(), doors.env, flags.log_level),
         secrets_(fetching_.executor, *fetching_.clock, doors.env, flags.cluster),
         store_(fetching_.services(), make_sources(fetching_, flags.sources),
                {.cache = prepare_cache(flags.cache, doors.env, agent_name(flags)),
@@ -237,8 +215,9 @@ class AgentProcess {
         auth_({doors.context(), *doors.files, *doors.offload, doors.env, store_, handler_.get()},
               flags),
         server_(doors.executor, *doors.clock,
-                group_ ? static_cast<http::Handler&>(group_->leader) : auth_, server_options()),
-        fetch_thread_(fetch_loop_) {}
+                group_ ? static_cast<http::Handler&>(group_->leader) : auth_, server_options()) {}
+
+  ~AgentProcess() { fetch_thread_.stop(); }  // before the members that it uses are destroyed
 
   Async<> run() {
     const Result<> served = co_await serve();
@@ -249,12 +228,17 @@ class AgentProcess {
     co_await agent_.stop();
     if (group_) co_await group_->leader.stop();
     co_await base_search_.stop();
-    co_await net::co_spawn(fetch_loop_, store_.stop(), net::use_awaitable_t<Executor>());
+    (void)co_await fetch_thread_.run(stop_store());
     doors_.log.info("Stopped");
     co_return served;
   }
 
  private:
+  Async<> stop_store() {
+    co_await store_.stop();
+    co_return Result<>();
+  }
+
   Async<> serve() {
     CO_CHECK(store_.open());
     CO_TRY(auto listener, open_agent_port(doors_, flags_));
@@ -283,7 +267,7 @@ class AgentProcess {
   const AgentFlags& flags_;
   std::unique_ptr<engine::Engine> engine_;
   // Fetching waits for the disk, which the server must not.
-  net::io_context fetch_loop_{1};
+  LoopThread fetch_thread_;
   AdapterDoors fetching_;
   ClusterSecrets secrets_;
   adapter::Store store_;
@@ -294,7 +278,6 @@ class AgentProcess {
   AgentHandler handler_;
   AgentAuth auth_;
   http::Server server_;
-  LoopThread fetch_thread_;  // the last: what it runs is there until it has ended
 };
 
 // A follower serves no requests, so its store may share the server's loop.

@@ -7,6 +7,7 @@
 #include "agent/engine/engine_http.h"
 #include "agent/engine/keyed_transport.h"
 #include "agent/lease.h"
+#include "base/seconds.h"
 
 namespace dynamod::agent {
 
@@ -218,7 +219,7 @@ void Adapters::measure_progress() {
       progress.first_time = now;
       progress.first_bytes = bytes;
     }
-    const double seconds = std::chrono::duration<double>(now - *progress.first_time).count();
+    const double seconds = to_seconds(now - *progress.first_time);
     if (seconds <= 0) continue;
     progress.bytes_per_second =
         static_cast<std::uint64_t>(static_cast<double>(bytes - progress.first_bytes) / seconds);

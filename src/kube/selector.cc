@@ -17,7 +17,6 @@ namespace {
 using Operator = LabelRequirement::Operator;
 
 constexpr std::size_t kLabelNameMax = 63;
-constexpr std::size_t kLabelPrefixMax = 253;
 
 bool is_word_byte(char c) {
   return is_alphanumeric(c) || c == '-' || c == '_' || c == '.';
@@ -26,14 +25,6 @@ bool is_word_byte(char c) {
 bool is_name(std::string_view text) {
   return !text.empty() && text.size() <= kLabelNameMax && is_alphanumeric(text.front()) &&
          is_alphanumeric(text.back()) && std::ranges::all_of(text, is_word_byte);
-}
-
-bool is_dns_part(std::string_view part) {
-  const auto legal = [](char c) {
-    return (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || c == '-';
-  };
-  return !part.empty() && part.front() != '-' && part.back() != '-' &&
-         std::ranges::all_of(part, legal);
 }
 
 // What `>` and `<` compare; a label that is no number is neither greater nor less.
@@ -212,16 +203,6 @@ LabelSelector::LabelSelector(std::vector<LabelRequirement> requirements)
   std::ranges::sort(requirements_);
 }
 
-LabelSelector LabelSelector::equals(std::string_view key, std::string_view value) {
-  DYN_ASSERT(is_label_key(key) && is_label_value(value));
-  return LabelSelector({{std::string(key), Operator::kIn, {std::string(value)}}});
-}
-
-LabelSelector LabelSelector::exists(std::string_view key) {
-  DYN_ASSERT(is_label_key(key));
-  return LabelSelector({{std::string(key), Operator::kExists, {}}});
-}
-
 bool LabelSelector::matches(const Labels& labels) const {
   return std::ranges::all_of(requirements_, [&](const LabelRequirement& requirement) {
     return requirement.matches(labels);
@@ -237,16 +218,6 @@ std::string LabelSelector::text() const {
 Result<LabelSelector> parse_label_selector(std::string_view text) {
   TRY(auto requirements, Parser(text).parse());
   return LabelSelector(std::move(requirements));
-}
-
-bool is_dns_subdomain(std::string_view text) {
-  if (text.size() > kLabelPrefixMax) return false;
-  while (true) {
-    const auto dot = text.find('.');
-    if (!is_dns_part(text.substr(0, dot))) return false;
-    if (dot == std::string_view::npos) return true;
-    text.remove_prefix(dot + 1);
-  }
 }
 
 bool is_label_key(std::string_view text) {

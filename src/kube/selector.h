@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "base/result.h"
+#include "base/text/host_names.h"
 #include "kube/metadata.h"
 
 namespace dynamod::kube {
@@ -29,10 +30,6 @@ struct LabelRequirement {
 class LabelSelector {
  public:
   LabelSelector() = default;
-
-  // For constants and hashes of the program: key and value must be legal.
-  [[nodiscard]] static LabelSelector equals(std::string_view key, std::string_view value);
-  [[nodiscard]] static LabelSelector exists(std::string_view key);
 
   [[nodiscard]] bool matches(const Labels& labels) const;
 
@@ -57,7 +54,7 @@ class LabelSelector {
 [[nodiscard]] Result<LabelSelector> parse_label_selector(std::string_view text);
 
 // The form of most objects' names, and of a label key's prefix.
-[[nodiscard]] bool is_dns_subdomain(std::string_view text);
+using base::is_dns_subdomain;
 // "app", "nvidia.com/dynamo-base-model-hash": an optional DNS prefix and a name of at most 63
 // characters.
 [[nodiscard]] bool is_label_key(std::string_view text);

@@ -60,8 +60,6 @@ TEST(LabelSelector, PrintsSortedByKey) {
   EXPECT_EQ(parsed_selector("in in (in),notin").text(), "in=in,notin");
   EXPECT_EQ(parsed_selector("b < 5, a > 05").text(), "a>05,b<5");
   EXPECT_EQ(LabelSelector().text(), "");
-  EXPECT_EQ(LabelSelector::equals("a.b/c", "d").text(), "a.b/c=d");
-  EXPECT_EQ(LabelSelector::exists("a.b/c").text(), "a.b/c");
 }
 
 TEST(LabelSelector, RefusesWhatIsNoSelectorAndSaysWhere) {

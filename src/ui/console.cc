@@ -60,17 +60,6 @@ Result<std::string> read_standard_input(std::size_t size_bytes_max) {
   return fail(Error::Kind::kUnavailable, std::generic_category().message(errno));
 }
 
-std::string size_text(std::uint64_t bytes) {
-  constexpr std::array kUnits = {"B", "kB", "MB", "GB", "TB"};
-  auto value = static_cast<double>(bytes);
-  std::size_t unit = 0;
-  while (value >= 999.5 && unit + 1 < kUnits.size()) {
-    value /= 1000;
-    ++unit;
-  }
-  return unit == 0 ? fmt::format("{} B", bytes) : fmt::format("{:.1f} {}", value, kUnits[unit]);
-}
-
 Result<> run_until_signal(ProcessDoors& doors, Async<> work) {
   return run_to_end(doors, run_interruptibly(&doors, std::move(work)));
 }

@@ -6,6 +6,7 @@
 #include <string_view>
 
 #include "base/system/process_doors.h"
+#include "base/text/size.h"
 
 namespace dynamod::cli {
 
@@ -17,8 +18,7 @@ void print_line(std::string_view line);
 // All of standard input. Errors: kTooLarge over `size_bytes_max`, kUnavailable.
 [[nodiscard]] Result<std::string> read_standard_input(std::size_t size_bytes_max);
 
-// "12.3 MB"
-[[nodiscard]] std::string size_text(std::uint64_t bytes);
+using base::size_text;
 
 // Runs `work` on the loop of `doors`. SIGINT or SIGTERM cancels it: error kCancelled.
 [[nodiscard]] Result<> run_until_signal(ProcessDoors& doors, Async<> work);

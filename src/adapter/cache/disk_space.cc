@@ -8,6 +8,7 @@
 #include <sys/statvfs.h>
 
 #include "adapter/cache/disk.h"
+#include "base/text/size.h"
 
 namespace dynamod::adapter {
 
@@ -15,11 +16,6 @@ namespace {
 
 constexpr std::uint64_t kReserveBytesMax = std::uint64_t{256} << 20;
 constexpr std::uint64_t kReserveDivisor = 20;
-
-std::string size_text(std::uint64_t bytes) {
-  return bytes < 10'000'000 ? fmt::format("{} kB", (bytes + 999) / 1000)
-                            : fmt::format("{} MB", (bytes + 999'999) / 1'000'000);
-}
 
 }  // namespace
 

@@ -20,9 +20,9 @@ TEST(NoRoomText, BlamesTheLimitThatApplies) {
                .disk = {.size_bytes = 200'000'000, .free_bytes = 190'000'000},
                .limit_bytes = 100'000'000,
                .wanted_bytes = 150'000'000};
-  EXPECT_THAT(no_room_text(state), HasSubstr("(limit: 100 MB): engines hold 0 kB of it. Raise"));
+  EXPECT_THAT(no_room_text(state), HasSubstr("(limit: 100.0 MB): engines hold 0 B of it. Raise"));
   state.disk.free_bytes = 155'000'000;
-  EXPECT_THAT(no_room_text(state), HasSubstr("has 155 MB free, of which 10 MB are kept free"));
+  EXPECT_THAT(no_room_text(state), HasSubstr("has 155.0 MB free, of which 10.0 MB are kept free"));
 }
 
 }  // namespace

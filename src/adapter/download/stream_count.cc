@@ -3,6 +3,8 @@
 
 #include <algorithm>
 
+#include "base/seconds.h"
+
 namespace dynamod::adapter {
 
 namespace {
@@ -21,7 +23,7 @@ void StreamCount::measured(std::uint64_t bytes, Duration period) {
     --periods_left_;
     return;
   }
-  const double rate = static_cast<double>(bytes) / std::chrono::duration<double>(period).count();
+  const double rate = static_cast<double>(bytes) / to_seconds(period);
   const bool helped = before_ == 0 || rate > rate_before_ * kWorthwhile;
   if (!helped) {
     wanted_ = before_;

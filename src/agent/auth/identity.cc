@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "base/document/json_fields.h"
+#include "base/text/host_names.h"
 #include "base/text/timestamp.h"
 #include "protocol/jwt/token.h"
 #include "protocol/placement/agent_token.h"
@@ -21,11 +22,6 @@ constexpr std::string_view kSubjectPrefix = "system:serviceaccount:";
 
 std::unexpected<Denial> denied(Cause cause, std::string message) {
   return std::unexpected(Denial{cause, std::move(message)});
-}
-
-bool is_object_name(std::string_view name) {
-  return !name.empty() &&
-         name.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-.") == std::string_view::npos;
 }
 
 // "NAMESPACE/NAME", or "" if the subject is no ServiceAccount.
@@ -86,13 +82,13 @@ std::string claimed_account(std::string_view token) {
 Result<> validate(const TrustedAccounts& accounts) {
   const std::string_view account = accounts.operator_account;
   const std::size_t slash = account.find('/');
-  if (slash == std::string_view::npos || !is_object_name(account.substr(0, slash)) ||
-      !is_object_name(account.substr(slash + 1))) {
+  if (slash == std::string_view::npos || !has_subdomain_characters(account.substr(0, slash)) ||
+      !has_subdomain_characters(account.substr(slash + 1))) {
     return fail(Error::Kind::kInvalid,
                 "--agent-auth needs --operator-account NAMESPACE/NAME, the operator's "
                 "ServiceAccount");
   }
-  if (!std::ranges::all_of(accounts.gateway_accounts, is_object_name)) {
+  if (!std::ranges::all_of(accounts.gateway_accounts, has_subdomain_characters)) {
     return fail(Error::Kind::kInvalid,
                 "--gateway-account takes the name of a ServiceAccount in the agent's namespace");
   }

@@ -10,6 +10,7 @@
 
 #include "base/document/json_fields.h"
 #include "base/document/yaml.h"
+#include "base/text/host_names.h"
 #include "cli/adapters/adapter_world.h"
 #include "cli/framework/command_line.h"
 #include "cli/framework/flags.h"
@@ -133,7 +134,7 @@ Result<> check_address(const ProcessDoors& doors, const ServeOptions& options) {
                     "stop it, or bind it to 127.0.0.1. `ss -ltnp sport = {0}` names it",
                     port));
   }
-  if (options.api_keys_file.empty() && !options.host.starts_with("127.") && options.host != "::1")
+  if (options.api_keys_file.empty() && !is_loopback_host(options.host))
     warn("every client that reaches " + options.host +
          " may use the models; --api-keys-file requires a key");
   return {};

@@ -10,6 +10,7 @@
 
 #include "base/document/yaml.h"
 #include "base/text/ascii.h"
+#include "base/text/host_names.h"
 #include "kube/validation.h"
 #include "protocol/lora/source_prefix.h"
 #include "protocol/lora/trust_bundle.h"
@@ -24,12 +25,6 @@ constexpr std::size_t kPolicyNodesMax = 100'000;
 
 std::unexpected<Error> invalid_key(std::string_view path, std::string_view problem) {
   return fail(Error::Kind::kInvalid, fmt::format("{} {}", path, problem));
-}
-
-bool is_namespace_name(std::string_view name) {
-  return !name.empty() && name.size() <= kNamespaceBytesMax && name == lower(name) &&
-         !name.starts_with('-') && !name.ends_with('-') &&
-         std::ranges::all_of(name, [](char c) { return is_alphanumeric(c) || c == '-'; });
 }
 
 Result<std::vector<std::string>> read_prefixes(const json::value& value, const std::string& path) {
@@ -97,7 +92,7 @@ Result<> check_limits(const SourceRules& rules, const SourceRules& shared,
 Result<> read_namespaces(const json::value& value, SourcePolicy& policy) {
   if (!value.is_object()) return invalid_key("namespaces", "must map namespaces to their rules");
   for (const auto& [name, rules] : value.get_object()) {
-    if (!is_namespace_name(name)) {
+    if (!is_dns_label(name)) {
       return invalid_key("namespaces",
                          "has a key that is no namespace's name: " + kube::quote(name));
     }

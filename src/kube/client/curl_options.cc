@@ -1,22 +1,16 @@
 // The rules of client-go, which kubectl follows.
 #include "kube/client/curl_options.h"
 
-#include <boost/asio/ip/address.hpp>
+#include "base/text/host_names.h"
 
 namespace dynamod::client {
 
 namespace {
 
-bool is_this_machine(const std::string& host) {
-  boost::system::error_code error;
-  const auto address = net::ip::make_address(host, error);
-  return error ? host == "localhost" : address.is_loopback();
-}
-
 http::ProxyPolicy proxy_policy(const ClusterAccess& access) {
   if (!access.proxy_url.empty()) return http::ProxyPolicy::kFixed;
-  return is_this_machine(access.server.host) ? http::ProxyPolicy::kNone
-                                             : http::ProxyPolicy::kEnvironment;
+  return is_loopback_host(access.server.host) ? http::ProxyPolicy::kNone
+                                              : http::ProxyPolicy::kEnvironment;
 }
 
 }  // namespace

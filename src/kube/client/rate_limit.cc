@@ -5,15 +5,9 @@
 #include <algorithm>
 #include <chrono>
 
+#include "base/seconds.h"
+
 namespace dynamod::client {
-
-namespace {
-
-double seconds(Duration duration) {
-  return std::chrono::duration<double>(duration).count();
-}
-
-}  // namespace
 
 RateLimiter::RateLimiter(Clock& clock, RateLimit limit)
     : clock_(clock), limit_(limit), tokens_(0), filled_at_(clock.now()) {
@@ -24,7 +18,7 @@ RateLimiter::RateLimiter(Clock& clock, RateLimit limit)
 
 Task<> RateLimiter::admit() {
   const SteadyTime now = clock_.now();
-  tokens_ = std::min(limit_.burst, tokens_ + seconds(now - filled_at_) * limit_.per_second);
+  tokens_ = std::min(limit_.burst, tokens_ + to_seconds(now - filled_at_) * limit_.per_second);
   filled_at_ = now;
   tokens_ -= 1;
   if (tokens_ >= 0) co_return;

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/seconds.h"
 #include "base/with_timeout.h"
 #include "kube/wire/api_error.h"
 
@@ -103,7 +104,7 @@ void Controller::count(const std::string& ns, std::string_view result, Duration 
     place = of_namespace.emplace(result, counts).first;
   }
   place->second.reconciles.add();
-  place->second.duration.observe(std::chrono::duration<double>(took).count());
+  place->second.duration.observe(to_seconds(took));
 }
 
 Async<> Controller::wait_until_idle() {

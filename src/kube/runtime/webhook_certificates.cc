@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/seconds.h"
 #include "base/text/hash.h"
 #include "base/text/timestamp.h"
 #include "base/with_timeout.h"
@@ -283,8 +284,7 @@ Result<> WebhookCertificates::renew_leaf(const http::Certificate& authority) {
       .lifetime = options_.leaf_lifetime};
   TRY(http::Certificate leaf, http::issue_certificate(authority, request, services_.clock.wall()));
   CHECK_OK(use_leaf_(leaf));
-  const std::chrono::duration<double> expires = leaf.not_after.time_since_epoch();
-  expires_.set(expires.count());
+  expires_.set(to_seconds(leaf.not_after.time_since_epoch()));
   services_.log.info("Serving a new webhook certificate",
                      {{"expires", format_time(leaf.not_after)}});
   leaf_ = std::move(leaf);

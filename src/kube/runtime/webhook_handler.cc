@@ -3,6 +3,7 @@
 
 #include <utility>
 
+#include "base/seconds.h"
 #include "kube/wire/api_error.h"
 
 namespace dynamod::runtime {
@@ -59,7 +60,7 @@ void WebhookHandler::count(const Route& route, const kube::AdmissionRequest& req
   metrics_
       .histogram("dynamo_operator_webhook_duration_seconds", "How long an admission review took.",
                  kWebhookBuckets, labels)
-      .observe(std::chrono::duration<double>(took).count());
+      .observe(to_seconds(took));
   labels["result"] = result;
   metrics_
       .counter("dynamo_operator_webhook_requests_total", "Admission reviews, by result.", labels)

@@ -7,6 +7,7 @@
 
 #include <fmt/format.h>
 
+#include "base/seconds.h"
 #include "base/text/url.h"
 #include "local/apiserver/crd_strategy.h"
 #include "local/apiserver/identity/impersonation.h"
@@ -300,12 +301,11 @@ void ApiServer::count(const Seen& seen, int status) {
                 {"code", code}})
       .add();
   if (seen.verb == "watch") return;
-  const std::chrono::duration<double> took = doors_.clock.now() - seen.began;
   doors_.metrics
       .histogram("apiserver_request_duration_seconds",
                  "Time until the answer began, without watches.", kSecondsBuckets,
                  {{"verb", seen.verb}, {"group", seen.group}, {"resource", seen.resource}})
-      .observe(took.count());
+      .observe(to_seconds(doors_.clock.now() - seen.began));
 }
 
 }  // namespace dynamod::apiserver

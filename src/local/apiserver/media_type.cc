@@ -3,6 +3,8 @@
 
 #include <algorithm>
 
+#include "base/text/ascii.h"
+
 namespace dynamod::apiserver {
 
 namespace {
@@ -14,14 +16,6 @@ std::string_view trim(std::string_view text) {
   while (!text.empty() && blank(text.front())) text.remove_prefix(1);
   while (!text.empty() && blank(text.back())) text.remove_suffix(1);
   return text;
-}
-
-std::string lower(std::string_view text) {
-  std::string out(text);
-  std::ranges::transform(out, out.begin(), [](char c) {
-    return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
-  });
-  return out;
 }
 
 // "0.25" is 250; what makes no sense counts as 1.

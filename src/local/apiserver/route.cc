@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <span>
 
+#include "base/text/ascii.h"
 #include "base/text/url.h"
 
 namespace dynamod::apiserver {
@@ -23,14 +24,6 @@ Result<std::vector<std::string>> segments_of(std::string_view path) {
     path.remove_prefix(slash + 1);
   }
   return segments;
-}
-
-std::string lower(std::string_view text) {
-  std::string out(text);
-  std::ranges::transform(out, out.begin(), [](char c) {
-    return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
-  });
-  return out;
 }
 
 // `namespaces/x/status` is the namespace's own; any other third part is a resource inside it.

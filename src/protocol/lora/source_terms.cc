@@ -7,6 +7,7 @@
 
 #include "base/text/ascii.h"
 #include "base/text/hash.h"
+#include "base/text/host_names.h"
 
 namespace dynamod::lora {
 
@@ -14,7 +15,6 @@ namespace {
 
 constexpr std::string_view kDigestPrefix = "sha256:";
 constexpr std::size_t kDigestDigits = 64;
-constexpr std::size_t kSecretNameMax = 253;
 
 std::unexpected<Error> invalid_term(std::string_view name, std::string_view expected) {
   return fail(Error::Kind::kInvalid, fmt::format("terms.{} must be {}", name, expected));
@@ -22,9 +22,7 @@ std::unexpected<Error> invalid_term(std::string_view name, std::string_view expe
 
 // The name becomes a segment of a path of the Kubernetes API.
 bool is_secret_name(std::string_view name) {
-  return !name.empty() && name.size() <= kSecretNameMax && is_alphanumeric(name.front()) &&
-         std::ranges::all_of(name,
-                             [](char c) { return is_alphanumeric(c) || c == '-' || c == '.'; });
+  return has_subdomain_characters(lower(name)) && is_alphanumeric(name.front());
 }
 
 Result<std::vector<std::string>> read_texts(std::string_view name, const json::value& value,

@@ -104,8 +104,8 @@ void add_rates(const std::deque<GatewaySample>& samples, Values& rates) {
     for (const GatewaySample& earlier : samples) {
       const auto before = baseline_of(series, earlier, last);
       if (!before || earlier.time >= last.time) continue;
-      const std::chrono::duration<double> elapsed = last.time - earlier.time;
-      rates[series] += (value < *before ? value : value - *before) / elapsed.count();
+      const double seconds = to_seconds(last.time - earlier.time);
+      rates[series] += (value < *before ? value : value - *before) / seconds;
       break;
     }
   }

@@ -11,6 +11,7 @@
 #include <fmt/format.h>
 
 #include "base/text/ascii.h"
+#include "base/text/host_names.h"
 
 namespace dynamod::adapter {
 
@@ -156,10 +157,8 @@ Provided from_instance(const AwsConfig& config) {
 
 // The hosts to which botocore sends a container's token without TLS.
 bool is_container_host(const std::string& host) {
-  const bool is_loopback =
-      host.starts_with("127.") && host.find_first_not_of("0123456789.") == std::string::npos;
-  return is_loopback || host == "localhost" || host == "::1" || host == "169.254.170.2" ||
-         host == "169.254.170.23" || host == "fd00:ec2::23";
+  return is_loopback_host(host) || host == "169.254.170.2" || host == "169.254.170.23" ||
+         host == "fd00:ec2::23";
 }
 
 class CredentialPlanner {

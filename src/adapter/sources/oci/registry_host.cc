@@ -4,17 +4,16 @@
 #include <algorithm>
 #include <array>
 
-#include <arpa/inet.h>
 #include <fmt/format.h>
 
 #include "base/text/ascii.h"
+#include "base/text/host_names.h"
 
 namespace dynamod::adapter {
 
 namespace {
 
 constexpr std::size_t kAwsAccountDigits = 12;
-constexpr unsigned char kLoopbackNetwork = 127;
 
 struct EcrForm {
   std::string_view service;  // between the account and the region
@@ -62,11 +61,7 @@ Result<Url> registry_url(const OciRepository& repository, std::string_view schem
 
 bool is_loopback_registry(std::string_view host) {
   const auto url = parse_url(fmt::format("http://{}", host));
-  if (!url) return false;
-  if (url->host == "localhost" || url->host == "::1") return true;
-  std::array<unsigned char, sizeof(in_addr)> address{};
-  return ::inet_pton(AF_INET, url->host.c_str(), address.data()) == 1 &&
-         address[0] == kLoopbackNetwork;
+  return url && is_loopback_host(url->host);
 }
 
 RegistryCloud registry_cloud(std::string_view host) {

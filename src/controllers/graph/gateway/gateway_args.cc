@@ -9,6 +9,7 @@
 
 #include "base/document/json.h"
 #include "base/text/duration.h"
+#include "base/text/host_names.h"
 #include "kube/validation.h"
 
 namespace dynamod::controllers::graph {
@@ -57,7 +58,7 @@ Result<> read_gateway_flag(std::string_view name, const std::string& value, Gate
     return read_flag_number(value, kBodyMemoryMibMax, args.body_memory_mib);
   if (name == "--namespace")
     return fail(Error::Kind::kInvalid, "the gateway serves its graph's namespace: remove the flag");
-  if (name == "--host" && (value.starts_with("127.") || value == "localhost" || value == "::1"))
+  if (name == "--host" && is_loopback_host(value))
     return fail(Error::Kind::kInvalid,
                 "probes and the Service cannot reach loopback: remove the flag");
   if (name == "--drain-limit") {

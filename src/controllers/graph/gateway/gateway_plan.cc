@@ -10,6 +10,7 @@
 
 #include "base/document/json_fields.h"
 #include "base/text/ascii.h"
+#include "base/text/host_names.h"
 #include "controllers/graph/injection/agent_role.h"
 #include "controllers/graph/render/container.h"
 #include "controllers/graph/render/engine.h"
@@ -24,7 +25,6 @@ namespace dynamod::controllers::graph {
 namespace {
 
 constexpr std::size_t kServiceNameMax = 63;
-constexpr std::size_t kSecretNameMax = 253;
 constexpr std::size_t kGatewaySecretsMax = 16;  // far more than there are flags that name files
 // Each gateway holds a stream to every agent.
 constexpr std::int64_t kGatewayReplicasMax = 100;
@@ -35,9 +35,7 @@ auto bad_annotation(std::string_view name, std::string_view value, std::string_v
 }
 
 bool is_secret_name(std::string_view name) {
-  const auto is_allowed = [](char c) { return is_alphanumeric(c) || c == '-' || c == '.'; };
-  return name.size() <= kSecretNameMax && name == lower(name) && !name.starts_with('.') &&
-         std::ranges::all_of(name, is_allowed);
+  return name.empty() || (has_subdomain_characters(name) && !name.starts_with('.'));
 }
 
 Result<std::string> secret_named_by(const kube::ObjectMeta& graph, std::string_view annotation) {

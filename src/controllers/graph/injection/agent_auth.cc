@@ -10,6 +10,7 @@
 
 #include "base/document/json_fields.h"
 #include "base/text/ascii.h"
+#include "base/text/host_names.h"
 #include "controllers/graph/injection/agent_access.h"
 #include "controllers/graph/render/agent_sidecar.h"
 #include "controllers/graph/render/env.h"
@@ -28,17 +29,10 @@ constexpr std::string_view kPeerTokenVolume = "dynamod-peer-token";
 // The kubelet renews a token after 80% of its life, so a pod outlasts an outage of the API server
 // of at least 48 minutes.
 constexpr std::int64_t kProjectedTokenSeconds = 14400;
-constexpr std::size_t kAccountNameMax = 253;
-
-bool is_account_name(std::string_view name) {
-  const auto is_allowed = [](char c) { return is_alphanumeric(c) || c == '-' || c == '.'; };
-  return !name.empty() && name.size() <= kAccountNameMax && name == lower(name) &&
-         std::ranges::all_of(name, is_allowed);
-}
 
 bool are_account_names(std::string_view text, char separator) {
   return std::ranges::all_of(std::views::split(text, separator), [](const auto& name) {
-    return is_account_name(std::string_view(name.begin(), name.end()));
+    return has_subdomain_characters(std::string_view(name.begin(), name.end()));
   });
 }
 

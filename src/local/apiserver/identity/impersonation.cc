@@ -10,6 +10,7 @@
 #include <boost/algorithm/string/predicate.hpp>
 #include <fmt/format.h>
 
+#include "base/text/host_names.h"
 #include "base/text/url.h"
 #include "kube/validation.h"
 #include "kube/wire/go_text.h"

@@ -5,6 +5,8 @@
 
 #include <fmt/format.h>
 
+#include "base/text/host_names.h"
+
 namespace dynamod::apiserver {
 
 namespace {
@@ -12,18 +14,6 @@ namespace {
 constexpr std::string_view kAccountPrefix = "system:serviceaccount:";
 constexpr std::string_view kAccountsGroup = "system:serviceaccounts";
 constexpr std::string_view kNodePrefix = "system:node:";
-constexpr std::size_t kLabelMax = 63;
-constexpr std::size_t kSubdomainMax = 253;
-
-bool is_lower_or_digit(char c) {
-  return (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9');
-}
-
-// Of any length.
-bool has_label_letters(std::string_view name) {
-  if (name.empty() || name.front() == '-' || name.back() == '-') return false;
-  return std::ranges::all_of(name, [](char c) { return c == '-' || is_lower_or_digit(c); });
-}
 
 json::array array_of(const std::vector<std::string>& texts) {
   json::array array;
@@ -64,21 +54,6 @@ std::optional<std::string> node_of(std::string_view user_name) {
   if (!user_name.starts_with(kNodePrefix)) return std::nullopt;
   const std::string_view name = user_name.substr(kNodePrefix.size());
   return is_dns_subdomain(name) ? std::optional<std::string>(name) : std::nullopt;
-}
-
-bool is_dns_label(std::string_view name) {
-  return name.size() <= kLabelMax && has_label_letters(name);
-}
-
-// Its parts may be longer than DNS allows: Kubernetes limits the whole alone.
-bool is_dns_subdomain(std::string_view name) {
-  if (name.size() > kSubdomainMax) return false;
-  while (true) {
-    const auto dot = name.find('.');
-    if (!has_label_letters(name.substr(0, dot))) return false;
-    if (dot == std::string_view::npos) return true;
-    name.remove_prefix(dot + 1);
-  }
 }
 
 json::object user_info_json(const User& user) {

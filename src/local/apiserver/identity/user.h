@@ -40,10 +40,6 @@ inline constexpr std::string_view kCredentialIdExtra = "authentication.kubernete
 // The node of "system:node:<name>".
 [[nodiscard]] std::optional<std::string> node_of(std::string_view user_name);
 
-// Names as DNS has them (RFC 1123): what namespaces, and what most objects are called.
-[[nodiscard]] bool is_dns_label(std::string_view name);
-[[nodiscard]] bool is_dns_subdomain(std::string_view name);
-
 // authentication.k8s.io/v1 UserInfo: username, uid, groups, extra; empty parts are left out.
 [[nodiscard]] json::object user_info_json(const User& user);
 

@@ -7,6 +7,7 @@
 
 #include <fmt/format.h>
 
+#include "base/text/ascii.h"
 #include "local/apiserver/cel/cel.h"
 #include "local/apiserver/validation/crd_list_check.h"
 #include "local/apiserver/validation/rule_check.h"
@@ -21,13 +22,6 @@ namespace {
 const json::object* object_or_null(const json::object& object, std::string_view name) {
   const auto* value = object.if_contains(name);
   return value == nullptr ? nullptr : value->if_object();
-}
-
-std::string_view trimmed(std::string_view text) {
-  constexpr std::string_view kWhite = " \t\n\r\v\f";
-  const auto start = text.find_first_not_of(kWhite);
-  if (start == std::string_view::npos) return {};
-  return text.substr(start, text.find_last_not_of(kWhite) - start + 1);
 }
 
 bool has_newline(std::string_view text) {

@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "base/text/ascii.h"
 #include "local/apiserver/validation/crd_object.h"
 #include "local/apiserver/validation/crd_versions_check.h"
 #include "local/apiserver/validation/go_value.h"
@@ -23,13 +24,6 @@ void add_label_errors(Problems& out, std::string_view path, std::string_view sho
   if (errors.empty()) return;
   out.push_back(
       invalid_value(path, json::value(shown), fmt::format("{}{}", before, fmt::join(errors, ","))));
-}
-
-std::string lower(std::string_view text) {
-  std::string out(text);
-  for (char& c : out)
-    if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
-  return out;
 }
 
 void require_one_of(Problems& out, const std::string& path, std::string_view value,

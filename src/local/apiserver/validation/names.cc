@@ -6,6 +6,9 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "base/text/ascii.h"
+#include "base/text/host_names.h"
+
 namespace dynamod::apiserver {
 
 namespace {
@@ -23,34 +26,8 @@ bool is_lower(char c) {
   return c >= 'a' && c <= 'z';
 }
 
-bool is_digit(char c) {
-  return c >= '0' && c <= '9';
-}
-
-bool is_lower_or_digit(char c) {
-  return is_lower(c) || is_digit(c);
-}
-
-bool is_alphanumeric(char c) {
-  return is_lower_or_digit(c) || (c >= 'A' && c <= 'Z');
-}
-
-bool is_dns1123_label(std::string_view s) {
-  return !s.empty() && is_lower_or_digit(s.front()) && is_lower_or_digit(s.back()) &&
-         std::ranges::all_of(s, [](char c) { return is_lower_or_digit(c) || c == '-'; });
-}
-
-bool is_dns1123_subdomain(std::string_view s) {
-  for (;;) {
-    const auto dot = s.find('.');
-    if (!is_dns1123_label(s.substr(0, dot))) return false;
-    if (dot == std::string_view::npos) return true;
-    s.remove_prefix(dot + 1);
-  }
-}
-
 bool is_dns1035_label(std::string_view s) {
-  return is_dns1123_label(s) && is_lower(s.front());
+  return has_label_syntax(s) && is_lower(s.front());
 }
 
 bool is_qualified_part(std::string_view s) {
@@ -91,7 +68,7 @@ std::string masked(std::string_view name) {
 NameErrors subdomain_errors(std::string_view value, std::string_view unit) {
   NameErrors errors;
   if (value.size() > kSubdomainMax) errors.push_back(too_long(kSubdomainMax, unit));
-  if (!is_dns1123_subdomain(value))
+  if (!has_subdomain_syntax(value))
     errors.push_back(not_of_form(
         "a lowercase RFC 1123 subdomain must consist of lower case alphanumeric characters, '-' or "
         "'.', and must start and end with an alphanumeric character",
@@ -104,8 +81,8 @@ NameErrors subdomain_errors(std::string_view value, std::string_view unit) {
 NameErrors dns1123_label_errors(std::string_view value) {
   NameErrors errors;
   if (value.size() > kLabelMax) errors.push_back(too_long(kLabelMax, "characters"));
-  if (is_dns1123_label(value)) return errors;
-  if (is_dns1123_subdomain(value)) {
+  if (has_label_syntax(value)) return errors;
+  if (has_subdomain_syntax(value)) {
     errors.emplace_back("must not contain dots");
     return errors;
   }

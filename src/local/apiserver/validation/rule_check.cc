@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "base/text/ascii.h"
 #include "local/apiserver/validation/schema_check.h"
 
 namespace dynamod::apiserver {
@@ -12,13 +13,6 @@ namespace dynamod::apiserver {
 namespace {
 
 constexpr std::size_t kMessageMax = 5 * 1024;  // of a messageExpression, as in Kubernetes
-
-std::string_view trimmed(std::string_view text) {
-  constexpr std::string_view kWhite = " \t\n\r\v\f";
-  const auto start = text.find_first_not_of(kWhite);
-  if (start == std::string_view::npos) return {};
-  return text.substr(start, text.find_last_not_of(kWhite) - start + 1);
-}
 
 std::string_view rule_text(const SchemaRule& rule) {
   return trimmed(rule.message.empty() ? rule.rule : rule.message);

@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "base/text/ascii.h"
 #include "local/apiserver/validation/names.h"
 #include "local/apiserver/validation/object_meta.h"
 
@@ -66,13 +67,6 @@ void walk_lists(const SchemaNode& node, const json::value& value, const std::str
     else if (node.additional != nullptr)
       walk_lists(*node.additional, entry.value(), key_path(path, name), out);
   }
-}
-
-std::string lower(std::string_view text) {
-  std::string out(text);
-  for (char& c : out)
-    if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
-  return out;
 }
 
 void check_type_meta(const json::object& object, const std::string& path, Problems& out) {

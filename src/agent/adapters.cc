@@ -57,8 +57,7 @@ Adapters::Adapters(Services services, AdaptersOptions options)
         services_.log.error("A task of the agent failed",
                             {{"task", task}, {"error", error.message}});
       }) {
-  // SGLang keys its prefix cache by an ID that is new for each load.
-  if (services_.engine.kind() != "sglang") return;
+  if (!services_.engine.traits().forgets_prompts_on_unload) return;
   slots_.table().copies().on_unbind(
       [this](const placement::Version& version) { work_.meter().forget_prompts_of(version); });
 }

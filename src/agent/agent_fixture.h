@@ -26,7 +26,10 @@ class ScriptedEngine final : public engine::Engine {
   [[nodiscard]] std::string_view kind() const override { return engine_kind; }
 
   [[nodiscard]] engine::Traits traits() const override {
-    return {.derives_ids = engine_kind == "dynamo", .has_frontend = engine_kind == "dynamo"};
+    return {.derives_ids = engine_kind == "dynamo",
+            .has_frontend = engine_kind == "dynamo",
+            .forgets_prompts_on_unload = engine_kind == "sglang",
+            .reads_links = engine_kind == "sglang"};
   }
 
   [[nodiscard]] const std::vector<std::string>& base_names() const override { return bases; }

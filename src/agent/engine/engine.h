@@ -46,12 +46,16 @@ enum class ResetMode : std::uint8_t {
   kPreempt,  // running requests are paused and computed again, if the engine can do that
 };
 
-// What restricts the adapters of an engine.
+// How an engine treats its adapters.
 struct Traits {
   // It knows an adapter by lora::lora_id() of its name, so two names may be one adapter to it.
   bool derives_ids = false;
   // Requests reach it through Dynamo's frontend, which tracks each adapter by its discovery slug.
   bool has_frontend = false;
+  // Its prefix cache is keyed by an ID that is new for each load.
+  bool forgets_prompts_on_unload = false;
+  // It is given a link to an adapter's directory (sglang_links.h), not the directory itself.
+  bool reads_links = false;
 };
 
 // An Error's message is the engine's own text where it has one. kUnavailable: it was not reached;

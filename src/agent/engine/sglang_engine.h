@@ -18,6 +18,10 @@ class SglangEngine final : public OpenAiEngine {
       : OpenAiEngine(transport, std::move(engine), engines::EngineKind::kSglang, limits),
         links_(std::move(paths)) {}
 
+  [[nodiscard]] Traits traits() const override {
+    return {.forgets_prompts_on_unload = true, .reads_links = true};
+  }
+
   [[nodiscard]] Async<> load(std::string name, std::string folder) override;
   [[nodiscard]] Async<> unload(std::string name) override;
   // Includes the adapters that SGLang has evicted, because it still serves them.

@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "agent/engine/sglang_links.h"
-#include "protocol/engines/engine_traits.h"
 
 namespace dynamod::agent {
 
@@ -13,7 +12,8 @@ Async<> GroupEngine::load(std::string name, std::string folder) {
   const std::string digest = cache_.digest_of(folder);
   std::shared_ptr<const std::string> reserved;
   if (!digest.empty()) {  // else the engine was started with it, from the user's own path
-    const std::string link = reads_links() ? engine::SglangLinks::entry_of({name, folder}) : "";
+    const std::string link =
+        traits().reads_links ? engine::SglangLinks::entry_of({name, folder}) : "";
     if (!link.empty()) reserved = leader_.reserve_link(link);
     const bool is_rollback = take_rollback(name, folder);
     const Result<> confirmed = co_await leader_.replicate(digest, link);
@@ -29,24 +29,20 @@ Async<> GroupEngine::load(std::string name, std::string folder) {
 bool GroupEngine::take_rollback(const std::string& name, const std::string& folder) {
   LastLoad* last = last_loads_.find(name);
   return last != nullptr && last->folder == folder && std::exchange(last->is_unloaded, false) &&
-         !reads_links();
+         !traits().reads_links;
 }
 
 Async<> GroupEngine::unload(std::string name) {
   // The leader's own link goes before the call, and returns if the engine keeps the adapter.
-  if (LastLoad* last = last_loads_.find(name); last != nullptr && reads_links())
+  if (LastLoad* last = last_loads_.find(name); last != nullptr && traits().reads_links)
     last->link = leader_.reserve_link(engine::SglangLinks::entry_of({name, last->folder}));
   Result<> unloaded = co_await EngineWrapper::unload(name);
   if (LastLoad* last = last_loads_.find(name); last != nullptr && unloaded) {
     last->is_unloaded = true;
     last->link.reset();
   }
-  if (reads_links()) leader_.sync_soon();
+  if (traits().reads_links) leader_.sync_soon();
   co_return unloaded;
-}
-
-bool GroupEngine::reads_links() const {
-  return kind() == engines::traits_of(engines::EngineKind::kSglang).name;
 }
 
 }  // namespace dynamod::agent

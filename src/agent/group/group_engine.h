@@ -33,7 +33,6 @@ class GroupEngine final : public engine::EngineWrapper {
   };
 
   [[nodiscard]] bool take_rollback(const std::string& name, const std::string& folder);
-  [[nodiscard]] bool reads_links() const;
 
   GroupLeader& leader_;
   const adapter::Cache& cache_;

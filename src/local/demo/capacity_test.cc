@@ -64,9 +64,18 @@ TEST(AvailableMemory, IsTheLowestOfTheKernelsAndAllCgroups) {
   EXPECT_EQ(available_memory(files), 6000U);
 }
 
+TEST(ModelCache, IsWhereTheHubsLibraryLooks) {
+  const MapFiles files;
+  EXPECT_EQ(demo_hub(Env(), files).cache,
+            demo_hub(Env({{"HOME", "/root"}, {"HF_HOME", ""}}), files).cache);
+  EXPECT_EQ(demo_hub(Env({{"HF_HOME", "~/hf"}, {"HOME", "/u"}}), files).cache, "/u/hf/hub");
+  EXPECT_EQ(demo_hub(Env({{"HUGGINGFACE_HUB_CACHE", "/old"}, {"HOME", "/u"}}), files).cache,
+            "/old");
+}
+
 TEST(ModelCache, APartialDownloadIsNotCached) {
   MapFiles files;
-  const std::string cache = hub_cache(Env({{"HF_HOME", "/hf"}, {"HOME", "/home/u"}}));
+  const std::string cache = demo_hub(Env({{"HF_HOME", "/hf"}, {"HOME", "/home/u"}}), files).cache;
   files.texts["/hf/hub/models--org--m/refs/main"] = "abc";
   for (const char* file :
        {"config.json", "generation_config.json", "tokenizer.json", "tokenizer_config.json",

@@ -1,4 +1,4 @@
-// The layout and the environment variables of huggingface_hub's cache.
+// The layout of huggingface_hub's cache.
 #include "local/demo/model_cache.h"
 
 #include <algorithm>
@@ -27,15 +27,10 @@ constexpr Duration kHubLimit = std::chrono::seconds(30);
 
 }  // namespace
 
-std::string hub_cache(const Env& env) {
-  const std::string cache = env.get("XDG_CACHE_HOME", env.get("HOME", "/root") + "/.cache");
-  return env.get("HF_HUB_CACHE", env.get("HF_HOME", cache + "/huggingface") + "/hub");
-}
-
-std::string hub_endpoint(const Env& env) {
-  std::string endpoint = env.get("HF_ENDPOINT", "https://huggingface.co");
-  if (endpoint.ends_with('/')) endpoint.pop_back();
-  return endpoint;
+adapter::HubAccess demo_hub(const Env& env, const Files& files) {
+  auto variables = env.all();
+  variables["HOME"] = env.get("HOME", "/root");
+  return adapter::hub_access(Env(std::move(variables)), files);
 }
 
 std::string model_repository(const std::string& cache, std::string_view model) {
@@ -51,12 +46,12 @@ bool is_model_cached(const Files& files, const std::string& cache, std::string_v
          });
 }
 
-Async<> check_hub(http::Transport& transport, const Env& env, std::string model) {
-  const std::string offline = env.get("HF_HUB_OFFLINE", "0");
-  if (offline.find_first_of("1tTyY") == 0 || offline == "on" || offline == "ON")
+Async<> check_hub(http::Transport& transport, adapter::HubAccess hub, std::string model) {
+  if (hub.reach == adapter::HubAccess::Reach::kOffline)
     co_return fail(Error::Kind::kUnavailable,
-                   "HF_HUB_OFFLINE is set and " + model + " is not cached: unset it for one run");
-  auto url = parse_url(fmt::format("{}/{}/resolve/main/config.json", hub_endpoint(env), model));
+                   fmt::format("{} is set and {} is not cached: unset it for one run",
+                               hub.offline_variable, model));
+  auto url = parse_url(fmt::format("{}/{}/resolve/main/config.json", hub.endpoint, model));
   if (!url) co_return std::unexpected(std::move(url).error().within("HF_ENDPOINT"));
   http::Request request{.method = "HEAD", .target = url->target};
   const http::SendOptions options{.deadline = kHubLimit};

@@ -6,6 +6,7 @@
 #include <string_view>
 #include <vector>
 
+#include "adapter/sources/hub_access.h"
 #include "base/system/files.h"
 #include "http/transport.h"
 #include "local/runtimes/tool_runner.h"
@@ -14,9 +15,8 @@ namespace dynamod::local {
 
 inline constexpr std::uint64_t kDemoModelBytes = 272'000'000;
 
-// As huggingface_hub finds them.
-[[nodiscard]] std::string hub_cache(const Env& env);
-[[nodiscard]] std::string hub_endpoint(const Env& env);
+// The hub's settings. Without HOME, the home directory is root's.
+[[nodiscard]] adapter::HubAccess demo_hub(const Env& env, const Files& files);
 [[nodiscard]] std::string model_repository(const std::string& cache, std::string_view model);
 
 // Whether the cache holds every file that an engine needs of the model's main branch.
@@ -24,7 +24,8 @@ inline constexpr std::uint64_t kDemoModelBytes = 272'000'000;
                                    std::string_view model);
 
 // One small request, so that no packages are downloaded for a model that cannot be had.
-[[nodiscard]] Async<> check_hub(http::Transport& transport, const Env& env, std::string model);
+[[nodiscard]] Async<> check_hub(http::Transport& transport, adapter::HubAccess hub,
+                                std::string model);
 
 struct ModelFiles {
   std::string model = {};

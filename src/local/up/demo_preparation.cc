@@ -23,8 +23,8 @@ constexpr const char* kTinyModelScript =
     "import tiny_model\n"
     "tiny_model.write_model(pathlib.Path(sys.argv[2]), only_words=True)\n";
 
-std::string absolute_hub_cache(const Env& env) {
-  return std::filesystem::absolute(local::hub_cache(env));
+std::string absolute_hub_cache(const Env& env, const Files& files) {
+  return std::filesystem::absolute(local::demo_hub(env, files).cache);
 }
 
 }  // namespace
@@ -43,7 +43,7 @@ Async<local::DemoSetup> DemoPreparation::prepare(const local::Scenario& scenario
                          .kubeconfig = data_dir + "/kubeconfig",
                          .program_directory = own_image().path.front()};
   const bool is_real = scenario.weights == local::Weights::kReal;
-  setup.hub_cache = is_real ? absolute_hub_cache(env_) : setup.directory + "/hub";
+  setup.hub_cache = is_real ? absolute_hub_cache(env_, *doors_.files) : setup.directory + "/hub";
   if (!scenario.runtime.empty()) CO_CHECK(check_system_libraries(runtime_of(scenario)));
   if (is_real) {
     CO_TRY(setup.workers, count_workers(scenario));
@@ -115,7 +115,7 @@ Result<int> DemoPreparation::count_workers(const local::Scenario& scenario) {
 Async<> DemoPreparation::download(const local::Scenario& scenario) {
   const local::RuntimeSpec runtime = runtime_of(scenario);
   const std::string model(scenario.base_model);
-  const std::string cache = absolute_hub_cache(env_);
+  const std::string cache = absolute_hub_cache(env_, *doors_.files);
   const bool needs_runtime = !tools_.has(runtime);
   const bool needs_model = scenario.weights == local::Weights::kReal &&
                            !local::is_model_cached(*doors_.files, cache, model);
@@ -127,9 +127,10 @@ Async<> DemoPreparation::download(const local::Scenario& scenario) {
   if (needs_model) {
     CO_CHECK(local::check_disk(disk_need(cache, local::kDemoModelBytes)));
     const auto hub = http::make_curl_transport(doors_.executor, *doors_.clock, {});
-    CO_CHECK(co_await local::check_hub(*hub, env_, model));
+    const adapter::HubAccess access = local::demo_hub(env_, *doors_.files);
+    CO_CHECK(co_await local::check_hub(*hub, access, model));
     plan += fmt::format("\n  model {}: {} from {}, into {}", model,
-                        size_text(local::kDemoModelBytes), local::hub_endpoint(env_), cache);
+                        size_text(local::kDemoModelBytes), access.endpoint, cache);
   }
   print_line(plan + "\nCtrl-C stops; `dynamod demo --engine mock` downloads nothing.");
   if (needs_runtime) CO_CHECK(co_await tools_.install(runtime));

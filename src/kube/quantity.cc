@@ -196,12 +196,6 @@ Quantity Quantity::of(std::int64_t value, Format format) {
   return quantity;
 }
 
-Quantity Quantity::of_milli(std::int64_t value) {
-  Quantity quantity;
-  quantity.nanos_ = value * (kUnit / 1000);
-  return quantity;
-}
-
 std::string Quantity::text() const {
   if (!written_.empty()) return written_;
   if (nanos_ == 0) return "0";

@@ -24,7 +24,6 @@ class Quantity {
   [[nodiscard]] static Result<Quantity> parse(std::string_view text);
   // A whole number.
   [[nodiscard]] static Quantity of(std::int64_t value, Format format = Format::kDecimalSi);
-  [[nodiscard]] static Quantity of_milli(std::int64_t value);
 
   // As Go prints it: mostly the canonical text, without fraction, with the largest suffix that
   // loses nothing.

@@ -105,7 +105,6 @@ TEST(Quantity, ValuesAreRoundedUpAndStayWithinInt64) {
 TEST(Quantity, IsMadeOfNumbers) {
   EXPECT_EQ(Quantity::of(2048, Quantity::Format::kBinarySi).text(), "2Ki");
   EXPECT_EQ(Quantity::of(2000).text(), "2k");
-  EXPECT_EQ(Quantity::of_milli(1500).text(), "1500m");
 }
 
 TEST(Quantity, HugeNumbersAreCappedNotWrapped) {

@@ -75,8 +75,6 @@ class ScriptedApi final : public http::Handler {
     repeat_events_ = repeat;
   }  // each event twice, and the one before it once more
 
-  void set_bookmark_interval(Duration interval) { bookmark_interval_ = interval; }
-
   // 401 without "Authorization: Bearer <token>".
   void require_token(std::string token) { token_ = std::move(token); }
 

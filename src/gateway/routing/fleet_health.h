@@ -67,7 +67,7 @@ enum class SickReason : std::uint8_t {
   kLoadErrors,
 };
 
-// The `reason` label; docs/reference/gateway.md explains each.
+// The `reason` label; docs/reference/failures.md explains each.
 [[nodiscard]] std::string_view to_string(SickReason reason);
 
 struct Sickness {

@@ -36,10 +36,6 @@ Response plain(int status, std::string text) {
 
 }  // namespace
 
-void Observability::add_live_check(std::string name, Check check) {
-  checks_.push_back({std::move(name), true, std::move(check)});
-}
-
 void Observability::add_ready_check(std::string name, Check check) {
   checks_.push_back({std::move(name), false, std::move(check)});
 }

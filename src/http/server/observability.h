@@ -24,9 +24,6 @@ class Observability final : public Handler {
   // `metrics` outlives the handler.
   explicit Observability(const Metrics& metrics) : metrics_(metrics) {}
 
-  // A failing live check asks for a restart: it counts for /livez and /healthz, and for /readyz
-  // too.
-  void add_live_check(std::string name, Check check);
   void add_ready_check(std::string name, Check check);
 
   Async<Response> handle(Request request) override;

@@ -15,7 +15,6 @@ using testing::SimLoop;
 class ObservabilityTest : public ::testing::Test {
  protected:
   ObservabilityTest() {
-    handler_.add_live_check("loop", [this] { return alive_; });
     handler_.add_ready_check("cache", [this] { return synced_; });
   }
 
@@ -31,7 +30,6 @@ class ObservabilityTest : public ::testing::Test {
   SimLoop loop_;
   Metrics metrics_;
   Observability handler_{metrics_};
-  Result<> alive_;
   Result<> synced_;
 };
 
@@ -41,27 +39,19 @@ TEST_F(ObservabilityTest, SaysOkWhenAllChecksPass) {
 }
 
 TEST_F(ObservabilityTest, ListsTheChecksWhenAsked) {
-  EXPECT_EQ(get("/readyz?verbose"),
-            Answer(200, "[+]ping ok\n[+]loop ok\n[+]cache ok\nreadyz check passed\n"));
-  EXPECT_EQ(get("/livez?verbose"), Answer(200, "[+]ping ok\n[+]loop ok\nlivez check passed\n"));
+  EXPECT_EQ(get("/readyz?verbose"), Answer(200, "[+]ping ok\n[+]cache ok\nreadyz check passed\n"));
+  EXPECT_EQ(get("/livez?verbose"), Answer(200, "[+]ping ok\nlivez check passed\n"));
 }
 
 TEST_F(ObservabilityTest, FailsReadinessAloneWhenAReadyCheckFails) {
   synced_ = fail(Error::Kind::kUnavailable, "the first list has not ended");
-  EXPECT_EQ(get("/readyz"),
-            Answer(500,
-                   "[+]ping ok\n[+]loop ok\n[-]cache failed: the first list has not ended\n"
-                   "readyz check failed\n"));
+  EXPECT_EQ(get("/readyz"), Answer(500,
+                                   "[+]ping ok\n[-]cache failed: the first list has not ended\n"
+                                   "readyz check failed\n"));
   EXPECT_EQ(get("/healthz"), Answer(200, "ok"));
   EXPECT_EQ(get("/readyz?exclude=cache"), Answer(200, "ok"));
   EXPECT_EQ(get("/readyz?verbose&exclude=cache"),
-            Answer(200, "[+]ping ok\n[+]loop ok\n[+]cache excluded: ok\nreadyz check passed\n"));
-}
-
-TEST_F(ObservabilityTest, FailsEverythingWhenALiveCheckFails) {
-  alive_ = fail(Error::Kind::kInternal, "stuck");
-  for (const char* path : {"/healthz", "/livez", "/readyz"})
-    EXPECT_EQ(get(path).first, 500) << path;
+            Answer(200, "[+]ping ok\n[+]cache excluded: ok\nreadyz check passed\n"));
 }
 
 TEST_F(ObservabilityTest, AnswersForOneCheck) {

@@ -51,8 +51,6 @@ class LeaderElection {
 
   [[nodiscard]] bool leading() const { return services_.gate.open(); }
 
-  [[nodiscard]] const std::string& observed_holder() const { return observed_.holder; }
-
  private:
   struct Observed {
     std::string holder;

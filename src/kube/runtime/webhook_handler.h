@@ -1,5 +1,4 @@
-// Admission reviews over HTTP: paths to plain functions, with limits and metrics. Where it is
-// served, and under which certificate, is kube/runtime/webhook_server.h.
+// Admission reviews over HTTP: paths to plain functions, with limits and metrics.
 #pragma once
 
 #include <functional>

@@ -1,11 +1,14 @@
 // The whole way over real sockets: certificate made, installed, served, and trusted through the
 // caBundle alone.
-#include "kube/runtime/webhook_server.h"
-
 #include "base/text/hash.h"
 #include "base/text/url.h"
 #include "http/client/curl_transport.h"
+#include "http/server/listener.h"
+#include "http/server/server.h"
+#include "http/server/tls.h"
 #include "kube/runtime/runtime_fixture.h"
+#include "kube/runtime/webhook_certificates.h"
+#include "kube/runtime/webhook_handler.h"
 #include "testing/real_loop.h"
 
 namespace dynamod::runtime {
@@ -27,10 +30,13 @@ class WebhookServerTest : public ::testing::Test {
                 [](const kube::AdmissionRequest&) { return kube::AdmissionResponse{}; });
   }
 
-  Result<std::unique_ptr<http::Listener>> listen(std::shared_ptr<http::ServerTls> tls) {
-    auto listener = http::make_tcp_listener(loop.executor(), "127.0.0.1", 0, std::move(tls));
-    if (listener) address = (*listener)->address();
-    return listener;
+  Result<> listen(const http::Certificate& leaf) {
+    TRY(auto tls,
+        http::ServerTls::make({.certificate_pem = leaf.certificate_pem, .key_pem = leaf.key_pem}));
+    TRY(auto listener, http::make_tcp_listener(loop.executor(), "127.0.0.1", 0, std::move(tls)));
+    address = listener->address();
+    server.listen(std::move(listener));
+    return {};
   }
 
   // As the API server calls: by the Service's name, trusting the caBundle.
@@ -60,17 +66,16 @@ class WebhookServerTest : public ::testing::Test {
   client::KubeClient client{net, loop.clock(), scripted_access()};
   WebhookHandler handler{loop.clock(), log, metrics};
   std::string address;
-  WebhookServer server{{{loop.executor(), loop.clock(), rng, log, metrics}, client},
-                       handler,
-                       {.certificates = {.secret = {"ns", "webhook-ca"},
-                                         .names = {"hook.ns.svc"},
-                                         .validating = "hooks"},
-                        .listen = [this](auto tls) { return listen(std::move(tls)); }}};
+  http::Server server{loop.executor(), loop.clock(), handler};
+  WebhookCertificates certificates{
+      {{loop.executor(), loop.clock(), rng, log, metrics}, client},
+      {.secret = {"ns", "webhook-ca"}, .names = {"hook.ns.svc"}, .validating = "hooks"},
+      [this](const http::Certificate& leaf) { return listen(leaf); }};
 };
 
 TEST_F(WebhookServerTest, IsTrustedThroughTheBundleAlone) {
-  server.start();
-  loop.run_until([&] { return server.check().has_value(); });
+  certificates.start();
+  loop.run_until([&] { return certificates.check().has_value(); });
   const json::value configuration = *api.find("validatingwebhookconfigurations", "", "hooks");
   const std::string bundle =
       *decode_base64(string_at(configuration, "webhooks[0].clientConfig.caBundle"));
@@ -79,6 +84,7 @@ TEST_F(WebhookServerTest, IsTrustedThroughTheBundleAlone) {
   EXPECT_EQ(answer->status, 400) << "{} is no review, but it arrived";
   EXPECT_FALSE(call("other.ns.svc", bundle)) << "only under its own name";
   EXPECT_FALSE(call("hook.ns.svc", "")) << "nobody else trusts it";
+  loop.await(certificates.stop());
   loop.await(server.stop(1s));
 }
 

@@ -21,9 +21,6 @@ struct WatchEvent {
   json::value object = {};
 };
 
-// The annotation of the bookmark that ends the initial events of a streaming list.
-inline constexpr std::string_view kInitialEventsEnd = "k8s.io/initial-events-end";
-
 // Error kInternal for a line that is no watch event.
 [[nodiscard]] Result<WatchEvent> parse_watch_event(std::string_view line);
 

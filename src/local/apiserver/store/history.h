@@ -43,8 +43,6 @@ class History {
 
   [[nodiscard]] std::size_t size() const { return entries_.size(); }
 
-  [[nodiscard]] std::size_t retained_bytes() const { return retained_bytes_; }
-
  private:
   struct Track {
     std::deque<Revision> revisions = {};

@@ -1,6 +1,6 @@
 # Everything that comes from outside, each with its reason in docs/dependencies.md.
 find_package(Threads REQUIRED)
-find_package(Boost 1.81 CONFIG REQUIRED COMPONENTS json url)
+find_package(Boost 1.81 CONFIG REQUIRED COMPONENTS json)
 find_package(OpenSSL REQUIRED)
 find_package(CURL REQUIRED)
 find_package(fmt REQUIRED)
@@ -28,7 +28,7 @@ else()
 endif()
 
 # Headers of libraries are not ours to warn about.
-foreach(lib Boost::headers Boost::json Boost::url fmt::fmt spdlog::spdlog yaml-cpp prometheus-cpp::core re2::re2 SQLite::SQLite3 ZLIB::ZLIB LibArchive::LibArchive pugixml::pugixml)
+foreach(lib Boost::headers Boost::json fmt::fmt spdlog::spdlog yaml-cpp prometheus-cpp::core re2::re2 SQLite::SQLite3 ZLIB::ZLIB LibArchive::LibArchive pugixml::pugixml)
   if(TARGET ${lib})
     get_target_property(dirs ${lib} INTERFACE_INCLUDE_DIRECTORIES)
     if(dirs)

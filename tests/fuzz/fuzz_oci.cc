@@ -8,6 +8,7 @@
 #include "adapter/sources/oci/challenge.h"
 #include "adapter/sources/oci/docker_config.h"
 #include "adapter/sources/oci/manifest.h"
+#include "adapter/sources/web.h"
 #include "protocol/lora/source_terms.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
@@ -26,6 +27,10 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   }
   std::vector<OciLayer> kit{{.sha256 = std::string(64, 'a')}};
   name_kit_layers(kit, text);
+  if (const auto next = resolve_location({"https", "registry", 443, "/v2/a/?b"}, text)) {
+    DYN_ASSERT(next->target.starts_with('/'));
+    DYN_ASSERT(next->origin() == "https://registry" || text.contains("//"));
+  }
   (void)parse_registry_challenge({{"WWW-Authenticate", std::string(text)}});
   if (const auto token = parse_registry_token(text)) {
     DYN_ASSERT(token->header.find_first_of("\r\n") == std::string::npos);

@@ -62,6 +62,15 @@ Result<RegistryLogin> parse_config_entry(const json::value& entry) {
   return *std::move(login);
 }
 
+// A cloud's helper may return its token whatever host it is asked about.
+bool store_serves_cloud(std::string_view store, RegistryCloud cloud) {
+  const std::string_view family = store.substr(0, store.find('-'));
+  if (family == "ecr") return cloud == RegistryCloud::kAws;
+  if (family == "gcr" || family == "gcloud") return cloud == RegistryCloud::kGoogle;
+  if (family == "acr") return cloud == RegistryCloud::kAzure;
+  return cloud != RegistryCloud::kNone;
+}
+
 }  // namespace
 
 Result<DockerConfigMatch> match_docker_config(std::string_view text,
@@ -74,7 +83,8 @@ Result<DockerConfigMatch> match_docker_config(std::string_view text,
   DockerConfigMatch match;
   match.helper_server =
       repository.host == kDockerHub ? "https://index.docker.io/v1/" : repository.host;
-  bool uses_store = registry_cloud(repository.host) != RegistryCloud::kNone;
+  const std::string_view store = text_in(object, "credsStore");
+  bool uses_store = store_serves_cloud(store, registry_cloud(repository.host));
   std::multimap<std::string, RegistryLogin, std::greater<>> by_key;
   for (const auto& entry : object_in(object, "auths")) {
     const DockerConfigKey key = split_config_key(entry.key());
@@ -87,7 +97,7 @@ Result<DockerConfigMatch> match_docker_config(std::string_view text,
   for (auto& [key, login] : by_key) {
     if (match.logins.size() < kLoginsMax) match.logins.push_back(std::move(login));
   }
-  if (uses_store) match.helper = text_in(object, "credsStore");
+  if (uses_store) match.helper = store;
   for (const auto& entry : object_in(object, "credHelpers")) {
     if (split_config_key(entry.key()).host == repository.host && entry.value().is_string()) {
       match.helper = std::string_view(entry.value().get_string());

@@ -31,8 +31,9 @@ struct DockerConfigMatch {
 
 // The entries for `repository`, matched as the kubelet does: a key may have a scheme, wildcards in
 // the labels of its host, and the start of a repository's name. `credsStore` applies only to
-// registries that the config lists and to those of the clouds: some helpers return the same token
-// for any host. Error kUnauthorized, which repeats nothing of the text.
+// registries that the config lists and to those of the clouds, for a cloud's own helper only of
+// that cloud: some helpers return the same token for any host. Error kUnauthorized, which repeats
+// nothing of the text.
 [[nodiscard]] Result<DockerConfigMatch> match_docker_config(std::string_view text,
                                                             const OciRepository& repository);
 

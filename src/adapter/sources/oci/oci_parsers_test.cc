@@ -78,6 +78,20 @@ TEST(DockerConfig, AsksTheCredentialStoreOnlyAboutRegistriesThatItKnows) {
   }
 }
 
+TEST(DockerConfig, AsksACloudsStoreOnlyAboutThatCloud) {
+  const std::pair<std::string, std::string> rows[] = {
+      {"ecr-login", "123456789012.dkr.ecr.eu-west-1.amazonaws.com"},
+      {"gcloud", "gcr.io"},
+      {"gcr", "gcr.io"},
+      {"acr-env", "team.azurecr.io"}};
+  for (const auto& [store, own_host] : rows) {
+    const std::string text = R"({"credsStore":")" + store + "\"}";
+    for (const auto& [other, host] : rows)
+      EXPECT_EQ(match_docker_config(text, {host, "a"})->helper, host == own_host ? store : "")
+          << host;
+  }
+}
+
 TEST(RegistryHost, BelongsToACloudOnlyByItsOwnNames) {
   using enum RegistryCloud;
   const std::pair<const char*, RegistryCloud> rows[] = {

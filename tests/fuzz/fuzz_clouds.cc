@@ -16,7 +16,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   (void)parse_gcs_object(text);
   (void)parse_azure_page(text, "box");
   (void)parse_google_credentials(text);
-  DYN_ASSERT(!json_error_text(text, "secret").contains('\n'));
+  DYN_ASSERT(!json_error_text(text).contains('\n'));
   if (const auto token = parse_token_response(text, WallTime())) {
     DYN_ASSERT(token->value.find_first_of("\r\n ") == std::string::npos);
     DYN_ASSERT(token->lifetime >= Duration::zero());

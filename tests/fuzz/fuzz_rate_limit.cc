@@ -1,4 +1,4 @@
-// Any bytes as a RateLimit header, and as a server's text in an error.
+// Any bytes as a RateLimit header, as a redirect's target, and as a server's text in an error.
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -6,6 +6,8 @@
 #include <string_view>
 
 #include "adapter/sources/rate_limit.h"
+#include "adapter/sources/secrecy/quoted_secrets.h"
+#include "adapter/sources/secrecy/redirect_scope.h"
 #include "adapter/sources/server_text.h"
 #include "base/result.h"
 #include "base/text/utf8.h"
@@ -20,5 +22,16 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   DYN_ASSERT(find_invalid_utf8(line) == std::string::npos);
   DYN_ASSERT(std::ranges::none_of(line, [](unsigned char c) { return c < ' '; }));
   DYN_ASSERT(adapter::server_text(line, line.size()) == line);
+  const std::string input(text);
+  const std::string token = "the-token-of-a-request";
+  DYN_ASSERT(adapter::without_secrets(text, {}) == text);
+  auto secrets = adapter::secrets_of({.secret = {{"Authorization", line}}, .body = input});
+  secrets.push_back(token);
+  DYN_ASSERT(!adapter::without_secrets(input + token + input, secrets).contains(token));
+  for (const std::string root : {"hf://", "oci://r.test/"}) {
+    const std::string prefix = root + "team";
+    DYN_ASSERT(adapter::redirect_stays_in_scope(root, text, text, {&prefix, 1}) ||
+               text.contains("..") || text.contains('%'));
+  }
   return 0;
 }

@@ -78,6 +78,31 @@ TEST_F(SourceSetupTest, ASecretFollowsNoRedirectOutOfItsPrefixes) {
   }
 }
 
+TEST_F(SourceSetupTest, AHubTokenFollowsNoRedirectOutOfItsPrefixes) {
+  secrets.put(loop, "team", {{"HF_TOKEN", "hf_team"}});
+  web.custom = [usual = web.custom](const std::string& place, const http::Request& request) {
+    return place.starts_with("hub.test/org/b/") ? std::nullopt : usual(place, request);
+  };
+  web.files["hub.test/org/b/resolve/c/adapter_config.json"] = config;
+  web.files["hub.test/org/b/resolve/c/adapter_model.safetensors"] = weights;
+  redirect("hub.test/org/a/resolve/", "hub.test/org/b/resolve/c");
+  annotate("hf://org/a");
+  EXPECT_THAT(load("hf://org/a", with_secret),
+              AllOf(StartsWith("SourceDenied"), HasSubstr("outside the Secret's")));
+  annotate("hf://org");
+  EXPECT_EQ(load("hf://org/a", with_secret), "");
+}
+
+TEST_F(SourceSetupTest, AStoresErrorLosesTheSessionTokenThatItQuotes) {
+  set_own_variables({{"AWS_SESSION_TOKEN", "a/session+token"}});
+  web.custom = [](const std::string& /*place*/, const http::Request& request) {
+    return http::text_response(400, "<Error><Code>InvalidToken</Code><Message>bad " +
+                                        request.headers.get("x-amz-security-token") +
+                                        "</Message></Error>");
+  };
+  EXPECT_THAT(load("s3://bucket/a", {}), HasSubstr("InvalidToken (bad ***)"));
+}
+
 TEST_F(SourceSetupTest, WithASecretTheAgentsHubMayNotRedirectToLoopback) {
   redirect("hub.test/org/a/resolve/", "localhost");
   EXPECT_THAT(load("hf://org/a", with_secret), HasSubstr("may not reach loopback"));

@@ -9,6 +9,7 @@
 #include <fmt/format.h>
 
 #include "adapter/sources/rate_limit.h"
+#include "adapter/sources/secrecy/quoted_secrets.h"
 #include "base/text/ascii.h"
 #include "base/text/hash.h"
 #include "base/text/timestamp.h"
@@ -116,6 +117,20 @@ http::Request to_request(const WebRequest& from, const Url& url, bool with_secre
   return request;
 }
 
+// RFC 3986, section 5.2. `base` starts with a slash, and `relative` does not.
+std::string merge_paths(std::string_view base, std::string_view relative) {
+  if (relative.empty()) return std::string(base);
+  std::string path(base.substr(0, base.rfind('/') + 1));
+  while (!relative.empty()) {
+    const std::string_view name = relative.substr(0, relative.find('/'));
+    const std::string_view with_slash = relative.substr(0, name.size() + 1);
+    relative.remove_prefix(with_slash.size());
+    if (name == ".." && path.size() > 1) path.resize(path.rfind('/', path.size() - 2) + 1);
+    if (name != ".." && name != ".") path += with_slash;
+  }
+  return path;
+}
+
 }  // namespace
 
 Result<Url> resolve_location(const Url& base, std::string_view location) {
@@ -125,10 +140,11 @@ Result<Url> resolve_location(const Url& base, std::string_view location) {
   if (has_scheme) return parse_url(location);
   Url url = base;
   if (location.starts_with('/')) {
-    url.target = location;
-  } else {
-    const std::string path = url.target.substr(0, url.target.find('?'));
-    url.target = path.substr(0, path.rfind('/') + 1) + std::string(location);
+    url.target = location;  // byte for byte, like a whole URL: it may be signed
+  } else if (!location.empty()) {
+    const std::string_view path = location.substr(0, location.find('?'));
+    url.target = merge_paths(base.target.substr(0, base.target.find('?')), path);
+    url.target += location.substr(path.size());
   }
   return url;
 }
@@ -140,14 +156,25 @@ Async<WebAnswer> Web::send(WebRequest request) {
   http::Headers first;
   for (int hop = 0; hop <= kRedirectsMax; ++hop) {
     const bool is_home = url.origin() == request.url.origin();
-    auto sent = co_await transport_.send(url, to_request(request, url, is_home), options);
+    const bool is_withheld =
+        hop > 0 && is_home && request.is_in_scope && !request.is_in_scope(url.target);
+    const bool with_secret = is_home && !is_withheld;
+    auto sent = co_await transport_.send(url, to_request(request, url, with_secret), options);
     if (!sent && sent.error().kind == Error::Kind::kForbidden) {  // a guard's: it shows no target
       co_return server_fault(std::move(sent).error(), hop == 0 ? "refused" : "refused a redirect");
     }
     if (!sent) co_return server_fault(std::move(sent).error(), url.origin());
+    if (is_withheld && (sent->status == 401 || sent->status == 403 || sent->status == 404)) {
+      co_return fail(Error::Kind::kForbidden,
+                     fmt::format("{} redirects to a repository outside the Secret's "
+                                 "dynamod.dev/allowed-sources: ask its owner to add a prefix",
+                                 url.origin()));
+    }
     const std::string location = sent->headers.get("Location");
     const bool follows = request.redirects == WebRequest::Redirects::kFollow;
     if (!follows || !is_redirect(sent->status) || location.empty()) {
+      request.url = url;  // a redirect's target may be signed
+      hide_quoted_secrets(request, *sent);
       co_return WebAnswer{*std::move(sent), std::move(url), std::move(first)};
     }
     if (hop == 0) first = sent->headers;

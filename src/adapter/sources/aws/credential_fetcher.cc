@@ -42,16 +42,11 @@ WebRequest sts_request(Url url, const char* action, const AwsRole& role, Form fo
   return request;
 }
 
-// Servers quote what they refuse, so `secret` is removed from the answer.
-Web::ErrorOf credentials_refusal(std::string who, std::string secret) {
-  return [who = std::move(who), secret = std::move(secret)](
-             int status, const http::Headers& headers, std::string body) {
+Web::ErrorOf credentials_refusal(std::string who) {
+  return [who = std::move(who)](int status, const http::Headers& headers, std::string body) {
     const S3Refusal refused = parse_s3_refusal(body);
-    std::string why =
+    const std::string why =
         refused.code.empty() ? std::move(body) : refused.code + ": " + refused.message;
-    if (const auto at = why.find(secret); !secret.empty() && at != std::string::npos) {
-      why = why.substr(0, at) + "***";
-    }
     Error error = status_error(status, headers,
                                fmt::format("{} answers {}: {}", who, status, server_text(why)));
     if (refused.code == "Throttling") error.kind = Error::Kind::kRateLimited;
@@ -124,7 +119,7 @@ Async<AwsCredentials> CredentialFetcher::from_web_identity(WebIdentity identity,
   const std::string token(base::trimmed(contents));
   WebRequest request = sts_request(sts.url, "AssumeRoleWithWebIdentity", identity.role,
                                    {{"WebIdentityToken", token}});
-  Web::ErrorOf error_of = credentials_refusal(sts_name(sts, identity.role), token);
+  Web::ErrorOf error_of = credentials_refusal(sts_name(sts, identity.role));
   CO_TRY(const std::string text, co_await web_.text(std::move(request), std::move(error_of)));
   co_return parse_assumed_role(text, "role " + identity.role.arn);
 }
@@ -137,7 +132,7 @@ Async<AwsCredentials> CredentialFetcher::assume_role(AwsRole role, AwsCredential
   WebRequest request = sts_request(sts.url, "AssumeRole", role, std::move(form));
   RequestSigner().sign(request.secret, {request.method, request.url, request.body}, caller,
                        {sts.signing_region, "sts"}, services_.clock.wall());
-  Web::ErrorOf error_of = credentials_refusal(sts_name(sts, role), caller.session_token);
+  Web::ErrorOf error_of = credentials_refusal(sts_name(sts, role));
   CO_TRY(const std::string text, co_await web_.text(std::move(request), std::move(error_of)));
   co_return parse_assumed_role(text, "role " + role.arn);
 }
@@ -167,7 +162,7 @@ Async<AwsCredentials> CredentialFetcher::from_container(ContainerEndpoint endpoi
   const std::string token(base::trimmed(endpoint.token));
   WebRequest request = request_to(std::move(endpoint.url));
   if (!token.empty()) request.secret.set("Authorization", token);
-  Web::ErrorOf error_of = credentials_refusal("the container's credentials endpoint", token);
+  Web::ErrorOf error_of = credentials_refusal("the container's credentials endpoint");
   CO_TRY(const std::string text, co_await direct_.text(std::move(request), std::move(error_of)));
   co_return parse_credentials_json(text, "the container's role");
 }
@@ -196,8 +191,7 @@ Async<std::optional<AwsCredentials>> CredentialFetcher::from_instance(InstanceMe
 
 Async<std::string> CredentialFetcher::ask_instance(WebRequest request, Duration timeout,
                                                    int attempts) {
-  const Web::ErrorOf error_of = credentials_refusal("the instance's metadata service",
-                                                    request.secret.get("X-aws-ec2-metadata-token"));
+  const Web::ErrorOf error_of = credentials_refusal("the instance's metadata service");
   for (int attempt = 1;; ++attempt) {
     auto asking = direct_.text(request, error_of);
     Result<std::string> answer =

@@ -93,7 +93,7 @@ Result<TokenRequest> AzureIdentity::application_request(const std::string& scope
   std::string identity = credentials.is_own()
                              ? fmt::format("the client {} of {}", server_text(client), origin)
                              : "the client of Secret " + credentials.secret;
-  return TokenRequest{form_request(std::move(url), form), std::move(identity), std::move(secret)};
+  return TokenRequest{form_request(std::move(url), form), std::move(identity)};
 }
 
 Async<std::optional<AccessToken>> AzureIdentity::from_token_proxy(TokenRequest request) {

@@ -18,13 +18,6 @@ namespace {
 // Listings have ResourceType since 2020-10-02, and encoded names since 2021-02-12.
 constexpr const char* kAzureApiVersion = "2021-12-02";
 
-// The decoded value of "sig", which is the secret part.
-std::string sas_signature(const std::string& sas) {
-  const std::string rest = sas.substr(("&" + sas).find("&sig=") + 4);
-  const std::string value = rest.substr(0, rest.find('&'));
-  return percent_decode(value).value_or(value);
-}
-
 // vLLM writes az://CONTAINER/path, and takes the account from this variable.
 Error with_account_hint(Error error, const Env& env, const std::string& account,
                         const std::string& path) {
@@ -104,7 +97,6 @@ Async<CloudSource::Authorized> AzureSource::authorize(Query query) {
   } else if (!account.sas.empty()) {
     parameters += (parameters.empty() ? "" : "&") + account.sas;
     request.identity = "with the SAS in " + origin;
-    request.secret = sas_signature(account.sas);
   } else if (account.endpoint.scheme != "https") {
     request.identity = "without credentials: a token is not sent to a BlobEndpoint without TLS";
   } else {
@@ -118,15 +110,13 @@ Async<CloudSource::Authorized> AzureSource::authorize(Query query) {
   co_return request;
 }
 
-CloudSource::Refusal AzureSource::read_refusal(std::string_view body,
-                                               const Authorized& request) const {
+CloudSource::Refusal AzureSource::read_refusal(std::string_view body) const {
   const S3Refusal refused = parse_s3_refusal(body);  // the same elements
   if (refused.code.empty()) return {};
   // Further lines have the request's ID and time.
   const std::string sentence = refused.message.substr(0, refused.message.find('\n'));
   const std::string text = fmt::format(": {} ({})", refused.code, sentence);
-  return {server_text(without_secret(without_secret(text, "sig="), request.secret)),
-          refused.code == "PublicAccessNotPermitted"};
+  return {server_text(text), refused.code == "PublicAccessNotPermitted"};
 }
 
 }  // namespace dynamod::adapter

@@ -25,8 +25,7 @@ class AzureSource final : public CloudSource {
 
   void forget_token() override { identity_.forget(kAzureStorageScope); }
 
-  [[nodiscard]] Refusal read_refusal(std::string_view body,
-                                     const Authorized& request) const override;
+  [[nodiscard]] Refusal read_refusal(std::string_view body) const override;
 
   CloudServices services_;
   AzureIdentity identity_;

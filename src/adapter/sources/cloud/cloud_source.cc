@@ -17,7 +17,7 @@ Async<http::Response> CloudSource::get(Query query) {
     const int status = answer.response.status;
     if (status < 300 || status == 412 || status == 416) co_return std::move(answer.response);
     const auto body = co_await http::read_all(std::move(answer.response.body), kErrorTextMax);
-    const Refusal refusal = read_refusal(body.value_or(""), *request);
+    const Refusal refusal = read_refusal(body.value_or(""));
     Error error = status_error(status, answer.response.headers,
                                fmt::format("{}: the server answers {} {}{}", where, status,
                                            http::reason_phrase(status), refusal.explanation));
@@ -25,10 +25,10 @@ Async<http::Response> CloudSource::get(Query query) {
     if (!refusal.is_denial && status != 401 && status != 403) co_return std::unexpected(error);
     if (is_first && request->may_renew) {
       // A concurrent request may have renewed the token already, so compare it.
-      const std::string refused = request->secret;
+      const std::string refused = request->web.secret.get("Authorization");
       forget_token();
       request = co_await authorize(query);
-      if (!request || request->secret != refused) continue;
+      if (!request || request->web.secret.get("Authorization") != refused) continue;
     }
     error.message += error.message.ends_with('.') ? " Asked " : ". Asked ";
     error.message += request->identity;
@@ -53,7 +53,6 @@ void CloudSource::use_token(Authorized& request, const std::optional<AccessToken
   }
   request.web.secret.set("Authorization", "Bearer " + token->value);
   request.identity = "as " + token->identity;
-  request.secret = token->value;
 }
 
 }  // namespace dynamod::adapter

@@ -22,7 +22,6 @@ class CloudSource : public ObjectStoreSource {
   struct Authorized {
     WebRequest web;
     std::string identity = {};  // completes "Asked ...": "as the managed identity"
-    std::string secret = {};    // is removed from what the server quotes
     bool may_renew = false;     // the credentials, or their absence, come from a TokenCache
   };
 
@@ -48,8 +47,7 @@ class CloudSource : public ObjectStoreSource {
   virtual Async<Authorized> authorize(Query query) = 0;
   // See TokenCache::forget().
   virtual void forget_token() = 0;
-  [[nodiscard]] virtual Refusal read_refusal(std::string_view body,
-                                             const Authorized& request) const = 0;
+  [[nodiscard]] virtual Refusal read_refusal(std::string_view body) const = 0;
 
  private:
   Web web_;

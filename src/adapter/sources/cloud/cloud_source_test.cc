@@ -158,7 +158,8 @@ TEST_F(CloudSourceTest, ASasGoesOnlyToItsAccountAndIntoNoError) {
   for (const std::string quoted : {"hi+d", "hi%2Bd", "sig=hi%2bd"}) {
     refuse_with(403, "<Error><Code>No</Code><Message>bad " + quoted + "</Message></Error>");
     EXPECT_THAT(fetch("az://account/box/a"),
-                HasSubstr("No (bad ***. Asked with the SAS in AZURE_STORAGE_SAS_TOKEN"));
+                ::testing::ContainsRegex(
+                    R"(No \(bad (sig=)?\*{3}\)\. Asked with the SAS in AZURE_STORAGE_SAS_TOKEN)"));
   }
   web.targets.clear();
   EXPECT_THAT(fetch("az://other/box/a"), HasSubstr("404"));

@@ -135,9 +135,8 @@ Async<CloudSource::Authorized> GcsSource::authorize(Query query) {
   co_return request;
 }
 
-CloudSource::Refusal GcsSource::read_refusal(std::string_view body,
-                                             const Authorized& request) const {
-  return {json_error_text(body, request.secret)};
+CloudSource::Refusal GcsSource::read_refusal(std::string_view body) const {
+  return {json_error_text(body)};
 }
 
 }  // namespace dynamod::adapter

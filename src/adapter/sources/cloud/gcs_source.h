@@ -27,8 +27,7 @@ class GcsSource final : public CloudSource {
 
   void forget_token() override { identity_.forget(); }
 
-  [[nodiscard]] Refusal read_refusal(std::string_view body,
-                                     const Authorized& request) const override;
+  [[nodiscard]] Refusal read_refusal(std::string_view body) const override;
 
   // Bytes as they are stored: a range, or all of them.
   Async<std::unique_ptr<http::Body>> read_stored(std::string bucket, SourceFile file,

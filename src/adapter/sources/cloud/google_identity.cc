@@ -40,14 +40,14 @@ Result<std::string> read_subject_token(const GoogleExternalAccount& account, con
 TokenRequest impersonation_request(const Url& url, const AccessToken& caller) {
   const std::string method = url.target.substr(url.target.rfind('/') + 1);
   const json::object body{{"scope", json::array(1, json::value(kGoogleScope))}};
-  return {.web = {.method = "POST",
-                  .url = url,
-                  .headers = {{"Content-Type", "application/json"}},
-                  .secret = {{"Authorization", "Bearer " + caller.value}},
-                  .body = encode_json(body)},
-          .identity = fmt::format("the service account {}, impersonated by {}",
-                                  server_text(method.substr(0, method.find(':'))), caller.identity),
-          .secret = caller.value};
+  return {
+      .web = {.method = "POST",
+              .url = url,
+              .headers = {{"Content-Type", "application/json"}},
+              .secret = {{"Authorization", "Bearer " + caller.value}},
+              .body = encode_json(body)},
+      .identity = fmt::format("the service account {}, impersonated by {}",
+                              server_text(method.substr(0, method.find(':'))), caller.identity)};
 }
 
 }  // namespace
@@ -107,15 +107,14 @@ Result<TokenRequest> GoogleIdentity::token_request(const GoogleCredentials& cred
                              {"assertion", assertion}};
     const std::string email = services_.credentials.is_own() ? " " + account->email : "";
     return TokenRequest{form_request(url, form),
-                        fmt::format("the service account{} of {}", server_text(email), origin),
-                        assertion};
+                        fmt::format("the service account{} of {}", server_text(email), origin)};
   }
   if (const auto* user = std::get_if<GoogleUser>(&credentials.account)) {
     const FormFields form = {{"grant_type", "refresh_token"},
                              {"client_id", user->client_id},
                              {"client_secret", user->client_secret},
                              {"refresh_token", user->refresh_token}};
-    return TokenRequest{form_request(url, form), "the user of " + origin, user->refresh_token};
+    return TokenRequest{form_request(url, form), "the user of " + origin};
   }
   const auto& external = std::get<GoogleExternalAccount>(credentials.account);
   TRY(const std::string subject, read_subject_token(external, services_.files));
@@ -126,7 +125,7 @@ Result<TokenRequest> GoogleIdentity::token_request(const GoogleCredentials& cred
       {"requested_token_type", "urn:ietf:params:oauth:token-type:access_token"},
       {"subject_token", subject},
       {"subject_token_type", external.token_type}};
-  return TokenRequest{form_request(url, form), "the external account of " + origin, subject};
+  return TokenRequest{form_request(url, form), "the external account of " + origin};
 }
 
 // The address is the same in other clouds, so only an answer with Google's header counts.

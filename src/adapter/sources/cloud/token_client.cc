@@ -48,7 +48,7 @@ Async<AccessToken> TokenClient::fetch(TokenRequest request) {
     co_return std::unexpected(
         status_error(answer->status, answer->headers,
                      fmt::format("{}: {} answers {}{}", what, origin, answer->status,
-                                 json_error_text(answer->body, request.secret))));
+                                 json_error_text(answer->body))));
   }
   auto token = parse_token_response(answer->body, clock_.wall());
   if (!token) co_return std::unexpected(std::move(token).error().within(origin).within(what));
@@ -96,7 +96,7 @@ Result<AccessToken> parse_token_response(std::string_view text, WallTime now) {
   return AccessToken{std::string(value), "", std::chrono::seconds(seconds)};
 }
 
-std::string json_error_text(std::string_view text, std::string_view secret) {
+std::string json_error_text(std::string_view text) {
   const auto document = decode_json(text);
   if (!document) return "";
   std::string explanation;
@@ -106,13 +106,7 @@ std::string json_error_text(std::string_view text, std::string_view secret) {
     const std::size_t end = std::min(part.find_first_of("\r\n"), part.find(" Trace ID: "));
     if (!part.empty()) explanation += ": " + part.substr(0, end);
   }
-  return server_text(without_secret(std::move(explanation), secret));
-}
-
-std::string without_secret(std::string text, std::string_view secret) {
-  if (secret.empty()) return text;
-  const std::size_t at = std::min(text.find(secret), text.find(percent_encode(secret)));
-  return at == std::string::npos ? text : text.substr(0, at) + "***";
+  return server_text(explanation);
 }
 
 Result<Url> service_url(std::string_view setting, std::string_view value, std::string_view scheme) {

@@ -29,8 +29,7 @@ using FormFields = std::vector<std::pair<std::string, std::string>>;
 
 struct TokenRequest {
   WebRequest web;
-  std::string identity;     // becomes AccessToken::identity
-  std::string secret = {};  // is removed from what the server quotes
+  std::string identity;  // becomes AccessToken::identity
 };
 
 struct TokenAnswer {
@@ -63,10 +62,7 @@ class TokenClient {
 [[nodiscard]] Result<AccessToken> parse_token_response(std::string_view text, WallTime now);
 
 // ": " and the explanation in a JSON error of OAuth or a Google API; "" for any other text.
-[[nodiscard]] std::string json_error_text(std::string_view text, std::string_view secret);
-
-// `text` up to the first `secret` in it, as it stands or percent-encoded.
-[[nodiscard]] std::string without_secret(std::string text, std::string_view secret);
+[[nodiscard]] std::string json_error_text(std::string_view text);
 
 // The URL in a setting, with `scheme` if it has none, and with a path that ends with "/". Error
 // kBadRequest, which names the setting but not its value.

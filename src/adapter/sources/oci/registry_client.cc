@@ -7,6 +7,8 @@
 
 #include <fmt/format.h>
 
+#include "adapter/sources/secrecy/quoted_secrets.h"
+#include "adapter/sources/secrecy/redirect_scope.h"
 #include "adapter/sources/server_text.h"
 #include "base/document/json.h"
 #include "base/text/ascii.h"
@@ -73,26 +75,6 @@ Error registry_status(const http::Response& response) {
 
 }  // namespace
 
-// The streams of a download share one login.
-class RegistryClient::LoginLock {
- public:
-  LoginLock(RegistryClient& client, std::string key) : client_(client), key_(std::move(key)) {
-    client_.logging_in_.insert(key_);
-  }
-
-  LoginLock(const LoginLock&) = delete;
-  LoginLock& operator=(const LoginLock&) = delete;
-
-  ~LoginLock() {
-    client_.logging_in_.erase(key_);
-    client_.login_ended_.notify_all();
-  }
-
- private:
-  RegistryClient& client_;
-  std::string key_;
-};
-
 Async<WebAnswer> RegistryClient::send(RegistryRequest request) {
   const std::string key = session_key(request.repository);
   const std::string used = valid_authorization(key);
@@ -107,12 +89,14 @@ Async<WebAnswer> RegistryClient::send(RegistryRequest request) {
     if (!challenge)
       co_return std::unexpected(denial(request, {}, registry_status(answer.response)));
   }
-  while (logging_in_.contains(key)) co_await login_ended_.wait();
+  if (login_mutexes_.find(key) == nullptr) login_mutexes_.put(key, std::make_shared<AsyncMutex>());
+  const std::shared_ptr<AsyncMutex> logging_in = *login_mutexes_.find(key);
+  while (logging_in->is_locked()) co_await logging_in->wait_for_holder();
   if (const std::string renewed = valid_authorization(key); !renewed.empty() && renewed != used) {
     CO_TRY(WebAnswer answer, co_await exchange(request, renewed));
     if (!is_registry_refusal(answer, request.repository)) co_return answer;
   }
-  const LoginLock lock(*this, key);
+  const AsyncMutex::Lock lock = co_await logging_in->lock();
   sessions_.erase(key);
   Result<WebAnswer> answer = co_await log_in(request, *challenge);
   const bool is_denied = !answer && is_denial(answer.error());
@@ -237,16 +221,21 @@ Async<WebAnswer> RegistryClient::exchange_by(std::string scheme, RegistryRequest
                    "the registry names an upload URL with plain http, which is refused");
   }
   if (web.url.origin() != home.origin()) authorization.clear();
-  if (!request.body) {
-    if (!authorization.empty()) web.secret.set("Authorization", std::move(authorization));
-    co_return co_await web_.send(std::move(web));
+  if (!authorization.empty()) {
+    web.secret.set("Authorization", authorization);
+    web.is_in_scope = [this, root = "oci://" + request.repository.host + "/",
+                       from = web.url.target](std::string_view to) {
+      return redirect_stays_in_scope(root, from, to, services_.cloud.credentials.prefixes);
+    };
   }
+  if (!request.body) co_return co_await web_.send(std::move(web));
   http::Request upload{.method = web.method, .target = web.url.target, .headers = web.headers};
   if (!authorization.empty()) upload.headers.set("Authorization", std::move(authorization));
   CO_TRY(upload.body, co_await request.body());
   const http::SendOptions options{.head_limit = kUploadStallLimit};
   auto response = co_await services_.registry.send(web.url, std::move(upload), options);
   if (!response) co_return server_fault(std::move(response).error(), web.url.origin());
+  hide_quoted_secrets(web, *response);
   co_return WebAnswer{*std::move(response), std::move(web.url), {}};
 }
 

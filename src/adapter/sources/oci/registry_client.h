@@ -5,11 +5,11 @@
 #include <functional>
 #include <memory>
 #include <optional>
-#include <set>
 #include <string>
 
 #include "adapter/sources/oci/challenge.h"
 #include "adapter/sources/oci/registry_logins.h"
+#include "base/async_mutex.h"
 #include "base/lru_map.h"
 
 namespace dynamod::adapter {
@@ -48,7 +48,6 @@ class RegistryClient {
     std::string authorization;
     SteadyTime renew_at;
   };
-  class LoginLock;
 
   [[nodiscard]] std::string valid_authorization(const std::string& key) const;
   [[nodiscard]] bool is_listed_as_plain(const std::string& host) const;
@@ -71,8 +70,8 @@ class RegistryClient {
   Web web_{services_.registry};
   base::LruMap<std::string, Session> sessions_{kSessionsMax};  // by host and repository
   base::LruSet<std::string> plain_loopback_{kSessionsMax};     // loopback registries without TLS
-  std::set<std::string> logging_in_;
-  Broadcast login_ended_;
+  // By host and repository, so that the streams of a download share one login.
+  base::LruMap<std::string, std::shared_ptr<AsyncMutex>> login_mutexes_{kSessionsMax};
 };
 
 // The error for an unexpected response, with the registry's explanation.

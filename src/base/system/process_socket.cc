@@ -21,8 +21,10 @@ namespace {
 
 using Socket = net::basic_stream_socket<net::local::stream_protocol, Executor>;
 
-Error broken(const boost::system::error_code& error) {
-  return {Error::Kind::kUnavailable, "the connection broke: " + error.message()};
+// After a cancellation, awaiting this throws. A time limit must not look like the peer's exit.
+template <class T>
+Async<T> broken(boost::system::error_code error) {
+  co_return fail(Error::Kind::kUnavailable, "the connection broke: " + error.message());
 }
 
 class LocalStream final : public Stream {
@@ -35,7 +37,7 @@ class LocalStream final : public Stream {
     const std::size_t count = co_await socket_.async_read_some(
         net::buffer(buffer_), net::redirect_error(net::use_awaitable_t<Executor>(), error));
     if (error == net::error::eof) co_return std::string();
-    if (error) co_return std::unexpected(broken(error));
+    if (error) co_return co_await broken<std::string>(error);
     co_return std::string(buffer_.data(), count);
   }
 
@@ -43,7 +45,7 @@ class LocalStream final : public Stream {
     boost::system::error_code error;
     co_await net::async_write(socket_, net::buffer(bytes),
                               net::redirect_error(net::use_awaitable_t<Executor>(), error));
-    if (error) co_return std::unexpected(broken(error));
+    if (error) co_return co_await broken<void>(error);
     co_return Result<>{};
   }
 

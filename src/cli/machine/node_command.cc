@@ -41,7 +41,7 @@ Async<> run_all(Doors* doors, const NodeCommandFlags* flags) {
     doors->log.info("The node runs", {{"folder", flags->node.folder}});
     co_await doors->stop->wait();
   }
-  co_await host.stop(node::PodsAfter::kKeepRunning);
+  CO_CHECK(co_await host.stop(node::PodsAfter::kKeepRunning));
   co_return started;
 }
 

@@ -20,6 +20,7 @@ class FakeRuntime final : public PodRuntime {
     std::vector<shim::StartRequest> starts = {};
     std::vector<int> signals = {};
     bool ignores_term = false;
+    bool is_frozen = false;  // the supervisor, as by SIGSTOP
     bool gone = false;
     std::uint64_t version = 1;
     Broadcast changed = {};
@@ -73,6 +74,7 @@ class FakeRuntime final : public PodRuntime {
         : runtime_(runtime), pod_(std::move(pod)) {}
 
     Async<std::vector<shim::RunStatus>> next_runs() override {
+      while (pod_->is_frozen) co_await pod_->changed.wait();
       while (seen_ == pod_->version && !pod_->gone) co_await pod_->changed.wait();
       if (pod_->gone) co_return fail(Error::Kind::kUnavailable, "gone");
       seen_ = pod_->version;
@@ -96,6 +98,7 @@ class FakeRuntime final : public PodRuntime {
     }
 
     Async<> signal(std::string run_id, int number) override {
+      while (pod_->is_frozen) co_await pod_->changed.wait();
       pod_->signals.push_back(number);
       const bool ends = number == SIGKILL || !pod_->ignores_term;
       if (ends && pod_->runs.back().id == run_id) runtime_.exit(*pod_, 128 + number);
@@ -108,6 +111,7 @@ class FakeRuntime final : public PodRuntime {
     }
 
     Async<> end() override {
+      while (pod_->is_frozen) co_await pod_->changed.wait();
       co_await runtime_.lag();
       pod_->gone = true;
       pod_->change();

@@ -20,7 +20,6 @@ constexpr const char* kPodRecord = "/pod.json";
 constexpr int kPodRecordFormat = 1;
 constexpr std::int64_t kUsualGraceSeconds = 30;
 constexpr std::int64_t kGraceSecondsMax = 600;
-constexpr Duration kSupervisorAnswerLimit = std::chrono::seconds(10);
 constexpr Duration kSupervisorExitLimit = std::chrono::seconds(60);  // a GPU is released slowly
 
 LeftoverPod read_pod_record(const Files& files, const std::string& folder, const std::string& uid) {

@@ -7,6 +7,7 @@
 #include "local/node/fake_runtime.h"
 #include "local/node/leftover_pods.h"
 #include "local/shim/pod_shim.h"
+#include "protocol/placement/capabilities.h"
 #include "testing/sim_net.h"
 
 namespace dynamod::node {
@@ -26,6 +27,18 @@ class Health final : public http::Handler {
   }
 
   int status = 200;
+};
+
+// An agent whose adapters have nowhere to go.
+class EndlessDrain final : public http::Handler {
+ public:
+  Async<http::Response> handle(http::Request request) override {
+    if (request.path() == placement::kDrainPath) co_await never_.wait();
+    co_return http::text_response(500, "");
+  }
+
+ private:
+  Broadcast never_;
 };
 
 class NoDialer final : public http::Dialer {
@@ -307,6 +320,36 @@ TEST_F(NodeTest, AnAdoptionThatHangsDoesNotHoldUpTheNode) {
   const SteadyTime before = loop_.now();
   end_node(PodsAfter::kEnd);
   EXPECT_LT(loop_.now() - before, std::chrono::seconds(5));
+  begin_node();
+}
+
+TEST_F(NodeTest, ShutdownNamesThePodOfAFrozenSupervisor) {
+  create(R"("command":["serve"])");
+  runtime_.only().is_frozen = true;
+  const SteadyTime before = loop_.now();
+  end_node(PodsAfter::kEnd);
+  EXPECT_LT(loop_.now() - before, std::chrono::seconds(20));
+  const LeftoverServices services{loop_.executor(), loop_, *files_, *folders_, runtime_};
+  const auto pods = loop_.await(find_leftover_pods(services, folder_)).value();
+  const Result<> stopped = loop_.await(stop_leftover_pods(services, pods));
+  begin_node();
+  ASSERT_FALSE(stopped);
+  EXPECT_THAT(stopped.error().message, ::testing::HasSubstr("do not exit: default/"));
+}
+
+TEST_F(NodeTest, ShutdownDoesNotWaitForADrainThatHasBegun) {
+  EndlessDrain agent;
+  net_.listen("127.64.1.1:9090", agent);
+  create(R"("command":["serve"],"livenessProbe":{"httpGet":{"port":9090},"periodSeconds":1},
+      "lifecycle":{"preStop":{"httpGet":{"port":9090,"path":")" +
+         std::string(placement::kDrainPath) + "\"}}}");
+  loop_.run_for(std::chrono::seconds(5));
+  EXPECT_THAT(event_notes(), Contains(::testing::HasSubstr("failed liveness probe")));
+  EXPECT_TRUE(runtime_.only().signals.empty());
+  const SteadyTime before = loop_.now();
+  shut_down();
+  EXPECT_LT(loop_.now() - before, std::chrono::seconds(5));
+  EXPECT_THAT(runtime_.only().signals, ::testing::ElementsAre(SIGTERM));
   begin_node();
 }
 

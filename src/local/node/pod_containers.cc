@@ -355,16 +355,24 @@ Async<> PodWorker::stop_container(std::size_t index) {
   tell(Tone::kNormal, "Killing",
        state.unhealthy.empty() ? "Stopping container " + spec.name : state.unhealthy);
   // An agent's drain waits until its adapters have moved, and none will when the whole node stops.
-  const bool is_futile = closing_ && spec.pre_stop && spec.pre_stop->path == placement::kDrainPath;
-  if (spec.pre_stop && !is_futile && deadline > services_.clock.now()) {
+  const bool is_drain = spec.pre_stop && spec.pre_stop->path == placement::kDrainPath;
+  if (spec.pre_stop && !(is_drain && closing_) && deadline > services_.clock.now()) {
     const Duration limit = deadline - services_.clock.now();
-    const ProbeAnswer answer = co_await shared_.prober.ask(*spec.pre_stop, target_of(index), limit);
-    if (!answer.success) tell(Tone::kWarning, "FailedPreStopHook", "PreStopHook failed");
+    const auto interruption = std::make_shared<Interruption>();
+    if (is_drain) drains_[index] = interruption;
+    (void)co_await interruptible<void>(interruption, run_pre_stop(index, limit));
     deadline = std::max(deadline, services_.clock.now() + kAfterPreStop);
   }
   co_await end_by(index, run_id, deadline);
   states_[index].work = Work::kNone;
   poke();
+  co_return Result<>{};
+}
+
+Async<> PodWorker::run_pre_stop(std::size_t index, Duration limit) {
+  const Handler hook = *spec_.containers[index].pre_stop;
+  const ProbeAnswer answer = co_await shared_.prober.ask(hook, target_of(index), limit);
+  if (!answer.success) tell(Tone::kWarning, "FailedPreStopHook", "PreStopHook failed");
   co_return Result<>{};
 }
 

@@ -7,10 +7,14 @@
 #include <vector>
 
 #include "base/async.h"
+#include "base/system/clock.h"
 #include "kube/pod_streams.h"
 #include "local/shim/protocol.h"
 
 namespace dynamod::node {
+
+// A supervisor that has not listed its runs by then counts as frozen.
+inline constexpr Duration kSupervisorAnswerLimit = std::chrono::seconds(10);
 
 // One pod's supervisor. It and its containers live on when this object goes.
 class PodSupervisor {

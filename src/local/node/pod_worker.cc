@@ -9,6 +9,7 @@
 
 #include "base/document/json_fields.h"
 #include "base/text/timestamp.h"
+#include "base/with_timeout.h"
 #include "kube/event.h"
 #include "kube/runtime/event_recorder.h"
 #include "local/shim/pod_shim.h"
@@ -20,6 +21,7 @@ namespace {
 constexpr int kLostExitCode = 137;
 constexpr std::size_t kDebuggersMax = 16;  // in one life of a pod; more do not start
 constexpr Duration kLastStatusLimit = std::chrono::seconds(2);
+constexpr Duration kFrozenCheckPeriod = std::chrono::seconds(5);  // most pods have ended by then
 constexpr Duration kRemoveRetry = std::chrono::seconds(1);
 
 PodPlace place_of(const NodeOptions& options, std::string pod_ip) {
@@ -159,11 +161,27 @@ void PodWorker::note_images() {
 
 Task<> PodWorker::end() {
   closing_ = true;
+  for (const auto& [container, drain] : drains_) drain->interrupt();
   poke();
-  while (supervisor_ || ending_supervisor_) co_await changed_.wait();
+  SteadyTime check_at = services_.clock.now() + kFrozenCheckPeriod;
+  while (supervisor_ || ending_supervisor_) {
+    co_await wait(version_, check_at);
+    if (services_.clock.now() < check_at) continue;
+    const bool is_frozen = co_await is_supervisor_frozen();
+    if (is_frozen) break;
+    check_at = services_.clock.now() + kFrozenCheckPeriod;
+  }
   // The next node should know how they ended; but nobody waits long for an API server.
   const SteadyTime enough = services_.clock.now() + kLastStatusLimit;
   while (!status_.written() && services_.clock.now() < enough) co_await wait(version_, enough);
+}
+
+Task<bool> PodWorker::is_supervisor_frozen() {
+  const auto found = co_await services_.runtime.find(folder_);
+  if (!found) co_return false;
+  const auto runs =
+      co_await with_timeout(services_.clock, kSupervisorAnswerLimit, "runs", (*found)->next_runs());
+  co_return !runs && runs.error().kind == Error::Kind::kTimeout;
 }
 
 Task<> PodWorker::stop() {

@@ -3,12 +3,14 @@
 // anywhere: the containers go on, and the next worker finds them.
 #pragma once
 
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "base/broadcast.h"
+#include "base/interruptible.h"
 #include "base/task_group.h"
 #include "local/node/gpu_pool.h"
 #include "local/node/launch.h"
@@ -42,7 +44,7 @@ class PodWorker {
   void refresh_names();
   // Ends its containers as a deletion does, though nobody deletes it: the next node starts them
   // again. Returns when its supervisor has ended; one that is still being created or adopted is
-  // left to stop_leftover_pods().
+  // left to stop_leftover_pods(), and so is one that does not answer.
   [[nodiscard]] Task<> end();
   [[nodiscard]] Task<> stop();
 
@@ -75,6 +77,8 @@ class PodWorker {
   void carry_out(const PodPlan& plan);
   void report();
   [[nodiscard]] Task<> conclude();
+  Task<bool> is_supervisor_frozen();
+  Async<> run_pre_stop(std::size_t index, Duration limit);
   [[nodiscard]] Task<> remove_object();
   [[nodiscard]] Task<> wait(std::uint64_t seen, std::optional<SteadyTime> until);
   void poke();
@@ -132,6 +136,7 @@ class PodWorker {
   std::optional<SteadyTime> active_until_;
   bool gone_ = false;
   bool closing_ = false;  // the node itself ends, not the pod
+  std::map<std::size_t, std::shared_ptr<Interruption>> drains_;  // each container's latest
   bool ending_supervisor_ = false;
   bool finished_ = false;
   std::uint64_t version_ = 0;  // of what the loop looks at

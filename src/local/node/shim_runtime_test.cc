@@ -5,6 +5,7 @@
 #include <csignal>
 
 #include "base/system/folders.h"
+#include "base/with_timeout.h"
 #include "local/shim/pod_shim.h"
 #include "testing/real_loop.h"
 
@@ -67,6 +68,15 @@ TEST_F(ShimRuntimeTest, APodOutlivesTheNodeThatStartedIt) {
   ASSERT_TRUE(found);
   EXPECT_EQ(wait_for_end(**found).exit_code, 5);
   EXPECT_FALSE(loop_.await(runtime_.create(folder_)));  // one supervisor for each pod
+}
+
+TEST_F(ShimRuntimeTest, SilenceIsATimeoutAndNotTheSupervisorsExit) {
+  const auto supervisor = loop_.await(runtime_.create(folder_)).value();
+  ASSERT_TRUE(loop_.await(supervisor->next_runs()));
+  const auto runs = loop_.await(
+      with_timeout(loop_.clock(), std::chrono::milliseconds(20), "runs", supervisor->next_runs()));
+  ASSERT_FALSE(runs);
+  EXPECT_EQ(runs.error().kind, Error::Kind::kTimeout);
 }
 
 TEST_F(ShimRuntimeTest, AnExecTalksBothWays) {

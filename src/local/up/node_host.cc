@@ -145,10 +145,11 @@ Async<> NodeHost::start(NodeFlags flags, ApiPlace api) {
   co_return Result<>{};
 }
 
-Task<> NodeHost::stop(node::PodsAfter pods) {
+Async<> NodeHost::stop(node::PodsAfter pods) {
+  Result<> stopped;
   if (node_) co_await node_->stop(pods);
   if (node_ && pods == node::PodsAfter::kEnd) {
-    const Result<> stopped = co_await stop_leftovers();
+    stopped = co_await stop_leftovers();
     if (!stopped)
       doors_.log.warning("Some pods did not stop", {{"error", stopped.error().message}});
   }
@@ -157,9 +158,10 @@ Task<> NodeHost::stop(node::PodsAfter pods) {
     co_await events_->stop();
   }
   co_await runtime_.stop();
+  co_return stopped;
 }
 
-// A supervisor that was starting, or not yet adopted, when the node stopped.
+// A supervisor that was starting, frozen or not yet adopted when the node stopped.
 Async<> NodeHost::stop_leftovers() {
   const node::LeftoverServices services{doors_.executor, *doors_.clock, *doors_.files, *folders_,
                                         runtime_};

@@ -49,7 +49,8 @@ class NodeHost {
 
   // Looks at the machine and begins. Errors: a bad image map, a folder that cannot be made.
   [[nodiscard]] Async<> start(NodeFlags flags, ApiPlace api);
-  [[nodiscard]] Task<> stop(node::PodsAfter pods);
+  // The error names the pods that should have ended and still run.
+  [[nodiscard]] Async<> stop(node::PodsAfter pods);
 
   // After start(). Waits until the status of every pod says what is left of it.
   [[nodiscard]] Async<> wait_settled() { return node_->wait_settled(); }

@@ -189,17 +189,19 @@ void OneMachine::make_operator() {
       operator_options_, "dynamod");
 }
 
-Task<> OneMachine::stop() {
+Async<> OneMachine::stop() {
   if (operator_) {
     co_await operator_->finish();
     co_await operator_->stop();
   }
   streams_.use(nullptr);
-  if (node_) co_await node_->stop(node::PodsAfter::kEnd);
+  Result<> stopped;
+  if (node_) stopped = co_await node_->stop(node::PodsAfter::kEnd);
   if (controllers_) co_await controllers_->stop();
   co_await metrics_server_.stop(kScrapeGrace);
   co_await plane_.stop();
   co_await source_policy_.stop();
+  co_return stopped;
 }
 
 }  // namespace dynamod::cli

@@ -38,7 +38,8 @@ class OneMachine {
   [[nodiscard]] Async<> start();
   // In order: the operator writes its last status, the pods end within their grace periods, then
   // the API server.
-  Task<> stop();
+  // The error names the pods that still run; everything else has stopped.
+  Async<> stop();
 
   [[nodiscard]] const ControlPlane& plane() const { return plane_; }
 

@@ -96,9 +96,10 @@ class UpProcess {
       say("stopping: pods get their grace period; a second Ctrl-C leaves them running");
     }
     if (watch_) co_await watch_->stop();
-    co_await machine_.stop();
+    const Result<> stopped = co_await machine_.stop();
     if (guide_ != nullptr) co_await guide_->stop();
-    co_return ended;
+    if (!ended && !stopped) print_warning(stopped.error().message);
+    co_return ended ? stopped : ended;
   }
 
  private:

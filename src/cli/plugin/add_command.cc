@@ -43,6 +43,9 @@ class ModelFollower {
     const auto views = start_observer(session_, options).subscribe();
     while (true) {
       const auto view = co_await views->next();
+      const view::Model* model = view->find_model(model_.metadata.ns, name_);
+      if (!declared_bases_ && model != nullptr && model->reason == kinds::reason::kNoEndpoints)
+        declared_bases_ = co_await ui::declared_base_models(session_.client(), session_.ns());
       CO_TRY(const bool is_ready, take(*view));
       if (is_ready) co_return Result<>();
     }
@@ -69,8 +72,12 @@ class ModelFollower {
     if (model == nullptr || model->uid != model_.metadata.uid || model->reason == "Deleting")
       return fail(Error::Kind::kNotFound, fmt::format("dynamomodel/{} was deleted", name_));
     state_ = model->summary + (model->message.empty() ? "" : "\n  " + model->message);
-    if (model->reason == "NoEndpoints")
-      state_ += "\n  To correct --base, remove the model and add it again.";
+    if (model->reason == kinds::reason::kNoEndpoints) {
+      const bool is_known =
+          !view.workers.empty() || declared_bases_->contains(model_.spec.base_model_name);
+      state_ += is_known ? "\n  The model becomes ready when a worker of its base model runs."
+                         : "\n  If --base is wrong, remove the model and add it again.";
+    }
     CHECK_OK(show(*model));
     const overview::AddOutcome outcome = judge_.judge(view, *model, session_.clock().now());
     if (outcome == overview::AddOutcome::kFailed) return failure("is not ready");
@@ -102,7 +109,8 @@ class ModelFollower {
   Session& session_;
   DynamoModel model_;
   std::string name_;
-  std::string state_;  // the last that is known, in words
+  std::string state_;                                    // the last that is known, in words
+  std::optional<std::set<std::string>> declared_bases_;  // read once the model lacks workers
   overview::AddJudge judge_;
   overview::ProgressSteps steps_;
   overview::LiveScreen screen_;

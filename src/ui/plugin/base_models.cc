@@ -1,12 +1,42 @@
-// Reads the annotation of worker pods.
+// Reads the annotation of worker pods, and of their templates.
 #include "ui/plugin/base_models.h"
 
 #include <set>
 
+#include "base/document/json_fields.h"
 #include "kinds/model/dynamo_model.h"
 #include "kube/pod.h"
+#include "ui/workload_types.h"
 
 namespace dynamod::ui {
+
+namespace {
+
+struct DeclaredBases final : client::ListSink {
+  Result<> take(std::string_view item) override {
+    TRY(const json::value workload, decode_json(item));
+    if (!workload.is_object()) return {};
+    const json::object& spec = object_in(workload.get_object(), "spec");
+    names.emplace(text_at(spec, "modelRef.name"));
+    names.emplace(
+        text_in(object_at(spec, "template.metadata.annotations"), kinds::kBaseModelAnnotation));
+    return {};
+  }
+
+  void start_over() override {}  // a name may be taken twice
+
+  std::set<std::string> names;
+};
+
+}  // namespace
+
+Task<std::set<std::string>> declared_base_models(client::KubeClient& client, std::string ns) {
+  const auto sink = std::make_shared<DeclaredBases>();
+  const client::ListQuery all{.ns = std::move(ns)};
+  for (const kube::ResourceType& type : kWorkloadTypes) (void)co_await client.list(type, all, sink);
+  sink->names.erase("");
+  co_return sink->names;
+}
 
 Async<std::vector<std::string>> find_base_models(client::KubeClient& client, std::string ns) {
   const client::ListQuery workers{.ns = ns,
@@ -23,6 +53,7 @@ Async<std::vector<std::string>> find_base_models(client::KubeClient& client, std
     CO_TRY(const auto models, co_await client.list<kinds::DynamoModel>(all));
     for (const kinds::DynamoModel& model : models) names.insert(model.spec.base_model_name);
   }
+  if (names.empty()) names = co_await declared_base_models(client, ns);
   co_return std::vector<std::string>(names.begin(), names.end());
 }
 

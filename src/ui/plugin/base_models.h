@@ -1,6 +1,7 @@
 // The base models of a namespace.
 #pragma once
 
+#include <set>
 #include <string>
 #include <vector>
 
@@ -9,8 +10,13 @@
 namespace dynamod::ui {
 
 // Sorted: those that its worker pods name. If there are none, or the user may not list pods, those
-// that its DynamoModels name.
+// that its DynamoModels name. If there are none either, the declared ones.
 [[nodiscard]] Async<std::vector<std::string>> find_base_models(client::KubeClient& client,
+                                                               std::string ns);
+
+// Those that its components, Deployments and StatefulSets name, even at zero replicas. Kinds that
+// cannot be listed are left out.
+[[nodiscard]] Task<std::set<std::string>> declared_base_models(client::KubeClient& client,
                                                                std::string ns);
 
 }  // namespace dynamod::ui

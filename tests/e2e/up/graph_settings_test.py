@@ -78,6 +78,16 @@ def test_an_engine_outlives_its_agent_and_is_restarted_after_a_stall(machine):
     assert restarts() == {"main": 1, "dynamod-agent": 1}
 
 
+def test_add_at_zero_workers_finds_the_base_and_does_not_doubt_it(machine):
+    start_graph(machine, {"dynamod.dev/gateway-args": "--drain-delay=0"}, replicas=0)
+    uri = (EXAMPLES / "adapters" / "hello").as_uri()
+    added = machine.dynamod("kubectl", "add", "a", uri)
+    assert "becomes ready when a worker of its base model runs" in added.stderr
+    assert "--base" not in added.stderr
+    assert machine.get("dynamomodel/a")["spec"]["baseModelName"] == "m"
+    assert "If --base is wrong" in machine.dynamod("kubectl", "add", "b", uri, "--base=typo").stderr
+
+
 def test_a_request_waits_for_the_first_worker_that_a_graph_ever_has(machine):
     annotations = {"dynamod.dev/gateway-args": "--hold-limit=5m --drain-delay=0", "dynamod.dev/fair-queue": "false"}
     start_graph(machine, annotations, replicas=0)

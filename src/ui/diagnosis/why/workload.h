@@ -1,7 +1,6 @@
 // The object that a user edits to change a pod, and the commands that edit it. Pure.
 #pragma once
 
-#include <array>
 #include <cstdint>
 #include <string>
 #include <string_view>
@@ -13,16 +12,14 @@
 #include "protocol/engines/command_line.h"
 #include "ui/diagnosis/documents.h"
 #include "ui/shell_command.h"
+#include "ui/workload_types.h"
 
 namespace dynamod::diagnosis {
 
-inline constexpr kube::ResourceType kGraphs{kinds::kGroup, "v1beta1", "dynamographdeployments",
-                                            "DynamoGraphDeployment"};
-inline constexpr kube::ResourceType kComponents{
-    kinds::kGroup, "v1beta1", "dynamocomponentdeployments", "DynamoComponentDeployment"};
-inline constexpr std::array kWorkloadTypes = {
-    kGraphs, kComponents, kube::kDeployments,
-    kube::ResourceType{"apps", "v1", "statefulsets", "StatefulSet"}};
+using ui::kComponents;
+using ui::kGraphs;
+using ui::kWorkloadTypes;
+
 inline constexpr kube::ResourceType kCoreEvents{"", "v1", "events", "Event"};
 
 // A component of a graph, or a component deployment, Deployment or StatefulSet that no graph owns.

@@ -218,6 +218,22 @@ TEST_P(SourceTermsSim, StockWorkersGetNoCallForASourceThatNeedsTheAgent) {
   EXPECT_EQ(cluster.deletes(), 0U);
 }
 
+TEST_P(SourceTermsSim, AStockWorkersGateDoesNotWaitForASourceThatNeedsTheAgent) {
+  start(1, {pin('1')});
+  ASSERT_EQ(cluster.ready_of_total("m"), "1/1");
+  PodOptions gated;
+  gated.has_adapter_gate = true;
+  const PlayedPod& stock = cluster.nodes.add_pod("stock", gated);
+  EXPECT_TRUE(cluster.run_until([&] { return cluster.nodes.is_ready(stock); }, 30s));
+}
+
+TEST_P(SourceTermsSim, ReplicasOfASourceThatNeedsTheAgentAvoidStockWorkers) {
+  cluster.add_pods(8);
+  start(2, {pin('1'), R"({"placement":{"policy":"Replicas","replicas":2}})"});
+  cluster.run_for(1min);
+  EXPECT_EQ(cluster.ready_of_total("m"), "2/2");
+}
+
 TEST_P(SourceTermsSim, AnOlderAgentDoesNotResolveASourceWithTerms) {
   script.enforces_terms = false;
   start(2, {pin('1'), kOnDemandSpec});

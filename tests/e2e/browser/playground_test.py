@@ -40,6 +40,21 @@ def test_an_answer_streams_and_can_be_stopped(page, dashboard):
     expect(card(page, "Base model")).to_contain_text("Stopped")
 
 
+def test_a_prompt_sent_in_the_frame_of_choosing_a_model_is_answered(page, dashboard):
+    dashboard.open(page, "playground?model=dynamo-system/slow")
+    page.get_by_label("Prompt").fill("Hello")
+    page.get_by_role("combobox").evaluate(
+        """async (select) => {
+            select.value = "dynamo-system/support";
+            select.dispatchEvent(new Event("input", { bubbles: true }));
+            // Preact renders in a microtask, so no frame is painted before the submit.
+            await Promise.resolve();
+            select.form.requestSubmit();
+        }"""
+    )
+    expect(card(page, "Canary")).to_contain_text(re.compile("Done.*Answered by fleet-worker-"))
+
+
 @pytest.mark.failing_requests
 def test_one_failure_leaves_the_other_answer(page, dashboard):
     dashboard.open(page, "playground?model=dynamo-system/broken")

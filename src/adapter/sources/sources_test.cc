@@ -155,6 +155,24 @@ TEST(ResolveLocation, FindsASchemeOnlyAtTheStart) {
   EXPECT_EQ(resolve_location(base, "https://y/x")->text(), "https://y/x");
 }
 
+TEST(ResolveLocation, ResolvesRelativeReferences) {
+  const Url base = *parse_url("http://h/a/b/c?old=/1");
+  const std::pair<const char*, const char*> rows[] = {{"?new", "/a/b/c?new"},
+                                                      {"#part", "/a/b/c?old=/1"},
+                                                      {"x", "/a/b/x"},
+                                                      {"./x/", "/a/b/x/"},
+                                                      {".", "/a/b/"},
+                                                      {"..", "/a/"},
+                                                      {"../x?y=/../z", "/a/x?y=/../z"},
+                                                      {"../../../../x", "/x"},
+                                                      {"x/../y", "/a/b/y"},
+                                                      {"x//../y", "/a/b/x/y"},
+                                                      {"..x/%2E", "/a/b/..x/%2E"},
+                                                      {"/signed/../key", "/signed/../key"}};
+  for (const auto& [location, target] : rows)
+    EXPECT_EQ(resolve_location(base, location)->text(), base.origin() + target) << location;
+}
+
 TEST_F(SourcesTest, ASizeThatNoAdapterHasIsRefused) {
   std::string size;
   web.custom = [&size](const std::string& place, const http::Request&) {

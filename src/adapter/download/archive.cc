@@ -119,9 +119,10 @@ struct Contents {
 const ArchiveEntry* signature_entry(const Contents& contents,
                                     const std::vector<ArchiveEntry>& selected) {
   const auto config = std::ranges::find(selected, kAdapterConfigFile, &ArchiveEntry::name);
-  // In a ModelPack, the config may be a plain layer.
-  if (config == selected.end())
-    return contents.signatures.size() == 1 ? &contents.signatures.front() : nullptr;
+  // In a ModelPack, the config may be a plain layer. A signature's own layer may have any layout.
+  const ArchiveEntry* only =
+      contents.signatures.size() == 1 ? &contents.signatures.front() : nullptr;
+  if (config == selected.end() || (only != nullptr && only->layer != config->layer)) return only;
   const ArchiveEntry* found = nullptr;
   for (const ArchiveEntry& entry : contents.signatures) {
     if (entry.directory == config->directory) found = &entry;

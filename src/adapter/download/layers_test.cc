@@ -47,6 +47,12 @@ TEST(UnpackLayers, TakesTheFinalAdapterOfOneLayerForEachFile) {
       HasSubstr("two layers have adapter_config.json"));
 }
 
+TEST(UnpackLayers, TakesASignatureFromALayerOfItsOwn) {
+  EXPECT_EQ(unpacked_layers({adapter_entries("plain/", "1"), tar_entry("model.sig", "signed")},
+                            Layering::kSideBySide),
+            "adapter_config.json=1 adapter_model.safetensors=1 signed");
+}
+
 TEST(UnpackLayers, AnImageYieldsWhatAContainerWouldSee) {
   const std::string old = adapter_entries("data/", "1") + tar_entry("data/vocab.json", "1");
   const std::string fresh = "adapter_config.json=2 adapter_model.safetensors=2 ";

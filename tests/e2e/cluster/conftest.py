@@ -16,6 +16,7 @@ from harness.paths import REPOSITORY
 from node import Node
 
 collect_ignore = [] if variant.HAS_LWS else ["multinode_test.py"]
+collect_ignore += [] if variant.HAS_PREVIOUS_RELEASE else ["upgrade_test.py"]
 
 
 @pytest.fixture(scope="session", autouse=True)

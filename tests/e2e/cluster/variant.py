@@ -1,8 +1,9 @@
 """The kind of cluster that the suite runs on, from DYNAMOD_CLUSTER_VARIANT.
 
-ipv6   Pods and Services have only IPv6 addresses.
-users  As on OpenShift, restricted namespaces assign user and group IDs, and owner references need permissions.
-lws    Pods have DNS, and the LeaderWorkerSet controller runs. Only multinode_test.py uses it.
+ipv6     Pods and Services have only IPv6 addresses.
+users    As on OpenShift, restricted namespaces assign user and group IDs, and owner references need permissions.
+lws      Pods have DNS, and the LeaderWorkerSet controller runs. Only multinode_test.py uses it.
+upgrade  The previous release's chart and image are prepared. Only upgrade_test.py uses it.
 """
 
 import ipaddress
@@ -13,11 +14,12 @@ from harness.cluster import ClusterOptions
 from harness.namespace import GATEWAY
 
 _NAME = os.environ.get("DYNAMOD_CLUSTER_VARIANT", "")
-if _NAME not in {"", "ipv6", "users", "lws"}:
-    sys.exit(f"DYNAMOD_CLUSTER_VARIANT is {_NAME!r}: set it to ipv6, users or lws, or leave it unset.")
+if _NAME not in {"", "ipv6", "users", "lws", "upgrade"}:
+    sys.exit(f"DYNAMOD_CLUSTER_VARIANT is {_NAME!r}: set it to ipv6, users, lws or upgrade, or leave it unset.")
 IS_IPV6 = _NAME == "ipv6"
 ASSIGNS_USERS = _NAME == "users"
 HAS_LWS = _NAME == "lws"
+HAS_PREVIOUS_RELEASE = _NAME == "upgrade"
 
 POD_NETWORK = "fd00:202::/64" if IS_IPV6 else "10.202.0.0/24"
 ANY_ADDRESS = "::" if IS_IPV6 else "0.0.0.0"

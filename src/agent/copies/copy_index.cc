@@ -31,7 +31,7 @@ placement::Copy view_of(const CopyEntry& copy, RequestPath path) {
           .state = is_loaded ? CopyState::kLoaded : otherwise,
           .is_kept = is_kept_copy(copy),
           .requests = copy.requests,
-          .is_canary = copy.is_canary,
+          .is_canary = copy.is_canary || copy.is_overwritten,
           .content = digest.empty() ? "" : "sha256:" + digest};
 }
 
@@ -46,6 +46,7 @@ CopyPtr CopyIndex::find_open(const placement::Version& version) const {
     if (!version.is_served_by(copy->version)) continue;
     const bool is_identified = placement::accepts_canary_copy(version) || copy->version == version;
     if (copy->is_canary && !is_identified) continue;
+    if (copy->is_overwritten && !placement::accepts_canary_copy(version)) continue;
     if (!copy->resident || !copy->resident->is_open()) continue;
     if (!best || is_kept_copy(*copy)) best = copy;
   }
@@ -80,16 +81,29 @@ void CopyIndex::bind(const placement::Version& version, const ResidentPtr& resid
     copy->name = resident->name;
     resident->versions.push_back(version);
   }
+  copy->is_overwritten = false;
   changed(copy, Urgency::kHoldings);
+  if (path_ == RequestPath::kThroughAgent && !copy->is_canary) mark_overwritten(*copy);
   if (resident->versions.size() <= kVersionsPerResidentMax) return;
   const std::size_t oldest = resident->kept_version == resident->versions.front() ? 1 : 0;
   unbind(CopyPtr(copies_.at(resident->versions[oldest])));
+}
+
+void CopyIndex::mark_overwritten(const CopyEntry& newest) {
+  for (const CopyPtr& copy : copies_of(newest.version.uid)) {
+    if (copy->version.source != newest.version.source || !copy->resident || is_kept_copy(*copy) ||
+        copy->resident->weights == newest.resident->weights) {
+      continue;
+    }
+    if (!std::exchange(copy->is_overwritten, true)) changed(copy, Urgency::kHoldings);
+  }
 }
 
 void CopyIndex::unbind(const CopyPtr& copy) {
   if (!copy->resident) return;
   std::erase(copy->resident->versions, copy->version);
   copy->resident.reset();
+  copy->is_overwritten = false;
   if (on_unbind_) on_unbind_(copy->version);
   changed(copy, Urgency::kHoldings);
 }

@@ -61,6 +61,16 @@ TEST_F(CanaryTest, TheListHasItsLoadUntilThatEnds) {
   EXPECT_EQ(listing().at("loading"), json::array());
 }
 
+TEST_F(CanaryTest, AnOverwrittenCopyAnswersOnlyForItsRevision) {
+  CarriedRequest rewritten = v2_;
+  rewritten.version.source = v1_.version.source;
+  const std::string old_digest = digest_for(v1_);
+  const std::string new_digest = digest_for(rewritten);
+  ASSERT_THAT(new_digest, HasSubstr("sha256:"));
+  EXPECT_EQ(digest_for(without_uri(without_revision(v1_))), new_digest);
+  EXPECT_EQ(digest_for(without_uri(v1_)), old_digest);
+}
+
 TEST_F(CanaryTest, NeitherDemandCopyRetiresTheOther) {
   for (const bool is_canary_first : {false, true}) {
     engine.held.clear();

@@ -159,6 +159,11 @@ void Fleet::apply_copy(WorkerId id, const placement::Copy& copy) {
     known.state = copy.state;
     known.is_kept = copy.is_kept;
     known.is_canary = copy.is_canary;
+    const std::size_t content = copy.content.empty() ? 0 : std::hash<std::string>()(copy.content);
+    if (std::exchange(known.content, content) != content || copy.is_kept ||
+        copy.state != CopyState::kLoaded) {
+      known.is_outdated = false;
+    }
     known.updates_left = 0;
     known.reported = copy.requests;
     known.others = others_of(known.reported, known.own);

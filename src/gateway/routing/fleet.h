@@ -150,12 +150,14 @@ class Fleet {
     placement::CopyState state = placement::CopyState::kGone;  // kGone: only `own` keeps it here
     bool is_kept = false;
     bool is_canary = false;
+    bool is_outdated = false;  // see mark_outdated()
     // Above 0 for a copy that this gateway asked for and the agent has not reported. It is
     // forgotten after this many more updates without a request.
     std::uint8_t updates_left = 0;
     std::uint32_t reported = 0;  // the agent's count of requests
     std::uint32_t others = 0;    // of those, the ones from other gateways and clients
     std::uint32_t own = 0;
+    std::size_t content = 0;  // a hash of its digest; 0 if the agent reports none
   };
 
   struct HeldVersion {
@@ -198,6 +200,7 @@ class Fleet {
 
   // The choice: fleet_choice.cc. look_up() comes first, and the routes are not open yet.
   void look_up(const Wanted& wanted, SteadyTime now);
+  void mark_outdated(const placement::Version& wanted);
   [[nodiscard]] WorkerFilter filter_for(const Wanted& wanted, Constraints& constraints) const;
   [[nodiscard]] std::vector<WorkerId> available_holders() const;
   [[nodiscard]] std::optional<WorkerId> leaving_holder() const;

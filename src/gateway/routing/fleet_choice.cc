@@ -149,6 +149,8 @@ void Fleet::look_up(const Wanted& wanted, SteadyTime now) {
     for (placement::Affinity& affinity : affinities_) affinity.presence = Presence::kLoaded;
     return;
   }
+  const bool names_content = placement::accepts_canary_copy(wanted.version);
+  if (!names_content) mark_outdated(wanted.version);
   const auto [first, last] = versions_.equal_range(wanted.version.uid);
   for (auto entry = first; entry != last; ++entry) {
     HeldVersion& held = entry->second;
@@ -157,7 +159,7 @@ void Fleet::look_up(const Wanted& wanted, SteadyTime now) {
       placement::Affinity& affinity = affinities_[copy.worker];
       const bool is_loading = copy.state == placement::CopyState::kLoading;
       if (copy.state == placement::CopyState::kGone) continue;
-      if (copy.is_canary && !placement::accepts_canary_copy(wanted.version)) continue;
+      if ((copy.is_canary || copy.is_outdated) && !names_content) continue;
       if (is_loading && wanted.holders == Holders::kLoadedOnly) continue;
       if (is_loading && held_versions_[copy.worker] != nullptr) continue;
       const Presence pending =
@@ -167,6 +169,37 @@ void Fleet::look_up(const Wanted& wanted, SteadyTime now) {
       held_versions_[copy.worker] = &held;
     }
   }
+}
+
+// For a version that names only its source, the kept copies define the content. A spare copy with
+// other content is from before an overwrite, and stays outdated while there is no kept copy.
+void Fleet::mark_outdated(const placement::Version& wanted) {
+  std::vector<std::pair<const HeldVersion*, std::size_t>> kept;
+  const auto [first, last] = versions_.equal_range(wanted.uid);
+  const auto for_each_loaded = [&](bool is_kept, const auto& visit) {
+    for (auto entry = first; entry != last; ++entry) {
+      if (!wanted.is_served_by(entry->second.version)) continue;
+      for (HeldCopy& copy : entry->second.copies) {
+        if (copy.is_kept == is_kept && copy.state == placement::CopyState::kLoaded) {
+          visit(entry->second, copy);
+        }
+      }
+    }
+  };
+  bool has_spare = false;
+  for_each_loaded(false, [&](const HeldVersion&, const HeldCopy&) { has_spare = true; });
+  if (!has_spare) return;
+  for_each_loaded(true, [&](const HeldVersion& held, const HeldCopy& copy) {
+    const std::pair entry(&held, copy.content);
+    if (std::ranges::find(kept, entry) == kept.end()) kept.push_back(entry);
+  });
+  if (kept.empty()) return;
+  for_each_loaded(false, [&](const HeldVersion& held, HeldCopy& copy) {
+    copy.is_outdated = std::ranges::none_of(kept, [&](const auto& other) {
+      const auto& [version, content] = other;
+      return content != 0 && copy.content != 0 ? content == copy.content : version == &held;
+    });
+  });
 }
 
 WorkerFilter Fleet::filter_for(const Wanted& wanted, Constraints& constraints) const {

@@ -102,6 +102,34 @@ TEST_F(FleetTest, ABurstForAColdAdapterCausesOneLoad) {
   EXPECT_TRUE(route()->background_copy) << "once it is loaded, the overload adds a copy";
 }
 
+TEST_F(FleetTest, ASpareCopyServesASourceOnlyWithTheContentOfAKeptOne) {
+  const struct {
+    std::string revision;
+    std::string content;
+    bool serves;
+  } cases[] = {{"r1", "old", false},
+               {"r2", "old", false},
+               {"r1", "new", true},
+               {"r1", "", false},
+               {"r2", "", true}};
+
+  for (const auto& [revision, content, serves] : cases) {
+    const std::string uid = revision + content;
+    const Version source{uid, "source"};
+    const Version spared{uid, "source", revision};
+    const WorkerId keeper =
+        add({{.version = {uid, "source", "r2"}, .name = uid, .is_kept = true, .content = "new"}});
+    const WorkerId spare = add({{.version = spared, .name = uid, .content = content}});
+    const auto is_routed = [&](const Version& version) {
+      return fleet_.route({version, uid, kKeptOnly}, {.only = spare}).has_value();
+    };
+    EXPECT_EQ(is_routed(source), serves) << uid;
+    fleet_.disconnect(keeper);
+    EXPECT_EQ(is_routed(source), serves) << uid;
+    EXPECT_TRUE(is_routed(spared)) << uid;
+  }
+}
+
 TEST_F(FleetTest, CountsItsOwnRequestsOnce) {
   const WorkerId id = add({copy()});
   const Fleet::Route first = *route();

@@ -33,14 +33,15 @@ struct Copy {
   CopyState state = CopyState::kLoaded;
   bool is_kept = false;        // by the operator; it is not evicted
   std::uint32_t requests = 0;  // in flight, or waiting for the load
-  bool is_canary = false;      // it was loaded as a canary; see accepts_canary_copy()
+  bool is_canary = false;      // or overwritten at its source; see accepts_canary_copy()
   std::string content = {};    // "sha256:<hex>" of a loaded copy's files, pinned or not
 
   friend bool operator==(const Copy&, const Copy&) = default;
 };
 
 // Whether a request for `wanted` may use a copy that was loaded as a canary. A URI alone does not
-// identify content, and a canary may have the stable version's URI.
+// identify content, and a canary may have the stable version's URI. So has a copy of files that
+// were overwritten, which agents report in the same way, so that older gateways avoid it too.
 [[nodiscard]] inline bool accepts_canary_copy(const Version& wanted) {
   return !wanted.revision.empty() || !wanted.digest.empty();
 }

@@ -136,6 +136,22 @@ TEST_P(EditSim, AChangeOfPlacementReleasesNoOverwrittenFiles) {
   }
 }
 
+TEST_P(EditSim, ReplacedFilesDoNotReturnWithAChangeOfPlacement) {
+  serve_each_policy();
+  models.set_placement("demand", replicas(1));
+  run_for(5s);
+  for (const auto& [name, weights] : first) {
+    models.overwrite_source(name);
+    models.request_reconcile(name);
+    expect_ready_with_latest(name, 30s);
+  }
+  run_for(2s);
+  const SteadyTime begun = now();
+  models.set_placement("all", replicas(1));
+  run_for(25s);
+  for (const auto& [name, weights] : first) expect_served(name, begun, models.latest_digest(name));
+}
+
 TEST_P(EditSim, ARenameWithABadSourceKeepsTheOldVersion) {
   serve_each_policy();
   const SteadyTime begun = now();

@@ -2,7 +2,6 @@
 #include "base/metrics.h"
 
 #include <algorithm>
-#include <cmath>
 #include <mutex>
 #include <unordered_map>
 
@@ -54,20 +53,6 @@ struct Metrics::Families {
     return *family;
   }
 
-  // A gauge that was set to NaN is retired, as a series is in Prometheus: it is not served, and its
-  // handles end here. Its owner must therefore run on the thread that calls text().
-  void remove_retired(prometheus::MetricFamily& collected) {
-    std::erase_if(collected.metric, [&](const prometheus::ClientMetric& series) {
-      if (!std::isnan(series.gauge.value)) return false;
-      MetricLabels labels;
-      for (const auto& label : series.label) labels.emplace(label.name, label.value);
-      const std::scoped_lock lock(mutex);
-      prometheus::Family<prometheus::Gauge>& family = *gauges.at(collected.name);
-      family.Remove(&family.Add(labels));
-      return true;
-    });
-  }
-
   std::mutex mutex;  // for these maps; prometheus-cpp guards everything else
   ByName<prometheus::Counter> counters;
   ByName<prometheus::Gauge> gauges;
@@ -111,7 +96,6 @@ std::string Metrics::text() const {
   auto families = registry_->Collect();
   std::ranges::sort(families, {}, &prometheus::MetricFamily::name);
   for (auto& family : families) {
-    families_->remove_retired(family);
     const auto by_labels = [](const prometheus::ClientMetric& a,
                               const prometheus::ClientMetric& b) {
       return std::lexicographical_compare(a.label.begin(), a.label.end(), b.label.begin(),

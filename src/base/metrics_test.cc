@@ -37,14 +37,6 @@ TEST(Metrics, GivesTheSameMetricForTheSameLabels) {
   EXPECT_EQ(metrics.gauge("g", "G").value(), 3);
 }
 
-TEST(Metrics, RemovesAGaugeThatIsSetToNan) {
-  Metrics metrics;
-  metrics.gauge("g", "G", {{"a", "kept"}}).set(1);
-  metrics.gauge("g", "G", {{"a", "gone"}}).set(std::numeric_limits<double>::quiet_NaN());
-  EXPECT_EQ(metrics.text(), "# HELP g G\n# TYPE g gauge\ng{a=\"kept\"} 1\n");
-  EXPECT_EQ(metrics.gauge("g", "G", {{"a", "gone"}}).value(), 0);
-}
-
 TEST(Metrics, RemovesOneSeriesOfAGauge) {
   Metrics metrics;
   metrics.gauge("g", "G", {{"a", "kept"}}).set(1);

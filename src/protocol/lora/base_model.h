@@ -17,4 +17,7 @@ inline constexpr std::string_view kBaseModelAnnotation = "nvidia.com/dynamo-base
 // "dynamo-model-<hash>"
 [[nodiscard]] std::string base_model_service(std::string_view name);
 
+// "/models/Qwen3-0.6B/" and "qwen/qwen3_0.6b" both become "qwen306b".
+[[nodiscard]] std::string model_stem(std::string_view name);
+
 }  // namespace dynamod::lora

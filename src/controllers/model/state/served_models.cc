@@ -10,6 +10,7 @@
 
 #include "base/text/ascii.h"
 #include "kube/validation.h"
+#include "protocol/lora/base_model.h"
 
 namespace dynamod::controllers::model {
 
@@ -17,19 +18,11 @@ namespace {
 
 constexpr std::size_t kNamesInMessage = 5;
 
-// "/models/Qwen3-0.6B/" and "qwen/qwen3_0.6b" both become "qwen306b".
-std::string model_stem(std::string_view name) {
-  while (name.ends_with('/')) name.remove_suffix(1);
-  std::string stem = lower(name.substr(name.rfind('/') + 1));
-  std::erase_if(stem, [](char c) { return !is_alphanumeric(c); });
-  return stem;
-}
-
 // Lower is more similar. The second number counts the characters between the common prefix and the
 // common suffix, as a share of both names, which finds typos and suffixes in linear time.
 std::tuple<bool, double> name_distance(std::string_view wanted, std::string_view served) {
-  const std::string a = model_stem(wanted);
-  const std::string b = model_stem(served);
+  const std::string a = lora::model_stem(wanted);
+  const std::string b = lora::model_stem(served);
   const auto prefix = std::ranges::mismatch(a, b).in1 - a.begin();
   const auto suffix =
       std::mismatch(a.rbegin(), a.rend() - prefix, b.rbegin(), b.rend() - prefix).first -

@@ -2,7 +2,6 @@
 #include "controllers/model/status/model_gauges.h"
 
 #include <array>
-#include <limits>
 #include <ranges>
 #include <utility>
 
@@ -82,24 +81,24 @@ void ModelGauges::name(const Group& group, const std::string& model, std::string
                        int change) {
   if (reason.empty()) return;
   auto& models = failing_[group];
-  const auto set_first = [&](double value) {
-    for (const auto& [name, word] : models | std::views::take(kNamedModelsMax)) {
-      metrics_
-          .gauge("dynamod_failing_model", "1 for the first failing DynamoModels of each state.",
-                 {{"namespace", group.first},
-                  {"state", std::string(group.second)},
-                  {"name", name},
-                  {"reason", std::string(word)}})
-          .set(value);
-    }
+  const std::string gauge = "dynamod_failing_model";
+  const auto labels_of = [&group](const auto& named) -> MetricLabels {
+    return {{"namespace", group.first},
+            {"state", std::string(group.second)},
+            {"name", named.first},
+            {"reason", std::string(named.second)}};
   };
-  set_first(std::numeric_limits<double>::quiet_NaN());  // removes those that are not set again
+  for (const auto& named : models | std::views::take(kNamedModelsMax))
+    metrics_.remove_gauge(gauge, labels_of(named));
   if (change > 0) {
     models.emplace(model, reason);
   } else {
     models.erase(model);
   }
-  set_first(1);
+  for (const auto& named : models | std::views::take(kNamedModelsMax)) {
+    metrics_.gauge(gauge, "1 for the first failing DynamoModels of each state.", labels_of(named))
+        .set(1);
+  }
   if (models.empty()) failing_.erase(group);
 }
 

@@ -5,6 +5,7 @@
 #include <iterator>
 #include <utility>
 
+#include "base/seconds.h"
 #include "base/with_timeout.h"
 #include "protocol/lora/worker_text.h"
 
@@ -16,10 +17,6 @@ using Kind = worker::Outcome::Kind;
 
 constexpr Duration kFirstListRetry = std::chrono::seconds(1);
 constexpr unsigned kListDoublingsMax = 4;  // 1, 2, 4, 8, then the period
-
-double seconds(Duration duration) {
-  return std::chrono::duration<double>(duration).count();
-}
 
 const char* word(Operation::Kind task) {
   switch (task) {
@@ -77,7 +74,7 @@ struct WorkerPool::OrderMetrics {
   void count(Operation::Kind task, Duration took) {
     if (task == Operation::Kind::kUnload) return unloads.add();
     (task == Operation::Kind::kLoad ? loads : reloads).add();
-    load_seconds.observe(seconds(took));
+    load_seconds.observe(to_seconds(took));
   }
 
   CounterMetric loads;

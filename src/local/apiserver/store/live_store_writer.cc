@@ -95,6 +95,7 @@ ObjectPtr LiveStore::decide(Write& write) {
   DYN_ASSERT((before || !write.remove) && "only what is there can be removed");
   const bool same = before && (before->uid == write.object.uid || write.remove);
   write.object.create_revision = same ? before->create_revision : write.object.revision;
+  write.object.bytes.shrink_to_fit();  // the limits count sizes, not capacities
   auto object = std::make_shared<const StoredObject>(std::move(write.object));
   decided_ = object->revision;
   const auto [place, is_new] =

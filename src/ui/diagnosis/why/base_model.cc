@@ -9,6 +9,7 @@
 
 #include "base/text/ascii.h"
 #include "kube/validation.h"
+#include "protocol/lora/base_model.h"
 #include "ui/plugin/model_lookup.h"
 
 namespace dynamod::diagnosis {
@@ -137,14 +138,6 @@ std::vector<std::string> served_names(const Scene& scene) {
   return {names.begin(), names.end()};
 }
 
-// "/models/Qwen3-0.6B/" and "qwen/qwen3_0.6b" both become "qwen306b".
-std::string stem_of(std::string_view name) {
-  while (name.ends_with('/')) name.remove_suffix(1);
-  std::string stem = lower(name.substr(name.rfind('/') + 1));
-  std::erase_if(stem, [](char c) { return !is_alphanumeric(c); });
-  return stem;
-}
-
 std::string digits_of(std::string name) {
   std::erase_if(name, [](char c) { return !is_digit(c); });
   return name;
@@ -152,14 +145,14 @@ std::string digits_of(std::string name) {
 
 // Other digits mean another size or generation, which an adapter does not fit.
 std::string similar_name(const std::string& base, const std::vector<std::string>& served) {
-  const std::string stem = stem_of(base);
+  const std::string stem = lora::model_stem(base);
   std::vector<std::string_view> candidates;
   for (const std::string& name : served) {
-    if (!stem.empty() && stem_of(name) == stem) return name;
+    if (!stem.empty() && lora::model_stem(name) == stem) return name;
     if (digits_of(name) == digits_of(base)) candidates.emplace_back(name);
   }
   for (const std::string_view name : candidates) {
-    const std::string other = stem_of(name);
+    const std::string other = lora::model_stem(name);
     if (std::min(stem.size(), other.size()) >= kStemBytesMin &&
         (stem.starts_with(other) || other.starts_with(stem)))
       return std::string(name);

@@ -1,4 +1,4 @@
-// Any bytes as a RateLimit header, as a redirect's target, and as a server's text in an error.
+// Any bytes as a RateLimit header, and as a server's text in an error.
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -7,7 +7,6 @@
 
 #include "adapter/sources/rate_limit.h"
 #include "adapter/sources/secrecy/quoted_secrets.h"
-#include "adapter/sources/secrecy/redirect_scope.h"
 #include "adapter/sources/server_text.h"
 #include "base/result.h"
 #include "base/text/utf8.h"
@@ -28,10 +27,5 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   auto secrets = adapter::secrets_of({.secret = {{"Authorization", line}}, .body = input});
   secrets.push_back(token);
   DYN_ASSERT(!adapter::without_secrets(input + token + input, secrets).contains(token));
-  for (const std::string root : {"hf://", "oci://r.test/"}) {
-    const std::string prefix = root + "team";
-    DYN_ASSERT(adapter::redirect_stays_in_scope(root, text, text, {&prefix, 1}) ||
-               text.contains("..") || text.contains('%'));
-  }
   return 0;
 }

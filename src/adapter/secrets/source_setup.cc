@@ -73,8 +73,7 @@ HubAccess hub_access_of(const SourceSecret& secret, const HubAccess& own) {
   HubAccess access{.endpoint = secret.env.get("HF_ENDPOINT", own.endpoint),
                    .token = secret.env.get("HF_TOKEN", secret.env.get("HUGGING_FACE_HUB_TOKEN")),
                    .token_place = "Secret " + secret.name,
-                   .token_advice = "add HF_TOKEN to Secret " + secret.name,
-                   .token_prefixes = secret.prefixes};
+                   .token_advice = "add HF_TOKEN to Secret " + secret.name};
   while (access.endpoint.ends_with('/')) access.endpoint.pop_back();
   return access;
 }
@@ -156,8 +155,7 @@ Sources build_sources(const OwnAccess& own, const SourceRestrictions& restrictio
   assembly->sources[kHttps] = web;
   if (add) {
     assembly->setup.emplace(
-        SourceSetup{{secret ? secret->env : own.aws.services().env, terms.secret,
-                     secret ? secret->prefixes : std::vector<std::string>()},
+        SourceSetup{{secret ? secret->env : own.aws.services().env, terms.secret},
                     assembly->transport(guard, kOci, own.web),
                     assembly->transport(guard, kGs, own.hub),
                     secret ? *assembly->aws : own.aws});

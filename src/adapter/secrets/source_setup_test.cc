@@ -78,21 +78,6 @@ TEST_F(SourceSetupTest, ASecretFollowsNoRedirectOutOfItsPrefixes) {
   }
 }
 
-TEST_F(SourceSetupTest, AHubTokenFollowsNoRedirectOutOfItsPrefixes) {
-  secrets.put(loop, "team", {{"HF_TOKEN", "hf_team"}});
-  web.custom = [usual = web.custom](const std::string& place, const http::Request& request) {
-    return place.starts_with("hub.test/org/b/") ? std::nullopt : usual(place, request);
-  };
-  web.files["hub.test/org/b/resolve/c/adapter_config.json"] = config;
-  web.files["hub.test/org/b/resolve/c/adapter_model.safetensors"] = weights;
-  redirect("hub.test/org/a/resolve/", "hub.test/org/b/resolve/c");
-  annotate("hf://org/a");
-  EXPECT_THAT(load("hf://org/a", with_secret),
-              AllOf(StartsWith("SourceDenied"), HasSubstr("outside the Secret's")));
-  annotate("hf://org");
-  EXPECT_EQ(load("hf://org/a", with_secret), "");
-}
-
 TEST_F(SourceSetupTest, AStoresErrorLosesTheSessionTokenThatItQuotes) {
   set_own_variables({{"AWS_SESSION_TOKEN", "a/session+token"}});
   web.custom = [](const std::string& /*place*/, const http::Request& request) {

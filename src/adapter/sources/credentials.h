@@ -2,7 +2,6 @@
 #pragma once
 
 #include <string>
-#include <vector>
 
 #include "base/system/env.h"
 
@@ -18,7 +17,6 @@ struct Credentials {
   const Env& env;
   // The Secret's name, for messages; "" for the process's own credentials.
   std::string secret = {};
-  std::vector<std::string> prefixes = {};  // of the URIs that may use the Secret; empty: any
 
   // Only then may a source use files, programs, metadata services or a workload identity. With a
   // Secret it uses `env` and nothing else, and no value of `env` may appear in an error.

@@ -6,7 +6,6 @@
 
 #include <fmt/format.h>
 
-#include "adapter/sources/secrecy/redirect_scope.h"
 #include "adapter/verify/inspect.h"
 #include "base/document/json.h"
 #include "base/document/json_fields.h"
@@ -147,11 +146,7 @@ Result<WebRequest> HfSource::request(const std::string& target) const {
   auto url = parse_url(access_.endpoint + target);
   if (!url) return server_fault(std::move(url).error(), "HF_ENDPOINT");
   WebRequest made{.url = *std::move(url)};
-  if (access_.token.empty()) return made;
-  made.secret.set("Authorization", "Bearer " + access_.token);
-  made.is_in_scope = [this, from = made.url.target](std::string_view to) {
-    return redirect_stays_in_scope("hf://", from, to, access_.token_prefixes);
-  };
+  if (!access_.token.empty()) made.secret.set("Authorization", "Bearer " + access_.token);
   return made;
 }
 

@@ -3,7 +3,6 @@
 
 #include <cstdint>
 #include <string>
-#include <vector>
 
 #include "base/system/env.h"
 #include "base/system/files.h"
@@ -22,7 +21,6 @@ struct HubAccess {
   std::string token_advice = "set HF_TOKEN";
   // Names a setting that forbids requests to the hub because we cannot honour it; else "".
   std::string unsupported = {};
-  std::vector<std::string> token_prefixes = {};  // of the URIs that may use it; empty: any
 };
 
 [[nodiscard]] HubAccess hub_access(const Env& env, const Files& files);

@@ -155,26 +155,17 @@ Async<WebAnswer> Web::send(WebRequest request) {
   Url url = request.url;
   http::Headers first;
   for (int hop = 0; hop <= kRedirectsMax; ++hop) {
-    const bool is_home = url.origin() == request.url.origin();
-    const bool is_withheld =
-        hop > 0 && is_home && request.is_in_scope && !request.is_in_scope(url.target);
-    const bool with_secret = is_home && !is_withheld;
+    const bool with_secret = url.origin() == request.url.origin();
     auto sent = co_await transport_.send(url, to_request(request, url, with_secret), options);
     if (!sent && sent.error().kind == Error::Kind::kForbidden) {  // a guard's: it shows no target
       co_return server_fault(std::move(sent).error(), hop == 0 ? "refused" : "refused a redirect");
     }
     if (!sent) co_return server_fault(std::move(sent).error(), url.origin());
-    if (is_withheld && (sent->status == 401 || sent->status == 403 || sent->status == 404)) {
-      co_return fail(Error::Kind::kForbidden,
-                     fmt::format("{} redirects to a repository outside the Secret's "
-                                 "dynamod.dev/allowed-sources: ask its owner to add a prefix",
-                                 url.origin()));
-    }
     const std::string location = sent->headers.get("Location");
     const bool follows = request.redirects == WebRequest::Redirects::kFollow;
     if (!follows || !is_redirect(sent->status) || location.empty()) {
-      request.url = url;  // a redirect's target may be signed
       hide_quoted_secrets(request, *sent);
+      if (hop > 0) hide_quoted_secrets({.url = url}, *sent);  // a redirect's target may be signed
       co_return WebAnswer{*std::move(sent), std::move(url), std::move(first)};
     }
     if (hop == 0) first = sent->headers;

@@ -25,8 +25,6 @@ struct WebRequest {
   http::Headers secret = {};   // go to the first host alone
   std::string body = {};
   enum class Redirects : std::uint8_t { kFollow, kAnswer } redirects = Redirects::kFollow;
-  // If set, whether `secret` also goes to this target of a redirect within the first host.
-  std::function<bool(std::string_view target)> is_in_scope = nullptr;
 };
 
 struct WebAnswer {
@@ -44,8 +42,8 @@ class Web {
   explicit Web(http::Transport& transport) : transport_(transport) {}
 
   // Any status but a redirect. Errors: those of the transport, with the host named; kBadRequest
-  // for redirects without an end, and from https to http; kForbidden if a target that is out of
-  // scope needs the secret. The body of an error response has none of the request's secrets.
+  // for redirects without an end, and from https to http. The body of an error response has none
+  // of the request's secrets.
   [[nodiscard]] Async<WebAnswer> send(WebRequest request);
   // The body of a 200; `error_of` says what another answer means.
   using ErrorOf = std::function<Error(int status, const http::Headers& headers, std::string body)>;

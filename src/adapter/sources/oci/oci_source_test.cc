@@ -84,7 +84,7 @@ class OciSourceTest : public ::testing::Test, public SourceWorld {
   ~OciSourceTest() override { restart(); }  // the store refers to `registry`
 
   RegistryServices services() {
-    return {.cloud = {loop, {variables, secret, prefixes}, *files, registry, registry},
+    return {.cloud = {loop, {variables, secret}, *files, registry, registry},
             .registry = registry,
             .processes = processes,
             .aws = identity,
@@ -157,7 +157,6 @@ class OciSourceTest : public ::testing::Test, public SourceWorld {
   ScriptedRegistry registry{web};
   Env variables;
   std::string secret;
-  std::vector<std::string> prefixes;
   std::string plain_http;
   std::string digest;
   int tokens = 0;
@@ -189,26 +188,6 @@ TEST_F(OciSourceTest, AnErrorLosesTheCredentialsThatItQuotes) {
   WebAnswer refused = loop.await(client.send(upload)).value();
   EXPECT_THAT(loop.await(registry_error("a", std::move(refused.response))).message,
               HasSubstr("Basic *** is user:***"));
-}
-
-TEST_F(OciSourceTest, ASecretFollowsNoRedirectOutOfItsPrefixes) {
-  secret = "team";
-  require_password("u:p");
-  registry.answer = [usual = registry.answer](const RegistryCall& call) {
-    const std::string& target = call.url.target;
-    if (!target.starts_with("/v2/old/")) return usual(call);
-    const std::string name = lora::parse_source_uri(kOciUri)->path;
-    return std::optional(with_header(307, "Location", "/v2/" + name + target.substr(7)));
-  };
-  const auto fetch_under = [&](const std::string& prefix) {
-    prefixes = {prefix};
-    use({{kDockerConfigKey, docker_config_of("registry.test", "u:p")}});
-    return fetch("oci://registry.test/old@" + digest);
-  };
-  EXPECT_EQ(fetch_under("oci://registry.test"), "");
-  EXPECT_THAT(fetch_under("oci://registry.test/old"),
-              AllOf(StartsWith("SourceDenied"), HasSubstr("outside the Secret's")));
-  EXPECT_EQ(registry.calls.back().authorization, "");
 }
 
 TEST_F(OciSourceTest, AManifestMustHaveItsDigest) {

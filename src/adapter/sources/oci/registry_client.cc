@@ -8,7 +8,6 @@
 #include <fmt/format.h>
 
 #include "adapter/sources/secrecy/quoted_secrets.h"
-#include "adapter/sources/secrecy/redirect_scope.h"
 #include "adapter/sources/server_text.h"
 #include "base/document/json.h"
 #include "base/text/ascii.h"
@@ -221,13 +220,7 @@ Async<WebAnswer> RegistryClient::exchange_by(std::string scheme, RegistryRequest
                    "the registry names an upload URL with plain http, which is refused");
   }
   if (web.url.origin() != home.origin()) authorization.clear();
-  if (!authorization.empty()) {
-    web.secret.set("Authorization", authorization);
-    web.is_in_scope = [this, root = "oci://" + request.repository.host + "/",
-                       from = web.url.target](std::string_view to) {
-      return redirect_stays_in_scope(root, from, to, services_.cloud.credentials.prefixes);
-    };
-  }
+  if (!authorization.empty()) web.secret.set("Authorization", authorization);
   if (!request.body) co_return co_await web_.send(std::move(web));
   http::Request upload{.method = web.method, .target = web.url.target, .headers = web.headers};
   if (!authorization.empty()) upload.headers.set("Authorization", std::move(authorization));

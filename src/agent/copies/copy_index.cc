@@ -83,19 +83,23 @@ void CopyIndex::bind(const placement::Version& version, const ResidentPtr& resid
   }
   copy->is_overwritten = false;
   changed(copy, Urgency::kHoldings);
-  if (path_ == RequestPath::kThroughAgent && !copy->is_canary) mark_overwritten(*copy);
+  if (path_ == RequestPath::kThroughAgent && !copy->is_canary) mark_overwritten(copy);
   if (resident->versions.size() <= kVersionsPerResidentMax) return;
   const std::size_t oldest = resident->kept_version == resident->versions.front() ? 1 : 0;
   unbind(CopyPtr(copies_.at(resident->versions[oldest])));
 }
 
-void CopyIndex::mark_overwritten(const CopyEntry& newest) {
-  for (const CopyPtr& copy : copies_of(newest.version.uid)) {
-    if (copy->version.source != newest.version.source || !copy->resident || is_kept_copy(*copy) ||
-        copy->resident->weights == newest.resident->weights) {
+// Of two copies of one source, the kept one is current, or else the one that was bound last.
+void CopyIndex::mark_overwritten(const CopyPtr& bound) {
+  for (const CopyPtr& other : copies_of(bound->version.uid)) {
+    if (other->version.source != bound->version.source || !other->resident ||
+        other->resident->weights == bound->resident->weights) {
       continue;
     }
-    if (!std::exchange(copy->is_overwritten, true)) changed(copy, Urgency::kHoldings);
+    const CopyPtr& older = is_kept_copy(*other) ? bound : other;
+    if (!is_kept_copy(*older) && !std::exchange(older->is_overwritten, true)) {
+      changed(older, Urgency::kHoldings);
+    }
   }
 }
 

@@ -25,7 +25,7 @@ struct CopyEntry {
   std::uint32_t requests = 0;   // in flight, or waiting for a load
   bool is_unreported = false;   // take_changes() has not yet returned its last change
   bool is_canary = false;       // it was loaded as one, and has not become the stable version
-  bool is_overwritten = false;  // other weights of its source have been loaded since
+  bool is_overwritten = false;  // the agent has had newer weights of its source
 };
 
 // A model's stable versions replace each other, and so do its canaries.
@@ -88,7 +88,7 @@ class CopyIndex {
   [[nodiscard]] std::vector<placement::Copy> snapshot() const;
 
  private:
-  void mark_overwritten(const CopyEntry& newest);
+  void mark_overwritten(const CopyPtr& bound);
   void changed(const CopyPtr& copy, Urgency urgency);
 
   RequestPath path_;

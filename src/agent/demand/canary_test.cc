@@ -62,11 +62,15 @@ TEST_F(CanaryTest, TheListHasItsLoadUntilThatEnds) {
 }
 
 TEST_F(CanaryTest, AnOverwrittenCopyAnswersOnlyForItsRevision) {
-  CarriedRequest rewritten = v2_;
-  rewritten.version.source = v1_.version.source;
   const std::string old_digest = digest_for(v1_);
-  const std::string new_digest = digest_for(rewritten);
-  ASSERT_THAT(new_digest, HasSubstr("sha256:"));
+  write_adapter(folder.path() + "/v1", {.content = '\77'});
+  CarriedRequest rewritten = v1_;
+  rewritten.version.revision = "z";  // sorts after the old one
+  const auto fetched = loop.await(store->fetch(v1_.uri, {}, std::make_shared<adapter::Watch>()));
+  const std::string new_digest = "sha256:" + fetched->adapter.digest;
+  rewritten.version.digest = rewritten.terms.digest = new_digest;
+  ASSERT_NE(new_digest, old_digest);
+  ASSERT_EQ(digest_for(rewritten), new_digest);
   EXPECT_EQ(digest_for(without_uri(without_revision(v1_))), new_digest);
   EXPECT_EQ(digest_for(without_uri(v1_)), old_digest);
 }

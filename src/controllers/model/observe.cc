@@ -16,6 +16,7 @@
 #include "protocol/lora/base_model.h"
 #include "protocol/lora/discovery_slug.h"
 #include "protocol/lora/lora_id.h"
+#include "kinds/model/assessment.h"
 
 namespace dynamod::controllers::model {
 
@@ -249,7 +250,8 @@ ModelWorld Observer::observe(std::shared_ptr<const DynamoModel> model) {
     world.trials = trials_.find(*world.model);
     placer_.observe_resolution(world);
     if (is_placed(*world.model) || world.model->spec.canary || is_suspected(world) ||
- !world.source.expected_digest.empty())
+        !world.source.expected_digest.empty() ||
+        kinds::is_served_on_demand(*world.model, world.model->status.accepted))
       world.workers = placer_.base_of(*world.model).trial_workers;
   }
   if (is_placed(*world.model)) {

@@ -190,15 +190,22 @@ void Fleet::mark_outdated(const placement::Version& wanted) {
   for_each_loaded(false, [&](const HeldVersion&, const HeldCopy&) { has_spare = true; });
   if (!has_spare) return;
   for_each_loaded(true, [&](const HeldVersion& held, const HeldCopy& copy) {
+    if (workers_[copy.worker].phase != Phase::kConnected) return;
     const std::pair entry(&held, copy.content);
     if (std::ranges::find(kept, entry) == kept.end()) kept.push_back(entry);
   });
   if (kept.empty()) return;
+  std::vector<bool> has_outdated(workers_.size());
   for_each_loaded(false, [&](const HeldVersion& held, HeldCopy& copy) {
     copy.is_outdated = std::ranges::none_of(kept, [&](const auto& other) {
       const auto& [version, content] = other;
       return content != 0 && copy.content != 0 ? content == copy.content : version == &held;
     });
+    if (copy.is_outdated && !copy.is_canary) has_outdated[copy.worker] = true;
+  });
+  // An agent that does not know which of its spares is outdated may answer with any.
+  for_each_loaded(false, [&](const HeldVersion&, HeldCopy& copy) {
+    copy.is_outdated = copy.is_outdated || has_outdated[copy.worker];
   });
 }
 

@@ -40,8 +40,8 @@ struct Copy {
 };
 
 // Whether a request for `wanted` may use a copy that was loaded as a canary. A URI alone does not
-// identify content, and a canary may have the stable version's URI. So has a copy of files that
-// were overwritten, which agents report in the same way, so that older gateways avoid it too.
+// identify content, and a canary may have the stable version's URI. An agent reports a copy in
+// the same way once it has loaded newer files of that URI, which older gateways understand too.
 [[nodiscard]] inline bool accepts_canary_copy(const Version& wanted) {
   return !wanted.revision.empty() || !wanted.digest.empty();
 }

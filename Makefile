@@ -6,7 +6,7 @@ SHELL := /bin/bash
   test-demo test-gateway test-oracles test-sources test-engines test-clients test-openapi test-differential test-kill test-streams fuzz lint format \
   test-browser test-monitoring test-monitoring-go test-standalone test-sim test-threads test-upgrade test-cluster-ipv6 test-cluster-users \
   bench bench-apiserver bench-engines bench-fetch bench-gateway bench-placement clean configure-dev dev release release-for-tests \
-  deb portable portable-root image-root-arm64 test-arm64 test-multinode test-kubernetes-lws
+  dist test-cluster-upgrade deb portable portable-root image-root-arm64 test-arm64 test-multinode test-kubernetes-lws
 MAKEFLAGS += --no-print-directory
 
 PYTHON := /usr/bin/python3
@@ -51,6 +51,10 @@ else
 	@DESTDIR="$(DESTDIR)" cmake --install $(RELEASE) --prefix "$(PREFIX)" --strip
 endif
 
+dist: package image ## Write a release to dist/: the packages, the image, the chart, the manifests, an SBOM and checksums (IMAGE=, ARM64=1)
+	@$(PYTHON) tools/set-version --check
+	@packaging/dist $(RELEASE)/src/cli/dynamod $(VERSION) "$(IMAGE)" dist
+
 package: $(if $(filter debian,$(TOOLCHAIN)),deb) portable ## Write a wheel, a relocatable .tar.gz and, on Debian, a .deb to dist/
 
 portable: portable-root ## Write only the wheel and the .tar.gz, which run on glibc 2.28 or later (micromamba, mamba or conda in PATH)
@@ -71,7 +75,7 @@ test: dev ## Build and run the tests that need no cluster (SANITIZE=1 adds ASan 
 test-all: ## Run every suite and lint, go on after a failure, and sum up (needs root, Go 1.26 and 8 GB of memory)
 	@SANITIZE=1 $(PYTHON) tools/run-suites lint test test-up test-browser test-kubernetes test-cluster test-streams test-clients test-differential \
 	  test-oracles test-kill test-openapi test-sources test-gateway test-monitoring test-monitoring-go test-engines test-packages test-demo \
-	  test-standalone test-threads test-upgrade test-sim test-cluster-ipv6 test-cluster-users test-multinode test-kubernetes-lws test-arm64
+	  test-standalone test-threads test-upgrade test-sim test-cluster-ipv6 test-cluster-users test-cluster-upgrade test-multinode test-kubernetes-lws test-arm64
 
 SEEDS := 200
 test-sim: ## Simulate the operator, the agent and the gateway with SEEDS (200) seeds, on the libraries of the release build
@@ -112,11 +116,15 @@ test-cluster-ipv6: ## The same with pods and Services that have only IPv6 addres
 test-cluster-users: ## The same with assigned user IDs and enforced owner references, as on OpenShift
 	@DYNAMOD_CLUSTER_VARIANT=users $(MAKE) test-cluster
 
+test-cluster-upgrade: image ## Upgrade the previous release's chart and image on that kubelet, under traffic (builds that release once)
+	@tools/bootstrap kubernetes
+	@DYNAMOD_CLUSTER_VARIANT=upgrade tests/e2e/cluster/run upgrade_test.py
+
 test-multinode: image ## Run engines that span pods, with the LeaderWorkerSet controller on a real kubelet (needs root and Go 1.26)
 	@tools/bootstrap kubernetes
 	@DYNAMOD_CLUSTER_VARIANT=lws tests/e2e/cluster/run multinode_test.py
 
-test-packages: package image ## Check the packages and the image, and run them in minimal Debian roots (needs root, and micromamba in PATH)
+test-packages: dist ## Check the files of a release, and run the packages in minimal Debian roots (needs root, and micromamba in PATH)
 	@tools/bootstrap package-tests
 	@tests/e2e/packages/run
 

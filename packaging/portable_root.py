@@ -13,6 +13,8 @@ import sys
 from pathlib import Path
 from typing import Any
 
+import sbom
+
 Package = dict[str, Any]  # a record of conda-meta
 
 GLIBC_OLDEST = (2, 28)
@@ -41,7 +43,11 @@ def main(build: Path, conda: Path, root: Path) -> None:
     program.write_bytes(without_prefix(program, conda))  # Boost's errors name their header files
     for file in (program, *bundled):
         check_glibc(file, conda)
-    (root / "share/doc/dynamod/THIRD-PARTY-NOTICES").write_text(notices(libraries, conda))
+
+    used = used_packages(libraries, conda)
+    (root / "share/doc/dynamod/THIRD-PARTY-NOTICES").write_text(notices([package for package, _ in used], conda))
+    components = [sbom.conda_component(package, files) for package, files in used]
+    (root / sbom.PATH).write_text(sbom.of_program(build / "src/cli/dynamod", components))
 
 
 def needed_libraries(program: Path, conda: Path) -> list[Path]:
@@ -80,10 +86,15 @@ def check_glibc(file: Path, conda: Path) -> None:
             sys.exit(f"{file} needs glibc {major}.{minor}: choose an older build in tools/conda-packages.txt")
 
 
-def notices(libraries: list[Path], conda: Path) -> str:
-    files = {str(library.resolve().relative_to(conda)) for library in libraries}
+def used_packages(libraries: list[Path], conda: Path) -> list[tuple[Package, list[str]]]:
+    """Returns the packages that are compiled in or bundled, each with the paths of its bundled files."""
+    copies = {str(library.resolve().relative_to(conda)): f"lib/dynamod/{library.name}" for library in libraries}
     installed = [json.loads(path.read_text()) for path in sorted(conda.glob("conda-meta/*.json"))]
-    used = [package for package in installed if package["name"] in COMPILED_IN or files.intersection(package["files"])]
+    owners = [(package, [copies[file] for file in package["files"] if file in copies]) for package in installed]
+    return [(package, files) for package, files in owners if files or package["name"] in COMPILED_IN]
+
+
+def notices(used: list[Package], conda: Path) -> str:
     sections = [package_notice(package, conda) for package in used]
     sections.append(section("The dashboard (from npm)", DASHBOARD_LICENCES.read_text()))
     return "\n".join([INTRODUCTION, *sections])

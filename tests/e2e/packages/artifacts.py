@@ -14,6 +14,13 @@ WHEEL = REPOSITORY / "dist" / f"dynamod-{VERSION}-py3-none-manylinux_2_28_{platf
 IMAGE = REPOSITORY / "dist" / "dynamod-image.tar"
 
 
+def unpack_image(directory: Path) -> Path:
+    """Returns the root of the image's files."""
+    run("skopeo", "--insecure-policy", "copy", f"docker-archive:{IMAGE}", f"oci:{directory}/layout:image")
+    run("umoci", "raw", "unpack", "--image", f"{directory}/layout:image", directory / "root")
+    return directory / "root"
+
+
 def assert_complete(prefix: Path) -> None:
     """The examples and the kubectl plugin are there, and man and the three shells accept their files."""
     programs = sorted(path.name for path in (prefix / "bin").iterdir())

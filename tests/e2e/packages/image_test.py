@@ -5,7 +5,7 @@ import re
 
 import pytest
 
-from artifacts import IMAGE, REPOSITORY, VERSION
+from artifacts import IMAGE, REPOSITORY, VERSION, unpack_image
 from roots import run
 
 
@@ -15,10 +15,7 @@ def configuration(transport="oci-archive"):
 
 @pytest.fixture(scope="module")
 def files(tmp_path_factory):
-    directory = tmp_path_factory.mktemp("image")
-    run("skopeo", "--insecure-policy", "copy", f"docker-archive:{IMAGE}", f"oci:{directory}/layout:image")
-    run("umoci", "raw", "unpack", "--image", f"{directory}/layout:image", directory / "root")
-    return directory / "root"
+    return unpack_image(tmp_path_factory.mktemp("image"))
 
 
 def test_it_is_smaller_than_40_mb():

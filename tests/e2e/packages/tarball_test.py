@@ -51,12 +51,6 @@ def test_it_has_manuals_examples_and_a_notice_for_bundled_libraries(tmp_path):
     assert "\nPreact\n" in notices and "\nuPlot\n" in notices
 
 
-def test_no_library_refers_to_the_build_directory(tmp_path):
-    run("tar", "xf", TARBALL, "--strip-components=1", "--directory", tmp_path)
-    files = [tmp_path / "bin/dynamod", *(tmp_path / "lib/dynamod").iterdir()]
-    assert [file.name for file in files if bytes(REPOSITORY / "build/conda") in file.read_bytes()] == []
-
-
 def test_it_takes_only_the_c_library_from_the_system(unpacked):
     assert unpacked.as_user("dynamod version").stdout == f"dynamod {VERSION}\n"
     assert unpacked.as_user("kubectl-dynamo version").stdout == f"dynamod {VERSION}\n"

@@ -94,7 +94,7 @@ std::string argument_table(const CommandPath& path,
     }
   }
   std::string text = rows.empty() ? "" : "\n| argument | meaning |\n|---|---|\n" + rows;
-  if (!repeated_flags.empty()) text += "\n";
+  if (!repeated_flags.empty()) text += '\n';
   for (const auto& [command, flags] : repeated_flags) {
     text += fmt::format("As for [`{}`](#{}): `{}`.\n", command.substr(command.find(' ') + 1),
                         boost::replace_all_copy(command, " ", "-"), fmt::join(flags, "`, `"));

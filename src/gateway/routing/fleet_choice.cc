@@ -179,10 +179,10 @@ void Fleet::mark_outdated(const placement::Version& wanted) {
   const auto for_each_loaded = [&](bool is_kept, const auto& visit) {
     for (auto entry = first; entry != last; ++entry) {
       if (!wanted.is_served_by(entry->second.version)) continue;
+      // NOLINTNEXTLINE(misc-const-correctness): some visitors change it
       for (HeldCopy& copy : entry->second.copies) {
-        if (copy.is_kept == is_kept && copy.state == placement::CopyState::kLoaded) {
-          visit(entry->second, copy);
-        }
+        if (copy.is_kept != is_kept || copy.state != placement::CopyState::kLoaded) continue;
+        visit(entry->second, copy);
       }
     }
   };

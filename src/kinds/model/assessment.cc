@@ -69,6 +69,8 @@ bool loads_for_requests(const DynamoModel& model, const DynamoModelStatus& statu
   if (found.pod.empty() || !find_reason(found.reason).is_failure() ||
       model.spec.policy() != PlacementPolicy::kOnDemand)
     return true;
+  // One worker's disks say nothing about the others. If all fail, the operator's check reports it.
+  if (found.reason == "CapacityExceeded" || found.reason == "FollowerFailed") return true;
   // A worker cannot load the wanted version, which says nothing about an earlier one.
   const kube::Condition* degraded = true_condition(status, kDegradedCondition);
   return accepts_other_source(model, status) ||

@@ -125,6 +125,10 @@ TEST(Assess, CountsOnTheAcceptedVersionOfAnOnDemandModel) {
       {"Failed NoGateway", "NoGateway"},
       {"Failed NoReadyEndpoints", "NoReadyEndpoints"},
       {"Failed CapacityExceeded", "CapacityExceeded"},
+      {"Degraded CapacityExceeded serves", "NoReadyEndpoints", {"CapacityExceeded"}},
+      {"Degraded FollowerFailed serves", "NoReadyEndpoints", {"FollowerFailed"}},
+      {"Failed CapacityExceeded", "NoReadyEndpoints", {"CapacityExceeded"},
+       [](auto& m) { put_assessed_condition(m, "Degraded", true, "LoadsFailing"); }},
       {"Degraded CapacityExceeded serves", "CapacityExceeded", {}, [](auto& m) { m.spec.placement->replicas = 1; }},
   });
 }

@@ -10,10 +10,20 @@ namespace dynamod::apiserver {
 
 namespace {
 
+// For small objects, the key, labels and fields take about as much memory as the JSON.
+std::size_t memory_of(const StoredObject& object) {
+  constexpr std::size_t kFixedBytes = 512;  // with the key, the UID and the history's entry
+  constexpr std::size_t kPairBytes = 96;    // two strings and their allocations' headers
+  std::size_t bytes = kFixedBytes + object.bytes.size();
+  for (const auto& [name, value] : object.labels) bytes += kPairBytes + name.size() + value.size();
+  for (const auto& [name, value] : object.fields) bytes += kPairBytes + name.size() + value.size();
+  return bytes;
+}
+
 // Memory that only the history holds because of `change`.
 std::size_t retained_by(const Change& change) {
-  const std::size_t before = change.previous ? change.previous->bytes.size() : 0;
-  return before + (change.type == Change::Type::kDeleted ? change.object->bytes.size() : 0);
+  const std::size_t before = change.previous ? memory_of(*change.previous) : 0;
+  return before + (change.type == Change::Type::kDeleted ? memory_of(*change.object) : 0);
 }
 
 }  // namespace

@@ -320,7 +320,7 @@ TEST(StoreCompaction, HistoryIsBoundedByAge) {
 
 TEST(StoreCompaction, HistoryIsBoundedByBytes) {
   SimLoop loop;
-  SimStore sim(loop, StoreLimits{.history_bytes_max = 2'500});
+  SimStore sim(loop, StoreLimits{.history_bytes_max = 4'000});
   for (int i = 0; i < 10; ++i) sim.put("pods", "a/x", std::string(1'000, 'x'));
   EXPECT_EQ(sim.store->list_at("pods", "", 8).error().kind, Error::Kind::kGone);
   EXPECT_TRUE(sim.store->list_at("pods", "", 9));

@@ -1,4 +1,5 @@
 // Planned changes and outages of the control plane, during which no request may fail.
+#include <algorithm>
 #include <string>
 #include <vector>
 
@@ -126,9 +127,15 @@ TEST_P(ServiceSim, AThousandColdRequestsCauseOneDownload) {
   create_on_demand(1);
   ASSERT_TRUE(settles(30s));
   for (std::size_t i = 0; i < 1000; ++i) traffic.send(*gateways.at(i % 2), {"demand-0"});
+  // Once it is loaded, a hot adapter may get further copies, and these agents have no peers.
+  const auto has_loaded = [](const WorkerPod* pod) {
+    return pod->engine().mock().counts().loads > 0;
+  };
+  ASSERT_TRUE(environment.loop.run_until(
+      [&] { return std::ranges::any_of(kubelets.running(), has_loaded); }, 30s));
+  EXPECT_EQ(store.downloads, 1U);
   expect_no_failure();
   EXPECT_EQ(traffic.answered(), 1000U);
-  EXPECT_EQ(store.downloads, 1U);
 }
 
 TEST_P(ServiceSim, AGatewayWithAStaleViewCannotBringBackADeletedModel) {

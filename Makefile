@@ -91,6 +91,7 @@ test-threads: release-for-tests ## Run the gateway on four threads and its agent
 	@tests/e2e/threads/run
 
 test-upgrade: release-for-tests ## Upgrade from the previous release under traffic, one part at a time (builds that release once)
+	@tools/bootstrap previous-release
 	@tests/e2e/upgrade/run
 
 test-up: release-for-tests ## Run `dynamod up` with unmodified kubectl: the quick start, and what people do next
@@ -117,7 +118,7 @@ test-cluster-users: ## The same with assigned user IDs and enforced owner refere
 	@DYNAMOD_CLUSTER_VARIANT=users $(MAKE) test-cluster
 
 test-cluster-upgrade: image ## Upgrade the previous release's chart and image on that kubelet, under traffic (builds that release once)
-	@tools/bootstrap kubernetes
+	@tools/bootstrap kubernetes previous-release
 	@DYNAMOD_CLUSTER_VARIANT=upgrade tests/e2e/cluster/run upgrade_test.py
 
 test-multinode: image ## Run engines that span pods, with the LeaderWorkerSet controller on a real kubelet (needs root and Go 1.26)
@@ -162,9 +163,11 @@ test-openapi: release-for-tests ## Send our API server what schemathesis makes o
 	@tests/apiserver/conformance/run --server $(SERVER) openapi/core openapi/groups
 
 test-oracles: dev ## Compare our API server's kinds, patches and CEL with Kubernetes' and Google's own code (Go 1.26 in PATH)
+	@tools/bootstrap kubernetes
 	@$(PYTHON) tools/run-ctest $(DEV) --label-regex apiserver_oracle
 
 test-streams: configure-dev ## Run kubectl logs, exec, attach, cp, port-forward and the Python client's stream on our API server
+	@tools/bootstrap kubernetes
 	@cmake --build $(DEV) --target streams_server
 	@DYNAMOD_STREAMS_SERVER=$(abspath $(DEV))/tests/apiserver/streams/streams_server tests/apiserver/streams/run
 

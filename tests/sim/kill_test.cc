@@ -227,6 +227,23 @@ TEST_P(KillSim, KilledInARollThatIsThenTakenBack) {
   ASSERT_CONVERGES(2min);
 }
 
+// The copies under the first name never got the new source.
+TEST_P(KillSim, KilledInARenameThatIsThenTakenBack) {
+  cluster.start_operator();
+  cluster.add_pods(2, loading_for(20s));
+  cluster.apply_lora("my-lora");
+  ASSERT_CONVERGES(2min);
+  cluster.kill_operator();
+  cluster.edit_uri("my-lora", "s3://adapters/v2");
+  cluster.rename("my-lora", "other");
+  cluster.start_operator();
+  cluster.run_for(cluster.random_duration(30s));
+  cluster.kill_operator();
+  cluster.rename("my-lora", "my-custom-lora");
+  cluster.start_operator();
+  ASSERT_CONVERGES(kUnknownLoadLimit);
+}
+
 // The load that repairs drift ends when nobody knows of it any more: it must neither stay nor pass
 // for that of the next model with its name.
 TEST_P(KillSim, KilledInARepairWhoseModelIsThenReplaced) {

@@ -75,6 +75,10 @@ Applied next_applied(const ModelWorld& world) {
   }
   next.from =
       world.applied->source == source ? world.applied->from : std::optional(world.applied->source);
+  // Copies under a former name may have missed a change of the source.
+  const bool takes_name_back = world.applied->holds(model.spec.model_name) &&
+                               world.applied->names.front() != model.spec.model_name;
+  if (takes_name_back && !next.from) next.from = "";
   return next;
 }
 

@@ -163,6 +163,9 @@ std::optional<CanaryResult> inactive_result(const ModelWorld& world, const Model
   };
   if (!plan.accepted)
     return waiting("Waiting", "The canary waits for the stable version: see the condition Ready");
+  if (!model.spec.suspend && model.spec.policy() == kinds::PlacementPolicy::kReplicas &&
+      model.spec.placement->kept_copies() == 0)
+    return waiting("Waiting", "The canary takes no traffic while spec.placement.replicas is 0");
   if (!model.spec.suspend && !world.discovery_failure && world.problems.empty())
     return std::nullopt;
   if (const auto stored = as_accepted_canary(model, world.canary.version))

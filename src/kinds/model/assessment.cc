@@ -69,8 +69,8 @@ bool loads_for_requests(const DynamoModel& model, const DynamoModelStatus& statu
   if (found.pod.empty() || !find_reason(found.reason).is_failure() ||
       model.spec.policy() != PlacementPolicy::kOnDemand)
     return true;
-  // One worker's disks say nothing about the others. If all fail, the operator's check reports it.
-  if (found.reason == "CapacityExceeded" || found.reason == "FollowerFailed") return true;
+  // If the other workers fail too, the operator's check reports it.
+  if (is_storage_fault(found.reason)) return true;
   // A worker cannot load the wanted version, which says nothing about an earlier one.
   const kube::Condition* degraded = true_condition(status, kDegradedCondition);
   return accepts_other_source(model, status) ||
@@ -175,6 +175,10 @@ bool accepts_other_source(const DynamoModel& model, const DynamoModelStatus& sta
 
 bool is_outage(std::string_view word) {
   return word == reason::kLoadsFailing || word == reason::kRequestsFailing;
+}
+
+bool is_storage_fault(std::string_view word) {
+  return word == "CapacityExceeded" || word == "FollowerFailed";
 }
 
 bool is_served_on_demand(const DynamoModel& model, const std::optional<AcceptedVersion>& accepted) {

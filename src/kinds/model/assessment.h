@@ -52,6 +52,9 @@ struct Assessment {
 // Whether this reason of Ready or Degraded says that no worker can serve the accepted version.
 [[nodiscard]] bool is_outage(std::string_view word);
 
+// Whether this reason of an endpoint is about that worker's storage, so that others may load it.
+[[nodiscard]] bool is_storage_fault(std::string_view word);
+
 // Whether gateways have this version of the model loaded when a request needs it.
 [[nodiscard]] bool is_served_on_demand(const DynamoModel& model,
                                        const std::optional<AcceptedVersion>& accepted);

@@ -23,6 +23,18 @@ bool is_reported(const kinds::DynamoModelStatus& status) {
   return stored != nullptr && stored->reason != kinds::reason::kUpdateFailed;
 }
 
+// A worker that cannot store its kept copy, if requests therefore depend on loads on demand.
+const kinds::ModelEndpoint* failed_keeper(const kinds::DynamoModel& model) {
+  const kinds::DynamoModelStatus& status = model.status;
+  if (!kinds::is_served_on_demand(model, status.accepted) ||
+      status.ready_endpoints + status.outdated_endpoints > 0)
+    return nullptr;
+  const auto found = std::ranges::find_if(status.endpoints, [](const kinds::ModelEndpoint& one) {
+    return kinds::is_storage_fault(one.reason.view());
+  });
+  return found == status.endpoints.end() ? nullptr : &*found;
+}
+
 // The accepted version with its URI, which the status does not have.
 std::optional<ModelVersion> version_to_check(const ModelWorld& world, const ModelPlan& plan) {
   const auto& stored = world.model->status.accepted;
@@ -54,6 +66,7 @@ std::set<Text> suspects(const ModelWorld& world, const ModelVersion& version,
     if (report.failure && report.source == version.source && report.revision == version.revision)
       add(report.pod_uid);
   }
+  if (const kinds::ModelEndpoint* keeper = failed_keeper(*world.model)) add(keeper->pod_uid);
   return pods;
 }
 
@@ -88,6 +101,7 @@ CheckResult conclude(const TrialTally& tally, bool is_on_demand) {
 
 bool is_suspected(const ModelWorld& world) {
   return world.trials.contains(Track::kAccepted) || is_reported(world.model->status) ||
+         failed_keeper(*world.model) != nullptr ||
          std::ranges::any_of(world.demand,
                              [](const DemandReport& report) { return report.failure.has_value(); });
 }

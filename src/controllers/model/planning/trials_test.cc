@@ -145,6 +145,18 @@ TEST(Check, OnlyTheOperatorsOwnCallsChangeACondition) {
   }
 }
 
+TEST(Check, StartsWithoutRequestsWhenNoKeptCopyCanBeStored) {
+  for (const auto& [answers, state] : {std::pair("DL", CheckResult::State::kPassing),
+                                       std::pair("DDD", CheckResult::State::kLoadsFailing)}) {
+    Scene scene = reported_as_failing(true);
+    scene.demand.clear();
+    EXPECT_THAT(scene.calls(Track::kAccepted), IsEmpty());
+    scene.model.status.endpoints = {{.reason = "CapacityExceeded", .pod_uid = "w-0-uid"}};
+    answer_in_turn(scene, Track::kAccepted, answers);
+    EXPECT_EQ(scene.plan().check.state, state) << answers;
+  }
+}
+
 TEST(Check, AFailureIsWrittenOnceOutlastsARestartAndEndsWithALoad) {
   Scene scene = reported_as_failing(true);
   answer_in_turn(scene, Track::kAccepted, "FFF");

@@ -53,6 +53,30 @@ TEST_F(StoreCopiesTest, AHintDecidesOnlyDuringAnOutage) {
   EXPECT_EQ(outcome(hinted), second);
 }
 
+TEST_F(StoreCopiesTest, ARollbackDoesNotWaitLongForASourceThatHangs) {
+  struct HungBody final : http::Body {
+    explicit HungBody(Clock& source) : clock(source) {}
+
+    Async<std::optional<std::string>> next() override {
+      co_await clock.sleep_for(std::chrono::minutes(10));
+      co_return std::nullopt;
+    }
+
+    Clock& clock;
+  };
+
+  const std::string digest = outcome({.owner = "uid"});
+  web.custom = [this](const auto& /*place*/, const auto& /*request*/) {
+    return std::optional(http::Response{.status = 200, .body = std::make_unique<HungBody>(loop)});
+  };
+  const SteadyTime began = loop.now();
+  const auto asked = loop.await(store->resolve_for(kUri, {.terms = {.digest = digest}}));
+  ASSERT_FALSE(asked);
+  EXPECT_EQ(to_string(source_reason(asked.error().kind)), "SourceUnavailable");
+  EXPECT_TRUE(loop.await(store->resolve_for(kUri, {.owner = "uid", .terms = {.digest = digest}})));
+  EXPECT_LE(loop.now() - began, std::chrono::seconds(21));
+}
+
 TEST_F(StoreCopiesTest, OnlyAnOutageWaivesTheCheckOfASecret) {
   Pin pin{.owner = "uid", .terms = {.secret = "team"}};
   pin.terms.digest = outcome(pin);

@@ -12,10 +12,14 @@
 #include "adapter/verify/integrity.h"
 #include "adapter/verify/needed_rank.h"
 #include "base/text/hash.h"
+#include "base/with_timeout.h"
 
 namespace dynamod::adapter {
 
 namespace {
+
+// A rollback resolves a digest, and turns to the caches only after that has failed.
+constexpr Duration kDigestListingLimit = std::chrono::seconds(20);
 
 bool has_integrity_terms(const lora::SourceTerms& terms) {
   return !terms.digest.empty() || !terms.trust.empty();
@@ -134,7 +138,10 @@ Async<Snapshot> Store::look_for(Job job, std::string revision) {
 }
 
 Async<Resolved> Store::resolve_job(Job job) {
-  CO_TRY(Snapshot snapshot, co_await look(job));
+  auto listing = job.terms.digest.empty()
+                     ? look(job)
+                     : with_timeout(services_.clock, kDigestListingLimit, "the source", look(job));
+  CO_TRY(Snapshot snapshot, co_await std::move(listing));
   Resolved resolved{revision_of(job.parsed.scheme, snapshot)};
   const bool is_checked = has_integrity_terms(job.terms);
   if (resolved.revision.empty() || (is_checked && !can_skip_weights(snapshot))) {

@@ -106,6 +106,29 @@ std::optional<Attention> pod_item(const auto& pod, Subject subject, const Readin
           fmt::format("kubectl describe pod {} -n {}{}", pod.name, pod.ns, style.cluster_flags)};
 }
 
+std::optional<Attention> gateway_item(const Gateway& gateway, const Readings& readings,
+                                      const CommandStyle& style) {
+  if (auto item = pod_item(gateway, Subject::kGateway, readings, style)) {
+    if (gateway.is_ready) item->reason = kSickGateway;
+    return item;
+  }
+  const auto reading = readings.find({gateway.ns, gateway.name});
+  if (reading == readings.end() || reading->second.samples.empty() ||
+      !reading->second.samples.back().has_invalid_file)
+    return std::nullopt;
+  return Attention{
+      .severity = Severity::kWarning,
+      .subject = Subject::kGateway,
+      .ns = gateway.ns,
+      .name = gateway.name,
+      .summary = "Its keys file or its certificate is invalid.",
+      .message =
+          "The previous one stays in use, so removed keys still work. The log has the cause.",
+      .command = fmt::format("kubectl logs {} -n {}{} | grep 'Cannot reload'", gateway.name,
+                             gateway.ns, style.cluster_flags),
+      .reason = kSickGateway};
+}
+
 // It is an error if no other worker of the base model takes requests.
 Attention sick_item(const View& view, const Worker& worker, const CommandStyle& style) {
   const bool has_server = std::ranges::any_of(view.workers, [&worker](const Worker& other) {
@@ -176,7 +199,7 @@ void add_pods(const View& view, const Readings& readings, const CommandStyle& st
     if (gateway.is_ready) served_namespaces.insert(gateway.ns);
   }
   for (const Gateway& gateway : view.gateways) {
-    auto item = pod_item(gateway, Subject::kGateway, readings, style);
+    auto item = gateway_item(gateway, readings, style);
     if (!item) continue;
     if (!served_namespaces.contains(gateway.ns)) item->severity = Severity::kError;
     items.push_back(*std::move(item));

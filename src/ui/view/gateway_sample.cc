@@ -211,6 +211,8 @@ Result<GatewaySample> read_gateway_sample(std::string_view metrics, SteadyTime t
   CHECK_OK(read_metrics(metrics, [&](const MetricLine& line) {
     if (line.name == "dynamod_gateway_sick_worker" && line.value > 0)
       sample.sick_workers.emplace(line.label("worker"), line.label("reason"));
+    if (line.name == "dynamod_gateway_file_valid" && line.value == 0)
+      sample.has_invalid_file = true;
     const bool is_count = line.value >= 0 && line.value <= kCountMax;  // false for NaN
     if (is_count && sample.tenants.size() <= kTenantsMax) add_tenant_line(line, sample.tenants);
     const auto series = series_of(line, names);

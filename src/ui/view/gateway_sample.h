@@ -50,6 +50,7 @@ struct GatewaySample {
   // The gateway reported only its busiest models, so a missing series may have any value.
   bool is_truncated = false;
   std::map<std::string, std::string> sick_workers = {};  // the reasons, by pod name
+  bool has_invalid_file = false;                         // of keys or certificates
   TenantSample tenants = {};
 };
 

@@ -277,6 +277,19 @@ TEST_F(BuildView, NamesSickWorkersWithTheirReasons) {
                           "w2 It is sick: paused."}));
 }
 
+TEST_F(BuildView, ReportsAGatewayThatIsSilentOrHasAnInvalidFile) {
+  kube::Pod gateway{.metadata = {.name = "g", .ns = "ns"}};
+  gateway.status.conditions = {{.type = "Ready", .status = kTrue}};
+  observation.gateways.push_back(std::make_shared<kube::Pod>(gateway));
+  Reading& reading = readings[{"ns", "g"}];
+  reading.samples = {read_gateway_sample("dynamod_gateway_file_valid 0", {}).value()};
+  EXPECT_EQ(build().attention.at(0).reason, kSickGateway);
+  reading.samples.push_back(read_gateway_sample("dynamod_gateway_file_valid 1", {}).value());
+  EXPECT_TRUE(build().attention.empty());
+  reading.state = Reading::State::kUnreachable;
+  EXPECT_EQ(build().attention.at(0).reason, kSickGateway);
+}
+
 TEST_F(BuildView, ReportsWorkersThatLackTheirGateway) {
   const auto is_missing = [this](const char* graph, const char* list, const char* gateways_graph) {
     observation.workers->clear();

@@ -138,6 +138,7 @@ struct CommandStyle {
 
 // What no model's status shows, and `why` and `doctor` therefore take from a view.
 inline constexpr std::string_view kSickWorker = "WorkerSick";
+inline constexpr std::string_view kSickGateway = "GatewaySick";
 inline constexpr std::string_view kMissingGateway = "GatewayNotRunning";
 
 struct Attention {
@@ -151,7 +152,7 @@ struct Attention {
   std::string summary = {};
   std::string message = {};
   std::string command = {};      // the next step, safe to paste into a shell
-  std::string_view reason = {};  // kSickWorker, kMissingGateway, or "" for other problems
+  std::string_view reason = {};  // one of the constants above, or "" for other problems
 
   friend bool operator==(const Attention&, const Attention&) = default;
 };

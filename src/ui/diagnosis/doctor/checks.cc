@@ -205,12 +205,16 @@ Report diagnose_installation(const InstallationFacts& facts, const ui::ShellComm
     findings.push_back(
         check_operator_permissions(facts.operator_reviews, facts.installation, commands));
   findings.push_back(check_user_permissions(facts.user_reviews, facts.user, commands));
-  const auto add_worse = [&](const Finding& finding, std::string_view reason) {
-    const auto viewed = from_attention(finding.check, facts.attention, reason);
-    findings.push_back(viewed && viewed->verdict >= finding.verdict ? *viewed : finding);
+  const auto add_worse = [&](Finding finding, std::initializer_list<std::string_view> reasons) {
+    for (const std::string_view reason : reasons) {
+      auto viewed = from_attention(finding.check, facts.attention, reason);
+      if (viewed && viewed->verdict >= finding.verdict) finding = *std::move(viewed);
+    }
+    findings.push_back(std::move(finding));
   };
-  add_worse(check_workers(facts, commands), view::kSickWorker);
-  add_worse(check_health("gateways", facts.gateways, facts.scope, commands), view::kMissingGateway);
+  add_worse(check_workers(facts, commands), {view::kSickWorker});
+  add_worse(check_health("gateways", facts.gateways, facts.scope, commands),
+            {view::kSickGateway, view::kMissingGateway});
   std::ranges::move(check_platform(facts.platform, commands), std::back_inserter(findings));
   Redactor redactor(Suspects::kCredentials);
   for (Finding& finding : findings) finding.message = redactor.text(finding.message);

@@ -246,6 +246,12 @@ Step gateway_link(const Scene& scene) {
       gateways.push_back(std::move(pod));
   }
   const auto ready = std::ranges::count_if(gateways, kube::containers_ready);
+  std::vector<view::Attention> items = scene.facts.attention;
+  std::erase_if(items, [&gateways](const view::Attention& item) {
+    return std::ranges::none_of(
+        gateways, [&](const kube::Pod& pod) { return pod.metadata.name == item.name; });
+  });
+  if (Step sick = from_attention("gateway", items, view::kSickGateway)) return sick;
   if (ready > 0) return passed("gateway", fmt::format("{} of {} ready", ready, gateways.size()));
   if (!gateways.empty()) return worst_pod(scene, gateways, "gateway");
   const Workload* graph = scene.workload(scene.worker(""));

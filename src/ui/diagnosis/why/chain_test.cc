@@ -354,6 +354,10 @@ TEST(Why, FollowsTheOtherLinks) {
        }, kBroken, "gateway", "GatewayNotRunning", {}},
       {"no gateway for injected workers", [](World& w) { w.facts.attention = {{.message = "Run one.", .reason = view::kMissingGateway}}; },
        kBroken, "gateway", "GatewayNotRunning", {"Run one."}},
+      {"silent gateway", [](World& w) {
+         w.facts.gateways.items = {{{"metadata", json::object{{"name", "gw"}, {"labels", json::object{{kinds::kGraphDeploymentLabel, "g"}}}}}}};
+         w.facts.attention = {{view::Attention::Severity::kWarning, {}, "team", "gw", "It does not answer.", "", "logs", view::kSickGateway}};
+       }, kWarning, "gateway", "GatewaySick", {"team/gw: It does not answer."}},
       {"sick worker", [](World& w) {
          w.facts.attention = {{view::Attention::Severity::kWarning, {}, "team", "w-0", "It is sick: stalled.", "", "logs", view::kSickWorker}};
        }, kWarning, "workers", "WorkerSick", {"team/w-0: It is sick: stalled."}},

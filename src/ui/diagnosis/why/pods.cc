@@ -145,9 +145,12 @@ Finding starting(const Scene& scene, const kube::Pod& pod) {
            describe_command(scene, pod)}});
   if (age >= kPatience) return finding;
   finding.verdict = Verdict::kWaiting;
-  finding.remedy = {.advice = "The pod is starting. Wait for it.",
-                    .inspect = {scene.commands.kubectl({"wait", "pod/" + pod.metadata.name,
-                                                        "--for=condition=Ready", "--timeout=5m"})}};
+  const bool is_hung = last_warning(scene, pod).contains("Liveness probe failed");
+  finding.remedy = {
+      .advice = is_hung ? "The pod fails its liveness probe, and is restarted if that goes on."
+                        : "The pod is starting. Wait for it.",
+      .inspect = {scene.commands.kubectl(
+          {"wait", "pod/" + pod.metadata.name, "--for=condition=Ready", "--timeout=5m"})}};
   return finding;
 }
 

@@ -333,7 +333,7 @@ constexpr auto kFixedAdvice = std::to_array<FixedAdvice>({
      "Give the agent's container the engine's key that the message names."},
     {"SignatureInvalid", change_source,
      "Sign these files with a trusted key, correct the source's `verify`, or use a signed "
-     "version."},
+     "version. `dynamod check` verifies a signature only if you add --public-key."},
     {"InvalidAdapter", change_source,
      "The engine needs a PEFT LoRA for this base model: adapter_config.json and "
      "adapter_model.safetensors. Publish one under a new URI."},

@@ -136,6 +136,7 @@ TEST_P(ServiceSim, AThousandColdRequestsCauseOneDownload) {
   EXPECT_EQ(store.downloads, 1U);
   expect_no_failure();
   EXPECT_EQ(traffic.answered(), 1000U);
+  EXPECT_LE(store.downloads, kubelets.running().size());
 }
 
 TEST_P(ServiceSim, AGatewayWithAStaleViewCannotBringBackADeletedModel) {

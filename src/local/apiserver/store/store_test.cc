@@ -4,6 +4,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "local/apiserver/store/history.h"
 #include "local/apiserver/store/store_fixture.h"
 
 namespace dynamod::apiserver {
@@ -316,6 +317,21 @@ TEST(StoreCompaction, HistoryIsBoundedByAge) {
   sim.put("pods", "a/x", "2");
   EXPECT_EQ(sim.store->watch("pods", "", 1).error().kind, Error::Kind::kGone);
   EXPECT_TRUE(sim.store->watch("pods", "", 2));
+}
+
+TEST(StoreCompaction, HistoryCountsLabelsAndFields) {
+  const auto is_kept = [](StoredObject state) {
+    const auto object = std::make_shared<const StoredObject>(std::move(state));
+    History history(0);
+    history.add("pods", {Change::Type::kModified, 1, object, object}, {});
+    std::deque<Revision> obsolete;
+    history.trim({.history_bytes_max = 1'000}, {}, obsolete);
+    return obsolete.empty();
+  };
+  const std::string value(1'000, 'x');
+  EXPECT_TRUE(is_kept({}));
+  EXPECT_FALSE(is_kept({.labels = {{"a", value}}}));
+  EXPECT_FALSE(is_kept({.fields = {{"a", value}}}));
 }
 
 TEST(StoreCompaction, HistoryIsBoundedByBytes) {

@@ -37,7 +37,7 @@ std::size_t least_loaded(const Candidates& all) {
   return std::ranges::min_element(all, {}, requests_on)->index;
 }
 
-// The rule of the release c286421: a holder below 1.5 times the mean load, or else a new copy on
+// The rule of release 0.1.0: a holder below 1.5 times the mean load, or else a new copy on
 // the less busy of the first two such workers in rendezvous order.
 std::size_t holders_first(Candidates& all, const Request& request, const EngineOptions& options) {
   const Adapter adapter = request.adapter;

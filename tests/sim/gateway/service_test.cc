@@ -1,5 +1,4 @@
 // Planned changes and outages of the control plane, during which no request may fail.
-#include <algorithm>
 #include <string>
 #include <vector>
 
@@ -14,6 +13,8 @@ using ::testing::IsEmpty;
 
 class ServiceSim : public ClusterTest {
  protected:
+  using ClusterTest::ClusterTest;
+
   void start_traffic(std::size_t on_demand, unsigned per_second) {
     create_kept();
     create_on_demand(on_demand);
@@ -123,20 +124,19 @@ TEST_P(ServiceSim, MissesAreServedWhileTheOperatorAndTheApiServerAreDown) {
   EXPECT_GE(store.downloads, 24U);
 }
 
-TEST_P(ServiceSim, AThousandColdRequestsCauseOneDownload) {
+// An agent fetches files again if the cache evicts them before their load.
+class RoomyCacheSim : public ServiceSim {
+ protected:
+  RoomyCacheSim() : ServiceSim({.cache_eviction_percent = 0}) {}
+};
+
+TEST_P(RoomyCacheSim, AThousandColdRequestsCauseOneDownload) {
   create_on_demand(1);
   ASSERT_TRUE(settles(30s));
   for (std::size_t i = 0; i < 1000; ++i) traffic.send(*gateways.at(i % 2), {"demand-0"});
-  // Once it is loaded, a hot adapter may get further copies, and these agents have no peers.
-  const auto has_loaded = [](const WorkerPod* pod) {
-    return pod->engine().mock().counts().loads > 0;
-  };
-  ASSERT_TRUE(environment.loop.run_until(
-      [&] { return std::ranges::any_of(kubelets.running(), has_loaded); }, 30s));
-  EXPECT_EQ(store.downloads, 1U);
   expect_no_failure();
   EXPECT_EQ(traffic.answered(), 1000U);
-  EXPECT_LE(store.downloads, kubelets.running().size());
+  EXPECT_EQ(store.downloads, 1U);
 }
 
 TEST_P(ServiceSim, AGatewayWithAStaleViewCannotBringBackADeletedModel) {
@@ -183,6 +183,7 @@ TEST_P(ServiceSim, ARecreatedModelNeverGetsTheWeightsOfItsPredecessor) {
 }
 
 DYNAMOD_SIM_WORKLOAD(ServiceSim);
+DYNAMOD_SIM_WORKLOAD(RoomyCacheSim);
 
 }  // namespace
 }  // namespace dynamod::sim

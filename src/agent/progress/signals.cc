@@ -22,34 +22,43 @@ constexpr auto kCacheGauges =
     std::to_array<std::string_view>({"vllm:kv_cache_usage_perc", "sglang:num_used_tokens"});
 constexpr std::string_view kSleepGauge = "vllm:engine_sleep_state";
 
-// `rest` follows the metric's name: optional labels, the value and an optional time.
+struct EngineSample {
+  std::string_view line;
+  std::string_view name;
+  std::string_view series;  // the name and the labels
+  double value = 0;
+};
+
+// `rest` follows the series: the value and an optional time.
 std::optional<double> sample_value(std::string_view rest) {
-  const std::string_view text = trimmed(rest.substr(rest.rfind('}') + 1));
+  const std::string_view text = trimmed(rest);
   double value = 0;
   const std::errc error = std::from_chars(text.data(), text.data() + text.size(), value).ec;
   if (error != std::errc() || !std::isfinite(value) || value < 0) return std::nullopt;
   return value;
 }
 
-// Calls visit(line, name, value) for each well-formed sample.
+// Visits each well-formed sample.
 template <class Visit>
 void for_each_sample(std::string_view metrics, const Visit& visit) {
   while (!metrics.empty()) {
     const std::string_view line = metrics.substr(0, metrics.find('\n'));
     metrics.remove_prefix(std::min(metrics.size(), line.size() + 1));
     const std::string_view name = line.substr(0, line.find_first_of("{ "));
-    if (const auto value = sample_value(line.substr(name.size()))) visit(line, name, *value);
+    const std::string_view series = line.substr(0, std::max(name.size(), line.rfind('}') + 1));
+    if (const auto value = sample_value(line.substr(series.size())))
+      visit(EngineSample{line, name, series, *value});
   }
 }
 
 enum class QueueGauge : std::uint8_t { kRunning, kWaiting, kWaitingForCapacity };
 
-std::optional<QueueGauge> queue_gauge_of(std::string_view line, std::string_view name) {
+std::optional<QueueGauge> queue_gauge_of(std::string_view series, std::string_view name) {
   if (name == "vllm:num_requests_running" || name == "sglang:num_running_reqs")
     return QueueGauge::kRunning;
   if (name == "vllm:num_requests_waiting" || name == "sglang:num_queue_reqs")
     return QueueGauge::kWaiting;
-  if (name == "vllm:num_requests_waiting_by_reason" && line.contains(R"(reason="capacity")"))
+  if (name == "vllm:num_requests_waiting_by_reason" && series.contains(R"(reason="capacity")"))
     return QueueGauge::kWaitingForCapacity;
   return std::nullopt;
 }
@@ -67,25 +76,26 @@ std::uint64_t number_in_label(std::string_view line, std::string_view start) {
 }
 
 // vLLM has one line for each data-parallel rank. A prefix is cached by only one of them.
-std::uint64_t cache_tokens_in(std::string_view name, std::string_view line, double value) {
+std::uint64_t cache_tokens_in(std::string_view name, std::string_view series, double value) {
   if (name == "sglang:max_total_num_tokens")
     return static_cast<std::uint64_t>(std::min<double>(value, UINT32_MAX));
   if (name != "vllm:cache_config_info") return 0;
-  if (line.contains(R"(enable_prefix_caching="False")")) return 1;
-  return number_in_label(line, "num_gpu_blocks=\"") * number_in_label(line, "block_size=\"");
+  if (series.contains(R"(enable_prefix_caching="False")")) return 1;
+  return number_in_label(series, "num_gpu_blocks=\"") * number_in_label(series, "block_size=\"");
 }
 
 }  // namespace
 
 EngineCounters read_engine_counters(std::string_view metrics) {
   EngineCounters counters;
-  for_each_sample(metrics, [&counters](std::string_view line, std::string_view name, double value) {
-    counters.cache_tokens = std::max(counters.cache_tokens, cache_tokens_in(name, line, value));
+  for_each_sample(metrics, [&counters](const EngineSample& sample) {
+    const auto& [line, name, series, value] = sample;
+    counters.cache_tokens = std::max(counters.cache_tokens, cache_tokens_in(name, series, value));
     if (std::ranges::count(kTokenCounters, name) > 0) {
       counters.tokens = counters.tokens.value_or(0) + value;
     } else if (std::ranges::count(kCacheGauges, name) > 0) {
       counters.cache_usage += value;
-    } else if (name == kSleepGauge && value == 0 && line.contains(R"(sleep_state="awake")")) {
+    } else if (name == kSleepGauge && value == 0 && series.contains(R"(sleep_state="awake")")) {
       counters.is_asleep = true;
     }
   });
@@ -95,8 +105,9 @@ EngineCounters read_engine_counters(std::string_view metrics) {
 std::optional<EngineQueue> read_engine_queue(std::string_view metrics) {
   constexpr double kSequencesMax = 1e6;
   std::array<std::optional<std::size_t>, 3> sums;  // by QueueGauge
-  for_each_sample(metrics, [&](std::string_view line, std::string_view name, double value) {
-    const std::optional<QueueGauge> gauge = queue_gauge_of(line, name);
+  for_each_sample(metrics, [&](const EngineSample& sample) {
+    const auto& [line, name, series, value] = sample;
+    const std::optional<QueueGauge> gauge = queue_gauge_of(series, name);
     if (!gauge) return;
     std::optional<std::size_t>& sum = sums.at(std::to_underlying(*gauge));
     sum = sum.value_or(0) + static_cast<std::size_t>(std::min(value, kSequencesMax));
@@ -110,12 +121,12 @@ std::string add_to_waiting_gauges(std::string_view metrics, std::size_t count) {
   std::string edited;
   std::size_t copied = 0;
   std::array<bool, 3> is_done = {true};  // by QueueGauge
-  for_each_sample(metrics, [&](std::string_view line, std::string_view name, double value) {
-    const std::optional<QueueGauge> gauge = queue_gauge_of(line, name);
+  for_each_sample(metrics, [&](const EngineSample& sample) {
+    const auto& [line, name, series, value] = sample;
+    const std::optional<QueueGauge> gauge = queue_gauge_of(series, name);
     if (!gauge || std::exchange(is_done.at(std::to_underlying(*gauge)), true)) return;
     const auto start = static_cast<std::size_t>(line.data() - metrics.data());
-    const std::size_t series_size = std::max(name.size(), line.rfind('}') + 1);
-    edited.append(metrics, copied, start + series_size - copied);
+    edited.append(metrics, copied, start + series.size() - copied);
     edited += fmt::format(" {:.1f}", value + static_cast<double>(count));
     copied = start + line.size();
   });

@@ -54,5 +54,11 @@ TEST(EngineQueue, TheAgentsQueueIsAddedOnceToEachWaitingGauge) {
   EXPECT_EQ(add_to_waiting_gauges(page("2.0", "1"), 40), page("42.0", "41.0"));
 }
 
+TEST(EngineQueue, TextAfterTheValueIsNoLabel) {
+  const auto queue = read_engine_queue(
+      "vllm:num_requests_waiting 1\nvllm:num_requests_waiting_by_reason 7 reason=\"capacity\"\n");
+  EXPECT_EQ(queue.value_or(EngineQueue{}).waiting, 1);
+}
+
 }  // namespace
 }  // namespace dynamod::agent

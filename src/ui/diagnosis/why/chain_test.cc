@@ -229,6 +229,10 @@ TEST(Why, ExplainsWhyNoEndpointIsFound) {
 TEST(Why, ExplainsPodsThatAreNotReady) {
   expect_cases({
       {"starting", [](World& w) { w.starting_for(1min); }, kWaiting, "pods", "PodNotReady", {"wait pod/w-0"}},
+      {"hung", [](World& w) {
+         w.starting_for(1min);
+         w.facts.events.items = {yaml("{involvedObject: {name: w-0}, reason: Unhealthy, message: Liveness probe failed}")};
+       }, kWaiting, "pods", "PodNotReady", {"fails its liveness probe"}},
       {"starting for too long", [](World& w) {
          w.starting_for(6min);
          w.facts.events.items = {yaml("{involvedObject: {name: w-0}, reason: FailedMount, message: no claim}")};

@@ -51,7 +51,7 @@ void add_serve_flags(Command& command, ServeOptions& options) {
       .between(1, UINT16_MAX)
       .show_default("8000");
   add_flag(command, "api-keys-file", options.api_keys_file,
-           "file of the API keys that clients must send, one on each line");
+           "file of the API keys that clients must send: one on each line, or YAML with tenants");
   add_option(command, "--watch", options.watch,
              "serve checkpoints as they are saved into the directories")
       .excludes("--dry-run");

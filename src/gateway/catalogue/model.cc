@@ -119,6 +119,8 @@ boost::intrusive_ptr<const Canary> read_canary(const Model& stable, const json::
   const boost::intrusive_ptr<Canary> canary(new Canary);
   canary->weight = static_cast<std::uint32_t>(
       std::clamp<std::int64_t>(integer_in(status, "weight"), 0, kinds::kCanaryWeightMax));
+  // The status only keeps its revision for a scale-up.
+  if (stable.is_scaled_to_zero && canary->weight == 0) return nullptr;
   Model& model = canary->model;
   model = stable;
   read_version(stable.version.uid, accepted, texts, model);

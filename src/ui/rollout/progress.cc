@@ -36,6 +36,10 @@ Progress unready_progress(const kinds::DynamoModel& model, const kinds::Assessme
   return {Stage::kWaiting, std::move(text)};
 }
 
+bool reports_zero_replicas(const kinds::DynamoModel& model) {
+  return kinds::assess(model).reason == kinds::reason::kScaledToZero;
+}
+
 }  // namespace
 
 std::string object_name(const kinds::DynamoModel& model) {
@@ -56,7 +60,7 @@ Progress source_progress(const kinds::DynamoModel& model) {
   if (Progress observed = observed_progress(model); observed.stage != Stage::kDone) return observed;
   const kinds::Assessment found = kinds::assess(model);
   if (found.ready == nullptr) return {Stage::kWaiting, "the status has no Ready condition"};
-  if (found.reason == kinds::reason::kScaledToZero) return {Stage::kDone, found.ready->message};
+  if (reports_zero_replicas(model)) return {Stage::kDone, found.ready->message};
   if (!found.is_ready()) return unready_progress(model, found);
   if (found.reason == kinds::reason::kUpdateFailed) return failed_progress(found);
   // Gateways switch to a new source some time after the first worker has loaded it.
@@ -81,7 +85,8 @@ Progress canary_progress(const kinds::DynamoModel& model) {
   if (ready == nullptr)
     return {Stage::kWaiting, "the status has no canary; is the operator as new as this program?"};
   if (ready->status != kube::ConditionStatus::kTrue) {
-    return {ends_the_wait(ready->reason) ? Stage::kFailed : Stage::kWaiting,
+    return {ends_the_wait(ready->reason) || reports_zero_replicas(model) ? Stage::kFailed
+                                                                         : Stage::kWaiting,
             "canary: " + text_of(*ready)};
   }
   const std::int32_t weight = model.spec.canary->weight;
@@ -95,7 +100,8 @@ Progress canary_progress(const kinds::DynamoModel& model) {
 
 Progress rollout_progress(const kinds::DynamoModel& model) {
   Progress source = source_progress(model);
-  if (source.stage != Stage::kDone || !model.spec.canary) return source;
+  if (source.stage != Stage::kDone || !model.spec.canary || reports_zero_replicas(model))
+    return source;
   Progress canary = canary_progress(model);
   if (canary.stage == Stage::kDone) canary.text = source.text + "; " + canary.text;
   return canary;

@@ -56,6 +56,14 @@ TEST(SourceProgress, IsDoneOnlyWhenTheCurrentSpecIsServed) {
        {[](auto& m) { m.metadata.deletion_timestamp = WallTime(); }, kFailed, "deleted"}});
 }
 
+TEST(CanaryProgress, NobodyWaitsForTheCanaryOfAModelWithoutReplicas) {
+  auto model = model_with_canary();
+  set_condition(model, "Ready", false, "ScaledToZero");
+  set_condition(model, "CanaryReady", false, "Waiting");
+  EXPECT_EQ(canary_progress(model).stage, Stage::kFailed);
+  EXPECT_EQ(rollout_progress(model).stage, Stage::kDone);
+}
+
 TEST(CanaryProgress, IsDoneOnlyWhenTheStatusHasTheWantedWeight) {
   using enum Stage;
   check_progress(

@@ -62,6 +62,25 @@ def test_a_canary_that_cannot_be_loaded_is_not_promoted(plugin):
     assert history(plugin, "careful") == [("Current", uri)]
 
 
+def test_a_canary_keeps_its_weights_while_the_model_is_scaled_to_zero(plugin):
+    def scale(replicas):
+        patch = {"spec": {"placement": {"policy": "Replicas", "replicas": replicas}}}
+        plugin.kubectl("patch", "dynamomodel", "resting", "--type=merge", "-p", json.dumps(patch))
+        plugin.dynamo("rollout", "status", "resting")
+
+    plugin.add_model("resting", plugin.adapter("resting-1", "pirate"))
+    scale(2)
+    second = plugin.adapter("resting-2", "robot")
+    plugin.dynamo("canary", "set", "resting", second, "--weight", "100")
+    tested = digest(plugin, "resting", "--version", "canary")
+    scale(0)
+    eventually(lambda: plugin.shell("kubectl dynamo ask resting Hi --version canary").returncode, "a refusal")
+    assert plugin.shell("kubectl dynamo ask resting Hi").returncode
+    shutil.copytree(REPOSITORY / "examples/adapters/pirate", second.removeprefix("file://"), dirs_exist_ok=True)
+    scale(2)
+    assert digest(plugin, "resting", "--version", "canary") == tested
+
+
 def test_undo_skips_failed_updates_and_pins_overwritten_files(plugin):
     first = plugin.adapter("undone-1", "pirate")
     plugin.add_model("undone", first)

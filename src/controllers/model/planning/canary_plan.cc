@@ -149,6 +149,18 @@ CanaryResult promoting_result(const ModelWorld& world, const ModelPlan& plan) {
   return result;
 }
 
+// The accepted revision stays, so that the same weights serve after a scale-up.
+CanaryResult scaled_to_zero_result(const ModelWorld& world) {
+  CanaryResult result = without_traffic(
+      CanaryState::kWaiting,
+      {"Waiting", "The canary takes no traffic while spec.placement.replicas is 0"});
+  if (as_accepted_canary(*world.model, world.canary.version)) {
+    result.status->accepted = world.model->status.canary->accepted;
+    result.status->digest = world.model->status.canary->digest;
+  }
+  return result;
+}
+
 // Nothing if the canary is active.
 std::optional<CanaryResult> inactive_result(const ModelWorld& world, const ModelPlan& plan) {
   const kinds::DynamoModel& model = *world.model;
@@ -163,11 +175,13 @@ std::optional<CanaryResult> inactive_result(const ModelWorld& world, const Model
   };
   if (!plan.accepted)
     return waiting("Waiting", "The canary waits for the stable version: see the condition Ready");
-  if (!model.spec.suspend && model.spec.policy() == kinds::PlacementPolicy::kReplicas &&
-      model.spec.placement->kept_copies() == 0)
-    return waiting("Waiting", "The canary takes no traffic while spec.placement.replicas is 0");
-  if (!model.spec.suspend && !world.discovery_failure && world.problems.empty())
-    return std::nullopt;
+  const bool follows_spec =
+      !model.spec.suspend && !world.discovery_failure && world.problems.empty();
+  if (model.spec.policy() == kinds::PlacementPolicy::kReplicas &&
+      model.spec.placement->kept_copies() == 0 &&
+      (follows_spec || model.status.ready_endpoints == 0))
+    return scaled_to_zero_result(world);
+  if (follows_spec) return std::nullopt;
   if (const auto stored = as_accepted_canary(model, world.canary.version))
     return serving_result(world, plan, *stored, *model.status.canary);
   if (model.spec.suspend)

@@ -136,7 +136,15 @@ TEST(PlanCanary, CallsNoWorkerWhileSomethingForbidsIt) {
        kRejected, "SourceDenied 0% 0/0"},
       {"scaled to zero",
        [](S& s) { s.accept(); s.model.spec.placement = {.policy = kinds::PlacementPolicy::kReplicas, .replicas = 0}; },
-       kWaiting, "Waiting 0% 0/0"},
+       kWaiting, "Waiting 0% 0/0 @r1"},
+      {"scaled to zero while suspended",
+       [](S& s) {
+         s.accept();
+         s.model.spec.suspend = true;
+         s.model.status.ready_endpoints = 2;
+         s.model.spec.placement = {.policy = kinds::PlacementPolicy::kReplicas, .replicas = 0};
+       },
+       kServing, "Loaded 10% 2/2 @r1"},
       {"Dynamo", [](S& s) { s.workers[2].is_dynamo = true; }, kRejected, "CanaryUnsupported 0% 0/0"},
       {"plain names", [](S& s) { s.workers[0].traits.holds_versions = false; },
        kRejected, "CanaryUnsupported 0% 0/0"},

@@ -6,6 +6,7 @@
 #include "adapter/sources/oci/challenge.h"
 #include "adapter/sources/oci/docker_config.h"
 #include "adapter/sources/oci/manifest.h"
+#include "base/document/json.h"
 #include "base/text/hash.h"
 
 namespace dynamod::adapter {

@@ -190,8 +190,11 @@ def test_agent_finds_the_base_model_by_asking_the_engine(kind, data, tmp_path):
         assert load("alpha-pattern")["status"] == "success"
         listed = json.loads(workers.call("GET", f"{url}/v1/loras")[1])["adapters"]
         notes = {adapter["name"]: adapter.get("notes") for adapter in listed}
-        assert "ignores alpha_pattern" in notes["alpha-pattern"][0]
-        assert "ignores alpha_pattern" in agent.log.read_text()
+        if kind == "vllm":  # honours the option since 0.32, so the agent must know the version
+            assert notes["alpha-pattern"] is None
+        else:
+            assert "ignores alpha_pattern" in notes["alpha-pattern"][0]
+            assert "ignores alpha_pattern" in agent.log.read_text()
     finally:
         end(agent)
         end(engine.process)

@@ -9,7 +9,8 @@ from artifacts import REPOSITORY
 from roots import run
 
 BOOTSTRAP = REPOSITORY / "tools" / "bootstrap"
-SETS = re.findall(r"[\w-]+", re.findall(r"^ +(.* \| .*)\)$", BOOTSTRAP.read_text(), re.MULTILINE)[0])
+SCRIPT = BOOTSTRAP.read_text().replace("\\\n", "")  # with continued lines joined
+SETS = re.findall(r"[\w-]+", re.findall(r"^ +(.* \| .*)\)$", SCRIPT, re.MULTILINE)[0])
 
 
 def simulate(sets: list[str], tmp_path: Path) -> set[str]:

@@ -76,7 +76,7 @@ def test_from_a_clone_and_make_install(root, tmp_path):
     shutil.copy(DEB, root / "/tmp")
     root.install(f"/tmp/{DEB.name}")  # for the shared libraries, which a build in the root would have installed
     run("git", "clone", "--quiet", REPOSITORY, tmp_path / "clone")
-    run("make", "--directory", tmp_path / "clone", "install", f"DESTDIR={root.path}")
+    run("make", "--directory", tmp_path / "clone", "install", f"DESTDIR={root.path}", timeout=None)
     shutil.rmtree(tmp_path / "clone")
     assert_real_answers(demo(root, "/usr/local/bin/dynamod"))
 

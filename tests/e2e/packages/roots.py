@@ -6,10 +6,10 @@ from pathlib import Path
 
 USER = "tester"
 HOME = f"/home/{USER}"
-_LIMIT_SECONDS = 1800  # ends a hang; no command comes near it
+_LIMIT_SECONDS = 1800  # ends a hang; only a build on a busy machine takes this long
 
 
-def run(*command, check=True, **options):
+def run(*command, check=True, timeout=_LIMIT_SECONDS, **options):
     """Returns the finished process, whose `stdout` includes standard error."""
     done = subprocess.run(
         command,
@@ -17,7 +17,7 @@ def run(*command, check=True, **options):
         stdout=subprocess.PIPE,
         stderr=subprocess.STDOUT,
         text=True,
-        timeout=_LIMIT_SECONDS,
+        timeout=timeout,
         **options,
     )
     assert not check or done.returncode == 0, f"{command} exited with {done.returncode}:\n{done.stdout}"

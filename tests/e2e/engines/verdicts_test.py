@@ -20,6 +20,7 @@ from harness.ports import free_port
 from harness.process import Process
 
 SCRIPTS = Path(__file__).resolve().parent / "verdicts"
+WRITERS = REPOSITORY / "tests" / "engine_rules" / "adapters"
 SCRIPT_SECONDS = 1800  # a few minutes on an idle machine
 
 # Refused on purpose, although the engine loads them: it then computes nonsense. The value is in the problem.
@@ -83,7 +84,7 @@ def data(tmp_path_factory) -> Path:
     folder = Path(os.environ.get("DYNAMOD_VERDICTS_DIR") or tmp_path_factory.mktemp("verdicts"))
     if not (folder / "keys.json").exists():
         tokenizer = tiny_model.ensure(CACHE) / "model" / "tokenizer.json"
-        run_script(environment.ensure_peft(), "write_adapters.py", folder, tokenizer)
+        run_script(environment.ensure_peft(), WRITERS / "write_adapters.py", folder, tokenizer)
     return folder
 
 
@@ -158,7 +159,7 @@ def test_every_key_of_peft_is_classified_and_documented(data):
 
 def test_shapes_are_those_of_transformers(data, tmp_path):
     if missing := [kind for kind in MODEL_TYPES if not (data / "shapes" / kind / "output").exists()]:
-        run_script(environment.ensure_peft(), "write_shapes.py", data / "shapes", *missing)
+        run_script(environment.ensure_peft(), WRITERS / "write_shapes.py", data / "shapes", *missing)
     wrong = []
     for kind in MODEL_TYPES:
         base = data / "shapes" / kind

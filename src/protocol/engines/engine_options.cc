@@ -1,5 +1,5 @@
-// The spellings of each option, and the parser. tests/e2e/engines/injection_test.py compares
-// them with the engines' own parsers.
+// The spellings of each option, and the parser. tests/engine_rules/commands compares them
+// with the engines' own parsers.
 #include "protocol/engines/engine_options.h"
 
 #include <algorithm>
@@ -12,7 +12,7 @@ namespace dynamod::engines {
 
 namespace {
 
-enum class Arity : std::uint8_t { kValue, kOn, kOff };
+enum class Arity : std::uint8_t { kValue, kList, kOn, kOff };
 
 struct Spelling {
   std::string_view name;
@@ -21,6 +21,7 @@ struct Spelling {
 };
 
 constexpr Spelling kVllmSpellings[] = {
+    {"--all2all-backend", Option::kAllToAllBackend},
     {"--api-key", Option::kApiKey},
     {"--api-server-count", Option::kApiServerCount},
     {"-asc", Option::kApiServerCount},
@@ -60,15 +61,20 @@ constexpr Spelling kVllmSpellings[] = {
     {"--no-enable-lora", Option::kEnableLora, Arity::kOff},
     {"--enable-prompt-tokens-details", Option::kCacheReport, Arity::kOn},
     {"--no-enable-prompt-tokens-details", Option::kCacheReport, Arity::kOff},
+    {"--expert-placement-strategy", Option::kExpertPlacement},
+    {"--fully-sharded-loras", Option::kFullyShardedLoras, Arity::kOn},
+    {"--no-fully-sharded-loras", Option::kFullyShardedLoras, Arity::kOff},
     {"--headless", Option::kHeadless, Arity::kOn},
     {"--host", Option::kHost},
     {"--lora-modules", Option::kLoraModules},
+    {"--lora-target-modules", Option::kLoraTargetModules, Arity::kList},
     {"--master-addr", Option::kLeaderAddress},
     {"--master-port", Option::kLeaderPort},
     {"--max-cpu-loras", Option::kHostSlots},
     {"--max-lora-rank", Option::kMaxLoraRank},
     {"--max-loras", Option::kBatchSlots},
     {"--model", Option::kModel},
+    {"--moe-backend", Option::kMoeBackend},
     {"--nnodes", Option::kNodeCount},
     {"-n", Option::kNodeCount},
     {"--node-rank", Option::kNodeRank},
@@ -76,6 +82,8 @@ constexpr Spelling kVllmSpellings[] = {
     {"--pipeline-parallel-size", Option::kPipelineParallelSize},
     {"-pp", Option::kPipelineParallelSize},
     {"--port", Option::kPort},
+    {"--prefill-context-parallel-size", Option::kPrefillContextSize},
+    {"-pcp", Option::kPrefillContextSize},
     {"--revision", Option::kRevision},
     {"--served-model-name", Option::kServedName},
     {"--ssl-certfile", Option::kCertificate},
@@ -96,14 +104,16 @@ constexpr Spelling kSglangSpellings[] = {
     {"--nccl-init-addr", Option::kLeaderAddress},
     {"--download-dir", Option::kDownloadDir},
     {"--enable-cache-report", Option::kCacheReport, Arity::kOn},
+    {"--enable-dp-attention", Option::kDataParallelAttention, Arity::kOn},
     {"--enable-lora", Option::kEnableLora, Arity::kOn},
     // SGLang has no such flag, but whoever writes it does not want LoRA.
     {"--no-enable-lora", Option::kEnableLora, Arity::kOff},
     {"--enable-lora-overlap-loading", Option::kOverlapLoading, Arity::kOn},
     {"--grpc-port", Option::kGrpcPort},
     {"--host", Option::kHost},
+    {"--lora-backend", Option::kLoraBackend},
     {"--lora-paths", Option::kLoraPaths},
-    {"--lora-target-modules", Option::kLoraTargetModules},
+    {"--lora-target-modules", Option::kLoraTargetModules, Arity::kList},
     {"--max-device-loras", Option::kBatchSlots},
     {"--max-host-loras", Option::kHostSlots},
     {"--max-loaded-loras", Option::kHostSlots},
@@ -112,9 +122,15 @@ constexpr Spelling kSglangSpellings[] = {
     {"--model-path", Option::kModel},
     {"--nnodes", Option::kNodeCount},
     {"--node-rank", Option::kNodeRank},
+    {"--pipeline-parallel-size", Option::kPipelineParallelSize},
+    {"--pp-size", Option::kPipelineParallelSize},
     {"--port", Option::kPort},
     {"--served-model-name", Option::kServedName},
+    {"--speculative-adaptive", Option::kSpeculativeAdaptive, Arity::kOn},
+    {"--speculative-algorithm", Option::kSpeculativeAlgorithm},
     {"--ssl-certfile", Option::kCertificate},
+    {"--tensor-parallel-size", Option::kTensorParallelSize},
+    {"--tp-size", Option::kTensorParallelSize},
     {"--tokenizer-worker-num", Option::kTokenizerWorkers}};
 
 // argparse accepts any unambiguous prefix. One that also matches a flag missing from our tables
@@ -169,6 +185,7 @@ class OptionReader {
       }
     }
     if (!options_.has_unreadable_word) options_.insert_at = std::min(at_, words_.size());
+    replace_older_attention_flags();
     return std::move(options_);
   }
 
@@ -179,6 +196,24 @@ class OptionReader {
 
   void set(Option option, Word value) {
     options_.values[option] = {.word = std::move(value), .position = at_};
+  }
+
+  // In SGLang, `--dp-size N --enable-dp-attention` means `--attn-dp-size N`.
+  void replace_older_attention_flags() {
+    if (options_.values.erase(Option::kDataParallelAttention) == 0 ||
+        options_.may_exceed(Option::kAttentionDataParallelSize, 1))
+      return;
+    if (const auto size = options_.values.extract(Option::kDataParallelSize))
+      options_.values[Option::kAttentionDataParallelSize] = size.mapped();
+  }
+
+  void set_list(Option option, Word first, bool is_inline) {
+    std::vector<Word> elements{first};
+    for (std::size_t next = at_ + 1;
+         !is_inline && next < words_.size() && !looks_like_flag(words_[next]); ++next)
+      elements.push_back(words_[next]);
+    options_.values[option] = {
+        .word = std::move(first), .position = at_, .words = std::move(elements)};
   }
 
   void mark_unreadable() {
@@ -203,7 +238,7 @@ class OptionReader {
       if (name.starts_with("--")) std::ranges::replace(name, '_', '-');
     }
     const Spelling* spelling = find_spelling(name, engine_);
-    if (spelling != nullptr && spelling->arity != Arity::kValue)
+    if (spelling != nullptr && (spelling->arity == Arity::kOn || spelling->arity == Arity::kOff))
       return set(spelling->option, {.text = spelling->arity == Arity::kOn ? "true" : "false"});
     Word value;
     if (is_inline) {
@@ -211,7 +246,10 @@ class OptionReader {
     } else if (!is_switch(name) && at_ + 1 < words_.size() && !looks_like_flag(words_[at_ + 1])) {
       value = words_[++at_];
     }
-    if (spelling != nullptr) set(spelling->option, std::move(value));
+    if (spelling == nullptr) return;
+    if (spelling->arity == Arity::kList)
+      return set_list(spelling->option, std::move(value), is_inline);
+    set(spelling->option, std::move(value));
   }
 
   std::span<const Word> words_;

@@ -8,6 +8,7 @@
 #include <optional>
 #include <span>
 #include <string_view>
+#include <vector>
 
 #include "protocol/engines/engine_traits.h"
 #include "protocol/engines/words.h"
@@ -16,6 +17,7 @@ namespace dynamod::engines {
 
 enum class Option : std::uint8_t {
   kAdminKey,
+  kAllToAllBackend,
   kApiKey,
   kApiServerCount,
   kAttentionDataParallelSize,
@@ -24,6 +26,7 @@ enum class Option : std::uint8_t {
   kCertificate,
   kConfig,
   kDataParallelAddress,
+  kDataParallelAttention,  // read_options() replaces it by kAttentionDataParallelSize
   kDataParallelBackend,
   kDataParallelPort,
   kDataParallelRank,
@@ -36,7 +39,9 @@ enum class Option : std::uint8_t {
   kExecutor,
   kExpertBalancing,
   kExpertParallel,
+  kExpertPlacement,
   kExternalBalancer,
+  kFullyShardedLoras,
   kGrpcPort,
   kHeadless,
   kHost,
@@ -44,19 +49,24 @@ enum class Option : std::uint8_t {
   kHybridBalancer,
   kLeaderAddress,  // of the node with rank 0
   kLeaderPort,
+  kLoraBackend,
   kLoraModules,
   kLoraPaths,
   kLoraTargetModules,
   kMaxLoraRank,
   kModel,
+  kMoeBackend,
   kNodeCount,
   kNodeRank,
   kOverlapLoading,
   kPipelineParallelSize,
   kPort,
   kPortPerRank,
+  kPrefillContextSize,
   kRevision,
   kServedName,
+  kSpeculativeAdaptive,
+  kSpeculativeAlgorithm,
   kTensorParallelSize,
   kTokenizerWorkers,
   kUnixSocket,
@@ -66,6 +76,7 @@ struct OptionValue {
   Word word = {};            // of a list, the first element; of a switch, "true" or "false"
   std::size_t position = 0;  // the index of the word that holds the value
   bool is_final = true;      // false if a later word that cannot be read may replace it
+  std::vector<Word> words = {};  // all elements of kLoraTargetModules
 };
 
 struct Options {

@@ -21,9 +21,7 @@ constexpr std::array kVllmChanges{Change{{0, 31}, Behavior::kCachesByPath},
                                   Change{{0, 34}, Behavior::kAssumesClassifier},
                                   Change{{0, 35}, Behavior::kSkipsEmbeddings},
                                   Change{{0, 36}, Behavior::kTakesShortEmbedding},
-                                  Change{{0, 36}, Behavior::kIgnoresPreClassifier},
-                                  Change{{0, 36}, Behavior::kRefusesDataParallelExperts},
-                                  Change{{0, 36}, Behavior::kRefusesExpertBalancing}};
+                                  Change{{0, 36}, Behavior::kIgnoresPreClassifier}};
 constexpr std::array kSglangChanges{Change{{1, 0}, Behavior::kSkipsUnknownWeights}};
 
 constexpr std::array kEngines{

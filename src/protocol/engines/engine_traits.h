@@ -39,8 +39,6 @@ enum class Behavior : std::uint8_t {
   kSkipsEmbeddings,     // embed_tokens and lm_head are applied only with a flag
   kTakesShortEmbedding,
   kIgnoresPreClassifier,
-  kRefusesDataParallelExperts,  // together with run-time loading
-  kRefusesExpertBalancing,      // together with LoRA
   kSkipsUnknownWeights,
 };
 

@@ -41,7 +41,9 @@ json::object agent_resources(const json::object& pod_spec, const json::object& e
   const bool is_carrier = role == AgentRole::kCarrier;
   if (std::ranges::all_of(array_in(pod_spec, "containers"), is_guaranteed_or_agent) &&
       std::ranges::all_of(array_in(pod_spec, "initContainers"), is_guaranteed_or_agent)) {
-    const json::object amounts{{"cpu", is_carrier ? "1" : "500m"}, {"memory", kAgentMemoryLimit}};
+    // A kubelet with full-pcpus-only rejects a whole number of CPUs that does not fill its cores.
+    const json::object amounts{{"cpu", is_carrier ? "900m" : "500m"},
+                               {"memory", kAgentMemoryLimit}};
     return {{"requests", amounts}, {"limits", amounts}};
   }
 

@@ -8,7 +8,9 @@
 
 #include "base/text/ascii.h"
 #include "controllers/graph/injection/parallel_settings.h"
+#include "controllers/graph/render/env.h"
 #include "protocol/engines/command_edit.h"
+#include "protocol/engines/startup_rules.h"
 
 namespace dynamod::controllers::graph {
 
@@ -41,6 +43,8 @@ std::vector<Flag> absent_flags(const CommandLine& line, AdapterServer server) {
     absent.push_back({"--host", "0.0.0.0"});
   // With --lora-paths, SGLang derives all of its settings from those adapters.
   if (turns_lora_off(line) || line.options.has(Option::kLoraPaths)) return absent;
+  // An engine without adapters is better than one that does not start.
+  if (!startup_conflict(line).empty()) return absent;
   // The flags beyond those of a Dynamo worker only state a default for the agent, and a default
   // does not apply where another value may be hidden.
   const bool states_defaults = has_agent && line.is_complete() && line.form == CommandForm::kDirect;
@@ -48,6 +52,7 @@ std::vector<Flag> absent_flags(const CommandLine& line, AdapterServer server) {
   for (const Flag& flag : engine.lora_flags.first(count)) {
     if (!line.options.has(*engines::option_named(flag.name, line.engine))) absent.push_back(flag);
   }
+  std::ranges::copy(engines::further_lora_flags(line), std::back_inserter(absent));
   if (has_agent && may_run_several_api_servers(line) &&
       !line.options.has(Option::kApiServerCount) && !forbids_runtime_loading(line))
     absent.push_back({"--api-server-count", "1"});
@@ -189,6 +194,16 @@ std::string add_missing_flags(json::object& container, const CommandLine& line,
   return engines::insert_flags(container, line, words) ? flags_text(flags) : "";
 }
 
+void add_missing_variables(json::object& container, const CommandLine& line, AdapterServer server) {
+  if (!startup_conflict(line).empty()) return;
+  const std::string_view loading = engines::traits_of(line.engine).lora_variable;
+  if (server != AdapterServer::kDynamoWorker && !loading.empty() &&
+      !may_run_several_api_servers(line))
+    default_variable(container, loading, "True");
+  for (const auto& [name, value] : engines::further_lora_variables(line))
+    default_variable(container, name, std::string(value));
+}
+
 std::string add_cache_report_flag(json::object& container, const CommandLine& line) {
   if (!line.is_complete() || line.options.has(Option::kCacheReport)) return "";
   const std::string flag(engines::traits_of(line.engine).cache_report_flag);
@@ -201,11 +216,6 @@ std::vector<std::string> flag_warnings(const CommandLine& line, AdapterServer se
     warnings.push_back(std::move(absent));
   if (turns_lora_off(line))
     warnings.emplace_back("with --no-enable-lora no adapter can be loaded: remove the flag");
-  if (line.engine == EngineKind::kSglang && line.options.number(Option::kDataParallelSize) > 1) {
-    warnings.emplace_back(
-        "SGLang may refuse to load adapters at run time with --dp-size above 1: use more replicas "
-        "instead");
-  }
   std::ranges::move(parallel_warnings(line), std::back_inserter(warnings));
   if (const auto host = line.options.number(Option::kHostSlots);
       host && host < line.options.number(Option::kBatchSlots)) {

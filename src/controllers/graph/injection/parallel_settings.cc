@@ -1,68 +1,32 @@
-// The settings of vLLM, then those of SGLang.
+// The conflicts come from the table of engines. What is left here concerns slots and the agent.
 #include "controllers/graph/injection/parallel_settings.h"
 
+#include <algorithm>
 #include <cstdint>
-#include <string_view>
+#include <utility>
 
 #include <fmt/format.h>
 
 #include "protocol/engines/engine_slots.h"
+#include "protocol/engines/startup_rules.h"
 
 namespace dynamod::controllers::graph {
 
 namespace {
 
-using engines::Behavior;
 using engines::CommandLine;
+using engines::Conflict;
+using engines::ConflictEffect;
 using engines::Option;
 
-bool may_have(const CommandLine& line, Behavior behavior) {
-  return !line.version || engines::has_behavior(line.engine, line.version, behavior);
-}
-
-std::string since(Behavior behavior) {
-  return engines::first_version_with(behavior).text();
-}
-
-std::string expert_parallel_warning() {
-  return fmt::format(
-      "since {}, vLLM does not start a mixture-of-experts model with data parallelism and run-time "
-      "loading of adapters: use more replicas or --tensor-parallel-size instead of "
-      "--data-parallel-size",
-      since(Behavior::kRefusesDataParallelExperts));
-}
-
-std::string balancer_warning() {
-  return fmt::format("since {}, vLLM does not start with both LoRA and --enable-eplb: remove it",
-                     since(Behavior::kRefusesExpertBalancing));
-}
-
-bool has_experts(const CommandLine& line) {
-  return line.options.is_on(Option::kExpertParallel) ||
-         line.options.is_on(Option::kExpertBalancing);
-}
-
-void add_vllm_warnings(const CommandLine& line, std::vector<std::string>& warnings) {
-  const engines::Options& options = line.options;
-  if (may_refuse_lora(line)) warnings.push_back(balancer_warning());
-  // The command line need not show that the model has experts.
-  if (options.may_exceed(Option::kDataParallelSize, 1) && (line.version || has_experts(line)) &&
-      may_have(line, Behavior::kRefusesDataParallelExperts))
-    warnings.push_back(expert_parallel_warning());
-  if (options.is_on(Option::kPortPerRank)) {
-    warnings.emplace_back(
-        "with --data-parallel-multi-port-external-lb, only the first rank's server gets adapters "
-        "and a gateway's requests: remove the flag, or use more replicas");
-  }
+bool may_have(const CommandLine& line, ConflictEffect effect) {
+  return std::ranges::any_of(engines::lora_conflicts(line), [effect](const Conflict& conflict) {
+    return conflict.effect == effect && !conflict.depends_on_model;
+  });
 }
 
 void add_sglang_warnings(const CommandLine& line, std::vector<std::string>& warnings) {
   const engines::Options& options = line.options;
-  if (options.may_exceed(Option::kTokenizerWorkers, 1)) {
-    warnings.emplace_back(
-        "with --tokenizer-worker-num above 1, a load reaches only one of SGLang's processes, and "
-        "requests to the others fail: remove the flag");
-  }
   if (options.may_exceed(Option::kNodeRank, 0)) {
     warnings.emplace_back(
         "with --node-rank above 0 SGLang has no API server, so the agent never becomes ready: add "
@@ -91,35 +55,26 @@ void add_sglang_warnings(const CommandLine& line, std::vector<std::string>& warn
 }  // namespace
 
 std::string startup_conflict(const CommandLine& line) {
-  if (!line.is_version_pinned || engines::is_newer_than_known(line.engine, line.version)) return "";
-  const auto has = [&line](Behavior behavior) {
-    return engines::has_behavior(line.engine, line.version, behavior);
-  };
-  if (line.options.is_on(Option::kExpertBalancing) && has(Behavior::kRefusesExpertBalancing))
-    return balancer_warning();
-  if (has_experts(line) && line.options.number(Option::kDataParallelSize) > 1 &&
-      has(Behavior::kRefusesDataParallelExperts))
-    return expert_parallel_warning();
+  for (Conflict& conflict : engines::lora_conflicts(line)) {
+    if (conflict.is_certain && conflict.effect != ConflictEffect::kLimitsLoading)
+      return std::move(conflict.message);
+  }
   return "";
 }
 
 bool may_refuse_lora(const CommandLine& line) {
-  return line.options.is_on(Option::kExpertBalancing) &&
-         may_have(line, Behavior::kRefusesExpertBalancing);
+  return may_have(line, ConflictEffect::kStopsWithLora);
 }
 
 bool may_refuse_runtime_loading(const CommandLine& line) {
-  return has_experts(line) && line.options.may_exceed(Option::kDataParallelSize, 1) &&
-         may_have(line, Behavior::kRefusesDataParallelExperts);
+  return may_have(line, ConflictEffect::kStopsWithRuntimeLoading);
 }
 
 std::vector<std::string> parallel_warnings(const CommandLine& line) {
   std::vector<std::string> warnings;
-  if (line.engine == engines::EngineKind::kVllm) {
-    add_vllm_warnings(line, warnings);
-  } else {
-    add_sglang_warnings(line, warnings);
-  }
+  for (Conflict& conflict : engines::lora_conflicts(line))
+    warnings.push_back(std::move(conflict.message));
+  if (line.engine == engines::EngineKind::kSglang) add_sglang_warnings(line, warnings);
   return warnings;
 }
 

@@ -10,7 +10,7 @@
 namespace dynamod::controllers::graph {
 
 // Why the engine would no longer start after injection, with the remedy. Returns "" unless that is
-// certain, which needs an image whose tag is a known version.
+// certain for every version that the image may contain.
 [[nodiscard]] std::string startup_conflict(const engines::CommandLine& line);
 
 // Whether the engine's version may be one that does not start with these settings and LoRA.

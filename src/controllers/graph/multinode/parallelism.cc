@@ -7,23 +7,13 @@
 
 #include "base/document/json_fields.h"
 #include "kube/quantity.h"
+#include "protocol/engines/startup_rules.h"
 
 namespace dynamod::controllers::graph {
 
 namespace {
 
 using engines::Option;
-
-// Larger numbers count as unreadable, so that a product of three cannot overflow.
-constexpr std::int64_t kParallelSizeMax = std::int64_t{1} << 20;
-
-// A size that an unreadable word may replace is still more likely than any other.
-std::optional<std::int64_t> size_of(const engines::CommandLine& line, Option option) {
-  const engines::OptionValue* value = line.options.find(option);
-  if (value == nullptr) return 1;
-  const auto size = value->word.number();
-  return size > 0 && size <= kParallelSizeMax ? size : std::nullopt;
-}
 
 std::int64_t gpu_count(const json::object& container) {
   for (const std::string_view list : {"resources.limits", "resources.requests"}) {
@@ -34,7 +24,7 @@ std::int64_t gpu_count(const json::object& container) {
         continue;
       const auto count = kube::Quantity::parse(amount.is_string() ? std::string(amount.get_string())
                                                                   : encode_json(amount));
-      if (count && count->sign() > 0) return std::min(count->value(), kParallelSizeMax);
+      if (count && count->sign() > 0) return std::min(count->value(), engines::kParallelSizeMax);
     }
   }
   return 0;
@@ -47,11 +37,8 @@ bool places_data_parallel_ranks(const engines::Options& options) {
 }  // namespace
 
 ParallelSizes parallel_sizes(const json::object& container, const engines::CommandLine& line) {
-  const auto tensor = size_of(line, Option::kTensorParallelSize);
-  const auto pipeline = size_of(line, Option::kPipelineParallelSize);
-  return {.model = tensor && pipeline ? std::optional(*tensor * *pipeline) : std::nullopt,
-          .data = size_of(line, Option::kDataParallelSize),
-          .gpus = gpu_count(container)};
+  const engines::RankCounts ranks = engines::rank_counts(line.options);
+  return {.model = ranks.model, .data = ranks.data, .gpus = gpu_count(container)};
 }
 
 Parallelism choose_parallelism(const json::object& container, const engines::CommandLine& line,

@@ -279,8 +279,7 @@ std::vector<Addition> complete_engine(kinds::Component& component, std::string_v
   json::object& main = make_main_container(component.pod_template);
   json::array volumes = array_in(kinds::template_spec(component.pod_template), "volumes");
   const engines::CommandLine line = engines::read_command_line(main, engine->kind);
-  if (!engine->lora_variable.empty() && !may_run_several_api_servers(line))
-    default_variable(main, engine->lora_variable, "True");
+  add_missing_variables(main, line, adapter_server(component));
   prepare_keys(main, volumes, engine->kind);
   make_template_spec(component.pod_template)["volumes"] = std::move(volumes);
   if (!is_new) return {};

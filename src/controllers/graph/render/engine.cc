@@ -64,6 +64,8 @@ std::vector<Addition> complete_stock_worker(kinds::Component& component,
   if (line.launcher == engines::Launcher::kDynamo) {
     const std::string flags = add_missing_flags(main, line, AdapterServer::kDynamoWorker);
     added += (added.empty() || flags.empty() ? "" : " and ") + flags;
+    add_missing_variables(main, engines::read_command_line(main, line.engine),
+                          AdapterServer::kDynamoWorker);
   }
   if (added.empty()) return additions;
   additions.push_back(

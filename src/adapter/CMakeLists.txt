@@ -8,7 +8,7 @@ dynamod_layer(adapter
     secrets/source_secret.cc secrets/source_setup.cc
     revision.cc store.cc cache/cache.cc cache/cache_room.cc cache/digest.cc cache/disk.cc cache/disk_space.cc
     download/archive.cc download/archive_layout.cc download/block_buffer.cc download/download.cc
-    download/file_limits.cc download/layers.cc
+    download/archive_signs.cc download/file_limits.cc download/layers.cc
     download/outline.cc download/range_reader.cc download/small_file.cc download/stream_count.cc
     sources/aws/aws_config.cc sources/aws/aws_credentials.cc sources/aws/aws_endpoints.cc sources/aws/config_file.cc
     sources/aws/credential_fetcher.cc sources/aws/credential_plan.cc sources/aws/s3_digest.cc
@@ -32,7 +32,7 @@ dynamod_layer(adapter
     signature/fetch_signature_test.cc verify/integrity_test.cc
     sources/secrecy/quoted_secrets_test.cc
     sources/address_range_test.cc sources/confined_tree_test.cc sources/source_guard_test.cc secrets/source_setup_test.cc
-    cache/sharing_test.cc download/layers_test.cc
+    cache/sharing_test.cc download/archive_signs_test.cc download/layers_test.cc
     revision_test.cc store_test.cc cache/cache_test.cc cache/disk_space_test.cc download/archive_layout_test.cc
     download/archive_test.cc download/block_buffer_test.cc download/stream_count_test.cc
     sources/oci/oci_parsers_test.cc sources/oci/oci_source_test.cc

@@ -9,6 +9,7 @@
 
 #include "adapter/cache/disk.h"
 #include "adapter/download/archive.h"
+#include "adapter/download/archive_signs.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace dynamod;
@@ -20,6 +21,10 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     std::atexit([] { (void)adapter::remove_tree(*kPlace); });
     return new std::string(pattern);
   }();
+  const std::string text(reinterpret_cast<const char*>(data), size);
+  DYN_ASSERT(adapter::starts_like_archive(text) ==
+             adapter::starts_like_archive(text.substr(0, adapter::kArchiveStartBytes)));
+  (void)adapter::announces_archive({{"Content-Type", text}, {"Content-Disposition", text}});
   const std::string& folder = *kPlace;
   constexpr std::uint64_t kLimit = 100'000;
   const std::string archive = folder + "/archive";

@@ -9,6 +9,7 @@
 
 #include "adapter/cache/disk.h"
 #include "adapter/download/archive.h"
+#include "adapter/download/archive_signs.h"
 #include "adapter/sources/confined_tree.h"
 #include "adapter/verify/inspect.h"
 
@@ -33,6 +34,11 @@ Result<SourceFile> describe(const ConfinedTree& tree, const std::string& path,
                     .locator = path};
 }
 
+bool has_archive_content(const ConfinedTree& tree, const std::string& path) {
+  const Result<DiskFile> file = tree.open(path);
+  return file && starts_like_archive(file->read(0, kArchiveStartBytes).value_or(""));
+}
+
 Result<Snapshot> look_at(const ConfinedTree& tree, const std::string& folder) {
   const Result<struct stat> found = tree.status(folder);
   if (!found) {
@@ -41,6 +47,10 @@ Result<Snapshot> look_at(const ConfinedTree& tree, const std::string& folder) {
   }
   if (S_ISREG(found->st_mode) && is_archive_name(folder)) {
     TRY(SourceFile archive, describe(tree, folder, folder.substr(folder.rfind('/') + 1)));
+    return Snapshot{.form = Snapshot::Form::kArchive, .files = {std::move(archive)}};
+  }
+  if (S_ISREG(found->st_mode) && has_archive_content(tree, folder)) {
+    TRY(SourceFile archive, describe(tree, folder, std::string(kUnnamedArchive)));
     return Snapshot{.form = Snapshot::Form::kArchive, .files = {std::move(archive)}};
   }
   if (!S_ISDIR(found->st_mode)) {

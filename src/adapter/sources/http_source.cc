@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "adapter/download/archive.h"
+#include "adapter/download/archive_signs.h"
 #include "adapter/verify/inspect.h"
 #include "base/text/hash.h"
 
@@ -52,6 +53,19 @@ std::string folder_path(const lora::SourceUri& uri) {
   return uri.path.ends_with('/') ? uri.path : uri.path + "/";
 }
 
+// Whether the outcome for a directory is what a download link gives. Its server refuses the paths
+// below the link in some way, or ignores them and answers each with the archive.
+bool may_be_link(const Result<Snapshot>& directory) {
+  if (directory) {
+    const std::uint64_t config_bytes = directory->files.front().size;
+    return config_bytes == directory->files.back().size || config_bytes > kConfigSizeMax;
+  }
+  using enum Error::Kind;
+  const Error::Kind kind = directory.error().kind;
+  return kind == kNotFound || kind == kUnauthorized || kind == kForbidden || kind == kBadRequest ||
+         (kind == kUnavailable && !directory.error().retry_after);
+}
+
 }  // namespace
 
 Async<std::optional<SourceFile>> HttpSource::look_at(lora::SourceUri uri, std::string path) {
@@ -70,17 +84,57 @@ Async<std::optional<SourceFile>> HttpSource::look_at(lora::SourceUri uri, std::s
   co_return *std::move(file);
 }
 
+// A directory is tried first, so that it costs no further request and cannot fail through one.
 Async<Snapshot> HttpSource::look(lora::SourceUri uri) {
-  Snapshot snapshot;
   if (is_archive_name(uri.path)) {
     CO_TRY(auto archive, co_await look_at(uri, uri.path));
     if (!archive) {
       co_return fail(Error::Kind::kNotFound, place(uri, uri.path) + ": nothing is there");
     }
-    snapshot.form = Snapshot::Form::kArchive;
-    snapshot.files.push_back(*std::move(archive));
-    co_return snapshot;
+    co_return Snapshot{.form = Snapshot::Form::kArchive, .files = {*std::move(archive)}};
   }
+  Result<Snapshot> directory = co_await look_in_directory(uri);
+  if (!may_be_link(directory)) co_return directory;
+  const Result<std::optional<SourceFile>> link = co_await look_at_link(uri);
+  if (link && *link) co_return Snapshot{.form = Snapshot::Form::kArchive, .files = {**link}};
+  if (link || directory || is_worth_a_try(directory.error())) co_return directory;
+  // Servers often forbid or redirect a directory's own path, which says nothing about its files.
+  const bool is_links_error = !uri.query.empty() || is_worth_a_try(link.error()) ||
+                              link.error().kind == Error::Kind::kUnauthorized;
+  if (is_links_error) co_return std::unexpected(link.error());
+  if (directory.error().kind != link.error().kind)
+    directory.error().message += "; as a download link: " + link.error().message;
+  co_return directory;
+}
+
+Async<std::optional<SourceFile>> HttpSource::look_at_link(lora::SourceUri uri) {
+  const std::string path = uri.path.empty() ? "/" : uri.path;
+  CO_TRY(WebRequest request, request_of(uri, path, {0, kArchiveStartBytes}, authorization_));
+  CO_TRY(WebAnswer answer, co_await web_.send(std::move(request)));
+  http::Response& response = answer.response;
+  if (response.status != 200 && response.status != 206) {
+    Error error = refusal(uri, path, response, authorization_);
+    if (error.kind == Error::Kind::kNotFound || error.kind == Error::Kind::kBadRequest)
+      co_return std::nullopt;
+    co_return std::unexpected(std::move(error));
+  }
+  // A page that is compressed in transit starts like an archive.
+  const bool is_page = !response.headers.get("Content-Encoding").empty() &&
+                       response.headers.get("Content-Type").starts_with("text/");
+  bool is_archive = announces_archive(response.headers);
+  if (!is_archive && !is_page) {
+    CO_TRY(is_archive, co_await body_starts_like_archive(std::move(response.body)));
+  }
+  if (!is_archive) co_return std::nullopt;
+  Result<SourceFile> file = describe_file(response);
+  if (!file) co_return std::unexpected(std::move(file).error().within(place(uri, path)));
+  file->name = kUnnamedArchive;
+  file->locator = path;
+  co_return *std::move(file);
+}
+
+Async<Snapshot> HttpSource::look_in_directory(lora::SourceUri uri) {
+  Snapshot snapshot;
   const std::string folder = folder_path(uri);
   std::vector<std::string> names;
   for (const std::string_view name : {kAdapterConfigFile, kWeightsFile}) {
@@ -97,7 +151,7 @@ Async<Snapshot> HttpSource::look(lora::SourceUri uri) {
     co_return fail(
         Error::Kind::kNotFound,
         fmt::format("{} has neither {} nor {}: name the directory that holds them, or an "
-                    "archive (.tar.gz, .zip)",
+                    "archive (.tar.gz, .zip) or a link that answers with one",
                     place(uri, folder), kAdapterConfigFile, kWeightsFile));
   }
   CO_CHECK(check_names(place(uri, folder), snapshot.files, names));

@@ -1,5 +1,5 @@
-// http:// and https://: a folder of a web server, or an archive (.tar, .tar.gz, .tgz, .tar.zst,
-// .zip). User info and query of the URI go to that server alone.
+// http:// and https://: a folder of a web server, or an archive, which is known by its ending or
+// by the answer. User info and query of the URI go to that server alone.
 #pragma once
 
 #include "adapter/sources/web.h"
@@ -21,6 +21,9 @@ class HttpSource final : public Source {
 
  private:
   Async<std::optional<SourceFile>> look_at(lora::SourceUri uri, std::string path);
+  Async<Snapshot> look_in_directory(lora::SourceUri uri);
+  // Nothing if the URI itself answers with no archive.
+  Async<std::optional<SourceFile>> look_at_link(lora::SourceUri uri);
 
   Web web_;
   std::string authorization_;

@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 
 #include "adapter/download/archive.h"
+#include "adapter/download/archive_signs.h"
 #include "adapter/verify/inspect.h"
 
 namespace dynamod::adapter {
@@ -62,7 +63,12 @@ Async<Snapshot> ObjectStoreSource::look(lora::SourceUri uri) {
     snapshot.form = Snapshot::Form::kArchive;
     snapshot.files.push_back(std::move(archive));
   } else {
-    CO_TRY(snapshot, co_await look_in_directory(uri));
+    Result<Snapshot> directory = co_await look_in_directory(uri);
+    if (!directory && directory.error().kind == Error::Kind::kNotFound) {
+      Result<Snapshot> object = co_await look_at_unnamed_archive(uri);
+      if (object || is_worth_a_try(object.error())) co_return object;
+    }
+    CO_TRY(snapshot, std::move(directory));
   }
   for (SourceFile& file : snapshot.files) {
     if (!needs_details(file)) continue;
@@ -75,6 +81,23 @@ Async<std::optional<SourceFile>> ObjectStoreSource::find_signature(
     lora::SourceUri uri, std::optional<SourceFile> listed) {
   if (!listed || !needs_details(*listed)) co_return listed;
   co_return co_await with_details(uri.authority, *std::move(listed));
+}
+
+Async<Snapshot> ObjectStoreSource::look_at_unnamed_archive(lora::SourceUri uri) {
+  const auto none = fail(Error::Kind::kNotFound, "no archive");
+  if (object_name(uri.path).empty()) co_return none;
+  CO_TRY(SourceFile file, co_await describe_object(uri.authority, uri.path));
+  if (needs_details(file)) {
+    CO_TRY(file, co_await with_details(uri.authority, std::move(file)));
+  }
+  if (file.size == 0) co_return none;
+  const bool has_ranges = file.ranges == SourceFile::Ranges::kYes;
+  const ByteRange range{0, has_ranges ? std::min(file.size, kArchiveStartBytes) : file.size};
+  CO_TRY(OpenRange start, co_await open(uri, file, range));
+  CO_TRY(const bool is_archive, co_await body_starts_like_archive(std::move(start.body)));
+  if (!is_archive) co_return none;
+  file.name = kUnnamedArchive;
+  co_return Snapshot{.form = Snapshot::Form::kArchive, .files = {std::move(file)}};
 }
 
 Async<Snapshot> ObjectStoreSource::look_in_directory(lora::SourceUri uri) {

@@ -63,6 +63,8 @@ class ObjectStoreSource : public Source {
   struct Listing;
 
   Async<Snapshot> look_in_directory(lora::SourceUri uri);
+  // The object at `uri` itself. Error kNotFound if its first bytes are not those of an archive.
+  Async<Snapshot> look_at_unnamed_archive(lora::SourceUri uri);
   Async<Listing> list(std::string bucket, std::string prefix, int pages_max);
   // For the error of an empty prefix: what its parent directory has.
   Task<std::string> neighbours(std::string bucket, std::string prefix);

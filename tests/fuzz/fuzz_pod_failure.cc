@@ -16,6 +16,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const std::string excerpt = lora::log_excerpt(text);
   DYN_ASSERT(excerpt.size() <= lora::kWorkerTextMax);
   DYN_ASSERT(std::ranges::none_of(excerpt, [](unsigned char c) { return c < ' '; }));
+  DYN_ASSERT(lora::cause_before(text.substr(size / 2), text).size() <= lora::kWorkerTextMax);
 
   static const auto object = decode_json(R"({"spec":{"a":[{"name":"x","b":[1,{"name":"y"}]}]}})");
   const std::string named = controllers::graph::name_list_elements(text, object->as_object());

@@ -11,6 +11,7 @@
 #include "local/node/leftover_pods.h"
 #include "local/node/log_reader.h"
 #include "local/node/pod_worker.h"
+#include "protocol/lora/log_excerpt.h"
 #include "protocol/placement/capabilities.h"
 
 namespace dynamod::node {
@@ -27,6 +28,7 @@ constexpr Duration kVolumePeriod = std::chrono::seconds(20);  // kubelet: up to 
 constexpr std::size_t kMessageMax = 4096;                     // as kubelet reads
 constexpr std::int64_t kLastLines = 80;
 constexpr std::size_t kLastLinesMax = 2048;
+constexpr std::int64_t kCauseLines = 1000;  // vLLM prints several tracebacks after the cause
 constexpr std::int64_t kLogsKept = 2;  // of the latest run and one before
 
 std::int64_t wanted_gpus(const ContainerSpec& container) {
@@ -251,14 +253,20 @@ void PodWorker::note_last_words(std::size_t index) {
   if (!file.empty())
     run.message = services_.folders.read_at(file, 0, kMessageMax).value_or(std::string());
   if (run.exit_code == 0) return;
-  kube::LogQuery query;
-  query.tail_lines = kLastLines;
-  PodLogReader::Source source{folder_ + "/logs", fmt::format("{}.{}", spec.name, run.attempt), {}};
-  PodLogReader log(services_.folders, services_.clock, std::move(source), query);
-  std::string lines = log.rest();
+  const auto last_lines = [&](std::int64_t count) {
+    kube::LogQuery query;
+    query.tail_lines = count;
+    PodLogReader::Source source{folder_ + "/logs", fmt::format("{}.{}", spec.name, run.attempt), {}};
+    return PodLogReader(services_.folders, services_.clock, std::move(source), query).rest();
+  };
+  std::string lines = last_lines(kLastLines);
   if (lines.size() > kLastLinesMax) lines.erase(0, lines.size() - kLastLinesMax);
   const bool wanted = text_in(spec.json, "terminationMessagePolicy") == "FallbackToLogsOnError";
-  if (run.message.empty() && wanted) run.message = replace_invalid_utf8(lines);
+  if (run.message.empty() && wanted) {
+    // A kubelet keeps only the end, which may say no more than "See root cause above".
+    const std::string cause = lora::cause_before(lines, last_lines(kCauseLines));
+    run.message = (cause.empty() ? "" : cause + "\n...\n") + replace_invalid_utf8(lines);
+  }
   if (!lines.contains("ddress already in use")) return;
   tell(
       Tone::kWarning, "PortTaken",

@@ -15,6 +15,7 @@ namespace dynamod::lora {
 namespace {
 
 constexpr std::size_t kLogTailBytes = std::size_t{16} << 10;  // a kubelet keeps at most 4 KiB
+constexpr std::size_t kCauseSearchBytes = std::size_t{256} << 10;
 constexpr char kEscape = '\x1b';
 
 enum class LineRank : std::uint8_t { kOther, kConsequence, kError, kException };
@@ -61,12 +62,14 @@ bool contains_any(std::string_view line, std::initializer_list<std::string_view>
 }
 
 LineRank rank_line(std::string_view line) {
-  // Warnings and the frames of a traceback often mention errors.
-  if (contains_any(line, {"Warning: ", "WARN", "INFO", "DEBUG", "File \"", " raise ", "except "}) ||
+  // Warnings and the frames of a traceback often mention errors. An exception's own text may name
+  // a log level, as NCCL's does.
+  const std::string_view head = line.substr(0, line.find("Error: "));
+  if (contains_any(head, {"Warning: ", "WARN", "INFO", "DEBUG", "File \"", " raise ", "except "}) ||
       line.starts_with("raise "))
     return LineRank::kOther;
   if (contains_any(line, {"See root cause above", "CancelledError", "SystemExit", "EngineDeadError",
-                          "Received sigquit"}))
+                          "Received sigquit", "See stack trace for root cause"}))
     return LineRank::kConsequence;
   if (contains_any(line, {"Error: ", "Exception: ", "panicked at", "panic: "}) ||
       line.ends_with("Error"))
@@ -76,11 +79,11 @@ LineRank rank_line(std::string_view line) {
   return is_error ? LineRank::kError : LineRank::kOther;
 }
 
-}  // namespace
+std::vector<std::string> last_lines(std::string_view log, std::size_t size_bytes_max) {
+  return plain_lines(log.substr(log.size() - std::min(log.size(), size_bytes_max)));
+}
 
-std::string log_excerpt(std::string_view message) {
-  message.remove_prefix(message.size() - std::min(message.size(), kLogTailBytes));
-  const std::vector<std::string> lines = plain_lines(message);
+std::pair<std::string, LineRank> best_line(const std::vector<std::string>& lines) {
   std::string best;
   LineRank best_rank = LineRank::kOther;
   bool in_cleanup = false;  // Python prints the exceptions of destructors when it exits
@@ -97,9 +100,27 @@ std::string log_excerpt(std::string_view message) {
     if (rank < best_rank || (in_cleanup && best_rank != LineRank::kOther)) continue;
     best_rank = rank;
     best = lines[i];
-    // Rust prints the message of a panic on the next line.
-    if (best.contains("panicked at") && i + 1 < lines.size()) best += " " + lines[i + 1];
+    // Rust and Pydantic print the message on the next line.
+    if (contains_any(best, {"panicked at", "validation error for"}) && i + 1 < lines.size())
+      best += " " + lines[i + 1];
   }
+  return {best, best_rank};
+}
+
+}  // namespace
+
+std::string cause_before(std::string_view tail, std::string_view log) {
+  const std::vector<std::string> end = last_lines(tail, kLogTailBytes);
+  const bool refers_back = std::ranges::any_of(
+      end, [](const std::string& line) { return rank_line(line) == LineRank::kConsequence; });
+  if (!refers_back || best_line(end).second == LineRank::kException) return "";
+  const auto [cause, rank] = best_line(last_lines(log, kCauseSearchBytes));
+  return rank == LineRank::kException ? worker_text(cause) : "";
+}
+
+std::string log_excerpt(std::string_view message) {
+  const std::vector<std::string> lines = last_lines(message, kLogTailBytes);
+  const auto [best, best_rank] = best_line(lines);
   const bool is_guess = best_rank == LineRank::kOther && lines.size() > 1;
   return worker_text(is_guess ? best + " (last log line)" : best);
 }

@@ -13,4 +13,9 @@ namespace dynamod::lora {
 // as it is, and otherwise "... (last log line)". Reads only the last 16 KiB.
 [[nodiscard]] std::string log_excerpt(std::string_view message);
 
+// If `tail`, the end of `log`, has no exception but refers to an earlier error, as vLLM's "See root
+// cause above" does: the last exception in `log`, as log_excerpt() would return it. Otherwise "".
+// Reads only the last 256 KiB.
+[[nodiscard]] std::string cause_before(std::string_view tail, std::string_view log);
+
 }  // namespace dynamod::lora

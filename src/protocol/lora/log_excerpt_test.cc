@@ -43,6 +43,12 @@ constexpr LogCase kLogCases[] = {
      "ImportError: libcuda.so.1"},
     {"a Rust panic", "thread 'main' panicked at a.rs:1:2:\nport in use\nnote: run with a backtrace",
      "thread 'main' panicked at a.rs:1:2: port in use"},
+    {"an exception that names a log level",
+     "RuntimeError: NCCL error (run with NCCL_DEBUG=INFO)\nbye",
+     "RuntimeError: NCCL error (run with NCCL_DEBUG=INFO)"},
+    {"Pydantic",
+     "ValidationError: 1 validation error for ModelConfig\n  Value error, too long\nSee",
+     "ValidationError: 1 validation error for ModelConfig Value error, too long"},
     {"argparse", "usage: x [-h]\nx: error: unrecognized arguments: --y\n",
      "x: error: unrecognized arguments: --y"},
     {"a progress bar", "Loading 10%\rLoading 20%\r", "Loading 20% (last log line)"},
@@ -51,6 +57,29 @@ constexpr LogCase kLogCases[] = {
 
 TEST(LogExcerpt, IsTheLineThatExplainsTheCrash) {
   for (const auto& [name, log, excerpt] : kLogCases) EXPECT_EQ(log_excerpt(log), excerpt) << name;
+}
+
+// A worker fails, then the engine's core, then its API server, each with a traceback.
+TEST(CauseBefore, IsTheExceptionThatTheEndRefersTo) {
+  std::string frames;
+  for (int i = 0; i < 200; ++i)
+    frames += "(EngineCore pid=7) ERROR 01-02 03:04:05 [core.py:1433]   File \"a.py\", line 1\n";
+  const std::string cause =
+      "(Worker pid=9) ERROR 01-02 03:04:05 [multiproc_executor.py:948] ValueError: "
+      "BertEmbeddingModel does not support LoRA yet.";
+  const std::string tail =
+      "(APIServer pid=1)     raise RuntimeError(\n(APIServer pid=1) RuntimeError: Engine core "
+      "initialization failed. See root cause above. Failed core proc(s): {}\n";
+  const std::string rest =
+      frames +
+      "(EngineCore pid=7) Exception: WorkerProc initialization failed due to "
+      "an exception in a background process. See stack trace for root cause.\n" +
+      frames + tail;
+  EXPECT_EQ(cause_before(tail, "KeyError: handled\n" + cause + "\n" + rest), cause);
+  EXPECT_EQ(log_excerpt(cause + "\n...\n" + tail), cause);
+  EXPECT_EQ(cause_before(tail, rest), "") << "a core that was killed leaves no exception";
+  EXPECT_EQ(cause_before(cause + "\n" + tail, cause + "\n" + tail), "");
+  EXPECT_EQ(cause_before("fatal: no disk", cause + "\nfatal: no disk"), "");
 }
 
 TEST(LogExcerpt, IsBoundedAndRedacted) {

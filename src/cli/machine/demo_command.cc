@@ -58,8 +58,7 @@ Async<> prepare_demo(DemoPreparation* preparation, const Env* env, DemoFlags* fl
   for (const local::DemoManifest& manifest : local::demo_manifests(*setup))
     manifests.push_back(setup->directory + "/manifests/" + manifest.name);
   up.manifests.insert(up.manifests.begin(), manifests.begin(), manifests.end());
-  up.images = preparation->images(*setup);
-  if (up.gpus < 0) up.gpus = preparation->gpus(*setup);
+  preparation->equip(*setup, up);
   co_return Result<>();
 }
 

@@ -36,7 +36,10 @@ Async<> run_all(Doors* doors, const NodeCommandFlags* flags) {
   client::KubeClient client(*transport, *doors->clock, access);
   NodeHost host(*doors, *doors->offload, client, doors->env);
   ApiPlace api{access.server.host, access.server.port, access.certificate_authority_pem};
-  const auto started = co_await host.start(flags->node, std::move(api));
+  NodeFlags node = flags->node;
+  const auto folders = make_real_folders();
+  node.found_gpus = co_await find_gpus(doors->processes.get(), folders.get(), doors->env);
+  const auto started = co_await host.start(std::move(node), std::move(api));
   if (started) {
     doors->log.info("The node runs", {{"folder", flags->node.folder}});
     co_await doors->stop->wait();

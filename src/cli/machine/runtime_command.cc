@@ -1,6 +1,8 @@
 // One function for each sub-command.
 #include "cli/machine/runtime_command.h"
 
+#include <optional>
+
 #include <fmt/format.h>
 
 #include "cli/framework/flags.h"
@@ -11,24 +13,28 @@ namespace dynamod::cli {
 
 namespace {
 
-Result<> list_runtimes(RuntimeTools& tools) {
+Async<> list_runtimes(RuntimeTools* tools) {
+  CO_CHECK(co_await tools->look_for_gpus());
   constexpr std::string_view kRow = "{:<8} {:<15} {:<10} {}\n";
   std::string text = fmt::format(kRow, "NAME", "STATE", "SIZE", "CONTENTS");
   for (const std::string_view name : local::kRuntimeNames) {
-    const auto installed = tools.store().find(name);
-    const local::RuntimeSpec spec = local::runtime_spec(
-        name, installed ? installed->device : find_hardware(tools.folders()).device());
+    const auto installed = tools->store().find(name);
+    const local::RuntimeSpec spec =
+        local::runtime_spec(name, installed ? installed->device : tools->hardware().device());
     const char* state = "not installed";
     if (installed) state = installed->is_current ? "installed" : "outdated";
     text += fmt::format(kRow, name, state, size_text(spec.size_bytes), spec.description);
   }
-  return write_output(text + "\nDirectory: " + tools.store().root() + "\n");
+  co_return write_output(text + "\nDirectory: " + tools->store().root() + "\n");
 }
 
 Async<> install_runtime(RuntimeTools* tools, RuntimeFlags flags) {
-  local::Device device = flags.device == "cuda" ? local::Device::kCuda : local::Device::kCpu;
-  if (flags.device == "auto") device = find_hardware(tools->folders()).device();
-  const local::RuntimeSpec spec = local::runtime_spec(flags.name, device);
+  std::optional<local::Device> named;
+  if (flags.device != "auto")
+    named = flags.device == "cuda" ? local::Device::kCuda : local::Device::kCpu;
+  CO_CHECK(co_await tools->look_for_gpus());
+  CO_TRY(local::RuntimeSpec spec, tools->choose(flags.name, named, UnusableGpus::kRefuse));
+  if (named) spec.check_script = {};  // it may be for another machine, as in an image's build
   if (!tools->has(spec)) {
     CO_CHECK(local::check_disk(disk_need(tools->store().root(), tools->missing_bytes(spec))));
     print_line("Downloading " + tools->download_text(spec));
@@ -63,7 +69,7 @@ void add_runtime_flags(Command& command, RuntimeFlags& flags) {
 Result<> run_runtime(const RuntimeFlags& flags, const Env& env) {
   ProcessDoors doors(LogLevel::kWarning);
   RuntimeTools tools(doors, env);
-  if (flags.action == "ls") return list_runtimes(tools);
+  if (flags.action == "ls") return run_until_signal(doors, list_runtimes(&tools));
   if (flags.action == "install") return run_until_signal(doors, install_runtime(&tools, flags));
   TRY(const bool existed, tools.remove(flags.name));
   print_line(fmt::format("runtime {} {}", flags.name, existed ? "removed" : "is not installed"));

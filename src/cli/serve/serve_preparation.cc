@@ -181,12 +181,12 @@ Async<> ServePreparation::check_adapters(ServeSetup* setup) {
 
 Async<> ServePreparation::equip(ServeSetup* setup, UpOptions* up) {
   serve::ServePlan& plan = setup->plan;
-  const local::Hardware hardware = find_hardware(tools_.folders());
+  CO_CHECK(co_await tools_.look_for_gpus());
+  up->found_gpus = tools_.gpus();
   up->gpus = 0;  // one worker sees the GPUs that the user's shell sees
   if (starts_vllm(plan)) {
-    const auto installed = tools_.store().find(local::kVllmRuntime);
-    const local::RuntimeSpec runtime =
-        local::runtime_spec(local::kVllmRuntime, installed ? installed->device : hardware.device());
+    CO_TRY(const local::RuntimeSpec runtime,
+           tools_.choose(local::kVllmRuntime, UnusableGpus::kRefuse));
     CO_CHECK(check_system_libraries(runtime));
     CO_TRY(up->gpus, count_gpus(plan, runtime));
     plan.machine->requests_gpus = up->gpus > 0;
@@ -198,18 +198,27 @@ Async<> ServePreparation::equip(ServeSetup* setup, UpOptions* up) {
     if (plan.base_path.empty() && !plan.engine_flags.chooses_the_download)
       CO_CHECK(co_await hub_.download(&tools_, plan.base_name));
   }
-  up->images =
-      serve_images(local::runtime_images(tools_.store(), env_, hardware), env_, up->data_dir);
+  up->images = serve_images(local::runtime_images(tools_.store(), env_, tools_.hardware()), env_,
+                            up->data_dir);
   co_return Result<>();
 }
 
 // How many the node offers: 0 unless several workers share them.
 Result<int> ServePreparation::count_gpus(const serve::ServePlan& plan,
                                          const local::RuntimeSpec& runtime) {
-  if (runtime.device == local::Device::kCpu || plan.workers == 1) return 0;
-  const std::string visible = env_.get("CUDA_VISIBLE_DEVICES");
-  const int gpus = visible.empty() ? find_hardware(tools_.folders()).gpus
-                                   : static_cast<int>(std::ranges::count(visible, ',')) + 1;
+  if (runtime.device == local::Device::kCpu) return 0;
+  int gpus = tools_.hardware().gpus;
+  if (plan.workers == 1) {
+    // No error, since its flags may put ranks on other machines.
+    if (gpus > 0 && plan.engine_flags.gpus > gpus)
+      say(fmt::format("warning: the parallel sizes need {} GPUs, and this machine shows {}",
+                      plan.engine_flags.gpus, gpus));
+    return 0;
+  }
+  // Where no driver can be asked, the user's list counts.
+  const std::string named = env_.get("CUDA_VISIBLE_DEVICES");
+  if (tools_.gpus().installed == 0 && !named.empty())
+    gpus = static_cast<int>(std::ranges::count(named, ',')) + 1;
   if (plan.workers * plan.engine_flags.gpus <= gpus) return gpus;
   return fail(Error::Kind::kUnavailable,
               fmt::format("{} workers need {} GPUs, and {} are visible: lower --workers",

@@ -26,8 +26,8 @@ class GpuPool {
   std::map<std::string, std::string> owners_;
 };
 
-// Takes the numbers in `assigned` as positions in `offered`, an image's own CUDA_VISIBLE_DEVICES:
-// "1" of "4,5" is "5". Numbers beyond that list stay.
+// Takes the numbers in `assigned` as positions in `offered`, the CUDA_VISIBLE_DEVICES of the image
+// or the node: "1" of "4,5" is "5". Numbers beyond that list stay.
 [[nodiscard]] std::string visible_devices(const std::string& assigned, const std::string& offered);
 
 }  // namespace dynamod::node

@@ -109,7 +109,8 @@ const ImageMapping* find_mapping(const std::vector<ImageMapping>& mappings, std:
 std::map<std::string, std::string> image_variables(
     const ImageMapping* mapping, const std::map<std::string, std::string>& machine) {
   std::map<std::string, std::string> variables{{"PATH", std::string(kDefaultPath)}};
-  for (const auto* name : {"PATH", "HOME", "LANG", "LD_LIBRARY_PATH"}) {
+  for (const auto* name :
+       {"PATH", "HOME", "LANG", "LD_LIBRARY_PATH", "CUDA_VISIBLE_DEVICES", "CUDA_DEVICE_ORDER"}) {
     if (const auto found = machine.find(name); found != machine.end())
       variables.insert_or_assign(name, found->second);
   }

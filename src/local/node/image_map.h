@@ -42,7 +42,7 @@ struct ImageMapping {
                                                std::string_view image, const Files& files);
 
 // What the image itself would give: PATH, HOME and the mapping's variables. `machine` are the
-// node's own variables; only what programs need to find their files is taken from them.
+// node's own variables; only what programs need to find their files and GPUs is taken from them.
 [[nodiscard]] std::map<std::string, std::string> image_variables(
     const ImageMapping* mapping, const std::map<std::string, std::string>& machine);
 

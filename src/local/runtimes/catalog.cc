@@ -22,6 +22,7 @@ RuntimeSpec runtime_spec(std::string_view name, Device device) {
             .device = device,
             .description = "vLLM for NVIDIA GPUs, with Dynamo's worker and frontend",
             .requirements = bundled_file("src/local/runtimes/pins/vllm-cuda.txt"),
+            .check_script = bundled_file("src/local/runtimes/check_headers.py"),
             .size_bytes = 9'000'000'000};
   }
   return {.name = kVllmRuntime,

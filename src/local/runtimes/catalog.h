@@ -16,11 +16,23 @@ enum class Device : std::uint8_t { kCpu, kCuda };
 
 [[nodiscard]] std::string_view to_string(Device device);
 
+// What the pinned GPU runtime needs from a machine. It follows from the pins' version of CUDA.
+struct CudaNeeds {
+  int cuda = 0;        // major version
+  int driver = 0;      // the oldest major version
+  int capability = 0;  // the oldest compute capability; 75 is 7.5
+};
+
+inline constexpr CudaNeeds kCudaNeeds{.cuda = 13, .driver = 580, .capability = 75};
+// Below glibc 2.31, the pinned llguidance has no wheel.
+inline constexpr int kGlibcMinorMin = 31;
+
 struct RuntimeSpec {
   std::string_view name = {};
   Device device = Device::kCpu;
   std::string_view description = {};
   std::string_view requirements = {};  // complete and pinned, in pip's format
+  std::string_view check_script = {};  // Python, run before the packages; "" for none
   std::string_view setup_script = {};  // Python, run after the packages; "" for none
   std::uint64_t size_bytes = 0;        // on disk
 };

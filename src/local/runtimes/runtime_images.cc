@@ -22,7 +22,14 @@ Variables engine_variables(const Env& env, Device device, unsigned cpus) {
                       {"VLLM_HOST_IP", "127.0.0.1"},
                       {"VLLM_NO_USAGE_STATS", "1"}};
   variables.merge(inherited_hub_variables(env));
-  if (device == Device::kCuda) return variables;
+  if (device == Device::kCuda) {
+    // Triton's compiler, and vLLM's way to run on an older driver.
+    for (const char* name :
+         {"CC", "VLLM_ENABLE_CUDA_COMPATIBILITY", "VLLM_CUDA_COMPATIBILITY_PATH"}) {
+      if (const auto value = env.find(name)) variables[name] = *value;
+    }
+    return variables;
+  }
   // By default each vLLM takes most of the memory, binds to every core, and needs a C++ compiler.
   variables.merge(Variables{{"VLLM_CPU_KVCACHE_SPACE", "1"},
                             {"VLLM_CPU_OMP_THREADS_BIND", "nobind"},

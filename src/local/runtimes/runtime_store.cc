@@ -66,6 +66,8 @@ Async<> RuntimeStore::install(ToolRunner& tools, RuntimeSpec spec) {
   const Words create{uv,         "venv",         "--quiet",     "--no-project", "--allow-existing",
                      "--python", kPythonVersion, "--cache-dir", cache,          environment};
   CO_CHECK(co_await tools.run(create));
+  const Words check{python, "-c", std::string(spec.check_script)};
+  if (!spec.check_script.empty()) CO_CHECK(co_await tools.run(check));
   const Words install{uv,     "pip",         "install", "--quiet",       "--no-deps", "--python",
                       python, "--cache-dir", cache,     "--requirement", requirements};
   const Download packages{fmt::format("runtime {}", spec.name), cache, spec.size_bytes};

@@ -100,6 +100,13 @@ TEST_F(RuntimesTest, AFailureKeepsTheDownloadsAndHidesPasswords) {
   EXPECT_TRUE(install(kVllmRuntime));
 }
 
+TEST_F(RuntimesTest, ChecksPythonsHeadersBeforeTheDownloadForGpus) {
+  failing = "Python.h";
+  EXPECT_FALSE(install(kVllmRuntime, Device::kCuda));
+  EXPECT_EQ(store.downloaded_bytes(), 0U);
+  EXPECT_TRUE(install(kVllmRuntime, Device::kCpu));
+}
+
 TEST_F(RuntimesTest, FetchesUvOrSaysWhatToInstall) {
   has_uv = false;
   ASSERT_TRUE(install(kDynamoRuntime));

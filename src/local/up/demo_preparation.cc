@@ -44,9 +44,14 @@ Async<local::DemoSetup> DemoPreparation::prepare(const local::Scenario& scenario
                          .program_directory = own_image().path.front()};
   const bool is_real = scenario.weights == local::Weights::kReal;
   setup.hub_cache = is_real ? absolute_hub_cache(env_, *doors_.files) : setup.directory + "/hub";
-  if (!scenario.runtime.empty()) CO_CHECK(check_system_libraries(runtime_of(scenario)));
+  CO_CHECK(co_await tools_.look_for_gpus());
+  runtime_ = {};
+  if (!scenario.runtime.empty()) {
+    CO_TRY(runtime_, tools_.choose(scenario.runtime, UnusableGpus::kUseCpus));
+    CO_CHECK(check_system_libraries(runtime_));
+  }
   if (is_real) {
-    CO_TRY(setup.workers, count_workers(scenario));
+    CO_TRY(setup.workers, count_workers());
   }
   if (!scenario.runtime.empty()) CO_CHECK(co_await download(scenario));
 
@@ -69,36 +74,25 @@ Async<local::DemoSetup> DemoPreparation::prepare(const local::Scenario& scenario
   co_return setup;
 }
 
-// An installed runtime decides the device, so that a user's choice of --device stays.
-local::RuntimeSpec DemoPreparation::runtime_of(const local::Scenario& scenario) {
-  const auto installed = tools_.store().find(scenario.runtime);
-  return local::runtime_spec(
-      scenario.runtime, installed ? installed->device : find_hardware(tools_.folders()).device());
-}
-
-int DemoPreparation::gpus(const local::DemoSetup& setup) {
-  const local::Scenario& scenario = *setup.scenario;
-  if (scenario.runtime.empty() || runtime_of(scenario).device == local::Device::kCpu)
-    return local::kVirtualGpus;
-  return find_hardware(tools_.folders()).gpus;
-}
-
-std::vector<node::ImageMapping> DemoPreparation::images(const local::DemoSetup& setup) {
-  std::vector<node::ImageMapping> defaults =
-      local::runtime_images(tools_.store(), env_, find_hardware(tools_.folders()));
+void DemoPreparation::equip(const local::DemoSetup& setup, UpOptions& up) {
+  const local::Hardware hardware = tools_.hardware();
+  up.found_gpus = tools_.gpus();
+  if (up.gpus < 0)
+    up.gpus = runtime_.device == local::Device::kCpu ? local::kVirtualGpus : hardware.gpus;
+  std::vector<node::ImageMapping> defaults = local::runtime_images(tools_.store(), env_, hardware);
   defaults.push_back(own_image());
   defaults.back().variables = local::inherited_hub_variables(env_);
-  return local::demo_images(setup, std::move(defaults));
+  up.images = local::demo_images(setup, std::move(defaults));
 }
 
-Result<int> DemoPreparation::count_workers(const local::Scenario& scenario) {
+Result<int> DemoPreparation::count_workers() {
   local::Capacity capacity;
   TRY(capacity.memory_bytes, local::available_memory(*doors_.files));
-  if (runtime_of(scenario).device == local::Device::kCuda) {
-    capacity.gpus = find_hardware(tools_.folders()).gpus;
+  if (runtime_.device == local::Device::kCuda) {
+    capacity.gpus = tools_.hardware().gpus;
     if (capacity.gpus == 0) {
       return fail(Error::Kind::kUnavailable,
-                  "the installed runtime is for GPUs and this machine has none: run `dynamod "
+                  "the installed runtime is for GPUs and none is visible: run `dynamod "
                   "runtime install vllm --device cpu`");
     }
   }
@@ -113,7 +107,7 @@ Result<int> DemoPreparation::count_workers(const local::Scenario& scenario) {
 }
 
 Async<> DemoPreparation::download(const local::Scenario& scenario) {
-  const local::RuntimeSpec runtime = runtime_of(scenario);
+  const local::RuntimeSpec runtime = runtime_;
   const std::string model(scenario.base_model);
   const std::string cache = absolute_hub_cache(env_, *doors_.files);
   const bool needs_runtime = !tools_.has(runtime);

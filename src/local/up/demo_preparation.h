@@ -5,6 +5,7 @@
 #include <string>
 
 #include "local/demo/scenario.h"
+#include "local/up/machine_settings.h"
 #include "local/up/runtime_tools.h"
 
 namespace dynamod::cli {
@@ -19,21 +20,20 @@ class DemoPreparation {
   [[nodiscard]] Async<local::DemoSetup> prepare(const local::Scenario& scenario,
                                                 std::string data_dir, bool on_demand);
 
-  // For `dynamod up`, after prepare().
-  [[nodiscard]] std::vector<node::ImageMapping> images(const local::DemoSetup& setup);
-  [[nodiscard]] int gpus(const local::DemoSetup& setup);
+  // Sets the images and GPUs of `dynamod up`, after prepare().
+  void equip(const local::DemoSetup& setup, UpOptions& up);
 
   void end_line() { tools_.end_line(); }
 
  private:
-  [[nodiscard]] local::RuntimeSpec runtime_of(const local::Scenario& scenario);
-  Result<int> count_workers(const local::Scenario& scenario);
+  Result<int> count_workers();
   Async<> download(const local::Scenario& scenario);
   Async<> write_files(local::DemoSetup setup);
 
   ProcessDoors& doors_;
   const Env& env_;
   RuntimeTools tools_;
+  local::RuntimeSpec runtime_;  // of the scenario last prepared; empty if it needs none
 };
 
 }  // namespace dynamod::cli

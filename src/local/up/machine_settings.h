@@ -2,12 +2,14 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
 
 #include "base/log.h"
 #include "local/node/image_map.h"
+#include "local/up/gpus.h"
 
 namespace dynamod::cli {
 
@@ -43,6 +45,7 @@ struct UpOptions {
   std::string image_map;                   // file; "" for none
   std::vector<node::ImageMapping> images;  // after those of the file; no flag sets them
   int gpus = -1;                           // -1: those found
+  std::optional<Gpus> found_gpus;          // by a command that has asked the driver already
   std::string source_policy;               // file; "" for none
   std::string metrics_bind_address = "0";  // of the operator; "0" serves none
   bool merge_kubeconfig = false;

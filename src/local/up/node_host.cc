@@ -93,15 +93,6 @@ http::CurlOptions probe_options() {
 
 }  // namespace
 
-std::int64_t count_gpus(const Folders& folders) {
-  const auto devices = folders.list("/dev").value_or(std::vector<std::string>());
-  return std::ranges::count_if(devices, [](const std::string& name) {
-    return name.starts_with("nvidia") && name.size() > 6 &&
-           std::ranges::all_of(name.substr(6),
-                               [](unsigned char c) { return std::isdigit(c) != 0; });
-  });
-}
-
 // Pods that run dynamod itself find the program that runs them.
 node::ImageMapping own_image() {
   std::error_code code;
@@ -196,9 +187,13 @@ Async<node::NodeOptions> NodeHost::look_at_machine(NodeFlags flags, ApiPlace api
   options.machine_variables["PATH"] += ":" + flags.folder + "/bin";
   options.cpus = std::max(1L, ::sysconf(_SC_NPROCESSORS_ONLN));
   options.memory_bytes = std::int64_t{::sysconf(_SC_PHYS_PAGES)} * ::sysconf(_SC_PAGE_SIZE);
-  const std::int64_t found = count_gpus(*folders_);
-  options.gpus = flags.gpus < 0 ? found : flags.gpus;
-  options.virtual_gpus = options.gpus > found;
+  const Gpus& found = flags.found_gpus;
+  options.gpus = flags.gpus < 0 ? std::ssize(found.visible) : flags.gpus;
+  options.virtual_gpus = options.gpus > std::ssize(found.visible);
+  if (found.installed > 0 && options.gpus > 0) {
+    options.machine_variables["CUDA_VISIBLE_DEVICES"] =
+        offered_devices(found, static_cast<std::size_t>(options.gpus));
+  }
   if (folders_->status(std::string(kMemoryFolder))) options.memory_folder = kMemoryFolder;
   options.api_host = std::move(api.host);
   options.api_port = api.port;

@@ -14,6 +14,7 @@
 #include "kube/runtime/event_recorder.h"
 #include "local/node/node.h"
 #include "local/node/shim_runtime.h"
+#include "local/up/gpus.h"
 #include "local/up/settings/pod_network.h"
 
 namespace dynamod::cli {
@@ -24,6 +25,7 @@ struct NodeFlags {
   std::string image_map = {};                   // a file; empty: no image has an environment
   std::vector<node::ImageMapping> images = {};  // after those of the file
   int gpus = -1;                                // those found
+  Gpus found_gpus = {};
   std::string pod_network = {};  // "10.1": of pods' addresses; empty: a part of 127.0.0.0/8
 };
 
@@ -34,7 +36,6 @@ struct ApiPlace {
   std::string authorities_pem = {};
 };
 
-[[nodiscard]] std::int64_t count_gpus(const Folders& folders);
 // The mapping of dynamod's own image to this program.
 [[nodiscard]] node::ImageMapping own_image();
 // Tries to give a process a mount namespace of its own, in the scratch directory `folder`.

@@ -118,7 +118,8 @@ Async<> OneMachine::start_node(const client::ClusterAccess* access) {
   NodeFlags node_flags{.folder = options_.data_dir + "/node",
                        .image_map = options_.image_map,
                        .images = options_.images,
-                       .gpus = options_.gpus};
+                       .gpus = options_.gpus,
+                       .found_gpus = options_.found_gpus.value_or(Gpus())};
   ApiPlace api{access->server.host, access->server.port, access->certificate_authority_pem};
   CO_CHECK(co_await node_->start(std::move(node_flags), std::move(api)));
   streams_.use(&node_->streams());

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <ranges>
 #include <system_error>
 #include <thread>
 #include <utility>
@@ -10,11 +11,12 @@
 #include <dlfcn.h>
 #include <fcntl.h>
 #include <fmt/format.h>
+#include <gnu/libc-version.h>
 #include <sys/file.h>
 #include <sys/ioctl.h>
 #include <unistd.h>
 
-#include "local/up/node_host.h"
+#include "base/text/ascii.h"
 #include "ui/console.h"
 
 namespace dynamod::cli {
@@ -28,16 +30,26 @@ std::size_t terminal_columns() {
   return ::ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) == 0 && size.ws_col > 0 ? size.ws_col : 80;
 }
 
+bool is_runnable(const std::string& program, const Env& env) {
+  if (program.contains('/')) return ::access(program.c_str(), X_OK) == 0;
+  const std::string path = env.get("PATH", "/usr/bin:/bin");
+  return std::ranges::any_of(std::views::split(path, ':'), [&](const auto& directory) {
+    return is_runnable(std::string(directory.begin(), directory.end()) + "/" + program, env);
+  });
+}
+
+// The compiler is looked up as in Triton's runtime/build.py.
+GpuMachine gpu_machine(const Gpus& gpus, const Env& env) {
+  const std::string compiler = env.get("CC");
+  const std::string compatibility = lower(env.get("VLLM_ENABLE_CUDA_COMPATIBILITY"));
+  return {.gpus = gpus,
+          .has_c_compiler = compiler.empty() ? is_runnable("gcc", env) || is_runnable("clang", env)
+                                             : is_runnable(compiler, env),
+          .has_forward_compatibility = compatibility == "1" || compatibility == "true" ||
+                                       env.get("LD_LIBRARY_PATH").contains("/compat")};
+}
+
 }  // namespace
-
-local::Hardware find_hardware(const Folders& folders) {
-  return {.cpus = std::thread::hardware_concurrency(),
-          .gpus = static_cast<int>(count_gpus(folders))};
-}
-
-local::RuntimeStore open_runtime_store(Files& files, Folders& folders, const Env& env) {
-  return {files, folders, std::filesystem::absolute(local::runtime_root(env))};
-}
 
 local::DiskNeed disk_need(const std::string& directory, std::uint64_t needed_bytes) {
   std::error_code error;
@@ -83,12 +95,43 @@ void ProgressPrinter::end_line() {
   if (std::exchange(line_is_open_, false)) print_line("");
 }
 
-RuntimeTools::RuntimeTools(ProcessDoors& doors, const Env& env)
-    : folders_(make_real_folders()),
+RuntimeTools::RuntimeTools(ProcessDoors& doors, const Env& env, std::optional<Gpus> gpus)
+    : env_(env),
+      gpus_(std::move(gpus)),
+      folders_(make_real_folders()),
       processes_(make_real_processes(doors.executor, *doors.clock)),
       offload_(make_thread_offload(doors.executor, 1)),
-      store_(open_runtime_store(*doors.files, *folders_, env)),
+      // The root is absolute, since pods have their own working directories.
+      store_(*doors.files, *folders_, std::filesystem::absolute(local::runtime_root(env))),
       runner_({*doors.clock, *offload_, *processes_, *folders_, env, printer_}) {}
+
+Async<> RuntimeTools::look_for_gpus() {
+  if (!gpus_) gpus_ = co_await find_gpus(processes_.get(), folders_.get(), env_);
+  co_return Result<>();
+}
+
+local::Hardware RuntimeTools::hardware() const {
+  return {.cpus = std::thread::hardware_concurrency(),
+          .gpus = static_cast<int>(gpus().visible.size())};
+}
+
+Result<local::RuntimeSpec> RuntimeTools::choose(std::string_view name,
+                                                std::optional<local::Device> fixed,
+                                                UnusableGpus unusable) const {
+  if (name != local::kVllmRuntime) return local::runtime_spec(name, local::Device::kCpu);
+  TRY(const DeviceChoice choice, choose_device(gpu_machine(gpus(), env_), fixed, unusable));
+  print_line(choice.line);
+  const local::RuntimeSpec spec = local::runtime_spec(name, choice.device);
+  const std::string warning = glibc_warning(::gnu_get_libc_version());
+  if (!warning.empty() && !has(spec)) print_line(warning);
+  return spec;
+}
+
+Result<local::RuntimeSpec> RuntimeTools::choose(std::string_view name,
+                                                UnusableGpus unusable) const {
+  const auto installed = store_.find(name);
+  return choose(name, installed ? std::optional(installed->device) : std::nullopt, unusable);
+}
 
 bool RuntimeTools::has(const local::RuntimeSpec& spec) const {
   const auto installed = store_.find(spec.name);

@@ -3,19 +3,17 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "base/system/process_doors.h"
 #include "base/system/unique_fd.h"
 #include "local/demo/capacity.h"
 #include "local/runtimes/runtime_images.h"
+#include "local/up/device_choice.h"
 
 namespace dynamod::cli {
 
-[[nodiscard]] local::Hardware find_hardware(const Folders& folders);
-// With an absolute root, since pods have their own working directories.
-[[nodiscard]] local::RuntimeStore open_runtime_store(Files& files, Folders& folders,
-                                                     const Env& env);
 // `directory` need not exist yet.
 [[nodiscard]] local::DiskNeed disk_need(const std::string& directory, std::uint64_t needed_bytes);
 
@@ -37,8 +35,8 @@ class ProgressPrinter final : public local::DownloadObserver {
 
 class RuntimeTools {
  public:
-  // Both outlive the object.
-  RuntimeTools(ProcessDoors& doors, const Env& env);
+  // `doors` and `env` outlive the object. `gpus` saves look_for_gpus() from asking again.
+  RuntimeTools(ProcessDoors& doors, const Env& env, std::optional<Gpus> gpus = {});
 
   ~RuntimeTools() { printer_.end_line(); }
 
@@ -49,6 +47,21 @@ class RuntimeTools {
   [[nodiscard]] local::ToolRunner& runner() { return runner_; }
 
   void end_line() { printer_.end_line(); }
+
+  // Asks the driver, the first time that it is called. The members below need it.
+  [[nodiscard]] Async<> look_for_gpus();
+
+  [[nodiscard]] const Gpus& gpus() const { return gpus_.value(); }
+
+  [[nodiscard]] local::Hardware hardware() const;
+  // The variant of the runtime `name` for this machine. It prints the device, the reason and any
+  // warning; see choose_device().
+  [[nodiscard]] Result<local::RuntimeSpec> choose(std::string_view name,
+                                                  std::optional<local::Device> fixed,
+                                                  UnusableGpus unusable) const;
+  // The same, except that an installed runtime keeps its device, which may be the user's choice.
+  [[nodiscard]] Result<local::RuntimeSpec> choose(std::string_view name,
+                                                  UnusableGpus unusable) const;
 
   // Whether `spec` is installed with this release's pins.
   [[nodiscard]] bool has(const local::RuntimeSpec& spec) const;
@@ -64,6 +77,8 @@ class RuntimeTools {
  private:
   Result<UniqueFd> lock();
 
+  const Env& env_;
+  std::optional<Gpus> gpus_;
   std::unique_ptr<Folders> folders_;
   std::unique_ptr<Processes> processes_;
   ProgressPrinter printer_;

@@ -3,7 +3,9 @@
 
 #include <cstdio>
 #include <filesystem>
+#include <map>
 #include <utility>
+#include <vector>
 
 #include <fmt/format.h>
 
@@ -13,6 +15,7 @@
 #include "install/install_names.h"
 #include "install/version.h"
 #include "kinds/model/dynamo_model.h"
+#include "kube/pod.h"
 #include "kube/wire/merge_difference.h"
 #include "local/up/apiserver_folder.h"
 #include "local/up/apply_manifests.h"
@@ -24,6 +27,8 @@
 #include "local/up/runtime_tools.h"
 #include "local/up/settings/remembered_flags.h"
 #include "local/up/up_guide.h"
+#include "protocol/lora/log_excerpt.h"
+#include "ui/console.h"
 #include "ui/model_summary.h"
 #include "ui/object_watch.h"
 #include "ui/readiness.h"
@@ -83,6 +88,7 @@ class UpProcess {
     Result<> ended = co_await start();
     if (ended) {
       tasks_.spawn("show changes", show());
+      if (guide_ != nullptr) tasks_.spawn("report crashes", report_crashes());
       tasks_.spawn("wait for a stop signal", wait_for_stop());
       if (leaves()) {
         ended = co_await run_until_ready();
@@ -280,6 +286,38 @@ class UpProcess {
     }
   }
 
+  // An engine needs minutes to crash a second time, and the view cuts long reasons.
+  Async<> report_crashes() {
+    std::map<ObjectWatch::Key, std::int64_t> reported;  // restarts
+    for (;;) {
+      co_await doors_.clock->sleep_for(kDrawPeriod);
+      std::vector<ObjectWatch::Key> restarted;
+      const ObjectWatch::Objects& objects = watch_->objects();
+      for (auto pod = objects.lower_bound({"Pod", {}});
+           pod != objects.end() && pod->first.first == "Pod"; ++pod) {
+        const std::int64_t restarts = pod->second.state.restarts;
+        if (restarts <= pod->second.restarts_before) continue;
+        if (std::exchange(reported[pod->first], restarts) < restarts)
+          restarted.push_back(pod->first);
+      }
+      for (const ObjectWatch::Key& key : restarted) co_await report_crash(key);
+    }
+  }
+
+  Task<> report_crash(ObjectWatch::Key key) {
+    const Result<kube::Pod> pod = co_await machine_.client().get<kube::Pod>(key.second);
+    if (!pod) co_return;
+    for (const kube::ContainerStatus& container : pod->status.container_statuses) {
+      const auto& ended = container.last_state.terminated;
+      if (!ended || container.ready) continue;
+      const std::string cause =
+          ended->reason == "OOMKilled" ? "out of memory" : lora::log_excerpt(ended->message);
+      say(fmt::format("{}: container {} ended with exit code {}, and was started again:\n  {}",
+                      object_name(key, own_namespace_), container.name,
+                      ended->exit_code.value_or(0), cause));
+    }
+  }
+
   Async<> wait_for_stop() {
     co_await doors_.stop->wait();
     stopping_->interrupt();
@@ -381,16 +419,24 @@ class UpProcess {
 };
 
 // Installed runtimes stand in for their images; one for CPUs also stands in for GPUs.
-void add_runtimes(UpOptions& options, const Env& env) {
-  const auto files = make_real_files();
-  const auto folders = make_real_folders();
-  const local::RuntimeStore store = open_runtime_store(*files, *folders, env);
-  const local::Hardware hardware = find_hardware(*folders);
-  std::ranges::move(local::runtime_images(store, env, hardware),
+// No thread is left afterwards, so that --detach can fork.
+Result<> add_runtimes(UpOptions& options, const Env& env) {
+  ProcessDoors doors(LogLevel::kWarning);
+  RuntimeTools tools(doors, env, options.found_gpus);
+  CHECK_OK(run_until_signal(doors, tools.look_for_gpus()));
+  const auto vllm = tools.store().find(local::kVllmRuntime);
+  if (!options.found_gpus && vllm) {
+    CHECK_OK(tools.choose(local::kVllmRuntime, UnusableGpus::kUseCpus));
+  } else if (!options.found_gpus && !tools.gpus().driver_failure.empty()) {
+    print_warning(tools.gpus().driver_failure);
+  }
+  options.found_gpus = tools.gpus();
+  const local::Hardware hardware = tools.hardware();
+  std::ranges::move(local::runtime_images(tools.store(), env, hardware),
                     std::back_inserter(options.images));
-  const auto vllm = store.find(local::kVllmRuntime);
   if (options.gpus < 0 && hardware.gpus == 0 && vllm && vllm->device == local::Device::kCpu)
     options.gpus = local::kVirtualGpus;
+  return {};
 }
 
 Result<UpPlan> plan_up(UpOptions given, const Env& env) {
@@ -407,7 +453,7 @@ Result<UpPlan> plan_up(UpOptions given, const Env& env) {
   }
   plan.flags = with_given_flags(std::move(plan.flags), options);
   plan.reused_flags = use_remembered_flags(plan.flags, options);
-  add_runtimes(options, env);
+  CHECK_OK(add_runtimes(options, env));
   return plan;
 }
 

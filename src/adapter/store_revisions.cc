@@ -162,6 +162,7 @@ Async<Resolved> Store::resolve_job(Job job) {
   auto work = [this, read = *std::move(outline)] { return inspector_.inspect_outline(read); };
   CO_TRY(AdapterReport report, co_await offload(services_.offload, std::move(work)));
   resolved.rank = needed_rank(report);
+  resolved.targets = std::move(report.targets);
   resolved.problems = std::move(report.problems);
   co_return resolved;
 }

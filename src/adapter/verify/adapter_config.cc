@@ -61,6 +61,18 @@ const json::object& decoder_part(const json::object& whole) {
   return object_at(whole, "thinker_config.text_config");
 }
 
+// Each quantization method states its width in its own way.
+unsigned weight_bits_of(const json::object& quantization) {
+  std::uint64_t bits = std::max(size_at(quantization, "bits"), size_at(quantization, "w_bit"));
+  for (const auto& group : object_in(quantization, "config_groups"))
+    bits = std::max(bits, size_at(object_in(members_of(group.value()), "weights"), "num_bits"));
+  if (bits != 0) return static_cast<unsigned>(std::min<std::uint64_t>(bits, 16));
+  const std::string method = lower(fmt::format("{} {}", text_in(quantization, "quant_method"),
+                                               text_in(quantization, "quant_algo")));
+  if (method.contains("fp4") || true_in(quantization, "load_in_4bit")) return 4;
+  return quantization.empty() ? 16 : 8;
+}
+
 }  // namespace
 
 bool AdapterConfig::is_lora() const {
@@ -120,7 +132,8 @@ Result<BaseModel> parse_base_config(std::string_view text) {
                  .vocabulary = size_at(object, "vocab_size"),
                  .is_part = !part.empty(),
                  .outer_type = std::string(text_in(whole, "model_type")),
-                 .labels = object_in(whole, "id2label").size()};
+                 .labels = object_in(whole, "id2label").size(),
+                 .weight_bits = weight_bits_of(object_in(whole, "quantization_config"))};
   if (const auto classes = texts_in(whole, "architectures"); !classes.empty()) {
     base.class_name = classes.front();
   }

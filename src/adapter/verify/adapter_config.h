@@ -13,7 +13,8 @@
 namespace dynamod::adapter {
 
 inline constexpr std::string_view kAdapterConfigFile = "adapter_config.json";
-inline constexpr std::size_t kConfigSizeMax = std::size_t{1} << 20;  // real ones have a few kB
+// Most have a few kB. One that lists each projection of 512 experts in 48 layers has 3.6 MB.
+inline constexpr std::size_t kConfigSizeMax = std::size_t{4} << 20;
 // A quantized model lists modules in its config.json.
 inline constexpr std::size_t kBaseConfigSizeMax = std::size_t{4} << 20;
 
@@ -59,8 +60,11 @@ struct BaseModel {
   std::string class_name = {};  // the first of its architectures
   std::uint64_t labels = 0;     // of a classifier
   std::map<std::string, std::uint64_t, std::less<>> sizes = {};  // all of the decoder's, by key
+  std::string name = {};  // its repository or directory, if the caller knows it
+  unsigned weight_bits = 16;  // of its linear layers; fewer if they are quantized
 };
 
-[[nodiscard]] Result<BaseModel> parse_base_config(std::string_view text);
+[[nodiscard]] Result<BaseModel> parse_base_config(std::string_view text,
+                                                  std::string_view name = {});
 
 }  // namespace dynamod::adapter

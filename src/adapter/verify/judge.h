@@ -12,6 +12,7 @@
 #include "adapter/verify/adapter_config.h"
 #include "adapter/verify/safetensors.h"
 #include "protocol/engines/engine_traits.h"
+#include "protocol/engines/slot_settings.h"
 #include "protocol/lora/endpoint_reason.h"
 
 namespace dynamod::adapter {
@@ -29,6 +30,8 @@ struct EngineLimits {
   Loader loader = Loader::kVllm;
   Setup setup = Setup::kDefault;
   std::optional<engines::EngineVersion> version = {};  // empty: the engine's assumed one
+  engines::SlotSettings slots = {};
+  bool has_chosen_targets = false;  // `dynamod serve` chose slots.targets, not the user
 
   [[nodiscard]] engines::EngineKind kind() const {
     return loader == Loader::kVllm ? engines::EngineKind::kVllm : engines::EngineKind::kSglang;
@@ -53,9 +56,12 @@ struct AdapterReport {
   std::map<std::string, std::size_t> modules;  // "q_proj" to the number of layers that have it
   std::set<std::string> dtypes;
   std::uint64_t weight_bytes = 0;
-  // What a slot of this rank (the engine's largest, when it is known) takes in 16-bit weights, for
-  // the modules of this adapter.
+  // What a batch slot of `slot_rank` takes on each GPU. Without the base model's sizes that rank is
+  // 0, and this is a lower bound from the adapter's own modules.
   std::uint64_t slot_bytes = 0;
+  unsigned slot_rank = 0;
+  std::uint64_t host_slot_bytes = 0;  // in all processes of the engine
+  std::set<std::string> targets;      // its modules, as --lora-target-modules names them
   bool has_effect = false;         // the engine applies some weight that is not zero
   std::vector<Problem> problems;   // none: an engine can serve it
   std::vector<std::string> notes;  // worth knowing, no reason to refuse

@@ -61,6 +61,7 @@ struct AgentFlags {
   std::string base_dir;    // its folder or config.json
   bool no_base_search = false;
   unsigned rank_max = 0;  // 0: not known
+  std::string engine_flags;  // those that decide what its slots cost and hold
   bool probe = false;     // of every load
   std::string name;       // among the agents of this cache; "" makes one
   placement::Slots slots;

@@ -149,6 +149,7 @@ Async<Resolved> Store::resolve_job(Job job) {
            co_await fetch_listed(job, std::move(snapshot), std::make_shared<Watch>()));
     if (resolved.revision.empty()) resolved.revision = content_revision(whole.adapter.digest);
     resolved.rank = needed_rank(whole.report);
+    resolved.targets = whole.report.targets;
     resolved.problems = std::move(whole.report.problems);
     if (is_checked) resolved.digest = "sha256:" + whole.adapter.digest;
     co_return resolved;

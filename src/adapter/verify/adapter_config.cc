@@ -64,8 +64,9 @@ const json::object& decoder_part(const json::object& whole) {
 // Each quantization method states its width in its own way.
 unsigned weight_bits_of(const json::object& quantization) {
   std::uint64_t bits = std::max(size_at(quantization, "bits"), size_at(quantization, "w_bit"));
-  for (const auto& group : object_in(quantization, "config_groups"))
-    bits = std::max(bits, size_at(object_in(members_of(group.value()), "weights"), "num_bits"));
+  const json::object& groups = object_in(quantization, "config_groups");
+  for (const auto& group : groups)
+    bits = std::max(bits, size_at(object_in(object_in(groups, group.key()), "weights"), "num_bits"));
   if (bits != 0) return static_cast<unsigned>(std::min<std::uint64_t>(bits, 16));
   const std::string method = lower(fmt::format("{} {}", text_in(quantization, "quant_method"),
                                                text_in(quantization, "quant_algo")));

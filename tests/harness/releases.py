@@ -10,7 +10,7 @@ from pathlib import Path
 
 from .paths import CACHE, REPOSITORY
 
-PREVIOUS = "c286421"
+PREVIOUS = "0dfa4170"
 
 
 def program_of(commit: str) -> Path:

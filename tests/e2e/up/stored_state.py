@@ -19,6 +19,16 @@ ENGINE = Path(__file__).resolve().with_name("plain_vllm.py")
 BASE_MODEL = "Qwen/Qwen3-0.6B"
 ADAPTER = "my-custom-lora"
 SOURCE = "s3://my-bucket/loras/my-lora"
+WORKLOAD = """
+apiVersion: apps/v1
+kind: Deployment
+metadata: {name: engine}
+spec:
+  template:
+    spec:
+      containers:
+        - {name: main, image: vllm/vllm-openai:v0.31.0, args: [m], resources: {limits: {cpu: "4", memory: 8Gi}}}
+"""
 _START_SECONDS = 120
 _KINDS = (
     "namespaces,configmaps,secrets,services,deployments,pods,controllerrevisions,"
@@ -76,6 +86,12 @@ def objects(data: Path) -> dict[str, Any]:
                 **{key: item.get(key) for key in ("spec", "data", "binaryData")},
             }
     return found
+
+
+def group(data: Path) -> dict[str, Any]:
+    """Returns what decides the pods of the only LeaderWorkerSet."""
+    [item] = json.loads(kubectl(data, "get", "leaderworkersets", "--output=json"))["items"]
+    return {"spec": item["spec"], "template": item["metadata"]["annotations"]["dynamod.dev/template"]}
 
 
 class Programs:

@@ -1,5 +1,6 @@
 """This build opens what earlier releases wrote to disk. make-upgrade-fixtures records the fixtures."""
 
+import contextlib
 import hashlib
 import json
 import shutil
@@ -18,8 +19,9 @@ from harness.workers import call
 from listing_engine import listing_engine
 from stored_state import ADAPTER, FIXTURES, SOURCE, Programs, auth_flags, http, kubectl, listed_adapters
 
-RELEASES = ["f94cd18", "c286421"]
+RELEASES = ["f94cd18", "c286421", "0dfa4170"]
 since_c286421 = pytest.mark.parametrize("state", RELEASES[1:], indirect=True)
+since_0dfa4170 = pytest.mark.parametrize("state", RELEASES[2:], indirect=True)
 LOAD = "POST /v1/load_lora_adapter"
 
 
@@ -279,3 +281,57 @@ def test_the_installed_runtime_is_found(state):
     rows = subprocess.check_output([DYNAMOD, "runtime", "ls"], env=environment, text=True).splitlines()
     [row] = [row.split() for row in rows if row.startswith("vllm")]
     assert row[1] in ("installed", "outdated")  # The latter once this build pins other packages.
+
+
+class EmptyStore(BaseHTTPRequestHandler):
+    def do_GET(self):
+        self.send_error(404)
+
+
+@since_0dfa4170
+def test_only_the_model_that_read_content_gets_it_without_its_source(programs, state, expected, engine):
+    with HTTPServer(("127.0.0.1", 0), EmptyStore) as store:
+        threading.Thread(target=store.serve_forever, daemon=True).start()
+        port = programs.agent(state / "reads", engine.server_port, store.server_port)
+        pinned = {"source": {"uri": SOURCE}, "terms": {"digest": expected["adapter"]["digest"]}}
+        answers = [
+            call("POST", f"http://127.0.0.1:{port}/v1/loras", {"lora_name": uid, "uid": uid, **pinned})
+            for uid in ("uid-1", "uid-2")
+        ]
+        store.shutdown()
+    assert [status == 200 for status, _ in answers] == [True, False], answers
+
+
+@since_0dfa4170
+def test_a_group_keeps_its_pods(programs, state, expected):
+    data = state / "groups"
+    programs.apiserver(data)
+    programs.operator(data, free_port())
+    eventually(lambda: "RenderingOutdated" in kubectl(data, "get", "events"), "a reconcile by the new operator")
+    assert stored_state.group(data) == expected["group"]
+
+
+@since_0dfa4170
+def test_inject_updates_an_earlier_injection(state):
+    def injected(text, *flags):
+        command = [DYNAMOD, "inject", "-f", "-", "--image=dynamod:new", *flags]
+        return subprocess.check_output(command, input=text, text=True)
+
+    assert injected((state / "injected.yaml").read_text()) == injected(stored_state.WORKLOAD, "--gateway")
+
+
+@since_0dfa4170
+def test_the_gateway_knows_the_tenant_of_a_keys_file(programs, state, expected):
+    data, port = state / "apiserver", free_port()
+    programs.apiserver(data)
+    flags = [f"--kubeconfig={data}/kubeconfig", "--namespace=default", f"--api-keys-file={state}/keys"]
+    flags += ["--host=127.0.0.1", f"--port={port}", f"--metrics-port={free_port()}", "--drain-delay=0"]
+    programs.start("gateway", [DYNAMOD, "gateway", *flags])
+
+    def models():
+        with contextlib.suppress(OSError):
+            return http(port, "/v1/models", headers={"Authorization": f"Bearer {expected['key']}"})
+
+    eventually(lambda: stored_state.BASE_MODEL in (models() or ""), "the tenant's models")
+    assert f'"{ADAPTER}"' not in models()
+    assert call("GET", f"http://127.0.0.1:{port}/v1/models")[0] == 401

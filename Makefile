@@ -3,7 +3,7 @@ SHELL := /bin/bash
 .SHELLFLAGS := -euo pipefail -c
 .DEFAULT_GOAL := help
 .PHONY: help run run-kubernetes install package image image-root test test-all test-up test-kubernetes test-cluster test-packages \
-  test-demo test-gateway test-oracles test-sources test-engines test-clients test-openapi test-differential test-kill test-streams soak fuzz lint format \
+  test-demo test-gateway test-oracles test-sources test-engines test-engine-rules test-clients test-openapi test-differential test-kill test-streams soak fuzz lint format \
   test-browser test-monitoring test-monitoring-go test-standalone test-sim test-threads test-upgrade test-cluster-ipv6 test-cluster-users \
   bench bench-apiserver bench-engines bench-fetch bench-gateway bench-placement clean configure-dev dev release release-for-tests \
   dist test-cluster-upgrade deb portable portable-root image-root-arm64 test-arm64 test-multinode test-kubernetes-lws
@@ -74,7 +74,7 @@ test: dev ## Build and run the tests that need no cluster (SANITIZE=1 adds ASan 
 
 test-all: ## Run every suite and lint, go on after a failure, and sum up (needs root, Go 1.26 and 8 GB of memory)
 	@SANITIZE=1 $(PYTHON) tools/run-suites lint test test-up test-browser test-kubernetes test-cluster test-streams test-clients test-differential \
-	  test-oracles test-kill test-openapi test-sources test-gateway test-monitoring test-monitoring-go test-engines test-packages test-demo \
+	  test-oracles test-kill test-openapi test-sources test-gateway test-monitoring test-monitoring-go test-engine-rules test-engines test-packages test-demo \
 	  test-standalone test-threads test-upgrade test-sim test-cluster-ipv6 test-cluster-users test-cluster-upgrade test-multinode test-kubernetes-lws test-arm64
 
 SEEDS := 200
@@ -154,6 +154,11 @@ test-monitoring-go: release-for-tests ## Judge statuses with Flux's kstatus, and
 
 test-engines: release-for-tests ## Load adapters into vLLM, SGLang and a Dynamo worker on this machine's CPUs (9 GB of packages, 8 GB of memory)
 	@tests/e2e/engines/run
+
+test-engine-rules: configure-dev ## Check our table of engines against the code of each supported vLLM and SGLang (15 GB of packages)
+	@tools/bootstrap kubernetes
+	@cmake --build $(DEV) --target dynamod engine_rule_tables
+	@DYNAMOD_BUILD=$(abspath $(DEV)) tests/engine_rules/run
 
 SERVER := dynamod
 test-clients: release-for-tests ## Run other projects' clients on our API server, or on SERVER=kubernetes (Go 1.26 in PATH)

@@ -90,6 +90,11 @@ bool Adapters::tolerate_failed_poll(engine::HealthCause cause) {
 Task<> Adapters::poll_engine() {
   const engine::EngineHealth health = co_await check_health();
   if (health.cause == engine::HealthCause::kBusy && tolerate_failed_poll(health.cause)) co_return;
+  const bool has_started = readiness_ == Readiness::kStarting;
+  if (options_.find_version && health.state != engine::EngineState::kStarting &&
+      (has_started || !version_)) {
+    version_ = co_await options_.find_version(has_started);
+  }
   std::optional<std::string> denial;
   if (health.cause == engine::HealthCause::kDenied) denial = health.message;
   if (health.cause == engine::HealthCause::kNotListening) slots_.note_engine_ended();

@@ -1,11 +1,12 @@
 dynamod_layer(gateway
   USES
-    base gateway/routing gateway/tenants http kinds kinds/worker kube kube/client kube/runtime protocol/inference
-    protocol/lora protocol/placement
+    base gateway/routing gateway/tenants http kinds kinds/worker kube kube/client kube/runtime protocol/engines
+    protocol/inference protocol/lora protocol/placement
   SOURCES
     agent_token.cc discovery.cc gateway.cc reloaded_files.cc router.cc
     catalogue/catalogue.cc catalogue/model.cc catalogue/version_choice.cc
-    workers/assignment.cc workers/base_workers.cc workers/followers.cc workers/sick_report.cc workers/worker_pod.cc
+    workers/assignment.cc workers/base_workers.cc workers/followers.cc workers/sick_report.cc
+    workers/worker_engines.cc workers/worker_pod.cc
     requests/adapter_usage.cc requests/answer_body.cc requests/cors.cc requests/errors.cc
     requests/headers.cc requests/model_list.cc requests/request_handler.cc requests/request_record.cc
     requests/stored_responses.cc requests/targets.cc requests/version_usage.cc

@@ -81,8 +81,9 @@ void check_events(std::string_view input) {
   DYN_ASSERT(is_model_output(input) == is_model_output(line));
 }
 
-Usage usage_in_pieces(std::string_view input, std::size_t size) {
-  UsageReader reader(Operation::kEmbeddings, AnswerFormat::kJson);
+Usage usage_in_pieces(std::string_view input, std::size_t size,
+                      std::string_view path = "/v1/embeddings") {
+  UsageReader reader(*find_route(path), AnswerFormat::kJson);
   for (std::size_t at = 0; at < input.size(); at += size) {
     std::string piece(input.substr(at, size));
     reader.put(piece);
@@ -95,8 +96,11 @@ void check_usage(std::string_view input) {
   const Usage whole = usage_in_pieces(input, input.size() + 1);
   const Usage split = usage_in_pieces(input, 1);
   DYN_ASSERT(whole.cached <= whole.input && split.cached <= split.input);
+  for (const char* path : {"/v1/audio/transcriptions", "/v2/embed", "/generate", "/api/chat"})
+    DYN_ASSERT(usage_in_pieces(input, input.size() + 1, path) == usage_in_pieces(input, 1, path));
   std::string events(input);
-  UsageReader reader(Operation::kChat, AnswerFormat::kEvents, UsageEvent::kRemoved);
+  UsageReader reader(*find_route("/v1/chat/completions"), AnswerFormat::kEvents,
+                     UsageEvent::kRemoved);
   reader.put(events);
   DYN_ASSERT(events == input || (events.size() < input.size() && input.contains("choices")));
 

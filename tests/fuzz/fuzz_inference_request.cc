@@ -13,6 +13,7 @@
 #include "protocol/inference/prompt_reader.h"
 #include "protocol/inference/request_body.h"
 #include "protocol/inference/response_id.h"
+#include "protocol/inference/session.h"
 #include "testing/sim_loop.h"
 
 namespace {
@@ -98,7 +99,9 @@ void check_other_routes(std::string_view body) {
 void check_prompt(const Route& route, std::string body) {
   const ScanResult facts = scan_request(route, {}, body);
   if (!facts) return;
-  const placement::Prompt prompt = read_prompt(route, {}, *facts);
+  const placement::Prompt prompt = read_prompt(route, *facts, "", {});
+  DYN_ASSERT(body.contains(find_session({}, *facts).id));
+  DYN_ASSERT(read_prompt(route, *facts, "", {true, true}).size_bytes <= prompt.size_bytes);
   DYN_ASSERT(prompt.size_bytes <= body.size() * placement::kMediaBytes);
   DYN_ASSERT(prompt.blocks.size() ==
              std::min<std::uint64_t>(prompt.size_bytes / placement::kBlockBytes,
@@ -107,13 +110,13 @@ void check_prompt(const Route& route, std::string body) {
     const std::string longer = "[" + std::string(input) + R"(,{"image_url":"a"}])";
     RequestFacts next_turn = *facts;
     next_turn.prompt.input = longer;
-    const placement::Prompt next = read_prompt(route, {}, next_turn);
+    const placement::Prompt next = read_prompt(route, next_turn, "", {});
     DYN_ASSERT(next.size_bytes == prompt.size_bytes + placement::kMediaBytes);
     DYN_ASSERT(std::ranges::mismatch(prompt.blocks, next.blocks).in1 == prompt.blocks.end());
   }
   if (!facts->model) return;
   replace_model(route, *facts->model, "other", body);
-  DYN_ASSERT(read_prompt(route, {}, scan_request(route, {}, body).value()) == prompt);
+  DYN_ASSERT(read_prompt(route, scan_request(route, {}, body).value(), "", {}) == prompt);
 }
 
 void check_edit(const Route& route, std::string body) {
@@ -170,6 +173,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const http::Headers form{{"Content-Type", "multipart/form-data; boundary=B"}};
   check_replacement(audio, form, std::string(body));
   check_user(audio, form, body);
+  DYN_ASSERT(read_prompt(audio, {.prompt = {.sound = body}}, "", {}).blocks.empty());
   check_other_routes(body);
   check_as_content_type(body);
   check_as_response_id(body);

@@ -39,17 +39,18 @@ class RelayedBody final : public http::Body {
         is_stream_(inference::is_event_stream(answer.headers)) {
     using inference::AnswerFormat;
     if (!is_stream_) options_.prefill.reset();
-    if (is_stream_) route_ = options_.error_event_route;
+    if (is_stream_ && options_.is_direct) route_ = options_.route;
     const AnswerFormat format = is_stream_ ? AnswerFormat::kEvents : AnswerFormat::kJson;
-    if (options_.ticket && answer.status < 300 && inference::generates_tokens(options_.operation))
-      usage_.emplace(options_.operation, format);
+    if (options_.ticket && answer.status < 300 &&
+        inference::generates_tokens(options_.route.operation))
+      usage_.emplace(options_.route, format);
     // A transcription may be plain text, all of it generated. Ollama's API streams lines of JSON.
     const std::string_view type = answer.headers.find("content-type").value_or("");
     if (!is_stream_ && (!type.contains("json") || type.contains("ndjson"))) return;
-    if (options_.operation == inference::Operation::kResponses ||
-        is_about_stored_response(options_.operation)) {
+    if (options_.route.operation == inference::Operation::kResponses ||
+        is_about_stored_response(options_.route.operation)) {
       rewriter_.emplace(std::bind_front(&RelayedBody::edit_response, this), format);
-    } else if (options_.operation == inference::Operation::kRender) {
+    } else if (options_.route.operation == inference::Operation::kRender) {
       options_.response_tag.clear();  // it has no response, but may be a list with several names
       rewriter_.emplace(std::bind_front(&RelayedBody::edit_response, this), format);
     } else if (!options_.client_name.empty()) {
@@ -127,7 +128,7 @@ class RelayedBody final : public http::Body {
     if (member == kId && response_id_.empty()) response_id_ = value;
     if (member != kModel) return inference::with_response_tag(value, options_.response_tag);
     if (!options_.client_name.empty()) return json_escaped(options_.client_name);
-    if (!is_about_stored_response(options_.operation)) return std::string(value);
+    if (!is_about_stored_response(options_.route.operation)) return std::string(value);
     // The copy may be gone by now, but its name in the engine contains the client's.
     const std::string_view digest = value.substr(value.find('@') + 1);
     const std::optional<std::string> name = parse_versioned_name(value, digest);

@@ -16,12 +16,12 @@
 namespace dynamod::agent {
 
 struct AnswerOptions {
-  inference::Operation operation = inference::Operation::kChat;
+  inference::Route route = {};
   std::string response_tag = {};  // for the IDs of responses; may be ""
   std::string client_name = {};   // "" if the engine was sent the client's name
-  // Set for a direct caller, whose stream ends with an error event if the engine's breaks. A
+  // A direct caller's stream ends with an error event if the engine's breaks. A
   // gateway gets the break itself, so that it knows of the failure.
-  std::optional<inference::Route> error_event_route = std::nullopt;
+  bool is_direct = false;
   // If set, it gets the lease when the answer is over, with the engine's ID of the response in it.
   std::function<void(std::string response_id, Lease lease)> keep_lease = {};
   std::unique_ptr<WorkTracker::Prefill> prefill = nullptr;  // it ends with the first bytes

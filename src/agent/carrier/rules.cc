@@ -11,6 +11,7 @@
 
 #include "base/document/json.h"
 #include "base/text/ascii.h"
+#include "protocol/engines/route_rules.h"
 #include "protocol/inference/response_id.h"
 #include "protocol/lora/load_failure.h"
 
@@ -19,14 +20,6 @@ namespace dynamod::agent {
 namespace {
 
 using inference::Operation;
-
-// SGLang's other routes accept "base:adapter" and drop the adapter; /v1/score does so in 0.5.23
-// only.
-constexpr std::array kSglangOperations = {Operation::kChat,        Operation::kCompletions,
-                                          Operation::kEmbeddings,  Operation::kMessages,
-                                          Operation::kInvocations, Operation::kNative};
-constexpr std::array kSglangOnlyOperations = {Operation::kNative, Operation::kOllama,
-                                              Operation::kVertex};
 
 // A name that ends with '-' is a prefix.
 constexpr auto kRequestHeaders = std::to_array<std::string_view>(
@@ -84,17 +77,12 @@ std::string refusal_code(const CarryRefusal& refusal) {
 
 }  // namespace
 
-bool applies_adapters(engines::EngineKind kind, Operation operation) {
-  if (!inference::runs_model(operation)) return true;
-  if (kind == engines::EngineKind::kSglang)
-    return std::ranges::count(kSglangOperations, operation) > 0;
-  return std::ranges::count(kSglangOnlyOperations, operation) == 0;
+bool applies_adapters(engines::EngineKind kind, const inference::Route& route) {
+  return !inference::runs_model(route.operation) || engines::applies_adapters(kind, route.path);
 }
 
-// SGLang takes what follows the first colon, and does not check what precedes it.
 std::string model_for_engine(engines::EngineKind kind, std::string_view engine_name) {
-  std::string model = kind == engines::EngineKind::kSglang ? "base:" : "";
-  return model.append(engine_name);
+  return std::string(engines::adapter_prefix(kind)).append(engine_name);
 }
 
 http::Splice select_weights(const inference::Route& route, const inference::RequestFacts& facts,
@@ -120,6 +108,7 @@ http::Splice select_weights(const inference::Route& route, const inference::Requ
 void untag_previous_response(inference::RequestFacts& facts, std::string& body) {
   facts.user = {};
   facts.prompt = {};
+  facts.session = {};
   if (!facts.previous_response) return;
   inference::BodyField& previous = *facts.previous_response;
   previous.name.resize(inference::without_response_tag(previous.name).size());

@@ -15,7 +15,7 @@
 namespace dynamod::agent {
 
 // False where the engine ignores the adapter and answers with the base model's weights.
-[[nodiscard]] bool applies_adapters(engines::EngineKind kind, inference::Operation operation);
+[[nodiscard]] bool applies_adapters(engines::EngineKind kind, const inference::Route& route);
 
 // The value of `model` that selects the adapter that the engine holds as `engine_name`.
 [[nodiscard]] std::string model_for_engine(engines::EngineKind kind, std::string_view engine_name);
@@ -27,7 +27,7 @@ namespace dynamod::agent {
                                           std::string_view engine_model, std::string_view adapter);
 
 // Removes the tag from `previous_response_id`, and keeps the offset of `facts.model` right. Clears
-// `facts.user` and `facts.prompt`, which point into `body`.
+// `facts.user`, `facts.prompt` and `facts.session`, which point into `body`.
 void untag_previous_response(inference::RequestFacts& facts, std::string& body);
 
 // The path without a response's tag. Engines read a query only on routes without a body.

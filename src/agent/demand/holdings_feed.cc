@@ -75,6 +75,7 @@ void HoldingsFeed::close() {
 }
 
 placement::HoldingsUpdate HoldingsFeed::summary() const {
+  const std::optional<engines::EngineVersion> version = adapters_.engine_version();
   return {.epoch = epoch_,
           .sequence = sequence_,
           .is_ready = is_ready(),
@@ -82,7 +83,9 @@ placement::HoldingsUpdate HoldingsFeed::summary() const {
           .slots = adapters_.options().slots,
           .requests = copies_.requests(),
           .kept_adapters = static_cast<std::uint32_t>(adapters_.slots().table().kept_count()),
-          .progress = adapters_.progress().state};
+          .progress = adapters_.progress().state,
+          .engine = std::string(adapters_.engine_name()),
+          .engine_version = version ? version->text() : ""};
 }
 
 // Older gateways end the requests of a worker that is unready for 30 s. So a paused or stopping

@@ -293,6 +293,38 @@ TEST_F(PlacementRoutesTest, TheEnginesOwnModelsAreReportedOnceAndNeverEvicted) {
   EXPECT_EQ(std::ranges::count(updates, expected, &HoldingsUpdate::models), 2);
 }
 
+class EngineVersionTest : public PlacementRoutesTest {
+ protected:
+  EngineVersionTest() {
+    stop();
+    options.find_version = [this](bool /*has_started*/) { return slow_version(); };
+    start();
+  }
+
+  Task<std::optional<engines::EngineVersion>> slow_version() {
+    co_await loop.sleep_for(2s);
+    co_return version_;
+  }
+
+  engines::EngineVersion version_{0, 31};
+};
+
+TEST_F(EngineVersionTest, AnEngineIsNeverReportedReadyWithTheVersionOfItsLastRun) {
+  loop.run_for(10s);
+  follow();
+  EXPECT_EQ(updates.back().engine, engine.kind());
+  EXPECT_EQ(updates.back().engine_version, "0.31");
+  engine.state = engine::EngineState::kStarting;
+  loop.run_for(10s);
+  updates.clear();
+  version_ = {0, 36};
+  engine.state = engine::EngineState::kReady;
+  loop.run_for(10s);
+  const auto ready = std::ranges::find_if(updates, &HoldingsUpdate::is_ready);
+  ASSERT_NE(ready, updates.end());
+  EXPECT_EQ(ready->engine_version, "0.36");
+}
+
 TEST_F(PlacementRoutesTest, WithoutAMonitorTheThirdSlowPollMakesTheEngineUnready) {
   engine.state = engine::EngineState::kStarting;
   engine.cause = engine::HealthCause::kBusy;

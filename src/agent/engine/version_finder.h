@@ -30,6 +30,11 @@ class VersionFinder {
   // has reached the engine.
   Task<> refresh();
 
+  // Makes a request due, because the engine has started and may be another one.
+  void note_start() { next_request_.reset(); }
+
+  [[nodiscard]] std::optional<engines::EngineVersion> version() const { return version_; }
+
   Task<> stop() { return tasks_.stop(); }
 
  private:

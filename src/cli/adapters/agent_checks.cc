@@ -36,7 +36,8 @@ adapter::EngineLimits engine_limits(const AgentFlags& flags) {
 }
 
 BaseSearch::BaseSearch(const Services& services, const AgentFlags& flags,
-                       const std::string& engine_url, adapter::Inspector& inspector) {
+                       const std::string& engine_url, adapter::Inspector& inspector)
+    : stated_version_(engines::parse_engine_version(flags.engine_version)) {
   const engines::EngineTraits& engine = *engines::find_engine(flags.engine);
   if (engine.is_standalone && flags.engine_version.empty()) {
     version_.emplace(services.context(), services.engine, parse_url(engine_url).value_or(Url()),
@@ -65,6 +66,13 @@ std::function<Task<>()> BaseSearch::before_fetch() {
 Task<> BaseSearch::refresh() {
   if (version_) co_await version_->refresh();
   if (finder_) co_await finder_->refresh();
+}
+
+Task<std::optional<engines::EngineVersion>> BaseSearch::find_version(bool has_started) {
+  if (!version_) co_return stated_version_;
+  if (has_started) version_->note_start();
+  co_await version_->refresh();
+  co_return version_->version();
 }
 
 Task<> BaseSearch::stop() {

@@ -32,11 +32,15 @@ class BaseSearch {
   // For make_disk_storage().
   [[nodiscard]] std::function<Task<>()> before_fetch();
 
+  // For AdaptersOptions::find_version.
+  Task<std::optional<engines::EngineVersion>> find_version(bool has_started);
+
   Task<> stop();
 
  private:
   Task<> refresh();
 
+  std::optional<engines::EngineVersion> stated_version_;
   std::optional<engine::VersionFinder> version_;
   std::unique_ptr<Files> files_ = make_real_files();
   std::unique_ptr<http::Transport> hub_;

@@ -79,7 +79,8 @@ class KeyCommand {
                      .weight = static_cast<std::uint32_t>(number("--weight")),
                      .limits = {.parallel_requests = number("--parallel-requests"),
                                 .requests_per_minute = number("--requests-per-minute"),
-                                .tokens_per_minute = number("--tokens-per-minute")}};
+                                .tokens_per_minute = number("--tokens-per-minute")},
+                     .allows_shared_cache = arguments_.is_on("--allow-shared-cache")};
     if (arguments_.has("--selector")) key.selector = arguments_.text("--selector");
     return key;
   }
@@ -181,7 +182,10 @@ std::vector<Argument> create_arguments() {
       count_argument("--requests-per-minute",
                      "the most requests a minute, in each gateway replica"),
       count_argument("--tokens-per-minute",
-                     "the most input and output tokens a minute, in each gateway replica")};
+                     "the most input and output tokens a minute, in each gateway replica"),
+      {.name = "--allow-shared-cache",
+       .help = "also let it use paths on which the engine shares its prefix cache between tenants",
+       .type = ValueType::kSwitch}};
 }
 
 }  // namespace

@@ -5,6 +5,7 @@
 #include <optional>
 
 #include "base/document/json_fields.h"
+#include "protocol/inference/api_error.h"
 #include "protocol/inference/event_framer.h"
 #include "protocol/inference/stream_events.h"
 #include "protocol/lora/load_failure.h"
@@ -72,7 +73,8 @@ Reading read_agent_answer(const AgentAnswer& answer) {
   // The slow upload was the gateway's, not the client's.
   if (status == 408 && !is_from_engine) return {AttemptResult::kRefused, false};
   // After the agent's own timeout, another worker would take as long.
-  if (status < 500 || (status == 504 && !is_from_engine)) return {AttemptResult::kInconclusive};
+  if (!inference::is_engine_error(status) || (status == 504 && !is_from_engine))
+    return {AttemptResult::kInconclusive};
   return {AttemptResult::kBroken};
 }
 

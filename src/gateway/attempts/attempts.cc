@@ -74,6 +74,7 @@ WorkerQuery Attempts::next_query() const {
   WorkerQuery query = policy_.query();
   query.tried = tried_;
   query.response_tag = exchange_.response_tag;
+  if (exchange_.needs_salt()) query.isolated_on = exchange_.route;
   // The stable version is better than a canary on a sick worker.
   if (may_fall_back())
     query.preferences.worst = std::min(query.preferences.worst, Standing::kNoLoads);
@@ -150,6 +151,10 @@ Answer Attempts::error_or(const ApiError& own) {
 }
 
 Task<std::optional<Answer>> Attempts::on_shortage(Shortage shortage) {
+  if (exchange_.needs_salt() && !services_.shared.options.frontend) {
+    if (const auto engine = exchange_.target.base->isolation_obstacle(*exchange_.route))
+      co_return error_or(path_not_isolated(exchange_.route->path, *engine));
+  }
   // An engine's error is the canary's answer: it is what a canary is there to show. But if another
   // worker could not load the canary, the error may be the first worker's own.
   const bool is_canarys_error =

@@ -59,7 +59,7 @@ class AnswerBody final : public http::Body {
     if (!framer_) return bytes;
     const int status = inference::status_of_events(bytes);
     if (status >= 400) exchange_->record.note_error_event(status);
-    if (status >= 500) revise_result(AttemptResult::kInterrupted);
+    if (inference::is_engine_error(status)) revise_result(AttemptResult::kInterrupted);
     return bytes;
   }
 
@@ -118,9 +118,9 @@ http::Response relay(UpstreamClient& upstream, Answer answer, std::unique_ptr<Ex
   const AnswerFormat format = is_stream ? AnswerFormat::kEvents : AnswerFormat::kJson;
   std::optional<inference::ModelRewriter> sealer;
   if (response.status < 300) {
-    const inference::Operation operation = exchange->route->operation;
-    if (inference::runs_model(operation))
-      exchange->record.count_usage({operation, format, exchange->usage_event});
+    const inference::Route& route = *exchange->route;
+    if (inference::runs_model(route.operation))
+      exchange->record.count_usage({route, format, exchange->usage_event}, response.headers);
     sealer = make_sealer(*exchange, answer.worker.get(), format);
   }
   // An error event may follow a stream.

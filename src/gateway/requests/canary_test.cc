@@ -134,6 +134,25 @@ TEST_F(GatewayCanaryTest, TheSessionHeaderComesBeforeTheUserAndBothAreSticky) {
   EXPECT_EQ(counts("stable"), fmt::format("{0} 0 {0}", 80 - 2 * canaries));
 }
 
+TEST_F(GatewayCanaryTest, ACodingAgentsSessionKeepsItsVersionInEveryForm) {
+  set_canary(50);
+  start();
+  for (int index = 0; index < 10; ++index) {
+    const std::string id = std::to_string(index);
+    const bool is_canary =
+        choose_version(copy_of("a").version.uid, 50, id, 0) == VersionChoice::kCanary;
+    const std::string expected = is_canary ? "200 canary" : "200 stable";
+    http::Request with_header = chat("a");
+    with_header.headers.add("x-claude-code-session-id", id);
+    EXPECT_EQ(outcome(std::move(with_header)), expected);
+    for (const char* members : {R"("metadata":{"user_id":"u_session_{}"})",
+                                R"("prompt_cache_key":"other","user":"{}")"}) {
+      std::string body = std::string(R"({"model":"a",)") + members + "}";
+      EXPECT_EQ(outcome(post(body.replace(body.find("{}"), 2, id))), expected);
+    }
+  }
+}
+
 TEST_F(GatewayCanaryTest, RequestsWithoutASessionAreSharedByTheWeightInTheStatus) {
   set_canary(25);
   start();

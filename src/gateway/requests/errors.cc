@@ -5,6 +5,7 @@
 
 #include "base/seconds.h"
 #include "base/text/utf8.h"
+#include "protocol/engines/engine_traits.h"
 #include "protocol/lora/load_failure.h"
 
 namespace dynamod::gateway {
@@ -62,11 +63,35 @@ ApiError wrong_method(std::string_view path, std::string_view allowed) {
   return {405, "method_not_allowed", fmt::format("Use {} for {}.", allowed, in_quotes(path))};
 }
 
-ApiError path_not_isolated(std::string_view path) {
-  return {403, "path_not_allowed",
-          fmt::format("Engines cannot keep tenants apart on {}, so this key may not use it. Use "
-                      "/v1/chat/completions or /v1/embeddings.",
-                      in_quotes(path))};
+ApiError path_names_caches(std::string_view path) {
+  return {
+      403, "path_not_allowed",
+      fmt::format("A request to {} can name the cache entries of other tenants, so this key may "
+                  "not use it. Use /v1/chat/completions or /v1/completions.",
+                  in_quotes(path))};
+}
+
+ApiError path_not_isolated(std::string_view path, const engines::ServingEngine& engine) {
+  std::string cause = engine.text() + " does not keep the caches of tenants apart there";
+  std::string_view cure;
+  if (engine.kind && engines::traits_of(*engine.kind).is_standalone) {
+    const engines::ServingEngine newest{engine.kind,
+                                        engines::traits_of(*engine.kind).versions.newest};
+    const bool is_fixed = engines::salt_on(newest, path) == engines::Salt::kHonoured;
+    if (is_fixed) cure = "upgrade the engine, or to ";
+    if (!engines::salt_on(engine, path)) {
+      cause = engine.text() + " is not known to serve it";
+    } else if (is_fixed && (!engine.version || engine.is_assumed)) {
+      cause = fmt::format("the version of {} is unknown, and older ones share their caches there",
+                          engine.text());
+      cure = "upgrade the agent or give it --engine-version, or to ";
+    }
+  }
+  return {
+      403, "path_not_allowed",
+      fmt::format("This key may not use {}, because {}. Use /v1/chat/completions, or ask the "
+                  "operator to {}set `allowSharedCache: true` for this tenant in the keys file.",
+                  in_quotes(path), cause, cure)};
 }
 
 ApiError media_not_isolated() {

@@ -21,7 +21,9 @@ using inference::ApiError;
 [[nodiscard]] ApiError unknown_response(std::string_view id);
 [[nodiscard]] ApiError unknown_path(std::string_view path);
 [[nodiscard]] ApiError wrong_method(std::string_view path, std::string_view allowed);
-[[nodiscard]] ApiError path_not_isolated(std::string_view path);
+[[nodiscard]] ApiError path_names_caches(std::string_view path);
+[[nodiscard]] ApiError path_not_isolated(std::string_view path,
+                                         const engines::ServingEngine& engine);
 [[nodiscard]] ApiError media_not_isolated();
 [[nodiscard]] ApiError background_not_metered();
 [[nodiscard]] ApiError not_ready(std::string_view why);

@@ -30,6 +30,9 @@ struct Exchange {
 
   [[nodiscard]] bool is_isolated() const { return tenant && tenant->is_named; }
 
+  // Whether only an engine that honours the salt on the route may answer.
+  [[nodiscard]] bool needs_salt() const { return is_isolated() && !tenant->allows_shared_cache; }
+
   http::Request request;          // without its body, once that is read
   const inference::Route* route;  // null unless the path is an engine's
   RequestRecord record;

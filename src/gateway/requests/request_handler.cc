@@ -13,6 +13,7 @@
 #include "gateway/requests/targets.h"
 #include "gateway/tenants/isolation.h"
 #include "http/client/content_length.h"
+#include "protocol/engines/engine_traits.h"
 #include "protocol/inference/body_edit.h"
 #include "protocol/inference/prompt_reader.h"
 #include "protocol/inference/request_body.h"
@@ -64,9 +65,12 @@ std::optional<ApiError> admit_tenant(Exchange& exchange, Upstream upstream) {
   if (!exchange.tenant) return std::nullopt;
   if (auto refusal = exchange.record.admit_tenant(*exchange.tenant)) return refusal;
   if (!exchange.is_isolated()) return std::nullopt;
-  const auto is_isolated = upstream == Upstream::kFrontend ? can_isolate_in_dynamo : can_isolate;
-  if (!is_isolated(exchange.route->operation)) return path_not_isolated(exchange.route->path);
-  remove_control_headers(exchange.request.headers);
+  const inference::Route& route = *exchange.route;
+  if (route.rules.takes_cache_keys) return path_names_caches(route.path);
+  // Otherwise the workers of the model decide, which the body names.
+  constexpr engines::ServingEngine kFrontend{engines::EngineKind::kDynamo};
+  if (upstream == Upstream::kFrontend && exchange.needs_salt() && !isolates(kFrontend, route))
+    return path_not_isolated(route.path, kFrontend);
   return std::nullopt;
 }
 
@@ -79,7 +83,8 @@ std::expected<void, ApiError> isolate_body(const Exchange& exchange, inference::
   if (facts.names_media) return std::unexpected(media_not_isolated());
   edit.drops_controls = true;
   if (!inference::runs_model(exchange.route->operation)) return {};
-  const std::string_view salt = facts.prompt.cache_salt;
+  const std::string_view salt = std::exchange(facts.prompt.cache_salt, {});
+  if (!exchange.needs_salt() && exchange.route->rules.refuses_salt) return {};
   edit.cache_salt =
       salt.empty() ? exchange.tenant->default_salt : tenant_salt(exchange.tenant->name, salt);
   facts.prompt.cache_salt = edit.cache_salt;
@@ -111,6 +116,7 @@ Async<http::Response> RequestHandler::handle(http::Request request) {
   }
   if (own) co_return on_answer(std::move(exchange), Answer{*std::move(own)});
 
+  if (exchange->is_isolated()) remove_control_headers(exchange->request.headers);
   const std::unique_ptr<Dispatcher> dispatcher = make_dispatcher(*exchange);
   Attempts attempts(services_, *exchange, *dispatcher);
   Answer answer = co_await attempts.run();
@@ -150,7 +156,8 @@ std::expected<void, ApiError> RequestHandler::on_body(Exchange& exchange,
   const inference::Route& route = *exchange.route;
   TRY(inference::RequestFacts facts,
       inference::scan_request(route, exchange.request.headers, body->bytes));
-  CHECK_OK(choose_target(exchange, facts));
+  const inference::Session session = inference::find_session(exchange.request.headers, facts);
+  CHECK_OK(choose_target(exchange, facts, session));
 
   inference::BodyEdit edit;
   TRY(edit.previous_response, find_previous_response(shared_.router, exchange, facts));
@@ -159,7 +166,8 @@ std::expected<void, ApiError> RequestHandler::on_body(Exchange& exchange,
     edit.asks_for_usage = true;
     exchange.usage_event = inference::UsageEvent::kRemoved;
   }
-  exchange.prompt = inference::read_prompt(route, exchange.request.headers, facts);
+  exchange.prompt =
+      inference::read_prompt(route, facts, session.id, exchange.target.base->omissions(route));
   if (inference::runs_model(route.operation)) {
     if (auto refusal = exchange.record.reserve_tokens(exchange.prompt.size_bytes))
       return std::unexpected(*std::move(refusal));
@@ -171,13 +179,14 @@ std::expected<void, ApiError> RequestHandler::on_body(Exchange& exchange,
 }
 
 std::expected<void, ApiError> RequestHandler::choose_target(
-    Exchange& exchange, const inference::RequestFacts& facts) const {
+    Exchange& exchange, const inference::RequestFacts& facts,
+    const inference::Session& session) const {
   const std::string_view name = facts.model ? std::string_view(facts.model->name) : "";
   auto target = find_requested(shared_.router, exchange.tenant.get(), name, services_.clock.now());
   exchange.record.name_model(name, target ? &*target : nullptr);
   TRY(exchange.target, std::move(target));
   TRY(const VersionChoice choice,
-      version_for(exchange, facts.user, upstream_of(shared_.options), services_.rng));
+      version_for(exchange, session, upstream_of(shared_.options), services_.rng));
   exchange.target.select(choice);
   exchange.record.set_version(exchange.target);
   return {};

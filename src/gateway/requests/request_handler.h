@@ -14,6 +14,7 @@
 #include "gateway/requests/exchange.h"
 #include "http/body/body_reader.h"
 #include "http/handler.h"
+#include "protocol/inference/session.h"
 
 namespace dynamod::gateway {
 
@@ -37,7 +38,8 @@ class RequestHandler final : public http::Handler {
   [[nodiscard]] http::Response on_answer(std::unique_ptr<Exchange> exchange, Answer answer);
 
   [[nodiscard]] std::expected<void, ApiError> choose_target(
-      Exchange& exchange, const inference::RequestFacts& facts) const;
+      Exchange& exchange, const inference::RequestFacts& facts,
+      const inference::Session& session) const;
   [[nodiscard]] std::unique_ptr<Dispatcher> make_dispatcher(const Exchange& exchange);
 
   SharedState& shared_;

@@ -54,7 +54,7 @@ Outcome outcome_of(int status, std::string_view refusal) {
     case 503:
       return Outcome::kUnavailable;
     default:
-      return status < 500 ? Outcome::kInvalid : Outcome::kWorkerError;
+      return inference::is_engine_error(status) ? Outcome::kWorkerError : Outcome::kInvalid;
   }
 }
 
@@ -64,6 +64,9 @@ RequestMetrics::RequestMetrics(Metrics& metrics)
       input_tokens(token_metric(metrics, "input")),
       cached_tokens(token_metric(metrics, "cached")),
       output_tokens(token_metric(metrics, "output")),
+      audio_seconds(
+          metrics.counter("dynamod_gateway_audio_seconds_total",
+                          "Seconds of sound in finished requests, as the engines report them.")),
       in_flight(metrics.gauge("dynamod_gateway_in_flight", "Requests that are held or running.")),
       duration(metrics.histogram("dynamod_gateway_request_duration_seconds",
                                  "Time until the end of a successful answer.", latency_buckets())),
@@ -121,6 +124,7 @@ RequestRecord::~RequestRecord() {
   metrics_.input_tokens.add(static_cast<double>(usage.input));
   metrics_.cached_tokens.add(static_cast<double>(usage.cached));
   metrics_.output_tokens.add(static_cast<double>(usage.output));
+  if (usage.audio_seconds > 0) metrics_.audio_seconds.add(static_cast<double>(usage.audio_seconds));
   if (charge_) {
     const auto first_byte = has_begun_well_ ? std::optional(first_byte_) : std::nullopt;
     charge_->finish({has_failed, usage, first_byte}, started_ + duration);
@@ -242,7 +246,8 @@ void RequestRecord::log(Duration duration, const inference::Usage& usage) const 
                                 {"input_tokens", std::to_string(usage.input)},
                                 {"cached_tokens", std::to_string(usage.cached)},
                                 {"output_tokens", std::to_string(usage.output)},
-                                {"estimated", usage.is_estimate ? "true" : "false"}});
+                                {"estimated", usage.is_estimate ? "true" : "false"},
+                                {"audio_seconds", std::to_string(usage.audio_seconds)}});
 }
 
 }  // namespace dynamod::gateway

@@ -46,6 +46,7 @@ struct RequestMetrics {
   CounterMetric input_tokens;
   CounterMetric cached_tokens;
   CounterMetric output_tokens;
+  CounterMetric audio_seconds;
   GaugeMetric in_flight;
   HistogramMetric duration;
   HistogramMetric first_byte;
@@ -88,7 +89,9 @@ class RequestRecord {
 
   // For a successful answer of the model. Each of its pieces then goes through read_usage(), which
   // may remove an event.
-  void count_usage(inference::UsageReader reader) { usage_.emplace(std::move(reader)); }
+  void count_usage(inference::UsageReader reader, const http::Headers& headers) {
+    usage_.emplace(std::move(reader)).read_headers(headers);
+  }
 
   void read_usage(std::string& piece) {
     if (usage_) usage_->put(piece);

@@ -53,7 +53,8 @@ std::expected<Target, ApiError> find_requested(const Router& router, const Tenan
   return target;
 }
 
-std::expected<VersionChoice, ApiError> version_for(const Exchange& exchange, std::string_view user,
+std::expected<VersionChoice, ApiError> version_for(const Exchange& exchange,
+                                                   const inference::Session& session,
                                                    Upstream upstream, Rng& rng) {
   const Target& target = exchange.target;
   const http::Headers& headers = exchange.request.headers;
@@ -70,9 +71,9 @@ std::expected<VersionChoice, ApiError> version_for(const Exchange& exchange, std
         target.model ? "Dynamo's frontend serves one version of each name" : "it is a base model"));
   }
   if (canary == nullptr) return VersionChoice::kStable;
-  std::string session = headers.get(placement::kSessionHeader);
-  if (session.empty()) session = inference::decode_user(*exchange.route, user);
-  return choose_version(target.model->version.uid, canary->weight, session, rng.next());
+  const std::string user = inference::decode_user(*exchange.route, session.user);
+  return choose_version(target.model->version.uid, canary->weight, user.empty() ? session.id : user,
+                        rng.next());
 }
 
 std::expected<Target, ApiError> find_again(const Router& router, const Tenant* tenant,

@@ -7,6 +7,7 @@
 #include "base/system/rng.h"
 #include "gateway/requests/errors.h"
 #include "gateway/requests/exchange.h"
+#include "protocol/inference/session.h"
 
 namespace dynamod::gateway {
 
@@ -23,9 +24,9 @@ namespace dynamod::gateway {
                                                              const Tenant* tenant,
                                                              std::string_view name, SteadyTime now);
 
-// Between the stable version of exchange.target and its canary. `user` is RequestFacts::user.
+// Between the stable version of exchange.target and its canary.
 [[nodiscard]] std::expected<VersionChoice, ApiError> version_for(const Exchange& exchange,
-                                                                 std::string_view user,
+                                                                 const inference::Session& session,
                                                                  Upstream upstream, Rng& rng);
 
 // Reads the catalogue again. An adapter never turns into a base model, or the reverse. A canary

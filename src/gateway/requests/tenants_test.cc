@@ -21,12 +21,24 @@ tenants:
   - {name: acme, keys: [acme], models: [acme-*], selector: team=acme, weight: 2}
   - {name: rival, keys: [rival], models: [base, rival-*]}
   - {name: small, keys: [small], limits: {parallelRequests: 1, requestsPerMinute: 3}}
-  - {name: metered, keys: [metered], limits: {tokensPerMinute: 60}})"));
+  - {name: metered, keys: [metered], limits: {tokensPerMinute: 60}}
+  - {name: waived, keys: [waived], allowSharedCache: true})"));
   }
 
   static http::Request as(const char* key, http::Request request) {
     request.headers.add("x-api-key", key);
     return request;
+  }
+
+  void run_engine(ScriptedAgent& agent, const char* engine, const char* version) {
+    agent.state.engine = engine;
+    agent.state.engine_version = version;
+    propagate();
+    propagate();
+  }
+
+  ClientCall& ask(const char* key, const char* path) {
+    return send(as(key, post(R"({"model":"acme-support"})", path)));
   }
 
   std::vector<std::string> listed_for(const char* key) {
@@ -94,6 +106,67 @@ TEST_F(TenantsTest, OnlyANamedTenantIsSaltedAndLosesItsPriority) {
   EXPECT_EQ(send(as("rival", post("{}", "/api/chat"))).error("code"), "path_not_allowed");
 }
 
+TEST_F(TenantsTest, TheEngineAndItsVersionDecideWhichPathsAreRefused) {
+  struct Row {
+    const char* engine;
+    const char* version;
+    const char* path;
+    const char* refusal;  // "" if it is served
+  };
+
+  for (const Row& row : std::vector<Row>{
+           {"sglang", "0.5", "/v1/messages",
+            "sglang 0.5 does not keep the caches of tenants apart"},
+           {"sglang", "1.0", "/v1/messages", ""},
+           {"sglang", "1.0", "/v1/embeddings", "ask the operator to set `allowSharedCache: true`"},
+           {"sglang", "0.5", "/tokenize", ""},
+           {"vllm", "0.31", "/generative_scoring", "upgrade the engine"},
+           {"vllm", "9.0", "/generative_scoring", ""},
+           {"vllm", "0.36", "/generate", "vllm 0.36 is not known to serve it"},
+           {"vllm", "", "/v1/messages", "--engine-version"},
+           {"vllm", "", "/v1/responses", ""},
+           {"", "", "/v1/messages", ""}}) {
+    run_engine(agents_[0], row.engine, row.version);
+    const ClientCall& call = ask("acme", row.path);
+    EXPECT_EQ(call.status, *row.refusal == 0 ? 200 : 403) << row.engine << row.version << row.path;
+    EXPECT_THAT(call.error("message"), HasSubstr(row.refusal));
+    EXPECT_EQ(call.took, Duration::zero());
+    for (const char* key : {"waived", "plain"}) EXPECT_EQ(ask(key, row.path).status, 200);
+  }
+}
+
+TEST_F(TenantsTest, InAMixedFleetOnlyWorkersThatIsolateGetTheRequest) {
+  agents_[0].state.copies = {copy_of("acme-support")};
+  run_engine(agents_[0], "sglang", "0.5");
+  run_engine(add_worker(), "sglang", "1.0");
+  EXPECT_EQ(ask("acme", "/v1/chat/completions").worker(), "w0");
+  EXPECT_EQ(ask("acme", "/v1/messages").worker(), "w1");
+  agents_[1].state.is_ready = false;
+  propagate();
+  EXPECT_EQ(ask("acme", "/v1/messages").status, 503);
+  EXPECT_EQ(agents_[0].seen.size(), 1);
+}
+
+TEST_F(TenantsTest, AnAgentThatNamesNoEngineIsJudgedByItsArguments) {
+  run_engine(agents_[0], "sglang", "0.5");
+  add_worker(parsed(R"({"spec":{"initContainers":[{"name":"a","args":["--engine=sglang"]}]}})"));
+  propagate();
+  EXPECT_EQ(ask("acme", "/v1/messages").status, 403);
+  add_worker(parsed(R"({"spec":{"containers":[{"name":"a","args":["--engine","vllm"]}]}})"));
+  propagate();
+  EXPECT_EQ(ask("acme", "/v1/messages").worker(), "w2");
+}
+
+TEST_F(TenantsTest, AWaiverKeepsTheSaltAndReachesNoOtherTenantsCache) {
+  run_engine(agents_[0], "sglang", "0.5");
+  EXPECT_EQ(ask("waived", "/v1/messages").status, 200);
+  EXPECT_THAT(agents_[0].seen.back().body, HasSubstr(tenant_salt("waived", "")));
+  EXPECT_EQ(ask("waived", "/v1/decisions").status, 200);
+  EXPECT_THAT(agents_[0].seen.back().body, Not(HasSubstr("cache_salt")));
+  for (const char* path : {"/vertex_generate", "/inference/v1/generate"})
+    EXPECT_THAT(ask("waived", path).error("message"), HasSubstr("cache entries of other tenants"));
+}
+
 TEST_F(GatewayTest, InFrontOfDynamoANamedTenantUsesOnlyTheApisThatKeepItsSalt) {
   ScriptedAgent frontend(loop);
   net.listen("10.9.0.1:8000", frontend);
@@ -138,7 +211,8 @@ TEST_F(TenantsTest, AStoredResponseBelongsToItsTenant) {
 }
 
 TEST_F(TenantsTest, ANamedTenantCannotNameACachedImage) {
-  const std::string body = R"({"model":"base","messages":[{"content":[{"uu\u0069d":"img-1"}]}]})";
+  const std::string body =
+      R"({"model":"base","messages":[{"content":[{"uuid":"a","image_url":""}]}]})";
   EXPECT_EQ(send(as("rival", post(body))).error("param"), "uuid");
   EXPECT_EQ(send(as("plain", post(body))).status, 200);
   EXPECT_EQ(send(as("rival", post(R"({"metadata":{"uuid":"a"},"tools":[{"uuid":{}}]})"))).status,
@@ -170,6 +244,17 @@ TEST_F(TenantsTest, ALimitAnswers429WithItsHeaders) {
   EXPECT_EQ(send(as("small", chat("base"))).status, 200);
   EXPECT_THAT(scrape(), HasSubstr("tenant_limited_total{tenant=\"small\"} 2\n"));
   EXPECT_THAT(scrape(), HasSubstr("dynamod_gateway_requests_total{result=\"limited\"} 2\n"));
+}
+
+TEST_F(TenantsTest, SoundSpendsTheTokenLimit) {
+  agents_[0].usual.pieces = {R"({"usage":{"type":"duration","seconds":300}})"};
+  for (const int status : {200, 429}) {
+    http::Request request = as("metered", post("--B--", "/v1/audio/transcriptions"));
+    request.headers.add("content-type", "multipart/form-data; boundary=B");
+    EXPECT_EQ(send(std::move(request)).status, status);
+  }
+  EXPECT_THAT(scrape(), HasSubstr("tenant_audio_seconds_total{tenant=\"metered\"} 300\n"));
+  EXPECT_THAT(scrape(), HasSubstr("dynamod_gateway_audio_seconds_total 300\n"));
 }
 
 TEST_F(TenantsTest, TheEnginesCountsSpendTheTokenLimit) {

@@ -44,6 +44,7 @@ TEST_F(UsageTest, AsksForAStreamsUsageAndHidesItFromTheClient) {
   EXPECT_THAT(agents_[0].seen[0].body, HasSubstr(R"("stream_options":{"include_usage":true}})"));
   EXPECT_THAT(logged(),
               HasSubstr("input_tokens=9 cached_tokens=4 output_tokens=5 estimated=false"));
+  EXPECT_THAT(logged(), HasSubstr("audio_seconds=0"));
   EXPECT_THAT(send(stream(R"(,"stream_options":{"include_usage":true})")).body, HasSubstr(event));
   EXPECT_EQ(counted(), " 18 8 10 0");
   EXPECT_THAT(scrape(), HasSubstr("dynamod_gateway_tokens_total{kind=\"cached\"} 8\n"));
@@ -84,6 +85,14 @@ TEST_F(UsageTest, EstimatesARequestThatIsAbandonedAtAWorker) {
     EXPECT_EQ(counted(), expected);
   }
   EXPECT_EQ(lines_with("estimated=true"), 2);
+}
+
+TEST_F(UsageTest, AnUnsupportedRequestReachesOneEngineAndCountsAsInvalid) {
+  agents_[0].usual.status = add_worker().usual.status = 501;
+  start();
+  EXPECT_EQ(send(chat("a")).status, 501);
+  EXPECT_EQ(agents_[0].seen.size() + agents_[1].seen.size(), 1);
+  EXPECT_THAT(logged(), HasSubstr("status=501 result=invalid"));
 }
 
 TEST_F(UsageTest, TimeInAnAgentsQueueIsNotPartOfTheHold) {

@@ -55,6 +55,7 @@ void TenantRequest::finish(const End& end, SteadyTime now) {
   totals.input_tokens += usage.input;
   totals.cached_tokens += usage.cached;
   totals.output_tokens += usage.output;
+  totals.audio_seconds += usage.audio_seconds;
   if (!end.first_byte) return;
   ++totals.first_bytes;
   totals.first_byte_seconds += to_seconds(*end.first_byte);
@@ -108,6 +109,8 @@ std::string Accounts::metrics_text() const {
                        "Requests whose tokens were estimated.");
   MetricText tokens("dynamod_gateway_tenant_tokens_total", MetricType::Counter,
                     "Tokens of finished requests. The cached ones are a part of the input.");
+  MetricText audio("dynamod_gateway_tenant_audio_seconds_total", MetricType::Counter,
+                   "Seconds of sound in finished requests, as the engines report them.");
   MetricText first_byte("dynamod_gateway_tenant_first_byte_seconds", MetricType::Summary,
                         "Time until the first byte of a successful answer's body.");
   for (const auto& [name, totals] : all) {
@@ -120,10 +123,11 @@ std::string Accounts::metrics_text() const {
     tokens.add({{"kind", "input"}, {"tenant", name}}, totals.input_tokens);
     tokens.add({{"kind", "cached"}, {"tenant", name}}, totals.cached_tokens);
     tokens.add({{"kind", "output"}, {"tenant", name}}, totals.output_tokens);
+    audio.add(label, totals.audio_seconds);
     first_byte.add_summary(label, totals.first_bytes, totals.first_byte_seconds);
   }
   return in_flight.text() + requests.text() + errors.text() + limited.text() + estimated.text() +
-         tokens.text() + first_byte.text();
+         tokens.text() + audio.text() + first_byte.text();
 }
 
 }  // namespace dynamod::gateway

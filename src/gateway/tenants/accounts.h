@@ -25,6 +25,7 @@ struct Account {
     std::uint64_t input_tokens = 0;
     std::uint64_t cached_tokens = 0;
     std::uint64_t output_tokens = 0;
+    std::uint64_t audio_seconds = 0;
     std::uint64_t first_bytes = 0;
     double first_byte_seconds = 0;
   };

@@ -26,7 +26,8 @@ Result<std::size_t> ClientKeys::replace(std::string_view text) {
                                               .access = std::move(entry.access),
                                               .limits = entry.limits,
                                               .account = accounts_.of_tenant(entry.name),
-                                              .default_salt = tenant_salt(entry.name, "")});
+                                              .default_salt = tenant_salt(entry.name, ""),
+                                              .allows_shared_cache = entry.allows_shared_cache});
     for (const KeyEntry& key : entry.keys) tenants->emplace(key.digest, tenant);
   }
   const std::size_t count = tenants->size();

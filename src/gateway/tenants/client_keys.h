@@ -23,7 +23,8 @@ struct Tenant {
   ModelAccess access = ModelAccess::everything();
   TenantLimits limits = {};
   AccountPtr account = {};
-  std::string default_salt = {};  // of a named tenant, for requests without their own
+  std::string default_salt = {};     // of a named tenant, for requests without their own
+  bool allows_shared_cache = false;  // so it may also use routes on which the salt is ignored
 };
 
 using TenantPtr = std::shared_ptr<const Tenant>;

@@ -9,7 +9,6 @@
 
 #include "base/text/hash.h"
 #include "protocol/inference/byte_search.h"
-#include "protocol/inference/usage_reader.h"
 
 namespace dynamod::gateway {
 
@@ -32,17 +31,6 @@ constexpr auto kControlHeaders =
 
 std::string tenant_salt(std::string_view tenant, std::string_view client_salt) {
   return to_hex(sha256(fmt::format("{}\n{}", tenant, client_salt)).substr(0, kSaltBytes));
-}
-
-bool can_isolate(inference::Operation operation) {
-  using enum inference::Operation;
-  return operation != kVertex && operation != kOllama && operation != kCohere &&
-         operation != kGenerateTokens;
-}
-
-bool can_isolate_in_dynamo(inference::Operation operation) {
-  using enum inference::Operation;
-  return operation == kChat || operation == kCompletions || !inference::generates_tokens(operation);
 }
 
 void remove_control_headers(http::Headers& headers) {

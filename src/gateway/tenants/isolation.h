@@ -6,19 +6,12 @@
 #include <string_view>
 
 #include "http/message.h"
-#include "protocol/inference/routes.h"
 
 namespace dynamod::gateway {
 
 // The `cache_salt` that the engine gets. `client_salt` may be empty. No other tenant can cause the
 // same value.
 [[nodiscard]] std::string tenant_salt(std::string_view tenant, std::string_view client_salt);
-
-// False for the APIs in which engines take no salt, or take the keys of their caches from the
-// client.
-[[nodiscard]] bool can_isolate(inference::Operation operation);
-// Dynamo's frontend passes the salt on in even fewer.
-[[nodiscard]] bool can_isolate_in_dynamo(inference::Operation operation);
 
 // Removes the headers that choose a priority, a rank or a worker.
 void remove_control_headers(http::Headers& headers);

@@ -230,7 +230,8 @@ class KeysReader {
 
   Result<TenantEntry> read_tenant(const YamlNode& node) {
     TRY(const Fields fields,
-        fields_of(node, "a tenant", {"name", "keys", "models", "selector", "weight", "limits"}));
+        fields_of(node, "a tenant",
+                  {"name", "keys", "models", "selector", "weight", "limits", "allowSharedCache"}));
     const auto name = fields.find("name");
     if (name == fields.end()) return bad_line(node.line, "the tenant needs a `name`");
     const YamlNode& named = *name->second;
@@ -251,6 +252,12 @@ class KeysReader {
     if (weight > 0) tenant.weight = static_cast<std::uint32_t>(weight);
     if (const auto limits = fields.find("limits"); limits != fields.end()) {
       TRY(tenant.limits, read_limits(*limits->second));
+    }
+    if (const auto waiver = fields.find("allowSharedCache"); waiver != fields.end()) {
+      const std::string word = lower(waiver->second->text);
+      if (word != "true" && word != "false")
+        return bad_line(waiver->second->line, "`allowSharedCache` must be true or false");
+      tenant.allows_shared_cache = word == "true";
     }
     return tenant;
   }

@@ -35,6 +35,7 @@ struct TenantEntry {
   ModelAccess access = ModelAccess::everything();
   std::uint32_t weight = 1;
   TenantLimits limits = {};
+  bool allows_shared_cache = false;
   int line = 0;
 
   friend bool operator==(const TenantEntry&, const TenantEntry&) = default;

@@ -90,6 +90,7 @@ TEST(KeysFile, AnErrorNamesItsLineAndQuotesNoValue) {
            {head + "- name: a\n  name: b", "line 4: `name` is repeated"},
            {head + "- name: a\n  selector: \" \"", "line 4: `selector` must be a label selector"},
            {head + "- name: a\n  selector: {team: a}", "line 4: `selector` must be text"},
+           {head + "- name: a\n  allowSharedCache: 1", "line 4: `allowSharedCache` must be true"},
            {head + "- name: a\n  weight: 0", "line 4: `weight` must be a whole number"},
            {head + "- name: a\n  limits: {tokensPerMinute: 1e3}", "line 4: `tokensPerMinute`"},
            {head + "- name: a\n   keys: [SECRET]", "line 4"}}) {

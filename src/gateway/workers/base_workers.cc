@@ -63,6 +63,7 @@ void BaseWorkers::remove(const Worker& worker) {
   if (!pool.has(worker)) return;
   if (engine_models_.erase(&worker) > 0) combine_engine_models();
   pool.fleet.remove_worker(worker.id);
+  pool.engines.set(worker.id, std::nullopt);
   pool.workers[worker.id] = nullptr;
   --size_;
 }
@@ -83,6 +84,7 @@ Result<> BaseWorkers::apply(const Worker& worker, const placement::HoldingsUpdat
   Pool& pool = pool_of(worker);
   if (!pool.has(worker)) return {};
   CHECK_OK(pool.fleet.apply(worker.id, update, now));
+  pool.engines.set(worker.id, reported_engine(update, worker.pod.engine));
   if (update.models) {
     engine_models_[&worker] = *update.models;
     combine_engine_models();
@@ -118,6 +120,12 @@ std::vector<std::string> BaseWorkers::served_names() const {
   return served_names_;
 }
 
+std::optional<engines::ServingEngine> BaseWorkers::isolation_obstacle(
+    const inference::Route& route) const {
+  const std::scoped_lock lock(mutex_);
+  return decode_.fleet.usable_workers() > 0 ? decode_.engines.obstacle(route) : std::nullopt;
+}
+
 void BaseWorkers::review(SteadyTime now, std::vector<WorkerHealth>& all) {
   const std::scoped_lock lock(mutex_);
   for (Pool* pool : {&decode_, &prefill_}) {
@@ -137,7 +145,7 @@ std::expected<Assignments, Shortage> BaseWorkers::assign(const Model* model,
     return std::unexpected(Shortage::kRetries);
   const Wanted wanted = wanted_of(model, query);
   const std::optional<Fleet::Route> route =
-      decode_.fleet.route(wanted, {.excluded = decode_.ids_of(query.tried),
+      decode_.fleet.route(wanted, {.excluded = decode_.excluded_by(query),
                                    .only = decode_.find_tag(query.response_tag),
                                    .preferences = query.preferences,
                                    .now = now});
@@ -158,7 +166,7 @@ Assignments BaseWorkers::reconsider(Assignment& waiting, const Model* model,
   const Wanted wanted = wanted_of(model, query);
   const std::scoped_lock lock(mutex_);
   const auto [move, copy] = decode_.fleet.reconsider(
-      waiting.route_, wanted, {.excluded = decode_.ids_of(query.tried), .now = now});
+      waiting.route_, wanted, {.excluded = decode_.excluded_by(query), .now = now});
   Assignments made;
   if (move) {
     made.request.emplace(
@@ -253,6 +261,12 @@ std::vector<WorkerId> BaseWorkers::Pool::ids_of(std::span<const WorkerPtr> some)
   for (const WorkerPtr& worker : some) {
     if (has(*worker)) ids.push_back(worker->id);
   }
+  return ids;
+}
+
+std::vector<WorkerId> BaseWorkers::Pool::excluded_by(const WorkerQuery& query) const {
+  std::vector<WorkerId> ids = ids_of(query.tried);
+  if (query.isolated_on != nullptr) engines.add_sharing(*query.isolated_on, ids);
   return ids;
 }
 

@@ -15,6 +15,7 @@
 #include "gateway/routing/fleet.h"
 #include "gateway/routing/retry_budget.h"
 #include "gateway/workers/assignment.h"
+#include "gateway/workers/worker_engines.h"
 
 namespace dynamod::gateway {
 
@@ -28,7 +29,8 @@ struct WorkerQuery {
   Preferences preferences = {};
   Charge charge = Charge::kNewRequest;
   const placement::Prompt* prompt = nullptr;
-  bool is_movable = false;  // as in Wanted
+  bool is_movable = false;                        // as in Wanted
+  const inference::Route* isolated_on = nullptr;  // if set, only workers that isolate tenants there
 };
 
 struct Assignments {
@@ -102,6 +104,15 @@ class BaseWorkers : public std::enable_shared_from_this<BaseWorkers> {
 
   [[nodiscard]] std::uint32_t max_model_len() const { return max_model_len_; }
 
+  // What the engines drop from a prompt.
+  [[nodiscard]] engines::Omissions omissions(const inference::Route& route) const {
+    return decode_.engines.omissions(route);
+  }
+
+  // If some worker is usable, and none would isolate tenants on `route`: one of their engines.
+  [[nodiscard]] std::optional<engines::ServingEngine> isolation_obstacle(
+      const inference::Route& route) const;
+
   // Expires old failures, and appends every worker.
   void review(SteadyTime now, std::vector<WorkerHealth>& all);
 
@@ -125,10 +136,12 @@ class BaseWorkers : public std::enable_shared_from_this<BaseWorkers> {
   struct Pool {
     [[nodiscard]] bool has(const Worker& worker) const;
     [[nodiscard]] std::vector<WorkerId> ids_of(std::span<const WorkerPtr> some) const;
+    [[nodiscard]] std::vector<WorkerId> excluded_by(const WorkerQuery& query) const;
     [[nodiscard]] std::optional<WorkerId> find_tag(std::string_view tag) const;
 
     Fleet fleet;
     std::vector<WorkerPtr> workers = {};  // by id; null once removed
+    WorkerEngines engines = {};
   };
 
   // All of these need the lock.

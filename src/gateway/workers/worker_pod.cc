@@ -1,11 +1,33 @@
 // The same labels and port as the operator uses.
 #include "gateway/workers/worker_pod.h"
 
+#include <utility>
+
 #include "kinds/group_pod.h"
 #include "kinds/names.h"
 #include "kinds/worker/worker_port.h"
+#include "protocol/engines/engine_traits.h"
 
 namespace dynamod::gateway {
+
+namespace {
+
+std::optional<engines::EngineKind> engine_in_args(const kube::Pod& pod) {
+  constexpr std::string_view kJoined = "--engine=";
+  for (const auto* containers : {&pod.spec.containers, &pod.spec.init_containers}) {
+    for (const kube::Container& container : *containers) {
+      std::string_view previous;
+      for (const std::string_view word : container.args) {
+        std::string_view name = std::exchange(previous, word) == "--engine" ? word : "";
+        if (word.starts_with(kJoined)) name = word.substr(kJoined.size());
+        if (const engines::EngineTraits* engine = engines::find_engine(name)) return engine->kind;
+      }
+    }
+  }
+  return std::nullopt;
+}
+
+}  // namespace
 
 std::optional<WorkerPod> read_worker_pod(const kube::Pod& pod, Upstream upstream) {
   const kube::ObjectMeta& metadata = pod.metadata;
@@ -29,7 +51,8 @@ std::optional<WorkerPod> read_worker_pod(const kube::Pod& pod, Upstream upstream
                                .host = pod.status.pod_ip,
                                .port = kinds::worker_port_of(pod, std::nullopt),
                                .target = "/"},
-                   .is_terminating = metadata.deleting()};
+                   .is_terminating = metadata.deleting(),
+                   .engine = engine_in_args(pod)};
 }
 
 }  // namespace dynamod::gateway

@@ -7,6 +7,7 @@
 
 #include "base/text/url.h"
 #include "kube/pod.h"
+#include "protocol/engines/route_rules.h"
 #include "protocol/placement/capabilities.h"
 
 namespace dynamod::gateway {
@@ -29,6 +30,7 @@ struct WorkerPod {
   Role role = Role::kDecode;
   Url address = {};
   bool is_terminating = false;
+  std::optional<engines::EngineKind> engine = {};  // by the --engine of its agent
 
   friend bool operator==(const WorkerPod&, const WorkerPod&) = default;
 };

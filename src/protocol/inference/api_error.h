@@ -27,6 +27,12 @@ struct ApiError {
   friend bool operator==(const ApiError&, const ApiError&) = default;
 };
 
+// Whether an engine's answer with this status speaks against the engine. With 501 it only says that
+// it does not support the request.
+[[nodiscard]] constexpr bool is_engine_error(int status) {
+  return status >= 500 && status != 501;
+}
+
 // For an error of http::BodyReader::read().
 [[nodiscard]] ApiError unreadable_body(const Error& error);
 

@@ -17,10 +17,11 @@ namespace {
 constexpr auto kControlMembers = std::to_array<std::string_view>(
     {"cache_salt", "previous_response_id", "priority", "request_id",
      // vLLM
-     "data_parallel_rank", "kv_transfer_params",
+     "data_parallel_rank", "kv_transfer_params", "ec_transfer_params",
      // SGLang
      "routed_dp_rank", "disagg_prefill_dp_rank", "rid", "session_id", "session_params",
-     "bootstrap_host", "bootstrap_port", "bootstrap_room",
+     "bootstrap_host", "bootstrap_port", "bootstrap_room", "bootstrap_pair_key", "mm_hashes",
+     "mm_content_hashes", "kv_hints",
      // Dynamo's hints for its router and its workers
      "nvext"});
 
@@ -69,8 +70,9 @@ bool is_control_member(std::string_view key) {
 }
 
 bool lacks_stream_usage(const Route& route, const RequestFacts& facts) {
-  const bool has_option =
-      route.operation == Operation::kChat || route.operation == Operation::kCompletions;
+  using enum Operation;
+  const bool has_option = route.operation == kChat || route.operation == kCompletions ||
+                          route.operation == kInvocations || route.operation == kGenerateTokens;
   return has_option && facts.is_stream && stream_options_with_usage(facts.stream_options);
 }
 

@@ -68,9 +68,11 @@ bool is_null_or_empty(std::string_view value) {
 }
 
 constexpr auto kInputKeys = std::to_array<std::string_view>(
-    {"messages", "prompt", "input", "text", "input_ids", "token_ids", "documents"});
+    {"messages", "prompt", "input", "text", "input_ids", "token_ids", "documents", "texts",
+     "inputs", "instances", "items", "data_2", "text_2", "state"});
 
-void note_prompt_member(std::string_view key, std::string_view value, PromptMembers& members) {
+void note_prompt_member(std::string_view key, std::string_view value, RequestFacts& facts) {
+  PromptMembers& members = facts.prompt;
   if (value == "null") return;
   if (std::ranges::find(kInputKeys, key) != kInputKeys.end()) {
     // In the Responses API, `text` and `prompt` are objects with settings.
@@ -79,11 +81,35 @@ void note_prompt_member(std::string_view key, std::string_view value, PromptMemb
     members.system = value;
   } else if (key == "tools") {
     members.tools = value;
+  } else if (key == "images" || key == "image_data") {
+    members.images = value;
+  } else if (key == "metadata") {
+    facts.session.metadata = value;
   } else if (value.starts_with('"')) {
-    if (key == "cache_salt") members.cache_salt = value.substr(1, value.size() - 2);
-    if (key == "prompt_cache_key") members.cache_key = value.substr(1, value.size() - 2);
+    const std::string_view text = value.substr(1, value.size() - 2);
+    if (key == "cache_salt") members.cache_salt = text;
+    if (key == "prompt_cache_key") facts.session.cache_key = text;
+    if (key == "session_id") facts.session.session_id = text;
   }
 }
+
+// vLLM takes a part with a `uuid` for media if it has such a member, whatever its type.
+constexpr auto kMediaParts = std::to_array<std::string_view>(
+    {"image_url", "image_pil", "image_embeds", "input_image", "audio_url", "audio_embeds",
+     "input_audio", "video_url", "video_embeds"});
+
+// What a value is to the engine. A part is an element of a message's content, of a tool's output or
+// of an input.
+enum class Holds : std::uint8_t { kOther, kParts, kPart };
+
+Holds holds_of(std::string_view key) {
+  return key == "content" || key == "output" || key == "input" ? Holds::kParts : Holds::kOther;
+}
+
+struct PartSigns {
+  bool has_uuid = false;
+  bool is_media = false;
+};
 
 // Each skip_ function returns false with at_ on the byte that is wrong. A byte order mark, unpaired
 // surrogates, huge numbers, NaN and Infinity pass, as they do in Python's parser.
@@ -127,7 +153,7 @@ class JsonScanner {
     } else {
       skip_blanks();
       const std::size_t start = at_;
-      if (!skip_value(depth)) return syntax_error();
+      if (!skip_value(depth, holds_of(key))) return syntax_error();
       CHECK_OK(depth == 1 ? note_member(key, start) : refuse_selector(key, since(start)));
     }
     if (visit_ != nullptr && depth == 1) (*visit_)(key, key_start, at_);
@@ -145,7 +171,7 @@ class JsonScanner {
     if (key == "stream") facts_.is_stream = is_true(value);
     if (key == kStreamOptionsKey) facts_.stream_options = value;
     if (is_control_member(key)) facts_.has_controls = true;
-    note_prompt_member(key, value, facts_.prompt);
+    note_prompt_member(key, value, facts_);
     if (operation_ == Operation::kResponses) {
       if (key == kPreviousResponseKey) {
         facts_.previous_response = response_id_at(start);
@@ -189,15 +215,15 @@ class JsonScanner {
   }
 
   // `depth` counts the containers around the value.
-  bool skip_value(std::size_t depth) {
+  bool skip_value(std::size_t depth, Holds holds) {
     skip_blanks();
     switch (peek()) {
       case '"':
         return skip_string();
       case '{':
-        return skip_container('}', depth + 1);
+        return skip_object(depth + 1, holds);
       case '[':
-        return skip_container(']', depth + 1);
+        return skip_array(depth + 1, holds == Holds::kOther ? holds : Holds::kPart);
       case 't':
         return skip_word("true");
       case 'f':
@@ -211,29 +237,53 @@ class JsonScanner {
     }
   }
 
-  bool skip_container(char closer, std::size_t depth) {
+  bool enter(std::size_t depth) {
     is_too_deep_ = depth > kJsonDepthMax;
-    if (is_too_deep_) return false;
-    ++at_;
-    if (take_token(closer)) return true;
-    do {
-      skip_blanks();
-      if (closer == '}' && !skip_key(depth)) return false;
-      if (!skip_value(depth)) return false;
-    } while (take_token(','));
-    return take_token(closer);
+    if (!is_too_deep_) ++at_;
+    return !is_too_deep_;
   }
 
-  // Of a nested object. A part of a message is at depth 5, and that of other inputs higher.
-  bool skip_key(std::size_t depth) {
-    const std::size_t start = at_;
-    if (!skip_string()) return false;
-    const std::string_view key = since(start);
-    if (!take_token(':')) return false;
-    if (depth < 3 || depth > 5 || (key != R"("uuid")" && !key.contains('\\'))) return true;
-    skip_blanks();
-    if (peek() == '"' && decode_string(key, kKnownKeyBytesMax) == "uuid") facts_.names_media = true;
-    return true;
+  bool skip_array(std::size_t depth, Holds elements) {
+    if (!enter(depth)) return false;
+    if (take_token(']')) return true;
+    do {
+      if (!skip_value(depth, elements)) return false;
+    } while (take_token(','));
+    return take_token(']');
+  }
+
+  bool skip_object(std::size_t depth, Holds holds) {
+    if (!enter(depth)) return false;
+    if (take_token('}')) return true;
+    PartSigns part;
+    do {
+      skip_blanks();
+      const std::size_t key_start = at_;
+      if (!skip_string()) return false;
+      const std::string_view quoted = since(key_start);
+      if (!take_token(':')) return false;
+      skip_blanks();
+      const std::size_t start = at_;
+      const bool has_children = peek() == '[';
+      if (!skip_value(depth, has_children ? holds_of(word_of(quoted)) : Holds::kOther))
+        return false;
+      if (holds == Holds::kPart) note_part_member(quoted, since(start), part);
+    } while (take_token(','));
+    if (part.has_uuid && part.is_media) facts_.names_media = true;
+    return take_token('}');
+  }
+
+  void note_part_member(std::string_view quoted, std::string_view value, PartSigns& part) {
+    std::string_view word = word_of(quoted);
+    if (word == "uuid" && value != "null") part.has_uuid = true;
+    if (word == "type" && value.starts_with('"')) word = word_of(value);
+    if (std::ranges::find(kMediaParts, word) != kMediaParts.end()) part.is_media = true;
+  }
+
+  // The start of a string's value, which is valid until the next call.
+  std::string_view word_of(std::string_view quoted) {
+    if (!quoted.contains('\\')) return quoted.substr(1, quoted.size() - 2);
+    return word_ = decode_string(quoted, kKnownKeyBytesMax);
   }
 
   bool skip_string() {
@@ -322,6 +372,7 @@ class JsonScanner {
   std::string_view text_;
   const MemberVisit* visit_;
   RequestFacts facts_;
+  std::string word_;
   std::size_t at_ = 0;
   bool is_too_deep_ = false;
 };

@@ -115,6 +115,7 @@ std::expected<void, ApiError> read_part(std::string_view body, std::string_view 
   TRY(const PartHead head, read_part_head(part.substr(0, head_end + kCrlf.size())));
   const std::string_view value = part.substr(head_end + (2 * kCrlf.size()));
   if (head.name == kUserKey && !head.is_file) facts.user = value;
+  if (head.is_file && value.size() > facts.prompt.sound.size()) facts.prompt.sound = value;
   if (equals_ignoring_case(head.name, kLoraPathKey) && !value.empty()) {
     return unsupported_selector(kLoraPathKey);
   }

@@ -4,10 +4,13 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <cstdint>
+#include <cstring>
 #include <string_view>
 #include <utility>
 
 #include "base/text/ascii.h"
+#include "protocol/inference/usage_reader.h"
 
 namespace dynamod::inference {
 
@@ -26,11 +29,35 @@ std::string_view string_from(std::string_view json, std::size_t quote) {
   }
 }
 
+// `text` is the contents of a JSON string.
+std::string_view after_first_line(std::string_view text) {
+  for (std::size_t at = text.find('\\'); at != std::string_view::npos;
+       at = text.find('\\', at + 2)) {
+    if (text[at + 1] == 'n') return text.substr(at + 2);
+  }
+  return {};
+}
+
+// A WAV file states its bytes for a second. Other formats are taken to have 128 kbit/s.
+std::uint64_t estimated_seconds(std::string_view sound) {
+  constexpr std::size_t kRateOffset = 28;
+  constexpr std::uint32_t kRateMin = 8'000;    // a telephone's
+  constexpr std::uint32_t kRateMax = 384'000;  // 48 kHz, 32 bits, two channels
+  std::uint32_t rate = 16'000;
+  if (sound.size() >= kRateOffset + sizeof rate && sound.substr(8).starts_with("WAVEfmt "))
+    std::memcpy(&rate, sound.data() + kRateOffset, sizeof rate);
+  rate = std::clamp(rate, kRateMin, kRateMax);
+  return (sound.size() + rate - 1) / rate;
+}
+
 class PromptWalk {
  public:
+  enum class Strings : std::uint8_t { kAny, kMedia };
+
   // `json` is empty, or one valid value.
-  PromptWalk(std::string_view json, placement::PromptHasher& hasher)
-      : json_(json), hasher_(hasher) {}
+  PromptWalk(std::string_view json, placement::PromptHasher& hasher, engines::Omissions omissions,
+             Strings strings = Strings::kAny)
+      : json_(json), hasher_(hasher), omissions_(omissions), strings_(strings) {}
 
   void run() {
     while (at_ < json_.size()) {
@@ -64,11 +91,18 @@ class PromptWalk {
       key_ = text;
     } else if (ignored_depth_ > 0 || key_ == "type") {
       return;
-    } else if (is_media(text)) {
+    } else if (strings_ == Strings::kMedia || is_media(text)) {
       hasher_.add_media(text);
     } else {
-      hasher_.add_text(text);
+      hasher_.add_text(kept_of(text));
     }
+  }
+
+  // A message's role may follow its text, and only system texts begin like this, so it is not read.
+  [[nodiscard]] std::string_view kept_of(std::string_view text) const {
+    if (!text.starts_with(engines::kAttribution)) return text;
+    if (omissions_.block && (key_ == "text" || key_ == "content")) return {};
+    return omissions_.line ? after_first_line(text) : text;
   }
 
   [[nodiscard]] bool is_media(std::string_view text) const {
@@ -82,6 +116,8 @@ class PromptWalk {
 
   std::string_view json_;
   placement::PromptHasher& hasher_;
+  engines::Omissions omissions_;
+  Strings strings_;
   std::size_t at_ = 0;
   std::string_view key_;  // of the value at at_
   std::string_view parent_key_;
@@ -90,14 +126,19 @@ class PromptWalk {
 
 }  // namespace
 
-placement::Prompt read_prompt(const Route& route, const http::Headers& headers,
-                              const RequestFacts& facts) {
+placement::Prompt read_prompt(const Route& route, const RequestFacts& facts,
+                              std::string_view session, engines::Omissions omissions) {
   if (!runs_model(route.operation)) return {};
   const PromptMembers& members = facts.prompt;
-  const std::string_view session = headers.find(placement::kSessionHeader).value_or("");
-  placement::PromptHasher hasher(members.cache_salt, session.empty() ? members.cache_key : session);
+  placement::PromptHasher hasher(members.cache_salt, session);
+  if (!members.sound.empty()) {
+    placement::Prompt prompt = std::move(hasher).finish();
+    prompt.size_bytes = estimated_seconds(members.sound) * kTokensPerSecond * kBytesPerToken;
+    return prompt;
+  }
+  PromptWalk(members.images, hasher, {}, PromptWalk::Strings::kMedia).run();
   for (const std::string_view json : {members.tools, members.system, members.input}) {
-    PromptWalk(json, hasher).run();
+    PromptWalk(json, hasher, omissions).run();
   }
   return std::move(hasher).finish();
 }

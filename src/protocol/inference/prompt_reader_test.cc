@@ -9,6 +9,8 @@
 
 #include <gtest/gtest.h>
 
+#include "protocol/inference/session.h"
+
 namespace dynamod::inference {
 namespace {
 
@@ -17,13 +19,14 @@ using placement::Prompt;
 
 // In `body`, $ and % each stand for two blocks of text.
 Prompt prompt_in(std::string_view body, const http::Headers& headers = {},
-                 const char* path = "/v1/chat/completions") {
+                 const char* path = "/v1/chat/completions", engines::Omissions omissions = {}) {
   std::string full;
   for (const char c : body) {
     full.append(c == '$' || c == '%' ? 2 * placement::kBlockBytes : 1, c);
   }
   const Route& route = *find_route(path);
-  return read_prompt(route, headers, scan_request(route, headers, full).value());
+  const RequestFacts facts = scan_request(route, headers, full).value();
+  return read_prompt(route, facts, find_session(headers, facts).id, omissions);
 }
 
 TEST(ReadPrompt, CountsValuesAndGivesMediaAFixedSize) {
@@ -40,6 +43,7 @@ TEST(ReadPrompt, CountsValuesAndGivesMediaAFixedSize) {
       {R"({"messages":[{"image_url":{"url":"data:image/png;base64,$$$"}}]})", kMediaBytes},
       {R"({"messages":[{"image_url":{"detail":"","url":"https://a/b"}}]})", kMediaBytes},
       {R"({"messages":[{"source":{"type":"base64","data":"$$$"}}]})", kMediaBytes},
+      {R"({"texts":["abc"],"images":["data:;base64,$$$","b"]})", 3 + (2 * kMediaBytes)},
       {R"({"messages":[{"input":{"url":"https://a/b","data":"x"}}]})", 12}};
   for (const auto& [body, bytes] : rows) EXPECT_EQ(prompt_in(body).size_bytes, bytes) << body;
   EXPECT_EQ(prompt_in(R"({"prompt":"$"})", {}, "/tokenize"), Prompt());
@@ -68,6 +72,64 @@ TEST(ReadPrompt, SharesBlocksExactlyAsFarAsAnEngineWould) {
               row.shared)
         << row.second;
   }
+}
+
+TEST(ReadPrompt, LeavesOutTheAttributionAsTheEngineDoes) {
+  struct Row {
+    std::string_view system;
+    engines::Omissions omissions;
+    std::uint64_t bytes;
+  };
+
+  constexpr std::string_view kBlock = R"([{"text":"x-anthropic-billing-header: 1\nab"},"c"])";
+  constexpr std::string_view kText = R"("x-anthropic-billing-header: \\n\nab")";
+  for (const Row& row : std::vector<Row>{{kBlock, {}, 34},
+                                         {kBlock, {.block = true}, 1},
+                                         {kBlock, {.line = true}, 3},
+                                         {kText, {.block = true}, 35},
+                                         {kText, {true, true}, 2},
+                                         {R"(" x-anthropic-billing-header")", {true, true}, 27}}) {
+    const std::string body = R"({"system":)" + std::string(row.system) + "}";
+    EXPECT_EQ(prompt_in(body, {}, "/v1/messages", row.omissions).size_bytes, row.bytes) << body;
+  }
+}
+
+TEST(ReadPrompt, ARecordingCountsByItsEstimatedLength) {
+  const auto bytes_of = [](std::string sound) {
+    sound.resize(96'000);
+    const RequestFacts facts{.prompt = {.sound = sound}};
+    return read_prompt(*find_route("/v1/audio/translations"), facts, "", {}).size_bytes;
+  };
+  const std::string wave = "RIFF....WAVEfmt ............";
+  EXPECT_EQ(bytes_of("ID3"), 600);
+  EXPECT_EQ(bytes_of(wave + std::string("\x00\x7d", 2)), 300);  // 32,000 bytes a second
+  EXPECT_EQ(bytes_of(wave), 1200);
+}
+
+TEST(FindSession, ReadsWhatCodingAgentsSend) {
+  struct Row {
+    http::Headers headers;
+    std::string_view body;
+    std::string_view id;
+  };
+
+  for (const Row& row : std::vector<Row>{
+           {{{"X-Claude-Code-Session-Id", "a"}}, R"({"prompt_cache_key":"b"})", "a"},
+           {{{"thread-id", "b"}, {"session-id", "a"}}, "{}", "a"},
+           {{{"session_id", "a"}, {"x-session-id", ""}}, "{}", "a"},
+           {{{"x-session-affinity", "b"}, {"x-dynamo-session-id", "a"}}, "{}", "a"},
+           {{}, R"({"session_id":"a","prompt_cache_key":"b"})", "a"},
+           {{}, R"({"metadata":{"user_id":"{\"device_id\":\"d\",\"session_id\": \"a\"}"}})", "a"},
+           {{}, R"({"metadata":{"user_id":"user_1f_account__session_a"}})", "a"},
+           {{}, R"({"metadata":{"parent_session_id":"b","session_id":"a"}})", "a"},
+           {{}, R"({"metadata":{"session_id":null,"user_id":"a"}})", "a"},
+           {{}, R"({"metadata":{"user_id":"{\"device_id\":\"d\"}"}})", ""},
+           {{}, R"({"metadata":{"session_ids":"b"},"user":"b","session_id":7})", ""}}) {
+    const RequestFacts facts = scan_request(*find_route("/v1/messages"), {}, row.body).value();
+    EXPECT_EQ(find_session(row.headers, facts).id, row.id) << row.body;
+  }
+  EXPECT_EQ(find_session({{"session-id", "a"}}, {.user = "u"}).user, "u");
+  EXPECT_EQ(find_session({{"x-session-id", "a"}}, {.user = "u"}).user, "");
 }
 
 TEST(ReadPrompt, TheSessionIsTheHeaderOrElseTheCacheKey) {

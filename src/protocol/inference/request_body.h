@@ -40,8 +40,16 @@ struct PromptMembers {
   std::string_view tools = {};
   std::string_view system = {};
   std::string_view input = {};       // the messages, or the longest member in their place
-  std::string_view cache_salt = {};  // these two are strings, without their quotes
+  std::string_view images = {};      // if they are apart from the messages
+  std::string_view cache_salt = {};  // a string, without its quotes
+  std::string_view sound = {};       // the file of a form
+};
+
+// Likewise for find_session(). The first two are strings, without their quotes.
+struct SessionMembers {
+  std::string_view session_id = {};
   std::string_view cache_key = {};
+  std::string_view metadata = {};
 };
 
 struct RequestFacts {
@@ -57,10 +65,11 @@ struct RequestFacts {
   // Of Operation::kNative. Its name is "" if it is null.
   std::optional<BodyField> lora_path = std::nullopt;
   PromptMembers prompt = {};
+  SessionMembers session = {};
   bool is_stream = false;
   std::string_view stream_options = {};  // the bytes of the last such member's value
   bool has_controls = false;             // see is_control_member()
-  bool names_media = false;              // by a `uuid`, which vLLM takes as the key of its cache
+  bool names_media = false;              // by a part's `uuid`, which is a key of vLLM's cache
   bool names_response = false;           // also if the ID is not one for `previous_response`
 };
 

@@ -53,6 +53,25 @@ TEST(ScanRequest, FindsTheTopLevelUserIfItIsAString) {
   EXPECT_EQ(user_in(audio(), form, form_part(R"(name="user"; filename="f")", "x") + "--B--"), "");
 }
 
+TEST(ScanRequest, FindsAUuidOnlyInAPartWithMedia) {
+  for (const char* body :
+       {R"({"messages":[{"content":[{"type":"image_url","image_url":null,"uuid":"a"}]}]})",
+        R"({"messages":[{"content":[{"uuid":7,"type":"text","video_url":{"url":""}}]}]})",
+        R"({"messages":[[{"c\u006fntent":[{"input\u005faudio":{},"uu\u0069d":"a"}]}]]})",
+        R"({"input":[{"output":[{"type":"input_image","uuid":"a"}]}]})",
+        R"({"query":{"content":[{"audio_embeds":null,"uuid":["a"]}]}})"}) {
+    EXPECT_TRUE(scan_request(chat(), {}, body).value().names_media) << body;
+  }
+  for (const char* body :
+       {R"({"messages":[{"uuid":"a","content":[{"image_url":"b","uuid":null}]}]})",
+        R"({"messages":[{"content":[{"type":"text","uuid":"a"},{"image_url":"b"}]}]})",
+        R"({"messages":[{"content":[{"input":{"uuid":"a","image_url":"b"}}]}]})",
+        R"({"documents":[{"uuid":"a","image_url":"b"}]})",
+        R"({"tools":[{"parameters":{"properties":{"uuid":{},"image_url":{}}}}]})"}) {
+    EXPECT_FALSE(scan_request(chat(), {}, body).value().names_media) << body;
+  }
+}
+
 TEST(ScanRequest, FindsTheTopLevelModel) {
   for (const auto& [body, name] :
        Cases{{R"({"model":"a/b"})", "a/b"},

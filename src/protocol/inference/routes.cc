@@ -1,4 +1,4 @@
-// The table of routes. tests/e2e/engines/clients_test.py compares it with those of the engines.
+// The table of routes. tests/engine_rules/routes compares it with those of the engines.
 #include "protocol/inference/routes.h"
 
 #include <array>
@@ -46,8 +46,8 @@ constexpr std::array kRoutes = {
     Route{"/v1/classify", Operation::kClassify},
     Route{"/v1/tokenize", Operation::kTokenize},
     Route{"/v1/detokenize", Operation::kDetokenize},
-    Route{"/v2/embed", Operation::kCohere},
-    Route{"/cohere/v2/chat", Operation::kCohere},
+    Route{"/v2/embed", Operation::kCohereEmbed},
+    Route{"/cohere/v2/chat", Operation::kCohereChat},
     Route{"/v1/decisions", Operation::kDecisions},
     Route{"/v1/systemone", Operation::kDecisions},
     Route{"/inference/v1/generate", Operation::kGenerateTokens},
@@ -76,6 +76,8 @@ constexpr std::array kRoutes = {
     bodiless_route("POST", "/v1/responses/{id}/cancel", Operation::kCancelResponse),
 };
 
+static_assert(kRoutes.size() <= kRoutesMax);
+
 // `id` is the response's ID in `path`, or "".
 bool has_path(const Route& route, std::string_view path, std::string_view id) {
   if (!route.path.starts_with(kStoredResponsePath)) return route.path == path;
@@ -101,13 +103,21 @@ bool runs_model(Operation operation) {
 }
 
 std::span<const Route> routes() {
-  return kRoutes;
+  static const auto kWithRules = [] {
+    auto all = kRoutes;
+    for (std::size_t index = 0; index < all.size(); ++index) {
+      all[index].index = index;
+      all[index].rules = engines::rules_of_path(all[index].path);
+    }
+    return all;
+  }();
+  return kWithRules;
 }
 
 const Route* find_route(std::string_view path, std::string_view method) {
   const std::string_view id = response_id_in(path);
   const Route* with_other_method = nullptr;
-  for (const Route& route : kRoutes) {
+  for (const Route& route : routes()) {
     if (!has_path(route, path, id)) continue;
     if (route.method == method) return &route;
     if (with_other_method == nullptr) with_other_method = &route;

@@ -3,11 +3,13 @@
 #pragma once
 
 #include <chrono>
+#include <cstddef>
 #include <cstdint>
 #include <span>
 #include <string_view>
 
 #include "base/result.h"
+#include "protocol/engines/route_rules.h"
 
 namespace dynamod::inference {
 
@@ -35,7 +37,8 @@ enum class Operation : std::uint8_t {
   kCancelResponse,
   kInvocations,  // SageMaker's one route for chat, completions and embeddings
   kChatBatch,
-  kCohere,
+  kCohereChat,
+  kCohereEmbed,
   kDecisions,
   kGenerateTokens,
   kRender,  // between an API's request or answer and tokens
@@ -54,7 +57,11 @@ struct Route {
   Api api = Api::kOpenAi;
   BodyFormat format = BodyFormat::kJson;
   std::string_view method = "POST";
+  std::size_t index = 0;  // in routes()
+  engines::PathRules rules = {};
 };
+
+inline constexpr std::size_t kRoutesMax = 64;
 
 // The longest time limit that a gateway can set for an answer.
 inline constexpr Duration kAnswerLimitMax = std::chrono::hours(24);

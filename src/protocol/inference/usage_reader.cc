@@ -1,8 +1,10 @@
-// The members are those of OpenAI's and Anthropic's APIs, and SGLang's `meta_info`. Most events
-// have no counts, and are only searched for the member's name.
+// The table of engines says which forms a route's answers may have. Most events have no counts, and
+// are only searched for the member's name.
 #include "protocol/inference/usage_reader.h"
 
 #include <algorithm>
+#include <charconv>
+#include <cmath>
 #include <initializer_list>
 #include <utility>
 
@@ -13,17 +15,29 @@ namespace dynamod::inference {
 
 namespace {
 
-constexpr std::size_t kUsageKeyBytesKept = 12;  // more than the longest key that matters
+constexpr std::size_t kUsageKeyBytesKept = 15;  // tells the keys apart, and needs no allocation
 // Larger counts are cut, so that sums cannot overflow.
-constexpr std::int64_t kCountedTokensMax = 1'000'000'000;
+constexpr double kCountedTokensMax = 1e9;
+
+// Cohere's counts have a fraction, and older versions of vLLM write a `duration` as a string.
+std::optional<double> number_of(const json::value& value) {
+  if (value.is_number()) return value.to_number<double>();
+  const json::string* text = value.if_string();
+  std::uint32_t whole = 0;
+  if (text == nullptr) return std::nullopt;
+  const auto [end, error] = std::from_chars(text->begin(), text->end(), whole);
+  if (error != std::errc()) return std::nullopt;
+  const bool has_fraction = std::any_of(end, text->end(), [](char c) { return c > '0'; });
+  return whole + (has_fraction ? 0.5 : 0.0);
+}
 
 std::optional<std::uint64_t> count_at(const json::object& usage,
                                       std::initializer_list<std::string_view> paths) {
   for (const std::string_view path : paths) {
     const json::value* value = find_in(usage, path);
-    if (value == nullptr || !value->is_int64()) continue;
-    return static_cast<std::uint64_t>(
-        std::clamp<std::int64_t>(value->get_int64(), 0, kCountedTokensMax));
+    const std::optional<double> number = value != nullptr ? number_of(*value) : std::nullopt;
+    if (!number) continue;
+    return static_cast<std::uint64_t>(std::ceil(std::clamp(*number, 0.0, kCountedTokensMax)));
   }
   return std::nullopt;
 }
@@ -46,10 +60,11 @@ bool opens_or_closes(char c) {
 
 }  // namespace
 
-void UsageReader::Scanner::put(std::string_view text) {
+std::optional<std::string> UsageReader::Scanner::next(std::string_view& text) {
   for (std::size_t at = 0; at < text.size();) {
     const std::size_t start = at;
-    const bool was_open = capture_ == Capture::kOpen;
+    const Capture capture = capture_;
+    const bool was_in_list = list_depth_ > 0;
     if (is_in_string_) {
       at = read_string(text, at);
     } else if (depth_ > level() && next_ == Next::kOther && !opens_or_closes(text[at])) {
@@ -57,17 +72,18 @@ void UsageReader::Scanner::put(std::string_view text) {
     } else {
       read_mark(text[at++]);
     }
-    if (!was_open) continue;
+    if (capture == Capture::kNone || (was_in_list && list_depth_ > 0)) continue;
     const std::size_t room = kUsageBytesMax + 1 - captured_.size();
     captured_.append(text, start, std::min(at - start, room));
+    if (capture_ != Capture::kComplete) continue;
+    capture_ = Capture::kNone;
+    if (captured_.size() > kUsageBytesMax) continue;
+    captured_.back() = '}';  // a comma may have ended a count
+    text.remove_prefix(at);
+    return std::exchange(captured_, {});
   }
-}
-
-std::optional<std::string> UsageReader::Scanner::take() {
-  if (capture_ != Capture::kComplete) return std::nullopt;
-  capture_ = Capture::kNone;
-  if (captured_.size() > kUsageBytesMax) return std::nullopt;
-  return std::exchange(captured_, {});
+  text = {};
+  return std::nullopt;
 }
 
 std::size_t UsageReader::Scanner::read_string(std::string_view text, std::size_t at) {
@@ -91,25 +107,37 @@ void UsageReader::Scanner::read_mark(char mark) {
     is_in_string_ = true;
     key_.clear();
   } else if (mark == ':' && depth_ == level()) {
-    next_ = next_after_key();
+    read_key();
   } else if (mark == '{' || mark == '[') {
     open(mark, next);
-  } else if ((mark == '}' || mark == ']') && depth_ > 0) {
-    --depth_;
-    if (next == Next::kFirstChoice) choices_ = Choices::kEmpty;
-    if (capture_ == Capture::kOpen && depth_ == level()) capture_ = Capture::kComplete;
-    if (depth_ < 2) place_ = Place::kTop;
+  } else if (capture_ == Capture::kCount && depth_ == level() && (mark == ',' || mark == '}')) {
+    capture_ = Capture::kComplete;
+    if (mark == '}') close(next);
+  } else if (mark == '}' || mark == ']') {
+    close(next);
   }
 }
 
+void UsageReader::Scanner::close(Next next) {
+  if (depth_ == 0) return;
+  if (depth_-- == list_depth_) list_depth_ = 0;
+  if (next == Next::kFirstChoice) choices_ = Choices::kEmpty;
+  if (capture_ == Capture::kObject && depth_ == level()) capture_ = Capture::kComplete;
+  if (depth_ < 2) place_ = Place::kTop;
+}
+
 void UsageReader::Scanner::open(char mark, Next next) {
-  ++depth_;
+  if (++depth_ == 1) ++texts_;
   if (mark == '[') {
+    // Log-probabilities may stand beside the counts.
+    if (capture_ != Capture::kNone && list_depth_ == 0) list_depth_ = depth_;
+    const bool has_answers = depth_ == 1 || next == Next::kPredictions;
+    if (has_answers && forms_.meta_info && format_ == AnswerFormat::kJson) top_ = depth_ + 1;
     if (next != Next::kChoices) return;
     choices_ = Choices::kSome;
     next_ = Next::kFirstChoice;
   } else if (next == Next::kUsage) {
-    capture_ = Capture::kOpen;
+    capture_ = Capture::kObject;
     captured_ = "{";
     found_at_ = place_;
   } else if (next == Next::kMessage || next == Next::kResponse) {
@@ -117,39 +145,75 @@ void UsageReader::Scanner::open(char mark, Next next) {
   }
 }
 
+void UsageReader::Scanner::read_key() {
+  next_ = next_after_key();
+  const auto capture_count = [this](std::string_view name) {
+    if (key_ != name.substr(0, kUsageKeyBytesKept)) return;
+    capture_ = Capture::kCount;
+    captured_.assign("{\"").append(name).append("\":");
+  };
+  if (capture_ != Capture::kNone) return;
+  if (forms_.seconds) capture_count("duration");
+  if (!forms_.eval_counts) return;
+  capture_count("prompt_eval_count");
+  capture_count("eval_count");
+}
+
 UsageReader::Scanner::Next UsageReader::Scanner::next_after_key() const {
-  if (key_ == name_) return Next::kUsage;
+  if (key_ == "usage" || (forms_.meta_info && key_ == "meta_info") ||
+      (forms_.billed_units && key_ == "meta")) {
+    return Next::kUsage;
+  }
+  if (key_ == "predictions") return Next::kPredictions;
   if (format_ != AnswerFormat::kEvents || place_ != Place::kTop) return Next::kOther;
   if (key_ == "choices") return Next::kChoices;
   if (key_ == "message") return Next::kMessage;
-  return key_ == "response" ? Next::kResponse : Next::kOther;
+  const bool is_response = key_ == "response" || (forms_.billed_units && key_ == "delta");
+  return is_response ? Next::kResponse : Next::kOther;
 }
 
-UsageReader::UsageReader(Operation operation, AnswerFormat format, UsageEvent event)
-    : operation_(operation),
+UsageReader::UsageReader(const Route& route, AnswerFormat format, UsageEvent event)
+    : operation_(route.operation),
+      forms_(route.rules.usage),
       format_(format),
       event_(event),
-      name_(operation == Operation::kNative ? "meta_info" : "usage"),
-      answer_(name_, format) {}
+      answer_(forms_, format) {}
+
+void UsageReader::read_headers(const http::Headers& headers) {
+  if (!forms_.header) return;
+  Scanner scanner(forms_, AnswerFormat::kJson);
+  read_json(scanner, headers.find("metadata").value_or(""));
+}
 
 void UsageReader::put(std::string& piece) {
   if (format_ == AnswerFormat::kEvents) return read_events(piece);
   bytes_ += piece.size();
-  answer_.put(piece);
-  if (const std::optional<std::string> object = answer_.take(); object && read_counts(*object)) {
-    is_final_ = true;
-  }
+  read_json(answer_, piece);
 }
 
 Usage UsageReader::usage(std::uint64_t prompt_bytes) const {
   Usage usage = counted_;
   usage.is_estimate = !is_final_ || !has_input_;
-  if (!has_input_) usage.input = estimated_tokens(prompt_bytes);
+  if (!has_input_) {
+    usage.input = usage.audio_seconds > 0 ? usage.audio_seconds * kTokensPerSecond
+                                          : estimated_tokens(prompt_bytes);
+  }
   if (is_final_ || !generates_tokens(operation_)) return usage;
+  const bool has_lines = forms_.eval_counts && answer_.texts() > 1;
   // A response without counts is one that runs in the background.
-  const bool has_text = operation_ != Operation::kResponses;
-  usage.output = std::max({usage.output, events_, has_text ? estimated_tokens(bytes_) : 0});
+  const std::uint64_t of_text = operation_ == Operation::kResponses ? 0 : estimated_tokens(bytes_);
+  usage.output = std::max({usage.output, events_, has_lines ? answer_.texts() : of_text});
   return usage;
+}
+
+void UsageReader::read_json(Scanner& scanner, std::string_view text) {
+  while (const std::optional<std::string> object = scanner.next(text)) {
+    const Usage earlier = forms_.meta_info ? std::exchange(counted_, {}) : Usage();
+    if (read_counts(*object)) is_final_ = true;
+    counted_.input += earlier.input;
+    counted_.cached += earlier.cached;
+    counted_.output += earlier.output;
+  }
 }
 
 void UsageReader::read_events(std::string& events) {
@@ -170,14 +234,13 @@ void UsageReader::read_events(std::string& events) {
 bool UsageReader::read_event(std::string_view data) {
   if (!data.starts_with('{') && !data.starts_with(" {")) return false;
   ++events_;
-  if (!may_have_object(data, name_)) return false;
-  Scanner scanner(name_, format_);
-  scanner.put(data);
-  const std::optional<std::string> object = scanner.take();
+  if (!may_have_object(data, forms_.meta_info ? "meta_info" : "usage")) return false;
+  Scanner scanner(forms_, format_);
+  std::optional<std::string> object;
+  while (std::optional<std::string> found = scanner.next(data)) object = std::move(found);
   if (!object || !read_counts(*object)) return false;
   const bool is_running_total = scanner.choices() == Scanner::Choices::kSome ||
-                                scanner.place() == Scanner::Place::kMessage ||
-                                operation_ == Operation::kNative;
+                                scanner.place() == Scanner::Place::kMessage || forms_.meta_info;
   is_final_ = !is_running_total;
   // An engine that counts in its other events would have sent the last one without being asked.
   const UsageEvent event = std::exchange(event_, UsageEvent::kKept);
@@ -188,8 +251,16 @@ bool UsageReader::read_counts(std::string_view object) {
   const Result<json::value> decoded = decode_json(object, {}, JsonMemory::kShortLived);
   if (!decoded || !decoded->is_object()) return false;
   const json::object& usage = decoded->get_object();
-  const auto output = count_at(usage, {"completion_tokens", "output_tokens"});
-  auto input = count_at(usage, {"prompt_tokens", "input_tokens"});
+  if (const auto seconds = forms_.seconds ? count_at(usage, {"seconds", "duration"}) : std::nullopt)
+    counted_.audio_seconds = *seconds;
+  const auto output = count_at(
+      usage, {"completion_tokens", "output_tokens", "billed_units.output_tokens", "eval_count"});
+  auto input = count_at(
+      usage, {"prompt_tokens", "input_tokens", "billed_units.input_tokens", "prompt_eval_count"});
+  if (forms_.billed_units) {
+    if (const auto images = count_at(usage, {"billed_units.image_tokens"}))
+      input = input.value_or(0) + *images;
+  }
   if (!input && !output) input = count_at(usage, {"total_tokens"});
   if (output) {
     counted_.output = *output;
@@ -213,6 +284,7 @@ bool generates_tokens(Operation operation) {
     case Operation::kScore:
     case Operation::kPooling:
     case Operation::kClassify:
+    case Operation::kCohereEmbed:
       return false;
     default:
       return runs_model(operation);

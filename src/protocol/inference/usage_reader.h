@@ -8,6 +8,8 @@
 #include <string>
 #include <string_view>
 
+#include "http/message.h"
+#include "protocol/engines/route_rules.h"
 #include "protocol/inference/model_rewriter.h"
 #include "protocol/inference/routes.h"
 
@@ -17,14 +19,18 @@ struct Usage {
   std::uint64_t input = 0;
   std::uint64_t cached = 0;  // a part of `input`
   std::uint64_t output = 0;
-  bool is_estimate = false;
+  bool is_estimate = false;         // of the tokens
+  std::uint64_t audio_seconds = 0;  // only as the engine has measured them
 
   friend bool operator==(const Usage&, const Usage&) = default;
 };
 
-// For text whose tokens no engine has counted.
+// For text and sound whose tokens no engine has counted. Speech models make 12 to 50 of a second.
+inline constexpr std::uint64_t kBytesPerToken = 4;
+inline constexpr std::uint64_t kTokensPerSecond = 25;
+
 [[nodiscard]] constexpr std::uint64_t estimated_tokens(std::uint64_t bytes) {
-  return (bytes + 3) / 4;
+  return (bytes + kBytesPerToken - 1) / kBytesPerToken;
 }
 
 // kRemoved: the client has not asked for the stream's last event, which has only the counts.
@@ -32,10 +38,13 @@ enum class UsageEvent : std::uint8_t { kKept, kRemoved };
 
 class UsageReader {
  public:
-  // A longer `usage` is not read.
+  // A `usage` that is longer without its lists is not read.
   static constexpr std::size_t kUsageBytesMax = 4096;
 
-  UsageReader(Operation operation, AnswerFormat format, UsageEvent event = UsageEvent::kKept);
+  UsageReader(const Route& route, AnswerFormat format, UsageEvent event = UsageEvent::kKept);
+
+  // Call before the first piece.
+  void read_headers(const http::Headers& headers);
 
   // An event is read only if its `data:` line lies within one piece. A JSON answer may be split
   // anywhere.
@@ -44,8 +53,8 @@ class UsageReader {
   // The answer has ended regularly, so its last counts are final.
   void finish() { is_final_ = is_final_ || has_output_; }
 
-  // So far. Where the engine has not counted, the input is estimated from `prompt_bytes`, and the
-  // output from the answer: one token for each event.
+  // So far. Where the engine has not counted, the input is estimated from the seconds of sound or
+  // else from `prompt_bytes`, and the output from the answer: one token for each event or line.
   [[nodiscard]] Usage usage(std::uint64_t prompt_bytes) const;
 
  private:
@@ -56,29 +65,41 @@ class UsageReader {
     enum class Place : std::uint8_t { kTop, kMessage, kResponse };
     enum class Choices : std::uint8_t { kAbsent, kEmpty, kSome };
 
-    Scanner(std::string_view name, AnswerFormat format) : name_(name), format_(format) {}
+    Scanner(engines::UsageForms forms, AnswerFormat format) : forms_(forms), format_(format) {}
 
-    void put(std::string_view text);
+    // Consumes `text` until it has the next object with counts, or to its end. A count that stands
+    // alone gets an object around it.
+    [[nodiscard]] std::optional<std::string> next(std::string_view& text);
 
-    // The member's value, once.
-    [[nodiscard]] std::optional<std::string> take();
+    // The JSON texts so far.
+    [[nodiscard]] std::uint64_t texts() const { return texts_; }
 
     [[nodiscard]] Place place() const { return found_at_; }
 
     [[nodiscard]] Choices choices() const { return choices_; }
 
    private:
-    enum class Next : std::uint8_t { kOther, kUsage, kMessage, kResponse, kChoices, kFirstChoice };
-    enum class Capture : std::uint8_t { kNone, kOpen, kComplete };
+    enum class Next : std::uint8_t {
+      kOther,
+      kUsage,
+      kMessage,
+      kResponse,
+      kChoices,
+      kFirstChoice,
+      kPredictions,
+    };
+    enum class Capture : std::uint8_t { kNone, kObject, kCount, kComplete };
 
     [[nodiscard]] std::size_t read_string(std::string_view text, std::size_t at);
     void read_mark(char mark);
     void open(char mark, Next next);
+    void close(Next next);
+    void read_key();
     [[nodiscard]] Next next_after_key() const;
 
-    [[nodiscard]] std::size_t level() const { return place_ == Place::kTop ? 1 : 2; }
+    [[nodiscard]] std::size_t level() const { return place_ == Place::kTop ? top_ : 2; }
 
-    std::string_view name_;
+    engines::UsageForms forms_;
     AnswerFormat format_;
     bool is_in_string_ = false;
     bool is_escaped_ = false;
@@ -88,19 +109,23 @@ class UsageReader {
     Choices choices_ = Choices::kAbsent;
     Capture capture_ = Capture::kNone;
     std::size_t depth_ = 0;
+    std::size_t top_ = 1;         // the depth of an answer's members; more in a list of answers
+    std::size_t list_depth_ = 0;  // of the list that a capture is leaving out, or 0
+    std::uint64_t texts_ = 0;
     std::string key_;  // the start of the last string
     std::string captured_;
   };
 
+  void read_json(Scanner& scanner, std::string_view text);
   void read_events(std::string& events);
   // Returns true if the event must be removed.
   [[nodiscard]] bool read_event(std::string_view data);
   [[nodiscard]] bool read_counts(std::string_view object);
 
   Operation operation_;
+  engines::UsageForms forms_;
   AnswerFormat format_;
   UsageEvent event_;
-  std::string_view name_;  // of the member with the counts
   Scanner answer_;
   Usage counted_;
   bool has_input_ = false;

@@ -7,16 +7,21 @@ namespace dynamod::inference {
 namespace {
 
 constexpr std::uint64_t kPromptBytesOfTests = 400;
+constexpr const char* kChat = "/v1/chat/completions";
+constexpr const char* kMessages = "/v1/messages";
+constexpr const char* kResponses = "/v1/responses";
+constexpr const char* kEmbeddings = "/v1/embeddings";
+constexpr const char* kSound = "/v1/audio/transcriptions";
+constexpr const char* kCohere = "/cohere/v2/chat";
 
 struct UsageCase {
-  Operation operation;
+  const char* path;
   std::string answer;
   Usage expected;
 };
 
 TEST(UsageReader, ReadsAJsonAnswerHoweverItIsSplit) {
-  using enum Operation;
-  for (const auto& [operation, answer, expected] : std::initializer_list<UsageCase>{
+  for (const auto& [path, answer, expected] : std::initializer_list<UsageCase>{
            {kChat,
             R"({"choices":[{"message":{"content":"\"usage\":{\\"}}],"usage": {"prompt_tokens":9,)"
             R"("completion_tokens":2,"prompt_tokens_details":{"cached_tokens":4}},"x":1})",
@@ -33,8 +38,8 @@ TEST(UsageReader, ReadsAJsonAnswerHoweverItIsSplit) {
             R"("output_tokens":2},"metadata":{"usage":{"input_tokens":0}}})",
             {9, 9, 2}},
            {kEmbeddings, R"({"data":[[0.5,1]],"usage":{"prompt_tokens":9}})", {9, 0, 0}},
-           {kRerank, R"({"usage":{"total_tokens":9}})", {9, 0, 0}},
-           {kNative,
+           {"/v1/rerank", R"({"usage":{"total_tokens":9}})", {9, 0, 0}},
+           {"/generate",
             R"({"meta_info":{"prompt_tokens":9,"completion_tokens":2,"cached_tokens":4}})",
             {9, 4, 2}},
            {kChat,
@@ -42,9 +47,29 @@ TEST(UsageReader, ReadsAJsonAnswerHoweverItIsSplit) {
             {0, 0, 1'000'000'000}},
            {kResponses, R"({"status":"queued","usage":null})", {100, 0, 0, true}},
            {kEmbeddings, R"({"data":[[0.5,1]]})", {100, 0, 0, true}},
-           {kTranscriptions, R"({"usage":{"seconds":2}})", {100, 0, 6, true}}}) {
+           {kSound, R"({"usage":{"seconds":2}})", {50, 0, 6, true, 2}},
+           {kSound, R"({"duration": 2.1,"a":[{"duration":9}]})", {75, 0, 10, true, 3}},
+           {kSound, R"({"duration":"2.10"})", {75, 0, 5, true, 3}},
+           {kSound, "plain text", {100, 0, 3, true}},
+           {"/v2/embed", R"({"meta":{"billed_units":{"input_tokens":2,"image_tokens":7}}})", {9}},
+           {"/v2/embed", R"({"embeddings":{"float":[[0.5)", {100, 0, 0, true}},
+           {kCohere,
+            R"({"usage":{"billed_units":{"input_tokens":9.0,"output_tokens":2.0},)"
+            R"("cached_tokens":4.0}})",
+            {9, 4, 2}},
+           {"/encode",
+            R"([{"meta_info":{"prompt_tokens":4}},{"meta_info":{"prompt_tokens":5}}])",
+            {9}},
+           {"/vertex_generate",
+            R"({"predictions":[{"meta_info":{"logprobs":[[)" + std::string(5000, '1') +
+                R"(,"]"]],"prompt_tokens":9,"completion_tokens":2}}]})",
+            {9, 0, 2}},
+           {"/api/chat",
+            R"({"prompt_eval_count":9,"prompt_eval_duration":1,"eval_count":2})",
+            {9, 0, 2}},
+           {"/api/chat", "{\"done\":false}\n{\"done\":true}\n", {100, 0, 2, true}}}) {
     for (const std::size_t size : {1U, 7U, 1000U}) {
-      UsageReader reader(operation, AnswerFormat::kJson);
+      UsageReader reader(*find_route(path), AnswerFormat::kJson);
       for (std::size_t at = 0; at < answer.size(); at += size) {
         std::string piece = answer.substr(at, size);
         reader.put(piece);
@@ -57,13 +82,12 @@ TEST(UsageReader, ReadsAJsonAnswerHoweverItIsSplit) {
 
 // None of these streams is finished: a client may leave right after the last event.
 TEST(UsageReader, ReadsAStreamAndEstimatesWhatIsMissing) {
-  using enum Operation;
   const std::string token = "data: {\"choices\":[{\"text\":\"a\"}],\"usage\":null}\n\n";
   const std::string start =
       "event: message_start\ndata: "
       R"({"message":{"content":[],"usage":{"input_tokens":9,"output_tokens":0}}})"
       "\n\n";
-  for (auto [operation, answer, expected] : std::initializer_list<UsageCase>{
+  for (auto [path, answer, expected] : std::initializer_list<UsageCase>{
            {kChat,
             token + R"(data: {"choices":[],"usage":{"prompt_tokens":9,"completion_tokens":5}})",
             {9, 0, 5}},
@@ -72,12 +96,15 @@ TEST(UsageReader, ReadsAStreamAndEstimatesWhatIsMissing) {
             R"(data: {"choices":[{}],"usage":{"prompt_tokens":9,"completion_tokens":5}})",
             {9, 0, 5, true}},
            {kMessages, start + R"(data: {"delta":{},"usage":{"output_tokens":5}})", {9, 0, 5}},
+           {kCohere,
+            R"(data: {"delta":{"usage":{"billed_units":{"input_tokens":9,"output_tokens":5}}}})",
+            {9, 0, 5}},
            {kMessages, start + token, {9, 0, 2, true}},
            {kResponses,
             R"(data:{"response":{"tools":[{"usage":{"input_tokens":1}}],)"
             R"("usage":{"input_tokens":9,"output_tokens":5}}})",
             {9, 0, 5}}}) {
-    UsageReader reader(operation, AnswerFormat::kEvents);
+    UsageReader reader(*find_route(path), AnswerFormat::kEvents);
     const std::string before = answer;
     reader.put(answer);
     EXPECT_EQ(answer, before);
@@ -87,7 +114,7 @@ TEST(UsageReader, ReadsAStreamAndEstimatesWhatIsMissing) {
 
 TEST(UsageReader, RemovesOnlyTheEventThatTheGatewayAskedFor) {
   const auto passed = [](std::string events) {
-    UsageReader reader(Operation::kChat, AnswerFormat::kEvents, UsageEvent::kRemoved);
+    UsageReader reader(*find_route(kChat), AnswerFormat::kEvents, UsageEvent::kRemoved);
     reader.put(events);
     reader.finish();
     EXPECT_EQ(reader.usage(0), (Usage{9, 0, 5}));
@@ -102,10 +129,16 @@ TEST(UsageReader, RemovesOnlyTheEventThatTheGatewayAskedFor) {
   EXPECT_EQ(passed(forced), forced);
 }
 
+TEST(UsageReader, ReadsTheHeaderOfBinaryEmbeddings) {
+  UsageReader reader(*find_route(kEmbeddings), AnswerFormat::kJson);
+  reader.read_headers({{"metadata", R"({"data": [{"end": 8}], "usage": {"prompt_tokens": 9}})"}});
+  EXPECT_EQ(reader.usage(8), (Usage{9}));
+}
+
 TEST(UsageReader, IgnoresAUsageBeyondItsLimit) {
   std::string answer = R"({"usage":{"prompt_tokens":9,"x":")" +
                        std::string(UsageReader::kUsageBytesMax, 'a') + "\"}}";
-  UsageReader reader(Operation::kEmbeddings, AnswerFormat::kJson);
+  UsageReader reader(*find_route(kEmbeddings), AnswerFormat::kJson);
   reader.put(answer);
   EXPECT_EQ(reader.usage(8), (Usage{2, 0, 0, true}));
 }

@@ -174,6 +174,8 @@ std::string encode_update(const HoldingsUpdate& update) {
   put_unless_default(object, "requests", update.requests);
   put_unless_default(object, "kept", update.kept_adapters);
   put_unless_default(object, "baseModel", update.base_model);
+  put_unless_default(object, "engine", update.engine);
+  put_unless_default(object, "engineVersion", update.engine_version);
   if (update.progress != EngineProgress::kNormal) object["progress"] = to_string(update.progress);
   if (update.models) object["models"] = encode_models(*update.models);
   if (update.work) object["work"] = encode_work(*update.work);
@@ -205,7 +207,9 @@ Result<HoldingsUpdate> parse_update(std::string_view line) {
       .kept_adapters = count_in(*object, "kept"),
       .capabilities = texts_in(*object, "capabilities"),
       .base_model = std::string(text_in(*object, "baseModel")),
-      .progress = parse_progress(text_in(*object, "progress"))};
+      .progress = parse_progress(text_in(*object, "progress")),
+      .engine = std::string(text_in(*object, "engine")),
+      .engine_version = std::string(text_in(*object, "engineVersion"))};
   if (object->contains("models")) update.models = read_models(object_in(*object, "models"));
   if (object->contains("work")) update.work = read_work(object_in(*object, "work"));
   for (const json::value& item : array_in(*object, "copies")) {

@@ -91,6 +91,9 @@ struct HoldingsUpdate {
   // Once known: in a snapshot, and in the first update after a change.
   std::optional<EngineModels> models = std::nullopt;
   std::optional<WorkReport> work = std::nullopt;  // in every update, except from older agents
+  // Likewise: the value of --engine, and "0.36" or "" if the version is unknown.
+  std::string engine = {};
+  std::string engine_version = {};
 
   friend bool operator==(const HoldingsUpdate&, const HoldingsUpdate&) = default;
 };

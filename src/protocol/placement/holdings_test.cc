@@ -31,7 +31,9 @@ TEST(Holdings, AnUpdateIsOneLineAndReadsBack) {
                          kDefaultSpeeds,
                          {{1, UINT64_MAX}, {2}},
                          {{3}, {4}},
-                         {5}}};
+                         {5}},
+      .engine = "vllm",
+      .engine_version = "0.36"};
   const std::string line = encode_update(update);
   EXPECT_EQ(std::ranges::count(line, '\n'), 1);
   EXPECT_EQ(parse_update(line), update);

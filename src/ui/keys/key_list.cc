@@ -1,6 +1,7 @@
 // An unnamed key is listed as a tenant without a name.
 #include "ui/keys/key_list.h"
 
+#include <algorithm>
 #include <set>
 #include <utility>
 #include <vector>
@@ -70,9 +71,13 @@ json::value limit_or_null(std::uint64_t limit) {
 
 std::string key_table(const gateway::KeysFile& file, bool is_wide) {
   std::vector<ui::TableRow> rows{{"TENANT", "KEY ID", "MODELS", "WEIGHT", "LIMITS"}};
+  const bool has_waivers = std::ranges::any_of(file.tenants, &TenantEntry::allows_shared_cache);
+  if (has_waivers) rows.back().emplace_back("SHARED CACHE");
   for_each_key(file, [&](const TenantEntry& tenant, const std::string& id) {
     rows.push_back({ui::or_dash(tenant.name), ui::or_dash(id), models_text(tenant.access, is_wide),
                     std::to_string(tenant.weight), limits_text(tenant.limits)});
+    const bool may_share = tenant.allows_shared_cache || tenant.name.empty();
+    if (has_waivers) rows.back().emplace_back(may_share ? "allowed" : "no");
   });
   return ui::aligned_table(std::move(rows));
 }
@@ -90,6 +95,7 @@ json::object key_document(const gateway::KeysFile& file) {
         json::object{{"parallelRequests", limit_or_null(tenant.limits.parallel_requests)},
                      {"requestsPerMinute", limit_or_null(tenant.limits.requests_per_minute)},
                      {"tokensPerMinute", limit_or_null(tenant.limits.tokens_per_minute)}};
+    if (tenant.allows_shared_cache) row["allowSharedCache"] = true;
     keys.emplace_back(std::move(row));
   });
   json::object document;
@@ -98,8 +104,9 @@ json::object key_document(const gateway::KeysFile& file) {
 }
 
 std::string settings_text(const TenantEntry& tenant) {
-  return fmt::format("models: {}; weight: {}; limits: {}", models_text(tenant.access, false),
-                     tenant.weight, limits_text(tenant.limits));
+  return fmt::format("models: {}; weight: {}; limits: {}{}", models_text(tenant.access, false),
+                     tenant.weight, limits_text(tenant.limits),
+                     tenant.allows_shared_cache ? "; may share a cache" : "");
 }
 
 }  // namespace dynamod::keys

@@ -56,6 +56,8 @@ std::vector<std::string_view> differing_flags(const NewKey& key, TenantEntry wan
   compare("--requests-per-minute", key.limits.requests_per_minute,
           tenant.limits.requests_per_minute);
   compare("--tokens-per-minute", key.limits.tokens_per_minute, tenant.limits.tokens_per_minute);
+  if (key.allows_shared_cache && !tenant.allows_shared_cache)
+    flags.emplace_back("--allow-shared-cache");
   return flags;
 }
 
@@ -90,6 +92,11 @@ Result<EditedKeys> add_tenant(std::string_view text, KeysFile file, const NewKey
         "the file is now YAML, which gateways of release 0.1 cannot read: running ones keep their "
         "old keys, and new ones do not start. Upgrade them. The earlier keys mean what they "
         "meant.");
+  }
+  if (tenant.allows_shared_cache) {
+    edited.warnings.emplace_back(
+        "gateways of release 0.2 cannot read `allowSharedCache`: running ones keep their old keys, "
+        "and new ones do not start. Upgrade them.");
   }
   file.tenants.push_back(tenant);
   if (means(edited.text, file)) return edited;

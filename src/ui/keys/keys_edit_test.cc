@@ -111,6 +111,7 @@ TEST(AddKey, NamesTheWrongArgument) {
            {{.tenant = "b", .selector = ""}, "--selector must"},
            {{.tenant = "a", .models = {"m", "n"}}, "Leave out --model to"},
            {{.tenant = "a", .selector = "x"}, "Leave out --selector to"},
+           {{.tenant = "a", .allows_shared_cache = true}, "Leave out --allow-shared-cache to"},
            {{.tenant = "a", .weight = 1, .limits = {.tokens_per_minute = 1}},
             "Leave out --weight and --tokens-per-minute to"}}) {
     key.digest = sha256("new");
@@ -152,6 +153,19 @@ TEST(RevokeKeys, AnIdMustNameOneKey) {
   EXPECT_EQ(parse_key_id("key:0123456789AB").value(), "0123456789ab");
   for (const char* bad : {"", "0123", "sk-SECRET-0123456789"})
     EXPECT_THAT(parse_key_id(bad).error().message, Not(HasSubstr("SECRET")));
+}
+
+TEST(AddKey, WritesAWaiverAndWarnsOfOlderGateways) {
+  const auto edited =
+      add_key("", {.tenant = "a", .digest = sha256("l"), .allows_shared_cache = true});
+  EXPECT_THAT(edited.value().text, HasSubstr("  allowSharedCache: true\n"));
+  EXPECT_THAT(edited->warnings, ::testing::ElementsAre(HasSubstr("gateways of release 0.2")));
+  const gateway::KeysFile file = gateway::parse_keys_file(edited->text).value();
+  EXPECT_EQ(key_table(file, false),
+            R"(TENANT   KEY ID         MODELS   WEIGHT   LIMITS   SHARED CACHE
+a        acac86c0e609   all      1        none     allowed
+)");
+  EXPECT_EQ(key_document(file).at("keys").at(0).at("allowSharedCache"), true);
 }
 
 TEST(KeyList, HasARowForEachKeyAndForATenantWithoutOne) {

@@ -85,7 +85,8 @@ Result<gateway::TenantEntry> tenant_of(const NewKey& key) {
                               .keys = {{key.digest}},
                               .access = std::move(access),
                               .weight = std::max(key.weight, 1U),
-                              .limits = key.limits};
+                              .limits = key.limits,
+                              .allows_shared_cache = key.allows_shared_cache};
 }
 
 std::string tenant_lines(const NewKey& key, std::size_t indent) {
@@ -105,6 +106,7 @@ std::string tenant_lines(const NewKey& key, std::size_t indent) {
   add_number("    parallelRequests", key.limits.parallel_requests);
   add_number("    requestsPerMinute", key.limits.requests_per_minute);
   add_number("    tokensPerMinute", key.limits.tokens_per_minute);
+  if (key.allows_shared_cache) add("  allowSharedCache: true");
   return text;
 }
 

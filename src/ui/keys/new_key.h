@@ -11,7 +11,7 @@
 
 namespace dynamod::keys {
 
-// Absent, empty and 0 mean that a setting was not given.
+// Absent, empty, false and 0 mean that a setting was not given.
 struct NewKey {
   std::string tenant = {};
   std::string digest = {};  // sha256() of the key
@@ -19,6 +19,7 @@ struct NewKey {
   std::optional<std::string> selector = std::nullopt;
   std::uint32_t weight = 0;
   gateway::TenantLimits limits = {};
+  bool allows_shared_cache = false;
 };
 
 // "sk-" and 256 random bits from OpenSSL, in hexadecimal.

@@ -1,0 +1,54 @@
+// The engines of one base model's workers, and what follows from them for each route.
+#pragma once
+
+#include <array>
+#include <atomic>
+#include <bitset>
+#include <optional>
+#include <vector>
+
+#include "gateway/routing/fleet.h"
+#include "protocol/engines/route_rules.h"
+#include "protocol/inference/routes.h"
+#include "protocol/placement/holdings.h"
+
+namespace dynamod::gateway {
+
+// Whether `engine` keeps the caches of tenants apart on `route`.
+[[nodiscard]] bool isolates(const engines::ServingEngine& engine, const inference::Route& route);
+
+// Agents of release 0.2 report no engine. Theirs is `of_pod`, in the version that is assumed for
+// it.
+[[nodiscard]] engines::ServingEngine reported_engine(const placement::HoldingsUpdate& update,
+                                                     std::optional<engines::EngineKind> of_pod);
+
+// Only omissions() may be called without the owner's lock.
+class WorkerEngines {
+ public:
+  // Without an engine, the worker is forgotten.
+  void set(WorkerId id, const std::optional<engines::ServingEngine>& engine);
+
+  // Appends the workers that do not isolate tenants on `route`.
+  void add_sharing(const inference::Route& route, std::vector<WorkerId>& ids) const;
+  // One of the engines, if there are some and none isolates tenants on `route`.
+  [[nodiscard]] std::optional<engines::ServingEngine> obstacle(const inference::Route& route) const;
+
+  // What any of them drops from a prompt.
+  [[nodiscard]] engines::Omissions omissions(const inference::Route& route) const {
+    return omissions_[route.index].load(std::memory_order_relaxed);
+  }
+
+ private:
+  using Routes = std::bitset<inference::kRoutesMax>;
+
+  struct Known {
+    engines::ServingEngine engine;
+    Routes shared = {};  // on which it does not isolate
+  };
+
+  std::vector<std::optional<Known>> workers_;  // by id
+  Routes shared_;                              // on some worker
+  std::array<std::atomic<engines::Omissions>, inference::kRoutesMax> omissions_{};
+};
+
+}  // namespace dynamod::gateway

@@ -49,6 +49,7 @@ struct Resolved {
   std::vector<Problem> problems = {};  // none: as far as is known, the engine can serve it
   std::string digest = {};             // "sha256:<hex>", if the terms have a digest or trust
   unsigned rank = 0;                   // 0 if the header was not read
+  std::vector<std::string> notes = {};
   std::set<std::string> targets = {};  // as in AdapterReport
 };
 

@@ -151,6 +151,7 @@ Async<Resolved> Store::resolve_job(Job job) {
     resolved.rank = needed_rank(whole.report);
     resolved.targets = whole.report.targets;
     resolved.problems = std::move(whole.report.problems);
+    resolved.notes = std::move(whole.report.notes);
     if (is_checked) resolved.digest = "sha256:" + whole.adapter.digest;
     co_return resolved;
   }
@@ -165,6 +166,7 @@ Async<Resolved> Store::resolve_job(Job job) {
   resolved.rank = needed_rank(report);
   resolved.targets = std::move(report.targets);
   resolved.problems = std::move(report.problems);
+  resolved.notes = std::move(report.notes);
   co_return resolved;
 }
 

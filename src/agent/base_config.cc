@@ -144,7 +144,8 @@ Async<> BaseConfigFinder::search_places() {
   std::string causes;
   for (const BasePlace& place : places) {
     const Result<std::string> text = co_await read_config(place);
-    auto base = text ? adapter::parse_base_config(*text) : std::unexpected(text.error());
+    auto base =
+        text ? adapter::parse_base_config(*text, place.name) : std::unexpected(text.error());
     if (!base) {
       causes +=
           fmt::format("{}{}: {}", causes.empty() ? "" : "; ", place.name, base.error().message);

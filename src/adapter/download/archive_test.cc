@@ -38,9 +38,9 @@ TEST_F(UnpackAdapterTest, NamesPickleWhereItIsAllThereIs) {
 }
 
 TEST_F(UnpackAdapterTest, WritesNoOversizeConfig) {
-  const auto files = unpack(tar_entry("adapter_config.json", std::string(2 << 20, ' ')), 9 << 20);
+  const auto files = unpack(tar_entry("adapter_config.json", std::string(5 << 20, ' ')), 9 << 20);
   ASSERT_FALSE(files);
-  EXPECT_THAT(files.error().message, HasSubstr("more than the limit of 1 MiB"));
+  EXPECT_THAT(files.error().message, HasSubstr("more than the limit of 4 MiB"));
   EXPECT_THAT(*list_folder(folder.path()), ElementsAre("a.tar"));
 }
 

@@ -18,7 +18,8 @@ Result<> check_file_size(std::string_view name, std::uint64_t size_bytes) {
   const std::uint64_t limit = name == kAdapterConfigFile ? kConfigSizeMax : kTokenizerBytesMax;
   if (size_bytes <= limit) return {};
   return fail(Error::Kind::kInvalid,
-              fmt::format("{} has {} bytes, more than the limit of {} MiB: save the adapter again",
+              fmt::format("{} has {} bytes, more than the limit of {} MiB that dynamod sets: "
+                          "make the file smaller",
                           name, size_bytes, limit >> 20));
 }
 

@@ -19,20 +19,23 @@ constexpr std::uint64_t kFirstReadBytes = std::uint64_t{64} << 10;
 Async<std::string> read_json_file(RemoteFile remote) {
   const std::uint64_t size = remote.file.size;
   if (size > kConfigSizeMax) {
-    co_return fail(Error::Kind::kInvalid, fmt::format("{} has {} bytes, and the limit is {}",
+    co_return fail(Error::Kind::kInvalid, fmt::format("{} has {} bytes, and dynamod's limit is {}",
                                                       remote.file.name, size, kConfigSizeMax));
   }
   co_return co_await download_prefix(std::move(remote), "", size);
 }
 
-Async<std::string> read_weights_start(RemoteFile remote) {
+// Empty for a large header, since any number of outlines may be read at once.
+Async<std::optional<std::string>> read_weights_start(RemoteFile remote) {
   const std::uint64_t size = remote.file.size;
   CO_TRY(std::string start, co_await download_prefix(remote, "", std::min(size, kFirstReadBytes)));
   const Result<std::uint64_t> header_size =
       safetensors_header_size(std::string_view(start).substr(0, kSafetensorsPrefix), size);
-  if (!header_size) co_return start;  // the inspector reports it
+  if (!header_size) co_return std::optional(std::move(start));  // the inspector reports it
+  if (*header_size > kLargeHeaderBytes) co_return std::nullopt;
   const std::uint64_t end = kSafetensorsPrefix + *header_size;
-  co_return co_await download_prefix(std::move(remote), std::move(start), end);
+  CO_TRY(start, co_await download_prefix(std::move(remote), std::move(start), end));
+  co_return std::optional(std::move(start));
 }
 
 }  // namespace
@@ -53,7 +56,9 @@ Async<std::optional<AdapterOutline>> download_outline(RemoteFile remote, Snapsho
       CO_TRY(outline.config, co_await read_json_file(remote));
     } else if (file.name == kWeightsFile) {
       outline.weights_size = file.size;
-      CO_TRY(outline.weights_start, co_await read_weights_start(remote));
+      CO_TRY(std::optional<std::string> start, co_await read_weights_start(remote));
+      if (!start) co_return std::nullopt;
+      outline.weights_start = *std::move(start);
     } else if (file.name == kAddedTokensFile && file.size <= kConfigSizeMax) {
       CO_TRY(outline.added_tokens, co_await read_json_file(remote));
     } else if (file.name == kNewEmbeddingsFile) {

@@ -8,7 +8,7 @@
 
 namespace dynamod::adapter {
 
-// `remote` stands for the source; its `file` is ignored. Returns nothing for an archive, and for a
+// `remote` stands for the source; its `file` is ignored. Returns nothing for an archive, a large header, or a
 // server without range requests. Errors: those of read_range().
 [[nodiscard]] Async<std::optional<AdapterOutline>> download_outline(RemoteFile remote,
                                                                     Snapshot snapshot);

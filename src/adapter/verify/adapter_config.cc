@@ -119,7 +119,7 @@ Result<AdapterConfig> parse_adapter_config(std::string_view text) {
   return config;
 }
 
-Result<BaseModel> parse_base_config(std::string_view text) {
+Result<BaseModel> parse_base_config(std::string_view text, std::string_view name) {
   TRY(const json::object whole, parse_python_object(text, kBaseConfigSizeMax));
   const json::object& part = decoder_part(whole);
   const json::object& object = part.empty() ? whole : part;
@@ -134,6 +134,7 @@ Result<BaseModel> parse_base_config(std::string_view text) {
                  .is_part = !part.empty(),
                  .outer_type = std::string(text_in(whole, "model_type")),
                  .labels = object_in(whole, "id2label").size(),
+                 .name = std::string(name),
                  .weight_bits = weight_bits_of(object_in(whole, "quantization_config"))};
   if (const auto classes = texts_in(whole, "architectures"); !classes.empty()) {
     base.class_name = classes.front();

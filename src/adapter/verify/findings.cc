@@ -49,7 +49,7 @@ std::string Findings::later_versions(engines::Behavior behavior, std::string_vie
 }
 
 std::string_view Findings::engine_name() const {
-  return engine_.loader == Loader::kVllm ? "vLLM" : "SGLang";
+  return engine_.name();
 }
 
 std::string excerpt(std::string_view text) {

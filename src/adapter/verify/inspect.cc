@@ -41,7 +41,8 @@ Result<BaseModel> read_base_config(const std::string& path) {
   const bool is_folder = std::filesystem::is_directory(path, ignored);
   const std::string file = is_folder ? path + "/config.json" : path;
   TRY(const std::string text, read_small(file, kBaseConfigSizeMax));
-  auto base = parse_base_config(text);
+  const auto directory = std::filesystem::absolute(file, ignored).lexically_normal().parent_path();
+  auto base = parse_base_config(text, directory.string());
   if (!base) return std::unexpected(std::move(base).error().within(file));
   return base;
 }

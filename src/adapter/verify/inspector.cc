@@ -4,12 +4,12 @@
 #include <algorithm>
 
 #include <fmt/format.h>
+#include <malloc.h>
 
 #include "adapter/cache/disk.h"
 #include "adapter/verify/findings.h"
 #include "adapter/verify/inspect.h"
 #include "adapter/verify/python_json.h"
-#include "adapter/verify/tensor_names.h"
 #include "adapter/verify/weight_scan.h"
 #include "protocol/lora/worker_text.h"
 
@@ -114,23 +114,34 @@ Result<std::vector<Tensor>> tensors_in(const AdapterOutline& outline) {
                                   outline.weights_size - kSafetensorsPrefix - header_size);
 }
 
-// Returns no tensors if the header does not mention experts, which saves parsing it.
-Result<std::vector<Tensor>> read_expert_tensors(const std::string& directory) {
-  TRY(AdapterFile file, AdapterFile::open(directory, kWeightsFile, {}));
+Result<std::uint64_t> read_header_size(AdapterFile& file) {
   TRY(const std::string_view prefix, file.read(0, kSafetensorsPrefix));
-  TRY(const std::uint64_t header_size, safetensors_header_size(prefix, file.size()));
-  TRY(const std::string_view header, file.read(kSafetensorsPrefix, header_size));
-  if (!header.contains(".experts.")) return {};
-  return parse_safetensors_header(header, file.size() - kSafetensorsPrefix - header_size);
+  return safetensors_header_size(prefix, file.size());
+}
+
+// Searches the header in overlapping pieces, because parsing a large one takes much memory.
+Result<bool> names_fused_experts(const std::string& directory) {
+  constexpr std::string_view kDown = ".experts.lora_";
+  constexpr std::string_view kGateUp = ".experts.base_layer.lora_";
+  TRY(AdapterFile file, AdapterFile::open(directory, kWeightsFile, {}));
+  TRY(const std::uint64_t size, read_header_size(file));
+  for (std::uint64_t done = 0; done < size; done += kScanPieceBytes) {
+    const std::uint64_t count = std::min(kScanPieceBytes + kGateUp.size(), size - done);
+    TRY(const std::string_view piece, file.read(kSafetensorsPrefix + done, count));
+    if (piece.contains(kDown) || piece.contains(kGateUp)) return true;
+  }
+  return false;
+}
+
+bool has_large_header(const std::string& directory, const KnownFiles& known) {
+  auto file = AdapterFile::open(directory, kWeightsFile, known);
+  return file && read_header_size(*file).value_or(0) > kLargeHeaderBytes;
 }
 
 }  // namespace
 
 bool has_fused_experts(const std::string& directory) {
-  const auto tensors = read_expert_tensors(directory);
-  return tensors &&
-         std::ranges::any_of(sort_tensors(*tensors, Loader::kVllm).modules,
-                             [](const auto& module) { return is_fused_experts(module.first); });
+  return names_fused_experts(directory).value_or(false);
 }
 
 Expected Inspector::expected() {
@@ -165,6 +176,16 @@ void Inspector::set_engine_version(engines::EngineVersion version) {
 Result<AdapterReport> Inspector::inspect(const std::string& directory,
                                          const std::string& weights_sha256,
                                          const KnownFiles& known) {
+  if (!has_large_header(directory, known)) return read_and_judge(directory, weights_sha256, known);
+  const std::scoped_lock lock(large_header_mutex_);
+  Result<AdapterReport> report = read_and_judge(directory, weights_sha256, known);
+  malloc_trim(0);  // otherwise each thread's arena keeps what its largest check took
+  return report;
+}
+
+Result<AdapterReport> Inspector::read_and_judge(const std::string& directory,
+                                                const std::string& weights_sha256,
+                                                const KnownFiles& known) {
   auto config = read_adapter_config(directory, known);
   if (!config) {
     return error_in_file(config.error(), kAdapterConfigFile, ": it is no adapter in PEFT's format");
@@ -186,8 +207,7 @@ Result<std::vector<Tensor>> Inspector::read_tensors(const std::string& directory
                                                     const std::string& sha256,
                                                     const KnownFiles& known) {
   TRY(AdapterFile file, AdapterFile::open(directory, kWeightsFile, known));
-  TRY(const std::string_view prefix, file.read(0, kSafetensorsPrefix));
-  TRY(const std::uint64_t header_size, safetensors_header_size(prefix, file.size()));
+  TRY(const std::uint64_t header_size, read_header_size(file));
   TRY(const std::string_view header, file.read(kSafetensorsPrefix, header_size));
   const std::uint64_t data_start = kSafetensorsPrefix + header_size;
   TRY(std::vector<Tensor> tensors, parse_safetensors_header(header, file.size() - data_start));

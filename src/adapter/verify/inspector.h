@@ -49,6 +49,9 @@ class Inspector {
 
  private:
   [[nodiscard]] Expected expected();
+  [[nodiscard]] Result<AdapterReport> read_and_judge(const std::string& directory,
+                                                     const std::string& weights_sha256,
+                                                     const KnownFiles& known);
   [[nodiscard]] Result<std::vector<Tensor>> read_tensors(const std::string& directory,
                                                          const std::string& sha256,
                                                          const KnownFiles& known);
@@ -56,7 +59,8 @@ class Inspector {
   [[nodiscard]] bool recall(const std::string& sha256, std::vector<Tensor>& tensors);
   void remember(const std::string& sha256, const std::vector<Tensor>& tensors);
 
-  std::mutex mutex_;  // guards all members
+  std::mutex large_header_mutex_;  // held while such an adapter is checked
+  std::mutex mutex_;               // guards the members below
   Expected expected_;
   std::map<std::string, std::vector<Values>> scans_;  // by the SHA-256 of the weights
   std::size_t scans_bytes_ = 0;

@@ -7,10 +7,12 @@
 
 #include <fmt/format.h>
 
+#include "adapter/verify/base_name.h"
 #include "adapter/verify/engine_rules.h"
 #include "adapter/verify/lora_options.h"
 #include "adapter/verify/module_rules.h"
 #include "adapter/verify/weight_scan.h"
+#include "protocol/engines/base_models.h"
 
 namespace dynamod::adapter {
 
@@ -95,6 +97,14 @@ void note_other_targets(const AdapterConfig& config, const SortedTensors& tensor
       excerpt(tensors.modules.begin()->first), excerpt(fmt::format("{}", fmt::join(targets, ", ")))));
 }
 
+// Fine-tuned variants of a model have its shapes, so only the name shows this mistake.
+void note_other_base(const AdapterConfig& config, const BaseModel& base, Findings& findings) {
+  if (!are_different_models(config.base_model, base.name)) return;
+  findings.note(fmt::format("it was trained on {} (base_model_name_or_path), and the base model is "
+                            "{}: on other weights it does not answer as it was trained",
+                            excerpt(config.base_model), excerpt(base.name)));
+}
+
 void note_limits_of_check(const Architecture* model, Findings& findings) {
   const EngineLimits& engine = findings.engine();
   // An agent logs the first two once, not for each adapter.
@@ -123,6 +133,19 @@ void note_limits_of_check(const Architecture* model, Findings& findings) {
 
 }  // namespace
 
+std::optional<std::string> base_model_refusal(const BaseModel& base, const EngineLimits& engine) {
+  const engines::EngineVersion version = engine.version_or_assumed();
+  const auto* row = engines::find_class_without_lora(engine.kind(), version, base.class_name);
+  if (row == nullptr) return std::nullopt;
+  const std::string upgrade =
+      row->later == engines::LaterVersions::kSupportLora
+          ? fmt::format("use version {} or later, or ", row->versions.before->text())
+          : "";
+  return fmt::format("{} {} does not support LoRA for the base model's class, {}, and fails to "
+                     "start with it: {}merge the adapter into the base model",
+                     engine.name(), version.text(), base.class_name, upgrade);
+}
+
 AdapterReport judge_adapter(AdapterConfig config, const std::vector<Tensor>& tensors,
                             const Expected& expected) {
   AdapterReport report;
@@ -139,6 +162,11 @@ AdapterReport judge_adapter(AdapterConfig config, const std::vector<Tensor>& ten
   const Architecture* model = architecture ? &*architecture : nullptr;
   const SortedTensors sorted = sort_tensors(tensors, expected.engine.loader);
 
+  if (expected.base) {
+    note_other_base(report.config, *expected.base, findings);
+    if (const auto refusal = base_model_refusal(*expected.base, expected.engine))
+      findings.refuse_by_default(*refusal);
+  }
   if (report.config.use_dora) {
     findings.refuse_unsupported("it is a DoRA adapter, which the engine cannot serve: train with use_dora=False");
   }

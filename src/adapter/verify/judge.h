@@ -7,6 +7,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "adapter/verify/adapter_config.h"
@@ -35,6 +36,12 @@ struct EngineLimits {
 
   [[nodiscard]] engines::EngineKind kind() const {
     return loader == Loader::kVllm ? engines::EngineKind::kVllm : engines::EngineKind::kSglang;
+  }
+
+  [[nodiscard]] std::string_view name() const { return loader == Loader::kVllm ? "vLLM" : "SGLang"; }
+
+  [[nodiscard]] engines::EngineVersion version_or_assumed() const {
+    return version.value_or(engines::traits_of(kind()).versions.assumed);
   }
 };
 
@@ -66,6 +73,11 @@ struct AdapterReport {
   std::vector<Problem> problems;   // none: an engine can serve it
   std::vector<std::string> notes;  // worth knowing, no reason to refuse
 };
+
+// Why the engine can serve no adapter at all on this base model; empty if it can, or if that is
+// not known.
+[[nodiscard]] std::optional<std::string> base_model_refusal(const BaseModel& base,
+                                                            const EngineLimits& engine);
 
 [[nodiscard]] AdapterReport judge_adapter(AdapterConfig config, const std::vector<Tensor>& tensors,
                                           const Expected& expected);

@@ -87,7 +87,7 @@ Result<json::object> parse_python_object(std::string_view text, std::size_t size
   using enum Error::Kind;
   if (text.size() > size_bytes_max) {
     return fail(kInvalid,
-                fmt::format("has {} bytes, the limit is {}", text.size(), size_bytes_max));
+                fmt::format("has {} bytes, and dynamod's limit is {}", text.size(), size_bytes_max));
   }
   if (text.starts_with("\xEF\xBB\xBF")) {
     return fail(kInvalid, "starts with a byte order mark, which engines refuse: save it without");

@@ -18,9 +18,10 @@ namespace dynamod::adapter {
 namespace {
 
 // As values JSON takes up to 25 times its text, so a header is decoded in pieces of about that many
-// bytes. Only __metadata__ makes one longer.
+// bytes. A longer member is a piece of its own.
 constexpr std::size_t kPieceBytes = std::size_t{64} << 10;
 constexpr JsonLimits kPieceLimits{.size_bytes_max = std::size_t{1} << 20, .depth_max = 8};
+constexpr std::size_t kEntryBytesMin = 50;  // of a tensor in the header
 constexpr std::size_t kDimensionsMax = 8;  // a LoRA has matrices
 constexpr std::string_view kLfsPointerStart = "version ";
 constexpr std::uint64_t kSizeMax = std::numeric_limits<std::int64_t>::max();
@@ -72,8 +73,9 @@ Result<Tensor> read_tensor(std::string_view name, const json::value& value) {
   const json::array& shape = array_in(object, "shape");
   if (shape.size() > kDimensionsMax) {
     return wrong(
-        fmt::format("it has {} dimensions, the limit is {}", shape.size(), kDimensionsMax));
+        fmt::format("it has {} dimensions, and dynamod's limit is {}", shape.size(), kDimensionsMax));
   }
+  tensor.shape.reserve(shape.size());
   for (const json::value& dimension : shape) {
     const auto size = size_of(dimension);
     if (!size) return wrong("its shape holds something that is no size");
@@ -94,29 +96,38 @@ Result<Tensor> read_tensor(std::string_view name, const json::value& value) {
   return tensor;
 }
 
-// Of the text of an object: the first comma between two members from `least` on, or npos. `from` is
-// where the object begins, or is behind such a comma.
+// Of the text of an object: the last comma between two members before `least`, or else the first
+// after it, or npos. `from` is where the object begins, or is behind such a comma.
 std::size_t end_of_piece(std::string_view text, std::size_t from, std::size_t least) {
   if (least >= text.size()) return std::string_view::npos;
   std::int64_t depth = from == 0 ? 0 : 1;
   bool is_quoted = false;
+  std::size_t comma = std::string_view::npos;
   for (std::size_t at = from; at < text.size(); ++at) {
+    if (at >= least && comma != std::string_view::npos) break;
     const char c = text[at];
     if (c == '"') is_quoted = !is_quoted;
     if (c == '\\') ++at;
     if (is_quoted) continue;
     if (c == '{' || c == '[') ++depth;
     if (c == '}' || c == ']') --depth;
-    if (c == ',' && depth == 1 && at >= least) return at;
+    if (c == ',' && depth == 1) comma = at;
   }
-  return std::string_view::npos;
+  return comma;
+}
+
+// Trainers store long texts there. The engine validates them, and nothing here needs them.
+bool is_metadata(std::string_view member) {
+  const std::size_t start = std::min(member.find('"'), member.size());
+  return member.substr(start).starts_with(R"("__metadata__")");
 }
 
 Result<> add_tensors(const json::object& members, std::vector<Tensor>& tensors) {
   for (const auto& member : members) {
     if (member.key() == "__metadata__") continue;
     if (tensors.size() == kTensorsMax) {
-      return malformed(fmt::format("it has more than {} tensors", kTensorsMax));
+      return malformed(fmt::format("it has more than {} tensors, which is dynamod's limit: train "
+                                   "fewer modules, or save the experts fused", kTensorsMax));
     }
     TRY(Tensor tensor, read_tensor(member.key(), member.value()));
     tensors.push_back(std::move(tensor));
@@ -126,13 +137,22 @@ Result<> add_tensors(const json::object& members, std::vector<Tensor>& tensors) 
 
 Result<std::vector<Tensor>> read_header(std::string_view text) {
   std::vector<Tensor> tensors;
+  // Growing would briefly double the memory, and unused pages cost none.
+  if (text.size() > kLargeHeaderBytes)
+    tensors.reserve(std::min(kTensorsMax, text.size() / kEntryBytesMin));
   for (std::size_t from = 0;;) {
     const std::size_t comma = end_of_piece(text, from, from + kPieceBytes);
     const bool is_last = comma == std::string_view::npos;
-    const std::string_view members = text.substr(from, comma - from);
+    std::string_view members = text.substr(from, comma - from);
+    std::string without_metadata;
+    if (members.size() + 2 > kPieceLimits.size_bytes_max && is_metadata(members)) {
+      without_metadata =
+          fmt::format(R"({}"__metadata__":null{})", from == 0 ? "{" : "", is_last ? "}" : "");
+      members = without_metadata;
+    }
     if (members.size() + 2 > kPieceLimits.size_bytes_max) {
       return malformed(
-          fmt::format("the safetensors header has an entry of about {} bytes, the limit is {}",
+          fmt::format("the safetensors header has an entry of {} bytes, and dynamod's limit is {}",
                       members.size(), kPieceLimits.size_bytes_max));
     }
     const std::string piece =
@@ -183,8 +203,8 @@ Result<std::uint64_t> safetensors_header_size(std::string_view prefix, std::uint
   }
   if (size > kSafetensorsHeaderMax) {
     return malformed(
-        fmt::format("not a safetensors file: its header would have {} bytes, the limit is {}", size,
-                    kSafetensorsHeaderMax));
+        fmt::format("not a safetensors file: its header would have {} bytes, the format allows {}",
+                    size, kSafetensorsHeaderMax));
   }
   if (size > file_size - kSafetensorsPrefix) {
     return malformed(fmt::format("the file was cut: its header has {} bytes, the whole file {}",

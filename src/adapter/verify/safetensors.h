@@ -13,9 +13,12 @@
 namespace dynamod::adapter {
 
 inline constexpr std::size_t kSafetensorsPrefix = 8;  // the header's length, little-endian
-// 100,000 tensors of a LoRA take 15 MB; the format itself allows 100 MB.
-inline constexpr std::uint64_t kSafetensorsHeaderMax = std::uint64_t{16} << 20;
-inline constexpr std::size_t kTensorsMax = 100'000;
+inline constexpr std::uint64_t kSafetensorsHeaderMax = 100'000'000;  // the format's own limit
+// Our limit, which bounds the memory. With PEFT's names, the longest header has about 750,000.
+inline constexpr std::size_t kTensorsMax = 1'000'000;
+// Checking an adapter takes about three times the size of its header. Above this size, only one
+// header is in memory at a time.
+inline constexpr std::uint64_t kLargeHeaderBytes = std::uint64_t{16} << 20;
 
 enum class Values : std::uint8_t { kFinite, kZero, kNotFinite };
 

@@ -52,7 +52,7 @@ TEST(Safetensors, SaysWhatIsWrongWithATensor) {
       {R"({"x":{"dtype":"F32","shape":[2],"data_offsets":[8,0]}})", 8, "not [begin, end]"},
       {R"({"x":{"dtype":"F32","shape":[4611686018427387904,4],"data_offsets":[0,0]}})", 0,
        "larger than any file"},
-      {R"({"x":{"dtype":"U8","shape":[1,1,1,1,1,1,1,1,1]}})", 1, "9 dimensions, the limit is 8"},
+      {R"({"x":{"dtype":"U8","shape":[1,1,1,1,1,1,1,1,1]}})", 1, "dynamod's limit is 8"},
       {R"({"x":1})", 8, "no object"},
       {"[]", 8, "no JSON object"},
       {R"({"x":)", 8, "safetensors header"},
@@ -82,6 +82,18 @@ TEST(Safetensors, ReadsALongHeaderInPieces) {
   EXPECT_EQ(tensors->back(), (Tensor{"\"},4999", "U8", {1, 1}, 1, 4999}));
 }
 
+TEST(Safetensors, TakesWhatTheFormatAllows) {
+  const std::string longest("\x00\xE1\xF5\x05\0\0\0\0", 8);
+  EXPECT_EQ(safetensors_header_size(longest, 200'000'000).value_or(0), 100'000'000U);
+  const std::string metadata = R"("__metadata__":{"a":")" + std::string(2 << 20, 'x') + "\"}";
+  const std::string tensor = R"("x":{"dtype":"F32","shape":[2],"data_offsets":[0,8]})";
+  for (const std::string& members : {metadata + "," + tensor, tensor + "," + metadata}) {
+    const auto tensors = parse_safetensors_header("{" + members + "}", 8);
+    ASSERT_TRUE(tensors) << tensors.error().message;
+    EXPECT_EQ(tensors->size(), 1U);
+  }
+}
+
 TEST(Safetensors, SaysWhatIsWrongWithALongHeader) {
   const std::string blank(70'000, ' ');
   const std::string again = R"(,"\"},0":{"dtype":"U8","shape":[0],"data_offsets":[0,0]})";
@@ -90,8 +102,8 @@ TEST(Safetensors, SaysWhatIsWrongWithALongHeader) {
       {"{" + entries(5000), 5000, "safetensors header from byte"},
       {"{" + entries(1) + blank + ",}", 1, "no JSON object"},
       {"{" + blank + "," + entries(1) + "}", 1, "no JSON object"},
-      {R"({"a":")" + std::string(2 << 20, 'x') + "\"}", 0, "the limit is 1048576"},
-      {"{" + entries(kTensorsMax + 1) + "}", kTensorsMax + 1, "more than 100000 tensors"},
+      {R"({"a":")" + std::string(2 << 20, 'x') + "\"}", 0, "dynamod's limit is 1048576"},
+      {"{" + entries(kTensorsMax + 1) + "}", kTensorsMax + 1, "tensors, which is dynamod's limit"},
   };
   for (const Row& row : rows) {
     const auto tensors = parse_safetensors_header(row.header, row.data_size);

@@ -41,7 +41,8 @@ Async<CheckedAdapter> AdapterChecker::check(std::string uri, CheckDepth depth) {
     CO_TRY(const adapter::Resolved resolved, co_await parts_->store.resolve(uri));
     CO_CHECK(first_problem(resolved.problems));
     // An archive, or a server without ranges, shows its header only with the whole file.
-    if (resolved.rank != 0) co_return CheckedAdapter{.rank = resolved.rank};
+    if (resolved.rank != 0)
+      co_return CheckedAdapter{.rank = resolved.rank, .notes = resolved.notes};
   }
   CO_TRY(adapter::Fetched fetched,
          co_await parts_->store.fetch(std::move(uri), std::make_shared<adapter::Watch>()));

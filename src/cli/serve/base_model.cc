@@ -67,13 +67,13 @@ ModelHub::ModelHub(ProcessDoors& doors, const Env& env)
 Result<adapter::BaseModel> ModelHub::cached_config(const std::string& model) const {
   TRY(const std::string text,
       doors_.files->read(cached_snapshot(model) + "/config.json", adapter::kBaseConfigSizeMax));
-  return adapter::parse_base_config(text);
+  return adapter::parse_base_config(text, model);
 }
 
 Async<adapter::BaseModel> ModelHub::read_config(std::string model) {
   if (auto cached = cached_config(model)) co_return cached;
   const Result<std::string> text = co_await get(model + "/resolve/main/config.json");
-  auto base = text ? adapter::parse_base_config(*text) : std::unexpected(text.error());
+  auto base = text ? adapter::parse_base_config(*text, model) : std::unexpected(text.error());
   if (!base) co_return std::unexpected(std::move(base).error().within("the base model " + model));
   co_return base;
 }

@@ -74,6 +74,10 @@ Async<> ServePreparation::plan(ServeSetup* setup) {
   CO_TRY(limits, checked_engine(rules));
   if (!plan.engine_flags.words.empty() || !plan.engine_url.empty())
     limits.setup = adapter::EngineLimits::Setup::kUnknown;
+  if (setup->expected.base && plan.engine_url.empty() && plan.engine != engines::EngineKind::kMock) {
+    if (const auto refusal = adapter::base_model_refusal(*setup->expected.base, limits))
+      say("warning: " + *refusal);
+  }
   const bool derives_rank = plan.rank_limit == 0 && plan.engine_url.empty();
   limits.rank_max = derives_rank ? serve::kRankMax : plan.rank_limit;
   if (derives_rank) plan.rank_limit = options_.watch ? kWatchedRankLimit : 1;

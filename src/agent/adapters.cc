@@ -22,6 +22,7 @@ constexpr std::size_t kFailedNamesMax = 2 * kBusyNamesMax;
 constexpr Duration kFailureLifetime = std::chrono::minutes(15);
 // The operator concludes from this that there is a gateway, also while that restarts.
 constexpr Duration kGatewayRemembered = std::chrono::minutes(5);
+constexpr Duration kWakeCheckPeriod = std::chrono::seconds(1);
 
 json::array spares_as_json(const ResidentTable& table) {
   json::array spares;
@@ -169,7 +170,8 @@ Task<Reply> Adapters::serve(std::string name, std::shared_ptr<Request> request) 
   apply(name, request->event);
   if (const auto fetch = std::exchange(request->fetch, nullptr)) {
     entries_.at(name).progress = {fetch};
-    const auto files = co_await fetch->run();
+    const Fetcher::Fetch::Wait hold = std::bind_front(&Adapters::hold_while_asleep, this, name);
+    const auto files = co_await fetch->run(hold);
     entries_.at(name).progress.reset();
     apply(name, event::Fetched{content_of(files), check_name(name)});
   }
@@ -192,6 +194,26 @@ Task<Reply> Adapters::serve(std::string name, std::shared_ptr<Request> request) 
   if (warning.empty()) co_return reply_of(name, change);
   services_.log.warning("Loaded LoRA with a warning", {{"lora", name}, {"warning", warning}});
   co_return with_warning(reply_of(name, change), warning);
+}
+
+// Before the record changes, so the old version stays loaded and a later request can cancel this
+// one. All held loads together ask the engine once in each period.
+Task<> Adapters::hold_while_asleep(std::string name, std::string digest) {
+  const AdapterRecord& record = entries_.at(name).record;
+  const bool is_served = record.held && record.presence == Presence::kServed;
+  if (is_served && record.held->digest == digest) co_return;  // the engine will get no load
+  for (;;) {
+    const SteadyTime now = services_.clock.now();
+    if (!asleep_at_ || now - *asleep_at_ >= kWakeCheckPeriod) {
+      if (asleep_at_) asleep_at_ = now;
+      const bool is_asleep = co_await services_.engine.is_asleep();
+      asleep_at_ = is_asleep ? std::optional(now) : std::nullopt;
+      if (!is_asleep) co_return;
+    }
+    if (!std::exchange(entries_.at(name).progress->awaits_wake, true))
+      services_.log.info("The load of a LoRA waits until the engine wakes", {{"lora", name}});
+    co_await services_.clock.sleep_for(kWakeCheckPeriod);
+  }
 }
 
 Task<> Adapters::run_to_idle(std::string name) {
@@ -335,7 +357,10 @@ Reply Adapters::list(json::array demand_loads) const {
     if (!report) report.emplace().name = name;
     report->is_busy = !entry.requests.empty();
     report->warning = slots_.warning(name);
-    if (const auto fetched = entry.progress ? entry.progress->fetch->progress() : nullptr) {
+    if (entry.progress && entry.progress->awaits_wake) {
+      report->state = worker::AdapterState::kWaiting;
+      report->message = engine::asleep_error().message;
+    } else if (const auto fetched = entry.progress ? entry.progress->fetch->progress() : nullptr) {
       report->bytes_done = fetched->done_bytes;
       report->bytes_total = fetched->total_bytes;
       report->bytes_per_second = entry.progress->bytes_per_second;

@@ -140,6 +140,7 @@ class Adapters {
     std::optional<SteadyTime> first_time = {};
     std::uint64_t first_bytes = 0;
     std::uint64_t bytes_per_second = 0;
+    bool awaits_wake = false;  // the files are here, and the engine is asleep
   };
 
   struct Entry {
@@ -156,6 +157,7 @@ class Adapters {
   void start_task(const std::string& name, Entry& entry);
   Async<> run_entry(std::string name);
   Task<Reply> serve(std::string name, std::shared_ptr<Request> request);
+  Task<> hold_while_asleep(std::string name, std::string digest);
   Task<> run_to_idle(std::string name);
   void apply(const std::string& name, const RecordEvent& event);
   void reindex(const std::string& name, Occupancy before, Occupancy after);
@@ -206,6 +208,7 @@ class Adapters {
   std::optional<placement::EngineModels> models_;
   std::uint64_t failed_polls_ = 0;  // in a row
   SteadyTime healthy_at_{};
+  std::optional<SteadyTime> asleep_at_;  // when a load last found the engine asleep
   bool has_adopted_ = false;
   std::uint64_t started_polls_ = 0;
   std::uint64_t finished_polls_ = 0;

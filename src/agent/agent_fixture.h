@@ -73,6 +73,8 @@ class ScriptedEngine final : public engine::Engine {
                                    denial.empty() ? cause : engine::HealthCause::kDenied};
   }
 
+  Task<bool> is_asleep() override { co_return sleeps; }
+
   [[nodiscard]] std::string warning(const std::string& name) const override {
     return warnings.contains(name) ? warnings.at(name) : "";
   }
@@ -94,6 +96,7 @@ class ScriptedEngine final : public engine::Engine {
   Duration lingering{};
   bool says_folders = true;
   bool dies_of_unload = false;
+  bool sleeps = false;
 
  private:
   static std::optional<Error> take(std::map<std::string, Error>& failures,

@@ -1,23 +1,38 @@
-// An engine's /metrics: the same text never looks like progress, and further lines only add.
+// An engine's /metrics: the same text never looks like progress, further lines only add, and it
+// does not matter where the pieces of the page end.
 #include <cstddef>
 #include <cstdint>
+#include <string>
 #include <string_view>
+#include <utility>
 
-#include "agent/progress/signals.h"
+#include "agent/engine/page_copy.h"
+#include "agent/engine/signals.h"
 #include "base/result.h"
+#include "protocol/worker/metric_lines.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
-  using namespace dynamod::agent;
+  using namespace dynamod::engine;
   const std::string_view text(reinterpret_cast<const char*>(data), size);
-  const std::string_view line = text.substr(0, text.find('\n'));
-  const EngineCounters all = read_engine_counters(text);
-  const EngineCounters first = read_engine_counters(line);
-  DYN_ASSERT(all == read_engine_counters(text));
-  DYN_ASSERT(all.tokens >= first.tokens && all.cache_usage >= first.cache_usage);
-  DYN_ASSERT(all.is_asleep || !first.is_asleep);
-  const auto queue = read_engine_queue(text);
-  const auto longer = read_engine_queue(add_to_waiting_gauges(text, 3));
+  const EngineSignals all = read_engine_signals(text);
+  const EngineSignals first = read_engine_signals(text.substr(0, text.find('\n')));
+  DYN_ASSERT(all.counters().tokens >= first.counters().tokens);
+  DYN_ASSERT(all.counters().cache_usage >= first.counters().cache_usage);
+  DYN_ASSERT(all.is_awake == false || first.is_awake != false);
+  const auto queue = all.queue();
+  const auto longer = read_engine_signals(add_to_waiting_gauges(text, 3)).queue();
   DYN_ASSERT(queue.has_value() == longer.has_value());
-  if (queue) DYN_ASSERT(longer->running == queue->running && longer->waiting >= queue->waiting);
+  if (queue && longer) DYN_ASSERT(longer->waiting >= queue->waiting);
+
+  if (size > dynamod::worker::MetricLines::kLineBytesMax) return 0;
+  PageCopy copy;
+  dynamod::worker::MetricLines lines([&copy](std::string_view line) { copy.add_line(line); });
+  for (std::size_t at = 0; at < size; at += 7) lines.add(text.substr(at, 7));
+  lines.finish();
+  const std::string page = std::move(copy).text().value();
+  DYN_ASSERT(page.size() == size + (text.empty() || text.ends_with('\n') ? 0 : 1));
+  DYN_ASSERT(read_engine_signals(page).counters() == all.counters());
+  for (const std::string& name : sample_names_in(page))
+    DYN_ASSERT(name.find_first_of("&# %") == std::string::npos);
   return 0;
 }

@@ -9,9 +9,11 @@
 
 #include "agent/carrier/faults.h"
 #include "agent/carrier/rules.h"
+#include "agent/progress/probe_gate.h"
 #include "base/with_timeout.h"
 #include "http/buffered_body.h"
 #include "http/client/content_length.h"
+#include "protocol/engines/watch_rules.h"
 #include "protocol/inference/prompt_reader.h"
 #include "protocol/inference/request_body.h"
 #include "protocol/inference/response_id.h"
@@ -105,6 +107,7 @@ struct Carrier::Call {
   http::BufferedBody body;
   SteadyTime answer_end = {};
   Duration queued = {};
+  bool is_unbatchable = false;
 
   [[nodiscard]] Duration answer_limit() const {
     return is_direct ? kDirectAnswerLimit : kEngineAnswerLimit;
@@ -140,9 +143,11 @@ Async<http::Response> Carrier::handle(http::Request request) {
   if (request.method == "GET") {
     if (path == kEngineHealthPath) return pages_.pass_on("/health", std::move(request.headers));
     if (path == kEngineMetricsPath) {
+      if (services_.engine_metrics == nullptr)
+        return pages_.pass_on("/metrics", std::move(request.headers));
       const Admission* admission = services_.admission;
-      return pages_.metrics(std::move(request.headers),
-                            admission != nullptr ? admission->queued() : 0);
+      return EnginePages::metrics(services_.engine_metrics,
+                                  admission != nullptr ? admission->queued() : 0);
     }
     if (path == inference::kModelsPath && serves_direct) {
       return pages_.list_models(std::move(request.headers));
@@ -178,6 +183,7 @@ Async<http::Response> Carrier::carry(const inference::Route& route, http::Reques
 
   placement::Prompt prompt = inference::read_prompt(route, request.headers, *facts);
   untag_previous_response(*facts, body->bytes);
+  const bool is_unbatchable = engines::is_unbatchable(options_.kind, body->bytes);
   const bool adds_key =
       !is_direct && options_.direct_calls == DirectCalls::kServed && options_.api_key;
   Call call{.route = route,
@@ -189,7 +195,8 @@ Async<http::Response> Carrier::carry(const inference::Route& route, http::Reques
             .headers = headers_for_engine(request.headers),
             .added_key = adds_key ? options_.api_key() : "",
             .response_tag = is_direct ? "" : request.headers.get(placement::kResponseTagHeader),
-            .body = http::BufferedBody(std::move(body->bytes))};
+            .body = http::BufferedBody(std::move(body->bytes)),
+            .is_unbatchable = is_unbatchable};
   if (!call.added_key.empty()) call.headers.set("Authorization", "Bearer " + call.added_key);
   http::Response response = co_await forward(&call);
   if (call.queued > Duration::zero() && response.status >= 400 && !is_direct) {
@@ -292,8 +299,9 @@ std::shared_ptr<Admission::Ticket> Carrier::enter_queue(const Call& call, const 
       .adapter = adapter,
       .tokens = static_cast<double>(inference::estimated_tokens(bytes)),
       .has_caused_load = lease.load() != LoadKind::kHit};
-  return std::make_shared<Admission::Ticket>(*services_.admission, request,
-                                             inference::estimated_tokens(call.prompt.size_bytes));
+  const Admission::Ticket::Details details{inference::estimated_tokens(call.prompt.size_bytes),
+                                           call.facts.is_stream};
+  return std::make_shared<Admission::Ticket>(*services_.admission, request, details);
 }
 
 Task<std::optional<http::Response>> Carrier::wait_for_turn(Call* call, const Lease* lease,
@@ -345,6 +353,7 @@ Async<http::Response> Carrier::send(const Call& call, const std::string& engine_
   if (call.route.operation == inference::Operation::kInvocations && !adapter.empty()) {
     request.headers.set(inference::kSageMakerAdapterHeader, adapter);
   }
+  if (call.is_unbatchable) request.headers.set(kUnbatchableHeader, "1");
   if (call.route.format != inference::BodyFormat::kNone) {
     request.body = call.body.open(select_weights(call.route, call.facts, engine_model, adapter));
   }

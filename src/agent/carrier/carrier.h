@@ -55,6 +55,7 @@ class Carrier final : public http::Handler {
     http::Transport& engine;         // must not add keys or buffer bodies, as KeyedTransport does
     http::Handler& next;             // for all other paths; must serve GET /v1/loras
     Admission* admission = nullptr;  // without it, no request waits for its turn
+    engine::MetricsReader* engine_metrics = nullptr;  // null for the mock engine
   };
 
   Carrier(Services services, CarrierOptions options);

@@ -2,7 +2,6 @@
 #include "agent/carrier/engine_pages.h"
 
 #include "agent/carrier/rules.h"
-#include "agent/progress/signals.h"
 #include "base/document/json_fields.h"
 #include "protocol/inference/response_id.h"
 #include "protocol/worker/lora_api.h"
@@ -39,13 +38,14 @@ Async<http::Response> EnginePages::pass_on(std::string path, http::Headers heade
   co_return answer;
 }
 
-Async<http::Response> EnginePages::metrics(http::Headers headers, std::size_t queued) {
-  CO_TRY(http::Response page, co_await pass_on("/metrics", std::move(headers)));
-  if (page.status != 200 || queued == 0) co_return page;
-  const auto text = co_await http::read_all(std::move(page.body), kPageBytesMax);
-  if (!text) co_return engine_unreachable(text.error());
-  page.body = http::text_body(add_to_waiting_gauges(*text, queued));
-  co_return page;
+Async<http::Response> EnginePages::metrics(engine::MetricsReader* reader, std::size_t queued) {
+  const engine::MetricsReader::Reading reading = co_await reader->scrape();
+  if (!reading->status) co_return engine_unreachable(reading->status.error());
+  if (!reading->page) co_return engine_unreachable(reading->page.error());
+  co_return http::Response{
+      .status = *reading->status,
+      .headers = {{"Content-Type", "text/plain; version=0.0.4; charset=utf-8"}},
+      .body = http::text_body(engine::add_to_waiting_gauges(*reading->page, queued))};
 }
 
 Async<http::Response> EnginePages::list_models(http::Headers headers) {

@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "agent/engine/metrics_reader.h"
 #include "http/handler.h"
 #include "http/transport.h"
 
@@ -19,8 +20,10 @@ class EnginePages {
 
   // These three answer 503 if the engine does not answer.
   [[nodiscard]] Async<http::Response> pass_on(std::string path, http::Headers headers);
-  // With `queued` added to the engine's waiting gauge, on which autoscalers rely.
-  [[nodiscard]] Async<http::Response> metrics(http::Headers headers, std::size_t queued);
+  // With `queued` added to the engine's waiting gauge, on which autoscalers rely. Engines ask for
+  // no key there. `reader` outlives the call.
+  [[nodiscard]] static Async<http::Response> metrics(engine::MetricsReader* reader,
+                                                     std::size_t queued);
   // The engine's base models, and the kept adapters under their clients' names.
   [[nodiscard]] Async<http::Response> list_models(http::Headers headers);
 

@@ -9,6 +9,7 @@
 #include "agent/adapter_record.h"
 #include "agent/copies/eviction.h"
 #include "agent/copies/wait.h"
+#include "base/with_timeout.h"
 #include "protocol/lora/discovery_slug.h"
 #include "protocol/lora/lora_id.h"
 
@@ -22,6 +23,12 @@ constexpr int kFrontendChangeBurst = 4;
 // With versioned names the agent carries every request, and unloads only what has none. The engine
 // may still be aborting one whose client has left.
 constexpr Duration kCarriedLinger = std::chrono::minutes(1);
+
+constexpr Duration kProbeWaitLimit = std::chrono::minutes(1);
+
+Async<ProbeGate::Pass> enter_as_probe(ProbeGate* gate) {
+  co_return co_await gate->enter(ProbeGate::Side::kProbe);
+}
 
 std::unexpected<Error> requests_still_running(const std::string& name) {
   return fail(Error::Kind::kConflict,
@@ -94,7 +101,11 @@ std::string EngineSlots::staged_name(const std::string& name) const {
 }
 
 Async<engine::NextToken> EngineSlots::next_token(std::string adapter) {
-  return services_.engine.next_token(staged_name(adapter));
+  CO_TRY(const ProbeGate::Pass pass,
+         co_await with_timeout(services_.clock, kProbeWaitLimit,
+                               "requests for a prompt's log-probabilities keep the engine busy",
+                               enter_as_probe(&probe_gate_)));
+  co_return co_await services_.engine.next_token(staged_name(adapter));
 }
 
 std::string EngineSlots::warning(const std::string& name) const {

@@ -18,6 +18,7 @@
 #include "agent/copies/resident_table.h"
 #include "agent/engine/engine.h"
 #include "agent/fetch/file_holds.h"
+#include "agent/progress/probe_gate.h"
 #include "base/context.h"
 #include "base/task_group.h"
 #include "protocol/placement/slots.h"
@@ -47,6 +48,8 @@ class EngineSlots {
   [[nodiscard]] ResidentTable& table() { return table_; }
 
   [[nodiscard]] const ResidentTable& table() const { return table_; }
+
+  [[nodiscard]] ProbeGate& probe_gate() { return probe_gate_; }
 
   [[nodiscard]] Weights weights_in(const std::string& directory) const;
 
@@ -142,6 +145,7 @@ class EngineSlots {
   ResidentTable table_;
   DemandNames demand_names_;
   ChangeBudget budget_;
+  ProbeGate probe_gate_;
 
   LoadTurns turns_;  // of the calls of place()
   Broadcast turn_ended_;

@@ -415,5 +415,25 @@ TEST_F(DemandTest, ChangesOfADynamoWorkerAreBudgeted) {
   EXPECT_NEAR(static_cast<double>(engine.calls.size()), 53, 3);
 }
 
+TEST_F(DemandTest, LoadsWaitUntilTheEngineWakesUnlessTheyAreWithdrawn) {
+  configure(Naming::kUnchanged, 4);
+  keep(model("a"));
+  engine.sleeps = true;
+  engine.calls.clear();
+  EXPECT_THAT(keep(model("a")), HasSubstr("already loaded"));
+  keep(model("a", "newer"), "respond-async");
+  keep(model("b"), "respond-async");
+  loop.run_for(std::chrono::hours(1));
+  EXPECT_THAT(engine.calls, ::testing::IsEmpty());
+  for (const worker::AdapterReport& report : worker::read_adapters(listing())) {
+    EXPECT_EQ(report.state, worker::AdapterState::kWaiting);
+    EXPECT_THAT(report.message, HasSubstr("asleep"));
+  }
+  EXPECT_THAT(unload("b"), HasSubstr("not found"));
+  engine.sleeps = false;
+  loop.run_for(std::chrono::seconds(2));
+  EXPECT_THAT(engine.calls, ::testing::ElementsAre("unload b", "unload a", "load a"));
+}
+
 }  // namespace
 }  // namespace dynamod::agent

@@ -1,7 +1,6 @@
 // Outcomes of src/protocol/worker as Results.
 #include "agent/engine/dynamo_engine.h"
 
-#include <charconv>
 #include <utility>
 
 #include <fmt/format.h>
@@ -25,6 +24,8 @@ std::unexpected<Error> to_error(const worker::Outcome& outcome) {
 }  // namespace
 
 Async<> DynamoEngine::load(std::string name, std::string folder) {
+  const bool sleeps = co_await is_asleep();
+  if (sleeps) co_return std::unexpected(asleep_error());
   const worker::LoadRequest wanted{name, "file://" + folder};
   worker::Outcome outcome = co_await client_.load(url_, wanted);
   if (outcome.kind == Kind::kAlreadyThere) {
@@ -61,7 +62,8 @@ Async<NextToken> DynamoEngine::next_token(std::string adapter) {
   if (adapter.empty()) co_return co_await frontend_->next_token(std::move(request), limit);
   // Another worker may hold other weights under this name. Some ways of routing go where they are
   // told, the others tell where they went.
-  CO_TRY(const std::uint64_t self, co_await number());
+  CO_TRY(const EngineSignals signals, co_await last_signals());
+  const std::uint64_t self = signals.worker_id;
   request["nvext"] =
       json::object{{"backend_instance_id", self}, {"extra_fields", json::array{"worker_id"}}};
   for (int asks = 0; asks < kAsksMax; ++asks) {
@@ -71,20 +73,25 @@ Async<NextToken> DynamoEngine::next_token(std::string adapter) {
   co_return fail(Error::Kind::kUnavailable, "the frontend asks other workers only");
 }
 
-// Of this worker among those of a frontend; 0 of versions before 1.0, which do not tell it.
-Async<std::uint64_t> DynamoEngine::number() {
-  constexpr std::string_view kLabel = "worker_id=\"";
-  CO_TRY(const EngineAnswer metrics, co_await worker_.get("/metrics", EngineLimits().look));
-  const auto place = metrics.body.find(kLabel);
-  std::uint64_t number = 0;
-  if (place == std::string::npos) co_return number;
-  const std::string_view digits = std::string_view(metrics.body).substr(place + kLabel.size());
-  std::from_chars(digits.data(), digits.data() + digits.size(), number, 16);
-  co_return number;
+// New ones if the budget allows.
+Async<EngineSignals> DynamoEngine::last_signals() {
+  if (metrics_ == nullptr) co_return EngineSignals();
+  (void)co_await metrics_->read(ReadPriority::kNormal, EngineLimits().look);
+  const MetricsReader::Reading reading = metrics_->latest();
+  if (!reading) co_return fail(Error::Kind::kTimeout, "the worker's metrics have not arrived");
+  CO_CHECK(reading->status);
+  co_return reading->signals;
+}
+
+Task<bool> DynamoEngine::is_asleep() {
+  const Result<EngineSignals> signals = co_await last_signals();
+  co_return signals && !signals->is_awake.value_or(true);
 }
 
 Task<EngineHealth> DynamoEngine::health() {
   const auto answer = co_await worker_.get(std::string(worker::kHealthPath), EngineLimits().look);
+  if (!answer && answer.error().kind == Error::Kind::kUnavailable && metrics_ != nullptr)
+    metrics_->note_restart();
   if (!answer) co_return health_after(answer.error());
   const Result<worker::Health> seen = worker::parse_health(answer->body);
   if (!seen) {
@@ -100,12 +107,18 @@ Task<EngineHealth> DynamoEngine::health() {
 }
 
 Async<bool> DynamoEngine::caches_by_name() {
-  CO_TRY(const worker::CacheMetrics metrics, co_await client_.cache_metrics(url_));
-  co_return !metrics.is_unaffected;
+  CO_TRY(const EngineSignals signals, co_await last_signals());
+  co_return !signals.prefix_cache.is_unaffected;
 }
 
 Task<worker::CacheReset> DynamoEngine::reset_prefix_cache(ResetMode /*mode*/) {
-  return client_.reset_prefix_cache(url_, worker::Backend::kVllm);
+  // Only a new reading shows that the worker is idle.
+  Result<worker::CacheMetrics> metrics = worker::CacheMetrics{.is_busy = true};
+  if (metrics_ != nullptr) {
+    const auto reading = co_await metrics_->read(ReadPriority::kNormal, EngineLimits().look);
+    if (reading && reading->status) metrics = reading->signals.prefix_cache;
+  }
+  co_return co_await client_.reset_prefix_cache(url_, worker::Backend::kVllm, std::move(metrics));
 }
 
 }  // namespace dynamod::engine

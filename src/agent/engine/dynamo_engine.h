@@ -5,6 +5,7 @@
 #include <optional>
 
 #include "agent/engine/engine_http.h"
+#include "agent/engine/metrics_reader.h"
 #include "protocol/worker/worker_client.h"
 
 namespace dynamod::engine {
@@ -17,12 +18,15 @@ struct DynamoFrontend {
 
 class DynamoEngine final : public Engine {
  public:
+  // `metrics` outlives the object. Without it, the worker counts as having none.
   DynamoEngine(http::Transport& transport, Url worker,
-               std::optional<DynamoFrontend> frontend = std::nullopt)
+               std::optional<DynamoFrontend> frontend = std::nullopt,
+               MetricsReader* metrics = nullptr)
       // An adapter is replaced when its unload has ended, not when it has begun.
       : client_(transport, {.unload = EngineLimits().unload}),
         worker_(transport, worker),
-        url_(std::move(worker)) {
+        url_(std::move(worker)),
+        metrics_(metrics) {
     if (!frontend) return;
     frontend_.emplace(transport, std::move(frontend->url));
     base_model_ = std::move(frontend->base_model);
@@ -40,16 +44,19 @@ class DynamoEngine final : public Engine {
   [[nodiscard]] Async<std::vector<HeldAdapter>> list() override;
   [[nodiscard]] Async<NextToken> next_token(std::string adapter) override;
   [[nodiscard]] Task<EngineHealth> health() override;
+  // By vLLM's gauge, because a worker has no route that says so.
+  [[nodiscard]] Task<bool> is_asleep() override;
   [[nodiscard]] Async<bool> caches_by_name() override;
   // A worker cannot preempt its requests.
   [[nodiscard]] Task<worker::CacheReset> reset_prefix_cache(ResetMode mode) override;
 
  private:
-  Async<std::uint64_t> number();
+  Async<EngineSignals> last_signals();
 
   worker::WorkerClient client_;
   EngineHttp worker_;
   Url url_;
+  MetricsReader* metrics_;
   std::optional<EngineHttp> frontend_;
   std::string base_model_;
 };

@@ -58,6 +58,10 @@ struct Traits {
   bool reads_links = false;
 };
 
+[[nodiscard]] inline Error asleep_error() {
+  return {Error::Kind::kUnavailable, "the engine is asleep, and gets no load until it wakes"};
+}
+
 // An Error's message is the engine's own text where it has one. kUnavailable: it was not reached;
 // kTimeout, kMayHaveArrived: list() tells what happened; anything else: it refused.
 class Engine {
@@ -90,6 +94,10 @@ class Engine {
   // kInternal: it failed the request with a 5xx that means neither "busy" nor "unsupported".
   [[nodiscard]] virtual Async<NextToken> next_token(std::string adapter) = 0;
   [[nodiscard]] virtual Task<EngineHealth> health() = 0;
+
+  // Whether it has released the memory that a load writes to. Then load() fails with
+  // asleep_error(), without reaching it.
+  [[nodiscard]] virtual Task<bool> is_asleep() { co_return false; }
 
   // Whether its prefix cache may take new weights under an old name for the old ones.
   [[nodiscard]] virtual Async<bool> caches_by_name() { co_return false; }

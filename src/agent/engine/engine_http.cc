@@ -61,6 +61,11 @@ std::string error_text(const EngineAnswer& answer) {
   return answer.body.substr(0, kTextMax);
 }
 
+bool says_yes(std::string_view path, const EngineAnswer& answer) {
+  const json::value body = decode_json(answer.body).value_or(json::value());
+  return answer.status == 200 && body.is_object() && true_in(body.get_object(), path.substr(1));
+}
+
 EngineHealth health_after(Error error) {
   HealthCause cause = is_denied(error) ? HealthCause::kDenied : HealthCause::kOther;
   if (error.kind == Error::Kind::kUnavailable) cause = HealthCause::kNotListening;

@@ -48,6 +48,9 @@ class EngineHttp {
 // text.
 [[nodiscard]] std::string error_text(const EngineAnswer& answer);
 
+// Whether `answer` is 200, and has a true member named after the route, as /is_paused does.
+[[nodiscard]] bool says_yes(std::string_view path, const EngineAnswer& answer);
+
 // The health of an engine that gave this error instead of an answer.
 [[nodiscard]] EngineHealth health_after(Error error);
 

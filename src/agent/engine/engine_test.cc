@@ -73,7 +73,7 @@ TEST_F(EngineTest, VllmLoadsByPathAndListsByPath) {
   EXPECT_TRUE(loop.await(engine.load("a", "/c/a")));
   EXPECT_TRUE(loop.await(engine.unload("a")));
   EXPECT_THAT(*loop.await(engine.list()), ElementsAre(HeldAdapter{"a", "/c/a"}));
-  EXPECT_EQ(script.calls.front(),
+  EXPECT_EQ(script.calls.at(1),
             R"(POST /v1/load_lora_adapter {"lora_name":"a","lora_path":"/c/a"})");
 }
 
@@ -250,12 +250,14 @@ class Turns final : public http::Handler {
 TEST_F(EngineTest, DynamoIsAskedUntilItsOwnWorkerAnswers) {
   Turns frontend;
   net.listen("127.0.0.1:8001", frontend);
-  DynamoEngine engine(net, url, DynamoFrontend{{"http", "127.0.0.1", 8001, "/"}, "tiny"});
+  MetricsReader metrics(loop.executor(), loop, net, url, engines::EngineKind::kDynamo);
+  DynamoEngine engine(net, url, DynamoFrontend{{"http", "127.0.0.1", 8001, "/"}, "tiny"}, &metrics);
   script.answers["GET /metrics"] = {200, "uptime 3\nrequests{worker_id=\"f4e9ced126927d15\"} 0\n"};
   EXPECT_EQ(loop.await(engine.next_token("a"))->token, " Rex");
   EXPECT_THAT(frontend.bodies.back(), HasSubstr(R"("backend_instance_id":17647864012518620437)"));
   script.answers["GET /metrics"] = {200, R"(requests{worker_id="5"} 0)"};
   EXPECT_EQ(loop.await(engine.next_token("a")).error().kind, Error::Kind::kUnavailable);
+  loop.await(metrics.stop());
 }
 
 TEST(NextToken, IsTheSameButForRounding) {

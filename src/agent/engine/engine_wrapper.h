@@ -41,6 +41,8 @@ class EngineWrapper : public Engine {
 
   [[nodiscard]] Task<EngineHealth> health() override { return inner_.health(); }
 
+  [[nodiscard]] Task<bool> is_asleep() override { return inner_.is_asleep(); }
+
   [[nodiscard]] Async<bool> caches_by_name() override { return inner_.caches_by_name(); }
 
   [[nodiscard]] Task<worker::CacheReset> reset_prefix_cache(ResetMode mode) override {

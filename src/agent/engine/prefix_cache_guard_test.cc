@@ -18,6 +18,8 @@ class PrefixCacheGuardTest : public DriverTest {
  protected:
   PrefixCacheGuardTest() { start_agent(); }
 
+  ~PrefixCacheGuardTest() override { loop.await(metrics.stop()); }
+
   http::Response answer(const http::Request& request, const json::value& body) override {
     const std::string_view path = request.path();
     if (path == "/v1/models") return models(held);
@@ -43,8 +45,8 @@ class PrefixCacheGuardTest : public DriverTest {
   }
 
   void start_agent() {
-    engine = std::make_unique<PrefixCacheGuard>(std::make_unique<VllmEngine>(net, url), loop,
-                                                *folders, directory);
+    auto driver = std::make_unique<VllmEngine>(net, url, EngineLimits(), nullptr, &metrics);
+    engine = std::make_unique<PrefixCacheGuard>(std::move(driver), loop, *folders, directory);
     poll();
   }
 
@@ -71,6 +73,7 @@ class PrefixCacheGuardTest : public DriverTest {
   int running = 0;
   std::map<std::string, std::string> held;
   std::vector<std::string> resets;  // the queries of those that worked
+  MetricsReader metrics{loop.executor(), loop, net, url, engines::EngineKind::kVllm};
   std::unique_ptr<PrefixCacheGuard> engine;
 };
 

@@ -65,7 +65,8 @@ TEST_F(VersionFinderTest, ABuildWithoutTagsHasNoVersion) {
 
 class LoadFieldsTest : public DriverTest {
  protected:
-  http::Response answer(const http::Request& /*request*/, const json::value& body) override {
+  http::Response answer(const http::Request& request, const json::value& body) override {
+    if (request.method == "GET") return http::json_response(404, "{}");
     json::object fields = body.as_object();
     fields.erase("lora_name");
     fields.erase("lora_path");

@@ -13,6 +13,8 @@ constexpr const char* kAllow =
     "vLLM has no LoRA routes: start it with --enable-lora and "
     "VLLM_ALLOW_RUNTIME_LORA_UPDATING=True";
 
+constexpr Duration kAwakeGaugeAgeMax = std::chrono::seconds(3);
+
 // The body of /version. From 0.31, the adapter's path is part of the key of its cached blocks.
 bool caches_by_path(std::string_view body) {
   const json::value answer = decode_json(body).value_or(json::value());
@@ -39,6 +41,8 @@ Async<> VllmEngine::add(std::string name, std::string folder) {
     const Result<bool> is_fused = co_await has_fused_experts_(folder);
     if (is_fused.value_or(false)) fields["is_3d_lora_weight"] = true;
   }
+  const bool sleeps = co_await is_asleep();
+  if (sleeps) co_return std::unexpected(asleep_error());
   co_return co_await request_load(std::move(name), std::move(folder), std::move(fields));
 }
 
@@ -52,7 +56,10 @@ Error VllmEngine::refusal(const EngineAnswer& answer) const {
 
 Task<EngineHealth> VllmEngine::health() {
   EngineHealth health = co_await OpenAiEngine::health();
-  if (health.state != EngineState::kReady) lora_ = EngineState::kStarting;
+  if (health.state != EngineState::kReady) {
+    lora_ = EngineState::kStarting;
+    has_sleep_route_ = true;
+  }
   if (health.state != EngineState::kReady || lora_ == EngineState::kReady) co_return health;
   json::object nothing{{"lora_name", ""}, {"lora_path", ""}};  // refused wherever the route exists
   const auto probe = co_await http_.post(traits_.routes.load, std::move(nothing), limits_.look);
@@ -62,11 +69,46 @@ Task<EngineHealth> VllmEngine::health() {
   co_return EngineHealth{lora_, missing ? kAllow : ""};
 }
 
+// The route is also true during a pause, and the gauge is wrong after a partial wake-up before 0.31.
+// An engine that is falling asleep answers only afterwards, so silence counts as sleep.
+Task<bool> VllmEngine::is_asleep() {
+  const engines::WatchRules& rules = engines::watch_rules(traits_.kind);
+  if (has_sleep_route_) {
+    const auto sleeping = co_await http_.get(std::string(rules.sleep_path), limits_.answer);
+    if (!sleeping) co_return sleeping.error().kind == Error::Kind::kTimeout;
+    has_sleep_route_ = sleeping->status != 404;
+    if (has_sleep_route_ && !says_yes(rules.sleep_path, *sleeping)) co_return has_slept_ = false;
+  }
+  if (!has_sleep_route_) {
+    const bool has_slept = metrics_ && metrics_->latest() &&
+                           !metrics_->latest()->signals.is_awake.value_or(true);
+    if (!has_slept) co_return false;
+    const std::optional<bool> is_awake = co_await read_awake_gauge();
+    co_return !is_awake.value_or(false);
+  }
+  if (has_slept_) co_return true;
+  const auto paused = co_await http_.get(std::string(rules.pause_path), limits_.answer);
+  const std::optional<bool> is_awake = co_await read_awake_gauge();
+  has_slept_ = !is_awake.value_or(true);
+  co_return !(paused && says_yes(rules.pause_path, *paused) && is_awake.value_or(false));
+}
+
+Task<std::optional<bool>> VllmEngine::read_awake_gauge() {
+  if (metrics_ == nullptr) co_return std::nullopt;
+  MetricsReader::Reading reading = co_await metrics_->read(ReadPriority::kUrgent, limits_.look);
+  if (!reading) reading = metrics_->recent(kAwakeGaugeAgeMax);
+  co_return reading ? reading->signals.is_awake : std::nullopt;
+}
+
 Async<worker::CacheMetrics> VllmEngine::cache_metrics() {
   CO_TRY(const EngineAnswer version, co_await http_.get(traits_.versions.route, limits_.look));
   if (caches_by_path(version.body)) co_return worker::CacheMetrics{.is_unaffected = true};
-  const auto metrics = co_await http_.get("/metrics", limits_.look);
-  co_return worker::read_cache_metrics(metrics ? metrics->body : "");
+  if (metrics_ == nullptr) co_return worker::CacheMetrics();
+  const auto reading = co_await metrics_->read(ReadPriority::kNormal, limits_.look);
+  worker::CacheMetrics metrics;
+  if (metrics_->latest()) metrics = metrics_->latest()->signals.prefix_cache;
+  if (!reading || !reading->status) metrics.is_busy = true;
+  co_return metrics;
 }
 
 Async<bool> VllmEngine::caches_by_name() {

@@ -27,11 +27,18 @@ Fetcher::Fetch::~Fetch() {
   fetcher_.holds_.note_change();
 }
 
-Async<adapter::Fetched> Fetcher::Fetch::run() {
-  auto files = co_await interruptible<adapter::Fetched>(interruption_, fetch_and_hold());
+Async<adapter::Fetched> Fetcher::Fetch::run(Wait wait) {
+  auto files =
+      co_await interruptible<adapter::Fetched>(interruption_, fetch_and_wait(std::move(wait)));
   co_return std::move(files).value_or(
       fail(Error::Kind::kCancelled,
            "a later load, an unload or the model's deletion has superseded it"));
+}
+
+Async<adapter::Fetched> Fetcher::Fetch::fetch_and_wait(Wait wait) {
+  CO_TRY(adapter::Fetched fetched, co_await fetch_and_hold());
+  if (wait && fetched.report.problems.empty()) co_await wait(fetched.adapter.digest);
+  co_return fetched;
 }
 
 // The digest is known only at the end of a fetch, so the files may have been released by then. The

@@ -37,8 +37,9 @@ class Fetcher {
 
     // Call once. As Storage::fetch(), and error kCancelled if it was superseded. Unless the report
     // has problems, the files stay in the cache for as long as the object exists, and every
-    // follower has them.
-    [[nodiscard]] Async<adapter::Fetched> run();
+    // follower has them. Then it awaits `wait`, during which it can still be superseded.
+    using Wait = std::function<Task<>(std::string digest)>;
+    [[nodiscard]] Async<adapter::Fetched> run(Wait wait = {});
 
     // Null until bytes are expected.
     [[nodiscard]] std::shared_ptr<const adapter::Progress> progress() const {
@@ -53,6 +54,7 @@ class Fetcher {
     friend Fetcher;
 
     Async<adapter::Fetched> fetch_and_hold();
+    Async<adapter::Fetched> fetch_and_wait(Wait wait);
 
     Fetcher& fetcher_;
     FetchRequest request_;

@@ -3,13 +3,13 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <optional>
 #include <set>
 #include <string>
+#include <string_view>
 
 #include "agent/engine/engine_http.h"
-#include "agent/progress/signals.h"
-#include "protocol/engines/engine_traits.h"
+#include "agent/engine/signals.h"
+#include "protocol/engines/watch_rules.h"
 
 namespace dynamod::agent {
 
@@ -28,20 +28,21 @@ class EngineChecks {
   EngineChecks(http::Transport& transport, Url engine, engines::EngineKind kind);
 
   // Sends the smallest request of each kind of model in turn, until the engine accepts one. The
-  // next call starts with that one. `model` is a name of the base model.
-  [[nodiscard]] Task<ProbeResult> probe(std::string model);
-  // Returns nothing if the HTTP server answers no request at all.
-  [[nodiscard]] Task<std::optional<EngineCounters>> read_counters();
+  // next call starts with that one. `model` is a name of the base model, and `rank` the one that
+  // must answer, if any.
+  [[nodiscard]] Task<ProbeResult> probe(std::string model, engine::Rank rank);
+  // Whether the HTTP server answers no request at all.
+  [[nodiscard]] Task<bool> is_silent();
   [[nodiscard]] Task<PauseReport> read_pause();
 
   // A route that answered 404 is not asked again until this is called.
   void note_restart() { missing_routes_.clear(); }
 
  private:
-  Async<engine::EngineAnswer> get_if_present(std::string path, Duration limit);
+  Async<engine::EngineAnswer> get_if_present(std::string_view route, Duration limit);
 
   engine::EngineHttp http_;
-  engines::EngineKind kind_;
+  const engines::WatchRules& rules_;
   std::size_t accepted_probe_ = 0;
   std::set<std::string> missing_routes_;
 };

@@ -5,11 +5,20 @@ namespace dynamod::agent {
 
 namespace {
 
+// A long page is read rarely, and the counters may have moved since. A recent reading counts.
+bool is_confirmed(SteadyTime still_since, const ProgressEvidence& evidence,
+                  const StallLimits& limits, SteadyTime now) {
+  constexpr Duration kRecent = std::chrono::seconds(2);
+  const SteadyTime counted_at = evidence.counted_at.value_or(now);
+  return counted_at > still_since && counted_at - still_since >= limits.stall - kRecent;
+}
+
 EngineProgress state_without_progress(const Judgement& current, const ProgressEvidence& evidence,
                                       const StallLimits& limits, SteadyTime now) {
   if (current.state == EngineProgress::kStalled) return current.state;
   if (current.state == EngineProgress::kSuspect) {
-    const bool is_stalled = current.still_since && now - *current.still_since >= limits.stall;
+    const bool is_stalled = current.still_since && now - *current.still_since >= limits.stall &&
+                            is_confirmed(*current.still_since, evidence, limits, now);
     return is_stalled ? EngineProgress::kStalled : current.state;
   }
   // A frozen engine with a full queue refuses the probe, so then the counters decide.

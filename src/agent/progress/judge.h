@@ -40,7 +40,7 @@ enum class CounterTrend : std::uint8_t {
 
 enum class ProbeState : std::uint8_t {
   kNone,
-  kUnanswered,  // for kProbeGrace or longer
+  kUnanswered,  // for kProbeGrace or longer, also if it cannot be sent yet
   kRefused,     // it has just ended with an error, which a frozen engine can also send
 };
 
@@ -52,6 +52,7 @@ struct ProgressEvidence {
   EngineWork work = EngineWork::kNone;
   CounterTrend counters = CounterTrend::kUnknown;
   ProbeState probe = ProbeState::kNone;
+  std::optional<SteadyTime> counted_at = {};  // the last reading, with kStill; by default, now
 };
 
 struct Judgement {

@@ -13,8 +13,17 @@ constexpr Duration kJudgePeriod = std::chrono::milliseconds(500);
 constexpr Duration kSamplePeriod = std::chrono::seconds(1);
 // An idle engine is sampled only to notice that it has been paused.
 constexpr Duration kIdleSamplePeriod = std::chrono::seconds(3);
+// One reading shows whether an engine that has always had output has several ranks.
+constexpr Duration kFirstSampleDelayMax = std::chrono::seconds(30);
+constexpr Duration kCountersLimit = std::chrono::seconds(5);
 // SGLang calls itself unhealthy when a health check has waited for 20 s, so not before this.
 constexpr Duration kUnhealthyAfterMin = std::chrono::seconds(15);
+
+std::string cause_of_stall(CounterTrend counters, engine::Rank rank) {
+  if (counters == CounterTrend::kSilent) return "its HTTP server does not answer";
+  if (!rank) return "its token counters stand still";
+  return "the token counters of its data-parallel rank " + std::to_string(*rank) + " stand still";
+}
 
 }  // namespace
 
@@ -22,7 +31,7 @@ ProgressMonitor::ProgressMonitor(const Services& services, const ProgressOptions
     : services_(services),
       adapters_(services.agent.adapters()),
       limits_(options.limits),
-      watched_(services.carried),
+      watched_(services.carried, adapters_.slots().probe_gate()),
       checks_(services.keyed, options.engine, options.kind),
       sampled_at_(services.clock.now()),
       tasks_(services.executor) {}
@@ -55,10 +64,13 @@ ProgressEvidence ProgressMonitor::take_evidence() {
   if (!is_up) {
     found_ = {};
     counters_.reset();
+    seen_.reset();
+    stuck_rank_.reset();
     checks_.note_restart();
+    services_.engine_metrics.note_restart();
   }
-  if (activity.has_output) {
-    output_at_ = now;
+  if (activity.has_output) output_at_ = now;
+  if (activity.has_output && !stuck_rank_) {
     found_.has_progressed = true;
     found_.counters = CounterTrend::kUnknown;
     counters_.reset();  // this output has moved them, which must not count a second time
@@ -66,6 +78,7 @@ ProgressEvidence ProgressMonitor::take_evidence() {
   ProgressEvidence evidence =
       std::exchange(found_, {.is_paused = found_.is_paused, .counters = found_.counters});
   evidence.is_up = is_up;
+  if (evidence.counters == CounterTrend::kStill) evidence.counted_at = seen_->time;
   evidence.work = current_work(activity.has_abandoned);
   if (probing_since_ && now - *probing_since_ >= kProbeGrace) {
     evidence.probe = ProbeState::kUnanswered;
@@ -75,7 +88,8 @@ ProgressEvidence ProgressMonitor::take_evidence() {
 
 EngineWork ProgressMonitor::current_work(bool has_abandoned) const {
   const auto has_call = [](const auto& entry) { return entry.second->has_call(); };
-  if (watched_.running() > 0 || std::ranges::any_of(adapters_.slots().table().all(), has_call)) {
+  if (watched_.running() > 0 || stuck_rank_ ||
+      std::ranges::any_of(adapters_.slots().table().all(), has_call)) {
     return EngineWork::kRunning;
   }
   return has_abandoned || adapters_.has_failed_poll() ? EngineWork::kAbandoned : EngineWork::kNone;
@@ -87,28 +101,53 @@ void ProgressMonitor::start_checks() {
     probing_since_ = now;
     tasks_.spawn("probe the engine", probe());
   }
-  if (!sampled_at_) return;
-  // Requests that continue after a pause must not keep its end from being noticed.
-  const bool is_paused = judgement_.state == EngineProgress::kPaused;
-  const SteadyTime known_at = is_paused ? *sampled_at_ : std::max(*sampled_at_, output_at_);
-  const bool is_idle = !is_paused && !judgement_.waiting_since;
-  if (now - known_at < (is_idle ? kIdleSamplePeriod : kSamplePeriod)) return;
+  if (!is_sample_due()) return;
   sampled_at_.reset();
   tasks_.spawn("read the engine's counters", sample());
 }
 
+bool ProgressMonitor::is_sample_due() const {
+  if (!sampled_at_) return false;
+  const SteadyTime now = services_.clock.now();
+  if (!seen_ && now - *sampled_at_ >= kFirstSampleDelayMax) return true;
+  // Output hides neither the end of a pause, nor a rank that has stopped.
+  const bool is_paused = judgement_.state == EngineProgress::kPaused;
+  const bool ignores_output = is_paused || (seen_ && seen_->signals.has_several_ranks());
+  const SteadyTime known_at = ignores_output ? *sampled_at_ : std::max(*sampled_at_, output_at_);
+  const bool is_idle = !is_paused && !judgement_.waiting_since;
+  return now - known_at >= (is_idle ? kIdleSamplePeriod : kSamplePeriod);
+}
+
+// A stall needs two readings: one when the engine is in doubt, and one at the limit.
+engine::ReadPriority ProgressMonitor::read_priority() const {
+  if (!judgement_.wants_probe) return engine::ReadPriority::kRoutine;
+  const SteadyTime now = services_.clock.now();
+  const bool is_suspect = judgement_.state == EngineProgress::kSuspect;
+  const std::optional<SteadyTime>& still_since = judgement_.still_since;
+  const bool is_needed = still_since ? is_suspect && now - *still_since >= limits_.stall
+                                     : is_suspect || now < next_probe_at_;
+  return is_needed ? engine::ReadPriority::kUrgent : engine::ReadPriority::kNormal;
+}
+
 // It continues after other progress, because SGLang stays unready until a health check succeeds.
+// While the gate keeps it back, it counts as unanswered, and the counters decide.
 Async<> ProgressMonitor::probe() {
   const std::string model = adapters_.base_name_for(adapters_.options().base_model);
-  ProbeResult result = co_await checks_.probe(model);
+  ProbeGate& gate = adapters_.slots().probe_gate();
+  ProbeResult result = ProbeResult::kUnanswered;
   while (result == ProbeResult::kUnanswered) {
-    co_await services_.clock.sleep_for(kJudgePeriod);
-    result = co_await checks_.probe(model);
+    if (gate.is_open(ProbeGate::Side::kProbe)) {
+      const ProbeGate::Pass pass = gate.enter_now(ProbeGate::Side::kProbe);
+      result = co_await checks_.probe(model, stuck_rank_);
+    } else if (!judgement_.wants_probe) {
+      break;
+    }
+    if (result == ProbeResult::kUnanswered) co_await services_.clock.sleep_for(kJudgePeriod);
   }
   probing_since_.reset();
   if (result == ProbeResult::kAnswered) {
     found_.has_progressed = true;
-  } else {
+  } else if (result == ProbeResult::kRefused) {
     found_.probe = ProbeState::kRefused;
     next_probe_at_ = services_.clock.now() + kProbeAfter;
     adapters_.request_poll();  // it may have ended
@@ -117,28 +156,49 @@ Async<> ProgressMonitor::probe() {
 }
 
 Async<> ProgressMonitor::sample() {
-  const std::optional<EngineCounters> counters = co_await checks_.read_counters();
-  found_.counters = counters ? CounterTrend::kUnknown : CounterTrend::kSilent;
-  if (counters && counters->cache_tokens > 0)
-    adapters_.work().meter().set_cache_tokens(counters->cache_tokens);
-  if (counters && counters->tokens) {
-    if (counters_ && counters_ != counters) found_.has_progressed = true;
-    found_.counters = CounterTrend::kStill;
-    counters_ = counters;
-  }
-  if (!counters || counters->is_asleep) {
-    found_.is_paused = counters.has_value();
-  } else {
-    const SteadyTime now = services_.clock.now();
-    const bool is_healthy =
-        now - std::min(adapters_.healthy_at(), probing_since_.value_or(now)) < kUnhealthyAfterMin;
-    const PauseReport report = co_await checks_.read_pause();
-    if (report == PauseReport::kRunning) found_.is_paused = false;
-    if (report == PauseReport::kPaused) found_.is_paused = true;
-    if (report == PauseReport::kPausedOrUnhealthy && is_healthy) found_.is_paused = true;
+  engine::MetricsReader& metrics = services_.engine_metrics;
+  const engine::MetricsReader::Reading shared = metrics.recent(kSamplePeriod);
+  if (!shared || shared == seen_) (void)co_await metrics.read(read_priority(), kCountersLimit);
+  const engine::MetricsReader::Reading reading = metrics.latest();
+  const bool is_new = reading && reading != seen_;
+  if (is_new) compare(reading);
+
+  const bool has_output = services_.clock.now() - output_at_ < kSamplePeriod;
+  bool is_silent = false;
+  if (!has_output && !(is_new && reading->has_page())) is_silent = co_await checks_.is_silent();
+  found_.counters = counters_ ? CounterTrend::kStill : CounterTrend::kUnknown;
+  if (is_silent) {
+    found_.counters = CounterTrend::kSilent;
+    found_.is_paused = false;
+  } else if (is_new && !reading->signals.is_awake.value_or(true)) {
+    found_.is_paused = true;
+  } else if (!has_output || found_.is_paused) {
+    co_await check_pause();
   }
   sampled_at_ = services_.clock.now();
   co_return Result<>();
+}
+
+void ProgressMonitor::compare(const engine::MetricsReader::Reading& reading) {
+  const engine::EngineSignals& signals = reading->signals;
+  if (signals.cache_tokens > 0) adapters_.work().meter().set_cache_tokens(signals.cache_tokens);
+  const engine::Rank was_stuck = stuck_rank_;
+  if (seen_) stuck_rank_ = engine::find_stuck_rank(seen_->signals, signals, was_stuck);
+  const engine::EngineCounters counters = signals.counters();
+  const bool has_moved = was_stuck ? stuck_rank_ != was_stuck : counters_ && counters_ != counters;
+  if (counters.tokens && has_moved) found_.has_progressed = true;
+  counters_ = counters.tokens ? std::optional(counters) : std::nullopt;
+  seen_ = reading;
+}
+
+Task<> ProgressMonitor::check_pause() {
+  const SteadyTime now = services_.clock.now();
+  const bool is_healthy =
+      now - std::min(adapters_.healthy_at(), probing_since_.value_or(now)) < kUnhealthyAfterMin;
+  const PauseReport report = co_await checks_.read_pause();
+  if (report == PauseReport::kRunning) found_.is_paused = false;
+  if (report == PauseReport::kPaused) found_.is_paused = true;
+  if (report == PauseReport::kPausedOrUnhealthy && is_healthy) found_.is_paused = true;
 }
 
 void ProgressMonitor::publish(const Judgement& before) {
@@ -172,8 +232,7 @@ void ProgressMonitor::log_state() const {
       return log.error(
           "The engine is stalled and gets no requests; check its log, or raise --stall-limit if "
           "one step can take this long",
-          {{"cause", found_.counters == CounterTrend::kSilent ? "its HTTP server does not answer"
-                                                              : "its token counters stand still"}});
+          {{"cause", cause_of_stall(found_.counters, stuck_rank_)}});
     case EngineProgress::kPaused:
       return log.info("The engine is paused or asleep, and gets no requests");
   }

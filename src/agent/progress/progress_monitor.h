@@ -1,10 +1,12 @@
-// Collects the evidence for judge.h and acts on its judgement. An engine that sends output gets no
-// request from it. An agent beside a Dynamo worker carries no requests, and has no monitor.
+// Collects the evidence for judge.h and acts on its judgement. An engine that sends output is
+// asked only whether each of its ranks makes progress. An agent beside a Dynamo worker carries no
+// requests, and has no monitor.
 #pragma once
 
 #include <optional>
 
 #include "agent/agent.h"
+#include "agent/engine/metrics_reader.h"
 #include "agent/progress/engine_checks.h"
 #include "agent/progress/judge.h"
 #include "agent/progress/watched_transport.h"
@@ -24,6 +26,7 @@ class ProgressMonitor {
     Agent& agent;
     http::Transport& carried;  // for the carrier's requests
     http::Transport& keyed;    // for the monitor's own; it adds the engine's key
+    engine::MetricsReader& engine_metrics;
   };
 
   ProgressMonitor(const Services& services, const ProgressOptions& options);
@@ -41,8 +44,12 @@ class ProgressMonitor {
   [[nodiscard]] ProgressEvidence take_evidence();
   [[nodiscard]] EngineWork current_work(bool has_abandoned) const;
   void start_checks();
+  [[nodiscard]] bool is_sample_due() const;
+  [[nodiscard]] engine::ReadPriority read_priority() const;
   Async<> probe();
   Async<> sample();
+  void compare(const engine::MetricsReader::Reading& reading);
+  Task<> check_pause();
   void publish(const Judgement& before);
   void log_state() const;
 
@@ -52,8 +59,10 @@ class ProgressMonitor {
   WatchedTransport watched_;
   EngineChecks checks_;
   Judgement judgement_;
-  ProgressEvidence found_;                  // by probe() and sample(), for the next judgement
-  std::optional<EngineCounters> counters_;  // the last reading since the last output
+  ProgressEvidence found_;               // by probe() and sample(), for the next judgement
+  engine::MetricsReader::Reading seen_;  // the last that was compared
+  std::optional<engine::EngineCounters> counters_;  // the last since the last output
+  engine::Rank stuck_rank_;                         // while there is one, only its progress counts
   SteadyTime output_at_{};
   std::optional<SteadyTime> sampled_at_;     // empty while sample() runs
   std::optional<SteadyTime> probing_since_;  // set while probe() runs

@@ -24,6 +24,8 @@ class FreezableServer final : public http::Handler {
     const std::string path(request.path());
     CO_TRY(const std::string body, co_await http::read_all(std::move(request.body), SIZE_MAX));
     seen[path].push_back(body);
+    if (path == "/metrics") co_await clock_.sleep_for(page_cost);
+    if (request.headers.get("X-Data-Parallel-Rank") == frozen_rank) co_await clock_.sleep_for(1h);
     if (fixed.contains(path)) co_return http::json_response(fixed[path].first, fixed[path].second);
     if (!model_paths.contains(path)) co_return http::json_response(404, "{}");
     co_return http::Response{.headers = {{"Content-Type", "application/json"}},
@@ -32,6 +34,8 @@ class FreezableServer final : public http::Handler {
 
   bool is_frozen = false;
   bool is_silent = false;
+  Duration page_cost{};
+  std::string frozen_rank = "none";
   std::set<std::string> model_paths{"/v1/completions", "/health_generate"};
   std::map<std::string, std::pair<int, std::string>> fixed{
       {"/metrics", {200, "vllm:generation_tokens_total 1"}}, {"/tokenize", {200, "{}"}}};
@@ -61,12 +65,16 @@ class ProgressTest : public DemandTest {
 
   ~ProgressTest() override {
     loop.await(callers.stop());
+    if (carrier) loop.await(carrier->stop());
     loop.await(monitor->stop());
+    loop.await(reader->stop());
   }
 
   void monitor_as(engines::EngineKind kind) {
     if (monitor) loop.await(monitor->stop());
-    monitor.emplace(ProgressMonitor::Services{context, *whole, transport, transport},
+    if (reader) loop.await(reader->stop());
+    reader.emplace(loop.executor(), loop, transport, Url(), kind);
+    monitor.emplace(ProgressMonitor::Services{context, *whole, transport, transport, *reader},
                     ProgressOptions{.kind = kind});
     monitor->start();
   }
@@ -78,6 +86,17 @@ class ProgressTest : public DemandTest {
     callers.spawn("client", post_into(path, patience, outcome));
     loop.settle();
     return outcome;
+  }
+
+  // A request for the log-probabilities of its prompt.
+  void post_unbatchable() {
+    if (!carrier) {
+      carrier.emplace(
+          Carrier::Services{context, whole->leases(), monitor->transport(), whole->handler()},
+          CarrierOptions());
+    }
+    callers.spawn("client", carry_unbatchable());
+    loop.settle();
   }
 
   placement::HoldingsUpdate holdings() {
@@ -107,9 +126,20 @@ class ProgressTest : public DemandTest {
   const Context context{loop.executor(), loop, loop.rng(), log, metrics};
   FreezableServer server{loop};
   http::HandlerTransport transport{loop, server};
+  std::optional<engine::MetricsReader> reader;
   std::optional<ProgressMonitor> monitor;
+  std::optional<Carrier> carrier;
 
  private:
+  Async<> carry_unbatchable() {
+    http::Request request{"POST",
+                          "/v1/completions",
+                          {{"x-dynamod-model", "tiny"}},
+                          http::text_body(R"({"model":"tiny","prompt_logprobs":1})")};
+    (void)co_await carrier->handle(std::move(request));
+    co_return Result<>();
+  }
+
   Async<> exchange(std::string path, std::shared_ptr<std::string> outcome) {
     http::Request request{.method = "POST", .target = std::move(path)};
     CO_TRY(http::Response response, co_await monitor->transport().send({}, std::move(request), {}));
@@ -180,6 +210,67 @@ TEST_F(ProgressTest, CountersThatMoveAreProgress) {
   EXPECT_EQ(server.seen["/v1/completions"].size(), 1U);
 }
 
+TEST_F(ProgressTest, APageThatIsReadRarelyShowsAStallAndNoFalseOne) {
+  server.page_cost = 4s;
+  loop.run_for(10min);
+  server.is_frozen = true;
+  const auto waiting = post();
+  for (int step = 0; step < 400; ++step) {
+    server.fixed["/metrics"].second += "\nvllm:kv_cache_usage_perc 0.01";
+    EXPECT_THAT(after(3s), ::testing::AnyOf("normal", "suspect"));
+  }
+  EXPECT_EQ(after(10min).substr(0, stalled.size()), stalled);
+  EXPECT_EQ(*waiting, "it has stalled");
+}
+
+TEST_F(ProgressTest, TheOutputOfOneRankDoesNotHideAFrozenOne) {
+  int tokens = 0;
+  const auto serve_for = [&](int seconds) {
+    for (; seconds > 0; --seconds) {
+      server.fixed["/metrics"].second =
+          "vllm:num_requests_running{engine=\"1\"} 1\nvllm:prompt_tokens_total{engine=\"1\"} 1\n"
+          "vllm:prompt_tokens_total{engine=\"0\"} " +
+          std::to_string(++tokens);
+      post();
+      loop.run_for(1s);
+    }
+  };
+  serve_for(200);  // its gauge is only out of date: it answers the probe
+  EXPECT_EQ(after(0s), "normal");
+  server.frozen_rank = "1";
+  serve_for(15);
+  EXPECT_EQ(after(0s), "suspect");
+  serve_for(120);
+  EXPECT_EQ(after(0s), stalled);
+  server.fixed["/metrics"].second += "\nvllm:generation_tokens_total{engine=\"1\"} 1";
+  EXPECT_EQ(after(3s), "normal");
+}
+
+TEST_F(ProgressTest, NoProbeJoinsARequestForPromptLogprobsAndAStallIsStillFound) {
+  server.is_frozen = true;
+  post_unbatchable();
+  EXPECT_EQ(after(8s), "suspect");
+  EXPECT_EQ(loop.await(adapters->slots().next_token("")).error().kind, Error::Kind::kTimeout);
+  EXPECT_EQ(after(50s), "suspect");
+  EXPECT_EQ(server.seen["/v1/completions"].size(), 1U);
+  EXPECT_THAT(engine.calls, IsEmpty());
+  EXPECT_EQ(after(10s), stalled);
+  server.is_frozen = false;
+  EXPECT_EQ(after(2s), "normal");
+}
+
+TEST_F(ProgressTest, ARequestForPromptLogprobsWaitsForTheProbe) {
+  server.is_frozen = true;
+  post("/v1/completions", 100ms);
+  EXPECT_EQ(after(8s), "suspect");
+  post_unbatchable();
+  loop.run_for(1s);
+  EXPECT_EQ(server.seen["/v1/completions"].size(), 2U);
+  server.is_frozen = false;
+  EXPECT_EQ(after(2s), "normal");
+  EXPECT_THAT(server.seen["/v1/completions"].back(), HasSubstr("prompt_logprobs"));
+}
+
 TEST_F(ProgressTest, ALoadThatHangsIsWork) {
   server.is_frozen = true;
   engine.latency = 1h;
@@ -247,16 +338,17 @@ TEST_F(ProgressTest, TheBaseModelIsCalledByANameThatSelectsNoAdapter) {
   engine.bases = {"hidden", "chat", "chat-v1"};
   engine.held = {{"hidden", "/models/hidden"}, {"declared", "/models/declared"}};
   loop.run_for(6s);
-  Carrier carrier({context, whole->leases(), monitor->transport(), whole->handler()}, {});
+  carrier.emplace(
+      Carrier::Services{context, whole->leases(), monitor->transport(), whole->handler()},
+      CarrierOptions());
   for (const auto& [asked, sent] : std::map<std::string, std::string>{
            {"tiny", "chat"}, {"declared", "chat"}, {"hidden", "chat"}, {"chat-v1", "chat-v1"}}) {
     const std::string body = encode_json(json::object{{"model", asked}});
-    auto answer = loop.await(carrier.handle(
+    auto answer = loop.await(carrier->handle(
         {"POST", "/v1/completions", {{"x-dynamod-model", asked}}, http::text_body(body)}));
     ASSERT_EQ(loop.await(http::read_all(std::move(answer->body), SIZE_MAX)), body);
     EXPECT_EQ(server.seen["/v1/completions"].back(), encode_json(json::object{{"model", sent}}));
   }
-  loop.await(carrier.stop());
 }
 
 }  // namespace

@@ -35,6 +35,12 @@ class WatchedTransport::Exchange final : public http::Body {
   // Valid until begin() has succeeded.
   [[nodiscard]] std::shared_ptr<Interruption> interruption() const { return *entry_; }
 
+  // From now on it keeps probes out, except while the client is the one that does not read.
+  Task<> exclude_probes() {
+    pass_ = co_await owner_.gate_.enter(ProbeGate::Side::kClient);
+    is_unbatchable_ = true;
+  }
+
   // Returns the response without its body.
   Async<http::Response> begin(Async<http::Response> sending) {
     CO_TRY(http::Response response, co_await std::move(sending));
@@ -53,6 +59,7 @@ class WatchedTransport::Exchange final : public http::Body {
   Async<std::optional<std::string>> next() override {
     if (first_ || !upstream_) co_return std::exchange(first_, std::nullopt);
     is_waiting_ = true;
+    if (is_unbatchable_) pass_ = owner_.gate_.enter_now(ProbeGate::Side::kClient);
     Result<std::optional<std::string>> piece = co_await upstream_->next();
     if (piece) note(*piece);
     co_return piece;
@@ -67,6 +74,7 @@ class WatchedTransport::Exchange final : public http::Body {
  private:
   void note(const std::optional<std::string>& piece) {
     is_waiting_ = false;
+    pass_.reset();
     if (!piece) return upstream_.reset();
     if (shows_progress_ && inference::is_model_output(*piece))
       owner_.activity_ = {.has_output = true};
@@ -76,6 +84,8 @@ class WatchedTransport::Exchange final : public http::Body {
   std::list<std::shared_ptr<Interruption>>::iterator entry_;
   bool shows_progress_;
   bool may_be_queued_;
+  bool is_unbatchable_ = false;
+  ProbeGate::Pass pass_;
   bool is_waiting_ = true;                // for the engine
   std::unique_ptr<http::Body> upstream_;  // null after its end
   std::optional<std::string> first_;
@@ -87,8 +97,19 @@ Async<http::Response> WatchedTransport::send(Url peer, http::Request request,
     return next_.send(std::move(peer), std::move(request), std::move(options));
   }
   auto exchange = std::make_unique<Exchange>(*this, inference::find_route(request.path()));
-  return watch(std::move(exchange),
-               next_.send(std::move(peer), std::move(request), std::move(options)));
+  auto sending =
+      request.headers.find(kUnbatchableHeader)
+          ? send_alone(exchange.get(), std::move(peer), std::move(request), std::move(options))
+          : next_.send(std::move(peer), std::move(request), std::move(options));
+  return watch(std::move(exchange), std::move(sending));
+}
+
+Async<http::Response> WatchedTransport::send_alone(Exchange* exchange, Url peer,
+                                                   http::Request request,
+                                                   http::SendOptions options) {
+  request.headers.remove(kUnbatchableHeader);
+  co_await exchange->exclude_probes();
+  co_return co_await next_.send(std::move(peer), std::move(request), std::move(options));
 }
 
 Async<http::Response> WatchedTransport::watch(std::unique_ptr<Exchange> exchange,

@@ -7,6 +7,7 @@
 #include <memory>
 #include <utility>
 
+#include "agent/progress/probe_gate.h"
 #include "base/interruptible.h"
 #include "http/transport.h"
 
@@ -19,10 +20,11 @@ class WatchedTransport final : public http::Transport {
     bool has_abandoned = false;  // after the last output, a request ended without its answer
   };
 
-  // `next` outlives the object.
-  explicit WatchedTransport(http::Transport& next) : next_(next) {}
+  // Both outlive the object.
+  WatchedTransport(http::Transport& next, ProbeGate& gate) : next_(next), gate_(gate) {}
 
-  // A POST or PUT returns when the first piece of its answer's body has arrived.
+  // A POST or PUT returns when the first piece of its answer's body has arrived. One with
+  // kUnbatchableHeader first waits for the agent's own requests.
   [[nodiscard]] Async<http::Response> send(Url peer, http::Request request,
                                            http::SendOptions options) override;
 
@@ -40,7 +42,11 @@ class WatchedTransport final : public http::Transport {
 
   Async<http::Response> watch(std::unique_ptr<Exchange> exchange, Async<http::Response> sending);
 
+  Async<http::Response> send_alone(Exchange* exchange, Url peer, http::Request request,
+                                   http::SendOptions options);
+
   http::Transport& next_;
+  ProbeGate& gate_;
   std::list<std::shared_ptr<Interruption>> unanswered_;
   std::size_t running_ = 0;
   Activity activity_;

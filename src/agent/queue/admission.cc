@@ -18,25 +18,24 @@ constexpr double kOutputTokenWeight = 2;
 constexpr Duration kQueueReviewInterval = 100ms;
 // With fewer requests in flight, few can wait in the engine.
 constexpr std::size_t kSampledRequestsMin = 4;
-constexpr Duration kQueueSampleLimit = 5s;
-// The time between two samples: while the window grows, while the engine is full, while nothing
+constexpr Duration kQueueSampleLimit = 1min;  // the reader's own limit comes first
+// The least time between samples: while the window grows, while the engine is full, while nothing
 // waits for the window, and for an engine without the gauge.
 constexpr Duration kGrowingPause = 20ms;
 constexpr Duration kSaturatedPause = 100ms;
 constexpr Duration kWithoutBacklogPause = 1s;
 constexpr Duration kWithoutGaugePause = 3s;
-// A page of metrics costs the engine's HTTP server milliseconds, so a slow one is read less often.
-constexpr Duration::rep kPausesPerSample = 4;
-constexpr Duration kSlowSamplePauseMax = 250ms;
+constexpr Duration kAfterFailurePause = 250ms;
+// After this time without a sample, the window follows what the agent sees itself.
+constexpr Duration kSampleLifetime = 500ms;
 
 }  // namespace
 
-Admission::Ticket::Ticket(Admission& admission, const FairQueue::Request& request,
-                          std::uint64_t prompt_tokens)
+Admission::Ticket::Ticket(Admission& admission, const FairQueue::Request& request, Details details)
     : admission_(admission),
       arrived_(admission.clock_.now()),
       entry_(admission.queue_.add(request, arrived_)),
-      prompt_tokens_(prompt_tokens) {
+      details_(details) {
   admission_.waiting_.emplace(entry_->id, this);
   admission_.start_requests();
   if (admission_.queue_.waiting() > admission_.queued_max_) {
@@ -69,15 +68,17 @@ Task<> Admission::Ticket::wait(Duration limit, std::function<bool()> is_leaving)
 void Admission::Ticket::note_output(const inference::Usage& usage) {
   DYN_ASSERT(state_ == State::kAdmitted);
   admission_.has_output_ = true;
-  const auto unexpected = static_cast<double>(usage.input - std::min(usage.input, prompt_tokens_));
+  if (usage.output > 0) silent_stream_.reset();
+  const auto unexpected =
+      static_cast<double>(usage.input - std::min(usage.input, details_.prompt_tokens));
   const double total = unexpected + (kOutputTokenWeight * static_cast<double>(usage.output));
   FairQueue::charge(entry_, total - std::exchange(charged_, total));
 }
 
-Admission::Admission(const Context& context, http::Transport& engine,
+Admission::Admission(const Context& context, engine::MetricsReader& engine,
                      const AdmissionOptions& options)
     : clock_(context.clock),
-      engine_(engine, options.engine),
+      engine_(engine),
       queued_max_(options.queued_max),
       queue_(options.batch_slots),
       queued_metric_(context.metrics.gauge("dynamod_agent_queued_requests",
@@ -108,7 +109,16 @@ void Admission::start_requests() {
 void Admission::end_wait(FairQueue::Handle entry, Ticket::State state) {
   Ticket& ticket = *waiting_.extract(entry->id).mapped();
   ticket.state_ = state;
+  if (state == Ticket::State::kAdmitted && ticket.details_.is_stream) {
+    ticket.stream_.emplace(streams_);
+    ticket.silent_stream_.emplace(silent_streams_);
+  }
   ticket.changed_.notify_all();
+}
+
+void Admission::apply_window() {
+  window_metric_.set(window_.is_unlimited() ? 0 : static_cast<double>(window_.size()));
+  start_requests();
 }
 
 void Admission::start_tasks() {
@@ -133,7 +143,9 @@ Async<> Admission::review_while_waiting() {
     for (const auto& [id, ticket] : waiting_) {
       if (ticket->must_leave()) ticket->changed_.notify_all();
     }
-    start_requests();
+    if (has_backlog() && clock_.now() - sampled_at_ >= kSampleLifetime)
+      window_.estimate({queue_.running(), streams_, silent_streams_}, clock_.now());
+    apply_window();
   } while (queue_.waiting() > 0);
   is_reviewing_ = false;
   co_return Result<>();
@@ -141,41 +153,45 @@ Async<> Admission::review_while_waiting() {
 
 Async<> Admission::sample_while_busy() {
   const auto is_urgent = [this] { return has_backlog(); };
+  sampled_at_ = clock_.now();
+  is_growing_ = true;
   for (;;) {
     const Duration limit = window_.is_unlimited() ? kWithoutGaugePause : kWithoutBacklogPause;
     (void)co_await wait_for(clock_, backlog_began_, limit, is_urgent);
     if (!is_busy()) break;
     const Duration pause = co_await sample();
-    window_metric_.set(window_.is_unlimited() ? 0 : static_cast<double>(window_.size()));
-    start_requests();
+    apply_window();
     co_await clock_.sleep_for(pause);
   }
   window_.note_idle();
-  window_metric_.set(window_.is_unlimited() ? 0 : static_cast<double>(window_.size()));
+  apply_window();
   is_sampling_ = false;
   co_return Result<>();
 }
 
 // Returns the least time until the next one.
 Task<Duration> Admission::sample() {
-  const SteadyTime begun = clock_.now();
-  const Result<engine::EngineAnswer> page = co_await engine_.get("/metrics", kQueueSampleLimit);
+  using engine::ReadPriority;
+  const std::size_t in_flight = queue_.running();  // the gauges know nothing of later ones
+  const ReadPriority priority =
+      is_growing_ && has_backlog() ? ReadPriority::kNormal : ReadPriority::kRoutine;
+  const engine::MetricsReader::Reading reading = co_await engine_.read(priority, kQueueSampleLimit);
+  if (!reading) co_return kSaturatedPause;
   const SteadyTime now = clock_.now();
-  if (!page || page->status >= 500) {
+  if (!reading->status || *reading->status >= 500) {
     window_.note_silence(now);
-    co_return kSlowSamplePauseMax;
+    co_return kAfterFailurePause;
   }
-  const std::string_view text = page->status == 200 ? std::string_view(page->body) : "";
-  const std::optional<EngineQueue> gauges = read_engine_queue(text);
-  const std::optional<double> tokens = read_engine_counters(text).tokens;
+  const std::optional<EngineQueue> gauges = reading->signals.queue();
+  const std::optional<double> tokens = reading->signals.counters().tokens;
   const bool has_moved = has_output_ || gauges != last_gauges_ || tokens != last_tokens_;
   has_output_ = false;
   last_gauges_ = gauges;
   last_tokens_ = tokens;
-  window_.update({gauges, has_moved, queue_.running(), has_backlog()}, now);
-  const bool is_growing = has_moved && gauges && gauges->waiting == 0;
-  co_return std::max(is_growing ? kGrowingPause : kSaturatedPause,
-                     std::min(kPausesPerSample * (now - begun), kSlowSamplePauseMax));
+  sampled_at_ = now;
+  window_.update({gauges, has_moved, std::min(in_flight, queue_.running()), has_backlog()}, now);
+  is_growing_ = gauges && gauges->waiting == 0;
+  co_return has_moved&& is_growing_ ? kGrowingPause : kSaturatedPause;
 }
 
 }  // namespace dynamod::agent

@@ -9,11 +9,12 @@
 #include <memory>
 #include <optional>
 
-#include "agent/engine/engine_http.h"
+#include "agent/engine/metrics_reader.h"
 #include "agent/queue/admission_window.h"
 #include "agent/queue/fair_queue.h"
 #include "base/broadcast.h"
 #include "base/context.h"
+#include "base/count_guard.h"
 #include "base/task_group.h"
 #include "protocol/inference/usage_reader.h"
 
@@ -23,7 +24,6 @@ namespace dynamod::agent {
 inline constexpr std::size_t kQueuedRequestsMax = 3072;
 
 struct AdmissionOptions {
-  Url engine = {};
   std::uint32_t batch_slots = 0;  // 0 is no limit
   std::size_t queued_max = kQueuedRequestsMax;
 };
@@ -35,9 +35,13 @@ class Admission {
    public:
     enum class State : std::uint8_t { kWaiting, kAdmitted, kRefused };
 
-    // `prompt_tokens` is the estimate of the whole prompt. What the engine counts beyond it is
-    // charged too.
-    Ticket(Admission& admission, const FairQueue::Request& request, std::uint64_t prompt_tokens);
+    struct Details {
+      // The estimate of the whole prompt. What the engine counts beyond it is charged too.
+      std::uint64_t prompt_tokens = 0;
+      bool is_stream = false;
+    };
+
+    Ticket(Admission& admission, const FairQueue::Request& request, Details details);
     Ticket(const Ticket&) = delete;
     Ticket& operator=(const Ticket&) = delete;
     ~Ticket();
@@ -59,14 +63,16 @@ class Admission {
     SteadyTime arrived_;
     FairQueue::Handle entry_;  // not with kRefused
     State state_ = State::kWaiting;
-    std::uint64_t prompt_tokens_;
+    Details details_;
+    std::optional<CountGuard<std::size_t>> stream_;  // both once it is admitted
+    std::optional<CountGuard<std::size_t>> silent_stream_;
     double charged_ = 0;  // by note_output()
     std::function<bool()> must_leave_;
     Broadcast changed_;
   };
 
-  // `engine` adds the engine's key, and outlives the object. The object outlives its tickets.
-  Admission(const Context& context, http::Transport& engine, const AdmissionOptions& options);
+  // `engine` outlives the object, and the object its tickets.
+  Admission(const Context& context, engine::MetricsReader& engine, const AdmissionOptions& options);
 
   Task<> stop() { return tasks_.stop(); }
 
@@ -75,6 +81,7 @@ class Admission {
  private:
   void start_requests();
   void end_wait(FairQueue::Handle entry, Ticket::State state);
+  void apply_window();
   void start_tasks();
   [[nodiscard]] bool has_backlog() const;
   [[nodiscard]] bool is_busy() const;
@@ -83,13 +90,17 @@ class Admission {
   Task<Duration> sample();
 
   Clock& clock_;
-  engine::EngineHttp engine_;
+  engine::MetricsReader& engine_;
   std::size_t queued_max_;
   FairQueue queue_;
   AdmissionWindow window_;
   std::map<std::uint64_t, Ticket*> waiting_;  // by the entry's ID
   std::optional<EngineQueue> last_gauges_;
   std::optional<double> last_tokens_;
+  SteadyTime sampled_at_{};  // or when the sampling began
+  std::size_t streams_ = 0;  // in the engine
+  std::size_t silent_streams_ = 0;
+  bool is_growing_ = true;   // the engine ran all that it had
   bool has_output_ = false;  // since the last sample
   bool is_reviewing_ = false;
   bool is_sampling_ = false;

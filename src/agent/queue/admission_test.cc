@@ -18,22 +18,24 @@ class AdmissionTest : public DemandTest, public http::Transport {
   ~AdmissionTest() override {
     loop.await(callers.stop());
     if (admission_) loop.await(admission_->stop());
+    loop.await(reader_.stop());
   }
 
   void open(std::size_t queued_max = kQueuedRequestsMax) {
     const Context context{loop.executor(), loop, loop.rng(), log, metrics};
-    admission_.emplace(context, *this, AdmissionOptions{.queued_max = queued_max});
-    carrier_.emplace(
-        Carrier::Services{context, whole->leases(), *this, whole->handler(), &*admission_},
-        CarrierOptions());
+    admission_.emplace(context, reader_, AdmissionOptions{.queued_max = queued_max});
+    carrier_.emplace(Carrier::Services{context, whole->leases(), *this, whole->handler(),
+                                       &*admission_, &reader_},
+                     CarrierOptions());
   }
 
   Async<http::Response> send(Url /*peer*/, http::Request request,
                              http::SendOptions /*options*/) override {
-    if (request.target == "/metrics") {
+    if (request.path().starts_with("/metrics")) {
       ++scrapes_;
       const std::string gauges = fmt::format(
           "vllm:num_requests_running {}.0\nvllm:num_requests_waiting {}.0\n", running_, waiting_);
+      if (page_cost_ > 0s) co_await loop.sleep_for(page_cost_);
       co_return http::text_response(200, has_gauges_ ? gauges : "");
     }
     {
@@ -74,6 +76,8 @@ class AdmissionTest : public DemandTest, public http::Transport {
     for (; count > 0; --count) callers.spawn("flood", keep_answer(request_of("loud")));
   }
 
+  engine::MetricsReader reader_{loop.executor(), loop, *this, {}, engines::EngineKind::kVllm};
+  Duration page_cost_{};
   std::optional<Admission> admission_;
   std::optional<Carrier> carrier_;
   std::vector<std::pair<int, http::Headers>> answers_;  // of the flood
@@ -119,6 +123,28 @@ TEST_F(AdmissionTest, FillsALargeEngineWithinAFewSamplesAndThenLeavesItAlone) {
   EXPECT_EQ(running_, 256);
   loop.run_for(10s);
   EXPECT_LE(scrapes_, 5);
+}
+
+TEST_F(AdmissionTest, StaysFairWithAPageThatIsReadRarely) {
+  page_cost_ = 4s;
+  open();
+  flood(400);
+  loop.run_for(15s);
+  const SteadyTime begun = loop.now();
+  EXPECT_EQ(loop.await(request_of("quiet"))->status, 200);
+  EXPECT_LE(loop.now() - begun, 2s);
+  loop.run_for(1ms);
+  EXPECT_EQ(running_, 8);
+  EXPECT_LE(scrapes_, 3);
+}
+
+TEST_F(AdmissionTest, FillsALargeEngineWhileItsPageIsSlow) {
+  page_cost_ = 20s;
+  capacity_ = 64;
+  open();
+  flood(400);
+  loop.run_for(3050ms);
+  EXPECT_EQ(running_, 64);
 }
 
 TEST_F(AdmissionTest, WithoutAGaugeEveryRequestGoesToTheEngine) {

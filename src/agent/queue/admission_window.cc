@@ -38,11 +38,23 @@ void AdmissionWindow::update(const Sample& sample, SteadyTime now) {
     if (sample.has_backlog) probe(reserve, std::chrono::seconds(1), now);
     return;
   }
-  if (engine.waiting == 0) return grow(sample, engine, now);
+  is_full_ = engine.waiting > 0;
+  if (!is_full_) return grow(sample, engine, now);
   const std::size_t fitting = capacity_of(engine, sample.in_flight) + reserve;
   size_ = engine.waiting > reserve ? fitting : std::max(size_, fitting);
   step_ = reserve;
   changed_at_ = now;
+}
+
+// Streams show whether they have started. Other requests do not, so beside them a full engine's
+// window only creeps. It never shrinks here, because a stream is also silent during its prefill.
+void AdmissionWindow::estimate(const Traffic& traffic, SteadyTime now) {
+  using namespace std::chrono_literals;
+  const bool has_queue = traffic.silent_streams > std::max<std::size_t>(2, traffic.streams / 4);
+  if (is_unlimited() || has_queue) return;
+  if (!is_full_) return probe(std::max<std::size_t>(2, size_ / 4), 250ms, now);
+  if (2 * traffic.streams >= traffic.in_flight) return probe(reserve_for(size_), 1s, now);
+  probe(std::max<std::size_t>(1, size_ / 32), 10s, now);
 }
 
 void AdmissionWindow::note_silence(SteadyTime now) {

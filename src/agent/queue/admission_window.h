@@ -6,10 +6,12 @@
 #include <cstdint>
 #include <optional>
 
-#include "agent/progress/signals.h"
+#include "agent/engine/signals.h"
 #include "base/system/clock.h"
 
 namespace dynamod::agent {
+
+using engine::EngineQueue;
 
 class AdmissionWindow {
  public:
@@ -25,12 +27,21 @@ class AdmissionWindow {
     bool has_backlog = false;  // requests wait for the window, and not for a batch slot
   };
 
+  // What the agent sees without the engine's help.
+  struct Traffic {
+    std::size_t in_flight = 0;
+    std::size_t streams = 0;         // of those
+    std::size_t silent_streams = 0;  // of those; they have had no output yet
+  };
+
   [[nodiscard]] std::size_t size() const { return size_; }
 
   // Without a gauge, nothing is held back.
   [[nodiscard]] bool is_unlimited() const { return size_ == SIZE_MAX; }
 
   void update(const Sample& sample, SteadyTime now);
+  // Requests wait for the window, and the last sample is old: a costly page is read rarely.
+  void estimate(const Traffic& traffic, SteadyTime now);
   // The engine's metrics did not arrive.
   void note_silence(SteadyTime now);
   // Requests may now have other sizes, so what was learned is dropped.
@@ -43,6 +54,7 @@ class AdmissionWindow {
   std::size_t size_ = kInitial;
   std::size_t step_ = kInitial;
   unsigned silences_ = 0;
+  bool is_full_ = false;  // every rank had a queue at the last sample
   SteadyTime changed_at_ = {};
 };
 

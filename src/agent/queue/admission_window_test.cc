@@ -41,6 +41,17 @@ TEST(AdmissionWindow, DoublesUntilTheEngineIsFullAndThenProbesInSmallSteps) {
   EXPECT_EQ(window.size(), AdmissionWindow::kInitial);
 }
 
+TEST(AdmissionWindow, BetweenRareSamplesStreamsShowWhetherTheEngineHasAQueue) {
+  using Traffic = AdmissionWindow::Traffic;
+  for (const auto& [traffic, size] : std::initializer_list<std::pair<Traffic, std::size_t>>{
+           {{10, 10, 1}, 12}, {{10, 10, 5}, 10}, {{10, 0, 0}, 10}}) {
+    AdmissionWindow window;
+    window.update({EngineQueue{8, 8}, true, 16, true}, {});
+    window.estimate(traffic, SteadyTime() + 2s);
+    EXPECT_EQ(window.size(), size) << traffic.silent_streams;
+  }
+}
+
 TEST(AdmissionWindow, MetricsThatNeverArriveHoldNothingBack) {
   AdmissionWindow window;
   window.note_silence({});

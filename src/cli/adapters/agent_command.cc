@@ -54,6 +54,7 @@ struct AgentDoors : ProcessDoors {
   std::unique_ptr<http::CurlTransport> direct;  // to the engine
   std::unique_ptr<Files> key_files = make_real_files();
   engine::KeyedTransport keyed;  // the same, with the engine's keys
+  std::optional<engine::MetricsReader> engine_metrics;  // a follower has none
 };
 
 std::string agent_name(const AgentFlags& flags) {
@@ -116,6 +117,7 @@ engine::SglangPaths sglang_paths(const AgentFlags& flags, const AgentDoors& door
 // `doors` outlive the engine.
 Result<std::unique_ptr<engine::Engine>> make_driver(const AgentFlags& flags, AgentDoors& doors) {
   http::Transport& direct = doors.keyed;
+  engine::MetricsReader* metrics = &*doors.engine_metrics;
   using engines::EngineKind;
   const EngineKind kind = engines::find_engine(flags.engine)->kind;
   if (kind == EngineKind::kMock) {
@@ -132,18 +134,19 @@ Result<std::unique_ptr<engine::Engine>> make_driver(const AgentFlags& flags, Age
       });
     };
     return std::make_unique<engine::VllmEngine>(direct, *parsed, engine::EngineLimits(),
-                                                std::move(has_fused_experts));
+                                                std::move(has_fused_experts), metrics);
   }
   if (kind == EngineKind::kSglang) {
     return std::make_unique<engine::SglangEngine>(direct, *parsed, sglang_paths(flags, doors));
   }
-  if (flags.frontend_url.empty()) return std::make_unique<engine::DynamoEngine>(direct, *parsed);
+  if (flags.frontend_url.empty())
+    return std::make_unique<engine::DynamoEngine>(direct, *parsed, std::nullopt, metrics);
   auto frontend = parse_url(flags.frontend_url);
   if (!frontend) return std::unexpected(std::move(frontend).error().within("--frontend-url"));
   if (flags.base_model.empty())
     return fail(Error::Kind::kInvalid, "--frontend-url: --base-model must name what it serves");
   return std::make_unique<engine::DynamoEngine>(
-      direct, *parsed, engine::DynamoFrontend{*std::move(frontend), flags.base_model});
+      direct, *parsed, engine::DynamoFrontend{*std::move(frontend), flags.base_model}, metrics);
 }
 
 Result<std::unique_ptr<engine::Engine>> make_engine(const AgentFlags& flags, AgentDoors& doors) {
@@ -210,8 +213,9 @@ class AgentProcess {
                                           group_ ? group_->replicate() : nullptr)),
         agent_({doors.context(), faults, *storage_, group_ ? group_->engine : *engine_},
                agent_options(flags)),
-        handler_({doors.context(), agent_, *engine_, *doors.direct, doors.keyed}, flags,
-                 parse_url(engine_url(flags)).value_or(Url())),
+        handler_({doors.context(), agent_, *engine_, *doors.direct, doors.keyed,
+                  *doors.engine_metrics},
+                 flags, parse_url(engine_url(flags)).value_or(Url())),
         auth_({doors.context(), *doors.files, *doors.offload, doors.env, store_, handler_.get()},
               flags),
         server_(doors.executor, *doors.clock,
@@ -226,6 +230,7 @@ class AgentProcess {
     co_await auth_.stop();
     co_await handler_.stop();
     co_await agent_.stop();
+    co_await doors_.engine_metrics->stop();
     if (group_) co_await group_->leader.stop();
     co_await base_search_.stop();
     (void)co_await fetch_thread_.run(stop_store());
@@ -315,6 +320,9 @@ Result<> run_agent_once(const AgentFlags& flags, const Env& env, const std::vect
   AgentDoors doors(flags.log_level, env, std::move(keys));
   TRY(const auto faults, make_kill_faults(env.get("DYNAMOD_FAULTS")));
   TRY(auto base, read_base(flags.base_dir));
+  doors.engine_metrics.emplace(doors.executor, *doors.clock, doors.keyed,
+                               parse_url(engine_url(flags)).value_or(Url()),
+                               engines::find_engine(flags.engine)->kind);
   TRY(auto engine, make_engine(flags, doors));
   AgentProcess process(doors, flags, *faults, std::move(engine), std::move(base), members);
   return run_to_end(doors, with_watchdog(doors, flags, process.run()));

@@ -25,15 +25,18 @@ AgentHandler::AgentHandler(const Services& services, const AgentFlags& flags, co
   }
   http::Transport& keyed = to_mock_ ? *to_mock_ : services.keys;
   monitor_.emplace(
-      agent::ProgressMonitor::Services{services.context(), services.agent, *transport, keyed},
+      agent::ProgressMonitor::Services{services.context(), services.agent, *transport, keyed,
+                                       services.engine_metrics},
       agent::ProgressOptions{engine_url, engines::find_engine(flags.engine)->kind,
                              flags.stall_limits});
   transport = &monitor_->transport();
   if (!flags.no_fair_queue)
-    admission_.emplace(services, keyed, agent::AdmissionOptions{engine_url, flags.slots.batch});
+    admission_.emplace(services, services.engine_metrics,
+                       agent::AdmissionOptions{flags.slots.batch});
   first_ = &carrier_.emplace(
       agent::Carrier::Services{services.context(), services.agent.leases(), *transport, *first_,
-                               admission_ ? &*admission_ : nullptr},
+                               admission_ ? &*admission_ : nullptr,
+                               mock_ ? nullptr : &services.engine_metrics},
       agent::CarrierOptions{
           .engine = engine_url,
           .kind = engines::find_engine(flags.engine)->kind,

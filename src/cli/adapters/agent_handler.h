@@ -21,6 +21,7 @@ class AgentHandler {
     engine::Engine& engine;
     http::Transport& curl;  // for an engine with an https URL
     engine::KeyedTransport& keys;
+    engine::MetricsReader& engine_metrics;
   };
 
   // The mock engine has no URL.

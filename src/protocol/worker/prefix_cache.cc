@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 
 #include "base/text/ascii.h"
+#include "protocol/worker/metric_lines.h"
 
 namespace dynamod::worker {
 
@@ -24,22 +25,23 @@ bool is_positive(std::string_view rest) {
 
 }  // namespace
 
-CacheMetrics read_cache_metrics(std::string_view text) {
+void CacheMetrics::add_line(std::string_view line) {
   constexpr std::string_view kRunning = "vllm:num_requests_running";
+  if (line.starts_with("vllm:")) is_vllm = true;
+  if (line.starts_with("sglang") || line.starts_with("trtllm")) is_unaffected = true;
+  if (line.starts_with(kRunning) && is_positive(line.substr(kRunning.size()))) is_busy = true;
+  if (!line.starts_with("vllm:cache_config_info{")) return;
+  // A Dynamo worker does not report vLLM's version, but the second label is new in 0.31.
+  if (line.contains("enable_prefix_caching=\"False\"") ||
+      line.contains("effective_attention_block_size=\""))
+    is_unaffected = true;
+}
+
+CacheMetrics read_cache_metrics(std::string_view text) {
   CacheMetrics metrics;
-  while (!text.empty()) {
-    const std::string_view line = text.substr(0, text.find('\n'));
-    text.remove_prefix(std::min(text.size(), line.size() + 1));
-    if (line.starts_with("vllm:")) metrics.is_vllm = true;
-    if (line.starts_with("sglang") || line.starts_with("trtllm")) metrics.is_unaffected = true;
-    if (line.starts_with(kRunning) && is_positive(line.substr(kRunning.size())))
-      metrics.is_busy = true;
-    if (!line.starts_with("vllm:cache_config_info{")) continue;
-    // A Dynamo worker does not report vLLM's version, but the second label is new in 0.31.
-    if (line.contains("enable_prefix_caching=\"False\"") ||
-        line.contains("effective_attention_block_size=\""))
-      metrics.is_unaffected = true;
-  }
+  MetricLines lines([&metrics](std::string_view line) { metrics.add_line(line); });
+  lines.add(text);
+  lines.finish();
   return metrics;
 }
 
@@ -74,10 +76,12 @@ void PrefixCacheLedger::loaded(const std::string& name, const std::string& weigh
 }
 
 bool PrefixCacheLedger::wants_reset(SteadyTime now) const {
-  return has_stale() && last_reset_.kind != CacheReset::Kind::kUnsupported && now >= retry_at_;
+  return has_stale() && last_reset_.kind != CacheReset::Kind::kUnsupported &&
+         now >= std::max(retry_at_, begun_at_ + last_reset_.pause);
 }
 
 std::uint64_t PrefixCacheLedger::begin_reset(SteadyTime now) {
+  begun_at_ = now;
   retry_at_ = now + kRetryAfter;
   return last_mark_;
 }

@@ -20,6 +20,8 @@ struct CacheMetrics {
   bool is_unaffected = false;  // another engine, vLLM 0.31 or later, or prefix caching is off
   bool is_busy = false;        // requests are running, so vLLM refuses to reset the cache
 
+  void add_line(std::string_view line);
+
   friend bool operator==(const CacheMetrics&, const CacheMetrics&) = default;
 };
 
@@ -35,6 +37,7 @@ struct CacheReset {
 
   Kind kind = Kind::kDone;
   std::string warning = {};  // for the adapters that may get stale blocks
+  Duration pause = {};       // the least time between its start and that of the next attempt
 };
 
 // The warning for a cache that was not reset.
@@ -80,6 +83,7 @@ class PrefixCacheLedger {
   std::map<std::string, std::uint64_t> stale_;  // loaded names, with the mark of their unload
   std::uint64_t last_mark_ = 0;
   CacheReset last_reset_;
+  SteadyTime begun_at_{};  // the last reset
   SteadyTime retry_at_{};
 };
 

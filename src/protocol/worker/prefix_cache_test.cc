@@ -116,5 +116,16 @@ TEST(WorkerCacheReset, DependsOnTheMetricsAndTheRoute) {
   }
 }
 
+TEST(PrefixCacheLedger, ACostlyPageDelaysTheNextResetEvenAfterAnotherLoad) {
+  PrefixCacheLedger ledger;
+  const SteadyTime begun = SteadyTime() + std::chrono::hours(1);
+  ledger.unloaded("a", "one");
+  ledger.finish_reset(ledger.begin_reset(begun),
+                      {CacheReset::Kind::kPending, "busy", std::chrono::minutes(1)});
+  ledger.loaded("a", "two");
+  EXPECT_FALSE(ledger.wants_reset(begun + std::chrono::seconds(59)));
+  EXPECT_TRUE(ledger.wants_reset(begun + std::chrono::minutes(1)));
+}
+
 }  // namespace
 }  // namespace dynamod::worker

@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "protocol/placement/capabilities.h"
+#include "protocol/worker/metric_lines.h"
 
 namespace dynamod::worker {
 
@@ -119,15 +120,32 @@ Task<HealthOutcome> WorkerClient::health(WorkerAddress worker) {
   co_return HealthOutcome{std::nullopt, *std::move(health)};
 }
 
-Async<CacheMetrics> WorkerClient::cache_metrics(WorkerAddress worker) {
+// Returns the size of the page.
+Async<std::size_t> WorkerClient::read_metrics(WorkerAddress worker, CacheMetrics* metrics) {
   http::Request request{.target = "/metrics"};
-  CO_TRY(const Answer answer, co_await call(std::move(worker), std::move(request), limits_.list));
-  co_return read_cache_metrics(answer.body);
+  if (!worker.name_space.empty()) request.headers.set(kNamespaceHeader, worker.name_space);
+  const http::SendOptions options{.deadline = limits_.metrics,
+                                  .response_bytes_max = kMetricsPageBytesMax};
+  CO_TRY(http::Response response,
+         co_await transport_.send(std::move(worker.origin), std::move(request), options));
+  const MetricLines::Visitor visit = [metrics](std::string_view line) { metrics->add_line(line); };
+  co_return co_await read_metric_lines(std::move(response.body), visit);
+}
+
+Task<CacheReset> WorkerClient::reset_prefix_cache(WorkerAddress worker, Backend assumed) {
+  // Fifty times what rendering costs the worker, whose page can grow without end.
+  constexpr Duration kPausePerByte = std::chrono::microseconds(5);
+  Result<CacheMetrics> metrics = CacheMetrics();
+  const Result<std::size_t> size = co_await read_metrics(worker, &*metrics);
+  if (!size) metrics = std::unexpected(size.error());
+  CacheReset reset = co_await reset_prefix_cache(std::move(worker), assumed, std::move(metrics));
+  reset.pause = kPausePerByte * static_cast<Duration::rep>(size.value_or(0));
+  co_return reset;
 }
 
 // The route answers "ok" even if vLLM has refused because requests are running.
-Task<CacheReset> WorkerClient::reset_prefix_cache(WorkerAddress worker, Backend assumed) {
-  const Result<CacheMetrics> metrics = co_await cache_metrics(worker);
+Task<CacheReset> WorkerClient::reset_prefix_cache(WorkerAddress worker, Backend assumed,
+                                                  Result<CacheMetrics> metrics) {
   if (metrics && metrics->is_unaffected) co_return CacheReset{CacheReset::Kind::kNotNeeded};
   CacheReset reset{CacheReset::Kind::kPending,
                    stale_cache_warning("it is reset when the worker is idle; until then, use "

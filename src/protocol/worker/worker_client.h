@@ -28,6 +28,7 @@ struct WorkerLimits {
   Duration list = std::chrono::seconds(5);  // /health too
   std::size_t answer_bytes_max = kAnswerSizeMax;
   Duration resolve = std::chrono::minutes(3);  // the agent retries a failing source for 2 minutes
+  Duration metrics = std::chrono::seconds(15);  // vLLM renders 64 MiB in a third of this
 };
 
 struct ListOutcome {
@@ -83,13 +84,16 @@ class WorkerClient {
   [[nodiscard]] Task<EnsureOutcome> ensure(WorkerAddress worker, EnsureRequest wanted);
   [[nodiscard]] Task<Outcome> revoke(WorkerAddress worker, std::vector<std::string> uids);
   [[nodiscard]] Task<HealthOutcome> health(WorkerAddress worker);
-  [[nodiscard]] Async<CacheMetrics> cache_metrics(WorkerAddress worker);
   // Resets the prefix cache of a worker that is affected and idle. The result has a warning only if
   // the worker runs vLLM.
   [[nodiscard]] Task<CacheReset> reset_prefix_cache(WorkerAddress worker, Backend assumed);
+  // The same, for a caller that has just read the worker's metrics.
+  [[nodiscard]] Task<CacheReset> reset_prefix_cache(WorkerAddress worker, Backend assumed,
+                                                    Result<CacheMetrics> metrics);
 
  private:
   Async<Answer> call(WorkerAddress worker, http::Request request, Duration limit);
+  Async<std::size_t> read_metrics(WorkerAddress worker, CacheMetrics* metrics);
   Async<Health> ask_health(WorkerAddress worker);
   Task<Outcome> outcome_of(WorkerAddress worker, Question question, Result<Answer> answer);
 

@@ -22,7 +22,8 @@ WorkerTraits traits_of(const LoraAnswer& list) {
           .uses_peers = can(placement::kCanUsePeers),
           .supersedes = can(placement::kCanSupersede),
           .is_sick = list.progress == placement::EngineProgress::kStalled ||
-                     list.progress == placement::EngineProgress::kPaused};
+                     list.progress == placement::EngineProgress::kPaused,
+          .is_paused = list.progress == placement::EngineProgress::kPaused};
 }
 
 }  // namespace dynamod::worker

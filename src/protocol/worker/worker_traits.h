@@ -20,6 +20,7 @@ struct WorkerTraits {
   bool uses_peers = false;  // placement::kCanUsePeers
   bool supersedes = false;  // placement::kCanSupersede
   bool is_sick = false;     // its engine is stalled or paused
+  bool is_paused = false;
 
   friend bool operator==(const WorkerTraits&, const WorkerTraits&) = default;
 };

@@ -46,10 +46,11 @@ struct WorkerPod::AgentProcess {
         core({context.get(), faults, storage, link}, {.base_model = kBaseModel,
                                                       .slots = pod.world_.environment.options.slots,
                                                       .naming = agent::Naming::kVersioned}),
-        monitor({context.get(), core, *transport, *transport},
+        metrics(context.get().executor, context.get().clock, *transport,
+                url_of(pod.engine_address()), engines::EngineKind::kVllm),
+        monitor({context.get(), core, *transport, *transport, metrics},
                 {.engine = url_of(pod.engine_address()), .kind = engines::EngineKind::kMock}),
-        admission(context.get(), *transport,
-                  {url_of(pod.engine_address()), pod.world_.environment.options.slots.batch}),
+        admission(context.get(), metrics, {pod.world_.environment.options.slots.batch}),
         carrier({context.get(), core.leases(), monitor.transport(), core.handler(), &admission},
                 {.engine = url_of(pod.engine_address()),
                  .kind = engines::EngineKind::kMock,
@@ -63,6 +64,7 @@ struct WorkerPod::AgentProcess {
   EngineLink link;
   std::unique_ptr<http::Transport> transport;
   agent::Agent core;
+  engine::MetricsReader metrics;
   agent::ProgressMonitor monitor;
   agent::Admission admission;
   agent::Carrier carrier;
@@ -104,6 +106,7 @@ Async<> WorkerPod::run_agent(AgentProcess* process) {
   co_await process->carrier.stop();
   co_await process->admission.stop();
   co_await process->monitor.stop();
+  co_await process->metrics.stop();
   co_await process->core.stop();
   co_return Result<>();
 }

@@ -117,8 +117,9 @@ std::string progress_text(const worker::AdapterReport& told) {
   }
   if (told.state == AdapterState::kFetching) return "Loading: the adapter is being fetched";
   if (told.state == AdapterState::kVerifying) return "Loading: the files are being verified";
-  if (told.state == AdapterState::kWaiting) return "Loading: waits for its turn on the worker";
-  return "";
+  if (told.state != AdapterState::kWaiting) return "";
+  return told.message.empty() ? "Loading: waits for its turn on the worker"
+                              : "Loading: " + lora::worker_text(told.message);
 }
 
 Verdict judge_running(const AdapterView& adapter, Loaded loaded) {
@@ -281,6 +282,9 @@ Verdict judge_endpoint(const Wanted& wanted, const EndpointView& endpoint,
   Verdict verdict;
   if (adapter.running && !(adapter.running->amends && loaded == Loaded::kWanted)) {
     verdict = judge_running(adapter, loaded);
+    // It is queued here, behind the loads that the agent holds.
+    if (endpoint.traits.is_paused && !adapter.told && adapter.running->loads())
+      verdict.message = "Loading: waits for the worker, whose engine is paused or asleep";
     if (is_superseded(wanted, endpoint, *adapter.running)) verdict.step = Operation::Kind::kLoad;
   } else if (loaded != Loaded::kNo) {
     verdict = judge_listed(wanted, loaded, endpoint, model);

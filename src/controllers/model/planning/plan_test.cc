@@ -127,6 +127,20 @@ TEST(PlanModel, ShowsTheProgressThatOurAgentTells) {
   EXPECT_EQ(plan.verdicts[0].message, "Loading 37 % 1.2 GB/s");
 }
 
+TEST(PlanModel, SaysThatALoadWaitsForASleepingEngine) {
+  const ModelBuilder model = lora("x");
+  const auto held = worker("w-0").runs(Operation::Kind::kLoad, "x", "s3://b/x").with([](auto& w) {
+    w.adapters["x"].told.emplace().message = "the engine is asleep";
+  });
+  const auto queued = worker("w-1").runs(Operation::Kind::kLoad, "x", "s3://b/x").with([](auto& w) {
+    w.traits.is_paused = true;
+  });
+  const auto plan = plan_model(world_of(model, applied_for(model), {held, queued}), kPlanTime);
+  EXPECT_EQ(plan.verdicts[0].message, "Loading: the engine is asleep");
+  EXPECT_EQ(plan.verdicts[1].message,
+            "Loading: waits for the worker, whose engine is paused or asleep");
+}
+
 TEST(PlanModel, SaysWhatIsKnownOfAnEffect) {
   ModelBuilder model = lora("x");
   const auto told = [](const std::string& message) {

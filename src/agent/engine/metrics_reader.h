@@ -1,0 +1,84 @@
+// The agent's only reader of its engine's metrics. It asks for the few series that it needs where
+// the engine can filter, scans the page as it arrives, and keeps all reads within 2 % of the
+// engine's time. So a caller may get no reading for a long time.
+#pragma once
+
+#include <memory>
+#include <string>
+
+#include "agent/engine/read_budget.h"
+#include "agent/engine/signals.h"
+#include "base/broadcast.h"
+#include "base/task_group.h"
+#include "base/text/url.h"
+#include "http/transport.h"
+#include "protocol/engines/watch_rules.h"
+
+namespace dynamod::engine {
+
+struct MetricsReading {
+  SteadyTime time = {};  // when it was requested
+  Result<int> status = 404;
+  EngineSignals signals = {};     // empty unless the status is 200
+  Result<std::string> page = {};  // for scrapers
+
+  [[nodiscard]] bool has_page() const { return status && *status == 200; }
+};
+
+class MetricsReader {
+ public:
+  using Reading = std::shared_ptr<const MetricsReading>;
+
+  // `clock` and `transport`, which adds the engine's key, outlive the object.
+  MetricsReader(Executor executor, Clock& clock, http::Transport& transport, Url engine,
+                engines::EngineKind kind);
+
+  Task<> stop() { return tasks_.stop(); }
+
+  // Starts a read or joins the running one. Returns null if the budget allows none, or if it does
+  // not end within `limit`; then it continues.
+  [[nodiscard]] Task<Reading> read(ReadPriority priority, Duration limit);
+
+  // The last reading of any caller, or null.
+  [[nodiscard]] const Reading& latest() const { return latest_; }
+
+  // The same, if it is no older than `age`.
+  [[nodiscard]] Reading recent(Duration age) const;
+
+  // A reading with its page: a new one if the scrapers' part of the budget allows, else the last.
+  // Never null.
+  [[nodiscard]] Task<Reading> scrape();
+
+  // Forgets what it has learned about the engine.
+  void note_restart();
+
+ private:
+  // A part of the budget, so that scrapers cannot starve the agent.
+  struct Lane {
+    ReadBudget budget;
+    std::string filter = {};  // the target that asks for only what it needs; "" for none
+    Reading last = {};
+    bool is_reading = false;
+    Broadcast ended = {};
+  };
+
+  void start(Lane& lane);
+  Async<> wait(Lane* lane);
+  Async<> run(Lane* lane);
+  Task<MetricsReading> fetch(Lane* lane, std::string target);
+  void learn_names(const std::string& page);
+
+  Clock& clock_;
+  http::Transport& transport_;
+  Url engine_;
+  const engines::WatchRules& rules_;
+  Lane own_;
+  Lane scrapers_;
+  Reading latest_;
+  bool has_scraper_ = false;
+  SteadyTime no_filter_until_ = SteadyTime::min();
+  SteadyTime no_page_until_ = SteadyTime::min();
+  TaskGroup tasks_;
+};
+
+}  // namespace dynamod::engine

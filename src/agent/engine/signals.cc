@@ -1,0 +1,175 @@
+// The names and labels come from protocol/engines/watch_rules.h.
+#include "agent/engine/signals.h"
+
+#include <algorithm>
+#include <charconv>
+#include <cmath>
+#include <set>
+#include <system_error>
+
+#include <fmt/format.h>
+
+#include "base/text/ascii.h"
+#include "protocol/engines/watch_rules.h"
+
+namespace dynamod::engine {
+
+namespace {
+
+using engines::MetricMeaning;
+
+// Both are far above any engine's, and bound what a broken page can cost.
+constexpr std::size_t kRanksMax = 4096;
+constexpr double kSequencesMax = 1e6;
+
+struct EngineSample {
+  const engines::MetricRule* rule = nullptr;
+  std::string_view series;  // the name and the labels
+  double value = 0;
+};
+
+// Nothing unless the line is a well-formed sample of a metric that we read.
+std::optional<EngineSample> parse_sample(std::string_view line) {
+  const std::string_view name = line.substr(0, line.find_first_of("{ "));
+  const engines::MetricRule* rule = engines::find_metric(name);
+  if (rule == nullptr || rule->meaning == MetricMeaning::kAdapterHistory) return std::nullopt;
+  const std::string_view series = line.substr(0, std::max(name.size(), line.rfind('}') + 1));
+  const std::string_view text = trimmed(line.substr(series.size()));  // a time may follow
+  double value = 0;
+  const std::errc error = std::from_chars(text.data(), text.data() + text.size(), value).ec;
+  if (error != std::errc() || !std::isfinite(value) || value < 0) return std::nullopt;
+  if (!series.contains(rule->label)) return std::nullopt;
+  return EngineSample{rule, series, value};
+}
+
+template <class Visit>
+void for_each_line(std::string_view text, const Visit& visit) {
+  while (!text.empty()) {
+    const std::string_view line = text.substr(0, text.find('\n'));
+    text.remove_prefix(std::min(text.size(), line.size() + 1));
+    visit(line);
+  }
+}
+
+// Nothing if the label is absent or no number.
+template <class Number = std::uint32_t>
+std::optional<Number> number_in_label(std::string_view series, std::string_view name,
+                                      int radix = 10) {
+  for (std::size_t at = series.find(name, 1); at != std::string_view::npos;
+       at = series.find(name, at + 1)) {
+    const std::string_view rest = series.substr(at + name.size());
+    if ((series[at - 1] != '{' && series[at - 1] != ',') || !rest.starts_with("=\"")) continue;
+    Number number = 0;
+    const auto read = std::from_chars(rest.data() + 2, rest.data() + rest.size(), number, radix);
+    return read.ec == std::errc() ? std::optional(number) : std::nullopt;
+  }
+  return std::nullopt;
+}
+
+std::uint64_t cache_tokens_in(const EngineSample& sample) {
+  if (sample.rule->meaning == MetricMeaning::kCacheTokens)
+    return static_cast<std::uint64_t>(std::min<double>(sample.value, UINT32_MAX));
+  if (sample.series.contains(R"(enable_prefix_caching="False")")) return 1;
+  return std::uint64_t{number_in_label(sample.series, "num_gpu_blocks").value_or(0)} *
+         number_in_label(sample.series, "block_size").value_or(0);
+}
+
+// SGLang repeats a rank's gauges for each pipeline stage, and adds a series for each priority. So
+// the largest value counts.
+void add_to_rank(RankSignals& rank, const EngineSample& sample) {
+  using enum MetricMeaning;
+  const MetricMeaning meaning = sample.rule->meaning;
+  const auto sequences = static_cast<std::size_t>(std::min(sample.value, kSequencesMax));
+  if (meaning == kTokens) rank.counters.tokens = rank.counters.tokens.value_or(0) + sample.value;
+  if (meaning == kCacheUsage) rank.counters.cache_usage += sample.value;
+  if (meaning == kRunning) rank.running = std::max(rank.running, sequences);
+  if (meaning == kWaiting) rank.waiting = std::max(rank.waiting.value_or(0), sequences);
+  if (meaning == kWaitingForCapacity)
+    rank.waiting_for_capacity = std::max(rank.waiting_for_capacity.value_or(0), sequences);
+}
+
+}  // namespace
+
+void EngineSignals::add_line(std::string_view line) {
+  prefix_cache.add_line(line);
+  if (worker_id == 0) worker_id = number_in_label<std::uint64_t>(line, "worker_id", 16).value_or(0);
+  const std::optional<EngineSample> sample = parse_sample(line);
+  if (!sample) return;
+  const MetricMeaning meaning = sample->rule->meaning;
+  if (meaning == MetricMeaning::kAwake) {
+    is_awake = is_awake.value_or(true) && sample->value > 0;
+  } else if (meaning == MetricMeaning::kCacheConfig || meaning == MetricMeaning::kCacheTokens) {
+    // A prefix is cached by only one rank.
+    cache_tokens = std::max(cache_tokens, cache_tokens_in(*sample));
+  } else {
+    const Rank rank =
+        number_in_label(sample->series, engines::watch_rules(sample->rule->engine).rank_label);
+    if (ranks.size() < kRanksMax || ranks.contains(rank)) add_to_rank(ranks[rank], *sample);
+  }
+}
+
+EngineCounters EngineSignals::counters() const {
+  EngineCounters sum;
+  for (const auto& [number, rank] : ranks) {
+    if (rank.counters.tokens) sum.tokens = sum.tokens.value_or(0) + *rank.counters.tokens;
+    sum.cache_usage += rank.counters.cache_usage;
+  }
+  return sum;
+}
+
+std::optional<EngineQueue> EngineSignals::queue() const {
+  std::size_t sequences = 0;
+  std::size_t queues = 0;
+  std::size_t shortest = SIZE_MAX;
+  for (const auto& [number, rank] : ranks) {
+    sequences += rank.running;
+    if (!rank.waiting) continue;
+    const std::size_t waiting = rank.waiting_for_capacity.value_or(*rank.waiting);
+    sequences += waiting;
+    shortest = std::min(shortest, waiting);
+    ++queues;
+  }
+  if (queues == 0) return std::nullopt;
+  return EngineQueue{sequences - (queues * shortest), queues * shortest};
+}
+
+bool EngineSignals::has_several_ranks() const {
+  return ranks.size() - ranks.count(std::nullopt) > 1;
+}
+
+EngineSignals read_engine_signals(std::string_view metrics) {
+  EngineSignals signals;
+  for_each_line(metrics, [&signals](std::string_view line) { signals.add_line(line); });
+  return signals;
+}
+
+Rank find_stuck_rank(const EngineSignals& before, const EngineSignals& after, Rank known) {
+  Rank stuck;
+  if (!after.has_several_ranks()) return stuck;
+  for (const auto& [number, rank] : after.ranks) {
+    const auto earlier = before.ranks.find(number);
+    const bool is_stuck = number && rank.running > 0 && rank.counters.tokens &&
+                          earlier != before.ranks.end() &&
+                          earlier->second.counters == rank.counters;
+    if (is_stuck && (!stuck || number == known)) stuck = number;
+  }
+  return stuck;
+}
+
+std::string add_to_waiting_gauges(std::string_view metrics, std::size_t count) {
+  std::string edited;
+  std::size_t copied = 0;
+  std::set<MetricMeaning> pending{MetricMeaning::kWaiting, MetricMeaning::kWaitingForCapacity};
+  for_each_line(metrics, [&](std::string_view line) {
+    const std::optional<EngineSample> sample = parse_sample(line);
+    if (count == 0 || !sample || pending.erase(sample->rule->meaning) == 0) return;
+    const auto start = static_cast<std::size_t>(line.data() - metrics.data());
+    edited.append(metrics, copied, start + sample->series.size() - copied);
+    edited += fmt::format(" {:.1f}", sample->value + static_cast<double>(count));
+    copied = start + line.size();
+  });
+  edited.append(metrics, copied);
+  return edited;
+}
+
+}  // namespace dynamod::engine

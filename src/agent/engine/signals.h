@@ -1,0 +1,71 @@
+// Reads the signs of progress and the queue in the metrics of vLLM and SGLang. It accepts any
+// bytes.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "protocol/worker/prefix_cache.h"
+
+namespace dynamod::engine {
+
+struct EngineCounters {
+  std::optional<double> tokens = {};  // the sum of its token counters, if it has any
+  // vLLM counts a prompt's tokens at the end of its prefill. Until then only this changes.
+  double cache_usage = 0;
+
+  friend bool operator==(const EngineCounters&, const EngineCounters&) = default;
+};
+
+// In sequences, over all data-parallel ranks.
+struct EngineQueue {
+  std::size_t running = 0;  // with those that wait only because their rank is fuller than another
+  // The shortest queue of a rank, for each rank. Where the engine tells them apart, it is without
+  // the sequences that lack a batch slot.
+  std::size_t waiting = 0;
+
+  friend bool operator==(const EngineQueue&, const EngineQueue&) = default;
+};
+
+// The number of a data-parallel rank, or nothing for series without one.
+using Rank = std::optional<std::uint32_t>;
+
+struct RankSignals {
+  EngineCounters counters = {};
+  std::size_t running = 0;
+  std::optional<std::size_t> waiting = {};
+  std::optional<std::size_t> waiting_for_capacity = {};
+};
+
+struct EngineSignals {
+  std::map<Rank, RankSignals> ranks = {};
+  std::optional<bool> is_awake = {};  // false if any rank sleeps
+  std::uint64_t cache_tokens = 0;  // the size of its prefix cache: 0 if unknown, and 1 if it is off
+  worker::CacheMetrics prefix_cache = {};
+  std::uint64_t worker_id = 0;  // of a Dynamo worker from 1.0 on
+
+  // `line` is in Prometheus' text format. A malformed one is ignored.
+  void add_line(std::string_view line);
+
+  [[nodiscard]] EngineCounters counters() const;
+  // Nothing if the engine has no waiting gauge.
+  [[nodiscard]] std::optional<EngineQueue> queue() const;
+  [[nodiscard]] bool has_several_ranks() const;
+};
+
+// Of a whole page.
+[[nodiscard]] EngineSignals read_engine_signals(std::string_view metrics);
+
+// One of several ranks that runs requests, and whose counters are the same in both readings. If
+// `known` is such a rank, it is the result.
+[[nodiscard]] Rank find_stuck_rank(const EngineSignals& before, const EngineSignals& after,
+                                   Rank known);
+
+// `metrics` with `count` added to the first sample of each waiting gauge.
+[[nodiscard]] std::string add_to_waiting_gauges(std::string_view metrics, std::size_t count);
+
+}  // namespace dynamod::engine

@@ -12,3 +12,12 @@ function(dynamod_rule_table topic)
   add_dependencies(engine_rule_tables engine_rules_${topic})
 endfunction()
 
+dynamod_rule_table(commands)
+
+add_executable(engine_rules_render EXCLUDE_FROM_ALL commands/render.cc)
+target_link_libraries(engine_rules_render PRIVATE dynamod_controllers_graph)
+target_precompile_headers(engine_rules_render REUSE_FROM dynamod_pch)
+add_dependencies(engine_rule_tables engine_rules_render)
+dynamod_rule_table(routes dynamod_protocol_inference)
+dynamod_rule_table(metrics dynamod_agent_engine dynamod_testing)
+dynamod_rule_table(adapters dynamod_adapter)

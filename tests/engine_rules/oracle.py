@@ -106,3 +106,10 @@ def ask_each(
     wanted = list(releases)
     with ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
         return dict(zip(wanted, pool.map(lambda release: ask(release, script, question(release)), wanted), strict=True))
+
+
+def selected_releases(request: Any) -> list[Release]:
+    """The `release` parameters of the module's tests that this run includes, so that `-k` saves the others' time."""
+    items = [item for item in request.session.items if item.module is request.module and hasattr(item, "callspec")]
+    wanted = {item.callspec.params.get("release") for item in items}
+    return [release for release in ALL_RELEASES if release in wanted]

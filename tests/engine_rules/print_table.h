@@ -14,7 +14,8 @@ namespace dynamod::engines {
 
 // The arguments are ENGINE VERSION. The rules must not contain the version itself, because the
 // tests compare them between versions to find where they change.
-inline int print_table(int argc, char** argv, base::json::value (*rules)(EngineKind, EngineVersion)) {
+inline int print_table(int argc, char** argv,
+                       base::json::value (*rules)(EngineKind, EngineVersion)) {
   const std::span arguments(argv, static_cast<std::size_t>(argc));
   const EngineTraits* engine = argc == 3 ? find_engine(arguments[1]) : nullptr;
   const std::optional<EngineVersion> version =

@@ -72,6 +72,7 @@ constexpr Spelling kVllmSpellings[] = {
     {"--fully-sharded-loras", Option::kFullyShardedLoras, Arity::kOn},
     {"--no-fully-sharded-loras", Option::kFullyShardedLoras, Arity::kOff},
     {"--gpu-memory-utilization", Option::kGpuShare},
+    {"--device-memory-utilization", Option::kGpuShare},
     {"--headless", Option::kHeadless, Arity::kOn},
     {"--host", Option::kHost},
     {"--lora-dtype", Option::kLoraDtype},
@@ -114,6 +115,7 @@ constexpr Spelling kSglangSpellings[] = {
     {"--nccl-init-addr", Option::kLeaderAddress},
     {"--download-dir", Option::kDownloadDir},
     {"--dtype", Option::kDtype},
+    {"--dwdp-size", Option::kAttentionDataParallelSize},  // SGLang sets that to this
     {"--enable-cache-report", Option::kCacheReport, Arity::kOn},
     {"--enable-dp-attention", Option::kDataParallelAttention, Arity::kOn},
     {"--enable-lora", Option::kEnableLora, Arity::kOn},
@@ -135,6 +137,7 @@ constexpr Spelling kSglangSpellings[] = {
     {"--max-lora-rank", Option::kMaxLoraRank},
     {"--max-loras-per-batch", Option::kBatchSlots},
     {"--model-path", Option::kModel},
+    {"--moe-runner-backend", Option::kMoeBackend},
     {"--nnodes", Option::kNodeCount},
     {"--node-rank", Option::kNodeRank},
     {"--pipeline-parallel-size", Option::kPipelineParallelSize},
@@ -148,16 +151,29 @@ constexpr Spelling kSglangSpellings[] = {
     {"--tp-size", Option::kTensorParallelSize},
     {"--tokenizer-worker-num", Option::kTokenizerWorkers}};
 
+// Since 0.33, vLLM pairs each --enable-X with --disable-X.
+std::string usual_switch(std::string_view name) {
+  for (const auto& [prefix, usual] :
+       {std::pair<std::string_view, const char*>("--disable-", "--no-enable-"),
+        {"--no-disable-", "--enable-"}}) {
+    if (name.starts_with(prefix)) return usual + std::string(name.substr(prefix.size()));
+  }
+  return std::string(name);
+}
+
 // argparse accepts any unambiguous prefix. One that also matches a flag missing from our tables
 // stops the engine, so the tables alone decide.
 const Spelling* find_spelling(std::string_view name, EngineKind engine) {
   const auto spellings = engine == EngineKind::kVllm ? std::span<const Spelling>(kVllmSpellings)
                                                      : std::span<const Spelling>(kSglangSpellings);
-  const auto exact = std::ranges::find(spellings, name, &Spelling::name);
+  const std::string usual = engine == EngineKind::kVllm ? usual_switch(name) : std::string(name);
+  const auto exact = std::ranges::find(spellings, usual, &Spelling::name);
   if (exact != spellings.end()) return &*exact;
   const Spelling* found = nullptr;
   for (const Spelling& spelling : spellings) {
     if (name == "-" || !spelling.name.starts_with(name)) continue;
+    // Older versions lack the longer of two such flags, and so accept the abbreviation.
+    if (found != nullptr && spelling.name.starts_with(found->name)) continue;
     if (found != nullptr && found->option != spelling.option) return nullptr;
     found = &spelling;
   }

@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "base/text/ascii.h"
+#include "protocol/engines/engine_slots.h"
 
 namespace dynamod::engines {
 
@@ -75,10 +76,10 @@ Certainty splits_lora_experts(const Options& options) {
 }
 
 Certainty has_other_exchange(const Options& options) {
-  // vLLM replaces the removed backends pplx and naive by the default, or refuses them by itself.
+  // With LoRA, vLLM takes the first of these in place of the others.
   return std::min(splits_lora_experts(options),
                   is_none_of(options, Option::kAllToAllBackend,
-                             {"allgather_reducescatter", "pplx", "naive"}));
+                             {"allgather_reducescatter", "auto", "pplx", "naive"}));
 }
 
 // Most models with experts then use sequence parallelism, but Mixtral, for example, does not.
@@ -272,11 +273,22 @@ std::vector<Conflict> lora_conflicts(const CommandLine& line) {
 }
 
 std::vector<Flag> further_lora_flags(const CommandLine& line) {
-  // SGLang's default backend does not support data-parallel attention.
-  if (exceeds_one<Option::kAttentionDataParallelSize>(line.options) == kNo ||
-      line.options.has(Option::kLoraBackend))
-    return {};
-  return {{"--lora-backend", "triton"}};
+  const Options& options = line.options;
+  if (line.engine != EngineKind::kSglang) return {};
+  std::vector<Flag> flags;
+  const bool is_marlin =
+      is_one_of(options, Option::kMoeBackend, {"experimental_sgl_marlin"}) == kCertain;
+  // The default backend supports neither that runner nor data-parallel attention.
+  if ((is_marlin || exceeds_one<Option::kAttentionDataParallelSize>(options) != kNo) &&
+      !options.has(Option::kLoraBackend))
+    flags.push_back({"--lora-backend", "triton"});
+  if (is_marlin && !options.has(Option::kEnableLora))
+    flags.push_back({"--lora-use-virtual-experts"});
+  // The batch slots may not exceed the host slots.
+  if (options.is_complete() && !options.has(Option::kBatchSlots) &&
+      options.number(Option::kHostSlots).value_or(kSglangBatchSlots) < kSglangBatchSlots)
+    flags.push_back({"--max-loras-per-batch", options.find(Option::kHostSlots)->word.text});
+  return flags;
 }
 
 std::vector<Flag> further_lora_variables(const CommandLine& line) {

@@ -17,9 +17,8 @@ namespace {
 
 // An image whose name contains "sglang" runs SGLang.
 CommandLine startup_line(std::string_view image, std::string_view flags) {
-  const std::string container =
-      fmt::format("{{image: '{}', command: [{}, serve, m, {}]}}", image,
-                  image.contains("sglang") ? "sglang" : "vllm", flags);
+  const std::string container = fmt::format("{{image: '{}', command: [{}, serve, m, {}]}}", image,
+                                            image.contains("sglang") ? "sglang" : "vllm", flags);
   return read_command_line(base::decode_yaml(container).value().as_object(), EngineKind::kVllm);
 }
 
@@ -55,6 +54,8 @@ TEST(LoraConflicts, AreCertainOnlyIfTheFlagsAndEveryPossibleVersionAgree) {
       {pinned, "-tp=2, -dp=2, -ep, --lora-target-modules, o_proj, experts", kPossible, "tensor"},
       {pinned, "-pcp=2", kCertain, "--prefill-context-parallel-size"},
       {pinned, "--enable-eplb", kNo, ""},
+      {"vllm", "--enable-eplb, --disable-eplb", kNo, ""},
+      {"vllm", "--no-disable-eplb", kPossible, "since 0.36"},
       {"vllm", "--enable-eplb", kPossible, "since 0.36"},
       {"vllm/vllm-openai:v0.36.0", "-dp=2", kPossible, "mixture-of-experts"},
       {"vllm/vllm-openai:v0.36.0", "-dp=2, -ep", kCertain, "mixture-of-experts"},

@@ -170,7 +170,8 @@ TEST(Injection, WarnsOfParallelSettingsByTheImagesVersion) {
       {"sglang", "--tokenizer-worker-num=1, --node-rank=0, --attn-dp-size=1", ""},
       {"sglang", "--tokenizer-worker-num=2", "only one of SGLang's processes"},
       {"sglang", "--node-rank, $(INDEX)", "pods of rank 0"},
-      {"sglang", "--attn-dp-size=2", "holds only 7"},
+      {"sglang", "--tp=2, --attn-dp-size=2", "holds only 7"},
+      {"sglang", "--tp=2, --dp=2, --enable-dp-attention", "holds only 7"},
       {"sglang", "--enable-lora-overlap-loading, --max-device-loras=2, --max-host-loras=5",
        "twice"}};
   for (const auto& [image, flags, warning] : rows) {
@@ -180,6 +181,28 @@ TEST(Injection, WarnsOfParallelSettingsByTheImagesVersion) {
     EXPECT_THAT(pod.warning, HasSubstr(warning)) << image << " " << flags;
     EXPECT_EQ(pod.warning.empty(), std::string_view(warning).empty()) << pod.warning;
   }
+}
+
+TEST(Injection, AddsNothingWithWhichTheEngineCannotStart) {
+  const InjectedPod pod = injected(
+      "image: 'vllm/vllm-openai:v0.31.0', args: [m, -tp=8, -ep, --all2all-backend=deepep_v2]");
+  EXPECT_EQ(pod.args(), "m -tp=8 -ep --all2all-backend=deepep_v2");
+  EXPECT_FALSE(pod.loads_at_run_time());
+  EXPECT_THAT(pod.warning, HasSubstr("leave the experts out"));
+}
+
+TEST(Injection, GivesSglangWhatItsSettingsNeedForLora) {
+  const auto with = [](std::string_view flags) {
+    return injected(fmt::format("{}, args: [--model-path, m, {}]", kSglangCommand, flags));
+  };
+  const auto disables_fusion = [](const InjectedPod& pod) {
+    return named(array_in(pod.engine, "env"), "SGLANG_DISABLE_DSA_INDEXER_FUSION") != nullptr;
+  };
+  EXPECT_THAT(with("--tp=2, --attn-dp-size=2").args(), HasSubstr("--lora-backend triton"));
+  EXPECT_THAT(with("--tp=2").args(), Not(HasSubstr("--lora-backend")));
+  EXPECT_THAT(with("--max-host-loras=4").args(), HasSubstr("--max-loras-per-batch 4"));
+  EXPECT_TRUE(disables_fusion(with("")));
+  EXPECT_FALSE(disables_fusion(with("--lora-target-modules, q_proj")));
 }
 
 TEST(Injection, GivesOverlappedLoadingAtMostTwiceAsManyHostSlots) {

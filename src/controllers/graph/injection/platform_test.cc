@@ -4,6 +4,7 @@
 
 #include "base/document/json_fields.h"
 #include "base/document/yaml.h"
+#include "controllers/graph/injection/agent_resources.h"
 #include "controllers/graph/injection/cache_volume.h"
 #include "controllers/graph/render/agent_sidecar.h"
 #include "controllers/graph/render/pod_parts.h"
@@ -107,6 +108,13 @@ TEST(AgentResources, AGuaranteedPodStaysGuaranteed) {
                                    R"("limits":{"cpu":"500m","memory":"512Mi"}})");
   pod.more_containers = "{name: burstable}";
   EXPECT_THAT(pod.agent_resources(), ::testing::HasSubstr(R"("cpu":"10m")"));
+}
+
+TEST(AgentResources, ACarrierInAGuaranteedPodAsksForNoWholeCpu) {
+  const json::object engine{
+      {"resources", {{"limits", json::object{{"cpu", "16"}, {"memory", "8Gi"}}}}}};
+  const json::object pod{{"containers", json::array(1, engine)}};
+  EXPECT_EQ(text_at(agent_resources(pod, engine, AgentRole::kCarrier), "limits.cpu"), "900m");
 }
 
 TEST(AgentProxy, IsTheEngines) {

@@ -5,7 +5,7 @@ dynamod_layer(agent
     carrier/rules.cc mock_answers.cc
     adapter_record.cc adapters.cc answers.cc effects.cc engine_watch.cc journal.cc journal_file.cc
     lora_server.cc mock_completions.cc record_views.cc storage.cc base_config.cc
-    agent.cc lease.cc
+    agent.cc lease.cc slot_report.cc
     copies/copy_index.cc copies/demand_names.cc copies/engine_names.cc copies/engine_slots.cc copies/engine_slots_demand.cc
     copies/engine_slots_list.cc copies/eviction.cc copies/lifecycle.cc copies/resident_table.cc copies/wait.cc
     copies/work_tracker.cc
@@ -15,7 +15,7 @@ dynamod_layer(agent
     progress/engine_checks.cc progress/judge.cc progress/progress_monitor.cc progress/watched_transport.cc
     queue/admission.cc queue/admission_window.cc queue/fair_queue.cc
   TESTS adapter_record_test.cc agent_test.cc answers_test.cc engine_trouble_test.cc journal_test.cc mock_completions_test.cc
-    base_config_test.cc carrier/carrier_test.cc fetch/fetch_test.cc group/group_test.cc
+    base_config_test.cc slot_report_test.cc carrier/carrier_test.cc fetch/fetch_test.cc group/group_test.cc
     copies/copies_test.cc copies/lifecycle_test.cc demand/churn_test.cc demand/demand_test.cc demand/names_test.cc demand/placement_server_test.cc
     demand/terms_test.cc demand/canary_test.cc demand/work_test.cc
     progress/judge_test.cc progress/progress_monitor_test.cc

@@ -99,7 +99,21 @@ BaseConfigFinder::BaseConfigFinder(Services services, Options options)
       engine_(services_.engine, options_.engine_url),
       tasks_(services_.executor) {}
 
+void BaseConfigFinder::start() {
+  search_started_ = services_.clock.now();
+  tasks_.spawn("find the base model's config", search_early(searching_.try_lock()));
+}
+
+Async<> BaseConfigFinder::search_early(AsyncMutex::Lock lock) {
+  const Result<> found = co_await search_places();
+  if (found) state_ = State::kFound;
+  if (!found && has_had_load_) co_return co_await search(std::move(lock));
+  lock.reset();
+  co_return Result<>();
+}
+
 Task<> BaseConfigFinder::refresh() {
+  has_had_load_ = true;
   const SteadyTime now = services_.clock.now();
   if (!searching_.is_locked() && now >= next_search_) {
     search_started_ = now;

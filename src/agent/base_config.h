@@ -66,6 +66,10 @@ class BaseConfigFinder {
 
   BaseConfigFinder(Services services, Options options);
 
+  // Searches once without a load, since an engine whose slots do not fit never gets one. A failure
+  // does not count: the engine may not answer yet.
+  void start();
+
   // Call before each load. Starts a search if one is due; the search outlives the call.
   Task<> refresh();
 
@@ -75,6 +79,7 @@ class BaseConfigFinder {
   enum class State : std::uint8_t { kUnknown, kFound, kMissing };
 
   Async<> search(AsyncMutex::Lock lock);
+  Async<> search_early(AsyncMutex::Lock lock);
   Async<> search_places();
   Async<> wait_for_search();
   Async<std::string> served_model();
@@ -85,6 +90,7 @@ class BaseConfigFinder {
   Options options_;
   engine::EngineHttp engine_;
   State state_ = State::kUnknown;
+  bool has_had_load_ = false;
   std::vector<BasePlace> places_;  // of the last search
   SteadyTime search_started_{};
   SteadyTime next_search_{};

@@ -113,6 +113,25 @@ TEST_F(BaseConfigFinderTest, AsksTheHubOnceUntilTheEngineServesAnotherModel) {
   EXPECT_EQ(type, "");
 }
 
+TEST_F(BaseConfigFinderTest, FindsTheConfigWithoutALoadOrAnEngine) {
+  hub.files["hub/org/x/resolve/main/config.json"] = R"({"model_type":"gemma"})";
+  start(Api::kVllm, "org/x");
+  finder->start();
+  loop.run_for(1s);
+  EXPECT_EQ(type, "gemma");
+}
+
+TEST_F(BaseConfigFinderTest, TheFirstLoadSearchesAgainIfTheEngineWasNotUpAtTheStart) {
+  adapter::write_text(directory.path() + "/config.json", R"({"model_type":"llama"})");
+  start(Api::kVllm);
+  finder->start();
+  loop.run_for(1s);
+  serve(directory.path());
+  refresh();
+  EXPECT_EQ(type, "llama");
+  EXPECT_THAT(lines, ElementsAre(HasSubstr("are compared")));
+}
+
 TEST_F(BaseConfigFinderTest, DelaysOnlyTheFirstLoadAndBacksOffWhileTheHubHangs) {
   hub.custom = [](const std::string&, const http::Request&) {
     return http::text_response(200, "");

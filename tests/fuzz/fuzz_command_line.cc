@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "protocol/engines/command_edit.h"
+#include "protocol/engines/slot_settings.h"
 
 namespace dynamod::engines {
 namespace {
@@ -53,6 +54,11 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     check_shell_edits({{"command", json::array{"sh", "-c", text}}, {"args", args}, {"env", env}},
                       engine);
     const CommandLine line = read_command_line({{"args", args}, {"env", env}}, engine);
+    (void)parse_slot_settings(text, engine);
+    // The agent gets the targets that the engine has.
+    const auto shared =
+        parse_slot_settings(slot_settings_text(line.options, line.engine), line.engine);
+    DYN_ASSERT(shared && shared->targets == read_slot_settings(line.options, line.engine).targets);
     if (line.form != CommandForm::kDirect) continue;
     DYN_ASSERT(line.options.insert_at <= args.size());
     json::array longer = args;

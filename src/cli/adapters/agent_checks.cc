@@ -5,6 +5,7 @@
 
 #include "cli/adapters/adapter_world.h"
 #include "cli/adapters/store_transport.h"
+#include "protocol/engines/engine_slots.h"
 #include "protocol/engines/engine_traits.h"
 
 namespace dynamod::cli {
@@ -29,20 +30,35 @@ agent::BaseConfigFinder::EngineApi api_of_engine(const AgentFlags& flags) {
 
 adapter::EngineLimits engine_limits(const AgentFlags& flags) {
   const bool is_sglang = engines::find_engine(flags.engine)->kind == engines::EngineKind::kSglang;
-  return {.rank_max = flags.rank_max,
+  // The flag's parser has read the text before.
+  engines::SlotSettings slots =
+      engines::parse_slot_settings(flags.engine_flags, engines::find_engine(flags.engine)->kind)
+          .value_or(engines::SlotSettings());
+  if (slots.batch_slots == 0 && flags.slots.batch != 0) {
+    slots.batch_slots = flags.slots.batch + engines::base_model_batch_slots(
+                                                slots.engine.value_or(engines::EngineKind::kVllm));
+  }
+  return {.rank_max = flags.rank_max == 0 ? slots.rank : flags.rank_max,
           .loader = is_sglang ? adapter::Loader::kSglang : adapter::Loader::kVllm,
           .setup = adapter::EngineLimits::Setup::kUnknown,
-          .version = engines::parse_engine_version(flags.engine_version)};
+          .version = engines::parse_engine_version(flags.engine_version),
+          .slots = std::move(slots)};
 }
 
 BaseSearch::BaseSearch(const Services& services, const AgentFlags& flags,
                        const std::string& engine_url, adapter::Inspector& inspector)
     : stated_version_(engines::parse_engine_version(flags.engine_version)) {
   const engines::EngineTraits& engine = *engines::find_engine(flags.engine);
+  if (engine.kind != engines::EngineKind::kMock) {
+    slots_.emplace(services.context(), engine_limits(flags));
+    slots_->set_base(read_base(flags.base_dir).value_or(std::nullopt));
+  }
   if (engine.is_standalone && flags.engine_version.empty()) {
     version_.emplace(services.context(), services.engine, parse_url(engine_url).value_or(Url()),
-                     engine.kind,
-                     [&inspector](auto version) { inspector.set_engine_version(version); });
+                     engine.kind, [this, &inspector](auto version) {
+                       inspector.set_engine_version(version);
+                       slots_->set_engine_version(version);
+                     });
   }
   if (!flags.base_dir.empty() || flags.no_base_search) return;
   hub_ = make_store_transport(services.executor, services.clock, services.env,
@@ -55,7 +71,12 @@ BaseSearch::BaseSearch(const Services& services, const AgentFlags& flags,
           .engine_url = parse_url(engine_url).value_or(Url()),  // the mock engine has none
           .base_model = flags.base_model,
           .hub_access = [this, &env = services.env] { return adapter::hub_access(env, *files_); },
-          .on_change = [&inspector](auto base) { inspector.set_base(std::move(base)); }});
+          .on_change =
+              [this, &inspector](auto base) {
+                if (slots_) slots_->set_base(base);
+                inspector.set_base(std::move(base));
+              }});
+  if (slots_) finder_->start();
 }
 
 std::function<Task<>()> BaseSearch::before_fetch() {

@@ -9,6 +9,7 @@
 #include "adapter/verify/inspector.h"
 #include "agent/base_config.h"
 #include "agent/engine/version_finder.h"
+#include "agent/slot_report.h"
 #include "cli/adapters/agent_options.h"
 
 namespace dynamod::cli {
@@ -16,7 +17,7 @@ namespace dynamod::cli {
 [[nodiscard]] adapter::EngineLimits engine_limits(const AgentFlags& flags);
 
 // Passes the engine's version and the base model's config to the inspector, unless flags state them
-// or turn the search off.
+// or turn the search off, and reports what the engine's slots cost.
 class BaseSearch {
  public:
   struct Services : Context {
@@ -41,6 +42,7 @@ class BaseSearch {
   Task<> refresh();
 
   std::optional<engines::EngineVersion> stated_version_;
+  std::optional<agent::SlotReport> slots_;  // none for the mock engine
   std::optional<engine::VersionFinder> version_;
   std::unique_ptr<Files> files_ = make_real_files();
   std::unique_ptr<http::Transport> hub_;

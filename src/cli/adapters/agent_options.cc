@@ -7,6 +7,7 @@
 #include "base/text/ascii.h"
 #include "cli/framework/flags.h"
 #include "protocol/engines/engine_traits.h"
+#include "protocol/engines/slot_settings.h"
 #include "protocol/lora/source_prefix.h"
 
 namespace dynamod::cli {
@@ -177,6 +178,15 @@ void add_agent_flags(Command& command, AgentFlags& flags) {
            "is asked");
   add_flag(command, "max-lora-rank", flags.rank_max,
            "the engine's rank limit, to refuse larger adapters with a clear reason; 0 is unknown");
+  const auto set_engine_flags = [&flags](const std::string& text) -> Result<> {
+    for (const auto engine : {engines::EngineKind::kVllm, engines::EngineKind::kSglang})
+      CHECK_OK(engines::parse_slot_settings(text, engine));
+    flags.engine_flags = text;
+    return {};
+  };
+  add_flag(command, "engine-flags", set_engine_flags,
+           "the engine's flags in one word, such as \"-tp 8 --lora-target-modules o_proj\"; they "
+           "decide what its slots cost and hold");
   add_source_flags(command, flags.sources);
   add_placement_flags(command, flags);
   add_group_flags(command, flags);

@@ -9,11 +9,13 @@
 #include <unistd.h>
 
 #include "adapter/chat_template.h"
+#include "adapter/verify/slot_use.h"
 #include "base/system/process_doors.h"
 #include "cli/adapters/adapter_argument.h"
 #include "cli/adapters/adapter_world.h"
 #include "cli/framework/flags.h"
 #include "protocol/engines/engine_traits.h"
+#include "protocol/engines/engine_slots.h"
 #include "protocol/lora/trust_bundle.h"
 #include "ui/check_report.h"
 #include "ui/console.h"
@@ -76,13 +78,27 @@ void compare_chat_templates(const CheckFlags& flags, adapter::Fetched& fetched) 
     fetched.report.notes.push_back(*std::move(note));
 }
 
+// Unless the engine's flags say otherwise, it has the slots that it gets behind a gateway.
+void note_slot_cost(const adapter::BaseModel& base, adapter::EngineLimits engine,
+                    adapter::AdapterReport& report) {
+  if (engine.slots.batch_slots == 0) {
+    engine.slots.batch_slots =
+        engines::kDefaultBatchSlots + engines::base_model_batch_slots(engine.kind());
+  }
+  const auto cost = adapter::slot_cost_of(base, engine, report.slot_rank);
+  if (!cost || !engines::crowds_kv_cache(*cost)) return;
+  report.notes.push_back(
+      fmt::format("{}, which crowds out the KV cache: {}", cost->text(),
+                  engines::smaller_slots_advice(adapter::slot_rules_of(engine))));
+}
+
 Async<> check(AdapterDoors* doors, const CheckFlags* flags,
               std::optional<adapter::BaseModel> base) {
   CO_TRY(const adapter::EngineLimits engine, checked_engine(*flags));
   CO_TRY(const lora::SourceTerms terms, checked_terms(*flags, *doors->files));
   adapter::Store store(doors->services(), make_sources(*doors),
                        {.cache = prepare_cache(flags->cache, doors->env),
-                        .expected = {.engine = engine, .base = std::move(base)}});
+                        .expected = {.engine = engine, .base = base}});
   CO_CHECK(store.open());
   TaskGroup progress(doors->executor);
   const auto watch = std::make_shared<adapter::Watch>();
@@ -99,6 +115,7 @@ Async<> check(AdapterDoors* doors, const CheckFlags* flags,
     co_return fail(fetched.error().kind, report_line(fetched.error().message));
   }
   compare_chat_templates(*flags, *fetched);
+  if (base) note_slot_cost(*base, engine, fetched->report);
   if (!terms.trust.empty() && !adapter::breaks_integrity(fetched->report.problems)) {
     fetched->report.notes.emplace_back("model.sig is valid, and from a trusted signer");
   }
@@ -125,6 +142,10 @@ Async<> show_progress(Clock* clock, std::shared_ptr<adapter::Watch> watch) {
 Result<adapter::EngineLimits> checked_engine(const CheckFlags& flags) {
   adapter::EngineLimits engine{.rank_max = flags.rank_max};
   if (flags.engine == "sglang") engine.loader = adapter::Loader::kSglang;
+  auto slots = engines::parse_slot_settings(flags.engine_flags, engine.kind());
+  if (!slots) return std::unexpected(std::move(slots).error().within("--engine-flags"));
+  engine.slots = *std::move(slots);
+  if (engine.rank_max == 0) engine.rank_max = engine.slots.rank;
   if (flags.engine_version.empty()) return engine;
   engine.version = engines::parse_engine_version(flags.engine_version);
   if (!engine.version)
@@ -141,6 +162,9 @@ void add_engine_flags(Command& command, CheckFlags& flags) {
   add_flag(command, "engine-version", flags.engine_version,
            "version of vLLM or SGLang; default: 0.31 or 0.5");
   add_flag(command, "max-lora-rank", flags.rank_max, "the engine's rank limit; 0 is unknown");
+  add_flag(command, "engine-flags", flags.engine_flags,
+           "the engine's flags in one word, such as \"-tp 8 --lora-target-modules o_proj\"; they "
+           "decide what its slots cost and hold");
 }
 
 void add_check_flags(Command& command, CheckFlags& flags) {

@@ -15,6 +15,7 @@ struct CheckFlags {
   std::string engine = "vllm";
   std::string engine_version;
   unsigned rank_max = 0;
+  std::string engine_flags;
   std::string output = "table";
   std::optional<std::string> digest;
   std::optional<std::string> public_key_file;

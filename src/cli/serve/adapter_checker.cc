@@ -42,14 +42,15 @@ Async<CheckedAdapter> AdapterChecker::check(std::string uri, CheckDepth depth) {
     CO_CHECK(first_problem(resolved.problems));
     // An archive, or a server without ranges, shows its header only with the whole file.
     if (resolved.rank != 0)
-      co_return CheckedAdapter{.rank = resolved.rank, .notes = resolved.notes};
+      co_return CheckedAdapter{
+          .rank = resolved.rank, .notes = resolved.notes, .targets = resolved.targets};
   }
   CO_TRY(adapter::Fetched fetched,
          co_await parts_->store.fetch(std::move(uri), std::make_shared<adapter::Watch>()));
   CO_CHECK(co_await thread_.run(release(fetched.adapter.digest)));
   CO_CHECK(first_problem(fetched.report.problems));
   co_return CheckedAdapter{adapter::needed_rank(fetched.report), "sha256:" + fetched.adapter.digest,
-                           std::move(fetched.report.notes)};
+                           std::move(fetched.report.notes), std::move(fetched.report.targets)};
 }
 
 Task<> AdapterChecker::stop() {

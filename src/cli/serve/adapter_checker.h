@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -16,6 +17,7 @@ struct CheckedAdapter {
   unsigned rank = 0;        // that the engine must allow
   std::string digest = {};  // "sha256:..."; "" without CheckDepth::kWeights
   std::vector<std::string> notes = {};
+  std::set<std::string> targets = {};  // its modules, as --lora-target-modules names them
 };
 
 enum class CheckDepth : std::uint8_t {

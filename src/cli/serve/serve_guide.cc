@@ -214,6 +214,9 @@ Async<> ServeGuide::update_model(OneMachine& machine, serve::FoundAdapter adapte
   constexpr std::size_t kDigestShown = 19;  // "sha256:" and 12 digits
   report(fmt::format("{}: loading new weights, {}", adapter.name,
                      checked->digest.substr(0, kDigestShown)));
+  for (const std::string& note : checked->notes) {
+    if (setup_.notes.insert(note).second) report(adapter.name + ": note: " + report_line(note));
+  }
   co_return Result<>();
 }
 

@@ -3,14 +3,17 @@
 
 #include <algorithm>
 #include <cstdio>
-#include <set>
+#include <filesystem>
 #include <utility>
 
 #include <fmt/format.h>
 
+#include "adapter/verify/slot_model.h"
+#include "adapter/verify/slot_use.h"
 #include "cli/adapters/adapter_world.h"
 #include "cli/adapters/check_command.h"
 #include "cli/serve/running_engine.h"
+#include "local/serve/slot_choice.h"
 #include "local/up/node_host.h"
 #include "protocol/lora/source_uri.h"
 #include "ui/check_report.h"
@@ -26,6 +29,21 @@ constexpr std::size_t kListedAdaptersMax = 16;
 
 bool starts_vllm(const serve::ServePlan& plan) {
   return plan.engine == engines::EngineKind::kVllm && plan.engine_url.empty();
+}
+
+// Of the weights in a model's directory; 0 without any. Mistral's models have them twice.
+std::uint64_t checkpoint_bytes(const std::string& directory) {
+  std::uint64_t consolidated = 0;
+  std::uint64_t others = 0;
+  std::error_code error;
+  std::filesystem::directory_iterator file(directory, error);
+  for (; !error && file != std::filesystem::directory_iterator(); file.increment(error)) {
+    const std::string name = file->path().filename();
+    std::error_code unreadable;
+    const std::uint64_t size = name.ends_with(".safetensors") ? file->file_size(unreadable) : 0;
+    if (!unreadable) (name.starts_with("consolidated") ? consolidated : others) += size;
+  }
+  return std::max(consolidated, others);
 }
 
 std::vector<node::ImageMapping> serve_images(std::vector<node::ImageMapping> images, const Env& env,
@@ -74,16 +92,56 @@ Async<> ServePreparation::plan(ServeSetup* setup) {
   CO_TRY(limits, checked_engine(rules));
   if (!plan.engine_flags.words.empty() || !plan.engine_url.empty())
     limits.setup = adapter::EngineLimits::Setup::kUnknown;
-  if (setup->expected.base && plan.engine_url.empty() && plan.engine != engines::EngineKind::kMock) {
+  if (setup->expected.base && plan.engine_url.empty() &&
+      plan.engine != engines::EngineKind::kMock) {
     if (const auto refusal = adapter::base_model_refusal(*setup->expected.base, limits))
       say("warning: " + *refusal);
   }
   const bool derives_rank = plan.rank_limit == 0 && plan.engine_url.empty();
   limits.rank_max = derives_rank ? serve::kRankMax : plan.rank_limit;
-  if (derives_rank) plan.rank_limit = options_.watch ? kWatchedRankLimit : 1;
+  if (starts_vllm(plan)) limits.slots = plan.engine_flags.slots;
   CO_CHECK(co_await check_adapters(setup));
-  if (derives_rank) plan.rank_limit = serve::rank_limit_for(plan.rank_limit);
+  if (derives_rank) {
+    plan.rank_limit =
+        serve::rank_limit_for(std::max(needed_rank_, options_.watch ? kWatchedRankLimit : 0));
+  }
+  // A flag of ours would override the same setting in the user's file.
+  if (starts_vllm(plan) && !plan.engine_flags.has_config_file) CO_CHECK(co_await fit_slots(setup));
   limits.rank_max = plan.rank_limit;
+  co_return Result<>();
+}
+
+Async<> ServePreparation::fit_slots(ServeSetup* setup) {
+  serve::ServePlan& plan = setup->plan;
+  const std::optional<adapter::BaseModel>& base = setup->expected.base;
+  std::optional<engines::SlotModel> model = base ? adapter::slot_model_of(*base) : std::nullopt;
+  if (!model) {
+    say("The cost of the engine's slots is not known without the base model's sizes.");
+    co_return Result<>();
+  }
+  const serve::EngineFlags& flags = plan.engine_flags;
+  const bool keeps_rank = flags.rank_limit != 0 || needed_rank_ == 0;
+  serve::SlotNeeds needs{
+      .model = *std::move(model),
+      .user = flags.slots,
+      .rank_limit = plan.rank_limit,
+      .rank_limit_min = keeps_rank ? plan.rank_limit : serve::rank_limit_for(needed_rank_),
+      .host_slots = flags.host_slots,
+      .targets = needed_targets_,
+      .checkpoint_bytes = plan.base_path.empty() ? 0 : checkpoint_bytes(plan.base_path)};
+  if (options_.output.empty()) {  // a cluster has other GPUs than this machine
+    CO_CHECK(co_await tools_.look_for_gpus());
+    const std::vector<Gpu>& gpus = tools_.gpus().visible;
+    if (!gpus.empty())
+      needs.gpu_bytes = std::ranges::min(gpus, {}, &Gpu::memory_bytes).memory_bytes;
+  }
+  adapter::EngineLimits& limits = setup->expected.engine;
+  serve::SlotChoice choice = serve::choose_slots(needs, adapter::slot_rules_of(limits));
+  for (const std::string& line : choice.report) say(line);
+  plan.rank_limit = choice.settings.rank;
+  plan.slot_flags = std::move(choice.flags);
+  limits.has_chosen_targets = choice.settings.targets != flags.slots.targets;
+  limits.slots = std::move(choice.settings);
   co_return Result<>();
 }
 
@@ -146,7 +204,6 @@ Async<> ServePreparation::check_adapters(ServeSetup* setup) {
   (void)setup->tracker.update(search, doors_.clock->now());
   setup->refusals = search.problems;
   if (!search.adapters.empty() || !search.problems.empty()) say("Checking the adapters:");
-  std::set<std::string> notes;  // each is printed once
   for (const serve::FoundAdapter& adapter : search.adapters) {
     if (!adapter.path.empty() && serve::is_being_written(adapter.path)) {
       if (!options_.watch)
@@ -167,12 +224,12 @@ Async<> ServePreparation::check_adapters(ServeSetup* setup) {
       continue;
     }
     setup->models.push_back(*std::move(model));
-    if (setup->plan.engine_url.empty())
-      setup->plan.rank_limit = std::max(setup->plan.rank_limit, checked->rank);
+    needed_rank_ = std::max(needed_rank_, checked->rank);
+    needed_targets_.insert(checked->targets.begin(), checked->targets.end());
     if (setup->models.size() > kListedAdaptersMax) continue;
     say(fmt::format("  ok       {}, rank {}", adapter.name, checked->rank));
     for (const std::string& note : checked->notes) {
-      if (notes.insert(note).second) say("           note: " + report_line(note));
+      if (setup->notes.insert(note).second) say("           note: " + report_line(note));
     }
   }
   if (setup->models.size() > kListedAdaptersMax)

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -23,6 +24,7 @@ struct ServeSetup {
   std::vector<json::object> models = {};   // of the adapters that passed
   serve::AdapterTracker tracker = {};      // knows which files were checked
   std::vector<std::string> refusals = {};  // one line for each adapter that did not
+  std::set<std::string> notes = {};        // on adapters; each is printed once
 };
 
 // "NAME: what is wrong, and the fix"
@@ -34,8 +36,8 @@ class ServePreparation {
   ServePreparation(ProcessDoors& doors, const Env& env, const ServeOptions& options,
                    std::string cache_dir);
 
-  // Finds the base model and the engine, checks the adapters, and derives the rank limit. It fails
-  // if adapters were named and none can be served.
+  // Finds the base model and the engine, checks the adapters, and derives the rank limit and the
+  // slots. It fails if adapters were named and none can be served.
   [[nodiscard]] Async<> plan(ServeSetup* setup);
 
   // Installs the runtime and downloads the base model, if the plan starts vLLM. Sets the images and
@@ -49,6 +51,7 @@ class ServePreparation {
   Async<> find_running_engine(ServeSetup* setup);
   Async<> find_base(ServeSetup* setup);
   Async<> check_adapters(ServeSetup* setup);
+  Async<> fit_slots(ServeSetup* setup);
   Result<int> count_gpus(const serve::ServePlan& plan, const local::RuntimeSpec& runtime);
   void say(const std::string& line) const;
 
@@ -60,6 +63,9 @@ class ServePreparation {
   ModelHub hub_;
   std::string engine_version_{serve::kVllmVersion};
   std::unique_ptr<AdapterChecker> checker_;
+  // What the adapters that passed need.
+  unsigned needed_rank_ = 0;
+  std::set<std::string> needed_targets_;
 };
 
 }  // namespace dynamod::cli

@@ -66,7 +66,9 @@ Result<EngineFlags> read_engine_flags(std::vector<std::string> words) {
               count_of(options, Option::kDataParallelSize, 1),
       .names_the_model = options.has(Option::kServedName),
       .chooses_the_download = options.has(Option::kDownloadDir) || options.has(Option::kRevision) ||
-                              options.has(Option::kConfig) || names_format};
+                              options.has(Option::kConfig) || names_format,
+      .has_config_file = options.has(Option::kConfig),
+      .slots = engines::read_slot_settings(options, engines::EngineKind::kVllm)};
 }
 
 unsigned rank_limit_for(unsigned rank) {

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "base/result.h"
+#include "protocol/engines/slot_settings.h"
 
 namespace dynamod::serve {
 
@@ -19,6 +20,8 @@ struct EngineFlags {
   std::int64_t gpus = 1;  // of one worker
   bool names_the_model = false;
   bool chooses_the_download = false;  // another revision or directory than the hub's default
+  bool has_config_file = false;       // which may set any flag
+  engines::SlotSettings slots = {};
 };
 
 // Error kInvalid for a flag that `serve` must set itself; it says what to use instead.

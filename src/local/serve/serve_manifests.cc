@@ -11,13 +11,13 @@
 #include "kinds/model/dynamo_model_validation.h"
 #include "kinds/names.h"
 #include "kube/validation.h"
+#include "protocol/engines/slot_rules.h"
 #include "ui/plugin/new_model.h"
 
 namespace dynamod::serve {
 
 namespace {
 
-constexpr unsigned kUsualHostSlots = 32;  // as injection gives them
 constexpr std::size_t kGraphNameMax = 30;
 constexpr std::size_t kDerivedNameMax = 200;
 
@@ -44,7 +44,8 @@ json::array container_args(const std::vector<std::string>& words) {
 }
 
 unsigned host_slots(const ServePlan& plan) {
-  return plan.engine_flags.host_slots == 0 ? kUsualHostSlots : plan.engine_flags.host_slots;
+  const unsigned stated = plan.engine_flags.host_slots;
+  return stated == 0 ? engines::kDefaultHostSlots : stated;
 }
 
 // The mock engine is part of the agent, and a running engine needs nothing else.
@@ -66,6 +67,7 @@ json::object vllm_pod_spec(const ServePlan& plan) {
   std::vector<std::string> words{plan.base_path.empty() ? plan.base_name : plan.base_path};
   if (!plan.base_path.empty() && !flags.names_the_model)
     words.push_back("--served-model-name=" + plan.base_name);
+  words.insert(words.end(), plan.slot_flags.begin(), plan.slot_flags.end());
   if (flags.rank_limit == 0) words.push_back(fmt::format("--max-lora-rank={}", plan.rank_limit));
   if (plan.machine) words.push_back(fmt::format("--port={}", kEnginePodPort));
   words.insert(words.end(), flags.words.begin(), flags.words.end());

@@ -7,6 +7,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "base/document/json.h"
 #include "base/system/env.h"
@@ -41,7 +42,8 @@ struct ServePlan {
   engines::EngineKind engine = engines::EngineKind::kVllm;
   std::string engine_url = {};  // of a running engine; "" to start one in each worker
   EngineFlags engine_flags = {};
-  unsigned rank_limit = 0;  // 0 if that of a running engine is not known
+  unsigned rank_limit = 0;                   // 0 if that of a running engine is not known
+  std::vector<std::string> slot_flags = {};  // that make the slots fit the GPU
   int workers = 1;
   std::string api_keys_file = {};
   std::optional<MachinePlan> machine = {};  // none for a cluster

@@ -7,33 +7,24 @@
 #include <fmt/format.h>
 
 #include "base/document/json_fields.h"
+#include "base/text/ascii.h"
 #include "controllers/graph/injection/agent_access.h"
 #include "controllers/graph/render/engine.h"
 #include "controllers/graph/render/env.h"
 #include "protocol/engines/command_edit.h"
 #include "protocol/engines/engine_slots.h"
+#include "protocol/engines/slot_rules.h"
+#include "protocol/engines/slot_settings.h"
 
 namespace dynamod::controllers::graph {
 
 namespace {
 
-constexpr std::uint32_t kDefaultBatchSlots = 8;
-constexpr std::uint32_t kDefaultHostSlots = 32;
+using engines::kDefaultBatchSlots;
+using engines::kDefaultHostSlots;
+
 constexpr std::string_view kHostSlotsVariable = "DYNAMOD_HOST_SLOTS";
 constexpr std::string_view kBatchSlotsVariable = "DYNAMOD_BATCH_SLOTS";
-
-struct SlotFlags {
-  std::string_view host;
-  std::string_view batch;
-  std::uint32_t batch_if_absent;  // for adapters
-};
-
-// SGLang's older names work in every supported version.
-SlotFlags slot_flags_of(engines::EngineKind engine) {
-  if (engine == engines::EngineKind::kSglang)
-    return {"--max-loaded-loras", "--max-loras-per-batch", 7};
-  return {"--max-cpu-loras", "--max-loras", 1};
-}
 
 bool is_unreadable(const engines::CommandLine& line, engines::Option option) {
   return line.options.has(option) && !line.options.number(option);
@@ -46,7 +37,7 @@ bool has_unreadable_slots(const engines::CommandLine& line) {
 
 // Each flag, then its value.
 std::vector<std::string> missing_slot_flags(const engines::CommandLine& line) {
-  const SlotFlags flags = slot_flags_of(line.engine);
+  const engines::SlotFlags flags = engines::SlotRules(line.engine).flags();
   const auto host = line.options.number(engines::Option::kHostSlots);
   const std::int64_t usual = kDefaultBatchSlots + engines::base_model_batch_slots(line.engine);
   std::int64_t batch = std::min(usual, host.value_or(usual));
@@ -73,6 +64,14 @@ bool has_own_slots(const json::object& agent) {
          has_env(env, kBatchSlotsVariable);
 }
 
+void share_slot_settings(json::object& agent, const engines::CommandLine& line, AgentRole role) {
+  std::string text = engines::slot_settings_text(line.options, line.engine);
+  // Beside Dynamo's worker, the agent assumes vLLM.
+  if (role == AgentRole::kBesideDynamo && line.engine != engines::EngineKind::kVllm)
+    text = trimmed(fmt::format("{} {}", engines::traits_of(line.engine).name, text));
+  if (!text.empty()) default_variable(agent, "DYNAMOD_ENGINE_FLAGS", text);
+}
+
 }  // namespace
 
 std::string add_slot_flags(json::object& container, const engines::CommandLine& line) {
@@ -87,7 +86,7 @@ std::string add_slot_flags(json::object& container, const engines::CommandLine& 
 
 std::vector<std::string> slot_warnings(const engines::CommandLine& line) {
   if (has_unreadable_slots(line)) {
-    const SlotFlags flags = slot_flags_of(line.engine);
+    const engines::SlotFlags flags = engines::SlotRules(line.engine).flags();
     return {
         fmt::format("the value of {} or {} cannot be read: write numbers, or set {} and {} for "
                     "the agent",
@@ -102,11 +101,13 @@ std::vector<std::string> slot_warnings(const engines::CommandLine& line) {
 }
 
 void share_slots(json::object& agent, const engines::CommandLine& line, AgentRole role) {
+  share_slot_settings(agent, line, role);
   if (has_own_slots(agent)) return;
   placement::Slots slots = engines::stated_slots(line);
   if (serves_gateway(role)) {
     if (line.is_complete() && !line.options.has(engines::Option::kBatchSlots))
-      slots.batch = slot_flags_of(line.engine).batch_if_absent;
+      slots.batch = engines::SlotRules(line.engine).flags().batch_default -
+                    engines::base_model_batch_slots(line.engine);
     // Demand must not load without a limit. An engine with fewer slots reads adapters again.
     if (slots.host == 0) slots.host = std::max(kDefaultHostSlots, slots.batch);
   }

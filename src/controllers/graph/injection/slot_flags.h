@@ -17,8 +17,8 @@ std::string add_slot_flags(json::object& container, const engines::CommandLine& 
 // What to write where add_slot_flags() could not; one sentence or none.
 [[nodiscard]] std::vector<std::string> slot_warnings(const engines::CommandLine& line);
 
-// Tells the agent the engine's slots, unless the user gave it some. They are variables, which an
-// older agent image ignores.
+// Tells the agent the engine's slots, and the flags that decide what they cost and hold, unless
+// the user gave it some. They are variables, which an older agent image ignores.
 void share_slots(json::object& agent, const engines::CommandLine& line, AgentRole role);
 
 }  // namespace dynamod::controllers::graph

@@ -215,6 +215,8 @@ Report diagnose_installation(const InstallationFacts& facts, const ui::ShellComm
   add_worse(check_workers(facts, commands), {view::kSickWorker});
   add_worse(check_health("gateways", facts.gateways, facts.scope, commands),
             {view::kSickGateway, view::kMissingGateway});
+  std::ranges::move(check_slot_costs(facts.workers.slot_costs, commands),
+                    std::back_inserter(findings));
   std::ranges::move(check_platform(facts.platform, commands), std::back_inserter(findings));
   Redactor redactor(Suspects::kCredentials);
   for (Finding& finding : findings) finding.message = redactor.text(finding.message);

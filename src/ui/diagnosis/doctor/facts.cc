@@ -8,6 +8,7 @@
 #include "base/text/ascii.h"
 #include "kinds/gateway_pod.h"
 #include "kinds/model/dynamo_model.h"
+#include "kinds/names.h"
 #include "kinds/worker/worker_port.h"
 #include "kube/documents.h"
 #include "kube/service.h"
@@ -115,6 +116,36 @@ std::pair<std::uint16_t, std::string> health_address(const kube::Pod& pod) {
   return {view::metrics_port(pod), "/readyz"};
 }
 
+// The pods of one workload have the same slots, so one of each is asked. It need not be ready: an
+// engine whose slots do not fit never is.
+Task<SlotCosts> read_slot_costs(ClusterReader& reader, const Listing* workers) {
+  std::set<std::string> workloads;
+  std::vector<kube::ObjectKey> called;
+  std::vector<Async<std::string>> calls;
+  for (const json::object& document : workers->items) {
+    const auto runs_agent = [&document](const char* list) {
+      const json::object& state =
+          element_with(array_at(document, list), "name", kinds::kAgentContainer);
+      return object_in(state, "state").contains("running");
+    };
+    if (!runs_agent("status.containerStatuses") && !runs_agent("status.initContainerStatuses"))
+      continue;
+    const auto pod = typed<kube::Pod>(document);
+    const kube::OwnerReference* owner = pod.metadata.controller_owner();
+    if (kube::terminating(pod) || calls.size() == kCalledPodsMax ||
+        (owner != nullptr && !workloads.insert(owner->uid).second))
+      continue;
+    called.push_back(pod.metadata.key());
+    calls.push_back(reader.get_from_pod(called.back(), health_address(pod).first, "/metrics"));
+  }
+  const ClusterReader::Answers answers = co_await reader.all(std::move(calls));
+  SlotCosts costs;
+  for (std::size_t i = 0; i < answers.size(); ++i) {
+    if (const auto cost = read_slot_cost(answers[i].value_or(""))) costs.emplace(called[i], *cost);
+  }
+  co_return costs;
+}
+
 Task<PodsHealth> check_pods(ClusterReader& reader, client::ListQuery query,
                             PlatformFacts* platform) {
   const Listing listing = co_await reader.list(kube::Pod::kType, std::move(query));
@@ -140,6 +171,7 @@ Task<PodsHealth> check_pods(ClusterReader& reader, client::ListQuery query,
   for (std::size_t i = 0; i < answers.size(); ++i) {
     if (!answers[i]) health.pods[called[i]].answer = std::unexpected(answers[i].error());
   }
+  if (platform != nullptr) health.slot_costs = co_await read_slot_costs(reader, &listing);
   co_return health;
 }
 

@@ -9,6 +9,7 @@
 #include "kube/pod.h"
 #include "ui/diagnosis/doctor/permissions.h"
 #include "ui/diagnosis/doctor/platform.h"
+#include "ui/diagnosis/doctor/slot_check.h"
 
 namespace dynamod::diagnosis {
 
@@ -24,6 +25,7 @@ inline constexpr std::size_t kCalledPodsMax = 200;
 struct PodsHealth {
   std::vector<PodHealth> pods = {};
   std::optional<Error> unread = {};
+  SlotCosts slot_costs = {};
 };
 
 struct InstallationFacts {

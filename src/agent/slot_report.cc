@@ -1,0 +1,63 @@
+// `kubectl dynamo doctor` reads the gauges.
+#include "agent/slot_report.h"
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "adapter/verify/adapter_config.h"
+#include "adapter/verify/judge.h"
+#include "adapter/verify/slot_use.h"
+#include "base/context.h"
+#include "base/text/size.h"
+#include "protocol/engines/engine_version.h"
+#include "protocol/engines/slot_memory.h"
+
+namespace dynamod::agent {
+
+SlotReport::SlotReport(const Context& context, adapter::EngineLimits engine)
+    : context_(context), engine_(std::move(engine)) {
+  update();
+}
+
+void SlotReport::set_base(std::optional<adapter::BaseModel> base) {
+  base_ = std::move(base);
+  update();
+}
+
+void SlotReport::set_engine_version(engines::EngineVersion version) {
+  engine_.version = version;
+  update();
+}
+
+void SlotReport::update() {
+  engines::SlotCost cost;
+  if (base_) cost = adapter::slot_cost_of(*base_, engine_).value_or(cost);
+  const auto publish = [this](const char* part, std::uint64_t bytes) {
+    context_.metrics
+        .gauge("dynamod_agent_engine_memory_bytes",
+               "Memory of the engine, computed from the base model's config; 0 if that is unknown.",
+               {{"part", part}})
+        .set(static_cast<double>(bytes));
+  };
+  publish("batch_slot", cost.batch_slot_bytes);
+  publish("batch_slots", cost.batch_bytes());
+  publish("host_slot", cost.host_slot_bytes);
+  publish("weights", cost.weight_bytes);
+  if (std::exchange(cost_, cost) == cost || cost.batch_slot_bytes == 0) return;
+  const std::string host = fmt::format("each loaded adapter takes up to {} of RAM",
+                                       base::size_text(cost.host_slot_bytes));
+  if (engines::crowds_kv_cache(cost)) {
+    context_.log.warning("The engine's batch slots crowd out its KV cache",
+                         {{"gpu", cost.text()},
+                          {"host", host},
+                          {"fix", engines::smaller_slots_advice(adapter::slot_rules_of(engine_))}});
+  } else {
+    context_.log.info("Memory of the engine's slots", {{"gpu", cost.text()}, {"host", host}});
+  }
+}
+
+}  // namespace dynamod::agent

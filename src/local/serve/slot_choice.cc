@@ -1,0 +1,135 @@
+// Each step changes the settings only while the slots exceed their budget.
+#include "local/serve/slot_choice.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <set>
+#include <string>
+#include <vector>
+
+#include <fmt/format.h>
+
+#include "base/text/ascii.h"
+#include "base/text/size.h"
+#include "protocol/engines/slot_memory.h"
+#include "protocol/engines/slot_rules.h"
+#include "protocol/engines/slot_settings.h"
+
+namespace dynamod::serve {
+
+namespace {
+
+using base::size_text;
+using engines::SlotCost;
+using engines::SlotModule;
+using engines::SlotSettings;
+
+// With one slot, two adapters never share a batch.
+constexpr std::uint32_t kSharedBatchSlots = 2;
+
+SlotCost measured_cost(const SlotNeeds& needs, const SlotSettings& settings,
+                       const engines::SlotRules& rules) {
+  SlotCost cost = engines::slot_cost(needs.model, settings, rules);
+  const std::uint64_t whole = engines::slot_cost(needs.model, {}, rules).weight_bytes;
+  if (needs.checkpoint_bytes == 0 || whole == 0) return cost;
+  const double share = static_cast<double>(cost.weight_bytes) / static_cast<double>(whole);
+  cost.weight_bytes =
+      static_cast<std::uint64_t>(share * static_cast<double>(needs.checkpoint_bytes));
+  return cost;
+}
+
+// A name from an adapter's file must not become another flag.
+bool is_module_name(const std::string& name) {
+  return !name.empty() &&
+         std::ranges::all_of(name, [](char c) { return is_alphanumeric(c) || c == '_'; });
+}
+
+// The adapters' modules, and those that a later adapter is likely to have. Empty if there are no
+// experts to leave out.
+std::vector<std::string> targets_without_experts(const SlotNeeds& needs) {
+  const auto is_expert = [](const SlotModule& module) { return module.experts != 0; };
+  if (!std::ranges::any_of(needs.model.modules, is_expert) ||
+      needs.targets.contains(std::string(engines::kExpertsTarget)))
+    return {};
+  std::set<std::string> names = needs.targets;
+  std::erase_if(names, [](const std::string& name) { return !is_module_name(name); });
+  for (const SlotModule& module : needs.model.modules) {
+    const bool is_linear =
+        module.kind != SlotModule::Kind::kEmbedding && module.kind != SlotModule::Kind::kHead;
+    const bool is_rare = module.name == "gate" || module.name == "conv1d";
+    if (is_linear && !is_expert(module) && !is_rare) names.insert(module.name);
+  }
+  return {names.begin(), names.end()};
+}
+
+std::uint32_t fitting_slots(const SlotCost& cost, std::uint64_t usable_bytes) {
+  const std::uint64_t budget = engines::slot_budget_bytes(cost.weight_bytes, usable_bytes);
+  return static_cast<std::uint32_t>(
+      std::min(budget / std::max<std::uint64_t>(cost.batch_slot_bytes, 1), cost.batch_slots));
+}
+
+std::string cost_line(const SlotChoice& choice, std::uint64_t gpu_bytes) {
+  return fmt::format("At rank {}, {}{}. Each loaded adapter takes up to {} of RAM.",
+                     choice.settings.rank, choice.cost.text(),
+                     gpu_bytes == 0 ? "" : fmt::format(", of {} in all", size_text(gpu_bytes)),
+                     size_text(choice.cost.host_slot_bytes));
+}
+
+}  // namespace
+
+SlotChoice choose_slots(const SlotNeeds& needs, const engines::SlotRules& rules) {
+  SlotChoice choice{.settings = needs.user};
+  SlotSettings& settings = choice.settings;
+  const auto usable =
+      static_cast<std::uint64_t>(static_cast<double>(needs.gpu_bytes) * settings.gpu_share);
+  const auto cost = [&] { return measured_cost(needs, settings, rules); };
+  const bool chooses_count = settings.batch_slots == 0;
+  if (chooses_count) {
+    settings.batch_slots = engines::kDefaultBatchSlots;
+    if (needs.host_slots != 0)
+      settings.batch_slots = std::min(settings.batch_slots, needs.host_slots);
+  }
+  settings.rank = needs.rank_limit;
+  const SlotCost usual = cost();
+
+  std::vector<std::string> changes;
+  if (engines::crowds_kv_cache(usual, usable) && settings.targets.empty()) {
+    settings.targets = targets_without_experts(needs);
+    if (!settings.targets.empty()) {
+      choice.flags = settings.targets;
+      choice.flags.insert(choice.flags.begin(), "--lora-target-modules");
+      changes.emplace_back("the experts are left out, and a later adapter for them is refused");
+    }
+  }
+  const std::uint32_t least =
+      chooses_count ? std::min(kSharedBatchSlots, settings.batch_slots) : settings.batch_slots;
+  if (fitting_slots(cost(), usable) < least && needs.rank_limit_min < settings.rank) {
+    settings.rank = needs.rank_limit_min;
+    changes.push_back(fmt::format("the rank limit is {}", settings.rank));
+  }
+  const std::uint32_t fitting = std::max(fitting_slots(cost(), usable), 1U);
+  if (chooses_count && fitting < settings.batch_slots) {
+    settings.batch_slots = fitting;
+    choice.flags.push_back(fmt::format("{}={}", rules.flags().batch, fitting));
+    changes.push_back(fmt::format("a batch holds {} adapter{}", fitting, fitting == 1 ? "" : "s"));
+  }
+
+  choice.cost = cost();
+  choice.report.push_back(cost_line(choice, needs.gpu_bytes));
+  if (!changes.empty()) {
+    choice.report.push_back(fmt::format(
+        "{} slots of rank {} would take {} from the KV cache, so {}. To choose yourself, write {}, "
+        "--max-lora-rank or --lora-target-modules after --.",
+        usual.batch_slots, needs.rank_limit, size_text(usual.batch_bytes()),
+        fmt::join(changes, "; "), rules.flags().batch));
+  }
+  if (engines::crowds_kv_cache(choice.cost, usable)) {
+    choice.report.push_back(fmt::format(
+        "warning: the batch slots crowd out the KV cache, and vLLM may not start: {}",
+        settings.batch_slots > 1 ? engines::smaller_slots_advice(rules)
+                                 : "use adapters of a lower rank, a quantized model or more GPUs"));
+  }
+  return choice;
+}
+
+}  // namespace dynamod::serve

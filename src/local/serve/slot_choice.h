@@ -1,0 +1,39 @@
+// Chooses the batch slots and target modules of the vLLM that `dynamod serve` starts, so that the
+// KV cache keeps its room. Pure.
+#pragma once
+
+#include <cstdint>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "protocol/engines/slot_memory.h"
+#include "protocol/engines/slot_rules.h"
+#include "protocol/engines/slot_settings.h"
+
+namespace dynamod::serve {
+
+struct SlotNeeds {
+  engines::SlotModel model = {};
+  engines::SlotSettings user = {};     // from the user's flags, none of which is changed
+  std::uint32_t rank_limit = 0;        // the preferred one
+  std::uint32_t rank_limit_min = 0;    // the lowest that the adapters and the user allow
+  std::uint32_t host_slots = 0;        // the user's, or 0
+  std::set<std::string> targets = {};  // the modules of the adapters that exist
+  std::uint64_t checkpoint_bytes = 0;  // the size of the model's weight files; 0 if not known
+  std::uint64_t gpu_bytes = 0;         // of the smallest GPU; 0 if not known
+};
+
+struct SlotChoice {
+  engines::SlotSettings settings = {};
+  engines::SlotCost cost = {};
+  // To add to the user's flags, besides the rank limit. Empty if the defaults fit.
+  std::vector<std::string> flags = {};
+  std::vector<std::string> report = {};  // lines for the user: the cost, and what was reduced
+};
+
+// If the default slots crowd out the KV cache, it leaves out experts that no adapter uses, then
+// takes fewer slots, and lowers the rank limit rather than take only one.
+[[nodiscard]] SlotChoice choose_slots(const SlotNeeds& needs, const engines::SlotRules& rules);
+
+}  // namespace dynamod::serve

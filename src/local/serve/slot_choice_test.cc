@@ -1,0 +1,94 @@
+// The slots that `serve` chooses for published models on common GPUs.
+#include "local/serve/slot_choice.h"
+
+#include <cstdint>
+#include <set>
+#include <string>
+#include <string_view>
+
+#include <fmt/format.h>
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "adapter/verify/adapter_config.h"
+#include "adapter/verify/slot_fixture.h"
+#include "adapter/verify/slot_model.h"
+#include "protocol/engines/engine_traits.h"
+#include "protocol/engines/slot_memory.h"
+#include "protocol/engines/slot_rules.h"
+#include "protocol/engines/slot_settings.h"
+
+namespace dynamod::serve {
+namespace {
+
+using adapter::kLlama8bConfig;
+using adapter::kQwenExpertsConfig;
+using ::testing::ElementsAre;
+
+struct ChoiceRow {
+  std::string_view config;
+  std::uint64_t gpu_gigabytes;
+  std::uint32_t rank_limit;
+  std::set<std::string> targets;
+  std::string_view user_flags;
+  std::string expected;  // the rank limit, the added flags, and whether it warns
+};
+
+SlotChoice choice_for(const ChoiceRow& row) {
+  const auto user =
+      engines::parse_slot_settings(row.user_flags, engines::EngineKind::kVllm).value();
+  const auto model = adapter::slot_model_of(adapter::parse_base_config(row.config).value());
+  return choose_slots({.model = model.value_or(engines::SlotModel()),
+                       .user = user,
+                       .rank_limit = row.rank_limit,
+                       .rank_limit_min = user.rank == 0 ? 16 : user.rank,
+                       .targets = row.targets,
+                       .gpu_bytes = row.gpu_gigabytes * 1'000'000'000},
+                      engines::SlotRules(engines::EngineKind::kVllm));
+}
+
+TEST(ChooseSlots, LeavesRoomForTheKvCacheAndKeepsTheUsersFlags) {
+  const std::string attention = "--lora-target-modules k_proj o_proj q_proj v_proj";
+  const ChoiceRow rows[] = {
+      {kLlama8bConfig, 85, 64, {"q_proj"}, "", "64"},
+      {kLlama8bConfig, 24, 16, {"q_proj"}, "", "16"},
+      {kLlama8bConfig, 24, 64, {"q_proj"}, "", "64 --max-loras=4"},
+      {kLlama8bConfig, 85, 64, {}, "--gpu-memory-utilization 0.25", "64 --max-loras=3"},
+      {kLlama8bConfig, 0, 64, {}, "", "64 --max-loras=5"},
+      {kQwenExpertsConfig, 150, 16, {"q_proj"}, "", "16"},
+      {kQwenExpertsConfig, 85, 64, {"q_proj"}, "", "64 " + attention},
+      {kQwenExpertsConfig, 0, 16, {"--port", "a b"}, "", "16 " + attention},
+      {kQwenExpertsConfig,
+       85,
+       16,
+       {"lm_head"},
+       "",
+       "16 --lora-target-modules k_proj lm_head o_proj q_proj v_proj"},
+      {kQwenExpertsConfig, 85, 64, {"experts"}, "", "16 --max-loras=2"},
+      {kQwenExpertsConfig, 85, 64, {"experts"}, "--max-lora-rank 64", "64 --max-loras=1 warns"},
+      {kQwenExpertsConfig, 85, 16, {"experts"}, "-tp 4", "16"},
+      {kQwenExpertsConfig, 85, 16, {"experts"}, "--max-loras 8", "16 warns"},
+      {kQwenExpertsConfig, 85, 16, {"q_proj"}, "--max-loras 16", "16 " + attention},
+      {kQwenExpertsConfig, 85, 16, {}, "--lora-target-modules experts", "16 --max-loras=2"},
+  };
+  for (const ChoiceRow& row : rows) {
+    const SlotChoice choice = choice_for(row);
+    std::string text = std::to_string(choice.settings.rank);
+    for (const std::string& flag : choice.flags) text += " " + flag;
+    if (choice.report.back().starts_with("warning: ")) text += " warns";
+    EXPECT_EQ(text, row.expected) << fmt::format("{} GB, {}", row.gpu_gigabytes, row.user_flags);
+  }
+}
+
+TEST(ChooseSlots, ReportsTheCostAndWhatItReduced) {
+  EXPECT_THAT(
+      choice_for({kQwenExpertsConfig, 85, 16, {"q_proj"}, "", ""}).report,
+      ElementsAre("At rank 16, 8 batch slots take 213.9 MB on each GPU, beside about 61.1 GB of "
+                  "weights, of 85.0 GB in all. Each loaded adapter takes up to 26.7 MB of RAM.",
+                  "8 slots of rank 16 would take 13.6 GB from the KV cache, so the experts are "
+                  "left out, and a later adapter for them is refused. To choose yourself, write "
+                  "--max-loras, --max-lora-rank or --lora-target-modules after --."));
+}
+
+}  // namespace
+}  // namespace dynamod::serve

@@ -21,7 +21,9 @@ spec:
             - name: main
               image: vllm/vllm-openai:v0.31.0
               command: [vllm, serve]
-              args: [Qwen/Qwen2.5-72B-Instruct, --tensor-parallel-size=8, --pipeline-parallel-size=2]
+              # Each rank keeps its own copy of a loaded adapter, which has 421 MB at rank 16 on all linear layers.
+              # So 16 host slots take up to 54 GB of RAM on each node, and the default of 32 would take 108 GB.
+              args: [Qwen/Qwen2.5-72B-Instruct, --tensor-parallel-size=8, --pipeline-parallel-size=2, --max-cpu-loras=16]
               resources:
                 limits:
                   nvidia.com/gpu: "8"

@@ -116,6 +116,12 @@ std::string_view engine_layer_of(std::string_view name, const Architecture& mode
   return is_alone ? name : engines::fused_layer_of(name);
 }
 
+// vLLM's latent attention has a wrapper and a kernel, which refer to its projections again.
+std::uint64_t paths_of(std::string_view path, const BaseModel& base) {
+  if (!path.starts_with("self_attn.") || !base.sizes.contains("kv_lora_rank")) return 1;
+  return leaf_of(path) == "kv_b_proj" ? 3 : 2;
+}
+
 SlotModule layer_module(std::string_view path, const Widths& widths, const Architecture& model) {
   const std::string_view name = leaf_of(path);
   const std::uint64_t layers = layers_with(path, model);
@@ -129,6 +135,7 @@ SlotModule layer_module(std::string_view path, const Widths& widths, const Archi
           .shards_max = is_any_of(name, {"k_proj", "v_proj"}) ? model.base.key_value_heads : 0,
           .factors = name == "in_proj_qkv" ? parts_of(name) : 1,
           .parts = parts_of(name),
+          .paths = paths_of(path, model.base),
           .is_small = is_any_of(name, {"gate", "shared_expert_gate", "conv1d", "in_proj_a",
                                        "in_proj_b", "in_proj_ba"})};
 }

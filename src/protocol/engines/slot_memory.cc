@@ -77,7 +77,8 @@ class SlotSizes {
       return 2 * pair_values(module, a, b, 1);
     const bool is_pooled = rules_.has(SlotTrait::kReservesEveryLayer);
     const double layers = real(is_pooled ? module.pooled_layers : module.layers);
-    return pair_values(module, a, b, local_experts(module)) * layers / stages(module);
+    const double copies = rules_.has(SlotTrait::kRepeatsAliases) ? real(module.paths) : 1;
+    return pair_values(module, a, b, local_experts(module)) * layers * copies / stages(module);
   }
 
   // The values of an adapter for this module, in one process.

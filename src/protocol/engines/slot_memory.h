@@ -27,6 +27,7 @@ struct SlotModule {
   std::uint64_t shards_max = 0;  // the key-value heads, which further ranks repeat; 0 is no limit
   std::uint64_t factors = 1;     // its lora_A matrices in every engine
   std::uint64_t parts = 1;       // the projections that it consists of
+  std::uint64_t paths = 1;       // by which the engine's model refers to it
   bool is_declared = true;       // false for a vocabulary that the model's class does not offer
   bool is_small = false;         // a router, a gate or a convolution
 };

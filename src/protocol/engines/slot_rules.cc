@@ -32,6 +32,7 @@ constexpr auto kSlotRules = [] {
       {kVllm, kHasTargetFlag, {.since = {0, 19}}},
       {kVllm, kTargetsNameParts, {.since = {0, 20}}},
       {kVllm, kVocabularyOnRequest, {.since = {0, 35}}},
+      {kVllm, kRepeatsAliases, {.before = EngineVersion{0, 22}}, Evidence::kSyntaxTree},
       {kVllm, kShardsExpertsOverData},
       {kVllm, kKeepsLocalExperts},
       {kSglang, kHasTargetFlag},

@@ -26,6 +26,7 @@ enum class SlotTrait : std::uint8_t {
   kSplitsFusedModules,     // each projection in a fused module gets its own lora_A
   kReservesEveryLayer,     // a module has buffers also in the layers that lack it
   kReservesEveryStage,     // a pipeline stage has buffers for the layers of all stages
+  kRepeatsAliases,         // a layer has buffers for each path by which the model refers to it
   kShardsExpertsOverData,  // data-parallel ranks divide the experts between them
   kKeepsFileType,          // a host slot has the adapter's own type, not the engine's
   kKeepsLocalExperts,      // with expert parallelism, a host slot has only its rank's experts

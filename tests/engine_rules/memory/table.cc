@@ -19,6 +19,8 @@ json::value slot_table(EngineKind engine, EngineVersion version) {
                      {"hasTargetFlag", rules.has(kHasTargetFlag)}};
   json::array traits;
   for (int trait = 0; trait <= std::to_underlying(kPadsStacks); ++trait) {
+    // That boundary is checked in the syntax tree, which saves starting two more releases.
+    if (trait == std::to_underlying(kRepeatsAliases)) continue;
     if (rules.has(static_cast<SlotTrait>(trait))) traits.emplace_back(trait);
   }
   table["traits"] = std::move(traits);

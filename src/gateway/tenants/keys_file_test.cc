@@ -36,6 +36,7 @@ tenants:
       {{"base"}, {"acme/*"}, kube::parse_label_selector("team in (a,b)").value()},
       3,
       {8, 600, 100'000},
+      false,
       5};
   EXPECT_EQ(file.tenants[0], acme);
   EXPECT_EQ(file.tenants[1].access, (ModelAccess{{"base"}, {"acme/*"}}));

@@ -74,6 +74,10 @@ TEST(OfferedDevices, NeverNameAHiddenGpu) {
   EXPECT_EQ(offered_devices({.installed = 8}, 2), "8,9");
 }
 
+Exited printing(const char* output, int code = 0) {
+  return {code, output, ""};
+}
+
 class FindGpusTest : public ::testing::Test, public Processes, public Folders {
  protected:
   Gpus find(std::map<std::string, std::string> variables = {}) {
@@ -82,7 +86,7 @@ class FindGpusTest : public ::testing::Test, public Processes, public Folders {
 
   Async<Exited> run(Command command) override {
     commands.push_back(std::move(command));
-    if (answers.empty()) co_return Exited{.code = 127};
+    if (answers.empty()) co_return printing("", 127);
     Result<Exited> answer = std::move(answers.front());
     answers.pop_front();
     co_return answer;
@@ -124,7 +128,7 @@ class FindGpusTest : public ::testing::Test, public Processes, public Folders {
 };
 
 TEST_F(FindGpusTest, AsksTheDriverAlsoWhereWslHasIt) {
-  answers = {Exited{.output = kFourGpus}, Exited{.output = kMigListing}};
+  answers = {printing(kFourGpus), printing(kMigListing)};
   const Gpus gpus = find({{"PATH", "/bin"}});
   EXPECT_EQ(gpus.visible.size(), 5U);
   EXPECT_EQ(gpus.installed, 4U);
@@ -133,8 +137,8 @@ TEST_F(FindGpusTest, AsksTheDriverAlsoWhereWslHasIt) {
 }
 
 TEST_F(FindGpusTest, AsksAnOldDriverForFewerFields) {
-  answers = {Exited{2, "Field \"compute_cap\" is not a valid field to query."},
-             Exited{.output = "0, GPU-a, 470.82.01, 15109, Tesla T4\n"}};
+  answers = {printing("Field \"compute_cap\" is not a valid field to query.", 2),
+             printing("0, GPU-a, 470.82.01, 15109, Tesla T4\n")};
   EXPECT_EQ(find().driver_version, "470.82.01");
 }
 
@@ -152,9 +156,9 @@ TEST_F(FindGpusTest, CountsDevicesWithoutAnAnswer) {
 
 TEST_F(FindGpusTest, SaysWhyNoneIsVisible) {
   EXPECT_EQ(find().why_none, "");
-  answers = {Exited{.output = kFourGpus}};
+  answers = {printing(kFourGpus)};
   EXPECT_THAT(find({{"CUDA_VISIBLE_DEVICES", ""}}).why_none, HasSubstr("=\"\" hides every GPU"));
-  answers = {Exited{18, "Failed to initialize NVML: Driver/library version mismatch\nNVML 580"}};
+  answers = {printing("Failed to initialize NVML: Driver/library version mismatch\nNVML 580", 18)};
   EXPECT_THAT(find().why_none, HasSubstr("version mismatch\""));
   contents = {{"/sys/bus/pci/devices/0000:3b:00.0/vendor", "0x10de\n"},
               {"/sys/bus/pci/devices/0000:3b:00.0/class", "0x030200\n"}};

@@ -141,7 +141,9 @@ std::string SlotCost::text() const {
 }
 
 SlotCost slot_cost(const SlotModel& model, const SlotSettings& settings, const SlotRules& rules) {
-  const SlotSizes sizes(settings, rules);
+  SlotSettings effective = settings;
+  if (rules.lacks_layer(model.type, "fused experts")) effective.splits_fused_experts = true;
+  const SlotSizes sizes(effective, rules);
   double batch = 0;
   double host = 0;
   double weight_bytes = 0;

@@ -71,6 +71,7 @@ constexpr auto kMissingLayers = [] {
       {kVllm, "qwen3_vl_moe_text", kVocabulary, kBefore16, Evidence::kSyntaxTree},
       {kVllm, "qwen3_5_text", kVocabulary, kBefore29, Evidence::kSyntaxTree},
       {kVllm, "qwen3_5_moe_text", kVocabulary, kBefore29, Evidence::kSyntaxTree},
+      {kVllm, "qwen3_5_moe_text", {"fused experts"}, {.before = EngineVersion{0, 19}}},
       {kVllm, "mistral", kVocabulary, {.since = {0, 15}}},
       {kVllm, "phi3", {"qkv_proj"}, {.since = {0, 35}}},
       {kSglang, "gemma2", {"lm_head"}, {.since = {1, 0}}},

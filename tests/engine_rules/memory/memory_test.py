@@ -71,6 +71,9 @@ SGLANG_FLAGS = [
 # What a release cannot start with LoRA.
 UNSUPPORTED = {
     "vllm-0.14.0": {"qwen3_5", "qwen3_5_moe"},
+    # These have no LoRA layer for a class of linear layer in the model, and fail at an assertion.
+    "vllm-0.18.0": {"deepseek_v2", "deepseek_v3"},
+    "vllm-0.19.0": {"deepseek_v3"},
     # With `--lora-target-modules all`, it does not know the sizes of the linear attention.
     "sglang-0.5.23": {"qwen3_next"},
     "sglang-1.0.1": {"qwen3_next"},

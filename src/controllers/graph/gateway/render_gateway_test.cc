@@ -281,6 +281,20 @@ TEST(InjectedAgent, WithoutAGatewayGetsOnlyTheStatedSlots) {
   EXPECT_EQ(texts_in(container_at(pod, 0), "args").back(), "16");
 }
 
+TEST(InjectedAgent, GetsTheFlagsThatDecideWhatSlotsCostAndHold) {
+  const auto shared = [](const std::string& command) {
+    const std::string worker = worker_yaml(fmt::format("command: [{}]", command));
+    const json::object pod =
+        worker_pod_spec(graph_document(kGatewayOn, fmt::format("{}, {}", kFrontendYaml, worker)));
+    return variable_of(container_at(pod, 1), "DYNAMOD_ENGINE_FLAGS");
+  };
+  EXPECT_EQ(shared("vllm, serve, m"), "-");
+  EXPECT_EQ(shared("sglang, serve, m"), "-");
+  EXPECT_EQ(shared("vllm, serve, m, --lora-target-modules, q_proj, o_proj, -tp=2"),
+            "--tensor-parallel-size=2 --lora-target-modules q_proj o_proj");
+  EXPECT_EQ(shared("python3, -m, dynamo.sglang"), "sglang");
+}
+
 TEST(StockWorker, WaitsBeforeItStopsOnlyWithTheAnnotation) {
   const std::string worker = worker_yaml("command: [python3, -m, dynamo.vllm]");
   EXPECT_FALSE(

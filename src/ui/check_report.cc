@@ -63,6 +63,8 @@ std::string check_json(const std::string& uri, const adapter::Fetched& fetched) 
   }
   json::object modules;
   for (const auto& [module, layers] : report.modules) modules[module] = layers;
+  json::object skipped;
+  for (const auto& [module, layers] : report.skipped) skipped[module] = layers;
   json::array dtypes;
   for (const std::string& dtype : report.dtypes) dtypes.emplace_back(dtype);
   json::array notes;
@@ -81,6 +83,7 @@ std::string check_json(const std::string& uri, const adapter::Fetched& fetched) 
                                   {"rank", report.rank},
                                   {"alpha", report.config.alpha},
                                   {"modules", std::move(modules)},
+                                  {"skippedModules", std::move(skipped)},
                                   {"dtypes", std::move(dtypes)},
                                   {"slotBytes", report.slot_bytes},
                                   {"hasEffect", report.has_effect},

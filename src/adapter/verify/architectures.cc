@@ -5,6 +5,8 @@
 #include <array>
 #include <initializer_list>
 
+#include "protocol/engines/adapter_modules.h"
+
 namespace dynamod::adapter {
 
 namespace {
@@ -28,7 +30,6 @@ enum class Mlp : std::uint8_t {
 
 struct DecoderType {
   std::string_view type;
-  VocabularySupport vocabulary;
   Attention attention = Attention::kSplit;
   Mlp mlp = Mlp::kSplit;
   ExpertLayout experts = ExpertLayout::kNone;
@@ -36,57 +37,54 @@ struct DecoderType {
 };
 
 constexpr auto kDecoderTypes = [] {
-  using enum VocabularySupport;
   constexpr auto kPerExpert = ExpertLayout::kPerExpert;
   return std::to_array<DecoderType>({
-      {"apertus", kBoth, Attention::kSplit, Mlp::kUngated},
-      {"arcee", kNone, Attention::kSplit, Mlp::kUngated},
-      {"cohere", kEmbedding},
-      {"cohere2", kEmbedding},
-      {"deepseek_v2", kNone, Attention::kLatent, Mlp::kSplit, kPerExpert},
-      {"deepseek_v3", kNone, Attention::kLatent, Mlp::kSplit, kPerExpert},
-      {"ernie4_5", kBoth},
-      {"exaone4", kBoth},
-      {"gemma", kNone},
-      {"gemma2", kNone},
-      {"gemma3_text", kNone},
-      {"gemma4_text", kNone, Attention::kPerLayer, Mlp::kPerLayer},
-      {"glm4_moe", kNone, Attention::kSplit, Mlp::kSplit, kPerExpert},
-      {"gpt_oss", kNone, Attention::kSplit, Mlp::kSplit, ExpertLayout::kFused},
-      {"granite", kBoth},
-      {"llama", kBoth},
-      {"llama4_text", kBoth, Attention::kSplit, Mlp::kPerLayer, kPerExpert, "feed_forward.experts"},
-      {"ministral", kUnknown},
-      {"ministral3", kNone},
-      {"mistral", kNone},
-      {"mixtral", kBoth, Attention::kSplit, Mlp::kSplit, kPerExpert, "block_sparse_moe.experts"},
-      {"nemotron", kBoth, Attention::kSplit, Mlp::kUngated},
-      {"olmo2", kUnknown},
-      {"olmo3", kUnknown},
-      {"olmoe", kNone, Attention::kSplit, Mlp::kSplit, kPerExpert},
-      {"phi", kNone, Attention::kDense, Mlp::kNumbered},
-      {"phi3", kBoth, Attention::kFused, Mlp::kFused},
-      {"qwen2", kNone},
-      {"qwen2_5_vl", kNone},
-      {"qwen2_5_vl_text", kNone},
-      {"qwen2_moe", kNone, Attention::kSplit, Mlp::kSplit, kPerExpert},
-      {"qwen2_vl", kNone},
-      {"qwen2_vl_text", kNone},
-      {"qwen3", kBoth},
-      {"qwen3_5_moe_text", kBoth, Attention::kHybrid, Mlp::kSplit, kPerExpert},
-      {"qwen3_5_text", kBoth, Attention::kHybrid},
-      {"qwen3_moe", kBoth, Attention::kSplit, Mlp::kSplit, kPerExpert},
-      {"qwen3_next", kNone, Attention::kHybrid, Mlp::kSplit, kPerExpert},
-      {"qwen3_vl_moe_text", kBoth, Attention::kSplit, Mlp::kSplit, kPerExpert},
-      {"qwen3_vl_text", kBoth},
-      {"seed_oss", kNone},
-      {"smollm3", kUnknown},
-      {"stablelm", kUnknown},
+      {"apertus", Attention::kSplit, Mlp::kUngated},
+      {"arcee", Attention::kSplit, Mlp::kUngated},
+      {"cohere"},
+      {"cohere2"},
+      {"deepseek_v2", Attention::kLatent, Mlp::kSplit, kPerExpert},
+      {"deepseek_v3", Attention::kLatent, Mlp::kSplit, kPerExpert},
+      {"ernie4_5"},
+      {"exaone4"},
+      {"gemma"},
+      {"gemma2"},
+      {"gemma3_text"},
+      {"gemma4_text", Attention::kPerLayer, Mlp::kPerLayer},
+      {"glm4_moe", Attention::kSplit, Mlp::kSplit, kPerExpert},
+      {"gpt_oss", Attention::kSplit, Mlp::kSplit, ExpertLayout::kFused},
+      {"granite"},
+      {"llama"},
+      {"llama4_text", Attention::kSplit, Mlp::kPerLayer, kPerExpert, "feed_forward.experts"},
+      {"ministral"},
+      {"ministral3"},
+      {"mistral"},
+      {"mixtral", Attention::kSplit, Mlp::kSplit, kPerExpert, "block_sparse_moe.experts"},
+      {"nemotron", Attention::kSplit, Mlp::kUngated},
+      {"olmo2"},
+      {"olmo3"},
+      {"olmoe", Attention::kSplit, Mlp::kSplit, kPerExpert},
+      {"phi", Attention::kDense, Mlp::kNumbered},
+      {"phi3", Attention::kFused, Mlp::kFused},
+      {"qwen2"},
+      {"qwen2_5_vl"},
+      {"qwen2_5_vl_text"},
+      {"qwen2_moe", Attention::kSplit, Mlp::kSplit, kPerExpert},
+      {"qwen2_vl"},
+      {"qwen2_vl_text"},
+      {"qwen3"},
+      {"qwen3_5_moe_text", Attention::kHybrid, Mlp::kSplit, kPerExpert},
+      {"qwen3_5_text", Attention::kHybrid},
+      {"qwen3_moe", Attention::kSplit, Mlp::kSplit, kPerExpert},
+      {"qwen3_next", Attention::kHybrid, Mlp::kSplit, kPerExpert},
+      {"qwen3_vl_moe_text", Attention::kSplit, Mlp::kSplit, kPerExpert},
+      {"qwen3_vl_text"},
+      {"seed_oss"},
+      {"smollm3"},
+      {"stablelm"},
   });
 }();
 
-// vLLM runs these through transformers, and then adds a missing "model." itself.
-constexpr std::array<std::string_view, 3> kTransformersBacked = {"olmo2", "olmo3", "smollm3"};
 // Served without their wrapper, these still take the names that they have inside it.
 constexpr std::array<std::string_view, 3> kUnwrapped = {"gemma4_text", "qwen3_5_moe_text",
                                                         "qwen3_5_text"};
@@ -282,12 +280,26 @@ void add_experts(Architecture& model, const DecoderType& decoder) {
           model.expert_width * first_size(base, {"n_shared_experts"}));
 }
 
+VocabularySupport vocabulary_support(const BaseModel& base) {
+  constexpr auto kVllm = engines::EngineKind::kVllm;
+  const auto rules = engines::module_rules(kVllm, engines::traits_of(kVllm).versions.assumed,
+                                           {base.outer_type, base.type});
+  const auto is_refused = [&rules](std::string_view name) {
+    return std::ranges::any_of(rules, [name](const auto* rule) { return rule->covers(name); });
+  };
+  if (is_refused("embed_tokens")) return VocabularySupport::kNone;
+  return is_refused("lm_head") ? VocabularySupport::kEmbedding : VocabularySupport::kBoth;
+}
+
 void add_decoder(Architecture& model, const DecoderType& decoder) {
   add_attention(model, decoder.attention);
   add_mlp(model, "mlp", decoder.mlp, model.base.intermediate);
   if (decoder.experts != ExpertLayout::kNone) add_experts(model, decoder);
-  model.vocabulary = decoder.vocabulary;
-  model.is_complete = decoder.experts == ExpertLayout::kNone && decoder.mlp != Mlp::kPerLayer;
+  if (decoder.attention == Attention::kPerLayer)
+    model.modules.insert({{"per_layer_input_gate", {}}, {"per_layer_projection", {}}});
+  model.vocabulary = vocabulary_support(model.base);
+  // Some models with latent attention add an indexer under the same model_type.
+  model.is_complete = decoder.attention != Attention::kLatent && decoder.mlp != Mlp::kPerLayer;
 }
 
 void add_wrapper(Architecture& model, const WrapperType& wrapper) {
@@ -319,13 +331,11 @@ void add_wrapper(Architecture& model, const WrapperType& wrapper) {
 }
 
 void add_text_names(Architecture& model) {
-  const auto is_one_of = [&model](const auto& types) {
-    return std::ranges::find(types, model.base.type) != types.end();
-  };
   model.prefixes = {"model."};
   model.head_paths = {"lm_head"};
-  if (model.is_pooling || is_one_of(kTransformersBacked)) model.prefixes.emplace_back("");
-  if (is_one_of(kUnwrapped)) model.prefixes.emplace_back("model.language_model.");
+  if (model.is_pooling) model.prefixes.emplace_back("");
+  if (std::ranges::find(kUnwrapped, model.base.type) != kUnwrapped.end())
+    model.prefixes.emplace_back("model.language_model.");
 }
 
 }  // namespace
@@ -347,6 +357,13 @@ Architecture architecture_of(const BaseModel& base) {
     add_wrapper(model, *wrapper);
   }
   return model;
+}
+
+std::vector<std::string_view> known_model_types() {
+  std::vector<std::string_view> types;
+  for (const DecoderType& decoder : kDecoderTypes) types.push_back(decoder.type);
+  for (const WrapperType& wrapper : kWrapperTypes) types.push_back(wrapper.type);
+  return types;
 }
 
 void add_text_only_names(Architecture& model) {

@@ -18,7 +18,7 @@ struct Widths {
   std::uint64_t out = 0;
 };
 
-// Which of embed_tokens and lm_head take a LoRA.
+// Which of embed_tokens and lm_head take a LoRA in vLLM 0.31.
 enum class VocabularySupport : std::uint8_t { kUnknown, kNone, kEmbedding, kBoth };
 // How the engine expects LoRA weights for a mixture of experts.
 enum class ExpertLayout : std::uint8_t { kNone, kPerExpert, kFused };
@@ -41,6 +41,8 @@ struct Architecture {
 };
 
 [[nodiscard]] Architecture architecture_of(const BaseModel& base);
+
+[[nodiscard]] std::vector<std::string_view> known_model_types();
 
 // Lets a multimodal model of a known type also take the names of its text model.
 void add_text_only_names(Architecture& model);

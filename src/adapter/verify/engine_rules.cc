@@ -3,18 +3,41 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 #include <string>
 
 #include <fmt/format.h>
 
 #include "adapter/verify/lora_options.h"
 #include "adapter/verify/module_match.h"
+#include "protocol/engines/adapter_modules.h"
 
 namespace dynamod::adapter {
 
 namespace {
 
+using engines::AdapterForm;
 using engines::Behavior;
+
+constexpr std::size_t kTargetsInMessageMax = 10;
+
+bool takes_form(AdapterForm form, const Findings& findings) {
+  const auto* support = engines::form_support(findings.engine().kind(), form);
+  return support != nullptr && support->versions.contains(findings.engine().version_or_assumed());
+}
+
+// `fault` is what the engine does without the flag for the form, which some version has.
+void require_form(AdapterForm form, std::string_view fault, Findings& findings) {
+  const engines::FormSupport& support = *engines::form_support(findings.engine().kind(), form);
+  if (takes_form(form, findings))
+    return findings.note(fmt::format("{} unless it runs with {}", fault, support.flag));
+  findings.refuse_unsupported(fmt::format("{}; version {} and later take it with {}", fault,
+                                          support.versions.since.text(), support.flag));
+}
+
+bool is_stacked_experts(const std::string& path, const LoraPair& pair) {
+  return pair.a != nullptr && pair.a->shape.size() == 3 && path.contains(".experts.");
+}
 
 void refuse_foreign_tensor(const Tensor& tensor, const AdapterConfig& config, Findings& findings) {
   const std::string name = excerpt(tensor.name);
@@ -56,6 +79,13 @@ bool is_classification(const AdapterConfig& config) {
 void check_vllm_config(const AdapterConfig& config, const SortedTensors& tensors,
                        Findings& findings) {
   std::vector<std::string> saved = config.modules_to_save;
+  constexpr AdapterForm kHead = AdapterForm::kClassificationHead;
+  if ((!saved.empty() || !tensors.head.empty()) && !takes_form(kHead, findings)) {
+    findings.refuse_unsupported(fmt::format(
+        "it replaces whole modules (modules_to_save), which vLLM does only since {}, and only for "
+        "score and classifier: train with target_modules alone",
+        engines::form_support(findings.engine().kind(), kHead)->versions.since.text()));
+  }
   if (is_classification(config) && findings.engine_has(Behavior::kIgnoresPreClassifier))
     std::erase(saved, "pre_classifier");
   const auto other = std::ranges::find_if(
@@ -70,6 +100,10 @@ void check_vllm_config(const AdapterConfig& config, const SortedTensors& tensors
         fmt::format("it replaces whole modules (modules_to_save: {}), and vLLM replaces only score "
                     "and classifier: train with target_modules alone",
                     excerpt(fmt::format("{}", fmt::join(config.modules_to_save, ", ")))));
+  }
+  if (!tensors.biases.empty() && !takes_form(AdapterForm::kBias, findings)) {
+    findings.refuse_unsupported(fmt::format("vLLM cannot load tensor {}: train without lora_bias",
+                                            excerpt(tensors.biases.front()->name)));
   }
   if (config.bias != "none") {
     findings.refuse_unsupported(
@@ -108,16 +142,7 @@ void check_vllm_head(const Tensor& tensor, const AdapterConfig& config, const Ar
 void check_vllm_outer_modules(const SortedTensors& tensors, const Architecture& model,
                               Findings& findings) {
   bool classifies = !tensors.head.empty();
-  for (const auto& [path, pair] : tensors.modules) {
-    classifies = classifies || is_classifier(path);
-    const bool is_unsupported =
-        model.vocabulary == VocabularySupport::kNone ||
-        (model.vocabulary == VocabularySupport::kEmbedding && leaf_of(path) == "lm_head");
-    if (!is_vocabulary(path) || !is_unsupported) continue;
-    findings.refuse_by_default(
-        fmt::format("vLLM takes no LoRA for {} of a {} model: leave it out of target_modules",
-                    leaf_of(path), model.base.type));
-  }
+  for (const auto& module : tensors.modules) classifies = classifies || is_classifier(module.first);
   if (classifies && !model.is_pooling && !model.base.class_name.empty()) {
     findings.note(
         fmt::format("it has a classification head, and the base model is a {}: vLLM "
@@ -130,14 +155,10 @@ void check_vllm_experts(const SortedTensors& tensors, const Architecture* model,
                         Findings& findings) {
   const ExpertLayout layout = model == nullptr ? ExpertLayout::kNone : model->expert_layout;
   std::map<std::string_view, std::uint64_t> pairs_by_block;
+  bool has_fused = false;
   for (const auto& [path, pair] : tensors.modules) {
     if (layout != ExpertLayout::kNone && !path.contains(model->expert_path)) continue;
     if (const auto expert = split_at(path, ".experts.")) ++pairs_by_block[expert->before];
-    if (pair.a != nullptr && pair.a->shape.size() == 3 && path.contains(".experts.")) {
-      findings.note(
-          "its experts are stacked: vLLM refuses it unless it runs with "
-          "--enable-moe-shared-loras");
-    }
     if (!path.ends_with(".experts")) continue;
     if (!tensors.modules.contains(path + ".base_layer")) {
       return findings.refuse_by_default(
@@ -145,19 +166,19 @@ void check_vllm_experts(const SortedTensors& tensors, const Architecture* model,
                       "down_proj in target_parameters",
                       excerpt(path)));
     }
-    if (layout == ExpertLayout::kPerExpert) {
-      findings.note(fmt::format(
-          "its experts are fused, and for a {} model vLLM expects a pair for each expert: it "
-          "refuses the adapter unless it runs with --enable-mixed-moe-lora-format",
-          model->base.type));
-    }
+    has_fused = true;
+  }
+  if (layout == ExpertLayout::kPerExpert && has_fused) {
+    require_form(AdapterForm::kOtherExpertLayout,
+                 fmt::format("its experts are fused, and for a {} model vLLM expects a pair for "
+                             "each expert: it refuses the adapter", model->base.type),
+                 findings);
   }
   if (layout == ExpertLayout::kFused && !pairs_by_block.empty()) {
-    findings.note(
-        fmt::format("it has a pair for each expert, and for a {} model vLLM expects them "
-                    "fused: it refuses the adapter unless it runs with "
-                    "--enable-mixed-moe-lora-format",
-                    model->base.type));
+    require_form(AdapterForm::kOtherExpertLayout,
+                 fmt::format("it has a pair for each expert, and for a {} model vLLM expects them "
+                             "fused: it refuses the adapter", model->base.type),
+                 findings);
   }
   if (layout == ExpertLayout::kNone) return;
   for (const auto& [block, pairs] : pairs_by_block) {
@@ -175,6 +196,14 @@ void check_for_vllm(const AdapterConfig& config, const SortedTensors& tensors,
   for (const Tensor* tensor : tensors.head) check_vllm_head(*tensor, config, model, findings);
   if (model != nullptr) check_vllm_outer_modules(tensors, *model, findings);
   check_vllm_experts(tensors, model, findings);
+  const auto stacked = std::ranges::find_if(tensors.modules, [](const auto& module) {
+    return is_stacked_experts(module.first, module.second);
+  });
+  if (stacked == tensors.modules.end()) return;
+  require_form(AdapterForm::kSharedExperts,
+               fmt::format("its experts are stacked, as in {}: vLLM refuses it",
+                           excerpt(stacked->first)),
+               findings);
 }
 
 void check_sglang_config(const AdapterConfig& config, Findings& findings) {
@@ -193,11 +222,43 @@ void check_sglang_config(const AdapterConfig& config, Findings& findings) {
   }
 }
 
+// SGLang compares the config's list with the modules for which it has slots.
+void check_sglang_targets(const AdapterConfig& config, const Architecture* model,
+                          Findings& findings) {
+  const EngineLimits& engine = findings.engine();
+  std::vector<std::string_view> slots =
+      engines::fixed_targets(engine.kind(), engine.version_or_assumed());
+  if (model != nullptr && model->is_complete && !model->is_multimodal) {
+    std::erase_if(slots, [model](std::string_view target) {
+      return !is_vocabulary(target) && std::ranges::none_of(model->modules, [&](const auto& module) {
+        return engines::target_of_entry(module.first) == target;
+      });
+    });
+  }
+  if (model != nullptr && model->base.sizes.contains("q_lora_rank")) std::erase(slots, "qkv_proj");
+  std::set<std::string> others;
+  for (const std::string& entry : config.target_modules) {
+    if (others.size() < kTargetsInMessageMax &&
+        std::ranges::find(slots, engines::target_of_entry(entry)) == slots.end())
+      others.insert(excerpt(module_name(entry)));
+  }
+  if (others.empty()) return;
+  findings.refuse_by_default(fmt::format(
+      "SGLang has no slots for {}, and refuses an adapter whose target_modules lists them: train "
+      "without them, and remove them from adapter_config.json",
+      fmt::join(others, ", ")));
+}
+
 // SGLang stacks q, k and v into one module, and gate and up. It fills in only k and up.
 void check_sglang_stacks(const SortedTensors& tensors, const Architecture* model,
                          Findings& findings) {
   for (const auto& [path, pair] : tensors.modules) {
-    if (is_fused_experts(path)) {
+    if (is_stacked_experts(path, pair) && pair.b != nullptr && !pair.b->shape.empty() &&
+        pair.a->shape.front() != pair.b->shape.front()) {
+      require_form(AdapterForm::kSharedExperts,
+                   "its experts share a factor: SGLang adapts only the first expert", findings);
+    }
+    if (is_fused_experts(path) && !findings.engine_has(Behavior::kSkipsUnknownWeights)) {
       return findings.refuse_unsupported(fmt::format(
           "SGLang cannot serve fused experts ({}): train a pair for each expert instead "
           "of target_parameters",
@@ -209,7 +270,10 @@ void check_sglang_stacks(const SortedTensors& tensors, const Architecture* model
     };
     if (leaf_of(path) == "q_proj" &&
         !tensors.modules.contains(fmt::format("{}.v_proj", parent_of(path)))) {
-      return findings.refuse_by_default(message("v_proj"));
+      if (model == nullptr || !model->modules.contains("self_attn.kv_b_proj"))
+        return findings.refuse_by_default(message("v_proj"));
+      return findings.refuse_by_default(
+          "SGLang cannot serve q_proj of latent attention: leave it out of target_modules");
     }
     // Before 1.0 these load, and the first request ends the server.
     const std::string_view head = missing_stack_head(path, tensors, model);
@@ -234,6 +298,7 @@ void check_for_sglang(const AdapterConfig& config, const SortedTensors& tensors,
                               excerpt(tensors.others.front()->name)));
   }
   check_sglang_config(config, findings);
+  check_sglang_targets(config, model, findings);
   check_sglang_stacks(tensors, model, findings);
 }
 

@@ -260,5 +260,53 @@ TEST(SglangVerdicts, GoesByLayerAndModuleName) {
       {.loader = Loader::kSglang, .version = engines::EngineVersion{1, 0}});
 }
 
+std::vector<PairSpec> with_output(PairSpec pair) {
+  return {std::move(pair), {"model.layers.0.self_attn.o_proj"}};
+}
+
+TEST(VllmVerdicts, GivesTheTrueCauseForATrainersOwnNames) {
+  const std::string llama = text_model("llama");
+  expect_verdicts({
+      {llama, with_output({"model.unembed_tokens", 64, 256}), "refused: .*Tinker's name"},
+      {"", with_output({"model.layers.0.linear_attn.in_proj_q"}), "refused: .*Tinker's names"},
+      {text_model("gpt_oss"), {{"model.layers.0.attn.o_proj"}}, "served"},
+      {text_model("gpt_oss"), {{"model.layers.0.mlp.experts.down_projs.1"}}, "refused: .*Unsloth"},
+      {llama, {{"model.layers.0.self_attn.novel"}}, "refused: .*trainer has its own names"},
+      {llama, {{"model.layers.0.self_attn.qkv_proj"}}, "refused: .*another base model"},
+  });
+}
+
+TEST(VllmVerdicts, FollowsTheTableOfModulesByVersion) {
+  const auto expect_at = [](unsigned minor, VerdictRow row, std::string verdict) {
+    row.verdict = std::move(verdict);
+    expect_verdicts({row}, {.version = engines::EngineVersion{0, minor}});
+  };
+  const VerdictRow latent{"", {{"model.layers.0.self_attn.kv_b_proj"}}, ""};
+  expect_at(34, latent, "note: vLLM generates tokens without its weights for kv_b_proj");
+  expect_at(35, latent, "served");
+  const VerdictRow head{text_model("qwen3"), {{"lm_head", 64, 256}}, ""};
+  expect_at(14, head, "refused: vLLM takes no LoRA for lm_head");
+  expect_at(20, head, "note: this version was not checked");
+  expect_at(31, head, "served");
+  const VerdictRow neox{text_model("llama", "GPTNeoXForCausalLM"), {query_at("model.")}, ""};
+  expect_at(31, neox, "refused: .*does not support LoRA.*use version 0.32 or later");
+  expect_at(32, neox, "served");
+}
+
+TEST(SglangVerdicts, HasSlotsOnlyForItsOwnListOfModules) {
+  const std::string hybrid = text_model("qwen3_5_text");
+  const auto linear = with_output({"model.layers.0.linear_attn.in_proj_qkv"});
+  const auto head = with_output({"model.unembed_tokens", 64, 256});
+  const std::string shorthand = R"("target_modules":"all-linear")";
+  expect_verdicts({{hybrid, linear, "refused: .*in_proj_qkv.*would end the server", shorthand}},
+                  {.loader = Loader::kSglang});
+  expect_verdicts(
+      {{hybrid, linear, "note: SGLang skips in_proj_qkv", shorthand},
+       {hybrid, linear, "refused: .*no slots for in_proj_qkv", R"("target_modules":["in_proj_qkv"])"},
+       {text_model("qwen3"), head, "served", shorthand},
+       {text_model("qwen3"), head, "note: SGLang skips lm_head", R"("target_modules":["o_proj"])"}},
+      {.loader = Loader::kSglang, .version = engines::EngineVersion{1, 0}});
+}
+
 }  // namespace
 }  // namespace dynamod::adapter

@@ -11,6 +11,7 @@
 #include "adapter/verify/engine_rules.h"
 #include "adapter/verify/lora_options.h"
 #include "adapter/verify/module_rules.h"
+#include "adapter/verify/module_support.h"
 #include "adapter/verify/weight_scan.h"
 #include "protocol/engines/base_models.h"
 
@@ -105,6 +106,15 @@ void note_other_base(const AdapterConfig& config, const BaseModel& base, Finding
                             excerpt(config.base_model), excerpt(base.name)));
 }
 
+void check_base_class(const BaseModel& base, Findings& findings) {
+  const EngineLimits& engine = findings.engine();
+  const auto refusal = base_model_refusal(base, engine);
+  // An agent's engine has started, so its flags have avoided the fault.
+  if (!refusal || engine.setup == EngineLimits::Setup::kUnknown) return;
+  if (engine.loader == Loader::kSglang) return findings.note(*refusal);
+  findings.refuse_unsupported(*refusal);
+}
+
 void note_limits_of_check(const Architecture* model, Findings& findings) {
   const EngineLimits& engine = findings.engine();
   // An agent logs the first two once, not for each adapter.
@@ -137,6 +147,11 @@ std::optional<std::string> base_model_refusal(const BaseModel& base, const Engin
   const engines::EngineVersion version = engine.version_or_assumed();
   const auto* row = engines::find_class_without_lora(engine.kind(), version, base.class_name);
   if (row == nullptr) return std::nullopt;
+  if (engine.loader == Loader::kSglang) {
+    return fmt::format("SGLang {} fails to start with --lora-target-modules all, which dynamod "
+                       "passes by default, for the base model's class, {}: list only the adapter's "
+                       "modules in that flag, or use vLLM", version.text(), base.class_name);
+  }
   const std::string upgrade =
       row->later == engines::LaterVersions::kSupportLora
           ? fmt::format("use version {} or later, or ", row->versions.before->text())
@@ -159,13 +174,17 @@ AdapterReport judge_adapter(AdapterConfig config, const std::vector<Tensor>& ten
   Findings findings(report, expected.engine);
   if (architecture && findings.engine_has(Behavior::kTakesTextOnlyNames))
     add_text_only_names(*architecture);
+  if (architecture && !architecture->is_multimodal &&
+      engines::adds_model_prefix(expected.engine.kind(), expected.engine.version_or_assumed(),
+                                 architecture->base.type))
+    architecture->prefixes.emplace_back("");
   const Architecture* model = architecture ? &*architecture : nullptr;
-  const SortedTensors sorted = sort_tensors(tensors, expected.engine.loader);
+  const auto renames = engines::module_renames(expected.engine.kind(), types_of(model));
+  const SortedTensors sorted = sort_tensors(tensors, expected.engine.loader, renames);
 
   if (expected.base) {
     note_other_base(report.config, *expected.base, findings);
-    if (const auto refusal = base_model_refusal(*expected.base, expected.engine))
-      findings.refuse_by_default(*refusal);
+    check_base_class(*expected.base, findings);
   }
   if (report.config.use_dora) {
     findings.refuse_unsupported("it is a DoRA adapter, which the engine cannot serve: train with use_dora=False");

@@ -61,6 +61,7 @@ struct AdapterReport {
   AdapterConfig config;
   unsigned rank = 0;                           // the largest of any module
   std::map<std::string, std::size_t> modules;  // "q_proj" to the number of layers that have it
+  std::map<std::string, std::size_t> skipped;  // those of them that the engine does not apply
   std::set<std::string> dtypes;
   std::uint64_t weight_bytes = 0;
   // What a batch slot of `slot_rank` takes on each GPU. Without the base model's sizes that rank is

@@ -10,13 +10,6 @@ namespace {
 
 using Fate = ModuleMatch::Fate;
 
-bool is_tower(std::string_view path) {
-  constexpr std::array<std::string_view, 9> kMarks = {"vision",    "visual",    "audio",
-                                                      "projector", "connector", "mlp1.",
-                                                      "vpm.",      "resampler", "merger"};
-  return std::ranges::any_of(kMarks, [path](auto mark) { return path.contains(mark); });
-}
-
 const Widths* find_by_leaf(std::string_view path, const Architecture& model) {
   for (const auto& [name, widths] : model.modules) {
     if (leaf_of(name) == leaf_of(path)) return &widths;
@@ -50,8 +43,9 @@ ModuleMatch match_expert(std::string_view rest, const Architecture& model, Loade
 
 // SGLang stacks q, k and v, and gate and up, and takes them stacked or apart for any model.
 bool is_stacked_by_sglang(std::string_view leaf) {
-  constexpr std::array<std::string_view, 7> kLeaves = {
-      "q_proj", "k_proj", "v_proj", "qkv_proj", "gate_proj", "up_proj", "gate_up_proj"};
+  constexpr std::array<std::string_view, 10> kLeaves = {
+      "q_proj",  "k_proj",       "v_proj",    "qkv_proj",  "gate_proj",
+      "up_proj", "gate_up_proj", "in_proj_q", "in_proj_k", "in_proj_v"};
   return std::ranges::find(kLeaves, leaf) != kLeaves.end();
 }
 
@@ -123,7 +117,7 @@ ModuleMatch match_module(std::string_view path, const Architecture* model, Loade
   if (loader == Loader::kVllm && !trainer_residue(path).empty()) return {Fate::kUnmatched};
   ModuleMatch match = model == nullptr ? ModuleMatch() : match_in_model(path, *model, loader);
   const bool has_place =
-      split_at(path, "layers.") || is_vocabulary(path) || leaf_of(path) == "unembed_tokens";
+      split_at(path, "layers.") || is_vocabulary(path) || match.fate == Fate::kTower;
   if (loader == Loader::kSglang && !has_place) match.fate = Fate::kUnmatched;
   return match;
 }
@@ -138,6 +132,22 @@ std::string_view missing_stack_head(std::string_view path, const SortedTensors& 
   if (head.empty()) return head;
   return tensors.modules.contains(std::string(parent_of(path)) + "." + std::string(head)) ? ""
                                                                                           : head;
+}
+
+bool is_tower(std::string_view path) {
+  constexpr std::array<std::string_view, 10> kMarks = {
+      "vision", "visual", "audio",     "projector", "connector",
+      "mlp1.",  "vpm.",   "resampler", "merger",    "encoder."};
+  return std::ranges::any_of(kMarks, [path](auto mark) { return path.contains(mark); });
+}
+
+bool is_module_of_some_model(std::string_view name) {
+  constexpr auto kNames = std::to_array<std::string_view>(
+      {"c_attn", "c_fc", "c_proj", "dense", "dense_4h_to_h", "dense_h_to_4h", "down_proj", "fc1",
+       "fc2", "gate", "gate_proj", "gate_up_proj", "in_proj", "in_proj_qkv", "k_proj", "key",
+       "kv_a_proj_with_mqa", "kv_b_proj", "o_proj", "out_proj", "q_a_proj", "q_b_proj", "q_proj",
+       "qkv_proj", "query", "query_key_value", "up_proj", "v_proj", "value"});
+  return std::ranges::find(kNames, name) != kNames.end();
 }
 
 std::string_view trainer_residue(std::string_view path) {

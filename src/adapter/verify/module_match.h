@@ -34,6 +34,12 @@ struct ModuleMatch {
                                                   const SortedTensors& tensors,
                                                   const Architecture* model);
 
+// Whether a multimodal model has the module in an encoder or a projector.
+[[nodiscard]] bool is_tower(std::string_view path);
+
+// Whether transformers has a module of this name in a common architecture.
+[[nodiscard]] bool is_module_of_some_model(std::string_view name);
+
 // The part of `path` that a wrapper such as torch.compile or FSDP has left, or "".
 [[nodiscard]] std::string_view trainer_residue(std::string_view path);
 

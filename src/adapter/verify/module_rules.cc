@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 
 #include "adapter/verify/module_match.h"
+#include "adapter/verify/module_support.h"
 
 namespace dynamod::adapter {
 
@@ -17,6 +18,7 @@ using engines::Behavior;
 
 constexpr std::uint64_t kSlotBytesPerWeight = 2;
 constexpr std::uint64_t kReportedRankMax = 65'536;
+constexpr std::size_t kModuleNamesMax = 256;  // a report stays small, whatever the file holds
 // What vLLM takes as --max-lora-rank.
 constexpr std::array kEngineRanks = {1U, 8U, 16U, 32U, 64U, 128U, 256U, 320U, 512U};
 constexpr std::string_view kOtherBase = "the adapter was trained for another base model";
@@ -37,6 +39,12 @@ struct PathCount {
   }
 };
 
+void count_module(std::map<std::string, std::size_t>& counts, std::string_view path) {
+  std::string name = excerpt(module_name(path));
+  if (counts.size() >= kModuleNamesMax && !counts.contains(name)) name = "others";
+  ++counts[name];
+}
+
 class ModuleRules {
  public:
   ModuleRules(const Architecture* model, AdapterReport& report, Findings& findings)
@@ -50,20 +58,26 @@ class ModuleRules {
                    (config_.uses("use_bdlora") || config_.uses("use_qalora"))) {}
 
   void check(const SortedTensors& tensors) {
+    ModuleSupport support(tensors, model_, config_, findings_);
     for (const auto& [path, pair] : tensors.modules) {
+      const std::size_t applied_before = applied_;
       if (findings_.engine_has(Behavior::kSkipsUnknownWeights) &&
           !missing_stack_head(path, tensors, model_).empty()) {
         unstacked_.add(path);
-      } else if (const auto shape = shape_of(path, pair)) {
-        check_pair(path, pair, *shape);
+      } else if (support.admit(path)) {
+        if (const auto shape = shape_of(path, pair)) check_pair(path, pair, *shape);
       }
+      count_module(report_.modules, path);
+      if (applied_ == applied_before) count_module(report_.skipped, path);
     }
+    support.report_refusals();
     check_rank();
     report_.slot_bytes =
         std::max(report_.rank, findings_.engine().rank_max) * width_ * kSlotBytesPerWeight;
     if (loader_ == Loader::kVllm && !tensors.head.empty()) report_.has_effect = true;
     if (!report_.problems.empty()) return;
     const bool is_zero = !report_.has_effect;
+    support.report_skips(applied_);
     report_skipped(tensors.modules.size());
     if (applied_ != 0 && is_zero) {
       findings_.note(config_.alpha == 0
@@ -121,15 +135,20 @@ class ModuleRules {
   void check_pair(const std::string& path, const LoraPair& pair, const PairShape& shape) {
     using enum ModuleMatch::Fate;
     const ModuleMatch match = match_module(path, model_, loader_);
-    ++report_.modules[is_fused_experts(path) ? "experts" : excerpt(leaf_of(path))];
     switch (match.fate) {
       case kUnmatched:
         return unmatched_.add(path);
       case kTower:
-        return towers_.add(path);
+        if (loader_ == Loader::kVllm || !split_at(path, "layers.")) return towers_.add(path);
+        return findings_.refuse_unsupported(
+            fmt::format("SGLang takes {} for a layer of the language model, and fails on the first "
+                        "request: train the language model only", excerpt(path)));
       case kNoSuchModule:
-        return findings_.refuse(fmt::format("{}: a model of type {} has no such module: {}",
-                                            excerpt(path), model_->base.type, kOtherBase));
+        return findings_.refuse(fmt::format(
+            "{}: a model of type {} has no such module: {}", excerpt(path), model_->base.type,
+            is_module_of_some_model(leaf_of(path))
+                ? kOtherBase
+                : "if the trainer has its own names, export the adapter with those of transformers"));
       case kNoSuchExpert:
         return findings_.refuse(fmt::format("{}: the base model has {} experts: {}", excerpt(path),
                                             model_->experts, kOtherBase));
@@ -267,8 +286,6 @@ class ModuleRules {
   void report_embeddings() {
     const bool is_skipped = findings_.engine_has(Behavior::kSkipsEmbeddings);
     if (!is_skipped && findings_.engine().version) return;
-    // Another rule says that no flag helps.
-    if (model_ != nullptr && model_->vocabulary == VocabularySupport::kNone) return;
     const std::string message = fmt::format(
         "since {}, vLLM skips its weights for {}, which changes its answers, unless the engine "
         "runs with --enable-lora-embedding-modules",
@@ -279,16 +296,12 @@ class ModuleRules {
   }
 
   void report_towers(std::size_t total) {
-    if (loader_ == Loader::kSglang) {
-      return findings_.refuse_unsupported(
-          fmt::format("SGLang takes {} for a layer of the language model, and fails on the first "
-                      "request: train the language model only",
-                      excerpt(towers_.first)));
-    }
     const std::string message = fmt::format(
-        "{} of its {} modules, such as {}, are outside the language model: vLLM skips them unless "
-        "it runs with --enable-tower-connector-lora",
-        towers_.count, total, excerpt(towers_.first));
+        "{} of its {} modules, such as {}, are outside the language model: {}", towers_.count, total,
+        excerpt(towers_.first),
+        loader_ == Loader::kSglang
+            ? "SGLang skips them"
+            : "vLLM skips them unless it runs with --enable-tower-connector-lora");
     if (applied_ == 0) return findings_.refuse_by_default(message);
     findings_.note(message);
   }

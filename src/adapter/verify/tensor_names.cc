@@ -27,8 +27,8 @@ bool is_factor(std::string_view suffix, const std::string& factor, Loader loader
   return suffix.starts_with("lora_" + factor) || suffix.starts_with("lora_embedding_" + factor);
 }
 
-void sort_one_tensor(const Tensor& tensor, Loader loader, SortedTensors& sorted) {
-  const std::string name = without_peft_prefix(tensor.name);
+void sort_one_tensor(const Tensor& tensor, const std::string& name, Loader loader,
+                     SortedTensors& sorted) {
   // PEFT saves the base model's own matrix beside a LoRA for it, and engines skip that.
   if (name.ends_with(".base_layer.weight") && is_vocabulary(parent_of(parent_of(name)))) return;
   const auto mark = name.rfind(".lora_");
@@ -52,9 +52,17 @@ void sort_one_tensor(const Tensor& tensor, Loader loader, SortedTensors& sorted)
 
 }  // namespace
 
-SortedTensors sort_tensors(const std::vector<Tensor>& tensors, Loader loader) {
+SortedTensors sort_tensors(const std::vector<Tensor>& tensors, Loader loader,
+                           std::span<const engines::ModuleRename> renames) {
   SortedTensors sorted;
-  for (const Tensor& tensor : tensors) sort_one_tensor(tensor, loader, sorted);
+  for (const Tensor& tensor : tensors) {
+    std::string name = without_peft_prefix(tensor.name);
+    for (const engines::ModuleRename& rename : renames) {
+      if (const auto at = name.find(rename.from); at != std::string::npos)
+        name.replace(at, rename.from.size(), rename.to);
+    }
+    sort_one_tensor(tensor, name, loader, sorted);
+  }
   return sorted;
 }
 
@@ -65,6 +73,12 @@ std::string_view leaf_of(std::string_view path) {
 std::string_view parent_of(std::string_view path) {
   const auto dot = path.rfind('.');
   return path.substr(0, dot == std::string_view::npos ? 0 : dot);
+}
+
+std::string_view module_name(std::string_view path) {
+  const std::string_view leaf = leaf_of(path);
+  const bool is_number = leaf.find_first_not_of("0123456789") == std::string_view::npos;
+  return is_number || leaf == "base_layer" ? leaf_of(parent_of(path)) : leaf;
 }
 
 bool is_vocabulary(std::string_view path) {

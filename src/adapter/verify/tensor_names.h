@@ -4,11 +4,13 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "adapter/verify/judge.h"
+#include "protocol/engines/adapter_modules.h"
 
 namespace dynamod::adapter {
 
@@ -25,11 +27,15 @@ struct SortedTensors {
   std::vector<const Tensor*> others;
 };
 
-[[nodiscard]] SortedTensors sort_tensors(const std::vector<Tensor>& tensors, Loader loader);
+[[nodiscard]] SortedTensors sort_tensors(const std::vector<Tensor>& tensors, Loader loader,
+                                         std::span<const engines::ModuleRename> renames = {});
 
 // "a.b.c" has the leaf "c" and the parent "a.b"; "c" has the parent "".
 [[nodiscard]] std::string_view leaf_of(std::string_view path);
 [[nodiscard]] std::string_view parent_of(std::string_view path);
+
+// What reports call the module: its leaf, without PEFT's ".base_layer" or an expert's number.
+[[nodiscard]] std::string_view module_name(std::string_view path);
 
 [[nodiscard]] bool is_vocabulary(std::string_view path);
 [[nodiscard]] bool is_classifier(std::string_view path);

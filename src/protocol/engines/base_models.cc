@@ -206,7 +206,23 @@ constexpr auto kVllmClassesWithoutLora = std::to_array<ClassWithoutLora>({
 });
 
 constexpr auto kSglangClassesWithoutLora = std::to_array<ClassWithoutLora>({
-    {"BertModel"},
+    {"BertModel", {.before = EngineVersion{1, 0}}, kSupportLora},
+    {"Gemma3ForCausalLM"},
+    {"Gemma4ForCausalLM"},
+    {"Gemma4ForConditionalGeneration"},
+    {"Idefics3ForConditionalGeneration"},
+    {"Lfm2VlForConditionalGeneration"},
+    {"Llama4ForCausalLM", {.before = EngineVersion{1, 0}}, kSupportLora},
+    {"Llama4ForConditionalGeneration"},
+    {"LlavaNextForConditionalGeneration"},
+    {"LlavaNextVideoForConditionalGeneration"},
+    {"Mistral3ForConditionalGeneration"},
+    {"PaliGemmaForConditionalGeneration"},
+    {"Qwen3NextForCausalLM"},
+    {"Qwen3_5ForCausalLM"},
+    {"Qwen3_5MoeForCausalLM"},
+    {"SmolVLMForConditionalGeneration"},
+    {"XLMRobertaModel"},
 });
 
 }  // namespace

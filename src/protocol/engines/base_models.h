@@ -21,7 +21,8 @@ struct ClassWithoutLora {
 };
 
 // For vLLM, all such classes of its registry, whose source the oracle reads. SGLang declares none,
-// so its list has only those that failed when the oracle built them.
+// so its list has only those that failed with "--lora-target-modules all" when the oracle built
+// them.
 [[nodiscard]] std::span<const ClassWithoutLora> classes_without_lora(EngineKind engine);
 
 // Null if this version supports LoRA for the class, or does not know the class.

@@ -1,7 +1,7 @@
 """`dynamod check` against real engines: it agrees with whether they load an adapter and change their output.
 
-The scripts in verdicts/ write the adapters with PEFT and ask the engines. DYNAMOD_VERDICTS_DIR keeps their results
-for the next run.
+A script of tests/engine_rules/adapters writes the adapters with PEFT, and those in verdicts/ ask the engines.
+DYNAMOD_VERDICTS_DIR keeps their results for the next run.
 """
 
 import json
@@ -62,12 +62,6 @@ IGNORED = {
         "llama/trainable-tokens": "trainable_token_indices",
     },
 }
-MODEL_TYPES = """
-    apertus arcee cohere cohere2 deepseek_v2 deepseek_v3 ernie4_5 exaone4 gemma gemma2 gemma3 glm4_moe gpt_oss granite
-    idefics3 internvl llama llava llava_next ministral3 mistral mistral3 mixtral olmo2 olmo3 olmoe paligemma phi phi3
-    qwen2 qwen2_5_vl qwen2_moe qwen2_vl qwen3 qwen3_5 qwen3_5_moe qwen3_moe qwen3_next qwen3_vl qwen3_vl_moe seed_oss
-    smollm3 smolvlm stablelm
-""".split()  # noqa: SIM905
 
 
 def run_script(programs: Path, script: str, *arguments: str | Path, variables: dict | None = None) -> None:
@@ -148,28 +142,6 @@ def test_check_agrees_with_sglang(version, data, tmp_path):
         kernels = {"PYTHONPATH": str(SCRIPTS.parent / "sglang_cpu")}
         run_script(environment.ensure_sglang(version), "ask_sglang.py", file, data / "llama", variables=kernels)
     compare("sglang", version, [data / "llama"], tmp_path)
-
-
-def test_every_key_of_peft_is_classified_and_documented(data):
-    keys = set(json.loads((data / "keys.json").read_text()))
-    table = (REPOSITORY / "src/adapter/verify/lora_options.cc").read_text()
-    assert set(re.findall(r'^      \{"(\w+)"', table, re.MULTILINE)) == keys
-    assert keys <= set(re.findall(r"`(\w+)`", (REPOSITORY / "docs/reference/adapters.md").read_text()))
-
-
-def test_shapes_are_those_of_transformers(data, tmp_path):
-    if missing := [kind for kind in MODEL_TYPES if not (data / "shapes" / kind / "output").exists()]:
-        run_script(environment.ensure_peft(), WRITERS / "write_shapes.py", data / "shapes", *missing)
-    wrong = []
-    for kind in MODEL_TYPES:
-        base = data / "shapes" / kind
-        right = check(base / "right", base, tmp_path)
-        if not right["ok"] or right["notes"]:
-            wrong.append(f"{kind}: {right['problems']} {right['notes']}")
-        for side in ("input", "output"):
-            if len(check(base / side, base, tmp_path)["problems"]) != sum(right["modules"].values()):
-                wrong.append(f"{kind}: not every wrong {side} is refused")
-    assert not wrong, "\n".join(wrong)
 
 
 @pytest.mark.parametrize("kind", ["vllm", "sglang"])

@@ -1,8 +1,8 @@
-"""write_adapters.py DIRECTORY TOKENIZER: base models, and adapters for them that PEFT writes.
+"""write_adapters.py DIRECTORY [TOKENIZER]: base models, and adapters for them that PEFT writes.
 
 Runs in PEFT's environment. The result is DIRECTORY/BASE/model and DIRECTORY/BASE/adapters/NAME, and the keys of
 LoraConfig in DIRECTORY/keys.json. Some adapters are edited after PEFT has saved them, in the ways that trainers and
-people do.
+people do. Without a tokenizer, a base model is only its config.json.
 """
 
 import json
@@ -250,9 +250,14 @@ def write(base: str, recipe: Recipe, folder: Path) -> None:
         config.write_text(recipe.text(config.read_text()))
 
 
-def main(directory: Path, tokenizer: Path) -> None:
+def main(directory: Path, tokenizer: Path | None = None) -> None:
     for base, recipes in RECIPES.items():
-        bases.save(base, directory / base / "model", tokenizer)
+        if tokenizer:
+            bases.save(base, directory / base / "model", tokenizer)
+        else:
+            model = bases.make(base)
+            model.config.architectures = [type(model).__name__]
+            model.config.save_pretrained(directory / base / "model")
         for name, recipe in recipes.items():
             write(base, recipe, directory / base / "adapters" / name)
     keys = [option.name for option in fields(peft.LoraConfig)]
@@ -260,4 +265,4 @@ def main(directory: Path, tokenizer: Path) -> None:
 
 
 if __name__ == "__main__":
-    main(Path(sys.argv[1]), Path(sys.argv[2]))
+    main(*map(Path, sys.argv[1:]))

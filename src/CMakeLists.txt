@@ -72,8 +72,3 @@ add_subdirectory(local/up)
 add_subdirectory(testing)
 add_subdirectory(cli/framework)
 add_subdirectory(cli)
-
-# These move to their layers' own lists.
-target_sources(dynamod_protocol_engines PRIVATE
-  protocol/engines/slot_memory.cc protocol/engines/slot_rules.cc protocol/engines/slot_settings.cc)
-target_sources(dynamod_adapter PRIVATE adapter/verify/slot_model.cc adapter/verify/slot_use.cc)

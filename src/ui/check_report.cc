@@ -47,7 +47,12 @@ std::string check_table(const std::string& uri, const adapter::Fetched& fetched)
   line("RANK", fmt::format("{} (alpha {:g})", report.rank, report.config.alpha));
   line("MODULES", modules_text(report));
   line("DTYPES", fmt::format("{}", fmt::join(report.dtypes, ", ")));
-  line("SLOT", size_text(report.slot_bytes) + " of the engine's memory, at least");
+  line("SLOT", report.slot_rank == 0
+                   ? size_text(report.slot_bytes) + " of the engine's memory, at least"
+                   : fmt::format("{} on each GPU for each batch slot of rank {}, used or not",
+                                 size_text(report.slot_bytes), report.slot_rank));
+  if (report.host_slot_bytes != 0)
+    line("HOST", size_text(report.host_slot_bytes) + " of RAM while it is loaded");
   for (const std::string& note : report.notes) line("NOTE", note);
   for (const adapter::Problem& one : report.problems) {
     line("PROBLEM", fmt::format("{}: {}", to_string(one.reason), one.message));
@@ -86,6 +91,8 @@ std::string check_json(const std::string& uri, const adapter::Fetched& fetched) 
                                   {"skippedModules", std::move(skipped)},
                                   {"dtypes", std::move(dtypes)},
                                   {"slotBytes", report.slot_bytes},
+                                  {"slotBytesIsLowerBound", report.slot_rank == 0},
+                                  {"hostSlotBytes", report.host_slot_bytes},
                                   {"hasEffect", report.has_effect},
                                   {"notes", std::move(notes)},
                                   {"problems", std::move(problems)}});

@@ -34,6 +34,15 @@ TEST(CheckReport, IsATableOfWhatIsKnown) {
             "PROBLEM   RankTooHigh: too high\n");
 }
 
+TEST(CheckReport, GivesTheEnginesSlotsIfTheBaseModelIsKnown) {
+  adapter::Fetched one = fetched();
+  one.report.slot_rank = 16;
+  one.report.host_slot_bytes = 2'000'000;
+  EXPECT_TRUE(check_table("s3://b/x", one)
+                  .ends_with("SLOT      3.0 MB on each GPU for each batch slot of rank 16, used or not\n"
+                             "HOST      2.0 MB of RAM while it is loaded\n"));
+}
+
 TEST(CheckReport, AnAdapterWritesNoLineOfItsOwn) {
   adapter::Fetched one = fetched();
   one.report.config.base_model = "a\nRANK 1\x1b[K";

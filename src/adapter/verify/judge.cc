@@ -12,6 +12,7 @@
 #include "adapter/verify/lora_options.h"
 #include "adapter/verify/module_rules.h"
 #include "adapter/verify/module_support.h"
+#include "adapter/verify/slot_use.h"
 #include "adapter/verify/weight_scan.h"
 #include "protocol/engines/base_models.h"
 
@@ -193,6 +194,7 @@ AdapterReport judge_adapter(AdapterConfig config, const std::vector<Tensor>& ten
   check_dtypes(report.dtypes, findings);
   check_values(tensors, findings);
   check_modules(sorted, model, report, findings);
+  check_slots(sorted, model, report, findings);
   if (sorted.modules.empty() && report.problems.empty()) {
     findings.refuse("no tensor in it is a LoRA weight (lora_A, lora_B): nothing would change");
   }

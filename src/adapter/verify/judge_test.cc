@@ -58,7 +58,10 @@ TEST(JudgeAdapter, TakesAnAdapterOfItsBase) {
   EXPECT_EQ(report.rank, 8U);
   EXPECT_THAT(report.modules, UnorderedElementsAre(Pair("q_proj", 2)));
   EXPECT_EQ(report.weight_bytes, 2U * 2 * 8 * (64 + 128));
-  EXPECT_EQ(report.slot_bytes, 2U * 2 * 16 * (64 + 128));
+  // All seven projections of both layers, and the vocabulary.
+  EXPECT_EQ(report.slot_bytes, 2U * 16 * (2 * (7 * 64 + 5 * 128 + 2 * 64) + 2 * (64 + 384)));
+  EXPECT_EQ(judge_adapter(config(), tensors, {.engine = expected.engine}).slot_bytes,
+            2U * 2 * 16 * (64 + 128));
 }
 
 // With target_modules=["embed_tokens", "lm_head"], as PEFT saves it.

@@ -230,6 +230,7 @@ spec:
         volumeMounts:
         - {name: dynamod-adapters, mountPath: /dynamod/adapters}
         - {name: dynamod-keys, mountPath: /dynamod/keys}
+        env: [{name: SGLANG_DISABLE_DSA_INDEXER_FUSION, value: "1"}]
       - name: dynamod-agent
         image: "example.test/dynamod:0.1.0"
         envFrom: [{secretRef: {name: s3-credentials}}]
@@ -294,6 +295,15 @@ spec:
         - {name: dynamod-adapters, mountPath: /dynamod/adapters}
         - {name: dynamod-keys, mountPath: /dynamod/keys}
         - {name: shared-memory, mountPath: /dev/shm}
+        env:
+        - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
+        - {name: POD_NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
+        - {name: POD_UID, valueFrom: {fieldRef: {fieldPath: metadata.uid}}}
+        - {name: DYN_NAMESPACE, value: demo-agent}
+        - {name: DYN_PARENT_DGD_K8S_NAME, value: agent}
+        - {name: DYN_PARENT_DGD_K8S_NAMESPACE, value: demo}
+        - {name: DYN_DISCOVERY_BACKEND, value: kubernetes}
+        - {name: SGLANG_DISABLE_DSA_INDEXER_FUSION, value: "1"}
         livenessProbe:
           failureThreshold: 3
           periodSeconds: 5
@@ -319,14 +329,6 @@ spec:
           periodSeconds: 10
           timeoutSeconds: 20
           failureThreshold: 720
-        env:
-        - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
-        - {name: POD_NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
-        - {name: POD_UID, valueFrom: {fieldRef: {fieldPath: metadata.uid}}}
-        - {name: DYN_NAMESPACE, value: demo-agent}
-        - {name: DYN_PARENT_DGD_K8S_NAME, value: agent}
-        - {name: DYN_PARENT_DGD_K8S_NAMESPACE, value: demo}
-        - {name: DYN_DISCOVERY_BACKEND, value: kubernetes}
         terminationMessagePolicy: FallbackToLogsOnError
       - name: dynamod-agent
         image: "example.test/dynamod:0.1.0"

@@ -373,7 +373,7 @@ spec:
         ports: [{name: bootstrap, containerPort: 12345}]
         livenessProbe: {tcpSocket: {port: 9090}}
         volumeMounts: [{name: models, mountPath: /models}]
-        env: [{name: DYN_LORA_ENABLED, value: "true"}]
+        env: [{name: DYN_LORA_ENABLED, value: "true"}, {name: SGLANG_DISABLE_DSA_INDEXER_FUSION, value: "1"}]
   replicas: 2
   sharedMemorySize: 80Gi
   modelRef: {name: a}
@@ -460,6 +460,7 @@ spec:
         - {name: NIXL_TELEMETRY_EXPORTER, value: prometheus}
         - {name: NIXL_TELEMETRY_PROMETHEUS_PORT, value: "19090"}
         - {name: DYN_LORA_ENABLED, value: "true"}
+        - {name: SGLANG_DISABLE_DSA_INDEXER_FUSION, value: "1"}
         readinessProbe:
           httpGet: {path: /health, port: system, scheme: HTTP}
           periodSeconds: 10

@@ -108,7 +108,7 @@ Async<Snapshot> HttpSource::look(lora::SourceUri uri) {
 }
 
 Async<std::optional<SourceFile>> HttpSource::look_at_link(lora::SourceUri uri) {
-  const std::string path = uri.path.empty() ? "/" : uri.path;
+  const std::string& path = uri.path;
   CO_TRY(WebRequest request, request_of(uri, path, {0, kArchiveStartBytes}, authorization_));
   CO_TRY(WebAnswer answer, co_await web_.send(std::move(request)));
   http::Response& response = answer.response;

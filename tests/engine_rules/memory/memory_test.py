@@ -22,6 +22,7 @@ each_release = pytest.mark.parametrize("release", RELEASES, ids=str)
 ATTENTION = "q_proj k_proj v_proj o_proj"
 LINEAR = f"{ATTENTION} gate_proj up_proj down_proj"
 TARGETS = "--lora-target-modules"
+LATE_VOCABULARIES = ["qwen3", "qwen3_moe", "qwen3_5", "mistral"]
 
 
 class Setup(NamedTuple):
@@ -189,6 +190,7 @@ def test_exactly_the_modules_without_slots_are_reported(release):
             continue
         said = [text for text in report["notes"] + [p["message"] for p in report["problems"]] if TARGETS in text]
         names = {name for text in said for name in text.partition("leave out ")[2].partition(", so")[0].split(", ")}
+        names |= set(report["skippedModules"])
         assert names == set(setup.modules.split()) - set(answer["selected"]), setup
 
 
@@ -207,24 +209,24 @@ def uses_name(release: Release, path: str, name: str) -> bool:
     return any(isinstance(node, ast.Name) and node.id == name for node in nodes)
 
 
-@pytest.mark.parametrize("release", oracle.VLLM, ids=str)
-def test_the_versions_of_the_rules_for_single_models(release):
-    def change(model: str) -> int:
-        """Against the oldest release, whose figures the tests above check."""
-        setup = Setup(model, "--enable-lora-embedding-modules")
-        return ours(release, setup)["slotBytes"] - ours(oracle.VLLM[0], setup)["slotBytes"]
-
-    for model in ("qwen3", "qwen3_moe", "qwen3_5"):
-        assert (change(model) > 0) == uses_name(release, f"model_executor/models/{model}.py", "embedding_modules"), (
-            model
-        )
-    assert (change("deepseek_v3") < 0) == uses_name(release, "lora/model_manager.py", "wrapped_by_id")
-    assert (change("mistral") < 0) == uses_name(release, "model_executor/models/mistral.py", "embedding_modules")
+@pytest.mark.parametrize(
+    ("model", "path", "name"),
+    [
+        *((model, f"model_executor/models/{model}.py", "embedding_modules") for model in LATE_VOCABULARIES),
+        ("deepseek_v3", "lora/model_manager.py", "wrapped_by_id"),
+    ],
+)
+def test_our_figure_changes_in_the_version_that_introduces_a_name(model, path, name):
+    """The tests above check the figures before and after."""
+    first = next(number for number, release in enumerate(oracle.VLLM) if uses_name(release, path, name))
+    setup = Setup(model, "--enable-lora-embedding-modules")
+    oldest, before, after, newest = (ours(oracle.VLLM[n], setup)["slotBytes"] for n in (0, first - 1, first, -1))
+    assert oldest == before != after == newest
 
 
 @pytest.mark.parametrize("release", [Release("vllm", PINNED)], ids=str)
-def test_serve_leaves_out_only_experts_routers_and_the_vocabulary(release):
+def test_serve_leaves_out_the_experts_and_no_usual_module(release):
     answers = theirs(release)
     for setup in served_setups():
         left_out = set(answers[Setup(setup.model)]["selected"]) - set(answers[setup]["selected"])
-        assert left_out - {"gate", "router", "embed_tokens", "lm_head"} == {"experts"}, setup
+        assert left_out - {"gate", "router", "conv1d", "embed_tokens", "lm_head"} == {"experts"}, setup

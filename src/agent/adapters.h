@@ -21,6 +21,7 @@
 #include "agent/fetch/fetcher.h"
 #include "agent/record_views.h"
 #include "base/context.h"
+#include "protocol/engines/engine_version.h"
 #include "protocol/placement/holdings.h"
 
 namespace dynamod::agent {
@@ -30,6 +31,8 @@ struct AdaptersOptions {
   bool probe = false;      // of every load, whatever its request says
   placement::Slots slots = {};
   Naming naming = Naming::kUnchanged;
+  // Awaited before an engine that has started counts as ready, and while it gives no version.
+  std::function<Task<std::optional<engines::EngineVersion>>(bool has_started)> find_version = {};
 };
 
 struct ProgressReport {
@@ -83,6 +86,10 @@ class Adapters {
   [[nodiscard]] bool is_paused() const {
     return progress().state == placement::EngineProgress::kPaused;
   }
+
+  [[nodiscard]] std::string_view engine_name() const { return services_.engine.kind(); }
+
+  [[nodiscard]] std::optional<engines::EngineVersion> engine_version() const { return version_; }
 
   // Empty until the engine has listed a base model.
   [[nodiscard]] const std::optional<placement::EngineModels>& models() const { return models_; }
@@ -206,6 +213,7 @@ class Adapters {
   std::optional<Refusal> denial_;
   std::optional<ProgressReport> progress_;  // empty without a ProgressMonitor
   std::optional<placement::EngineModels> models_;
+  std::optional<engines::EngineVersion> version_;
   std::uint64_t failed_polls_ = 0;  // in a row
   SteadyTime healthy_at_{};
   std::optional<SteadyTime> asleep_at_;  // when a load last found the engine asleep

@@ -17,6 +17,7 @@
 #include "protocol/inference/prompt_reader.h"
 #include "protocol/inference/request_body.h"
 #include "protocol/inference/response_id.h"
+#include "protocol/inference/session.h"
 #include "protocol/inference/usage_reader.h"
 
 namespace dynamod::agent {
@@ -171,7 +172,7 @@ Async<http::Response> Carrier::carry(const inference::Route& route, http::Reques
   auto wanted = read_wanted(request.headers, facts->model);
   if (!wanted) co_return inference::error_response(route.api, wanted.error());
   // Checked before the lease too, so that such a request loads nothing.
-  if (!wanted->version.uid.empty() && !applies_adapters(options_.kind, route.operation)) {
+  if (!wanted->version.uid.empty() && !applies_adapters(options_.kind, route)) {
     co_return adapter_not_applied(route);
   }
   if (facts->is_background && background_.is_full()) {
@@ -181,7 +182,11 @@ Async<http::Response> Carrier::carry(const inference::Route& route, http::Reques
                                 kBackgroundResponsesMax)});
   }
 
-  placement::Prompt prompt = inference::read_prompt(route, request.headers, *facts);
+  const engines::ServingEngine engine{options_.kind,
+                                      options_.version ? options_.version() : std::nullopt};
+  placement::Prompt prompt =
+      inference::read_prompt(route, *facts, inference::find_session(request.headers, *facts).id,
+                             engines::omissions_on(engine, route.path));
   untag_previous_response(*facts, body->bytes);
   const bool is_unbatchable = engines::is_unbatchable(options_.kind, body->bytes);
   const bool adds_key =
@@ -266,7 +271,7 @@ Task<std::expected<Carrier::Turn, http::Response>> Carrier::take_turn(Call* call
     }
     if (!lease) co_return std::unexpected(refusal_response(call->route.api, lease.error()));
     const std::string& adapter = lease->engine_name();
-    if (!adapter.empty() && !applies_adapters(options_.kind, call->route.operation)) {
+    if (!adapter.empty() && !applies_adapters(options_.kind, call->route)) {
       co_return std::unexpected(adapter_not_applied(call->route));
     }
     std::string model = adapter.empty() ? services_.leases.base_name_for(call->wanted.model)
@@ -337,7 +342,7 @@ Task<LeaseResult> Carrier::acquire_for_direct_call(CarriedRequest wanted) {
   LeaseResult lease = co_await services_.leases.acquire(wanted);
   const std::size_t colon = wanted.model.find(':');
   if (lease || lease.error().kind != CarryRefusal::Kind::kUnknown ||
-      options_.kind != engines::EngineKind::kSglang || colon == std::string::npos) {
+      engines::adapter_prefix(options_.kind).empty() || colon == std::string::npos) {
     co_return lease;
   }
   wanted.model.erase(0, colon + 1);
@@ -363,9 +368,9 @@ Async<http::Response> Carrier::send(const Call& call, const std::string& engine_
 }
 
 AnswerOptions Carrier::answer_options(const Call& call, const std::string& engine_model) {
-  AnswerOptions options{.operation = call.route.operation, .response_tag = call.response_tag};
+  AnswerOptions options{.route = call.route, .response_tag = call.response_tag};
   if (engine_model != call.wanted.model) options.client_name = call.wanted.model;
-  if (call.is_direct) options.error_event_route = call.route;
+  options.is_direct = call.is_direct;
   if (call.facts.is_background) {
     options.keep_lease = [this, headers = call.headers](std::string response_id, Lease lease) {
       background_.follow(std::move(response_id), headers, std::move(lease));
@@ -383,7 +388,7 @@ AnswerOptions Carrier::answer_options(const Call& call, const std::string& engin
 // The engine's text stays out of the failure, because it may quote the request. When its EngineCore
 // dies, vLLM answers the running requests with 500, and exits only later.
 Task<> Carrier::note_error(const Call& call, http::Response& answer) {
-  if (answer.status != 501) {  // an unsupported request
+  if (inference::is_engine_error(answer.status)) {
     services_.leases.note_failure(
         call.wanted, lora::EndpointReason::kLoadFailed,
         fmt::format("the engine answered a request with HTTP {}; see its log", answer.status));

@@ -40,6 +40,7 @@ struct CarrierOptions {
   // their own, as they would without an agent. With kLeftToNext it is never added, because anyone
   // can send a gateway's headers, and such an agent was not set up for a gateway.
   std::function<std::string()> api_key = {};
+  std::function<std::optional<engines::EngineVersion>()> version = {};  // of the engine
   // A quarter of the memory limit that the agent's container gets by default. A body that is larger
   // than its share is admitted alone.
   std::size_t buffered_bytes_max = std::size_t{128} << 20;

@@ -84,11 +84,12 @@ std::string engine_url(const AgentFlags& flags) {
   return flags.engine_url.empty() ? default_engine_url(flags) : flags.engine_url;
 }
 
-agent::AdaptersOptions agent_options(const AgentFlags& flags) {
+agent::AdaptersOptions agent_options(const AgentFlags& flags, BaseSearch& search) {
   return {.base_model = flags.base_model,
           .probe = flags.probe,
           .slots = flags.slots,
-          .naming = flags.versioned_names ? agent::Naming::kVersioned : agent::Naming::kUnchanged};
+          .naming = flags.versioned_names ? agent::Naming::kVersioned : agent::Naming::kUnchanged,
+          .find_version = [&search](bool has_started) { return search.find_version(has_started); }};
 }
 
 // Both outlive the store.
@@ -212,7 +213,7 @@ class AgentProcess {
         storage_(agent::make_disk_storage(store_, *doors.offload, base_search_.before_fetch(),
                                           group_ ? group_->replicate() : nullptr)),
         agent_({doors.context(), faults, *storage_, group_ ? group_->engine : *engine_},
-               agent_options(flags)),
+               agent_options(flags, base_search_)),
         handler_({doors.context(), agent_, *engine_, *doors.direct, doors.keyed,
                   *doors.engine_metrics},
                  flags, parse_url(engine_url(flags)).value_or(Url())),

@@ -24,11 +24,10 @@ AgentHandler::AgentHandler(const Services& services, const AgentFlags& flags, co
                                http::PoolOptions{.silence_limit = agent::kEngineAnswerLimit});
   }
   http::Transport& keyed = to_mock_ ? *to_mock_ : services.keys;
-  monitor_.emplace(
-      agent::ProgressMonitor::Services{services.context(), services.agent, *transport, keyed,
-                                       services.engine_metrics},
-      agent::ProgressOptions{engine_url, engines::find_engine(flags.engine)->kind,
-                             flags.stall_limits});
+  monitor_.emplace(agent::ProgressMonitor::Services{services.context(), services.agent, *transport,
+                                                    keyed, services.engine_metrics},
+                   agent::ProgressOptions{engine_url, engines::find_engine(flags.engine)->kind,
+                                          flags.stall_limits});
   transport = &monitor_->transport();
   if (!flags.no_fair_queue)
     admission_.emplace(services, services.engine_metrics,
@@ -42,7 +41,8 @@ AgentHandler::AgentHandler(const Services& services, const AgentFlags& flags, co
           .kind = engines::find_engine(flags.engine)->kind,
           .direct_calls =
               flags.versioned_names ? agent::DirectCalls::kServed : agent::DirectCalls::kLeftToNext,
-          .api_key = [&keys = services.keys] { return keys.accepted_api_key(); }});
+          .api_key = [&keys = services.keys] { return keys.accepted_api_key(); },
+          .version = [&agent = services.agent] { return agent.adapters().engine_version(); }});
 }
 
 void AgentHandler::start() {

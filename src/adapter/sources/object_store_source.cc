@@ -63,12 +63,8 @@ Async<Snapshot> ObjectStoreSource::look(lora::SourceUri uri) {
     snapshot.form = Snapshot::Form::kArchive;
     snapshot.files.push_back(std::move(archive));
   } else {
-    Result<Snapshot> directory = co_await look_in_directory(uri);
-    if (!directory && directory.error().kind == Error::Kind::kNotFound) {
-      Result<Snapshot> object = co_await look_at_unnamed_archive(uri);
-      if (object || is_worth_a_try(object.error())) co_return object;
-    }
-    CO_TRY(snapshot, std::move(directory));
+    CO_TRY(snapshot, co_await look_in_directory(uri));
+    if (snapshot.form == Snapshot::Form::kArchive) co_return snapshot;  // it has its details
   }
   for (SourceFile& file : snapshot.files) {
     if (!needs_details(file)) continue;
@@ -105,6 +101,8 @@ Async<Snapshot> ObjectStoreSource::look_in_directory(lora::SourceUri uri) {
   CO_TRY(Listing listing, co_await list(uri.authority, prefix, kObjectPagesMax));
   const std::string where = place(uri.authority, prefix);
   if (listing.names.empty()) {
+    Result<Snapshot> object = co_await look_at_unnamed_archive(uri);
+    if (object || is_worth_a_try(object.error())) co_return object;
     const std::string beside = co_await neighbours(uri.authority, prefix);
     co_return fail(Error::Kind::kNotFound, where + ": nothing is there" + beside);
   }

@@ -52,6 +52,8 @@ constexpr auto kDecoderTypes = [] {
       {"gemma3_text"},
       {"gemma4_text", Attention::kPerLayer, Mlp::kPerLayer},
       {"glm4_moe", Attention::kSplit, Mlp::kSplit, kPerExpert},
+      {"glm4v_moe_text", Attention::kSplit, Mlp::kSplit, kPerExpert},
+      {"glm4v_text", Attention::kSplit, Mlp::kFused},
       {"gpt_oss", Attention::kSplit, Mlp::kSplit, ExpertLayout::kFused},
       {"granite"},
       {"llama"},

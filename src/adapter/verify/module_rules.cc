@@ -65,7 +65,7 @@ class ModuleRules {
           !missing_stack_head(path, tensors, model_).empty()) {
         unstacked_.add(path);
       } else if (support.admit(path)) {
-        if (const auto shape = shape_of(path, pair)) check_pair(path, pair, *shape);
+        check_pair(path, pair);
       }
       count_module(report_.modules, path);
       if (applied_ == applied_before) count_module(report_.skipped, path);
@@ -132,9 +132,17 @@ class ModuleRules {
     return shape;
   }
 
-  void check_pair(const std::string& path, const LoraPair& pair, const PairShape& shape) {
-    using enum ModuleMatch::Fate;
+  void check_pair(const std::string& path, const LoraPair& pair) {
     const ModuleMatch match = match_module(path, model_, loader_);
+    // An encoder's pairs are not applied, and those of its convolutions are no matrices.
+    if (match.fate == ModuleMatch::Fate::kTower && pair.a != nullptr && pair.b != nullptr)
+      return check_match(path, pair, {}, match);
+    if (const auto shape = shape_of(path, pair)) check_match(path, pair, *shape, match);
+  }
+
+  void check_match(const std::string& path, const LoraPair& pair, const PairShape& shape,
+                   const ModuleMatch& match) {
+    using enum ModuleMatch::Fate;
     switch (match.fate) {
       case kUnmatched:
         return unmatched_.add(path);

@@ -122,12 +122,13 @@ bool is_metadata(std::string_view member) {
   return member.substr(start).starts_with(R"("__metadata__")");
 }
 
-Result<> add_tensors(const json::object& members, std::vector<Tensor>& tensors) {
+Result<> add_tensors(const json::object& members, std::size_t tensors_max,
+                     std::vector<Tensor>& tensors) {
   for (const auto& member : members) {
     if (member.key() == "__metadata__") continue;
-    if (tensors.size() == kTensorsMax) {
+    if (tensors.size() == tensors_max) {
       return malformed(fmt::format("it has more than {} tensors, which is dynamod's limit: train "
-                                   "fewer modules, or save the experts fused", kTensorsMax));
+                                   "fewer modules, or save the experts fused", tensors_max));
     }
     TRY(Tensor tensor, read_tensor(member.key(), member.value()));
     tensors.push_back(std::move(tensor));
@@ -135,11 +136,11 @@ Result<> add_tensors(const json::object& members, std::vector<Tensor>& tensors) 
   return {};
 }
 
-Result<std::vector<Tensor>> read_header(std::string_view text) {
+Result<std::vector<Tensor>> read_header(std::string_view text, std::size_t tensors_max) {
   std::vector<Tensor> tensors;
   // Growing would briefly double the memory, and unused pages cost none.
   if (text.size() > kLargeHeaderBytes)
-    tensors.reserve(std::min(kTensorsMax, text.size() / kEntryBytesMin));
+    tensors.reserve(std::min(tensors_max, text.size() / kEntryBytesMin));
   for (std::size_t from = 0;;) {
     const std::size_t comma = end_of_piece(text, from, from + kPieceBytes);
     const bool is_last = comma == std::string_view::npos;
@@ -166,7 +167,7 @@ Result<std::vector<Tensor>> read_header(std::string_view text) {
     if (!decoded->is_object() || (decoded->get_object().empty() && !is_whole)) {
       return malformed("the safetensors header is no JSON object");
     }
-    CHECK_OK(add_tensors(decoded->get_object(), tensors));
+    CHECK_OK(add_tensors(decoded->get_object(), tensors_max, tensors));
     if (is_last) return tensors;
     from = comma + 1;
   }
@@ -214,8 +215,9 @@ Result<std::uint64_t> safetensors_header_size(std::string_view prefix, std::uint
 }
 
 Result<std::vector<Tensor>> parse_safetensors_header(std::string_view header,
-                                                     std::uint64_t data_size) {
-  TRY(std::vector<Tensor> tensors, read_header(header));
+                                                     std::uint64_t data_size,
+                                                     std::size_t tensors_max) {
+  TRY(std::vector<Tensor> tensors, read_header(header, tensors_max));
   CHECK_OK(check_unique(tensors));
   std::vector<std::size_t> order(tensors.size());
   std::iota(order.begin(), order.end(), 0);

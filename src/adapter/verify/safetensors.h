@@ -38,8 +38,8 @@ struct Tensor {
                                                             std::uint64_t file_size);
 // The tensors, as the header names them. Error kInvalid for gaps, overlaps, sizes that do not fit
 // the shape, and data that ends before or after the `data_size` bytes behind the header.
-[[nodiscard]] Result<std::vector<Tensor>> parse_safetensors_header(std::string_view header,
-                                                                   std::uint64_t data_size);
+[[nodiscard]] Result<std::vector<Tensor>> parse_safetensors_header(
+    std::string_view header, std::uint64_t data_size, std::size_t tensors_max = kTensorsMax);
 
 // "F32" is 32; 0 for a type that is not known.
 [[nodiscard]] unsigned dtype_bits(std::string_view dtype);

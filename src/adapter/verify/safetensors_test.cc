@@ -85,6 +85,7 @@ TEST(Safetensors, ReadsALongHeaderInPieces) {
 TEST(Safetensors, TakesWhatTheFormatAllows) {
   const std::string longest("\x00\xE1\xF5\x05\0\0\0\0", 8);
   EXPECT_EQ(safetensors_header_size(longest, 200'000'000).value_or(0), 100'000'000U);
+  static_assert(kTensorsMax > kSafetensorsHeaderMax / 130);  // an entry with PEFT's names
   const std::string metadata = R"("__metadata__":{"a":")" + std::string(2 << 20, 'x') + "\"}";
   const std::string tensor = R"("x":{"dtype":"F32","shape":[2],"data_offsets":[0,8]})";
   for (const std::string& members : {metadata + "," + tensor, tensor + "," + metadata}) {
@@ -103,10 +104,10 @@ TEST(Safetensors, SaysWhatIsWrongWithALongHeader) {
       {"{" + entries(1) + blank + ",}", 1, "no JSON object"},
       {"{" + blank + "," + entries(1) + "}", 1, "no JSON object"},
       {R"({"a":")" + std::string(2 << 20, 'x') + "\"}", 0, "dynamod's limit is 1048576"},
-      {"{" + entries(kTensorsMax + 1) + "}", kTensorsMax + 1, "tensors, which is dynamod's limit"},
+      {"{" + entries(6001) + "}", 6001, "6000 tensors, which is dynamod's limit"},
   };
   for (const Row& row : rows) {
-    const auto tensors = parse_safetensors_header(row.header, row.data_size);
+    const auto tensors = parse_safetensors_header(row.header, row.data_size, 6000);
     ASSERT_FALSE(tensors) << row.problem;
     EXPECT_THAT(tensors.error().message, HasSubstr(row.problem));
   }

@@ -73,6 +73,9 @@ constexpr auto kModuleRules = [] {
   latent_attention.evidence = Evidence::kSyntaxTree;
   ModuleRule mistral_vocabulary = vllm_rule("mistral", kVocabularyNames, kRefused, {{0, 15}});
   mistral_vocabulary.evidence = Evidence::kUnchecked;  // as for older_vllm_rule()
+  // They land in the slots of the decoder's layers, whose own weights then overwrite them.
+  ModuleRule speech_encoder = sglang_rule("granite_speech", "down_proj", kSkipped, kDecoderOnly);
+  speech_encoder.part = ModelPart::kEncoders;
   return std::to_array<ModuleRule>({
       vllm_rule("", "unembed_tokens", kRefused, {},
                 "that is Tinker's name for lm_head; convert the adapter with "
@@ -131,6 +134,7 @@ constexpr auto kModuleRules = [] {
                   "q_proj k_proj v_proj gate_proj up_proj", kSkipped, kThroughTransformers),
       sglang_rule("cohere cohere2 gemma gemma2 gemma3", "lm_head", kEndsServer),
       sglang_rule("gemma3", "embed_tokens", kSkipped),
+      speech_encoder,
   });
 }();
 

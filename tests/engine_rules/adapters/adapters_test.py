@@ -22,7 +22,7 @@ HERE = Path(__file__).resolve().parent
 OLDEST, PINNED = oracle.VLLM[0], Release("vllm", environment.VLLM)
 
 # These exist only inside a multimodal model, and are checked there.
-NESTED = {"qwen2_vl_text", "qwen2_5_vl_text", "qwen3_vl_text", "qwen3_vl_moe_text"}
+NESTED = {"glm4v_text", "glm4v_moe_text", "qwen2_vl_text", "qwen2_5_vl_text", "qwen3_vl_text", "qwen3_vl_moe_text"}
 # transformers has no class for these, so their names cannot be checked.
 REMOTE_CODE = {"interns1", "internvl_chat", "minicpmv"}
 EMBEDDERS = {"bert", "xlm-roberta"}
@@ -142,7 +142,7 @@ def disagreement(name: str, answer: dict, report: dict, is_right_base: bool) -> 
     if answer["verdict"] == "refused":
         if report["ok"]:
             return None if any(flag in notes for flag in FLAGS) else "false pass"
-        unknown = leaves(answer["unknown"])
+        unknown = leaves(answer["unknown"]) | Counter("expert" for path in answer["unknown"] if ".experts." in path)
         return "wrong cause" if is_right_base and unknown and not any(leaf in problems for leaf in unknown) else None
     if not report["ok"]:
         # The engine loads these, and computes nonsense.

@@ -85,6 +85,7 @@ class Loader:
     def slot(self, factor: str) -> list[torch.Tensor]:
         pool = self.manager.memory_pool
         buffers = [buffer for layers in getattr(pool, f"{factor}_buffer").values() for buffer in layers]
-        for name in ("embedding", "lm_head"):
-            buffers += getattr(pool, f"{name}_{factor}_buffer").values()
+        # Before 1.0 it also fills a buffer that no layer reads.
+        for name, layer in ("embedding", self.manager.embed_tokens_module), ("lm_head", self.manager.lm_head_module):
+            buffers += getattr(pool, f"{name}_{factor}_buffer").values() if layer is not None else []
         return [buffer[-1] for buffer in buffers if buffer is not None]

@@ -45,7 +45,7 @@ PARTIAL = {"llama", "seed_oss", "qwen3_5", "deepseek_v3"}
 TINKER = {"llama", "qwen3", "qwen3_moe", "qwen3_5", "qwen3_5_moe", "qwen3_vl_moe", "gpt_oss", "deepseek_v3"}
 YARN = {"rope_type": "yarn", "rope_theta": 1e4, "factor": 2.0, "original_max_position_embeddings": 512}
 DEEPSEEK = {"num_key_value_heads": 4, "moe_layer_freq": 1, "rope_parameters": YARN}
-DEEPSEEK |= {"scoring_func": "sigmoid", "topk_method": "noaux_tc"}
+DEEPSEEK |= {"scoring_func": "sigmoid", "topk_method": "noaux_tc", "n_group": 1, "topk_group": 1}
 # Where published checkpoints differ from the defaults of transformers.
 PUBLISHED = {
     "bert": {"position_embedding_type": "absolute"},

@@ -177,7 +177,8 @@ class Layouts:
         self.add("listed", self.linear)
         self.add("shorthand", self.linear, target_modules="all-linear")
         if self.prefix != "model.":
-            self.add("all-linear-shorthand", self.adapters["all-linear"][0], target_modules="all-linear")
+            pairs, config = self.adapters["all-linear"]
+            self.add("all-linear-shorthand", pairs, **config | {"target_modules": "all-linear"})
         for name in sorted({leaf(path) for path in self.decoder} - set(USUAL)):
             pairs = self.output | {path: shapes for path, shapes in self.decoder.items() if leaf(path) == name}
             self.add(f"listed-{name}", pairs)

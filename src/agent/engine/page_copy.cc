@@ -6,17 +6,12 @@
 
 #include <fmt/format.h>
 
-#include "protocol/engines/watch_rules.h"
+#include "agent/engine/signals.h"
 #include "protocol/worker/metric_lines.h"
 
 namespace dynamod::engine {
 
 namespace {
-
-bool is_adapter_history(std::string_view name) {
-  const engines::MetricRule* rule = engines::find_metric(name);
-  return rule != nullptr && rule->meaning == engines::MetricMeaning::kAdapterHistory;
-}
 
 bool is_metric_name(std::string_view name) {
   return !name.empty() && std::ranges::all_of(name, [](char c) {
@@ -27,7 +22,7 @@ bool is_metric_name(std::string_view name) {
 }  // namespace
 
 void PageCopy::add_line(std::string_view line) {
-  if (is_adapter_history(line.substr(0, line.find_first_of("{ ")))) {
+  if (is_adapter_history(line)) {
     if (history_bytes_ == 0) history_offset_ = text_.size();
     history_bytes_ += line.size() + 1;
     if (!has_long_history()) history_.append(line).push_back('\n');

@@ -91,6 +91,7 @@ void add_to_rank(RankSignals& rank, const EngineSample& sample) {
 }  // namespace
 
 void EngineSignals::add_line(std::string_view line) {
+  if (is_adapter_history(line)) return;  // nearly all of a long page
   prefix_cache.add_line(line);
   if (worker_id == 0) worker_id = number_in_label<std::uint64_t>(line, "worker_id", 16).value_or(0);
   const std::optional<EngineSample> sample = parse_sample(line);
@@ -135,6 +136,11 @@ std::optional<EngineQueue> EngineSignals::queue() const {
 
 bool EngineSignals::has_several_ranks() const {
   return ranks.size() - ranks.count(std::nullopt) > 1;
+}
+
+bool is_adapter_history(std::string_view line) {
+  const engines::MetricRule* rule = engines::find_metric(line.substr(0, line.find('{')));
+  return rule != nullptr && rule->meaning == MetricMeaning::kAdapterHistory;
 }
 
 EngineSignals read_engine_signals(std::string_view metrics) {

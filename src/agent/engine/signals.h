@@ -57,6 +57,9 @@ struct EngineSignals {
   [[nodiscard]] bool has_several_ranks() const;
 };
 
+// Whether a line or a name is of the metric that grows without end.
+[[nodiscard]] bool is_adapter_history(std::string_view line);
+
 // Of a whole page.
 [[nodiscard]] EngineSignals read_engine_signals(std::string_view metrics);
 

@@ -172,7 +172,7 @@ Async<> Admission::sample_while_busy() {
 // Returns the least time until the next one.
 Task<Duration> Admission::sample() {
   using engine::ReadPriority;
-  const std::size_t in_flight = queue_.running();  // the gauges know nothing of later ones
+  const std::size_t in_flight = queue_.running();  // a slow page shows this moment
   const ReadPriority priority =
       is_growing_ && has_backlog() ? ReadPriority::kNormal : ReadPriority::kRoutine;
   const engine::MetricsReader::Reading reading = co_await engine_.read(priority, kQueueSampleLimit);
@@ -189,7 +189,7 @@ Task<Duration> Admission::sample() {
   last_gauges_ = gauges;
   last_tokens_ = tokens;
   sampled_at_ = now;
-  window_.update({gauges, has_moved, std::min(in_flight, queue_.running()), has_backlog()}, now);
+  window_.update({gauges, has_moved, in_flight, has_backlog()}, now);
   is_growing_ = gauges && gauges->waiting == 0;
   co_return has_moved&& is_growing_ ? kGrowingPause : kSaturatedPause;
 }

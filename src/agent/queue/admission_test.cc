@@ -142,8 +142,8 @@ TEST_F(AdmissionTest, FillsALargeEngineWhileItsPageIsSlow) {
   page_cost_ = 20s;
   capacity_ = 64;
   open();
-  flood(400);
-  loop.run_for(3050ms);
+  flood(600);
+  loop.run_for(4250ms);
   EXPECT_EQ(running_, 64);
 }
 

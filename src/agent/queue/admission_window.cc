@@ -52,7 +52,7 @@ void AdmissionWindow::estimate(const Traffic& traffic, SteadyTime now) {
   using namespace std::chrono_literals;
   const bool has_queue = traffic.silent_streams > std::max<std::size_t>(2, traffic.streams / 4);
   if (is_unlimited() || has_queue) return;
-  if (!is_full_) return probe(std::max<std::size_t>(2, size_ / 4), 250ms, now);
+  if (!is_full_) return probe(std::max<std::size_t>(2, size_ / 4), 500ms, now);
   if (2 * traffic.streams >= traffic.in_flight) return probe(reserve_for(size_), 1s, now);
   probe(std::max<std::size_t>(1, size_ / 32), 10s, now);
 }

@@ -196,6 +196,12 @@ Task<Reply> Adapters::serve(std::string name, std::shared_ptr<Request> request) 
   co_return with_warning(reply_of(name, change), warning);
 }
 
+bool Adapters::has_held_load() const {
+  return asleep_at_ && std::ranges::any_of(entries_, [](const auto& entry) {
+           return entry.second.progress && entry.second.progress->awaits_wake;
+         });
+}
+
 // Before the record changes, so the old version stays loaded and a later request can cancel this
 // one. All held loads together ask the engine once in each period.
 Task<> Adapters::hold_while_asleep(std::string name, std::string digest) {

@@ -70,6 +70,8 @@ class Adapters {
 
   // A poll can fail while the engine still counts as ready.
   [[nodiscard]] bool has_failed_poll() const { return failed_polls_ > 0; }
+  // A load waits for the engine to wake. One that does not say whether it sleeps may be frozen.
+  [[nodiscard]] bool has_held_load() const;
 
   // When the engine last passed its health check.
   [[nodiscard]] SteadyTime healthy_at() const { return healthy_at_; }

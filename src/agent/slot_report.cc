@@ -10,11 +10,11 @@
 
 #include "adapter/verify/adapter_config.h"
 #include "adapter/verify/judge.h"
-#include "adapter/verify/slot_use.h"
+#include "adapter/verify/slots/slot_use.h"
 #include "base/context.h"
 #include "base/text/size.h"
 #include "protocol/engines/engine_version.h"
-#include "protocol/engines/slot_memory.h"
+#include "protocol/engines/memory/slot_memory.h"
 
 namespace dynamod::agent {
 
@@ -51,7 +51,7 @@ void SlotReport::update() {
   const std::string host = fmt::format("each loaded adapter takes up to {} of RAM",
                                        base::size_text(cost.host_slot_bytes));
   if (engines::crowds_kv_cache(cost)) {
-    context_.log.warning("The engine's batch slots crowd out its KV cache",
+    context_.log.warning("The engine's batch slots may crowd out its KV cache",
                          {{"gpu", cost.text()},
                           {"host", host},
                           {"fix", engines::smaller_slots_advice(adapter::slot_rules_of(engine_))}});

@@ -6,8 +6,8 @@
 #include <string_view>
 #include <utility>
 
-#include "agent/engine/page_copy.h"
-#include "agent/engine/signals.h"
+#include "agent/engine/metrics/page_copy.h"
+#include "agent/engine/metrics/signals.h"
 #include "base/result.h"
 #include "protocol/worker/metric_lines.h"
 

@@ -8,8 +8,8 @@
 
 namespace dynamod::adapter {
 
-// `remote` stands for the source; its `file` is ignored. Returns nothing for an archive, a large header, or a
-// server without range requests. Errors: those of read_range().
+// `remote` stands for the source; its `file` is ignored. Returns nothing for an archive, a large
+// header, or a server without range requests. Errors: those of read_range().
 [[nodiscard]] Async<std::optional<AdapterOutline>> download_outline(RemoteFile remote,
                                                                     Snapshot snapshot);
 

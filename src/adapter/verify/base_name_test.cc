@@ -20,18 +20,17 @@ void expect_different(const NamePairs& pairs, bool expected) {
 }
 
 TEST(BaseName, SeesAnotherModelOrVariant) {
-  expect_different(
-      {{"HuggingFaceTB/SmolLM2-135M", "HuggingFaceTB/SmolLM2-135M-Instruct"},
-       {"HuggingFaceTB/SmolLM2-135M", "openai-community/gpt2"},
-       {"acme/base", "acme/base-instruct"},
-       {"Qwen/Qwen3-0.6B-Base", "Qwen/Qwen3-0.6B"},
-       {"meta-llama/Llama-3.1-8B", "meta-llama/Meta-Llama-3-8B"},
-       {"Qwen/Qwen2.5-7B", "deepseek-ai/DeepSeek-R1-Distill-Qwen-7B"},
-       {"unsloth/gemma-3-4b-pt-bnb-4bit", "google/gemma-3-4b-it"},
-       {"Qwen/Qwen3-8B", "/root/.cache/huggingface/hub/models--Qwen--Qwen3-8B-Base/snapshots/0a1b"},
-       {"HuggingFaceTB/SmolLM2-135M", "/models/smollm2-135m-instruct/"},
-       {"HuggingFaceTB/SmolLM2-135M-Instruct", "/models/SmolLM2-135M"}},
-      true);
+  expect_different({{"HuggingFaceTB/SmolLM2-135M", "HuggingFaceTB/SmolLM2-135M-Instruct"},
+                    {"HuggingFaceTB/SmolLM2-135M", "openai-community/gpt2"},
+                    {"acme/base", "acme/base-instruct"},
+                    {"Qwen/Qwen3-0.6B-Base", "Qwen/Qwen3-0.6B"},
+                    {"meta-llama/Llama-3.1-8B", "meta-llama/Meta-Llama-3-8B"},
+                    {"Qwen/Qwen2.5-7B", "deepseek-ai/DeepSeek-R1-Distill-Qwen-7B"},
+                    {"unsloth/gemma-3-4b-pt-bnb-4bit", "google/gemma-3-4b-it"},
+                    {"Qwen/Qwen3-8B", "/cache/hub/models--Qwen--Qwen3-8B-Base/snapshots/0a1b"},
+                    {"HuggingFaceTB/SmolLM2-135M", "/models/smollm2-135m-instruct/"},
+                    {"HuggingFaceTB/SmolLM2-135M-Instruct", "/models/SmolLM2-135M"}},
+                   true);
 }
 
 TEST(BaseName, TakesMirrorsAndQuantizedCopiesForTheSameModel) {

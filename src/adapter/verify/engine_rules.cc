@@ -171,13 +171,15 @@ void check_vllm_experts(const SortedTensors& tensors, const Architecture* model,
   if (layout == ExpertLayout::kPerExpert && has_fused) {
     require_form(AdapterForm::kOtherExpertLayout,
                  fmt::format("its experts are fused, and for a {} model vLLM expects a pair for "
-                             "each expert: it refuses the adapter", model->base.type),
+                             "each expert: it refuses the adapter",
+                             model->base.type),
                  findings);
   }
   if (layout == ExpertLayout::kFused && !pairs_by_block.empty()) {
     require_form(AdapterForm::kOtherExpertLayout,
                  fmt::format("it has a pair for each expert, and for a {} model vLLM expects them "
-                             "fused: it refuses the adapter", model->base.type),
+                             "fused: it refuses the adapter",
+                             model->base.type),
                  findings);
   }
   if (layout == ExpertLayout::kNone) return;
@@ -200,10 +202,10 @@ void check_for_vllm(const AdapterConfig& config, const SortedTensors& tensors,
     return is_stacked_experts(module.first, module.second);
   });
   if (stacked == tensors.modules.end()) return;
-  require_form(AdapterForm::kSharedExperts,
-               fmt::format("its experts are stacked, as in {}: vLLM refuses it",
-                           excerpt(stacked->first)),
-               findings);
+  require_form(
+      AdapterForm::kSharedExperts,
+      fmt::format("its experts are stacked, as in {}: vLLM refuses it", excerpt(stacked->first)),
+      findings);
 }
 
 void check_sglang_config(const AdapterConfig& config, Findings& findings) {
@@ -230,9 +232,10 @@ void check_sglang_targets(const AdapterConfig& config, const Architecture* model
       engines::fixed_targets(engine.kind(), engine.version_or_assumed());
   if (model != nullptr && model->is_complete && !model->is_multimodal) {
     std::erase_if(slots, [model](std::string_view target) {
-      return !is_vocabulary(target) && std::ranges::none_of(model->modules, [&](const auto& module) {
-        return engines::target_of_entry(module.first) == target;
-      });
+      return !is_vocabulary(target) &&
+             std::ranges::none_of(model->modules, [&](const auto& module) {
+               return engines::target_of_entry(module.first) == target;
+             });
     });
   }
   if (model != nullptr && model->base.sizes.contains("q_lora_rank")) std::erase(slots, "qkv_proj");

@@ -302,7 +302,8 @@ TEST(SglangVerdicts, HasSlotsOnlyForItsOwnListOfModules) {
                   {.loader = Loader::kSglang});
   expect_verdicts(
       {{hybrid, linear, "note: SGLang skips in_proj_qkv", shorthand},
-       {hybrid, linear, "refused: .*no slots for in_proj_qkv", R"("target_modules":["in_proj_qkv"])"},
+       {hybrid, linear, "refused: .*no slots for in_proj_qkv",
+        R"("target_modules":["in_proj_qkv"])"},
        {text_model("qwen3"), head, "served", shorthand},
        {text_model("qwen3"), head, "note: SGLang skips lm_head", R"("target_modules":["o_proj"])"}},
       {.loader = Loader::kSglang, .version = engines::EngineVersion{1, 0}});

@@ -135,18 +135,42 @@ std::string_view missing_stack_head(std::string_view path, const SortedTensors& 
 }
 
 bool is_tower(std::string_view path) {
-  constexpr std::array<std::string_view, 10> kMarks = {
-      "vision", "visual", "audio",     "projector", "connector",
-      "mlp1.",  "vpm.",   "resampler", "merger",    "encoder."};
+  constexpr std::array<std::string_view, 10> kMarks = {"vision",    "visual",  "audio", "projector",
+                                                       "connector", "mlp1.",   "vpm.",  "resampler",
+                                                       "merger",    "encoder."};
   return std::ranges::any_of(kMarks, [path](auto mark) { return path.contains(mark); });
 }
 
 bool is_module_of_some_model(std::string_view name) {
-  constexpr auto kNames = std::to_array<std::string_view>(
-      {"c_attn", "c_fc", "c_proj", "dense", "dense_4h_to_h", "dense_h_to_4h", "down_proj", "fc1",
-       "fc2", "gate", "gate_proj", "gate_up_proj", "in_proj", "in_proj_qkv", "k_proj", "key",
-       "kv_a_proj_with_mqa", "kv_b_proj", "o_proj", "out_proj", "q_a_proj", "q_b_proj", "q_proj",
-       "qkv_proj", "query", "query_key_value", "up_proj", "v_proj", "value"});
+  constexpr auto kNames = std::to_array<std::string_view>({"c_attn",
+                                                           "c_fc",
+                                                           "c_proj",
+                                                           "dense",
+                                                           "dense_4h_to_h",
+                                                           "dense_h_to_4h",
+                                                           "down_proj",
+                                                           "fc1",
+                                                           "fc2",
+                                                           "gate",
+                                                           "gate_proj",
+                                                           "gate_up_proj",
+                                                           "in_proj",
+                                                           "in_proj_qkv",
+                                                           "k_proj",
+                                                           "key",
+                                                           "kv_a_proj_with_mqa",
+                                                           "kv_b_proj",
+                                                           "o_proj",
+                                                           "out_proj",
+                                                           "q_a_proj",
+                                                           "q_b_proj",
+                                                           "q_proj",
+                                                           "qkv_proj",
+                                                           "query",
+                                                           "query_key_value",
+                                                           "up_proj",
+                                                           "v_proj",
+                                                           "value"});
   return std::ranges::find(kNames, name) != kNames.end();
 }
 

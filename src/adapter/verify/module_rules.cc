@@ -150,13 +150,14 @@ class ModuleRules {
         if (loader_ == Loader::kVllm || !split_at(path, "layers.")) return towers_.add(path);
         return findings_.refuse_unsupported(
             fmt::format("SGLang takes {} for a layer of the language model, and fails on the first "
-                        "request: train the language model only", excerpt(path)));
+                        "request: train the language model only",
+                        excerpt(path)));
       case kNoSuchModule:
         return findings_.refuse(fmt::format(
             "{}: a model of type {} has no such module: {}", excerpt(path), model_->base.type,
-            is_module_of_some_model(leaf_of(path))
-                ? kOtherBase
-                : "if the trainer has its own names, export the adapter with those of transformers"));
+            is_module_of_some_model(leaf_of(path)) ? kOtherBase
+                                                   : "if the trainer has its own names, export the "
+                                                     "adapter with those of transformers"));
       case kNoSuchExpert:
         return findings_.refuse(fmt::format("{}: the base model has {} experts: {}", excerpt(path),
                                             model_->experts, kOtherBase));
@@ -294,6 +295,7 @@ class ModuleRules {
   void report_embeddings() {
     const bool is_skipped = findings_.engine_has(Behavior::kSkipsEmbeddings);
     if (!is_skipped && findings_.engine().version) return;
+    if (findings_.engine().slots.has_vocabulary_flag) return;
     const std::string message = fmt::format(
         "since {}, vLLM skips its weights for {}, which changes its answers, unless the engine "
         "runs with --enable-lora-embedding-modules",
@@ -304,12 +306,12 @@ class ModuleRules {
   }
 
   void report_towers(std::size_t total) {
-    const std::string message = fmt::format(
-        "{} of its {} modules, such as {}, are outside the language model: {}", towers_.count, total,
-        excerpt(towers_.first),
-        loader_ == Loader::kSglang
-            ? "SGLang skips them"
-            : "vLLM skips them unless it runs with --enable-tower-connector-lora");
+    const std::string message =
+        fmt::format("{} of its {} modules, such as {}, are outside the language model: {}",
+                    towers_.count, total, excerpt(towers_.first),
+                    loader_ == Loader::kSglang
+                        ? "SGLang skips them"
+                        : "vLLM skips them unless it runs with --enable-tower-connector-lora");
     if (applied_ == 0) return findings_.refuse_by_default(message);
     findings_.note(message);
   }

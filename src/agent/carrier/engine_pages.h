@@ -5,7 +5,7 @@
 #include <string>
 #include <utility>
 
-#include "agent/engine/metrics_reader.h"
+#include "agent/engine/metrics/metrics_reader.h"
 #include "http/handler.h"
 #include "http/transport.h"
 

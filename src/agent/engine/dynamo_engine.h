@@ -5,7 +5,7 @@
 #include <optional>
 
 #include "agent/engine/engine_http.h"
-#include "agent/engine/metrics_reader.h"
+#include "agent/engine/metrics/metrics_reader.h"
 #include "protocol/worker/worker_client.h"
 
 namespace dynamod::engine {

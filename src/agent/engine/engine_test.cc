@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 #include "agent/engine/dynamo_engine.h"
-#include "agent/engine/sglang_engine.h"
+#include "agent/engine/sglang/sglang_engine.h"
 #include "agent/engine/vllm_engine.h"
 #include "base/document/json.h"
 #include "base/task_group.h"

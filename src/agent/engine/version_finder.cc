@@ -32,7 +32,10 @@ Async<> VersionFinder::ask(AsyncMutex::Lock lock) {
   // An engine that is still starting is asked again by the next load.
   const bool is_starting =
       answer ? answer->status == 503 : answer.error().kind == Error::Kind::kUnavailable;
-  next_request_ = is_starting ? std::nullopt : std::optional(context_.clock.now() + kVersionPause);
+  // Until the version is known, tenants may be refused, so a busy engine is soon asked again.
+  const bool is_busy = !version_ && (!answer || answer->status >= 500);
+  const Duration pause = is_busy ? kVersionLimit : kVersionPause;
+  next_request_ = is_starting ? std::nullopt : std::optional(context_.clock.now() + pause);
   lock.reset();
   co_return Result<>();
 }

@@ -2,7 +2,7 @@
 #include "agent/engine/version_finder.h"
 
 #include "agent/engine/engine_fixture.h"
-#include "agent/engine/sglang_engine.h"
+#include "agent/engine/sglang/sglang_engine.h"
 #include "agent/engine/vllm_engine.h"
 
 namespace dynamod::engine {

@@ -59,6 +59,12 @@ Task<EngineHealth> VllmEngine::health() {
   if (health.state != EngineState::kReady) {
     lora_ = EngineState::kStarting;
     has_sleep_route_ = true;
+    if (health.cause == HealthCause::kNotListening) has_slept_ = false;
+  } else if (has_slept_) {
+    // Otherwise a later pause would pass for the same sleep.
+    const std::string_view path = engines::watch_rules(traits_.kind).sleep_path;
+    const auto sleeping = co_await http_.get(std::string(path), limits_.look);
+    if (sleeping && sleeping->status == 200 && !says_yes(path, *sleeping)) has_slept_ = false;
   }
   if (health.state != EngineState::kReady || lora_ == EngineState::kReady) co_return health;
   json::object nothing{{"lora_name", ""}, {"lora_path", ""}};  // refused wherever the route exists

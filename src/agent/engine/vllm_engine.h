@@ -5,7 +5,7 @@
 #include <functional>
 #include <optional>
 
-#include "agent/engine/metrics_reader.h"
+#include "agent/engine/metrics/metrics_reader.h"
 #include "agent/engine/openai_engine.h"
 
 namespace dynamod::engine {

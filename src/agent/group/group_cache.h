@@ -7,7 +7,7 @@
 
 #include "adapter/cache/cache.h"
 #include "adapter/copies/peer_api.h"
-#include "agent/engine/sglang_links.h"
+#include "agent/engine/sglang/sglang_links.h"
 #include "agent/group/sync_api.h"
 
 namespace dynamod::agent {

@@ -4,7 +4,7 @@
 #include <memory>
 #include <utility>
 
-#include "agent/engine/sglang_links.h"
+#include "agent/engine/sglang/sglang_links.h"
 
 namespace dynamod::agent {
 

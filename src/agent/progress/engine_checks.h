@@ -8,7 +8,7 @@
 #include <string_view>
 
 #include "agent/engine/engine_http.h"
-#include "agent/engine/signals.h"
+#include "agent/engine/metrics/signals.h"
 #include "protocol/engines/watch_rules.h"
 
 namespace dynamod::agent {

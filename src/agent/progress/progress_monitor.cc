@@ -88,7 +88,7 @@ ProgressEvidence ProgressMonitor::take_evidence() {
 
 EngineWork ProgressMonitor::current_work(bool has_abandoned) const {
   const auto has_call = [](const auto& entry) { return entry.second->has_call(); };
-  if (watched_.running() > 0 || stuck_rank_ ||
+  if (watched_.running() > 0 || stuck_rank_ || adapters_.has_held_load() ||
       std::ranges::any_of(adapters_.slots().table().all(), has_call)) {
     return EngineWork::kRunning;
   }
@@ -109,7 +109,8 @@ void ProgressMonitor::start_checks() {
 bool ProgressMonitor::is_sample_due() const {
   if (!sampled_at_) return false;
   const SteadyTime now = services_.clock.now();
-  if (!seen_ && now - *sampled_at_ >= kFirstSampleDelayMax) return true;
+  const bool knows_ranks = seen_ && seen_->has_page();
+  if (!knows_ranks && now - *sampled_at_ >= kFirstSampleDelayMax) return true;
   // Output hides neither the end of a pause, nor a rank that has stopped.
   const bool is_paused = judgement_.state == EngineProgress::kPaused;
   const bool ignores_output = is_paused || (seen_ && seen_->signals.has_several_ranks());
@@ -180,6 +181,11 @@ Async<> ProgressMonitor::sample() {
 }
 
 void ProgressMonitor::compare(const engine::MetricsReader::Reading& reading) {
+  // A failed read says nothing of the ranks, which must stay in view while others send output.
+  if (!reading->has_page() && seen_ && seen_->signals.has_several_ranks()) {
+    counters_.reset();
+    return;
+  }
   const engine::EngineSignals& signals = reading->signals;
   if (signals.cache_tokens > 0) adapters_.work().meter().set_cache_tokens(signals.cache_tokens);
   const engine::Rank was_stuck = stuck_rank_;

@@ -6,7 +6,7 @@
 #include <optional>
 
 #include "agent/agent.h"
-#include "agent/engine/metrics_reader.h"
+#include "agent/engine/metrics/metrics_reader.h"
 #include "agent/progress/engine_checks.h"
 #include "agent/progress/judge.h"
 #include "agent/progress/watched_transport.h"

@@ -237,6 +237,10 @@ TEST_F(ProgressTest, TheOutputOfOneRankDoesNotHideAFrozenOne) {
   };
   serve_for(200);  // its gauge is only out of date: it answers the probe
   EXPECT_EQ(after(0s), "normal");
+  server.fixed["/metrics"].first = 500;  // a failed read must not end the watch
+  serve_for(5);
+  server.fixed["/metrics"].first = 200;
+  serve_for(5);
   server.frozen_rank = "1";
   serve_for(15);
   EXPECT_EQ(after(0s), "suspect");

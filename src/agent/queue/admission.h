@@ -9,7 +9,7 @@
 #include <memory>
 #include <optional>
 
-#include "agent/engine/metrics_reader.h"
+#include "agent/engine/metrics/metrics_reader.h"
 #include "agent/queue/admission_window.h"
 #include "agent/queue/fair_queue.h"
 #include "base/broadcast.h"

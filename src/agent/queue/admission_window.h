@@ -6,7 +6,7 @@
 #include <cstdint>
 #include <optional>
 
-#include "agent/engine/signals.h"
+#include "agent/engine/metrics/signals.h"
 #include "base/system/clock.h"
 
 namespace dynamod::agent {

@@ -11,7 +11,7 @@
 #include "agent/engine/dynamo_engine.h"
 #include "agent/engine/mock_engine.h"
 #include "agent/engine/prefix_cache_guard.h"
-#include "agent/engine/sglang_engine.h"
+#include "agent/engine/sglang/sglang_engine.h"
 #include "agent/engine/vllm_engine.h"
 #include "agent/group/group_cache.h"
 #include "agent/group/group_engine.h"

@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 #include "adapter/chat_template.h"
-#include "adapter/verify/slot_use.h"
+#include "adapter/verify/slots/slot_use.h"
 #include "base/system/process_doors.h"
 #include "cli/adapters/adapter_argument.h"
 #include "cli/adapters/adapter_world.h"
@@ -88,7 +88,7 @@ void note_slot_cost(const adapter::BaseModel& base, adapter::EngineLimits engine
   const auto cost = adapter::slot_cost_of(base, engine, report.slot_rank);
   if (!cost || !engines::crowds_kv_cache(*cost)) return;
   report.notes.push_back(
-      fmt::format("{}, which crowds out the KV cache: {}", cost->text(),
+      fmt::format("{}, which may crowd out the KV cache: {}", cost->text(),
                   engines::smaller_slots_advice(adapter::slot_rules_of(engine))));
 }
 

@@ -8,11 +8,12 @@
 
 #include <fmt/format.h>
 
-#include "adapter/verify/slot_model.h"
-#include "adapter/verify/slot_use.h"
+#include "adapter/verify/slots/slot_model.h"
+#include "adapter/verify/slots/slot_use.h"
 #include "cli/adapters/adapter_world.h"
 #include "cli/adapters/check_command.h"
 #include "cli/serve/running_engine.h"
+#include "local/runtimes/catalog.h"
 #include "local/serve/slot_choice.h"
 #include "local/up/node_host.h"
 #include "protocol/lora/source_uri.h"
@@ -59,6 +60,15 @@ std::vector<node::ImageMapping> serve_images(std::vector<node::ImageMapping> ima
     image.variables = std::move(variables);
   }
   return images;
+}
+
+// Its memory; 0 if not known. Workers take the first GPUs, and vLLM cannot use one that is too old.
+std::uint64_t smallest_used_gpu(std::vector<Gpu> gpus, std::int64_t count) {
+  std::erase_if(gpus, [](const Gpu& gpu) {
+    return gpu.capability != 0 && gpu.capability < local::kCudaNeeds.capability;
+  });
+  gpus.resize(std::min(gpus.size(), static_cast<std::size_t>(std::max<std::int64_t>(count, 1))));
+  return gpus.empty() ? 0 : std::ranges::min(gpus, {}, &Gpu::memory_bytes).memory_bytes;
 }
 
 }  // namespace
@@ -131,9 +141,7 @@ Async<> ServePreparation::fit_slots(ServeSetup* setup) {
       .checkpoint_bytes = plan.base_path.empty() ? 0 : checkpoint_bytes(plan.base_path)};
   if (options_.output.empty()) {  // a cluster has other GPUs than this machine
     CO_CHECK(co_await tools_.look_for_gpus());
-    const std::vector<Gpu>& gpus = tools_.gpus().visible;
-    if (!gpus.empty())
-      needs.gpu_bytes = std::ranges::min(gpus, {}, &Gpu::memory_bytes).memory_bytes;
+    needs.gpu_bytes = smallest_used_gpu(tools_.gpus().visible, plan.workers * flags.gpus);
   }
   adapter::EngineLimits& limits = setup->expected.engine;
   serve::SlotChoice choice = serve::choose_slots(needs, adapter::slot_rules_of(limits));

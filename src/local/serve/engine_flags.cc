@@ -9,6 +9,7 @@
 #include <fmt/format.h>
 
 #include "protocol/engines/engine_options.h"
+#include "protocol/engines/startup_rules.h"
 
 namespace dynamod::serve {
 
@@ -16,7 +17,7 @@ namespace {
 
 using engines::Option;
 
-constexpr std::int64_t kCountMax = 100'000;  // keeps the product of three within 64 bits
+constexpr std::int64_t kCountMax = 100'000;
 
 struct OwnFlag {
   Option option;
@@ -54,6 +55,10 @@ Result<EngineFlags> read_engine_flags(std::vector<std::string> words) {
       lora != nullptr && lora->word.is("false"))
     return fail(Error::Kind::kInvalid,
                 "--no-enable-lora: the engine must load adapters; remove it");
+  for (const engines::Conflict& conflict : engines::lora_conflicts({.options = options})) {
+    if (conflict.is_certain && conflict.effect != engines::ConflictEffect::kLimitsLoading)
+      return fail(Error::Kind::kInvalid, conflict.message);
+  }
   const bool names_format = std::ranges::any_of(words, [](const std::string& word) {
     return word.starts_with("--load-format") || word.starts_with("--load_format");
   });
@@ -61,9 +66,7 @@ Result<EngineFlags> read_engine_flags(std::vector<std::string> words) {
       .words = std::move(words),
       .rank_limit = static_cast<unsigned>(count_of(options, Option::kMaxLoraRank, 0)),
       .host_slots = static_cast<unsigned>(count_of(options, Option::kHostSlots, 0)),
-      .gpus = count_of(options, Option::kTensorParallelSize, 1) *
-              count_of(options, Option::kPipelineParallelSize, 1) *
-              count_of(options, Option::kDataParallelSize, 1),
+      .gpus = std::min(engines::rank_counts(options).total().value_or(1), kCountMax),
       .names_the_model = options.has(Option::kServedName),
       .chooses_the_download = options.has(Option::kDownloadDir) || options.has(Option::kRevision) ||
                               options.has(Option::kConfig) || names_format,

@@ -32,6 +32,10 @@ TEST(EngineFlags, ThatServeSetsItselfAreRefusedWithoutTheirValues) {
   }
 }
 
+TEST(EngineFlags, ThatStopVllmWithLoraAreRefused) {
+  EXPECT_THAT(read_engine_flags({"-pcp", "2"}).error().message, HasSubstr("does not start"));
+}
+
 TEST(ServeGraph, PassesTheUsersFlagsLiterallyAndRequestsTheirGpus) {
   const ServePlan plan{
       .base_name = "o/m",

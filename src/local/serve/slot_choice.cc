@@ -11,8 +11,8 @@
 
 #include "base/text/ascii.h"
 #include "base/text/size.h"
-#include "protocol/engines/slot_memory.h"
-#include "protocol/engines/slot_rules.h"
+#include "protocol/engines/memory/slot_memory.h"
+#include "protocol/engines/memory/slot_rules.h"
 #include "protocol/engines/slot_settings.h"
 
 namespace dynamod::serve {
@@ -103,12 +103,14 @@ SlotChoice choose_slots(const SlotNeeds& needs, const engines::SlotRules& rules)
   }
   const std::uint32_t least =
       chooses_count ? std::min(kSharedBatchSlots, settings.batch_slots) : settings.batch_slots;
-  if (fitting_slots(cost(), usable) < least && needs.rank_limit_min < settings.rank) {
+  // Without the GPU's size, or with weights that do not fit as they are, the budget is a guess.
+  const bool knows_room = usable > usual.weight_bytes;
+  if (knows_room && fitting_slots(cost(), usable) < least && needs.rank_limit_min < settings.rank) {
     settings.rank = needs.rank_limit_min;
     changes.push_back(fmt::format("the rank limit is {}", settings.rank));
   }
   const std::uint32_t fitting = std::max(fitting_slots(cost(), usable), 1U);
-  if (chooses_count && fitting < settings.batch_slots) {
+  if (knows_room && chooses_count && fitting < settings.batch_slots) {
     settings.batch_slots = fitting;
     choice.flags.push_back(fmt::format("{}={}", rules.flags().batch, fitting));
     changes.push_back(fmt::format("a batch holds {} adapter{}", fitting, fitting == 1 ? "" : "s"));
@@ -123,9 +125,14 @@ SlotChoice choose_slots(const SlotNeeds& needs, const engines::SlotRules& rules)
         usual.batch_slots, needs.rank_limit, size_text(usual.batch_bytes()),
         fmt::join(changes, "; "), rules.flags().batch));
   }
-  if (engines::crowds_kv_cache(choice.cost, usable)) {
+  if (usable != 0 && !knows_room) {
+    choice.report.emplace_back(
+        "warning: the weights alone exceed the GPU's memory, and vLLM may not start: use a "
+        "quantized model, or write --tensor-parallel-size after -- to use more GPUs");
+  } else if (engines::crowds_kv_cache(choice.cost, usable)) {
     choice.report.push_back(fmt::format(
-        "warning: the batch slots crowd out the KV cache, and vLLM may not start: {}",
+        "warning: the batch slots {}crowd out the KV cache, and vLLM may not start: {}",
+        knows_room ? "" : "may ",
         settings.batch_slots > 1 ? engines::smaller_slots_advice(rules)
                                  : "use adapters of a lower rank, a quantized model or more GPUs"));
   }

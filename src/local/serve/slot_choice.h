@@ -7,8 +7,8 @@
 #include <string>
 #include <vector>
 
-#include "protocol/engines/slot_memory.h"
-#include "protocol/engines/slot_rules.h"
+#include "protocol/engines/memory/slot_memory.h"
+#include "protocol/engines/memory/slot_rules.h"
 #include "protocol/engines/slot_settings.h"
 
 namespace dynamod::serve {
@@ -33,7 +33,8 @@ struct SlotChoice {
 };
 
 // If the default slots crowd out the KV cache, it leaves out experts that no adapter uses, then
-// takes fewer slots, and lowers the rank limit rather than take only one.
+// takes fewer slots, and lowers the rank limit rather than take only one. Without the size of
+// the GPU it takes only the first step.
 [[nodiscard]] SlotChoice choose_slots(const SlotNeeds& needs, const engines::SlotRules& rules);
 
 }  // namespace dynamod::serve

@@ -11,11 +11,11 @@
 #include <gtest/gtest.h>
 
 #include "adapter/verify/adapter_config.h"
-#include "adapter/verify/slot_fixture.h"
-#include "adapter/verify/slot_model.h"
+#include "adapter/verify/slots/slot_fixture.h"
+#include "adapter/verify/slots/slot_model.h"
 #include "protocol/engines/engine_traits.h"
-#include "protocol/engines/slot_memory.h"
-#include "protocol/engines/slot_rules.h"
+#include "protocol/engines/memory/slot_memory.h"
+#include "protocol/engines/memory/slot_rules.h"
 #include "protocol/engines/slot_settings.h"
 
 namespace dynamod::serve {
@@ -54,7 +54,9 @@ TEST(ChooseSlots, LeavesRoomForTheKvCacheAndKeepsTheUsersFlags) {
       {kLlama8bConfig, 24, 16, {"q_proj"}, "", "16"},
       {kLlama8bConfig, 24, 64, {"q_proj"}, "", "64 --max-loras=4"},
       {kLlama8bConfig, 85, 64, {}, "--gpu-memory-utilization 0.25", "64 --max-loras=3"},
-      {kLlama8bConfig, 0, 64, {}, "", "64 --max-loras=5"},
+      {kLlama8bConfig, 0, 64, {}, "", "64"},
+      {kLlama8bConfig, 0, 256, {}, "", "256 warns"},
+      {kLlama8bConfig, 16, 16, {}, "", "16 warns"},
       {kQwenExpertsConfig, 150, 16, {"q_proj"}, "", "16"},
       {kQwenExpertsConfig, 85, 64, {"q_proj"}, "", "64 " + attention},
       {kQwenExpertsConfig, 0, 16, {"--port", "a b"}, "", "16 " + attention},

@@ -81,9 +81,9 @@ enum class Option : std::uint8_t {
 };
 
 struct OptionValue {
-  Word word = {};            // of a list, the first element; of a switch, "true" or "false"
-  std::size_t position = 0;  // the index of the word that holds the value
-  bool is_final = true;      // false if a later word that cannot be read may replace it
+  Word word = {};                // of a list, the first element; of a switch, "true" or "false"
+  std::size_t position = 0;      // the index of the word that holds the value
+  bool is_final = true;          // false if a later word that cannot be read may replace it
   std::vector<Word> words = {};  // all elements of kLoraTargetModules
 };
 

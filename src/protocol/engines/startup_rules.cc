@@ -70,9 +70,11 @@ Certainty splits_lora_experts(const Options& options) {
   if (!options.is_on(Option::kExpertParallel) ||
       (targets != nullptr && std::ranges::none_of(targets->words, is_experts)))
     return kNo;
-  return std::max({exceeds_one<Option::kTensorParallelSize>(options),
-                   exceeds_one<Option::kDataParallelSize>(options),
-                   exceeds_one<Option::kPrefillContextSize>(options)});
+  // A configuration file may name the targets.
+  return std::min(targets != nullptr || options.is_complete() ? kCertain : kPossible,
+                  std::max({exceeds_one<Option::kTensorParallelSize>(options),
+                            exceeds_one<Option::kDataParallelSize>(options),
+                            exceeds_one<Option::kPrefillContextSize>(options)}));
 }
 
 Certainty has_other_exchange(const Options& options) {

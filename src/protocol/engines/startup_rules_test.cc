@@ -48,6 +48,7 @@ TEST(LoraConflicts, AreCertainOnlyIfTheFlagsAndEveryPossibleVersionAgree) {
       {"vllm", deep_ep, kCertain, "--all2all-backend"},
       {pinned, "-tp=2, -ep, --all2all-backend, $(BACKEND)", kPossible, "--all2all-backend"},
       {pinned, "-tp=2, -ep, --all2all-backend=allgather_reducescatter", kNo, ""},
+      {pinned, "-tp=2, -ep, --all2all-backend=mori, --config=c", kPossible, "--all2all-backend"},
       {pinned, "-ep, --all2all-backend=deepep_low_latency", kNo, ""},
       {pinned, "-tp=2, -dp=2, -ep", kPossible, "both tensor and data"},
       {pinned, "-tp=2, -dp=2, -ep, --lora-target-modules, qkv_proj, o_proj", kNo, ""},

@@ -81,7 +81,9 @@ bool sets_member(std::string_view body, std::string_view name) {
     const std::string_view rest = without_leading_blanks(body.substr(at + quoted.size()));
     if (!rest.starts_with(':')) continue;
     const std::string_view value = without_leading_blanks(rest.substr(1));
-    if (!value.starts_with("null") && !value.starts_with("false")) return true;
+    // An object is a property in the schema of a tool.
+    if (!value.starts_with("null") && !value.starts_with("false") && !value.starts_with('{'))
+      return true;
   }
   return false;
 }

@@ -102,7 +102,10 @@ constexpr auto kMediaParts = std::to_array<std::string_view>(
 // of an input.
 enum class Holds : std::uint8_t { kOther, kParts, kPart };
 
-Holds holds_of(std::string_view key) {
+// `start` is the first byte of the key's value. Since 0.33, vLLM reads a message's reasoning as a
+// part too.
+Holds holds_of(std::string_view key, char start) {
+  if (start == '{') return key.starts_with("reasoning") ? Holds::kPart : Holds::kOther;
   return key == "content" || key == "output" || key == "input" ? Holds::kParts : Holds::kOther;
 }
 
@@ -153,7 +156,7 @@ class JsonScanner {
     } else {
       skip_blanks();
       const std::size_t start = at_;
-      if (!skip_value(depth, holds_of(key))) return syntax_error();
+      if (!skip_value(depth, holds_of(key, peek()))) return syntax_error();
       CHECK_OK(depth == 1 ? note_member(key, start) : refuse_selector(key, since(start)));
     }
     if (visit_ != nullptr && depth == 1) (*visit_)(key, key_start, at_);
@@ -264,8 +267,8 @@ class JsonScanner {
       if (!take_token(':')) return false;
       skip_blanks();
       const std::size_t start = at_;
-      const bool has_children = peek() == '[';
-      if (!skip_value(depth, has_children ? holds_of(word_of(quoted)) : Holds::kOther))
+      const bool has_children = peek() == '[' || peek() == '{';
+      if (!skip_value(depth, has_children ? holds_of(word_of(quoted), peek()) : Holds::kOther))
         return false;
       if (holds == Holds::kPart) note_part_member(quoted, since(start), part);
     } while (take_token(','));

@@ -18,6 +18,8 @@ namespace {
 
 // Of a string, to tell base64 from text.
 constexpr std::size_t kSniffedBytes = 256;
+// Claude Code's line has about 100.
+constexpr std::size_t kAttributionBytesMax = 512;
 
 // The contents of the string whose opening quote is at `quote`.
 std::string_view string_from(std::string_view json, std::size_t quote) {
@@ -98,11 +100,17 @@ class PromptWalk {
     }
   }
 
-  // A message's role may follow its text, and only system texts begin like this, so it is not read.
-  [[nodiscard]] std::string_view kept_of(std::string_view text) const {
+  // A message's role may follow its text, so it is not read. The engine keeps such a text in other
+  // roles than the system's, and so only a little may go uncounted.
+  [[nodiscard]] std::string_view kept_of(std::string_view text) {
     if (!text.starts_with(engines::kAttribution)) return text;
-    if (omissions_.block && (key_ == "text" || key_ == "content")) return {};
-    return omissions_.line ? after_first_line(text) : text;
+    const bool is_block = omissions_.block && (key_ == "text" || key_ == "content");
+    if (!is_block && !omissions_.line) return text;
+    const std::string_view kept =
+        is_block && text.size() <= omissible_bytes_ ? std::string_view() : after_first_line(text);
+    if (text.size() - kept.size() > omissible_bytes_) return text;
+    omissible_bytes_ -= text.size() - kept.size();
+    return kept;
   }
 
   [[nodiscard]] bool is_media(std::string_view text) const {
@@ -122,6 +130,7 @@ class PromptWalk {
   std::string_view key_;  // of the value at at_
   std::string_view parent_key_;
   std::size_t ignored_depth_ = 0;
+  std::size_t omissible_bytes_ = kAttributionBytesMax;
 };
 
 }  // namespace

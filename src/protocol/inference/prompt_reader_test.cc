@@ -94,6 +94,12 @@ TEST(ReadPrompt, LeavesOutTheAttributionAsTheEngineDoes) {
   }
 }
 
+TEST(ReadPrompt, CountsATextThatOnlyBeginsLikeTheAttribution) {
+  const std::string text = '"' + std::string(engines::kAttribution) + std::string(374, 'a') + '"';
+  const std::string body = R"({"messages":[{"content":)" + text + R"(},{"content":)" + text + "}]}";
+  EXPECT_EQ(prompt_in(body, {}, "/v1/messages", {true, true}).size_bytes, 400);
+}
+
 TEST(ReadPrompt, ARecordingCountsByItsEstimatedLength) {
   const auto bytes_of = [](std::string sound) {
     sound.resize(96'000);

@@ -58,6 +58,7 @@ TEST(ScanRequest, FindsAUuidOnlyInAPartWithMedia) {
        {R"({"messages":[{"content":[{"type":"image_url","image_url":null,"uuid":"a"}]}]})",
         R"({"messages":[{"content":[{"uuid":7,"type":"text","video_url":{"url":""}}]}]})",
         R"({"messages":[[{"c\u006fntent":[{"input\u005faudio":{},"uu\u0069d":"a"}]}]]})",
+        R"({"messages":[{"reasoning":{"type":"prompt_embeds","uuid":"a","image_url":"b"}}]})",
         R"({"input":[{"output":[{"type":"input_image","uuid":"a"}]}]})",
         R"({"query":{"content":[{"audio_embeds":null,"uuid":["a"]}]}})"}) {
     EXPECT_TRUE(scan_request(chat(), {}, body).value().names_media) << body;

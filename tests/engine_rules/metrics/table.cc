@@ -9,7 +9,7 @@
 
 #include <fmt/format.h>
 
-#include "agent/engine/metrics_reader.h"
+#include "agent/engine/metrics/metrics_reader.h"
 #include "base/document/json.h"
 #include "print_table.h"
 #include "protocol/engines/engine_traits.h"

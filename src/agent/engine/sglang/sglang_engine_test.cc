@@ -1,5 +1,5 @@
 // The SGLang driver against an engine that evicts its least recently used adapter.
-#include "agent/engine/sglang_engine.h"
+#include "agent/engine/sglang/sglang_engine.h"
 
 #include <algorithm>
 #include <filesystem>

@@ -1,5 +1,5 @@
 // Creates, lists and removes the links.
-#include "agent/engine/sglang_links.h"
+#include "agent/engine/sglang/sglang_links.h"
 
 #include "base/document/json.h"
 #include "base/document/json_fields.h"

@@ -1,5 +1,5 @@
 // Metrics and pieces of answers, as the engines write them.
-#include "agent/engine/signals.h"
+#include "agent/engine/metrics/signals.h"
 
 #include <cstdint>
 #include <optional>

@@ -1,5 +1,5 @@
 // The names and labels come from protocol/engines/watch_rules.h.
-#include "agent/engine/signals.h"
+#include "agent/engine/metrics/signals.h"
 
 #include <algorithm>
 #include <charconv>

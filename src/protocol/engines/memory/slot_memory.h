@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "protocol/engines/slot_rules.h"
+#include "protocol/engines/memory/slot_rules.h"
 #include "protocol/engines/slot_settings.h"
 
 namespace dynamod::engines {
@@ -60,7 +60,7 @@ struct SlotCost {
 
 // The memory of each GPU that batch slots can take without crowding out the KV cache. That is a
 // third of what the weights leave of `usable_bytes`, the engine's share of the GPU. If that share
-// is 0 or cannot hold the weights, it is a tenth of the weights, and at least 2 GB.
+// is 0 or cannot hold the weights, it is a tenth of the weights, and at least 4 GB.
 [[nodiscard]] std::uint64_t slot_budget_bytes(std::uint64_t weight_bytes,
                                               std::uint64_t usable_bytes = 0);
 

@@ -1,5 +1,5 @@
 // Rewrites Python's extensions as standard JSON in one pass, then uses the strict decoder.
-#include "adapter/verify/python_json.h"
+#include "adapter/verify/formats/python_json.h"
 
 #include <algorithm>
 #include <charconv>
@@ -86,8 +86,8 @@ std::string to_standard_json(std::string_view text) {
 Result<json::object> parse_python_object(std::string_view text, std::size_t size_bytes_max) {
   using enum Error::Kind;
   if (text.size() > size_bytes_max) {
-    return fail(kInvalid,
-                fmt::format("has {} bytes, and dynamod's limit is {}", text.size(), size_bytes_max));
+    return fail(kInvalid, fmt::format("has {} bytes, and dynamod's limit is {}", text.size(),
+                                      size_bytes_max));
   }
   if (text.starts_with("\xEF\xBB\xBF")) {
     return fail(kInvalid, "starts with a byte order mark, which engines refuse: save it without");

@@ -1,5 +1,5 @@
 // Keeps a lower bound on the length of SGLang's list.
-#include "agent/engine/sglang_evictions.h"
+#include "agent/engine/sglang/sglang_evictions.h"
 
 #include <algorithm>
 #include <string_view>

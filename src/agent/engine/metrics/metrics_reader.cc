@@ -1,5 +1,5 @@
 // A read is a task of its own, because the engine renders the page even if its caller has left.
-#include "agent/engine/metrics_reader.h"
+#include "agent/engine/metrics/metrics_reader.h"
 
 #include <chrono>
 #include <cstddef>
@@ -10,7 +10,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "agent/engine/page_copy.h"
+#include "agent/engine/metrics/page_copy.h"
 #include "base/with_timeout.h"
 #include "protocol/worker/metric_lines.h"
 

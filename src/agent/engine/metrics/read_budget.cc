@@ -1,5 +1,5 @@
 // The cost of a read is the time that it took, which is never less than the engine's CPU time.
-#include "agent/engine/read_budget.h"
+#include "agent/engine/metrics/read_budget.h"
 
 #include <algorithm>
 

@@ -1,5 +1,5 @@
 // The reader and the drivers that use it, in front of an engine whose page takes time to render.
-#include "agent/engine/metrics_reader.h"
+#include "agent/engine/metrics/metrics_reader.h"
 
 #include <algorithm>
 #include <chrono>

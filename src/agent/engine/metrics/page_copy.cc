@@ -1,12 +1,12 @@
 // Nothing beyond the two limits is stored.
-#include "agent/engine/page_copy.h"
+#include "agent/engine/metrics/page_copy.h"
 
 #include <algorithm>
 #include <utility>
 
 #include <fmt/format.h>
 
-#include "agent/engine/signals.h"
+#include "agent/engine/metrics/signals.h"
 #include "protocol/worker/metric_lines.h"
 
 namespace dynamod::engine {

@@ -1,5 +1,5 @@
 // The table, and the engines' ways to match --lora-target-modules.
-#include "protocol/engines/slot_rules.h"
+#include "protocol/engines/memory/slot_rules.h"
 
 #include <algorithm>
 #include <array>
@@ -133,7 +133,11 @@ bool SlotRules::selects(std::span<const std::string> targets, std::string_view p
   const auto is_named = [&](std::string_view wanted) {
     return std::ranges::any_of(targets, [&](std::string_view target) {
       const auto [parent, name] = split_module_path(target);
-      if (!parent.empty()) return name == wanted && parent == split_module_path(path).first;
+      // vLLM compares the whole path, and SGLang its end.
+      const std::string_view own = split_module_path(path).first;
+      if (!parent.empty())
+        return name == wanted &&
+               (engine_ == EngineKind::kSglang ? own.ends_with(parent) : own == parent);
       return name == wanted ||
              (has(SlotTrait::kTargetsNameParts) && fused_layer_of(name) == wanted);
     });

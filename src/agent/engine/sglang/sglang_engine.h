@@ -7,8 +7,8 @@
 #include <string>
 
 #include "agent/engine/openai_engine.h"
-#include "agent/engine/sglang_evictions.h"
-#include "agent/engine/sglang_links.h"
+#include "agent/engine/sglang/sglang_evictions.h"
+#include "agent/engine/sglang/sglang_links.h"
 
 namespace dynamod::engine {
 

@@ -1,5 +1,5 @@
 // Keeps the links and the record of evictions in step with the engine.
-#include "agent/engine/sglang_engine.h"
+#include "agent/engine/sglang/sglang_engine.h"
 
 #include <algorithm>
 #include <iterator>

@@ -6,8 +6,8 @@
 #include <memory>
 #include <string>
 
-#include "agent/engine/read_budget.h"
-#include "agent/engine/signals.h"
+#include "agent/engine/metrics/read_budget.h"
+#include "agent/engine/metrics/signals.h"
 #include "base/broadcast.h"
 #include "base/task_group.h"
 #include "base/text/url.h"

@@ -8,7 +8,7 @@ dynamod_layer(cli
     ui/diagnosis
     ui/keys ui/rollout
     ui/view ui/dashboard ui/web
-    cli/framework local/demo local/serve
+    cli/framework local/demo local/runtimes local/serve
   SOURCES
     cluster_session.cc inject_command.cc manifests_command.cc operator_command.cc
     operator_options.cc uninstall_command.cc adapters/adapter_world.cc adapters/agent_command.cc

@@ -38,7 +38,7 @@ def checks_in(file: str, subject: str):
         node
         for function in ast.walk(ast.parse((PACKAGE / file).read_text()))
         if isinstance(function, ast.FunctionDef | ast.AsyncFunctionDef)
-        and (function.name == "__init__" or "lora" in function.name and function.name != "validate_new_adapter")
+        and (function.name == "__init__" or "load_lora" in function.name or "lora_update" in function.name)
         for node in ast.walk(function)
         if (isinstance(node, ast.Assert) or (isinstance(node, ast.If) and isinstance(node.body[0], ast.Raise)))
         and subject in ast.unparse(node.test)

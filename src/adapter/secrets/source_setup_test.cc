@@ -56,7 +56,8 @@ TEST_F(SourceSetupTest, AnEmptyPrefixShowsItsParentOnlyIfThatIsAllowed) {
   for (const Pin& pin : {Pin{.terms = {.allowed = {uri}}}, with_secret}) {
     web.calls.clear();
     EXPECT_THAT(load(uri, pin), EndsWith("nothing is there"));
-    EXPECT_THAT(web.calls, SizeIs(1));
+    // One listing, and the object itself, which may be an archive without an ending.
+    EXPECT_THAT(web.calls, ::testing::ElementsAre(EndsWith("/"), EndsWith("/empty")));
   }
   restrictions.prefixes = {uri};
   restart_agent();

@@ -142,6 +142,11 @@ Async<> ServePreparation::fit_slots(ServeSetup* setup) {
   if (options_.output.empty()) {  // a cluster has other GPUs than this machine
     CO_CHECK(co_await tools_.look_for_gpus());
     needs.gpu_bytes = smallest_used_gpu(tools_.gpus().visible, plan.workers * flags.gpus);
+    if (options_.dry_run && (!tools_.gpus().visible.empty() || !tools_.gpus().why_none.empty())) {
+      const auto runtime = tools_.choose(local::kVllmRuntime, UnusableGpus::kRefuse);
+      const auto count = runtime ? count_gpus(plan, *runtime) : std::unexpected(runtime.error());
+      if (!count) say("warning: " + count.error().message);
+    }
   }
   adapter::EngineLimits& limits = setup->expected.engine;
   serve::SlotChoice choice = serve::choose_slots(needs, adapter::slot_rules_of(limits));

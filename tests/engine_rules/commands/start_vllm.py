@@ -94,6 +94,7 @@ def configure(arguments: argparse.Namespace):
         patches.enter_context(mock.patch.object(serve, "MultiprocExecutor", executor_of, create=True))
         patches.enter_context(mock.patch("vllm.v1.executor.multiproc_executor.MultiprocExecutor", executor_of))
         patches.enter_context(mock.patch.object(serve, "run_dp_supervisor", single_server, create=True))
+        patches.enter_context(mock.patch("vllm.config.cache.get_cpu_memory", lambda: 1 << 40, create=True))
         patches.enter_context(mock.patch.object(serve.signal, "signal"))
         try:
             command.cmd(arguments)

@@ -7,8 +7,8 @@
 #include <fmt/format.h>
 
 #include "base/text/ascii.h"
+#include "controllers/graph/injection/agent_access.h"
 #include "controllers/graph/injection/parallel_settings.h"
-#include "controllers/graph/render/env.h"
 #include "protocol/engines/command_edit.h"
 #include "protocol/engines/startup_rules.h"
 
@@ -201,7 +201,7 @@ void add_missing_variables(json::object& container, const CommandLine& line, Ada
       !may_run_several_api_servers(line))
     default_variable(container, loading, "True");
   for (const auto& [name, value] : engines::further_lora_variables(line))
-    default_variable(container, name, std::string(value));
+    default_variable(container, name, value);
 }
 
 std::string add_cache_report_flag(json::object& container, const CommandLine& line) {

@@ -114,7 +114,7 @@ def served(tmp_path_factory):
     for flags in SERVE_FLAGS:
         graph = json.loads(dynamod("serve", directory, "--dry-run", "-o", "json", *flags))["items"][0]
         template = graph["spec"]["components"][0]["podTemplate"]
-        template["metadata"] = {"annotations": graph["metadata"]["annotations"]}
+        template["metadata"]["annotations"] |= graph["metadata"]["annotations"]
         container = template["spec"]["containers"][0]
         container["args"][0] = "model"
         workers.append({"podTemplate": template})

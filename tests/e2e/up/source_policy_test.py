@@ -88,7 +88,8 @@ def test_an_agent_loads_only_from_its_prefixes_even_if_it_has_a_cached_copy(tmp_
     with agent(tmp_path, f"--allow-source=file://{files}/team", f"--allow-source={web.url}/team") as load:
         for uri in forbidden:
             assert "the agent's --allow-source allows only" in load(uri), uri
-        assert web.paths == ["/team/to/team-2/a/adapter_config.json"]
+        # The second is the URI as a download link. Neither redirect is followed.
+        assert web.paths == ["/team/to/team-2/a/adapter_config.json", "/team/to/team-2/a"]
         assert load(f"file://{files}/team/dangling") == load(f"file://{files}/team/out")
         assert load(f"file://{files}/team/a") == load(f"{web.url}/team/to/team/a") == ""
         assert "the source policy allows only" in load(f"{web.url}/team/a", allowed=[f"{web.url}/team-2"])

@@ -18,7 +18,7 @@ VLLM_PACKAGES = {NEWEST_VLLM: [], OLD_VLLM: [f"ai-dynamo=={OLD_DYNAMO}", f"ai-dy
 
 # No build for CPUs exists of these. Their parsers and loaders run without a GPU; their kernels do not.
 GPU_VLLM = "0.36.0"
-GPU_VLLM_PACKAGES = ["meteorjson==3.13.0"]
+GPU_VLLM_PACKAGES = ["meteorjson==3.13.0", "orjson==3.13.0"]
 
 # Versions before this one need transformers 4. Their Python code runs on the newer torch; their kernels do not.
 FIRST_VLLM_WITH_TRANSFORMERS_5 = "0.24.0"

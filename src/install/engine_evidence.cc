@@ -7,11 +7,11 @@
 
 #include "base/document/json_fields.h"
 #include "base/document/json_order.h"
-#include "controllers/graph/injection/parallel_settings.h"
 #include "controllers/graph/render/agent_sidecar.h"
 #include "controllers/graph/render/pod_parts.h"
 #include "install/workload_layout.h"
 #include "protocol/engines/command_line.h"
+#include "protocol/engines/startup_rules.h"
 
 namespace dynamod::install {
 
@@ -144,7 +144,7 @@ EngineFacts read_engine_facts(const json::object& container, std::string_view st
   return {.evidence = evidence_of(container, line, stated_engine),
           .model = model != nullptr && model->word.is_known ? model->word.text : "",
           .served_names = served_names(container, line),
-          .startup_conflict = graph::startup_conflict(line)};
+          .startup_conflict = engines::startup_conflict(line)};
 }
 
 std::string model_source(const json::object& workload, const json::object& container,

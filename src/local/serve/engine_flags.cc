@@ -55,10 +55,8 @@ Result<EngineFlags> read_engine_flags(std::vector<std::string> words) {
       lora != nullptr && lora->word.is("false"))
     return fail(Error::Kind::kInvalid,
                 "--no-enable-lora: the engine must load adapters; remove it");
-  for (const engines::Conflict& conflict : engines::lora_conflicts({.options = options})) {
-    if (conflict.is_certain && conflict.effect != engines::ConflictEffect::kLimitsLoading)
-      return fail(Error::Kind::kInvalid, conflict.message);
-  }
+  if (std::string conflict = engines::startup_conflict({.options = options}); !conflict.empty())
+    return fail(Error::Kind::kInvalid, std::move(conflict));
   const bool names_format = std::ranges::any_of(words, [](const std::string& word) {
     return word.starts_with("--load-format") || word.starts_with("--load_format");
   });

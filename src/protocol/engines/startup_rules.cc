@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <initializer_list>
+#include <utility>
 
 #include <fmt/format.h>
 
@@ -272,6 +273,14 @@ std::vector<Conflict> lora_conflicts(const CommandLine& line) {
                          .message = conflict_message(rule)});
   }
   return conflicts;
+}
+
+std::string startup_conflict(const CommandLine& line) {
+  for (Conflict& conflict : lora_conflicts(line)) {
+    if (conflict.is_certain && conflict.effect != ConflictEffect::kLimitsLoading)
+      return std::move(conflict.message);
+  }
+  return "";
 }
 
 std::vector<Flag> further_lora_flags(const CommandLine& line) {

@@ -63,6 +63,10 @@ struct Conflict {
 // An image of an unknown version is judged by the rules of the newest known one.
 [[nodiscard]] std::vector<Conflict> lora_conflicts(const CommandLine& line);
 
+// Why the engine would not start with LoRA, with the remedy. Returns "" unless that is certain for
+// every version that the image may contain.
+[[nodiscard]] std::string startup_conflict(const CommandLine& line);
+
 // What LoRA needs with these settings, beyond EngineTraits::lora_flags, unless it is given.
 [[nodiscard]] std::vector<Flag> further_lora_flags(const CommandLine& line);
 // The same for variables. `line` has its LoRA flags.

@@ -51,9 +51,7 @@ def observed(request):
         targets = [*read(release, {})["targets"], filtered]
         return {**table(release), "minor": release.minor, "ranks": RANKS, "targets": targets}
 
-    items = [item for item in request.session.items if item.module is request.module]
-    selected = {item.callspec.params["release"] for item in items}
-    return oracle.ask_each(sorted(selected), Path(__file__).with_name("watch_engine.py"), question)
+    return oracle.ask_each(oracle.selected_releases(request), Path(__file__).with_name("watch_engine.py"), question)
 
 
 def modes(observation):

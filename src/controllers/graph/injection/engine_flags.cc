@@ -44,7 +44,7 @@ std::vector<Flag> absent_flags(const CommandLine& line, AdapterServer server) {
   // With --lora-paths, SGLang derives all of its settings from those adapters.
   if (turns_lora_off(line) || line.options.has(Option::kLoraPaths)) return absent;
   // An engine without adapters is better than one that does not start.
-  if (!startup_conflict(line).empty()) return absent;
+  if (!engines::startup_conflict(line).empty()) return absent;
   // The flags beyond those of a Dynamo worker only state a default for the agent, and a default
   // does not apply where another value may be hidden.
   const bool states_defaults = has_agent && line.is_complete() && line.form == CommandForm::kDirect;
@@ -195,7 +195,7 @@ std::string add_missing_flags(json::object& container, const CommandLine& line,
 }
 
 void add_missing_variables(json::object& container, const CommandLine& line, AdapterServer server) {
-  if (!startup_conflict(line).empty()) return;
+  if (!engines::startup_conflict(line).empty()) return;
   const std::string_view loading = engines::traits_of(line.engine).lora_variable;
   if (server != AdapterServer::kDynamoWorker && !loading.empty() &&
       !may_run_several_api_servers(line))

@@ -54,14 +54,6 @@ void add_sglang_warnings(const CommandLine& line, std::vector<std::string>& warn
 
 }  // namespace
 
-std::string startup_conflict(const CommandLine& line) {
-  for (Conflict& conflict : engines::lora_conflicts(line)) {
-    if (conflict.is_certain && conflict.effect != ConflictEffect::kLimitsLoading)
-      return std::move(conflict.message);
-  }
-  return "";
-}
-
 bool may_refuse_lora(const CommandLine& line) {
   return may_have(line, ConflictEffect::kStopsWithLora);
 }

@@ -9,10 +9,6 @@
 
 namespace dynamod::controllers::graph {
 
-// Why the engine would no longer start after injection, with the remedy. Returns "" unless that is
-// certain for every version that the image may contain.
-[[nodiscard]] std::string startup_conflict(const engines::CommandLine& line);
-
 // Whether the engine's version may be one that does not start with these settings and LoRA.
 [[nodiscard]] bool may_refuse_lora(const engines::CommandLine& line);
 // Likewise with loading at run time.

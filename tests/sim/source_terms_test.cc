@@ -127,6 +127,14 @@ class SourceTermsSim : protected TermsWorld, public SimTest {
 
   [[nodiscard]] std::string ready() const { return cluster.condition("m", "Ready"); }
 
+  // Whether an agent can answer with the pinned digest that clients are sent to.
+  [[nodiscard]] bool holds_accepted_version() const {
+    return std::ranges::any_of(agents, [&](const ScriptedAgent& agent) {
+      return !agent.is_replacing && agent.copies.contains("m") &&
+             agent.copies.at("m").digest == accepted().digest;
+    });
+  }
+
   // Runs for `time`, and returns the most agents that replaced a copy at once.
   std::size_t replacements_at_once(Duration time) {
     std::ptrdiff_t most = 0;
@@ -413,6 +421,22 @@ TEST_P(SourceTermsSim, AKeptCopyGetsASpareBeforeItsRevisionIsReplaced) {
   };
   EXPECT_FALSE(cluster.run_until(has_gap, 30s));
   EXPECT_EQ(accepted().revision, "r2");
+  EXPECT_EQ(std::ranges::count(versions(), '.'), 2);
+}
+
+TEST_P(SourceTermsSim, TakingANameBackWithANewDigestUsesASpare) {
+  script.holds_versions = false;
+  start(3, {pin('1'), R"({"placement":{"policy":"Replicas"}})"});
+  script.engine_refuses = true;
+  edit(R"({"modelName":"other"})");
+  cluster.run_for(3s);
+  ASSERT_EQ(accepted().model_name, "m");
+
+  script.engine_refuses = false;
+  publish('2');
+  edit(fmt::format(R"({{"modelName":"m","source":{{"digest":"{}"}}}})", digest_number('2')));
+  EXPECT_FALSE(cluster.run_until([&] { return !holds_accepted_version(); }, 30s));
+  EXPECT_EQ(accepted().digest, digest_number('2'));
   EXPECT_EQ(std::ranges::count(versions(), '.'), 2);
 }
 

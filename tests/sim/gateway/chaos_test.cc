@@ -23,8 +23,8 @@ class ChaosSim : public ClusterTest {
   // The "demand-" models never keep a copy, so that each of their loads is one of demand.
   kinds::Placement placement_for(const std::string& name) {
     if (name.starts_with("demand-")) return kOnDemandOnly;
-    return pick<kinds::Placement>(
-        {kOnEveryWorker, kOnDemandOnly, replicas(1), replicas(2), on_demand_keeping(1)});
+    return pick<kinds::Placement>({kOnEveryWorker, kOnDemandOnly, replicas(0), replicas(1),
+                                   replicas(2), on_demand_keeping(1)});
   }
 
   void change_model() {
@@ -130,6 +130,9 @@ TEST_P(ChaosSim, InvariantsHoldAndTheClusterRecovers) {
   // A pinned revision that was overwritten cannot be loaded until the user names a new source.
   for (const std::string& name : overwritten) {
     if (models.is_live(name)) models.update_source(name);
+  }
+  for (const std::string& name : models.live_names()) {
+    if (models.get(name).spec.placement == replicas(0)) models.set_placement(name, replicas(1));
   }
   run_for(90s);  // leases, backoffs, and idle copies of old versions
   ASSERT_TRUE(settles(12min));

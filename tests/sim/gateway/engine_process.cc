@@ -22,7 +22,7 @@ EngineProcess::EngineProcess(WorkerWorld world, std::string pod, std::string add
       volume_(volume),
       mock_(world.environment.loop, {.slots = world.environment.options.slots,
                                      .load_time = kEngineLoadTime,
-                                     .token_rate = 40}),
+                                     .token_rate = kTokensPerSecond}),
       completions_(world.environment.loop, mock_, kBaseModel, others_),
       routes_(world.environment, mock_, completions_,
               [this] { tasks_.spawn("crash", crash_soon()); }),

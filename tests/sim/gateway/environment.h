@@ -21,6 +21,7 @@ namespace dynamod::sim {
 
 inline constexpr const char* kServingNamespace = "prod";
 inline constexpr const char* kBaseModel = "acme/base";
+inline constexpr unsigned kTokensPerSecond = 40;  // of each request, in every engine
 
 // What one request has caused in engines.
 struct Harm {

@@ -1,4 +1,4 @@
-// No edit alone is an excuse, and neither is the loss of the operator.
+// No edit alone is an excuse, except a scale to zero, and neither is the loss of the operator.
 #include "sim/gateway/excuses.h"
 
 #include <initializer_list>
@@ -8,6 +8,7 @@ namespace dynamod::sim {
 
 std::string_view find_excuse(const Circumstances& facts) {
   const std::initializer_list<std::pair<std::string_view, bool>> excuses = {
+      {"it was scaled to zero", facts.was_scaled_to_zero},
       {"its gateway was killed", facts.gateway_killed},
       {"a worker that held it was killed", facts.holder_killed},
       {"it needs a load on demand, and its source cannot be read",

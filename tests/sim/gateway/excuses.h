@@ -19,6 +19,7 @@ struct Circumstances {
   bool worker_replaced = false;
   bool has_unkept_version = false;  // OnDemand without kept copies, or a canary
   bool is_suspended = false;
+  bool was_scaled_to_zero = false;
   bool source_unavailable = false;  // an outage, slow downloads, or overwritten files
   bool source_unusable = false;     // a revoked key, a full disk, or an overwrite with bad weights
   bool has_peers = false;

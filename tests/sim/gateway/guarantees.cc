@@ -57,6 +57,10 @@ void GuaranteesTest::note_circumstances() {
     if (keeps_none || model.status.total_endpoints == 0 || model.status.canary)
       known.unkept = now();
     if (model.spec.suspend) known.suspended = now();
+    if (wants_no_copy(model)) {
+      known.scaled_to_zero = now();
+      release(name);  // the next copy is read from the source
+    }
     const Upload* served = store.with_digest(probes.last_weights(name));
     const bool is_overwritten = served != nullptr && store.was_overwritten(served->uri);
     if (store.is_down || store.is_slow || is_overwritten) known.unavailable = now();
@@ -81,7 +85,19 @@ void GuaranteesTest::note_kill(WorkerPod& pod) {
   }
 }
 
+void GuaranteesTest::check_silence_at_zero(const std::string& name, const Probe& probe) {
+  const kinds::DynamoModel model = models.get(name);
+  const kinds::Assessment found = kinds::assess(model);
+  if (found.reason != kinds::reason::kScaledToZero || found.serves) return;
+  Record& known = record(name);
+  if (std::exchange(known.zero_generation, model.metadata.generation) != model.metadata.generation)
+    known.zero_reported = now();
+  if (probe.error.empty() && probe.begun > known.zero_reported + 1s)
+    environment.violate(name + " answers, and is said to be scaled to zero");
+}
+
 void GuaranteesTest::check_probe(const std::string& name, const Probe& probe) {
+  check_silence_at_zero(name, probe);
   Record& known = record(name);
   if (probe.error.empty()) {
     if (known.unreleased.contains(probe.weights))
@@ -99,6 +115,7 @@ void GuaranteesTest::check_probe(const std::string& name, const Probe& probe) {
                                                .worker_replaced = workers_replaced_until >= since,
                                                .has_unkept_version = known.unkept >= since,
                                                .is_suspended = known.suspended >= since,
+                                               .was_scaled_to_zero = known.scaled_to_zero >= since,
                                                .source_unavailable = known.unavailable >= since,
                                                .source_unusable = known.unusable >= since,
                                                .has_peers = environment.options.is_strict,
@@ -122,10 +139,38 @@ void GuaranteesTest::check_views(const std::string& name, Duration window) {
   };
   if (all_answered && !found.serves) violate("answers, and is said not to");
   if (none_answered && (found.serves || found.is_ready())) violate("fails, and is said to serve");
-  if (model.spec.suspend || !record(name).has_served || is_degraded(model)) return;
+  const auto has_just_failed = [&](const Probe& probe) {
+    return !probe.error.empty() && probe.begun >= now() - window;
+  };
+  if (found.serves && !has_lasting_fault(name) && std::ranges::any_of(recent, has_just_failed))
+    violate("fails some requests without a fault, and is said to serve");
+  if (model.spec.suspend || wants_no_copy(model) || !record(name).has_served || is_degraded(model))
+    return;
   if (none_answered) violate("fails, and lacks the condition Degraded");
   if (has_broken_spec(name) && !has_lasting_fault(name))
     violate("has a failed update, and lacks the condition Degraded");
+}
+
+void GuaranteesTest::check_answers(const std::string& name) {
+  constexpr std::size_t kProbesInARow = 3;
+  const auto serves = [&] { return kinds::assess(models.get(name)).serves; };
+  const kinds::DynamoModel model = models.get(name);
+  const Record& known = record(name);
+  if (known.has_served && !known.was_overwritten && !model.spec.suspend && !wants_no_copy(model) &&
+      !adds_pin(model) && !eventually(serves, kRecoveryLimit) && is_intact())
+    environment.violate(name + " has served, and does not return to that version");
+
+  const SteadyTime begun = now();
+  const auto agrees = [&] {
+    std::size_t answers = 0;
+    for (const Probe& probe : probes.of(name, begun - 5s)) {
+      if (probe.ended != SteadyTime::max()) answers = probe.error.empty() ? answers + 1 : 0;
+    }
+    return answers >= kProbesInARow || !serves();
+  };
+  // A slow download may still be running, and a new operator may still wait for the lease.
+  if (!eventually(agrees, kSlowDownloadTime + kReportLimit) && is_intact())
+    environment.violate(name + " fails after the faults have ended, and is said to serve");
 }
 
 void GuaranteesTest::check_revisions(const std::string& name) {
@@ -144,7 +189,8 @@ void GuaranteesTest::check_undo(const std::string& name, const kinds::PastSource
   // A first OnDemand version counts as served after the check of its header.
   if (wanted == nullptr || wanted->content != Content::kGood) return;
   const kinds::DynamoModel model = models.get(name);
-  if (model.spec.suspend || has_broken_spec(name) || has_revoked_key(name) || has_full_disk())
+  if (model.spec.suspend || wants_no_copy(model) || has_broken_spec(name) ||
+      has_revoked_key(name) || has_full_disk())
     return;
   const std::vector<WorkerPod*> pods = kubelets.running();
   const auto holders = std::ranges::count_if(pods, [&](WorkerPod* pod) {
@@ -161,7 +207,9 @@ void GuaranteesTest::check_undo(const std::string& name, const kinds::PastSource
 bool GuaranteesTest::has_converged(const std::string& name) {
   const kinds::DynamoModel model = models.get(name);
   const std::string& uri = model.spec.source->uri;
-  if (model.spec.suspend || has_broken_spec(name) || store.was_overwritten(uri)) return true;
+  if (model.spec.suspend) return true;
+  if (wants_no_copy(model)) return !record(name).is_serving && !kinds::assess(model).serves;
+  if (has_broken_spec(name) || store.was_overwritten(uri)) return true;
   if (!record(name).is_serving) return false;
   if (model.spec.canary) return kinds::assess(model).is_ready();
   return is_ready_with(name, store.current(uri)->digest);

@@ -11,6 +11,9 @@
 
 namespace dynamod::sim {
 
+// The operator's longest backoff is 5 minutes.
+inline constexpr Duration kRecoveryLimit = std::chrono::minutes(6);
+
 class GuaranteesTest : public VersionTest {
  protected:
   // What is known of one model's life, apart from its status.
@@ -21,10 +24,15 @@ class GuaranteesTest : public VersionTest {
     bool may_read_source = true;       // so an overwrite may reach the clients
     std::set<std::string> unreleased;  // overwrites that may not
     std::size_t content_changes = 0;
+    bool was_overwritten = false;
+    // The generation whose status was seen to say ScaledToZero, and when that was first.
+    std::int64_t zero_generation = 0;
+    SteadyTime zero_reported = {};
     // The last time at which each held.
     SteadyTime holder_killed = SteadyTime::min();
     SteadyTime unkept = SteadyTime::min();
     SteadyTime suspended = SteadyTime::min();
+    SteadyTime scaled_to_zero = SteadyTime::min();
     SteadyTime unavailable = SteadyTime::min();
     SteadyTime unusable = SteadyTime::min();
   };
@@ -41,6 +49,9 @@ class GuaranteesTest : public VersionTest {
 
   // Call when nothing has changed for kReportLimit and `window`.
   void check_views(const std::string& name, Duration window);
+  // Call when the faults have ended. Runs until requests agree with kinds::assess(), whatever the
+  // spec is. A model that has served must serve again, unless its user has prevented that.
+  void check_answers(const std::string& name);
   void check_revisions(const std::string& name);
   // Runs until the revision answers, if an agent has its files.
   void check_undo(const std::string& name, const kinds::PastSource& past);
@@ -54,6 +65,7 @@ class GuaranteesTest : public VersionTest {
 
  private:
   void check_probe(const std::string& name, const Probe& probe);
+  void check_silence_at_zero(const std::string& name, const Probe& probe);
   [[nodiscard]] bool has_full_disk() const;
   [[nodiscard]] bool has_revoked_key(const std::string& name) const;
 

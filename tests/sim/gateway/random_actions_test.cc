@@ -19,7 +19,6 @@ using Spec = kinds::DynamoModelSpec;
 
 constexpr std::uint64_t kActionRounds = 4;  // DYNAMOD_SIM_ROUNDS changes it
 constexpr Duration kViewWindow = 10s;
-constexpr Duration kRecoveryLimit = 6min;  // the operator's longest backoff is 5 minutes
 constexpr std::array kModelNames = {"a", "b", "c"};
 constexpr std::array kPlacements = {kOnEveryWorker, kOnDemandOnly, replicas(1), replicas(2),
                                     on_demand_keeping(1)};
@@ -27,14 +26,42 @@ constexpr std::array kBadContents = {Content::kMissing, Content::kNotFinite,
                                      Content::kRefusedByEngine};
 
 // The kinds that are listed twice are twice as likely.
-constexpr auto kActionKinds = std::to_array<std::string_view>(
-    {"source",         "source",     "bad-source",   "bad-source",   "placement",
-     "placement",      "scale",      "canary",       "promote",      "abort",
-     "undo",           "undo",       "pin",          "interval",     "reconcile",
-     "suspend",        "secret",     "wrong-secret", "rename",       "recreate",
-     "overwrite",      "revoke",     "outage",       "slow",         "full-disk",
-     "kill-operator",  "kill-agent", "kill-engine",  "kill-gateway", "kill-pod",
-     "replace-workers"});
+constexpr auto kActionKinds = std::to_array<std::string_view>({"source",
+                                                               "source",
+                                                               "bad-source",
+                                                               "bad-source",
+                                                               "placement",
+                                                               "placement",
+                                                               "scale",
+                                                               "canary",
+                                                               "promote",
+                                                               "abort",
+                                                               "undo",
+                                                               "undo",
+                                                               "pin",
+                                                               "interval",
+                                                               "reconcile",
+                                                               "suspend",
+                                                               "secret",
+                                                               "wrong-secret",
+                                                               "rename",
+                                                               "recreate",
+                                                               "overwrite",
+                                                               "revoke",
+                                                               "outage",
+                                                               "slow",
+                                                               "full-disk",
+                                                               "kill-operator",
+                                                               "kill-agent",
+                                                               "kill-engine",
+                                                               "kill-gateway",
+                                                               "kill-pod",
+                                                               "replace-workers",
+                                                               "zero",
+                                                               "edit-at-zero",
+                                                               "edit-at-zero"});
+constexpr auto kEditsAtZero = std::to_array<std::string_view>(
+    {"source", "bad-source", "bad-source", "wrong-secret", "canary", "promote", "undo", "rename"});
 
 class RandomActionsSim : public GuaranteesTest {
  protected:
@@ -94,6 +121,7 @@ class RandomActionsSim : public GuaranteesTest {
         spec.canary.reset();
         spec.suspend = false;
       });
+      if (wants_no_copy(models.get(name))) models.set_placement(name, replicas(1));
     }
     recover();
     if (!is_intact()) return;
@@ -110,8 +138,6 @@ class RandomActionsSim : public GuaranteesTest {
     run_for(actions_.contains("kill-agent") ? 65s : 5s);
     expect_deleted_models_nowhere();
   }
-
-  [[nodiscard]] bool is_intact() const { return environment.violations().empty(); }
 
  private:
   // Takes a number below `end` from the current action's choice.
@@ -160,8 +186,8 @@ class RandomActionsSim : public GuaranteesTest {
         models.request_reconcile(name);
       }
       if (!eventually([&] { return has_converged(name); }, kRecoveryLimit) && is_intact())
-        environment.violate(
-            fmt::format("{} does not become ready with the weights of its spec", name));
+        environment.violate(fmt::format("{} does not become what its spec asks for", name));
+      check_answers(name);
       check_revisions(name);
       const Spec spec = models.get(name).spec;
       const Upload* upload = store.current(spec.source->uri);
@@ -228,6 +254,10 @@ class RandomActionsSim : public GuaranteesTest {
         models.set_placement(name, replicas(1 + draw(3)));
       if (policy == kinds::PlacementPolicy::kOnDemand)
         models.set_placement(name, on_demand_keeping(draw(3)));
+    } else if (kind == "zero") {
+      models.set_placement(name, replicas(wants_no_copy(models.get(name)) ? 1 + draw(2) : 0));
+    } else if (kind == "edit-at-zero") {
+      edit_at_zero(name);
     } else if (kind == "interval") {
       release(name);
       models.edit(name, [](Spec& spec) {
@@ -248,10 +278,23 @@ class RandomActionsSim : public GuaranteesTest {
     return true;
   }
 
+  // Some pauses are too short for the copies to be unloaded, or for the operator to see the edit.
+  void edit_at_zero(const std::string& name) {
+    models.set_placement(name, replicas(0));
+    note_circumstances();
+    run_for(draw(3) == 0 ? draw(20) * 10ms : draw(15) * 1s);
+    if (const std::string_view kind = pick(kEditsAtZero); !left_out_.contains(kind))
+      act(kind, name);
+    run_for(draw(3) == 0 ? draw(20) * 10ms : draw(5) * 1s);
+    note_circumstances();
+    models.set_placement(name, pick(kPlacements));
+  }
+
   bool break_source(std::string_view kind, const std::string& name) {
     if (kind == "overwrite") {
       models.overwrite_source(name, draw(4) == 0 ? Content::kNotFinite : Content::kGood);
       ++record(name).content_changes;
+      record(name).was_overwritten = true;
       if (!record(name).may_read_source) record(name).unreleased.insert(models.latest_digest(name));
     } else if (kind == "revoke") {
       if (const auto secret = models.get(name).spec.source->secret_ref)

@@ -115,7 +115,8 @@ Async<std::string> Traffic::exchange(GatewayProcess* gateway, Question question)
     environment_.note(label + " failed: " + cause);
     return fail(Error::Kind::kUnavailable, label + ": " + cause);
   };
-  const http::SendOptions options{.deadline = kRequestTimeMax};
+  const std::chrono::seconds answer_time(question.tokens / kTokensPerSecond);
+  const http::SendOptions options{.deadline = kRequestTimeMax + answer_time};
   Result<http::Response> response = co_await environment_.net.send(
       url_of(gateway->address()), completion_request(question, ++sent_), options);
   std::string body;
@@ -155,14 +156,17 @@ Async<> Traffic::count(Async<std::string> answer) {
   co_return Result<>();
 }
 
-Async<> Traffic::leave_early(Async<std::string> answer) {
-  const Duration patience = environment_.between(0ms, 500ms);
+Async<> Traffic::leave_early(Async<std::string> answer, Duration patience) {
   (void)co_await with_timeout(environment_.loop, patience, "client", std::move(answer));
   co_return Result<>();
 }
 
 void Traffic::send(GatewayProcess& gateway, Question question) {
   tasks_.spawn("request", count(exchange(&gateway, std::move(question))));
+}
+
+void Traffic::send_and_leave(GatewayProcess& gateway, Question question, Duration patience) {
+  tasks_.spawn("request", leave_early(exchange(&gateway, std::move(question)), patience));
 }
 
 std::string Traffic::ask(GatewayProcess& gateway, const std::string& model) {
@@ -188,9 +192,12 @@ Async<> Traffic::generate(std::vector<std::string> names, unsigned per_second) {
     if (ready.empty()) {
       failures_.emplace_back("no gateway is ready");
     } else {
-      Async<std::string> answer = exchange(ready[environment_.below(ready.size())], question);
-      tasks_.spawn("request", environment_.chance(5) ? leave_early(std::move(answer))
-                                                     : count(std::move(answer)));
+      GatewayProcess& gateway = *ready[environment_.below(ready.size())];
+      if (environment_.chance(5)) {
+        send_and_leave(gateway, question, environment_.between(0ms, 500ms));
+      } else {
+        send(gateway, question);
+      }
     }
     co_await environment_.loop.sleep_for(environment_.between(0ms, Duration(2s) / per_second));
   }

@@ -38,6 +38,8 @@ class Traffic {
 
   // Sends one request in the background.
   void send(GatewayProcess& gateway, Question question);
+  // The same from a client that closes its connection after `patience`. It counts as no failure.
+  void send_and_leave(GatewayProcess& gateway, Question question, Duration patience);
   // Runs the loop until the answer has ended. Returns the digest of its weights, "base", or what
   // went wrong.
   [[nodiscard]] std::string ask(GatewayProcess& gateway, const std::string& model);
@@ -55,7 +57,7 @@ class Traffic {
  private:
   Async<> generate(std::vector<std::string> names, unsigned per_second);
   Async<> count(Async<std::string> answer);
-  Async<> leave_early(Async<std::string> answer);
+  Async<> leave_early(Async<std::string> answer, Duration patience);
 
   Environment& environment_;
   const Models& models_;

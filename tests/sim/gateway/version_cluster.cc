@@ -17,11 +17,13 @@ bool is_degraded(const kinds::DynamoModel& model) {
   return found != nullptr && found->status == kube::ConditionStatus::kTrue;
 }
 
-VersionTest::VersionTest(bool is_strict)
-    : ClusterTest({.operators = 1,
-                   .slots = {.host = 16, .batch = 8},
-                   .cache_eviction_percent = 0,
-                   .is_strict = is_strict}),
+bool wants_no_copy(const kinds::DynamoModel& model) {
+  return model.spec.placement == replicas(0);
+}
+
+VersionTest::VersionTest(bool is_strict, placement::Slots slots)
+    : ClusterTest(
+          {.operators = 1, .slots = slots, .cache_eviction_percent = 0, .is_strict = is_strict}),
       probes(environment, models, gateways, traffic) {
   store.refused_secrets.insert(kWrongSecret);
   probes.start();
@@ -40,7 +42,7 @@ void VersionTest::TearDown() {
 bool VersionTest::eventually(const std::function<bool()>& is_done, Duration limit) {
   const SteadyTime end = now() + limit;
   while (!is_done()) {
-    if (now() >= end || !environment.violations().empty()) return false;
+    if (now() >= end || !is_intact()) return false;
     run_for(1s);
   }
   return true;

@@ -16,15 +16,19 @@ inline constexpr Duration kReportLimit = std::chrono::seconds(35);
 inline constexpr const char* kWrongSecret = "wrong";
 
 [[nodiscard]] bool is_degraded(const kinds::DynamoModel& model);
+// According to its spec.
+[[nodiscard]] bool wants_no_copy(const kinds::DynamoModel& model);
 
 class VersionTest : public ClusterTest {
  protected:
-  explicit VersionTest(bool is_strict = true);
+  explicit VersionTest(bool is_strict = true, placement::Slots slots = {.host = 16, .batch = 8});
 
   // A failure also prints the models.
   void TearDown() override;
 
   [[nodiscard]] SteadyTime now() const { return environment.loop.now(); }
+
+  [[nodiscard]] bool is_intact() const { return environment.violations().empty(); }
 
   // False at the limit, or after a violation.
   [[nodiscard]] bool eventually(const std::function<bool()>& is_done, Duration limit);

@@ -417,7 +417,7 @@ Refusal engine_refusal(const std::string& name, const Error& error) {
   if (engine::is_denied(error)) return {Reason::kEngineDenied, std::move(message)};
   if (error.kind == Error::Kind::kUnavailable && error.message.starts_with(kFollowerErrorPrefix))
     return {Reason::kFollowerFailed, std::move(message)};
-  if (error.kind == Error::Kind::kTimeout) return {Reason::kTimeout, std::move(message)};
+  if (error.is_timeout()) return {Reason::kTimeout, std::move(message)};
   if (error.kind == Error::Kind::kUnavailable || is_unanswered(error))
     return {Reason::kUnreachable, std::move(message)};
   const Reason reason =

@@ -67,7 +67,7 @@ enum class Outcome : std::uint8_t {
 
 // Whether a failed engine call may have had its effect.
 [[nodiscard]] inline bool is_unanswered(const Error& error) {
-  return error.kind == Error::Kind::kTimeout || error.kind == Error::Kind::kMayHaveArrived;
+  return error.is_timeout() || error.kind == Error::Kind::kMayHaveArrived;
 }
 
 // How a failed call to the engine is reported.

@@ -35,11 +35,14 @@ std::string_view to_string(Error::Kind kind) {
     case Error::Kind::kUnavailable:
       return "unavailable";
     case Error::Kind::kTimeout:
+    case Error::Kind::kConnectTimeout:
       return "timeout";
     case Error::Kind::kMayHaveArrived:
       return "may_have_arrived";
     case Error::Kind::kCancelled:
       return "cancelled";
+    case Error::Kind::kPeerFailed:
+      return "peer_failed";
   }
   return "internal";
 }

@@ -36,11 +36,18 @@ struct Error {
     kTimeout,         // a deadline of ours passed; the request may have arrived
     kMayHaveArrived,  // the connection broke after the request was sent: only a read tells
     kCancelled,       // the caller stopped
+    kConnectTimeout,  // no connection was made in time, so nothing was sent
+    kPeerFailed,      // another process of the same group failed, so the call was not made
   };
 
   Kind kind = Kind::kInternal;
   std::string message;
   std::optional<Duration> retry_after = std::nullopt;
+
+  // Whether a limit of ours passed, with or without a connection.
+  [[nodiscard]] bool is_timeout() const {
+    return kind == Kind::kTimeout || kind == Kind::kConnectTimeout;
+  }
 
   // "<what>: <message>", the same kind: how context is added on the way up.
   [[nodiscard]] Error within(std::string_view what) && {

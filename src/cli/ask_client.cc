@@ -41,9 +41,10 @@ bool is_visible_ascii(std::string_view text) {
 
 std::string advice_for(const Error& error, const AskRequest& request) {
   if (error.kind == Error::Kind::kTimeout) return "\n--timeout allows a longer silence";
-  if (error.kind == Error::Kind::kUnauthorized && error.message.contains("HTTP 401:"))
+  if (error.kind == Error::Kind::kUnauthorized)
     return "\nput the server's API key into DYNAMOD_API_KEY";
-  if (error.kind == Error::Kind::kUnavailable || error.kind == Error::Kind::kMayHaveArrived) {
+  if (error.kind == Error::Kind::kUnavailable || error.kind == Error::Kind::kConnectTimeout ||
+      error.kind == Error::Kind::kMayHaveArrived) {
     return request.url.empty() ? "\n`kubectl logs` of that pod may say why"
                                : "\ncheck --url, and that the server is running";
   }

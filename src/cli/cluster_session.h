@@ -40,6 +40,8 @@ class ClusterSession {
   [[nodiscard]] Async<> open(client::KubeConfigChoice choice, client::KubeClientOptions options,
                              Impersonation impersonation = {});
 
+  [[nodiscard]] bool is_unreachable() const { return client_ && client_->is_unreachable(); }
+
   // These are valid after open().
   [[nodiscard]] const client::ClusterAccess& access() const { return access_; }
 

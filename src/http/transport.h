@@ -34,7 +34,8 @@ struct SendOptions {
 // Errors of send() and of the response's body:
 //   kUnavailable     nothing was sent (refused, unresolved, no route, TLS failed)
 //   kMayHaveArrived  the connection broke after something was sent
-//   kTimeout         a limit passed; the request may have arrived unless the message says "connect"
+//   kConnectTimeout  a limit passed before there was a connection; nothing was sent
+//   kTimeout         a limit passed after that; the request may have arrived
 //   kTooLarge        the answer is larger than allowed
 // Redirects are answers like any other, never followed.
 class Transport {

@@ -148,7 +148,7 @@ Async<http::Response> SimNet::send_as(std::string client, Url peer, http::Reques
   if (fault.kind == Kind::kBlackhole) {
     const Duration limit = std::min(options.connect_limit, options.deadline.value_or(kNoLimit));
     co_await clock_.sleep_for(limit);
-    co_return fail(Error::Kind::kTimeout,
+    co_return fail(Error::Kind::kConnectTimeout,
                    fmt::format("connect: no connection within {} ms", ms_of(limit)));
   }
   if (fault.kind == Kind::kRefuse || host->second.handler == nullptr) {

@@ -24,7 +24,7 @@ struct SimFault {
   enum class Kind : std::uint8_t {
     kNone,
     kRefuse,       // kUnavailable: nothing was sent
-    kBlackhole,    // no connection comes about: kTimeout "connect: ..." at the connect limit
+    kBlackhole,    // no connection comes about: kConnectTimeout at the connect limit
     kHang,         // accepts, never answers, the handler never runs
     kResetBefore,  // kMayHaveArrived, but the handler never ran
     kResetAfter,   // kMayHaveArrived, and the handler has run

@@ -126,7 +126,7 @@ TEST_F(SimNetTest, EachFaultLooksLikeARealOne) {
 
   const Row rows[] = {
       {Kind::kRefuse, Error::Kind::kUnavailable, "connect: connection refused", 0},
-      {Kind::kBlackhole, Error::Kind::kTimeout, "connect: no connection within 5000 ms", 0},
+      {Kind::kBlackhole, Error::Kind::kConnectTimeout, "connect: no connection within 5000 ms", 0},
       {Kind::kHang, Error::Kind::kTimeout, "no answer within 60000 ms", 0},
       {Kind::kResetBefore, Error::Kind::kMayHaveArrived,
        "the connection broke: connection reset by peer", 0},

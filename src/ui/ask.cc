@@ -57,7 +57,11 @@ Async<std::string> read_whole(Clock& clock, Duration limit, http::Response respo
 Async<http::Response> start_answer(http::Transport& transport, Clock& clock, Url peer,
                                    http::Request request, Duration limit) {
   const http::SendOptions options{.head_limit = limit};
-  CO_TRY(http::Response response, co_await transport.send(peer, std::move(request), options));
+  Result<http::Response> sent = co_await transport.send(peer, std::move(request), options);
+  // The cluster has refused a port-forward. kUnauthorized is for the server's API key.
+  if (!sent && sent.error().kind == Error::Kind::kUnauthorized)
+    sent.error().kind = Error::Kind::kForbidden;
+  CO_TRY(http::Response response, std::move(sent));
   const int status = response.status;
   if (status == 200) co_return response;
   const auto body = co_await read_whole(clock, limit, std::move(response));

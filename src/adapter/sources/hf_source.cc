@@ -22,7 +22,6 @@ constexpr int kTreePagesMax = 200;  // of 1,000 files
 constexpr std::size_t kHubNamesMax = 10'000;
 constexpr std::size_t kHubNameBytesMax = 1024;
 
-constexpr std::string_view kNoRevision = "there is no such revision";
 // Before the locator of a file in the local cache; the others are targets at the hub.
 constexpr std::string_view kCachedMark = "file:";
 
@@ -162,7 +161,7 @@ Error HfSource::refusal(const std::string& what, int status, const http::Headers
   } else if (code == "RepoNotFound" || status == 401) {
     why = "there is no such repository, or it is private: " + who;
   } else if (code == "RevisionNotFound") {
-    why = kNoRevision;
+    why = "there is no such revision";
   } else if (code == "EntryNotFound") {
     why = "there is no such file or directory";
   } else if (status == 403) {
@@ -190,12 +189,6 @@ Async<Snapshot> HfSource::look(lora::SourceUri uri) {
     Result<Snapshot> cached = co_await look_in_cache(uri);
     if (cached) co_return cached;
   }
-  // huggingface_hub's own URIs have the directory after the revision.
-  const auto slash = uri.revision.find('/');
-  if (found.error().message.ends_with(kNoRevision) && slash != std::string::npos &&
-      !uri.revision.starts_with("refs/") && !uri.path.contains('/')) {
-    found.error().message += "; a directory goes before it: hf://org/model/directory@revision";
-  }
   co_return found;
 }
 
@@ -205,8 +198,14 @@ Async<Snapshot> HfSource::look_at_hub(lora::SourceUri uri) {
   const std::string target = fmt::format("/api/models/{}/revision/{}?expand=sha", repository,
                                          percent_encode(revision(uri)));
   CO_TRY(WebRequest asked, request(target));
-  Web::ErrorOf error_of = [this, what](int status, const http::Headers& headers, std::string) {
-    return refusal(what, status, headers);
+  // huggingface_hub's own URIs have the directory after the revision.
+  const bool may_end_in_directory =
+      uri.revision.contains('/') && !uri.revision.starts_with("refs/") && !uri.path.contains('/');
+  Web::ErrorOf error_of = [=, this](int status, const http::Headers& headers, std::string) {
+    Error error = refusal(what, status, headers);
+    if (may_end_in_directory && headers.get("X-Error-Code") == "RevisionNotFound")
+      error.message += "; a directory goes before it: hf://org/model/directory@revision";
+    return error;
   };
   CO_TRY(const std::string text, co_await web_.text(std::move(asked), std::move(error_of)));
   auto listing = parse_hub_description(text, lora::hub_directory(uri));

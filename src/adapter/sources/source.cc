@@ -49,7 +49,7 @@ Error explain_fetch_error(Error error, std::string_view uri) {
 
 bool is_worth_a_try(const Error& error) {
   using enum Error::Kind;
-  return error.kind == kUnavailable || error.kind == kMayHaveArrived || error.kind == kTimeout ||
+  return error.kind == kUnavailable || error.kind == kMayHaveArrived || error.is_timeout() ||
          error.kind == kRateLimited || error.kind == kServerTimeout;
 }
 

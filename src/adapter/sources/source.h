@@ -85,7 +85,7 @@ struct OpenRange {
 //   kUnauthorized, kForbidden  who was refused
 //   kInvalid                   something is there, and it is no adapter
 //   kConflict                  it changed since it was looked at
-//   kUnavailable, kMayHaveArrived, kTimeout, kRateLimited (retry_after)   worth another try
+//   kUnavailable, kMayHaveArrived, timeouts, kRateLimited (retry_after)   worth another try
 class Source {
  public:
   virtual ~Source() = default;

@@ -355,7 +355,7 @@ TEST_F(CarrierTest, ARequestThatTheEngineHadIsAFaultAndIsNotSentAgain) {
   has_restarted = true;
   for (const Case& each : {Case{{Error::Kind::kMayHaveArrived, "reset"}, "died", 1},
                            Case{{Error::Kind::kTimeout, "it has stalled"}, "stalled", 1},
-                           Case{{Error::Kind::kTimeout, "connect: no answer"}, "", 2},
+                           Case{{Error::Kind::kConnectTimeout, "no answer"}, "", 2},
                            Case{{Error::Kind::kUnavailable, "refused"}, "", 2}}) {
     SCOPED_TRACE(each.error.message);
     failure = each.error;

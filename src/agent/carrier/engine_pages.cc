@@ -77,14 +77,14 @@ Async<http::Response> EnginePages::list_models(http::Headers headers) {
 Task<bool> EnginePages::is_dead() {
   const http::Headers none;
   const auto answer = co_await get("/health", none, kDeathCheckLimit);
-  co_return answer ? answer->status >= 500 : answer.error().kind != Error::Kind::kTimeout;
+  co_return answer ? answer->status >= 500 : !answer.error().is_timeout();
 }
 
 Task<bool> EnginePages::is_generating(std::string response_id, http::Headers headers) {
   std::string path = std::string(inference::kStoredResponsePrefix) + response_id;
   if (inference::response_id_in(path) != response_id) co_return false;
   auto answer = co_await get(std::move(path), headers, kEngineGetLimit);
-  if (!answer) co_return answer.error().kind == Error::Kind::kTimeout;
+  if (!answer) co_return answer.error().is_timeout();
   const auto response = co_await read_object(*std::move(answer));
   const std::string_view status = response ? text_in(*response, "status") : "";
   co_return status == "queued" || status == "in_progress";

@@ -28,9 +28,7 @@ void hide_key(std::string& text, const std::string& key) {
 EngineFailure classify_failure(const Error& error, Duration time_left) {
   if (time_left <= Duration::zero()) return EngineFailure::kTooSlow;
   if (error.kind == Error::Kind::kMayHaveArrived) return EngineFailure::kDropped;
-  if (error.kind == Error::Kind::kTimeout && !error.message.starts_with("connect")) {
-    return EngineFailure::kStalled;
-  }
+  if (error.kind == Error::Kind::kTimeout) return EngineFailure::kStalled;
   return EngineFailure::kNotRun;
 }
 

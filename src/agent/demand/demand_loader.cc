@@ -175,7 +175,7 @@ Task<DemandLoad::Outcome> DemandLoader::fetch_and_place(std::shared_ptr<DemandLo
     refusal.error().has_engine_died = kind == Error::Kind::kMayHaveArrived;
     if (kind == Error::Kind::kUnavailable) load->has_reached_engine = false;
     // An engine may answer a load that ends it with an error. Its requests learn of both.
-    if (kind != Error::Kind::kTimeout) co_await services_.adapters.poll_briefly();
+    if (!placed.error().is_timeout()) co_await services_.adapters.poll_briefly();
     co_return refusal;
   }
   if (load->has_reached_engine)

@@ -69,7 +69,7 @@ bool says_yes(std::string_view path, const EngineAnswer& answer) {
 EngineHealth health_after(Error error) {
   HealthCause cause = is_denied(error) ? HealthCause::kDenied : HealthCause::kOther;
   if (error.kind == Error::Kind::kUnavailable) cause = HealthCause::kNotListening;
-  if (error.kind == Error::Kind::kTimeout) cause = HealthCause::kBusy;
+  if (error.is_timeout()) cause = HealthCause::kBusy;
   return {EngineState::kStarting, std::move(error.message), cause};
 }
 

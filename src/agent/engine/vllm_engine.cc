@@ -81,7 +81,7 @@ Task<bool> VllmEngine::is_asleep() {
   const engines::WatchRules& rules = engines::watch_rules(traits_.kind);
   if (has_sleep_route_) {
     const auto sleeping = co_await http_.get(std::string(rules.sleep_path), limits_.answer);
-    if (!sleeping) co_return sleeping.error().kind == Error::Kind::kTimeout;
+    if (!sleeping) co_return sleeping.error().is_timeout();
     has_sleep_route_ = sleeping->status != 404;
     if (has_sleep_route_ && !says_yes(rules.sleep_path, *sleeping)) co_return has_slept_ = false;
   }

@@ -155,7 +155,7 @@ Task<> GroupFollower::await_leader_drain() {
     const auto live = co_await get("/live");
     if (!live) break;
     const auto drained = co_await get(drain);
-    if (drained || drained.error().kind != Error::Kind::kTimeout) break;
+    if (drained || !drained.error().is_timeout()) break;
   }
 }
 

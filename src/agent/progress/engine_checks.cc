@@ -18,7 +18,7 @@ constexpr Duration kSilenceLimit = std::chrono::seconds(5);
 constexpr Duration kPauseQueryLimit = std::chrono::seconds(1);
 
 bool has_timed_out(const Result<engine::EngineAnswer>& answer) {
-  return !answer && answer.error().kind == Error::Kind::kTimeout;
+  return !answer && answer.error().is_timeout();
 }
 
 }  // namespace

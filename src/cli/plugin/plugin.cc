@@ -28,10 +28,8 @@ Async<> connect_and_run(Session& session, const SessionCommand& command, Argumen
 // The client's errors name the resource, but not the server.
 std::string server_hint(const Session& session, const Error& error) {
   const Url& server = session.access().server;
-  const bool is_api_call = error.message.contains(kinds::DynamoModel::kType.resource_name()) ||
-                           error.message.starts_with("list pods");
   const bool is_unreachable =
-      is_api_call && error.kind == Error::Kind::kUnavailable && error.message.contains("connect: ");
+      error.kind == Error::Kind::kUnavailable && session.is_cluster_unreachable();
   if (!is_unreachable || error.message.contains(server.origin())) return "";
   return fmt::format("\nThe kubeconfig names the API server {}. Check that it runs, and --context.",
                      server.origin());

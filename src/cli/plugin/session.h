@@ -51,6 +51,9 @@ class Session {
 
   [[nodiscard]] const client::ClusterAccess& access() const { return cluster_.access(); }
 
+  // Whether the latest call to the API server found nothing to connect to.
+  [[nodiscard]] bool is_cluster_unreachable() const { return cluster_.is_unreachable(); }
+
   // Reaches the pods of `ns` by port-forward; a peer's host is a pod's name.
   [[nodiscard]] http::Transport& pods(const std::string& ns);
   // Reaches a server outside the cluster, through the environment's proxy unless it is on this

@@ -14,9 +14,9 @@ constexpr Duration kSweepInterval = std::chrono::milliseconds(500);
 // Allows for one lost SYN.
 constexpr Duration kUpstreamConnectLimit = std::chrono::seconds(2);
 
-Error normalized(Error error, Duration elapsed, Duration answer_limit) {
-  if (error.kind == Error::Kind::kTimeout && elapsed < answer_limit) {
-    error.kind = Error::Kind::kUnavailable;  // only the connect limit is shorter
+Error normalized(Error error) {
+  if (error.kind == Error::Kind::kConnectTimeout) {
+    error.kind = Error::Kind::kUnavailable;
   } else if (error.kind != Error::Kind::kTimeout && error.kind != Error::Kind::kUnavailable) {
     error.kind = Error::Kind::kMayHaveArrived;
   }
@@ -76,12 +76,9 @@ Async<Answer> UpstreamClient::call(Url peer, http::Request request) {
   const http::SendOptions options{.connect_limit = kUpstreamConnectLimit,
                                   .head_limit = answer_limit_,
                                   .response_bytes_max = SIZE_MAX};
-  const SteadyTime started = clock_.now();
   Result<http::Response> head =
       co_await transport_.send(std::move(peer), std::move(request), options);
-  if (!head)
-    co_return std::unexpected(
-        normalized(std::move(head).error(), clock_.now() - started, answer_limit_));
+  if (!head) co_return std::unexpected(normalized(std::move(head).error()));
 
   Answer answer{*std::move(head)};
   answer.rest = std::move(answer.response.body);

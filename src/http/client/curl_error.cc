@@ -26,7 +26,7 @@ Error not_sent(const CurlFailure& failure, const std::string& detail) {
     case CURLE_OPERATION_TIMEDOUT: {
       const auto ms =
           std::chrono::duration_cast<std::chrono::milliseconds>(failure.connect_limit).count();
-      return {Error::Kind::kTimeout, fmt::format("connect: no connection within {} ms", ms)};
+      return {Error::Kind::kConnectTimeout, fmt::format("connect: no connection within {} ms", ms)};
     }
     case CURLE_COULDNT_RESOLVE_HOST:
       return unavailable(fmt::format("the name {} does not resolve", failure.host));

@@ -75,7 +75,7 @@ Async<> take_head(Transport* transport, Url url, SendOptions options, std::uniqu
 
 void expect_error(const Result<Answer>& answer, Error::Kind kind, const std::string& text) {
   ASSERT_FALSE(answer);
-  EXPECT_EQ(to_string(answer.error().kind), to_string(kind)) << answer.error().message;
+  EXPECT_EQ(answer.error().kind, kind) << answer.error().message;
   EXPECT_THAT(answer.error().message, HasSubstr(text));
 }
 
@@ -93,7 +93,7 @@ TEST_F(CurlLimits, NamesANameThatDoesNotResolve) {
 TEST_F(CurlLimits, GivesUpConnectingAtItsLimit) {
   const FullServer server;
   const SendOptions options{.deadline = 1h, .connect_limit = 20ms};
-  expect_error(call(server.url(), request_of("POST", "/", "x"), options), Error::Kind::kTimeout,
+  expect_error(call(server.url(), request_of("POST", "/", "x"), options), Error::Kind::kConnectTimeout,
                "connect: no connection within 20 ms");
 }
 
@@ -123,7 +123,7 @@ TEST_F(LimitPasses, WhileTheNameOrConnectionIsAwaited) {
   const FullServer server;
   const SendOptions options{.deadline = 1h, .connect_limit = 1h};
   int steps = 0;
-  expect_error(when([&] { return ++steps == 20; }, server.url(), options), Error::Kind::kTimeout,
+  expect_error(when([&] { return ++steps == 20; }, server.url(), options), Error::Kind::kConnectTimeout,
                "connect: no connection within 3600000 ms");
 }
 
@@ -186,7 +186,7 @@ TEST_F(LimitPasses, WhileOtherCallsHoldAllConnections) {
   tasks_.spawn("first", call_into(transport_.get(), server.url(), within(1h), &first));
   int steps = 0;
   const auto second = when([&] { return arrived && ++steps == 20; }, server.url(), within(2h));
-  expect_error(second, Error::Kind::kTimeout, "connect: no free connection within 7200000 ms");
+  expect_error(second, Error::Kind::kConnectTimeout, "connect: no free connection within 7200000 ms");
   ASSERT_TRUE(first);
   expect_error(*first, Error::Kind::kTimeout, "no answer within 3600000 ms");
 }

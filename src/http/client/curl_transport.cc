@@ -234,7 +234,9 @@ void PooledTransport::expire(Exchange& exchange, Duration limit) {
     what = "no answer";
   }
   const auto ms = std::chrono::duration_cast<std::chrono::milliseconds>(limit).count();
-  exchange.transfer.fail({Error::Kind::kTimeout, fmt::format("{} within {} ms", what, ms)});
+  const bool is_connected = transfer.attached() && (transfer.has_head() || transfer.sent());
+  exchange.transfer.fail({is_connected ? Error::Kind::kTimeout : Error::Kind::kConnectTimeout,
+                          fmt::format("{} within {} ms", what, ms)});
   end(exchange);
 }
 

@@ -115,8 +115,9 @@ void PooledTransport::release(Connection connection) {
 
 Async<PooledTransport::Connection> PooledTransport::connect(Url peer, Duration limit) {
   if (stopping_) co_return stopped();
-  CO_TRY(std::unique_ptr<Stream> stream,
-         co_await with_timeout(clock_, limit, "connect", dialer_.dial(peer.host, peer.port)));
+  auto dialed = co_await with_timeout(clock_, limit, "connect", dialer_.dial(peer.host, peer.port));
+  if (!dialed && dialed.error().is_timeout()) dialed.error().kind = Error::Kind::kConnectTimeout;
+  CO_TRY(std::unique_ptr<Stream> stream, std::move(dialed));
   if (stopping_) co_return stopped();
   const auto connection = std::make_shared<PooledConnection>(
       executor_, clock_, join_host_port(peer.host, peer.port), std::move(stream));

@@ -209,7 +209,8 @@ TEST_F(PooledTransportTest, ReportsWhatWasNotSent) {
   dialer.mode = PipeDialer::Mode::kHang;
   auto& call = start({}, {.head_limit = 2s});
   loop.run_for(2s);
-  EXPECT_EQ(call->error(), (Error{Error::Kind::kTimeout, "connect: no answer within 2000 ms"}));
+  EXPECT_EQ(call->error(),
+            (Error{Error::Kind::kConnectTimeout, "connect: no answer within 2000 ms"}));
   dialer.mode = PipeDialer::Mode::kAccept;
   EXPECT_EQ(start({}, {.still_wanted = [] { return false; }})->error().kind,
             Error::Kind::kCancelled);

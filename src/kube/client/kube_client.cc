@@ -84,6 +84,7 @@ Async<http::Response> KubeClient::send(Call call) {
       request.body = http::text_body(call.body);
     }
     auto response = co_await transport_.send(server_, std::move(request), call.options);
+    is_unreachable_ = !response && response.error().kind == Error::Kind::kUnavailable;
     if (!response) co_return std::unexpected(std::move(response).error().within(call.text));
     // Nothing was done, so asking again with new credentials is safe for any method.
     if (response->status == 401 && !again && credentials_->refused(authorization)) continue;

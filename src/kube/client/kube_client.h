@@ -72,12 +72,16 @@ class KubeClient {
   // Of what it reads, informers too: objects say much alike.
   [[nodiscard]] TextPool& texts() { return texts_; }
 
+  // Whether the latest request found no server to connect to.
+  [[nodiscard]] bool is_unreachable() const { return is_unreachable_; }
+
  private:
   struct Call;
   Async<http::Response> send(Call call);
   Async<json::value> exchange(Call call);
   Async<kube::ListMetadata> list_page(Call call, std::shared_ptr<ListSink> sink);
 
+  bool is_unreachable_ = false;
   http::Transport& transport_;
   Clock& clock_;
   Url server_;

@@ -141,6 +141,7 @@ bool is_namespace_terminating(const Error& error) {
 int http_status_of(Error::Kind kind) {
   switch (kind) {
     case Kind::kTimeout:
+    case Kind::kConnectTimeout:
     case Kind::kMayHaveArrived:
       return 504;
     case Kind::kCancelled:

@@ -27,7 +27,7 @@ Task<ProbeAnswer> Prober::ask(Handler handler, ProbeTarget target, Duration limi
   auto answer = co_await with_timeout(clock_, limit, "probe",
                                       ask_now(std::move(handler), std::move(target), limit));
   if (answer) co_return *std::move(answer);
-  if (answer.error().kind != Error::Kind::kTimeout)
+  if (!answer.error().is_timeout())
     co_return ProbeAnswer{false, std::move(answer).error().message};
   if (kind == Handler::Kind::kExec)
     co_return ProbeAnswer{false, fmt::format("command timed out after {}s", seconds)};

@@ -194,8 +194,6 @@ Outcome meaning_of_error(const Question& question, const Error& error) {
   const std::string message = lora::worker_text(error.message, question.uri);
   switch (error.kind) {
     case Error::Kind::kTimeout:
-      // Transport's promise: only a limit on connecting says "connect", and then nothing was sent.
-      if (error.message.starts_with("connect")) return unreachable(Kind::kFailed, message);
       return {unknown_kind(question.call), Reason::kTimeout, message};
     case Error::Kind::kMayHaveArrived:
     case Error::Kind::kTooLarge:

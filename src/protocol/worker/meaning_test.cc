@@ -366,7 +366,7 @@ TEST(MeaningOfError, TellsWhatMayHaveHappened) {
   const Row rows[] = {
       {Error::Kind::kUnavailable, "connect: connection refused", Kind::kFailed, kUnreachable},
       {Error::Kind::kMayHaveArrived, "the answer was cut off", Kind::kUnknown, kUnreachable},
-      {Error::Kind::kTimeout, "connect: no connection within 5000 ms", Kind::kFailed, kUnreachable},
+      {Error::Kind::kConnectTimeout, "no connection within 5000 ms", Kind::kFailed, kUnreachable},
       {Error::Kind::kTimeout, "no answer within 5000 ms", Kind::kUnknown, kTimeout},
       {Error::Kind::kTooLarge, "the body is larger than the 1048576 bytes allowed", Kind::kUnknown,
        kUnreachable},

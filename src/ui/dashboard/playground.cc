@@ -41,7 +41,7 @@ Result<double> number_in(const json::object& object, std::string_view name, doub
 json::object last_event(const Result<ui::Answer>& answer) {
   if (!answer) {
     std::string text = view::message_text(answer.error().message);
-    if (answer.error().kind == Error::Kind::kUnauthorized && text.contains("HTTP 401:"))
+    if (answer.error().kind == Error::Kind::kUnauthorized)
       text += " Start `dynamod ui` with the server's API key in DYNAMOD_API_KEY.";
     return {{"error", text}};
   }

@@ -19,9 +19,9 @@ constexpr Duration kPollIntervalMax = std::chrono::seconds(1);
 
 bool is_temporary(const Error& error) {
   using enum Error::Kind;
-  return std::ranges::count(
-             std::array{kUnavailable, kTimeout, kMayHaveArrived, kServerTimeout, kRateLimited},
-             error.kind) > 0;
+  return error.is_timeout() ||
+         std::ranges::count(std::array{kUnavailable, kMayHaveArrived, kServerTimeout, kRateLimited},
+                            error.kind) > 0;
 }
 
 }  // namespace

@@ -31,7 +31,7 @@ constexpr std::size_t kHistoryModelsMax = 1000;  // 20 kB each
 
 // A watch that breaks is resumed at once, but one that timed out has been dead for long.
 bool is_lost(const runtime::Contact& contact) {
-  const bool timed_out = contact.last_error && contact.last_error->kind == Error::Kind::kTimeout;
+  const bool timed_out = contact.last_error && contact.last_error->is_timeout();
   return contact.state == ContactState::kUnreachable || timed_out;
 }
 

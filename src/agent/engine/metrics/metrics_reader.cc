@@ -133,7 +133,7 @@ Task<MetricsReading> MetricsReader::fetch(Lane* lane, std::string target) {
   if (response) size = co_await worker::read_metric_lines(std::move(response->body), visit);
   if (!response || !size) {
     const Error& error = response ? size.error() : response.error();
-    if (error.kind == Error::Kind::kTimeout || error.kind == Error::Kind::kTooLarge)
+    if (error.is_timeout() || error.kind == Error::Kind::kTooLarge)
       lane->budget.charge_timeout(clock_.now());
     co_return MetricsReading{reading.time, std::unexpected(error)};
   }

@@ -47,7 +47,7 @@ Async<> SglangEngine::unload(std::string name) {
   ++changes_;
   const Result<> unloaded = co_await OpenAiEngine::unload(name);
   // Without an answer, the next list shows whether the adapter is still there.
-  const bool is_kept = !unloaded && unloaded.error().kind != Error::Kind::kTimeout &&
+  const bool is_kept = !unloaded && !unloaded.error().is_timeout() &&
                        unloaded.error().kind != Error::Kind::kMayHaveArrived;
   if (is_kept && link_state_ == LinkState::kCurrent) remember({name, folder});
   if (!is_part_of_load) end_change(name, unloaded);

@@ -171,18 +171,16 @@ std::vector<WorkerHealth> Router::review(SteadyTime now) {
   return all;
 }
 
-FrontendPlan Router::plan(const Target& target, std::span<const WorkerPtr> tried,
-                          const Clock& clock) {
-  const Model& model = *target.model;
-  FrontendPlan plan;
+std::string Router::rival_base(const Model& model) const {
   const std::scoped_lock lock(mutex_);
-  if (const ModelPtr rival = catalogue_.find_loaded_rival(model)) plan.rival_base = rival->base;
-  if (listed_.contains(model.name) || aliases_.contains(model.name)) plan.rival_base = model.name;
-  if (!plan.rival_base.empty()) return plan;
-  for (const auto& [name, base] : listed_) base->add_conflicts(model, plan);
-  if (plan.conflicts.empty() && model.is_on_demand)
-    target.base->add_holders(model, tried, clock, plan);
-  return plan;
+  if (listed_.contains(model.name) || aliases_.contains(model.name)) return model.name;
+  const ModelPtr rival = catalogue_.find_loaded_rival(model);
+  return rival ? rival->base.str() : "";
+}
+
+void Router::for_each_listed(const std::function<void(const BaseWorkers&)>& visit) const {
+  const std::scoped_lock lock(mutex_);
+  for (const auto& [name, base] : listed_) visit(*base);
 }
 
 Router::KnownBase* Router::find_or_add_base(std::string_view name) {

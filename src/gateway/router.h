@@ -2,6 +2,7 @@
 // workers. A gateway's threads share it. Its lock is taken before that of a base model.
 #pragma once
 
+#include <functional>
 #include <map>
 #include <memory>
 #include <mutex>
@@ -77,9 +78,10 @@ class Router {
 
   // Expires old failures, and returns every worker.
   [[nodiscard]] std::vector<WorkerHealth> review(SteadyTime now);
-  // `target` is an adapter. `clock` outlives the plan's assignments.
-  [[nodiscard]] FrontendPlan plan(const Target& target, std::span<const WorkerPtr> tried,
-                                  const Clock& clock);
+  // The other base model that has the adapter's name, or has loaded an adapter of that name; or "".
+  [[nodiscard]] std::string rival_base(const Model& model) const;
+  // Visits the base models that are configured or have workers, under the router's lock.
+  void for_each_listed(const std::function<void(const BaseWorkers&)>& visit) const;
 
  private:
   using Bases = std::map<std::string, BasePtr, std::less<>>;

@@ -1,4 +1,4 @@
-// Drives gateway::Fleet as the agent dispatcher does. Every request is a stream.
+// Drives the gateway's view and balancer as the agent dispatcher does. Every request is a stream.
 #include <chrono>
 #include <cstdint>
 #include <map>
@@ -9,17 +9,21 @@
 #include <utility>
 
 #include "bench/placement/ttft/routers.h"
-#include "gateway/routing/fleet.h"
+#include "gateway/routing/balancer.h"
 #include "protocol/placement/rendezvous.h"
 
 namespace dynamod::bench {
 
 namespace {
 
-using gateway::Fleet;
-
 constexpr double kBacklogCheckSeconds = 0.25;
 constexpr unsigned kMovesMax = 2;
+
+// Of one gateway.
+struct Fleet {
+  gateway::FleetView view;
+  gateway::Balancer balancer{view};
+};
 
 // Adds its lifetime to a sum.
 class Stopwatch {
@@ -41,7 +45,7 @@ class GatewayRouter final : public Router {
       : cluster_(cluster), updates_(updates), fleets_(gateways), chance_(cluster.options.seed) {
     for (Fleet& fleet : fleets_) {
       for (std::size_t id = 0; id < cluster.engines.size(); ++id) {
-        DYN_ASSERT(fleet.add_worker("pod-" + std::to_string(id)) == id);
+        DYN_ASSERT(fleet.view.add_worker("pod-" + std::to_string(id)) == id);
       }
     }
   }
@@ -49,10 +53,10 @@ class GatewayRouter final : public Router {
   void route(Request& request) override {
     Fleet& fleet = fleets_[chance_() % fleets_.size()];
     const gateway::Wanted wanted = wanted_for(request);
-    std::optional<Fleet::Route> chosen;
+    std::optional<gateway::WorkerRoute> chosen;
     {
       const Stopwatch watch(choice_seconds_);
-      chosen = fleet.route(wanted, {.now = cluster_.events.time()});
+      chosen = fleet.balancer.route(wanted, {.now = cluster_.events.time()});
     }
     ++requests_;
     DYN_ASSERT(chosen.has_value());
@@ -67,8 +71,9 @@ class GatewayRouter final : public Router {
     const SteadyTime now = cluster_.events.time();
     const Stopwatch watch(update_seconds_);
     for (Fleet& fleet : fleets_) {
-      const Result<> applied = is_encoded ? fleet.apply(worker, *placement::parse_update(line), now)
-                                          : fleet.apply(worker, update, now);
+      const Result<> applied = is_encoded
+                                   ? fleet.view.apply(worker, *placement::parse_update(line), now)
+                                   : fleet.view.apply(worker, update, now);
       DYN_ASSERT(applied.has_value());
     }
   }
@@ -76,15 +81,15 @@ class GatewayRouter final : public Router {
   void on_loaded(std::size_t worker, Adapter adapter) override {
     while (const auto entry = copies_.extract({worker, adapter})) {
       const Sent& sent = entry.mapped();
-      sent.fleet->confirm(sent.route, cluster_.events.time());
+      sent.fleet->view.confirm(sent.route, cluster_.events.time());
       finish(sent);
     }
   }
 
   void on_first_token(const Request& request) override {
     const Sent& sent = sent_.at(request.id);
-    if (sent.route.is_loading) sent.fleet->confirm(sent.route, cluster_.events.time());
-    sent.fleet->note_first_token(sent.route);
+    if (sent.route.is_loading) sent.fleet->view.confirm(sent.route, cluster_.events.time());
+    sent.fleet->view.note_first_token(sent.route);
   }
 
   void on_end(const Request& request) override { finish(sent_.extract(request.id).mapped()); }
@@ -101,7 +106,7 @@ class GatewayRouter final : public Router {
  private:
   struct Sent {
     Fleet* fleet = nullptr;
-    Fleet::Route route;
+    gateway::WorkerRoute route;
     unsigned moves = 0;
   };
 
@@ -136,8 +141,8 @@ class GatewayRouter final : public Router {
       Engine& engine = cluster_.engines[request.worker];
       if (!engine.is_waiting(request)) return;
       Sent& sent = sent_.at(request.id);
-      const Fleet::Relief relief =
-          sent.fleet->reconsider(sent.route, wanted_for(request), {.now = cluster_.events.time()});
+      const gateway::Balancer::Relief relief = sent.fleet->balancer.reconsider(
+          sent.route, wanted_for(request), {.now = cluster_.events.time()});
       copy(*sent.fleet, request, relief.background_copy);
       if (!relief.move) return watch_backlog(request);
       ++moves_;
@@ -149,8 +154,8 @@ class GatewayRouter final : public Router {
 
   void copy(Fleet& fleet, const Request& request, std::optional<gateway::WorkerId> worker) {
     if (!worker) return;
-    const Fleet::Route opened =
-        fleet.open_copy(wanted_for(request), *worker, cluster_.events.time());
+    const gateway::WorkerRoute opened =
+        fleet.view.open_copy(wanted_for(request), *worker, cluster_.events.time());
     copies_.emplace(std::pair(*worker, request.adapter), Sent{&fleet, opened});
     Engine& engine = cluster_.engines[*worker];
     engine.load(request.adapter);
@@ -158,7 +163,8 @@ class GatewayRouter final : public Router {
   }
 
   void finish(const Sent& sent) const {
-    sent.fleet->finish(sent.route, gateway::AttemptResult::kInconclusive, cluster_.events.time());
+    sent.fleet->view.finish(sent.route, gateway::AttemptResult::kInconclusive,
+                            cluster_.events.time());
   }
 
   Cluster cluster_;

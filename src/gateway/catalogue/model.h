@@ -12,7 +12,7 @@
 #include "base/system/clock.h"
 #include "base/text/text.h"
 #include "base/text/text_pool.h"
-#include "protocol/placement/choice.h"
+#include "gateway/routing/candidate.h"
 #include "protocol/placement/version.h"
 
 namespace dynamod::gateway {
@@ -29,7 +29,7 @@ struct Model {
   bool is_on_demand = false;  // and a revision is accepted
   bool has_ready_endpoint = false;
   bool needs_terms = false;        // an agent that ignored `terms` would serve something else
-  bool is_scaled_to_zero = false;  // it is Replicas, and no copy is wanted
+  bool is_scaled_to_zero = false;  // see kinds::Availability
   std::uint32_t copies_max = UINT32_MAX;
   std::uint64_t rendezvous_key = 0;
   placement::Version version = {};
@@ -40,7 +40,7 @@ struct Model {
   // Null unless the operator has accepted one. Half the size of a shared_ptr.
   boost::intrusive_ptr<const Canary> canary = {};
 
-  [[nodiscard]] placement::Demand demand() const {
+  [[nodiscard]] Demand demand() const {
     return {.key = rendezvous_key, .copies_max = uri.empty() ? 0 : copies_max};
   }
 };

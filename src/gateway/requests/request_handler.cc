@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "gateway/attempts/agent_dispatcher.h"
-#include "gateway/attempts/frontend_dispatcher.h"
+#include "gateway/frontend/frontend_dispatcher.h"
 #include "gateway/requests/answer_body.h"
 #include "gateway/requests/cors.h"
 #include "gateway/requests/headers.h"

@@ -12,12 +12,11 @@ namespace {
 
 // Calls `visit` with the affinity of each worker in a mask of WorkerSets.
 template <class Visit>
-void for_each_in(std::uint64_t mask, std::size_t group, std::span<placement::Affinity> affinities,
-                 Visit visit) {
+void for_each_in(std::uint64_t mask, std::size_t group, std::span<Candidate> workers, Visit visit) {
   for (; mask != 0; mask &= mask - 1) {
     const auto offset = static_cast<std::size_t>(std::countr_zero(mask));
     const WorkerId id = (group * WorkerSets::kGroupSize) + offset;
-    if (id < affinities.size()) visit(affinities[id]);
+    if (id < workers.size()) visit(workers[id].affinity);
   }
 }
 
@@ -75,18 +74,17 @@ void AffinityIndex::forget(WorkerId id) {
 }
 
 void AffinityIndex::look_up(const placement::Prompt& prompt, const placement::Version& version,
-                            std::span<placement::Affinity> affinities) const {
-  std::ranges::fill(affinities, placement::Affinity{});
+                            std::span<Candidate> workers) const {
   const std::uint64_t files = placement::files_key(version);
   const placement::PromptScope scope(version);
-  for (std::size_t group = 0; group * WorkerSets::kGroupSize < affinities.size(); ++group) {
-    for_each_in(files_.mask(group, files), group, affinities,
-                [](placement::Affinity& one) { one.presence = placement::Presence::kOnDisk; });
-    match_blocks(prompt, scope, group, affinities);
+  for (std::size_t group = 0; group * WorkerSets::kGroupSize < workers.size(); ++group) {
+    for_each_in(files_.mask(group, files), group, workers,
+                [](Affinity& one) { one.presence = Presence::kOnDisk; });
+    match_blocks(prompt, scope, group, workers);
   }
   if (prompt.session == 0) return;
   const WorkerId* last = sessions_.peek(scope.key_of(prompt.session));
-  if (last != nullptr && *last < affinities.size()) affinities[*last].bonus = kSessionBonus;
+  if (last != nullptr && *last < workers.size()) workers[*last].affinity.bonus = kSessionBonus;
 }
 
 std::size_t AffinityIndex::size() const {
@@ -116,7 +114,7 @@ void AffinityIndex::keep_last_sent(WorkerId id, std::size_t count) {
 // A worker's match ends at the first block that it lacks.
 void AffinityIndex::match_blocks(const placement::Prompt& prompt,
                                  const placement::PromptScope& scope, std::size_t group,
-                                 std::span<placement::Affinity> affinities) const {
+                                 std::span<Candidate> workers) const {
   std::uint64_t matching = UINT64_MAX;
   for (std::size_t count = 0; matching != 0; ++count) {
     std::uint64_t holders = 0;
@@ -126,8 +124,8 @@ void AffinityIndex::match_blocks(const placement::Prompt& prompt,
       if ((matching & ~holders) != 0) holders |= sent_blocks_.mask(group, key);
     }
     const auto bytes = static_cast<std::uint32_t>(count * placement::kBlockBytes);
-    for_each_in(count == 0 ? 0 : matching & ~holders, group, affinities,
-                [bytes](placement::Affinity& one) { one.cached_bytes = bytes; });
+    for_each_in(count == 0 ? 0 : matching & ~holders, group, workers,
+                [bytes](Affinity& one) { one.cached_bytes = bytes; });
     matching &= holders;
   }
 }

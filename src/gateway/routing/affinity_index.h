@@ -11,7 +11,6 @@
 
 #include "base/lru_map.h"
 #include "gateway/routing/worker_sets.h"
-#include "protocol/placement/choice.h"
 #include "protocol/placement/holdings.h"
 #include "protocol/placement/prompt.h"
 #include "protocol/placement/recent_keys.h"
@@ -34,9 +33,9 @@ class AffinityIndex {
                     const placement::Version& version);
   void forget(WorkerId id);
 
-  // Overwrites each worker's element. Its presence is kOnDisk or kAbsent.
+  // Fills in the affinities, which must be empty. Each presence is kOnDisk or kAbsent.
   void look_up(const placement::Prompt& prompt, const placement::Version& version,
-               std::span<placement::Affinity> affinities) const;
+               std::span<Candidate> workers) const;
 
   // Of blocks, files and sessions.
   [[nodiscard]] std::size_t size() const;
@@ -52,7 +51,7 @@ class AffinityIndex {
   void add_files(WorkerId id, std::uint64_t key);
   void keep_last_sent(WorkerId id, std::size_t count);
   void match_blocks(const placement::Prompt& prompt, const placement::PromptScope& scope,
-                    std::size_t group, std::span<placement::Affinity> affinities) const;
+                    std::size_t group, std::span<Candidate> workers) const;
 
   std::vector<Known> workers_;
   WorkerSets reported_blocks_;

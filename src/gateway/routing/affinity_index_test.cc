@@ -27,10 +27,10 @@ class AffinityIndexTest : public ::testing::Test {
     return placement::PromptScope(version_).key_of(hash);
   }
 
-  [[nodiscard]] placement::Affinity of(WorkerId id) const {
-    std::vector<placement::Affinity> all(200);
+  [[nodiscard]] Affinity of(WorkerId id) const {
+    std::vector<Candidate> all(200);
     index_.look_up(prompt_, version_, all);
-    return all[id];
+    return all[id].affinity;
   }
 
   [[nodiscard]] std::size_t cached(WorkerId id) const {
@@ -84,10 +84,10 @@ TEST_F(AffinityIndexTest, FilesAreReportedOrFollowFromAnEviction) {
   const std::vector<std::uint64_t> files{placement::files_key(version_)};
   report(0, {.files = {files}});
   index_.note_eviction(1, version_);
-  EXPECT_EQ(of(0).presence, placement::Presence::kOnDisk);
-  EXPECT_EQ(of(1).presence, placement::Presence::kOnDisk);
+  EXPECT_EQ(of(0).presence, Presence::kOnDisk);
+  EXPECT_EQ(of(1).presence, Presence::kOnDisk);
   report(1, {.files = {.removed = files}});
-  EXPECT_EQ(of(1).presence, placement::Presence::kAbsent);
+  EXPECT_EQ(of(1).presence, Presence::kAbsent);
 }
 
 TEST_F(AffinityIndexTest, OnlyASessionsLastWorkerHasTheBonus) {

@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <array>
 
+#include <boost/container_hash/hash.hpp>
+
 namespace dynamod::gateway {
 
 namespace {
@@ -45,15 +47,23 @@ std::string_view to_string(SickReason reason) {
   return kSickWords.at(static_cast<std::size_t>(reason));
 }
 
-std::vector<FleetHealth::Assessment> FleetHealth::assess(ModelKey model, Caution caution,
-                                                         SteadyTime now) const {
-  std::vector<Assessment> all;
+ModelKey model_key(const placement::Version& version) {
+  if (version.uid.empty()) return {};
+  const std::hash<std::string> hash;
+  std::size_t all = 0;
+  for (const std::string* text :
+       {&version.uid, &version.source, &version.revision, &version.digest})
+    boost::hash_combine(all, hash(*text));
+  return {hash(version.uid), all};
+}
+
+void FleetHealth::assess(ModelKey model, Caution caution, SteadyTime now,
+                         std::span<Candidate> workers) const {
   for (const auto& [id, trouble] : workers_) {
     const std::uint64_t limit = trouble.failures.is_wide ? kFaultsUntilExcluded : UINT64_MAX;
-    Assessment one{.worker = id,
-                   .serving = standing_of(trouble.requests, limit, caution, now),
-                   .is_busy = now < trouble.busy_until,
-                   .is_trial_due = !trouble.requests.is_closed()};
+    Health one{.serving = standing_of(trouble.requests, limit, caution, now),
+               .is_busy = now < trouble.busy_until,
+               .is_trial_due = !trouble.requests.is_closed()};
     if (const auto failing = trouble.models.find(model.version); failing != trouble.models.end()) {
       const Breaker& breaker = failing->second.breaker;
       one.serving = std::max(one.serving, standing_of(breaker, kFaultsUntilExcluded, caution, now));
@@ -66,11 +76,8 @@ std::vector<FleetHealth::Assessment> FleetHealth::assess(ModelKey model, Caution
         standing_of(trouble.loads, 1, caution, now) != Standing::kGood) {
       one.loading = Standing::kNoLoads;
     }
-    if (std::max(one.serving, one.loading) != Standing::kGood || one.is_trial_due) {
-      all.push_back(one);
-    }
+    workers[id].health = one;
   }
-  return all;
 }
 
 std::optional<Sickness> FleetHealth::sickness(WorkerId id, SteadyTime now) const {

@@ -7,17 +7,17 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "gateway/routing/attempt_result.h"
 #include "gateway/routing/breaker.h"
+#include "gateway/routing/candidate.h"
+#include "protocol/placement/version.h"
 
 namespace dynamod::gateway {
-
-// An id is reused once its worker is removed and its last route has finished.
-using WorkerId = std::size_t;
 
 // In a row. One failed load is enough, because a load is slow to fail.
 inline constexpr std::uint64_t kFaultsUntilExcluded = 3;
@@ -27,21 +27,13 @@ inline constexpr Duration kSlowLoadMin = std::chrono::seconds(2);
 // For each worker. Failures of further models count only towards its ejection.
 inline constexpr std::size_t kFailingModelsMax = 256;
 
-// A request goes to a worker only if none of a better standing can serve it. So the last worker
-// that can serve a model always gets its requests.
-enum class Standing : std::uint8_t {
-  kGood,
-  kAvoided,   // it is busy, or its failures await their verdicts
-  kNoLoads,   // for a new copy only: it is busy, or its loads fail
-  kExcluded,  // it is ejected, or this model fails on it
-  kSuspect,   // says its agent; an error is better than a request that hangs
-};
-
 // Both are 0 for the base model.
 struct ModelKey {
   std::uint64_t adapter = 0;
   std::uint64_t version = 0;
 };
+
+[[nodiscard]] ModelKey model_key(const placement::Version& version);
 
 // An attempt on a worker.
 struct Visit {
@@ -79,17 +71,8 @@ struct Sickness {
 
 class FleetHealth {
  public:
-  struct Assessment {
-    WorkerId worker = 0;
-    Standing serving = Standing::kGood;
-    Standing loading = Standing::kGood;
-    bool is_busy = false;
-    bool is_trial_due = false;
-  };
-
-  // The workers that are left out are kGood.
-  [[nodiscard]] std::vector<Assessment> assess(ModelKey model, Caution caution,
-                                               SteadyTime now) const;
+  // Sets the health of the workers that have had trouble.
+  void assess(ModelKey model, Caution caution, SteadyTime now, std::span<Candidate> workers) const;
   [[nodiscard]] std::optional<Sickness> sickness(WorkerId id, SteadyTime now) const;
 
   // Sets visit.is_trial and visit.began_at.

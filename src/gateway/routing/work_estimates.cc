@@ -27,7 +27,7 @@ void WorkEstimates::apply(WorkerId id, const std::optional<placement::WorkReport
   const placement::Speeds speeds = report ? report->speeds : placement::Speeds{};
   if (std::exchange(reported_[id], speeds) != speeds) is_median_stale_ = true;
   if (is_median_stale_ && now >= next_median_at_) update_median(now);
-  placement::WorkerLoad& load = loads_[id];
+  WorkerLoad& load = loads_[id];
   load.speeds = placement::effective_speeds(speeds, median_);
   queues_[id].is_reported = report.has_value();
   if (!report) return;
@@ -38,7 +38,7 @@ void WorkEstimates::apply(WorkerId id, const std::optional<placement::WorkReport
 }
 
 QueuedWork WorkEstimates::add(WorkerId id, Duration work, SteadyTime now) {
-  placement::WorkerLoad& load = loads_[id];
+  WorkerLoad& load = loads_[id];
   SteadyTime& unreported_end = queues_[id].unreported_end;
   if (load.requests == 0) load.queue_end = unreported_end = now;
   load.queue_end = std::max(load.queue_end, now) + work;

@@ -5,8 +5,7 @@
 #include <optional>
 #include <vector>
 
-#include "gateway/routing/fleet_health.h"
-#include "protocol/placement/choice.h"
+#include "gateway/routing/candidate.h"
 #include "protocol/placement/work_report.h"
 
 namespace dynamod::gateway {
@@ -20,7 +19,7 @@ struct QueuedWork {
 class WorkEstimates {
  public:
   // It outlives the object, and is indexed by WorkerId.
-  explicit WorkEstimates(std::vector<placement::WorkerLoad>& loads) : loads_(loads) {}
+  explicit WorkEstimates(std::vector<WorkerLoad>& loads) : loads_(loads) {}
 
   // For a worker that is new or removed.
   void reset(WorkerId id);
@@ -39,7 +38,7 @@ class WorkEstimates {
 
   void update_median(SteadyTime now);
 
-  std::vector<placement::WorkerLoad>& loads_;
+  std::vector<WorkerLoad>& loads_;
   std::vector<placement::Speeds> reported_;
   std::vector<Queue> queues_;
   placement::Speeds median_ = placement::kDefaultSpeeds;  // it outlasts the reports

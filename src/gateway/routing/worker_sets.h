@@ -8,7 +8,7 @@
 
 #include <boost/unordered/unordered_flat_map.hpp>
 
-#include "gateway/routing/fleet_health.h"
+#include "gateway/routing/candidate.h"
 
 namespace dynamod::gateway {
 

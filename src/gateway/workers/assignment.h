@@ -5,7 +5,7 @@
 #include <memory>
 #include <string>
 
-#include "gateway/routing/fleet.h"
+#include "gateway/routing/worker_route.h"
 #include "gateway/workers/worker_pod.h"
 
 namespace dynamod::gateway {
@@ -57,13 +57,13 @@ class Assignment {
  private:
   friend class BaseWorkers;
 
-  Assignment(std::shared_ptr<BaseWorkers> base, WorkerPtr worker, const Fleet::Route& route,
+  Assignment(std::shared_ptr<BaseWorkers> base, WorkerPtr worker, const WorkerRoute& route,
              const Clock& clock)
       : base_(std::move(base)), worker_(std::move(worker)), route_(route), clock_(&clock) {}
 
   std::shared_ptr<BaseWorkers> base_;  // null once it has nothing more to report
   WorkerPtr worker_;
-  Fleet::Route route_;
+  WorkerRoute route_;
   const Clock* clock_;
   AttemptResult result_ = AttemptResult::kInconclusive;
   bool is_finished_ = false;

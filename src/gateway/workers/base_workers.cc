@@ -15,12 +15,12 @@ namespace dynamod::gateway {
 
 namespace {
 
-// Each load costs Dynamo's frontend tens of milliseconds, so one gateway starts five a second for
-// a base model, after a burst of twenty.
-constexpr Duration kChangeInterval = std::chrono::milliseconds(200);
-constexpr Duration kChangeBurst = 20 * kChangeInterval;
-// An agent protects a copy from eviction for 3 s after each report.
-constexpr Duration kUseReportInterval = std::chrono::seconds(1);
+// Clients keep response IDs across upgrades of the gateway, so this must not change.
+std::string response_tag_for(std::string_view pod_uid) {
+  return fmt::format("{:012x}", placement::rendezvous_key(pod_uid) >> 16U);
+}
+
+}  // namespace
 
 Wanted wanted_of(const Model* model, const WorkerQuery& query) {
   Wanted wanted = model == nullptr ? Wanted::base_model()
@@ -31,18 +31,11 @@ Wanted wanted_of(const Model* model, const WorkerQuery& query) {
   return wanted;
 }
 
-// Clients keep response IDs across upgrades of the gateway, so this must not change.
-std::string response_tag_for(std::string_view pod_uid) {
-  return fmt::format("{:012x}", placement::rendezvous_key(pod_uid) >> 16U);
-}
-
-}  // namespace
-
 BaseWorkers::BaseWorkers(std::string_view name, Upstream upstream)
     : name_(name),
       hash_(lora::base_model_hash(name_)),
-      decode_{Fleet(needed_capability(upstream))},
-      prefill_{Fleet(needed_capability(upstream))} {}
+      decode_{FleetView(needed_capability(upstream))},
+      prefill_{FleetView(needed_capability(upstream))} {}
 
 std::shared_ptr<Worker> BaseWorkers::add(WorkerPod pod) {
   auto worker = std::make_shared<Worker>();
@@ -144,11 +137,11 @@ std::expected<Assignments, Shortage> BaseWorkers::assign(const Model* model,
   if (query.charge == Charge::kRetry && !retries_.has_retry(now))
     return std::unexpected(Shortage::kRetries);
   const Wanted wanted = wanted_of(model, query);
-  const std::optional<Fleet::Route> route =
-      decode_.fleet.route(wanted, {.excluded = decode_.excluded_by(query),
-                                   .only = decode_.find_tag(query.response_tag),
-                                   .preferences = query.preferences,
-                                   .now = now});
+  const std::optional<WorkerRoute> route =
+      decode_.balancer.route(wanted, {.excluded = decode_.excluded_by(query),
+                                      .only = decode_.find_tag(query.response_tag),
+                                      .preferences = query.preferences,
+                                      .now = now});
   if (!route) return std::unexpected(Shortage::kWorkers);
   if (query.charge == Charge::kRetry) retries_.spend(now);
   if (query.charge == Charge::kNewRequest) retries_.note_request(now);
@@ -165,7 +158,7 @@ Assignments BaseWorkers::reconsider(Assignment& waiting, const Model* model,
   const SteadyTime now = clock.now();
   const Wanted wanted = wanted_of(model, query);
   const std::scoped_lock lock(mutex_);
-  const auto [move, copy] = decode_.fleet.reconsider(
+  const auto [move, copy] = decode_.balancer.reconsider(
       waiting.route_, wanted, {.excluded = decode_.excluded_by(query), .now = now});
   Assignments made;
   if (move) {
@@ -179,7 +172,7 @@ Assignments BaseWorkers::reconsider(Assignment& waiting, const Model* model,
   return made;
 }
 
-Assignment BaseWorkers::unsent(Pool& pool, const Fleet::Route& route, const Clock& clock) {
+Assignment BaseWorkers::unsent(Pool& pool, const WorkerRoute& route, const Clock& clock) {
   Assignment assignment(shared_from_this(), pool.workers[route.worker], route, clock);
   assignment.set_result(AttemptResult::kUnsent);
   return assignment;
@@ -190,7 +183,7 @@ LoadHints BaseWorkers::hints_for(const Model& model, const Worker& loader) const
   const std::scoped_lock lock(mutex_);
   for (const Pool* pool : {&decode_, &prefill_}) {
     const auto id = pool->has(loader) ? std::optional(loader.id) : std::nullopt;
-    Fleet::Peers peers = pool->fleet.peers_for(model.version, id);
+    FleetView::Peers peers = pool->fleet.peers_for(model.version, id);
     if (!peers.digest.empty()) hints.known_digest = std::move(peers.digest);
     for (const WorkerId peer : peers.workers) {
       if (hints.peers.size() == placement::kPeersMax) break;
@@ -198,58 +191,6 @@ LoadHints BaseWorkers::hints_for(const Model& model, const Worker& loader) const
     }
   }
   return hints;
-}
-
-void BaseWorkers::add_conflicts(const Model& model, FrontendPlan& plan) const {
-  const std::scoped_lock lock(mutex_);
-  for (const Pool* pool : {&decode_, &prefill_}) {
-    for (const WorkerId id : pool->fleet.conflicts(model.version, model.name)) {
-      plan.conflicts.push_back(pool->workers[id]);
-    }
-  }
-}
-
-void BaseWorkers::add_holders(const Model& model, std::span<const WorkerPtr> tried,
-                              const Clock& clock, FrontendPlan& plan) {
-  const std::scoped_lock lock(mutex_);
-  add_holder(decode_, model, tried, clock, plan);
-  if (plan.is_placed && prefill_.fleet.usable_workers() > 0)
-    add_holder(prefill_, model, tried, clock, plan);
-}
-
-void BaseWorkers::add_holder(Pool& pool, const Model& model, std::span<const WorkerPtr> tried,
-                             const Clock& clock, FrontendPlan& plan) {
-  const SteadyTime now = clock.now();
-  const Constraints constraints{.excluded = pool.ids_of(tried), .now = now};
-  Wanted wanted = wanted_of(&model, {});
-  // A prefill copy completes a change that the decode role has begun, or it would never catch up.
-  const bool completes_change = !plan.holders.empty() && plan.holders.back().is_loading();
-  if (changes_paid_at_ >= now + kChangeBurst && !completes_change) wanted.demand.copies_max = 0;
-  std::optional<Fleet::Route> route = pool.fleet.route(wanted, constraints);
-  if (!route) {
-    plan.is_placed = false;
-    return;
-  }
-  if (route->adds_copy || route->background_copy)
-    changes_paid_at_ = std::max(changes_paid_at_, now) + kChangeInterval;
-  if (const std::optional<WorkerId> id = route->background_copy) {
-    plan.extra_copies.push_back(unsent(pool, pool.fleet.open_copy(wanted, *id, now), clock));
-  }
-  wanted.holders = Holders::kLoadedOnly;
-  if (const auto loaded =
-          route->is_loading ? pool.fleet.route(wanted, constraints) : std::nullopt) {
-    if (route->adds_copy) {
-      plan.extra_copies.push_back(unsent(pool, *route, clock));
-    } else {
-      pool.fleet.finish(*route, AttemptResult::kInconclusive, now);
-    }
-    route = loaded;
-  }
-  plan.holders.push_back(unsent(pool, *route, clock));
-  if (route->is_loading) return;
-  for (const WorkerId id : pool.fleet.take_use_reports(*route, now, kUseReportInterval)) {
-    plan.use_reports.push_back(pool.workers[id]);
-  }
 }
 
 bool BaseWorkers::Pool::has(const Worker& worker) const {

@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "gateway/catalogue/model.h"
-#include "gateway/routing/fleet.h"
+#include "gateway/routing/balancer.h"
 #include "gateway/routing/retry_budget.h"
 #include "gateway/workers/assignment.h"
 #include "gateway/workers/worker_engines.h"
@@ -28,10 +28,13 @@ struct WorkerQuery {
   Holders holders = Holders::kAny;
   Preferences preferences = {};
   Charge charge = Charge::kNewRequest;
-  const placement::Prompt* prompt = nullptr;
+  const placement::Prompt* prompt = &kNoPrompt;
   bool is_movable = false;                        // as in Wanted
   const inference::Route* isolated_on = nullptr;  // if set, only workers that isolate tenants there
 };
+
+// `model` is null for the base model.
+[[nodiscard]] Wanted wanted_of(const Model* model, const WorkerQuery& query);
 
 struct Assignments {
   std::optional<Assignment> request = std::nullopt;
@@ -39,20 +42,6 @@ struct Assignments {
 };
 
 enum class Shortage : std::uint8_t { kWorkers, kRetries };
-
-// What must happen before a request for an adapter may go to Dynamo's frontend.
-struct FrontendPlan {
-  // Another base model that has the name, or an adapter of that name; or "". The frontend could
-  // choose either. If there is one, nothing else is planned.
-  std::string rival_base;
-  // Workers of any base model with other weights under the name. If there are any, nothing else is
-  // planned.
-  std::vector<WorkerPtr> conflicts;
-  bool is_placed = true;                 // false: some role has no holder and cannot get one now
-  std::vector<Assignment> holders;       // of an OnDemand model, one for each role
-  std::vector<Assignment> extra_copies;  // for a hot adapter; the request does not wait for them
-  std::vector<WorkerPtr> use_reports;
-};
 
 // As in protocol/placement/peers.h.
 struct LoadHints {
@@ -121,16 +110,14 @@ class BaseWorkers : public std::enable_shared_from_this<BaseWorkers> {
   [[nodiscard]] std::expected<Assignments, Shortage> assign(const Model* model,
                                                             const WorkerQuery& query,
                                                             const Clock& clock);
-  // As Fleet::reconsider(). If the request gets another assignment, it should move there.
+  // As Balancer::reconsider(). If the request gets another assignment, it should move there.
   [[nodiscard]] Assignments reconsider(Assignment& waiting, const Model* model,
                                        const WorkerQuery& query);
   [[nodiscard]] LoadHints hints_for(const Model& model, const Worker& loader) const;
-  void add_conflicts(const Model& model, FrontendPlan& plan) const;
-  void add_holders(const Model& model, std::span<const WorkerPtr> tried, const Clock& clock,
-                   FrontendPlan& plan);
 
  private:
   friend class Assignment;
+  friend struct FrontendPlanner;
 
   // The workers of one role.
   struct Pool {
@@ -139,7 +126,8 @@ class BaseWorkers : public std::enable_shared_from_this<BaseWorkers> {
     [[nodiscard]] std::vector<WorkerId> excluded_by(const WorkerQuery& query) const;
     [[nodiscard]] std::optional<WorkerId> find_tag(std::string_view tag) const;
 
-    Fleet fleet;
+    FleetView fleet;
+    Balancer balancer{fleet};
     std::vector<WorkerPtr> workers = {};  // by id; null once removed
     WorkerEngines engines = {};
   };
@@ -149,9 +137,7 @@ class BaseWorkers : public std::enable_shared_from_this<BaseWorkers> {
     return worker.pod.role == Role::kPrefill ? prefill_ : decode_;
   }
 
-  [[nodiscard]] Assignment unsent(Pool& pool, const Fleet::Route& route, const Clock& clock);
-  void add_holder(Pool& pool, const Model& model, std::span<const WorkerPtr> tried,
-                  const Clock& clock, FrontendPlan& plan);
+  [[nodiscard]] Assignment unsent(Pool& pool, const WorkerRoute& route, const Clock& clock);
   void combine_engine_models();
 
   const std::string name_;
@@ -163,7 +149,7 @@ class BaseWorkers : public std::enable_shared_from_this<BaseWorkers> {
   Pool decode_;
   Pool prefill_;
   RetryBudget retries_;
-  SteadyTime changes_paid_at_ = {};  // when the loads so far fit the frontend's budget
+  SteadyTime frontend_changes_paid_at_ = {};  // when the loads so far fit its budget
   std::map<const Worker*, placement::EngineModels> engine_models_;
   std::vector<std::string> served_names_;
 };

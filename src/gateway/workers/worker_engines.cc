@@ -6,7 +6,7 @@
 #include <optional>
 #include <vector>
 
-#include "gateway/routing/fleet.h"
+#include "gateway/routing/candidate.h"
 #include "protocol/engines/engine_traits.h"
 #include "protocol/engines/engine_version.h"
 #include "protocol/engines/route_rules.h"

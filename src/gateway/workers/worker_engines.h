@@ -7,7 +7,7 @@
 #include <optional>
 #include <vector>
 
-#include "gateway/routing/fleet.h"
+#include "gateway/routing/candidate.h"
 #include "protocol/engines/route_rules.h"
 #include "protocol/inference/routes.h"
 #include "protocol/placement/holdings.h"

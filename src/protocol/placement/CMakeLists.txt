@@ -1,5 +1,7 @@
 dynamod_layer(protocol/placement
-  USES base
+  USES base http protocol/lora
   LIBRARIES xxHash::headers
-  SOURCES choice.cc holdings.cc peers.cc prompt.cc recent_keys.cc rendezvous.cc speeds.cc version.cc work_meter.cc
-  TESTS choice_test.cc holdings_test.cc peers_test.cc rendezvous_test.cc speeds_test.cc version_test.cc work_meter_test.cc)
+  SOURCES holdings.cc peers.cc prompt.cc recent_keys.cc rendezvous.cc speeds.cc version.cc work_meter.cc
+    legacy_refusal.cc refusal.cc
+  TESTS holdings_test.cc peers_test.cc rendezvous_test.cc speeds_test.cc version_test.cc work_meter_test.cc
+    refusal_test.cc)

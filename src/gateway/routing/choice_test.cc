@@ -1,6 +1,6 @@
 // The choice of a worker: each term of the cost, one case for each rule, and what holds for any
 // fleet.
-#include "protocol/placement/choice.h"
+#include "gateway/routing/choice.h"
 
 #include <algorithm>
 #include <chrono>
@@ -11,27 +11,30 @@
 
 #include "protocol/placement/rendezvous.h"
 
-namespace dynamod::placement {
+namespace dynamod::gateway {
 namespace {
 
 using namespace std::chrono_literals;
+using enum Availability;
 using enum Presence;
+using enum Standing;
 
-using Fleet = std::vector<WorkerLoad>;
+using Fleet = std::vector<Candidate>;
 
 constexpr std::uint64_t kAdapterKey = 42;
 constexpr Demand kOnDemand{.key = kAdapterKey};
 constexpr Demand kKeptOnly{.key = kAdapterKey, .copies_max = 0};
-constexpr Speeds kRoundSpeeds{.prefill_bytes_per_second = 1000, .load = 250ms, .download = 1s};
+constexpr placement::Speeds kRoundSpeeds{
+    .prefill_bytes_per_second = 1000, .load = 250ms, .download = 1s};
 
 // Idle workers with 8 host and 2 batch slots, sorted by the adapter's rendezvous order.
 Fleet idle_fleet(std::size_t count) {
   Fleet fleet(count);
   for (std::size_t i = 0; i < count; ++i) {
-    fleet[i] = {.key = i, .slots = {8, 2}, .speeds = kRoundSpeeds};
+    fleet[i].load = {.key = i, .slots = {8, 2}, .speeds = kRoundSpeeds};
   }
-  std::ranges::sort(fleet, std::ranges::greater(), [](const WorkerLoad& worker) {
-    return rendezvous_score(kAdapterKey, worker.key);
+  std::ranges::sort(fleet, std::ranges::greater(), [](const Candidate& worker) {
+    return placement::rendezvous_score(kAdapterKey, worker.load.key);
   });
   return fleet;
 }
@@ -85,10 +88,10 @@ TEST(CostOf, AddsItsTerms) {
       {"a bonus", {}, {.presence = kLoaded, .bonus = 100ms}, 0, -0.1},
   };
   for (const Case& one : cases) {
-    WorkerLoad worker = idle_fleet(1).front();
-    set_load(worker, one.load);
-    EXPECT_NEAR(cost_of(worker, one.affinity, {.prompt_bytes = one.prompt_bytes}), one.expected,
-                1e-6)
+    Candidate worker = idle_fleet(1).front();
+    set_load(worker.load, one.load);
+    worker.affinity = one.affinity;
+    EXPECT_NEAR(cost_of(worker, {.prompt_bytes = one.prompt_bytes}), one.expected, 1e-6)
         << one.term;
   }
 }
@@ -150,31 +153,93 @@ TEST(ChooseWorker, FollowsItsRules) {
        use(1)},
       {"a model that is not OnDemand is not loaded", {}, {{kOnDisk}}, kKeptOnly, std::nullopt},
   };
-  for (Case one : cases) {
+  for (const Case& one : cases) {
     Fleet fleet = idle_fleet(4);
-    for (std::size_t i = 0; i < one.loads.size(); ++i) set_load(fleet[i], one.loads[i]);
-    one.affinities.resize(4);
-    EXPECT_EQ(choose_worker(fleet, one.affinities, one.demand), one.expected) << one.rule;
+    for (std::size_t i = 0; i < one.loads.size(); ++i) set_load(fleet[i].load, one.loads[i]);
+    for (std::size_t i = 0; i < one.affinities.size(); ++i) fleet[i].affinity = one.affinities[i];
+    EXPECT_EQ(choose(fleet, one.demand), one.expected) << one.rule;
+  }
+}
+
+// Two workers, of which the first wins a tie.
+TEST(ChooseWorker, FiltersByStandingAndAvailability) {
+  struct Side {
+    Presence presence = kAbsent;
+    Health health = {};
+    bool is_excluded = false;
+    Availability availability = kAvailable;
+  };
+
+  struct Case {
+    const char* rule;
+    Side first;
+    Side second;
+    std::optional<Choice> expected;
+    std::uint32_t copies_max = UINT32_MAX;
+    Preferences preferences = {};
+  };
+
+  constexpr Health kBusy{.serving = kAvoided, .is_busy = true};
+  constexpr Health kFailsLoads{.loading = kNoLoads};
+  constexpr Health kHalfOpen{.is_trial_due = true};
+  constexpr Side kLeavingHolder{.presence = kLoaded, .availability = kLeaving};
+  constexpr Preferences kOnlyGood{.worst = kGood};
+  constexpr Preferences kFiles{.prefers_files = true};
+  const std::vector<Case> cases = {
+      {"a better standing comes before a copy", {kLoaded, {kAvoided}}, {}, add(1)},
+      {"the last holder serves", {kLoaded, {kSuspect}}, {}, use(0), 0},
+      {"unless the request refuses it", {kLoaded, {kSuspect}}, {}, std::nullopt, 0, kOnlyGood},
+      {"or has tried it", {kLoaded, {}, true}, {}, std::nullopt, 0},
+      {"failed loads stop new copies", {kAbsent, kFailsLoads}, {}, add(1)},
+      {"but not a loaded one", {kLoaded, kFailsLoads}, {}, use(0)},
+      {"nor one from the disk after a failure", {}, {kOnDisk, kFailsLoads}, add(1), 1, kFiles},
+      {"without files any worker loads", {}, {}, add(0), 1, kFiles},
+      {"a half-open breaker gets its request", {kLoaded}, {kLoaded, kHalfOpen}, use(1)},
+      {"but causes no load", {kLoaded}, {kLoading, kHalfOpen}, use(0)},
+      {"and gets no retry", {kLoaded}, {kLoaded, kHalfOpen, true}, use(0)},
+      {"a busy holder counts as a copy", {kLoaded, kBusy}, {}, use(0), 1},
+      {"also for this request", {kLoaded, kBusy, true}, {}, std::nullopt, 1},
+      {"so does one that failed another request", {kLoaded, {kAvoided}}, {}, use(0), 1},
+      {"but not one that failed this request", {kLoaded, {kAvoided}, true}, {}, add(1), 1},
+      {"nor an ejected one", {kLoaded, {kExcluded}}, {}, add(1), 1},
+      {"nor a suspect one", {kLoaded, {kSuspect}}, {}, add(1), 1},
+      {"nor an avoided worker without a copy", {kAbsent, {kAvoided}}, {}, add(1), 1},
+      {"a leaving holder is replaced", kLeavingHolder, {}, add(1)},
+      {"and serves while that loads", kLeavingHolder, {kDownloading}, use(0)},
+      {"or if nothing may load", kLeavingHolder, {}, use(0), 0},
+      {"but not beside a loaded copy", kLeavingHolder, {kLoaded}, use(1)},
+      {"nor twice", {kLoaded, {}, true, kLeaving}, {}, std::nullopt, 0},
+  };
+  for (const Case& one : cases) {
+    Fleet fleet = idle_fleet(2);
+    for (WorkerId id = 0; id < fleet.size(); ++id) {
+      const Side& side = id == 0 ? one.first : one.second;
+      fleet[id].affinity.presence = side.presence;
+      fleet[id].health = side.health;
+      fleet[id].is_excluded = side.is_excluded;
+      fleet[id].load.availability = side.availability;
+    }
+    EXPECT_EQ(choose(fleet, {kAdapterKey, one.copies_max}, one.preferences), one.expected)
+        << one.rule;
   }
 }
 
 TEST(ChooseWorker, LoadsOnlyWhereItIsPossible) {
   Fleet fleet = idle_fleet(4);
-  const std::vector<Affinity> none(4);
-  fleet[0].is_available = false;
-  fleet[1].takes_loads = false;
-  fleet[2].kept_adapters = 8;
-  EXPECT_EQ(choose_worker(fleet, none, kOnDemand), add(3));
-  fleet[3].is_available = false;
-  EXPECT_EQ(choose_worker(fleet, none, kOnDemand), std::nullopt);
-  EXPECT_EQ(choose_worker({}, {}, kOnDemand), std::nullopt);
+  fleet[0].load.availability = kUnusable;
+  fleet[1].load.takes_loads = false;
+  fleet[2].load.kept_adapters = 8;
+  EXPECT_EQ(choose(fleet, kOnDemand), add(3));
+  fleet[3].load.availability = kUnusable;
+  EXPECT_EQ(choose(fleet, kOnDemand), std::nullopt);
+  EXPECT_EQ(choose({}, kOnDemand), std::nullopt);
 }
 
 TEST(ChooseWorker, ReplacesACopyOnAnUnavailableWorker) {
   Fleet fleet = idle_fleet(2);
-  fleet[0].is_available = false;
-  const std::vector<Affinity> affinities = {{kLoaded}, {}};
-  EXPECT_EQ(choose_worker(fleet, affinities, {kAdapterKey, 1}), add(1));
+  fleet[0].load.availability = kUnusable;
+  fleet[0].affinity = {kLoaded};
+  EXPECT_EQ(choose(fleet, {kAdapterKey, 1}), add(1));
 }
 
 TEST(ChooseWorker, KeepsItsPromisesForAnyFleet) {
@@ -182,49 +247,49 @@ TEST(ChooseWorker, KeepsItsPromisesForAnyFleet) {
   const auto below = [&](std::uint32_t end) { return static_cast<std::uint32_t>(chance() % end); };
   for (int round = 0; round < 5000; ++round) {
     Fleet fleet = idle_fleet(1 + below(6));
-    std::vector<Affinity> affinities;
     std::uint32_t copies = 0;
     bool is_any_loaded = false;
-    for (WorkerLoad& worker : fleet) {
+    for (Candidate& candidate : fleet) {
+      WorkerLoad& worker = candidate.load;
       set_load(worker, {below(24), below(3), 1s * below(4)});
-      worker.is_available = below(5) != 0;
+      worker.availability = below(5) != 0 ? kAvailable : kUnusable;
       worker.takes_loads = below(5) != 0;
       const auto presence = below(2) == 0 ? kAbsent : static_cast<Presence>(below(5));
-      affinities.push_back({presence, below(8), below(500)});
-      if (worker.is_available && presence >= kDownloading) ++copies;
-      is_any_loaded = is_any_loaded || (worker.is_available && presence == kLoaded);
+      candidate.affinity = {presence, below(8), below(500)};
+      if (worker.is_available() && presence >= kDownloading) ++copies;
+      is_any_loaded = is_any_loaded || (worker.is_available() && presence == kLoaded);
     }
     const Demand demand{.key = kAdapterKey, .copies_max = below(4), .prompt_bytes = below(500)};
-    const auto choice = choose_worker(fleet, affinities, demand);
+    const auto choice = choose(fleet, demand);
     ASSERT_TRUE(choice || copies == 0) << round;
     if (!choice) continue;
-    const Presence presence = affinities.at(choice->worker).presence;
-    ASSERT_TRUE(fleet[choice->worker].is_available) << round;
+    const Presence presence = fleet.at(choice->worker).affinity.presence;
+    ASSERT_TRUE(fleet[choice->worker].load.is_available()) << round;
     ASSERT_EQ(choice->adds_copy, presence < kDownloading) << round;
     ASSERT_FALSE(is_any_loaded && (presence == kAbsent || presence == kDownloading)) << round;
     ASSERT_FALSE(choice->adds_copy && choice->background_copy) << round;
     if (!choice->adds_copy && !choice->background_copy) continue;
     const std::size_t loader = choice->background_copy.value_or(choice->worker);
-    ASSERT_LT(affinities.at(loader).presence, kDownloading) << round;
-    ASSERT_TRUE(fleet[loader].is_available && fleet[loader].takes_loads) << round;
+    ASSERT_LT(fleet.at(loader).affinity.presence, kDownloading) << round;
+    ASSERT_TRUE(fleet[loader].load.is_available() && fleet[loader].load.takes_loads) << round;
     ASSERT_LT(copies, demand.copies_max) << round;
   }
 }
 
 TEST(ChooseWorker, ForTheBaseModelTakesTheLeastLoadedAndRotatesAmongEquals) {
   Fleet fleet = idle_fleet(4);
-  fleet[0].requests = 1;
-  fleet[1].is_available = false;
-  fleet[2].active_adapters = fleet[2].slots.batch;
-  const std::vector<Affinity> all(4, {kLoaded});
+  fleet[0].load.requests = 1;
+  fleet[1].load.availability = kUnusable;
+  fleet[2].load.active_adapters = fleet[2].load.slots.batch;
+  for (Candidate& worker : fleet) worker.affinity = {kLoaded};
   Demand base{.copies_max = 0, .needs_batch_slot = false};
-  EXPECT_EQ(choose_worker(fleet, all, base), Choice{2});
+  EXPECT_EQ(choose(fleet, base), Choice{2});
   base.turn = 3;
-  EXPECT_EQ(choose_worker(fleet, all, base), Choice{3});
+  EXPECT_EQ(choose(fleet, base), Choice{3});
   base.turn = 4;
-  EXPECT_EQ(choose_worker(fleet, all, base), Choice{2});
-  EXPECT_EQ(choose_worker({}, {}, base), std::nullopt);
+  EXPECT_EQ(choose(fleet, base), Choice{2});
+  EXPECT_EQ(choose({}, base), std::nullopt);
 }
 
 }  // namespace
-}  // namespace dynamod::placement
+}  // namespace dynamod::gateway

@@ -1,6 +1,6 @@
 // An agent's counts include this gateway's requests. Each update therefore yields the requests of
 // others, as its count minus ours at that moment, and the load is that plus our current count.
-#include "gateway/routing/fleet.h"
+#include "gateway/routing/fleet_view.h"
 
 #include <algorithm>
 #include <utility>
@@ -34,15 +34,10 @@ bool has_element(const Range& range, const Value& value) {
 
 }  // namespace
 
-Wanted Wanted::base_model() {
-  static const placement::Version kNone;
-  return {kNone, "", {.copies_max = 0, .needs_batch_slot = false}};
-}
-
 // Every change of a copy goes through here, which maintains the worker's sets and counts. It adds
 // the copy if needed, and erases one that is gone and idle, and then perhaps `held` itself.
 template <class Change>
-void Fleet::change_copy(WorkerId id, HeldVersion& held, Change change) {
+void FleetView::change_copy(WorkerId id, HeldVersion& held, Change change) {
   WorkerState& worker = workers_[id];
   auto copy = std::ranges::find(held.copies, id, &HeldCopy::worker);
   if (copy == held.copies.end()) {
@@ -65,7 +60,7 @@ void Fleet::change_copy(WorkerId id, HeldVersion& held, Change change) {
   if (held.copies.empty()) erase(held);
 }
 
-WorkerId Fleet::add_worker(std::string_view pod_uid) {
+WorkerId FleetView::add_worker(std::string_view pod_uid) {
   const auto free = std::ranges::find_if(workers_, [](const WorkerState& worker) {
     return worker.phase == Phase::kRemoved && worker.own == 0;
   });
@@ -73,32 +68,33 @@ WorkerId Fleet::add_worker(std::string_view pod_uid) {
   workers_.resize(std::max(workers_.size(), id + 1));
   loads_.resize(workers_.size());
   workers_[id] = {};
-  loads_[id] = {.key = placement::rendezvous_key(pod_uid), .is_available = false};
+  loads_[id] = {.key = placement::rendezvous_key(pod_uid),
+                .availability = Availability::kDisconnected};
   estimates_.reset(id);
   return id;
 }
 
-void Fleet::set_terminating(WorkerId id) {
+void FleetView::set_terminating(WorkerId id) {
   workers_[id].is_terminating = true;
-  refresh(id);
+  update_availability(id);
 }
 
-void Fleet::remove_worker(WorkerId id) {
+void FleetView::remove_worker(WorkerId id) {
   drop_copies(id);
   workers_[id].phase = Phase::kRemoved;
   health_.forget(id);
   index_.forget(id);
   estimates_.reset(id);
-  refresh(id);
+  update_availability(id);
 }
 
-void Fleet::disconnect(WorkerId id) {
+void FleetView::disconnect(WorkerId id) {
   DYN_ASSERT(workers_[id].phase != Phase::kRemoved);
   workers_[id].phase = Phase::kDisconnected;
-  refresh(id);
+  update_availability(id);
 }
 
-Result<> Fleet::apply(WorkerId id, const placement::HoldingsUpdate& update, SteadyTime now) {
+Result<> FleetView::apply(WorkerId id, const placement::HoldingsUpdate& update, SteadyTime now) {
   WorkerState& worker = workers_[id];
   DYN_ASSERT(worker.phase != Phase::kRemoved);
   if (update.is_snapshot) {
@@ -107,9 +103,8 @@ Result<> Fleet::apply(WorkerId id, const placement::HoldingsUpdate& update, Stea
     worker.epoch = update.epoch;
     worker.is_capable = has_element(update.capabilities, capability_);
     worker.enforces_terms = has_element(update.capabilities, placement::kCanEnforceTerms);
-    worker.takes_loads = has_element(update.capabilities, placement::kCanLoadOnDemand);
     worker.offers_files = has_element(update.capabilities, placement::kCanUsePeers);
-    loads_[id].takes_loads = worker.takes_loads;
+    loads_[id].takes_loads = has_element(update.capabilities, placement::kCanLoadOnDemand);
   } else if (worker.phase != Phase::kConnected || update.epoch != worker.epoch ||
              update.sequence != worker.sequence + 1) {
     disconnect(id);
@@ -132,18 +127,16 @@ Result<> Fleet::apply(WorkerId id, const placement::HoldingsUpdate& update, Stea
   worker.is_draining = update.is_draining;
   worker.progress = update.progress;
   health_.set_suspect(id, update.progress == EngineProgress::kSuspect);
-  worker.others = others_of(update.requests, worker.own);
+  loads_[id].requests = std::max(update.requests, worker.own);
   loads_[id].slots = update.slots;
   loads_[id].kept_adapters = update.kept_adapters;
-  refresh(id);
+  update_availability(id);
   return {};
 }
 
-void Fleet::apply_copy(WorkerId id, const placement::Copy& copy) {
+void FleetView::apply_copy(WorkerId id, const placement::Copy& copy) {
   // The version is the key, so the copy may be known under the model's previous name.
-  const auto [first, last] = versions_.equal_range(copy.version.uid);
-  for (auto entry = first; entry != last; ++entry) {
-    HeldVersion& renamed = entry->second;
+  for (auto& [uid, renamed] : entries_of(versions_, copy.version.uid)) {
     if (renamed.name == copy.name || renamed.version != copy.version) continue;
     const auto known = std::ranges::find(renamed.copies, id, &HeldCopy::worker);
     if (known == renamed.copies.end() || known->state == CopyState::kGone) continue;
@@ -171,7 +164,7 @@ void Fleet::apply_copy(WorkerId id, const placement::Copy& copy) {
 }
 
 // An update that leaves a copy out confirms its count, while ours may have changed.
-void Fleet::recount_active(WorkerId id) {
+void FleetView::recount_active(WorkerId id) {
   const auto& active = workers_[id].active;
   for (auto next = active.begin(); next != active.end();) {
     HeldVersion& held = **next++;
@@ -183,7 +176,7 @@ void Fleet::recount_active(WorkerId id) {
   }
 }
 
-void Fleet::drop_copies(WorkerId id) {
+void FleetView::drop_copies(WorkerId id) {
   const auto& all = workers_[id].held;
   for (auto next = all.begin(); next != all.end();) {
     HeldVersion& held = **next++;
@@ -191,7 +184,42 @@ void Fleet::drop_copies(WorkerId id) {
   }
 }
 
-Fleet::Route Fleet::open(Route route) {
+void FleetView::candidates(const Wanted& wanted, const Constraints& constraints,
+                           std::vector<Candidate>& workers) {
+  workers.resize(loads_.size());
+  for (WorkerId id = 0; id < loads_.size(); ++id) {
+    workers[id] = {.load = loads_[id],
+                   .is_excluded = constraints.only.value_or(id) != id ||
+                                  (wanted.needs_terms && !workers_[id].enforces_terms)};
+  }
+  for (const WorkerId id : constraints.excluded) workers[id].is_excluded = true;
+  if (!constraints.only) {
+    health_.assess(model_key(wanted.version), constraints.preferences.caution, constraints.now,
+                   workers);
+  }
+  index_.look_up(*wanted.prompt, wanted.version, workers);
+  if (!wanted.is_base_model())
+    return find_holders(versions_, wanted.version, wanted.holders, workers);
+  for (Candidate& worker : workers) worker.affinity.presence = Presence::kLoaded;
+}
+
+WorkerRoute FleetView::open(WorkerRoute route, const Wanted& wanted, Duration work,
+                            SteadyTime now) {
+  const WorkerId id = route.worker;
+  if (route.adds_copy) route.held = &find_or_add(wanted.version, wanted.name);
+  route.visit = {.worker = id, .model = model_key(wanted.version), .needs_load = route.is_loading};
+  health_.begin(route.visit, now);
+  route.work = estimates_.add(id, work, now);
+  index_.note_request(id, *wanted.prompt, wanted.version);
+  if (wanted.is_movable) {
+    Backlog& backlog = workers_[id].backlog;
+    route.first_tokens_seen = backlog.first_tokens;
+    route.ticket = backlog.tickets.emplace_back(++last_ticket_);
+  }
+  return count(route);
+}
+
+WorkerRoute FleetView::count(const WorkerRoute& route) {
   ++workers_[route.worker].own;
   ++loads_[route.worker].requests;
   if (route.held == nullptr) return route;
@@ -204,28 +232,28 @@ Fleet::Route Fleet::open(Route route) {
   return route;
 }
 
-Fleet::Route Fleet::open_copy(const Wanted& wanted, WorkerId id, SteadyTime now) {
-  return open({.worker = id,
-               .adds_copy = true,
-               .is_loading = true,
-               .held = &find_or_add(wanted.version, wanted.name),
-               .visit = {.worker = id},
-               .is_background = true,
-               .work = estimates_.add(id, loads_[id].speeds.load, now)});
+WorkerRoute FleetView::open_copy(const Wanted& wanted, WorkerId id, SteadyTime now) {
+  return count({.worker = id,
+                .adds_copy = true,
+                .is_loading = true,
+                .held = &find_or_add(wanted.version, wanted.name),
+                .visit = {.worker = id},
+                .is_background = true,
+                .work = estimates_.add(id, loads_[id].speeds.load, now)});
 }
 
-void Fleet::note_first_token(const Route& route) {
-  ++workers_[route.worker].first_tokens;
+void FleetView::note_first_token(const WorkerRoute& route) {
+  ++workers_[route.worker].backlog.first_tokens;
   stop_waiting(route);
 }
 
-void Fleet::stop_waiting(const Route& route) {
-  std::vector<std::uint64_t>& waiting = workers_[route.worker].waiting;
+void FleetView::stop_waiting(const WorkerRoute& route) {
+  std::vector<std::uint64_t>& waiting = workers_[route.worker].backlog.tickets;
   const auto place = std::ranges::lower_bound(waiting, route.ticket);
   if (place != waiting.end() && *place == route.ticket) waiting.erase(place);
 }
 
-void Fleet::confirm(const Route& route, SteadyTime now) {
+void FleetView::confirm(const WorkerRoute& route, SteadyTime now) {
   if (route.held == nullptr) return;
   health_.note_load(route.worker, now);
   change_copy(route.worker, *route.held, [](HeldCopy& copy) {
@@ -233,7 +261,7 @@ void Fleet::confirm(const Route& route, SteadyTime now) {
   });
 }
 
-void Fleet::finish(const Route& route, AttemptResult result, SteadyTime now) {
+void FleetView::finish(const WorkerRoute& route, AttemptResult result, SteadyTime now) {
   WorkerState& worker = workers_[route.worker];
   DYN_ASSERT(worker.own > 0);
   --worker.own;
@@ -247,9 +275,8 @@ void Fleet::finish(const Route& route, AttemptResult result, SteadyTime now) {
   if (route.held == nullptr) return;
   if (route.is_background && !is_final(result)) {
     loads_[route.worker].copies_from = now + kWorkerCopyPause;
-    const auto [first, last] = versions_.equal_range(route.held->version.uid);
-    for (auto entry = first; entry != last; ++entry)
-      entry->second.copies_from = now + kModelCopyPause;
+    for (auto& [uid, held] : entries_of(versions_, route.held->version.uid))
+      held.copies_from = now + kModelCopyPause;
   }
   change_copy(route.worker, *route.held, [result](HeldCopy& copy) {
     --copy.own;
@@ -258,18 +285,16 @@ void Fleet::finish(const Route& route, AttemptResult result, SteadyTime now) {
   });
 }
 
-void Fleet::judge(const Visit& visit, AttemptResult result, Verdict verdict, SteadyTime now) {
+void FleetView::judge(const Visit& visit, AttemptResult result, Verdict verdict, SteadyTime now) {
   health_.judge(visit, result, verdict, ejected_max(), now);
 }
 
 // A terminating worker, and one whose engine is down, still offer their files.
-Fleet::Peers Fleet::peers_for(const placement::Version& version,
-                              std::optional<WorkerId> loader) const {
+FleetView::Peers FleetView::peers_for(const placement::Version& version,
+                                      std::optional<WorkerId> loader) const {
   Peers peers;
   std::vector<WorkerId> loading;
-  const auto [first, last] = versions_.equal_range(version.uid);
-  for (auto entry = first; entry != last; ++entry) {
-    const HeldVersion& held = entry->second;
+  for (const auto& [uid, held] : versions_of(version.uid)) {
     if (!version.is_served_by(held.version)) continue;
     if (!held.content.empty()) peers.digest = held.content;
     bool is_earlier = true;
@@ -291,10 +316,10 @@ Fleet::Peers Fleet::peers_for(const placement::Version& version,
   return peers;
 }
 
-std::optional<Sickness> Fleet::sickness(WorkerId id, SteadyTime now) const {
+std::optional<Sickness> FleetView::sickness(WorkerId id, SteadyTime now) const {
   const WorkerState& worker = workers_[id];
   if (worker.is_terminating || worker.is_draining) return std::nullopt;
-  if (worker.is_usable) return health_.sickness(id, now);
+  if (loads_[id].is_usable()) return health_.sickness(id, now);
   const bool is_connected = worker.phase == Phase::kConnected;
   if (is_connected && worker.progress == EngineProgress::kStalled)
     return Sickness{SickReason::kStalled};
@@ -303,44 +328,9 @@ std::optional<Sickness> Fleet::sickness(WorkerId id, SteadyTime now) const {
   return Sickness{is_connected ? SickReason::kNotReady : SickReason::kUnreachable};
 }
 
-std::vector<WorkerId> Fleet::conflicts(const placement::Version& version,
-                                       std::string_view name) const {
-  std::vector<WorkerId> found;
-  const auto [first, last] = by_name_.equal_range(name);
-  for (auto entry = first; entry != last; ++entry) {
-    const HeldVersion& held = *entry->second;
-    if (version.is_served_by(held.version)) continue;
-    const bool is_other_model = held.version.uid != version.uid;
-    // Without revisions neither is OnDemand: the operator is replacing one with the other.
-    if (!is_other_model && version.revision.empty() && held.version.revision.empty()) continue;
-    for (const HeldCopy& copy : held.copies) {
-      if (copy.state == CopyState::kGone) continue;
-      // A version that the operator is loading may not be reported as kept yet.
-      const bool is_outdated = !copy.is_kept && copy.state == CopyState::kLoaded;
-      if (is_other_model || is_outdated) found.push_back(copy.worker);
-    }
-  }
-  std::ranges::sort(found);
-  return found;
-}
-
-std::vector<WorkerId> Fleet::take_use_reports(const Route& route, SteadyTime now,
-                                              Duration interval) {
-  std::vector<WorkerId> found;
-  if (route.held == nullptr || now < route.held->next_use_report) return found;
-  route.held->next_use_report = now + interval;
-  for (const HeldCopy& copy : route.held->copies) {
-    if (copy.state == CopyState::kLoaded && !copy.is_kept && workers_[copy.worker].is_usable) {
-      found.push_back(copy.worker);
-    }
-  }
-  return found;
-}
-
-Fleet::HeldVersion& Fleet::find_or_add(const placement::Version& version, std::string_view name) {
-  const auto [first, last] = versions_.equal_range(version.uid);
-  for (auto entry = first; entry != last; ++entry) {
-    if (entry->second.name == name && entry->second.version == version) return entry->second;
+HeldVersion& FleetView::find_or_add(const placement::Version& version, std::string_view name) {
+  for (auto& [uid, held] : entries_of(versions_, version.uid)) {
+    if (held.name == name && held.version == version) return held;
   }
   HeldVersion& added =
       versions_.emplace(version.uid, HeldVersion{version, std::string(name)})->second;
@@ -348,7 +338,7 @@ Fleet::HeldVersion& Fleet::find_or_add(const placement::Version& version, std::s
   return added;
 }
 
-void Fleet::erase(const HeldVersion& held) {
+void FleetView::erase(const HeldVersion& held) {
   auto named = by_name_.equal_range(held.name).first;
   while (named->second != &held) ++named;
   by_name_.erase(named);
@@ -357,18 +347,22 @@ void Fleet::erase(const HeldVersion& held) {
   versions_.erase(entry);
 }
 
-void Fleet::refresh(WorkerId id) {
+void FleetView::update_availability(WorkerId id) {
   WorkerState& worker = workers_[id];
-  const bool is_usable = worker.phase == Phase::kConnected && worker.is_ready &&
-                         worker.is_capable && worker.progress != EngineProgress::kStalled &&
-                         worker.progress != EngineProgress::kPaused;
-  if (is_usable && !worker.is_usable) ++usable_workers_;
-  if (!is_usable && worker.is_usable) --usable_workers_;
-  worker.is_usable = is_usable;
-  worker.was_usable = worker.was_usable || is_usable;
-  loads_[id].is_available =
-      is_usable && !worker.is_hidden && !worker.is_draining && !worker.is_terminating;
-  loads_[id].requests = worker.others + worker.own;
+  WorkerLoad& load = loads_[id];
+  if (load.is_usable()) --usable_workers_;
+  if (worker.phase != Phase::kConnected) {
+    load.availability = Availability::kDisconnected;
+  } else if (!worker.is_ready || !worker.is_capable ||
+             worker.progress == EngineProgress::kStalled ||
+             worker.progress == EngineProgress::kPaused) {
+    load.availability = Availability::kUnusable;
+  } else {
+    const bool is_leaving = worker.is_draining || worker.is_terminating;
+    load.availability = is_leaving ? Availability::kLeaving : Availability::kAvailable;
+    worker.was_usable = true;
+    ++usable_workers_;
+  }
 }
 
 }  // namespace dynamod::gateway

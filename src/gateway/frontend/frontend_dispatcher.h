@@ -3,6 +3,7 @@
 #pragma once
 
 #include "gateway/attempts/dispatcher.h"
+#include "gateway/frontend/frontend_plan.h"
 
 namespace dynamod::gateway {
 

@@ -1,5 +1,5 @@
 // In front of Dynamo: what the agents are asked, and when the frontend gets the request.
-#include "gateway/attempts/frontend_dispatcher.h"
+#include "gateway/frontend/frontend_dispatcher.h"
 
 #include "gateway/gateway_fixture.h"
 

@@ -1,4 +1,6 @@
 // Choices that depend on the agents' reports of their work, and on time.
+#include "gateway/routing/balancer.h"
+
 #include <chrono>
 #include <map>
 #include <optional>
@@ -8,17 +10,15 @@
 
 #include <gtest/gtest.h>
 
-#include "gateway/routing/fleet.h"
-
 namespace dynamod::gateway {
 namespace {
 
 using namespace std::chrono_literals;
 
 // Three workers. The first holds the adapter.
-class FleetChoiceTest : public ::testing::Test {
+class BalancerTest : public ::testing::Test {
  protected:
-  FleetChoiceTest() {
+  BalancerTest() {
     for (WorkerId id = 0; id < 3; ++id) {
       EXPECT_EQ(fleet_.add_worker("pod-" + std::to_string(id)), id);
       report(id, {.is_snapshot = true, .capabilities = {"carry", "on-demand"}});
@@ -47,7 +47,7 @@ class FleetChoiceTest : public ::testing::Test {
     return wanted;
   }
 
-  Fleet::Route route(const Wanted& wanted) { return fleet_.route(wanted, {.now = now_}).value(); }
+  WorkerRoute route(const Wanted& wanted) { return balancer_.route(wanted, {.now = now_}).value(); }
 
   // The requests that each worker gets, of `count` that stay open.
   std::vector<int> shares(int count) {
@@ -56,20 +56,21 @@ class FleetChoiceTest : public ::testing::Test {
     return got;
   }
 
-  Fleet fleet_;
+  FleetView fleet_;
+  Balancer balancer_{fleet_};
   placement::Version version_{"uid-a", "source", "r1"};
   placement::Prompt prompt_{.size_bytes = 64'000};
   std::map<WorkerId, std::uint64_t> sequences_;
   SteadyTime now_{1h};
 };
 
-TEST_F(FleetChoiceTest, AnOlderAgentGetsItsShare) {
+TEST_F(BalancerTest, AnOlderAgentGetsItsShare) {
   report_work(0, {.speeds = {1'000'000}});
   report_work(1, {.speeds = {900'000}});
   EXPECT_EQ(shares(30), (std::vector{10, 10, 10}));
 }
 
-TEST_F(FleetChoiceTest, ASlowWorkerPricesItselfOutUntilItsSamplesExpire) {
+TEST_F(BalancerTest, ASlowWorkerPricesItselfOutUntilItsSamplesExpire) {
   report_work(0, {.speeds = {1'000'000}});
   report_work(1, {.speeds = {30'000}});
   EXPECT_EQ(shares(20), (std::vector{10, 0, 10}));
@@ -77,7 +78,7 @@ TEST_F(FleetChoiceTest, ASlowWorkerPricesItselfOutUntilItsSamplesExpire) {
   EXPECT_EQ(shares(5), (std::vector{0, 5, 0}));
 }
 
-TEST_F(FleetChoiceTest, AReportedQueueDrainsByTheClock) {
+TEST_F(BalancerTest, AReportedQueueDrainsByTheClock) {
   report_work(0, {.queued_bytes = 640'000}, 1);
   report_work(1, {.delay = 5s}, 2);
   report_work(2, {}, 3);
@@ -88,7 +89,7 @@ TEST_F(FleetChoiceTest, AReportedQueueDrainsByTheClock) {
   EXPECT_EQ(route(base()).worker, 0);
 }
 
-TEST_F(FleetChoiceTest, AHugePromptThatIsRefusedLeavesNoQueue) {
+TEST_F(BalancerTest, AHugePromptThatIsRefusedLeavesNoQueue) {
   prompt_.size_bytes = 0;
   EXPECT_EQ(shares(3), (std::vector{1, 1, 1}));
   prompt_.size_bytes = 32'000'000;
@@ -97,18 +98,18 @@ TEST_F(FleetChoiceTest, AHugePromptThatIsRefusedLeavesNoQueue) {
   EXPECT_EQ(shares(3), (std::vector{1, 1, 1}));
 }
 
-TEST_F(FleetChoiceTest, APrefixThatAnotherGatewaySentAttractsTheNextTurn) {
+TEST_F(BalancerTest, APrefixThatAnotherGatewaySentAttractsTheNextTurn) {
   prompt_.blocks = {1, 2, 3};
   const placement::PromptScope scope({});
   report_work(1, {.blocks = {{scope.key_of(1), scope.key_of(2)}}}, 3);
   EXPECT_EQ(route(base()).worker, 1);
 }
 
-TEST_F(FleetChoiceTest, AFailedBackgroundCopyPausesItsModelAndItsWorker) {
+TEST_F(BalancerTest, AFailedBackgroundCopyPausesItsModelAndItsWorker) {
   report_work(0, {.delay = 60s}, 1);
   const std::optional<WorkerId> first = route(adapter()).background_copy;
   ASSERT_TRUE(first);
-  const Fleet::Route copy = fleet_.open_copy(adapter(), *first, now_);
+  const WorkerRoute copy = fleet_.open_copy(adapter(), *first, now_);
   EXPECT_EQ(route(adapter()).worker, 0);
   EXPECT_FALSE(route(adapter()).background_copy);
   fleet_.finish(copy, AttemptResult::kUnsent, now_);
@@ -117,21 +118,21 @@ TEST_F(FleetChoiceTest, AFailedBackgroundCopyPausesItsModelAndItsWorker) {
   EXPECT_EQ(route(adapter()).background_copy, 3 - *first);
 }
 
-TEST_F(FleetChoiceTest, ABacklogMovesOnlyFromAWorkerThatStartsRequestsToALoadedCopy) {
+TEST_F(BalancerTest, ABacklogMovesOnlyFromAWorkerThatStartsRequestsToALoadedCopy) {
   prompt_.size_bytes = 0;
-  std::vector<Fleet::Route> open(60);
-  for (Fleet::Route& one : open) one = route(adapter());
+  std::vector<WorkerRoute> open(60);
+  for (WorkerRoute& one : open) one = route(adapter());
   EXPECT_FALSE(open[kBacklogMin - 1].is_backlog);
   std::size_t started = 0;
   const auto reconsider = [this, &open](std::size_t index) {
-    return fleet_.reconsider(open[index], adapter(), {.now = now_});
+    return balancer_.reconsider(open[index], adapter(), {.now = now_});
   };
   const auto start_one = [&] { fleet_.note_first_token(open[started++]); };
   start_one();
   for (int count = 0; count < 5; ++count) EXPECT_FALSE(reconsider(59).background_copy);
   EXPECT_FALSE(reconsider(5).move);
   start_one();
-  const Fleet::Relief relief = reconsider(59);
+  const Balancer::Relief relief = reconsider(59);
   EXPECT_FALSE(relief.move);
   ASSERT_TRUE(relief.background_copy);
   report(*relief.background_copy, {.copies = {{version_, "a"}}});

@@ -1,69 +1,34 @@
 // The routing state, driven by updates and routes as a gateway drives it.
-#include "gateway/routing/fleet.h"
-
-#include <map>
-#include <set>
+#include "gateway/routing/fleet_view.h"
 
 #include <gmock/gmock.h>
 
 #include "base/system/rng.h"
+#include "gateway/routing/fleet_fixture.h"
 
 namespace dynamod::gateway {
 namespace {
 
-using placement::Copy;
 using placement::CopyState;
 using placement::HoldingsUpdate;
 using placement::Version;
 using ::testing::ElementsAre;
 using ::testing::IsEmpty;
 
-constexpr placement::Demand kKeptOnly{.copies_max = 0};
-
-class FleetTest : public ::testing::Test {
- protected:
-  WorkerId add(std::vector<Copy> copies = {}) {
-    const WorkerId id = fleet_.add_worker("pod-" + std::to_string(++pods_));
-    EXPECT_TRUE(report(id, {.is_snapshot = true,
-                            .capabilities = {"carry", "on-demand"},
-                            .copies = std::move(copies)}));
-    return id;
-  }
-
-  Result<> report(WorkerId id, HoldingsUpdate update = {}) {
-    update.epoch = "e";
-    update.sequence = ++sequences_[id];
-    update.is_ready = true;
-    update.slots = {.host = 4, .batch = 2};
-    return fleet_.apply(id, update);
-  }
-
-  [[nodiscard]] Copy copy(CopyState state = CopyState::kLoaded, std::uint32_t requests = 0) const {
-    return {.version = version_, .name = "a", .state = state, .requests = requests};
-  }
-
-  std::optional<Fleet::Route> route(placement::Demand demand = {}) {
-    return fleet_.route({version_, "a", demand});
-  }
-
-  Fleet fleet_;
-  Version version_{"uid-a", "source", "r1"};
-  std::map<WorkerId, std::uint64_t> sequences_;
-  int pods_ = 0;
-};
+constexpr Demand kKeptOnly{.copies_max = 0};
 
 TEST_F(FleetTest, UsesOnlyWorkersThatAreConnectedReadyAndCapable) {
   const WorkerId id = fleet_.add_worker("pod");
-  EXPECT_FALSE(fleet_.route(Wanted::base_model()));
+  EXPECT_FALSE(balancer_.route(Wanted::base_model()));
   ASSERT_TRUE(report(id, {.is_snapshot = true, .capabilities = {"ensure"}}));
-  EXPECT_FALSE(fleet_.route(Wanted::base_model()));
+  EXPECT_FALSE(balancer_.route(Wanted::base_model()));
   ASSERT_TRUE(fleet_.apply(id, {.epoch = "e", .is_snapshot = true, .capabilities = {"carry"}}));
-  EXPECT_FALSE(fleet_.route(Wanted::base_model()));
+  EXPECT_FALSE(balancer_.route(Wanted::base_model()));
   ASSERT_TRUE(report(id, {.is_snapshot = true, .capabilities = {"carry"}}));
-  EXPECT_TRUE(fleet_.route(Wanted::base_model()));
+  EXPECT_TRUE(balancer_.route(Wanted::base_model()));
   EXPECT_FALSE(route()) << "it cannot load on demand";
   fleet_.disconnect(id);
-  EXPECT_FALSE(fleet_.route(Wanted::base_model()));
+  EXPECT_FALSE(balancer_.route(Wanted::base_model()));
   EXPECT_EQ(fleet_.usable_workers(), 0);
 }
 
@@ -90,10 +55,10 @@ TEST_F(FleetTest, RefusesTooManyCopies) {
 
 TEST_F(FleetTest, ABurstForAColdAdapterCausesOneLoad) {
   for (int count = 0; count < 5; ++count) add();
-  const Fleet::Route first = *route();
+  const WorkerRoute first = *route();
   EXPECT_TRUE(first.adds_copy);
   for (int count = 0; count < 1000; ++count) {
-    const Fleet::Route next = *route();
+    const WorkerRoute next = *route();
     ASSERT_EQ(next.worker, first.worker);
     ASSERT_FALSE(next.adds_copy);
     ASSERT_TRUE(report(first.worker)) << "an update that does not know the copy yet";
@@ -121,7 +86,7 @@ TEST_F(FleetTest, ASpareCopyServesASourceOnlyWithTheContentOfAKeptOne) {
         add({{.version = {uid, "source", "r2"}, .name = uid, .is_kept = true, .content = "new"}});
     const WorkerId spare = add({{.version = spared, .name = uid, .content = content}});
     const auto is_routed = [&](const Version& version) {
-      return fleet_.route({version, uid, kKeptOnly}, {.only = spare}).has_value();
+      return balancer_.route({version, uid, kKeptOnly}, {.only = spare}).has_value();
     };
     EXPECT_EQ(is_routed(source), serves) << uid;
     fleet_.disconnect(keeper);
@@ -132,8 +97,8 @@ TEST_F(FleetTest, ASpareCopyServesASourceOnlyWithTheContentOfAKeptOne) {
 
 TEST_F(FleetTest, CountsItsOwnRequestsOnce) {
   const WorkerId id = add({copy()});
-  const Fleet::Route first = *route();
-  const Fleet::Route second = *route();
+  const WorkerRoute first = *route();
+  const WorkerRoute second = *route();
   EXPECT_EQ(fleet_.loads()[id].requests, 2);
   ASSERT_TRUE(report(id, {.requests = 5, .copies = {copy(CopyState::kLoaded, 2)}}));
   EXPECT_EQ(fleet_.loads()[id].requests, 5);
@@ -168,7 +133,7 @@ TEST_F(FleetTest, OnlyTheWantedVersionIsAHolder) {
 
 TEST_F(FleetTest, ASnapshotOrAnEvictionEndsAHolder) {
   const WorkerId id = add({copy()});
-  const Fleet::Route open = *route(kKeptOnly);
+  const WorkerRoute open = *route(kKeptOnly);
   ASSERT_TRUE(report(id, {.copies = {copy(CopyState::kGone)}}));
   EXPECT_FALSE(route(kKeptOnly));
   ASSERT_TRUE(report(id, {.copies = {copy()}}));
@@ -183,27 +148,27 @@ TEST_F(FleetTest, ATerminatingHolderServesUntilItsReplacementIsLoaded) {
   const WorkerId staying = add();
   fleet_.set_terminating(leaving);
   EXPECT_EQ(route(kKeptOnly)->worker, leaving);
-  const Fleet::Route replacement = *route();
+  const WorkerRoute replacement = *route();
   EXPECT_EQ(replacement.worker, staying);
   EXPECT_EQ(route()->worker, leaving);
   fleet_.confirm(replacement, {});
   EXPECT_EQ(route()->worker, staying);
-  EXPECT_EQ(fleet_.route(Wanted::base_model())->worker, staying);
-  EXPECT_EQ(fleet_.route(Wanted::base_model(), {.excluded = {staying}})->worker, leaving);
+  EXPECT_EQ(balancer_.route(Wanted::base_model())->worker, staying);
+  EXPECT_EQ(balancer_.route(Wanted::base_model(), {.excluded = {staying}})->worker, leaving);
 }
 
 TEST_F(FleetTest, ExclusionsApplyToOneRoute) {
   const WorkerId holder = add({copy()});
   const WorkerId other = add();
   const Constraints excluded{.excluded = {holder}};
-  EXPECT_FALSE(fleet_.route({version_, "a", {}, Holders::kLoadedOnly}, excluded));
-  EXPECT_EQ(fleet_.route({version_, "a"}, excluded)->worker, other);
-  EXPECT_EQ(fleet_.route({version_, "a", {}, Holders::kLoadedOnly})->worker, holder);
+  EXPECT_FALSE(balancer_.route({version_, "a", {}, Holders::kLoadedOnly}, excluded));
+  EXPECT_EQ(balancer_.route({version_, "a"}, excluded)->worker, other);
+  EXPECT_EQ(balancer_.route({version_, "a", {}, Holders::kLoadedOnly})->worker, holder);
 }
 
 TEST_F(FleetTest, AnIdIsReusedOnlyAfterItsLastRoute) {
   const WorkerId id = add({copy()});
-  const Fleet::Route open = *route();
+  const WorkerRoute open = *route();
   fleet_.remove_worker(id);
   EXPECT_FALSE(route());
   EXPECT_NE(add(), id);
@@ -212,36 +177,10 @@ TEST_F(FleetTest, AnIdIsReusedOnlyAfterItsLastRoute) {
   EXPECT_FALSE(route(kKeptOnly));
 }
 
-TEST_F(FleetTest, ConflictsAreOtherModelsAndOutdatedDemandCopies) {
-  add({copy()});
-  const WorkerId other_model = add({{.version = {"uid-old"}, .name = "a", .is_kept = true}});
-  const WorkerId outdated = add({{.version = {"uid-a", "source", "r0"}, .name = "a"}});
-  add({{.version = {"uid-a", "source", "r0"}, .name = "a", .is_kept = true}});
-  add({{.version = {"uid-a", "next", ""}, .name = "a", .state = CopyState::kLoading}});
-  EXPECT_THAT(fleet_.conflicts(version_, "a"), ElementsAre(other_model, outdated));
-  ASSERT_TRUE(report(other_model, {.copies = {{.version = {"uid-old"}, .name = "renamed"}}}));
-  EXPECT_THAT(fleet_.conflicts(version_, "a"), ElementsAre(outdated));
-}
-
-TEST_F(FleetTest, TheOperatorsRollingUpdateIsNoConflict) {
-  add({{.version = {"uid-a", "previous", ""}, .name = "a"}});
-  EXPECT_THAT(fleet_.conflicts({"uid-a", "source", ""}, "a"), IsEmpty());
-}
-
-TEST_F(FleetTest, UseIsReportedOncePerIntervalToHoldersThatMayEvict) {
-  const WorkerId id = add({copy()});
-  add({{.version = version_, .name = "a", .is_kept = true}});
-  const Fleet::Route open = *route();
-  const Duration interval = std::chrono::seconds(2);
-  EXPECT_THAT(fleet_.take_use_reports(open, {}, interval), ElementsAre(id));
-  EXPECT_THAT(fleet_.take_use_reports(open, SteadyTime(interval / 2), interval), IsEmpty());
-  EXPECT_THAT(fleet_.take_use_reports(open, SteadyTime(interval), interval), ElementsAre(id));
-}
-
 TEST_F(FleetTest, AllCountsReturnToZeroAfterRandomEvents) {
   Rng rng(25);
   std::vector<WorkerId> ids = {add(), add(), add()};
-  std::vector<Fleet::Route> open;
+  std::vector<WorkerRoute> open;
   for (int step = 0; step < 5000; ++step) {
     version_.uid = std::to_string(rng.between(0, 5));
     WorkerId& id = ids[rng.between(0, 2)];
@@ -262,13 +201,13 @@ TEST_F(FleetTest, AllCountsReturnToZeroAfterRandomEvents) {
       id = add();
     }
   }
-  for (const Fleet::Route& chosen : open) fleet_.finish(chosen);
+  for (const WorkerRoute& chosen : open) fleet_.finish(chosen);
   for (const WorkerId id : ids) {
     ASSERT_TRUE(report(id, {.is_snapshot = true, .capabilities = {"carry"}}));
     EXPECT_EQ(fleet_.loads()[id].requests, 0);
     EXPECT_EQ(fleet_.loads()[id].active_adapters, 0);
   }
-  EXPECT_THAT(fleet_.conflicts(Version{"none"}, "a"), IsEmpty());
+  EXPECT_TRUE(fleet_.versions_named("a").empty());
 }
 
 TEST_F(FleetTest, PeersAreTheHoldersAndThenTheEarlierLoaders) {

@@ -1,5 +1,5 @@
 // The frontend knows adapters only by name, and learns of loads and evictions late.
-#include "gateway/attempts/frontend_dispatcher.h"
+#include "gateway/frontend/frontend_dispatcher.h"
 
 #include <utility>
 
@@ -7,6 +7,7 @@
 
 #include "gateway/attempts/agent_answer.h"
 #include "gateway/requests/headers.h"
+#include "protocol/placement/refusal.h"
 
 namespace dynamod::gateway {
 
@@ -25,24 +26,16 @@ bool ignores_model(inference::Operation operation) {
 }
 
 // An agent answers /v1/ensure without knowing the client's API, so its error is made again.
-ApiError error_of_refusal(const Target& target, const http::Response& response,
-                          std::string_view body) {
-  const Result<json::value> parsed = decode_json(body);
-  ApiError error{.status = response.status};
-  if (parsed) {
-    error.code = string_at(*parsed, "error.code");
-    error.message = string_at(*parsed, "error.message");
-    if (error.message.empty()) error.message = string_at(*parsed, "message");
-  }
+ApiError error_of_refusal(const Target& target, const placement::Refusal& refusal) {
+  using Kind = placement::Refusal::Kind;
+  ApiError error{refusal.status(), std::string(refusal.code()), refusal.message};
   if (error.message.empty()) {
     error.message = fmt::format("A worker's agent refused to load `{}`.", target.name());
   }
-  const std::string refusal = response.headers.get(placement::kRefusalHeader);
-  if (refusal == placement::kRefusalFailed && !is_passing_load_failure(response.headers, body))
+  if (refusal.kind == Kind::kFailed && !is_passing_load_failure(refusal))
     error.retry = inference::Retry::kNever;
-  if (refusal == placement::kRefusalLoading || refusal == placement::kRefusalBusy) {
+  if (refusal.kind == Kind::kLoading || refusal.kind == Kind::kBusy)
     error.retry_after = std::chrono::seconds(1);
-  }
   return error;
 }
 
@@ -60,7 +53,9 @@ Task<AttemptOrShortage> FrontendDispatcher::attempt(WorkerQuery query, SteadyTim
   if (model && ignores_model(exchange_.route->operation))
     co_return final_error(unknown_path(exchange_.route->path));
   FrontendPlan plan;
-  if (model) plan = services_.shared.router.plan(exchange_.target, query.tried, services_.clock);
+  if (model)
+    plan =
+        plan_for_frontend(services_.shared.router, exchange_.target, query.tried, services_.clock);
   start_background(plan);
   if (!plan.rival_base.empty())
     co_return final_error(ambiguous_model(*model, exchange_.is_isolated() ? "" : plan.rival_base));
@@ -112,15 +107,14 @@ Task<std::optional<Attempt>> FrontendDispatcher::ensure(WorkerPtr worker, Steady
     }
     co_return std::nullopt;
   }
-  const std::string refusal = response.headers.get(placement::kRefusalHeader);
-  if (refusal.empty() || refusal == placement::kRefusalElsewhere) {
+  const auto refusal = placement::read_refusal(response.status, response.headers, answer->start);
+  if (!refusal || refusal->word() == placement::kRefusalElsewhere) {
     co_return Attempt{.result = AttemptResult::kRefused,
                       .worker = worker,
                       .cause = fmt::format("worker {} cannot load it now", worker->pod.name)};
   }
-  Answer refused{
-      respond(exchange_.api(), error_of_refusal(exchange_.target, response, answer->start))};
-  refused.response.headers.set(placement::kRefusalHeader, refusal);
+  Answer refused{respond(exchange_.api(), error_of_refusal(exchange_.target, *refusal))};
+  refused.response.headers.set(placement::kRefusalHeader, std::string(refusal->word()));
   co_return Attempt{.answer = std::move(refused)};
 }
 

@@ -1,0 +1,40 @@
+// What must happen before a request for an adapter may go to Dynamo's frontend, which knows
+// adapters only by name and sends its requests around the agents.
+#pragma once
+
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "gateway/router.h"
+
+namespace dynamod::gateway {
+
+struct FrontendPlan {
+  // Another base model that has the name, or an adapter of that name; or "". The frontend could
+  // choose either. If there is one, nothing else is planned.
+  std::string rival_base;
+  // Workers of any base model with other weights under the name. If there are any, nothing else is
+  // planned.
+  std::vector<WorkerPtr> conflicts;
+  bool is_placed = true;                 // false: some role has no holder and cannot get one now
+  std::vector<Assignment> holders;       // of an OnDemand model, one for each role
+  std::vector<Assignment> extra_copies;  // for a hot adapter; the request does not wait for them
+  std::vector<WorkerPtr> use_reports;
+};
+
+// `target` is an adapter. `clock` outlives the plan's assignments.
+[[nodiscard]] FrontendPlan plan_for_frontend(const Router& router, const Target& target,
+                                             std::span<const WorkerPtr> tried, const Clock& clock);
+
+// The workers on which the frontend would find other weights under `name`. These hold another
+// model's copy, or another version that demand has loaded.
+[[nodiscard]] std::vector<WorkerId> find_conflicts(const FleetView& fleet,
+                                                   const placement::Version& version,
+                                                   std::string_view name);
+// The holders that could evict the version, once a second, and otherwise none.
+[[nodiscard]] std::vector<WorkerId> take_use_reports(const FleetView& fleet, HeldVersion& held,
+                                                     SteadyTime now);
+
+}  // namespace dynamod::gateway

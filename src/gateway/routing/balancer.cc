@@ -1,0 +1,97 @@
+// The candidates are copies, so a request in a backlog can be compared as if it had not been sent.
+#include "gateway/routing/balancer.h"
+
+#include <algorithm>
+#include <chrono>
+#include <cstdint>
+#include <utility>
+
+#include "gateway/routing/choice.h"
+
+namespace dynamod::gateway {
+
+namespace {
+
+// A move must save this much, or requests would go back and forth.
+constexpr Duration kMoveGainMin = std::chrono::milliseconds(250);
+// A burst that an engine starts all at once is no backlog, and shows progress only once.
+constexpr std::uint32_t kProgressSeenMin = 2;
+
+// Leaves out all but the first `ahead` of the worker's `waiting` requests.
+void shorten_queue(WorkerLoad& load, Duration::rep ahead, Duration::rep waiting, SteadyTime now) {
+  load.queue_end = now + (std::max(load.queue_end - now, Duration::zero()) / waiting * ahead);
+  load.requests -= static_cast<std::uint32_t>(waiting - ahead);
+}
+
+}  // namespace
+
+std::optional<WorkerRoute> Balancer::route(const Wanted& wanted, const Constraints& constraints) {
+  fleet_.candidates(wanted, constraints, candidates_);
+  const Demand demand = demand_of(wanted, constraints.now);
+  const std::optional<Choice> choice = choose(candidates_, demand, constraints.preferences);
+  if (!choice) return std::nullopt;
+  return open(*choice, wanted, demand);
+}
+
+Balancer::Relief Balancer::reconsider(WorkerRoute& route, const Wanted& wanted,
+                                      Constraints constraints) {
+  const auto& [tickets, first_tokens] = fleet_.backlog(route.worker);
+  const auto ahead = std::ranges::lower_bound(tickets, route.ticket) - tickets.begin();
+  if (std::exchange(route.first_tokens_seen, first_tokens) == first_tokens ||
+      ++route.progress_seen < kProgressSeenMin || std::cmp_less(ahead, kBacklogMin)) {
+    return {};
+  }
+  constraints.preferences = {.worst = Standing::kGood, .caution = Caution::kAfterFailure};
+  fleet_.candidates(wanted, constraints, candidates_);
+  Candidate& own = candidates_[route.worker];
+  if (!own.load.is_available() || !own.is_loaded() ||
+      std::max(own.health.serving, own.health.loading) != Standing::kGood) {
+    return {};
+  }
+  const Demand demand = demand_of(wanted, constraints.now);
+  shorten_queue(own.load, ahead, std::ssize(tickets), demand.now);
+  own.affinity.bonus += kMoveGainMin;
+  const std::optional<Choice> better = choose(candidates_, demand, constraints.preferences);
+  if (!better) return {};
+  const Candidate& other = candidates_[better->worker];
+  if (better->adds_copy) {
+    if (demand.now < other.load.copies_from) return {};
+    return {.background_copy = better->worker};
+  }
+  Relief relief{.background_copy = background_copy(*better, demand.now)};
+  if (&other != &own && other.is_loaded()) relief.move = open(*better, wanted, demand);
+  return relief;
+}
+
+Demand Balancer::demand_of(const Wanted& wanted, SteadyTime now) const {
+  const placement::Prompt& prompt = *wanted.prompt;
+  Demand demand = wanted.demand;
+  demand.prompt_bytes = prompt.size_bytes;
+  demand.now = now;
+  if (wanted.holders == Holders::kLoadedOnly) demand.copies_max = 0;
+  if (!wanted.is_base_model()) return demand;
+  // So that gateways agree on a new session or prefix before it is reported.
+  demand.key = prompt.session != 0 || prompt.blocks.empty() ? prompt.session : prompt.blocks[0];
+  demand.turn = base_turn_;
+  return demand;
+}
+
+std::optional<WorkerId> Balancer::background_copy(const Choice& choice, SteadyTime now) const {
+  const HeldVersion* held = candidates_[choice.worker].held;
+  return held != nullptr && now >= held->copies_from ? choice.background_copy : std::nullopt;
+}
+
+WorkerRoute Balancer::open(const Choice& choice, const Wanted& wanted, const Demand& demand) {
+  const Candidate& worker = candidates_[choice.worker];
+  if (wanted.is_base_model()) base_turn_ = choice.worker + 1;
+  const bool has_backlog = fleet_.backlog(choice.worker).tickets.size() >= kBacklogMin;
+  const WorkerRoute route{.worker = choice.worker,
+                          .adds_copy = choice.adds_copy,
+                          .is_loading = !worker.is_loaded(),
+                          .held = worker.held,
+                          .background_copy = background_copy(choice, demand.now),
+                          .is_backlog = wanted.is_movable && has_backlog};
+  return fleet_.open(route, wanted, work_of(worker, demand), demand.now);
+}
+
+}  // namespace dynamod::gateway

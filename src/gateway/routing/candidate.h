@@ -1,0 +1,95 @@
+// The input of the choice: what one request asks for, and each worker as that request finds it.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+
+#include "base/system/clock.h"
+#include "protocol/placement/slots.h"
+#include "protocol/placement/speeds.h"
+
+namespace dynamod::gateway {
+
+// An id is reused once its worker is removed and its last route has finished.
+using WorkerId = std::size_t;
+
+struct Demand {
+  // Ties go to the first worker in this key's rendezvous order, or with 0 to the first from `turn`.
+  std::uint64_t key = 0;
+  // No copy is added at this number. 0 for a model that is not OnDemand.
+  std::uint32_t copies_max = UINT32_MAX;
+  bool needs_batch_slot = true;  // false for the base model
+  WorkerId turn = 0;
+  std::uint64_t prompt_bytes = 0;
+  SteadyTime now = {};
+};
+
+// kUnusable is connected but not ready. kLeaving is draining or terminating, and can still answer.
+enum class Availability : std::uint8_t { kDisconnected, kUnusable, kLeaving, kAvailable };
+
+// The counts include the requests that this gateway has sent and the worker has not yet reported.
+struct WorkerLoad {
+  [[nodiscard]] bool is_usable() const { return availability >= Availability::kLeaving; }
+
+  [[nodiscard]] bool is_available() const { return availability == Availability::kAvailable; }
+
+  [[nodiscard]] bool can_load() const {
+    return is_available() && takes_loads && (slots.host == 0 || kept_adapters < slots.host);
+  }
+
+  std::uint64_t key = 0;  // rendezvous_key() of the pod's UID
+  placement::Slots slots = {};
+  std::uint32_t requests = 0;         // in flight, or waiting for a load
+  std::uint32_t active_adapters = 0;  // distinct adapters among those requests
+  std::uint32_t kept_adapters = 0;    // host slots that demand cannot have
+  Availability availability = Availability::kAvailable;
+  bool takes_loads = true;      // its agent can load on demand
+  SteadyTime queue_end = {};    // when its queued prefills and loads should be over
+  SteadyTime copies_from = {};  // it gets no background copy before this time
+  placement::Speeds speeds = placement::kDefaultSpeeds;  // no member is 0
+};
+
+// How far the requested version is from answering on a worker. The base model is always kLoaded.
+enum class Presence : std::uint8_t { kAbsent, kOnDisk, kDownloading, kLoading, kLoaded };
+
+// What a worker has for the request.
+struct Affinity {
+  Presence presence = Presence::kAbsent;
+  std::uint32_t requests = 0;      // for its copy
+  std::uint32_t cached_bytes = 0;  // at the start of the prompt
+  Duration bonus = {};             // it is taken off the cost
+};
+
+// A request goes to a worker only if none of a better standing can serve it. So the last worker
+// that can serve a model always gets its requests.
+enum class Standing : std::uint8_t {
+  kGood,
+  kAvoided,   // it is busy, or its failures await their verdicts
+  kNoLoads,   // for a new copy only: it is busy, or its loads fail
+  kExcluded,  // it is ejected, or this model fails on it
+  kSuspect,   // says its agent; an error is better than a request that hangs
+};
+
+struct Health {
+  Standing serving = Standing::kGood;
+  Standing loading = Standing::kGood;
+  bool is_busy = false;
+  bool is_trial_due = false;  // one of its breakers is half-open
+};
+
+struct HeldVersion;
+
+// A span of these is indexed by WorkerId.
+struct Candidate {
+  [[nodiscard]] bool is_holder() const { return affinity.presence >= Presence::kDownloading; }
+
+  [[nodiscard]] bool is_loaded() const { return affinity.presence == Presence::kLoaded; }
+
+  WorkerLoad load = {};
+  Affinity affinity = {};
+  Health health = {};
+  bool is_excluded = false;     // for this request, which may have tried it already
+  HeldVersion* held = nullptr;  // for a holder of an adapter; the choice does not read it
+};
+
+}  // namespace dynamod::gateway

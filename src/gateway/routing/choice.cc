@@ -1,0 +1,245 @@
+// For each standing, one pass counts the copies, and a second one compares the costs.
+#include "gateway/routing/choice.h"
+
+#include <algorithm>
+#include <limits>
+
+#include "base/seconds.h"
+#include "protocol/placement/rendezvous.h"
+
+namespace dynamod::gateway {
+
+namespace {
+
+using Candidates = std::span<const Candidate>;
+
+// A request's work also delays the requests after it.
+constexpr double kWorkWeight = 4;
+constexpr double kSecondsPerRequest = 0.03;
+// Conversations stay where their prefixes are, so a worker that got many of them in a burst would
+// keep its excess. Each request beyond this multiple of the mean, plus one, costs that much more.
+constexpr double kCrowdedFactor = 1.1;
+constexpr double kCrowdedMin = 6;  // fewer do not slow each other down
+constexpr double kSecondsPerExcessRequest = 0.1;
+constexpr double kSecondsPerLackingSlot = 2;
+// A load stalls its worker's requests. Without this, a saturated fleet would spend its time on
+// further copies.
+constexpr double kStallWeight = 0.5;
+// An adapter with this many requests on its chosen worker is hot. It gets another copy if each
+// holder has twice the requests of some other worker, and kBusierBy more.
+constexpr std::uint32_t kHotRequestsMin = 4;
+constexpr std::uint32_t kBusierBy = 8;
+
+// The workers that one pass compares.
+struct Filter {
+  [[nodiscard]] bool admits(const Candidate& worker) const {
+    return !worker.is_excluded && worker.health.serving <= worst;
+  }
+
+  // Files on a disk need no store, so the worker's failed downloads do not matter for them.
+  [[nodiscard]] bool may_load(const Candidate& worker) const {
+    return worker.load.can_load() && (needs_files ? worker.affinity.presence == Presence::kOnDisk
+                                                  : worker.health.loading <= worst);
+  }
+
+  Standing worst = Standing::kGood;
+  bool needs_files = false;
+};
+
+std::uint32_t lacking_slots(const Candidate& worker, const Demand& demand) {
+  const std::uint32_t batch = worker.load.slots.batch;
+  if (!demand.needs_batch_slot || worker.affinity.requests > 0 || batch == 0) return 0;
+  return std::max(worker.load.active_adapters + 1, batch) - batch;
+}
+
+// On the available workers that a filter admits.
+struct CopyCounts {
+  std::uint32_t loaded = 0;
+  std::uint32_t pending = 0;
+  std::uint32_t fewest_requests = UINT32_MAX;  // of a worker with a loaded copy
+  std::uint32_t fewest_own = UINT32_MAX;       // of those, the ones for the copy
+  double mean_requests = 0;
+};
+
+CopyCounts count_copies(Candidates workers, const Filter& filter) {
+  CopyCounts copies;
+  std::uint64_t available = 0;
+  std::uint64_t requests = 0;
+  for (const Candidate& worker : workers) {
+    if (!worker.load.is_available() || !filter.admits(worker)) continue;
+    ++available;
+    requests += worker.load.requests;
+    if (!worker.is_holder()) continue;
+    if (!worker.is_loaded()) {
+      ++copies.pending;
+      continue;
+    }
+    ++copies.loaded;
+    copies.fewest_own = std::min(copies.fewest_own, worker.affinity.requests);
+    copies.fewest_requests = std::min(copies.fewest_requests, worker.load.requests);
+  }
+  if (available > 0)
+    copies.mean_requests = static_cast<double>(requests) / static_cast<double>(available);
+  return copies;
+}
+
+// How many copies the admitted workers may have. An avoided holder may be healthy, so its copy
+// counts. But not if it has failed this request, or no other worker could show whose fault that is.
+std::uint32_t copies_allowed(Candidates workers, const Filter& filter, std::uint32_t copies_max) {
+  std::uint32_t failing = 0;
+  for (const Candidate& worker : workers) {
+    if (worker.health.serving != Standing::kAvoided) continue;
+    if (!worker.load.is_available() || !worker.is_holder()) continue;
+    const bool counts = worker.is_excluded ? worker.health.is_busy : !filter.admits(worker);
+    if (counts && copies_max > 0) --copies_max;
+    if (!worker.health.is_busy) ++failing;
+  }
+  return failing >= kFailingCopiesMax ? 0 : copies_max;
+}
+
+bool may_take_request(Presence presence, const CopyCounts& copies) {
+  if (presence == Presence::kAbsent) return copies.loaded + copies.pending == 0;
+  return presence != Presence::kDownloading || copies.loaded == 0;
+}
+
+// A further copy of a hot adapter will serve about as many requests as each copy has now, so one
+// request bears only its part of the download, the load and the `stall`. Returns the rest.
+double amortized(const Candidate& worker, const Demand& demand, double stall,
+                 const CopyCounts& copies) {
+  if (copies.fewest_own < kHotRequestsMin) return 0;
+  Candidate loaded = worker;
+  loaded.affinity.presence = Presence::kLoaded;
+  const double once = stall + cost_of(worker, demand) - cost_of(loaded, demand);
+  return once - (once / copies.fewest_own);
+}
+
+// The worker with the least value so far.
+class Least {
+ public:
+  // Both outlive it.
+  Least(Candidates workers, const Demand& demand) : workers_(workers), demand_(demand) {}
+
+  void offer(WorkerId id, double value) {
+    if (value > value_ || (value == value_ && tie_rank(id) < tie_rank(id_))) return;
+    id_ = id;
+    value_ = value;
+  }
+
+  [[nodiscard]] std::optional<WorkerId> worker() const {
+    return value_ < kNone ? std::optional(id_) : std::nullopt;
+  }
+
+  [[nodiscard]] double value() const { return value_; }
+
+ private:
+  static constexpr double kNone = std::numeric_limits<double>::infinity();
+
+  // The higher one wins. The difference wraps around before the turn, which puts those last.
+  [[nodiscard]] std::uint64_t tie_rank(WorkerId id) const {
+    if (demand_.key == 0) return ~(id - demand_.turn);
+    return placement::rendezvous_score(demand_.key, workers_[id].load.key);
+  }
+
+  Candidates workers_;
+  const Demand& demand_;
+  WorkerId id_ = 0;
+  double value_ = kNone;
+};
+
+std::optional<Choice> cheapest_available(Candidates workers, const Demand& demand,
+                                         const Filter& filter, const CopyCounts& copies) {
+  const bool may_add =
+      copies.loaded + copies.pending < copies_allowed(workers, filter, demand.copies_max);
+  // The copies at most double at a time.
+  const bool may_copy = may_add && copies.pending < copies.loaded;
+  const bool may_be_hot = may_copy && copies.fewest_requests >= kBusierBy;
+  const double crowded_above = std::max((kCrowdedFactor * copies.mean_requests) + 1, kCrowdedMin);
+  Least cheapest(workers, demand);
+  Least cheapest_copy(workers, demand);
+  Least idlest_copy(workers, demand);
+  for (WorkerId id = 0; id < workers.size(); ++id) {
+    const Candidate& worker = workers[id];
+    const WorkerLoad& load = worker.load;
+    if (!load.is_available() || !filter.admits(worker)) continue;
+    if (!worker.is_holder() && !(may_add && filter.may_load(worker))) continue;
+    const bool stalls = copies.loaded > 0 && !worker.is_holder();
+    const double stall = stalls ? kStallWeight * load.requests * to_seconds(load.speeds.load) : 0;
+    const double excess = std::max(load.requests - crowded_above, 0.0);
+    const double cost = cost_of(worker, demand) + stall + (kSecondsPerExcessRequest * excess);
+    if (may_take_request(worker.affinity.presence, copies)) cheapest.offer(id, cost);
+    if (!may_copy || worker.is_holder() || demand.now < load.copies_from) continue;
+    cheapest_copy.offer(id, cost - amortized(worker, demand, stall, copies));
+    if (may_be_hot && lacking_slots(worker, demand) == 0) idlest_copy.offer(id, load.requests);
+  }
+  const std::optional<WorkerId> id = cheapest.worker();
+  if (!id) return std::nullopt;
+  Choice choice{.worker = *id, .adds_copy = !workers[*id].is_holder()};
+  if (choice.adds_copy) return choice;
+  if (copies.pending == 0 && cheapest_copy.value() < cheapest.value()) {
+    choice.background_copy = cheapest_copy.worker();
+  } else if (workers[*id].affinity.requests >= kHotRequestsMin &&
+             copies.fewest_requests >= (2 * idlest_copy.value()) + kBusierBy) {
+    choice.background_copy = idlest_copy.worker();
+  }
+  return choice;
+}
+
+std::optional<Choice> choose_within(Candidates workers, const Demand& demand,
+                                    const Filter& filter) {
+  const CopyCounts copies = count_copies(workers, filter);
+  const std::optional<Choice> choice = cheapest_available(workers, demand, filter, copies);
+  const bool is_replacement_loading = copies.loaded == 0 && copies.pending > 0;
+  if (choice && !is_replacement_loading) return choice;
+  std::optional<WorkerId> leaving;
+  for (WorkerId id = 0; id < workers.size(); ++id) {
+    const Candidate& worker = workers[id];
+    if (worker.load.availability != Availability::kLeaving) continue;
+    if (!worker.is_loaded() || !filter.admits(worker)) continue;
+    if (!leaving || worker.load.requests < workers[*leaving].load.requests) leaving = id;
+  }
+  return leaving ? Choice{.worker = *leaving} : choice;
+}
+
+}  // namespace
+
+Duration work_of(const Candidate& worker, const Demand& demand) {
+  const placement::Speeds& speeds = worker.load.speeds;
+  const auto cached = std::min<std::uint64_t>(worker.affinity.cached_bytes, demand.prompt_bytes);
+  return placement::prefill_time(demand.prompt_bytes - cached, speeds) +
+         (worker.is_holder() ? Duration::zero() : speeds.load);
+}
+
+double cost_of(const Candidate& worker, const Demand& demand) {
+  const WorkerLoad& load = worker.load;
+  const Presence presence = worker.affinity.presence;
+  Duration wait = -worker.affinity.bonus;
+  if (presence == Presence::kAbsent || presence == Presence::kDownloading) {
+    wait += load.speeds.download;
+  }
+  if (load.requests > 0 && load.queue_end > demand.now) wait += load.queue_end - demand.now;
+  return to_seconds(wait) + (kWorkWeight * to_seconds(work_of(worker, demand))) +
+         (kSecondsPerRequest * load.requests) +
+         (kSecondsPerLackingSlot * lacking_slots(worker, demand));
+}
+
+std::optional<Choice> choose(Candidates workers, const Demand& demand,
+                             const Preferences& preferences) {
+  // The cost prefers warm caches, so by itself it might never test a worker's return.
+  const auto trial = std::ranges::find_if(workers, [](const Candidate& worker) {
+    return worker.health.is_trial_due && !worker.is_excluded && worker.load.is_available() &&
+           worker.is_loaded();
+  });
+  if (trial != workers.end()) return Choice{static_cast<WorkerId>(trial - workers.begin())};
+  using enum Standing;
+  std::optional<Choice> choice;
+  for (const Standing standing : {kGood, kAvoided, kNoLoads, kExcluded, kSuspect}) {
+    if (choice || standing > preferences.worst) break;
+    if (preferences.prefers_files)
+      choice = choose_within(workers, demand, {.worst = standing, .needs_files = true});
+    if (!choice) choice = choose_within(workers, demand, {.worst = standing});
+    if (choice && (standing != kGood || preferences.prefers_files)) choice->background_copy.reset();
+  }
+  return choice;
+}
+
+}  // namespace dynamod::gateway

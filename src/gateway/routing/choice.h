@@ -1,0 +1,55 @@
+// Which worker gets a request: among those of the best standing, the one with the least cost, in
+// seconds. Pure, and linear in the number of workers.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <span>
+
+#include "gateway/routing/candidate.h"
+#include "gateway/routing/fleet_health.h"
+
+namespace dynamod::gateway {
+
+// An adapter that fails on this many workers gets no further copy until another one answers it.
+// Otherwise retries would load a bad adapter on the whole fleet.
+inline constexpr std::uint32_t kFailingCopiesMax = 6;
+
+// What a request's earlier attempts ask of its next one.
+struct Preferences {
+  Standing worst = Standing::kSuspect;
+  Caution caution = Caution::kNormal;
+  bool prefers_files = false;  // a new copy goes to a worker that has had the adapter, if any has
+};
+
+struct Choice {
+  WorkerId worker = 0;
+  bool adds_copy = false;
+  // Another worker, which should load the version without a request waiting for it.
+  std::optional<WorkerId> background_copy = std::nullopt;
+
+  friend bool operator==(const Choice&, const Choice&) = default;
+};
+
+// The time for which the request would occupy the engine: its prefill, and a load that it causes.
+[[nodiscard]] Duration work_of(const Candidate& worker, const Demand& demand);
+
+//   download, unless on its disk + queued work + 4 x work_of()
+//     + 0.03 x requests in flight + 2 x batch slots lacking - bonus
+[[nodiscard]] double cost_of(const Candidate& worker, const Demand& demand);
+
+// The cheapest available worker that holds the version or may load it, except that:
+//   - A loaded copy whose breaker is half-open comes first, and then each standing in turn.
+//   - A request waits for a download only if no worker has loaded the version, and starts one only
+//     if none is loading it. So a burst causes one download.
+//   - A further copy also costs half of its load for each request that it would stall.
+//   - Each request beyond 6, and beyond 1.1 x the mean + 1, adds 0.1 to its worker's cost.
+//   - If a worker without the files would have been cheaper, or all holders are much busier than
+//     another worker, that one gets a background copy. For this, the requests on a hot adapter's
+//     holder share the cost of the copy.
+//   - A leaving holder serves while its replacement loads, but not instead of starting one.
+// Returns nothing if no worker is eligible.
+[[nodiscard]] std::optional<Choice> choose(std::span<const Candidate> workers, const Demand& demand,
+                                           const Preferences& preferences = {});
+
+}  // namespace dynamod::gateway

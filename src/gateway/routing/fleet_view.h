@@ -1,0 +1,150 @@
+// One gateway's view of the workers of a base model: what their agents have reported, combined
+// with the requests that this gateway has in flight. It chooses nothing, does no I/O and takes no
+// lock.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <unordered_map>
+#include <unordered_set>
+#include <vector>
+
+#include "gateway/routing/affinity_index.h"
+#include "gateway/routing/worker_route.h"
+#include "protocol/placement/capabilities.h"
+
+namespace dynamod::gateway {
+
+// Far more than an engine holds; it bounds what one faulty agent can cost.
+inline constexpr std::size_t kCopiesPerWorkerMax = 20'000;
+
+// The movable requests of one worker.
+struct Backlog {
+  std::vector<std::uint64_t> tickets = {};  // of those without a first token, ascending
+  std::uint64_t first_tokens = 0;
+};
+
+class FleetView {
+ public:
+  // A worker is used only if its snapshot lists `capability`. It gets new copies only if it also
+  // lists kCanLoadOnDemand.
+  explicit FleetView(std::string_view capability = placement::kCanCarry)
+      : capability_(capability) {}
+
+  FleetView(const FleetView&) = delete;
+  FleetView& operator=(const FleetView&) = delete;
+
+  // The worker gets no request before its first snapshot.
+  [[nodiscard]] WorkerId add_worker(std::string_view pod_uid);
+  // From now on it gets only the requests that no other worker is ready to answer.
+  void set_terminating(WorkerId id);
+  // Its open routes must still be finished.
+  void remove_worker(WorkerId id);
+
+  // Error kBadRequest if the update does not follow the previous one, and kTooLarge beyond
+  // kCopiesPerWorkerMax. The worker is then disconnected.
+  [[nodiscard]] Result<> apply(WorkerId id, const placement::HoldingsUpdate& update,
+                               SteadyTime now = {});
+  // The worker gets no request until its next snapshot.
+  void disconnect(WorkerId id);
+
+  // Overwrites `workers` with every worker as this request finds it.
+  void candidates(const Wanted& wanted, const Constraints& constraints,
+                  std::vector<Candidate>& workers);
+
+  // Counts a request that will occupy the engine for `work`. A copy that it adds counts as loading
+  // at once, so that a burst causes one load.
+  [[nodiscard]] WorkerRoute open(WorkerRoute route, const Wanted& wanted, Duration work,
+                                 SteadyTime now);
+  // A route without a request. If its result is not final, further background copies pause.
+  [[nodiscard]] WorkerRoute open_copy(const Wanted& wanted, WorkerId id, SteadyTime now);
+  void note_first_token(const WorkerRoute& route);
+  // The worker has answered from the route's copy, perhaps before reporting it as loaded.
+  void confirm(const WorkerRoute& route, SteadyTime now);
+  // After a result that is not final, a copy that the worker has not reported is taken not to
+  // exist. If needs_verdict(result), judge() must follow, unless the worker is removed first.
+  void finish(const WorkerRoute& route, AttemptResult result = AttemptResult::kInconclusive,
+              SteadyTime now = {});
+  void judge(const Visit& visit, AttemptResult result, Verdict verdict, SteadyTime now);
+
+  // Call about once a second.
+  void expire_history(SteadyTime now) { health_.expire(ejected_max(), now); }
+
+  struct Peers {
+    std::vector<WorkerId> workers = {};
+    std::string digest = {};  // "" until one of them has reported it
+  };
+
+  // The workers from which `loader` could copy the version's files: those that have loaded it, then
+  // those that began to load it before `loader` did.
+  [[nodiscard]] Peers peers_for(const placement::Version& version,
+                                std::optional<WorkerId> loader) const;
+  // A worker that is starting, paused or terminating is not sick.
+  [[nodiscard]] std::optional<Sickness> sickness(WorkerId id, SteadyTime now) const;
+
+  [[nodiscard]] std::size_t usable_workers() const { return usable_workers_; }
+
+  // Indexed by id.
+  [[nodiscard]] std::span<const WorkerLoad> loads() const { return loads_; }
+
+  [[nodiscard]] const Backlog& backlog(WorkerId id) const { return workers_[id].backlog; }
+
+  // In both, disconnected workers count with their last report.
+  [[nodiscard]] auto versions_of(const std::string& uid) const {
+    return entries_of(versions_, uid);
+  }
+
+  [[nodiscard]] auto versions_named(std::string_view name) const {
+    return entries_of(by_name_, name);
+  }
+
+ private:
+  enum class Phase : std::uint8_t { kDisconnected, kConnected, kRemoved };
+
+  struct WorkerState {
+    Phase phase = Phase::kDisconnected;
+    std::string epoch = {};
+    std::uint64_t sequence = 0;
+    bool is_ready = false;
+    bool is_draining = false;     // says the agent
+    bool is_terminating = false;  // says the pod
+    bool is_capable = false;
+    bool enforces_terms = false;
+    bool offers_files = false;
+    placement::EngineProgress progress = placement::EngineProgress::kNormal;
+    bool was_usable = false;
+    std::uint32_t own = 0;  // the requests of this gateway
+    std::unordered_set<HeldVersion*> held = {};
+    std::unordered_set<HeldVersion*> active = {};  // with reported requests, or unreported
+    Backlog backlog = {};
+  };
+
+  [[nodiscard]] std::size_t ejected_max() const { return usable_workers_ / 2; }
+
+  [[nodiscard]] WorkerRoute count(const WorkerRoute& route);
+  void stop_waiting(const WorkerRoute& route);
+  void apply_copy(WorkerId id, const placement::Copy& copy);
+  void recount_active(WorkerId id);
+  void drop_copies(WorkerId id);
+  template <class Change>
+  void change_copy(WorkerId id, HeldVersion& held, Change change);
+  [[nodiscard]] HeldVersion& find_or_add(const placement::Version& version, std::string_view name);
+  void erase(const HeldVersion& held);
+  void update_availability(WorkerId id);
+
+  std::string capability_;
+  std::vector<WorkerState> workers_;
+  std::vector<WorkerLoad> loads_;  // parallel to workers_
+  HeldVersions versions_;
+  std::unordered_multimap<std::string_view, HeldVersion*> by_name_;  // keys point into the values
+  FleetHealth health_;
+  AffinityIndex index_;
+  WorkEstimates estimates_{loads_};
+  std::uint64_t last_ticket_ = 0;
+  std::size_t usable_workers_ = 0;
+};
+
+}  // namespace dynamod::gateway

@@ -1,0 +1,58 @@
+// The copies of adapters on a fleet's workers, and which of them may answer a request.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <ranges>
+#include <span>
+#include <string>
+#include <unordered_map>
+#include <vector>
+
+#include "gateway/routing/candidate.h"
+#include "protocol/placement/holdings.h"
+
+namespace dynamod::gateway {
+
+struct HeldCopy {
+  WorkerId worker = 0;
+  placement::CopyState state = placement::CopyState::kGone;  // kGone: only `own` keeps it here
+  bool is_kept = false;
+  bool is_canary = false;
+  bool is_outdated = false;  // a spare copy from before an overwrite
+  // Above 0 for a copy that this gateway asked for and the agent has not reported. It is forgotten
+  // after this many more updates without a request.
+  std::uint8_t updates_left = 0;
+  std::uint32_t reported = 0;  // the agent's count of requests
+  std::uint32_t others = 0;    // of those, the ones from other gateways and clients
+  std::uint32_t own = 0;
+  std::size_t content = 0;  // a hash of its digest; 0 if the agent reports none
+};
+
+struct HeldVersion {
+  placement::Version version;
+  std::string name;
+  std::vector<HeldCopy> copies = {};
+  SteadyTime next_use_report = SteadyTime::min();
+  std::string content = {};                    // as last reported
+  SteadyTime copies_from = SteadyTime::min();  // it gets no background copy before this time
+};
+
+// By the model's UID.
+using HeldVersions = std::unordered_multimap<std::string, HeldVersion>;
+
+// The entries of a multimap that have this key.
+template <class Map>
+[[nodiscard]] auto entries_of(Map& map, const typename Map::key_type& key) {
+  const auto [first, last] = map.equal_range(key);
+  return std::ranges::subrange(first, last);
+}
+
+enum class Holders : std::uint8_t { kAny, kLoadedOnly };
+
+// Gives each worker that holds `wanted` its presence, its requests and `held`. The candidates
+// already have their loads, and say which disks have the files. It also updates `is_outdated`.
+void find_holders(HeldVersions& versions, const placement::Version& wanted, Holders holders,
+                  std::span<Candidate> workers);
+
+}  // namespace dynamod::gateway

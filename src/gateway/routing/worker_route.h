@@ -1,0 +1,59 @@
+// What a request asks of a fleet, and the route that it gets.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string_view>
+#include <vector>
+
+#include "gateway/routing/choice.h"
+#include "gateway/routing/held_versions.h"
+#include "gateway/routing/work_estimates.h"
+#include "protocol/placement/prompt.h"
+
+namespace dynamod::gateway {
+
+inline const placement::Version kBaseVersion;
+inline const placement::Prompt kNoPrompt;
+
+struct Wanted {
+  [[nodiscard]] static Wanted base_model() {
+    return {kBaseVersion, "", {.copies_max = 0, .needs_batch_slot = false}};
+  }
+
+  [[nodiscard]] bool is_base_model() const { return version.uid.empty(); }
+
+  const placement::Version& version;
+  std::string_view name;
+  Demand demand = {};
+  Holders holders = Holders::kAny;  // kLoadedOnly adds no copy
+  bool needs_terms = false;         // only workers with kCanEnforceTerms may answer
+  const placement::Prompt* prompt = &kNoPrompt;
+  bool is_movable = false;  // its first bytes are its first token, so until then nothing is lost
+};
+
+struct Constraints {
+  std::vector<WorkerId> excluded = {};
+  std::optional<WorkerId> only = std::nullopt;  // whatever its standing
+  Preferences preferences = {};
+  SteadyTime now = {};
+};
+
+// A request that counts as in flight until it is passed to FleetView::finish().
+struct WorkerRoute {
+  WorkerId worker = 0;
+  bool adds_copy = false;
+  bool is_loading = false;      // also true if it adds a copy
+  HeldVersion* held = nullptr;  // null for the base model
+  Visit visit = {};
+  // The caller should pass it to open_copy() at once, and have that worker load the version.
+  std::optional<WorkerId> background_copy = std::nullopt;
+  bool is_background = false;
+  QueuedWork work = {};
+  std::uint64_t ticket = 0;  // orders the movable requests of a worker; 0 for others
+  bool is_backlog = false;   // Balancer::reconsider() may move it
+  std::uint64_t first_tokens_seen = 0;
+  std::uint32_t progress_seen = 0;  // by how many calls of reconsider()
+};
+
+}  // namespace dynamod::gateway

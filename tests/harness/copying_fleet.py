@@ -5,19 +5,16 @@ import hashlib
 import http.client
 import json
 import re
-import subprocess
 import threading
 from concurrent.futures import ThreadPoolExecutor
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
-from typing import Self
 from urllib.parse import parse_qs, urlsplit
 
 from .metadata import NO_METADATA
-from .mock_fleet import CHAT, WAIT_SECONDS, Answer, chat
-from .paths import DYNAMOD, PROGRAMS
-from .ports import free_port
-from .process import Process
+from .mock_fleet import Answer, chat, post
+from .paths import DYNAMOD
+from .up import WAIT_SECONDS, Up, lora
 
 BASE = "org/base"
 # Enough requests at once that the gateway uses several workers, if each takes a while.
@@ -97,41 +94,26 @@ class _Bucket(BaseHTTPRequestHandler):
         pass
 
 
-class CopyingFleet:
+class CopyingFleet(Up):
     """A context manager. Each worker has a cache of its own."""
 
     def __init__(self, directory: Path, adapter: Path, workers: int, program: Path = DYNAMOD):
-        self._program = program
-        self.directory, self.workers = directory, workers
+        super().__init__(directory, program)
+        self.workers = workers
         self.store = CountedStore(adapter)
-        images = [{"pattern": "dynamod*", "entrypoint": [str(program)], "env": self.store.variables()}]
-        (directory / "images.yaml").write_text(json.dumps({"images": images}))
+        self.image_map = self.write_image_map(pattern="dynamod*", entrypoint=[str(program)], env=self.store.variables())
         (directory / "graph.yaml").write_text(json.dumps(self._graph()))
 
-    def __enter__(self) -> Self:
+    def set_up(self) -> None:
         threading.Thread(target=self.store.serve_forever, daemon=True).start()
-        self._port = free_port()
-        self.start_up("up.log", "-f", "graph.yaml")
-        try:
-            self.up.wait_until(lambda: "Ctrl-C stops everything" in self.up.log.read_text(), WAIT_SECONDS, "the graph")
-            self.gateway = self.addresses("gateway")[0]
-        except BaseException:
-            self.__exit__()
-            raise
-        return self
+        self.start(self.image_map, "-f", "graph.yaml")
+        self.wait_printed("Ctrl-C stops everything")
+        self.gateway = self.addresses("gateway")[0]
 
     def __exit__(self, *_) -> None:
-        self.up.stop(WAIT_SECONDS)
+        super().__exit__()
         self.store.shutdown()
         self.store.server_close()
-
-    def start_up(self, log: str, *flags: str) -> None:
-        command = [self._program, "up", "--data-dir=data", f"--port={self._port}", "--image-map=images.yaml", *flags]
-        self.up = Process("up", command, self.directory / log, folder=self.directory)
-
-    def kubectl(self, *words: str, stdin: str = "") -> str:
-        command = [str(PROGRAMS / "kubectl"), "--kubeconfig", str(self.directory / "data" / "kubeconfig"), *words]
-        return subprocess.check_output(command, input=stdin, text=True)
 
     def pods(self, component_type: str, output: str = "name") -> list[str]:
         selector = f"--selector=nvidia.com/dynamo-component-type={component_type}"
@@ -142,26 +124,14 @@ class CopyingFleet:
 
     def declare(self, name: str, policy: str) -> None:
         """Returns when the model is ready."""
-        spec = {"modelName": name, "baseModelName": BASE, "modelType": "lora", "source": {"uri": f"s3://b/{name}"}}
-        model = {"apiVersion": "nvidia.com/v1alpha1", "kind": "DynamoModel", "metadata": {"name": name}}
-        self.kubectl("apply", "-f", "-", stdin=json.dumps(model | {"spec": spec | {"placement": {"policy": policy}}}))
+        self.apply(lora(name, BASE, f"s3://b/{name}", placement={"policy": policy}))
         self.kubectl("wait", "--for=condition=Ready", f"--timeout={WAIT_SECONDS}s", f"dynamomodel/{name}")
-
-    def patch(self, name: str, **spec) -> None:
-        self.kubectl("patch", "dynamomodel", name, "--type=merge", "-p", json.dumps({"spec": spec}))
 
     def status(self, name: str) -> str:
         return self.kubectl("get", "dynamomodel", name, "--output=jsonpath={.status}")
 
     def post(self, name: str, headers: dict[str, str] | None = None) -> Answer:
-        connection = http.client.HTTPConnection(self.gateway, 8000, timeout=WAIT_SECONDS)
-        try:
-            headers = {"Content-Type": "application/json", **(headers or {})}
-            connection.request("POST", CHAT, json.dumps(chat(name)), headers)
-            response = connection.getresponse()
-            return Answer(response.status, response.headers, response.read())
-        finally:
-            connection.close()
+        return post(http.client.HTTPConnection(self.gateway, 8000, timeout=WAIT_SECONDS), chat(name), headers=headers)
 
     def ask(self, name: str) -> str:
         """Returns the worker that has answered, or "" if the gateway does not know the model yet."""

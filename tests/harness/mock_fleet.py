@@ -10,16 +10,15 @@ import signal
 import subprocess
 from dataclasses import dataclass
 from pathlib import Path
-from typing import Self
 
-from .paths import DYNAMOD, PROGRAMS, REPOSITORY
+from .paths import DYNAMOD, REPOSITORY
 from .ports import free_port
 from .process import Process
+from .up import WAIT_SECONDS, Up, lora
 
 BASE = "base"
 WORKERS = ("worker-0", "worker-1")
 CHAT = "/v1/chat/completions"
-WAIT_SECONDS = 120  # for a build with sanitizers on a busy machine
 
 
 @dataclass
@@ -30,6 +29,19 @@ class Answer:
 
     def json(self) -> dict:
         return json.loads(self.body)
+
+
+def post(
+    connection: http.client.HTTPConnection, body, path: str = CHAT, headers: dict[str, str] | None = None
+) -> Answer:
+    """`body` is a dict, bytes, or an iterator of chunks. Closes the connection."""
+    with contextlib.closing(connection):
+        connection.connect()
+        content = json.dumps(body).encode() if isinstance(body, dict) else body
+        with contextlib.suppress(ConnectionError):  # a refusal may arrive before the body is sent
+            connection.request("POST", path, content, {"Content-Type": "application/json", **(headers or {})})
+        response = connection.getresponse()
+        return Answer(response.status, response.headers, response.read())
 
 
 class Gateway:
@@ -44,17 +56,7 @@ class Gateway:
         return http.client.HTTPConnection("127.0.0.1", self.port, timeout=WAIT_SECONDS)
 
     def post(self, body, path: str = CHAT, headers: dict[str, str] | None = None) -> Answer:
-        """`body` is a dict, bytes, or an iterator of chunks."""
-        connection = self.connect()
-        try:
-            connection.connect()
-            content = json.dumps(body).encode() if isinstance(body, dict) else body
-            with contextlib.suppress(ConnectionError):  # a refusal may arrive before the body is sent
-                connection.request("POST", path, content, {"Content-Type": "application/json", **(headers or {})})
-            response = connection.getresponse()
-            return Answer(response.status, response.headers, response.read())
-        finally:
-            connection.close()
+        return post(self.connect(), body, path, headers)
 
     def wait_for_workers(self) -> None:
         """Until each worker has answered through this gateway."""
@@ -72,37 +74,27 @@ class Gateway:
         self.process.wait_until(all_answer, WAIT_SECONDS, "answers from all workers")
 
 
-class MockFleet:
+class MockFleet(Up):
     """A context manager. The adapters are team/a0, team/a1 and so on; `agent_flags` set slots and delays."""
 
     def __init__(self, directory: Path, adapters: int, *agent_flags: str, program: Path = DYNAMOD):
+        super().__init__(directory)
         self._program = program  # of agents and gateways
-        self.directory = directory
-        self.kubeconfig = directory / "data" / "kubeconfig"
         self.names = [f"team/a{number}" for number in range(adapters)]
         self.gateways: list[Gateway] = []
         objects = [self._pod(name, agent_flags) for name in WORKERS] + [self._model(name) for name in self.names]
         (directory / "objects.yaml").write_text("\n---\n".join(map(json.dumps, objects)))
-        images = [{"pattern": "dynamod*", "entrypoint": [str(program)]}]
-        (directory / "images.yaml").write_text(json.dumps({"images": images}))
 
-    def __enter__(self) -> Self:
-        flags = ["--data-dir=data", f"--port={free_port()}", "--image-map=images.yaml", "-f", "objects.yaml"]
-        self.up = Process("up", [DYNAMOD, "up", *flags], self.directory / "up.log", folder=self.directory)
-        try:
-            last = f"dynamomodel/a{len(self.names) - 1} in default applied"
-            self.up.wait_until(lambda: last in self.up.log.read_text(), WAIT_SECONDS, "the objects")
-            self.gateway = self.start_gateway()
-            self.up.wait_until(self._models_are_ready, WAIT_SECONDS, "ready models")
-        except BaseException:
-            self.__exit__()
-            raise
-        return self
+    def set_up(self) -> None:
+        self.start(self.write_image_map(pattern="dynamod*", entrypoint=[str(self._program)]), "-f", "objects.yaml")
+        self.wait_printed(f"dynamomodel/a{len(self.names) - 1} in default applied")
+        self.gateway = self.start_gateway()
+        self.process.wait_until(self._models_are_ready, WAIT_SECONDS, "ready models")
 
     def __exit__(self, *_) -> None:
         for gateway in self.gateways:
             gateway.process.kill()
-        self.up.stop(WAIT_SECONDS)
+        super().__exit__()
 
     def start_gateway(self, *flags: str) -> Gateway:
         gateway = Gateway(self.kubeconfig, flags, self._program)
@@ -110,13 +102,12 @@ class MockFleet:
         gateway.wait_for_workers()
         return gateway
 
-    def get(self, *words: str) -> dict:
-        command = [PROGRAMS / "kubectl", "--kubeconfig", self.kubeconfig, "--namespace=default", "get", *words]
-        return json.loads(subprocess.check_output([*command, "-o", "json"]))
+    def kubectl(self, *words, stdin: str = "") -> str:
+        return super().kubectl("--namespace=default", *words, stdin=stdin)
 
     def digest(self, name: str) -> str:
         """Of the adapter's files, computed without an agent."""
-        command = [DYNAMOD, "check", self._source(name), f"--cache-dir={self.directory}/check", "-o", "json"]
+        command = [DYNAMOD, "check", self._source(name), f"--cache-dir={self.folder}/check", "-o", "json"]
         return json.loads(subprocess.check_output(command))["digest"]
 
     def holdings(self, worker: str) -> dict:
@@ -140,10 +131,10 @@ class MockFleet:
         raise RuntimeError(f"the agent of {worker} is not running")
 
     def _cache_flag(self, worker: str) -> str:
-        return f"--cache-dir={self.directory}/{worker}"
+        return f"--cache-dir={self.folder}/{worker}"
 
     def _source(self, name: str) -> Path:
-        return self.directory / "adapters" / name
+        return self.folder / "adapters" / name
 
     def _pod(self, name: str, flags: tuple[str, ...]) -> dict:
         arguments = ["agent", "--engine=mock", f"--base-model={BASE}", "--versioned-names", "--host=$(POD_IP)"]
@@ -170,13 +161,8 @@ class MockFleet:
         source = shutil.copytree(REPOSITORY / "examples/adapters/hello", self._source(name))
         with (source / "adapter_config.json").open("a") as config:
             config.write("\n" * self.names.index(name))  # for a digest of its own
-        spec = {"modelName": name, "baseModelName": BASE, "modelType": "lora", "source": {"uri": f"file://{source}"}}
-        return {
-            "apiVersion": "nvidia.com/v1alpha1",
-            "kind": "DynamoModel",
-            "metadata": {"name": source.name, "namespace": "default"},
-            "spec": {**spec, "placement": {"policy": "OnDemand"}},
-        }
+        model = lora(name, BASE, f"file://{source}", placement={"policy": "OnDemand"})
+        return model | {"metadata": {"name": source.name, "namespace": "default"}}
 
     def _models_are_ready(self) -> bool:
         return all(

@@ -6,6 +6,8 @@ from pathlib import Path
 
 REPOSITORY = Path(__file__).resolve().parents[2]
 HARNESS = REPOSITORY / "tests" / "harness"
+STAND_INS = HARNESS / "stand_ins"
+PLAIN_VLLM = STAND_INS / "plain_vllm.py"
 # The program under test; DYNAMOD_BINARY names another build, such as the one with sanitizers.
 DYNAMOD = Path(os.environ.get("DYNAMOD_BINARY") or REPOSITORY / "build" / "release" / "src" / "cli" / "dynamod")
 

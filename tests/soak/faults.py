@@ -8,7 +8,6 @@ from contextlib import suppress
 from pathlib import Path
 
 from fleet import GATEWAYS
-from harness.mock_fleet import WAIT_SECONDS
 
 PAUSE_SECONDS = 5
 OUTAGE_SECONDS = 4
@@ -27,7 +26,7 @@ class Faults:
         worker, gateway = self._choose("worker"), self._choose("gateway")
         self._spared = [pod["metadata"]["name"] for pod in (worker, gateway)]
         self._round = []
-        return {"up": self._fleet.up.pid, "agent": _pid_of(worker), "gateway": _pid_of(gateway)}
+        return {"up": self._fleet.process.pid, "agent": _pid_of(worker), "gateway": _pid_of(gateway)}
 
     def step(self):
         time.sleep(PAUSE_SECONDS)
@@ -71,10 +70,9 @@ class Faults:
         """With it go the API server and the node."""
         fleet = self._fleet
         with fleet.api_lock:
-            fleet.up.kill()
+            fleet.process.kill()
             time.sleep(OUTAGE_SECONDS)
-            fleet.start_up(f"up-{self.counts.total()}.log")
-            fleet.up.wait_until(lambda: "export KUBECONFIG" in fleet.up.log.read_text(), WAIT_SECONDS, "the API")
+            fleet.start(fleet.image_map)
 
     def _kill(self, pod):
         os.kill(_pid_of(pod), signal.SIGKILL)

@@ -24,9 +24,6 @@ class Fleet(CopyingFleet):
         with self.api_lock:
             return super().kubectl(*words, stdin=stdin)
 
-    def get(self, *words):
-        return json.loads(self.kubectl("get", *words, "--output=json"))
-
     def wait(self, what, condition):
         deadline = time.monotonic() + 2 * WAIT_SECONDS
         while not condition():
@@ -42,13 +39,12 @@ class Fleet(CopyingFleet):
         self.kubectl("replace", "--validate=false", "-f", "-", stdin=documents)
 
     def log(self, *words):
-        with (self.directory / "soak.log").open("a") as file:
+        with (self.folder / "soak.log").open("a") as file:
             print(time.strftime("%H:%M:%S", time.gmtime()), *words, file=file)
 
-    def __enter__(self):
-        super().__enter__()
+    def set_up(self):
+        super().set_up()
         self.gateways = self.addresses("gateway")
-        return self
 
     def _graph(self):
         graph = super()._graph()

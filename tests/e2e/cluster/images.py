@@ -13,7 +13,7 @@ import tarfile
 from pathlib import Path
 
 import container_runtime
-from harness.paths import REPOSITORY
+from harness.paths import PLAIN_VLLM, REPOSITORY, STAND_INS
 from variant import HAS_LWS
 
 DYNAMOD_ARCHIVE = Path(os.environ.get("DYNAMOD_IMAGE") or REPOSITORY / "dist" / "dynamod-image.tar").absolute()
@@ -36,11 +36,12 @@ def write_python(archive: Path) -> Path:
     files = {str(path): path for path in [*library.rglob("*.py"), *extensions]}
     files |= {path: Path(path) for path in re.findall(r"(/\S+) \(0x", linked)}
     files["/usr/bin/python3"] = interpreter
-    files["/plain_vllm.py"] = REPOSITORY / "tests" / "e2e" / "up" / "plain_vllm.py"
+    files["/plain_vllm.py"] = PLAIN_VLLM
+    files[str(library / "engine_api.py")] = STAND_INS / "engine_api.py"
     if HAS_LWS:  # A shell passes SGLang its admin key.
         files["/bin/sh"] = container_runtime.program("busybox")
         files["/usr/bin/printenv"] = Path("/usr/bin/printenv")
-        files["/usr/bin/vllm"] = files["/sglang/launch_server.py"] = Path(__file__).with_name("ranked_engine.py")
+        files["/usr/bin/vllm"] = files["/sglang/launch_server.py"] = STAND_INS / "ranked_engine.py"
     config = {
         "Entrypoint": ["python3", "/plain_vllm.py"],
         "Env": ["PATH=/usr/bin", "DYN_SYSTEM_HOST=0.0.0.0"],

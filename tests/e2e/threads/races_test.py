@@ -13,7 +13,7 @@ from pathlib import Path
 import pytest
 
 from harness.mock_fleet import BASE, WAIT_SECONDS, WORKERS, MockFleet
-from harness.paths import PROGRAMS, REPOSITORY
+from harness.paths import REPOSITORY
 from traffic import Traffic
 
 PROGRAM = Path(os.environ.get("DYNAMOD_TSAN_BINARY") or REPOSITORY / "build/tsan/src/cli/dynamod")
@@ -60,7 +60,7 @@ def change_models(fleet, traffic):
 
     def create(name, spec):
         model = {"apiVersion": "nvidia.com/v1alpha1", "kind": "DynamoModel", "metadata": {"name": name}, "spec": spec}
-        kubectl(fleet, "create", "-f", "-", stdin=json.dumps(model))
+        fleet.kubectl("create", "-f", "-", stdin=json.dumps(model))
 
     spec, digest = fleet.get("dynamomodel/a0")["spec"], fleet.digest("team/a0")
     changes = {
@@ -69,9 +69,9 @@ def change_models(fleet, traffic):
         "a3": {"source": spec["source"], "placement": {"policy": "All"}},
     }
     for name, change in changes.items():
-        kubectl(fleet, "patch", "dynamomodel", name, "--type=merge", f"--patch={json.dumps({'spec': change})}")
+        fleet.patch(name, **change)
         wait_for_digest(f"team/{name}", digest)
-    kubectl(fleet, "delete", "dynamomodel/a0", f"--timeout={WAIT_SECONDS}s")
+    fleet.kubectl("delete", "dynamomodel/a0", f"--timeout={WAIT_SECONDS}s")
     wait_for_error("team/a0")
     create("a0", spec)
     wait_for_digest("team/a0", digest)
@@ -88,9 +88,9 @@ def fail_workers(fleet, traffic):
     for worker, number in ((first, signal.SIGKILL), (second, signal.SIGTERM)):
         fleet.signal_worker(worker, number)
         restarted = "--for=jsonpath={.status.containerStatuses[0].restartCount}=1"
-        kubectl(fleet, "wait", restarted, f"--timeout={WAIT_SECONDS}s", f"pod/{worker}")
+        fleet.kubectl("wait", restarted, f"--timeout={WAIT_SECONDS}s", f"pod/{worker}")
         wait_for_workers(traffic, *WORKERS)
-    kubectl(fleet, "delete", f"pod/{first}", f"--timeout={WAIT_SECONDS}s")
+    fleet.kubectl("delete", f"pod/{first}", f"--timeout={WAIT_SECONDS}s")
     wait_for_workers(traffic, second)
 
 
@@ -101,8 +101,3 @@ def wait_for_workers(traffic, *workers):
             f"answers from {worker}",
             lambda _, answer, worker=worker: (answer.status, answer.headers["x-dynamod-worker"]) == (200, worker),
         )
-
-
-def kubectl(fleet, *words, stdin=""):
-    command = [PROGRAMS / "kubectl", f"--kubeconfig={fleet.kubeconfig}", "--namespace=default", *words]
-    subprocess.run(command, input=stdin, text=True, check=True)

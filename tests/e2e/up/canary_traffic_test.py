@@ -1,14 +1,12 @@
 """Canary, promotion and rollback under traffic, with real operator, gateway and agent processes and the mock engine."""
 
 import json
-import subprocess
 from functools import partial
 
 import pytest
 
 from harness import canary
 from harness.mock_fleet import WORKERS, MockFleet, chat
-from harness.paths import PROGRAMS
 
 POLICIES = ("All", "OnDemand")
 
@@ -18,11 +16,6 @@ def fleet(tmp_path_factory):
     """Each test has its own model. The source of the last model is everyone's new version."""
     with MockFleet(tmp_path_factory.mktemp("canary"), len(POLICIES) + 2, "--host-slots=8") as made:
         yield made
-
-
-def kubectl(fleet: MockFleet, *words: str) -> str:
-    command = [PROGRAMS / "kubectl", "--kubeconfig", fleet.kubeconfig, "--namespace=default", *words]
-    return subprocess.check_output(command, text=True)
 
 
 def engine_loads(fleet: MockFleet) -> int:
@@ -45,7 +38,7 @@ def version(fleet: MockFleet, source: str, served_as: str) -> canary.Version:
 def test_a_release_and_its_rollback_fail_no_request(fleet, policy):
     name = fleet.names[POLICIES.index(policy)]
     subject = canary.Subject(
-        kubectl=partial(kubectl, fleet),
+        kubectl=fleet.kubectl,
         name=name.removeprefix("team/"),
         gateway_url=fleet.gateway.url,
         metrics_url=f"http://127.0.0.1:{fleet.gateway.metrics_port}/metrics",
@@ -66,8 +59,8 @@ def test_a_gateway_that_starts_during_a_failed_update_loads_the_accepted_version
     resource = "dm/" + name.removeprefix("team/")
     accepted = version(fleet, name, name)
     patch = json.dumps({"spec": {"source": {"uri": accepted.uri + "-missing"}}})
-    kubectl(fleet, "patch", resource, "--type=merge", "-p", patch)
-    kubectl(fleet, "wait", "--for=condition=Ready=False", f"--timeout={canary.WAIT_SECONDS}s", resource)
+    fleet.kubectl("patch", resource, "--type=merge", "-p", patch)
+    fleet.kubectl("wait", "--for=condition=Ready=False", f"--timeout={canary.WAIT_SECONDS}s", resource)
     answer = fleet.start_gateway().post(chat(name, max_tokens=32))
     assert answer.status == 200, answer.body
     assert answer.headers["x-dynamod-load"] != "hit"

@@ -1,17 +1,14 @@
 """`dynamod up` in a folder of its own, on a free port."""
 
-import json
 import os
-import subprocess
 import time
 from pathlib import Path
 
 import pytest
 
 from harness.metadata import NO_METADATA
-from harness.paths import DYNAMOD, PROGRAMS, REPOSITORY
-from harness.ports import free_port
-from harness.process import Process
+from harness.paths import DYNAMOD, REPOSITORY  # noqa: F401 (tests import DYNAMOD from here)
+from harness.up import Up
 from plugin_fleet import FLEET, PluginFleet
 
 EXAMPLES = REPOSITORY / "examples"
@@ -22,48 +19,11 @@ WORKERS = "-l", "nvidia.com/dynamo-component-type=worker"
 START_SECONDS = 120  # of a build with sanitizers on a busy machine; usually it is one
 
 
-class Machine:
-    """One data folder, with or without a `dynamod up` on it."""
-
-    def __init__(self, folder: Path):
-        self.folder = folder
-        self.data = folder / "data"
-        self.port = free_port()
-        self.runs = 0
-        self.process: Process | None = None
-
-    def start(self, *arguments, verb: str = "up") -> None:
-        self.runs += 1
-        command = [DYNAMOD, verb, f"--data-dir={self.data}", f"--port={self.port}", *arguments]
-        self.process = Process("up", command, self.folder / f"up-{self.runs}.txt", folder=self.folder)
-        self.process.wait_until(lambda: "export KUBECONFIG" in self.printed(), START_SECONDS, "API server")
-
-    def printed(self) -> str:
-        return self.process.log.read_text(errors="replace")
-
-    def environment(self) -> dict[str, str]:
-        return {**os.environ, "PATH": f"{PROGRAMS}:{DYNAMOD.parent}:{os.environ['PATH']}",
-                "KUBECONFIG": str(self.data / "kubeconfig")}
-
-    def kubectl(self, *words) -> str:
-        done = subprocess.run([PROGRAMS / "kubectl", *map(str, words)], env=self.environment(), text=True,
-                              stdin=subprocess.DEVNULL, capture_output=True, timeout=300)
-        assert done.returncode == 0, f"kubectl {' '.join(map(str, words))}\n{done.stdout}{done.stderr}{self.log_tail()}"
-        return done.stdout
-
-    def dynamod(self, *words, stdin: str = "") -> subprocess.CompletedProcess:
-        return subprocess.run([DYNAMOD, *map(str, words)], env=self.environment(), text=True, input=stdin,
-                              capture_output=True, timeout=300)
-
-    def get(self, *words) -> dict:
-        return json.loads(self.kubectl("get", *words, "-o", "json"))
+class Machine(Up):
+    """Also knows which processes its pods have left."""
 
     def pods(self, *selector) -> dict[str, dict]:
         return {pod["metadata"]["name"]: pod for pod in self.get("pods", *selector)["items"]}
-
-    def log_tail(self) -> str:
-        log = self.data / "dynamod.log"
-        return "\n" + "\n".join(log.read_text(errors="replace").splitlines()[-20:]) if log.exists() else ""
 
     def processes(self, pod_uid: str = "") -> list[int]:
         """Whatever still runs of this folder's pods, or of one: their environment or command line has it."""
@@ -85,16 +45,6 @@ class Machine:
         left = [line for line in map(command_line, self.processes()) if line and b"\0pod-shim\0" not in line]
         assert left == []
         eventually(lambda: self.processes() == [], "the supervisors' exit")
-
-    def stop(self) -> int:
-        return self.process.stop(limit_seconds=120)
-
-    def clean(self) -> None:
-        if self.process and self.process.exit_code is None:
-            self.stop()
-        elif self.process and self.process.exit_code != 0:  # killed: its pods live; the next one ends them
-            self.start()
-            self.stop()
 
 
 def command_line(pid: int) -> bytes:
@@ -124,16 +74,15 @@ def machine(tmp_path):
 
 @pytest.fixture(scope="session")
 def plugin(tmp_path_factory):
-    made = Machine(tmp_path_factory.mktemp("plugin"))
-    fleet = PluginFleet(made)
+    made = PluginFleet(tmp_path_factory.mktemp("plugin"))
     try:
         with pytest.MonkeyPatch.context() as patch:
-            own = {"PATH": fleet.path, "DYNAMOD_RUNTIME_DIR": str(made.folder / "runtimes")}
+            own = {"PATH": made.path, "DYNAMOD_RUNTIME_DIR": str(made.folder / "runtimes")}
             for name, value in own.items():
                 patch.setenv(name, value)
             made.start(f"--image-map={EXAMPLES}/mock/images.yaml", "-f", FLEET)
-        eventually(lambda: "Ctrl-C stops everything" in made.printed(), "everything ready")
-        yield fleet
+        made.wait_printed("Ctrl-C stops everything")
+        yield made
     finally:
         made.clean()
 

@@ -61,7 +61,7 @@ def test_it_shows_a_canary_and_asks_each_version(plugin, tmp_path):
     plugin.add_model("shown", plugin.adapter("shown-v1", "pirate"), canary=canary)
     plugin.kubectl("wait", "dynamomodel/shown", "--for=condition=CanaryReady", WAIT)
     plugin.wait_ready("shown")  # One loaded canary makes CanaryReady true, even while stable copies load.
-    status = plugin.machine.get("dynamomodel/shown")["status"]
+    status = plugin.get("dynamomodel/shown")["status"]
 
     def has_canary_copy(update: dict) -> bool:
         copies = [copy for model in update.get("models", []) if model["name"] == "shown" for copy in model["copies"]]
@@ -100,7 +100,7 @@ def test_only_the_holder_of_the_address_can_use_it(plugin, tmp_path):
         assert ui.call("/api/stream", Host=f"site.example:{ui.port}").status == 403
         assert ui.call("/api/stream", Origin="http://site.example").status == 403
 
-        second = plugin.machine.dynamod("ui", "--port", ui.port)
+        second = plugin.dynamod("ui", "--port", ui.port)
         assert (second.returncode, second.stdout) == (1, "")
         assert f"cannot listen on 127.0.0.1:{ui.port}" in second.stderr
         assert "--port" in second.stderr

@@ -18,7 +18,7 @@ def test_doctor_passes_on_one_machine(plugin):
     output = plugin.dynamo("doctor", "-o", "json").stdout
     checks = ["API server", "CRDs", "operator", "admission", "your permissions", "workers", "gateways", "platform"]
     assert verdicts(output) == dict.fromkeys(checks, "OK")
-    assert f"at https://127.0.0.1:{plugin.machine.port}" in output
+    assert f"at https://127.0.0.1:{plugin.port}" in output
     assert "2 in namespace dynamo-system, ready and answering" in output
 
 

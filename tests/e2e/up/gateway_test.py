@@ -16,7 +16,7 @@ from pathlib import Path
 import pytest
 
 from conftest import EXAMPLES, QUICKSTART, START_SECONDS, WORKERS, eventually
-from harness.paths import DYNAMOD, PROGRAMS
+from harness.paths import DYNAMOD, PLAIN_VLLM, PROGRAMS
 
 BASE = "org/base"
 HOST_SLOTS = 3
@@ -137,7 +137,7 @@ def fleet(machine):
     answers = {name: write_adapter(machine.folder / name, number) for number, name in enumerate(names)}
     objects = [graph(), *(model(name, machine.folder / name, "OnDemand") for name in names[2:])]
     (machine.folder / "objects.json").write_text("\n".join(map(json.dumps, objects)))
-    engine = {"pattern": "vllm/*", "entrypoint": [sys.executable, str(Path(__file__).parent / "plain_vllm.py")]}
+    engine = {"pattern": "vllm/*", "entrypoint": [sys.executable, str(PLAIN_VLLM)]}
     images = {"images": [engine, {"pattern": "dynamod*", "entrypoint": [str(DYNAMOD)]}]}
     (machine.folder / "images.yaml").write_text(json.dumps(images))
     machine.start("--image-map=images.yaml", "-f", "objects.json")

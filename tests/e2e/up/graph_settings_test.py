@@ -7,18 +7,17 @@ import sys
 import urllib.error
 import urllib.request
 from concurrent.futures import ThreadPoolExecutor
-from pathlib import Path
 
 import pytest
 
 from conftest import EXAMPLES, START_SECONDS, WORKERS, command_line, eventually
-from harness.paths import DYNAMOD
+from harness.paths import DYNAMOD, PLAIN_VLLM
 
 GATEWAYS = "-l", "nvidia.com/dynamo-component-type=gateway"
 
 
 def start_graph(machine, annotations, replicas=1):
-    engine = {"pattern": "vllm/*", "entrypoint": [sys.executable, str(Path(__file__).with_name("plain_vllm.py"))]}
+    engine = {"pattern": "vllm/*", "entrypoint": [sys.executable, str(PLAIN_VLLM)]}
     own = {"pattern": "dynamod:*", "entrypoint": [str(DYNAMOD)], "env": {"DYNAMOD_NO_BASE_SEARCH": "true"}}
     main = {"name": "main", "image": "vllm/vllm-openai", "args": ["m"]}
     main["livenessProbe"] = {"tcpSocket": {"port": 8000}, "periodSeconds": 1, "failureThreshold": 1}

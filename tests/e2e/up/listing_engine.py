@@ -1,48 +1,33 @@
 """The adapter routes of SGLang, and of a vLLM whose prefix cache knows adapters by name, in the caller's process."""
 
-import json
 import threading
 from collections.abc import Iterator
 from contextlib import contextmanager
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
+from harness.stand_ins.engine_api import Document, Engine, Reply
 from stored_state import BASE_MODEL
 
 
-class ListingEngine(ThreadingHTTPServer):
+class ListingEngine(Engine):
+    logs_requests = False
+
     def __init__(self) -> None:
-        super().__init__(("127.0.0.1", 0), _Routes)
-        self.adapters: dict[str, str] = {}  # The path of each name.
+        super().__init__("127.0.0.1", 0, BASE_MODEL, "0.30.0")
         self.changes: list[str] = []  # "load NAME", "unload NAME" and "reset".
 
+    def post(self, path: str, body: Document) -> Reply:
+        if not path.startswith("/reset_prefix_cache"):
+            return super().post(path, body)
+        self.changes.append("reset")
+        return 200, {"success": True}
 
-class _Routes(BaseHTTPRequestHandler):
-    def do_GET(self) -> None:
-        models = [{"id": name, "root": path, "parent": BASE_MODEL} for name, path in self.server.adapters.items()]
-        answers = {"/version": {"version": "0.30.0"}, "/v1/models": {"data": [{"id": BASE_MODEL}, *models]}}
-        self.answer(200, answers.get(self.path, {}))
+    def load(self, name: str, path: str) -> Reply:
+        self.changes.append(f"load {name}")
+        return super().load(name, path)
 
-    def do_POST(self) -> None:
-        request = json.loads(self.rfile.read(int(self.headers.get("Content-Length", 0))) or "{}")
-        name = request.get("lora_name")
-        if self.path.startswith("/reset_prefix_cache"):
-            self.server.changes.append("reset")
-        elif name and self.path.endswith("/load_lora_adapter"):
-            self.server.adapters[name] = request["lora_path"]
-            self.server.changes.append(f"load {name}")
-        elif self.server.adapters.pop(name, None):
-            self.server.changes.append(f"unload {name}")
-        else:
-            return self.answer(400, {"message": "The adapter cannot be found: it does not exist."})
-        return self.answer(200, {"success": True})
-
-    def answer(self, status: int, body: dict) -> None:
-        self.send_response(status)
-        self.end_headers()
-        self.wfile.write(json.dumps(body).encode())
-
-    def log_message(self, *_) -> None:
-        pass
+    def unload(self, name: str) -> Reply:
+        self.changes.append(f"unload {name}")
+        return super().unload(name)
 
 
 @contextmanager

@@ -10,7 +10,7 @@ from pathlib import Path
 
 from conftest import EXAMPLES, START_SECONDS, eventually
 
-from harness.paths import DYNAMOD
+from harness.paths import DYNAMOD, PLAIN_VLLM
 
 STORE = {"AWS_ENDPOINT_URL": "http://store.dynamo-system:9000", "AWS_ACCESS_KEY_ID": "any", "AWS_SECRET_ACCESS_KEY": "any",
          "AWS_REGION": "us-east-1"}
@@ -41,7 +41,7 @@ def agent_at(address: str) -> int:
 def test_the_agent_makes_a_worker_of_a_plain_engine(machine):
     images = machine.folder / "images.yaml"
     images.write_text(json.dumps({"images": [
-        {"pattern": "vllm/*", "entrypoint": [sys.executable, str(Path(__file__).parent / "plain_vllm.py")]},
+        {"pattern": "vllm/*", "entrypoint": [sys.executable, str(PLAIN_VLLM)]},
         {"pattern": "dynamod:*", "entrypoint": [str(DYNAMOD)], "env": STORE}]}))
     machine.start("--gpus=2", f"--image-map={images}", "-f", f"{EXAMPLES}/mock/store.yaml", "-f", f"{EXAMPLES}/plain-vllm")
     eventually(lambda: "dynamomodel/my-lora applied" in machine.printed(), "applied")

@@ -7,6 +7,7 @@ import subprocess
 from pathlib import Path
 
 from harness.paths import DYNAMOD, PROGRAMS, REPOSITORY
+from harness.up import Up, lora
 
 BASE = "Qwen/Qwen3-0.6B"
 NAMESPACE = "dynamo-system"
@@ -23,48 +24,34 @@ def install_plugin(directory: Path) -> Path:
     return directory
 
 
-class PluginFleet:
+class PluginFleet(Up):
     """Two mock workers and a gateway in NAMESPACE, shared by all tests: use names of your own.
 
     A test that breaks workers, or counts objects, creates its own namespace.
     """
 
-    def __init__(self, machine):
-        self.machine = machine
-        self.path = f"{install_plugin(machine.folder / 'bin')}:{os.environ['PATH']}"
-        self.kubeconfig = machine.data / "kubeconfig"
-
-    def environment(self, **variables: str) -> dict[str, str]:
-        return {**os.environ, "PATH": self.path, "KUBECONFIG": str(self.kubeconfig), **variables}
+    def __init__(self, folder: Path):
+        super().__init__(folder)
+        self.path = f"{install_plugin(folder / 'bin')}:{os.environ['PATH']}"
 
     def shell(self, command: str, **variables: str) -> subprocess.CompletedProcess:
         """Runs a command that the plugin printed."""
-        return self._run(["bash", "-c", command], "", variables)
+        return self.execute("bash", "-c", command, **variables)
 
     def dynamo(self, *words, status: int = 0, stdin: str = "", **variables: str) -> subprocess.CompletedProcess:
         """Runs `kubectl dynamo WORDS` and checks its exit status."""
-        done = self._run(["kubectl", "dynamo", *map(str, words)], stdin, variables)
+        done = self.execute("kubectl", "dynamo", *words, stdin=stdin, **variables)
         assert done.returncode == status, f"kubectl dynamo {words}: {done.returncode}\n{done.stdout}{done.stderr}"
         return done
-
-    def kubectl(self, *words, stdin: str = "") -> str:
-        done = self._run(["kubectl", *map(str, words)], stdin, {})
-        assert done.returncode == 0, f"kubectl {words}\n{done.stdout}{done.stderr}"
-        return done.stdout
-
-    def apply(self, *objects: dict) -> None:
-        self.kubectl("apply", "-f", "-", stdin="\n".join(map(json.dumps, objects)))
 
     def adapter(self, name: str, example: str = "hello") -> str:
         """Copies an example (hello, pirate or robot), and returns the copy's URI."""
         source = REPOSITORY / "examples/adapters" / example
-        return shutil.copytree(source, self.machine.folder / "adapters" / name).as_uri()
+        return shutil.copytree(source, self.folder / "adapters" / name).as_uri()
 
     def add_model(self, name: str, uri: str, namespace: str = NAMESPACE, **spec) -> None:
         """Creates a LoRA of BASE, and does not wait."""
-        lora = {"modelName": name, "baseModelName": BASE, "modelType": "lora", "source": {"uri": uri}}
-        header = {"apiVersion": "nvidia.com/v1alpha1", "kind": "DynamoModel"}
-        self.apply(header | {"metadata": {"name": name, "namespace": namespace}, "spec": lora | spec})
+        self.apply(lora(name, BASE, uri, **spec) | {"metadata": {"name": name, "namespace": namespace}})
 
     def wait_ready(self, name: str, namespace: str = NAMESPACE) -> None:
         self.kubectl("wait", "-n", namespace, f"dynamomodel/{name}", "--for=condition=Ready", WAIT)
@@ -79,10 +66,6 @@ class PluginFleet:
         config = json.loads(self.kubectl("config", "view", "--raw", "-o", "json"))
         config["users"][0]["user"] = {"token": self.kubectl("create", "token", name, "-n", namespace).strip()}
         config["contexts"][0]["context"]["namespace"] = namespace
-        path = self.machine.folder / f"{name}.kubeconfig"
+        path = self.folder / f"{name}.kubeconfig"
         path.write_text(json.dumps(config))
         return str(path)
-
-    def _run(self, command: list[str], stdin: str, variables: dict[str, str]) -> subprocess.CompletedProcess:
-        environment = self.environment(**variables)
-        return subprocess.run(command, env=environment, input=stdin, text=True, capture_output=True, timeout=300)

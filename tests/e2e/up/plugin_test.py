@@ -236,7 +236,7 @@ def test_a_user_with_only_the_models_of_one_namespace_can_add_and_see_them(plugi
 
 
 def test_without_a_kubeconfig_it_uses_the_running_dynamod(plugin, tmp_path):
-    (tmp_path / "dynamod").symlink_to(plugin.machine.data)
+    (tmp_path / "dynamod").symlink_to(plugin.data)
     nothing = {"KUBECONFIG": "", "KUBERNETES_SERVICE_HOST": "", "HOME": str(tmp_path)}
     done = plugin.shell("dynamod kubectl status", XDG_STATE_HOME=str(tmp_path), **nothing)
     assert BASE in done.stdout

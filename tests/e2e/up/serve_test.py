@@ -17,11 +17,10 @@ import pytest
 from conftest import EXAMPLES, START_SECONDS, Machine, eventually
 from harness import tiny_model
 from harness.namespace import WITHOUT_USER_NAMESPACES
-from harness.paths import DYNAMOD, REPOSITORY
+from harness.paths import DYNAMOD, PLAIN_VLLM, REPOSITORY
 from harness.ports import free_port
 from harness.process import Process
 
-PLAIN_VLLM = Path(__file__).with_name("plain_vllm.py")
 WEIGHTS = "adapter_model.safetensors"
 
 

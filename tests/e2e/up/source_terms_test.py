@@ -4,13 +4,12 @@ import contextlib
 import json
 import shutil
 import sys
-from pathlib import Path
 
 import pytest
 
 from conftest import eventually
 from gateway_test import WAIT, Service, graph, model, write_adapter
-from harness.paths import DYNAMOD
+from harness.paths import DYNAMOD, PLAIN_VLLM
 from integrity_test import KEY, RECORDED, sign, tamper
 
 
@@ -59,7 +58,7 @@ def serving(machine, monkeypatch, models: list[dict], *flags: str):
     # With room for every version, no copy is evicted and no load waits for a slot.
     monkeypatch.setattr("gateway_test.HOST_SLOTS", 16)
     (machine.folder / "objects.json").write_text("\n".join(map(json.dumps, [graph(), *models])))
-    engine = [sys.executable, str(Path(__file__).parent / "plain_vllm.py")]
+    engine = [sys.executable, str(PLAIN_VLLM)]
     images = [
         {"pattern": "vllm/*", "entrypoint": engine},
         {"pattern": "dynamod*", "entrypoint": [str(DYNAMOD)]},

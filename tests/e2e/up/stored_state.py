@@ -10,12 +10,11 @@ from typing import Any
 
 from harness.agent import wait_for_agent
 from harness.metadata import NO_METADATA
-from harness.paths import DYNAMOD, PROGRAMS
+from harness.paths import DYNAMOD, PLAIN_VLLM, PROGRAMS
 from harness.ports import free_port
 from harness.process import Process
 
 FIXTURES = Path(__file__).resolve().parent / "testdata" / "upgrade"
-ENGINE = Path(__file__).resolve().with_name("plain_vllm.py")
 BASE_MODEL = "Qwen/Qwen3-0.6B"
 ADAPTER = "my-custom-lora"
 SOURCE = "s3://my-bucket/loras/my-lora"
@@ -113,7 +112,7 @@ class Programs:
         images = self._directory / "images.yaml"
         store = store_environment("http://store.dynamo-system:9000")
         patterns = [
-            {"pattern": "vllm/*", "entrypoint": [sys.executable, str(ENGINE)]},
+            {"pattern": "vllm/*", "entrypoint": [sys.executable, str(PLAIN_VLLM)]},
             {"pattern": "*dynamod:*", "entrypoint": [str(DYNAMOD)], "env": store},
         ]
         images.write_text(json.dumps({"images": patterns}))
@@ -130,7 +129,7 @@ class Programs:
         process.wait_until(lambda: _listens(port) and (data / "kubeconfig").exists(), _START_SECONDS, "API server")
 
     def engine(self, port: int) -> Process:
-        command: list[str | Path] = [sys.executable, ENGINE, BASE_MODEL, "--enable-lora", "--port", str(port)]
+        command: list[str | Path] = [sys.executable, PLAIN_VLLM, BASE_MODEL, "--enable-lora", "--port", str(port)]
         process = self.start("engine", command, DYN_SYSTEM_HOST="127.0.0.1", VLLM_ALLOW_RUNTIME_LORA_UPDATING="True")
         process.wait_until(lambda: _listens(port), _START_SECONDS, "open port")
         return process

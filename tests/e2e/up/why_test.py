@@ -17,12 +17,12 @@ from pathlib import Path
 import pytest
 
 from conftest import START_SECONDS
-from harness.paths import REPOSITORY
+from harness.paths import REPOSITORY, STAND_INS
 from plugin_fleet import PluginFleet
 from private_store import KEY, private_store
 
 HELLO = (REPOSITORY / "examples/adapters/hello").as_uri()
-FAULTY_WORKER = Path(__file__).parent / "faulty_worker.py"
+FAULTY_WORKER = STAND_INS / "faulty_worker.py"
 AGENT = ["agent", "--engine=mock", "--cache-dir=adapters"]
 CONCURRENT_CASES = 8
 CAN_LIMIT_MEMORY = os.access("/sys/fs/cgroup/memory", os.W_OK) or os.access("/sys/fs/cgroup/cgroup.procs", os.W_OK)
@@ -108,7 +108,7 @@ def network(c: Case):
 
 @case
 def worker_hangs(c: Case):
-    c.create(c.faulty("hangs-once", str(c.plugin.machine.folder / "hung")), c.model())
+    c.create(c.faulty("hangs-once", str(c.plugin.folder / "hung")), c.model())
     finding = c.finds("worker API", "Timeout")
     assert "no answer in time" in c.plugin.dynamo("doctor", "-n", c.namespace, status=1).stdout
     c.fix(finding)
@@ -128,7 +128,7 @@ def gateway_scaled_to_zero(c: Case):
 @case
 def base_not_deployed(c: Case):
     c.create(c.model())
-    manifest = c.plugin.machine.folder / "a graph.json"
+    manifest = c.plugin.folder / "a graph.json"
     manifest.write_text(json.dumps(c.graph()))
     c.fix(c.finds("base model", "BaseModelNotDeployed"), GRAPH_FILE=str(manifest))
 
@@ -214,7 +214,7 @@ def invalid_format(c: Case):
     (Path(uri.removeprefix("file://")) / "adapter_model.safetensors").write_text("not tensors")
     c.create(c.graph(), c.model(uri))
     finding = c.finds("adapter", "InvalidAdapter")
-    checked = c.plugin.shell(finding["inspect"][0], DYNAMOD_CACHE_DIR=str(c.plugin.machine.folder / "why-cache"))
+    checked = c.plugin.shell(finding["inspect"][0], DYNAMOD_CACHE_DIR=str(c.plugin.folder / "why-cache"))
     assert checked.returncode == 1 and "adapter_model.safetensors" in checked.stdout + checked.stderr
     c.fix(finding, URI=HELLO)
 

@@ -43,11 +43,12 @@ class Fleet(CopyingFleet):
         return re.search("sha256:[0-9a-f]{64}", text)[0] if answer.status == 200 else text
 
     def plugin(self, *words):
-        kubeconfig = self.directory / "data" / "kubeconfig"
-        subprocess.run([DYNAMOD, "kubectl", *words, f"--kubeconfig={kubeconfig}"], check=True, timeout=WAIT_SECONDS)
+        subprocess.run(
+            [DYNAMOD, "kubectl", *words, f"--kubeconfig={self.kubeconfig}"], check=True, timeout=WAIT_SECONDS
+        )
 
     def wait(self, what, condition):
-        self.up.wait_until(condition, WAIT_SECONDS, what)
+        self.process.wait_until(condition, WAIT_SECONDS, what)
 
     def programs(self, command):
         """The program of each process with this command, by process ID."""
@@ -112,11 +113,10 @@ def test_each_part_is_upgraded_beside_the_old_others(fleet):
     assert [*agents.values(), *gateways.values()] == [OLD] * 3
 
     with traffic(fleet, expected):
-        fleet.up.kill()
+        fleet.process.kill()
         fleet.link.unlink()
         fleet.link.symlink_to(DYNAMOD)
-        fleet.start_up("new.log")
-        fleet.wait("the API server", lambda: "export KUBECONFIG" in fleet.up.log.read_text())
+        fleet.start(fleet.image_map)
         fleet.wait("the new operator", lambda: all("UpdateFailed" in fleet.status(name) for name in ("failed", "rare")))
     assert (fleet.programs("agent"), fleet.programs("gateway")) == (agents, gateways)
 

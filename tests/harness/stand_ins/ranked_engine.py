@@ -8,16 +8,16 @@ An answer has each rank's hash of the files.
 import argparse
 import contextlib
 import hashlib
-import json
 import os
 import signal
 import socket
 import sys
 import threading
 import time
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
-from typing import Any, TextIO
+from typing import TextIO
+
+from engine_api import Document, Engine, Reply
 
 IS_VLLM = sys.argv[1] == "serve"
 parser = argparse.ArgumentParser(allow_abbrev=False)
@@ -30,7 +30,6 @@ parser.add_argument("--host", default="0.0.0.0")
 parser.add_argument("--port", type=int, default=8000 if IS_VLLM else 30000)
 flags, _ = parser.parse_known_args()
 leader_host, leader_port = (flags.master_addr, flags.master_port) if IS_VLLM else flags.dist_init_addr.split(":")
-adapters: dict[str, str] = {}
 followers: list[TextIO] = []
 step = threading.Lock()
 
@@ -50,50 +49,30 @@ def read_on_all_ranks(path: str) -> str:
     os._exit(1)
 
 
-class Api(BaseHTTPRequestHandler):
-    protocol_version = "HTTP/1.1"
+class RankedEngine(Engine):
+    logs_requests = False
 
-    def do_GET(self) -> None:
-        base = flags.served_model_name
-        if self.path == "/v1/models":
-            loaded = [{"id": name, "root": path, "parent": base} for name, path in list(adapters.items())]
-            return self.answer(200, {"object": "list", "data": [{"id": base, "parent": None}, *loaded]})
-        return self.answer(200, {"version": "0.31.0" if IS_VLLM else "1.0.1"})
+    def post(self, path: str, body: Document) -> Reply:
+        if path != "/v1/completions":
+            return super().post(path, body)
+        name = body.get("lora_path") or body["model"]
+        text = read_on_all_ranks(self.adapters[name]) if name in self.adapters else "base"
+        return 200, {"model": body["model"], "choices": [{"text": text}]}
 
-    def do_POST(self) -> None:
-        body = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
-        if self.path == "/v1/completions":
-            name = body.get("lora_path") or body["model"]
-            text = read_on_all_ranks(adapters[name]) if name in adapters else "base"
-            return self.answer(200, {"model": body["model"], "choices": [{"text": text}]})
-        name = body.get("lora_name")
-        if not name:
-            return self.answer(400, {"error": "no name"})
-        if self.path.endswith("/unload_lora_adapter"):
-            adapters.pop(name, None)
-            print("unload", name, flush=True)
-        else:
-            print("load", name, body["lora_path"], flush=True)
-            read_on_all_ranks(body["lora_path"])
-            adapters[name] = body["lora_path"]
-        return self.answer(200, {"success": True})
+    def load(self, name: str, path: str) -> Reply:
+        print("load", name, path, flush=True)
+        read_on_all_ranks(path)
+        return super().load(name, path)
 
-    def answer(self, status: int, body: dict[str, Any]) -> None:
-        data = json.dumps(body).encode()
-        self.send_response(status)
-        self.send_header("Content-Type", "application/json")
-        self.send_header("Content-Length", str(len(data)))
-        self.end_headers()
-        self.wfile.write(data)
-
-    def log_message(self, *_: object) -> None:
-        pass
+    def unload(self, name: str) -> Reply:
+        print("unload", name, flush=True)
+        return super().unload(name)
 
 
 def lead() -> None:
     listener = socket.create_server(("", int(leader_port)))
     followers.extend(listener.accept()[0].makefile("rw") for _ in range(flags.nnodes - 1))
-    ThreadingHTTPServer((flags.host, flags.port), Api).serve_forever()
+    RankedEngine(flags.host, flags.port, flags.served_model_name, "0.31.0" if IS_VLLM else "1.0.1").serve_forever()
 
 
 def follow() -> None:

@@ -1,0 +1,47 @@
+"""Stands in for `vllm serve`: plain_vllm.py MODEL [FLAGS]. An answer has a hash of the adapter's weights, which it reads each time."""
+
+import argparse
+import hashlib
+import os
+import sys
+from pathlib import Path
+
+from engine_api import Document, Engine, Reply, chat_completion
+
+
+class Vllm(Engine):
+    def load(self, name: str, path: str) -> Reply:
+        return super().load(name, path) if Path(path, "adapter_config.json").exists() else (400, "No adapter found")
+
+    def post(self, path: str, body: Document) -> Reply:
+        if path == "/v1/chat/completions":
+            return self.chat(body["model"], body.get("stream", False))
+        if path != "/v1/completions":
+            return super().post(path, body)
+        text = self.weights(body["model"])
+        return 200, {"choices": [{"text": text, "logprobs": {"top_logprobs": [{text: -1.5}]}}]}
+
+    def weights(self, name: str) -> str:
+        data = Path(self.adapters[name], "adapter_model.safetensors").read_bytes() if name in self.adapters else b""
+        return hashlib.sha256(data).hexdigest()[:8]
+
+    def chat(self, name: str, stream: bool) -> Reply:
+        if name != self.base_model and name not in self.adapters:
+            return 404, {"error": {"message": f"The model `{name}` does not exist.", "code": 404}}
+        words = ["My weights are ", self.weights(name), "."] if name in self.adapters else ["I have ", "no adapter."]
+        if not stream:
+            return 200, chat_completion(name, "".join(words))
+        choices = [{"delta": {"role": "assistant", "content": ""}}, *({"delta": {"content": word}} for word in words)]
+        choices.append({"delta": {}, "finish_reason": "stop"})
+        head = {"object": "chat.completion.chunk", "model": name}
+        return 200, [head | {"choices": [{"index": 0, **choice}]} for choice in choices]
+
+
+parser = argparse.ArgumentParser(allow_abbrev=False)
+parser.add_argument("--served-model-name", default=sys.argv[1])
+parser.add_argument("--enable-lora", action="store_true", required=True)
+parser.add_argument("--host")
+parser.add_argument("--port", type=int, default=8000)
+flags, _ = parser.parse_known_args()
+assert os.environ["VLLM_ALLOW_RUNTIME_LORA_UPDATING"] == "True"
+Vllm(flags.host or os.environ["DYN_SYSTEM_HOST"], flags.port, flags.served_model_name, "0.31.0").serve_forever()

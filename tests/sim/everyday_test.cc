@@ -305,7 +305,7 @@ TEST_P(EverydaySim, AnAddressThatIsNotThePodsIsNeverCalledAndWarnedOf) {
   testing::FakeWorker stranger(cluster.loop.executor(), cluster.loop);
   cluster.net.listen("10.9.9.9:9090", stranger);
   quick_start();
-  cluster.nodes.misplace("w-0", "10.9.9.9");
+  cluster.nodes.reporter().misplace("w-0", "10.9.9.9");
   cluster.run_for(2s);
   cluster.nodes.forget_adapters("w-0");
   cluster.run_for(30s);

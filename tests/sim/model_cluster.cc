@@ -120,7 +120,7 @@ void ModelCluster::on_write(const testing::ScriptedApi::Write& write) {
     invariants.add(fmt::format("{} writes ({}) while {} leads", write.client, what, leader));
   }
   if (what == "patch dynamomodels/status") invariants.check_status(write.object, nodes);
-  if (what.ends_with(" services")) nodes.services_changed();
+  if (what.ends_with(" services")) nodes.reporter().update_slices_soon();
   if (what.ends_with(" pods/status"))
     nodes.conditions_changed(string_at(write.object, "metadata.name"));
 }

@@ -1,5 +1,5 @@
-// What a cluster has around its API server, played in a few lines: the kubelets (pods and their
-// workers), and the EndpointSlice controller. They act a little late, as the real ones do.
+// The pods of the operator's simulation: each runs a fake worker, which tests can restart, replace
+// and disturb.
 #pragma once
 
 #include <cstdint>
@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "base/document/json.h"
+#include "sim/pod_reporter.h"
 #include "sim/watched_worker.h"
 #include "testing/scripted_api.h"
 #include "testing/sim_loop.h"
@@ -17,7 +17,6 @@
 
 namespace dynamod::sim {
 
-inline constexpr const char* kNamespace = "prod";
 inline constexpr const char* kBase = "Qwen/Qwen3-0.6B";
 
 enum class Readiness : std::uint8_t { kReady, kContainersReady, kNotReady };
@@ -70,7 +69,11 @@ class PlayedNodes {
 
   // All outlive the nodes. stop() them before they are destroyed.
   PlayedNodes(testing::SimLoop& loop, testing::ScriptedApi& api, testing::SimNet& net, OnAsk on_ask)
-      : loop_(loop), api_(api), net_(net), on_ask_(std::move(on_ask)) {}
+      : loop_(loop),
+        api_(api),
+        net_(net),
+        on_ask_(std::move(on_ask)),
+        reporter_(loop, api, std::chrono::milliseconds(300)) {}
 
   Task<> stop();
 
@@ -93,8 +96,7 @@ class PlayedNodes {
   // at its address.
   PlayedPod& swap_pod(const std::string& old_name, const std::string& name, PodOptions options);
 
-  // EndpointSlices give the pod this address from now on, whatever its own is.
-  void misplace(const std::string& name, const std::string& address);
+  [[nodiscard]] PodReporter& reporter() { return reporter_; }
 
   // An adapter that somebody unloads by hand, or loads.
   void drop_adapter(const std::string& pod, const std::string& name);
@@ -111,26 +113,21 @@ class PlayedNodes {
 
   // The kubelet looks again soon: call after another one wrote a condition of the pod.
   void conditions_changed(const std::string& name);
-  // The EndpointSlice controller looks again soon: call after a Service changed.
-  void services_changed();
 
  private:
   using PodPtr = std::unique_ptr<PlayedPod>;
 
   void write_status(const PlayedPod& pod);
   void bury(const std::string& name);
-  void sync_slices();
-  void write_slices(const json::value& service, std::vector<std::string>& kept);
   [[nodiscard]] std::string free_address() const;
-  [[nodiscard]] json::object slice_endpoint(const json::value& pod) const;
 
   testing::SimLoop& loop_;
   testing::ScriptedApi& api_;
   testing::SimNet& net_;
   OnAsk on_ask_;
+  PodReporter reporter_;
   std::vector<WorkerFlavour> flavours_ = {WorkerFlavour{}};
   std::size_t pods_made_ = 0;
-  std::map<std::string, std::string> misplaced_;  // pod name to the address that slices give it
   std::map<std::string, PodPtr> pods_;
   std::vector<PodPtr> buried_;  // their workers' coroutines may still run
 };

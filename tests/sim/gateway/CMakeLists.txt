@@ -1,6 +1,6 @@
 # Gateways, agents and operators together, under traffic and faults. See docs/simulation.md.
 add_executable(gateway_sim_test
-  ../seeds.cc ../sim_operator.cc
+  ../pod_reporter.cc ../seeds.cc ../sim_operator.cc
   canary_test.cc chaos_test.cc cluster.cc engine_process.cc environment.cc gateway_process.cc kubelets.cc models.cc
   ailing_routes.cc service_test.cc sick_engine_test.cc source.cc tenants_test.cc traffic.cc worker_pod.cc
   edits_test.cc excuses.cc guarantees.cc probes.cc random_actions_test.cc readiness_test.cc version_cluster.cc

@@ -134,7 +134,7 @@ TEST_P(CanarySim, ARequestMovesItToNewContentOnceTheModelIsResumed) {
   models.patch_spec("all", json::object{{"suspend", true}});
   store.upload(uri);
   const json::object annotations{{kinds::kReconcileAnnotation, "1"}};
-  environment.api.patch("dynamomodels", kServingNamespace, "all",
+  environment.api.patch("dynamomodels", kNamespace, "all",
                         json::object{{"metadata", json::object{{"annotations", annotations}}}});
   run_for(3s);
   EXPECT_EQ(answer_for("all"), first);

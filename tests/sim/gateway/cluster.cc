@@ -77,7 +77,7 @@ void ClusterTest::on_write(const testing::ScriptedApi::Write& write) {
   const std::string name = string_at(write.object, "metadata.name");
   environment.note(fmt::format("{} writes: {} {}", write.client, what, name));
   if (what.contains(" dynamomodels")) models.observe(name);
-  if (what.ends_with(" services")) kubelets.publish_slices_soon();
+  if (what.ends_with(" services")) kubelets.reporter().update_slices_soon();
 }
 
 void ClusterTest::create_on_demand(std::size_t count) {

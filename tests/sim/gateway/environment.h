@@ -13,13 +13,13 @@
 #include "base/broadcast.h"
 #include "base/context.h"
 #include "protocol/placement/slots.h"
+#include "sim/pod_reporter.h"
 #include "testing/scripted_api.h"
 #include "testing/sim_loop.h"
 #include "testing/sim_net.h"
 
 namespace dynamod::sim {
 
-inline constexpr const char* kServingNamespace = "prod";
 inline constexpr const char* kBaseModel = "acme/base";
 inline constexpr unsigned kTokensPerSecond = 40;  // of each request, in every engine
 

@@ -29,7 +29,7 @@ GatewayProcess::GatewayProcess(Environment& environment, const std::string& name
       context_(environment, name),
       transport_(environment.net.client(name)),
       client_(*transport_, environment.loop, access_without_credentials()),
-      core_({context_.get(), client_, *transport_}, {.name_space = kServingNamespace}),
+      core_({context_.get(), client_, *transport_}, {.name_space = kNamespace}),
       requests_(context_.get(), core_.shared(), *transport_) {
   environment_.note("start " + name_);
   core_.start();

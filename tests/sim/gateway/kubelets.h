@@ -1,5 +1,5 @@
-// The kubelets and the EndpointSlice controller: they run worker pods, restart their containers,
-// and report to the API server a little late.
+// Runs the worker pods of the gateway's simulation: it restarts their containers, drains them, and
+// reports to the API server a little late.
 #pragma once
 
 #include <cstdint>
@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "sim/gateway/worker_pod.h"
+#include "sim/pod_reporter.h"
 
 namespace dynamod::sim {
 
@@ -15,7 +16,10 @@ enum class Containers : std::uint8_t { kAgent, kEngine, kBoth };
 class Kubelets {
  public:
   // stop() them before they are destroyed.
-  explicit Kubelets(WorkerWorld world) : world_(world), tasks_(world.environment.loop.executor()) {}
+  explicit Kubelets(WorkerWorld world)
+      : world_(world),
+        reporter_(world.environment.loop, world.environment.api, kReportLagMax),
+        tasks_(world.environment.loop.executor()) {}
 
   WorkerPod& add_pod();
   // SIGKILL; they start again after some seconds.
@@ -28,19 +32,20 @@ class Kubelets {
   // Those that are not terminating.
   [[nodiscard]] std::vector<WorkerPod*> running() const;
 
-  // Call after a write of a Service.
-  void publish_slices_soon();
+  [[nodiscard]] PodReporter& reporter() { return reporter_; }
 
   Task<> stop();
 
  private:
+  static constexpr Duration kReportLagMax = std::chrono::milliseconds(500);
+
   Async<> restart(WorkerPod* pod);
   Async<> terminate(WorkerPod* pod);
   Async<> remove_after(WorkerPod* pod, Duration delay);
   Async<> report(WorkerPod* pod);
-  Async<> publish_slices();
 
   WorkerWorld world_;
+  PodReporter reporter_;
   std::vector<std::unique_ptr<WorkerPod>> pods_;
   TaskGroup tasks_;
 };

@@ -52,7 +52,7 @@ void Models::create(const std::string& name, const kinds::Placement& placement) 
   const json::value created = environment_.api.put(
       json::object{{"apiVersion", "nvidia.com/v1alpha1"},
                    {"kind", "DynamoModel"},
-                   {"metadata", json::object{{"namespace", kServingNamespace}, {"name", object}}},
+                   {"metadata", json::object{{"namespace", kNamespace}, {"name", object}}},
                    {"spec", std::move(spec)}});
   live_[name] = lives_.size();
   lives_.push_back({.name = name,
@@ -69,12 +69,12 @@ void Models::remove(const std::string& name) {
   live_.erase(name);
   for (Acceptance& one : life.accepted) one.until = std::min(one.until, environment_.loop.now());
   for (Acceptance& one : life.canaries) one.until = std::min(one.until, environment_.loop.now());
-  environment_.api.remove(kModelsResource, kServingNamespace, life.object);
+  environment_.api.remove(kModelsResource, kNamespace, life.object);
 }
 
 void Models::patch_spec(const std::string& name, json::object spec) {
   environment_.note(fmt::format("patch {}: {}", name, encode_json(spec)));
-  environment_.api.patch(kModelsResource, kServingNamespace, lives_.at(live_.at(name)).object,
+  environment_.api.patch(kModelsResource, kNamespace, lives_.at(live_.at(name)).object,
                          json::object{{"spec", std::move(spec)}});
 }
 
@@ -105,7 +105,7 @@ void Models::request_reconcile(const std::string& name) {
 
 void Models::annotate(const std::string& name, std::string_view key, const std::string& value) {
   const json::object annotations{{key, value}};
-  environment_.api.patch(kModelsResource, kServingNamespace, lives_.at(live_.at(name)).object,
+  environment_.api.patch(kModelsResource, kNamespace, lives_.at(live_.at(name)).object,
                          json::object{{"metadata", json::object{{"annotations", annotations}}}});
 }
 
@@ -136,7 +136,7 @@ void Models::promote_canary(const std::string& name) {
 }
 
 std::optional<kinds::DynamoModel> Models::stored(const std::string& object) const {
-  const auto document = environment_.api.find(kModelsResource, kServingNamespace, object);
+  const auto document = environment_.api.find(kModelsResource, kNamespace, object);
   if (!document) return std::nullopt;
   std::vector<kube::Problem> problems;
   return kube::from_json<kinds::DynamoModel>(*document, problems);

@@ -172,6 +172,21 @@ TEST_F(GatewayTest, AModelThatIsScaledToZeroIsRefusedAtOnce) {
   EXPECT_LT(call.took, seconds(1));
 }
 
+TEST_F(GatewayTest, ALeftoverCopyDoesNotServeAModelThatIsScaledToZero) {
+  declare("a");
+  ScriptedAgent& agent = add_worker();
+  agent.state.copies = {copy_of("a")};
+  start();
+  EXPECT_EQ(send(chat("a")).status, 200);
+  declare("a", parsed(R"({"spec":{"placement":{"policy":"Replicas","replicas":0}}})"));
+  propagate();
+  EXPECT_EQ(send(chat("a")).error("code"), "model_scaled_to_zero");
+  EXPECT_EQ(agent.seen.size(), 1);
+  declare("a", parsed(R"({"spec":{"placement":{"policy":"Replicas","replicas":1}}})"));
+  propagate();
+  EXPECT_EQ(send(chat("a")).status, 200);
+}
+
 TEST_F(GatewayTest, NamesTheHoldersAndTheirContentToAWorkerThatLoads) {
   declare("a");
   ScriptedAgent& holder = add_worker();

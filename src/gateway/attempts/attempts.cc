@@ -19,6 +19,8 @@ constexpr Duration kHoldPauseMax = std::chrono::milliseconds(250);
 constexpr std::size_t kHeldReserve = 256;
 constexpr std::uint64_t kSmallTenantMax = 16;
 constexpr double kHoldJitter = 0.2;
+// A worker that replaces its copy in place may report none for a moment.
+constexpr Duration kStrandedAfter = std::chrono::milliseconds(500);
 // Between two pauses.
 constexpr std::size_t kWorkersTriedMax = 8;
 
@@ -44,6 +46,9 @@ Attempts::Attempts(DispatchServices& services, Exchange& exchange, Dispatcher& d
 
 Task<Answer> Attempts::run() {
   for (;;) {
+    // Before any attempt, because a worker may still have a copy that demand has loaded.
+    if (const ModelPtr& model = exchange_.target.model; model && model->is_scaled_to_zero)
+      co_return error_or(scaled_to_zero(*model));
     const SteadyTime began = services_.clock.now();
     auto next = may_attempt() ? dispatcher_.attempt(next_query(), hold_end()) : no_attempt();
     exchange_.record.set_at_worker(true);
@@ -174,10 +179,17 @@ Task<std::optional<Answer>> Attempts::on_shortage(Shortage shortage) {
   if (shortage == Shortage::kRetries) {
     cause_ = "a worker failed, and too many requests are being retried";
   } else if (const ModelPtr& model = exchange_.target.model; model && model->uri.empty()) {
-    if (model->is_scaled_to_zero) co_return error_or(scaled_to_zero(*model));
     if (!model->failure.empty()) co_return error_or(unusable_model(*model));
   }
+  if (stays_stranded(shortage)) co_return error_or(stranded_response(exchange_.target.name()));
   co_return co_await pause();
+}
+
+bool Attempts::stays_stranded(Shortage shortage) {
+  const SteadyTime now = services_.clock.now();
+  const SteadyTime since = std::exchange(stranded_since_, std::nullopt).value_or(now);
+  if (shortage == Shortage::kStranded) stranded_since_ = since;
+  return stranded_since_ && now - since >= kStrandedAfter;
 }
 
 bool Attempts::has_room_to_hold() const {

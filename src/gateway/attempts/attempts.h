@@ -25,6 +25,7 @@ class Attempts {
  private:
   [[nodiscard]] bool may_attempt() const;
   [[nodiscard]] bool has_room_to_hold() const;
+  [[nodiscard]] bool stays_stranded(Shortage shortage);
   [[nodiscard]] WorkerQuery next_query() const;
   [[nodiscard]] SteadyTime hold_end() const;
 
@@ -51,6 +52,7 @@ class Attempts {
   RetryPolicy policy_;
   SteadyTime deadline_;
   Duration pause_;
+  std::optional<SteadyTime> stranded_since_;
   // The first `spent_` have answered with an error. The others are tried again after a pause.
   std::vector<WorkerPtr> tried_;
   std::size_t spent_ = 0;

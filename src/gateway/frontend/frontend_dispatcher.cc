@@ -132,9 +132,6 @@ Task<Attempt> FrontendDispatcher::send(std::vector<Assignment> holders) {
 std::optional<Attempt> FrontendDispatcher::doubt(int status) {
   const ModelPtr& model = exchange_.target.model;
   if (!model) return std::nullopt;
-  if (status == 404 && model->is_scaled_to_zero && !model->is_on_demand) {
-    return final_error(scaled_to_zero(*model));
-  }
   if (status == 404) {
     const SteadyTime now = services_.clock.now();
     if (!lag_end_) lag_end_ = now + kFrontendLagLimit;

@@ -226,6 +226,14 @@ TEST_F(FrontendDispatchTest, KeptModelsOnStockWorkersPassThrough) {
   EXPECT_EQ(lines_with("has no agent"), 0);
 }
 
+TEST_F(FrontendDispatchTest, AModelThatIsScaledToZeroDoesNotReachTheFrontend) {
+  declare("a", parsed(R"({"spec":{"placement":{"policy":"Replicas","replicas":0}}})"));
+  agent_.state.copies = {copy_of("a")};
+  start();
+  EXPECT_EQ(send(chat("a")).error("code"), "model_scaled_to_zero");
+  EXPECT_TRUE(frontend_.seen.empty());
+}
+
 TEST_F(FrontendDispatchTest, WaitsForAFrontendThatIsRestarting) {
   start();
   net.set_fault("frontend:8000", {.kind = runtime::Fault::kRefuse, .times = 5});

@@ -51,6 +51,14 @@ ApiError unknown_response(std::string_view id) {
                       in_quotes(id))};
 }
 
+ApiError stranded_response(std::string_view name) {
+  return {404, "response_not_found",
+          fmt::format("The worker that stores the previous response does not serve {} now. Send "
+                      "the whole conversation as `input`, without `previous_response_id`.",
+                      in_quotes(name)),
+          "previous_response_id"};
+}
+
 ApiError unknown_path(std::string_view path) {
   return {
       404, "unknown_url",

@@ -19,6 +19,8 @@ using inference::ApiError;
 [[nodiscard]] ApiError unauthorized();
 [[nodiscard]] ApiError origin_not_allowed(std::string_view origin);
 [[nodiscard]] ApiError unknown_response(std::string_view id);
+// The worker that stores the previous response cannot serve the model `name`.
+[[nodiscard]] ApiError stranded_response(std::string_view name);
 [[nodiscard]] ApiError unknown_path(std::string_view path);
 [[nodiscard]] ApiError wrong_method(std::string_view path, std::string_view allowed);
 [[nodiscard]] ApiError path_names_caches(std::string_view path);

@@ -63,6 +63,21 @@ Balancer::Relief Balancer::reconsider(WorkerRoute& route, const Wanted& wanted,
   return relief;
 }
 
+bool Balancer::is_stranded_on(WorkerId id, const Wanted& wanted, SteadyTime now) {
+  fleet_.candidates(wanted, {.now = now}, candidates_);
+  const Demand demand = demand_of(wanted, now);
+  const Candidate& own = candidates_[id];
+  const bool may_load = own.load.can_load() && demand.copies_max > 0;
+  if (!own.load.is_usable() || (!own.is_excluded && (own.is_holder() || may_load))) return false;
+  // An update replaces the kept copies of other versions, one worker after another.
+  for (const auto& [uid, held] : fleet_.versions_of(wanted.version.uid)) {
+    const auto copy = std::ranges::find(held.copies, id, &HeldCopy::worker);
+    if (copy == held.copies.end()) continue;
+    if (copy->is_kept || copy->state == placement::CopyState::kLoading) return false;
+  }
+  return choose(candidates_, demand).has_value();
+}
+
 Demand Balancer::demand_of(const Wanted& wanted, SteadyTime now) const {
   const placement::Prompt& prompt = *wanted.prompt;
   Demand demand = wanted.demand;

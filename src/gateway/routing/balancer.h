@@ -30,6 +30,9 @@ class Balancer {
   // moves from a worker that starts no requests, so one that hangs an engine reaches no other.
   [[nodiscard]] Relief reconsider(WorkerRoute& route, const Wanted& wanted,
                                   Constraints constraints);
+  // Whether only other workers can answer, and waiting will not change that: this one is ready, but
+  // has no copy, is getting none, and may not load one.
+  [[nodiscard]] bool is_stranded_on(WorkerId id, const Wanted& wanted, SteadyTime now);
 
  private:
   [[nodiscard]] Demand demand_of(const Wanted& wanted, SteadyTime now) const;

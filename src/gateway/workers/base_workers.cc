@@ -137,12 +137,17 @@ std::expected<Assignments, Shortage> BaseWorkers::assign(const Model* model,
   if (query.charge == Charge::kRetry && !retries_.has_retry(now))
     return std::unexpected(Shortage::kRetries);
   const Wanted wanted = wanted_of(model, query);
+  const std::optional<WorkerId> only = decode_.find_tag(query.response_tag);
   const std::optional<WorkerRoute> route =
       decode_.balancer.route(wanted, {.excluded = decode_.excluded_by(query),
-                                      .only = decode_.find_tag(query.response_tag),
+                                      .only = only,
                                       .preferences = query.preferences,
                                       .now = now});
-  if (!route) return std::unexpected(Shortage::kWorkers);
+  if (!route) {
+    const bool is_stranded =
+        only && decode_.balancer.is_stranded_on(*only, wanted_of(model, {}), now);
+    return std::unexpected(is_stranded ? Shortage::kStranded : Shortage::kWorkers);
+  }
   if (query.charge == Charge::kRetry) retries_.spend(now);
   if (query.charge == Charge::kNewRequest) retries_.note_request(now);
   Assignments made{Assignment(shared_from_this(), decode_.workers[route->worker], *route, clock)};

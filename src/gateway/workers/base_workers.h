@@ -41,7 +41,8 @@ struct Assignments {
   std::optional<Assignment> background_copy = std::nullopt;  // the request does not wait for it
 };
 
-enum class Shortage : std::uint8_t { kWorkers, kRetries };
+// kStranded: the worker with the query's response_tag cannot get the adapter, which others serve.
+enum class Shortage : std::uint8_t { kWorkers, kRetries, kStranded };
 
 // As in protocol/placement/peers.h.
 struct LoadHints {

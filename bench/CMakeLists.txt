@@ -24,8 +24,6 @@ dynamod_bench_program(scripted_api_server SOURCES converge/scripted_api_server.c
 dynamod_bench_program(http_bench SOURCES converge/http_bench.cc USES dynamod_testing)
 dynamod_bench_program(store_bench SOURCES apiserver/store_bench.cc USES dynamod_testing dynamod_local_apiserver_store)
 dynamod_bench_program(api_load SOURCES apiserver/api_load.cc)
-dynamod_bench_program(fleet_sim SOURCES placement/fleet/fleet_sim.cc placement/fleet/policies.cc placement/fleet/workers.cc
-  USES dynamod_gateway_routing)
 dynamod_bench_program(ttft_sim
   SOURCES placement/ttft/engine.cc placement/ttft/gateway_router.cc placement/ttft/model_routers.cc placement/ttft/ttft_sim.cc
   USES dynamod_gateway_routing)

@@ -146,13 +146,18 @@ def request_lines(source: Callable[[random.Random], list[Turn]], adapters: int, 
     )
 
 
+def run_simulator(lines: str, *flags: str) -> dict[str, float]:
+    output = subprocess.check_output([str(TOOLS / "ttft_sim"), *flags], input=lines, text=True)
+    result: dict[str, float] = json.loads(output)
+    return result
+
+
 def simulate(workload: Workload, flags: tuple[str, ...], seeds: tuple[int, ...] = SEEDS) -> dict[str, float]:
     """Returns the means over the seeds."""
     runs = []
     for seed in seeds:
-        command = [str(TOOLS / "ttft_sim"), f"--speed={workload.speed}", f"--seed={seed}", *workload.flags, *flags]
         lines = request_lines(workload.turns, workload.adapters, seed)
-        runs.append(json.loads(subprocess.check_output(command, input=lines, text=True)))
+        runs.append(run_simulator(lines, f"--speed={workload.speed}", f"--seed={seed}", *workload.flags, *flags))
     return {key: statistics.fmean(run[key] for run in runs) for key in runs[0]}
 
 

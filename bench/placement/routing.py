@@ -1,28 +1,24 @@
-"""The second part of bench/placement: workloads for fleet_sim, and its results as a table and a plot."""
+"""The second part of bench/placement: the misses of many adapters on a large fleet, as a table and a plot."""
 
 import csv
 import itertools
-import json
 import random
-import statistics
-import subprocess
 from collections import defaultdict
 from pathlib import Path
 
-from benchlib.arena import TOOLS
+from first_token import run_simulator
 
 ADAPTERS = 10_000
 WORKERS = 200
-REQUESTS = 400_000
-REQUESTS_PER_WORKER = 8  # in flight, on average
-MEAN_SECONDS = 4.0  # of a request, near that of the trace
-TOKENS_PER_SECOND = 50
+REQUESTS = 150_000
+REQUESTS_PER_SECOND = 200
+PROMPT_TOKENS = 16  # so few that no cached prefix decides
+OUTPUT_TOKENS = 270  # on average
 TRACE_WINDOW_SECONDS = 600
 TRACE_FILE = "servegen_client_rates.csv"
-POLICIES = ("blind", "bounded-hash", "dynamod")
-SHARES = (("misses", 1), ("loads", 1), ("full_batches", 2))  # of the table, with their decimal places
+ROUTERS = ("blind", "bounded-hash", "dynamod")
 
-Request = tuple[float, int, float]  # arrival, adapter, duration
+Request = tuple[float, int, float]  # arrival, adapter from 0, output tokens
 
 
 def gamma_interval(chance: random.Random, mean: float, variation: float) -> float:
@@ -34,9 +30,8 @@ def zipf(exponent: float, variation: float = 1) -> list[Request]:
     chance = random.Random(1)
     weights = list(itertools.accumulate(rank**-exponent for rank in range(1, ADAPTERS + 1)))
     adapters = chance.choices(range(ADAPTERS), cum_weights=weights, k=REQUESTS)
-    interval = MEAN_SECONDS / (WORKERS * REQUESTS_PER_WORKER)
-    times = itertools.accumulate(gamma_interval(chance, interval, variation) for _ in adapters)
-    return [(time, one, chance.expovariate(1 / MEAN_SECONDS)) for time, one in zip(times, adapters, strict=True)]
+    times = itertools.accumulate(gamma_interval(chance, 1 / REQUESTS_PER_SECOND, variation) for _ in adapters)
+    return [(time, one, chance.expovariate(1 / OUTPUT_TOKENS)) for time, one in zip(times, adapters, strict=True)]
 
 
 def trace(directory: Path) -> list[Request]:
@@ -48,14 +43,13 @@ def trace(directory: Path) -> list[Request]:
             window = int(row["second"]) // TRACE_WINDOW_SECONDS
             clients[row["pool"], row["client"]][window] = float(row["rate"]), max(float(row["cv"]), 0.1)
     with (directory / "azure_llm_2023_conv.csv").open() as file:
-        durations = [int(row["GeneratedTokens"]) / TOKENS_PER_SECOND for row in csv.DictReader(file)]
+        lengths = [float(row["GeneratedTokens"]) for row in csv.DictReader(file)]
 
     replays = []
     for adapter, windows in zip(range(ADAPTERS), itertools.cycle(clients.values()), strict=False):
         first = chance.choice(list(windows))
         replays += [(adapter, step, *windows[first + step]) for step in (0, 1) if first + step in windows]
-    wanted_rate = WORKERS * REQUESTS_PER_WORKER / statistics.mean(durations)
-    scale = wanted_rate / (sum(rate for _, _, rate, _ in replays) / 2)
+    scale = REQUESTS_PER_SECOND / (sum(rate for _, _, rate, _ in replays) / 2)
 
     requests = []
     for adapter, step, rate, variation in replays:
@@ -64,28 +58,31 @@ def trace(directory: Path) -> list[Request]:
         time = -chance.uniform(2, 4) * mean * max(variation, 1) ** 2
         while (time := time + gamma_interval(chance, mean, variation)) < TRACE_WINDOW_SECONDS:
             if time >= 0:
-                requests.append((time + step * TRACE_WINDOW_SECONDS, adapter, chance.choice(durations)))
+                requests.append((time + step * TRACE_WINDOW_SECONDS, adapter, chance.choice(lengths)))
     return sorted(requests)
 
 
-def simulate(requests: list[Request], policy: str, *flags: str) -> dict[str, float]:
-    lines = "".join(f"{time:.6f} {adapter} {duration:.6f}\n" for time, adapter, duration in requests)
-    command = [str(TOOLS / "fleet_sim"), f"--workers={WORKERS}", f"--policy={policy}", *flags]
-    result: dict[str, float] = json.loads(subprocess.check_output(command, input=lines, text=True))
-    return result
+def simulate(requests: list[Request], router: str, *flags: str) -> dict[str, float]:
+    lines = "".join(
+        f"{time:.6f} {adapter + 1} {PROMPT_TOKENS} {tokens:.1f} {number}\n"
+        for number, (time, adapter, tokens) in enumerate(requests)
+    )
+    return run_simulator(lines, f"--workers={WORKERS}", f"--router={router}", *flags)
 
 
 def print_table(traces: Path | None) -> None:
     workloads = {"Zipf 1.0": zipf(1.0), "Zipf 1.0 in bursts": zipf(1.0, variation=4), "Zipf 1.3": zipf(1.3)}
     if traces and (traces / TRACE_FILE).exists():
         workloads["trace"] = trace(traces)
-    routers = {policy: (policy,) for policy in POLICIES} | {"dynamod, 3 gateways": ("dynamod", "--gateways=3")}
-    print("| workload | policy | misses | loads | met a full batch | p99 load / mean | choice |\n" + "|---" * 7 + "|")
+    routers = {router: (router,) for router in ROUTERS} | {"dynamod, 3 gateways": ("dynamod", "--gateways=3")}
+    print("| workload | router | misses | loads | first token, mean / p90 / p99 |\n" + "|---" * 5 + "|")
     for (workload, requests), (name, router) in itertools.product(workloads.items(), routers.items()):
-        result = simulate(requests, *router)
-        shares = " | ".join(f"{100 * result[key]:.{digits}f} %" for key, digits in SHARES)
-        choice = f"{result['routing_seconds'] * 1e6:.1f} µs" if router[0] == "dynamod" else ""
-        print(f"| {workload} | {name} | {shares} | {result['p99_load']:.2f} | {choice} |", flush=True)
+        one = simulate(requests, *router)
+        print(
+            f"| {workload} | {name} | {100 * one['misses']:.1f} % | {100 * one['loads']:.1f} % "
+            f"| {one['mean']:.2f} / {one['p90']:.2f} / {one['p99']:.2f} s |",
+            flush=True,
+        )
 
 
 def plot(path: Path) -> None:
@@ -97,9 +94,9 @@ def plot(path: Path) -> None:
     requests, slots = zipf(1.0), [12, 16, 24, 32, 48, 64]
     figure = Figure(figsize=(7, 3.8), layout="constrained")
     axes = figure.add_subplot()
-    for policy, marker in zip(POLICIES, "s^o", strict=True):
-        misses = [100 * simulate(requests, policy, f"--host-slots={count}")["misses"] for count in slots]
-        axes.plot(slots, misses, marker=marker, label=policy)
+    for router, marker in zip(ROUTERS, "s^o", strict=True):
+        misses = [100 * simulate(requests, router, f"--host-slots={count}")["misses"] for count in slots]
+        axes.plot(slots, misses, marker=marker, label=router)
     axes.set(xlabel="host slots of each worker", ylabel="requests that miss, %", xticks=slots, ylim=(0, 100))
     axes.set_title(f"{ADAPTERS:,} adapters on {WORKERS} workers, Zipf 1.0")
     axes.grid(alpha=0.3)

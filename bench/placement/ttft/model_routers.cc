@@ -33,6 +33,12 @@ std::uint32_t requests_on(const Candidate& one) {
   return one.engine->requests();
 }
 
+double total_requests(const Candidates& all) {
+  double requests = 0;
+  for (const Candidate& one : all) requests += requests_on(one);
+  return requests;
+}
+
 std::size_t least_loaded(const Candidates& all) {
   return std::ranges::min_element(all, {}, requests_on)->index;
 }
@@ -42,10 +48,8 @@ std::size_t least_loaded(const Candidates& all) {
 std::size_t holders_first(Candidates& all, const Request& request, const EngineOptions& options) {
   const Adapter adapter = request.adapter;
   if (adapter == 0) return least_loaded(all);
-  double requests = 0;
-  for (const Candidate& one : all) requests += requests_on(one);
-  const double bound =
-      std::max<double>(options.slots.batch, 1.5 * requests / static_cast<double>(all.size()));
+  const double bound = std::max<double>(
+      options.slots.batch, 1.5 * total_requests(all) / static_cast<double>(all.size()));
   const auto is_busy = [&](const Candidate& one) {
     return requests_on(one) >= bound || !one.engine->has_batch_slot(adapter);
   };
@@ -72,6 +76,23 @@ std::size_t holders_first(Candidates& all, const Request& request, const EngineO
   }
   all.resize(std::min<std::size_t>(all.size(), 2));
   return least_loaded(all);
+}
+
+// The less loaded of two random workers.
+std::size_t blind(Candidates& all, const Request& request, const EngineOptions& options) {
+  return least_loaded(
+      {all[0], all[placement::rendezvous_score(request.id, options.seed) % all.size()]});
+}
+
+// The first worker in the adapter's hash order whose load is below 1.25 times the mean, plus one.
+std::size_t bounded_hash(Candidates& all, const Request& request,
+                         const EngineOptions& /*options*/) {
+  const double bound = (1.25 * total_requests(all) / static_cast<double>(all.size())) + 1;
+  const std::uint64_t key = placement::rendezvous_key(std::to_string(request.adapter));
+  const auto rank = [&](const Candidate& one) {
+    return requests_on(one) < bound ? placement::rendezvous_score(key, one.index) : 0;
+  };
+  return std::ranges::max(all, {}, rank).index;
 }
 
 // vllm-router and SGLang's router: the longest prefix if it is above 30 %, unless the loads differ
@@ -160,7 +181,9 @@ std::unique_ptr<Router> make_model_router(const Cluster& cluster, std::string_vi
   const std::map<std::string_view, Rule> rules{{"holders-first", holders_first},
                                                {"cache-aware", cache_aware},
                                                {"llm-d", scorers},
-                                               {"lmetric", lmetric}};
+                                               {"lmetric", lmetric},
+                                               {"blind", blind},
+                                               {"bounded-hash", bounded_hash}};
   return std::make_unique<ModelRouter>(cluster, rules.at(name));
 }
 

@@ -34,7 +34,7 @@ enum class Updates : std::uint8_t { kPassed, kEncoded };
 // Independent gateways, among which the requests are spread at random.
 [[nodiscard]] std::unique_ptr<Router> make_gateway_router(const Cluster& cluster,
                                                           std::size_t gateways, Updates updates);
-// `name` is "holders-first", "cache-aware", "llm-d" or "lmetric".
+// `name` is "holders-first", "cache-aware", "llm-d", "lmetric", "blind" or "bounded-hash".
 [[nodiscard]] std::unique_ptr<Router> make_model_router(const Cluster& cluster,
                                                         std::string_view name);
 

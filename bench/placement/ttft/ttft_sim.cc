@@ -132,12 +132,14 @@ int run_ttft_simulation(int argc, const char* const* argv) {
   TtftOptions options;
   CLI::App app("Simulates the time to the first token under one router.", "ttft_sim");
   app.add_option("--router", options.router)
-      ->check(CLI::IsMember({"dynamod", "holders-first", "cache-aware", "llm-d", "lmetric"}));
+      ->check(CLI::IsMember({"dynamod", "holders-first", "cache-aware", "llm-d", "lmetric", "blind",
+                             "bounded-hash"}));
   app.add_option("--workers", options.workers)->check(CLI::PositiveNumber);
   app.add_option("--gateways", options.gateways)->check(CLI::PositiveNumber);
   app.add_option("--speed", options.speed, "multiplies the traffic")->check(CLI::PositiveNumber);
   app.add_option("--cache-tokens", options.engine.cache_tokens)->check(CLI::PositiveNumber);
   app.add_option("--block-tokens", options.engine.block_tokens)->check(CLI::PositiveNumber);
+  app.add_option("--host-slots", options.engine.slots.host)->check(CLI::PositiveNumber);
   app.add_option("--seed", options.engine.seed);
   app.add_flag("--encode-updates", options.encodes_updates);
   CLI11_PARSE(app, argc, argv);

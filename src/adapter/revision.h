@@ -1,6 +1,7 @@
 // The revision of a source: one word for its content, on which all workers agree. Pure.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -20,6 +21,7 @@ struct Pin {
   // Hints, as in worker::LoadRequest: other agents, and the content that they or this cache hold.
   std::vector<std::string> peers = {};
   std::string known_digest = {};
+  std::optional<Duration> listing_limit = {};  // of a resolve, as in worker::ResolveHints
 };
 
 // The hub's commit, else a hash of the files' names, sizes, and ETags or modification times.

@@ -70,11 +70,39 @@ TEST_F(StoreCopiesTest, ARollbackDoesNotWaitLongForASourceThatHangs) {
     return std::optional(http::Response{.status = 200, .body = std::make_unique<HungBody>(loop)});
   };
   const SteadyTime began = loop.now();
-  const auto asked = loop.await(store->resolve_for(kUri, {.terms = {.digest = digest}}));
+  const auto asked = loop.await(store->resolve_for(
+      kUri, {.terms = {.digest = digest}, .listing_limit = std::chrono::seconds(20)}));
   ASSERT_FALSE(asked);
   EXPECT_EQ(to_string(source_reason(asked.error().kind)), "SourceUnavailable");
   EXPECT_TRUE(loop.await(store->resolve_for(kUri, {.owner = "uid", .terms = {.digest = digest}})));
   EXPECT_LE(loop.now() - began, std::chrono::seconds(21));
+}
+
+TEST_F(StoreCopiesTest, APinnedResolveWaitsForARateLimit) {
+  const std::string digest = outcome({.owner = "uid"});
+  const SteadyTime limited_until = loop.now() + std::chrono::seconds(45);
+  web.custom = [&](const auto& /*place*/, const auto& /*request*/) {
+    if (loop.now() >= limited_until) return std::optional<http::Response>();
+    return std::optional(http::Response{.status = 429, .headers = {{"Retry-After", "45"}}});
+  };
+  const auto resolved =
+      loop.await(store->resolve_for(kUri, {.owner = "new", .terms = {.digest = digest}}));
+  ASSERT_TRUE(resolved) << resolved.error().message;
+  EXPECT_EQ(resolved->digest, digest);
+  EXPECT_GE(loop.now(), limited_until);
+}
+
+TEST_F(StoreCopiesTest, WithoutTimeForAListingOnlyTheCacheAnswers) {
+  Pin pin{.owner = "uid", .listing_limit = Duration::zero()};
+  pin.terms.digest = outcome(pin);
+  web.custom = [](const auto& /*place*/, const auto& /*request*/) {
+    ADD_FAILURE() << "the source was asked";
+    return std::optional<http::Response>();
+  };
+  EXPECT_TRUE(loop.await(store->resolve_for(kUri, pin)));
+  pin.owner = "new";
+  EXPECT_EQ(source_reason(loop.await(store->resolve_for(kUri, pin)).error().kind),
+            lora::EndpointReason::kSourceUnavailable);
 }
 
 TEST_F(StoreCopiesTest, OnlyAnOutageWaivesTheCheckOfASecret) {

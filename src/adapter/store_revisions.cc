@@ -18,9 +18,6 @@ namespace dynamod::adapter {
 
 namespace {
 
-// A rollback resolves a digest, and turns to the caches only after that has failed.
-constexpr Duration kDigestListingLimit = std::chrono::seconds(20);
-
 bool has_integrity_terms(const lora::SourceTerms& terms) {
   return !terms.digest.empty() || !terms.trust.empty();
 }
@@ -137,10 +134,12 @@ Async<Snapshot> Store::look_for(Job job, std::string revision) {
   co_return co_await look(std::move(job));
 }
 
-Async<Resolved> Store::resolve_job(Job job) {
-  auto listing = job.terms.digest.empty()
-                     ? look(job)
-                     : with_timeout(services_.clock, kDigestListingLimit, "the source", look(job));
+Async<Resolved> Store::resolve_job(Job job, std::optional<Duration> listing_limit) {
+  if (listing_limit == Duration::zero())
+    co_return fail(Error::Kind::kUnavailable, "this agent's cache does not have the content");
+  auto listing = listing_limit
+                     ? with_timeout(services_.clock, *listing_limit, "the source", look(job))
+                     : look(job);
   CO_TRY(Snapshot snapshot, co_await std::move(listing));
   Resolved resolved{revision_of(job.parsed.scheme, snapshot)};
   const bool is_checked = has_integrity_terms(job.terms);

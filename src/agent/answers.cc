@@ -220,6 +220,11 @@ Result<adapter::Pin> read_pin(const json::object& request) {
   if (const json::value* terms = value_in(request, "terms")) {
     TRY(pin.terms, lora::parse_source_terms(*terms));
   }
+  if (const json::value* limit = value_in(request, "listingLimitMs")) {
+    if (!limit->is_int64() || limit->get_int64() < 0 || limit->get_int64() > INT32_MAX)
+      return fail(Error::Kind::kInvalid, "listingLimitMs: expected a number of milliseconds");
+    pin.listing_limit = std::chrono::milliseconds(limit->get_int64());
+  }
   if (Result<> checked = placement::check_peers(pin.peers); !checked)
     return std::unexpected(std::move(checked).error().within("peers"));
   if (pin.known_digest.empty() || lora::is_content_digest(pin.known_digest)) return pin;

@@ -75,8 +75,8 @@ enum class Readiness : std::uint8_t { kStarting, kReady, kWithoutLora };
 // The body of a POST, or the refusal of the web framework under a stock worker.
 [[nodiscard]] std::expected<worker::LoadRequest, Reply> read_load_request(
     std::string_view content_type, std::string_view body);
-// The members "uid", "revision", "terms", "peers" and "knownDigest" of a load or a resolve. Error
-// kInvalid.
+// The members "uid", "revision", "terms", "peers", "knownDigest" and "listingLimitMs" of a load or
+// a resolve. Error kInvalid.
 [[nodiscard]] Result<adapter::Pin> read_pin(const json::object& request);
 
 }  // namespace dynamod::agent

@@ -142,6 +142,8 @@ std::string encode_resolve_request(const std::string& uri, const lora::SourceTer
   add_terms(terms, body);
   if (!hints.uid.empty()) body["uid"] = hints.uid;
   add_hints(hints.peers, hints.known_digest, body);
+  if (hints.listing_limit)
+    body["listingLimitMs"] = *hints.listing_limit / std::chrono::milliseconds(1);
   return encode_json(body);
 }
 

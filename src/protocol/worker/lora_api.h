@@ -55,6 +55,9 @@ struct ResolveHints {
   std::string uid = {};
   std::vector<std::string> peers = {};
   std::string known_digest = {};
+  // For a caller that has other agents to ask: how long the source may take to list its files. With
+  // zero, only a cache answers. Agents up to 0.2.0 ignore it, and allow 20 s for a digest.
+  std::optional<Duration> listing_limit = {};
 };
 
 // {"lora_name":"...","source":{"uri":"..."}}, and the other fields when they are set.

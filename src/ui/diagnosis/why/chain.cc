@@ -14,6 +14,7 @@
 #include "ui/diagnosis/why/base_model.h"
 #include "ui/diagnosis/why/pods.h"
 #include "ui/diagnosis/why/remedies.h"
+#include "ui/diagnosis/why/status_message.h"
 
 namespace dynamod::diagnosis {
 
@@ -43,7 +44,7 @@ bool is_transient(const kinds::Reason& reason) {
 void allow_time(const Scene& scene, WallTime last_progress, std::string_view condition,
                 Finding& finding) {
   const Duration age = scene.facts.now - last_progress;
-  if (age >= kPatience && !finding.message.contains("B/s")) {
+  if (age >= kPatience && !StatusMessage{finding.message}.reports_download_speed()) {
     finding.message += fmt::format(" (no progress for {})", age_text(age));
     return;
   }

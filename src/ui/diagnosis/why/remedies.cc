@@ -4,16 +4,17 @@
 #include <algorithm>
 #include <array>
 #include <bit>
+#include <optional>
 #include <utility>
 
 #include <fmt/format.h>
-#include <re2/re2.h>
 
 #include "base/text/ascii.h"
 #include "kube/quantity.h"
 #include "protocol/engines/engine_slots.h"
 #include "ui/diagnosis/why/pods.h"
 #include "ui/diagnosis/why/source_remedies.h"
+#include "ui/diagnosis/why/status_message.h"
 
 namespace dynamod::diagnosis {
 
@@ -206,7 +207,7 @@ Remedy frontend_misconfigured(const Scene& scene, const Problem& problem) {
                            "Set DYN_LORA_ENABLED=true and DYN_LORA_ALLOCATION_ENABLED=false in the "
                            "frontend. This replaces its pods.");
   for (const Workload& workload : scene.workloads) {
-    if (workload.type != "frontend" || !problem.message.contains("graph " + workload.name + " "))
+    if (workload.type != "frontend" || !StatusMessage{problem.message}.names_graph(workload.name))
       continue;
     WorkloadPatch patch(workload, "main");
     patch.set_variable("DYN_LORA_ENABLED", "true");
@@ -225,7 +226,7 @@ Remedy not_enough_workers(const Scene& scene, const Problem& /*problem*/) {
 }
 
 Remedy capacity_exceeded(const Scene& scene, const Problem& problem) {
-  if (problem.message.contains("cache"))
+  if (StatusMessage{problem.message}.blames_cache())
     return edit_workers(scene, problem, "Raise the agent's --cache-size, or enlarge its volume.");
   Remedy remedy = edit_workers(
       scene, problem,
@@ -247,14 +248,13 @@ Remedy capacity_exceeded(const Scene& scene, const Problem& problem) {
 }
 
 Remedy rank_too_high(const Scene& scene, const Problem& problem) {
-  static const RE2 kRank(R"( rank (\d{1,4})\b)");
-  unsigned rank = 0;
+  const std::optional<unsigned> rank = StatusMessage{problem.message}.adapter_rank();
   const Workload* workload = scene.workload(scene.worker(problem.pod));
-  if (!RE2::PartialMatch(problem.message, kRank, &rank) || workload == nullptr)
+  if (!rank || workload == nullptr)
     return edit_workers(scene, problem, "Start the workers with a higher --max-lora-rank.");
-  if (rank > kEngineRankMax)
+  if (*rank > kEngineRankMax)
     return change_source(scene, problem, "No engine supports this rank. Train with a smaller r.");
-  const std::string limit = std::to_string(std::max(std::bit_ceil(rank), kEngineRankMin));
+  const std::string limit = std::to_string(std::max(std::bit_ceil(*rank), kEngineRankMin));
   Remedy remedy{.advice = fmt::format("Start the workers with --max-lora-rank {}. This replaces "
                                       "their pods, and takes more of the GPU's memory.",
                                       limit)};
@@ -279,17 +279,13 @@ Remedy load_failed(const Scene& scene, const Problem& problem) {
 }
 
 Remedy loads_failing(const Scene& scene, const Problem& problem) {
-  // The message quotes the worker, and so has the reason of its failure.
-  for (const kinds::Reason& known : kinds::all_reasons()) {
-    if (known.link == kinds::Link::kSource && problem.message.contains(known.word))
-      return remedy_for(scene, {std::string(known.word), problem.message});
-  }
+  const std::string cause(StatusMessage{problem.message}.quoted_source_reason());
+  if (!cause.empty()) return remedy_for(scene, {cause, problem.message});
   return read_log(scene, problem, "Follow the message. The workers' logs have the details.");
 }
 
-// The message starts with the reason of the failure.
 Remedy update_failed(const Scene& scene, const Problem& problem) {
-  const std::string cause = problem.message.substr(0, problem.message.find(':'));
+  const std::string cause(StatusMessage{problem.message}.leading_reason());
   if (kinds::find_reason(cause).link == kinds::Link::kSource || cause == "RankTooHigh")
     return remedy_for(scene, {cause, problem.message});
   return change_source(scene, problem, "Correct what the message names, or use another version.");

@@ -10,6 +10,7 @@
 #include "adapter/secrets/source_secret.h"
 #include "base/text/ascii.h"
 #include "protocol/lora/source_uri.h"
+#include "ui/diagnosis/why/status_message.h"
 
 namespace dynamod::diagnosis {
 
@@ -122,7 +123,8 @@ Remedy agent_credentials(const Scene& scene, const Problem& problem, const kube:
   const std::string name =
       source.secret_ref ? source.secret_ref->name : scene.model.metadata.name + "-source";
   Remedy remedy;
-  if (!source.secret_ref || problem.message.contains("lacks the label")) {
+  const SecretTrouble trouble = StatusMessage{problem.message}.trouble_with_secret(name);
+  if (!source.secret_ref || trouble == SecretTrouble::kMissing) {
     remedy.advice = fmt::format(
         "Create the Secret {} with credentials that may read the source, or give the workers' own "
         "identity access to it. If that Secret exists, the fix stops: only its owner should add "
@@ -131,11 +133,10 @@ Remedy agent_credentials(const Scene& scene, const Problem& problem, const kube:
     write_secret(scene, name, source.uri, SecretWrite::kCreate, remedy);
     offer_secret(scene, name, source.uri, remedy);
     grant_secret(scene, pod, name, remedy);
-  } else if (problem.message.contains("may not read the Secret")) {
+  } else if (trouble == SecretTrouble::kUnreadable) {
     remedy.advice = "If the Secret " + name + " is meant for this model, let the workers read it.";
     grant_secret(scene, pod, name, remedy);
-  } else if (problem.message.contains("Secret " + name + " may not") ||
-             problem.message.contains("Secret " + name + " has ")) {
+  } else if (trouble == SecretTrouble::kUnusable) {
     return {.advice = "Ask the owner of the Secret " + name + " to correct it, or name another.",
             .inspect = {scene.commands.kubectl({"get", "secret", name, "--show-labels"})}};
   } else {
@@ -224,7 +225,7 @@ Remedy source_not_found(const Scene& scene, const Problem& problem) {
 
 Remedy source_denied(const Scene& scene, const Problem& problem) {
   if (scene.condition(kinds::kStalledCondition) != nullptr ||
-      problem.message.contains("administrator") || problem.message.contains(" is denied")) {
+      StatusMessage{problem.message}.blames_rule()) {
     return change_source(
         scene, problem, "A rule forbids this source. Use an allowed one, or ask an administrator.");
   }

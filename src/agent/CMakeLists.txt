@@ -19,5 +19,5 @@ dynamod_layer(agent
     copies/copies_test.cc copies/lifecycle_test.cc demand/churn_test.cc demand/demand_test.cc demand/names_test.cc demand/placement_server_test.cc
     demand/terms_test.cc demand/canary_test.cc demand/work_test.cc
     progress/judge_test.cc progress/progress_monitor_test.cc
-    demand/sweep_test.cc queue/admission_test.cc queue/admission_window_test.cc queue/fair_queue_test.cc
+    demand/busy_slots_test.cc demand/sweep_test.cc queue/admission_test.cc queue/admission_window_test.cc queue/fair_queue_test.cc
   TEST_USES testing)

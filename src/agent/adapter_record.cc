@@ -7,7 +7,6 @@
 
 #include "adapter/sources/source.h"
 #include "agent/engine/keyed_transport.h"
-#include "agent/group/sync_api.h"
 #include "base/text/hash.h"
 #include "protocol/lora/source_uri.h"
 #include "protocol/worker/meaning_table.h"
@@ -26,7 +25,8 @@ bool may_arrive(const Refusal& refusal) {
 
 // A denied call says nothing about the adapter, and works once the key is corrected.
 bool may_work_later(const Error& error) {
-  return adapter::is_worth_a_try(error) || engine::is_denied(error);
+  return adapter::is_worth_a_try(error) || engine::is_denied(error) ||
+         error.kind == Error::Kind::kPeerFailed;
 }
 
 std::string hash_of_terms(const lora::SourceTerms& terms) {
@@ -415,8 +415,7 @@ Refusal engine_refusal(const std::string& name, const Error& error) {
   // A Dynamo worker's own message has the prefix.
   std::string message = error.message.starts_with(prefix) ? error.message : prefix + error.message;
   if (engine::is_denied(error)) return {Reason::kEngineDenied, std::move(message)};
-  if (error.kind == Error::Kind::kUnavailable && error.message.starts_with(kFollowerErrorPrefix))
-    return {Reason::kFollowerFailed, std::move(message)};
+  if (error.kind == Error::Kind::kPeerFailed) return {Reason::kFollowerFailed, std::move(message)};
   if (error.is_timeout()) return {Reason::kTimeout, std::move(message)};
   if (error.kind == Error::Kind::kUnavailable || is_unanswered(error))
     return {Reason::kUnreachable, std::move(message)};

@@ -96,37 +96,10 @@ Result<CarriedRequest> read_carried_request(const http::Headers& headers) {
   return request;
 }
 
-int CarryRefusal::status() const {
-  switch (kind) {
-    case Kind::kBusy:
-      return 429;
-    case Kind::kFailed:
-      return 502;
-    case Kind::kRevoked:
-    case Kind::kUnknown:
-      return 404;
-    case Kind::kLoading:
-    case Kind::kElsewhere:
-      break;
-  }
-  return 503;
-}
-
-std::string_view CarryRefusal::word() const {
-  switch (kind) {
-    case Kind::kLoading:
-      return placement::kRefusalLoading;
-    case Kind::kBusy:
-      return placement::kRefusalBusy;
-    case Kind::kFailed:
-      return placement::kRefusalFailed;
-    case Kind::kRevoked:
-      return placement::kRefusalRevoked;
-    case Kind::kElsewhere:
-    case Kind::kUnknown:
-      break;
-  }
-  return placement::kRefusalElsewhere;
+placement::Refusal elsewhere(const CarriedRequest& request, std::string_view why,
+                             placement::Refusal::Cause cause) {
+  return {placement::Refusal::Kind::kElsewhere,
+          fmt::format("Model '{}' is not available on this worker: {}", request.model, why), cause};
 }
 
 std::string_view to_string(LoadKind kind) {

@@ -16,6 +16,7 @@
 #include "http/message.h"
 #include "protocol/lora/endpoint_reason.h"
 #include "protocol/lora/source_terms.h"
+#include "protocol/placement/refusal.h"
 #include "protocol/placement/version.h"
 
 namespace dynamod::agent {
@@ -41,6 +42,7 @@ struct CarriedRequest {
   bool is_check = false;                // see placement::kCheckHeader
   std::string tenant = {};              // "" without an API key
   std::uint32_t weight = 1;
+  bool is_trial = false;  // see placement::kTrialHeader
 
   friend bool operator==(const CarriedRequest&, const CarriedRequest&) = default;
 };
@@ -49,25 +51,10 @@ struct CarriedRequest {
 // kBadRequest for a malformed value, a UID without a name or source, or a URI with another hash.
 [[nodiscard]] Result<CarriedRequest> read_carried_request(const http::Headers& headers);
 
-struct CarryRefusal {
-  enum class Kind : std::uint8_t {
-    kLoading,
-    kBusy,
-    kElsewhere,
-    kFailed,
-    kRevoked,
-    kUnknown,  // a request without a UID names neither a kept copy nor the base model
-  };
-
-  Kind kind = Kind::kElsewhere;
-  std::string message = {};                                         // for the client
-  lora::EndpointReason reason = lora::EndpointReason::kLoadFailed;  // of kFailed
-  bool has_engine_died = false;  // with kElsewhere: perhaps of this request's load
-
-  [[nodiscard]] int status() const;
-  // The value of placement::kRefusalHeader. kUnknown is a 404 with kRefusalElsewhere.
-  [[nodiscard]] std::string_view word() const;
-};
+// The refusal of a model that another worker may serve. `why` is for people.
+[[nodiscard]] placement::Refusal elsewhere(
+    const CarriedRequest& request, std::string_view why,
+    placement::Refusal::Cause cause = placement::Refusal::Cause::kOther);
 
 // What the request had to wait for.
 enum class LoadKind : std::uint8_t { kHit, kDisk, kFetch };
@@ -114,7 +101,7 @@ class Lease {
   std::function<void()> release_;
 };
 
-using LeaseResult = std::expected<Lease, CarryRefusal>;
+using LeaseResult = std::expected<Lease, placement::Refusal>;
 
 class WorkTracker;
 
@@ -123,12 +110,12 @@ class LeaseSource {
  public:
   virtual ~LeaseSource() = default;
 
-  // Waits for a load for at most `request.hold`. The load continues after that, and after a
-  // cancellation.
+  // Waits for a load for at most `request.hold`. After that, or after a cancellation, the load
+  // continues only if it needs no busy slot.
   [[nodiscard]] virtual Task<LeaseResult> acquire(CarriedRequest request) = 0;
 
   // For a lease that has waited in the queue: why its request cannot go to the engine now.
-  [[nodiscard]] virtual std::optional<CarryRefusal> confirm(const Lease& /*lease*/) const {
+  [[nodiscard]] virtual std::optional<placement::Refusal> confirm(const Lease& /*lease*/) const {
     return std::nullopt;
   }
 

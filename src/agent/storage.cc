@@ -62,7 +62,7 @@ class DiskStorage final : public Storage {
     co_return co_await store_.resolve_for(std::move(uri), std::move(pin));
   }
 
-  Async<> replicate(std::string digest) override {
+  Task<Replication> replicate(std::string digest) override {
     return replicate_ ? replicate_(std::move(digest)) : Storage::replicate(std::move(digest));
   }
 

@@ -9,6 +9,7 @@
 #include <string_view>
 
 #include "adapter/store.h"
+#include "agent/group/sync_api.h"
 
 namespace dynamod::agent {
 
@@ -25,8 +26,10 @@ class Storage {
   // As adapter::Store::resolve_for().
   [[nodiscard]] virtual Async<adapter::Resolved> resolve(std::string uri, adapter::Pin pin) = 0;
 
-  // Puts content that the cache holds on the engine's other nodes. The error names the node.
-  [[nodiscard]] virtual Async<> replicate(std::string /*digest*/) { co_return Result<>(); }
+  // Puts content that the cache holds on the engine's other nodes.
+  [[nodiscard]] virtual Task<Replication> replicate(std::string /*digest*/) {
+    co_return Replication();
+  }
 
   // This content is now the model's stable version. The cache evicts it and its predecessor last.
   virtual void note_served(const std::string& /*uid*/, const std::string& /*digest*/) {}
@@ -64,7 +67,7 @@ class Storage {
   [[nodiscard]] virtual Async<> write_demand_names(std::string text) = 0;
 };
 
-using Replicate = std::function<Async<>(std::string digest)>;
+using Replicate = std::function<Task<Replication>(std::string digest)>;
 
 // Both outlive the storage. The journal is journal.json beside the agent's holds. Each fetch awaits
 // `before_fetch` first, if it is set. `replicate` is empty for an engine on one node.

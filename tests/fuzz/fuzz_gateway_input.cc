@@ -11,6 +11,7 @@
 #include "gateway/requests/cors.h"
 #include "gateway/requests/headers.h"
 #include "gateway/tenants/client_keys.h"
+#include "protocol/placement/refusal.h"
 
 namespace dynamod::gateway {
 namespace {
@@ -38,6 +39,12 @@ void check_flags_and_answers(const std::string& text) {
              text.contains("error"));
   const http::Headers failed{{"x-dynamod-refusal", "failed"}};
   DYN_ASSERT(!is_final(read_agent_answer({502, failed, text}).result));
+  const http::Headers released{{"x-dynamod-refusal", "elsewhere"}, {"x-dynamod-fault", text}};
+  DYN_ASSERT(placement::read_refusal(503, released, text));
+  const http::Headers any{
+      {"x-dynamod-refusal", text}, {"x-dynamod-cause", text}, {"x-dynamod-reason", text}};
+  const auto refusal = placement::read_refusal(503, any, text);
+  DYN_ASSERT(refusal && !refusal->code().empty());
 }
 
 void check_model(const std::string& text) {

@@ -164,6 +164,79 @@ def _to_statement_end(code: str, start: int) -> str:
     return code[start:]
 
 
+# --- causes travel as values --------------------------------------------------------------------------------------
+
+# The files that may search a message: in how many places, and why no value can replace that.
+MESSAGE_READERS = {
+    # Our own text, from another release or process. Rewording it needs a change here.
+    "protocol/placement/legacy_refusal.cc": (1, "the refusals of released agents"),
+    "ui/diagnosis/why/status_message.cc": (3, "a stored status, which has no field for these details"),
+    "ui/rollout/edits.cc": (1, "the reason that begins a stored message"),
+    "controllers/model/status/degraded.cc": (1, "the reason that begins a stored message"),
+    "controllers/model/status/endpoint_status.cc": (1, "a warning that an earlier operator stored"),
+    "agent/journal.cc": (2, "the journal's first format"),
+    # Our own text, to shorten or extend it, or to avoid repeating it.
+    "cli/plugin/plugin.cc": (1, "whether it names the server already"),
+    "controllers/graph/component_controller.cc": (1, "whether the stored condition has the same trouble"),
+    "gateway/tenants/keys_file.cc": (1, "the position in a parser's error"),
+    "install/inject_workload.cc": (1, "an event without its subject"),
+    "kinds/graph/graph_admission.cc": (2, "the path that begins a warning"),
+    "kinds/model/canary_validation.cc": (1, "warnings that a canary does not need"),
+    "kinds/schema.cc": (2, "the grammar of a rule, for the reference"),
+    "local/up/up_command.cc": (1, "the flag that begins an error"),
+    # Another program's text.
+    "adapter/sources/cloud/azure_source.cc": (1, "Azure"),
+    "adapter/sources/cloud/cloud_source.cc": (1, "a cloud's store"),
+    "adapter/sources/oci/registry_client.cc": (1, "OpenSSL"),
+    "agent/adapter_record.cc": (1, "a Dynamo worker"),
+    "agent/engine/sglang/sglang_engine.cc": (1, "SGLang"),
+    "cli/plugin/add_command.cc": (1, "the API server"),
+    "controllers/graph/admission/dry_run.cc": (4, "the API server"),
+    "controllers/graph/admission/field_names.cc": (4, "the API server"),
+    "controllers/graph/apply/applier.cc": (2, "the API server"),
+    "controllers/model/workers/batch_slots.cc": (1, "a command line"),
+    "kube/wire/api_error.cc": (1, "the API server"),
+    "local/up/apply_manifests.cc": (1, "the API server"),
+    "local/up/control_plane.cc": (1, "the C library"),
+    "ui/diagnosis/doctor/webhooks.cc": (1, "the API server"),
+    "ui/diagnosis/why/pods.cc": (1, "the kubelet"),
+    "ui/diagnosis/why/remedies.cc": (1, "an engine"),
+    "ui/readiness.cc": (1, "a container's log"),
+}
+
+_SEARCH = r"(?:\.|->)(?:contains|starts_with|ends_with|r?find)\("
+_LITERAL = r'"((?:\\.|[^"\\\n])*)"'
+
+
+def is_product(path: str) -> bool:
+    """`path` starts at src/. What stands in for Kubernetes or an engine writes their texts, not ours."""
+    return not re.search(r"_(test|fixture)[_.]|/test_\w+\.h$|^(testing|local/(?!up/|serve/))|/mock_", path)
+
+
+def written_texts(text: str) -> str:
+    """The string literals of a file, one on a line, except those that it searches for."""
+    code = re.sub(_SEARCH + r"\s*" + _LITERAL, "", _without_comments(text))
+    return "\n".join(re.findall(_LITERAL, re.sub(r'"\s*\n\s*"', "", code)))
+
+
+def message_searches(text: str, written: str) -> list[int]:
+    """The lines that search a message, or search anything for a phrase that is in `written`."""
+    code = _without_comments(text)
+    found = [match.start() for match in re.finditer(
+        rf"\b(?:message|warning)(?:\(\)|\))?{_SEARCH}|\b(?:PartialMatch|FullMatch|regex_search)\([\w.>()-]*message\b", code)]
+    found += [match.start() for match in re.finditer(_SEARCH + r"\s*" + _LITERAL, code)
+              if re.search(r"[a-z]\W* \W*[A-Za-z]{2}", match[1]) and match[1] in written]
+    return sorted({line_of(code, position) for position in found})
+
+
+def message_problems(path: str, text: str, written: str) -> Iterator[str]:
+    """`written` has the written_texts() of the whole product."""
+    lines = message_searches(text, written)
+    if len(lines) > MESSAGE_READERS.get(path, (0, ""))[0]:
+        yield (f"{','.join(map(str, lines))}: rewording a message must not change behaviour: pass the cause as a value, "
+               "or add another program's text to MESSAGE_READERS")
+
+
 # --- files --------------------------------------------------------------------------------------------------------
 
 def shape_problems(path: str, text: str) -> Iterator[str]:
@@ -199,6 +272,10 @@ _SKIPPED = re.compile(r'//[^\n]*|/\*.*?\*/|R"(\w*)\(.*?\)\1"|"(?:\\.|[^"\\\n])*"
 def without_comments_and_strings(text: str) -> str:
     """The code alone, with every newline kept so that line numbers stay right."""
     return _SKIPPED.sub(lambda match: '""' + "\n" * match[0].count("\n"), text)
+
+
+def _without_comments(text: str) -> str:
+    return _SKIPPED.sub(lambda match: match[0] if match[0][0] in 'R"' else "\n" * match[0].count("\n"), text)
 
 
 def line_of(text: str, position: int) -> int:

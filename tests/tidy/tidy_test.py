@@ -78,6 +78,12 @@ class Repository(unittest.TestCase):
         self.expect_none([f"src/{path}:{problem}" for path, text in sources()
                           for problem in rules.coroutine_problems(text)])
 
+    def test_no_decision_depends_on_the_words_of_our_messages(self):
+        product = {path: text for path, text in sources() if rules.is_product(path)}
+        written = "\n".join(map(rules.written_texts, product.values()))
+        self.expect_none([f"src/{path}:{problem}" for path, text in product.items()
+                          for problem in rules.message_problems(path, text, written)])
+
     def test_files_open_with_a_comment_and_stay_short(self):
         found = [path for folder in (SRC, ROOT / "tests", ROOT / "bench") for path in files(folder)
                  if path.suffix in CODE]
@@ -182,6 +188,37 @@ class Coroutines(unittest.TestCase):
 
     def test_names_the_line(self):
         self.assertIn("3: co_await inside if(...)", "\n".join(rules.coroutine_problems('// one\n/* two */\nif (co_await f()) {}')))
+
+
+class Messages(unittest.TestCase):
+    WRITTEN = rules.written_texts('fail("kept copies take all its host "\n  "slots");  // "a comment"\n'
+                                  'if (log.contains("out of memory")) {}')
+
+    def problems(self, code: str, path: str = "agent/a.cc") -> list[str]:
+        return list(rules.message_problems(path, code, self.WRITTEN))
+
+    def test_finds(self):
+        for code in ('error.message.starts_with("connect")',
+                     "result.error().message.contains(kPrefix)",
+                     "std::string_view(seen->message).find(':')",
+                     "RE2::PartialMatch(problem.message, kRank, &rank)",
+                     'body.contains("host slots")',
+                     'text.ends_with(\n"its host slots")'):
+            self.assertEqual(1, len(self.problems(code)), code)
+
+    def test_lets_pass(self):
+        for code in ("error.kind == Error::Kind::kConnectTimeout",
+                     "messages.contains(id)",
+                     'log.contains("out of memory")',
+                     'log.contains("a comment")',
+                     'members.contains("host")',
+                     '// message.contains("host slots")'):
+            self.assertEqual([], self.problems(code), code)
+
+    def test_a_listed_file_gets_no_further_search(self):
+        path, search = "protocol/placement/legacy_refusal.cc", "message.contains(text);\n"
+        self.assertEqual([], self.problems(search, path))
+        self.assertRegex(self.problems(2 * search, path)[0], "^1,2: ")
 
 
 class Shape(unittest.TestCase):

@@ -81,7 +81,7 @@ http::Response method_not_allowed(const inference::Route& route) {
 
 http::Response body_refused(inference::Api api, const Error& error) {
   if (error.kind == Error::Kind::kRateLimited) {
-    return refusal_response(api, {CarryRefusal::Kind::kBusy, error.message});
+    return refusal_response(api, {placement::Refusal::Kind::kBusy, error.message});
   }
   ApiError refusal = inference::unreadable_body(error);
   if (error.kind != Error::Kind::kTooLarge) refusal.code = "incomplete_body";
@@ -177,7 +177,7 @@ Async<http::Response> Carrier::carry(const inference::Route& route, http::Reques
   }
   if (facts->is_background && background_.is_full()) {
     co_return refusal_response(
-        route.api, {CarryRefusal::Kind::kBusy,
+        route.api, {placement::Refusal::Kind::kBusy,
                     fmt::format("The worker has {} background responses. Retry shortly.",
                                 kBackgroundResponsesMax)});
   }
@@ -264,8 +264,8 @@ Task<std::expected<Carrier::Turn, http::Response>> Carrier::take_turn(Call* call
     if (preempted_at) {
       call->queued += clock.now() - *preempted_at;
       // The version has served here, so another worker can probably answer.
-      if (!lease && lease.error().kind == CarryRefusal::Kind::kFailed)
-        lease.error().kind = CarryRefusal::Kind::kElsewhere;
+      if (!lease && lease.error().kind == placement::Refusal::Kind::kFailed)
+        lease.error().kind = placement::Refusal::Kind::kElsewhere;
     } else {
       call->answer_end = clock.now() + call->answer_limit();
     }
@@ -315,7 +315,7 @@ Task<std::optional<http::Response>> Carrier::wait_for_turn(Call* call, const Lea
   const inference::Api api = call->route.api;
   const Clock& clock = services_.clock;
   const SteadyTime begun = clock.now();
-  std::optional<CarryRefusal> refusal;
+  std::optional<placement::Refusal> refusal;
   const auto is_preempted = [this, call, lease] {
     return services_.leases.is_preempted(call->wanted, *lease);
   };
@@ -327,7 +327,7 @@ Task<std::optional<http::Response>> Carrier::wait_for_turn(Call* call, const Lea
   }
   call->queued += clock.now() - begun;
   if (ticket->state() == State::kRefused) {
-    refusal = {CarryRefusal::Kind::kBusy,
+    refusal = {placement::Refusal::Kind::kBusy,
                "The worker's queue is full, and this client has the most requests in it. Send "
                "fewer at a time."};
   }
@@ -341,7 +341,7 @@ Task<std::optional<http::Response>> Carrier::wait_for_turn(Call* call, const Lea
 Task<LeaseResult> Carrier::acquire_for_direct_call(CarriedRequest wanted) {
   LeaseResult lease = co_await services_.leases.acquire(wanted);
   const std::size_t colon = wanted.model.find(':');
-  if (lease || lease.error().kind != CarryRefusal::Kind::kUnknown ||
+  if (lease || lease.error().kind != placement::Refusal::Kind::kUnknown ||
       engines::adapter_prefix(options_.kind).empty() || colon == std::string::npos) {
     co_return lease;
   }

@@ -68,7 +68,7 @@ class CarrierTest : public ::testing::Test,
     if (refusal) co_return std::unexpected(*refusal);
     const bool is_adapter = request.model == "pirate";
     if (!is_adapter && request.model != "base" && !request.model.empty()) {
-      co_return std::unexpected(CarryRefusal{CarryRefusal::Kind::kUnknown, "unknown"});
+      co_return std::unexpected(placement::Refusal{placement::Refusal::Kind::kUnknown, "unknown"});
     }
     ++leases;
     const Lease::Terms adapter{"pirate@1", "sha256:1", LoadKind::kDisk};
@@ -159,7 +159,7 @@ class CarrierTest : public ::testing::Test,
   Rng rng{1};
   Log log{loop, LogLevel::kError, [](std::string_view) {}};
   Metrics metrics;
-  std::optional<CarryRefusal> refusal;
+  std::optional<placement::Refusal> refusal;
   bool has_restarted = false;
   Duration engine_delay = {};
   int acquired = 0;
@@ -235,10 +235,11 @@ TEST_F(CarrierTest, SglangGetsItsPrefixAndNoRequestThatItWouldAnswerWithTheBase)
 }
 
 TEST_F(CarrierTest, RefusalsHaveTheirWordAndTheirRetryHint) {
-  refusal = {CarryRefusal::Kind::kLoading, "still loading"};
+  refusal = {placement::Refusal::Kind::kLoading, "still loading"};
   EXPECT_EQ(carry().headers.get("Retry-After"), "1");
   EXPECT_THAT(read(carry("/v1/messages")), HasSubstr(R"(503 loading {"type":"error")"));
-  refusal = {CarryRefusal::Kind::kFailed, "no such file", lora::EndpointReason::kSourceNotFound};
+  refusal = {placement::Refusal::Kind::kFailed, "no such file", placement::Refusal::Cause::kOther,
+             lora::EndpointReason::kSourceNotFound};
   EXPECT_EQ(carry().headers.get("x-should-retry"), "false");
   EXPECT_THAT(read(carry()), HasSubstr(R"("code":"SourceNotFound")"));
 }
@@ -393,7 +394,8 @@ TEST_F(CarrierTest, ALoadFailureThatMayPassCanBeRetried) {
                                      {kLoadFailed, ""},
                                      {kInvalidAdapter, "false"},
                                      {kSourceDenied, "false"}}) {
-    refusal = {CarryRefusal::Kind::kFailed, "cannot load", reason};
+    refusal = {placement::Refusal::Kind::kFailed, "cannot load", placement::Refusal::Cause::kOther,
+               reason};
     const http::Headers headers = carry("/v1/messages").headers;
     EXPECT_EQ(headers.get(placement::kRefusalHeader), "failed");
     EXPECT_EQ(headers.get(placement::kReasonHeader), to_string(reason));

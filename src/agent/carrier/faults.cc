@@ -39,14 +39,14 @@ http::Response failure_response(inference::Api api, EngineFailure failure, const
                                       .code = "worker_timeout",
                                       .message = "The engine does not answer: " + error.message});
   }
-  http::Response response = refusal_response(
-      api, {CarryRefusal::Kind::kElsewhere, "The worker's engine cannot answer: " + error.message});
-  if (failure != EngineFailure::kNotRun) {
-    const std::string_view fault =
-        failure == EngineFailure::kDropped ? placement::kFaultDied : placement::kFaultStalled;
-    response.headers.set(placement::kFaultHeader, std::string(fault));
-  }
-  return response;
+  using placement::Refusal;
+  Refusal refusal{.message = "The worker's engine cannot answer: " + error.message};
+  // With these two, which check_error() returns, the engine has answered.
+  if (error.kind != Error::Kind::kUnauthorized && error.kind != Error::Kind::kNotFound)
+    refusal.cause = Refusal::Cause::kEngineDown;
+  if (failure == EngineFailure::kDropped) refusal.fault = Refusal::Fault::kDied;
+  if (failure == EngineFailure::kStalled) refusal.fault = Refusal::Fault::kStalled;
+  return refusal_response(api, refusal);
 }
 
 Async<http::Response> check_error(http::Response answer, std::string adapter, std::string key) {

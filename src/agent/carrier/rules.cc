@@ -58,23 +58,6 @@ std::set<std::string_view> names_to_forward(const http::Headers& headers) {
   return names;
 }
 
-std::string refusal_code(const CarryRefusal& refusal) {
-  switch (refusal.kind) {
-    case CarryRefusal::Kind::kLoading:
-      return "model_loading";
-    case CarryRefusal::Kind::kBusy:
-      return "queue_full";
-    case CarryRefusal::Kind::kElsewhere:
-      return "worker_unavailable";
-    case CarryRefusal::Kind::kFailed:
-      return std::string(lora::to_string(refusal.reason));
-    case CarryRefusal::Kind::kRevoked:
-    case CarryRefusal::Kind::kUnknown:
-      break;
-  }
-  return "model_not_found";
-}
-
 }  // namespace
 
 bool applies_adapters(engines::EngineKind kind, const inference::Route& route) {
@@ -156,21 +139,17 @@ http::Headers headers_for_caller(const http::Headers& headers) {
   return passed;
 }
 
-http::Response refusal_response(inference::Api api, const CarryRefusal& refusal) {
+http::Response refusal_response(inference::Api api, const placement::Refusal& refusal) {
   inference::ApiError error{
-      .status = refusal.status(), .code = refusal_code(refusal), .message = refusal.message};
-  const bool has_failed = refusal.kind == CarryRefusal::Kind::kFailed;
+      .status = refusal.status(), .code = std::string(refusal.code()), .message = refusal.message};
+  const bool has_failed = refusal.kind == placement::Refusal::Kind::kFailed;
   if (has_failed && !lora::may_pass(refusal.reason)) {
     error.retry = inference::Retry::kNever;
   } else if (error.status != 404) {
     error.retry_after = kRefusalRetryAfter;
   }
   http::Response response = inference::error_response(api, error);
-  response.headers.add(std::string(placement::kRefusalHeader), std::string(refusal.word()));
-  if (has_failed) response.headers.add(std::string(placement::kReasonHeader), error.code);
-  if (refusal.has_engine_died) {
-    response.headers.add(std::string(placement::kFaultHeader), std::string(placement::kFaultDied));
-  }
+  placement::write_refusal(refusal, response.headers);
   return response;
 }
 

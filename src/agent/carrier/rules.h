@@ -44,7 +44,8 @@ void untag_previous_response(inference::RequestFacts& facts, std::string& body);
 // Without those of the connection, and without the engine's own x-dynamod-*.
 [[nodiscard]] http::Headers headers_for_caller(const http::Headers& headers);
 
-// An error in the shape of `api`, with placement::kRefusalHeader.
-[[nodiscard]] http::Response refusal_response(inference::Api api, const CarryRefusal& refusal);
+// An error in the shape of `api`, with the refusal's headers.
+[[nodiscard]] http::Response refusal_response(inference::Api api,
+                                              const placement::Refusal& refusal);
 
 }  // namespace dynamod::agent

@@ -74,6 +74,13 @@ TEST(PlanEvictions, FollowsItsRules) {
       {"fewest requests", {{3s, 2}, {1s, 1}, {2s, 1}}, {1, 1s}, {}, {2}},
       {"stays closed", {{0s, 1}, {0s, 5, kDemand, kLoaded, true}}, {1, 1s}, {}, {1}},
       {"reopens", {{1s}, {0s, 5, kDemand, kLoaded, true}}, {1, 1s}, {0}},
+      {"idle only", {{0s, 1}}, {.excess = 1, .lasted = 1min, .needs_idle_slot = true}, {}},
+      {"idle only evicts", {{0s, 1}, {1s}}, {.excess = 1, .needs_idle_slot = true}, {1}},
+      {"idle only, and a kept copy",
+       {{0s, 1}, {0s, 2}},
+       {.excess = 2, .lasted = 1s, .needs_idle_slot = true},
+       {},
+       {0}},
       {"the budget", {{2s}, {1s}, {0s, 1}}, {2, 1s, 1}, {0}},
   };
   for (const EvictionCase& test : cases) {

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <expected>
 #include <functional>
 #include <map>
 #include <optional>
@@ -15,18 +16,24 @@
 #include "agent/copies/demand_names.h"
 #include "agent/copies/engine_names.h"
 #include "agent/copies/load_turns.h"
+#include "agent/copies/load_waiters.h"
 #include "agent/copies/resident_table.h"
 #include "agent/engine/engine.h"
 #include "agent/fetch/file_holds.h"
 #include "agent/progress/probe_gate.h"
 #include "base/context.h"
 #include "base/task_group.h"
+#include "protocol/placement/refusal.h"
 #include "protocol/placement/slots.h"
 
 namespace dynamod::agent {
 
 // How long a load or an unload waits for other requests to end.
 inline constexpr Duration kSlotWaitLimit = std::chrono::minutes(5);
+
+// How long a trial waits for a slot to become idle. The copy of the trial before it is spared for
+// less than this.
+inline constexpr Duration kTrialSlotWaitLimit = std::chrono::seconds(4);
 
 struct SlotPressure;
 
@@ -66,12 +73,26 @@ class EngineSlots {
     Lease pin;
   };
 
+  struct Demand {
+    std::string name;
+    placement::Version version;
+    Weights weights;
+    std::string tenant;
+    LoadWaitersPtr waiters;         // they change during the call
+    std::function<void()> on_turn;  // called when the engine is about to get the load
+  };
+
+  struct Unplaced {
+    Error error;
+    placement::Refusal::Cause cause = placement::Refusal::Cause::kOther;  // kOther: the engine's
+  };
+
+  using PlaceResult = std::expected<Placed, Unplaced>;
+
   // Loads an adapter for requests, one at a time in the order of LoadTurns, and never beyond the
-  // host slots. A call that waits for its name to be free lets later ones pass. Errors: kConflict
-  // if it cannot be on this worker now, else the engine's. `on_turn` is called when the engine is
-  // about to get the load.
-  [[nodiscard]] Async<Placed> place(std::string name, placement::Version version, Weights weights,
-                                    std::string tenant, std::function<void()> on_turn);
+  // host slots. A call that waits for its name to be free lets later ones pass. A busy copy is
+  // closed for its slot only while a request waits, and for its name only while anyone does.
+  [[nodiscard]] Task<PlaceResult> place(Demand demand);
 
   // With a frontend, forgets the spares without waiting for a list: gateways hold the requests for
   // a name while another version of it is reported.
@@ -119,6 +140,7 @@ class EngineSlots {
     std::string tenant;
     SteadyTime since;  // its first turn
     unsigned yields = 0;
+    LoadWaitersPtr waiters = {};
   };
 
   [[nodiscard]] std::size_t capacity() const;
@@ -132,8 +154,10 @@ class EngineSlots {
   [[nodiscard]] std::optional<LoadTurns::Turn> turn_of_other_tenant() const;
   [[nodiscard]] std::optional<LoadTurns::Turn> turn_to_yield_to() const;
   [[nodiscard]] SlotPressure pressure(std::size_t excess, SteadyTime now) const;
-  Task<Step> wait_for_slot(Resident wanted, std::string uid);
-  Async<Placed> load_spare(Resident wanted, placement::Version version);
+  [[nodiscard]] bool should_give_up() const;
+  Task<Step> wait_for_name(Resident wanted, LoadWaitersPtr waiters, SteadyTime deadline);
+  Task<Step> wait_for_slot(Resident wanted, std::string uid, LoadWaitersPtr waiters);
+  Task<PlaceResult> load_spare(Resident wanted, placement::Version version);
   Async<> sweep_forever();
   [[nodiscard]] std::optional<Duration> sweep();
   Async<> evict(ResidentPtr resident);
@@ -151,7 +175,10 @@ class EngineSlots {
   Broadcast turn_ended_;
   bool wants_slot_ = false;  // the call whose turn it is waits for one
   CurrentLoad current_;
+  std::set<const Resident*> awaiting_name_;
+  std::set<const LoadWaiters*> awaiting_slot_;
   bool spares_idle_copy_ = false;      // see EvictionPlan
+  bool lacks_idle_slot_ = false;       // likewise
   std::set<std::uint64_t> preempted_;  // serials of residents
   std::optional<SteadyTime> short_since_;
 

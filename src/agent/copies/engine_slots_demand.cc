@@ -18,6 +18,31 @@ constexpr std::size_t kSparesMaxDefault = 1024;
 constexpr Duration kBudgetRecheck = std::chrono::milliseconds(50);
 // So that a steady arrival of small tenants cannot hold up a load forever.
 constexpr unsigned kYieldsMax = 8;
+// A wait for a name outlasts the pause between two calls of the operator.
+constexpr Duration kNameWaitGrace = std::chrono::milliseconds(500);
+
+std::unexpected<EngineSlots::Unplaced> not_placed(placement::Refusal::Cause cause,
+                                                  std::string why) {
+  return std::unexpected(EngineSlots::Unplaced{{Error::Kind::kConflict, std::move(why)}, cause});
+}
+
+// Keeps an element in a set while it exists.
+template <class T>
+class Membership {
+ public:
+  Membership(std::set<const T*>& set, const T* element) : set_(set), element_(element) {
+    set_.insert(element_);
+  }
+
+  Membership(const Membership&) = delete;
+  Membership& operator=(const Membership&) = delete;
+
+  ~Membership() { set_.erase(element_); }
+
+ private:
+  std::set<const T*>& set_;
+  const T* element_;
+};
 
 }  // namespace
 
@@ -54,40 +79,57 @@ std::vector<ResidentPtr> EngineSlots::rivals(const Resident& wanted,
   return found;
 }
 
-Async<EngineSlots::Placed> EngineSlots::place(std::string name, placement::Version version,
-                                              Weights weights, std::string tenant,
-                                              std::function<void()> on_turn) {
-  Clock& clock = services_.clock;
-  Resident wanted = describe(name, std::move(weights));
-  wanted.tenant = std::move(tenant);
-  const SteadyTime deadline = clock.now() + kSlotWaitLimit;
+Task<EngineSlots::PlaceResult> EngineSlots::place(Demand demand) {
+  Resident wanted = describe(demand.name, std::move(demand.weights));
+  wanted.tenant = std::move(demand.tenant);
+  const SteadyTime deadline = services_.clock.now() + kSlotWaitLimit;
   Step step = Step::kWaitForName;
-  const auto is_name_free = [this, &step, &wanted] {
-    step = next_step(wanted);
-    return step != Step::kWaitForName;
-  };
   while (step == Step::kWaitForName) {
-    (void)co_await wait_for(clock, table_.changed(), deadline - clock.now(), is_name_free);
+    step = co_await wait_for_name(wanted, demand.waiters, deadline);
     if (step != Step::kWaitForSlot && step != Step::kLoad) break;
-    step = co_await wait_for_slot(wanted, version.uid);
-    std::optional<Result<Placed>> placed;
+    step = co_await wait_for_slot(wanted, demand.version.uid, demand.waiters);
+    std::optional<PlaceResult> placed;
     if (step == Step::kLoad) {
-      on_turn();
-      placed = co_await load_spare(wanted, version);
+      demand.on_turn();
+      placed = co_await load_spare(wanted, demand.version);
     }
     turns_.advance();
     turn_ended_.notify_all();
     if (placed) co_return *std::move(placed);
   }
   if (step == Step::kReuse) co_return reuse(reusable(wanted));
+  // Operators up to 0.2.0 search for "host slots", and then skip the trial.
   if (step == Step::kRefuse) {
-    co_return fail(Error::Kind::kConflict,
-                   "the copies that this worker keeps take all its slots, or the adapter's name");
+    co_return not_placed(placement::Refusal::Cause::kSlotsKept,
+                         "kept copies take all its host slots, or the adapter's name");
   }
-  co_return fail(Error::Kind::kConflict, "the slots of this worker have stayed busy");
+  co_return not_placed(placement::Refusal::Cause::kSlotsBusy,
+                       "its slots are busy with requests for other adapters");
 }
 
-// Also dismisses spare rivals. One that is loading first serves the requests that wait for it.
+// The sweep keeps the rivals of `wanted` closed meanwhile. Returns kWaitForName if it gives up.
+Task<EngineSlots::Step> EngineSlots::wait_for_name(Resident wanted, LoadWaitersPtr waiters,
+                                                   SteadyTime deadline) {
+  Clock& clock = services_.clock;
+  Step step = Step::kWaitForName;
+  const auto is_name_free = [this, &step, &wanted] {
+    step = next_step(wanted);
+    return step != Step::kWaitForName;
+  };
+  if (is_name_free()) co_return step;
+  {
+    const Membership waiting(awaiting_name_, &std::as_const(wanted));
+    table_.notify();
+    do {
+      (void)co_await wait_for(clock, table_.changed(), kNameWaitGrace, is_name_free);
+    } while (step == Step::kWaitForName && clock.now() < deadline &&
+             (!waiters->empty() || clock.now() < waiters->last_left_at + kNameWaitGrace));
+  }
+  table_.notify();
+  co_return step;
+}
+
+// Also dismisses idle spare rivals. That cannot be undone, so a busy one is only closed.
 EngineSlots::Step EngineSlots::next_step(const Resident& wanted) {
   if (reusable(wanted)) return Step::kReuse;
   if (naming_ == Naming::kUnchanged && table_.find_kept(wanted.name) != nullptr) {
@@ -97,7 +139,8 @@ EngineSlots::Step EngineSlots::next_step(const Resident& wanted) {
   const auto is_kept = [](const ResidentPtr& rival) { return rival->role == Role::kKept; };
   if (!has_spare_slots() || std::ranges::any_of(in_the_way, is_kept)) return Step::kRefuse;
   for (const ResidentPtr& rival : in_the_way) {
-    if (rival->state != ResidentState::kLoading) table_.apply(rival, ResidentEvent::kDismissed);
+    if (rival->leases == 0 && rival->state != ResidentState::kLoading)
+      table_.apply(rival, ResidentEvent::kDismissed);
   }
   if (!in_the_way.empty() || table_.find(wanted.engine_name)) return Step::kWaitForName;
   const bool may_load =
@@ -136,27 +179,39 @@ std::optional<LoadTurns::Turn> EngineSlots::turn_to_yield_to() const {
   });
 }
 
-// Takes a turn, which the caller must end. Returns kWaitForSlot at the time limit.
-Task<EngineSlots::Step> EngineSlots::wait_for_slot(Resident wanted, std::string uid) {
+// Of the load whose turn it is. A trial waits a little for an idle slot, unless that would delay a
+// request.
+bool EngineSlots::should_give_up() const {
+  const Duration waited = services_.clock.now() - current_.since;
+  if (waited >= kSlotWaitLimit) return true;
+  if (!lacks_idle_slot_ || current_.waiters->requests > 0) return false;
+  const auto has_requests = [](const LoadWaiters* other) { return other->requests > 0; };
+  return current_.waiters->empty() || waited >= kTrialSlotWaitLimit ||
+         std::ranges::any_of(awaiting_slot_, has_requests);
+}
+
+// Takes a turn, which the caller must end. Returns kWaitForSlot if it gives up.
+Task<EngineSlots::Step> EngineSlots::wait_for_slot(Resident wanted, std::string uid,
+                                                   LoadWaitersPtr waiters) {
   Clock& clock = services_.clock;
+  const Membership waiting(awaiting_slot_, waiters.get());
   const LoadTurns::Turn turn = turns_.take(wanted.tenant);
   std::optional<SteadyTime> since;
   for (unsigned yields = 0;; ++yields) {
     while (!turns_.is_current(turn)) co_await turn_ended_.wait();
     if (!since) since = clock.now();
-    current_ = {uid, wanted.tenant, *since, yields};
-    spares_idle_copy_ = false;
-    const SteadyTime deadline = current_.since + kSlotWaitLimit;
+    current_ = {uid, wanted.tenant, *since, yields, waiters};
+    spares_idle_copy_ = lacks_idle_slot_ = false;
     Step step = Step::kWaitForSlot;
     std::optional<LoadTurns::Turn> passing;
     const auto is_decided = [this, &step, &wanted, &passing] {
       step = next_step(wanted);
       passing = step == Step::kWaitForSlot ? turn_to_yield_to() : std::nullopt;
       if (step == Step::kWaitForSlot) set_wants_slot(true);
-      return step != Step::kWaitForSlot || passing;
+      return step != Step::kWaitForSlot || passing || should_give_up();
     };
-    while (step == Step::kWaitForSlot && !passing && clock.now() < deadline) {
-      (void)co_await wait_for(clock, table_.changed(), kBudgetRecheck, is_decided);
+    for (bool has_ended = false; !has_ended;) {
+      has_ended = co_await wait_for(clock, table_.changed(), kBudgetRecheck, is_decided);
     }
     set_wants_slot(false);
     if (!passing) co_return step;
@@ -165,7 +220,8 @@ Task<EngineSlots::Step> EngineSlots::wait_for_slot(Resident wanted, std::string 
   }
 }
 
-Async<EngineSlots::Placed> EngineSlots::load_spare(Resident wanted, placement::Version version) {
+Task<EngineSlots::PlaceResult> EngineSlots::load_spare(Resident wanted,
+                                                       placement::Version version) {
   const ResidentPtr resident = table_.add(wanted);
   Placed placed{resident, table_.pin(resident)};
   budget_.spend(services_.clock.now());
@@ -173,7 +229,7 @@ Async<EngineSlots::Placed> EngineSlots::load_spare(Resident wanted, placement::V
     const Result<> marked = co_await demand_names_.add(wanted.name, version);
     if (!marked) {
       forget(resident);
-      co_return fail(Error::Kind::kConflict, marked.error().message);
+      co_return not_placed(placement::Refusal::Cause::kDiskFull, marked.error().message);
     }
   }
   const Result<> loaded = co_await load_into_engine(resident);
@@ -186,7 +242,7 @@ Async<EngineSlots::Placed> EngineSlots::load_spare(Resident wanted, placement::V
     demand_names_.expect_late_load(wanted.name);
     services_.holds.retain(wanted.weights.digest, kLateLoadLimit);
   }
-  co_return std::unexpected(loaded.error());
+  co_return std::unexpected(Unplaced{loaded.error()});
 }
 
 Async<> EngineSlots::sweep_forever() {
@@ -211,7 +267,8 @@ SlotPressure EngineSlots::pressure(std::size_t excess, SteadyTime now) const {
           .unloads_max = budget_.available(now),
           .uid = current_.uid,
           .tenant = current_.tenant,
-          .is_contested = current_.yields > 0 || turn_of_other_tenant()};
+          .is_contested = current_.yields > 0 || turn_of_other_tenant(),
+          .needs_idle_slot = current_.waiters->requests == 0};
 }
 
 std::optional<Duration> EngineSlots::sweep() {
@@ -230,6 +287,7 @@ std::optional<Duration> EngineSlots::sweep() {
   for (const auto& [engine_name, spare] : table_.spares()) spares.push_back(spare);
   const EvictionPlan plan = plan_evictions(spare_views(), pressure(excess, now), now);
   spares_idle_copy_ = plan.spares_idle_copy;
+  lacks_idle_slot_ = plan.lacks_idle_slot;
   preempted_.clear();
   for (const std::size_t index : plan.preempt) preempted_.insert(spares[index]->serial);
   for (const std::size_t index : plan.evict) {
@@ -237,10 +295,13 @@ std::optional<Duration> EngineSlots::sweep() {
     table_.apply(spares[index], ResidentEvent::kUnloadBegan);
     tasks_.spawn("evict an adapter", evict(spares[index]));
   }
-  std::vector<bool> is_closed(spares.size());
-  for (const std::size_t index : plan.close) is_closed[index] = true;
-  for (std::size_t i = 0; i < spares.size(); ++i) {
-    table_.apply(spares[i], is_closed[i] ? ResidentEvent::kClosed : ResidentEvent::kOpened);
+  std::set<ResidentPtr> closed;
+  for (const std::size_t index : plan.close) closed.insert(spares[index]);
+  for (const Resident* wanted : awaiting_name_) {
+    for (const ResidentPtr& rival : rivals(*wanted, table_.spares())) closed.insert(rival);
+  }
+  for (const ResidentPtr& spare : spares) {
+    table_.apply(spare, closed.contains(spare) ? ResidentEvent::kClosed : ResidentEvent::kOpened);
   }
   return plan.recheck_after;
 }

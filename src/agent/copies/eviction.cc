@@ -132,8 +132,9 @@ EvictionPlan plan_evictions(std::span<const Resident* const> spares, const SlotP
     return spares[i]->role == Role::kDemand &&
            std::ranges::count(spares[i]->versions, pressure.uid, &placement::Version::uid) > 0;
   };
-  const auto others = std::ranges::count_if(idle, std::not_fn(is_own)) +
-                      std::ranges::count_if(plan.close, std::not_fn(is_own));
+  const auto others =
+      std::ranges::count_if(idle, std::not_fn(is_own)) +
+      (pressure.needs_idle_slot ? 0 : std::ranges::count_if(plan.close, std::not_fn(is_own)));
   if (std::cmp_greater_equal(others, needed)) {
     std::erase_if(idle, is_own);
     std::erase_if(plan.close, is_own);
@@ -145,6 +146,8 @@ EvictionPlan plan_evictions(std::span<const Resident* const> spares, const SlotP
   });
   needed -= idle.size();
   if (needed == 0) plan.spares_idle_copy = false;
+  plan.lacks_idle_slot = needed > 0 && pressure.needs_idle_slot;
+  if (plan.lacks_idle_slot) --needed;  // the rest is for kept copies
   plan.evict.insert(plan.evict.end(), idle.begin(), idle.end());
   plan.evict.resize(std::min(plan.evict.size(), pressure.unloads_max));
   const auto is_preempted = [&](std::size_t i) {

@@ -46,6 +46,7 @@ struct SlotPressure {
   std::string_view uid = {};           // of the model whose load waits for a slot
   std::string_view tenant = {};        // of that load
   bool is_contested = false;           // another tenant's load waits behind it, or has passed it
+  bool needs_idle_slot = false;        // no request waits for that load, so it closes no copy
 };
 
 struct EvictionPlan {
@@ -54,15 +55,17 @@ struct EvictionPlan {
   std::vector<std::size_t> preempt = {};  // closed ones whose queued requests must release them
   std::optional<Duration> recheck_after = {};
   bool spares_idle_copy = false;  // the load waits, although another tenant's could have a slot
+  bool lacks_idle_slot = false;   // the load needs one, and none is idle or about to be free
 };
 
 // Evicts what has expired, then idle residents for the excess: released ones, those beyond
 // kTenantShareIdleMax, and then the least recently used of the tenant that has the most. If that is
-// not enough, it closes those with the fewest requests. Another version of the waiting model that
-// demand loaded leaves only if no other resident can. A tenant with more than twice the copies of
-// another takes none of its slots, and waits for one of its own; so does one with as many,
-// within kTenantActiveIdleMax. A tenant with N copies preempts a busy copy of one with 2 N + 2 at
-// once, so that it waits only for the running requests, and not for another tenant's queue.
+// not enough, it closes those with the fewest requests, but none for a load that needs an idle
+// slot. Another version of the waiting model that demand loaded leaves only if no other resident
+// can. A tenant with more than twice the copies of another takes none of its slots, and waits for
+// one of its own; so does one with as many, within kTenantActiveIdleMax. A tenant with N copies
+// preempts a busy copy of one with 2 N + 2 at once, so that it waits only for the running requests,
+// and not for another tenant's queue.
 [[nodiscard]] EvictionPlan plan_evictions(std::span<const Resident* const> spares,
                                           const SlotPressure& pressure, SteadyTime now);
 

@@ -6,7 +6,6 @@
 
 #include <fmt/format.h>
 
-#include "agent/group/sync_api.h"
 #include "base/seconds.h"
 #include "protocol/lora/source_uri.h"
 
@@ -14,7 +13,8 @@ namespace dynamod::agent {
 
 namespace {
 
-using RefusalKind = CarryRefusal::Kind;
+using RefusalKind = placement::Refusal::Kind;
+using RefusalCause = placement::Refusal::Cause;
 
 // A source's errors name buckets, paths and credentials' origins, which clients need not know.
 constexpr std::string_view kSourceErrorShown =
@@ -23,6 +23,12 @@ constexpr std::string_view kSourceChangedShown =
     "its files were changed after they were accepted; restore them, or accept the new ones by "
     "changing the DynamoModel's annotation dynamod.dev/reconcile";
 constexpr std::string_view kDiskFull = "the cache's disk has no room for it";
+constexpr std::string_view kFollowerShown = "a follower could not get the files";
+
+std::string_view result_word(const DemandLoad::Outcome& outcome) {
+  if (outcome) return to_string(outcome->kind);
+  return outcome.error().cause == RefusalCause::kSlotsBusy ? "slots_busy" : "error";
+}
 
 }  // namespace
 
@@ -49,12 +55,12 @@ std::shared_ptr<DemandLoad> DemandLoader::find(const placement::Version& version
   return found == loads_.end() ? nullptr : found->second;
 }
 
-std::expected<std::shared_ptr<DemandLoad>, CarryRefusal> DemandLoader::start(
+std::expected<std::shared_ptr<DemandLoad>, placement::Refusal> DemandLoader::start(
     const CarriedRequest& request) {
   auto answer = services_.adapters.failures().recent_answer(request);
   if (answer && !request.is_check) return std::unexpected(*std::move(answer));
   if (!has_room_for(request.tenant)) {
-    return std::unexpected(CarryRefusal{
+    return std::unexpected(placement::Refusal{
         RefusalKind::kBusy, fmt::format("Model '{}' is not loaded, and this worker is loading {} "
                                         "others: try again shortly",
                                         request.model, kDemandLoadsMax)});
@@ -107,7 +113,7 @@ Async<> DemandLoader::run(std::shared_ptr<DemandLoad> load, CopyPtr copy) {
   const CarriedRequest& request = load->request;
   const SteadyTime begun = services_.clock.now();
   DemandLoad::Outcome outcome = co_await fetch_and_place(load);
-  const std::string result(outcome ? to_string(outcome->kind) : "error");
+  const std::string result(result_word(outcome));
   services_.metrics
       .counter("dynamod_agent_demand_loads_total", "Loads that requests caused, by their result.",
                {{"result", result}})
@@ -135,7 +141,7 @@ Task<DemandLoad::Outcome> DemandLoader::fetch_and_place(std::shared_ptr<DemandLo
   if (!files) {
     const Error& error = files.error();
     if (error.kind == Error::Kind::kCancelled) {
-      co_return std::unexpected(CarryRefusal{
+      co_return std::unexpected(placement::Refusal{
           RefusalKind::kElsewhere, fmt::format("Model '{}' has changed: try again", name)});
     }
     const lora::EndpointReason reason = adapter::source_reason(error.kind);
@@ -150,10 +156,10 @@ Task<DemandLoad::Outcome> DemandLoader::fetch_and_place(std::shared_ptr<DemandLo
   const adapter::Fetched& fetched = *files;
   if (!fetched.report.problems.empty()) {
     const adapter::Problem& problem = fetched.report.problems.front();
-    co_return refuse(request, {problem.reason, problem.message});
+    co_return refuse(request, {problem.reason, problem.message}, load->fetch.follower_summary());
   }
   if (services_.revocations.contains(request.version.uid)) {
-    co_return std::unexpected(CarryRefusal{RefusalKind::kRevoked});
+    co_return std::unexpected(placement::Refusal{RefusalKind::kRevoked});
   }
   Weights weights{services_.storage.folder_of(fetched.adapter.digest), fetched.adapter.digest};
   WorkTracker& work = services_.adapters.work();
@@ -164,19 +170,12 @@ Task<DemandLoad::Outcome> DemandLoader::fetch_and_place(std::shared_ptr<DemandLo
     load->has_reached_engine = true;
     load->reached_engine_at = clock.now();
   };
-  auto placed = co_await services_.adapters.slots().place(name, request.version, std::move(weights),
-                                                          request.tenant, on_turn);
-  if (!placed && placed.error().kind == Error::Kind::kConflict) {
-    co_return refuse(request, {lora::EndpointReason::kCapacityExceeded, placed.error().message});
-  }
+  EngineSlots::Demand demand{name,           request.version, std::move(weights),
+                             request.tenant, load->waiters,   on_turn};
+  auto placed = co_await services_.adapters.slots().place(std::move(demand));
   if (!placed) {
-    const Error::Kind kind = placed.error().kind;
-    auto refusal = refuse(request, engine_refusal(name, placed.error()));
-    refusal.error().has_engine_died = kind == Error::Kind::kMayHaveArrived;
-    if (kind == Error::Kind::kUnavailable) load->has_reached_engine = false;
-    // An engine may answer a load that ends it with an error. Its requests learn of both.
-    if (!placed.error().is_timeout()) co_await services_.adapters.poll_briefly();
-    co_return refusal;
+    placement::Refusal refusal = co_await refuse_unplaced(load, std::move(placed).error());
+    co_return std::unexpected(std::move(refusal));
   }
   if (load->has_reached_engine)
     work.meter().note_engine_load(clock.now() - load->reached_engine_at, clock.now());
@@ -186,18 +185,35 @@ Task<DemandLoad::Outcome> DemandLoader::fetch_and_place(std::shared_ptr<DemandLo
                                fetched.was_cached ? LoadKind::kDisk : LoadKind::kFetch};
 }
 
-std::optional<CarryRefusal> DemandLoader::bind(const CarriedRequest& request,
-                                               const ResidentPtr& resident) {
+// A shortage of slots says nothing about the version, so it is not remembered as its failure.
+Task<placement::Refusal> DemandLoader::refuse_unplaced(std::shared_ptr<DemandLoad> load,
+                                                       EngineSlots::Unplaced unplaced) {
+  const CarriedRequest& request = load->request;
+  const Error& error = unplaced.error;
+  if (unplaced.cause == RefusalCause::kDiskFull)
+    co_return refuse(request, {lora::EndpointReason::kCapacityExceeded, error.message}).error();
+  if (unplaced.cause != RefusalCause::kOther)
+    co_return elsewhere(request, error.message, unplaced.cause);
+  const bool is_followers = error.kind == Error::Kind::kPeerFailed;
+  placement::Refusal refusal =
+      refuse(request, engine_refusal(request.model, error), is_followers ? kFollowerShown : "")
+          .error();
+  if (error.kind == Error::Kind::kMayHaveArrived) refusal.fault = placement::Refusal::Fault::kDied;
+  if (error.kind == Error::Kind::kUnavailable || is_followers) load->has_reached_engine = false;
+  // An engine may answer a load that ends it with an error. Its requests learn of both.
+  if (!error.is_timeout()) co_await services_.adapters.poll_briefly();
+  co_return refusal;
+}
+
+std::optional<placement::Refusal> DemandLoader::bind(const CarriedRequest& request,
+                                                     const ResidentPtr& resident) {
   if (services_.revocations.contains(request.version.uid)) {
     if (resident->versions.empty()) table_.apply(resident, ResidentEvent::kDismissed);
     table_.drop_model(request.version.uid);
-    return CarryRefusal{RefusalKind::kRevoked};
+    return placement::Refusal{RefusalKind::kRevoked};
   }
-  if (resident->role == Role::kUnwanted) {
-    return refuse(request,
-                  {lora::EndpointReason::kCapacityExceeded, "another load has claimed its name"})
-        .error();
-  }
+  if (resident->role == Role::kUnwanted)
+    return elsewhere(request, "another load has claimed its name", RefusalCause::kSlotsBusy);
   table_.apply(resident, ResidentEvent::kDemanded);
   table_.bind(request.version, resident, request.is_canary ? Track::kCanary : Track::kStable);
   if (!request.is_canary)
@@ -205,9 +221,9 @@ std::optional<CarryRefusal> DemandLoader::bind(const CarriedRequest& request,
   return std::nullopt;
 }
 
-std::unexpected<CarryRefusal> DemandLoader::refuse(const CarriedRequest& request,
-                                                   const Refusal& refusal,
-                                                   std::string_view shown) const {
+std::unexpected<placement::Refusal> DemandLoader::refuse(const CarriedRequest& request,
+                                                         const Refusal& refusal,
+                                                         std::string_view shown) const {
   services_.log.warning("Failed to load LoRA on demand", {{"lora", request.model},
                                                           {"uri", lora::source_text(request.uri)},
                                                           {"error", refusal.message}});
@@ -215,12 +231,14 @@ std::unexpected<CarryRefusal> DemandLoader::refuse(const CarriedRequest& request
   const lora::EndpointReason reason = refusal.reason;
   const bool is_local = reason == kUnreachable || reason == kTimeout ||
                         reason == kCapacityExceeded || reason == kFollowerFailed;
-  if (reason == kFollowerFailed) shown = without_follower_cause(refusal.message);
-  CarryRefusal answer{is_local ? RefusalKind::kElsewhere : RefusalKind::kFailed,
-                      fmt::format("Model '{}' cannot be loaded{} ({}): {}", request.model,
-                                  is_local ? " on this worker" : "", to_string(reason),
-                                  shown.empty() ? refusal.message : shown),
-                      reason};
+  RefusalCause cause = RefusalCause::kOther;
+  if (reason == kCapacityExceeded) cause = RefusalCause::kDiskFull;
+  if (reason == kFollowerFailed) cause = RefusalCause::kFollower;
+  placement::Refusal answer{is_local ? RefusalKind::kElsewhere : RefusalKind::kFailed,
+                            fmt::format("Model '{}' cannot be loaded{} ({}): {}", request.model,
+                                        is_local ? " on this worker" : "", to_string(reason),
+                                        shown.empty() ? refusal.message : shown),
+                            cause, reason};
   services_.adapters.failures().add(request, refusal, answer);
   return std::unexpected(std::move(answer));
 }

@@ -1,5 +1,5 @@
 // The loads that requests cause: at most one for each version, a bounded number in all. A load
-// continues when its requests have gone, unless it is superseded.
+// continues when its requests have gone, unless it is superseded or needs a busy slot.
 #pragma once
 
 #include <cstddef>
@@ -28,12 +28,13 @@ struct DemandLoad {
     LoadKind kind = LoadKind::kFetch;
   };
 
-  using Outcome = std::expected<Loaded, CarryRefusal>;
+  using Outcome = std::expected<Loaded, placement::Refusal>;
 
   DemandLoad(Fetcher& fetcher, const CarriedRequest& wanted);
 
   CarriedRequest request;  // the first one
   Fetcher::Fetch fetch;
+  std::shared_ptr<LoadWaiters> waiters = std::make_shared<LoadWaiters>();
   bool is_fetched = false;
   bool has_reached_engine = false;
   SteadyTime reached_engine_at = {};
@@ -57,7 +58,7 @@ class DemandLoader {
   // Null if the version is not being loaded.
   [[nodiscard]] std::shared_ptr<DemandLoad> find(const placement::Version& version) const;
   // The request has a URI, and its version is not being loaded.
-  [[nodiscard]] std::expected<std::shared_ptr<DemandLoad>, CarryRefusal> start(
+  [[nodiscard]] std::expected<std::shared_ptr<DemandLoad>, placement::Refusal> start(
       const CarriedRequest& request);
   // Whether the version is being loaded, or start() would accept it.
   [[nodiscard]] bool would_load(const CarriedRequest& request) const;
@@ -70,12 +71,14 @@ class DemandLoader {
   [[nodiscard]] bool has_room_for(const std::string& tenant) const;
   Async<> run(std::shared_ptr<DemandLoad> load, CopyPtr copy);
   Task<DemandLoad::Outcome> fetch_and_place(std::shared_ptr<DemandLoad> load);
-  [[nodiscard]] std::optional<CarryRefusal> bind(const CarriedRequest& request,
-                                                 const ResidentPtr& resident);
+  Task<placement::Refusal> refuse_unplaced(std::shared_ptr<DemandLoad> load,
+                                           EngineSlots::Unplaced unplaced);
+  [[nodiscard]] std::optional<placement::Refusal> bind(const CarriedRequest& request,
+                                                       const ResidentPtr& resident);
   // Logs and remembers `refusal`. Clients see `shown` instead of its message, unless that is "".
-  [[nodiscard]] std::unexpected<CarryRefusal> refuse(const CarriedRequest& request,
-                                                     const Refusal& refusal,
-                                                     std::string_view shown = "") const;
+  [[nodiscard]] std::unexpected<placement::Refusal> refuse(const CarriedRequest& request,
+                                                           const Refusal& refusal,
+                                                           std::string_view shown = "") const;
 
   Services services_;
   ResidentTable& table_;

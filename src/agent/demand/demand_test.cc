@@ -273,7 +273,7 @@ TEST_F(DemandTest, OnlyKnownNamesAreServedWithoutAUid) {
   const std::string engine_name = acquire(model("a"))->engine_name();
   for (const char* base : {"", "tiny", "org/tiny"}) EXPECT_EQ(acquire({base})->engine_name(), "");
   for (const std::string& name : {std::string("a"), std::string("x"), engine_name}) {
-    EXPECT_EQ(acquire({name}).error().kind, CarryRefusal::Kind::kUnknown) << name;
+    EXPECT_EQ(acquire({name}).error().kind, placement::Refusal::Kind::kUnknown) << name;
   }
 }
 
@@ -356,27 +356,30 @@ TEST_F(DemandTest, AWaitingRequestGoesElsewhereWhenTheEngineEnds) {
   engine.state = engine::EngineState::kStarting;
   loop.run_for(6s);
   ASSERT_EQ(word_of(waiting), "elsewhere");
-  EXPECT_FALSE((*waiting)->error().has_engine_died) << "its load had not begun";
+  EXPECT_EQ((*waiting)->error().fault, placement::Refusal::Fault::kNone)
+      << "its load had not begun";
 }
 
 TEST_F(DemandTest, ALoadThatFindsTheEngineGoneHasNotEndedIt) {
   engine.load_failures[""] = {Error::Kind::kUnavailable, "connect: connection refused"};
   engine.state = engine::EngineState::kStarting;
-  EXPECT_FALSE(acquire(model("a")).error().has_engine_died);
+  EXPECT_EQ(acquire(model("a")).error().fault, placement::Refusal::Fault::kNone);
 }
 
 TEST_F(DemandTest, ARequestLearnsThatItsLoadMayHaveEndedTheEngine) {
   engine.load_failures[""] = {Error::Kind::kMayHaveArrived, "the connection closed"};
-  EXPECT_TRUE(acquire(model("a")).error().has_engine_died);
-  EXPECT_FALSE(acquire(model("a")).error().has_engine_died) << "it is remembered";
+  EXPECT_EQ(acquire(model("a")).error().fault, placement::Refusal::Fault::kDied);
+  EXPECT_EQ(acquire(model("a")).error().fault, placement::Refusal::Fault::kNone)
+      << "it is remembered";
 
   engine.load_failures[""] = {Error::Kind::kInvalid, "internal error"};
-  EXPECT_FALSE(acquire(model("b")).error().has_engine_died);
+  EXPECT_EQ(acquire(model("b")).error().fault, placement::Refusal::Fault::kNone);
 
   engine.load_failures[""] = {Error::Kind::kInvalid, "internal error"};
   engine.state = engine::EngineState::kStarting;
-  EXPECT_TRUE(acquire(model("c")).error().has_engine_died);
-  EXPECT_FALSE(acquire(model("d")).error().has_engine_died) << "it was down before";
+  EXPECT_EQ(acquire(model("c")).error().fault, placement::Refusal::Fault::kDied);
+  EXPECT_EQ(acquire(model("d")).error().fault, placement::Refusal::Fault::kNone)
+      << "it was down before";
 }
 
 TEST_F(DemandTest, ALoadThatArrivesLateIsRemoved) {

@@ -18,15 +18,10 @@ CounterMetric request_metric(Metrics& metrics, LoadKind kind) {
                          {{"load", std::string(to_string(kind))}});
 }
 
-CarryRefusal elsewhere(const CarriedRequest& request, std::string_view cause) {
-  return {CarryRefusal::Kind::kElsewhere,
-          fmt::format("Model '{}' is not available on this worker: {}", request.model, cause)};
-}
-
-std::unexpected<CarryRefusal> still_loading(const CarriedRequest& request) {
-  return std::unexpected(
-      CarryRefusal{CarryRefusal::Kind::kLoading,
-                   fmt::format("Model '{}' is still loading: try again shortly", request.model)});
+std::unexpected<placement::Refusal> still_loading(const CarriedRequest& request) {
+  return std::unexpected(placement::Refusal{
+      placement::Refusal::Kind::kLoading,
+      fmt::format("Model '{}' is still loading: try again shortly", request.model)});
 }
 
 }  // namespace
@@ -34,10 +29,11 @@ std::unexpected<CarryRefusal> still_loading(const CarriedRequest& request) {
 // Counts a request while it waits.
 class Leases::Held {
  public:
-  // `fetch` may be null, and outlives the object.
-  Held(Leases& leases, const CarriedRequest& request, Fetcher::Fetch* fetch)
+  // `load` may be null, and outlives the object.
+  Held(Leases& leases, const CarriedRequest& request, DemandLoad* load)
       : leases_(leases),
-        fetch_(fetch),
+        load_(load),
+        is_trial_(request.is_trial),
         tenant_(leases.held_tenants_.insert(request.tenant)),
         counted_(
             leases.table_.lease(request.version.uid.empty()
@@ -45,7 +41,9 @@ class Leases::Held {
                                     : leases.table_.copies().entry(request.version, request.model),
                                 nullptr, LoadKind::kHit)) {
     leases_.held_metric_.set(static_cast<double>(++leases_.held_));
-    if (fetch_ != nullptr) fetch_->join();
+    if (load_ == nullptr) return;
+    ++waiters();
+    load_->fetch.join();
   }
 
   Held(const Held&) = delete;
@@ -54,12 +52,22 @@ class Leases::Held {
   ~Held() {
     leases_.held_metric_.set(static_cast<double>(--leases_.held_));
     leases_.held_tenants_.erase(tenant_);
-    if (fetch_ != nullptr) fetch_->leave();
+    if (load_ == nullptr) return;
+    --waiters();
+    load_->waiters->last_left_at = leases_.services_.clock.now();
+    // A copy may have been closed for it.
+    if (load_->waiters->requests == 0 && !load_->outcome) leases_.table_.notify();
+    load_->fetch.leave();
   }
 
  private:
+  [[nodiscard]] std::size_t& waiters() const {
+    return is_trial_ ? load_->waiters->trials : load_->waiters->requests;
+  }
+
   Leases& leases_;
-  Fetcher::Fetch* fetch_;
+  DemandLoad* load_;
+  bool is_trial_;
   std::multiset<std::string>::iterator tenant_;
   Lease counted_;
 };
@@ -128,16 +136,17 @@ Task<CheckResult> Leases::check(CarriedRequest request, std::string engine_name)
 }
 
 // A stopping agent finishes its queue.
-std::optional<CarryRefusal> Leases::confirm(const Lease& lease) const {
+std::optional<placement::Refusal> Leases::confirm(const Lease& lease) const {
   const Adapters& adapters = services_.adapters;
   const ResidentPtr resident = table_.find(lease.engine_name());
   const bool has_copy =
       lease.engine_name().empty() || (resident && resident->serial == lease.serial());
   if (has_copy && adapters.is_engine_up() && !adapters.is_stalled() && !adapters.is_paused())
     return std::nullopt;
-  return CarryRefusal{CarryRefusal::Kind::kElsewhere,
-                      "The worker's engine has stalled, paused or restarted while the request "
-                      "waited for it"};
+  return placement::Refusal{
+      placement::Refusal::Kind::kElsewhere,
+      "The worker's engine has stalled, paused or restarted while the request "
+      "waited for it"};
 }
 
 // A request that could not load its adapter again, or wait for that, keeps its copy.
@@ -182,17 +191,18 @@ void Leases::wake_requests() {
   loader_.wake_requests();
 }
 
-std::optional<CarryRefusal> Leases::refusal_for(const CarriedRequest& request) const {
+std::optional<placement::Refusal> Leases::refusal_for(const CarriedRequest& request) const {
   if (services_.drain.is_shutting_down()) return elsewhere(request, "it is shutting down");
   if (services_.adapters.is_stalled()) return elsewhere(request, "its engine has stalled");
   if (services_.adapters.is_paused()) return elsewhere(request, "its engine is paused or asleep");
   if (request.version.uid.empty()) return std::nullopt;
   if (revocations_.contains(request.version.uid)) {
-    return CarryRefusal{CarryRefusal::Kind::kRevoked,
-                        fmt::format("Model '{}' has been deleted", request.model)};
+    return placement::Refusal{placement::Refusal::Kind::kRevoked,
+                              fmt::format("Model '{}' has been deleted", request.model)};
   }
   if (services_.adapters.readiness() == Readiness::kReady) return std::nullopt;
-  return elsewhere(request, "its engine is not ready for adapters");
+  return elsewhere(request, "its engine is not ready for adapters",
+                   placement::Refusal::Cause::kEngineDown);
 }
 
 std::optional<LeaseResult> Leases::answer_now(const CarriedRequest& request, LoadKind kind) {
@@ -221,7 +231,8 @@ std::optional<LeaseResult> Leases::answer_by_name(const std::string& name, LoadK
   const Adapters& adapters = services_.adapters;
   if (name.empty() || adapters.is_base_name(name)) return table_.lease(nullptr, nullptr, kind);
   if (adapters.readiness() == Readiness::kStarting) {
-    return std::unexpected(elsewhere({name}, "its engine is not ready"));
+    return std::unexpected(
+        elsewhere({name}, "its engine is not ready", placement::Refusal::Cause::kEngineDown));
   }
   const KeptName* kept = table_.find_kept(name);
   if (kept != nullptr && kept->serving && kept->serving->is_open()) {
@@ -232,8 +243,8 @@ std::optional<LeaseResult> Leases::answer_by_name(const std::string& name, LoadK
   if (!adapters.knows_base_names() && !table_.find(name)) {
     return table_.lease(nullptr, nullptr, kind);
   }
-  return std::unexpected(CarryRefusal{CarryRefusal::Kind::kUnknown,
-                                      fmt::format("The model '{}' does not exist", name)});
+  return std::unexpected(placement::Refusal{placement::Refusal::Kind::kUnknown,
+                                            fmt::format("The model '{}' does not exist", name)});
 }
 
 // The operator's load is running, or the engine has lost the copy and is about to get it back.
@@ -249,20 +260,22 @@ bool Leases::is_kept_copy_coming(const CarriedRequest& request) const {
   return claim.incoming && is_wanted(*claim.incoming);
 }
 
-std::optional<CarryRefusal> Leases::why_not_load(const CarriedRequest& request) const {
+std::optional<placement::Refusal> Leases::why_not_load(const CarriedRequest& request) const {
   const Adapters& adapters = services_.adapters;
   if (request.uri.empty()) return elsewhere(request, "this version is not loaded");
   if (services_.drain.is_draining()) return elsewhere(request, "it is terminating");
   if (!adapters.slots().has_spare_slots()) {
-    return elsewhere(request, "kept copies take all its host slots");
+    return elsewhere(request, "kept copies take all its host slots",
+                     placement::Refusal::Cause::kSlotsKept);
   }
   if (adapters.options().naming == Naming::kUnchanged && request.is_canary) {
     return elsewhere(request, "a canary needs an agent with --versioned-names");
   }
   if (adapters.options().naming == Naming::kUnchanged && adapters.is_base_name(request.model)) {
-    return CarryRefusal{CarryRefusal::Kind::kFailed,
-                        fmt::format("Model '{}' has the name of its base model", request.model),
-                        lora::EndpointReason::kNameConflict};
+    return placement::Refusal{
+        placement::Refusal::Kind::kFailed,
+        fmt::format("Model '{}' has the name of its base model", request.model),
+        placement::Refusal::Cause::kOther, lora::EndpointReason::kNameConflict};
   }
   return std::nullopt;
 }
@@ -275,8 +288,8 @@ bool Leases::has_room_to_hold(const std::string& tenant) const {
 
 Task<LeaseResult> Leases::hold(CarriedRequest request) {
   if (!has_room_to_hold(request.tenant)) {
-    co_return std::unexpected(CarryRefusal{
-        CarryRefusal::Kind::kBusy,
+    co_return std::unexpected(placement::Refusal{
+        placement::Refusal::Kind::kBusy,
         fmt::format("{} requests are waiting for loads on this worker: try again shortly", held_)});
   }
   const SteadyTime deadline = services_.clock.now() + request.hold;
@@ -312,7 +325,7 @@ Task<std::optional<LeaseResult>> Leases::wait_for_demand(CarriedRequest request,
     if (auto refusal = why_not_load(request)) co_return std::unexpected(*std::move(refusal));
     CO_TRY(load, loader_.start(request));
   }
-  const Held held(*this, request, &load->fetch);
+  const Held held(*this, request, load.get());
   const auto is_over = [this, &request, &load] {
     return load->outcome.has_value() || refusal_for(request).has_value();
   };
@@ -320,7 +333,8 @@ Task<std::optional<LeaseResult>> Leases::wait_for_demand(CarriedRequest request,
   const bool has_ended = co_await wait_for(services_.clock, load->changed, left, is_over);
   if (!has_ended) co_return still_loading(request);
   if (auto refusal = refusal_for(request)) {
-    refusal->has_engine_died = load->has_reached_engine && !services_.adapters.is_engine_up();
+    if (load->has_reached_engine && !services_.adapters.is_engine_up())
+      refusal->fault = placement::Refusal::Fault::kDied;
     co_return std::unexpected(*std::move(refusal));
   }
   const DemandLoad::Outcome& outcome = *load->outcome;

@@ -41,7 +41,7 @@ class Leases final : public LeaseSource {
   [[nodiscard]] const DemandLoader& loader() const { return loader_; }
 
   [[nodiscard]] Task<LeaseResult> acquire(CarriedRequest request) override;
-  [[nodiscard]] std::optional<CarryRefusal> confirm(const Lease& lease) const override;
+  [[nodiscard]] std::optional<placement::Refusal> confirm(const Lease& lease) const override;
   [[nodiscard]] bool is_preempted(const CarriedRequest& request, const Lease& lease) const override;
   [[nodiscard]] Task<bool> recheck(Lease lease) override;
   void note_success(const CarriedRequest& request) override;
@@ -68,12 +68,12 @@ class Leases final : public LeaseSource {
  private:
   class Held;
 
-  [[nodiscard]] std::optional<CarryRefusal> refusal_for(const CarriedRequest& request) const;
+  [[nodiscard]] std::optional<placement::Refusal> refusal_for(const CarriedRequest& request) const;
   // Nothing if the request has to wait or needs a load.
   [[nodiscard]] std::optional<LeaseResult> answer_now(const CarriedRequest& request, LoadKind kind);
   [[nodiscard]] std::optional<LeaseResult> answer_by_name(const std::string& name, LoadKind kind);
   [[nodiscard]] bool is_kept_copy_coming(const CarriedRequest& request) const;
-  [[nodiscard]] std::optional<CarryRefusal> why_not_load(const CarriedRequest& request) const;
+  [[nodiscard]] std::optional<placement::Refusal> why_not_load(const CarriedRequest& request) const;
   [[nodiscard]] bool has_room_to_hold(const std::string& tenant) const;
   Task<LeaseResult> hold(CarriedRequest request);
   // Each returns nothing if the request has to start over.

@@ -46,13 +46,12 @@ http::Response check_refused(CheckResult result, const std::string& model) {
         inference::Api::kOpenAi,
         {.message = fmt::format("The engine dropped a request for '{}'", model)});
   }
-  http::Response response = inference::error_response(
+  return refusal_response(
       inference::Api::kOpenAi,
-      {502, std::string(placement::kCheckFailedCode),
+      {placement::Refusal::Kind::kFailed,
        fmt::format("Model '{}' is loaded, but the engine fails its requests: see the engine's log",
-                   model)});
-  response.headers.set(placement::kRefusalHeader, std::string(placement::kRefusalFailed));
-  return response;
+                   model),
+       placement::Refusal::Cause::kRequestsFail});
 }
 
 Async<json::object> read_object(std::unique_ptr<http::Body> body) {
@@ -106,6 +105,9 @@ Async<http::Response> PlacementServer::ensure(http::Request request) {
                                        : wanted.error().message;
     co_return inference::error_response(inference::Api::kOpenAi, {.message = message});
   }
+  // Operators up to 0.2.0 do not send the header.
+  wanted->is_trial =
+      request.headers.find(placement::kTrialHeader) || wanted->is_canary || wanted->is_check;
   const LeaseResult lease = co_await services_.leases.ensure(*wanted);
   if (!lease) co_return refusal_response(inference::Api::kOpenAi, lease.error());
   if (wanted->is_check) {

@@ -387,7 +387,7 @@ class CheckTest : public DemandTest {
       return {.kind = Kind::kLoaded, .digest = response.headers.get(placement::kDigestHeader)};
     }
     worker::Answer answer = worker::read_answer(response.status, "application/json", body);
-    answer.refusal = response.headers.get(placement::kRefusalHeader);
+    answer.refusal = placement::read_refusal(response.status, response.headers, body);
     return worker::read_ensure_answer(wanted, answer);
   }
 

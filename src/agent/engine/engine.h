@@ -63,7 +63,8 @@ struct Traits {
 }
 
 // An Error's message is the engine's own text where it has one. kUnavailable: it was not reached;
-// kTimeout, kMayHaveArrived: list() tells what happened; anything else: it refused.
+// kPeerFailed: it was not called, because a follower lacks the files; timeouts, kMayHaveArrived:
+// list() tells what happened; anything else: it refused.
 class Engine {
  public:
   virtual ~Engine() = default;

@@ -9,8 +9,8 @@
 namespace dynamod::agent {
 
 void FailureLog::add(const CarriedRequest& request, const Refusal& cause,
-                     std::optional<CarryRefusal> answer) {
-  if (answer) answer->has_engine_died = false;  // later requests cause no load
+                     std::optional<placement::Refusal> answer) {
+  if (answer) answer->fault = placement::Refusal::Fault::kNone;  // later requests cause no load
   entries_[request.version] = {{cause.reason, lora::worker_text(cause.message, request.uri)},
                                clock_.now(),
                                std::move(answer),
@@ -31,12 +31,12 @@ void FailureLog::clear_model(const std::string& uid) {
   entries_.erase(first, last);
 }
 
-std::optional<CarryRefusal> FailureLog::recent_answer(const CarriedRequest& request) const {
+std::optional<placement::Refusal> FailureLog::recent_answer(const CarriedRequest& request) const {
   const auto found = entries_.find(request.version);
   if (found == entries_.end()) return std::nullopt;
   const Entry& entry = found->second;
   if (!entry.answer || entry.terms != request.terms) return std::nullopt;
-  const bool is_local = entry.answer->kind != CarryRefusal::Kind::kFailed;
+  const bool is_local = entry.answer->kind != placement::Refusal::Kind::kFailed;
   const Duration lasts = is_local ? kElsewhereRemembered : kFailureRemembered;
   return clock_.now() < entry.time + lasts ? entry.answer : std::nullopt;
 }

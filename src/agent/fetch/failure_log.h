@@ -28,13 +28,14 @@ class FailureLog {
 
   // With `answer`, which its clients got, it is the failure of a load; else of a request.
   void add(const CarriedRequest& request, const Refusal& cause,
-           std::optional<CarryRefusal> answer = std::nullopt);
+           std::optional<placement::Refusal> answer = std::nullopt);
   // Drops the failures of the versions that `held` serves. It allocates nothing.
   void clear(const placement::Version& held);
   void clear_model(const std::string& uid);
 
   // The answer to a load that failed moments ago under the same terms.
-  [[nodiscard]] std::optional<CarryRefusal> recent_answer(const CarriedRequest& request) const;
+  [[nodiscard]] std::optional<placement::Refusal> recent_answer(
+      const CarriedRequest& request) const;
   // The most recent ones, sorted by version.
   [[nodiscard]] std::vector<worker::VersionFailure> list() const;
 
@@ -42,7 +43,7 @@ class FailureLog {
   struct Entry {
     Refusal cause;
     SteadyTime time;
-    std::optional<CarryRefusal> answer;
+    std::optional<placement::Refusal> answer;
     lora::SourceTerms terms;
   };
 

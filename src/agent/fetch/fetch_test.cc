@@ -155,7 +155,7 @@ TEST_F(FetchTest, FailuresAreBoundedAndRedacted) {
     if (i == 1 || i == kFailuresMax) loop.run_for(1ms);
     adapters->failures().add({"a", {fmt::format("{:05}", i), "s"}, signed_uri},
                              {.message = "cannot read " + signed_uri},
-                             CarryRefusal{CarryRefusal::Kind::kFailed});
+                             placement::Refusal{placement::Refusal::Kind::kFailed});
   }
   EXPECT_FALSE(adapters->failures().recent_answer({"a", {"00000", "s"}}));
   EXPECT_TRUE(adapters->failures().recent_answer({"a", {"00001", "s"}}));

@@ -53,10 +53,11 @@ Async<adapter::Fetched> Fetcher::Fetch::fetch_and_hold() {
     const bool is_held = co_await fetcher_.holds_.confirm(digest_, updates_before);
     if (!is_held) continue;
     // Here a failure costs nothing: no copy has been unloaded or evicted for this one yet.
-    const Result<> replicated = co_await fetcher_.storage_.replicate(digest_);
+    const Replication replicated = co_await fetcher_.storage_.replicate(digest_);
     if (!replicated) {
+      follower_summary_ = replicated.error().summary;
       fetched.report.problems.push_back(
-          {lora::EndpointReason::kFollowerFailed, replicated.error().message});
+          {lora::EndpointReason::kFollowerFailed, replicated.error().message()});
     }
     co_return fetched;
   }

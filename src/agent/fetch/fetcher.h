@@ -46,6 +46,9 @@ class Fetcher {
       return watch_->progress.load();
     }
 
+    // FollowerFailure::summary, if that is the problem in the report; else "".
+    [[nodiscard]] const std::string& follower_summary() const { return follower_summary_; }
+
     // A request begins or ends its wait. A new one shows that the download is still wanted.
     void join();
     void leave();
@@ -62,6 +65,7 @@ class Fetcher {
     std::shared_ptr<adapter::Watch> watch_ = std::make_shared<adapter::Watch>();
     std::shared_ptr<Interruption> interruption_ = std::make_shared<Interruption>();
     std::string digest_;  // once the files have arrived
+    std::string follower_summary_;
     std::size_t waiters_ = 0;
     bool is_superseded_ = false;
   };

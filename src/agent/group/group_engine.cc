@@ -16,8 +16,9 @@ Async<> GroupEngine::load(std::string name, std::string folder) {
         traits().reads_links ? engine::SglangLinks::entry_of({name, folder}) : "";
     if (!link.empty()) reserved = leader_.reserve_link(link);
     const bool is_rollback = take_rollback(name, folder);
-    const Result<> confirmed = co_await leader_.replicate(digest, link);
-    if (!confirmed && !is_rollback) co_return confirmed;
+    const Replication confirmed = co_await leader_.replicate(digest, link);
+    if (!confirmed && !is_rollback)
+      co_return fail(Error::Kind::kPeerFailed, confirmed.error().message());
   }
   CO_CHECK(co_await EngineWrapper::load(name, folder));
   if (!digest.empty()) last_loads_.put(std::move(name), {std::move(folder)});

@@ -69,7 +69,7 @@ Task<> GroupLeader::stop() {
   return tasks_.stop();
 }
 
-Async<> GroupLeader::replicate(std::string digest, std::string link) {
+Task<Replication> GroupLeader::replicate(std::string digest, std::string link) {
   const auto round = std::make_shared<Round>();
   round->plan = empty_plan_;
   round->plan.needed.insert(digest);
@@ -79,14 +79,13 @@ Async<> GroupLeader::replicate(std::string digest, std::string link) {
   while (round->running > 0) co_await round->ended.wait();
   if (round->failures.empty()) {
     replicated_.insert(std::move(digest));
-    co_return Result<>();
+    co_return Replication();
   }
   const auto& [name, cause] = *round->failures.begin();
   const std::size_t others = round->failures.size() - 1;
-  co_return fail(Error::Kind::kUnavailable,
-                 fmt::format("{}{}{}{}: {}", kFollowerErrorPrefix, name,
-                             others == 0 ? "" : fmt::format(" and {} more", others),
-                             kFollowerErrorText, cause));
+  const std::string more = others == 0 ? "" : fmt::format(" and {} more", others);
+  co_return std::unexpected(
+      FollowerFailure{fmt::format("follower {}{} could not get the files", name, more), cause});
 }
 
 Async<> GroupLeader::replicate_to(Url follower, std::shared_ptr<Round> round) {

@@ -43,8 +43,8 @@ class GroupLeader final : public http::Handler {
   Task<> stop();
 
   // Returns when every follower has this content, which the cache must hold, and the link unless it
-  // is "". Error kUnavailable, which names a follower. Cancelling leaves the copies running.
-  [[nodiscard]] Async<> replicate(std::string digest, std::string link);
+  // is "". Cancelling leaves the copies running.
+  [[nodiscard]] Task<Replication> replicate(std::string digest, std::string link);
   // Followers keep the link while the result exists, although the leader's disk may still lack it.
   [[nodiscard]] std::shared_ptr<const std::string> reserve_link(std::string link);
   // Starts the next periodic sync early.

@@ -195,6 +195,7 @@ TEST_F(GroupTest, ALoadOnDemandGoesElsewhereAndLoadedCopiesServe) {
   ASSERT_EQ(word_of(refused), "elsewhere");
   EXPECT_THAT(refused.error().message,
               EndsWith("(FollowerFailed): follower f1 and 1 more could not get the files"));
+  EXPECT_EQ(refused.error().cause, placement::Refusal::Cause::kFollower);
   EXPECT_EQ(ask(model("a")), "hit");
   EXPECT_THAT(engine.calls, ElementsAre("load a"));
 }
@@ -288,7 +289,11 @@ TEST_F(GroupTest, ATicketCoversOneContentForOneCall) {
   load("a", uri("one"));
   load("b", uri("two"));
   plan_delay_ = 2s;
-  callers.spawn("replicate", leader_->replicate(digest_of("a"), ""));
+  const auto run = [](Task<Replication> replicating) -> Async<> {
+    (void)co_await std::move(replicating);
+    co_return Result<>();
+  };
+  callers.spawn("replicate", run(leader_->replicate(digest_of("a"), "")));
   loop.run_for(1s);
   EXPECT_EQ(files_status(ticket_, digest_of("a")), 200);
   EXPECT_EQ(files_status(ticket_, digest_of("b")), 404);

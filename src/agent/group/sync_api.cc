@@ -26,10 +26,6 @@ bool is_agent_name(std::string_view name) {
 
 }  // namespace
 
-std::string_view without_follower_cause(std::string_view message) {
-  return message.substr(0, message.find(':', message.find(kFollowerErrorText)));
-}
-
 std::string encode_sync_plan(const SyncPlan& plan) {
   json::object object{
       {"format", kSyncPlanFormat}, {"cacheRoot", plan.cache_root}, {"leader", plan.leader}};

@@ -8,6 +8,7 @@
 #pragma once
 
 #include <cstddef>
+#include <expected>
 #include <optional>
 #include <set>
 #include <string>
@@ -25,10 +26,6 @@ inline constexpr int kFollowerFullStatus = 507;
 inline constexpr std::size_t kSyncPlanBytesMax = std::size_t{16} << 20;
 // Adapters that one follower copies at once.
 inline constexpr std::size_t kFollowerCopiesMax = 4;
-// The start of every error that names a follower.
-inline constexpr std::string_view kFollowerErrorPrefix = "follower ";
-// It follows the names, and precedes the cause.
-inline constexpr std::string_view kFollowerErrorText = " could not get the files";
 
 struct SyncPlan {
   std::string cache_root = {};        // the leader's, which the engine's paths begin with
@@ -41,8 +38,15 @@ struct SyncPlan {
   friend bool operator==(const SyncPlan&, const SyncPlan&) = default;
 };
 
-// For clients, who need not know the paths and addresses in the cause.
-[[nodiscard]] std::string_view without_follower_cause(std::string_view message);
+struct FollowerFailure {
+  std::string summary;  // names the followers; all that clients see
+  std::string cause;    // of the first one, with paths and addresses
+
+  [[nodiscard]] std::string message() const { return summary + ": " + cause; }
+};
+
+// Whether every follower has got some content.
+using Replication = std::expected<void, FollowerFailure>;
 
 [[nodiscard]] std::string encode_sync_plan(const SyncPlan& plan);
 // Error kBadRequest for another format, and for a name that could lead out of the cache.

@@ -1,60 +1,46 @@
-// Older agents have no header for a fault or a reason, so their error bodies are read instead.
+// An answer is the agent's own refusal, or its engine's.
 #include "gateway/attempts/agent_answer.h"
 
 #include <charconv>
 #include <optional>
 
-#include "base/document/json_fields.h"
 #include "protocol/inference/api_error.h"
 #include "protocol/inference/event_framer.h"
 #include "protocol/inference/stream_events.h"
 #include "protocol/lora/load_failure.h"
+#include "protocol/placement/refusal.h"
 #include "protocol/placement/version.h"
 
 namespace dynamod::gateway {
 
 namespace {
 
-std::optional<lora::EndpointReason> load_reason_in(const http::Headers& headers,
-                                                   std::string_view body) {
-  if (const auto word = headers.find(placement::kReasonHeader))
-    return lora::parse_endpoint_reason(*word);
-  return lora::parse_endpoint_reason(string_at(decode_json(body).value_or(nullptr), "error.code"));
+bool had_reached_engine(const AgentAnswer& answer, const placement::Refusal& refusal) {
+  if (refusal.fault != placement::Refusal::Fault::kNone) return true;
+  // An agent refuses at the end of the hold at the latest. After its engine has died, an older one
+  // tries again, and reports only that the engine is down.
+  return !answer.reports_faults &&
+         (answer.is_after_hold || refusal.cause == placement::Refusal::Cause::kEngineDown);
 }
 
-// For placement::kRefusalElsewhere.
-bool had_reached_engine(const AgentAnswer& answer) {
-  if (answer.headers.find(placement::kFaultHeader)) return true;
-  if (answer.reports_faults) return false;
-  // An agent refuses at the end of the hold at the latest.
-  if (answer.is_after_hold) return true;
-  // After its engine has died, an older agent tries again, and reports only that the engine is
-  // down. The causes that begin with "it" are a living engine's refusals.
-  const std::string_view body = answer.body;
-  return body.contains("its engine is not ready") ||
-         (body.contains("engine cannot answer: ") && !body.contains("engine cannot answer: it "));
-}
-
-Reading read_refusal(const AgentAnswer& answer, std::string_view word) {
-  if (word == placement::kRefusalRevoked) return {AttemptResult::kRevoked};
-  if (word == placement::kRefusalLoading) return {AttemptResult::kStillLoading};
-  if (word == placement::kRefusalFailed) {
-    const auto reason = load_reason_in(answer.headers, answer.body);
-    const bool is_content = reason && lora::is_content_fault(*reason);
-    return {is_content ? AttemptResult::kDeclined : AttemptResult::kLoadFailed};
-  }
-  if (word != placement::kRefusalElsewhere || answer.status == 404)
-    return {AttemptResult::kDeclined};
+Reading reading_of(const AgentAnswer& answer, const placement::Refusal& refusal) {
+  using Kind = placement::Refusal::Kind;
+  if (refusal.kind == Kind::kRevoked) return {AttemptResult::kRevoked};
+  if (refusal.kind == Kind::kLoading) return {AttemptResult::kStillLoading};
+  if (refusal.kind == Kind::kFailed && !lora::is_content_fault(refusal.reason))
+    return {AttemptResult::kLoadFailed};
+  if (refusal.kind != Kind::kElsewhere) return {AttemptResult::kDeclined};
   // Another group may load it. This one has already waited for its follower.
-  if (answer.body.contains("on this worker (FollowerFailed)")) return {AttemptResult::kLoadFailed};
-  return {had_reached_engine(answer) ? AttemptResult::kDied : AttemptResult::kRefused, false};
+  if (refusal.cause == placement::Refusal::Cause::kFollower) return {AttemptResult::kLoadFailed};
+  return {had_reached_engine(answer, refusal) ? AttemptResult::kDied : AttemptResult::kRefused,
+          false};
 }
 
 }  // namespace
 
 Reading read_agent_answer(const AgentAnswer& answer) {
-  if (const auto word = answer.headers.find(placement::kRefusalHeader))
-    return read_refusal(answer, *word);
+  if (const auto refusal = placement::read_refusal(answer.status, answer.headers, answer.body))
+    return reading_of(answer, *refusal);
   // Whatever succeeds without this header is no agent, and has not checked the version.
   const bool is_from_engine = answer.headers.find(placement::kLoadHeader).has_value();
   if (answer.status < 300 && answer.is_for_adapter && !is_from_engine)
@@ -78,10 +64,9 @@ Reading read_agent_answer(const AgentAnswer& answer) {
   return {AttemptResult::kBroken};
 }
 
-bool is_passing_load_failure(const http::Headers& headers, std::string_view body) {
-  if (headers.find(placement::kRefusalHeader) != placement::kRefusalFailed) return false;
-  const auto reason = load_reason_in(headers, body);
-  return !reason || lora::may_pass(*reason);
+bool is_passing_load_failure(const std::optional<placement::Refusal>& refusal) {
+  return refusal && refusal->kind == placement::Refusal::Kind::kFailed &&
+         lora::may_pass(refusal->reason);
 }
 
 Duration queued_time(const http::Headers& headers) {

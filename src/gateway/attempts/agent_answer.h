@@ -1,10 +1,12 @@
 // Reads an agent's answer as the result of an attempt. Pure.
 #pragma once
 
+#include <optional>
 #include <string_view>
 
 #include "gateway/routing/attempt_result.h"
 #include "http/message.h"
+#include "protocol/placement/refusal.h"
 
 namespace dynamod::gateway {
 
@@ -28,7 +30,7 @@ struct Reading {
 
 // Whether a refusal is for a failed load whose cause may pass. Released agents tell clients not to
 // retry those too.
-[[nodiscard]] bool is_passing_load_failure(const http::Headers& headers, std::string_view body);
+[[nodiscard]] bool is_passing_load_failure(const std::optional<placement::Refusal>& refusal);
 
 // How long a refused request had waited in the agent's queue.
 [[nodiscard]] Duration queued_time(const http::Headers& headers);

@@ -140,7 +140,8 @@ Attempt AgentDispatcher::interpret(Answer answer, SteadyTime hold_end) const {
        .is_for_adapter = exchange_.target.model != nullptr,
        .reports_faults = answer.worker->judges_progress,
        .is_after_hold = status >= 400 && services_.clock.now() > hold_end + kHoldOverrun});
-  if (status >= 400 && is_passing_load_failure(headers, answer.start))
+  if (status >= 400 &&
+      is_passing_load_failure(placement::read_refusal(status, headers, answer.start)))
     headers.remove("x-should-retry");
   Attempt attempt{.result = reading.result, .worker = answer.worker};
   if (status >= 400) attempt.queued = queued_time(headers);

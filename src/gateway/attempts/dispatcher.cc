@@ -15,6 +15,8 @@ Async<> add_copy(DispatchServices* services, Target target, TenantPtr tenant,
                  Assignment assignment) {
   http::Request request =
       ensure_request(target, Fetch::kAllowed, services->shared.options.hold_limit);
+  // No request waits for this copy, so it must not take a busy one out of service.
+  request.headers.set(placement::kTrialHeader, "true");
   add_tenant_headers(request.headers, tenant.get());
   add_load_hints(request.headers, target, *assignment.worker());
   CO_TRY(const Answer answer,

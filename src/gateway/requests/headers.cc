@@ -118,6 +118,7 @@ void remove_hop_by_hop(http::Headers& headers) {
 
 void remove_agent_error_headers(http::Headers& headers) {
   headers.remove(placement::kRefusalHeader);
+  headers.remove(placement::kCauseHeader);
   headers.remove(placement::kFaultHeader);
   headers.remove(placement::kReasonHeader);
   headers.remove(placement::kQueuedHeader);

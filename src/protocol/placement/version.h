@@ -55,6 +55,8 @@ inline constexpr std::string_view kWeightHeader = "x-dynamod-weight";
 // engine is busy, suspect or paused, the load alone decides.
 inline constexpr std::string_view kCheckHeader = "x-dynamod-check";
 inline constexpr std::string_view kCheckFailedCode = "RequestsFailing";
+// From the operator, on every ensure. No client waits for this load, so it takes only an idle slot.
+inline constexpr std::string_view kTrialHeader = "x-dynamod-trial";
 
 // From an agent, through the gateway, to the client.
 inline constexpr std::string_view kWorkerHeader = "x-dynamod-worker";  // set by the gateway
@@ -74,6 +76,8 @@ inline constexpr std::string_view kRefusalRevoked = "revoked";  // 404: the mode
 // part of its hold.
 inline constexpr std::string_view kQueuedHeader = "x-dynamod-queued-ms";
 
+// With every refusal, since the release after 0.2.0: its Refusal::Cause (refusal.h).
+inline constexpr std::string_view kCauseHeader = "x-dynamod-cause";
 // With kRefusalFailed: the lora::EndpointReason, for which Anthropic's errors have no member.
 inline constexpr std::string_view kReasonHeader = "x-dynamod-reason";
 

@@ -1,4 +1,4 @@
-// The agent's refusals have OpenAI's error shape. All other answers are read like those of a load.
+// An answer that is no refusal is read like that of a load.
 #include "protocol/worker/ensure.h"
 
 #include <chrono>
@@ -7,6 +7,7 @@
 #include "base/text/url.h"
 #include "protocol/lora/worker_text.h"
 #include "protocol/placement/peers.h"
+#include "protocol/placement/refusal.h"
 
 namespace dynamod::worker {
 
@@ -16,6 +17,7 @@ http::Headers ensure_headers(const EnsureRequest& request) {
   if (request.is_canary) {
     headers.set(placement::kVersionHeader, std::string(placement::kCanaryVersion));
   }
+  headers.set(placement::kTrialHeader, "true");
   if (request.is_check) headers.set(placement::kCheckHeader, "true");
   headers.set(placement::kUidHeader, percent_encode(request.uid));
   headers.set(placement::kSourceHeader, sha256_hex(request.uri));
@@ -37,39 +39,34 @@ http::Headers ensure_headers(const EnsureRequest& request) {
 }
 
 EnsureOutcome read_ensure_answer(const EnsureRequest& request, const Answer& answer) {
-  const std::string& refusal = answer.refusal;
-  if (refusal.empty()) {
+  using placement::Refusal;
+  if (!answer.refusal) {
     const Outcome outcome = meaning_of_answer({Call::kLoad, request.name, request.uri}, answer);
     if (!outcome.ok()) return {.reason = outcome.reason, .message = outcome.message};
     return {
         .kind = EnsureOutcome::Kind::kLoaded,
         .digest = lora::is_content_digest(answer.digest) ? answer.digest : request.terms.digest};
   }
-  if (refusal == placement::kRefusalLoading) return {.kind = EnsureOutcome::Kind::kLoading};
+  const Refusal& refusal = *answer.refusal;
+  if (refusal.kind == Refusal::Kind::kLoading) return {.kind = EnsureOutcome::Kind::kLoading};
 
-  const json::value body = decode_json(answer.body).value_or(json::value());
-  const std::string message = string_at(body, "error.message");
-  EnsureOutcome outcome{.message = lora::worker_text(message, request.uri),
-                        .has_engine_died = answer.fault == placement::kFaultDied};
-  if (refusal == placement::kRefusalFailed) {
-    const std::string code = string_at(body, "error.code");
-    outcome.kind = code == placement::kCheckFailedCode ? EnsureOutcome::Kind::kNoOutput
-                                                       : EnsureOutcome::Kind::kFailed;
-    outcome.reason = lora::parse_endpoint_reason(code).value_or(outcome.reason);
-    return outcome;
-  }
-  // Only the message says why a worker is unavailable.
-  if (message.contains("(FollowerFailed)")) {
+  EnsureOutcome outcome{.reason = lora::EndpointReason::kCapacityExceeded,
+                        .message = lora::worker_text(refusal.message, request.uri),
+                        .has_engine_died = refusal.fault == Refusal::Fault::kDied};
+  if (refusal.kind == Refusal::Kind::kFailed) {
+    outcome.kind = refusal.cause == Refusal::Cause::kRequestsFail ? EnsureOutcome::Kind::kNoOutput
+                                                                  : EnsureOutcome::Kind::kFailed;
+    outcome.reason = refusal.reason;
+  } else if (refusal.cause == Refusal::Cause::kFollower) {
     outcome.lacks = EnsureOutcome::Lack::kFollower;
     outcome.reason = lora::EndpointReason::kFollowerFailed;
-    return outcome;
+  } else if (refusal.cause == Refusal::Cause::kDiskFull) {
+    outcome.lacks = EnsureOutcome::Lack::kDiskSpace;
+  } else if (refusal.cause == Refusal::Cause::kSlotsKept) {
+    outcome.lacks = EnsureOutcome::Lack::kHostSlot;
+  } else if (refusal.cause != Refusal::Cause::kSlotsBusy && refusal.kind != Refusal::Kind::kBusy) {
+    outcome.reason = lora::EndpointReason::kUnreachable;
   }
-  if (message.contains("(CapacityExceeded)")) outcome.lacks = EnsureOutcome::Lack::kDiskSpace;
-  if (message.contains("host slots")) outcome.lacks = EnsureOutcome::Lack::kHostSlot;
-  const bool is_full =
-      refusal == placement::kRefusalBusy || outcome.lacks != EnsureOutcome::Lack::kNothing;
-  outcome.reason =
-      is_full ? lora::EndpointReason::kCapacityExceeded : lora::EndpointReason::kUnreachable;
   return outcome;
 }
 

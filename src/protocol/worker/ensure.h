@@ -36,7 +36,7 @@ struct EnsureOutcome {
     kNoOutput,  // of a check: it is loaded, and the engine failed the check's request
   };
 
-  // What a worker that refuses is short of.
+  // What a worker that refuses is short of. Slots that are only busy are kNothing: that passes.
   enum class Lack : std::uint8_t { kNothing, kHostSlot, kDiskSpace, kFollower };
 
   Kind kind = Kind::kRefused;

@@ -2,6 +2,7 @@
 #include "protocol/worker/ensure.h"
 
 #include <tuple>
+#include <utility>
 
 #include <gmock/gmock.h>
 
@@ -29,11 +30,26 @@ TEST(EnsureAnswer, SeparatesTheAdaptersFailuresFromTheWorkers) {
       {200, "", "<html>", Ensured::kRefused, kUnreachable}};
   for (const auto& [status, refusal, body, kind, reason] : cases) {
     Answer answer = read_answer(status, "application/json", body);
-    answer.refusal = refusal;
+    if (!refusal.empty())
+      answer.refusal = placement::read_refusal(status, {{"x-dynamod-refusal", refusal}}, body);
     const EnsureOutcome outcome = read_ensure_answer(request, answer);
     EXPECT_EQ(outcome.kind, kind) << body;
     EXPECT_EQ(outcome.reason, reason) << body;
     EXPECT_THAT(outcome.message, ::testing::Not(::testing::HasSubstr("hunter2")));
+  }
+}
+
+TEST(EnsureAnswer, BusySlotsAreNoShortage) {
+  using enum placement::Refusal::Cause;
+  using Lack = EnsureOutcome::Lack;
+  for (const auto& [cause, lack] : {std::pair(kSlotsBusy, Lack::kNothing),
+                                    {kSlotsKept, Lack::kHostSlot},
+                                    {kDiskFull, Lack::kDiskSpace}}) {
+    const EnsureOutcome outcome =
+        read_ensure_answer({}, {503, "", "", std::nullopt, placement::Refusal{.cause = cause}});
+    EXPECT_EQ(outcome.kind, EnsureOutcome::Kind::kRefused);
+    EXPECT_EQ(outcome.reason, lora::EndpointReason::kCapacityExceeded);
+    EXPECT_EQ(outcome.lacks, lack);
   }
 }
 

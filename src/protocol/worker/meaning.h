@@ -9,6 +9,7 @@
 
 #include "base/result.h"
 #include "protocol/lora/endpoint_reason.h"
+#include "protocol/placement/refusal.h"
 #include "protocol/worker/lora_api.h"
 
 namespace dynamod::worker {
@@ -52,9 +53,8 @@ struct Answer {
   std::string content_type;
   std::string body;
   std::optional<LoraAnswer> said;  // nothing when the body is not of that form
-  std::string refusal = {};        // the headers of an agent's answer to /v1/ensure
-  std::string digest = {};
-  std::string fault = {};
+  std::optional<placement::Refusal> refusal = {};  // of an agent's answer to /v1/ensure
+  std::string digest = {};                         // likewise
 };
 
 [[nodiscard]] Answer read_answer(int status, std::string content_type, std::string body);

@@ -190,8 +190,7 @@ Async<Answer> WorkerClient::call(WorkerAddress worker, http::Request request, Du
          co_await http::read_all(std::move(response.body), limits_.answer_bytes_max));
   Answer answer =
       read_answer(response.status, response.headers.get("Content-Type"), std::move(body));
-  answer.refusal = response.headers.get(placement::kRefusalHeader);
-  answer.fault = response.headers.get(placement::kFaultHeader);
+  answer.refusal = placement::read_refusal(response.status, response.headers, answer.body);
   answer.digest = response.headers.get(placement::kDigestHeader);
   co_return answer;
 }

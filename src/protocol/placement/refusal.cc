@@ -1,0 +1,94 @@
+// The words of each kind, cause and fault on the wire.
+#include "protocol/placement/refusal.h"
+
+#include <algorithm>
+#include <array>
+#include <cstddef>
+#include <utility>
+
+#include "base/document/json.h"
+#include "base/document/json_fields.h"
+#include "protocol/placement/legacy_refusal.h"
+#include "protocol/placement/version.h"
+
+namespace dynamod::placement {
+
+namespace {
+
+struct RefusalForm {
+  std::string_view word;
+  int status;
+  std::string_view code;
+};
+
+// These three are in the order of their enumerators.
+constexpr auto kRefusalForms = std::to_array<RefusalForm>({
+    {kRefusalLoading, 503, "model_loading"},
+    {kRefusalBusy, 429, "queue_full"},
+    {kRefusalElsewhere, 503, "worker_unavailable"},
+    {kRefusalFailed, 502, ""},  // the code is its reason
+    {kRefusalRevoked, 404, "model_not_found"},
+    {kRefusalElsewhere, 404, "model_not_found"},
+});
+constexpr auto kCauseWords = std::to_array<std::string_view>(
+    {"other", "slots-kept", "slots-busy", "disk-full", "follower", "engine-down", "requests-fail"});
+constexpr auto kFaultWords = std::to_array<std::string_view>({"", kFaultDied, kFaultStalled});
+
+Refusal::Kind refusal_kind_of(std::string_view word, int status) {
+  const auto* form = std::ranges::find(kRefusalForms, word, &RefusalForm::word);
+  if (form == kRefusalForms.end() || (word == kRefusalElsewhere && status == 404))
+    return Refusal::Kind::kUnknown;
+  return static_cast<Refusal::Kind>(form - kRefusalForms.begin());
+}
+
+template <class Enum, std::size_t N>
+Enum enumerator_of(const std::array<std::string_view, N>& words, std::string_view word,
+                   Enum if_unknown) {
+  const auto* found = std::ranges::find(words, word);
+  return found == words.end() ? if_unknown : static_cast<Enum>(found - words.begin());
+}
+
+}  // namespace
+
+int Refusal::status() const {
+  return kRefusalForms.at(std::to_underlying(kind)).status;
+}
+
+std::string_view Refusal::word() const {
+  return kRefusalForms.at(std::to_underlying(kind)).word;
+}
+
+std::string_view Refusal::code() const {
+  if (kind != Kind::kFailed) return kRefusalForms.at(std::to_underlying(kind)).code;
+  return cause == Cause::kRequestsFail ? kCheckFailedCode : lora::to_string(reason);
+}
+
+void write_refusal(const Refusal& refusal, http::Headers& headers) {
+  headers.set(kRefusalHeader, std::string(refusal.word()));
+  headers.set(kCauseHeader, std::string(kCauseWords.at(std::to_underlying(refusal.cause))));
+  if (refusal.kind == Refusal::Kind::kFailed)
+    headers.set(kReasonHeader, std::string(lora::to_string(refusal.reason)));
+  if (refusal.fault != Refusal::Fault::kNone)
+    headers.set(kFaultHeader, std::string(kFaultWords.at(std::to_underlying(refusal.fault))));
+}
+
+std::optional<Refusal> read_refusal(int status, const http::Headers& headers,
+                                    std::string_view body) {
+  const std::optional<std::string_view> word = headers.find(kRefusalHeader);
+  if (!word) return std::nullopt;
+  const json::value error = decode_json(body).value_or(nullptr);
+  const std::string code = string_at(error, "error.code");
+  Refusal refusal{.kind = refusal_kind_of(*word, status),
+                  .message = string_at(error, "error.message")};
+  const std::optional<std::string_view> cause = headers.find(kCauseHeader);
+  refusal.cause = cause ? enumerator_of(kCauseWords, *cause, Refusal::Cause::kOther)
+                        : legacy_cause(refusal.kind, code, body);
+  // The oldest agents have the reason only in the body.
+  refusal.reason = lora::parse_endpoint_reason(headers.find(kReasonHeader).value_or(code))
+                       .value_or(refusal.reason);
+  refusal.fault =
+      enumerator_of(kFaultWords, headers.find(kFaultHeader).value_or(""), Refusal::Fault::kStalled);
+  return refusal;
+}
+
+}  // namespace dynamod::placement

@@ -1,0 +1,62 @@
+// Why an agent has refused a request itself. The agent writes it, and gateways and the operator
+// read it. They decide by its values; the message is only for people.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "http/message.h"
+#include "protocol/lora/endpoint_reason.h"
+
+namespace dynamod::placement {
+
+struct Refusal {
+  enum class Kind : std::uint8_t {
+    kLoading,
+    kBusy,
+    kElsewhere,
+    kFailed,
+    kRevoked,
+    // A request without a UID names neither a kept copy nor the base model. A reader also uses it
+    // for a kind of a newer agent.
+    kUnknown,
+  };
+
+  enum class Cause : std::uint8_t {
+    kOther,         // none that a reader acts on
+    kSlotsKept,     // kept copies take all host slots, or the adapter's name
+    kSlotsBusy,     // requests are using the copies that would have to leave
+    kDiskFull,      // the cache has no room
+    kFollower,      // another node of the engine could not get the files
+    kEngineDown,    // the engine is not ready, or does not answer
+    kRequestsFail,  // with kFailed, after a check: it is loaded, and the engine fails its requests
+  };
+
+  // What happened to the engine while it had the request or its load.
+  enum class Fault : std::uint8_t { kNone, kDied, kStalled };
+
+  Kind kind = Kind::kElsewhere;
+  std::string message = {};
+  Cause cause = Cause::kOther;
+  lora::EndpointReason reason = lora::EndpointReason::kLoadFailed;  // of kFailed
+  Fault fault = Fault::kNone;
+
+  [[nodiscard]] int status() const;
+  // The value of kRefusalHeader. kUnknown is a 404 with kRefusalElsewhere.
+  [[nodiscard]] std::string_view word() const;
+  // The error's `code` in OpenAI's shape.
+  [[nodiscard]] std::string_view code() const;
+
+  friend bool operator==(const Refusal&, const Refusal&) = default;
+};
+
+// Sets the refusal's headers. The caller puts its status, code and message into the error.
+void write_refusal(const Refusal& refusal, http::Headers& headers);
+
+// Returns nothing for an answer that is no refusal. The message is "" if the body has none.
+[[nodiscard]] std::optional<Refusal> read_refusal(int status, const http::Headers& headers,
+                                                  std::string_view body);
+
+}  // namespace dynamod::placement

@@ -1,7 +1,8 @@
-// Reads the JSON directly: decoding a kinds::DynamoModel would copy every endpoint of its status.
+// Decodes only what kinds::serving_of() reads: a whole status would copy every endpoint.
 #include "gateway/catalogue/model.h"
 
 #include <algorithm>
+#include <vector>
 
 #include "base/document/json_fields.h"
 #include "base/text/hash.h"
@@ -10,6 +11,8 @@
 #include "gateway/tenants/model_access.h"
 #include "kinds/model/dynamo_model.h"
 #include "kinds/model/reasons.h"
+#include "kinds/model/serving.h"
+#include "kube/decode.h"
 #include "protocol/lora/source_terms.h"
 #include "protocol/placement/holdings.h"
 #include "protocol/placement/rendezvous.h"
@@ -51,38 +54,42 @@ kube::Labels labels_in(const json::object& metadata) {
   return labels;
 }
 
-// `accepted` is a kinds::AcceptedVersion.
-void read_version(std::string_view uid, const json::object& accepted, TextPool& texts,
-                  Model& model) {
-  model.version = {.uid = std::string(uid),
-                   .source = std::string(text_in(accepted, "sourceHash")),
-                   .revision = std::string(text_in(accepted, "revision")),
-                   .digest = std::string(text_in(accepted, "digest"))};
+// What does not fit the schema keeps its default.
+template <class T>
+void decode_member(const json::object& object, std::string_view name, T& member) {
+  std::vector<kube::Problem> ignored;
+  const json::value* value = value_in(object, name);
+  if (value != nullptr && !value->is_null()) member = kube::from_json<T>(*value, ignored);
+}
+
+kinds::DynamoModelStatus serving_fields(const json::object& status) {
+  kinds::DynamoModelStatus fields;
+  decode_member(status, "accepted", fields.accepted);
+  decode_member(status, "canary", fields.canary);
+  decode_member(status, "readyEndpoints", fields.ready_endpoints);
+  decode_member(status, "outdatedEndpoints", fields.outdated_endpoints);
+  return fields;
+}
+
+void take_version(const kinds::ServedVersion& served, TextPool& texts, Model& model) {
+  const kinds::AcceptedVersion& accepted = *served.accepted;
+  model.version.source = accepted.source_hash;
+  model.version.revision = accepted.revision;
+  model.version.digest = accepted.digest;
+  model.is_on_demand = served.loads_on_demand;
+  model.copies_max = served.copies_max;
+  model.uri =
+      served.loads_on_demand && served.source != nullptr ? Text(served.source->uri) : Text();
   // From the status alone: the operator has checked that against the source policy.
-  const lora::SourceTerms terms{.secret = std::string(text_in(accepted, "secretName")),
-                                .digest = model.version.digest,
-                                .allowed = texts_in(accepted, "allowedPrefixes")};
+  const lora::SourceTerms terms{.secret = accepted.secret_name,
+                                .digest = accepted.digest,
+                                .allowed = accepted.allowed_prefixes};
   model.terms = Text();
   if (terms != lora::SourceTerms()) {
     model.terms =
         texts.get(percent_encode(encode_json(lora::encode_source_terms(terms)), ":/,[]{}\""));
   }
   model.needs_terms = !terms.secret.empty() || !terms.digest.empty();
-}
-
-std::uint32_t copies_in(const json::object& policy, std::string_view name, std::int64_t absent) {
-  return static_cast<std::uint32_t>(
-      std::clamp<std::int64_t>(integer_in(policy, name, absent), 1, UINT32_MAX));
-}
-
-// The spec may have moved on from the accepted version. An older operator writes neither member.
-const json::object* placement_with(std::string_view member, const json::object& spec,
-                                   const json::object& accepted) {
-  return value_in(accepted, member) != nullptr ? &accepted : &object_in(spec, "placement");
-}
-
-std::optional<kinds::PlacementPolicy> policy_in(const json::object& placement) {
-  return kube::enum_from_text<kinds::PlacementPolicy>(text_in(placement, "policy"));
 }
 
 // For an accepted version that the spec has moved on from. The model's author can edit the
@@ -99,88 +106,53 @@ std::string uri_from_history(const json::object& metadata, std::string_view sour
   return "";
 }
 
-// `source` is a kinds::ModelSource. Two versions may have one URI and differ in their pins.
-bool is_source_of(const json::object& source, const json::object& accepted) {
-  const std::string_view pin = text_in(source, "digest");
-  return sha256_hex(text_in(source, "uri")) == text_in(accepted, "sourceHash") &&
-         (pin.empty() || pin == text_in(accepted, "digest"));
-}
-
-// After a promotion its URI is that of spec.source. If the spec has it in neither place, it was
-// aborted or replaced, and takes no traffic even while the operator is down.
-boost::intrusive_ptr<const Canary> read_canary(const Model& stable, const json::object& spec,
-                                               const json::object& status, TextPool& texts) {
-  const json::object& accepted = object_in(status, "accepted");
-  if (!stable.is_accepted || text_in(accepted, "sourceHash").empty()) return nullptr;
-  const json::object* source = &object_at(spec, "canary.source");
-  if (!is_source_of(*source, accepted)) source = &object_in(spec, "source");
-  if (!is_source_of(*source, accepted)) return nullptr;
-
+boost::intrusive_ptr<const Canary> canary_of(const Model& stable, const kinds::Serving& serving,
+                                             TextPool& texts) {
+  if (serving.canary.accepted == nullptr) return nullptr;
   const boost::intrusive_ptr<Canary> canary(new Canary);
-  canary->weight = static_cast<std::uint32_t>(
-      std::clamp<std::int64_t>(integer_in(status, "weight"), 0, kinds::kCanaryWeightMax));
-  // The status only keeps its revision for a scale-up.
-  if (stable.is_scaled_to_zero && canary->weight == 0) return nullptr;
-  Model& model = canary->model;
-  model = stable;
-  read_version(stable.version.uid, accepted, texts, model);
+  canary->weight = serving.canary_weight;
+  canary->model = stable;
+  take_version(serving.canary, texts, canary->model);
+  canary->model.failure = Text();
   // Without a revision or a digest, workers could load different content.
-  if (!placement::accepts_canary_copy(model.version)) return nullptr;
-  model.is_on_demand = !true_in(accepted, "loadsDenied");
-  model.uri = model.is_on_demand ? text_in(*source, "uri") : std::string_view();
-  model.failure = Text();
-  model.is_scaled_to_zero = false;
-  const json::object& policy = object_in(spec, "placement");
-  if (policy_in(policy) == kinds::PlacementPolicy::kReplicas) {
-    model.copies_max = copies_in(policy, "replicas", 1);
-  }
-  return canary;
+  return placement::accepts_canary_copy(canary->model.version) ? canary : nullptr;
 }
 
 }  // namespace
 
 std::optional<Model> read_model(const json::object& object, TextPool& texts) {
   const json::object& metadata = object_in(object, "metadata");
-  const json::object& spec = object_in(object, "spec");
-  if (kube::enum_from_text<kinds::ModelType>(text_in(spec, "modelType")) !=
-          kinds::ModelType::kLora ||
+  kinds::DynamoModelSpec spec;
+  decode_member(object, "spec", spec);
+  if (spec.model_type != kinds::ModelType::kLora ||
       value_in(metadata, "deletionTimestamp") != nullptr) {
     return std::nullopt;
   }
   const json::object& status = object_in(object, "status");
-  const json::object& accepted = object_in(status, "accepted");
-  const auto policy = policy_in(*placement_with("policy", spec, accepted));
+  const kinds::DynamoModelStatus fields = serving_fields(status);
+  const kinds::Serving serving = kinds::serving_of(spec, fields);
 
   Model model;
-  read_version(text_in(metadata, "uid"), accepted, texts, model);
-  model.is_accepted = !model.version.source.empty() && !text_in(accepted, "modelName").empty();
-  model.name = text_in(model.is_accepted ? accepted : spec, "modelName");
-  model.base = texts.get(text_in(spec, "baseModelName"));
+  model.version.uid = text_in(metadata, "uid");
+  model.is_accepted = serving.availability != kinds::Availability::kNotAccepted;
+  model.is_scaled_to_zero = serving.availability == kinds::Availability::kScaledToZero;
+  model.name = model.is_accepted ? fields.accepted->model_name : spec.model_name;
+  model.base = texts.get(spec.base_model_name);
   model.object = text_in(metadata, "name");
   model.labels = texts.get(labels_text(labels_in(metadata)));
   model.created = parse_time(text_in(metadata, "creationTimestamp")).value_or(WallTime());
   model.rendezvous_key = placement::rendezvous_key(model.name);
-  model.has_ready_endpoint = integer_in(status, "readyEndpoints") > 0;
-  // After a change of policy there is no revision at first, and loads could differ in content.
-  model.is_on_demand = !model.version.revision.empty() && !true_in(accepted, "loadsDenied") &&
-                       policy == kinds::PlacementPolicy::kOnDemand;
-  model.copies_max =
-      copies_in(*placement_with("maxReplicas", spec, accepted), "maxReplicas", UINT32_MAX);
-  const json::object& wanted = object_in(spec, "placement");
-  model.is_scaled_to_zero = policy_in(wanted) == kinds::PlacementPolicy::kReplicas &&
-                            integer_in(wanted, "replicas", 1) == 0;
-  const std::string_view uri = text_at(spec, "source.uri");
-  if (model.is_on_demand && model.is_accepted) {
-    if (sha256_hex(uri) == model.version.source) {
-      model.uri = uri;
-    } else {
-      model.uri = uri_from_history(metadata, model.version.source);
-    }
+  model.has_ready_endpoint = fields.ready_endpoints > 0;
+  if (model.is_accepted) take_version(serving.stable, texts, model);
+  if (model.is_on_demand && model.uri.empty()) {
+    // A new pin leaves the URI as it was.
+    const bool has_same_uri = spec.source && sha256_hex(spec.source->uri) == model.version.source;
+    model.uri = has_same_uri ? spec.source->uri : uri_from_history(metadata, model.version.source);
   }
   if (integer_in(status, "observedGeneration") == integer_in(metadata, "generation")) {
     model.failure = texts.get(failure_in(status));
   }
-  model.canary = read_canary(model, spec, object_in(status, "canary"), texts);
+  model.canary = canary_of(model, serving, texts);
   return model;
 }
 

@@ -5,7 +5,7 @@
 #include <array>
 #include <utility>
 
-#include "base/text/hash.h"
+#include "kinds/model/serving.h"
 
 namespace dynamod::kinds {
 
@@ -59,7 +59,7 @@ const kube::Condition* failed_check(const DynamoModelStatus& status) {
 // Whether a request would load the accepted version of a model that is not ready.
 bool loads_for_requests(const DynamoModel& model, const DynamoModelStatus& status,
                         const Assessment& found) {
-  if (!is_served_on_demand(model, status.accepted) || found.outlook() == Outlook::kAwaitsPods)
+  if (!is_served_on_demand(model.spec, status.accepted) || found.outlook() == Outlook::kAwaitsPods)
     return false;
   // Without kept copies, the slot that is missing is the one for requests.
   if (found.condition == kReadyCondition && found.reason == "CapacityExceeded")
@@ -168,9 +168,7 @@ bool has_unseen_change(const DynamoModel& model, const DynamoModelStatus& status
 
 bool accepts_other_source(const DynamoModel& model, const DynamoModelStatus& status) {
   const auto& source = model.spec.source;
-  if (!status.accepted || !source) return false;
-  return status.accepted->source_hash != sha256_hex(source->uri) ||
-         (!source->digest.empty() && source->digest != status.accepted->digest);
+  return status.accepted && source && !is_source_of(*source, *status.accepted);
 }
 
 bool is_outage(std::string_view word) {
@@ -179,11 +177,6 @@ bool is_outage(std::string_view word) {
 
 bool is_storage_fault(std::string_view word) {
   return word == "CapacityExceeded" || word == "FollowerFailed";
-}
-
-bool is_served_on_demand(const DynamoModel& model, const std::optional<AcceptedVersion>& accepted) {
-  return accepted && accepted->policy.value_or(model.spec.policy()) == PlacementPolicy::kOnDemand &&
-         !accepted->loads_denied && !accepted->revision.empty();
 }
 
 std::string_view to_string(Health health) {

@@ -55,10 +55,6 @@ struct Assessment {
 // Whether this reason of an endpoint is about that worker's storage, so that others may load it.
 [[nodiscard]] bool is_storage_fault(std::string_view word);
 
-// Whether gateways have this version of the model loaded when a request needs it.
-[[nodiscard]] bool is_served_on_demand(const DynamoModel& model,
-                                       const std::optional<AcceptedVersion>& accepted);
-
 // Whether gateways are told to serve another URI or digest than that of spec.source.
 [[nodiscard]] bool accepts_other_source(const DynamoModel& model, const DynamoModelStatus& status);
 

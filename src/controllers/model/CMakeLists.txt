@@ -1,23 +1,24 @@
 dynamod_layer(controllers/model
   USES base kinds kinds/worker kube kube/client kube/runtime protocol/engines protocol/lora protocol/placement protocol/worker
   SOURCES
-    state/applied.cc state/debt_record.cc state/describe.cc state/ownership.cc state/record.cc state/revisions.cc
+    state/applied.cc state/debt_record.cc state/describe.cc state/name_owner.cc state/record.cc state/revisions.cc
     state/served_models.cc state/trial.cc state/version.cc state/versions.cc state/witness.cc
     workers/adapter_record.cc workers/batch_slots.cc workers/demand_reports.cc workers/members.cc workers/worker_pool.cc
     workers/worker_queue.cc
     watch/caches.cc watch/policy_watch.cc
-    planning/accepted.cc planning/canary_plan.cc planning/check.cc planning/handover.cc planning/judge.cc
-    planning/last_good.cc planning/peers.cc planning/plan.cc planning/resolution_plan.cc planning/terms.cc
-    planning/tracking.cc planning/trial_round.cc planning/unload_plan.cc planning/update_trial.cc
-    status/canary_report.cc status/degraded.cc status/model_gauges.cc status/placed_status.cc status/pruned_status.cc
-    status/report.cc status/source_status.cc status/status_pacing.cc status/status_size.cc status/writes.cc
+    planning/accepted.cc planning/annotation.cc planning/canary_plan.cc planning/check.cc planning/copy_rules.cc
+    planning/desire.cc planning/diff.cc planning/handover.cc planning/inspect.cc planning/model_plan.cc planning/pace.cc
+    planning/peers.cc planning/source_plan.cc planning/tracking.cc planning/trial_round.cc
+    status/canary_report.cc status/degraded.cc status/endpoint_status.cc status/events.cc status/model_gauges.cc
+    status/model_status.cc status/pruned_status.cc status/readiness.cc status/source_status.cc status/status_pacing.cc
+    status/status_size.cc status/writes.cc
     calls/resolver.cc calls/revoker.cc calls/trials.cc
     placement/copies.cc placement/fleet.cc placement/fleet_summary.cc placement/ledger.cc placement/placer.cc
     placement/placer_refresh.cc
     gate/adapter_gate.cc
-    debts.cc history_recorder.cc model_controller.cc model_operator.cc model_service.cc observe.cc
+    debts.cc history_recorder.cc model_controller.cc model_operator.cc model_service.cc observer.cc
   TESTS
-    state/applied_test.cc state/ownership_test.cc state/revisions_test.cc state/served_models_test.cc
+    state/applied_test.cc state/name_owner_test.cc state/revisions_test.cc state/served_models_test.cc
     state/witness_test.cc
     workers/adapter_record_test.cc workers/demand_reports_test.cc workers/engine_state_test.cc workers/members_test.cc
     workers/worker_pool_test.cc workers/worker_port_test.cc workers/worker_queue_test.cc

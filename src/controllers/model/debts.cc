@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "controllers/model/state/debt_record.h"
-#include "controllers/model/planning/unload_plan.h"
+#include "controllers/model/planning/copy_rules.h"
 
 namespace dynamod::controllers::model {
 
@@ -19,12 +19,13 @@ DebtPlan plan_debts(const std::vector<std::string>& owed, const EndpointView& vi
       if (!is_ours || adapter.running) plan.unpaid.push_back(name);
       continue;
     }
-    const NameUnload unload = plan_unload(name, {view}, now);
-    if (unload.done()) continue;
+    CopyPlan copy{.worker = *view.worker, .name = name, .adapter = view.adapter(name),
+                  .desired = Desired::kNothing};
+    if (surely_absent(copy.worker, copy.adapter)) continue;
+    pace_unload(copy, now);
     plan.unpaid.push_back(name);
-    if (!unload.actions.empty()) plan.unload.push_back(name);
-    if (unload.recheck_at)
-      plan.recheck_at = std::min(plan.recheck_at.value_or(*unload.recheck_at), *unload.recheck_at);
+    if (copy.due() == Step::kUnload) plan.unload.push_back(name);
+    wake_at(plan.recheck_at, copy.recheck_at);
   }
   return plan;
 }
@@ -51,12 +52,11 @@ Async<runtime::Requeue> DebtReconciler::reconcile(kube::ObjectKey key) {
   const std::vector<std::string> owed = debts_of(*pod);
   if (owed.empty()) co_return runtime::Requeue{};
 
+  auto worker = std::make_shared<WorkerView>(describe_worker(*pod, services_.worker_port));
+  static_cast<WorkerContact&>(*worker) = services_.pool.contact_of(worker->pod_uid);
   EndpointView view;
-  view.pod_name = pod->metadata.name;
-  view.pod_uid = pod->metadata.uid;
-  view.container_id = container_id_of(*pod, services_.worker_port);
-  view.callable = identify(*pod, services_.worker_port).callable;
-  services_.pool.show(view.pod_uid, view, owed);
+  view.worker = worker;
+  services_.pool.show(view, owed);
   // What is owed may be a load that was never seen to end.
   for (const std::string& name : owed) view.adapters[name].load.assume_sent();
   WantedDebts wanted;
@@ -66,7 +66,7 @@ Async<runtime::Requeue> DebtReconciler::reconcile(kube::ObjectKey key) {
   const SteadyTime now = services_.clock.now();
   const DebtPlan plan = plan_debts(owed, view, wanted, now);
   for (const std::string& name : plan.unload) {
-    services_.pool.submit({view.pod_uid, Operation::Kind::kUnload, name, "", "",
+    services_.pool.submit({worker->pod_uid, Operation::Kind::kUnload, name, "", "",
                            "pending unload of pod " + key.text()});
   }
   if (plan.unpaid != owed) {

@@ -50,21 +50,28 @@ void HistoryRecorder::forget(const kube::ObjectKey& key) {
   failures_.erase(key);
 }
 
-Async<> HistoryRecorder::record(std::shared_ptr<const DynamoModel> model,
-                                kinds::PastSource replaced) {
+Async<> HistoryRecorder::record(ModelPtr model, kinds::PastSource replaced) {
   const Result<> written = co_await write_revisions(model, std::move(replaced));
   const kube::ObjectKey key = model->metadata.key();
   if (!written) {
     if (written.error().kind == Error::Kind::kCancelled) co_return written;
     if (!is_refusal(written.error()) && ++failures_[key] < kRecordAttemptsMax) co_return written;
-    warn(*model, written.error());
+    // An admission webhook's refusal may quote the URI.
+    std::string cause = lora::worker_text(written.error().message);
+    if (written.error().kind == Error::Kind::kForbidden)
+      cause += "; grant the operator list, create and delete on controllerrevisions.apps";
+    services_.log.warning("Failed to record the previous source",
+                          {{"model", key.text()}, {"error", cause}});
+    services_.events.record(
+        kube::reference_to(DynamoModel::kType, model->metadata), runtime::EventType::kWarning,
+        "HistoryNotRecorded",
+        "The update goes on, but a rollback may not find the previous source: " + cause);
   }
   failures_.erase(key);
   co_return Result<>{};
 }
 
-Async<> HistoryRecorder::write_revisions(std::shared_ptr<const DynamoModel> model,
-                                         kinds::PastSource replaced) {
+Async<> HistoryRecorder::write_revisions(ModelPtr model, kinds::PastSource replaced) {
   const client::ListQuery query{
       .ns = model->metadata.ns,
       .label_selector = fmt::format("{}={}", kinds::kModelUidLabel, model->metadata.uid)};
@@ -83,19 +90,6 @@ Async<> HistoryRecorder::write_revisions(std::shared_ptr<const DynamoModel> mode
     if (!removed && removed.error().kind != Error::Kind::kNotFound) co_return removed;
   }
   co_return Result<>{};
-}
-
-void HistoryRecorder::warn(const DynamoModel& model, const Error& error) {
-  // An admission webhook's refusal may quote the URI.
-  std::string cause = lora::worker_text(error.message);
-  if (error.kind == Error::Kind::kForbidden)
-    cause += "; grant the operator list, create and delete on controllerrevisions.apps";
-  services_.log.warning("Failed to record the previous source",
-                        {{"model", model.metadata.key().text()}, {"error", cause}});
-  services_.events.record(
-      kube::reference_to(DynamoModel::kType, model.metadata), runtime::EventType::kWarning,
-      "HistoryNotRecorded",
-      "The update goes on, but a rollback may not find the previous source: " + cause);
 }
 
 }  // namespace dynamod::controllers::model

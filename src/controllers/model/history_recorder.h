@@ -37,8 +37,7 @@ class HistoryRecorder {
 
   // Records `replaced`; call it before the annotation forgets that source. Repeating it is safe.
   // Returns an error while a retry may help. Otherwise it warns and succeeds.
-  [[nodiscard]] Async<> record(std::shared_ptr<const kinds::DynamoModel> model,
-                               kinds::PastSource replaced);
+  [[nodiscard]] Async<> record(ModelPtr model, kinds::PastSource replaced);
 
   // The model is gone.
   void forget(const kube::ObjectKey& key);
@@ -49,9 +48,7 @@ class HistoryRecorder {
     SteadyTime at;
   };
 
-  Async<> write_revisions(std::shared_ptr<const kinds::DynamoModel> model,
-                          kinds::PastSource replaced);
-  void warn(const kinds::DynamoModel& model, const Error& error);
+  Async<> write_revisions(ModelPtr model, kinds::PastSource replaced);
 
   Services services_;
   std::map<kube::ObjectKey, Adoption> adoptions_;

@@ -4,13 +4,9 @@
 #include <algorithm>
 #include <utility>
 
-#include "controllers/model/planning/last_good.h"
 #include "controllers/model/planning/peers.h"
-#include "controllers/model/planning/terms.h"
 #include "controllers/model/state/debt_record.h"
-#include "controllers/model/status/degraded.h"
 #include "controllers/model/status/writes.h"
-#include "kinds/model/assessment.h"
 #include "kube/condition.h"
 #include "kube/decode.h"
 
@@ -24,11 +20,6 @@ using kinds::DynamoModel;
 constexpr Duration kFirstStatusPause = std::chrono::milliseconds(100);
 
 constexpr Duration kListWait = std::chrono::seconds(1);
-
-std::optional<SteadyTime> earliest(std::optional<SteadyTime> a, std::optional<SteadyTime> b) {
-  if (!a || !b) return a ? a : b;
-  return std::min(*a, *b);
-}
 
 bool has_ready_condition(const kinds::DynamoModelStatus& status) {
   return kube::is_condition_true(status.conditions, kinds::kReadyCondition);
@@ -54,20 +45,19 @@ Async<runtime::Requeue> ModelController::reconcile(kube::ObjectKey key) {
   }
   world.known_since_creation = memory_of(*model).known_since_creation;
   services_.placer.record(world);
-  tell_oddities(*model);
   const PlanTime now{services_.clock.now(), services_.clock.wall()};
   const ModelPlan plan = plan_model(world, now, options_.plan);
   services_.placer.resolve(*model, plan);
   services_.trials.apply(*model, plan.trials);
   if (world.history.replaced) CO_CHECK(co_await history_.record(model, *world.history.replaced));
   CO_CHECK(co_await write_intent(model, &plan));
-  submit(world, plan);
+  for (const Operation& action : plan.actions) submit(action);
 
   Memory& memory = memory_of(*model);
   if (!memory.announced) memory.announced = Announced::from_status(*model, now.wall);
   const ModelReport report = report_model(world, plan, now, *memory.announced);
   if (plan.finalizer == FinalizerChange::kRemove) {
-    CO_CHECK(co_await let_go(model, &plan));
+    CO_CHECK(co_await let_go(&world, &plan));
     record(*model, report);
     co_return runtime::Requeue{};
   }
@@ -76,7 +66,9 @@ Async<runtime::Requeue> ModelController::reconcile(kube::ObjectKey key) {
   // Events are paced with the status that they are about.
   if (!write_at || !changes_health(model->status, report.status)) record(*model, report);
   gauges_.set(key, health_of(*model, report.status));
-  const auto next = earliest(earliest(plan.recheck_at, report.recheck_at), write_at);
+  std::optional<SteadyTime> next = plan.recheck_at;
+  wake_at(next, report.recheck_at);
+  wake_at(next, write_at);
   if (plan.awaits_witness && !report.premature) co_return runtime::Requeue{Duration::zero()};
   if (!next) co_return runtime::Requeue{};
   co_return runtime::Requeue{std::max(*next - services_.clock.now(), Duration::zero())};
@@ -86,7 +78,7 @@ Async<runtime::Requeue> ModelController::reconcile(kube::ObjectKey key) {
 // would be sent with terms that have changed since.
 ModelWorld ModelController::observe(const ModelPtr& model) {
   ModelWorld world = services_.observer.observe(model);
-  HistoryView history = history_.observe(world, services_.observer.policy());
+  HistoryView history = history_.observe(world, services_.policy.policy());
   const TermsPtr terms =
       changes_secret(world) ? read_versions(world).wanted.terms : world.source.version.terms;
   const auto is_outdated = [&](const Operation& load) {
@@ -100,7 +92,7 @@ ModelWorld ModelController::observe(const ModelPtr& model) {
     for (const std::string& name : world.owned_names) {
       const auto& load = endpoint.adapter(name).running;
       if (cancels_all || (load && is_outdated(*load)))
-        has_cancelled |= services_.pool.cancel_load(endpoint.pod_uid, name);
+        has_cancelled |= services_.pool.cancel_load(endpoint.worker->pod_uid, name);
     }
   }
   if (has_cancelled) world = services_.observer.observe(model);
@@ -109,7 +101,7 @@ ModelWorld ModelController::observe(const ModelPtr& model) {
 }
 
 // The object as we know it.
-ModelController::ModelPtr ModelController::current(const kube::ObjectKey& key) {
+ModelPtr ModelController::current(const kube::ObjectKey& key) {
   ModelPtr model = services_.caches.models.find(key);
   if (!model) return nullptr;
   Memory& memory = memory_of(*model);
@@ -130,8 +122,15 @@ ModelController::Memory& ModelController::memory_of(const DynamoModel& model) {
 Task<> ModelController::refresh_lists(const ModelWorld* world) {
   memory_of(*world->model).listed_generation = world->model->metadata.generation;
   std::vector<Text> pod_uids;
-  for (const TrialWorker& worker : *world->workers) pod_uids.push_back(worker.pod_uid);
+  for (const WorkerView& worker : *world->workers) pod_uids.push_back(worker.pod_uid);
   co_await services_.pool.refresh(std::move(pod_uids), kListWait);
+}
+
+Async<json::value> ModelController::patch_metadata(ModelPtr model, json::value patch) {
+  const client::PatchOptions options{.resource_version = model->metadata.resource_version,
+                                     .uid = model->metadata.uid};
+  co_return co_await services_.client.merge_patch(DynamoModel::kType, model->metadata.key(),
+                                                  std::move(patch), options);
 }
 
 // The annotation and the finalizer are on the object before any worker is called for it.
@@ -141,51 +140,18 @@ Async<> ModelController::write_intent(ModelPtr model, const ModelPlan* plan) {
   services_.faults.at("model.before_intent");
   json::value patch =
       intent_patch(*model, plan->write_applied, plan->finalizer, plan->write_history);
-  const client::PatchOptions options{.subresource = "",
-                                     .resource_version = model->metadata.resource_version,
-                                     .uid = model->metadata.uid};
-  CO_TRY(const json::value written,
-         co_await services_.client.merge_patch(DynamoModel::kType, model->metadata.key(),
-                                               std::move(patch), options));
+  CO_TRY(const json::value written, co_await patch_metadata(model, std::move(patch)));
   services_.faults.at("model.after_intent");
   services_.caches.models.note_write(written);
   co_return Result<>{};
 }
 
-void ModelController::submit(const ModelWorld& world, const ModelPlan& plan) {
-  const DynamoModel& model = *world.model;
-  const bool probe = wants_proof(model);
-  const Text wanted_by = model.metadata.key().text();
-  TextPool& texts = services_.client.texts();  // the orders of one model are alike on all workers
-  std::map<Text, const EndpointView*> endpoints;
-  if (!plan.actions.empty()) {
-    for (const EndpointView& endpoint : world.endpoints) endpoints[endpoint.pod_uid] = &endpoint;
-  }
-  for (const Operation& action : plan.actions) {
-    const bool loads_wanted = action.loads() && !action.falls_back;
-    CopyTerms terms = loads_wanted && !action.amends
-                          ? copy_terms(world, plan.versions.wanted, *endpoints.at(action.pod_uid))
-                          : action.terms;
-    terms.uid = texts.get(terms.uid);
-    terms.revision = texts.get(terms.revision);
-    services_.pool.submit({.pod_uid = action.pod_uid,
-                           .kind = action.kind,
-                           .name = texts.get(action.name),
-                           .uri = texts.get(action.uri),
-                           .source = texts.get(action.source),
-                           .model = wanted_by,
-                           .probe = probe,
-                           .terms = std::move(terms),
-                           .amends = action.amends,
-                           .falls_back = action.falls_back,
-                           .update = loads_wanted ? update_id(world) : 0,
-                           .hints = action.hints});
-  }
-}
-
-Duration ModelController::pause_before(const ModelReport& report) const {
-  if (report.just_began) return std::min(kFirstStatusPause, options_.status_period);
-  return report.urgent ? Duration::zero() : options_.status_period;
+// The operations of one model are alike on all workers, so they share their texts.
+void ModelController::submit(Operation operation) {
+  for (Text* text : {&operation.name, &operation.uri, &operation.source, &operation.terms.uid,
+                     &operation.terms.revision})
+    *text = services_.client.texts().get(*text);
+  services_.pool.submit(std::move(operation));
 }
 
 // When a status that differs from the stored one is to be written.
@@ -194,7 +160,9 @@ SteadyTime ModelController::status_due(const DynamoModel& model, const ModelPlan
   if (hurried_) return now;
   Memory& memory = memory_of(model);
   if (!memory.changed_at) memory.changed_at = now;
-  const SteadyTime due = *memory.changed_at + pause_before(report);
+  Duration pause = report.urgent ? Duration::zero() : options_.status_period;
+  if (report.just_began) pause = std::min(kFirstStatusPause, options_.status_period);
+  const SteadyTime due = *memory.changed_at + pause;
   // `kubectl wait` and rollouts wait for this write after each change of the spec.
   const bool becomes_ready =
       has_ready_condition(report.status) && memory.ready_generation != model.metadata.generation;
@@ -246,53 +214,27 @@ Async<std::optional<SteadyTime>> ModelController::write_status(ModelPtr model,
   const ModelPtr stored = services_.caches.models.note_write(written);
   memory_of(*model).pruned.note(report->status, stored->status);
   status_is_current(*model);
-  show_model(*model, report->status);
+  services_.log.info("Successfully reconciled",
+                     {{"model", key.text()},
+                      {"lora", model->spec.model_name},
+                      {"ready", std::to_string(report->status.ready_endpoints)},
+                      {"total", std::to_string(report->status.total_endpoints)}});
   co_return std::nullopt;
 }
 
-void ModelController::show_model(const DynamoModel& model, const kinds::DynamoModelStatus& status) {
-  services_.log.info("Successfully reconciled",
-                     {{"model", model.metadata.key().text()},
-                      {"lora", model.spec.model_name},
-                      {"ready", std::to_string(status.ready_endpoints)},
-                      {"total", std::to_string(status.total_endpoints)}});
-}
-
-// Pods that cannot be what they say: told once for each, on the pod.
-void ModelController::tell_oddities(const DynamoModel& model) {
-  const Members& members =
-      services_.observer.members(model.metadata.ns, model.spec.base_model_name);
-  for (const MemberWarning& warning :
-       reported_.update(model.metadata.ns, model.spec.base_model_name, members.warnings)) {
-    services_.log.warning("Ignoring an endpoint of a pod",
-                          {{"pod", warning.pod_name}, {"error", warning.message}});
-    const auto pod = services_.caches.pods.find({model.metadata.ns, warning.pod_name});
-    if (!pod) continue;
-    services_.events.record({.api_version = "v1",
-                             .kind = "Pod",
-                             .ns = pod->metadata.ns,
-                             .name = pod->metadata.name,
-                             .uid = pod->metadata.uid},
-                            runtime::EventType::kWarning, "EndpointIgnored", warning.message);
-  }
-}
-
 // The end of a deleted object: what could not be unloaded is written down on the pods first.
-Async<> ModelController::let_go(ModelPtr model, const ModelPlan* plan) {
-  for (const Debt& debt : plan->debts) {
+Async<> ModelController::let_go(const ModelWorld* world, const ModelPlan* plan) {
+  const ModelPtr model = world->model;
+  for (const Debt& debt : plan->deletion.debts) {
     const Result<> written = co_await write_debt(model, debt);
-    if (!written && !plan->debts_are_guessed) co_return written;
+    // Without discovery the debts are guessed, and hold nothing up.
+    if (!written && !world->discovery_failure) co_return written;
   }
-  if (plan->write_applied) CO_CHECK(co_await write_intent(model, plan));
   services_.faults.at("model.before_let_go");
   const ModelPtr newest = current(model->metadata.key());
   if (!newest) co_return Result<>{};
   json::value patch = intent_patch(*newest, std::nullopt, FinalizerChange::kRemove);
-  const client::PatchOptions options{.subresource = "",
-                                     .resource_version = newest->metadata.resource_version,
-                                     .uid = newest->metadata.uid};
-  const auto written = co_await services_.client.merge_patch<DynamoModel>(
-      newest->metadata.key(), std::move(patch), options);
+  const auto written = co_await patch_metadata(newest, std::move(patch));
   services_.faults.at("model.after_let_go");
   if (!written && written.error().kind != Error::Kind::kNotFound)
     co_return std::unexpected(written.error());

@@ -13,12 +13,11 @@
 #include "controllers/model/calls/trials.h"
 #include "controllers/model/history_recorder.h"
 #include "controllers/model/status/model_gauges.h"
-#include "controllers/model/observe.h"
-#include "controllers/model/planning/plan.h"
+#include "controllers/model/observer.h"
+#include "controllers/model/planning/model_plan.h"
 #include "controllers/model/status/pruned_status.h"
 #include "controllers/model/status/report.h"
 #include "controllers/model/status/status_pacing.h"
-#include "controllers/model/workers/reported_warnings.h"
 #include "controllers/model/workers/worker_pool.h"
 #include "kube/client/kube_client.h"
 #include "kube/runtime/controller.h"
@@ -45,6 +44,7 @@ class ModelController final : public runtime::Reconciler {
     Trials& trials;
     WorkerPool& pool;
     Placer& placer;
+    const PolicyWatch& policy;
   };
 
   ModelController(Services services, ModelControllerOptions options)
@@ -65,8 +65,6 @@ class ModelController final : public runtime::Reconciler {
   void hurry() { hurried_ = true; }
 
  private:
-  using ModelPtr = PrunedStatus::ModelPtr;
-
   // What is remembered of an object between looks; nothing that could not be lost.
   struct Memory {
     std::string uid = {};  // whose it is
@@ -81,23 +79,20 @@ class ModelController final : public runtime::Reconciler {
 
   ModelPtr current(const kube::ObjectKey& key);
   Task<> refresh_lists(const ModelWorld* world);
+  Async<json::value> patch_metadata(ModelPtr model, json::value patch);
   Async<> write_intent(ModelPtr model, const ModelPlan* plan);
-  [[nodiscard]] Duration pause_before(const ModelReport& report) const;
   [[nodiscard]] SteadyTime status_due(const kinds::DynamoModel& model, const ModelPlan& plan,
                                       const ModelReport& report, SteadyTime now);
   void status_is_current(const kinds::DynamoModel& model);
   Async<std::optional<SteadyTime>> write_status(ModelPtr model, const ModelPlan* plan,
                                                 const ModelReport* report);
-  Async<> let_go(ModelPtr model, const ModelPlan* plan);
+  Async<> let_go(const ModelWorld* world, const ModelPlan* plan);
   Async<> write_debt(ModelPtr model, Debt debt);
   [[nodiscard]] ModelWorld observe(const ModelPtr& model);
-  void submit(const ModelWorld& world, const ModelPlan& plan);
+  void submit(Operation operation);
   void record(const kinds::DynamoModel& model, const ModelReport& report);
-  void tell_oddities(const kinds::DynamoModel& model);
 
   Memory& memory_of(const kinds::DynamoModel& model);
-
-  void show_model(const kinds::DynamoModel& model, const kinds::DynamoModelStatus& status);
 
   Services services_;
   ModelControllerOptions options_;
@@ -107,7 +102,6 @@ class ModelController final : public runtime::Reconciler {
   bool hurried_ = false;
   std::map<kube::ObjectKey, Memory> memory_;
   std::set<kube::ObjectKey> unwritten_;
-  ReportedWarnings reported_;
   ModelGauges gauges_;
 };
 

@@ -26,10 +26,6 @@ constexpr Duration kServiceCheckPause = std::chrono::seconds(1);
 constexpr Duration kContactCheckPeriod =
     std::chrono::seconds(5);  // how soon a lost or refused watch shows in status
 
-runtime::InformerServices informer_services(const ModelOperator::Services& services) {
-  return {services.context(), services.client};
-}
-
 runtime::ControllerOptions named(std::string resource_type) {
   runtime::ControllerOptions options;
   options.resource_type = std::move(resource_type);
@@ -37,27 +33,18 @@ runtime::ControllerOptions named(std::string resource_type) {
   return options;
 }
 
-// What of a pod concerns the models of its base.
-bool concerns_models(const kube::Pod& before, const kube::Pod& now, PortOverride port) {
-  return identify(before, port) != identify(now, port) ||
-         kube::is_ready(before) != kube::is_ready(now) ||
-         kube::terminating(before) != kube::terminating(now) ||
-         kube::unready_text(before) != kube::unready_text(now) ||
-         debts_of(before) != debts_of(now) || before.metadata.labels != now.metadata.labels ||
-         before.metadata.annotations != now.metadata.annotations;
-}
-
 }  // namespace
 
 ModelOperator::ModelOperator(Services services, ModelOperatorOptions options)
     : services_(services),
       options_(std::move(options)),
-      caches_(informer_services(services), options_.name_space),
+      caches_({services.context(), services.client}, options_.name_space),
       pool_({services.context(), services.faults, services.workers}, options_.pool,
             [this](const WorkerIdentity& worker, const std::vector<std::string>& names) {
               worker_changed(worker, names);
             }),
-      placer_({services.context(), caches_, pool_, services.workers, options_.observe.worker_port},
+      placer_({services.context(), caches_, pool_, services.workers, services.events,
+               options_.observe.worker_port},
               [this](const kube::ObjectKey& model, Priority priority) { enqueue(model, priority); }),
       policy_(services.context(), caches_, options_.source_policy,
               [this](const kube::ObjectKey& model) { enqueue(model, Priority::kBackground); }),
@@ -65,9 +52,9 @@ ModelOperator::ModelOperator(Services services, ModelOperatorOptions options)
               [this](const kube::ObjectKey& model) {
                 models_.queue().add_after(model, kTrialNewsPause);
               }),
-      observer_(services.clock, caches_, pool_, placer_, trials_, policy_, options_.observe),
+      observer_({services.context(), caches_, pool_, placer_, trials_, policy_}, options_.observe),
       model_reconciler_({services.context(), services.faults, services.client, services.events,
-                         caches_, observer_, trials_, pool_, placer_},
+                         caches_, observer_, trials_, pool_, placer_, policy_},
                         options_.controller),
       service_reconciler_(services.client, caches_, services.log),
       debt_reconciler_({services.context(), services.client, caches_, pool_,
@@ -97,8 +84,11 @@ void ModelOperator::connect() {
       [this](const ModelPtr& before, const ModelPtr& now) { model_changed(before, now); });
   caches_.pods.on_change(
       [this](const PodPtr& before, const PodPtr& now) { pod_changed(before, now); });
-  caches_.slices.on_change(
-      [this](const SlicePtr& before, const SlicePtr& now) { slice_changed(before, now); });
+  caches_.slices.on_change([this](const SlicePtr& before, const SlicePtr& now) {
+    for (const SlicePtr& side : {before, now}) {
+      if (side) placer_.workers_changed(base_key(side->metadata));
+    }
+  });
   caches_.frontends.on_change([this](const PodPtr& before, const PodPtr& now) {
     placer_.frontends_changed((now ? now : before)->metadata.ns);
   });
@@ -175,55 +165,27 @@ void ModelOperator::model_changed(const ModelPtr& before, const ModelPtr& now) {
   }
 }
 
-// Pods of the first list were there before this process, however late that list comes.
-void ModelOperator::watch_worker(const kube::Pod& pod) {
-  WorkerIdentity worker = identify(pod, options_.observe.worker_port);
-  if (caches_.pods.synced()) {
-    pool_.set(std::move(worker));
-  } else {
-    pool_.inherit(std::move(worker));
-  }
-}
-
 void ModelOperator::pod_changed(const PodPtr& before, const PodPtr& now) {
   const kube::Pod& pod = now ? *now : *before;
   if (!now || (before && before->metadata.uid != now->metadata.uid))
     pool_.remove(before->metadata.uid);
-  if (now && !kinds::is_group_follower(*now)) watch_worker(*now);
+  if (now && !kinds::is_group_follower(*now)) {
+    pool_.set(identify(pod, options_.observe.worker_port));
+    // Pods of the first list were there before this process, however late that list comes.
+    if (!caches_.pods.synced()) pool_.inherit(pod.metadata.uid);
+  }
   for (const PodPtr& side : {before, now}) {
-    if (side) observer_.forget(base_key(side->metadata));
+    if (side) placer_.workers_changed(base_key(side->metadata));
   }
   if (!before || !now || before->metadata.annotations != now->metadata.annotations)
     served_changed(pod.metadata.ns);
   if (now && !debts_of(*now).empty()) debts_.queue().add(now->metadata.key());
   if (now && has_gate(*now)) gates_.queue().add(now->metadata.key());
-  if (before && now && !concerns_models(*before, *now, options_.observe.worker_port)) return;
-  wake_base(base_key(pod.metadata));
-  if (before && now && base_key(before->metadata) != base_key(now->metadata))
-    wake_base(base_key(before->metadata));
-}
-
-void ModelOperator::slice_changed(const SlicePtr& before, const SlicePtr& now) {
-  for (const SlicePtr& side : {before, now}) {
-    if (!side) continue;
-    const std::string base = base_key(side->metadata);
-    observer_.forget(base);
-    if (!before || !now || before->endpoints != now->endpoints) wake_base(base);
-  }
 }
 
 void ModelOperator::wake_slug(const std::string& slug, Duration delay) {
   for (const ModelPtr& model : caches_.models.by_index(kBySlug, slug))
     models_.queue().add_after(model->metadata.key(), delay);
-}
-
-// The placer decides which of the placed models a change of the workers concerns.
-void ModelOperator::wake_base(const std::string& base) {
-  placer_.workers_changed(base);
-  for (const std::string& key : {base, policy_key(base, kinds::PlacementPolicy::kAll)}) {
-    for (const ModelPtr& model : caches_.models.by_index(kByPolicy, key))
-      models_.queue().add(model->metadata.key());
-  }
 }
 
 void ModelOperator::enqueue(const kube::ObjectKey& model, Priority priority) {
@@ -251,7 +213,7 @@ void ModelOperator::worker_changed(const WorkerIdentity& worker,
   const auto pod = caches_.pods.find({worker.name_space.str(), worker.pod_name.str()});
   if (!pod || pod->metadata.uid != worker.pod_uid) return;
   const std::string base = base_key(pod->metadata);
-  if (names.empty()) wake_base(base);
+  if (names.empty()) placer_.workers_changed(base);
   for (const std::string& name : names) {
     const bool is_partial = pool_.works_on(name, worker.pod_uid);
     const Duration delay = is_partial ? kPartialNewsPause : Duration::zero();
@@ -284,6 +246,7 @@ Async<> ModelOperator::wait_settled(Duration limit) {
   while (!decides_) co_await begins_.wait();
   co_await models_.wait_idle(limit);
   co_await pool_.wait_asked(limit);
+  placer_.refresh_scheduled();
   co_await models_.wait_idle(limit);
   co_return Result<>{};
 }

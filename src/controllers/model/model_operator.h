@@ -11,7 +11,7 @@
 #include "controllers/model/gate/adapter_gate.h"
 #include "controllers/model/model_controller.h"
 #include "controllers/model/model_service.h"
-#include "controllers/model/observe.h"
+#include "controllers/model/observer.h"
 #include "controllers/model/debts.h"
 #include "controllers/model/workers/worker_pool.h"
 #include "kinds/model/source_policy.h"
@@ -59,13 +59,9 @@ class ModelOperator {
   void connect();
   Async<> begin();
   Async<> watch_contact();
-  using ModelPtr = std::shared_ptr<const kinds::DynamoModel>;
   void model_changed(const ModelPtr& before, const ModelPtr& now);
   void pod_changed(const PodPtr& before, const PodPtr& now);
-  void watch_worker(const kube::Pod& pod);
-  void slice_changed(const SlicePtr& before, const SlicePtr& now);
   void wake_slug(const std::string& slug, Duration delay = Duration::zero());
-  void wake_base(const std::string& base);
   void enqueue(const kube::ObjectKey& model, Priority priority);
   void served_changed(const std::string& name_space);
   void worker_changed(const WorkerIdentity& worker, const std::vector<std::string>& names);

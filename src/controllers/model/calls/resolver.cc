@@ -13,17 +13,14 @@ constexpr std::size_t kResolvesPerAgent = 8;    // an agent also serves requests
 constexpr std::size_t kResolvesPerFleet = 128;  // all of them may read one store
 // A failure of the agent is reported only if the next agents fail too.
 constexpr unsigned kQuietAgentFailures = 2;
-constexpr unsigned kResolveDoublingsMax = 5;
 constexpr double kResolveJitter = 0.1;
-
-struct ResolveBackoff {
-  Duration first;
-  Duration longest;
-};
-
-constexpr ResolveBackoff kAgentBackoff{std::chrono::seconds(1), std::chrono::seconds(30)};
+// A rollback asks the source before the caches, and must not wait long for one that hangs.
+constexpr Duration kRollbackListingLimit = std::chrono::seconds(20);
+constexpr Duration kAgentRetryFirst = std::chrono::seconds(1);
+constexpr Duration kAgentRetryMax = std::chrono::seconds(30);
 // Thousands of models may name a store that is gone.
-constexpr ResolveBackoff kSourceBackoff{std::chrono::seconds(30), std::chrono::minutes(5)};
+constexpr Duration kSourceRetryFirst = std::chrono::seconds(30);
+constexpr Duration kSourceRetryMax = std::chrono::minutes(5);
 
 // Whether a resolve failed because of the agent and not the source, so that another may succeed.
 bool is_agent_failure(lora::EndpointReason reason) {
@@ -52,17 +49,19 @@ Resolver::QueuePtr Resolver::queue_of(const QueueKey& key) {
   return queue;
 }
 
-void Resolver::set_agents(const std::string& fleet, const std::vector<Candidate>& agents) {
+void Resolver::set_workers(const std::string& fleet, const std::vector<WorkerView>& workers) {
   for (const bool needs_terms : {false, true}) {
     const QueuePtr queue = queue_of({fleet, needs_terms});
     std::map<std::string, std::shared_ptr<Agent>> known;
     for (const auto& agent : std::exchange(queue->agents, {}))
       known[agent->address.origin()] = agent;
-    for (const Candidate& candidate : agents) {
-      if (needs_terms && !candidate.enforces_terms) continue;
-      std::shared_ptr<Agent>& agent = known[candidate.address.origin()];
-      if (!agent) agent = std::make_shared<Agent>(Agent{candidate.address});
-      agent->enforces_terms = candidate.enforces_terms;
+    for (const WorkerView& worker : workers) {
+      if (!worker.answers() || !worker.traits.resolves || worker.terminating ||
+          (needs_terms && !worker.traits.enforces_terms))
+        continue;
+      std::shared_ptr<Agent>& agent = known[worker.address.origin()];
+      if (!agent) agent = std::make_shared<Agent>(Agent{worker.address});
+      agent->enforces_terms = worker.traits.enforces_terms;
       queue->agents.push_back(agent);
     }
     start_calls(queue);
@@ -92,9 +91,10 @@ std::shared_ptr<Resolver::Job> Resolver::find_job(const kinds::DynamoModel& mode
                                                   const ModelVersion& version) {
   const auto found = jobs_.find({model.metadata.key(), track});
   if (found == jobs_.end()) return nullptr;
-  const Job& job = *found->second;
-  if (job.uid == model.metadata.uid && job.uri == version.uri &&
-      job.integrity == version.integrity && same_terms(job.terms, version.terms))
+  // The integrity tells a pin from an expected digest.
+  const ModelVersion& asked = found->second->call.version;
+  if (found->second->uid == model.metadata.uid && asked.uri == version.uri &&
+      asked.integrity == version.integrity && same_terms(asked.terms, version.terms))
     return found->second;
   jobs_.erase(found);
   return nullptr;
@@ -102,12 +102,8 @@ std::shared_ptr<Resolver::Job> Resolver::find_job(const kinds::DynamoModel& mode
 
 std::shared_ptr<Resolver::Job> Resolver::add_job(const kinds::DynamoModel& model, Track track,
                                                  const ModelVersion& version) {
-  return jobs_[{model.metadata.key(), track}] =
-             std::make_shared<Job>(Job{.model = model.metadata.key(),
-                                       .uid = model.metadata.uid,
-                                       .uri = version.uri,
-                                       .terms = version.terms,
-                                       .integrity = version.integrity});
+  return jobs_[{model.metadata.key(), track}] = std::make_shared<Job>(
+             Job{model.metadata.key(), model.metadata.uid, {.track = track, .version = version}});
 }
 
 Resolution Resolver::find(const kinds::DynamoModel& model, Track track, const ModelVersion& version,
@@ -130,10 +126,11 @@ void Resolver::submit(const std::string& fleet, const kinds::DynamoModel& model,
   if (!resolution.since) resolution.since = context_.clock.now();
   resolution.generation = model.metadata.generation;
   resolution.asked_request = call.request;
-  job->interval = call.interval;
-  job->takes_cache = call.cached_at.has_value();
-  job->asks_source_first = call.asks_source_first;
-  job->caches = call.cached_at.value_or(std::vector<std::string>());
+  job->call = call;
+  // If no cache has a pinned digest, the likeliest agent reads the source.
+  auto& caches = job->call.caches;
+  if (call.version.terms && !call.version.terms->digest.empty() && caches.size() > 1)
+    caches.push_back(call.caches.front());
   const QueuePtr queue = queue_of({fleet, call.version.needs_agent});
   // Without agents nothing leaves the queue, so the jobs of edited models are dropped here.
   if (queue->waiting.size() > 2 * jobs_.size())
@@ -146,11 +143,11 @@ void Resolver::submit(const std::string& fleet, const kinds::DynamoModel& model,
 // take turns, so a retry goes to another agent. Null if the job has to wait.
 std::shared_ptr<Resolver::Agent> Resolver::choose_agent(Queue& queue, Job& job) {
   const auto& agents = queue.agents;
-  while (!job.caches.empty() && !job.asks_source_first) {
-    const auto found = std::ranges::find(agents, job.caches.front(),
+  while (!job.call.caches.empty() && !job.call.asks_source_first) {
+    const auto found = std::ranges::find(agents, job.call.caches.front(),
                                          [](const auto& agent) { return agent->address.origin(); });
     if (found != agents.end() && (*found)->calls >= kResolvesPerAgent) return nullptr;
-    job.caches.erase(job.caches.begin());
+    job.call.caches.erase(job.call.caches.begin());
     if (found != agents.end()) return *found;
   }
   std::size_t best = queue.next_agent % agents.size();
@@ -177,20 +174,24 @@ void Resolver::start_calls(const QueuePtr& queue) {
 }
 
 Async<> Resolver::call(QueuePtr queue, std::shared_ptr<Agent> agent, std::shared_ptr<Job> job) {
+  const ModelVersion version = job->call.version;
   const worker::WorkerAddress address(agent->address, job->model.ns);
   const lora::SourceTerms terms =
-      job->terms && agent->enforces_terms ? *job->terms : lora::SourceTerms();
-  const bool names_model = !job->asks_source_first && job->takes_cache;
-  const worker::ResolveHints hints{.uid = names_model ? job->uid : ""};
-  worker::ResolveOutcome outcome = co_await client_.resolve(address, job->uri, terms, hints);
+      version.terms && agent->enforces_terms ? *version.terms : lora::SourceTerms();
+  const bool names_model = !job->call.asks_source_first && job->call.takes_cache;
+  worker::ResolveHints hints{.uid = names_model ? job->uid : ""};
+  // Only the last call waits for a slow source, so one that hangs hides no agent's cache.
+  if (!terms.digest.empty() && !job->call.caches.empty())
+    hints.listing_limit = job->call.asks_source_first ? kRollbackListingLimit : Duration::zero();
+  worker::ResolveOutcome outcome = co_await client_.resolve(address, version.uri, terms, hints);
   --queue->calls;
   --agent->calls;
-  const bool asked_source = std::exchange(job->asks_source_first, false);
+  const bool asked_source = std::exchange(job->call.asks_source_first, false);
   const auto goes_on = [&](lora::EndpointReason reason) {
     return asked_source ? reason == lora::EndpointReason::kSourceUnavailable
                         : may_be_cached(reason);
   };
-  if (outcome.failure && !job->caches.empty() && goes_on(outcome.failure->reason)) {
+  if (outcome.failure && !job->call.caches.empty() && goes_on(outcome.failure->reason)) {
     queue->waiting.emplace_front(job);
     start_calls(queue);
     co_return Result<>{};
@@ -213,16 +214,16 @@ void Resolver::record_success(Job& job, worker::ResolveOutcome outcome) {
   resolution.failure.reset();
   resolution.answered_request = resolution.asked_request;
   job.failures = 0;
-  const Duration wait = job.interval.value_or(kSourceBackoff.first);
+  const Duration wait = job.call.interval.value_or(kSourceRetryFirst);
   resolution.next_at = context_.clock.now() + context_.rng.jitter(wait, kResolveJitter);
 }
 
 void Resolver::record_failure(Job& job, const worker::Outcome& outcome) {
   const bool is_agents = is_agent_failure(outcome.reason);
-  const ResolveBackoff backoff = is_agents ? kAgentBackoff : kSourceBackoff;
-  const unsigned factor = 1U << std::min(job.failures++, kResolveDoublingsMax);
   const Duration wait =
-      std::min({backoff.longest, backoff.first * factor, job.interval.value_or(Duration::max())});
+      std::min(is_agents ? backoff(kAgentRetryFirst, job.failures++, kAgentRetryMax)
+                         : backoff(kSourceRetryFirst, job.failures++, kSourceRetryMax),
+               job.call.interval.value_or(Duration::max()));
   job.resolution.next_at = context_.clock.now() + context_.rng.jitter(wait, kResolveJitter);
   context_.log.error("Failed to resolve a source",
                      {{"model", job.model.text()},

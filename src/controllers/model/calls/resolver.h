@@ -13,8 +13,7 @@
 #include "base/context.h"
 #include "base/task_group.h"
 #include "controllers/model/state/source_view.h"
-#include "kinds/model/dynamo_model.h"
-#include "protocol/worker/worker_client.h"
+#include "controllers/model/state/worker_view.h"
 
 namespace dynamod::controllers::model {
 
@@ -26,13 +25,8 @@ class Resolver {
   // `client` and the context's services outlive the resolver. stop() it before it is destroyed.
   Resolver(const Context& context, worker::WorkerClient& client, OnChange on_change);
 
-  struct Candidate {
-    Url address;
-    bool enforces_terms = false;
-  };
-
-  // The agents that can be asked now. Calls wait while there is no suitable one.
-  void set_agents(const std::string& fleet, const std::vector<Candidate>& agents);
+  // Calls wait while none of the workers has a suitable agent.
+  void set_workers(const std::string& fleet, const std::vector<WorkerView>& workers);
   [[nodiscard]] bool has_agent(const std::string& fleet, const ModelVersion& version) const;
 
   // Whether a call is queued or in flight.
@@ -56,15 +50,9 @@ class Resolver {
   struct Job {
     kube::ObjectKey model;
     std::string uid;
-    std::string uri;
-    TermsPtr terms;
-    std::string integrity;  // it tells a pin from an expected digest
+    ResolveCall call;  // its `caches` are those that are still to be asked
     Resolution resolution = {};
-    std::optional<Duration> interval = {};
     unsigned failures = 0;
-    bool takes_cache = false;
-    bool asks_source_first = false;
-    std::vector<std::string> caches = {};  // the agents still to be asked; see ResolveCall
   };
 
   struct Agent {

@@ -30,16 +30,17 @@ Revoker::JournalPtr Revoker::journal_of(const std::string& fleet) {
   return journal;
 }
 
-void Revoker::set_recipients(const std::string& fleet, const std::vector<Recipient>& recipients) {
+void Revoker::set_workers(const std::string& fleet, const std::vector<WorkerView>& workers) {
   const JournalPtr journal = journal_of(fleet);
   auto before = std::exchange(journal->cursors, {});
-  for (const auto& [pod, cursor] : before) cursor->recipient.answers = false;  // ends its sender
-  for (const Recipient& recipient : recipients) {
-    std::shared_ptr<Cursor> cursor = before[recipient.identity.pod_name];
-    if (!cursor || cursor->recipient.identity != recipient.identity)
-      cursor = std::make_shared<Cursor>();
-    cursor->recipient = recipient;
-    journal->cursors.emplace(recipient.identity.pod_name, std::move(cursor));
+  for (const auto& [pod, cursor] : before) cursor->answers = false;  // ends its sender
+  for (const WorkerView& worker : workers) {
+    if (!worker.callable || !(worker.traits.revokes || worker.is_unknown_agent())) continue;
+    const WorkerIdentity& identity = worker;
+    std::shared_ptr<Cursor> cursor = before[worker.pod_name];
+    if (!cursor || cursor->identity != identity) cursor = std::make_shared<Cursor>(identity);
+    cursor->answers = worker.answers();
+    journal->cursors.emplace(worker.pod_name, std::move(cursor));
   }
   advance(journal);
 }
@@ -63,7 +64,7 @@ std::optional<std::vector<Text>> Revoker::unconfirmed(const std::string& fleet,
     return std::nullopt;
   std::vector<Text> pods;
   for (const auto& [pod, cursor] : journal.cursors) {
-    const bool is_failing = cursor->has_failed || !cursor->recipient.answers;
+    const bool is_failing = cursor->has_failed || !cursor->answers;
     if (is_failing && cursor->next <= position->second) pods.push_back(pod);
     if (pods.size() == kUnconfirmedNamesMax) break;
   }
@@ -92,7 +93,7 @@ void Revoker::advance(const JournalPtr& journal) {
   for (const auto& [pod, cursor] : journal->cursors) {
     cursor->next = std::max(cursor->next, journal->first);
     delivered = std::min(delivered, cursor->next);
-    if (cursor->next == journal->end() || !cursor->recipient.answers) continue;
+    if (cursor->next == journal->end() || !cursor->answers) continue;
     if (!std::exchange(cursor->is_sending, true))
       tasks_.spawn("revoke models on " + pod.str(), send(journal, cursor));
   }
@@ -107,12 +108,12 @@ Async<> Revoker::send(JournalPtr journal, std::shared_ptr<Cursor> cursor) {
     co_await context_.clock.sleep_for(pause);
     const std::uint64_t begin = std::max(cursor->next, journal->first);
     const std::uint64_t end = std::min(journal->end(), begin + kRevocationsPerCall);
-    if (begin == end || !cursor->recipient.answers) break;
+    if (begin == end || !cursor->answers) break;
     std::vector<std::string> uids;
     for (std::uint64_t position = begin; position < end; ++position)
       uids.push_back(journal->log[position - journal->first].uid);
     const worker::Outcome outcome =
-        co_await client_.revoke(cursor->recipient.identity.worker_address(), std::move(uids));
+        co_await client_.revoke(cursor->identity.worker_address(), std::move(uids));
     cursor->has_failed = !outcome.ok();
     if (outcome.ok()) {
       cursor->next = std::max(cursor->next, end);
@@ -120,9 +121,8 @@ Async<> Revoker::send(JournalPtr journal, std::shared_ptr<Cursor> cursor) {
       advance(journal);
       continue;
     }
-    context_.log.warning(
-        "Failed to tell an agent of deleted models",
-        {{"pod", cursor->recipient.identity.pod_name.str()}, {"error", outcome.message}});
+    context_.log.warning("Failed to tell an agent of deleted models",
+                         {{"pod", cursor->identity.pod_name.str()}, {"error", outcome.message}});
     pause = std::clamp<Duration>(pause * 2, std::chrono::seconds(1), kRevocationRetryMax);
   }
   cursor->is_sending = false;

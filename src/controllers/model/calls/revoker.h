@@ -13,7 +13,7 @@
 
 #include "base/context.h"
 #include "base/task_group.h"
-#include "controllers/model/workers/worker_queue.h"
+#include "controllers/model/state/worker_view.h"
 #include "kube/metadata.h"
 #include "protocol/worker/worker_client.h"
 
@@ -21,19 +21,14 @@ namespace dynamod::controllers::model {
 
 class Revoker {
  public:
-  struct Recipient {
-    WorkerIdentity identity;
-    bool answers = true;  // false: it is not called, but deletions wait for it
-  };
-
   // Called when every recipient has confirmed the model's revocation.
   using OnDelivered = std::function<void(const kube::ObjectKey& model)>;
 
   // `client` and the context's services outlive the revoker. stop() it before it is destroyed.
   Revoker(const Context& context, worker::WorkerClient& client, OnDelivered on_delivered);
 
-  // A new recipient, or a restarted one, gets the whole log.
-  void set_recipients(const std::string& fleet, const std::vector<Recipient>& recipients);
+  // A new agent, or a restarted one, gets the whole log.
+  void set_workers(const std::string& fleet, const std::vector<WorkerView>& workers);
   // Never waits. A UID that is in the log is ignored.
   void revoke(const std::string& fleet, const kube::ObjectKey& model, const std::string& uid);
   // Empty once all have confirmed it. Until then, the first few pods that are failing to.
@@ -52,7 +47,8 @@ class Revoker {
   };
 
   struct Cursor {
-    Recipient recipient;
+    WorkerIdentity identity;
+    bool answers = true;     // false: it is not called, but deletions wait for it
     std::uint64_t next = 0;  // the first position that it has not confirmed
     bool is_sending = false;
     bool has_failed = false;  // its last call

@@ -53,15 +53,15 @@ void Trials::apply(const kinds::DynamoModel& model, const std::vector<TrialPlan>
       run->progress.deaths = 0;
     run->progress.gateway_seen_at = plan.gateway_seen_at;
     std::erase_if(run->progress.copies, [this](const auto& entry) {
-      const WorkerIdentity* worker = services_.pool.identity_of(entry.first);
-      return worker == nullptr || worker->incarnation != entry.second.incarnation;
+      const WorkerQueue* worker = services_.pool.find(entry.first);
+      return worker == nullptr || worker->identity().incarnation != entry.second.incarnation;
     });
     for (const TrialCall& call : plan.calls) submit(run, plan, call);
   }
 }
 
 void Trials::submit(const RunPtr& run, const TrialPlan& plan, const TrialCall& call) {
-  const TrialWorker& worker = call.worker;
+  const WorkerView& worker = *call.worker;
   record_call(run->progress.copies[worker.pod_uid], worker, plan.attempt, services_.clock.now());
   const bool is_check = plan.track == Track::kAccepted;
   const QueueKey key{worker.pod_uid, is_check};
@@ -97,14 +97,14 @@ Async<> Trials::drain(QueueKey key) {
 
 Task<> Trials::ensure(Text pod_uid, Call call) {
   using Answered = worker::EnsureOutcome::Kind;
-  const WorkerIdentity* identity = services_.pool.identity_of(pod_uid);
+  const WorkerQueue* queue = services_.pool.find(pod_uid);
   // Another pod may have its address by now.
-  if (identity == nullptr || identity->incarnation != call.incarnation) {
+  if (queue == nullptr || queue->identity().incarnation != call.incarnation) {
     enqueue_(call.run.lock()->model);
     co_return;
   }
-  const std::string pod = identity->pod_name.str();
-  const worker::WorkerAddress address = identity->worker_address();
+  const std::string pod = queue->identity().pod_name.str();
+  const worker::WorkerAddress address = queue->identity().worker_address();
   const worker::EnsureOutcome outcome = co_await services_.client.ensure(address, call.request);
   if (outcome.kind == Answered::kLoading) co_await services_.clock.sleep_for(kEnsurePause);
 

@@ -84,8 +84,7 @@ GatePlan plan_gate(const GateView& view, WallTime now) {
 std::vector<std::string> GateReconciler::missing_on(const kube::Pod& pod) const {
   const std::string base = base_key(pod.metadata);
   const auto others = services_.caches.pods.by_index(kByBase, base);
-  EndpointView worker;
-  services_.pool.show(pod.metadata.uid, worker, {});
+  const WorkerContact worker = services_.pool.contact_of(pod.metadata.uid);
   std::vector<std::string> missing;
   auto models =
       services_.caches.models.by_index(kByPolicy, policy_key(base, kinds::PlacementPolicy::kAll));
@@ -119,11 +118,8 @@ GateView GateReconciler::observe(const kube::Pod& pod) const {
     view.containers_ready_since = ready->last_transition_time.value_or(
         pod.metadata.creation_timestamp.value_or(services_.clock.wall()));
   }
-  EndpointView worker;
-  services_.pool.show(pod.metadata.uid, worker, {});
-  const bool has_no_lora =
-      worker.contact && worker.contact->reason == lora::EndpointReason::kLoraDisabled;
-  if (has_no_lora) return view;  // there is nothing to wait for
+  const WorkerContact worker = services_.pool.contact_of(pod.metadata.uid);
+  if (worker.lacks_lora()) return view;  // there is nothing to wait for
   if (worker.contact) view.no_answer = worker.contact->message;
   view.is_asked = worker.contact || worker.listed_once;
   view.missing = missing_on(pod);
@@ -143,21 +139,14 @@ Async<runtime::Requeue> GateReconciler::reconcile(kube::ObjectKey key) {
     if (!written && written.error().kind != Error::Kind::kNotFound)
       co_return std::unexpected(
           Error(written.error()).within("write the adapter gate of pod " + key.text()));
-    tell(*pod, plan);
+  }
+  if (plan.step == GateStep::kOpenLate) {
+    services_.log.warning("A worker counts as ready without all adapters",
+                          {{"pod", key.text()}, {"error", plan.message}});
+    services_.events.record(kube::reference_to(kube::Pod::kType, pod->metadata),
+                            runtime::EventType::kWarning, "AdaptersMissing", plan.message);
   }
   co_return runtime::Requeue{plan.recheck_after};
-}
-
-void GateReconciler::tell(const kube::Pod& pod, const GatePlan& plan) {
-  if (plan.step != GateStep::kOpenLate) return;
-  services_.log.warning("A worker counts as ready without all adapters",
-                        {{"pod", pod.metadata.key().text()}, {"error", plan.message}});
-  services_.events.record({.api_version = "v1",
-                           .kind = "Pod",
-                           .ns = pod.metadata.ns,
-                           .name = pod.metadata.name,
-                           .uid = pod.metadata.uid},
-                          runtime::EventType::kWarning, "AdaptersMissing", plan.message);
 }
 
 }  // namespace dynamod::controllers::model

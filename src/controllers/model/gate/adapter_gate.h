@@ -67,7 +67,6 @@ class GateReconciler final : public runtime::Reconciler {
  private:
   [[nodiscard]] GateView observe(const kube::Pod& pod) const;
   [[nodiscard]] std::vector<std::string> missing_on(const kube::Pod& pod) const;
-  void tell(const kube::Pod& pod, const GatePlan& plan);
 
   Services services_;
 };

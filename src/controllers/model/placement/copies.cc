@@ -13,13 +13,10 @@ namespace {
 
 constexpr std::size_t kReserveDivisor = 4;
 
-struct RankedCandidate {
-  std::uint64_t group = 0;
-  std::uint64_t node = 0;
+struct RankedCandidate : Candidate {
   std::uint64_t rank = 0;  // the inverted score, so that the best sorts first
   std::size_t index = 0;
   std::size_t better_on_node = 0;
-  bool is_unusable = false;
 };
 
 }  // namespace
@@ -28,15 +25,10 @@ std::vector<std::size_t> place_copies(std::uint64_t model_key, std::size_t copie
                                       std::span<const Candidate> candidates) {
   std::vector<RankedCandidate> ranked;
   ranked.reserve(candidates.size());
-  for (const Candidate& candidate : candidates) {
-    ranked.push_back({.group = candidate.group,
-                      .node = candidate.node,
-                      .rank = ~placement::rendezvous_score(model_key, candidate.key),
-                      .index = ranked.size(),
-                      .is_unusable = !candidate.is_usable});
-  }
+  for (const Candidate& one : candidates)
+    ranked.push_back({one, ~placement::rendezvous_score(model_key, one.key), ranked.size()});
   std::ranges::sort(ranked, {}, [](const RankedCandidate& one) {
-    return std::tie(one.group, one.node, one.is_unusable, one.rank);
+    return std::tuple(one.group, one.node, !one.is_usable, one.rank);
   });
   for (std::size_t i = 1; i < ranked.size(); ++i) {
     const RankedCandidate& previous = ranked[i - 1];
@@ -44,7 +36,7 @@ std::vector<std::size_t> place_copies(std::uint64_t model_key, std::size_t copie
       ranked[i].better_on_node = previous.better_on_node + 1;
   }
   std::ranges::sort(ranked, {}, [](const RankedCandidate& one) {
-    return std::tie(one.group, one.is_unusable, one.better_on_node, one.rank);
+    return std::tuple(one.group, !one.is_usable, one.better_on_node, one.rank);
   });
   std::vector<std::size_t> chosen;
   std::size_t group_start = 0;

@@ -1,50 +1,29 @@
-// Reads placement's inputs from pods, and turns a fleet into candidates.
+// Turns a fleet into candidates.
 #include "controllers/model/placement/fleet.h"
 
 #include <algorithm>
-#include <charconv>
-#include <set>
 #include <utility>
 
 #include <fmt/format.h>
-
-#include "controllers/model/workers/batch_slots.h"
-#include "kinds/graph/graph_component.h"
-#include "protocol/placement/rendezvous.h"
 
 namespace dynamod::controllers::model {
 
 namespace {
 
-bool has_prefill_role(const kube::Pod& pod) {
-  return pod.metadata.label(kinds::kComponentTypeLabel) == kinds::kPrefill ||
-         pod.metadata.label(kinds::kSubComponentTypeLabel) == kinds::kPrefill;
-}
-
-// Empty unless the annotation is a positive number.
-std::optional<std::uint32_t> annotated_host_slots(const kube::Pod& pod) {
-  const std::string_view text = pod.metadata.annotation(kinds::kHostSlotsAnnotation);
-  std::uint32_t slots = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), slots);
-  if (error != std::errc() || end != text.data() + text.size() || slots == 0) return std::nullopt;
-  return slots;
-}
-
-Candidate candidate_of(const FleetWorker& worker, bool is_usable) {
+Candidate candidate_of(const WorkerView& worker, bool is_usable) {
   return {.key = worker.key, .node = worker.node, .group = worker.group, .is_usable = is_usable};
 }
 
 // A holder keeps its copy while its first answer is awaited, so a restarted operator moves nothing.
-bool stays_usable(const FleetWorker& worker) {
-  return worker.member.is_endpoint && worker.list_state != ListState::kNone &&
-         !worker.traits.is_sick;
+bool stays_usable(const WorkerView& worker) {
+  return worker.is_in_service && worker.is_reachable() && !worker.traits.is_sick;
 }
 
-bool lacks_agent(const FleetWorker& worker, bool needs_agent) {
-  return needs_agent && worker.list_state == ListState::kListed && !worker.traits.enforces_terms;
+bool lacks_agent(const WorkerView& worker, bool needs_agent) {
+  return needs_agent && worker.answers() && !worker.traits.enforces_terms;
 }
 
-Obstacle capacity_exceeded(const Occupancy& occupancy, const FleetWorker& full, std::size_t placed,
+Obstacle capacity_exceeded(const Occupancy& occupancy, const WorkerView& full, std::size_t placed,
                            std::size_t wanted) {
   const SlotShares shares = occupancy.shares(full);
   return {"CapacityExceeded",
@@ -57,7 +36,7 @@ Obstacle capacity_exceeded(const Occupancy& occupancy, const FleetWorker& full, 
 
 std::optional<Obstacle> find_shortage(const Occupancy& occupancy, const Assignment& assignment,
                                       std::size_t wanted) {
-  const std::vector<FleetWorker>& workers = occupancy.fleet.workers();
+  const std::vector<WorkerView>& workers = occupancy.fleet.workers();
   for (const auto& [group, endpoints] : occupancy.fleet.groups()) {
     const auto is_in_group = [&](std::size_t index) { return workers[index].group == group; };
     const auto placed =
@@ -77,41 +56,11 @@ std::optional<Obstacle> find_shortage(const Occupancy& occupancy, const Assignme
 
 }  // namespace
 
-std::vector<FleetWorker> describe_workers(const Members& members, const std::vector<PodPtr>& pods) {
-  std::map<std::string_view, const kube::Pod*> by_uid;
-  std::set<std::string_view> graphs_with_prefill;
-  for (const PodPtr& pod : pods) {
-    by_uid.emplace(pod->metadata.uid, pod.get());
-    if (has_prefill_role(*pod))
-      graphs_with_prefill.insert(pod->metadata.label(kinds::kGraphDeploymentLabel));
-  }
-  std::vector<FleetWorker> workers;
-  const kube::Pod* previous = nullptr;
-  std::uint32_t stated = 0;
-  for (const Member& member : members.all) {
-    const kube::Pod& pod = *by_uid.at(member.identity.pod_uid.view());
-    // The replicas of a workload are neighbours, so most command lines are read only once.
-    if (previous == nullptr || previous->spec.containers != pod.spec.containers)
-      stated = stated_host_slots(pod.spec);
-    previous = &pod;
-    FleetWorker worker{.member = member,
-                       .key = placement::rendezvous_key(pod.metadata.uid),
-                       .node = placement::rendezvous_key(pod.spec.node_name),
-                       .graph = std::string(pod.metadata.label(kinds::kGraphDeploymentLabel)),
-                       .host_slots = annotated_host_slots(pod).value_or(stated)};
-    if (graphs_with_prefill.contains(worker.graph)) {
-      worker.group = placement::rendezvous_key(worker.graph +
-                                               (has_prefill_role(pod) ? "/prefill" : "/decode"));
-    }
-    workers.push_back(std::move(worker));
-  }
-  return workers;
-}
-
-Fleet::Fleet(std::vector<FleetWorker> workers) : workers_(std::move(workers)) {
-  for (std::size_t i = 0; i < workers_.size(); ++i) {
-    indexes_.emplace(workers_[i].pod_uid(), i);
-    if (workers_[i].member.is_endpoint) ++groups_[workers_[i].group];
+Fleet::Fleet(std::vector<WorkerView> workers)
+    : workers_(std::make_shared<const std::vector<WorkerView>>(std::move(workers))) {
+  for (const WorkerView& worker : *workers_) {
+    indexes_.emplace(worker.pod_uid, indexes_.size());
+    if (worker.is_in_service) ++groups_[worker.group];
   }
 }
 
@@ -120,32 +69,32 @@ std::optional<std::size_t> Fleet::index_of(const Text& pod_uid) const {
   return found == indexes_.end() ? std::nullopt : std::optional(found->second);
 }
 
-SlotShares Occupancy::shares(const FleetWorker& worker) const {
+SlotShares Occupancy::shares(const WorkerView& worker) const {
   return share_slots(worker.host_slots,
                      {.all_models = demand.all_models,
                       .has_on_demand = demand.has_on_demand && worker.traits.loads_on_demand});
 }
 
-bool Occupancy::has_room(const FleetWorker& worker) const {
-  return worker.host_slots == 0 || ledger.slots_taken(worker.pod_uid()) < shares(worker).kept;
+bool Occupancy::has_room(const WorkerView& worker) const {
+  return worker.host_slots == 0 || ledger.slots_taken(worker.pod_uid) < shares(worker).kept;
 }
 
 Assignment assign_copies(const Occupancy& occupancy, const CopiesWanted& wanted) {
   Assignment assignment;
   if (wanted.copies == 0) return assignment;
-  const std::vector<FleetWorker>& workers = occupancy.fleet.workers();
+  const std::vector<WorkerView>& workers = occupancy.fleet.workers();
   std::vector<Candidate> candidates;
   std::vector<std::size_t> indexes;
   for (std::size_t i = 0; i < workers.size(); ++i) {
-    const FleetWorker& worker = workers[i];
-    if (!worker.member.is_endpoint) continue;
+    const WorkerView& worker = workers[i];
+    if (!worker.is_in_service) continue;
     const bool is_own = std::ranges::binary_search(wanted.own, i);
     if (!is_own && !occupancy.has_room(worker)) {
       assignment.full.push_back(i);
       continue;
     }
     const bool is_suitable =
-        !lacks_agent(worker, wanted.needs_agent) && !wanted.avoided.contains(worker.pod_uid());
+        !lacks_agent(worker, wanted.needs_agent) && !wanted.avoided.contains(worker.pod_uid);
     candidates.push_back(
         candidate_of(worker, is_suitable && (is_own ? stays_usable(worker) : worker.is_usable())));
     indexes.push_back(i);
@@ -164,7 +113,7 @@ bool would_move(const Fleet& fleet, const LedgerEntry& entry,
   for (const KeptCopy& copy : entry.copies) {
     const auto index = copy.is_assigned ? fleet.index_of(copy.pod_uid) : std::nullopt;
     if (!index) continue;
-    const FleetWorker& worker = fleet.workers()[*index];
+    const WorkerView& worker = fleet.workers()[*index];
     candidates.push_back(
         candidate_of(worker, stays_usable(worker) && !lacks_agent(worker, entry.needs_agent)));
     assigned.push_back(*index);

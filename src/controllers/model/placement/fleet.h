@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <optional>
 #include <set>
 #include <span>
@@ -16,49 +17,14 @@
 
 namespace dynamod::controllers::model {
 
-enum class ListState : std::uint8_t {
-  kNone,     // it cannot be called, or its lists fail
-  kAwaited,  // its first list is on its way
-  kListed,
-};
-
-struct FleetWorker {
-  Member member = {};
-  std::uint64_t key = 0;  // placement::rendezvous_key() of the pod's UID
-  std::uint64_t node = 0;
-  // Each role of a graph with prefill workers is a group. All other workers are group 0.
-  std::uint64_t group = 0;
-  std::string graph = {};
-  std::uint32_t host_slots = 0;  // 0 means no limit
-  worker::WorkerTraits traits = {};
-  ListState list_state = ListState::kNone;
-  std::optional<Failure> contact = {};  // why its lists fail
-  bool is_dynamo = false;
-  bool predates_process = false;
-  // It has an agent and predates this process, but has not told this process what it can do.
-  bool is_unknown_agent = false;
-  bool awaits_gateway = false;  // see EndpointView
-
-  [[nodiscard]] const Text& pod_uid() const { return member.identity.pod_uid; }
-
-  [[nodiscard]] bool is_usable() const {
-    return member.is_endpoint && list_state == ListState::kListed && !traits.is_sick;
-  }
-
-  friend bool operator==(const FleetWorker&, const FleetWorker&) = default;
-};
-
-// One for each member, from its pod. The fields that come from a worker's answers are left unset.
-[[nodiscard]] std::vector<FleetWorker> describe_workers(const Members& members,
-                                                        const std::vector<PodPtr>& pods);
-
 class Fleet {
  public:
-  Fleet() = default;
   // `workers` are sorted by pod name.
-  explicit Fleet(std::vector<FleetWorker> workers);
+  explicit Fleet(std::vector<WorkerView> workers = {});
 
-  [[nodiscard]] const std::vector<FleetWorker>& workers() const { return workers_; }
+  [[nodiscard]] const std::vector<WorkerView>& workers() const { return *workers_; }
+
+  [[nodiscard]] const auto& shared() const { return workers_; }
 
   // The number of endpoints in each group that has any.
   [[nodiscard]] const std::map<std::uint64_t, std::size_t>& groups() const { return groups_; }
@@ -66,7 +32,7 @@ class Fleet {
   [[nodiscard]] std::optional<std::size_t> index_of(const Text& pod_uid) const;
 
  private:
-  std::vector<FleetWorker> workers_;
+  std::shared_ptr<const std::vector<WorkerView>> workers_;
   std::map<Text, std::size_t> indexes_;
   std::map<std::uint64_t, std::size_t> groups_;
 };
@@ -77,9 +43,9 @@ struct Occupancy {
   const Ledger& ledger;
   SlotDemand demand;
 
-  [[nodiscard]] SlotShares shares(const FleetWorker& worker) const;
+  [[nodiscard]] SlotShares shares(const WorkerView& worker) const;
   // For one more kept copy.
-  [[nodiscard]] bool has_room(const FleetWorker& worker) const;
+  [[nodiscard]] bool has_room(const WorkerView& worker) const;
 };
 
 struct CopiesWanted {

@@ -2,11 +2,13 @@
 #include "controllers/model/placement/fleet_summary.h"
 
 #include <algorithm>
-#include <cctype>
+#include <functional>
 #include <ranges>
 #include <set>
 
 #include <fmt/format.h>
+
+#include "base/text/ascii.h"
 
 namespace dynamod::controllers::model {
 
@@ -24,76 +26,22 @@ Switch read_switch(const kube::Container& container, std::string_view name) {
     return Switch::kUnreadable;
   for (const kube::EnvVar& variable : std::views::reverse(container.env)) {
     if (variable.name != name) continue;
-    std::string value = variable.value.str();
+    const std::string value = lower(variable.value);
     if (value.empty() || value.contains("$(")) return Switch::kUnreadable;
-    for (char& c : value) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
     const bool is_on = value == "true" || value == "1" || value == "on" || value == "yes";
     return is_on ? Switch::kOn : Switch::kOff;
   }
   return Switch::kUnset;
 }
 
-// What the workers that have answered say.
-struct FleetFacts {
-  std::set<std::string_view> graphs;
-  bool awaits_answer = false;
-  bool awaits_old_agent = false;  // the stored statuses may depend on its earlier answers
-  bool awaits_gateway = false;
-  bool has_gateway = false;
-  bool has_agent = false;        // one that loads on demand
-  bool has_ready_agent = false;  // likewise
-  bool has_free_slot = false;    // on a ready agent
-};
-
-FleetFacts gather_facts(const Occupancy& occupancy, FleetSummary& summary) {
-  FleetFacts facts;
-  summary.has_endpoints = !occupancy.fleet.groups().empty();
-  summary.holds_versions = true;
-  for (const FleetWorker& worker : occupancy.fleet.workers()) {
-    if (!worker.graph.empty()) facts.graphs.insert(worker.graph);
-    const bool is_awaited = worker.list_state == ListState::kAwaited;
-    facts.awaits_answer |= is_awaited;
-    facts.awaits_old_agent |= is_awaited && worker.is_unknown_agent;
-    if (worker.list_state != ListState::kListed) continue;
-    summary.has_answer = true;
-    summary.has_dynamo |= worker.is_dynamo;
-    summary.holds_versions &= worker.traits.holds_versions;
-    facts.awaits_gateway |= worker.awaits_gateway;
-    facts.has_gateway |= worker.traits.has_gateway;
-    if (!worker.traits.loads_on_demand) continue;
-    facts.has_agent = true;
-    if (!worker.is_usable() || !worker.member.ready) continue;
-    facts.has_ready_agent = true;
-    facts.has_free_slot =
-        facts.has_free_slot || worker.host_slots == 0 ||
-        occupancy.demand.all_models + occupancy.ledger.slots_taken(worker.pod_uid()) <
-            worker.host_slots;
-  }
-  return facts;
+template <class Test>
+bool any_answering(const Fleet& fleet, Test test) {
+  return std::ranges::any_of(fleet.workers(),
+                             [&](const WorkerView& one) { return one.answers() && test(one); });
 }
 
-struct FrontendFacts {
-  bool has_good = false;
-  std::optional<Obstacle> fault;
-};
-
-FrontendFacts check_frontends(const std::vector<PodPtr>& frontends,
-                              const std::set<std::string_view>& graphs) {
-  FrontendFacts facts;
-  for (const PodPtr& pod : frontends) {
-    const std::string_view graph = pod->metadata.label(kinds::kGraphDeploymentLabel);
-    if (!graphs.contains(graph) || kube::terminating(*pod)) continue;
-    if (routes_to_holders(*pod)) {
-      facts.has_good = true;
-    } else if (!facts.fault) {
-      facts.fault = Obstacle{
-          "FrontendMisconfigured",
-          fmt::format("A frontend of graph {} sends requests to workers that do not hold the "
-                      "adapter: set {}=true and {}=false in its env",
-                      graph, kLoraVariable, kAllocationVariable)};
-    }
-  }
-  return facts;
+bool has_trait(const Fleet& fleet, bool worker::WorkerTraits::* trait) {
+  return any_answering(fleet, [&](const WorkerView& one) { return one.traits.*trait; });
 }
 
 Obstacle no_gateway(std::string_view need) {
@@ -102,16 +50,25 @@ Obstacle no_gateway(std::string_view need) {
                                    need, kinds::kGatewayAnnotation)};
 }
 
-std::optional<Obstacle> demand_obstacle(const FleetFacts& facts, const FleetSummary& summary) {
-  if (summary.has_answer && !facts.has_agent)
+std::optional<Obstacle> demand_obstacle(const Occupancy& occupancy, bool has_answer) {
+  const Fleet& fleet = occupancy.fleet;
+  if (has_answer && !has_trait(fleet, &worker::WorkerTraits::loads_on_demand))
     return no_gateway("OnDemand needs agents and a gateway, and no worker has such an agent");
-  if (summary.has_answer && !facts.has_gateway)
+  if (has_answer && !has_trait(fleet, &worker::WorkerTraits::has_gateway))
     return no_gateway("OnDemand needs a gateway, and none is connected to the workers");
-  if (!facts.has_ready_agent) {
+  const auto can_load = [](const WorkerView& one) {
+    return one.traits.loads_on_demand && one.is_usable() && one.pod_ready;
+  };
+  if (!any_answering(fleet, can_load)) {
     return Obstacle{"NoReadyEndpoints",
                     "No worker of the base model is ready to load the adapter: check their pods"};
   }
-  if (facts.has_free_slot) return std::nullopt;
+  const auto has_free_slot = [&](const WorkerView& one) {
+    const std::size_t taken =
+        occupancy.demand.all_models + occupancy.ledger.slots_taken(one.pod_uid);
+    return can_load(one) && (one.host_slots == 0 || taken < one.host_slots);
+  };
+  if (any_answering(fleet, has_free_slot)) return std::nullopt;
   return Obstacle{"CapacityExceeded",
                   "All models and kept copies take every host slot of every worker: add workers, "
                   "raise their host slots, or keep fewer copies"};
@@ -130,34 +87,54 @@ bool routes_to_holders(const kube::Pod& frontend) {
 
 FleetSummary summarize_fleet(const Occupancy& occupancy,
                              const std::optional<std::vector<PodPtr>>& frontends) {
-  FleetSummary summary;
-  const FleetFacts facts = gather_facts(occupancy, summary);
-  summary.on_demand_obstacle = demand_obstacle(facts, summary);
-  summary.is_provisional =
-      summary.on_demand_obstacle &&
-      (facts.awaits_old_agent || (facts.awaits_answer && !summary.has_answer) ||
-       (facts.awaits_gateway && !facts.has_gateway));
+  const Fleet& fleet = occupancy.fleet;
+  FleetSummary summary{.has_endpoints = !fleet.groups().empty(),
+                       .has_answer = std::ranges::any_of(fleet.workers(), &WorkerView::answers),
+                       .has_dynamo = any_answering(fleet, std::mem_fn(&WorkerView::is_dynamo)),
+                       .holds_versions = !any_answering(
+                           fleet, [](auto& one) { return !one.traits.holds_versions; })};
+  const bool has_gateway = has_trait(fleet, &worker::WorkerTraits::has_gateway);
+  summary.on_demand_obstacle = demand_obstacle(occupancy, summary.has_answer);
+  std::set<std::string_view> graphs;
+  for (const WorkerView& one : fleet.workers()) {
+    if (!one.graph.empty()) graphs.insert(one.graph);
+    // The stored statuses may depend on the earlier answers of an agent.
+    const bool may_help = one.is_awaited() ? one.is_unknown_agent() || !summary.has_answer
+                                           : one.answers() && one.awaits_gateway && !has_gateway;
+    summary.is_provisional |= summary.on_demand_obstacle && may_help;
+  }
   if (!summary.has_answer) return summary;
 
   // A gateway chooses among plain engines itself, and leaves Dynamo's workers to their frontend.
-  const bool needs_frontend = summary.has_dynamo || !facts.has_gateway;
-  if (needs_frontend && !frontends && !facts.graphs.empty()) {
+  const bool needs_frontend = summary.has_dynamo || !has_gateway;
+  if (needs_frontend && !frontends && !graphs.empty()) {
     summary.is_provisional = true;
     return summary;
   }
-  const FrontendFacts seen =
-      needs_frontend && frontends ? check_frontends(*frontends, facts.graphs) : FrontendFacts{};
-  if (summary.has_dynamo && seen.fault) {
-    summary.replicas_obstacle = seen.fault;
-  } else if (!summary.has_dynamo && !facts.has_gateway && !seen.has_good) {
+  bool has_good_frontend = false;
+  std::optional<std::string_view> misconfigured;  // a graph
+  for (const PodPtr& pod : needs_frontend&& frontends ? *frontends : std::vector<PodPtr>()) {
+    const auto graph = graphs.find(pod->metadata.label(kinds::kGraphDeploymentLabel));
+    if (graph == graphs.end() || kube::terminating(*pod)) continue;
+    const bool is_good = routes_to_holders(*pod);
+    has_good_frontend |= is_good;
+    if (!is_good && !misconfigured) misconfigured = *graph;
+  }
+  if (summary.has_dynamo && misconfigured) {
+    summary.replicas_obstacle = Obstacle{
+        "FrontendMisconfigured",
+        fmt::format("A frontend of graph {} sends requests to workers that do not hold the "
+                    "adapter: set {}=true and {}=false in its env",
+                    *misconfigured, kLoraVariable, kAllocationVariable)};
+  } else if (!summary.has_dynamo && !has_gateway && !has_good_frontend) {
     summary.replicas_obstacle =
         no_gateway("Replicas needs a gateway, and none is connected to the workers");
   }
   summary.replicas_routing = Routing::kPresent;
-  if (summary.has_dynamo && !seen.has_good) summary.replicas_routing = Routing::kAssumed;
+  if (summary.has_dynamo && !has_good_frontend) summary.replicas_routing = Routing::kAssumed;
   if (summary.replicas_obstacle) summary.replicas_routing = Routing::kMissing;
 
-  const bool can_load = facts.has_agent && facts.has_gateway;
+  const bool can_load = has_gateway && has_trait(fleet, &worker::WorkerTraits::loads_on_demand);
   summary.on_demand_routing = can_load ? summary.replicas_routing : Routing::kMissing;
   if (!summary.on_demand_obstacle) summary.on_demand_obstacle = summary.replicas_obstacle;
   return summary;

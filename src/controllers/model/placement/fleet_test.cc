@@ -9,14 +9,13 @@
 namespace dynamod::controllers::model {
 namespace {
 
-FleetWorker fleet_worker(const std::string& name, std::uint32_t host_slots = 0) {
-  FleetWorker made{.key = placement::rendezvous_key(name),
-                   .graph = "g",
-                   .host_slots = host_slots,
-                   .list_state = ListState::kListed};
-  made.member.identity.pod_uid = name;
-  made.member.is_endpoint = true;
-  made.member.ready = true;
+WorkerView fleet_worker(const std::string& name, std::uint32_t host_slots = 0) {
+  WorkerView made;
+  made.pod_uid = name;
+  made.key = placement::rendezvous_key(name);
+  made.graph = "g";
+  made.host_slots = host_slots;
+  made.callable = made.listed_once = made.is_in_service = made.pod_ready = true;
   return made;
 }
 
@@ -31,8 +30,8 @@ std::shared_ptr<kube::Pod> fleet_pod(const std::string& name, const std::string&
   return pod;
 }
 
-std::vector<FleetWorker> described(const std::vector<PodPtr>& pods) {
-  return describe_workers(join_members("base", pods, {}, std::nullopt), pods);
+std::vector<WorkerView> described(const std::vector<PodPtr>& pods) {
+  return join_members("base", pods, {}, std::nullopt).all;
 }
 
 TEST(DescribeWorkers, ReadsHostSlotsFromTheAnnotationOrTheArguments) {
@@ -106,18 +105,18 @@ TEST(AssignCopies, PassesOverFullWorkersButKeepsItsOwnSlot) {
 
 TEST(AssignCopies, KeepsAHolderWhoseFirstAnswerIsAwaited) {
   for (std::uint64_t key = 0; key < 20; ++key) {
-    std::vector<FleetWorker> workers = {fleet_worker("w-0"), fleet_worker("w-1")};
+    std::vector<WorkerView> workers = {fleet_worker("w-0"), fleet_worker("w-1")};
     const Ledger ledger;
     const auto before = assign_copies({Fleet(workers), ledger, {}}, {key, 1}).workers;
-    workers[before.at(0)].list_state = ListState::kAwaited;
+    workers[before.at(0)].listed_once = false;
     EXPECT_EQ(assign_copies({Fleet(workers), ledger, {}}, {key, 1, 0, before}).workers, before);
-    workers[before.at(0)].list_state = ListState::kNone;
+    workers[before.at(0)].callable = false;
     EXPECT_NE(assign_copies({Fleet(workers), ledger, {}}, {key, 1, 0, before}).workers, before);
   }
 }
 
 TEST(WouldMove, AgreesWithAFullAssignment) {
-  std::vector<FleetWorker> workers;
+  std::vector<WorkerView> workers;
   for (std::uint64_t i = 0; i < 7; ++i) {
     workers.push_back(fleet_worker("w-" + std::to_string(i)));
     workers.back().node = i % 2;
@@ -131,7 +130,7 @@ TEST(WouldMove, AgreesWithAFullAssignment) {
     LedgerEntry entry{.model_key = key, .wanted = 1 + (key % 7)};
     const CopiesWanted wanted{key, entry.wanted};
     for (const std::size_t index : assign_copies({fleet, ledger, {}}, wanted).workers)
-      entry.copies.push_back({workers[index].pod_uid()});
+      entry.copies.push_back({workers[index].pod_uid});
     EXPECT_EQ(would_move(grown, entry, added),
               assign_copies({grown, ledger, {}}, wanted).workers.back() == 6);
   }
@@ -178,7 +177,7 @@ TEST(SummarizeFleet, NamesWhatEachPolicyLacks) {
   const Ledger ledger;
   for (const auto& one : cases) {
     SCOPED_TRACE(&one - cases);
-    FleetWorker only = fleet_worker("w-0");
+    WorkerView only = fleet_worker("w-0");
     only.is_dynamo = one.is_dynamo;
     only.traits = one.traits;
     const FleetSummary summary = summarize_fleet({Fleet({only}), ledger, {}}, one.frontends);
@@ -189,7 +188,7 @@ TEST(SummarizeFleet, NamesWhatEachPolicyLacks) {
 }
 
 TEST(SummarizeFleet, GivesAGatewayTimeAfterARestartOfEverything) {
-  FleetWorker only = fleet_worker("w-0");
+  WorkerView only = fleet_worker("w-0");
   only.traits = {.loads_on_demand = true};
   const Ledger ledger;
   for (const bool awaits : {true, false}) {
@@ -201,7 +200,7 @@ TEST(SummarizeFleet, GivesAGatewayTimeAfterARestartOfEverything) {
 }
 
 TEST(SummarizeFleet, NeedsAReadyAgentWithAFreeSlotForDemand) {
-  FleetWorker only = fleet_worker("w-0", 2);
+  WorkerView only = fleet_worker("w-0", 2);
   only.traits = {.loads_on_demand = true, .has_gateway = true};
   const Ledger ledger;
   const auto obstacle = [&](std::size_t all_models) {
@@ -210,7 +209,7 @@ TEST(SummarizeFleet, NeedsAReadyAgentWithAFreeSlotForDemand) {
   };
   EXPECT_EQ(obstacle(1), std::nullopt);
   EXPECT_EQ(obstacle(2)->reason, "CapacityExceeded");
-  only.member.ready = false;
+  only.pod_ready = false;
   EXPECT_EQ(obstacle(1)->reason, "NoReadyEndpoints");
 }
 

@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "controllers/model/planning/check.h"
+#include "controllers/model/planning/plan_parts.h"
 #include "controllers/model/state/witness.h"
 #include "protocol/placement/rendezvous.h"
 
@@ -29,9 +29,8 @@ std::size_t spares_for(const ModelWorld& world) {
   if (versions.is_unresolved()) return 0;
   const Applied& applied = *world.applied;
   // `from` also stays while a load of an earlier process may be running, which needs no spare.
-  const kinds::DynamoModel& model = *world.model;
-  const bool has_old_copy = versions.is_update || model.status.outdated_endpoints > 0 ||
-                            model.status.observed_generation != model.metadata.generation;
+  const bool has_old_copy =
+      versions.is_update || world.status().outdated_endpoints > 0 || world.is_edited();
   const bool is_updating = applied.source != versions.wanted.source ||
                            (applied.from && !applied.from->empty() && has_old_copy) ||
                            changes_content(world, versions);
@@ -66,8 +65,9 @@ void Placer::model_changed(const ModelPtr& before, const ModelPtr& now) {
     if (services_.caches.watch_frontends()) tasks_.spawn("await frontends", await_frontends());
   }
   const auto revoke = [this](const kinds::DynamoModel& model) {
-    if (is_placed(model) ||
-        (model.spec.model_type == kinds::ModelType::kLora && has_gateway(model)))
+    const auto has_gateway = [](const WorkerView& worker) { return worker.traits.has_gateway; };
+    if (is_placed(model) || (model.spec.model_type == kinds::ModelType::kLora &&
+                             std::ranges::any_of(base_of(model).fleet.workers(), has_gateway)))
       revoker_.revoke(find_or_add(model).id, model.metadata.key(), model.metadata.uid);
   };
   if (before && (!now || before->metadata.uid != now->metadata.uid)) revoke(*before);
@@ -76,16 +76,6 @@ void Placer::model_changed(const ModelPtr& before, const ModelPtr& now) {
   // The number of models of each policy decides how many slots are left for kept copies.
   for (PlacedBase* base : bases_with_prefix(base_key(now ? *now : *before) + "/"))
     schedule(*base, kSlotOfferPause);
-}
-
-// It reads the pool, because a base model with only All models has no fleet here.
-bool Placer::has_gateway(const kinds::DynamoModel& model) const {
-  const std::vector<PodPtr> pods = services_.caches.pods.by_index(kByBase, base_key(model));
-  return std::ranges::any_of(pods, [this](const PodPtr& pod) {
-    EndpointView view;
-    services_.pool.show(pod->metadata.uid, view, {});
-    return view.traits.has_gateway;
-  });
 }
 
 PlacementView Placer::view_of(const PlacedBase& base, const ModelWorld& world) {
@@ -113,41 +103,51 @@ void Placer::observe_resolution(ModelWorld& world) {
       world.conflict_owner)
     return resolver_.forget(model.metadata.key(), Track::kWanted);
   // Only an agent that enforces terms can tell the digest.
-  if (!source.expected_digest.empty() && current(model).summary.has_answer &&
-      !resolver_.has_agent(current(model).id, source.version_to_resolve()))
+  if (!source.expected_digest.empty() && base_of(model).summary.has_answer &&
+      !resolver_.has_agent(base_of(model).id, source.version_to_resolve()))
     source.expected_digest.clear();
   source.resolution =
       resolver_.find(model, Track::kWanted, source.version_to_resolve(), source.interval);
   if (!keeps_resolution(world)) resolver_.forget(model.metadata.key(), Track::kWanted);
   if (!source.request.empty() || changes_secret(world) ||
       (source.version.needs_agent && is_on_demand(model)))
-    source.has_resolver = resolver_.has_agent(current(model).id, source.version);
+    source.has_resolver = resolver_.has_agent(base_of(model).id, source.version);
 }
 
 void Placer::resolve(const kinds::DynamoModel& model, const ModelPlan& plan) {
   if (!plan.canary.is_active && (model.spec.canary || model.status.canary))
     resolver_.forget(model.metadata.key(), Track::kCanary);
-  for (const ResolveCall& call : plan.resolves) resolver_.submit(current(model).id, model, call);
+  for (const ResolveCall& call : plan.resolves) resolver_.submit(base_of(model).id, model, call);
 }
 
 // The workers that list one of the names.
 std::set<std::size_t> Placer::holders(const PlacedBase& base,
                                       const std::vector<std::string>& names) const {
   std::set<std::size_t> found;
-  const std::vector<FleetWorker>& workers = base.fleet.workers();
+  const std::vector<WorkerView>& workers = base.fleet.workers();
   for (const std::string& name : names) {
-    if (!services_.pool.may_be_listed(name)) continue;
+    if (!services_.pool.listed_names().with_id_of(name).contains(name)) continue;
     for (std::size_t i = 0; i < workers.size(); ++i) {
-      if (services_.pool.holds(workers[i].pod_uid(), name)) found.insert(i);
+      if (services_.pool.holds(workers[i].pod_uid, name)) found.insert(i);
     }
   }
   return found;
 }
 
-std::vector<Site> Placer::assign(ModelWorld& world, const std::vector<std::string>& names) {
+std::vector<EndpointView> Placer::assign(ModelWorld& world, const std::vector<std::string>& names) {
   const kinds::DynamoModel& model = *world.model;
-  PlacedBase& base = current(model);
-  const std::vector<FleetWorker>& workers = base.fleet.workers();
+  PlacedBase& base = base_of(model);
+  const std::vector<WorkerView>& workers = base.fleet.workers();
+  std::vector<EndpointView> endpoints;
+  const auto add = [&](const WorkerView& worker, bool should_hold) {
+    endpoints.emplace_back().worker = {base.fleet.shared(), &worker};
+    endpoints.back().should_hold = should_hold;
+  };
+  if (!is_placed(model)) {
+    endpoints.reserve(workers.size());
+    for (const WorkerView& worker : workers) add(worker, worker.is_in_service);
+    return endpoints;
+  }
   world.placement = view_of(base, world);
 
   std::set<std::size_t> own = holders(base, names);
@@ -164,7 +164,7 @@ std::vector<Site> Placer::assign(ModelWorld& world, const std::vector<std::strin
     if (!is_unsent && admits_load_anywhere(model.status)) {
       for (std::size_t i = 0; i < workers.size(); ++i) assigned.emplace(i, false);
     }
-  } else if (!is_frozen(world) && !world.conflict_owner) {
+  } else if (mode_of(world) == Mode::kActive) {
     const CopiesWanted wanted{.model_key = placement::rendezvous_key(model.spec.model_name),
                               .copies = world.placement->copies,
                               .spares = spares_for(world),
@@ -173,13 +173,11 @@ std::vector<Site> Placer::assign(ModelWorld& world, const std::vector<std::strin
                               .avoided = failing_engines(world)};
     Assignment assignment = assign_copies(occupancy_of(base), wanted);
     for (const std::size_t index : assignment.workers) assigned[index] = true;
-    for (const std::size_t index : assignment.full)
-      base.passed_over.insert(workers[index].pod_uid());
+    for (const std::size_t index : assignment.full) base.passed_over.insert(workers[index].pod_uid);
     world.placement->shortage = std::move(assignment.shortage);
   }
-  std::vector<Site> sites;
-  for (const auto& [index, is_assigned] : assigned) sites.push_back({&workers[index], is_assigned});
-  return sites;
+  for (const auto& [index, is_assigned] : assigned) add(workers[index], is_assigned);
+  return endpoints;
 }
 
 void Placer::record(const ModelWorld& world) {
@@ -190,17 +188,16 @@ void Placer::record(const ModelWorld& world) {
   for (const KeptCopy& copy : base.ledger.find(model.metadata.key()).copies) {
     if (copy.takes_slot) had_slot.insert(copy.pod_uid);
   }
-  const bool wants = !model.metadata.deleting() && !world.conflict_owner && !is_frozen(world);
   LedgerEntry entry{.model_key = placement::rendezvous_key(model.spec.model_name),
-                    .wanted = wants ? world.placement->copies : 0,
+                    .wanted = mode_of(world) == Mode::kActive ? world.placement->copies : 0,
                     .is_short = world.placement->shortage.has_value(),
                     .needs_agent = world.source.version.needs_agent};
   for (const EndpointView& endpoint : world.endpoints) {
     if (!endpoint.is_endpoint) continue;
-    const bool answers = endpoint.callable && endpoint.listed_once && !endpoint.contact;
-    entry.copies.push_back({.pod_uid = endpoint.pod_uid,
+    const WorkerView& worker = *endpoint.worker;
+    entry.copies.push_back({.pod_uid = worker.pod_uid,
                             .is_assigned = endpoint.should_hold,
-                            .takes_slot = answers || had_slot.contains(endpoint.pod_uid)});
+                            .takes_slot = worker.answers() || had_slot.contains(worker.pod_uid)});
   }
   if (base.ledger.set(model.metadata.key(), std::move(entry))) schedule(base, kSlotOfferPause);
 }
@@ -231,8 +228,7 @@ std::vector<kube::ObjectKey> Placer::models_for(const kube::Pod& pod) {
 
 Task<> Placer::stop() {
   stopped_ = true;
-  if (timer_) services_.clock.cancel(timer_->second);
-  timer_.reset();
+  if (timer_) services_.clock.cancel(std::exchange(timer_, std::nullopt)->second);
   co_await tasks_.stop();
   co_await resolver_.stop();
   co_await revoker_.stop();

@@ -1,5 +1,5 @@
-// Keeps the fleet and the ledger of each base model that has Replicas or OnDemand models, assigns
-// their copies, and enqueues only the models that a change of a worker concerns.
+// Keeps the fleet and the ledger of each base model, assigns the copies of its models, and enqueues
+// the models that a change of a worker concerns.
 #pragma once
 
 #include <functional>
@@ -12,9 +12,10 @@
 #include "controllers/model/calls/resolver.h"
 #include "controllers/model/calls/revoker.h"
 #include "controllers/model/placement/fleet_summary.h"
-#include "controllers/model/planning/plan.h"
+#include "controllers/model/planning/model_plan.h"
 #include "controllers/model/watch/caches.h"
 #include "controllers/model/workers/worker_pool.h"
+#include "kube/runtime/event_recorder.h"
 
 namespace dynamod::controllers::model {
 
@@ -26,20 +27,14 @@ struct PlacedBase {
   std::string key;
   std::string name_space;
   std::string name;
-  Fleet fleet = {};
-  std::shared_ptr<const std::vector<TrialWorker>> trial_workers = {};  // the fleet's endpoints
+  Fleet fleet = Fleet();
+  std::vector<MemberWarning> warnings = {};  // each is reported when it appears
   FleetSummary summary = {};
   Ledger ledger = {};
   std::size_t services = 0;
   bool has_one_batch_slot = false;
   std::set<Text> passed_over = {};  // pods that some model found full
   bool is_stale = true;             // `fleet` must be rebuilt before it is used
-};
-
-// A worker that has, may have, or is to get a copy. The pointer is valid until the next await.
-struct Site {
-  const FleetWorker* worker = nullptr;
-  bool is_assigned = false;
 };
 
 class Placer {
@@ -49,11 +44,11 @@ class Placer {
     Caches& caches;
     const WorkerPool& pool;
     worker::WorkerClient& workers;
+    runtime::EventRecorder& events;
     PortOverride worker_port;
   };
 
   using Enqueue = std::function<void(const kube::ObjectKey& model, Priority priority)>;
-  using ModelPtr = std::shared_ptr<const kinds::DynamoModel>;
 
   Placer(Services services, Enqueue enqueue);
 
@@ -61,15 +56,17 @@ class Placer {
   // A pod or a slice with this base key has changed, or what a worker says about itself.
   void workers_changed(const std::string& base);
   void frontends_changed(const std::string& name_space);
+  // Acts on those changes now. Otherwise a timer does, so that several are taken together.
+  void refresh_scheduled();
 
   // Up to date, and valid until the next await.
-  [[nodiscard]] const PlacedBase& base_of(const kinds::DynamoModel& model) {
-    return current(model);
-  }
+  [[nodiscard]] PlacedBase& base_of(const kinds::DynamoModel& model);
 
-  // Sets world.placement, and returns the workers that the reconcile must examine, by pod name.
-  // `names` are the adapter names that the model may have on workers.
-  [[nodiscard]] std::vector<Site> assign(ModelWorld& world, const std::vector<std::string>& names);
+  // Sets world.placement, and returns the workers that the reconcile must examine, by pod name: for
+  // a placed model, those that have, may have or are to get a copy. `names` are the adapter names
+  // that the model may have on workers.
+  [[nodiscard]] std::vector<EndpointView> assign(ModelWorld& world,
+                                                 const std::vector<std::string>& names);
   // Enters the observed copies in the ledger. No await may come between assign() and this.
   void record(const ModelWorld& world);
 
@@ -87,21 +84,18 @@ class Placer {
 
  private:
   PlacedBase& find_or_add(const kinds::DynamoModel& model);
-  PlacedBase& current(const kinds::DynamoModel& model);
   [[nodiscard]] std::vector<PlacedBase*> bases_with_prefix(const std::string& prefix);
   [[nodiscard]] bool has_placed_models(const PlacedBase& base) const;
-  [[nodiscard]] bool has_gateway(const kinds::DynamoModel& model) const;
   [[nodiscard]] Occupancy occupancy_of(const PlacedBase& base) const;
   [[nodiscard]] PlacementView view_of(const PlacedBase& base, const ModelWorld& world);
   [[nodiscard]] std::set<std::size_t> holders(const PlacedBase& base,
                                               const std::vector<std::string>& names) const;
   void schedule(PlacedBase& base, Duration delay);
-  void refresh_scheduled();
   void refresh(PlacedBase& base);
   [[nodiscard]] std::vector<std::size_t> rebuild(PlacedBase& base);
-  void publish_agents(const PlacedBase& base);
-  void enqueue_listed(const PlacedBase& base, const FleetWorker& worker);
-  void enqueue_all(const PlacedBase& base);
+  void report_warnings(PlacedBase& base, std::vector<MemberWarning> warnings);
+  void enqueue_listed(const PlacedBase& base, const WorkerView& worker);
+  void enqueue_indexed(const std::string& policy, Priority priority);
   Async<> await_frontends();
 
   Services services_;

@@ -12,49 +12,8 @@ namespace {
 
 using kinds::PlacementPolicy;
 
-// A base model without placed models is kept until its revocations expire, which causes no event.
+// A base model without models is kept until its revocations expire, which causes no event.
 constexpr Duration kUnusedBaseRecheck = std::chrono::minutes(10);
-
-bool has_agent_container(const kube::Pod& pod) {
-  return std::ranges::any_of(pod.spec.containers, is_agent) ||
-         std::ranges::any_of(pod.spec.init_containers, is_agent);
-}
-
-void add_answers(FleetWorker& worker, const WorkerPool& pool, const Caches& caches) {
-  const WorkerIdentity& identity = worker.member.identity;
-  EndpointView view;
-  pool.show(identity.pod_uid, view, {});
-  if (identity.callable && !view.contact)
-    worker.list_state = view.listed_once ? ListState::kListed : ListState::kAwaited;
-  worker.contact = view.contact;
-  worker.traits = view.traits;
-  worker.is_dynamo = view.is_dynamo;
-  worker.predates_process = view.predates_process;
-  worker.awaits_gateway = view.awaits_gateway;
-  if (view.traits.host_slots != 0) worker.host_slots = view.traits.host_slots;
-  if (!view.predates_process || view.has_answered) return;
-  const bool has_no_lora =
-      view.contact && view.contact->reason == lora::EndpointReason::kLoraDisabled;
-  const PodPtr pod = caches.pods.find({identity.name_space.str(), identity.pod_name.str()});
-  worker.is_unknown_agent = !has_no_lora && pod && has_agent_container(*pod);
-}
-
-std::vector<TrialWorker> trial_workers(const std::vector<FleetWorker>& workers) {
-  std::vector<TrialWorker> endpoints;
-  for (const FleetWorker& worker : workers) {
-    if (!worker.member.is_endpoint) continue;
-    endpoints.push_back({.pod_name = worker.member.identity.pod_name,
-                         .pod_uid = worker.pod_uid(),
-                         .incarnation = worker.member.identity.incarnation,
-                         .address = worker.member.address,
-                         .key = worker.key,
-                         .traits = worker.traits,
-                         .answers = worker.list_state == ListState::kListed,
-                         .is_dynamo = worker.is_dynamo,
-                         .predates_process = worker.predates_process});
-  }
-  return endpoints;
-}
 
 }  // namespace
 
@@ -69,7 +28,7 @@ PlacedBase& Placer::find_or_add(const kinds::DynamoModel& model) {
   return added;
 }
 
-PlacedBase& Placer::current(const kinds::DynamoModel& model) {
+PlacedBase& Placer::base_of(const kinds::DynamoModel& model) {
   PlacedBase& base = find_or_add(model);
   if (base.is_stale) refresh(base);
   return base;
@@ -130,11 +89,11 @@ void Placer::schedule(PlacedBase& base, Duration delay) {
 }
 
 void Placer::refresh_scheduled() {
-  timer_.reset();
+  if (timer_) services_.clock.cancel(std::exchange(timer_, std::nullopt)->second);
   for (const std::string& id : std::exchange(scheduled_, {})) {
     PlacedBase& base = bases_.at(id);
     refresh(base);
-    if (has_placed_models(base)) continue;
+    if (services_.caches.models.count(kByBase, base.key) > 0) continue;
     if (resolver_.is_busy(id) || !revoker_.forget_if_idle(id)) {
       schedule(base, kUnusedBaseRecheck);
       continue;
@@ -152,7 +111,7 @@ void Placer::refresh(PlacedBase& base) {
   std::erase_if(base.passed_over, [&](const Text& pod_uid) {
     const auto index = base.fleet.index_of(pod_uid);
     if (!index) return true;
-    const FleetWorker& worker = base.fleet.workers()[*index];
+    const WorkerView& worker = base.fleet.workers()[*index];
     if (!worker.is_usable() || !occupancy.has_room(worker)) return false;
     if (std::ranges::find(offered, *index) == offered.end()) offered.push_back(*index);
     return true;
@@ -168,37 +127,45 @@ void Placer::refresh(PlacedBase& base) {
   FleetSummary summary = summarize_fleet(occupancy, frontends);
   if (summary == base.summary && services == base.services) return;
   base.summary = std::move(summary);
-  enqueue_all(base);
+  for (const PlacementPolicy policy : {PlacementPolicy::kReplicas, PlacementPolicy::kOnDemand})
+    enqueue_indexed(policy_key(base.key, policy), Priority::kBackground);
 }
 
 // Returns the workers that have become usable.
 std::vector<std::size_t> Placer::rebuild(PlacedBase& base) {
   const Caches& caches = services_.caches;
-  const std::vector<PodPtr> pods = caches.pods.by_index(kByBase, base.key);
-  const Members members = join_members(base.name, pods, caches.slices.by_index(kByBase, base.key),
-                                       services_.worker_port);
-  std::vector<FleetWorker> workers = describe_workers(members, pods);
-  for (FleetWorker& worker : workers) add_answers(worker, services_.pool, caches);
-  base.trial_workers = std::make_shared<const std::vector<TrialWorker>>(trial_workers(workers));
-  const Fleet before = std::exchange(base.fleet, Fleet(std::move(workers)));
+  Members members = join_members(base.name, caches.pods.by_index(kByBase, base.key),
+                                 caches.slices.by_index(kByBase, base.key), services_.worker_port);
+  for (WorkerView& worker : members.all) {
+    static_cast<WorkerContact&>(worker) = services_.pool.contact_of(worker.pod_uid);
+    if (worker.traits.host_slots != 0) worker.host_slots = worker.traits.host_slots;
+  }
+  const Fleet before = std::exchange(base.fleet, Fleet(std::move(members.all)));
+  if (before.workers() != base.fleet.workers() || base.services != members.services) {
+    // All models, and models that are no lora, list every worker.
+    for (const std::string& policy : {base.key, policy_key(base.key, PlacementPolicy::kAll)})
+      enqueue_indexed(policy, Priority::kNormal);
+  }
   base.services = members.services;
   base.has_one_batch_slot = members.has_one_batch_slot;
-  publish_agents(base);
+  report_warnings(base, std::move(members.warnings));
+  resolver_.set_workers(base.id, base.fleet.workers());
+  revoker_.set_workers(base.id, base.fleet.workers());
 
   const auto enqueue_models_on = [&](const Text& pod_uid) {
     for (const kube::ObjectKey& model : base.ledger.models_on(pod_uid))
       enqueue_(model, Priority::kNormal);
   };
-  for (const FleetWorker& worker : before.workers()) {
-    if (!base.fleet.index_of(worker.pod_uid())) enqueue_models_on(worker.pod_uid());
+  for (const WorkerView& worker : before.workers()) {
+    if (!base.fleet.index_of(worker.pod_uid)) enqueue_models_on(worker.pod_uid);
   }
   std::vector<std::size_t> opened;
   for (std::size_t i = 0; i < base.fleet.workers().size(); ++i) {
-    const FleetWorker& worker = base.fleet.workers()[i];
-    const auto index = before.index_of(worker.pod_uid());
-    const FleetWorker* old = index ? &before.workers()[*index] : nullptr;
+    const WorkerView& worker = base.fleet.workers()[i];
+    const auto index = before.index_of(worker.pod_uid);
+    const WorkerView* old = index ? &before.workers()[*index] : nullptr;
     if (old != nullptr && *old == worker) continue;
-    enqueue_models_on(worker.pod_uid());
+    enqueue_models_on(worker.pod_uid);
     const bool was_usable = old != nullptr && old->is_usable() && old->group == worker.group;
     if (worker.is_usable() && !was_usable) opened.push_back(i);
     enqueue_listed(base, worker);
@@ -213,25 +180,23 @@ std::vector<std::size_t> Placer::rebuild(PlacedBase& base) {
   return opened;
 }
 
-void Placer::publish_agents(const PlacedBase& base) {
-  std::vector<Resolver::Candidate> resolvers;
-  std::vector<Revoker::Recipient> recipients;
-  for (const FleetWorker& worker : base.fleet.workers()) {
-    const WorkerIdentity& identity = worker.member.identity;
-    const bool answers = worker.list_state == ListState::kListed;
-    if (answers && worker.traits.resolves && !worker.member.terminating)
-      resolvers.push_back({identity.address, worker.traits.enforces_terms});
-    if (identity.callable && (worker.traits.revokes || worker.is_unknown_agent))
-      recipients.push_back({identity, answers});
+void Placer::report_warnings(PlacedBase& base, std::vector<MemberWarning> warnings) {
+  const std::vector<MemberWarning> before = std::exchange(base.warnings, std::move(warnings));
+  for (const MemberWarning& warning : base.warnings) {
+    if (std::ranges::binary_search(before, warning)) continue;
+    services_.log.warning("Ignoring an endpoint of a pod",
+                          {{"pod", warning.pod_name}, {"error", warning.message}});
+    const PodPtr pod = services_.caches.pods.find({base.name_space, warning.pod_name});
+    services_.events.record(kube::reference_to(kube::Pod::kType, pod->metadata),
+                            runtime::EventType::kWarning, "EndpointIgnored", warning.message);
   }
-  resolver_.set_agents(base.id, resolvers);
-  revoker_.set_recipients(base.id, recipients);
 }
 
 // A worker that was away may come back with copies that the ledger does not have.
-void Placer::enqueue_listed(const PlacedBase& base, const FleetWorker& worker) {
-  if (!has_placed_models(base)) return;
-  for (const Text& name : services_.pool.listed_by(worker.pod_uid())) {
+void Placer::enqueue_listed(const PlacedBase& base, const WorkerView& worker) {
+  const WorkerQueue* queue = services_.pool.find(worker.pod_uid);
+  if (queue == nullptr || !has_placed_models(base)) return;
+  for (const Text& name : queue->listed_names()) {
     for (const ModelPtr& model :
          services_.caches.models.by_index(kBySlug, slug_key(base.key, name.str()))) {
       if (is_placed(*model)) enqueue_(model->metadata.key(), Priority::kNormal);
@@ -239,12 +204,9 @@ void Placer::enqueue_listed(const PlacedBase& base, const FleetWorker& worker) {
   }
 }
 
-void Placer::enqueue_all(const PlacedBase& base) {
-  for (const PlacementPolicy policy : {PlacementPolicy::kReplicas, PlacementPolicy::kOnDemand}) {
-    for (const ModelPtr& model :
-         services_.caches.models.by_index(kByPolicy, policy_key(base.key, policy)))
-      enqueue_(model->metadata.key(), Priority::kBackground);
-  }
+void Placer::enqueue_indexed(const std::string& policy, Priority priority) {
+  for (const ModelPtr& model : services_.caches.models.by_index(kByPolicy, policy))
+    enqueue_(model->metadata.key(), priority);
 }
 
 }  // namespace dynamod::controllers::model

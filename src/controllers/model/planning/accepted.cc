@@ -1,9 +1,17 @@
-// Compares the copies of the old and the new version.
-#include "controllers/model/planning/accepted.h"
-
+// Decides status.accepted. It is the version in the spec, unless the stored one must stay:
+//   - while the spec is invalid, denied or suspended, or the workers are unknown;
+//   - while the source is unresolved, or no agent has found content that meets its pin or keys;
+//   - during an update or a rename, until as many kept copies serve the new version as the old one,
+//     and at least one. An OnDemand model without kept copies waits for its trial, and a model that
+//     is scaled to zero for the scale-up.
+// If an update has failed and workers hold only the last good version, that one is accepted.
+// The placement follows the spec once requests would find that version under it.
+// A model that is being deleted, has lost its name, or is not a lora has none.
 #include <algorithm>
 
+#include "controllers/model/planning/plan_parts.h"
 #include "kinds/model/reasons.h"
+#include "kinds/model/serving.h"
 #include "kube/condition.h"
 
 namespace dynamod::controllers::model {
@@ -14,26 +22,24 @@ using kinds::PlacementPolicy;
 
 bool new_version_serves(const ModelWorld& world, const ModelPlan& plan,
                         const kinds::AcceptedVersion& old) {
-  if (is_on_demand(*world.model) &&
-      std::ranges::none_of(world.endpoints, &EndpointView::should_hold))
-    return !plan.update.holds_back();
-  if (world.placement && world.placement->copies == 0) return true;
-  const bool is_renamed = old.model_name != world.model->spec.model_name;
+  if (is_on_demand(*world.model) && !world.has_assigned_copy()) return !plan.update.holds_back();
+  if (kinds::wants_no_copies(world.model->spec))
+    return !plan.versions.is_update || plan.versions.is_promotion();
+  const bool is_renamed = old.model_name != world.name();
   // Another model may take a name that this one has given up.
-  if (is_renamed && std::ranges::count(world.owned_names, old.model_name) == 0) return true;
+  if (is_renamed && !world.owns(old.model_name)) return true;
   std::size_t new_copies = 0;
   std::size_t old_copies = 0;
   std::size_t assigned = 0;
-  for (std::size_t i = 0; i < world.endpoints.size(); ++i) {
-    const EndpointView& endpoint = world.endpoints[i];
-    const Verdict& verdict = plan.verdicts[i];
+  for (const EndpointPlan& one : plan.endpoints) {
     // A worker without the agent will never hold the new version.
-    if (!endpoint.is_endpoint || verdict.reason == lora::EndpointReason::kAgentRequired) continue;
-    assigned += endpoint.should_hold ? 1 : 0;
-    new_copies += verdict.ready ? 1 : 0;
-    const bool holds_old = is_renamed ? endpoint.adapter(old.model_name).listed && !endpoint.contact
-                                      : verdict.loaded == Loaded::kOther;
-    old_copies += holds_old && endpoint.pod_ready ? 1 : 0;
+    if (!one.view.is_endpoint || one.state == CopyState::kAgentRequired) continue;
+    assigned += one.view.should_hold ? 1 : 0;
+    new_copies += one.is_ready() ? 1 : 0;
+    const bool holds_old = is_renamed
+                               ? one.view.adapter(old.model_name).listed && !one.worker.contact
+                               : one.remaining() == Loaded::kOther;
+    old_copies += holds_old && one.worker.pod_ready ? 1 : 0;
   }
   // Old copies that are on their way out will never be replaced.
   if (world.placement) {
@@ -45,7 +51,7 @@ bool new_version_serves(const ModelWorld& world, const ModelPlan& plan,
 
 // The stored version, under the current source policy.
 std::optional<kinds::AcceptedVersion> kept_version(const ModelWorld& world) {
-  std::optional<kinds::AcceptedVersion> kept = world.model->status.accepted;
+  std::optional<kinds::AcceptedVersion> kept = world.status().accepted;
   if (!kept) return kept;
   kept->loads_denied = !world.source.permits_accepted;
   const ModelVersion& spec = world.source.version;
@@ -68,20 +74,44 @@ kinds::AcceptedVersion next_version(const ModelWorld& world, const ModelPlan& pl
   return next;
 }
 
+// The accepted version may be gone, or may never have been loaded: a tested canary can be promoted
+// while no copy is wanted, and release 0.2.0 accepted any source then.
+std::optional<kinds::AcceptedVersion> restored_version(const ModelWorld& world,
+                                                       const ModelPlan& plan) {
+  const auto& stored = world.status().accepted;
+  std::optional<ModelVersion> good = world.history.last_good;
+  if (!good || !stored || kinds::is_served_on_demand(world.model->spec, stored) ||
+      has_same_source(*plan.versions.accepted, *good) || world.awaits_worker() ||
+      std::ranges::none_of(plan.endpoints, &EndpointPlan::has_failed))
+    return std::nullopt;
+  bool has_copy = false;
+  for (const EndpointView& view : world.endpoints) {
+    const AdapterView& adapter = view.adapter(stored->model_name);
+    if (!adapter.listed || !view.worker->pod_ready || view.worker->contact) continue;
+    const std::string integrity = adapter.told ? adapter.told->integrity : "";
+    if (adapter.source != good->source || integrity != good->integrity) return std::nullopt;
+    if (!integrity.empty()) good->digest = adapter.told->digest;
+    has_copy = true;
+  }
+  return has_copy ? std::optional(to_status(*good, stored->model_name)) : std::nullopt;
+}
+
 std::optional<kinds::AcceptedVersion> choose_version(const ModelWorld& world,
                                                      const ModelPlan& plan) {
+  if (auto restored = restored_version(world, plan)) return restored;
   const kinds::DynamoModel& model = *world.model;
   const std::optional<kinds::AcceptedVersion>& stored = model.status.accepted;
   const Versions& versions = plan.versions;
-  const bool is_unchecked = !versions.wanted.integrity.empty() && versions.wanted.digest.empty();
-  if (!versions.is_unresolved() && !is_unchecked) {
+  if (!versions.is_unresolved() && !versions.is_unverified()) {
     const bool changes_at_once =
-        !stored || (stored->model_name == model.spec.model_name && !versions.is_update);
+        !stored || (stored->model_name == world.name() && !versions.is_update);
     if (changes_at_once || new_version_serves(world, plan, *stored))
       return next_version(world, plan);
   }
 
   std::optional<kinds::AcceptedVersion> kept = kept_version(world);
+  // An autoscaler scales up on the requests for the new name.
+  if (kept && kinds::wants_no_copies(model.spec)) kept->model_name = world.name();
   if (!kept || !kept->revision.empty()) return kept;
   const auto& last_good = world.history.last_good;
   if (versions.inherits_revision) {
@@ -108,10 +138,10 @@ bool can_follow_placement(const ModelWorld& world, const ModelPlan& plan,
                           const kinds::AcceptedVersion& next) {
   if (is_on_demand(*world.model)) return !next.revision.empty();
   if (stored_policy(*world.model) != PlacementPolicy::kOnDemand) return true;
-  if (world.placement && world.placement->copies == 0) return true;
+  if (kinds::wants_no_copies(world.model->spec)) return true;
   return plan.is_rolled_out || std::ranges::any_of(world.endpoints, [&](const EndpointView& one) {
            const AdapterView& adapter = one.adapter(next.model_name);
-           return one.pod_ready && adapter.listed && adapter.source == next.source_hash;
+           return one.worker->pod_ready && adapter.listed && adapter.source == next.source_hash;
          });
 }
 
@@ -136,14 +166,12 @@ std::optional<kinds::AcceptedVersion> accepted_version(const ModelWorld& world,
                                                        const ModelPlan& plan) {
   const kinds::DynamoModel& model = *world.model;
   const std::optional<kinds::AcceptedVersion>& stored = model.status.accepted;
-  if (model.metadata.deleting() || model.spec.model_type != kinds::ModelType::kLora)
-    return std::nullopt;
+  if (plan.mode == Mode::kDeleting || !world.is_lora()) return std::nullopt;
   if (world.conflict_owner && world.problems.empty()) {
-    const bool keeps_former_name = model.spec.suspend && stored &&
-                                   std::ranges::count(world.owned_names, stored->model_name) > 0;
+    const bool keeps_former_name = model.spec.suspend && stored && world.owns(stored->model_name);
     if (!keeps_former_name) return std::nullopt;
   }
-  const bool is_frozen = !world.problems.empty() || world.discovery_failure || is_halted(world);
+  const bool is_frozen = plan.mode != Mode::kActive;
   auto next = is_frozen ? kept_version(world) : choose_version(world, plan);
   if (next)
     put_placement(model, !stored || (!is_frozen && can_follow_placement(world, plan, *next)),

@@ -1,9 +1,8 @@
 // The states of a canary, from the spec and the agents' answers to the status and the calls.
-#include "controllers/model/planning/canary_plan.h"
-
 #include <fmt/format.h>
 #include <gmock/gmock.h>
 
+#include "controllers/model/planning/plan_parts.h"
 #include "controllers/model/planning/test_scene.h"
 #include "controllers/model/status/writes.h"
 #include "kube/encode.h"
@@ -50,16 +49,17 @@ struct CanaryScene : Scene {
   void restart() {
     trials.clear();
     canary_resolution = {};
-    for (TrialWorker& one : workers) one.predates_process = true;
+    for (WorkerView& one : workers) one.predates_process = true;
   }
 
   // "<reason> <weight>% <ready>/<total>", and the calls.
   [[nodiscard]] std::string summary() const {
-    const ModelPlan decided = plan();
-    if (!decided.canary.status) return "none";
-    const kinds::CanaryStatus& status = *decided.canary.status;
-    std::string text = fmt::format("{} {}% {}/{}", decided.canary.reason, status.weight,
-                                   status.ready_endpoints, status.total_endpoints);
+    const Decided decided = plan();
+    if (decided.canary.state == CanaryState::kNone) return "none";
+    const kinds::CanaryStatus& status = decided.canary.status;
+    std::string text =
+        fmt::format("{} {}% {}/{}", canary_condition(*decided.world, decided.canary).reason,
+                    status.weight, status.ready_endpoints, status.total_endpoints);
     if (status.accepted) text += " @" + status.accepted->revision;
     if (std::ranges::count(decided.resolves, Track::kCanary, &ResolveCall::track) > 0)
       text += " resolve";

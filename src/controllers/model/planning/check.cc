@@ -1,11 +1,12 @@
-// A fault of one worker is not the model's, so others are asked until one answers.
-#include "controllers/model/planning/check.h"
-
+// The check of the accepted version. One worker's fault is not the model's, so others are asked
+// too.
 #include <algorithm>
 
+#include "controllers/model/planning/plan_parts.h"
 #include "controllers/model/planning/trial_round.h"
 #include "kinds/model/assessment.h"
 #include "kinds/model/reasons.h"
+#include "kinds/model/serving.h"
 #include "kube/condition.h"
 
 namespace dynamod::controllers::model {
@@ -26,7 +27,7 @@ bool is_reported(const kinds::DynamoModelStatus& status) {
 // A worker that cannot store its kept copy, if requests therefore depend on loads on demand.
 const kinds::ModelEndpoint* failed_keeper(const kinds::DynamoModel& model) {
   const kinds::DynamoModelStatus& status = model.status;
-  if (!kinds::is_served_on_demand(model, status.accepted) ||
+  if (!kinds::is_served_on_demand(model.spec, status.accepted) ||
       status.ready_endpoints + status.outdated_endpoints > 0)
     return nullptr;
   const auto found = std::ranges::find_if(status.endpoints, [](const kinds::ModelEndpoint& one) {
@@ -36,10 +37,11 @@ const kinds::ModelEndpoint* failed_keeper(const kinds::DynamoModel& model) {
 }
 
 // The accepted version with its URI, which the status does not have.
-std::optional<ModelVersion> version_to_check(const ModelWorld& world, const ModelPlan& plan) {
-  const auto& stored = world.model->status.accepted;
-  if (!plan.accepted || !stored || plan.accepted->loads_denied) return std::nullopt;
-  ModelVersion version = from_status(*plan.accepted);
+std::optional<ModelVersion> version_to_check(const ModelWorld& world,
+                                             const kinds::AcceptedVersion& accepted) {
+  const auto& stored = world.status().accepted;
+  if (!stored || accepted.loads_denied) return std::nullopt;
+  ModelVersion version = from_status(accepted);
   if (compare(from_status(*stored), version) != Match::kSame) return std::nullopt;
   const auto& record = world.history.record;
   if (version.source == world.source.version.source) {
@@ -54,9 +56,8 @@ std::set<Text> suspects(const ModelWorld& world, const ModelVersion& version,
                         const TrialProgress& progress) {
   std::set<Text> pods;
   const auto add = [&](const Text& pod_uid) {
-    const auto worker = std::ranges::find(*world.workers, pod_uid, &TrialWorker::pod_uid);
-    if (pods.size() < kSuspectsMax && worker != world.workers->end() && worker->answers &&
-        !worker->traits.is_sick)
+    const auto worker = std::ranges::find(*world.workers, pod_uid, &WorkerView::pod_uid);
+    if (pods.size() < kSuspectsMax && worker != world.workers->end() && worker->is_usable())
       pods.insert(pod_uid);
   };
   for (const auto& [pod_uid, copy] : progress.copies) {
@@ -71,14 +72,14 @@ std::set<Text> suspects(const ModelWorld& world, const ModelVersion& version,
 }
 
 // The workers that keep the version. Only they get requests, unless it is loaded on demand.
-std::set<Text> keepers(const ModelWorld& world, const ModelPlan& plan,
+std::set<Text> keepers(const ModelWorld& world, const std::string& name,
                        const ModelVersion& version) {
   std::set<Text> pods;
   for (const EndpointView& endpoint : world.endpoints) {
-    const AdapterView& adapter = endpoint.adapter(plan.accepted->model_name);
+    const AdapterView& adapter = endpoint.adapter(name);
     if (endpoint.is_endpoint && adapter.listed && adapter.source == version.source &&
-        !endpoint.traits.is_sick)
-      pods.insert(endpoint.pod_uid);
+        !endpoint.worker->traits.is_sick)
+      pods.insert(endpoint.worker->pod_uid);
   }
   return pods;
 }
@@ -97,14 +98,15 @@ CheckResult conclude(const TrialTally& tally, bool is_on_demand) {
   return is_on_demand ? CheckResult{State::kLoadsFailing, *tally.failure} : CheckResult{};
 }
 
-}  // namespace
-
+// Whether agents, an earlier check or the stored status say that the accepted version may fail.
 bool is_suspected(const ModelWorld& world) {
-  return world.trials.contains(Track::kAccepted) || is_reported(world.model->status) ||
+  return world.trials.contains(Track::kAccepted) || is_reported(world.status()) ||
          failed_keeper(*world.model) != nullptr ||
          std::ranges::any_of(world.demand,
                              [](const DemandReport& report) { return report.failure.has_value(); });
 }
+
+}  // namespace
 
 std::set<Text> failing_engines(const ModelWorld& world) {
   std::set<Text> pods;
@@ -117,26 +119,24 @@ std::set<Text> failing_engines(const ModelWorld& world) {
   return pods;
 }
 
-void plan_check(const ModelWorld& world, ModelPlan& plan, SteadyTime now) {
-  if (!world.workers || !is_suspected(world)) return;
-  if (world.discovery_failure) {
-    plan.check.state = CheckResult::State::kUnknown;
-    return;
-  }
-  const std::optional<ModelVersion> version = version_to_check(world, plan);
-  if (!version) return;
+CheckResult plan_check(const ModelWorld& world,
+                       const std::optional<kinds::AcceptedVersion>& accepted, SteadyTime now,
+                       Agenda& agenda) {
+  if (!accepted || !is_suspected(world)) return {};
+  if (world.discovery_failure) return {CheckResult::State::kUnknown};
+  const std::optional<ModelVersion> version = version_to_check(world, *accepted);
+  if (!version) return {};
 
-  TrialRound round(world, Track::kAccepted, *version, plan.accepted->model_name, now);
+  TrialRound round(world, Track::kAccepted, *version, accepted->model_name, now);
   const std::set<Text> suspected = suspects(world, *version, round.progress());
-  const bool shows = is_reported(world.model->status);
-  if (suspected.empty() && !shows) return;
-  const bool is_on_demand = kinds::is_served_on_demand(*world.model, plan.accepted);
+  if (suspected.empty() && !is_reported(world.status())) return {};
+  const bool is_on_demand = kinds::is_served_on_demand(world.model->spec, accepted);
   round.ask(suspected);
   if (is_on_demand) {
     round.ask_spares(true);
   } else {
-    const std::set<Text> kept = keepers(world, plan, *version);
-    if (kept.empty()) return;
+    const std::set<Text> kept = keepers(world, accepted->model_name, *version);
+    if (kept.empty()) return {};
     for (const Text& pod_uid : kept) {
       const TrialTally& tally = round.tally();
       if (tally.asked > tally.failed + tally.refused ||
@@ -146,12 +146,13 @@ void plan_check(const ModelWorld& world, ModelPlan& plan, SteadyTime now) {
     }
   }
 
-  plan.check = conclude(round.tally(), is_on_demand);
-  const bool is_passing = plan.check.state == CheckResult::State::kPassing;
-  round.finish(plan, [&](const TrialWorker& worker, const TrialCopy& copy) {
+  CheckResult result = conclude(round.tally(), is_on_demand);
+  const bool is_passing = result.state == CheckResult::State::kPassing;
+  round.finish(agenda, [&](const WorkerView& worker, const TrialCopy& copy) {
     const bool may_fail = !copy.has_failed() && suspected.contains(worker.pod_uid);
     return !is_passing || may_fail ? kCheckPeriod : kIdleCheckPeriod;
   });
+  return result;
 }
 
 }  // namespace dynamod::controllers::model

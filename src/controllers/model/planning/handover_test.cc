@@ -1,10 +1,7 @@
 // Plans and reports of placed models: when copies go, and which version is accepted.
-#include "controllers/model/planning/handover.h"
-
 #include <gmock/gmock.h>
 
-#include "controllers/model/planning/accepted.h"
-#include "controllers/model/planning/terms.h"
+#include "controllers/model/planning/copy_rules.h"
 #include "controllers/model/planning/test_world.h"
 
 namespace dynamod::controllers::model {
@@ -26,7 +23,7 @@ ModelWorld placed_world(std::size_t copies, std::string_view workers,
     const bool is_new = std::string_view("NnJt").contains(letter);
     EndpointBuilder& endpoint = endpoints.emplace_back(pod);
     if (letter != 'E') endpoint.lists("x", is_new ? kSpecUri : kFirstUri);
-    endpoint.with([letter](EndpointView& view) {
+    endpoint.with([letter](TestEndpoint& view) {
       view.should_hold = letter < 'a';
       view.terminating = letter == 't';
     });
@@ -36,7 +33,8 @@ ModelWorld placed_world(std::size_t copies, std::string_view workers,
   for (std::size_t i = 0; i < workers.size(); ++i) {
     if (workers[i] != 'J') stored.status.endpoints[i].since = kWall - kHandoverDelay;
   }
-  stored.spec.placement = kinds::Placement{kinds::PlacementPolicy::kReplicas};
+  stored.spec.placement =
+      kinds::Placement{kinds::PlacementPolicy::kReplicas, static_cast<std::int32_t>(copies)};
   stored.status.accepted = kinds::AcceptedVersion{"x", source_hash(accepted_uri)};
   const bool is_updating = workers.contains('O') || workers.contains('o');
   const auto from = is_updating ? std::optional<std::string>(kFirstUri) : std::nullopt;
@@ -54,7 +52,7 @@ void edit_model(ModelWorld& world, auto change) {
 // One letter for each worker: load, reload, unload or nothing.
 std::string planned_steps(const ModelWorld& world) {
   std::string steps(world.endpoints.size(), '.');
-  for (const Operation& action : plan_model(world, kPlanTime).actions) {
+  for (const Operation& action : decide(world, kPlanTime).actions) {
     const auto index = static_cast<std::size_t>(action.pod_uid.view()[2] - '0');
     steps.at(index) = std::string_view("LRU").at(std::to_underlying(action.kind));
   }
@@ -76,14 +74,14 @@ TEST(PlanReleases, UnloadsOnlyWhatOtherCopiesReplace) {
 }
 
 TEST(PlanReleases, ComesBackWhenTheNewCopyIsEstablished) {
-  EXPECT_EQ(plan_model(placed_world(1, "Jn"), kPlanTime).recheck_at, kNow + kHandoverDelay);
+  EXPECT_EQ(decide(placed_world(1, "Jn"), kPlanTime).recheck_at, kNow + kHandoverDelay);
 }
 
 TEST(PlanReleases, LetsAnAgentStopIfNoReplacementIsComing) {
   const auto steps = [](std::size_t copies, std::string_view workers, Duration terminating_for) {
     ModelWorld world = placed_world(copies, workers);
-    world.endpoints[0].traits.reads_uids = true;
-    world.endpoints[0].terminating_since = kNow - terminating_for;
+    worker_of(world, 0).traits.reads_uids = true;
+    worker_of(world, 0).terminating_since = kNow - terminating_for;
     return planned_steps(world);
   };
   EXPECT_EQ(steps(1, "t", kReplacementWait / 2), ".");
@@ -94,7 +92,7 @@ TEST(PlanReleases, LetsAnAgentStopIfNoReplacementIsComing) {
 
 TEST(PlanReleases, CountsEachRoleByItself) {
   ModelWorld world = placed_world(1, "NnEn");
-  world.endpoints[2].group = world.endpoints[3].group = 1;
+  worker_of(world, 2).group = worker_of(world, 3).group = 1;
   EXPECT_EQ(planned_steps(world), ".UL.");
 }
 
@@ -139,12 +137,47 @@ TEST(AcceptedVersion, ChangesWhenTheNewVersionHasAsManyCopies) {
     std::string_view workers;
     bool changes;
   } cases[] = {{1, "O", false},   {1, "OE", false},   {1, "OJ", true}, {3, "OOON", false},
-               {3, "OONN", true}, {1, "ooooN", true}, {1, "E", false}, {0, "", true}};
+               {3, "OONN", true}, {1, "ooooN", true}, {1, "E", false}, {0, "", false}};
 
   for (const auto& one : cases) {
     const ModelWorld world = placed_world(one.copies, one.workers, kFirstUri);
-    EXPECT_EQ(accepted_version(world, plan_model(world, kPlanTime))->source_hash,
+    EXPECT_EQ(decide(world, kPlanTime).accepted->source_hash,
               source_hash(one.changes ? kSpecUri : kFirstUri))
+        << one.workers;
+  }
+}
+
+TEST(AcceptedVersion, AtZeroTakesANewNameAtOnceButNoUntestedSource) {
+  ModelWorld world = placed_world(0, "", kFirstUri);
+  edit_model(world, [](auto& m) { m.status.accepted->model_name = "former"; });
+  const auto accepted = decide(world, kPlanTime).accepted;
+  EXPECT_EQ(accepted->model_name, "x");
+  EXPECT_EQ(accepted->source_hash, source_hash(kFirstUri));
+
+  edit_model(world, [](auto& m) {
+    m.status.canary = {.accepted = kinds::AcceptedVersion{"x", source_hash(kSpecUri), "tested"}};
+  });
+  EXPECT_EQ(decide(world, kPlanTime).accepted->source_hash, source_hash(kSpecUri));
+}
+
+TEST(AcceptedVersion, GoesBackWhenOnlyTheLastGoodVersionIsLoaded) {
+  const struct {
+    std::string_view workers;
+    bool has_failed;
+    const char* accepted;
+  } cases[] = {{"O", true, kFirstUri},
+               {"OE", true, kFirstUri},
+               {"O", false, kSpecUri},
+               {"ON", true, kSpecUri},
+               {"E", true, kSpecUri}};
+
+  for (const auto& one : cases) {
+    ModelWorld world = placed_world(1, one.workers);
+    world.history.last_good = ModelVersion{.source = source_hash(kFirstUri), .uri = kFirstUri};
+    if (one.has_failed)
+      world.endpoints[0].adapters["x"].failed =
+          FailedOperation{{.source = source_hash(kSpecUri)}, {}};
+    EXPECT_EQ(decide(world, kPlanTime).accepted->source_hash, source_hash(one.accepted))
         << one.workers;
   }
 }
@@ -153,7 +186,7 @@ TEST(AcceptedVersion, StaysForABadSpecAndGoesWithTheName) {
   const auto accepted = [](auto change) {
     ModelWorld world = placed_world(1, "N", kFirstUri);
     change(world);
-    const auto version = accepted_version(world, plan_model(world, kPlanTime));
+    const auto version = decide(world, kPlanTime).accepted;
     return version ? version->source_hash : "none";
   };
   const std::string old = source_hash(kFirstUri);
@@ -170,7 +203,10 @@ TEST(AcceptedVersion, OfOnDemandDoesNotWaitForCopiesThatHaveNoSlot) {
   ModelWorld world = placed_world(1, "", kFirstUri);
   edit_model(world, [](auto& m) { m.spec.placement->policy = kinds::PlacementPolicy::kOnDemand; });
   world.source.resolution.revision = "r2";
-  EXPECT_EQ(plan_model(world, kPlanTime).accepted,
+  // A Dynamo worker allows no trial.
+  const auto dynamo = worker("w-0").with([](TestEndpoint& one) { one.is_dynamo = true; }).get();
+  world.workers = std::make_shared<const std::vector<WorkerView>>(1, *dynamo.worker);
+  EXPECT_EQ(decide(world, kPlanTime).accepted,
             (kinds::AcceptedVersion{.model_name = "x",
                                     .source_hash = source_hash(kSpecUri),
                                     .revision = "r2",
@@ -180,9 +216,9 @@ TEST(AcceptedVersion, OfOnDemandDoesNotWaitForCopiesThatHaveNoSlot) {
 TEST(AcceptedVersion, KeepsAFormerNameOnlyWhileTheModelOwnsIt) {
   ModelWorld world = placed_world(1, "E");
   edit_model(world, [](auto& m) { m.status.accepted->model_name = "former"; });
-  EXPECT_EQ(accepted_version(world, plan_model(world, kPlanTime))->model_name, "x");
+  EXPECT_EQ(decide(world, kPlanTime).accepted->model_name, "x");
   world.owned_names.emplace_back("former");
-  EXPECT_EQ(accepted_version(world, plan_model(world, kPlanTime))->model_name, "former");
+  EXPECT_EQ(decide(world, kPlanTime).accepted->model_name, "former");
 }
 
 TEST(PlanResolution, LoadsNothingBeforeTheRevisionIsKnown) {
@@ -191,18 +227,18 @@ TEST(PlanResolution, LoadsNothingBeforeTheRevisionIsKnown) {
     m.spec.placement->policy = kinds::PlacementPolicy::kOnDemand;
     m.status.accepted.reset();
   });
-  const ModelPlan first = plan_model(world, kPlanTime);
+  const Decided first = decide(world, kPlanTime);
   EXPECT_EQ(first.resolves.size(), 1U);
   EXPECT_THAT(first.actions, ::testing::IsEmpty());
-  EXPECT_EQ(accepted_version(world, first), std::nullopt);
+  EXPECT_EQ(first.accepted, std::nullopt);
 
   world.source.resolution.revision = "r1";
-  const ModelPlan second = plan_model(world, kPlanTime);
+  const Decided second = decide(world, kPlanTime);
   EXPECT_TRUE(second.resolves.empty());
   EXPECT_EQ(planned_steps(world), "L");
-  EXPECT_EQ(copy_terms(world, second.versions.wanted, world.endpoints[0]),
+  EXPECT_EQ(copy_terms(world, second.versions.wanted, *world.endpoints[0].worker),
             (CopyTerms{"model-uid", "r1", true}));
-  EXPECT_EQ(accepted_version(world, second)->revision, "r1");
+  EXPECT_EQ(second.accepted->revision, "r1");
 }
 
 TEST(PlanAmendments, RepeatsALoadOnceForOtherTerms) {
@@ -210,7 +246,7 @@ TEST(PlanAmendments, RepeatsALoadOnceForOtherTerms) {
   AdapterView& adapter = world.endpoints[0].adapters["x"];
   adapter.told.emplace().state = worker::AdapterState::kLoaded;
   EXPECT_EQ(planned_steps(world), ".");  // an older agent
-  world.endpoints[0].traits.reads_uids = true;
+  worker_of(world, 0).traits.reads_uids = true;
   EXPECT_EQ(planned_steps(world), "L");
   adapter.amended = CopyTerms{"model-uid", "", true};
   EXPECT_EQ(planned_steps(world), ".");

@@ -1,9 +1,8 @@
 // Which version is the last good one, who gets it, and when the new one is tried again.
-#include "controllers/model/planning/last_good.h"
-
 #include <gtest/gtest.h>
 
 #include "controllers/model/planning/test_world.h"
+#include "controllers/model/planning/tracking.h"
 #include "controllers/model/status/report.h"
 
 namespace dynamod::controllers::model {
@@ -26,7 +25,7 @@ EndpointBuilder refusing(const std::string& pod) {
 
 // It failed `attempts` times, last `ago`, and has the last good version back.
 EndpointBuilder restored(const std::string& pod, Duration ago, unsigned attempts = 1) {
-  return refusing(pod).lists("x", kGoodUri).with([&](EndpointView& view) {
+  return refusing(pod).lists("x", kGoodUri).with([&](TestEndpoint& view) {
     FailedOperation& failed = *view.adapters["x"].failed;
     failed.at = kNow - ago;
     failed.retry_at = failed.at + std::chrono::seconds(30);
@@ -38,7 +37,7 @@ EndpointBuilder restored(const std::string& pod, Duration ago, unsigned attempts
 // "w-0 good, w-1 x"
 std::string loads_text(const ModelWorld& world) {
   std::string text;
-  for (const Operation& action : plan_model(world, kPlanTime).actions) {
+  for (const Operation& action : decide(world, kPlanTime).actions) {
     EXPECT_EQ(action.falls_back, action.uri == kGoodUri);
     text += (text.empty() ? "" : ", ") + action.pod_uid.str().substr(0, 3) + " " +
             action.uri.str().substr(7);
@@ -68,7 +67,7 @@ TEST(LastGoodVersion, PassesValidationAndThePolicyLikeASpec) {
 TEST(PlanLastGood, ChoosesWhatEachWorkerLoads) {
   using std::chrono::minutes;
   const auto updated = [](const char* pod) { return worker(pod).lists("x", kBadUri); };
-  const EndpointBuilder fails_both = refusing("w-0").with([](EndpointView& view) {
+  const EndpointBuilder fails_both = refusing("w-0").with([](TestEndpoint& view) {
     view.adapters["x"].failed_fallback =
         FailedOperation{{.source = source_hash(kGoodUri)}, {}, kNow + minutes(1)};
   });
@@ -98,17 +97,17 @@ TEST(PlanLastGood, ASpareIsLeftToTheNewSource) {
 TEST(PlanLastGood, LeavesNothingThatTheNextProcessWouldTakeForTheWantedSource) {
   ModelWorld settled = failed_update({refusing("w-0")});
   settled.applied->from.reset();
-  EXPECT_EQ(plan_model(settled, kPlanTime).write_applied.value().from, source_hash(kGoodUri));
+  EXPECT_EQ(decide(settled, kPlanTime).write_applied.value().from, source_hash(kGoodUri));
 
   const ModelWorld claimed =
       failed_update({refusing("w-0")}, lora("x").seen("w-0", "Loaded", kBadUri));
   EXPECT_EQ(loads_text(claimed), "");
-  EXPECT_TRUE(plan_model(claimed, kPlanTime).awaits_witness);
+  EXPECT_TRUE(decide(claimed, kPlanTime).awaits_witness);
 }
 
 TEST(PlanLastGood, TheStatusCallsTheCopyOutdatedAndNamesItsSource) {
   const ModelWorld world = failed_update({restored("w-0", Duration::zero())});
-  const auto status = report_model(world, plan_model(world, kPlanTime), kPlanTime, {}).status;
+  const auto status = report_model(world, decide(world, kPlanTime), kPlanTime, {}).status;
   EXPECT_EQ(status.ready_endpoints, 0);
   EXPECT_EQ(status.outdated_endpoints, 1);
   EXPECT_EQ(status.endpoints.at(0).source, kGoodUri);

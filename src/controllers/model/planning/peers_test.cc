@@ -11,7 +11,7 @@ namespace {
 
 // One letter for each agent: Empty, Loading, Failed, Holding, or a Stock worker without the
 // adapter.
-ModelPlan plan_for_copiers(std::string_view workers) {
+Decided plan_for_copiers(std::string_view workers) {
   std::vector<EndpointBuilder> endpoints;
   for (const char letter : workers) {
     const std::string pod = "w-" + std::to_string(endpoints.size());
@@ -20,8 +20,8 @@ ModelPlan plan_for_copiers(std::string_view workers) {
     if (letter == 'F')
       endpoint.failed(Operation::Kind::kLoad, "x", "s3://b/x", lora::EndpointReason::kSourceDenied);
     if (letter == 'H') endpoint.lists("x", "s3://b/x");
-    endpoint.with([&](EndpointView& view) {
-      view.address = "http://" + pod;
+    endpoint.with([&](TestEndpoint& view) {
+      view.origin = "http://" + pod;
       view.traits.uses_peers = letter != 'S';
       if (letter != 'H') return;
       worker::AdapterReport& told = view.adapters["x"].told.emplace();
@@ -30,7 +30,7 @@ ModelPlan plan_for_copiers(std::string_view workers) {
       told.uid = "model-uid";
     });
   }
-  return plan_model(world_of(lora("x"), applied_for(lora("x")), endpoints), kPlanTime);
+  return decide(world_of(lora("x"), applied_for(lora("x")), endpoints), kPlanTime);
 }
 
 TEST(PlanPeers, OneAgentReadsTheSourceFirst) {

@@ -1,5 +1,5 @@
 // The rules of planning, one test each.
-#include "controllers/model/planning/plan.h"
+#include "controllers/model/planning/model_plan.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -22,7 +22,7 @@ const std::string kNew = "s3://b/new";
 // --- models that have reached no worker ---
 
 EndpointBuilder silent_worker(const std::string& pod) {
-  return worker(pod).with([](EndpointView& view) {
+  return worker(pod).with([](TestEndpoint& view) {
     view.listed_once = false;
     view.contact = Failure{EndpointReason::kUnreachable, "connection refused"};
   });
@@ -30,14 +30,14 @@ EndpointBuilder silent_worker(const std::string& pod) {
 
 TEST(PlanModel, RecordsThatNothingWasSentUntilTheFirstLoad) {
   const auto fresh = lora("x").without_finalizer();
-  const auto first = plan_model(world_of(fresh, {}, {silent_worker("w-0")}), kPlanTime);
+  const auto first = decide(world_of(fresh, {}, {silent_worker("w-0")}), kPlanTime);
   ASSERT_TRUE(first.write_applied->unsent);
   EXPECT_EQ(decode_applied(encode_applied(*first.write_applied)), *first.write_applied);
   for (const auto& answering : {worker("w-0"), worker("w-0").lists("x")}) {
-    const auto next = plan_model(world_of(lora("x"), first.write_applied, {answering}), kPlanTime);
+    const auto next = decide(world_of(lora("x"), first.write_applied, {answering}), kPlanTime);
     EXPECT_FALSE(next.write_applied->unsent);
   }
-  const auto taken_over = plan_model(world_of(lora("x"), {}, {silent_worker("w-0")}), kPlanTime);
+  const auto taken_over = decide(world_of(lora("x"), {}, {silent_worker("w-0")}), kPlanTime);
   EXPECT_FALSE(taken_over.write_applied->unsent);
 }
 
@@ -54,11 +54,11 @@ TEST(PlanModel, WaitsOnlyForSilentWorkersThatMayHaveGotALoad) {
     ModelWorld world = world_of(model, applied_for(model), {silent_worker("w-0")});
     world.applied->unsent = c.unsent;
     world.known_since_creation = c.known_since_creation;
-    world.endpoints[0].predates_process = c.predates_process;
-    world.endpoints[0].has_answered = c.has_answered;
-    const ModelPlan plan = plan_model(world, kPlanTime);
+    worker_of(world, 0).predates_process = c.predates_process;
+    worker_of(world, 0).has_answered = c.has_answered;
+    const Decided plan = decide(world, kPlanTime);
     EXPECT_EQ(plan.finalizer == FinalizerChange::kKeep, c.waits) << &c - kCases;
-    EXPECT_THAT(plan.debts, IsEmpty());
+    EXPECT_FALSE(plan.deletion.gave_up);
   }
 }
 
@@ -66,16 +66,16 @@ TEST(PlanModel, WaitsOnlyForSilentWorkersThatMayHaveGotALoad) {
 
 TEST(PlanModel, LoadsOnEveryWorkerThatDoesNotListTheAdapter) {
   const auto model = lora("acme/x");
-  const auto plan = plan_model(
+  const auto plan = decide(
       world_of(model, applied_for(model), {worker("w-0"), worker("w-1").lists("acme/x")}),
       kPlanTime);
   EXPECT_THAT(plan.actions, ElementsAre(load("w-0", "acme/x", "s3://b/x")));
-  EXPECT_TRUE(plan.verdicts[1].ready);
+  EXPECT_TRUE(plan.shown[1].ready);
 }
 
 TEST(PlanModel, WritesTheAnnotationAndTheFinalizerBeforeTheFirstLoad) {
   const auto model = lora("x").without_finalizer();
-  const auto plan = plan_model(world_of(model, std::nullopt, {worker("w-0")}), kPlanTime);
+  const auto plan = decide(world_of(model, std::nullopt, {worker("w-0")}), kPlanTime);
   EXPECT_EQ(plan.write_applied, applied_for(model));
   EXPECT_EQ(plan.finalizer, FinalizerChange::kAdd);
   EXPECT_THAT(plan.actions, ElementsAre(load("w-0", "x", "s3://b/x")));
@@ -86,27 +86,27 @@ TEST(PlanModel, CallsNoWorkerBeforeItsContainersAreReadyAndItsListIsKnown) {
   const auto not_ready = worker("w-0").with([](auto& w) { w.callable = false; });
   const auto not_listed = worker("w-1").with([](auto& w) { w.listed_once = false; });
   const auto plan =
-      plan_model(world_of(model, applied_for(model), {not_ready, not_listed}), kPlanTime);
+      decide(world_of(model, applied_for(model), {not_ready, not_listed}), kPlanTime);
   EXPECT_THAT(plan.actions, IsEmpty());
-  EXPECT_EQ(plan.verdicts[0].reason, EndpointReason::kPodNotReady);
-  EXPECT_EQ(plan.verdicts[1].reason, EndpointReason::kWorkerStarting);
+  EXPECT_EQ(plan.shown[0].reason, EndpointReason::kPodNotReady);
+  EXPECT_EQ(plan.shown[1].reason, EndpointReason::kWorkerStarting);
 }
 
 TEST(PlanModel, AsksNothingOfAWorkerThatDoesNotAnswer) {
   const auto model = lora("x");
   const auto hung = worker("w-0").with(
       [](auto& w) { w.contact = Failure{EndpointReason::kTimeout, "no answer"}; });
-  const auto plan = plan_model(world_of(model, applied_for(model), {hung}), kPlanTime);
+  const auto plan = decide(world_of(model, applied_for(model), {hung}), kPlanTime);
   EXPECT_THAT(plan.actions, IsEmpty());
-  EXPECT_EQ(plan.verdicts[0].reason, EndpointReason::kTimeout);
+  EXPECT_EQ(plan.shown[0].reason, EndpointReason::kTimeout);
 }
 
 TEST(PlanModel, SendsOneLoadWhileNothingChanges) {
   const auto model = lora("x");
   const auto busy = worker("w-0").runs(Operation::Kind::kLoad, "x", "s3://b/x");
-  const auto plan = plan_model(world_of(model, applied_for(model), {busy}), kPlanTime);
+  const auto plan = decide(world_of(model, applied_for(model), {busy}), kPlanTime);
   EXPECT_THAT(plan.actions, IsEmpty());
-  EXPECT_EQ(plan.verdicts[0].reason, EndpointReason::kLoading);
+  EXPECT_EQ(plan.shown[0].reason, EndpointReason::kLoading);
 }
 
 TEST(PlanModel, ShowsTheProgressThatOurAgentTells) {
@@ -123,8 +123,8 @@ TEST(PlanModel, ShowsTheProgressThatOurAgentTells) {
                                                      .bytes_per_second = 1'230'000'000,
                                                      .message = ""};
       });
-  const auto plan = plan_model(world_of(model, applied_for(model), {fetching}), kPlanTime);
-  EXPECT_EQ(plan.verdicts[0].message, "Loading 37 % 1.2 GB/s");
+  const auto plan = decide(world_of(model, applied_for(model), {fetching}), kPlanTime);
+  EXPECT_EQ(plan.shown[0].message, "Loading 37 % 1.2 GB/s");
 }
 
 TEST(PlanModel, SaysThatALoadWaitsForASleepingEngine) {
@@ -135,9 +135,9 @@ TEST(PlanModel, SaysThatALoadWaitsForASleepingEngine) {
   const auto queued = worker("w-1").runs(Operation::Kind::kLoad, "x", "s3://b/x").with([](auto& w) {
     w.traits.is_paused = true;
   });
-  const auto plan = plan_model(world_of(model, applied_for(model), {held, queued}), kPlanTime);
-  EXPECT_EQ(plan.verdicts[0].message, "Loading: the engine is asleep");
-  EXPECT_EQ(plan.verdicts[1].message,
+  const auto plan = decide(world_of(model, applied_for(model), {held, queued}), kPlanTime);
+  EXPECT_EQ(plan.shown[0].message, "Loading: the engine is asleep");
+  EXPECT_EQ(plan.shown[1].message,
             "Loading: waits for the worker, whose engine is paused or asleep");
 }
 
@@ -151,9 +151,9 @@ TEST(PlanModel, SaysWhatIsKnownOfAnEffect) {
     });
   };
   const auto message_of = [&model](const auto& endpoint) {
-    const auto plan = plan_model(world_of(model, applied_for(model), {endpoint}), kPlanTime);
-    EXPECT_TRUE(plan.verdicts[0].ready);
-    return plan.verdicts[0].message;
+    const auto plan = decide(world_of(model, applied_for(model), {endpoint}), kPlanTime);
+    EXPECT_TRUE(plan.shown[0].ready);
+    return plan.shown[0].message;
   };
   EXPECT_EQ(message_of(told("proven: it differs")), "");  // nobody asked
   model.annotated("dynamod.dev/probe", "true");
@@ -167,18 +167,18 @@ TEST(PlanModel, RetriesAFailedLoadWhenItsTimeHasCome) {
   const auto world = world_of(model, applied_for(model),
                               {worker("w-0").failed(Operation::Kind::kLoad, "x", "s3://b/x",
                                                     EndpointReason::kLoadFailed, 20s)});
-  auto plan = plan_model(world, kPlanTime);
+  auto plan = decide(world, kPlanTime);
   EXPECT_THAT(plan.actions, IsEmpty());
   EXPECT_EQ(plan.recheck_at, kNow + 20s);
-  EXPECT_EQ(plan.verdicts[0].message, "it said no");
+  EXPECT_EQ(plan.shown[0].message, "it said no");
 
-  plan = plan_model(world, {kNow + 20s, kWall + 20s});
+  plan = decide(world, {kNow + 20s, kWall + 20s});
   EXPECT_THAT(plan.actions, ElementsAre(load("w-0", "x", "s3://b/x")));
 }
 
 TEST(PlanModel, ForgetsAFailureOfAnotherSource) {
   const auto model = lora("x").from(kNew).generation(2);
-  const auto plan = plan_model(world_of(model, applied_for(model),
+  const auto plan = decide(world_of(model, applied_for(model),
                                         {worker("w-0").failed(Operation::Kind::kLoad, "x", kOld,
                                                               EndpointReason::kLoadFailed)}),
                                kPlanTime);
@@ -188,28 +188,28 @@ TEST(PlanModel, ForgetsAFailureOfAnotherSource) {
 TEST(PlanModel, LoadsNothingOnPodsThatDoNotCount) {
   const auto model = lora("x");
   const auto leaving = worker("w-0").with([](auto& w) { w.is_endpoint = w.should_hold = false; });
-  const auto plan = plan_model(world_of(model, applied_for(model), {leaving}), kPlanTime);
+  const auto plan = decide(world_of(model, applied_for(model), {leaving}), kPlanTime);
   EXPECT_THAT(plan.actions, IsEmpty());
 }
 
 TEST(PlanModel, TracksBaseModelsWithoutCallsAndWithoutAFinalizer) {
   const auto model = lora("x").tracked().without_finalizer();
-  const auto plan = plan_model(
+  const auto plan = decide(
       world_of(model, std::nullopt,
                {worker("w-0"), worker("w-1").with([](auto& w) { w.pod_ready = false; })}),
       kPlanTime);
   EXPECT_THAT(plan.actions, IsEmpty());
   EXPECT_EQ(plan.finalizer, FinalizerChange::kKeep);
   EXPECT_FALSE(plan.write_applied);
-  EXPECT_TRUE(plan.verdicts[0].ready);
-  EXPECT_FALSE(plan.verdicts[1].ready);
+  EXPECT_TRUE(plan.shown[0].ready);
+  EXPECT_FALSE(plan.shown[1].ready);
 }
 
 TEST(PlanModel, DoesNothingOnStaleData) {
   const auto model = lora("x");
   auto world = world_of(model, applied_for(model), {worker("w-0")});
   world.discovery_failure = DiscoveryFailure{"cannot watch pods"};
-  EXPECT_THAT(plan_model(world, kPlanTime).actions, IsEmpty());
+  EXPECT_THAT(decide(world, kPlanTime).actions, IsEmpty());
 }
 
 // --- what a listed adapter is ---
@@ -246,16 +246,16 @@ TEST(PlanModel, KnowsWhatAListedAdapterIs) {
   for (const auto& c : cases) {
     auto edited = model;
     const auto plan =
-        plan_model(world_of(edited.generation(c.generation), c.applied, {c.endpoint}), kPlanTime);
-    EXPECT_EQ(plan.verdicts[0].loaded, c.loaded) << c.what;
+        decide(world_of(edited.generation(c.generation), c.applied, {c.endpoint}), kPlanTime);
+    EXPECT_EQ(plan.shown[0].loaded, c.loaded) << c.what;
   }
 }
 
 TEST(PlanModel, WhatWasThereBeforeAnUntouchedObjectIsAnothers) {
   const auto model = lora("x").without_finalizer();
-  const auto plan = plan_model(
+  const auto plan = decide(
       world_of(model, std::nullopt, {worker("w-0").lists("x"), worker("w-1")}), kPlanTime);
-  EXPECT_EQ(plan.verdicts[0].loaded, Loaded::kOther);
+  EXPECT_EQ(plan.shown[0].loaded, Loaded::kOther);
   EXPECT_EQ(plan.write_applied->from, "");
   EXPECT_THAT(plan.actions, ElementsAre(load("w-1", "x", "s3://b/x")));
 }
@@ -263,12 +263,12 @@ TEST(PlanModel, WhatWasThereBeforeAnUntouchedObjectIsAnothers) {
 TEST(PlanModel, BelievesTheLastStatusInARollForTheSameContainerOnly) {
   const auto seen = lora("x").from(kNew).generation(2).seen("w-0", "Loaded", kNew);
   const auto applied = applied_for(seen, kOld);
-  auto plan = plan_model(world_of(seen, applied, {worker("w-0").lists("x")}), kPlanTime);
-  EXPECT_EQ(plan.verdicts[0].loaded, Loaded::kWanted);
+  auto plan = decide(world_of(seen, applied, {worker("w-0").lists("x")}), kPlanTime);
+  EXPECT_EQ(plan.shown[0].loaded, Loaded::kWanted);
 
   const auto restarted = worker("w-0").lists("x").with([](auto& w) { w.container_id = "another"; });
-  plan = plan_model(world_of(seen, applied, {restarted}), kPlanTime);
-  EXPECT_EQ(plan.verdicts[0].loaded, Loaded::kOther);
+  plan = decide(world_of(seen, applied, {restarted}), kPlanTime);
+  EXPECT_EQ(plan.shown[0].loaded, Loaded::kOther);
 }
 
 // The roll to kOld was taken back: what the status said before it may not be so any more.
@@ -276,21 +276,21 @@ TEST(PlanModel, BelievesNoStatusOfAnOlderGenerationInARoll) {
   const auto seen = lora("x").from(kNew).seen("w-0", "Loaded", kNew);
   const auto back = ModelBuilder(seen).generation(3);
   const auto plan =
-      plan_model(world_of(back, applied_for(back, kOld), {worker("w-0").lists("x")}), kPlanTime);
-  EXPECT_EQ(plan.verdicts[0].loaded, Loaded::kOther);
+      decide(world_of(back, applied_for(back, kOld), {worker("w-0").lists("x")}), kPlanTime);
+  EXPECT_EQ(plan.shown[0].loaded, Loaded::kOther);
 }
 
 // --- the witness of loads ---
 
 TEST(PlanModel, ALoadWaitsUntilTheStoredStatusAdmitsIt) {
   const auto ready = lora("x").seen("w-0", "Loaded");
-  auto plan = plan_model(world_of(ready, applied_for(ready), {worker("w-0")}), kPlanTime);
+  auto plan = decide(world_of(ready, applied_for(ready), {worker("w-0")}), kPlanTime);
   EXPECT_THAT(plan.actions, IsEmpty());
   EXPECT_TRUE(plan.awaits_witness);
-  EXPECT_EQ(plan.verdicts[0].reason, EndpointReason::kLoading);
+  EXPECT_EQ(plan.shown[0].reason, EndpointReason::kLoading);
 
   const auto loading = lora("x").seen("w-0", "Loading");
-  plan = plan_model(world_of(loading, applied_for(loading), {worker("w-0")}), kPlanTime);
+  plan = decide(world_of(loading, applied_for(loading), {worker("w-0")}), kPlanTime);
   EXPECT_THAT(plan.actions, ElementsAre(load("w-0", "x", "s3://b/x")));
   EXPECT_FALSE(plan.awaits_witness);
 }
@@ -298,7 +298,7 @@ TEST(PlanModel, ALoadWaitsUntilTheStoredStatusAdmitsIt) {
 // The annotation is written before, and with `from` nothing is trusted.
 TEST(PlanModel, ARollNeedsNoOtherWitnessThanItsAnnotation) {
   const auto model = lora("x").from(kNew).generation(2).seen("w-0", "Loaded", kOld);
-  const auto plan = plan_model(
+  const auto plan = decide(
       world_of(model, applied_for(model, kOld), {worker("w-0").lists("x", kOld)}), kPlanTime);
   EXPECT_THAT(plan.actions, ElementsAre(reload("w-0", "x", kNew)));
 }
@@ -306,12 +306,12 @@ TEST(PlanModel, ARollNeedsNoOtherWitnessThanItsAnnotation) {
 TEST(PlanModel, ARenameRemembersThatALoadOfTheOldNameMayEndLater) {
   const auto model = lora("new").generation(2);
   const auto loading = worker("w-0").runs(Operation::Kind::kLoad, "old", "s3://b/x");
-  auto plan = plan_model(world_of(model, applied_for(lora("old")), {loading}), kPlanTime);
+  auto plan = decide(world_of(model, applied_for(lora("old")), {loading}), kPlanTime);
   EXPECT_THAT(plan.write_applied->names, ElementsAre("new", "old"));
   EXPECT_THAT(plan.write_applied->unsure, ElementsAre("old"));
 
   const auto steady = worker("w-0").lists("old");
-  plan = plan_model(world_of(model, applied_for(lora("old")), {steady}), kPlanTime);
+  plan = decide(world_of(model, applied_for(lora("old")), {steady}), kPlanTime);
   EXPECT_THAT(plan.write_applied->unsure, IsEmpty());
 }
 
@@ -326,7 +326,7 @@ TEST(PlanModel, AChangedSourceIsWrittenDownBeforeAnythingIsReloaded) {
   const auto before = lora("x").from(kOld);
   const auto model = lora("x").from(kNew).generation(2);
   const auto plan =
-      plan_model(world_of(model, applied_for(before), {worker("w-0").lists("x", kOld)}), kPlanTime);
+      decide(world_of(model, applied_for(before), {worker("w-0").lists("x", kOld)}), kPlanTime);
   ASSERT_TRUE(plan.write_applied);
   EXPECT_EQ(*plan.write_applied, applied_for(model, kOld));
   EXPECT_THAT(plan.actions, ElementsAre(reload("w-0", "x", kNew)));
@@ -335,18 +335,18 @@ TEST(PlanModel, AChangedSourceIsWrittenDownBeforeAnythingIsReloaded) {
 TEST(PlanModel, RollsAQuarterOfTheEndpointsAtATime) {
   std::vector<EndpointBuilder> workers;
   for (int i = 0; i < 8; ++i) workers.push_back(worker("w-" + std::to_string(i)).lists("x", kOld));
-  EXPECT_THAT(plan_model(rolling_world(workers), kPlanTime).actions,
+  EXPECT_THAT(decide(rolling_world(workers), kPlanTime).actions,
               ElementsAre(reload("w-0", "x", kNew), reload("w-1", "x", kNew)));
 
   workers[0] = worker("w-0").lists("x", kNew);
   workers[1].runs(Operation::Kind::kReload, "x", kNew);
-  EXPECT_THAT(plan_model(rolling_world(workers), kPlanTime).actions,
+  EXPECT_THAT(decide(rolling_world(workers), kPlanTime).actions,
               ElementsAre(reload("w-2", "x", kNew)));
 }
 
 TEST(PlanModel, RollsEndpointsThatServeNothingFirstAndOutsideTheBudget) {
   const auto world = rolling_world({worker("w-0").lists("x", kOld), worker("w-1"), worker("w-2")});
-  EXPECT_THAT(plan_model(world, kPlanTime).actions,
+  EXPECT_THAT(decide(world, kPlanTime).actions,
               UnorderedElementsAre(load("w-1", "x", kNew), load("w-2", "x", kNew)));
 }
 
@@ -356,10 +356,10 @@ TEST(PlanModel, ARollWaitsFiveMinutesForALoad) {
   const auto loading = worker("w-0").runs(Operation::Kind::kLoad, "x", kOld);
   const auto world =
       world_of(model, applied_for(model, kOld), {loading, worker("w-1").lists("x", kOld)});
-  auto plan = plan_model(world, {kNow + 1min, kWall + 1min});
+  auto plan = decide(world, {kNow + 1min, kWall + 1min});
   EXPECT_THAT(plan.actions, IsEmpty());
   EXPECT_EQ(plan.recheck_at, kNow + 5min);
-  plan = plan_model(world, {kNow + 5min, kWall + 5min});
+  plan = decide(world, {kNow + 5min, kWall + 5min});
   EXPECT_THAT(plan.actions, ElementsAre(reload("w-1", "x", kNew)));
 }
 
@@ -367,17 +367,16 @@ TEST(PlanModel, ARollPausesOnAFailureOfItsOwnSource) {
   const auto world = rolling_world(
       {worker("w-0").failed(Operation::Kind::kReload, "x", kNew, EndpointReason::kRankTooHigh),
        worker("w-1").lists("x", kOld), worker("w-2").lists("x", kOld)});
-  const auto plan = plan_model(world, kPlanTime);
+  const auto plan = decide(world, kPlanTime);
   EXPECT_THAT(plan.actions, IsEmpty());
-  ASSERT_TRUE(plan.roll);
-  EXPECT_EQ(plan.roll->paused, "w-0: RankTooHigh: it said no");
+  EXPECT_THAT(plan.ready_message, HasSubstr("0 of 3 updated, paused: w-0: RankTooHigh: it said no; "));
 }
 
 TEST(PlanModel, ANewSourceReplacesAPausedRoll) {
   const auto model = lora("x").from("s3://b/third").generation(3);
   const auto failed =
       worker("w-0").failed(Operation::Kind::kReload, "x", kNew, EndpointReason::kRankTooHigh);
-  const auto plan = plan_model(world_of(model, applied_for(lora("x").from(kNew), kOld),
+  const auto plan = decide(world_of(model, applied_for(lora("x").from(kNew), kOld),
                                         {failed, worker("w-1").lists("x", kOld)}),
                                kPlanTime);
   EXPECT_THAT(plan.actions, ElementsAre(load("w-0", "x", "s3://b/third")));
@@ -389,9 +388,9 @@ TEST(PlanModel, ANewSourceInheritsNeitherTheFailureNorTheBackoffOfTheLastOne) {
   const auto failed = worker("w-0").lists("x", kOld).failed(Operation::Kind::kReload, "x", kNew,
                                                             EndpointReason::kSourceNotFound);
   const auto plan =
-      plan_model(world_of(model, applied_for(lora("x").from(kNew), kOld), {failed}), kPlanTime);
+      decide(world_of(model, applied_for(lora("x").from(kNew), kOld), {failed}), kPlanTime);
   EXPECT_THAT(plan.actions, ElementsAre(reload("w-0", "x", "s3://b/third")));
-  EXPECT_EQ(plan.verdicts[0].reason, EndpointReason::kReloading);
+  EXPECT_EQ(plan.shown[0].reason, EndpointReason::kReloading);
 }
 
 // An unload that waits for the requests that use the adapter: it is sent again, and is no failure.
@@ -402,20 +401,20 @@ TEST(PlanModel, AnUnansweredUnloadHoldsItsShareOfARollWithoutPausingIt) {
                    .lists("x")
                    .failed(Operation::Kind::kReload, "x", kNew, EndpointReason::kTimeout, 20s)
                    .with([](auto& w) { w.adapters["x"].unload_may_run = true; });
-  const auto plan = plan_model(rolling_world(workers), kPlanTime);
+  const auto plan = decide(rolling_world(workers), kPlanTime);
   EXPECT_THAT(plan.actions, ElementsAre(reload("w-1", "x", kNew)));
-  EXPECT_FALSE(plan.roll->paused);
+  EXPECT_THAT(plan.ready_message, HasSubstr("0 of 8 updated; "));
   EXPECT_EQ(plan.recheck_at, kNow + 20s);
 
   const PlanTime later{kNow + 20s, kWall + 20s};
-  EXPECT_THAT(plan_model(rolling_world(workers), later).actions,
+  EXPECT_THAT(decide(rolling_world(workers), later).actions,
               ElementsAre(reload("w-0", "x", kNew), reload("w-1", "x", kNew)));
 }
 
 TEST(PlanModel, AReloadThatDidNotReachTheWorkerWaitsForItsRetry) {
   const auto refused = worker("w-0").lists("x", kOld).failed(Operation::Kind::kReload, "x", kNew,
                                                              EndpointReason::kUnreachable, 1s);
-  const auto plan = plan_model(rolling_world({refused}), kPlanTime);
+  const auto plan = decide(rolling_world({refused}), kPlanTime);
   EXPECT_THAT(plan.actions, IsEmpty());
   EXPECT_EQ(plan.recheck_at, kNow + 1s);
 }
@@ -425,29 +424,29 @@ TEST(PlanModel, WhatAnUnansweredUnloadMayTakeIsNotReadyAndIsLoadedAfresh) {
   const auto model = lora("x");
   const auto drained =
       worker("w-0").lists("x").with([](auto& w) { w.adapters["x"].unload_may_run = true; });
-  const auto plan = plan_model(world_of(model, applied_for(model), {drained}), kPlanTime);
-  EXPECT_FALSE(plan.verdicts[0].ready);
-  EXPECT_THAT(plan.verdicts[0].message, HasSubstr("may still happen"));
+  const auto plan = decide(world_of(model, applied_for(model), {drained}), kPlanTime);
+  EXPECT_FALSE(plan.shown[0].ready);
+  EXPECT_THAT(plan.shown[0].message, HasSubstr("may still happen"));
   EXPECT_THAT(plan.actions, ElementsAre(reload("w-0", "x", "s3://b/x")));
 }
 
 TEST(PlanModel, UnreachablePodsNeitherCountNorBlockARoll) {
   const auto hung = worker("w-0").lists("x", kOld).with(
       [](auto& w) { w.contact = Failure{EndpointReason::kTimeout, "t"}; });
-  const auto plan = plan_model(rolling_world({hung, worker("w-1").lists("x", kOld)}), kPlanTime);
+  const auto plan = decide(rolling_world({hung, worker("w-1").lists("x", kOld)}), kPlanTime);
   EXPECT_THAT(plan.actions, ElementsAre(reload("w-1", "x", kNew)));
-  EXPECT_EQ(plan.roll->total, 1);
+  EXPECT_THAT(plan.ready_message, HasSubstr("0 of 1 updated"));
 }
 
 TEST(PlanModel, ForgetsTheOldSourceWhenEveryWorkerIsSettled) {
   const auto model = lora("x").from(kNew).generation(2);
-  auto plan = plan_model(
+  auto plan = decide(
       rolling_world({worker("w-0").lists("x", kNew), worker("w-1").lists("x", kNew)}), kPlanTime);
   EXPECT_EQ(plan.write_applied, applied_for(model));
 
   const auto unknown =
       worker("w-1").with([](auto& w) { w.contact = Failure{EndpointReason::kTimeout, "t"}; });
-  plan = plan_model(rolling_world({worker("w-0").lists("x", kNew), unknown}), kPlanTime);
+  plan = decide(rolling_world({worker("w-0").lists("x", kNew), unknown}), kPlanTime);
   EXPECT_FALSE(plan.write_applied);
 }
 
@@ -456,13 +455,13 @@ TEST(PlanModel, ForgetsTheOldSourceWhenEveryWorkerIsSettled) {
 TEST(PlanModel, ARenameUnloadsTheOldNameEverywhereAndThenForgetsIt) {
   const auto model = lora("new").generation(2);
   Applied applied = applied_for(lora("old"));
-  auto plan = plan_model(world_of(model, applied, {worker("w-0").lists("old")}), kPlanTime);
+  auto plan = decide(world_of(model, applied, {worker("w-0").lists("old")}), kPlanTime);
   EXPECT_THAT(plan.actions,
               UnorderedElementsAre(load("w-0", "new", "s3://b/x"), unload("w-0", "old")));
   EXPECT_THAT(plan.write_applied->names, ElementsAre("new", "old"));
 
   applied.names = {"new", "old"};
-  plan = plan_model(world_of(model, applied, {worker("w-0").lists("new")}), kPlanTime);
+  plan = decide(world_of(model, applied, {worker("w-0").lists("new")}), kPlanTime);
   EXPECT_THAT(plan.actions, IsEmpty());
   EXPECT_THAT(plan.write_applied->names, ElementsAre("new"));
 }
@@ -472,17 +471,36 @@ TEST(PlanModel, ARenameToATwinLoadsWhereTheOldNameIsGone) {
   const auto model = lora("My/X").generation(2);
   Applied applied = applied_for(model);
   applied.names = {"My/X", "my_x"};
-  const auto plan = plan_model(
+  ModelWorld world =
       world_of(model, applied,
                {worker("w-0").lists("my_x"), worker("w-1").runs(Operation::Kind::kUnload, "my_x"),
                 worker("w-2").with(
                     [](auto& w) { w.adapters["my_x"].load = PendingLoad::unanswered(kNow + 1h); }),
-                worker("w-3")}),
-      kPlanTime);
+                worker("w-3")});
+  for (std::size_t i = 0; i < 4; ++i) worker_of(world, i).is_dynamo = true;
+  const auto plan = decide(world, kPlanTime);
   EXPECT_THAT(plan.actions,
               UnorderedElementsAre(unload("w-0", "my_x"), load("w-3", "My/X", "s3://b/x")));
-  EXPECT_EQ(plan.verdicts[0].reason, EndpointReason::kReloading);
-  EXPECT_THAT(plan.verdicts[0].message, HasSubstr("waits until my_x, its former name"));
+  EXPECT_EQ(plan.shown[0].reason, EndpointReason::kReloading);
+  EXPECT_THAT(plan.shown[0].message, HasSubstr("waits until my_x, its former name"));
+}
+
+TEST(PlanModel, OnPlainEnginesARenameToATwinIsAnOrdinaryOne) {
+  kinds::DynamoModel model = lora("法律-v1").generation(2).get();
+  model.status.accepted = {.model_name = "客服-v1", .source_hash = source_hash("s3://b/x")};
+  ModelWorld world =
+      world_of(ModelBuilder(model), applied_for(lora("客服-v1")), {worker("w-0").lists("客服-v1")});
+  world.may_have_dynamo = false;
+  EXPECT_THAT(decide(world, kPlanTime).actions, ElementsAre(load("w-0", "法律-v1", "s3://b/x")));
+}
+
+TEST(PlanModel, ANewDigestIsARolloutAlsoWhenANameIsTakenBack) {
+  const auto model = lora("x").generation(3);
+  ModelWorld world = world_of(model, applied_for(model), {worker("w-0").lists("x")});
+  world.applied->names = world.owned_names = {"y", "x"};
+  EXPECT_EQ(decide(world, kPlanTime).write_applied->from, "");
+  world.source.version.integrity = "of the new digest";
+  EXPECT_EQ(decide(world, kPlanTime).write_applied->from, source_hash("s3://b/x"));
 }
 
 TEST(PlanModel, KeepsAnOldNameWhileAWorkerCannotBeAsked) {
@@ -490,17 +508,17 @@ TEST(PlanModel, KeepsAnOldNameWhileAWorkerCannotBeAsked) {
   Applied applied = applied_for(model);
   applied.names = {"new", "old"};
   const auto away = worker("w-0").with([](auto& w) { w.callable = false; });
-  EXPECT_FALSE(plan_model(world_of(model, applied, {away}), kPlanTime).write_applied);
+  EXPECT_FALSE(decide(world_of(model, applied, {away}), kPlanTime).write_applied);
 }
 
 TEST(PlanModel, ANameThatBelongsToAnotherObjectIsNotTouched) {
   const auto model = lora("x");
   auto world = world_of(model, std::nullopt, {worker("w-0").lists("x")});
   world.conflict_owner = "older";
-  const auto plan = plan_model(world, kPlanTime);
+  const auto plan = decide(world, kPlanTime);
   EXPECT_THAT(plan.actions, IsEmpty());
   EXPECT_FALSE(plan.write_applied);
-  EXPECT_EQ(plan.verdicts[0].reason, EndpointReason::kNameConflict);
+  EXPECT_EQ(plan.shown[0].reason, EndpointReason::kNameConflict);
 }
 
 TEST(PlanModel, ALoserTakesOffWhatItStillOwnsUnderAnOlderName) {
@@ -508,15 +526,16 @@ TEST(PlanModel, ALoserTakesOffWhatItStillOwnsUnderAnOlderName) {
   auto world =
       world_of(model, applied_for(lora("mine")), {worker("w-0").lists("mine").lists("taken")});
   world.conflict_owner = "older";
-  EXPECT_THAT(plan_model(world, kPlanTime).actions, ElementsAre(unload("w-0", "mine")));
+  EXPECT_THAT(decide(world, kPlanTime).actions, ElementsAre(unload("w-0", "mine")));
 }
 
 TEST(PlanModel, WaitsForADebtUnderATwinOfItsName) {
   const auto model = lora("a/b");
-  const auto owing = worker("w-0").with([](auto& w) { w.blocking_debt = "a_b"; });
-  const auto plan = plan_model(world_of(model, applied_for(model), {owing}), kPlanTime);
+  const std::string twin = "a_b";
+  const auto owing = worker("w-0").with([&](auto& w) { w.blocking_debt = &twin; });
+  const auto plan = decide(world_of(model, applied_for(model), {owing}), kPlanTime);
   EXPECT_THAT(plan.actions, IsEmpty());
-  EXPECT_EQ(plan.verdicts[0].reason, EndpointReason::kNameConflict);
+  EXPECT_EQ(plan.shown[0].reason, EndpointReason::kNameConflict);
 }
 
 // --- prefill ---
@@ -532,15 +551,15 @@ TEST(PlanModel, APrefillWorkerWithoutHandlersIsCoveredByASiblingThatServes) {
     });
   };
   const auto plan =
-      plan_model(world_of(model, applied_for(model),
+      decide(world_of(model, applied_for(model),
                           {prefill("p-0", "graph:a").lists("x"), disabled("p-1", "graph:a"),
                            disabled("p-2", "graph:b"),
                            disabled("p-3", "graph:a").with([](auto& w) { w.pod_ready = false; })}),
                  kPlanTime);
-  EXPECT_EQ(plan.verdicts[1].reason, EndpointReason::kCoveredByPeer);
-  EXPECT_TRUE(plan.verdicts[1].covered);
-  EXPECT_EQ(plan.verdicts[2].reason, EndpointReason::kLoraDisabled);
-  EXPECT_EQ(plan.verdicts[3].reason, EndpointReason::kLoraDisabled);
+  EXPECT_EQ(plan.shown[1].reason, EndpointReason::kCoveredByPeer);
+  EXPECT_TRUE(plan.shown[1].covered);
+  EXPECT_EQ(plan.shown[2].reason, EndpointReason::kLoraDisabled);
+  EXPECT_EQ(plan.shown[3].reason, EndpointReason::kLoraDisabled);
 }
 
 // --- deletion ---
@@ -551,37 +570,37 @@ ModelWorld deleted_world(std::vector<EndpointBuilder> endpoints) {
 }
 
 TEST(PlanModel, UnloadsBeforeDroppingTheFinalizer) {
-  auto plan = plan_model(deleted_world({worker("w-0").lists("x"), worker("w-1")}), kPlanTime);
+  auto plan = decide(deleted_world({worker("w-0").lists("x"), worker("w-1")}), kPlanTime);
   EXPECT_THAT(plan.actions, ElementsAre(unload("w-0", "x")));
   EXPECT_EQ(plan.finalizer, FinalizerChange::kKeep);
-  EXPECT_THAT(plan.unloading, ElementsAre("w-0"));
+  EXPECT_THAT(plan.deletion.debts, ElementsAre(Debt{"w-0", "w-0-uid", {"x"}}));
 
-  plan = plan_model(deleted_world({worker("w-0"), worker("w-1")}), kPlanTime);
+  plan = decide(deleted_world({worker("w-0"), worker("w-1")}), kPlanTime);
   EXPECT_EQ(plan.finalizer, FinalizerChange::kRemove);
-  EXPECT_THAT(plan.debts, IsEmpty());
+  EXPECT_THAT(plan.deletion.debts, IsEmpty());
 }
 
 TEST(PlanModel, ADeletedModelWithoutWorkersGoesAtOnce) {
-  EXPECT_EQ(plan_model(deleted_world({}), kPlanTime).finalizer, FinalizerChange::kRemove);
+  EXPECT_EQ(decide(deleted_world({}), kPlanTime).finalizer, FinalizerChange::kRemove);
 }
 
 TEST(PlanModel, AnAbsentAdapterIsNotGoneWhileALoadMayStillRun) {
-  const auto plan = plan_model(deleted_world({worker("w-0").with([](auto& w) {
+  const auto plan = decide(deleted_world({worker("w-0").with([](auto& w) {
                                  w.adapters["x"].load = PendingLoad::unanswered(kNow + 1h);
                                })}),
                                kPlanTime);
   EXPECT_EQ(plan.finalizer, FinalizerChange::kKeep);
-  EXPECT_EQ(plan.verdicts[0].reason, EndpointReason::kLoading);
+  EXPECT_EQ(plan.shown[0].reason, EndpointReason::kLoading);
 }
 
 TEST(PlanModel, AWorkerWithoutLoraHoldsNothingBack) {
   const auto disabled = worker("w-0").with(
       [](auto& w) { w.contact = Failure{EndpointReason::kLoraDisabled, "no routes"}; });
-  EXPECT_EQ(plan_model(deleted_world({disabled}), kPlanTime).finalizer, FinalizerChange::kRemove);
+  EXPECT_EQ(decide(deleted_world({disabled}), kPlanTime).finalizer, FinalizerChange::kRemove);
 }
 
 TEST(PlanModel, AnUnloadFollowsALoadThatIsInFlight) {
-  const auto plan = plan_model(
+  const auto plan = decide(
       deleted_world({worker("w-0").runs(Operation::Kind::kLoad, "x", "s3://b/x")}), kPlanTime);
   EXPECT_THAT(plan.actions, ElementsAre(unload("w-0", "x")));
 }
@@ -591,7 +610,7 @@ TEST(PlanModel, APodThatEndsNeedsNoUnload) {
     w.terminating = true;
     w.callable = false;
   });
-  EXPECT_EQ(plan_model(deleted_world({gone}), kPlanTime).finalizer, FinalizerChange::kRemove);
+  EXPECT_EQ(decide(deleted_world({gone}), kPlanTime).finalizer, FinalizerChange::kRemove);
 }
 
 // It waits for a node, perhaps for ever.
@@ -600,26 +619,26 @@ TEST(PlanModel, APodThatNeverStartedNeedsNoUnload) {
     w.container_id = {};
     w.callable = false;
   });
-  EXPECT_EQ(plan_model(deleted_world({pending}), kPlanTime).finalizer, FinalizerChange::kRemove);
+  EXPECT_EQ(decide(deleted_world({pending}), kPlanTime).finalizer, FinalizerChange::kRemove);
 }
 
 TEST(PlanModel, GivesUpAfterFiveMinutesAndLeavesADebt) {
   const auto hung = worker("w-0").lists("x").with(
       [](auto& w) { w.contact = Failure{EndpointReason::kTimeout, "t"}; });
-  auto plan = plan_model(deleted_world({hung}), kPlanTime);
+  auto plan = decide(deleted_world({hung}), kPlanTime);
   EXPECT_EQ(plan.finalizer, FinalizerChange::kKeep);
   EXPECT_EQ(plan.recheck_at, kNow + 5min);
 
-  plan = plan_model(deleted_world({hung}), {kNow + 5min, kWall + 5min});
+  plan = decide(deleted_world({hung}), {kNow + 5min, kWall + 5min});
   EXPECT_EQ(plan.finalizer, FinalizerChange::kRemove);
-  EXPECT_TRUE(plan.gave_up);
-  EXPECT_THAT(plan.debts, ElementsAre(Debt{"w-0", "w-0-uid", {"x"}}));
+  EXPECT_TRUE(plan.deletion.gave_up);
+  EXPECT_THAT(plan.deletion.debts, ElementsAre(Debt{"w-0", "w-0-uid", {"x"}}));
 }
 
 TEST(PlanModel, DeletingTheLoserOfAConflictTouchesNothing) {
   auto world = deleted_world({worker("w-0").lists("x")});
   world.owned_names.clear();
-  const auto plan = plan_model(world, kPlanTime);
+  const auto plan = decide(world, kPlanTime);
   EXPECT_THAT(plan.actions, IsEmpty());
   EXPECT_EQ(plan.finalizer, FinalizerChange::kRemove);
 }
@@ -627,7 +646,7 @@ TEST(PlanModel, DeletingTheLoserOfAConflictTouchesNothing) {
 TEST(PlanModel, NothingIsUnloadedOnStaleData) {
   auto world = deleted_world({worker("w-0").lists("x")});
   world.discovery_failure = DiscoveryFailure{"cannot watch pods"};
-  const auto plan = plan_model(world, kPlanTime);
+  const auto plan = decide(world, kPlanTime);
   EXPECT_THAT(plan.actions, IsEmpty());
   EXPECT_EQ(plan.finalizer, FinalizerChange::kKeep);
 }
@@ -637,21 +656,21 @@ TEST(PlanModel, ADeletionIsGivenUpOnStaleDataToo) {
   for (const bool is_listed : {true, false}) {
     auto world = deleted_world({is_listed ? worker("w-0").lists("x") : worker("w-0")});
     world.discovery_failure = DiscoveryFailure{"cannot watch pods"};
-    auto plan = plan_model(world, kPlanTime);
+    auto plan = decide(world, kPlanTime);
     EXPECT_EQ(plan.finalizer, FinalizerChange::kKeep) << "what is absent may have come since";
     EXPECT_EQ(plan.recheck_at, kNow + 5min);
 
-    plan = plan_model(world, {kNow + 5min, kWall + 5min});
+    plan = decide(world, {kNow + 5min, kWall + 5min});
     EXPECT_THAT(plan.actions, IsEmpty());
     EXPECT_EQ(plan.finalizer, FinalizerChange::kRemove);
-    EXPECT_TRUE(plan.gave_up && plan.debts_are_guessed);
-    EXPECT_EQ(plan.debts.size(), is_listed ? 1 : 0);
+    EXPECT_TRUE(plan.deletion.gave_up);
+    EXPECT_EQ(plan.deletion.debts.size(), is_listed ? 1 : 0);
   }
 }
 
 TEST(PlanModel, LeavesOtherFinalizersAlone) {
   const auto model = lora("x").deleted_at(kWall).without_finalizer();
-  EXPECT_EQ(plan_model(world_of(model, std::nullopt, {}), kPlanTime).finalizer,
+  EXPECT_EQ(decide(world_of(model, std::nullopt, {}), kPlanTime).finalizer,
             FinalizerChange::kKeep);
 }
 

@@ -2,7 +2,7 @@
 #include <gmock/gmock.h>
 
 #include "base/text/hash.h"
-#include "controllers/model/planning/accepted.h"
+#include "controllers/model/planning/plan_parts.h"
 #include "controllers/model/planning/test_world.h"
 #include "controllers/model/state/describe.h"
 #include "controllers/model/status/report.h"
@@ -25,7 +25,7 @@ struct AgentCopy {
 };
 
 EndpointBuilder agent_with(const std::string& pod, const AgentCopy& copy) {
-  return worker(pod).lists("x", kTermsUri).with([&](EndpointView& view) {
+  return worker(pod).lists("x", kTermsUri).with([&](TestEndpoint& view) {
     view.traits = {.reads_uids = true, .resolves = true, .enforces_terms = true};
     worker::AdapterReport& report = view.adapters["x"].told.emplace();
     report.state = worker::AdapterState::kLoaded;
@@ -80,8 +80,8 @@ TEST(JudgeTerms, ACopyIsCurrentOnlyWithTheWantedChecksAndRevision) {
   for (const auto& row : cases) {
     const ModelWorld world =
         described_world(model_from(row.source), {agent_with("w-0", row.copy)}, row.revision);
-    const ModelPlan plan = plan_model(world, kPlanTime);
-    EXPECT_EQ(plan.verdicts[0].loaded, row.loaded) << &row - cases;
+    const Decided plan = decide(world, kPlanTime);
+    EXPECT_EQ(plan.shown[0].loaded, row.loaded) << &row - cases;
     EXPECT_EQ(plan.actions.size(), row.loaded == Loaded::kOther ? 1U : 0U) << &row - cases;
   }
 }
@@ -92,11 +92,11 @@ TEST(JudgeTerms, AnAgentThatConfirmsALoadWithoutItsTermsIsNotAskedAgainAtOnce) {
   AdapterView& adapter = world.endpoints[0].adapters["x"];
   adapter.amended = CopyTerms{.source = world.source.version.terms};
   adapter.called_at = kNow;
-  const ModelPlan plan = plan_model(world, kPlanTime);
-  EXPECT_EQ(plan.verdicts[0].reason, lora::EndpointReason::kLoadFailed);
+  const Decided plan = decide(world, kPlanTime);
+  EXPECT_EQ(plan.shown[0].reason, lora::EndpointReason::kLoadFailed);
   EXPECT_THAT(plan.actions, ::testing::IsEmpty());
   EXPECT_EQ(plan.recheck_at, kNow + std::chrono::seconds(30));
-  EXPECT_EQ(accepted_version(world, plan), std::nullopt);
+  EXPECT_EQ(plan.accepted, std::nullopt);
 }
 
 TEST(Target, AnEditedAnnotationCannotStandInForASignature) {
@@ -111,9 +111,9 @@ TEST(Target, AnEditedAnnotationCannotStandInForASignature) {
                                                  .policy = kinds::PlacementPolicy::kOnDemand};
   world = described_world(model, {}, "unsigned");
   world.placement = PlacementView{.groups = {0}, .routing = Routing::kPresent};
-  const ModelPlan plan = plan_model(world, kPlanTime);
+  const Decided plan = decide(world, kPlanTime);
   EXPECT_EQ(plan.resolves.size(), 1U);
-  EXPECT_EQ(accepted_version(world, plan), model.status.accepted);
+  EXPECT_EQ(plan.accepted, model.status.accepted);
 }
 
 void refuse_revision(ModelWorld& world, const std::string& revision) {
@@ -153,9 +153,9 @@ TEST(Target, KeepsItsRevisionWhileTheVerifiedDigestIsTheSame) {
 TEST(Target, ARequestedRevisionThatAWorkerCannotFindIsGivenUp) {
   ModelWorld world = described_world(model_from({}), {agent_with("w-0", {})}, "r1");
   world.applied->from = world.applied->source;
-  EXPECT_EQ(plan_model(world, kPlanTime).write_applied, std::nullopt);
+  EXPECT_EQ(decide(world, kPlanTime).write_applied, std::nullopt);
   refuse_revision(world, "r1");
-  EXPECT_EQ(plan_model(world, kPlanTime).write_applied.value().revision, "");
+  EXPECT_EQ(decide(world, kPlanTime).write_applied.value().revision, "");
 }
 
 TEST(Suspend, ReleasesOnlyTheCopyThatATerminatingAgentWaitsFor) {
@@ -164,8 +164,8 @@ TEST(Suspend, ReleasesOnlyTheCopyThatATerminatingAgentWaitsFor) {
   model.spec.placement = kinds::Placement{kinds::PlacementPolicy::kReplicas};
   ModelWorld world = described_world(model, {agent_with("w-0", {}), agent_with("w-1", {})});
   world.placement = PlacementView{.copies = 1, .groups = {0}, .routing = Routing::kPresent};
-  world.endpoints[1].terminating = true;
-  EXPECT_THAT(plan_model(world, kPlanTime).actions, ::testing::ElementsAre(unload("w-1", "x")));
+  worker_of(world, 1).terminating = true;
+  EXPECT_THAT(decide(world, kPlanTime).actions, ::testing::ElementsAre(unload("w-1", "x")));
 }
 
 TEST(Applied, KeepsTheIntegrityTheRevisionAndTheRequest) {
@@ -246,7 +246,7 @@ TEST(SourceStatus, ReportsDifferentDigestsOnlyOutsideARollout) {
   };
   for (const auto& [endpoints, differs] : cases) {
     const ModelWorld world = described_world(model_from({}), endpoints);
-    const ModelReport report = report_model(world, plan_model(world, kPlanTime), kPlanTime, {});
+    const ModelReport report = report_model(world, decide(world, kPlanTime), kPlanTime, {});
     EXPECT_EQ(
         kube::find_condition(report.status.conditions, kinds::kContentDiffersCondition) != nullptr,
         differs);
@@ -262,7 +262,7 @@ TEST(SourceStatus, KeepsAStoredFailureUntilTheSourceIsTriedAgain) {
   for (const std::string resolved : {"", "r1"}) {
     ModelWorld world = described_world(model, {agent_with("w-0", {.revision = "r1"})}, "r1");
     world.source.resolution.revision = resolved;
-    const ModelReport report = report_model(world, plan_model(world, kPlanTime), kPlanTime, {});
+    const ModelReport report = report_model(world, decide(world, kPlanTime), kPlanTime, {});
     EXPECT_EQ(kube::find_condition(report.status.conditions, failed.type) != nullptr,
               resolved.empty());
   }

@@ -21,14 +21,14 @@ struct Scene {
     model.status.accepted = {.model_name = "x", .source_hash = source_hash("s3://b/x")};
     model.status.observed_generation = model.metadata.generation;
     for (const std::string name : {"w-0", "w-1", "w-2"}) {
-      workers.push_back({.pod_name = name,
-                         .pod_uid = name + "-uid",
-                         .address = "http://" + name,
-                         .traits = {.loads_on_demand = true,
-                                    .holds_versions = true,
-                                    .has_gateway = true,
-                                    .enforces_terms = true},
-                         .answers = true});
+      WorkerView& one = workers.emplace_back(*worker(name).get().worker);
+      one.origin = "http://" + name;
+      one.key = 0;
+      one.predates_process = false;
+      one.traits = {.loads_on_demand = true,
+                    .holds_versions = true,
+                    .has_gateway = true,
+                    .enforces_terms = true};
     }
   }
 
@@ -41,10 +41,10 @@ struct Scene {
 
   [[nodiscard]] ModelWorld world() const {
     std::vector<EndpointBuilder> endpoints;
-    for (const TrialWorker& one : workers) {
+    for (const WorkerView& one : workers) {
       const std::string pod = one.pod_name.str();
       if (!holders.contains(pod)) continue;
-      endpoints.push_back(worker(pod).lists("x", held_uri).with([&](EndpointView& view) {
+      endpoints.push_back(worker(pod).lists("x", held_uri).with([&](TestEndpoint& view) {
         view.traits.is_sick = one.traits.is_sick;
       }));
     }
@@ -53,7 +53,7 @@ struct Scene {
     seen.source.resolution = resolution;
     if (model.spec.canary) seen.canary = describe_canary(policy, model);
     seen.canary.resolution = canary_resolution;
-    seen.workers = std::make_shared<const std::vector<TrialWorker>>(workers);
+    seen.workers = std::make_shared<const std::vector<WorkerView>>(workers);
     seen.demand = demand;
     seen.trials = trials;
     if (is_placed(model))
@@ -61,14 +61,15 @@ struct Scene {
     return seen;
   }
 
-  [[nodiscard]] ModelPlan plan() const { return plan_model(world(), now); }
+  [[nodiscard]] Decided plan() const { return decide(world(), now); }
 
   // The pods that the track's trial calls now.
   [[nodiscard]] std::vector<std::string> calls(Track track) const {
     std::vector<std::string> pods;
-    for (const TrialPlan& trial : plan().trials) {
+    const Decided decided = plan();
+    for (const TrialPlan& trial : decided.trials) {
       if (trial.track != track) continue;
-      for (const TrialCall& call : trial.calls) pods.push_back(call.worker.pod_name.str());
+      for (const TrialCall& call : trial.calls) pods.push_back(call.worker->pod_name.str());
     }
     return pods;
   }
@@ -88,7 +89,7 @@ struct Scene {
   // Writes the status, and returns the reasons of the events.
   std::string store() {
     const ModelWorld seen = world();
-    const ModelReport report = report_model(seen, plan_model(seen, now), now, announced);
+    const ModelReport report = report_model(seen, decide(seen, now), now, announced);
     if (report.premature) return "premature";
     model.status = report.status;
     announced = report.announced;
@@ -104,7 +105,7 @@ struct Scene {
   kinds::DynamoModel model = lora("x").get();
   std::optional<Applied> applied;
   kinds::SourcePolicy policy;
-  std::vector<TrialWorker> workers;
+  std::vector<WorkerView> workers;
   std::set<std::string> holders = {"w-0", "w-1"};
   std::string held_uri = "s3://b/x";
   Resolution resolution;

@@ -6,8 +6,9 @@
 #include <string>
 #include <utility>
 
-#include "controllers/model/planning/plan.h"
-#include "controllers/model/state/world.h"
+#include "controllers/model/planning/model_plan.h"
+#include "controllers/model/status/status_parts.h"
+#include "protocol/placement/rendezvous.h"
 
 namespace dynamod::controllers::model {
 
@@ -101,6 +102,9 @@ inline ModelBuilder lora(const std::string& name) {
   return ModelBuilder(name).on("qwen").from("s3://b/x");
 }
 
+// A worker and what it is to the model, in one piece.
+struct TestEndpoint : WorkerView, EndpointView {};
+
 class EndpointBuilder {
  public:
   // A ready worker that answered an empty list.
@@ -108,7 +112,9 @@ class EndpointBuilder {
     view_.pod_name = pod;
     view_.pod_uid = pod + "-uid";
     view_.container_id = pod + "-container";
-    view_.address = "http://10.0.0.1:9090";
+    view_.origin = "http://10.0.0.1:9090";
+    view_.key = placement::rendezvous_key(view_.pod_uid);
+    view_.is_in_service = true;
     view_.pod_ready = true;
     view_.callable = true;
     view_.listed_once = true;
@@ -143,10 +149,14 @@ class EndpointBuilder {
     return *this;
   }
 
-  [[nodiscard]] EndpointView get() const { return view_; }
+  [[nodiscard]] EndpointView get() const {
+    EndpointView view = static_cast<const EndpointView&>(view_);
+    view.worker = std::make_shared<WorkerView>(static_cast<const WorkerView&>(view_));
+    return view;
+  }
 
  private:
-  EndpointView view_;
+  TestEndpoint view_;
 };
 
 inline EndpointBuilder worker(const std::string& pod) {
@@ -168,12 +178,59 @@ inline ModelWorld world_of(const ModelBuilder& model, std::optional<Applied> app
   ModelWorld world;
   world.model = std::make_shared<kinds::DynamoModel>(model.get());
   world.applied = std::move(applied);
+  world.workers = std::make_shared<const std::vector<WorkerView>>();
   if (const auto& source = model.get().spec.source)
     world.source.version = {.source = source_hash(source->uri), .uri = source->uri};
   world.services = endpoints.empty() ? 0 : 1;
   if (world.applied) world.owned_names = world.applied->names;
   for (const EndpointBuilder& endpoint : endpoints) world.endpoints.push_back(endpoint.get());
   return world;
+}
+
+inline WorkerView& worker_of(ModelWorld& world, std::size_t endpoint) {
+  const auto copy = std::make_shared<WorkerView>(*world.endpoints.at(endpoint).worker);
+  world.endpoints[endpoint].worker = copy;
+  return *copy;
+}
+
+// What the plan and the status say of one endpoint.
+struct ShownEndpoint {
+  Loaded loaded = Loaded::kNo;
+  bool ready = false;
+  bool covered = false;
+  std::optional<lora::EndpointReason> reason = {};  // absent if the status does not list it
+  std::string message = {};
+};
+
+// A plan that keeps its world. Its actions have only what load(), reload() and unload() set, and
+// their hints and flags.
+struct Decided : ModelPlan {
+  std::shared_ptr<const ModelWorld> world;
+  std::vector<ShownEndpoint> shown;
+  std::string ready_message;
+};
+
+inline Decided decide(ModelWorld seen, PlanTime now) {
+  const auto world = std::make_shared<const ModelWorld>(std::move(seen));
+  Decided plan{plan_model(*world, now), world, {}, ""};
+  for (Operation& action : plan.actions) {
+    action.model = {};
+    action.terms = {};
+    action.update = 0;
+  }
+  kinds::DynamoModelStatus status;
+  put_endpoints(*world, plan, now.wall, status);
+  for (const EndpointPlan& one : plan.endpoints) {
+    ShownEndpoint& shown = plan.shown.emplace_back(ShownEndpoint{one.remaining()});
+    for (const kinds::ModelEndpoint& listed : status.endpoints) {
+      if (listed.pod_name != one.worker.pod_name) continue;
+      shown = {shown.loaded, listed.ready, listed.lora_fallback_covered,
+               lora::parse_endpoint_reason(listed.reason), listed.message.str()};
+    }
+  }
+  status.total_endpoints = static_cast<std::int32_t>(status.endpoints.size());
+  plan.ready_message = readiness(*world, plan, status).cause.message;
+  return plan;
 }
 
 inline Operation load(const std::string& pod, const std::string& name, const std::string& uri) {

@@ -5,7 +5,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "controllers/model/planning/last_good.h"
+#include "controllers/model/state/describe.h"
+#include "kinds/model/dynamo_model_validation.h"
 #include "protocol/lora/source_uri.h"
 
 namespace dynamod::controllers::model {
@@ -42,9 +43,7 @@ bool status_shows_copy(const DynamoModel& model, const ModelSource& source) {
 bool worker_holds_copy(const ModelWorld& world, const ModelSource& source) {
   if (!world.applied || world.applied->from || world.applied->names.empty()) return false;
   return world.applied->source == source_hash(source.uri) &&
-         std::ranges::any_of(world.endpoints, [&](const EndpointView& endpoint) {
-           return endpoint.adapter(world.applied->names.front()).listed;
-         });
+         world.is_listed(world.applied->names.front());
 }
 
 // Without a last good source no earlier one has served, so any copy is evidence for this one.
@@ -60,11 +59,11 @@ bool has_served(const ModelWorld& world, const HistoryRecord& record) {
 // accepted.
 bool have_gateways_switched(const ModelWorld& world, const HistoryRecord& record) {
   if (!record.last_good || record.last_good->uri == record.source->uri) return false;
-  const auto& accepted = world.model->status.accepted;
+  const auto& accepted = world.status().accepted;
   return is_accepted_on_demand(*world.model, *record.source) ||
          (accepted && accepted->source_hash == source_hash(record.source->uri) &&
           std::ranges::any_of(world.endpoints, [](const EndpointView& endpoint) {
-            return endpoint.traits.has_gateway;
+            return endpoint.worker->traits.has_gateway;
           }));
 }
 
@@ -96,18 +95,52 @@ void replace_source(HistoryRecord& record, std::optional<ModelSource> source,
   if (record.served) record.last_good.reset();
 }
 
+std::optional<ModelVersion> earlier_revision(const ModelWorld& world) {
+  if (!world.applied || world.applied->revision.empty()) return std::nullopt;
+  const Versions versions = read_versions(world);
+  const std::optional<ModelVersion>& accepted = versions.accepted;
+  if (!accepted || accepted->revision.empty() || versions.rollout_revision.empty() ||
+      compare(*accepted, versions.wanted) != Match::kOtherRevision)
+    return std::nullopt;
+  ModelVersion version = versions.wanted;
+  version.revision = accepted->revision;
+  version.digest = accepted->digest;
+  version.needs_agent = true;
+  return version;
+}
+
+std::optional<ModelVersion> earlier_source(const ModelWorld& world,
+                                           const kinds::ModelSource& source,
+                                           const kinds::SourcePolicy& policy) {
+  const kinds::DynamoModel& model = *world.model;
+  const kinds::ModelSource& wanted = *model.spec.source;
+  if (source.uri == wanted.uri && (source.digest.empty() || source.digest == wanted.digest))
+    return std::nullopt;
+
+  const kinds::DynamoModelSpec earlier{.model_name = model.spec.model_name,
+                                       .base_model_name = model.spec.base_model_name,
+                                       .model_type = kinds::ModelType::kLora,
+                                       .source = source};
+  if (!kinds::validate_spec(earlier).problems.empty()) return std::nullopt;
+  Result<ModelVersion> version = describe_version(policy, model.metadata.ns, source);
+  if (!version) return std::nullopt;
+  const auto& accepted = model.status.accepted;
+  if (!accepted || !has_same_source(from_status(*accepted), *version)) return *std::move(version);
+  // Gateways use only copies of the accepted revision, and only the accepted Secret has worked.
+  version->revision = accepted->revision;
+  version->digest = accepted->digest;
+  return with_secret(*std::move(version), accepted->secret_name);
+}
+
 // Whether the next status will no longer show that the source has served.
 bool loses_evidence(const ModelWorld& world, const ModelPlan& plan) {
-  if (plan.is_rolled_out || world.discovery_failure ||
-      !std::ranges::all_of(world.endpoints, &EndpointView::asked))
-    return false;
+  if (plan.is_rolled_out || world.discovery_failure || world.awaits_worker()) return false;
   const auto& source = world.history.record->source;
   if (source && !world.conflict_owner && is_accepted_on_demand(*world.model, *source)) return false;
   const auto has = [&](Loaded loaded) {
-    for (std::size_t i = 0; i < world.endpoints.size(); ++i) {
-      if (world.endpoints[i].is_endpoint && plan.verdicts[i].loaded == loaded) return true;
-    }
-    return false;
+    return std::ranges::any_of(plan.endpoints, [&](const EndpointPlan& one) {
+      return one.view.is_endpoint && one.remaining() == loaded;
+    });
   };
   return !has(Loaded::kWanted) || has(Loaded::kOther);
 }
@@ -142,38 +175,32 @@ HistoryView describe_history(const ModelWorld& world, const kinds::SourcePolicy&
   return view;
 }
 
-bool is_rolled_out(const ModelWorld& world, const ModelPlan& plan) {
-  if (plan.versions.is_unresolved() || plan.update.holds_back()) return false;
-  bool has_copy = false;
-  for (std::size_t i = 0; i < world.endpoints.size(); ++i) {
-    const EndpointView& endpoint = world.endpoints[i];
-    const Loaded loaded = plan.verdicts[i].loaded;
-    if (!endpoint.should_hold || !endpoint.callable || endpoint.contact) continue;
-    if (loaded != Loaded::kWanted || endpoint.adapter(world.model->spec.model_name).running)
-      return false;
-    has_copy = true;
-  }
-  return has_copy || (is_on_demand(*world.model) && world.placement->copies == 0);
+std::optional<ModelVersion> last_good_version(const ModelWorld& world, const HistoryRecord& record,
+                                              const kinds::SourcePolicy& policy) {
+  if (!world.problems.empty() || is_halted(world)) return std::nullopt;
+  return record.last_good ? earlier_source(world, *record.last_good, policy)
+                          : earlier_revision(world);
 }
 
-void plan_history(const ModelWorld& world, ModelPlan& plan, SteadyTime now) {
+std::optional<HistoryRecord> plan_history(const ModelWorld& world, const ModelPlan& plan,
+                                          SteadyTime now, Agenda& agenda) {
   const HistoryView& view = world.history;
-  if (!view.record) return;
+  if (!view.record) return std::nullopt;
   HistoryRecord next = *view.record;
   if (plan.is_rolled_out) {
     next.served = true;
     next.last_good.reset();
   }
-  if (view.stored == next) return;
+  if (view.stored == next) return std::nullopt;
   bool writes = plan.write_applied || plan.finalizer == FinalizerChange::kAdd || view.replaced;
   if (view.stored) {
     writes = writes || view.stored->source != next.source ||
              view.stored->last_good != next.last_good || loses_evidence(world, plan);
   } else if (view.adopt_at) {
     writes = writes || *view.adopt_at <= now;
-    if (!writes) wake_at(plan, view.adopt_at);
+    if (!writes) wake_at(agenda.recheck_at, view.adopt_at);
   }
-  if (writes) plan.write_history = std::move(next);
+  return writes ? std::optional(std::move(next)) : std::nullopt;
 }
 
 }  // namespace dynamod::controllers::model

@@ -3,7 +3,7 @@
 
 #include <optional>
 
-#include "controllers/model/planning/plan.h"
+#include "controllers/model/planning/model_plan.h"
 #include "kinds/model/source_policy.h"
 
 namespace dynamod::controllers::model {
@@ -13,11 +13,16 @@ namespace dynamod::controllers::model {
                                            const kinds::SourcePolicy& policy,
                                            const std::optional<HistoryRecord>& unstored = {});
 
-// Whether every worker that answers and should hold the spec's version does, and there is one.
-// An OnDemand model without kept copies has to be resolved, and to pass its trial.
-[[nodiscard]] bool is_rolled_out(const ModelWorld& world, const ModelPlan& plan);
+// The record's last good source, or else the accepted revision of a source that has moved on.
+// Returns nothing if it is invalid or denied, or if it would read the content that the update is
+// about: that is, the same URI without an earlier pin or revision.
+[[nodiscard]] std::optional<ModelVersion> last_good_version(const ModelWorld& world,
+                                                            const HistoryRecord& record,
+                                                            const kinds::SourcePolicy& policy);
 
-// Sets `write_history`. Call it when the rest of the plan is complete.
-void plan_history(const ModelWorld& world, ModelPlan& plan, SteadyTime now);
+// The annotation, if it is to be written now. Requires the plan's copies, writes and finalizer.
+[[nodiscard]] std::optional<HistoryRecord> plan_history(const ModelWorld& world,
+                                                        const ModelPlan& plan, SteadyTime now,
+                                                        Agenda& agenda);
 
 }  // namespace dynamod::controllers::model

@@ -105,7 +105,7 @@ TEST(DescribeHistory, AnInvalidSourceReplacesTheLastOneButIsNotStored) {
 TEST(PlanHistory, WritesThatTheFirstSourceServedOnlyBeforeTheStatusForgetsIt) {
   const ModelBuilder model = lora("x").seen("w-0", "Loaded", "s3://b/x");
   const auto written = [&](std::vector<EndpointBuilder> workers) {
-    return plan_model(tracked_world(model, record_at("x"), std::move(workers)), kPlanTime)
+    return decide(tracked_world(model, record_at("x"), std::move(workers)), kPlanTime)
         .write_history;
   };
   EXPECT_FALSE(written({worker("w-0").lists("x")}));
@@ -114,26 +114,26 @@ TEST(PlanHistory, WritesThatTheFirstSourceServedOnlyBeforeTheStatusForgetsIt) {
 
 TEST(PlanHistory, DropsTheLastGoodSourceWhenEveryWorkerThatAnswersIsUpdated) {
   const auto written = [](const EndpointBuilder& second) {
-    return plan_model(tracked_world(lora("x"), record_at("x", false, "1"),
-                                    {worker("w-0").lists("x", "s3://b/x"), second}),
-                      kPlanTime)
+    return decide(tracked_world(lora("x"), record_at("x", false, "1"),
+                                {worker("w-0").lists("x", "s3://b/x"), second}),
+                  kPlanTime)
         .write_history;
   };
   EXPECT_FALSE(written(worker("w-1")));
   EXPECT_FALSE(written(worker("w-1").lists("x", "s3://b/1")));
   EXPECT_EQ(written(worker("w-1").lists("x", "s3://b/x")), record_at("x", true));
-  EXPECT_EQ(written(worker("w-1").with([](EndpointView& view) { view.callable = false; })),
+  EXPECT_EQ(written(worker("w-1").with([](TestEndpoint& view) { view.callable = false; })),
             record_at("x", true));
 }
 
 TEST(PlanHistory, AModelOfAnOlderOperatorWaitsForItsTurn) {
   ModelWorld world = tracked_world(lora("x"), std::nullopt);
   world.history.adopt_at = kNow + std::chrono::seconds(1);
-  const ModelPlan early = plan_model(world, kPlanTime);
+  const Decided early = decide(world, kPlanTime);
   EXPECT_FALSE(early.write_history);
   EXPECT_EQ(early.recheck_at, world.history.adopt_at);
   world.history.adopt_at = kNow;
-  EXPECT_EQ(plan_model(world, kPlanTime).write_history, record_at("x"));
+  EXPECT_EQ(decide(world, kPlanTime).write_history, record_at("x"));
 }
 
 }  // namespace

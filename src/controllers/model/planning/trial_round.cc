@@ -25,25 +25,25 @@ std::size_t attempt_of(const kinds::DynamoModel& model) {
 
 }  // namespace
 
-std::vector<const TrialWorker*> rank_workers(const ModelWorld& world, const TrialProgress* progress,
-                                             bool needs_agent, std::size_t count) {
+std::vector<const WorkerView*> rank_workers(const ModelWorld& world, const TrialProgress* progress,
+                                            bool needs_agent, std::size_t count) {
   std::set<Text> holders;
   for (const DemandReport& report : world.demand) {
     if (!report.failure) holders.insert(report.pod_uid);
   }
   for (const EndpointView& endpoint : world.endpoints) {
-    if (endpoint.adapter(world.model->spec.model_name).listed) holders.insert(endpoint.pod_uid);
+    if (endpoint.adapter(world.name()).listed) holders.insert(endpoint.worker->pod_uid);
   }
-  const auto has_loaded = [&](const TrialWorker& worker) {
+  const auto has_loaded = [&](const WorkerView& worker) {
     if (progress == nullptr) return false;
     const auto copy = progress->copies.find(worker.pod_uid);
     return copy != progress->copies.end() && copy->second.state == TrialCopy::State::kLoaded;
   };
 
-  const std::uint64_t key = placement::rendezvous_key(world.model->spec.model_name);
-  std::vector<std::tuple<bool, bool, std::uint64_t, const TrialWorker*>> ranks;
-  for (const TrialWorker& worker : *world.workers) {
-    if (!worker.answers || !worker.traits.loads_on_demand || worker.traits.is_sick ||
+  const std::uint64_t key = placement::rendezvous_key(world.name());
+  std::vector<std::tuple<bool, bool, std::uint64_t, const WorkerView*>> ranks;
+  for (const WorkerView& worker : *world.workers) {
+    if (!worker.is_usable() || !worker.traits.loads_on_demand ||
         (needs_agent && !worker.traits.enforces_terms))
       continue;
     ranks.emplace_back(has_loaded(worker), holders.contains(worker.pod_uid),
@@ -51,7 +51,7 @@ std::vector<const TrialWorker*> rank_workers(const ModelWorld& world, const Tria
   }
   const auto end = ranks.begin() + static_cast<std::ptrdiff_t>(std::min(count, ranks.size()));
   std::ranges::partial_sort(ranks, end, std::greater());
-  std::vector<const TrialWorker*> ranked;
+  std::vector<const WorkerView*> ranked;
   for (auto rank = ranks.begin(); rank != end; ++rank) ranked.push_back(std::get<3>(*rank));
   return ranked;
 }
@@ -72,7 +72,7 @@ TrialRound::TrialRound(const ModelWorld& world, Track track, ModelVersion versio
   since_ = progress_->since;
 }
 
-const TrialCopy& TrialRound::copy_on(const TrialWorker& worker) const {
+const TrialCopy& TrialRound::copy_on(const WorkerView& worker) const {
   static const TrialCopy kNoCopy;
   const auto found = progress_->copies.find(worker.pod_uid);
   if (found == progress_->copies.end() || found->second.incarnation != worker.incarnation)
@@ -83,7 +83,7 @@ const TrialCopy& TrialRound::copy_on(const TrialWorker& worker) const {
   return counts ? copy : kNoCopy;
 }
 
-void TrialRound::ask(const TrialWorker& worker) {
+void TrialRound::ask(const WorkerView& worker) {
   using State = TrialCopy::State;
   const TrialCopy& copy = copy_on(worker);
   asked_.push_back(&worker);
@@ -97,7 +97,7 @@ void TrialRound::ask(const TrialWorker& worker) {
     if (tally_.digest.empty()) tally_.digest = copy.digest;
   } else if (copy.state != State::kLoading) {
     if (!tally_.failure || (copy.has_failed() && tally_.failed == 0))
-      tally_.failure = {copy.failure.reason, worker.pod_name.str() + ": " + copy.failure.message};
+      tally_.failure = {copy.failure.reason, copy.failure.message, worker.pod_name};
     ++(copy.has_failed() ? tally_.failed : tally_.refused);
     tally_.without_room += copy.lacks_slot ? 1 : 0;
     tally_.has_no_output |= copy.state == State::kNoOutput;
@@ -105,8 +105,8 @@ void TrialRound::ask(const TrialWorker& worker) {
 }
 
 void TrialRound::ask(const std::set<Text>& pod_uids) {
-  for (const TrialWorker& worker : *world_.workers) {
-    if (worker.answers && pod_uids.contains(worker.pod_uid)) ask(worker);
+  for (const WorkerView& worker : *world_.workers) {
+    if (worker.takes_trials() && pod_uids.contains(worker.pod_uid)) ask(worker);
   }
 }
 
@@ -116,8 +116,8 @@ void TrialRound::ask_spares(bool after_failures) {
            tally_.asked == tally_.refused + (after_failures ? tally_.failed : 0);
   };
   if (!needs_spare()) return;
-  for (const TrialWorker* worker : rank_workers(world_, progress_, trial_.version.needs_agent,
-                                                asked_.size() + kTrialSparesMax)) {
+  for (const WorkerView* worker : rank_workers(world_, progress_, trial_.version.needs_agent,
+                                               asked_.size() + kTrialSparesMax)) {
     if (!needs_spare()) break;
     if (std::ranges::find(asked_, worker) != asked_.end()) continue;
     ++tally_.spares;
@@ -125,18 +125,18 @@ void TrialRound::ask_spares(bool after_failures) {
   }
 }
 
-TrialPlan& TrialRound::finish(ModelPlan& plan, const Period& period) {
+TrialPlan& TrialRound::finish(Agenda& agenda, const Period& period) {
   std::optional<Holders> holders;
-  for (const TrialWorker* worker : period ? std::span(asked_) : std::span<const TrialWorker*>()) {
+  for (const WorkerView* worker : period ? std::span(asked_) : std::span<const WorkerView*>()) {
     const TrialCopy& copy = copy_on(*worker);
     const std::optional<Duration> wait = period(*worker, copy);
     const bool is_due = !copy.is_running && (!copy.at || (wait && *copy.at + *wait <= now_));
-    if (wait) wake_at(plan, (is_due || copy.is_running ? now_ : *copy.at) + *wait);
+    if (wait) wake_at(agenda.recheck_at, (is_due || copy.is_running ? now_ : *copy.at) + *wait);
     if (!is_due) continue;
     if (!holders) holders = holders_of(world_, trial_.version);
-    trial_.calls.push_back({*worker, hints_for(*holders, worker->pod_uid)});
+    trial_.calls.push_back({worker, hints_for(*holders, *worker)});
   }
-  return plan.trials.emplace_back(std::move(trial_));
+  return agenda.trials.emplace_back(std::move(trial_));
 }
 
 }  // namespace dynamod::controllers::model

@@ -11,7 +11,7 @@
 #include <string>
 #include <vector>
 
-#include "controllers/model/planning/plan.h"
+#include "controllers/model/planning/model_plan.h"
 
 namespace dynamod::controllers::model {
 
@@ -20,9 +20,9 @@ inline constexpr std::size_t kTrialSparesMax = 3;
 
 // The agents that answer, load on demand and are not sick, best first: those that have the model or
 // have loaded it in `progress`, and then in the order in which gateways try them. At most `count`.
-[[nodiscard]] std::vector<const TrialWorker*> rank_workers(const ModelWorld& world,
-                                                           const TrialProgress* progress,
-                                                           bool needs_agent, std::size_t count);
+[[nodiscard]] std::vector<const WorkerView*> rank_workers(const ModelWorld& world,
+                                                          const TrialProgress* progress,
+                                                          bool needs_agent, std::size_t count);
 
 struct TrialTally {
   std::size_t asked = 0;
@@ -36,7 +36,7 @@ struct TrialTally {
   bool has_no_output = false;
   bool is_running = false;
   std::string digest = {};
-  std::optional<Failure> failure = {};  // the first, after its pod's name; a refusal comes last
+  std::optional<Failure> failure = {};  // the first, with its pod; a refusal comes last
 
   [[nodiscard]] bool none_can_load() const { return asked > 0 && asked == failed + refused; }
 };
@@ -44,9 +44,9 @@ struct TrialTally {
 class TrialRound {
  public:
   // How long after its last call or failure a copy is asked for again; nothing for never.
-  using Period = std::function<std::optional<Duration>(const TrialWorker&, const TrialCopy&)>;
+  using Period = std::function<std::optional<Duration>(const WorkerView&, const TrialCopy&)>;
 
-  // `world` has `workers`, and outlives the round.
+  // `world` outlives the round.
   TrialRound(const ModelWorld& world, Track track, ModelVersion version, std::string name,
              SteadyTime now);
 
@@ -65,12 +65,13 @@ class TrialRound {
 
   [[nodiscard]] SteadyTime since() const { return since_; }
 
-  // Adds the trial to the plan, with the calls that are due. Without a period it only stays alive.
-  TrialPlan& finish(ModelPlan& plan, const Period& period);
+  // Adds the trial to the agenda, with the calls that are due. Without a period it only stays
+  // alive.
+  TrialPlan& finish(Agenda& agenda, const Period& period);
 
  private:
-  [[nodiscard]] const TrialCopy& copy_on(const TrialWorker& worker) const;
-  void ask(const TrialWorker& worker);
+  [[nodiscard]] const TrialCopy& copy_on(const WorkerView& worker) const;
+  void ask(const WorkerView& worker);
 
   const ModelWorld& world_;
   const TrialProgress* progress_;
@@ -78,7 +79,7 @@ class TrialRound {
   SteadyTime now_;
   SteadyTime since_;
   TrialTally tally_;
-  std::vector<const TrialWorker*> asked_;
+  std::vector<const WorkerView*> asked_;
 };
 
 }  // namespace dynamod::controllers::model

@@ -1,7 +1,7 @@
 // The trial of an update and the check of an accepted version, from answers to the status.
 #include <gmock/gmock.h>
 
-#include "controllers/model/planning/check.h"
+#include "controllers/model/planning/plan_parts.h"
 #include "controllers/model/planning/test_scene.h"
 #include "kinds/model/assessment.h"
 
@@ -223,7 +223,7 @@ TEST(Deletion, AModelThatOnlyAnotherFinalizerKeepsHasAVerdictForEachWorker) {
   scene.applied = applied_for(ModelBuilder(scene.model));
   scene.model.metadata.deletion_timestamp = kWall;
   scene.model.metadata.finalizers = {"foregroundDeletion"};
-  EXPECT_EQ(scene.plan().verdicts.size(), 2U);
+  EXPECT_EQ(scene.plan().shown.size(), 2U);
 }
 
 TEST(NewPlacement, KeepsTheRevisionThatServesAndWaitsForACopy) {

@@ -9,20 +9,21 @@
 #include <vector>
 
 #include "base/result.h"
+#include "kinds/model/dynamo_model.h"
 
 namespace dynamod::controllers::model {
 
 struct Applied {
   // Every name not yet known to be unloaded everywhere; the wanted one first.
-  std::vector<std::string> names;
+  std::vector<std::string> names = {};
   // sha256 (hex) of the URI that adapters of this model come from.
   std::string source;
   // Set while a change of the source is rolled out: listed adapters may still be of this older
   // source.
-  std::optional<std::string> from;
+  std::optional<std::string> from = {};
   // Of the names: those that a load may still bring where the status does not tell of it
   // (witness.h).
-  std::vector<std::string> unsure;
+  std::vector<std::string> unsure = {};
   // No worker was asked to load any of the names, and none has listed one. It is cleared before the
   // first load is sent.
   bool unsent = false;
@@ -35,15 +36,26 @@ struct Applied {
 
   [[nodiscard]] bool holds(std::string_view name) const;
 
+  static constexpr void fields(auto&& field) {
+    field("names", &Applied::names, kube::kRequired);
+    field("source", &Applied::source, kube::kRequired);
+    field("from", &Applied::from);
+    field("unsure", &Applied::unsure);
+    field("unsent", &Applied::unsent);
+    field("integrity", &Applied::integrity);
+    field("revision", &Applied::revision);
+    field("request", &Applied::request);
+  }
+
   friend bool operator==(const Applied&, const Applied&) = default;
 };
 
-// {"names":["a"],"source":"<hex>","from":"<hex>","unsure":["a"],"unsent":true}, and "integrity",
-// "revision" and "request"; all but the first two only when they are set.
 [[nodiscard]] std::string encode_applied(const Applied& applied);
 // Error kInvalid for anything else; the caller treats the model as taken over from another
 // operator.
 [[nodiscard]] Result<Applied> decode_applied(std::string_view annotation);
+// What outlives the object in its annotation; nothing when there is none or it is garbage.
+[[nodiscard]] std::optional<Applied> applied_of(const kinds::DynamoModel& model);
 
 // The form in which sources are compared: sha256 (hex) of the URI as written.
 [[nodiscard]] std::string source_hash(std::string_view uri);

@@ -2,6 +2,7 @@
 // carries.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <memory>
 #include <string>
@@ -81,10 +82,16 @@ struct Operation {
   friend bool operator==(const Operation&, const Operation&) = default;
 };
 
+// `first`, doubled for each earlier failure in a row, up to `longest`.
+[[nodiscard]] inline Duration backoff(Duration first, unsigned earlier_failures, Duration longest) {
+  return std::min(first * (1U << std::min(earlier_failures, 10U)), longest);
+}
+
 // Why a call did not succeed, as the status reports it.
 struct Failure {
   lora::EndpointReason reason = lora::EndpointReason::kLoadFailed;
   std::string message;
+  Text pod = {};  // set where a failure on one worker is reported for the model
 
   friend bool operator==(const Failure&, const Failure&) = default;
 };

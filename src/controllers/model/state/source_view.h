@@ -30,10 +30,10 @@ struct ResolveCall {
   ModelVersion version = {};
   std::optional<Duration> interval = {};  // also the longest wait after a failure
   std::string request = {};
-  bool is_fresh = false;  // earlier results are discarded, and so is a call in flight
-  // Set if an agent may answer from its cache. The agents with these addresses are asked in turn.
-  std::optional<std::vector<std::string>> cached_at = {};
-  bool asks_source_first = false;  // caches answer only if the source cannot be reached
+  bool is_fresh = false;     // earlier results are discarded, and so is a call in flight
+  bool takes_cache = false;  // an agent may answer from its cache
+  std::vector<std::string> caches = {};  // the addresses of such agents, which are asked in turn
+  bool asks_source_first = false;        // caches answer only if the source cannot be reached
 };
 
 struct SourceView {

@@ -16,7 +16,7 @@ bool is_same_trial(const ModelVersion& a, const ModelVersion& b) {
   return has_same_source(a, b) && a.revision == b.revision && demand_terms(a) == demand_terms(b);
 }
 
-void record_call(TrialCopy& copy, const TrialWorker& worker, std::size_t attempt, SteadyTime now) {
+void record_call(TrialCopy& copy, const WorkerView& worker, std::size_t attempt, SteadyTime now) {
   const bool is_outdated = copy.attempt != attempt && copy.state != TrialCopy::State::kLoaded;
   if (is_outdated || copy.incarnation != worker.incarnation) copy = {};
   copy.incarnation = worker.incarnation;

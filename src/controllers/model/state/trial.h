@@ -13,23 +13,10 @@
 
 #include "base/system/clock.h"
 #include "controllers/model/state/version.h"
+#include "controllers/model/state/worker_view.h"
 #include "protocol/worker/ensure.h"
-#include "protocol/worker/worker_traits.h"
 
 namespace dynamod::controllers::model {
-
-// An endpoint of the base model.
-struct TrialWorker {
-  Text pod_name = {};
-  Text pod_uid = {};
-  Text incarnation = {};
-  Text address = {};
-  std::uint64_t key = 0;  // placement::rendezvous_key() of the pod's UID
-  worker::WorkerTraits traits = {};
-  bool answers = false;
-  bool is_dynamo = false;
-  bool predates_process = false;
-};
 
 // What an agent lists about a model beside its kept copy: a loaded copy, or a recent failure.
 struct DemandReport {
@@ -82,7 +69,7 @@ struct TrialProgress {
 };
 
 struct TrialCall {
-  TrialWorker worker = {};
+  const WorkerView* worker = nullptr;  // of the world
   PeerHints hints = {};
 };
 
@@ -99,7 +86,7 @@ struct TrialPlan {
 // Whether the answers of a trial of one version hold for the other.
 [[nodiscard]] bool is_same_trial(const ModelVersion& a, const ModelVersion& b);
 
-void record_call(TrialCopy& copy, const TrialWorker& worker, std::size_t attempt, SteadyTime now);
+void record_call(TrialCopy& copy, const WorkerView& worker, std::size_t attempt, SteadyTime now);
 void record_answer(TrialCopy& copy, Track track, const worker::EnsureOutcome& outcome,
                    SteadyTime now);
 

@@ -3,7 +3,6 @@
 
 #include <cstdint>
 #include <optional>
-#include <string>
 
 #include "controllers/model/state/operation.h"
 #include "kinds/model/canary.h"
@@ -20,7 +19,7 @@ struct UpdateTrial {
   };
 
   State state = State::kNone;
-  Failure failure = {};  // of kFailed
+  std::optional<Failure> failure = {};  // of kFailed; empty if its loads have ended engines
   SteadyTime since = {};
 
   [[nodiscard]] bool holds_back() const {
@@ -60,14 +59,34 @@ enum class CanaryState : std::uint8_t {
   kPromoting,  // it keeps its share until the rollout of spec.source makes it the stable version
 };
 
+enum class CanaryCause : std::uint8_t {
+  kNone,
+  kSpec,  // see CanaryView::rejection
+  kDynamoWorker,
+  kNoGateway,
+  kOneVersionPerName,
+  kOldAgent,
+  kNoStableVersion,
+  kScaledToZero,
+  kSuspended,
+  kModelIdle,
+  kNoWorker,
+  kStoredFailure,  // a restarted operator has not tried it yet
+  kPredecessor,    // spec.canary names the next one while this one is promoted
+};
+
 struct CanaryResult {
   CanaryState state = CanaryState::kNone;
-  // Has a version and a weight only in kServing and kPromoting. Absent only in kNone.
-  std::optional<kinds::CanaryStatus> status = {};
-  bool is_ready = false;  // the condition CanaryReady
-  std::string reason = {};
-  std::string message = {};
+  CanaryCause cause = CanaryCause::kNone;
+  Text pod = {};                    // that causes a rejection
+  kinds::CanaryStatus status = {};  // it has a weight only in kServing and kPromoting
+  std::optional<Failure> load_failure = {};
+  std::optional<Failure> resolve_failure = {};
   bool is_active = false;  // it calls workers; otherwise its resolution can be discarded
+
+  [[nodiscard]] bool is_ready() const {
+    return state >= CanaryState::kServing && cause == CanaryCause::kNone;
+  }
 };
 
 }  // namespace dynamod::controllers::model

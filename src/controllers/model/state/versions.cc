@@ -33,8 +33,8 @@ bool is_lost(const ModelWorld& world, const std::string& revision) {
     });
   };
   const auto is_untried = [&](const EndpointView& endpoint) {
-    return endpoint.should_hold && endpoint.callable && !endpoint.contact &&
-           !endpoint.adapter(world.model->spec.model_name).failed;
+    return endpoint.should_hold && endpoint.worker->is_reachable() &&
+           !endpoint.adapter(world.name()).failed;
   };
   return is_gone_from_source(world, revision) && listed_digest(world.demand, revision).empty() &&
          std::ranges::none_of(world.endpoints, may_have_it) &&
@@ -49,8 +49,8 @@ std::string inherited_revision(const ModelWorld& world, const Versions& versions
 
   const bool may_move = is_placed(model) || !model.status.selector.empty() ||
                         model.status.accepted->model_name != model.spec.model_name;
-  const bool is_edited = model.status.observed_generation != model.metadata.generation;
-  if (!is_edited || !may_move || world.source.interval || !world.applied || world.applied->from)
+  if (!world.is_edited() || !may_move || world.source.interval || !world.applied ||
+      world.applied->from)
     return "";
   // The revision of a directory can differ from node to node.
   const bool adds_workers = !model.status.selector.empty() && !is_on_demand(model);
@@ -100,7 +100,7 @@ bool takes_resolution(const ModelWorld& world, const Versions& versions, bool is
 bool can_try_secret(const ModelWorld& world) {
   return is_on_demand(*world.model) || world.source.has_resolver ||
          std::ranges::none_of(world.endpoints, [](const EndpointView& endpoint) {
-           return endpoint.listed_once && !endpoint.traits.enforces_terms;
+           return endpoint.worker->listed_once && !endpoint.worker->traits.enforces_terms;
          });
 }
 
@@ -151,7 +151,7 @@ std::string served_revision(const kinds::DynamoModelStatus& status, const std::s
 
 bool is_gone_from_source(const ModelWorld& world, const std::string& revision) {
   return std::ranges::any_of(world.endpoints, [&](const EndpointView& endpoint) {
-    const AdapterView& adapter = endpoint.adapter(world.model->spec.model_name);
+    const AdapterView& adapter = endpoint.adapter(world.name());
     const auto& failed = adapter.failed;
     return failed && !adapter.running &&
            failed->failure.reason == lora::EndpointReason::kSourceChanged &&
@@ -171,6 +171,14 @@ bool changes_secret(const ModelWorld& world) {
   const ModelVersion& spec = world.source.version;
   return accepted && accepted->secret_name != spec.secret() && !world.source.denial &&
          has_same_source(from_status(*accepted), spec);
+}
+
+Mode mode_of(const ModelWorld& world) {
+  if (world.model->metadata.deleting()) return Mode::kDeleting;
+  if (world.discovery_failure || !world.problems.empty()) return Mode::kIdle;
+  if (!world.is_lora()) return Mode::kTracked;
+  if (world.conflict_owner) return Mode::kConflict;
+  return is_halted(world) ? Mode::kHalted : Mode::kActive;
 }
 
 bool is_halted(const ModelWorld& world) {

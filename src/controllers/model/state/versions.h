@@ -4,6 +4,7 @@
 // it, so a digest that has met the terms comes only from an agent or from the status.
 #pragma once
 
+#include <cstdint>
 #include <optional>
 #include <string>
 
@@ -33,6 +34,16 @@ struct Versions {
   bool is_update = false;  // gateways serve other content than the wanted one
 
   [[nodiscard]] bool is_unresolved() const { return tracks_revision && wanted.revision.empty(); }
+
+  // No agent has found content that meets the wanted pin or signature yet.
+  [[nodiscard]] bool is_unverified() const {
+    return !wanted.integrity.empty() && wanted.digest.empty();
+  }
+
+  // The wanted version is the tested canary, so a worker has loaded it already.
+  [[nodiscard]] bool is_promotion() const {
+    return promoted && compare(*promoted, wanted) == Match::kSame;
+  }
 };
 
 [[nodiscard]] Versions read_versions(const ModelWorld& world);
@@ -50,6 +61,17 @@ struct Versions {
 
 // Whether the accepted version has the spec's source, but another Secret.
 [[nodiscard]] bool changes_secret(const ModelWorld& world);
+
+enum class Mode : std::uint8_t {
+  kDeleting,
+  kIdle,      // the spec is invalid, or the workers are unknown
+  kTracked,   // it is no lora, so nothing is loaded
+  kConflict,  // another model owns its name
+  kHalted,    // it is suspended, or the policy denies its source
+  kActive,
+};
+
+[[nodiscard]] Mode mode_of(const ModelWorld& world);
 
 // Whether no load may start: the model is suspended, or the policy denies its source.
 [[nodiscard]] bool is_halted(const ModelWorld& world);

@@ -44,8 +44,7 @@ bool is_loading(const AdapterView& adapter) {
 
 }  // namespace
 
-const kinds::ModelEndpoint* find_seen(const kinds::DynamoModelStatus& status,
-                                      const EndpointView& endpoint) {
+const kinds::ModelEndpoint* find_seen(const kinds::DynamoModelStatus& status, const WorkerView& endpoint) {
   const kinds::ModelEndpoint* seen = find_named(status, endpoint.pod_name);
   return seen != nullptr && seen->pod_uid == endpoint.pod_uid ? seen : nullptr;
 }
@@ -57,7 +56,7 @@ bool admits_load_anywhere(const kinds::DynamoModelStatus& status) {
          (status.endpoints.size() >= kLargeStatusEndpoints && status.selector.empty());
 }
 
-bool admits_load(const kinds::DynamoModelStatus& status, const EndpointView& endpoint) {
+bool admits_load(const kinds::DynamoModelStatus& status, const WorkerView& endpoint) {
   if (says_nothing(status)) return true;
   // An older CRD keeps the names of the pods, and neither their uids nor our reasons.
   const kinds::ModelEndpoint* seen = find_named(status, endpoint.pod_name);
@@ -75,7 +74,7 @@ bool may_have_sent_load(const ModelWorld& world, const std::string& name,
   if (std::ranges::find(applied.unsure, name) != applied.unsure.end()) return true;
   // The status is about the first name: the one that was wanted when it was written.
   if (applied.names.empty() || applied.names.front() != name) return false;
-  return applied.from || admits_load(world.model->status, endpoint);
+  return applied.from || admits_load(world.status(), *endpoint.worker);
 }
 
 std::vector<std::string> unsure_names(const ModelWorld& world, const Applied& applied) {
@@ -83,9 +82,10 @@ std::vector<std::string> unsure_names(const ModelWorld& world, const Applied& ap
   for (const std::string& name : applied.names) {
     const bool is_wanted = name == world.model->spec.model_name;
     const auto is_unseen = [&](const EndpointView& endpoint) {
+      if (!is_loading(endpoint.adapter(name))) return false;
       const bool is_told = is_wanted && endpoint.is_endpoint &&
-                           (applied.from || admits_load(world.model->status, endpoint));
-      return !endpoint.terminating && !is_told && is_loading(endpoint.adapter(name));
+                           (applied.from || admits_load(world.status(), *endpoint.worker));
+      return !endpoint.worker->terminating && !is_told;
     };
     if (std::ranges::any_of(world.endpoints, is_unseen)) unsure.push_back(name);
   }

@@ -14,14 +14,12 @@ namespace dynamod::controllers::model {
 inline constexpr std::size_t kLargeStatusEndpoints = 32;
 
 // What the stored status says of the endpoint's pod; null when it says nothing of this pod.
-[[nodiscard]] const kinds::ModelEndpoint* find_seen(const kinds::DynamoModelStatus& status,
-                                                    const EndpointView& endpoint);
+[[nodiscard]] const kinds::ModelEndpoint* find_seen(const kinds::DynamoModelStatus& status, const WorkerView& endpoint);
 
 // True when, by the stored status, a load of the model's wanted adapter may be under way on this
 // worker: the status says nothing yet, or lists the pod, and not as one that is at rest. A large
 // status (status_pacing.h) also admits loads on the pods that it does not list.
-[[nodiscard]] bool admits_load(const kinds::DynamoModelStatus& status,
-                               const EndpointView& endpoint);
+[[nodiscard]] bool admits_load(const kinds::DynamoModelStatus& status, const WorkerView& endpoint);
 
 // Whether the stored status admits loads on pods that it does not list.
 [[nodiscard]] bool admits_load_anywhere(const kinds::DynamoModelStatus& status);

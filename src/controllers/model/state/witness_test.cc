@@ -17,13 +17,13 @@ TEST(FindSeen, FindsAPodInAnyOrderAndNoOtherOfItsName) {
   const auto model = lora("x").seen("w-2", "Loaded").seen("w-0", "Loading").seen("w-1", "Loaded");
   const kinds::DynamoModelStatus& status = model.get().status;
   for (const char* pod : {"w-0", "w-1", "w-2"}) {
-    const auto* seen = find_seen(status, worker(pod).get());
+    const auto* seen = find_seen(status, *worker(pod).get().worker);
     ASSERT_NE(seen, nullptr) << pod;
     EXPECT_EQ(seen->pod_name, pod);
   }
-  EXPECT_EQ(find_seen(status, worker("w-3").get()), nullptr);
+  EXPECT_EQ(find_seen(status, *worker("w-3").get().worker), nullptr);
   const auto successor = worker("w-1").with([](auto& w) { w.pod_uid = "another"; });
-  EXPECT_EQ(find_seen(status, successor.get()), nullptr);
+  EXPECT_EQ(find_seen(status, *successor.get().worker), nullptr);
 }
 
 EndpointBuilder restarted(const std::string& pod) {
@@ -74,7 +74,7 @@ TEST(AdmitsLoad, OnlyWhereTheStatusSaysThatTheEndpointRestsOrDoesNotListItNoLoad
   };
 
   for (const auto& c : cases)
-    EXPECT_EQ(admits_load(c.model.get().status, c.endpoint.get()), c.admits) << c.what;
+    EXPECT_EQ(admits_load(c.model.get().status, *c.endpoint.get().worker), c.admits) << c.what;
 }
 
 TEST(MayHaveSentLoad, TheStatusSpeaksForTheWantedNameAndTheAnnotationForTheOthers) {

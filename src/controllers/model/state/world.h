@@ -1,8 +1,8 @@
 // What one look at a model sees: the object, the workers of its base model, and what is known of
-// its adapters there. Filled by observe.cc, read by the pure functions of judge.h, plan.h and
-// report.h.
+// its adapters there. Filled by observer.cc, read by the pure functions of planning/ and status/.
 #pragma once
 
+#include <algorithm>
 #include <map>
 #include <memory>
 #include <optional>
@@ -11,7 +11,7 @@
 
 #include "base/system/clock.h"
 #include "base/text/text.h"
-#include "controllers/model/state/history_view.h"
+#include "controllers/model/state/record.h"
 #include "controllers/model/state/operation.h"
 #include "controllers/model/state/pending_load.h"
 #include "controllers/model/state/placement_view.h"
@@ -19,18 +19,17 @@
 #include "controllers/model/state/served_models.h"
 #include "controllers/model/state/source_view.h"
 #include "controllers/model/state/trial.h"
+#include "controllers/model/state/worker_view.h"
 #include "kinds/model/dynamo_model.h"
 #include "kube/validation.h"
-#include "protocol/lora/endpoint_reason.h"
 #include "protocol/worker/adapter_report.h"
-#include "protocol/worker/worker_traits.h"
 
 namespace dynamod::controllers::model {
 
 // One adapter name on one worker.
 struct AdapterView {
   bool listed = false;                // the worker's last list names it
-  std::optional<std::string> source;  // known: a load of ours put it there in this incarnation
+  std::optional<Text> source;         // known: a load of ours put it there in this incarnation
   std::optional<Operation> running;
   std::optional<FailedOperation> failed;
   std::optional<FailedOperation> failed_fallback;  // see Operation::falls_back
@@ -42,44 +41,27 @@ struct AdapterView {
   bool owed = false;  // the pod's debt names it (or its slug twin): what is there is not trusted
   std::optional<CopyTerms> amended;  // the terms that the agent has last agreed to change to
   SteadyTime called_at{};            // when the last call began, if `amended` is set
+
+  [[nodiscard]] bool runs(Operation::Kind kind) const { return running && running->kind == kind; }
 };
 
-// A worker as its pod and its last answers show it.
+// What one worker is to one model.
 struct EndpointView {
-  Text pod_name;
-  Text pod_uid;
-  Text container_id;
-  Text address;             // "http://10.0.1.5:9090"
+  std::shared_ptr<const WorkerView> worker;
   bool is_endpoint = true;  // of the base model's Service: the status lists it
   bool should_hold = true;  // the wanted adapter belongs on it; otherwise it is only unloaded from
-  bool pod_ready = false;
-  bool callable = false;  // its containers are ready and it has an address
-  bool terminating = false;
-  std::string pod_message;         // why it is not ready, from the pod
-  bool listed_once = false;        // answered a list in this incarnation
-  std::optional<Failure> contact;  // why its last lists failed; nothing while they work
-  bool predates_process = true;    // an earlier process may have called it
-  bool has_answered = false;       // a list of this process, in any incarnation
-  // It predates this process and is set up for a gateway, which may be starting too.
-  bool awaits_gateway = false;
-  // A vLLM prefill worker of a disaggregated graph: its group; and whether a sibling there serves
-  // the adapter.
-  std::optional<std::string> prefill_group;
   // A name with the wanted name's discovery slug that a deleted model left here: it must go before
   // ours can come.
-  std::optional<std::string> blocking_debt;
-  bool is_dynamo = false;  // by its list; such a worker tells adapters apart by lora::lora_id()
+  const std::string* blocking_debt = nullptr;
   // Another listed name with the wanted name's lora_id, while the wanted one is not listed.
   std::optional<std::string> id_collision;
   std::map<std::string, AdapterView> adapters;  // by name: the wanted one and those held
-  worker::WorkerTraits traits;
-  std::uint64_t group = 0;  // for a placed model; see FleetWorker
-  std::optional<SteadyTime> terminating_since;  // as far as this process has seen
 
-  // This process has asked it, and got an answer or none: until then nothing new is known of it.
-  [[nodiscard]] bool asked() const { return !callable || listed_once || contact.has_value(); }
-
-  [[nodiscard]] const AdapterView& adapter(const std::string& name) const;
+  [[nodiscard]] const AdapterView& adapter(const std::string& name) const {
+    static const AdapterView kUnknown;
+    const auto place = adapters.find(name);
+    return place == adapters.end() ? kUnknown : place->second;
+  }
 };
 
 // Discovery does not work: nothing is concluded, and nothing is unloaded, from what the caches
@@ -88,8 +70,10 @@ struct DiscoveryFailure {
   std::string message;  // the error, the missing right, when the workers were last seen
 };
 
+using ModelPtr = std::shared_ptr<const kinds::DynamoModel>;
+
 struct ModelWorld {
-  std::shared_ptr<const kinds::DynamoModel> model;
+  ModelPtr model;
   std::optional<Applied> applied;
   std::vector<kube::Problem> problems;  // of the spec
   // Another object with the same modelName on another base model: it works, and clients may be
@@ -109,13 +93,45 @@ struct ModelWorld {
   std::shared_ptr<const ServedModels> served;  // in its namespace; null while it has endpoints
   SourceView source;
   CanaryView canary;  // if the spec has one
-  // All endpoints of the base model, by pod name. Null for an All model that needs no trial.
-  std::shared_ptr<const std::vector<TrialWorker>> workers;
+  std::shared_ptr<const std::vector<WorkerView>> workers;  // all of the base model, by pod name
+  bool may_have_dynamo = true;  // false once workers have answered, and none is Dynamo's
   std::vector<DemandReport> demand;
   std::map<Track, TrialProgress> trials;
   HistoryView history;
   // This process saw the object before any operator had written to it.
   bool known_since_creation = false;
+
+  [[nodiscard]] const std::string& name() const { return model->spec.model_name; }
+
+  [[nodiscard]] const kinds::DynamoModelStatus& status() const { return model->status; }
+
+  [[nodiscard]] bool is_lora() const { return model->spec.model_type == kinds::ModelType::kLora; }
+
+  // The stored status describes an earlier spec.
+  [[nodiscard]] bool is_edited() const {
+    return status().observed_generation != model->metadata.generation;
+  }
+
+  // An adapter that changes no answer of the engine is refused, where the worker has our agent.
+  [[nodiscard]] bool wants_proof() const {
+    return model->metadata.annotation("dynamod.dev/probe") == "true";
+  }
+
+  [[nodiscard]] bool owns(const std::string& adapter) const {
+    return std::ranges::count(owned_names, adapter) > 0;
+  }
+
+  [[nodiscard]] bool is_listed(const std::string& adapter) const {
+    return std::ranges::any_of(endpoints, [&](auto& one) { return one.adapter(adapter).listed; });
+  }
+
+  [[nodiscard]] bool has_assigned_copy() const {
+    return std::ranges::any_of(endpoints, &EndpointView::should_hold);
+  }
+
+  [[nodiscard]] bool awaits_worker() const {
+    return std::ranges::any_of(endpoints, [](auto& one) { return one.worker->is_awaited(); });
+  }
 };
 
 }  // namespace dynamod::controllers::model

@@ -1,91 +1,82 @@
-// A change that has an event is written at once, so the next reconcile does not repeat the event.
-#include "controllers/model/status/canary_report.h"
-
-#include <optional>
-#include <utility>
-
+// The condition CanaryReady.
 #include <fmt/format.h>
 
-#include "kube/condition.h"
+#include "controllers/model/status/status_parts.h"
+#include "kinds/model/canary_validation.h"
 
 namespace dynamod::controllers::model {
 
 namespace {
 
-// Flux reads this condition and not CanaryReady, and would otherwise call the model current.
-constexpr std::string_view kReconcilingCondition = "Reconciling";
-
-std::optional<ModelEvent> canary_event(const kinds::DynamoModel& model, const CanaryResult& plan,
-                                       const kinds::DynamoModelStatus& next) {
-  const kinds::CanaryStatus before = model.status.canary.value_or(kinds::CanaryStatus());
-  const auto& was = before.accepted;
-  const auto is_canary = [&](const std::optional<kinds::AcceptedVersion>& stable) {
-    return was && stable && has_same_source(from_status(*was), from_status(*stable));
-  };
-  if (is_canary(next.accepted) && !is_canary(model.status.accepted))
-    return ModelEvent{false, "CanaryPromoted", "The canary has become the stable version"};
-  if (plan.state == CanaryState::kNone && was && !model.metadata.deleting())
-    return ModelEvent{false, "CanaryRemoved", "The stable version gets all requests"};
-  if (plan.state == CanaryState::kRejected || plan.state == CanaryState::kFailed) {
-    const kube::Condition* stored =
-        kube::find_condition(model.status.conditions, kinds::kCanaryReadyCondition);
-    if (stored != nullptr && stored->reason == plan.reason) return std::nullopt;
-    return ModelEvent{true, "CanaryFailed", plan.reason + ": " + plan.message};
+Obstacle explain_progress(const CanaryResult& canary) {
+  const kinds::CanaryStatus& status = canary.status;
+  if (canary.state == CanaryState::kPromoting) {
+    return {"Promoting", fmt::format("Keeps {} % of the requests until spec.source is rolled out: "
+                                     "see the condition Ready",
+                                     status.weight)};
   }
-  if (plan.state != CanaryState::kServing) return std::nullopt;
-  const kinds::CanaryStatus& now = *plan.status;
-  if (!was || compare(from_status(*was), from_status(*now.accepted)) != Match::kSame) {
-    return ModelEvent{false, "CanaryReady",
-                      fmt::format("The canary is loaded, and gets {} % of the requests{}{}",
-                                  now.weight, now.digest.empty() ? "" : ": ", now.digest)};
+  if (canary.state == CanaryState::kFailed) {
+    const Failure& failure =
+        canary.resolve_failure ? *canary.resolve_failure : *canary.load_failure;
+    return {std::string(to_string(failure.reason)),
+            "Takes no traffic: " + kinds::with_canary_paths(message_with_pod(failure))};
   }
-  if (before.weight == now.weight) return std::nullopt;
-  return ModelEvent{false, "CanaryWeightChanged",
-                    fmt::format("The canary gets {} % of the requests instead of {} %", now.weight,
-                                before.weight)};
-}
-
-void put_canary_conditions(const kinds::DynamoModel& model, const CanaryResult& plan, WallTime now,
-                           std::vector<kube::Condition>& conditions) {
-  const auto put = [&](std::string_view type, bool is_true, std::string message) {
-    kube::Condition condition;
-    condition.type = type;
-    condition.status = is_true ? kube::ConditionStatus::kTrue : kube::ConditionStatus::kFalse;
-    condition.reason = plan.reason;
-    condition.message = std::move(message);
-    condition.observed_generation = model.metadata.generation;
-    kube::set_condition(conditions, std::move(condition),
-                        std::chrono::floor<std::chrono::seconds>(now));
-  };
-  const bool has_canary = plan.state != CanaryState::kNone;
-  const bool is_pending = has_canary && !plan.is_ready;
-  if (has_canary) put(kinds::kCanaryReadyCondition, plan.is_ready, plan.message);
-  if (is_pending) put(kReconcilingCondition, true, "See the condition CanaryReady");
-  std::erase_if(conditions, [&](const kube::Condition& one) {
-    return (one.type == kinds::kCanaryReadyCondition && !has_canary) ||
-           (one.type == kReconcilingCondition && !is_pending);
-  });
+  // One message for kResolving and kLoading saves a write.
+  if (canary.state != CanaryState::kServing)
+    return {"Loading", "Takes no traffic until a worker has loaded it"};
+  std::string message = fmt::format("Gets {} % of the requests; loaded on {} of {} worker(s)",
+                                    status.weight, status.ready_endpoints, status.total_endpoints);
+  if (const auto& failure = canary.load_failure)
+    message += fmt::format("; {} on {}", to_string(failure->reason), message_with_pod(*failure));
+  if (const auto& failure = canary.resolve_failure)
+    message += "; the source could not be resolved again: " + failure->message;
+  return {"Loaded", message};
 }
 
 }  // namespace
 
-void report_canary(const kinds::DynamoModel& model, const CanaryResult& plan, WallTime now,
-                   ModelReport& report) {
-  report.status.canary = plan.status;
-  put_canary_conditions(model, plan, now, report.status.conditions);
-  if (report.premature) return;
-  report.urgent |= !routes_alike(model.status.canary, plan.status);
-  std::optional<ModelEvent> event = canary_event(model, plan, report.status);
-  if (!event) return;
-  report.events.push_back(*std::move(event));
-  report.urgent = true;
-  report.just_began = false;
-}
-
-bool routes_alike(const std::optional<kinds::CanaryStatus>& a,
-                  const std::optional<kinds::CanaryStatus>& b) {
-  if (a && b) return a->accepted == b->accepted && a->weight == b->weight;
-  return !(a && a->accepted) && !(b && b->accepted);
+Obstacle canary_condition(const ModelWorld& world, const CanaryResult& canary) {
+  const std::string pod = canary.pod.str();
+  switch (canary.cause) {
+    case CanaryCause::kNone:
+      break;
+    case CanaryCause::kSpec:
+      return *world.canary.rejection;
+    case CanaryCause::kDynamoWorker:
+      return {"CanaryUnsupported",
+              pod +
+                  " is a Dynamo worker, which cannot hold two versions of a name: remove "
+                  "spec.canary, and test the new version as a DynamoModel with another modelName"};
+    case CanaryCause::kNoGateway:
+      return {"GatewayRequired",
+              fmt::format("A canary needs a gateway, and none is connected to the workers: add the "
+                          "annotation {}: \"true\" to the graph, or run `dynamod gateway` in front "
+                          "of workers with agents. The engines must be plain vLLM or SGLang, not "
+                          "Dynamo's workers",
+                          kinds::kGatewayAnnotation)};
+    case CanaryCause::kOneVersionPerName:
+      return {"CanaryUnsupported",
+              pod + " cannot hold two versions of a name: start its agent with --versioned-names"};
+    case CanaryCause::kOldAgent:
+      return {"AgentRequired", pod + " needs a newer dynamod agent for this source"};
+    case CanaryCause::kNoStableVersion:
+      return {"Waiting", "The canary waits for the stable version: see the condition Ready"};
+    case CanaryCause::kScaledToZero:
+      return {"Waiting", "The canary takes no traffic while spec.placement.replicas is 0"};
+    case CanaryCause::kSuspended:
+      return {"Suspended", "The canary is loaded when spec.suspend is removed"};
+    case CanaryCause::kModelIdle:
+      return {"Waiting", "The canary waits for the model: see the condition Ready"};
+    case CanaryCause::kNoWorker:
+      return {"NoReadyEndpoints", "No worker is ready to load the canary"};
+    case CanaryCause::kStoredFailure:
+      return *stored_cause(world, kinds::kCanaryReadyCondition);
+    case CanaryCause::kPredecessor:
+      return {"Waiting",
+              "The canary waits until its promoted predecessor is rolled out: see the "
+              "condition Ready"};
+  }
+  return explain_progress(canary);
 }
 
 }  // namespace dynamod::controllers::model

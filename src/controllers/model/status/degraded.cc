@@ -1,16 +1,12 @@
-// A message starts with the worker's reason and ends with the cure. It stays for as long as that
-// reason does, because the workers' own words differ from one attempt to the next.
-#include "controllers/model/status/degraded.h"
-
-#include <algorithm>
-#include <array>
+// The condition Degraded. A message starts with the worker's reason and ends with the cure. It
+// stays for as long as that reason does, because the workers' own words differ between attempts.
 #include <optional>
 
 #include <fmt/format.h>
 
-#include "controllers/model/status/source_status.h"
+#include "controllers/model/status/status_parts.h"
 #include "kinds/model/assessment.h"
-#include "kube/condition.h"
+#include "kinds/model/serving.h"
 
 namespace dynamod::controllers::model {
 
@@ -22,8 +18,7 @@ std::string_view cure_for(EndpointReason reason) {
   switch (reason) {
     case EndpointReason::kSourceChanged:
       return "restore the files, or accept the new ones: give the annotation dynamod.dev/reconcile "
-             "a "
-             "new value";
+             "a new value";
     case EndpointReason::kSourceNotFound:
     case EndpointReason::kDigestMismatch:
       return "restore the files, or change spec.source";
@@ -43,14 +38,7 @@ std::string_view cure_for(EndpointReason reason) {
 
 Obstacle explain(std::string_view reason, const Failure& failure, std::string_view cure) {
   return {std::string(reason),
-          fmt::format("{}: {}; {}", to_string(failure.reason), failure.message, cure)};
-}
-
-std::optional<Obstacle> stored_degradation(const kinds::DynamoModel& model) {
-  const kube::Condition* stored =
-      kube::find_condition(model.status.conditions, kinds::kDegradedCondition);
-  if (stored == nullptr) return std::nullopt;
-  return Obstacle{stored->reason, stored->message};
+          fmt::format("{}: {}; {}", to_string(failure.reason), message_with_pod(failure), cure)};
 }
 
 std::optional<Obstacle> check_finding(const ModelWorld& world, const CheckResult& check) {
@@ -60,7 +48,7 @@ std::optional<Obstacle> check_finding(const ModelWorld& world, const CheckResult
     case State::kPassing:
       break;
     case State::kUnknown: {
-      std::optional<Obstacle> stored = stored_degradation(*world.model);
+      std::optional<Obstacle> stored = stored_cause(world, kinds::kDegradedCondition);
       return stored && stored->reason != kinds::reason::kUpdateFailed ? stored : std::nullopt;
     }
     case State::kSomeLoadsFailing:
@@ -77,30 +65,28 @@ std::optional<Obstacle> check_finding(const ModelWorld& world, const CheckResult
 
 // One sick worker among several is reported on its pod, and not here.
 std::optional<Obstacle> sick_holders(const ModelWorld& world, const ModelPlan& plan) {
-  if (kinds::is_served_on_demand(*world.model, plan.accepted)) return std::nullopt;
-  const EndpointView* sick = nullptr;
-  for (std::size_t i = 0; i < world.endpoints.size(); ++i) {
-    const EndpointView& endpoint = world.endpoints[i];
-    if (plan.verdicts[i].loaded == Loaded::kNo || !endpoint.pod_ready) continue;
-    if (!endpoint.traits.is_sick) return std::nullopt;
-    if (sick == nullptr) sick = &endpoint;
+  if (kinds::is_served_on_demand(world.model->spec, plan.accepted)) return std::nullopt;
+  const WorkerView* sick = nullptr;
+  for (const EndpointPlan& one : plan.endpoints) {
+    if (one.remaining() == Loaded::kNo || !one.worker.pod_ready) continue;
+    if (!one.worker.traits.is_sick) return std::nullopt;
+    if (sick == nullptr) sick = &one.worker;
   }
   if (sick == nullptr) return std::nullopt;
-  return explain(kinds::reason::kRequestsFailing,
-                 {EndpointReason::kTimeout,
-                  sick->pod_name.str() + ": every engine that holds it is stalled or paused"},
-                 "resume or restart them");
+  return explain(
+      kinds::reason::kRequestsFailing,
+      {EndpointReason::kTimeout, "every engine that holds it is stalled or paused", sick->pod_name},
+      "resume or restart them");
 }
 
 std::optional<Failure> update_failure(const ModelWorld& world, const ModelPlan& plan) {
   const Versions& versions = plan.versions;
-  if (plan.update.state == UpdateTrial::State::kFailed) return plan.update.failure;
+  if (plan.update.state == UpdateTrial::State::kFailed) return trial_failure(plan.update);
   if (world.source.resolution.failure && (versions.is_unresolved() || versions.awaits_secret))
     return world.source.resolution.failure;
-  for (std::size_t i = 0; i < world.endpoints.size(); ++i) {
-    const std::optional<Failure>& failure = plan.verdicts[i].failure;
-    if (failure && world.endpoints[i].should_hold && !plan.verdicts[i].covered)
-      return Failure{failure->reason, world.endpoints[i].pod_name.str() + ": " + failure->message};
+  for (const EndpointPlan& one : plan.endpoints) {
+    if (!one.view.should_hold || one.is_covered()) continue;
+    if (std::optional<Failure> failure = failure_of(one)) return failure;
   }
   return std::nullopt;
 }
@@ -108,8 +94,8 @@ std::optional<Failure> update_failure(const ModelWorld& world, const ModelPlan& 
 std::optional<Obstacle> failed_update(const ModelWorld& world, const ModelPlan& plan,
                                       const kinds::DynamoModelStatus& status) {
   const kinds::DynamoModel& model = *world.model;
-  if (!plan.accepted || is_halted(world) || !world.problems.empty()) return std::nullopt;
-  const bool is_on_demand = kinds::is_served_on_demand(model, plan.accepted);
+  if (plan.mode != Mode::kActive) return std::nullopt;
+  const bool is_on_demand = kinds::is_served_on_demand(model.spec, plan.accepted);
   const bool serves_previous =
       status.outdated_endpoints > 0 ||
       (is_on_demand &&
@@ -118,25 +104,21 @@ std::optional<Obstacle> failed_update(const ModelWorld& world, const ModelPlan& 
   if (!serves_previous) return std::nullopt;
 
   if (const std::optional<Failure> failure = update_failure(world, plan)) {
-    if (plan.versions.awaits_secret && failure->reason == EndpointReason::kSourceUnavailable) {
-      return explain(kinds::reason::kUpdateFailed, *failure,
-                     "the previous Secret stays in use until the source answers to the new one");
+    std::string_view cure =
+        "the previous version serves; correct spec.source, or run `kubectl dynamo rollout undo`";
+    if (plan.versions.awaits_secret) {
+      cure = failure->reason == EndpointReason::kSourceUnavailable
+                 ? "the previous Secret stays in use until the source answers to the new one"
+                 : "the previous Secret stays in use; correct spec.source.secretRef or its Secret";
     }
-    return explain(
-        kinds::reason::kUpdateFailed, *failure,
-        plan.versions.awaits_secret
-            ? "the previous Secret stays in use; correct spec.source.secretRef or its Secret"
-            : "the previous version serves; correct spec.source, or run `kubectl dynamo "
-              "rollout undo`");
+    return explain(kinds::reason::kUpdateFailed, *failure, cure);
   }
   // A restart forgets failures. The update has not succeeded since, or nothing older would serve.
-  const kube::Condition* stored =
-      kube::find_condition(model.status.conditions, kinds::kDegradedCondition);
-  const bool holds = stored != nullptr && stored->reason == kinds::reason::kUpdateFailed &&
-                     stored->observed_generation == model.metadata.generation &&
+  std::optional<Obstacle> stored = current_cause(world, kinds::kDegradedCondition);
+  const bool holds = stored && stored->reason == kinds::reason::kUpdateFailed &&
                      !has_unreported_request(model) &&
                      status.ready_endpoints <= model.status.ready_endpoints;
-  return holds ? stored_degradation(model) : std::nullopt;
+  return holds ? stored : std::nullopt;
 }
 
 // A model that has served has lost its last kept copy, and workers fail to load another.
@@ -144,16 +126,12 @@ std::optional<Obstacle> lost_copies(const ModelWorld& world, const ModelPlan& pl
                                     const kinds::DynamoModelStatus& status) {
   const auto& record = world.history.record;
   if (!record || !(record->served || record->last_good) ||
-      kinds::is_served_on_demand(*world.model, plan.accepted) ||
+      kinds::is_served_on_demand(world.model->spec, plan.accepted) ||
       status.ready_endpoints + status.outdated_endpoints > 0)
     return std::nullopt;
   const std::optional<Failure> failure = update_failure(world, plan);
   if (!failure) return std::nullopt;
   return explain(kinds::reason::kLoadsFailing, *failure, cure_for(failure->reason));
-}
-
-bool is_outage(const std::optional<Obstacle>& found) {
-  return found && kinds::is_outage(found->reason);
 }
 
 std::string_view cause_of(const Obstacle& obstacle) {
@@ -162,45 +140,19 @@ std::string_view cause_of(const Obstacle& obstacle) {
 
 }  // namespace
 
-void put_degraded(const ModelWorld& world, const ModelPlan& plan, WallTime now,
-                  kinds::DynamoModelStatus& status) {
-  const kinds::DynamoModel& model = *world.model;
-  if (world.discovery_failure) return;
-  std::optional<Obstacle> found;
-  if (plan.accepted) {
-    found = sick_holders(world, plan);
-    if (!found) found = lost_copies(world, plan, status);
-    if (!found) found = check_finding(world, plan.check);
-    if (auto update = is_outage(found) ? std::nullopt : failed_update(world, plan, status))
-      found = std::move(update);
+std::optional<Obstacle> degradation(const ModelWorld& world, const ModelPlan& plan,
+                                    const kinds::DynamoModelStatus& status) {
+  if (!plan.accepted) return std::nullopt;
+  std::optional<Obstacle> found = sick_holders(world, plan);
+  if (!found) found = lost_copies(world, plan, status);
+  if (!found) found = check_finding(world, plan.check);
+  if (!found || !kinds::is_outage(found->reason)) {
+    if (auto update = failed_update(world, plan, status)) found = std::move(update);
   }
-  const std::optional<Obstacle> stored = stored_degradation(model);
-  if (found && stored && found->reason == stored->reason && cause_of(*found) == cause_of(*stored) &&
-      model.status.observed_generation == model.metadata.generation)
-    found = stored;
-  put_problem(model, kinds::kDegradedCondition, found, now, status);
-
-  const auto ready =
-      std::ranges::find(status.conditions, kinds::kReadyCondition, &kube::Condition::type);
-  if (!is_outage(found) || ready->status != kube::ConditionStatus::kTrue) return;
-  const kube::Condition* before = kube::find_condition(model.status.conditions, ready->type);
-  const bool was_false = before != nullptr && before->status == kube::ConditionStatus::kFalse;
-  ready->last_transition_time = was_false ? before->last_transition_time : now;
-  ready->status = kube::ConditionStatus::kFalse;
-  ready->reason = found->reason;
-  ready->message = found->message;
-}
-
-bool changes_health(const kinds::DynamoModelStatus& stored, const kinds::DynamoModelStatus& next) {
-  if (stored.observed_generation != next.observed_generation || stored.accepted != next.accepted)
-    return false;
-  return std::ranges::any_of(
-      std::array{kinds::kDegradedCondition, kinds::kFetchFailedCondition},
-      [&](std::string_view type) {
-        const kube::Condition* before = kube::find_condition(stored.conditions, type);
-        const kube::Condition* after = kube::find_condition(next.conditions, type);
-        return before == nullptr || after == nullptr ? before != after : *before != *after;
-      });
+  const std::optional<Obstacle> stored = stored_cause(world, kinds::kDegradedCondition);
+  const bool is_same = found && stored && found->reason == stored->reason &&
+                       cause_of(*found) == cause_of(*stored) && !world.is_edited();
+  return is_same ? stored : found;
 }
 
 }  // namespace dynamod::controllers::model

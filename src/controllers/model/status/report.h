@@ -2,11 +2,11 @@
 #pragma once
 
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
-#include "controllers/model/planning/plan.h"
-#include "controllers/model/state/world.h"
+#include "controllers/model/status/status_parts.h"
 
 namespace dynamod::controllers::model {
 
@@ -29,12 +29,7 @@ struct Announced {
   std::string next_message;
   SteadyTime next_since{};
   bool partial_failure = false;
-  bool stalled = false;
-  bool same_name = false;  // that another base model has an adapter of this name
-  bool shared_batch_slot = false;
-  bool fetch_failed = false;
-  bool content_differs = false;
-  std::string degraded;  // the condition's reason
+  std::set<std::string> problems;  // that still hold, and get one Warning when they appear
 
   [[nodiscard]] static Announced from_status(const kinds::DynamoModel& model, WallTime now);
   friend bool operator==(const Announced&, const Announced&) = default;
@@ -58,12 +53,17 @@ struct ModelReport {
 [[nodiscard]] ModelReport report_model(const ModelWorld& world, const ModelPlan& plan, PlanTime now,
                                        const Announced& before);
 
-// Waiting for these needs nobody's help; a Warning comes only when they last.
+// Adds the events that `report.status` calls for, and updates `report.announced`.
+void announce(const ModelWorld& world, const ModelPlan& plan, const Readiness& ready, PlanTime now,
+              ModelReport& report);
+
+// A source is usually resolved by then, so the status "Resolving" is rarely written.
+inline constexpr Duration kResolveQuietFor = std::chrono::seconds(5);
+// Waiting for a pod or a load needs nobody's help; a Warning comes only when it lasts.
 inline constexpr Duration kBenignFor = std::chrono::seconds(60);
 // A Service that was made just now has no slices yet: the status says so at once, the Warning waits
 // this long.
 inline constexpr Duration kNoEndpointsQuietFor = std::chrono::seconds(5);
 inline constexpr Duration kCountQuietFor = std::chrono::seconds(2);
-[[nodiscard]] bool is_benign(lora::EndpointReason reason);
 
 }  // namespace dynamod::controllers::model

@@ -460,7 +460,7 @@ TEST(ReportModel, AStatusIsNotReplacedBeforeTheWorkersWereAsked) {
   EXPECT_TRUE(report.premature);
   EXPECT_THAT(report.events, IsEmpty());
 
-  world.endpoints[0].contact = Failure{EndpointReason::kTimeout, "no answer"};
+  worker_of(world, 0).contact = Failure{EndpointReason::kTimeout, "no answer"};
   EXPECT_FALSE(report_of(world).premature);
 }
 

@@ -2,11 +2,12 @@
 #include "controllers/model/status/status_pacing.h"
 
 #include <algorithm>
+#include <array>
 #include <cstdlib>
 #include <functional>
 #include <string_view>
 
-#include "controllers/model/status/canary_report.h"
+#include "kinds/model/reasons.h"
 #include "kube/condition.h"
 
 namespace dynamod::controllers::model {
@@ -44,6 +45,24 @@ std::size_t hash_endpoints(const kinds::DynamoModelStatus& status) {
 }
 
 }  // namespace
+
+bool routes_alike(const std::optional<kinds::CanaryStatus>& a,
+                  const std::optional<kinds::CanaryStatus>& b) {
+  if (a && b) return a->accepted == b->accepted && a->weight == b->weight;
+  return !(a && a->accepted) && !(b && b->accepted);
+}
+
+bool changes_health(const kinds::DynamoModelStatus& stored, const kinds::DynamoModelStatus& next) {
+  if (stored.observed_generation != next.observed_generation || stored.accepted != next.accepted)
+    return false;
+  return std::ranges::any_of(
+      std::array{kinds::kDegradedCondition, kinds::kFetchFailedCondition},
+      [&](std::string_view type) {
+        const kube::Condition* before = kube::find_condition(stored.conditions, type);
+        const kube::Condition* after = kube::find_condition(next.conditions, type);
+        return before == nullptr || after == nullptr ? before != after : *before != *after;
+      });
+}
 
 bool is_paced(const kinds::DynamoModel& model, const kinds::DynamoModelStatus& next) {
   const kinds::DynamoModelStatus& stored = model.status;

@@ -28,6 +28,14 @@ struct StatusPacingOptions {
   ByteRate health = {.bytes_per_second = 100'000, .burst_bytes = 200'000};
 };
 
+// Whether gateways send the same requests to the same canary version.
+[[nodiscard]] bool routes_alike(const std::optional<kinds::CanaryStatus>& a,
+                                const std::optional<kinds::CanaryStatus>& b);
+
+// Whether the two differ in a condition that an outage changes on many models at once.
+[[nodiscard]] bool changes_health(const kinds::DynamoModelStatus& stored,
+                                  const kinds::DynamoModelStatus& next);
+
 // Whether the change from the model's stored status to `next` may wait for the budget. It may if
 // `next` is large, and only less than a quarter of the endpoints have become ready or unready.
 [[nodiscard]] bool is_paced(const kinds::DynamoModel& model, const kinds::DynamoModelStatus& next);

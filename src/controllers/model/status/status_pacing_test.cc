@@ -133,8 +133,8 @@ TEST_F(StatusPacerTest, AModelThatFlapsReservesOnce) {
 TEST(AdmitsLoad, ALargeStatusAdmitsLoadsOnPodsThatItDoesNotList) {
   const auto successor = worker("w-0").with([](auto& w) { w.pod_uid = "another"; });
   for (const EndpointView& pod : {worker("new").get(), successor.get()}) {
-    EXPECT_FALSE(admits_load(fleet_status(31, 31), pod));
-    EXPECT_TRUE(admits_load(fleet_status(32, 32), pod));
+    EXPECT_FALSE(admits_load(fleet_status(31, 31), *pod.worker));
+    EXPECT_TRUE(admits_load(fleet_status(32, 32), *pod.worker));
   }
 }
 

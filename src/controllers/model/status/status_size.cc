@@ -37,24 +37,21 @@ void shorten_messages(kinds::DynamoModelStatus& status, std::span<const std::str
 }  // namespace
 
 void fit_on_demand_status(kinds::DynamoModelStatus& status) {
-  auto endpoints = std::exchange(status.endpoints, {});
-  std::vector<std::string> prefixes;
-  if (status.accepted) prefixes.swap(status.accepted->allowed_prefixes);
-  std::vector<std::string> canary_prefixes;
-  const bool has_canary = status.canary && status.canary->accepted;
-  if (has_canary) canary_prefixes.swap(status.canary->accepted->allowed_prefixes);
+  kinds::DynamoModelStatus counted = status;
+  counted.endpoints.clear();
+  if (counted.accepted) counted.accepted->allowed_prefixes.clear();
+  if (counted.canary && counted.canary->accepted)
+    counted.canary->accepted->allowed_prefixes.clear();
   constexpr std::array kRepeats = {kinds::kServicesFoundCondition, kinds::kEndpointsReadyCondition};
   constexpr std::array kCauses = {kinds::kStalledCondition,     kinds::kContentDiffersCondition,
                                   kinds::kFetchFailedCondition, kinds::kCanaryReadyCondition,
                                   kinds::kDegradedCondition,    kinds::kReadyCondition};
-  shorten_messages(status, kRepeats, kReadableMessageBytes);
-  shorten_messages(status, std::span(kCauses).first(kCauses.size() - 1), kReadableMessageBytes);
-  shorten_messages(status, kRepeats, kCutMark.size());
-  shorten_messages(status, kCauses, kReadableMessageBytes);
-  shorten_messages(status, kCauses, kCutMark.size());
-  if (has_canary) canary_prefixes.swap(status.canary->accepted->allowed_prefixes);
-  if (status.accepted) prefixes.swap(status.accepted->allowed_prefixes);
-  status.endpoints = std::move(endpoints);
+  shorten_messages(counted, kRepeats, kReadableMessageBytes);
+  shorten_messages(counted, std::span(kCauses).first(kCauses.size() - 1), kReadableMessageBytes);
+  shorten_messages(counted, kRepeats, kCutMark.size());
+  shorten_messages(counted, kCauses, kReadableMessageBytes);
+  shorten_messages(counted, kCauses, kCutMark.size());
+  status.conditions = std::move(counted.conditions);
 }
 
 }  // namespace dynamod::controllers::model

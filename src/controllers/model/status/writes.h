@@ -4,7 +4,7 @@
 #include <optional>
 
 #include "base/document/json.h"
-#include "controllers/model/planning/plan.h"
+#include "controllers/model/planning/model_plan.h"
 
 namespace dynamod::controllers::model {
 

@@ -83,13 +83,6 @@ std::string id_key(const std::string& base, const std::string& name) {
   return base + "#" + std::to_string(lora::lora_id(name));
 }
 
-std::optional<Applied> applied_of(const kinds::DynamoModel& model) {
-  const std::string_view annotation = model.metadata.annotation(kinds::kAppliedAnnotation);
-  if (annotation.empty()) return std::nullopt;
-  auto applied = decode_applied(annotation);
-  return applied ? std::optional(*std::move(applied)) : std::nullopt;
-}
-
 std::vector<std::string> slug_keys(const kinds::DynamoModel& model) {
   if (model.spec.model_type != kinds::ModelType::kLora) return {};
   const bool is_let_go =

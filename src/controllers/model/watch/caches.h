@@ -46,9 +46,6 @@ inline constexpr const char* kBySlug = "slug";
 // finalizer may keep it for long: its names are free.
 [[nodiscard]] std::vector<std::string> slug_keys(const kinds::DynamoModel& model);
 
-// What outlives the object in its annotation; nothing when there is none or it is garbage.
-[[nodiscard]] std::optional<Applied> applied_of(const kinds::DynamoModel& model);
-
 // Its component asks for the adapter gate (adapter_gate.h).
 [[nodiscard]] bool has_gate(const kube::Pod& pod);
 

@@ -10,7 +10,6 @@ namespace {
 
 using Answer = worker::Outcome::Kind;
 
-constexpr unsigned kBackoffDoublingsMax = 5;  // 1, 2, 4, 8 and 16 s, then the full wait
 // An unload takes milliseconds, or as long as the requests that use the adapter.
 constexpr Duration kDrainAfter = std::chrono::seconds(5);
 // A model that wants a vanished adapter back has asked for it by then.
@@ -28,10 +27,8 @@ void record_failure(Transition& next, Failure failure, const RecordTimes& times)
   const unsigned earlier = repeats ? failed->attempts : 0;
   Duration wait = times.retry.failed;
   // An unanswered unload has already waited for its whole deadline.
-  if (failure.reason == lora::EndpointReason::kUnreachable || record.unload_may_run) {
-    const unsigned factor = 1U << std::min(earlier, kBackoffDoublingsMax);
-    wait = std::min(wait, times.retry.unreachable_first * factor);
-  }
+  if (failure.reason == lora::EndpointReason::kUnreachable || record.unload_may_run)
+    wait = backoff(times.retry.unreachable_first, earlier, wait);
   failed = FailedOperation{*record.current, std::move(failure), times.now + wait, earlier + 1,
                            times.now};
   next.failed = !record.current->falls_back;
@@ -206,7 +203,7 @@ Transition transition(AdapterRecord record, const RecordEvent& event, const Reco
 AdapterView view_of(const AdapterRecord& record, SteadyTime now, SteadyTime inherited_until) {
   AdapterView view;
   view.listed = record.listed;
-  if (!record.source.empty()) view.source = record.source.str();
+  if (!record.source.empty()) view.source = record.source;
   // A queued operation counts as running: it will run, and the plan must not request it again.
   view.running = record.queued ? record.queued.copy() : record.current.copy();
   view.failed = record.failed.copy();

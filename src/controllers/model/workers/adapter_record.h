@@ -44,7 +44,6 @@ struct AdapterRecord {
   PendingLoad load = PendingLoad::unobserved({});
   SteadyTime since{};             // when the call started, or when the adapter vanished
   std::uint64_t last_ticket = 0;  // of the last list that began before the call ended
-  std::uint32_t lora_id = 0;      // of its name, cached by the queue; 0 until it is needed
   Phase phase = Phase::kIdle;
   bool listed = false;
   bool vanished = false;        // it left the list although nothing unloaded it

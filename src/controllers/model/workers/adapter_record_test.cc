@@ -35,7 +35,7 @@ std::string state_after(const Events& events) {
   const AdapterView view = view_of(record, times.now, SteadyTime(2h));
   return fmt::format("{}{}{}{}{}{}{}{}{}", kPhases[std::to_underlying(record.phase)],
                      record.queued ? " queued" : "", view.listed ? " listed" : "",
-                     view.source ? " from-" + *view.source : "", view.failed ? " failed" : "",
+                     view.source ? " from-" + view.source->str() : "", view.failed ? " failed" : "",
                      kLoads[std::to_underlying(view.load.state())],
                      view.unload_may_run ? " unload-may-run" : "",
                      record.vanished ? " vanished" : "", next.repaired ? " repaired" : "");

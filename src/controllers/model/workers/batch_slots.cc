@@ -34,6 +34,8 @@ engines::CommandLine command_line_of(const kube::Container& container,
   return engines::read_command_line(fields, assumed);
 }
 
+}  // namespace
+
 bool has_one_batch_slot(const kube::PodSpec& spec) {
   // If the image's entrypoint starts the engine, only the agent's flags name it.
   const bool is_vllm = std::ranges::any_of(spec.containers, is_agent_of_vllm) ||
@@ -42,21 +44,6 @@ bool has_one_batch_slot(const kube::PodSpec& spec) {
   return std::ranges::any_of(spec.containers, [assumed](const kube::Container& container) {
     return command_line_of(container, assumed).has_one_batch_slot();
   });
-}
-
-}  // namespace
-
-bool any_has_one_batch_slot(const std::vector<std::shared_ptr<const kube::Pod>>& pods) {
-  const kube::PodSpec* previous = nullptr;
-  for (const auto& pod : pods) {
-    // The replicas of a workload are neighbours, so most specifications are read only once.
-    if (previous != nullptr && previous->containers == pod->spec.containers &&
-        previous->init_containers == pod->spec.init_containers)
-      continue;
-    if (has_one_batch_slot(pod->spec)) return true;
-    previous = &pod->spec;
-  }
-  return false;
 }
 
 std::uint32_t stated_host_slots(const kube::PodSpec& spec) {

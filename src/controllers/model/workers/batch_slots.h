@@ -3,16 +3,13 @@
 #pragma once
 
 #include <cstdint>
-#include <memory>
-#include <vector>
 
 #include "kube/pod.h"
 
 namespace dynamod::controllers::model {
 
-// True only if the command line of some pod's engine makes it certain.
-[[nodiscard]] bool any_has_one_batch_slot(
-    const std::vector<std::shared_ptr<const kube::Pod>>& pods);
+// True only if the command line of the pod's engine makes it certain.
+[[nodiscard]] bool has_one_batch_slot(const kube::PodSpec& spec);
 
 // The host slots that the command line of the pod's engine states; 0 if it states none.
 [[nodiscard]] std::uint32_t stated_host_slots(const kube::PodSpec& spec);

@@ -1,10 +1,7 @@
 // Compares each list with the one before.
 #include "controllers/model/workers/demand_reports.h"
 
-#include <algorithm>
-#include <iterator>
 #include <tuple>
-#include <utility>
 
 namespace dynamod::controllers::model {
 
@@ -17,66 +14,50 @@ bool calls_for_check(const worker::VersionFailure& failure, lora::EndpointReason
   return failure.is_load || reason != lora::EndpointReason::kTimeout;
 }
 
-using FailureKey = std::tuple<std::string, std::string, std::string, lora::EndpointReason>;
-
-std::set<FailureKey> failures_in(const std::multimap<std::string, DemandReport>& reports) {
-  std::set<FailureKey> keys;
-  for (const auto& [uid, report] : reports) {
-    if (report.failure) keys.emplace(uid, report.source, report.revision, *report.failure);
+auto failures_in(const std::vector<DemandReport>& reports) {
+  std::set<std::tuple<std::string, std::string, lora::EndpointReason>> failures;
+  for (const DemandReport& report : reports) {
+    if (report.failure) failures.emplace(report.source, report.revision, *report.failure);
   }
-  return keys;
+  return failures;
 }
 
 }  // namespace
 
 std::vector<std::string> DemandReports::set(const Text& pod_uid, const worker::ListOutcome& list) {
-  Reports now;
-  for (const worker::ResidentCopy& copy : list.resident) {
-    now.emplace(copy.uid,
-                DemandReport{.pod_uid = pod_uid, .revision = copy.revision, .digest = copy.digest});
+  std::map<std::string, std::vector<DemandReport>> now;  // by model UID
+  if (auto before = models_by_pod_.extract(pod_uid)) {
+    for (const std::string& uid : before.mapped()) now[uid];
   }
+  for (const worker::ResidentCopy& copy : list.resident)
+    now[copy.uid].push_back({.pod_uid = pod_uid, .revision = copy.revision, .digest = copy.digest});
   for (const worker::VersionFailure& failure : list.failures) {
+    const auto& version = failure.version;
     const lora::EndpointReason reason =
         lora::parse_endpoint_reason(failure.reason).value_or(lora::EndpointReason::kLoadFailed);
-    if (!calls_for_check(failure, reason)) continue;
-    now.emplace(failure.version.uid, DemandReport{.pod_uid = pod_uid,
-                                                  .source = failure.version.source,
-                                                  .revision = failure.version.revision,
-                                                  .failure = reason});
-  }
-
-  const Reports before = std::exchange(by_pod_[pod_uid], {});
-  for (const auto& [uid, report] : before) {
-    const auto pods = pods_by_model_.find(uid);
-    if (pods == pods_by_model_.end()) continue;
-    pods->second.erase(pod_uid);
-    if (pods->second.empty()) pods_by_model_.erase(pods);
-  }
-  for (const auto& [uid, report] : now) pods_by_model_[uid].insert(pod_uid);
-
-  std::vector<FailureKey> differences;
-  std::ranges::set_symmetric_difference(failures_in(before), failures_in(now),
-                                        std::back_inserter(differences));
-  if (now.empty()) {
-    by_pod_.erase(pod_uid);
-  } else {
-    by_pod_[pod_uid] = std::move(now);
+    if (calls_for_check(failure, reason))
+      now[version.uid].push_back({pod_uid, version.source, version.revision, "", reason});
   }
   std::vector<std::string> changed;
-  changed.reserve(differences.size());
-  for (FailureKey& key : differences) changed.push_back(std::move(std::get<0>(key)));
+  for (auto& [uid, reports] : now) {
+    std::vector<DemandReport>& stored = reports_[{uid, pod_uid}];
+    if (failures_in(stored) != failures_in(reports)) changed.push_back(uid);
+    stored = std::move(reports);
+    if (stored.empty()) {
+      reports_.erase({uid, pod_uid});
+    } else {
+      models_by_pod_[pod_uid].insert(uid);
+    }
+  }
   return changed;
 }
 
 std::vector<DemandReport> DemandReports::find(const std::string& model_uid) const {
-  std::vector<DemandReport> reports;
-  const auto pods = pods_by_model_.find(model_uid);
-  if (pods == pods_by_model_.end()) return reports;
-  for (const Text& pod_uid : pods->second) {
-    const auto [first, end] = by_pod_.at(pod_uid).equal_range(model_uid);
-    for (auto entry = first; entry != end; ++entry) reports.push_back(entry->second);
-  }
-  return reports;
+  std::vector<DemandReport> found;
+  for (auto entry = reports_.lower_bound({model_uid, {}});
+       entry != reports_.end() && entry->first.first == model_uid; ++entry)
+    found.insert(found.end(), entry->second.begin(), entry->second.end());
+  return found;
 }
 
 }  // namespace dynamod::controllers::model

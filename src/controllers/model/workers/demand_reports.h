@@ -4,6 +4,7 @@
 #include <map>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "controllers/model/state/trial.h"
@@ -19,10 +20,8 @@ class DemandReports {
   [[nodiscard]] std::vector<DemandReport> find(const std::string& model_uid) const;
 
  private:
-  using Reports = std::multimap<std::string, DemandReport>;  // by model UID
-
-  std::map<Text, Reports> by_pod_;
-  std::map<std::string, std::set<Text>> pods_by_model_;
+  std::map<std::pair<std::string, Text>, std::vector<DemandReport>> reports_;  // by model and pod
+  std::map<Text, std::set<std::string>> models_by_pod_;
 };
 
 }  // namespace dynamod::controllers::model

@@ -46,12 +46,13 @@ class EngineStateTest : public ::testing::Test, public http::Handler {
   }
 
   // Of a model named "x" from s3://b/x.
-  [[nodiscard]] Verdict verdict() const {
+  [[nodiscard]] ShownEndpoint verdict() const {
     const ModelBuilder model = lora("x");
     ModelWorld world = world_of(model, applied_for(model), {worker("w")});
-    world.endpoints[0].callable = identity.callable;
-    pool.show(identity.pod_uid, world.endpoints[0], {"x"});
-    return plan_model(world, kPlanTime).verdicts[0];
+    worker_of(world, 0).callable = identity.callable;
+    static_cast<WorkerContact&>(worker_of(world, 0)) = pool.contact_of(identity.pod_uid);
+    pool.show(world.endpoints[0], {"x"});
+    return decide(world, kPlanTime).shown[0];
   }
 
   const Operation first = load("w", "x", "s3://b/old");
@@ -148,11 +149,11 @@ TEST(EngineState, AWarningIsShownFromTheAgentOrFromTheLastStatus) {
   const auto message = [&](auto change) {
     const ModelWorld world =
         world_of(model, applied_for(model), {worker("w").lists("x").with(change)});
-    return plan_model(world, kPlanTime).verdicts[0].message;
+    return decide(world, kPlanTime).shown[0].message;
   };
-  EXPECT_EQ(message([](EndpointView&) {}), worker::unsupported_worker_warning());
-  EXPECT_EQ(message([](EndpointView& view) { view.container_id = "restarted"; }), "");
-  EXPECT_EQ(message([](EndpointView& view) {
+  EXPECT_EQ(message([](TestEndpoint&) {}), worker::unsupported_worker_warning());
+  EXPECT_EQ(message([](TestEndpoint& view) { view.container_id = "restarted"; }), "");
+  EXPECT_EQ(message([](TestEndpoint& view) {
               view.adapters["x"].told.emplace();
               view.adapters["x"].warning = "from the agent";
             }),
@@ -161,15 +162,14 @@ TEST(EngineState, AWarningIsShownFromTheAgentOrFromTheLastStatus) {
 
 TEST(EngineState, ADeletionClearsAnAgentsRecordOfAFailedLoadWithoutWaiting) {
   const ModelBuilder model = lora("x").deleted_at(kWall);
-  EndpointBuilder agent = worker("w").with([](EndpointView& view) {
+  EndpointBuilder agent = worker("w").with([](TestEndpoint& view) {
     view.adapters["x"].told.emplace().state = worker::AdapterState::kFailed;
   });
-  const ModelPlan plan = plan_model(world_of(model, applied_for(model), {agent}), kPlanTime);
+  const Decided plan = decide(world_of(model, applied_for(model), {agent}), kPlanTime);
   EXPECT_THAT(plan.actions, ElementsAre(unload("w", "x")));
   EXPECT_EQ(plan.finalizer, FinalizerChange::kRemove);
   agent.failed(Operation::Kind::kUnload, "x", "", lora::EndpointReason::kEngineDenied);
-  EXPECT_THAT(plan_model(world_of(model, applied_for(model), {agent}), kPlanTime).actions,
-              IsEmpty());
+  EXPECT_THAT(decide(world_of(model, applied_for(model), {agent}), kPlanTime).actions, IsEmpty());
 }
 
 }  // namespace

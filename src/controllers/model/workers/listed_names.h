@@ -1,32 +1,33 @@
-// Counts how many workers list each adapter name, so that a name that none lists is known without
-// asking each. Only hashes are stored.
+// The adapter names that any worker lists, so that no worker is asked for a name that none has.
 #pragma once
 
-#include <cstddef>
-#include <functional>
-#include <string_view>
+#include <cstdint>
+#include <map>
 #include <unordered_map>
+
+#include "base/text/text.h"
+#include "protocol/lora/lora_id.h"
 
 namespace dynamod::controllers::model {
 
 class ListedNames {
  public:
-  void add(std::string_view name) { ++counts_[hash(name)]; }
+  using Counts = std::map<Text, int, std::less<>>;  // of the workers that list each name
 
-  // Requires an earlier add().
-  void remove(std::string_view name) {
-    if (--counts_.at(hash(name)) == 0) counts_.erase(hash(name));
+  void add(const Text& name, int workers) {
+    const auto names = by_id_.try_emplace(lora::lora_id(name)).first;
+    if ((names->second[name] += workers) == 0) names->second.erase(name);
+    if (names->second.empty()) by_id_.erase(names);
   }
 
-  // False is certain.
-  [[nodiscard]] bool may_contain(std::string_view name) const {
-    return counts_.contains(hash(name));
+  // The listed names with the same lora_id, which may include `name` itself.
+  [[nodiscard]] Counts with_id_of(std::string_view name) const {
+    const auto found = by_id_.find(lora::lora_id(name));
+    return found == by_id_.end() ? Counts() : found->second;
   }
 
  private:
-  static std::size_t hash(std::string_view name) { return std::hash<std::string_view>()(name); }
-
-  std::unordered_map<std::size_t, std::size_t> counts_;
+  std::unordered_map<std::uint32_t, Counts> by_id_;
 };
 
 }  // namespace dynamod::controllers::model

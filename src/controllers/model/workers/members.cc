@@ -2,14 +2,17 @@
 #include "controllers/model/workers/members.h"
 
 #include <algorithm>
+#include <charconv>
 #include <map>
 #include <set>
 #include <utility>
 
 #include "controllers/model/state/debt_record.h"
 #include "controllers/model/workers/batch_slots.h"
+#include "kinds/graph/graph_component.h"
 #include "kinds/model/dynamo_model.h"
 #include "protocol/lora/log_excerpt.h"
+#include "protocol/placement/rendezvous.h"
 
 namespace dynamod::controllers::model {
 
@@ -95,6 +98,25 @@ bool is_own_address(const kube::Pod& pod, const std::string& address) {
          pod.status.pod_ips.end();
 }
 
+bool has_agent_container(const kube::Pod& pod) {
+  return std::ranges::any_of(pod.spec.containers, is_agent) ||
+         std::ranges::any_of(pod.spec.init_containers, is_agent);
+}
+
+bool has_prefill_role(const kube::Pod& pod) {
+  return pod.metadata.label(kinds::kComponentTypeLabel) == kinds::kPrefill ||
+         pod.metadata.label(kinds::kSubComponentTypeLabel) == kinds::kPrefill;
+}
+
+// Empty unless the annotation is a positive number.
+std::optional<std::uint32_t> annotated_host_slots(const kube::Pod& pod) {
+  const std::string_view text = pod.metadata.annotation(kinds::kHostSlotsAnnotation);
+  std::uint32_t slots = 0;
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), slots);
+  if (error != std::errc() || end != text.data() + text.size() || slots == 0) return std::nullopt;
+  return slots;
+}
+
 }  // namespace
 
 std::optional<std::string> prefill_group(const kube::Pod& pod) {
@@ -108,13 +130,6 @@ std::optional<std::string> prefill_group(const kube::Pod& pod) {
     return "workload:" + selector;
   const kube::OwnerReference* owner = pod.metadata.controller_owner();
   return owner == nullptr ? std::nullopt : std::optional("workload:" + owner->name);
-}
-
-std::string container_id_of(const kube::Pod& pod, PortOverride fixed) {
-  const auto* status = status_of(pod, serving_container(pod, worker_port_of(pod, fixed)));
-  // Between two crashes the pod still tells the last one, which holds nothing any more.
-  const bool runs = status != nullptr && !status->state.waiting && !status->state.terminated;
-  return runs ? status->container_id : "";
 }
 
 WorkerIdentity identify(const kube::Pod& pod, PortOverride fixed) {
@@ -134,11 +149,29 @@ WorkerIdentity identify(const kube::Pod& pod, PortOverride fixed) {
   identity.callable = !identity.address.host.empty() && kube::containers_ready(pod) && !ended;
   identity.has_unready_agent = !identity.callable && !identity.address.host.empty() &&
                                pod.status.phase == "Running" && !pod.metadata.deleting() &&
-                               (std::ranges::any_of(pod.spec.containers, is_agent) ||
-                                std::ranges::any_of(pod.spec.init_containers, is_agent));
+                               has_agent_container(pod);
   identity.runs_vllm = runs_vllm(pod);
   identity.terminating = kube::terminating(pod);
   return identity;
+}
+
+WorkerView describe_worker(const kube::Pod& pod, PortOverride fixed) {
+  WorkerView worker;
+  static_cast<WorkerIdentity&>(worker) = identify(pod, fixed);
+  if (!worker.address.host.empty()) worker.origin = worker.address.origin();
+  const auto* status = status_of(pod, serving_container(pod, worker_port_of(pod, fixed)));
+  // Between two crashes the pod still tells the last one, which holds nothing any more.
+  if (status != nullptr && !status->state.waiting && !status->state.terminated)
+    worker.container_id = status->container_id;
+  worker.pod_ready = kube::is_ready(pod);
+  worker.has_agent_container = has_agent_container(pod);
+  worker.pod_message = unready_message(pod);
+  worker.prefill_group = prefill_group(pod);
+  worker.debts = debts_of(pod);
+  worker.key = placement::rendezvous_key(pod.metadata.uid);
+  worker.node = placement::rendezvous_key(pod.spec.node_name);
+  worker.graph = pod.metadata.label(kinds::kGraphDeploymentLabel);
+  return worker;
 }
 
 Members join_members(const std::string& base_model, const std::vector<PodPtr>& pods,
@@ -146,19 +179,29 @@ Members join_members(const std::string& base_model, const std::vector<PodPtr>& p
   const SliceIndex index = index_slices(slices);
   Members members;
   members.services = index.services.size();
-  members.has_one_batch_slot = any_has_one_batch_slot(pods);
+  std::set<std::string_view> graphs_with_prefill;
   for (const PodPtr& pod : pods) {
-    Member member;
-    member.identity = identify(*pod, fixed);
-    if (!member.identity.address.host.empty()) member.address = member.identity.address.origin();
-    member.container_id = container_id_of(*pod, fixed);
-    member.ready = kube::is_ready(*pod);
-    member.terminating = kube::terminating(*pod);
-    member.message = unready_message(*pod);
-    member.prefill_group = prefill_group(*pod);
-    member.debts = debts_of(*pod);
+    if (has_prefill_role(*pod))
+      graphs_with_prefill.insert(pod->metadata.label(kinds::kGraphDeploymentLabel));
+  }
+  const kube::Pod* previous = nullptr;
+  std::uint32_t stated_slots = 0;
+  for (const PodPtr& pod : pods) {
+    WorkerView member = describe_worker(*pod, fixed);
+    // The replicas of a workload are neighbours, so most command lines are read only once.
+    if (previous == nullptr || previous->spec.containers != pod->spec.containers ||
+        previous->spec.init_containers != pod->spec.init_containers) {
+      stated_slots = stated_host_slots(pod->spec);
+      members.has_one_batch_slot = members.has_one_batch_slot || has_one_batch_slot(pod->spec);
+    }
+    previous = pod.get();
+    member.host_slots = annotated_host_slots(*pod).value_or(stated_slots);
+    if (graphs_with_prefill.contains(member.graph)) {
+      member.group = placement::rendezvous_key(member.graph +
+                                               (has_prefill_role(*pod) ? "/prefill" : "/decode"));
+    }
     const auto listed = index.addresses.find(pod->metadata.uid);
-    member.is_endpoint = listed != index.addresses.end() && !member.terminating;
+    member.is_in_service = listed != index.addresses.end() && !member.terminating;
     const std::string base(pod->metadata.annotation(kinds::kBaseModelAnnotation));
     if (!base.empty() && base != base_model) {
       members.warnings.push_back({pod->metadata.name, "serves base model " + base +
@@ -176,7 +219,8 @@ Members join_members(const std::string& base_model, const std::vector<PodPtr>& p
     }
     members.all.push_back(std::move(member));
   }
-  std::ranges::sort(members.all, {}, [](const Member& member) { return member.identity.pod_name; });
+  std::ranges::sort(members.all, {}, &WorkerView::pod_name);
+  std::ranges::sort(members.warnings);
   return members;
 }
 

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "controllers/model/workers/worker_queue.h"
+#include "controllers/model/state/worker_view.h"
 #include "kinds/worker/worker_port.h"
 #include "kube/pod.h"
 #include "kube/service.h"
@@ -22,22 +22,6 @@ using kinds::worker_port_of;
 using PodPtr = std::shared_ptr<const kube::Pod>;
 using SlicePtr = std::shared_ptr<const kube::EndpointSlice>;
 
-// One pod that carries the label of the base model.
-struct Member {
-  WorkerIdentity identity;
-  Text address;  // "http://10.0.1.5:9090", "" without a pod IP
-  Text container_id;
-  bool is_endpoint = false;  // a slice of the base model's Services names it, it is not
-                             // terminating, and its base is right
-  bool ready = false;
-  bool terminating = false;
-  std::string message;  // why it is not ready
-  std::optional<std::string> prefill_group;
-  std::vector<std::string> debts;  // adapter names that deleted models left on it
-
-  friend bool operator==(const Member&, const Member&) = default;
-};
-
 // Something odd that an object's owner should hear of once.
 struct MemberWarning {
   std::string pod_name;
@@ -47,9 +31,9 @@ struct MemberWarning {
 };
 
 struct Members {
-  std::vector<Member> all;   // by pod name
+  std::vector<WorkerView> all;  // by pod name, without their WorkerContact
   std::size_t services = 0;  // distinct Services whose slices name the base model
-  std::vector<MemberWarning> warnings;
+  std::vector<MemberWarning> warnings;  // sorted
   bool has_one_batch_slot = false;  // some engine runs one adapter per batch
 };
 
@@ -59,8 +43,8 @@ struct Members {
 // What a pod says as a worker, whatever slices say.
 [[nodiscard]] WorkerIdentity identify(const kube::Pod& pod, PortOverride fixed);
 
-// The container that serves adapters; "" until it has started.
-[[nodiscard]] std::string container_id_of(const kube::Pod& pod, PortOverride fixed);
+// Everything that the pod alone says.
+[[nodiscard]] WorkerView describe_worker(const kube::Pod& pod, PortOverride fixed);
 
 // The group in which a vLLM prefill worker is covered by a sibling; nothing for other pods
 // (reference "G2 prefill fallback").

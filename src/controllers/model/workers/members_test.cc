@@ -5,7 +5,6 @@
 #include <gtest/gtest.h>
 
 #include "controllers/model/state/debt_record.h"
-#include "controllers/model/workers/reported_warnings.h"
 #include "kinds/model/dynamo_model.h"
 #include "kube/decode.h"
 
@@ -62,7 +61,7 @@ TEST(JoinMembers, QuotesOnlyTheErrorOfACrashedContainer) {
   crashed.status.container_statuses[0].state.terminated = {
       .reason = "Error", .message = "a\n\x1b[31mOSError: gated\x1b[0m\nb\n", .exit_code = 1};
   const Members members = join_members("qwen", {std::make_shared<kube::Pod>(crashed)}, {}, {});
-  EXPECT_EQ(members.all.at(0).message,
+  EXPECT_EQ(members.all.at(0).pod_message,
             "container main ended with exit code 1: Error: OSError: gated");
 }
 
@@ -71,16 +70,16 @@ TEST(JoinMembers, OneEntryForEachPodThatASliceNames) {
   const auto b = pod("w-0", "10.0.0.2");
   const auto members = join({a, b}, {slice({a, b}), slice({a}, "component")});
   ASSERT_EQ(members.all.size(), 2);
-  EXPECT_EQ(members.all[0].identity.pod_name, "w-0");
-  EXPECT_EQ(members.all[0].address, "http://10.0.0.2:9090");
-  EXPECT_TRUE(members.all[0].is_endpoint && members.all[1].is_endpoint);
+  EXPECT_EQ(members.all[0].pod_name, "w-0");
+  EXPECT_EQ(members.all[0].origin, "http://10.0.0.2:9090");
+  EXPECT_TRUE(members.all[0].is_in_service && members.all[1].is_in_service);
   EXPECT_EQ(members.services, 2);
 }
 
 TEST(JoinMembers, APodThatNoSliceNamesDoesNotCount) {
   const auto members = join({pod("w-0")}, {});
   ASSERT_EQ(members.all.size(), 1);
-  EXPECT_FALSE(members.all[0].is_endpoint);
+  EXPECT_FALSE(members.all[0].is_in_service);
   EXPECT_EQ(members.services, 0);
 }
 
@@ -88,7 +87,7 @@ TEST(JoinMembers, ATerminatingPodDoesNotCount) {
   auto leaving = pod("w-0");
   leaving.metadata.deletion_timestamp = WallTime{};
   const auto members = join({leaving}, {slice({leaving})});
-  EXPECT_FALSE(members.all[0].is_endpoint);
+  EXPECT_FALSE(members.all[0].is_in_service);
   EXPECT_TRUE(members.all[0].terminating);
 }
 
@@ -106,14 +105,14 @@ TEST(JoinMembers, AnAddressThatIsNotThePodsIsNeverCalled) {
   auto forged = slice({p});
   forged.endpoints[0].addresses = {"169.254.169.254"};
   const auto members = join({p}, {forged});
-  EXPECT_EQ(members.all[0].address, "http://10.0.0.1:9090");
+  EXPECT_EQ(members.all[0].origin, "http://10.0.0.1:9090");
   ASSERT_EQ(members.warnings.size(), 1);
   EXPECT_THAT(members.warnings[0].message, HasSubstr("169.254.169.254"));
 }
 
 TEST(Identify, WritesIpv6InBrackets) {
   const auto members = join({pod("w-0", "fd00::1")}, {});
-  EXPECT_EQ(members.all[0].address, "http://[fd00::1]:9090");
+  EXPECT_EQ(members.all[0].origin, "http://[fd00::1]:9090");
 }
 
 TEST(Identify, ARestartIsAnotherIncarnation) {
@@ -205,18 +204,6 @@ TEST(Debts, GarbageInTheConditionIsNoDebt) {
                                  .status = kube::ConditionStatus::kTrue,
                                  .message = "not json"});
   EXPECT_THAT(debts_of(p), IsEmpty());
-}
-
-TEST(ReportedWarnings, RemembersAWarningOnlyWhileItApplies) {
-  using Warnings = std::vector<MemberWarning>;
-  const MemberWarning first{"w-0", "odd"};
-  const MemberWarning second{"w-1", "odd"};
-  ReportedWarnings reported;
-  EXPECT_EQ(reported.update("a", "base", {first, first}), Warnings{first});
-  EXPECT_EQ(reported.update("b", "base", {first}), Warnings{first});
-  EXPECT_EQ(reported.update("a", "base", {first, second}), Warnings{second});
-  EXPECT_EQ(reported.update("a", "base", {second}), Warnings{});
-  EXPECT_EQ(reported.update("a", "base", {first, second}), Warnings{first});
 }
 
 }  // namespace

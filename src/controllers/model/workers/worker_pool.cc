@@ -2,6 +2,7 @@
 #include "controllers/model/workers/worker_pool.h"
 
 #include <algorithm>
+#include <array>
 #include <iterator>
 #include <utility>
 
@@ -16,18 +17,16 @@ namespace {
 using Kind = worker::Outcome::Kind;
 
 constexpr Duration kFirstListRetry = std::chrono::seconds(1);
-constexpr unsigned kListDoublingsMax = 4;  // 1, 2, 4, 8, then the period
 
 const char* word(Operation::Kind task) {
-  switch (task) {
-    case Operation::Kind::kLoad:
-      return "load";
-    case Operation::Kind::kReload:
-      return "reload";
-    case Operation::Kind::kUnload:
-      return "unload";
-  }
-  return "load";
+  constexpr std::array kWords = {"load", "reload", "unload"};
+  return kWords.at(std::to_underlying(task));
+}
+
+CounterMetric orders_ended(Metrics& metrics, Operation::Kind task, const char* result) {
+  return metrics.counter("dynamod_adapter_orders_total",
+                         "Loads, reloads and unloads that ended, by result.",
+                         {{"task", word(task)}, {"result", result}});
 }
 
 }  // namespace
@@ -49,51 +48,23 @@ struct WorkerPool::Worker {
   bool removed = false;
 };
 
-// Of orders that succeeded, which come in thousands: looking a metric up by its labels costs more
-// than counting.
-struct WorkerPool::OrderMetrics {
-  explicit OrderMetrics(Metrics& metrics)
-      : loads(ended(metrics, Operation::Kind::kLoad, "ok")),
-        reloads(ended(metrics, Operation::Kind::kReload, "ok")),
-        unloads(ended(metrics, Operation::Kind::kUnload, "ok")),
-        load_seconds(metrics.histogram("dynamod_adapter_load_seconds",
-                                       "How long a worker took to load an adapter.",
-                                       {0.005, 0.02, 0.1, 0.5, 1, 5, 15, 60, 300, 1800})) {
-    // rate() misses the event that creates a series.
-    for (const auto task :
-         {Operation::Kind::kLoad, Operation::Kind::kReload, Operation::Kind::kUnload})
-      ended(metrics, task, "failed");
-  }
-
-  static CounterMetric ended(Metrics& metrics, Operation::Kind task, const char* result) {
-    return metrics.counter("dynamod_adapter_orders_total",
-                           "Loads, reloads and unloads that ended, by result.",
-                           {{"task", word(task)}, {"result", result}});
-  }
-
-  void count(Operation::Kind task, Duration took) {
-    if (task == Operation::Kind::kUnload) return unloads.add();
-    (task == Operation::Kind::kLoad ? loads : reloads).add();
-    load_seconds.observe(to_seconds(took));
-  }
-
-  CounterMetric loads;
-  CounterMetric reloads;
-  CounterMetric unloads;
-  HistogramMetric load_seconds;
-};
-
-WorkerPool::~WorkerPool() = default;
-
 WorkerPool::WorkerPool(Services services, WorkerPoolOptions options, OnChange on_change)
     : services_(services),
       options_(options),
       on_change_(std::move(on_change)),
-      order_metrics_(std::make_unique<OrderMetrics>(services.metrics)),
+      load_seconds_(services.metrics.histogram("dynamod_adapter_load_seconds",
+                                               "How long a worker took to load an adapter.",
+                                               {0.005, 0.02, 0.1, 0.5, 1, 5, 15, 60, 300, 1800})),
       resident_metric_(services.metrics.gauge(
           "dynamod_adapters_resident", "Adapters in the workers' last lists, ours and others.")),
       polls_(services.executor),
-      orders_(services.executor) {}
+      orders_(services.executor) {
+  using enum Operation::Kind;
+  for (const auto task : {kLoad, kReload, kUnload}) {
+    succeeded_.push_back(orders_ended(services.metrics, task, "ok"));
+    orders_ended(services.metrics, task, "failed");  // rate() misses the event that creates a series
+  }
+}
 
 void WorkerPool::set(WorkerIdentity identity) {
   auto& worker = workers_[identity.pod_uid];
@@ -116,9 +87,7 @@ void WorkerPool::set(WorkerIdentity identity) {
   worker->wake.notify();
 }
 
-void WorkerPool::inherit(WorkerIdentity identity) {
-  const Text pod_uid = identity.pod_uid;
-  set(std::move(identity));
+void WorkerPool::inherit(const Text& pod_uid) {
   workers_.at(pod_uid)->queue.inherit(services_.clock.now(), options_.load_limit);
 }
 
@@ -138,9 +107,9 @@ void WorkerPool::remove(const Text& pod_uid) {
   pump_starved();
 }
 
-const WorkerIdentity* WorkerPool::identity_of(const Text& pod_uid) const {
+const WorkerQueue* WorkerPool::find(const Text& pod_uid) const {
   const auto found = workers_.find(pod_uid);
-  return found == workers_.end() ? nullptr : &found->second->queue.identity();
+  return found == workers_.end() ? nullptr : &found->second->queue;
 }
 
 void WorkerPool::submit(Operation order) {
@@ -155,20 +124,19 @@ bool WorkerPool::cancel_load(const Text& pod_uid, const std::string& name) {
   return found != workers_.end() && found->second->queue.cancel_load(name);
 }
 
-void WorkerPool::show(const Text& pod_uid, EndpointView& view,
-                      const std::vector<std::string>& names) const {
-  const auto place = workers_.find(pod_uid);
-  if (place != workers_.end()) place->second->queue.show(view, names, services_.clock.now());
+void WorkerPool::show(EndpointView& view, const std::vector<std::string>& names) const {
+  if (const WorkerQueue* queue = find(view.worker->pod_uid))
+    queue->show(view, names, services_.clock.now());
 }
 
-bool WorkerPool::holds(const Text& pod_uid, const std::string& name) const {
-  const auto place = workers_.find(pod_uid);
-  return place != workers_.end() && place->second->queue.lists(name);
+WorkerContact WorkerPool::contact_of(const Text& pod_uid) const {
+  const WorkerQueue* queue = find(pod_uid);
+  return queue == nullptr ? WorkerContact() : queue->contact();
 }
 
-std::vector<Text> WorkerPool::listed_by(const Text& pod_uid) const {
-  const auto place = workers_.find(pod_uid);
-  return place == workers_.end() ? std::vector<Text>() : place->second->queue.listed_names();
+bool WorkerPool::holds(const Text& pod_uid, std::string_view name) const {
+  const WorkerQueue* queue = find(pod_uid);
+  return queue != nullptr && queue->lists(name);
 }
 
 bool WorkerPool::works_on(const std::string& name, const Text& pod_uid) const {
@@ -301,12 +269,13 @@ void WorkerPool::report(const Worker& worker, const Operation& order,
   const bool unload = order.kind == Operation::Kind::kUnload;
   const std::string pod = worker.queue.identity().pod_name.str();
   if (!failed) {
-    order_metrics_->count(order.kind, took);
+    succeeded_[std::to_underlying(order.kind)].add();
+    if (!unload) load_seconds_.observe(to_seconds(took));
     services_.log.info(unload ? "Unloaded LoRA" : "Loaded LoRA",
                        {{"model", order.model.str()}, {"lora", order.name.str()}, {"pod", pod}});
     return;
   }
-  OrderMetrics::ended(metrics, order.kind, "failed").add();
+  orders_ended(metrics, order.kind, "failed").add();
   const std::string reason(lora::to_string(outcome.reason));
   metrics
       .counter("dynamod_adapter_failures_total",
@@ -360,8 +329,7 @@ SteadyTime WorkerPool::next_list(const Worker& worker) {
   const bool tells_progress = failures == 0 && worker.queue.reports_progress();
   Duration wait = tells_progress ? options_.progress_period : options_.list_period;
   if (worker.queue.expects_gateway()) wait = std::min(wait, kFirstListRetry);
-  if (failures > 0)
-    wait = std::min(wait, kFirstListRetry * (1U << std::min(failures - 1, kListDoublingsMax)));
+  if (failures > 0) wait = backoff(kFirstListRetry, failures - 1, wait);
   return now + services_.rng.jitter(wait, options_.list_spread);
 }
 
@@ -384,12 +352,10 @@ Async<> WorkerPool::list_once(WorkerPtr worker) {
     co_return Result<>{};
   }
   auto change = worker->queue.listed(epoch, ticket, list.names, services_.clock.now());
-  change.contact |= worker->queue.described(epoch, list.traits);
+  change.contact |= worker->queue.described(epoch, list.traits, list.is_dynamo);
   std::ranges::move(worker->queue.reported(epoch, list.adapters, services_.clock.now()),
                     std::back_inserter(change.names));
   if (epoch == worker->queue.epoch()) note_demand(*worker, list);
-  if (change.contact || !change.names.empty())
-    worker->queue.index_ids(epoch, list.is_dynamo ? &list.names : nullptr);
   count_resident(*worker);
   count_worker(*worker);
   if (change.contact) {
@@ -455,16 +421,14 @@ Task<std::vector<std::string>> WorkerPool::reset_prefix_cache(WorkerPtr worker) 
   co_return queue.prefix_cache().finish_reset(mark, reset);
 }
 
-Async<> WorkerPool::wait_until(bool (WorkerPool::*reached)() const) {
-  while (!(this->*reached)()) co_await progress_.wait();
+Async<> WorkerPool::wait_until(std::function<bool()> reached) {
+  while (!reached()) co_await progress_.wait();
   co_return Result<>{};
 }
 
-Async<> WorkerPool::wait_listed(std::vector<std::pair<WorkerPtr, std::uint64_t>> awaited) {
-  for (const auto& [worker, lists] : awaited) {
-    while (!worker->removed && worker->lists_ended < lists) co_await progress_.wait();
-  }
-  co_return Result<>{};
+// Reaching the limit is no error: the caller goes on with what is known.
+Task<> WorkerPool::wait_at_most(Duration limit, const char* what, std::function<bool()> reached) {
+  (void)co_await with_timeout(services_.clock, limit, what, wait_until(std::move(reached)));
 }
 
 Task<> WorkerPool::refresh(std::vector<Text> pod_uids, Duration limit) {
@@ -477,34 +441,29 @@ Task<> WorkerPool::refresh(std::vector<Text> pod_uids, Duration limit) {
     worker.wake.notify();
     awaited.emplace_back(found->second, worker.lists_begun + 1);
   }
-  (void)co_await with_timeout(services_.clock, limit, "lists", wait_listed(std::move(awaited)));
-}
-
-bool WorkerPool::all_asked() const {
-  return std::ranges::all_of(workers_, [](const auto& entry) {
-    const WorkerQueue& queue = entry.second->queue;
-    return queue.asked() || !queue.identity().callable;
+  return wait_at_most(limit, "lists", [awaited = std::move(awaited)] {
+    return std::ranges::all_of(awaited, [](const auto& entry) {
+      return entry.first->removed || entry.first->lists_ended >= entry.second;
+    });
   });
 }
 
-bool WorkerPool::all_quiet() const {
-  const auto waits_for_list = [](const auto& entry) {
-    const WorkerQueue& queue = entry.second->queue;
-    return queue.identity().callable && queue.answers() && queue.unconfirmed();
-  };
-  return orders_running_ == 0 && std::ranges::none_of(workers_, waits_for_list);
-}
-
-// Over the limit is no error in either: those who wait go on with what is known.
 Task<> WorkerPool::wait_asked(Duration limit) {
-  (void)co_await with_timeout(services_.clock, limit, "first answers of workers",
-                              wait_until(&WorkerPool::all_asked));
+  return wait_at_most(limit, "first answers of workers", [this] {
+    return std::ranges::all_of(workers_, [](const auto& entry) {
+      return entry.second->queue.asked() || !entry.second->queue.identity().callable;
+    });
+  });
 }
 
 // What still runs is abandoned by stop(); the workers finish it.
 Task<> WorkerPool::drain(Duration limit) {
-  (void)co_await with_timeout(services_.clock, limit, "drain worker orders",
-                              wait_until(&WorkerPool::all_quiet));
+  return wait_at_most(limit, "drain worker orders", [this] {
+    return orders_running_ == 0 && std::ranges::none_of(workers_, [](const auto& entry) {
+      const WorkerQueue& queue = entry.second->queue;
+      return queue.identity().callable && queue.answers() && queue.unconfirmed();
+    });
+  });
 }
 
 Task<> WorkerPool::stop() {

@@ -51,7 +51,6 @@ class WorkerPool {
       std::function<void(const WorkerIdentity& worker, const std::vector<std::string>& names)>;
 
   WorkerPool(Services services, WorkerPoolOptions options, OnChange on_change);
-  ~WorkerPool();
 
   // Copies that requests have loaded are revoked after each list if their model is gone. A gateway
   // with a stale view can load one on an agent that has started since the deletion.
@@ -68,14 +67,13 @@ class WorkerPool {
     return demand_.find(model_uid);
   }
 
-  // Null if the worker is not here.
-  [[nodiscard]] const WorkerIdentity* identity_of(const Text& pod_uid) const;
+  // Null if the worker is not here. Valid until the next await.
+  [[nodiscard]] const WorkerQueue* find(const Text& pod_uid) const;
 
   // Adds the worker or takes in a change of it; it is polled while it is callable.
   void set(WorkerIdentity identity);
-  // As set(), for a worker that was there before this process: an earlier one may have sent it
-  // loads.
-  void inherit(WorkerIdentity identity);
+  // The worker was there before this process: an earlier one may have sent it loads.
+  void inherit(const Text& pod_uid);
   void remove(const Text& pod_uid);
 
   // Connections worth keeping: as many as the workers may be asked at once.
@@ -83,25 +81,17 @@ class WorkerPool {
     return workers_.size() * options_.orders_per_worker;
   }
 
-  [[nodiscard]] std::size_t size() const { return workers_.size(); }
-
-  [[nodiscard]] bool contains(const Text& pod_uid) const { return workers_.contains(pod_uid); }
-
   // Never waits. An order for a worker that is not here is dropped: the next plan does not name it.
   void submit(Operation order);
   // As WorkerQueue::cancel_load().
   bool cancel_load(const Text& pod_uid, const std::string& name);
-  void show(const Text& pod_uid, EndpointView& view, const std::vector<std::string>& names) const;
+  void show(EndpointView& view, const std::vector<std::string>& names) const;
+  [[nodiscard]] WorkerContact contact_of(const Text& pod_uid) const;
 
   // Its last list names the adapter.
-  [[nodiscard]] bool holds(const Text& pod_uid, const std::string& name) const;
+  [[nodiscard]] bool holds(const Text& pod_uid, std::string_view name) const;
 
-  [[nodiscard]] std::vector<Text> listed_by(const Text& pod_uid) const;
-
-  // False if no worker's last list names the adapter. It takes constant time.
-  [[nodiscard]] bool may_be_listed(const std::string& name) const {
-    return listed_names_.may_contain(name);
-  }
+  [[nodiscard]] const ListedNames& listed_names() const { return listed_names_; }
 
   // Some worker that answers has an order for the adapter under way. Quick while many have: it
   // looks at the workers behind `pod_uid` first, so that not all askers begin with the same.
@@ -131,10 +121,8 @@ class WorkerPool {
   Task<std::vector<std::string>> reset_prefix_cache(WorkerPtr worker);
   Async<> run_order(WorkerPtr worker, Operation started);
   Task<worker::Outcome> carry_out(WorkerPtr worker, Operation started);
-  Async<> wait_listed(std::vector<std::pair<WorkerPtr, std::uint64_t>> awaited);
-  Async<> wait_until(bool (WorkerPool::*reached)() const);
-  [[nodiscard]] bool all_asked() const;
-  [[nodiscard]] bool all_quiet() const;
+  Async<> wait_until(std::function<bool()> reached);
+  Task<> wait_at_most(Duration limit, const char* what, std::function<bool()> reached);
   void pump(const WorkerPtr& worker);
   void pump_starved();
   void count_worker(Worker& worker);
@@ -156,8 +144,8 @@ class WorkerPool {
   std::size_t in_all_ = 0;                     // orders in flight on workers that answer
   std::size_t orders_running_ = 0;             // orders in flight
   bool closed_ = false;
-  struct OrderMetrics;
-  std::unique_ptr<OrderMetrics> order_metrics_;
+  std::vector<CounterMetric> succeeded_;  // by kind; a lookup by labels costs more than counting
+  HistogramMetric load_seconds_;
   std::size_t resident_ = 0;  // adapters in the last lists
   GaugeMetric resident_metric_;
   Broadcast progress_;  // an order or a list ended, or a worker went

@@ -6,8 +6,6 @@
 #include <set>
 #include <utility>
 
-#include "protocol/lora/lora_id.h"
-
 namespace dynamod::controllers::model {
 
 namespace {
@@ -47,8 +45,8 @@ Transition WorkerQueue::apply(AdapterRecord& record, const RecordEvent& event, S
 
 void WorkerQueue::count_names_in(ListedNames* names) {
   for (const auto& [name, record] : state_.records) {
-    if (record.listed && listed_names_ != nullptr) listed_names_->remove(name);
-    if (record.listed && names != nullptr) names->add(name);
+    if (record.listed && listed_names_ != nullptr) listed_names_->add(name, -1);
+    if (record.listed && names != nullptr) names->add(name, 1);
   }
   listed_names_ = names;
 }
@@ -180,7 +178,7 @@ WorkerQueue::ListChange WorkerQueue::listed(std::uint64_t epoch, std::uint64_t t
     const bool present = name != names.end() && *name == entry->first;
     if (present) ++name;
     if (listed_names_ != nullptr && present != entry->second.listed)
-      present ? listed_names_->add(entry->first) : listed_names_->remove(entry->first);
+      listed_names_->add(entry->first, present ? 1 : -1);
     const event::Listed list{present, ticket, draining() < kDrainingMax};
     if (apply(entry->second, list, now).changed) change.names.push_back(entry->first.str());
     entry =
@@ -207,48 +205,21 @@ std::vector<std::string> WorkerQueue::reported(std::uint64_t epoch,
   return changed;
 }
 
-bool WorkerQueue::described(std::uint64_t epoch, const worker::WorkerTraits& traits) {
+bool WorkerQueue::described(std::uint64_t epoch, const worker::WorkerTraits& traits,
+                            bool is_dynamo) {
   if (epoch != epoch_) return false;
   if (traits.supersedes) inherited_until_ = std::min(inherited_until_, inherited_at_ + kCallTransit);
-  const bool has_changed = std::exchange(state_.traits, traits) != traits;
-  const bool awaits = inherited_ && expects_gateway();
-  return std::exchange(awaits_gateway_, awaits) != awaits || has_changed;
+  const WorkerContact before = contact();
+  state_.traits = traits;
+  state_.is_dynamo = is_dynamo;
+  awaits_gateway_ = inherited_ && expects_gateway();
+  return contact() != before;
 }
 
 bool WorkerQueue::expects_gateway() const {
   const worker::WorkerTraits& traits = state_.traits;
-  const bool is_set_up = traits.holds_versions || (traits.loads_on_demand && state_.lora_ids);
+  const bool is_set_up = traits.holds_versions || (traits.loads_on_demand && state_.is_dynamo);
   return is_set_up && !traits.has_gateway && state_.lists < kListsAwaitingGateway;
-}
-
-void WorkerQueue::index_ids(std::uint64_t epoch, const std::vector<std::string>* names) {
-  if (epoch != epoch_) return;
-  state_.lora_ids.reset();
-  if (names == nullptr) return;
-  auto& ids = state_.lora_ids.emplace();
-  ids.reserve(names->size());
-  // Both are sorted. A name is hashed once for as long as it has a record.
-  auto entry = state_.records.begin();
-  for (const std::string& name : *names) {
-    while (entry != state_.records.end() && entry->first < name) ++entry;
-    if (entry == state_.records.end() || entry->first != name) {
-      ids.push_back(lora::lora_id(name));
-      continue;
-    }
-    if (entry->second.lora_id == 0) entry->second.lora_id = lora::lora_id(name);
-    ids.push_back(entry->second.lora_id);
-  }
-  std::ranges::sort(ids);
-}
-
-std::optional<std::string> WorkerQueue::listed_id_collision(const std::string& name) const {
-  if (!state_.lora_ids || lists(name)) return std::nullopt;
-  const std::uint32_t id = lora::lora_id(name);
-  if (!std::ranges::binary_search(*state_.lora_ids, id)) return std::nullopt;
-  for (const auto& [other, record] : state_.records) {
-    if (record.listed && record.lora_id == id) return other.str();
-  }
-  return std::nullopt;
 }
 
 bool WorkerQueue::list_failed(std::uint64_t epoch, Failure failure) {
@@ -269,17 +240,19 @@ bool WorkerQueue::diagnosed(std::uint64_t epoch, std::optional<Failure> denial) 
   return std::exchange(state_.contact, denial) != denial;
 }
 
+WorkerContact WorkerQueue::contact() const {
+  return {.traits = state_.traits,
+          .contact = state_.contact,
+          .listed_once = state_.listed_once,
+          .has_answered = has_answered_,
+          .is_dynamo = state_.is_dynamo,
+          .predates_process = inherited_,
+          .awaits_gateway = awaits_gateway_,
+          .terminating_since = terminating_since_};
+}
+
 void WorkerQueue::show(EndpointView& view, const std::vector<std::string>& names,
                        SteadyTime now) const {
-  view.listed_once = state_.listed_once;
-  view.contact = state_.contact;
-  view.is_dynamo = state_.lora_ids.has_value();
-  if (!names.empty()) view.id_collision = listed_id_collision(names.front());
-  view.traits = state_.traits;
-  view.predates_process = inherited_;
-  view.has_answered = has_answered_;
-  view.awaits_gateway = awaits_gateway_;
-  view.terminating_since = terminating_since_;
   for (const std::string& name : names) {
     if (const auto found = state_.records.find(name); found != state_.records.end()) {
       AdapterView& adapter = view.adapters[name] = view_of(found->second, now, inherited_until_);
@@ -294,7 +267,7 @@ void WorkerQueue::show(EndpointView& view, const std::vector<std::string>& names
   }
 }
 
-bool WorkerQueue::lists(const std::string& name) const {
+bool WorkerQueue::lists(std::string_view name) const {
   const auto found = state_.records.find(name);
   return found != state_.records.end() && found->second.listed;
 }

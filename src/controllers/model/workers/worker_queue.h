@@ -11,32 +11,12 @@
 #include <vector>
 
 #include "base/system/rng.h"
-#include "base/text/url.h"
 #include "controllers/model/workers/adapter_record.h"
 #include "controllers/model/workers/listed_names.h"
 #include "protocol/worker/prefix_cache.h"
 #include "protocol/worker/worker_client.h"
 
 namespace dynamod::controllers::model {
-
-// The pod behind a worker. A new incarnation (another container, or a restart) holds no adapter.
-struct WorkerIdentity {
-  Text name_space;
-  Text pod_name;
-  Text pod_uid;
-  Text incarnation;  // container ID and restart count
-  Url address;
-  bool callable = false;  // its containers are ready
-  bool has_unready_agent = false;  // it is not callable, but its agent may say why
-  bool runs_vllm = false;          // as a Dynamo worker
-  bool terminating = false;
-
-  [[nodiscard]] worker::WorkerAddress worker_address() const {
-    return {address, name_space.str()};
-  }
-
-  friend bool operator==(const WorkerIdentity&, const WorkerIdentity&) = default;
-};
 
 class WorkerQueue {
  public:
@@ -93,9 +73,7 @@ class WorkerQueue {
                                     const std::vector<worker::AdapterReport>& reports,
                                     SteadyTime now = {});
   // What the same list says about the worker. Returns true if that has changed.
-  bool described(std::uint64_t epoch, const worker::WorkerTraits& traits);
-  // The names of the same list if the worker is Dynamo's, else null.
-  void index_ids(std::uint64_t epoch, const std::vector<std::string>* names);
+  bool described(std::uint64_t epoch, const worker::WorkerTraits& traits, bool is_dynamo = false);
   // Returns true if models must be told. A single failure after an answer is not reported.
   bool list_failed(std::uint64_t epoch, Failure failure);
 
@@ -106,10 +84,11 @@ class WorkerQueue {
   // Of this incarnation. It stays empty for an agent, which resets the cache itself.
   [[nodiscard]] worker::PrefixCacheLedger& prefix_cache() { return state_.prefix_cache; }
 
-  // Fills in the contact, and the adapters with these names.
+  [[nodiscard]] WorkerContact contact() const;
+  // Fills in the adapters with these names.
   void show(EndpointView& view, const std::vector<std::string>& names, SteadyTime now) const;
 
-  [[nodiscard]] bool lists(const std::string& name) const;
+  [[nodiscard]] bool lists(std::string_view name) const;
   [[nodiscard]] std::vector<Text> listed_names() const;
   // Whether an operation for the name is queued, in flight or unconfirmed.
   [[nodiscard]] bool works_on(const std::string& name) const;
@@ -151,7 +130,6 @@ class WorkerQueue {
     std::array<std::size_t, kPhaseCount> by_phase = {};  // kIdle is not counted; see apply()
     std::map<Text, std::uint64_t> downloads;  // the ID of the call in flight, by URI
     std::size_t resident = 0;
-    std::optional<std::vector<std::uint32_t>> lora_ids;  // of listed names, sorted; Dynamo only
     std::optional<Failure> contact;  // why lists fail, once models have been told
     worker::PrefixCacheLedger prefix_cache;
     std::map<Text, CopyTerms, std::less<>> amended;  // see AdapterView
@@ -159,6 +137,7 @@ class WorkerQueue {
     std::size_t lists = 0;
     unsigned list_failures = 0;
     bool listed_once = false;
+    bool is_dynamo = false;
     bool reports_progress = false;
   };
 
@@ -168,7 +147,6 @@ class WorkerQueue {
 
   Transition apply(AdapterRecord& record, const RecordEvent& event, SteadyTime now = {},
                    Duration load_limit = {});
-  [[nodiscard]] std::optional<std::string> listed_id_collision(const std::string& name) const;
   [[nodiscard]] bool downloads_unlocked(const Operation& operation) const;
   [[nodiscard]] AdapterRecord* find_call(const Operation& started);
 
@@ -185,7 +163,7 @@ class WorkerQueue {
   std::uint64_t last_call_id_ = 0;
   bool has_agent_ = false;
   bool inherited_ = false;
-  bool awaits_gateway_ = false;  // see EndpointView
+  bool awaits_gateway_ = false;  // see WorkerContact
   bool has_answered_ = false;  // in any incarnation
 };
 

@@ -1,0 +1,141 @@
+// What each worker should hold under each of the model's names: the wanted version, the last good
+// one, what it has, or nothing.
+#include <algorithm>
+#include <map>
+
+#include "controllers/model/planning/copy_rules.h"
+#include "controllers/model/planning/peers.h"
+
+namespace dynamod::controllers::model {
+
+namespace {
+
+// A terminating agent lets its pod stop only when its copies are released.
+bool awaits_release(const ModelWorld& world, const CopyPlan& copy) {
+  return copy.worker.terminating && copy.worker.traits.reads_uids &&
+         (world.placement || (copy.adapter.told && copy.adapter.told->moves));
+}
+
+// Whether the model gives up all the names that it owns.
+bool withdraws(const ModelWorld& world, Mode mode) {
+  if (mode == Mode::kConflict) return !world.model->spec.suspend;
+  return mode == Mode::kDeleting && !world.discovery_failure &&
+         world.model->metadata.has_finalizer(kinds::kFinalizer);
+}
+
+Desired desired_copy(const ModelWorld& world, Mode mode, const EndpointPlan& copy) {
+  switch (mode) {
+    case Mode::kDeleting:
+    case Mode::kConflict:
+      return withdraws(world, mode) && world.owns(copy.name) ? Desired::kNothing : Desired::kKeep;
+    case Mode::kIdle:
+      return world.is_lora() && !world.discovery_failure && !world.conflict_owner &&
+                     awaits_release(world, copy)
+                 ? Desired::kNothing
+                 : Desired::kKeep;
+    case Mode::kTracked:
+      return Desired::kKeep;
+    case Mode::kHalted:
+      return awaits_release(world, copy) ? Desired::kNothing : Desired::kWanted;
+    case Mode::kActive:
+      break;
+  }
+  if (copy.view.should_hold) return Desired::kWanted;
+  return world.placement || awaits_release(world, copy) ? Desired::kNothing : Desired::kKeep;
+}
+
+// Clients use the accepted name until a rename is accepted. A worker gives it up earlier only if it
+// needs the slot, or if it terminates and another worker has a copy.
+void desire_former_name(const ModelWorld& world, const Goal& goal, const std::string& name,
+                        std::span<EndpointPlan> endpoints) {
+  if (goal.mode != Mode::kActive && !withdraws(world, goal.mode)) return;
+  const bool serves = goal.mode == Mode::kActive && serves_until_renamed(world, name);
+  const bool has_staying_copy = std::ranges::any_of(endpoints, [&](const EndpointPlan& one) {
+    return one.view.is_endpoint && !one.worker.terminating && one.worker.pod_ready &&
+           one.view.adapter(name).listed;
+  });
+  for (EndpointPlan& one : endpoints) {
+    const bool yields = one.worker.traits.reads_uids
+                            ? one.worker.terminating && has_staying_copy
+                            : !world.placement && one.failure != nullptr &&
+                                  one.failure->reason == lora::EndpointReason::kCapacityExceeded;
+    if (!serves || yields)
+      std::ranges::find(one.former, name, [](const CopyPlan& copy) { return copy.name; })->desired =
+          Desired::kNothing;
+  }
+}
+
+// Whether a worker that starts skips the new source. It does not once most copies are new, because
+// the failure is then likely that of one worker.
+bool is_update_paused(const ModelWorld& world, const Goal& goal,
+                      std::span<const EndpointPlan> endpoints) {
+  if (world.source.resolution.failure && goal.versions.is_unresolved()) return true;
+  const auto fails = [](const EndpointPlan& one) {
+    return one.view.should_hold && one.has_failed();
+  };
+  return std::ranges::any_of(endpoints, fails) &&
+         std::ranges::count(endpoints, Loaded::kWanted, &EndpointPlan::loaded) <=
+             std::ranges::count(endpoints, Loaded::kOther, &EndpointPlan::loaded);
+}
+
+// The copy under the name by which clients know the last good version.
+CopyPlan& copy_for_clients(const ModelWorld& world, EndpointPlan& endpoint) {
+  for (CopyPlan& copy : endpoint.former) {
+    if (serves_until_renamed(world, copy.name)) return copy;
+  }
+  return endpoint;
+}
+
+// Workers that hold nothing get the last good version, if the update has failed there or is paused.
+void desire_last_good(const ModelWorld& world, const Goal& goal, std::span<EndpointPlan> endpoints,
+                      SteadyTime now) {
+  const ModelVersion& good = *world.history.last_good;
+  const bool is_paused = is_update_paused(world, goal, endpoints);
+  const bool has_peer = !holders_of(world, good).agents.empty();
+  std::map<std::uint64_t, std::size_t> serving;  // by group; loaded, or on the way back
+  for (EndpointPlan& one : endpoints) {
+    const CopyPlan& copy = copy_for_clients(world, one);
+    const bool is_loaded =
+        &copy == &one ? one.loaded != Loaded::kNo : copy.adapter.listed && !one.worker.contact;
+    const bool is_restored = copy.adapter.running && copy.adapter.running->falls_back;
+    if (one.view.should_hold && (is_loaded || is_restored)) ++serving[one.worker.group];
+  }
+  for (EndpointPlan& one : endpoints) {
+    CopyPlan& copy = copy_for_clients(world, one);
+    const auto& failed = copy.adapter.failed_fallback;
+    const bool has_failed = is_paused || one.has_failed() || one.state == CopyState::kAgentRequired;
+    // A copy from a peer is quick, and the update may take longer than the old workers stay.
+    const bool copies_first =
+        goal.versions.is_update && one.worker.traits.uses_peers && has_peer && !failed;
+    // A spare stays free to try the new source.
+    const bool is_spare = world.placement && serving[one.worker.group] >= world.placement->copies;
+    one.needs_last_good = (has_failed || copies_first) && one.view.should_hold && !is_spare &&
+                          !copy.adapter.listed && !copy.adapter.running &&
+                          obstacle_to(world, one.view, copy.name, good) == CopyState::kMissing;
+    if (!one.needs_last_good || copy.desired == Desired::kNothing) continue;
+    if (failed && failed->operation.source == good.source && failed->retry_at > now) {
+      one.failed_fallback = &*failed;
+      continue;
+    }
+    // A version that is gone must not keep the worker from trying the new one.
+    const bool backs_off =
+        !goal.handles_request && one.last_failed != nullptr && one.last_failed->retry_at > now;
+    if (failed && copy.needs_load() && !goal.versions.is_unresolved() && !backs_off) continue;
+    ++serving[one.worker.group];
+    copy.desired = Desired::kLastGood;
+  }
+}
+
+}  // namespace
+
+void desire(const ModelWorld& world, const Goal& goal, std::span<EndpointPlan> endpoints,
+            SteadyTime now) {
+  for (EndpointPlan& one : endpoints) one.desired = desired_copy(world, goal.mode, one);
+  for (const std::string& name : world.owned_names) {
+    if (name != world.name()) desire_former_name(world, goal, name, endpoints);
+  }
+  if (goal.mode == Mode::kActive && world.history.last_good)
+    desire_last_good(world, goal, endpoints, now);
+}
+
+}  // namespace dynamod::controllers::model

@@ -1,0 +1,153 @@
+// What each worker holds under the model's name, and how its last load of the wanted version ended.
+#include <algorithm>
+
+#include "controllers/model/planning/copy_rules.h"
+#include "controllers/model/state/witness.h"
+#include "protocol/lora/source_uri.h"
+
+namespace dynamod::controllers::model {
+
+namespace {
+
+using lora::EndpointReason;
+
+// Whether the agent reports the wanted revision and checks for its copy.
+bool meets_terms(const ModelWorld& world, const Versions& versions, const CopyPlan& copy) {
+  const ModelVersion& wanted = versions.wanted;
+  const auto& told = copy.adapter.told;
+  const bool needs_revision = !versions.rollout_revision.empty() && copy.worker.traits.reads_uids;
+  if (!told) return wanted.integrity.empty() && !needs_revision;
+  // A copy that another model left was not read with this model's credentials.
+  return told->integrity == wanted.integrity &&
+         (!needs_revision || told->revision == versions.rollout_revision) &&
+         (wanted.secret().empty() || told->uid == world.model->metadata.uid);
+}
+
+bool has_wanted_source(const ModelWorld& world, const Goal& goal, const CopyPlan& copy) {
+  const AdapterView& adapter = copy.adapter;
+  if (adapter.source) return *adapter.source == goal.versions.wanted.source;
+  if (adapter.owed || adapter.unload_may_run) return false;
+  if (!goal.from) return true;
+  // During a rollout, only the stored status knows what an earlier process has loaded. One of an
+  // older generation may be from before a rollout that was since taken back.
+  const kinds::ModelEndpoint* seen = find_seen(world.status(), copy.worker);
+  return !world.is_edited() && seen != nullptr && seen->container_id == copy.worker.container_id &&
+         seen->source == lora::source_text(goal.versions.wanted.uri);
+}
+
+bool asks_for(const Versions& versions, const CopyTerms& sent) {
+  return same_terms(sent.source, versions.wanted.terms) &&
+         (versions.rollout_revision.empty() || sent.revision == versions.rollout_revision);
+}
+
+// The last failure, unless it was a load of another URI, or of the wanted one under terms or a
+// revision that have changed.
+const FailedOperation* last_failure(const ModelWorld& world, const Versions& versions,
+                                    const AdapterView& adapter) {
+  if (!adapter.failed) return nullptr;
+  const Operation& operation = adapter.failed->operation;
+  // It would pause a later attempt at the update for as long as its disruptive retry waits.
+  if (adapter.failed->is_restored && operation.update != update_id(world)) return nullptr;
+  const Text& revision = operation.terms.revision;
+  const bool is_outdated =
+      operation.source == versions.wanted.source
+          ? !asks_for(versions, operation.terms) ||
+                (!revision.empty() && revision != versions.wanted.revision && !operation.amends)
+          : operation.loads() && !adapter.unload_may_run;
+  return is_outdated ? nullptr : &*adapter.failed;
+}
+
+// The agent is told once. An older one reports no revision, and `moves` alone is not worth new
+// weights to an All model.
+bool has_other_terms(const ModelWorld& world, const Versions& versions, const CopyPlan& copy) {
+  const auto& told = copy.adapter.told;
+  if (!copy.worker.traits.reads_uids || copy.adapter.running || !told ||
+      told->state != worker::AdapterState::kLoaded)
+    return false;
+  const CopyTerms terms = amended_terms(world, versions.wanted, copy);
+  const bool is_ours = terms.uid == told->uid;
+  const bool agrees = is_ours && terms.moves == told->moves && terms.revision == told->revision;
+  const bool risks_content = is_ours && terms.revision.empty() && !world.placement;
+  return !agrees && !risks_content && copy.adapter.amended != terms;
+}
+
+CopyState state_of(const ModelWorld& world, const Versions& versions, const EndpointPlan& copy) {
+  const AdapterView& adapter = copy.adapter;
+  if (const auto& running = adapter.running;
+      running && !(running->amends && copy.loaded == Loaded::kWanted)) {
+    const bool is_superseded =
+        copy.worker.traits.supersedes && running->loads() && !running->amends &&
+        !running->falls_back &&
+        (running->source != versions.wanted.source || !asks_for(versions, running->terms));
+    return is_superseded ? CopyState::kSuperseded : CopyState::kBusy;
+  }
+  if (copy.loaded == Loaded::kNo) return CopyState::kMissing;
+  if (copy.loaded == Loaded::kWanted)
+    return has_other_terms(world, versions, copy) ? CopyState::kOtherTerms : CopyState::kCurrent;
+  const bool was_confirmed = adapter.source == versions.wanted.source && adapter.amended &&
+                             asks_for(versions, *adapter.amended);
+  return was_confirmed && last_failure(world, versions, adapter) == nullptr
+             ? CopyState::kContradicted
+             : CopyState::kOutdated;
+}
+
+void examine(const ModelWorld& world, const Goal& goal, EndpointPlan& copy) {
+  const Versions& versions = goal.versions;
+  const AdapterView& adapter = copy.adapter;
+  copy.state = obstacle_to(world, copy.view, copy.name, versions.wanted);
+  if (copy.state == CopyState::kAgentRequired && adapter.listed) copy.loaded = Loaded::kOther;
+  if (copy.state != CopyState::kMissing) return;
+  if (adapter.listed) {
+    const bool is_wanted =
+        meets_terms(world, versions, copy) && has_wanted_source(world, goal, copy);
+    copy.loaded = is_wanted ? Loaded::kWanted : Loaded::kOther;
+  }
+  copy.state = state_of(world, versions, copy);
+  if (copy.loaded == Loaded::kWanted) return;
+
+  const FailedOperation* failed = last_failure(world, versions, adapter);
+  const bool is_of_wanted = failed != nullptr && failed->operation.source == versions.wanted.source;
+  if (copy.state == CopyState::kOutdated || (copy.state == CopyState::kMissing && is_of_wanted))
+    copy.last_failed = failed;
+  // An unload that waits for the requests that use the adapter is no failure of the new source.
+  if (is_of_wanted && failed->failure.reason != EndpointReason::kUnreachable &&
+      !adapter.unload_may_run)
+    copy.failure = &failed->failure;
+  // An OnDemand model may have no endpoint, so its conditions report a failed resolve.
+  const std::optional<Failure>& unresolved = world.source.resolution.failure;
+  if (unresolved && versions.is_unresolved() && copy.needs_load() && !is_on_demand(*world.model))
+    copy.failure = &*unresolved;
+}
+
+// A prefill worker without LoRA handlers is covered by a sibling that has the adapter.
+const WorkerView* covering_sibling(const EndpointPlan& copy, std::span<const EndpointPlan> all) {
+  const bool lacks_lora = (copy.state == CopyState::kNoContact && copy.worker.lacks_lora()) ||
+                          (copy.last_failed != nullptr &&
+                           copy.last_failed->failure.reason == EndpointReason::kLoraDisabled);
+  if (!lacks_lora || !copy.worker.prefill_group || !copy.worker.pod_ready) return nullptr;
+  const auto sibling = std::ranges::find_if(all, [&](const EndpointPlan& other) {
+    return other.worker.prefill_group == copy.worker.prefill_group &&
+           other.loaded == Loaded::kWanted;
+  });
+  return sibling == all.end() ? nullptr : &sibling->worker;
+}
+
+}  // namespace
+
+std::vector<EndpointPlan> inspect(const ModelWorld& world, const Goal& goal) {
+  std::vector<EndpointPlan> endpoints;
+  endpoints.reserve(world.endpoints.size());
+  for (const EndpointView& view : world.endpoints) {
+    endpoints.push_back({{*view.worker, world.name(), view.adapter(world.name())}, view});
+    for (const std::string& name : world.owned_names) {
+      if (name != world.name())
+        endpoints.back().former.push_back({*view.worker, name, view.adapter(name)});
+    }
+    if (goal.mode == Mode::kActive || goal.mode == Mode::kHalted)
+      examine(world, goal, endpoints.back());
+  }
+  for (EndpointPlan& copy : endpoints) copy.covered_by = covering_sibling(copy, endpoints);
+  return endpoints;
+}
+
+}  // namespace dynamod::controllers::model

@@ -1,0 +1,122 @@
+// The order of the planner's parts, and the end of a deleted model.
+#include "controllers/model/planning/model_plan.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "controllers/model/planning/copy_rules.h"
+#include "controllers/model/planning/plan_parts.h"
+#include "controllers/model/planning/tracking.h"
+
+namespace dynamod::controllers::model {
+
+namespace {
+
+// By then an agent has confirmed a deletion or failed to, and the status can name it.
+constexpr Duration kRevocationRecheck = std::chrono::seconds(10);
+
+Goal goal_of(const ModelWorld& world) {
+  Goal goal{.mode = mode_of(world)};
+  if (!world.is_lora()) return goal;
+  goal.versions = read_versions(world);
+  goal.from = replaced_source(world, goal.versions);
+  goal.handles_request = goal.mode == Mode::kActive && completes_request(world, goal.versions);
+  return goal;
+}
+
+bool is_rolled_out(const ModelWorld& world, const ModelPlan& plan) {
+  if (plan.versions.is_unresolved() || plan.update.holds_back()) return false;
+  bool has_copy = false;
+  for (const EndpointPlan& one : plan.endpoints) {
+    if (!one.is_in_rollout()) continue;
+    if (one.loaded != Loaded::kWanted || one.adapter.running) return false;
+    has_copy = true;
+  }
+  return has_copy || (is_on_demand(*world.model) && world.placement->copies == 0);
+}
+
+// No operator has sent the name to this pod, so a deletion does not need its answer.
+bool never_received(const ModelWorld& world, const WorkerView& worker, const AdapterView& adapter) {
+  if (adapter.listed || adapter.running) return false;
+  if (world.applied && world.applied->unsent) return true;
+  // A worker gets no load before it has answered a list.
+  return !worker.has_answered && (!worker.predates_process || world.known_since_creation);
+}
+
+Deletion plan_deletion(const ModelWorld& world, PlanTime now, const PlanOptions& options,
+                       Agenda& agenda) {
+  if (world.owned_names.empty()) return {.is_over = true};
+  Deletion deletion;
+  for (const EndpointView& view : world.endpoints) {
+    Debt debt{view.worker->pod_name, view.worker->pod_uid, {}};
+    bool is_skipped = false;
+    for (const std::string& name : world.owned_names) {
+      if (surely_absent(*view.worker, view.adapter(name))) continue;
+      const bool is_unsent = never_received(world, *view.worker, view.adapter(name));
+      is_skipped |= is_unsent;
+      if (!is_unsent) debt.names.push_back(name);
+    }
+    deletion.never_reached += is_skipped ? 1 : 0;
+    if (!debt.names.empty()) deletion.debts.push_back(std::move(debt));
+  }
+  const bool is_revoked = !world.placement || !world.placement->unrevoked;
+  if (!is_revoked && world.placement->unrevoked->empty())
+    wake_at(agenda.recheck_at, now.steady + kRevocationRecheck);
+  // What was seen last may be old. An OnDemand model reaches workers without being sent.
+  const bool is_certain = !world.discovery_failure ||
+                          (world.applied && world.applied->unsent && !is_on_demand(*world.model));
+  const bool is_done = deletion.debts.empty() && is_revoked && is_certain;
+  const Duration left =
+      *world.model->metadata.deletion_timestamp + options.unload_give_up - now.wall;
+  deletion.gave_up = !is_done && left <= Duration::zero();
+  deletion.is_over = is_done || deletion.gave_up;
+  if (!deletion.is_over) wake_at(agenda.recheck_at, now.steady + left);
+  return deletion;
+}
+
+void note_wait(const CopyPlan& copy, ModelPlan& plan) {
+  wake_at(plan.recheck_at, copy.recheck_at);
+  plan.awaits_witness |= copy.blocker == Blocker::kStatusWrite;
+  plan.awaits_status |= copy.blocker == Blocker::kHandoverStatus;
+}
+
+// The copies that the operator keeps, and the annotation that records them.
+void plan_copies(const ModelWorld& world, PlanTime now, ModelPlan& plan) {
+  plan.endpoints = inspect(world, plan);
+  desire(world, plan, plan.endpoints, now.steady);
+  std::optional<Applied> applied = next_applied(world, plan, plan.endpoints);
+  pace(world, plan, applied && applied->from, plan.endpoints, now);
+  plan.actions = diff(world, plan, plan.endpoints);
+
+  if (applied && plan.mode == Mode::kActive && !plan.actions.empty()) applied->unsent = false;
+  if (applied != world.applied) plan.write_applied = std::move(applied);
+  for (const EndpointPlan& one : plan.endpoints) {
+    note_wait(one, plan);
+    for (const CopyPlan& copy : one.former) note_wait(copy, plan);
+  }
+}
+
+}  // namespace
+
+ModelPlan plan_model(const ModelWorld& world, PlanTime now, const PlanOptions& options) {
+  ModelPlan plan{goal_of(world), {}};
+  plan_copies(world, now, plan);
+  const bool has_finalizer = world.model->metadata.has_finalizer(kinds::kFinalizer);
+  if (plan.mode == Mode::kActive) {
+    plan.versions.wanted.digest = verified_digest(plan.versions, plan.endpoints);
+    plan_resolve(world, plan, now.steady, plan);
+    plan.update = plan_update_trial(world, plan.versions, now.steady, plan);
+    plan.is_rolled_out = is_rolled_out(world, plan);
+    if (!has_finalizer) plan.finalizer = FinalizerChange::kAdd;
+  } else if (plan.mode == Mode::kDeleting && has_finalizer) {
+    plan.deletion = plan_deletion(world, now, options, plan);
+    if (plan.deletion.is_over) plan.finalizer = FinalizerChange::kRemove;
+  }
+  plan.write_history = plan_history(world, plan, now.steady, plan);
+  plan.accepted = accepted_version(world, plan);
+  plan.canary = plan_canary(world, plan, now.steady, plan);
+  plan.check = plan_check(world, plan.accepted, now.steady, plan);
+  return plan;
+}
+
+}  // namespace dynamod::controllers::model

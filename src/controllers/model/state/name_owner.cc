@@ -1,0 +1,42 @@
+// Ranks the claims on one name.
+#include "controllers/model/state/name_owner.h"
+
+#include <algorithm>
+#include <tuple>
+
+namespace dynamod::controllers::model {
+
+namespace {
+
+enum class Claim : std::uint8_t { kHolds, kWants, kNone };
+
+auto rank_of(const kinds::DynamoModel& model, const std::string& key, KeyOf key_of) {
+  const kube::ObjectMeta& metadata = model.metadata;
+  const bool has_key = key_of(model.spec.model_name) == key;
+  const std::optional<Applied> applied = applied_of(model);
+  // An operator that left no annotation may have loaded the name of the spec.
+  const bool holds =
+      applied ? std::ranges::count(applied->names, key, key_of) > 0
+              : has_key && metadata.deleting() && metadata.has_finalizer(kinds::kFinalizer);
+  Claim claim = has_key && !metadata.deleting() ? Claim::kWants : Claim::kNone;
+  if (holds) claim = Claim::kHolds;
+  return std::tuple(claim, metadata.creation_timestamp, metadata.name);
+}
+
+}  // namespace
+
+ModelPtr other_owner(const kinds::DynamoModel& model, const std::string& name,
+                     const std::vector<ModelPtr>& rivals, KeyOf key_of) {
+  ModelPtr owner;
+  for (const ModelPtr& rival : rivals) {
+    if (rival->metadata.name == model.metadata.name) continue;
+    const std::string key = key_of(name);
+    const auto rank = rank_of(*rival, key, key_of);
+    if (std::get<Claim>(rank) != Claim::kNone &&
+        rank < rank_of(owner ? *owner : model, key, key_of))
+      owner = rival;
+  }
+  return owner;
+}
+
+}  // namespace dynamod::controllers::model

@@ -1,0 +1,89 @@
+// One worker, as its pod and its last answers show it. A view is built when the worker changes, and
+// all models of its base model share it.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/text/url.h"
+#include "controllers/model/state/operation.h"
+#include "protocol/worker/worker_client.h"
+#include "protocol/worker/worker_traits.h"
+
+namespace dynamod::controllers::model {
+
+// The pod behind a worker. A new incarnation (another container, or a restart) holds no adapter.
+struct WorkerIdentity {
+  Text name_space;
+  Text pod_name;
+  Text pod_uid;
+  Text incarnation;  // container ID and restart count
+  Url address;
+  bool callable = false;           // its containers are ready
+  bool has_unready_agent = false;  // it is not callable, but its agent may say why
+  bool runs_vllm = false;          // as a Dynamo worker
+  bool terminating = false;
+
+  [[nodiscard]] worker::WorkerAddress worker_address() const { return {address, name_space.str()}; }
+
+  friend bool operator==(const WorkerIdentity&, const WorkerIdentity&) = default;
+};
+
+// What this process has learned by calling a worker.
+struct WorkerContact {
+  worker::WorkerTraits traits = {};
+  std::optional<Failure> contact = {};  // why its last lists failed; empty while they work
+  bool listed_once = false;             // it has answered a list in this incarnation
+  bool has_answered = false;            // in any incarnation
+  bool is_dynamo = false;  // such a worker confuses names with one discovery slug or one lora_id
+  bool predates_process = true;  // an earlier process may have called it
+  bool awaits_gateway = false;   // it is set up for a gateway, which may be starting like us
+  std::optional<SteadyTime> terminating_since = {};
+
+  [[nodiscard]] bool lacks_lora() const {
+    return contact && contact->reason == lora::EndpointReason::kLoraDisabled;
+  }
+
+  friend bool operator==(const WorkerContact&, const WorkerContact&) = default;
+};
+
+struct WorkerView : WorkerIdentity, WorkerContact {
+  Text origin;                 // "http://10.0.1.5:9090"; "" without a pod IP
+  Text container_id;           // of the container that serves adapters; "" while it does not run
+  bool is_in_service = false;  // an EndpointSlice of its base model names it, and it stays
+  bool pod_ready = false;
+  bool has_agent_container = false;
+  std::string pod_message;  // why it is not ready
+  // Of a vLLM prefill worker: the workers that can serve an adapter in its place.
+  std::optional<std::string> prefill_group;
+  std::vector<std::string> debts;  // adapter names that deleted models left on it
+
+  std::uint64_t key = 0;  // placement::rendezvous_key() of the pod's UID
+  std::uint64_t node = 0;
+  // Each role of a graph with prefill workers is a group. All other workers are group 0.
+  std::uint64_t group = 0;
+  std::string graph;
+  std::uint32_t host_slots = 0;  // 0 means no limit
+
+  [[nodiscard]] bool is_reachable() const { return callable && !contact; }
+
+  // Nothing new is known of it until its first list has come or failed.
+  [[nodiscard]] bool is_awaited() const { return is_reachable() && !listed_once; }
+
+  [[nodiscard]] bool answers() const { return is_reachable() && listed_once; }
+
+  [[nodiscard]] bool takes_trials() const { return is_in_service && answers(); }
+
+  [[nodiscard]] bool is_usable() const { return takes_trials() && !traits.is_sick; }
+
+  // It has an agent, which has not told this process what it can do.
+  [[nodiscard]] bool is_unknown_agent() const {
+    return has_agent_container && predates_process && !has_answered && !lacks_lora();
+  }
+
+  friend bool operator==(const WorkerView&, const WorkerView&) = default;
+};
+
+}  // namespace dynamod::controllers::model

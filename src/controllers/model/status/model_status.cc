@@ -1,0 +1,211 @@
+// Puts a model's status together, and decides how soon it is written.
+#include <algorithm>
+#include <map>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "base/text/utf8.h"
+#include "controllers/model/status/report.h"
+#include "controllers/model/status/status_pacing.h"
+#include "controllers/model/status/status_size.h"
+#include "kinds/model/assessment.h"
+
+namespace dynamod::controllers::model {
+
+namespace {
+
+using kube::ConditionStatus;
+
+// No pod has this label. Kubernetes stops every HorizontalPodAutoscaler whose pods another one also
+// selects, so the workers' own labels would disable the autoscaling of the workers.
+constexpr std::string_view kScaleSelectorLabel = "dynamod.dev/model-uid";
+// Flux reads this condition and not CanaryReady, and would otherwise call the model current.
+constexpr std::string_view kReconcilingCondition = "Reconciling";
+
+std::int32_t copies_in_largest_group(const ModelWorld& world) {
+  std::map<std::uint64_t, std::int32_t> copies;
+  std::int32_t most = 0;
+  for (const EndpointView& endpoint : world.endpoints) {
+    if (endpoint.is_endpoint) most = std::max(most, ++copies[endpoint.worker->group]);
+  }
+  return most;
+}
+
+// Everything but the conditions.
+kinds::DynamoModelStatus status_fields(const ModelWorld& world, const ModelPlan& plan,
+                                       WallTime now) {
+  const kinds::DynamoModel& model = *world.model;
+  kinds::DynamoModelStatus status;
+  if (world.discovery_failure) {
+    // What was seen last stays, and with it the generation that it is about.
+    status.endpoints = model.status.endpoints;
+    status.outdated_endpoints = model.status.outdated_endpoints;
+    status.observed_generation = model.status.observed_generation;
+  } else {
+    put_endpoints(world, plan, now, status);
+    status.observed_generation = model.metadata.generation;
+  }
+  for (const kinds::ModelEndpoint& endpoint : status.endpoints) {
+    status.ready_endpoints += endpoint.ready ? 1 : 0;
+    status.lora_fallback_covered_endpoints += endpoint.lora_fallback_covered ? 1 : 0;
+  }
+  status.total_endpoints = static_cast<std::int32_t>(status.endpoints.size());
+  status.accepted = plan.accepted;
+  if (plan.canary.state != CanaryState::kNone) status.canary = plan.canary.status;
+  if (world.placement) {
+    status.selector = fmt::format("{}={}", kScaleSelectorLabel, model.metadata.uid);
+    status.replicas =
+        world.discovery_failure ? model.status.replicas : copies_in_largest_group(world);
+  }
+  const std::string_view request = model.metadata.annotation(kinds::kReconcileAnnotation);
+  const bool is_pending = !world.source.request.empty() && !plan.handles_request && !stall(world);
+  status.last_handled_reconcile_at = request.empty() || is_pending
+                                         ? model.status.last_handled_reconcile_at
+                                         : cut_utf8(request, kHandledRequestBytesMax);
+  return status;
+}
+
+void put_conditions(const ModelWorld& world, const ModelPlan& plan, const Readiness& endpoints,
+                    WallTime now, kinds::DynamoModelStatus& status) {
+  status.conditions = world.status().conditions;
+  // Without a cause, the condition is removed.
+  const auto put = [&](std::string_view type, std::optional<Obstacle> cause,
+                       ConditionStatus value = ConditionStatus::kTrue) {
+    if (!cause) {
+      std::erase_if(status.conditions, [&](const auto& one) { return one.type == type; });
+      return;
+    }
+    kube::set_condition(status.conditions,
+                        {std::string(type), value, world.model->metadata.generation, now,
+                         std::move(cause->reason), std::move(cause->message)},
+                        now);
+  };
+  const bool is_observed = !world.discovery_failure;
+  put(kinds::kEndpointsReadyCondition, endpoints.cause, endpoints.status);
+  if (is_observed && world.services > 0) {
+    put(kinds::kServicesFoundCondition,
+        {{"ServicesFound", fmt::format("Found {} service(s)", world.services)}});
+  } else if (is_observed) {
+    put(kinds::kServicesFoundCondition,
+        {{"NoServicesFound",
+          "No endpoint slices found for base model " + world.model->spec.base_model_name}},
+        ConditionStatus::kFalse);
+  }
+  const std::optional<Obstacle> stalled = stall(world);
+  const auto degraded = is_observed ? degradation(world, plan, status) : std::nullopt;
+  const bool is_down =
+      degraded && kinds::is_outage(degraded->reason) && endpoints.status == ConditionStatus::kTrue;
+  if (stalled || is_down) {
+    put(kinds::kReadyCondition, stalled ? stalled : degraded, ConditionStatus::kFalse);
+  } else {
+    put(kinds::kReadyCondition, endpoints.cause, endpoints.status);
+  }
+  put(kinds::kStalledCondition, stalled);
+  if (is_observed) {
+    put(kinds::kFetchFailedCondition, fetch_failure(world, plan));
+    put(kinds::kContentDiffersCondition, content_difference(plan));
+    put(kinds::kDegradedCondition, degraded);
+  }
+  std::optional<Obstacle> canary;
+  if (status.canary) canary = canary_condition(world, plan.canary);
+  const bool is_ready = plan.canary.is_ready();
+  put(kinds::kCanaryReadyCondition, canary,
+      is_ready ? ConditionStatus::kTrue : ConditionStatus::kFalse);
+  if (canary) canary->message = "See the condition CanaryReady";
+  put(kReconcilingCondition, is_ready ? std::nullopt : canary);
+}
+
+// A condition changed in a way that people and tools wait for. The first ready endpoint is only
+// progress, and so is a canary's change without an event.
+bool has_turned(const kinds::DynamoModelStatus& before, const kinds::DynamoModelStatus& now) {
+  const auto kind = [](std::string_view reason) {
+    return reason == kinds::reason::kNoReadyEndpoints ? kinds::reason::kNotReady : reason;
+  };
+  const auto differs_in = [&](const kinds::DynamoModelStatus& other) {
+    return [&](const kube::Condition& one) {
+      if (one.type == kinds::kCanaryReadyCondition || one.type == kReconcilingCondition)
+        return false;
+      const kube::Condition* same = kube::find_condition(other.conditions, one.type);
+      return same == nullptr || same->status != one.status ||
+             kind(same->reason) != kind(one.reason);
+    };
+  };
+  return std::ranges::any_of(now.conditions, differs_in(before)) ||
+         std::ranges::any_of(before.conditions, differs_in(now));
+}
+
+// Until when the status waits for a resolve or a trial; empty if it does not wait.
+std::optional<SteadyTime> awaits_agent(const ModelWorld& world, const ModelPlan& plan,
+                                       SteadyTime now) {
+  const bool on_demand = is_on_demand(*world.model);
+  if (plan.mode != Mode::kActive ||
+      (on_demand && (world.placement->groups.empty() || world.placement->obstacle)))
+    return std::nullopt;
+  const Resolution& resolution = world.source.resolution;
+  SteadyTime since = plan.update.since;
+  if (plan.update.state != UpdateTrial::State::kPending) {
+    const bool resolves =
+        plan.versions.awaits_secret || (on_demand && plan.versions.is_unresolved());
+    if (resolution.failure || !resolves) return std::nullopt;
+    since = resolution.since.value_or(now);
+  }
+  return now < since + kResolveQuietFor ? std::optional(since + kResolveQuietFor) : std::nullopt;
+}
+
+bool only_loads_are_missing(const kinds::DynamoModelStatus& status) {
+  return status.ready_endpoints < status.total_endpoints &&
+         std::ranges::all_of(
+             status.endpoints,
+             [](const kinds::ModelEndpoint& one) {
+               return one.ready || one.reason == to_string(lora::EndpointReason::kLoading);
+             });
+}
+
+}  // namespace
+
+std::optional<Obstacle> stored_cause(const ModelWorld& world, std::string_view type) {
+  const kube::Condition* stored = kube::find_condition(world.status().conditions, type);
+  return stored == nullptr ? std::nullopt
+                           : std::optional(Obstacle{stored->reason, stored->message});
+}
+
+std::optional<Obstacle> current_cause(const ModelWorld& world, std::string_view type) {
+  const kube::Condition* stored = kube::find_condition(world.status().conditions, type);
+  const bool is_current =
+      stored != nullptr && stored->observed_generation == world.model->metadata.generation;
+  return is_current ? stored_cause(world, type) : std::nullopt;
+}
+
+ModelReport report_model(const ModelWorld& world, const ModelPlan& plan, PlanTime now,
+                         const Announced& before) {
+  const kinds::DynamoModelStatus& stored = world.status();
+  const WallTime second = std::chrono::floor<std::chrono::seconds>(now.wall);
+  ModelReport report;
+  report.announced = before;
+  kinds::DynamoModelStatus& status = report.status = status_fields(world, plan, second);
+  const Readiness ready = readiness(world, plan, status);
+  put_conditions(world, plan, ready, second, status);
+
+  const bool is_first = stored.conditions.empty();
+  report.just_began = is_first && !plan.awaits_witness && only_loads_are_missing(status);
+  report.urgent =
+      plan.awaits_witness || plan.awaits_status || plan.handles_request ||
+      stored.accepted != status.accepted || !routes_alike(stored.canary, status.canary) ||
+      stored.observed_generation != status.observed_generation || has_turned(stored, status);
+  if (world.is_lora() && !world.discovery_failure) {
+    report.recheck_at = awaits_agent(world, plan, now.steady);
+    report.premature =
+        (world.awaits_worker() && !is_first) || report.recheck_at ||
+        (plan.mode != Mode::kDeleting && world.placement && world.placement->is_provisional);
+  }
+  if (!report.premature) announce(world, plan, ready, now, report);
+  // Events have the whole message, and so has an invalid spec, whose problems the user must read.
+  const auto& rejection = world.canary.rejection;
+  const bool is_valid =
+      world.problems.empty() && !(rejection && rejection->reason == kinds::reason::kInvalidSpec);
+  if (is_on_demand(*world.model) && is_valid) fit_on_demand_status(status);
+  return report;
+}
+
+}  // namespace dynamod::controllers::model

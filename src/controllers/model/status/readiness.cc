@@ -1,0 +1,224 @@
+// The reasons of the condition Ready, in the order in which a user has to deal with them.
+#include <algorithm>
+#include <map>
+#include <span>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "controllers/model/status/status_parts.h"
+#include "kinds/model/serving.h"
+
+namespace dynamod::controllers::model {
+
+namespace {
+
+using kube::ConditionStatus;
+
+constexpr std::size_t kPodsInMessage = 3;
+
+// The endpoints of a Replicas model report this themselves.
+bool awaits_source(const ModelWorld& world, const ModelPlan& plan) {
+  return is_on_demand(*world.model) &&
+         (plan.versions.is_unresolved() || plan.versions.awaits_secret);
+}
+
+// Nobody waits for an update that an interval has found, and the accepted version serves meanwhile.
+bool is_unattended(const ModelWorld& world) {
+  return !world.is_edited() && !has_unreported_request(*world.model) &&
+         !world.model->spec.source->interval.empty() &&
+         kube::is_condition_true(world.status().conditions, kinds::kEndpointsReadyCondition);
+}
+
+Readiness failed(const Failure& failure, std::string_view effect) {
+  return {{std::string(to_string(failure.reason)),
+           fmt::format("{}: {}", effect, message_with_pod(failure))},
+          Scope::kModel};
+}
+
+// A copy that is being replaced counts until it goes, so a move does not change the conditions.
+bool has_all_copies(const ModelWorld& world, const ModelPlan& plan) {
+  std::map<std::uint64_t, std::size_t> ready;
+  for (const EndpointPlan& one : plan.endpoints) {
+    if (one.remaining() == Loaded::kOther && one.view.should_hold) return false;
+    if (one.is_ready() || one.is_covered()) ++ready[one.worker.group];
+  }
+  return std::ranges::all_of(world.placement->groups, [&](std::uint64_t group) {
+    return ready[group] >= world.placement->copies;
+  });
+}
+
+bool has_pending_change(const ModelWorld& world, const ModelPlan& plan) {
+  const PlacementView& view = *world.placement;
+  const auto assigned = std::ranges::count_if(world.endpoints, &EndpointView::should_hold);
+  return awaits_source(world, plan) || (is_on_demand(*world.model) && plan.versions.is_update) ||
+         !has_all_copies(world, plan) ||
+         std::cmp_greater(assigned, view.copies * view.groups.size());
+}
+
+Readiness unresolved(const SourceView& source) {
+  if (source.version.needs_agent && !source.has_resolver) {
+    return {
+        {"AgentRequired", "This source needs a newer dynamod agent: upgrade the workers' agents"},
+        Scope::kModel};
+  }
+  if (!source.resolution.failure) return {{"Resolving", "An agent is checking the source"}};
+  return failed(*source.resolution.failure, "The source cannot be used");
+}
+
+Readiness placed_and_ready(const ModelWorld& world) {
+  const PlacementView& view = *world.placement;
+  Obstacle cause{"EndpointsDiscovered",
+                 fmt::format("Loaded on {} worker(s) of base model {}", view.copies,
+                             world.model->spec.base_model_name)};
+  if (is_on_demand(*world.model)) {
+    cause = {"OnDemand", "Loaded when a request needs it"};
+    if (view.copies > 0) cause.message += fmt::format(", and kept on {} worker(s)", view.copies);
+  }
+  if (view.copies > 0 && view.groups.size() > 1) cause.message += ", in each role";
+  if (view.routing == Routing::kAssumed) {
+    cause.message +=
+        "; the frontend could not be checked: it needs DYN_LORA_ENABLED=true and "
+        "DYN_LORA_ALLOCATION_ENABLED=false";
+  }
+  return {std::move(cause), Scope::kExpected, ConditionStatus::kTrue};
+}
+
+// Empty where the wording for All models fits: there is no worker, or a kept copy is not ready.
+std::optional<Readiness> of_placement(const ModelWorld& world, const ModelPlan& plan) {
+  const PlacementView& view = *world.placement;
+  if (view.unrevoked && plan.deletion.debts.empty()) {
+    const std::string pods = unrevoked_text(world);
+    return {{{"NoReadyEndpoints",
+              "Waiting for agents to confirm the deletion" + (pods.empty() ? "" : ": " + pods)}}};
+  }
+  if (view.groups.empty()) return std::nullopt;
+  if (plan.mode == Mode::kDeleting || stall(world)) {
+    if (std::ranges::any_of(world.endpoints, &EndpointView::is_endpoint)) return std::nullopt;
+    return {{{"NoReadyEndpoints", "No copy is kept"}}};
+  }
+  if (view.obstacle) return {{*view.obstacle, Scope::kBase}};
+  if (world.model->spec.suspend && has_pending_change(world, plan)) {
+    return {{{"Suspended",
+              "The copies are not as the spec says, and stay as they are until spec.suspend is "
+              "removed"}}};
+  }
+  if (awaits_source(world, plan)) return unresolved(world.source);
+  if (plan.update.holds_back() && !is_unattended(world)) {
+    if (plan.update.state == UpdateTrial::State::kFailed)
+      return failed(trial_failure(plan.update), "The new version cannot be loaded");
+    return {
+        {{"Loading", "A worker loads the new version, and the previous one serves until then"}}};
+  }
+  if (view.shortage) return {{*view.shortage, Scope::kModel}};
+  if (kinds::wants_no_copies(world.model->spec))
+    return {{{"ScaledToZero", "spec.placement.replicas is 0"}}};
+  return has_all_copies(world, plan) ? std::optional(placed_and_ready(world)) : std::nullopt;
+}
+
+// "1 of 3 updated, paused: ...; ", or "" outside a rollout.
+std::string rollout_text(const ModelWorld& world, const ModelPlan& plan) {
+  const std::optional<Applied>& applied = plan.write_applied ? plan.write_applied : world.applied;
+  bool is_rolling = applied && !applied->from.value_or("").empty();
+  std::size_t total = 0;
+  std::size_t updated = 0;
+  std::vector<Failure> pause;
+  for (const EndpointPlan& one : plan.endpoints) {
+    is_rolling |= one.step() == Step::kReload || one.adapter.runs(Operation::Kind::kReload);
+    if (!one.is_in_rollout()) continue;
+    ++total;
+    updated += one.loaded == Loaded::kWanted ? 1 : 0;
+    if (auto failure = pause.empty() ? failure_of(one) : std::nullopt) pause = {*failure};
+  }
+  if (plan.mode != Mode::kActive || !is_rolling || updated == total) return "";
+  return fmt::format("{} of {} updated{}; ", updated, total,
+                     pause.empty() ? "" : ", paused: " + failures_text(pause));
+}
+
+Readiness of_endpoints(const ModelWorld& world, const ModelPlan& plan,
+                       const kinds::DynamoModelStatus& status) {
+  const std::string& base = world.model->spec.base_model_name;
+  const std::int32_t ready = status.ready_endpoints;
+  if (status.total_endpoints == 0 || (world.placement && world.placement->groups.empty())) {
+    std::string message = "No endpoint slices found for base model " + base;
+    if (world.served) message += "; " + explain_no_endpoints(base, *world.served);
+    return {{"NoEndpoints", std::move(message)}, Scope::kEndpoints};
+  }
+  if (ready > 0 && ready + status.lora_fallback_covered_endpoints == status.total_endpoints) {
+    return {{"EndpointsDiscovered",
+             fmt::format("Discovered {} ready endpoints for base model {}", ready, base)},
+            Scope::kEndpoints,
+            ConditionStatus::kTrue};
+  }
+  std::string message = fmt::format("Found {} ready endpoint(s) out of {} total: {}", ready,
+                                    status.total_endpoints, rollout_text(world, plan));
+  if (status.outdated_endpoints > 0)
+    message += fmt::format("{} still serve the old source; ", status.outdated_endpoints);
+  std::vector<Failure> unready;
+  for (const kinds::ModelEndpoint& one : status.endpoints) {
+    if (one.ready || one.lora_fallback_covered || unready.size() == kPodsInMessage) continue;
+    unready.push_back({*lora::parse_endpoint_reason(one.reason), one.message.str(), one.pod_name});
+  }
+  return {{ready == 0 ? "NoReadyEndpoints" : "NotReady", message + failures_text(unready)},
+          Scope::kEndpoints};
+}
+
+}  // namespace
+
+Readiness readiness(const ModelWorld& world, const ModelPlan& plan,
+                    const kinds::DynamoModelStatus& status) {
+  if (world.discovery_failure) {
+    return {{"EndpointDiscoveryFailed", world.discovery_failure->message},
+            Scope::kEndpoints,
+            ConditionStatus::kUnknown};
+  }
+  std::optional<Readiness> placed = world.placement ? of_placement(world, plan) : std::nullopt;
+  return placed ? *std::move(placed) : of_endpoints(world, plan, status);
+}
+
+std::optional<Obstacle> stall(const ModelWorld& world) {
+  if (world.model->metadata.deleting()) return std::nullopt;
+  if (!world.problems.empty()) return {{"InvalidSpec", kube::problems_text(world.problems)}};
+  if (world.conflict_name) {
+    return {{"NameConflict",
+             fmt::format("modelName \"{}\" has the same lora_id as \"{}\" of DynamoModel {}, so "
+                         "Dynamo's workers would answer both with one adapter: choose another "
+                         "modelName",
+                         world.name(), *world.conflict_name, *world.conflict_owner)}};
+  }
+  if (world.conflict_owner) {
+    return {
+        {"NameConflict",
+         fmt::format("modelName \"{0}\" on base model {1} belongs to DynamoModel {2} (names that "
+                     "differ only in case or punctuation are one name to Dynamo): choose "
+                     "another modelName or delete {2}",
+                     world.name(), world.model->spec.base_model_name, *world.conflict_owner)}};
+  }
+  if (!world.source.denial) return std::nullopt;
+  return {{"SourceDenied", "spec.source is denied: " + *world.source.denial}};
+}
+
+Failure trial_failure(const UpdateTrial& trial) {
+  return trial.failure.value_or(
+      Failure{lora::EndpointReason::kLoadFailed,
+              "its load has ended two engines, so it is tried again only after an edit or a new "
+              "value of dynamod.dev/reconcile"});
+}
+
+std::string failures_text(const std::vector<Failure>& failures) {
+  std::string text;
+  for (const Failure& one : std::span(failures).first(std::min(failures.size(), kPodsInMessage))) {
+    text += fmt::format("{}{}: {}{}{}", text.empty() ? "" : "; ", one.pod.view(),
+                        to_string(one.reason), one.message.empty() ? "" : ": ", one.message);
+  }
+  return text;
+}
+
+std::string unrevoked_text(const ModelWorld& world) {
+  std::string text;
+  for (const Text& pod : world.placement->unrevoked.value_or(std::vector<Text>()))
+    text += (text.empty() ? "" : ", ") + pod.str();
+  return text;
+}
+
+}  // namespace dynamod::controllers::model

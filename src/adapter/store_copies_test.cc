@@ -81,8 +81,8 @@ TEST_F(StoreCopiesTest, ARollbackDoesNotWaitLongForASourceThatHangs) {
 TEST_F(StoreCopiesTest, APinnedResolveWaitsForARateLimit) {
   const std::string digest = outcome({.owner = "uid"});
   const SteadyTime limited_until = loop.now() + std::chrono::seconds(45);
-  web.custom = [&](const auto& /*place*/, const auto& /*request*/) {
-    if (loop.now() >= limited_until) return std::optional<http::Response>();
+  web.custom = [&](const auto& place, const auto& /*request*/) {
+    if (loop.now() >= limited_until) return list_bucket(web, place);
     return std::optional(http::Response{.status = 429, .headers = {{"Retry-After", "45"}}});
   };
   const auto resolved =

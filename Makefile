@@ -2,7 +2,7 @@
 SHELL := /bin/bash
 .SHELLFLAGS := -euo pipefail -c
 .DEFAULT_GOAL := help
-.PHONY: help run run-kubernetes install package image image-root test test-all test-up test-kubernetes test-cluster test-packages \
+.PHONY: help help-all core test-core run run-kubernetes install package image image-root test test-all test-up test-kubernetes test-cluster test-packages \
   test-demo test-gateway test-oracles test-sources test-engines test-engine-rules test-clients test-openapi test-differential test-kill test-streams soak fuzz lint format \
   test-browser test-monitoring test-monitoring-go test-standalone test-sim test-threads test-upgrade test-cluster-ipv6 test-cluster-users \
   bench bench-apiserver bench-engines bench-fetch bench-gateway bench-placement clean configure-dev dev release release-for-tests \
@@ -32,15 +32,24 @@ export DYNAMOD_PYTHON := python3
 PORTABLE_PRESET := release
 endif
 
-help: ## Show this list
-	@sed -n 's/^\([a-z0-9-]*\):.*## /  make \1\t/p' $(MAKEFILE_LIST) | expand -t 26
+COMMON_TARGETS := run|core|install|test|test-core|test-all|lint|format|clean|help-all
+TARGET_LIST = sed -n 's/^\([a-z0-9-]*\):.*\#\# /  make \1\t/p' $(MAKEFILE_LIST)
 
-run: configure-dev ## Build dynamod without optimisation and run its demo on this machine (ENGINE=mock, dynamo, vllm, plain-vllm or mocker chooses the engine)
+help: ## List the common targets
+	@$(TARGET_LIST) | grep -E '^  make ($(COMMON_TARGETS))[[:space:]]' | expand -t 18
+
+help-all: ## List all targets, with the packages, each test suite and the benchmarks
+	@$(TARGET_LIST) | expand -t 28
+
+run: configure-dev ## Build dynamod and run its demo on this machine (ENGINE=mock needs no download)
 	@cmake --build $(DEV) --target dynamod
 	@$(DEV)/src/cli/dynamod demo $(if $(ENGINE),--engine $(ENGINE)) $(if $(filter mock,$(ENGINE)),--data-dir build/up) $(RUN_FLAGS)
 
 run-kubernetes: release-for-tests ## The same on a real Kubernetes API server, with Dynamo's own workers (micromamba or Go 1.26 in PATH)
 	@$(PYTHON) tools/run
+
+core: configure-dev ## Build only the operator, the agent and the gateway, as build/dev/src/cli/dynamod-core
+	@cmake --build $(DEV) --target dynamod-core
 
 install: $(if $(filter conda,$(TOOLCHAIN)),portable-root,release) ## Install the program, its man page, completions and examples (PREFIX=/usr/local, DESTDIR=)
 ifeq ($(TOOLCHAIN),conda)
@@ -72,6 +81,10 @@ image: image-root $(if $(ARM64),image-root-arm64) ## Write the container image t
 test: dev ## Build and run the tests that need no cluster (SANITIZE=1 adds ASan and UBSan)
 	@$(PYTHON) tools/run-ctest $(DEV) --label-exclude apiserver_oracle
 
+test-core: configure-dev ## The same without the tests of src/local, the whole program and the tools
+	@cmake --build $(DEV) --target core_tests
+	@$(PYTHON) tools/run-ctest $(DEV) --label-regex '^core$$'
+
 test-all: ## Run every suite and lint, go on after a failure, and sum up (needs root, Go 1.26 and 8 GB of memory)
 	@SANITIZE=1 $(PYTHON) tools/run-suites lint test test-up test-browser test-kubernetes test-cluster test-streams test-clients test-differential \
 	  test-oracles test-kill test-openapi test-sources test-gateway test-monitoring test-monitoring-go test-engine-rules test-engines test-packages test-demo \
@@ -87,7 +100,7 @@ test-sim: ## Simulate the operator, the agent and the gateway with SEEDS (200) s
 test-threads: release-for-tests ## Run the gateway on four threads and its agents under ThreadSanitizer, with load and faults
 	@tools/bootstrap build
 	@cmake --preset tsan --log-level=WARNING
-	@cmake --build build/tsan --target dynamod
+	@cmake --build build/tsan --target dynamod-core
 	@tests/e2e/threads/run
 
 test-upgrade: release-for-tests ## Upgrade from the previous release under traffic, one part at a time (builds that release once)
@@ -196,7 +209,7 @@ fuzz: ## Search for inputs that break a parser: MINUTES (1) of CPU time for each
 	@cmake --build build/fuzz --target $(if $(TARGET),$(addprefix fuzz_,$(TARGET)),fuzz_programs)
 	@tests/fuzz/run $$((60 * $(or $(MINUTES),1))) $(TARGET)
 
-lint: ## Check the files added after commit f94cd18: clang-format, clang-tidy, ruff, mypy, shellcheck, ESLint, tsc, Prettier
+lint: ## Check the format, types and style of the C++, Python, shell and TypeScript files
 	@tools/bootstrap lint
 	@$(PYTHON) tools/lint
 
@@ -228,7 +241,7 @@ bench-gateway: release-for-tests ## Measure the gateway and the agent beside ngi
 
 bench-placement: release-for-tests ## Measure the first token and misses on simulated workers, and 10,000 OnDemand models on kube-apiserver (TRACES=DIR)
 	@tools/bootstrap plot
-	@cmake --build $(RELEASE) --target ttft_sim fleet_sim model_load bare_client
+	@cmake --build $(RELEASE) --target ttft_sim model_load bare_client
 	@bench/placement/run --plot build/placement.svg --first-token-plot build/first-token.svg $(if $(TRACES),--traces $(TRACES))
 
 clean: ## Remove what was built here (the cache folder of Kubernetes programs stays)

@@ -31,6 +31,16 @@ function(dynamod_layer name)
   dynamod_compile(${target}_test)
   add_test(NAME ${name} COMMAND ${target}_test WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
   set_tests_properties(${name} PROPERTIES TIMEOUT 900)
+  if(NOT name MATCHES "^local/|^cli$")
+    dynamod_core_test(${target}_test ${name})
+  endif()
+endfunction()
+
+# dynamod_core_test(<program> <tests>): `make test-core` builds the program and runs these tests.
+add_custom_target(core_tests)
+function(dynamod_core_test program)
+  add_dependencies(core_tests ${program})
+  set_tests_properties(${ARGN} PROPERTIES LABELS core)
 endfunction()
 
 # dynamod_compile(<target>): with the precompiled header, and several sources as one where they get along, which halves the

@@ -8,16 +8,9 @@ dynamod_layer(cli
     ui/diagnosis
     ui/keys ui/rollout
     ui/view ui/dashboard ui/web
-    cli/framework local/demo local/runtimes local/serve
+    cli/adapters cli/framework cli/services local/demo local/runtimes local/serve
   SOURCES
-    cluster_session.cc inject_command.cc manifests_command.cc operator_command.cc
-    operator_options.cc uninstall_command.cc adapters/adapter_world.cc adapters/agent_command.cc
-    adapters/agent_checks.cc adapters/agent_handler.cc adapters/agent_keys.cc
-    adapters/adapter_argument.cc
-    adapters/agent_auth.cc adapters/agent_cluster.cc adapters/agent_supervisor.cc
-    adapters/agent_options.cc adapters/cache_add.cc adapters/cache_command.cc adapters/check_command.cc
-    adapters/push_command.cc adapters/store_transport.cc adapters/cluster_secrets.cc
-    gateway_command.cc gateway_options.cc plugin/ui_command.cc
+    inject_command.cc manifests_command.cc uninstall_command.cc plugin/ui_command.cc
     machine/apiserver_command.cc machine/apiserver_options.cc machine/demo_command.cc machine/envtest_command.cc
     machine/mock_frontend_command.cc machine/node_command.cc machine/runtime_command.cc machine/status_command.cc
     machine/running_directories.cc machine/up_options.cc
@@ -29,8 +22,7 @@ dynamod_layer(cli
     serve/adapter_checker.cc serve/base_model.cc serve/running_engine.cc serve/serve_command.cc serve/serve_directory.cc
     serve/serve_guide.cc serve/serve_preparation.cc
   TESTS
-    manifests_command_test.cc operator_options_test.cc adapters/adapter_world_test.cc
-    adapters/agent_keys_test.cc plugin/plugin_test.cc
+    manifests_command_test.cc plugin/plugin_test.cc
     machine/apiserver_options_test.cc machine/envtest_command_test.cc
   TEST_USES testing)
 

@@ -2,21 +2,18 @@
 // usage).
 #include <algorithm>
 #include <cstdio>
-#include <cstdlib>
 #include <exception>
-#include <memory>
 #include <string>
 #include <string_view>
 #include <vector>
 
-#include "cli/adapters/agent_command.h"
 #include "cli/adapters/cache_command.h"
 #include "cli/adapters/check_command.h"
 #include "cli/adapters/push_command.h"
 #include "cli/framework/command_line.h"
+#include "cli/framework/command_list.h"
 #include "cli/framework/flags.h"
 #include "cli/framework/help.h"
-#include "cli/gateway_command.h"
 #include "cli/inject_command.h"
 #include "cli/machine/apiserver_command.h"
 #include "cli/machine/demo_command.h"
@@ -27,47 +24,19 @@
 #include "cli/machine/status_command.h"
 #include "cli/machine/up_options.h"
 #include "cli/manifests_command.h"
-#include "cli/operator_command.h"
 #include "cli/plugin/commands.h"
 #include "cli/plugin/plugin.h"
 #include "cli/serve/serve_command.h"
+#include "cli/services/service_commands.h"
 #include "cli/uninstall_command.h"
 #include "install/version.h"
 #include "local/shim/pod_shim.h"
 #include "local/up/up_command.h"
-#include "protocol/engines/engine_environment.h"
 #include "ui/console.h"
 
 namespace dynamod::cli {
 
 namespace {
-
-// The sub-commands: what each is called, its flags, and what it does with them.
-class Commands {
- public:
-  explicit Commands(Command& app) : app_(app) {}
-
-  // Commands below the added one share its flags, whose `action` gets their name.
-  template <class Flags, class AddFlags, class Run>
-  Command& add(const std::string& name, const std::string& help, AddFlags add_flags, Run run) {
-    Command command{.name = name, .help = help};
-    const auto flags = std::make_shared<Flags>();
-    add_flags(command, *flags);
-    command.run = [flags, run](const CommandLine& line) {
-      if constexpr (requires { flags->action; }) {
-        if (line.command().commands.empty()) flags->action = line.command().name;
-      }
-      return report_result(run(*flags));
-    };
-    for (Command& child : command.commands) child.run = command.run;
-    return add(std::move(command));
-  }
-
-  Command& add(Command command) { return app_.commands.emplace_back(std::move(command)); }
-
- private:
-  Command& app_;
-};
 
 void add_commands(Commands& commands, const Env& env) {
   const auto with_env = [&env](auto act) {
@@ -91,14 +60,7 @@ void add_commands(Commands& commands, const Env& env) {
                             with_env(add_data_dir_flag), with_env(run_status));
   commands.add<RuntimeFlags>("runtime", "manage the engines that `dynamod up` runs",
                              add_runtime_flags, with_env(run_runtime));
-  commands.add<OperatorOptions>("operator", "run the controllers against a cluster",
-                                add_operator_flags, with_env(run_operator));
-  commands.add<AgentFlags>(
-      "agent", "serve /v1/loras beside an inference engine: fetch, verify and load adapters",
-      add_agent_flags, with_env(run_agent));
-  commands.add<GatewayFlags>("gateway",
-                             "serve all adapters at one endpoint, and load them on demand",
-                             add_gateway_flags, with_env(run_gateway));
+  add_service_commands(commands, env);
   commands.add<ApiServerFlags>("apiserver", "run the embedded Kubernetes API server alone",
                                add_apiserver_flags, run_apiserver);
   commands.add<ManifestOptions>("manifests", "print the manifests that install the operator",
@@ -112,8 +74,9 @@ void add_commands(Commands& commands, const Env& env) {
                            add_check_flags, with_env(run_check));
   commands.add<PushFlags>("push", "upload an adapter to an OCI registry and print its DynamoModel",
                           add_push_flags, with_env(run_push));
-  commands.add<CacheCommandFlags>("cache", "manage the cache of fetched adapters",
-                                  add_cache_command_flags, with_env(run_cache))
+  commands
+      .add<CacheCommandFlags>("cache", "manage the cache of fetched adapters",
+                              add_cache_command_flags, with_env(run_cache))
       .run = {};
   // For trying a node alone: `dynamod up` has one.
   commands
@@ -168,33 +131,18 @@ void add_help_commands(Commands& commands, const Command& app) {
       [&app](const HelpFlags& flags) { return print_help(app, flags); });
 }
 
-// Kubernetes gives each pod NAME_PORT=tcp://... for every Service of its namespace. A Service named
-// dynamod-worker would set --worker-port.
-void drop_service_links(const Env& env) {
-  for (const auto& [name, value] : env.all()) {
-    if (name.starts_with("DYNAMOD_") && name.ends_with("_PORT") && value.contains("://"))
-      ::unsetenv(name.c_str());
-  }
-}
-
-// An injected agent takes some of its engine's settings. The flags are parsed afterwards.
-void adopt_engine_variables() {
-  for (const auto& [name, value] : engines::adopted_engine_variables(Env::of_process().all()))
-    ::setenv(name.c_str(), value.c_str(), 0);
-}
-
 int run(int argc, const char* const* argv) {
-  adopt_engine_variables();
-  drop_service_links(Env::of_process());
-  const Env env = Env::of_process();
+  const Env env = prepare_environment();
   std::vector<std::string> words(argv + std::min(argc, 1), argv + argc);
   const std::string first = words.empty() ? "" : words.front();
-  if (first == "kubectl") return plugin::run_plugin("dynamod kubectl", {argv + 2, argv + argc}, env);
+  if (first == "kubectl")
+    return plugin::run_plugin("dynamod kubectl", {argv + 2, argv + argc}, env);
   Command app{
       .name = "dynamod",
       .help = "dynamod manages machine-learning models and LoRA adapters as Kubernetes objects.",
-      .footer = "`dynamod help COMMAND` describes a command, and --help-all all of them. --version "
-                "prints the version."};
+      .footer =
+          "`dynamod help COMMAND` describes a command, and --help-all all of them. --version "
+          "prints the version."};
   Commands commands(app);
   add_commands(commands, env);
   Command& kubectl =

@@ -8,7 +8,7 @@
 
 #include "base/system/files.h"
 #include "cli/framework/flags.h"
-#include "cli/operator_options.h"
+#include "cli/services/operator_options.h"
 #include "kinds/model/source_policy_yaml.h"
 #include "ui/console.h"
 
@@ -46,7 +46,7 @@ void add_manifests_flags(Command& command, ManifestOptions& options) {
       .show_default("all");
   add_controllers_flag(command, options.controllers);
   add_option(command, "--agent-auth", options.agent_auth,
-                   "make every injected agent require tokens, as the Helm chart does");
+             "make every injected agent require tokens, as the Helm chart does");
   const auto set_policy = [&options](const std::string& path) -> Result<> {
     TRY(options.source_policy, read_policy(path));
     return {};

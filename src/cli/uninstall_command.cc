@@ -8,9 +8,9 @@
 #include <poll.h>
 #include <unistd.h>
 
-#include "cli/cluster_session.h"
 #include "cli/framework/flags.h"
-#include "cli/operator_options.h"
+#include "cli/services/cluster_session.h"
+#include "cli/services/operator_options.h"
 #include "ui/console.h"
 
 namespace dynamod::cli {

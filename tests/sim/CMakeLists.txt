@@ -15,6 +15,7 @@ foreach(shard RANGE 3)
   add_test(NAME sim/operator/${shard} COMMAND sim_test)
   set_tests_properties(sim/operator/${shard} PROPERTIES
     TIMEOUT 2700 COST 100 ENVIRONMENT "GTEST_TOTAL_SHARDS=4;GTEST_SHARD_INDEX=${shard}")
+  dynamod_core_test(sim_test sim/operator/${shard})
 endforeach()
 
 add_subdirectory(agent)

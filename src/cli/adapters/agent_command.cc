@@ -26,7 +26,7 @@
 #include "cli/adapters/agent_keys.h"
 #include "cli/adapters/agent_supervisor.h"
 #include "cli/adapters/cluster_secrets.h"
-#include "cli/allocator.h"
+#include "cli/framework/allocator.h"
 #include "http/server/listener.h"
 #include "http/server/server.h"
 #include "protocol/engines/engine_traits.h"
@@ -53,7 +53,7 @@ struct AgentDoors : ProcessDoors {
   std::unique_ptr<Folders> folders;
   std::unique_ptr<http::CurlTransport> direct;  // to the engine
   std::unique_ptr<Files> key_files = make_real_files();
-  engine::KeyedTransport keyed;  // the same, with the engine's keys
+  engine::KeyedTransport keyed;                         // the same, with the engine's keys
   std::optional<engine::MetricsReader> engine_metrics;  // a follower has none
 };
 
@@ -166,7 +166,8 @@ Result<std::unique_ptr<engine::Engine>> make_engine(const AgentFlags& flags, Age
                                                     cache.agent_file("prefix-cache-1"));
 }
 
-Result<std::unique_ptr<http::Listener>> open_agent_port(AgentDoors& doors, const AgentFlags& flags) {
+Result<std::unique_ptr<http::Listener>> open_agent_port(AgentDoors& doors,
+                                                        const AgentFlags& flags) {
   auto listener = http::make_tcp_listener(doors.executor, flags.host, flags.port);
   if (listener) return *std::move(listener);
   std::string where = fmt::format("--port {}", flags.port);
@@ -214,9 +215,9 @@ class AgentProcess {
                                           group_ ? group_->replicate() : nullptr)),
         agent_({doors.context(), faults, *storage_, group_ ? group_->engine : *engine_},
                agent_options(flags, base_search_)),
-        handler_({doors.context(), agent_, *engine_, *doors.direct, doors.keyed,
-                  *doors.engine_metrics},
-                 flags, parse_url(engine_url(flags)).value_or(Url())),
+        handler_(
+            {doors.context(), agent_, *engine_, *doors.direct, doors.keyed, *doors.engine_metrics},
+            flags, parse_url(engine_url(flags)).value_or(Url())),
         auth_({doors.context(), *doors.files, *doors.offload, doors.env, store_, handler_.get()},
               flags),
         server_(doors.executor, *doors.clock,

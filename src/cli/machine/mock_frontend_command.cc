@@ -3,8 +3,8 @@
 
 #include <utility>
 
-#include "cli/cluster_session.h"
 #include "cli/framework/flags.h"
+#include "cli/services/cluster_session.h"
 #include "controllers/operator/operator_controllers.h"
 #include "http/server/server.h"
 #include "local/mock/mock_frontend.h"

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "base/system/offload.h"
-#include "cli/cluster_session.h"
+#include "cli/services/cluster_session.h"
 #include "http/client/connector.h"
 #include "kinds/model/dynamo_model.h"
 #include "ui/plugin/output_text.h"

@@ -16,7 +16,7 @@ from harness.mock_fleet import BASE, WAIT_SECONDS, WORKERS, MockFleet
 from harness.paths import REPOSITORY
 from traffic import Traffic
 
-PROGRAM = Path(os.environ.get("DYNAMOD_TSAN_BINARY") or REPOSITORY / "build/tsan/src/cli/dynamod")
+PROGRAM = Path(os.environ.get("DYNAMOD_TSAN_BINARY") or REPOSITORY / "build/tsan/src/cli/dynamod-core")
 
 
 @pytest.fixture
@@ -32,7 +32,7 @@ def program(tmp_path):
 
 
 def test_the_program_has_thread_sanitizer():
-    done = subprocess.run([PROGRAM, "version"], env={"TSAN_OPTIONS": "help=1"}, capture_output=True, text=True)
+    done = subprocess.run([PROGRAM, "--help"], env={"TSAN_OPTIONS": "help=1"}, capture_output=True, text=True)
     assert "ThreadSanitizer" in done.stderr
 
 

@@ -5,3 +5,4 @@ target_link_libraries(agent_sim_test PRIVATE dynamod_agent dynamod_testing GTest
 dynamod_compile(agent_sim_test)
 add_test(NAME sim/agent COMMAND agent_sim_test)
 set_tests_properties(sim/agent PROPERTIES TIMEOUT 900)
+dynamod_core_test(agent_sim_test sim/agent)

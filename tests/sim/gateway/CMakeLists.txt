@@ -13,3 +13,4 @@ dynamod_compile(gateway_sim_test)
 add_test(NAME sim/gateway COMMAND gateway_sim_test)
 # One seed keeps `make test` short. Run the program itself for more.
 set_tests_properties(sim/gateway PROPERTIES TIMEOUT 900 ENVIRONMENT DYNAMOD_SIM_SEEDS=1)
+dynamod_core_test(gateway_sim_test sim/gateway)

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "base/system/env.h"
-#include "cli/gateway_options.h"
+#include "cli/services/gateway_options.h"
 
 namespace dynamod::cli {
 

@@ -1,5 +1,5 @@
 // From flags to a client.
-#include "cli/cluster_session.h"
+#include "cli/services/cluster_session.h"
 
 #include <utility>
 

@@ -1,5 +1,5 @@
 // Flags and their environment twins.
-#include "cli/operator_options.h"
+#include "cli/services/operator_options.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

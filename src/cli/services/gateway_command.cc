@@ -1,6 +1,6 @@
 // The main thread runs discovery and the metrics port. Each further thread has its own server,
 // connection pool and request handler on the one client port.
-#include "cli/gateway_command.h"
+#include "cli/services/gateway_command.h"
 
 #include <algorithm>
 #include <list>
@@ -10,8 +10,8 @@
 
 #include "base/system/cores.h"
 #include "base/system/loop_thread.h"
-#include "cli/allocator.h"
-#include "cli/cluster_session.h"
+#include "cli/framework/allocator.h"
+#include "cli/services/cluster_session.h"
 #include "gateway/gateway.h"
 #include "gateway/reloaded_files.h"
 #include "gateway/requests/request_handler.h"

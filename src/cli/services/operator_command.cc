@@ -1,6 +1,6 @@
 // Builds the operator's world (doors, access, transports), then leads whenever it may until it is
 // told to stop.
-#include "cli/operator_command.h"
+#include "cli/services/operator_command.h"
 
 #include <array>
 #include <optional>
@@ -12,7 +12,7 @@
 #include "base/system/process_doors.h"
 #include "base/system/processes.h"
 #include "base/with_timeout.h"
-#include "cli/cluster_session.h"
+#include "cli/services/cluster_session.h"
 #include "controllers/operator/operator_clients.h"
 #include "controllers/operator/operator_controllers.h"
 #include "controllers/operator/operator_servers.h"

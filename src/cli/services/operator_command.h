@@ -1,7 +1,7 @@
 // `dynamod operator`: the controllers, for a cluster.
 #pragma once
 
-#include "cli/operator_options.h"
+#include "cli/services/operator_options.h"
 
 namespace dynamod::cli {
 

@@ -1,5 +1,5 @@
 // The flags, one line each.
-#include "cli/operator_options.h"
+#include "cli/services/operator_options.h"
 
 #include <charconv>
 

@@ -1,12 +1,12 @@
 // Each flag has an environment variable: --hold-limit is DYNAMOD_HOLD_LIMIT.
-#include "cli/gateway_options.h"
+#include "cli/services/gateway_options.h"
 
 #include <utility>
 
 #include <fmt/format.h>
 
-#include "cli/cluster_session.h"
 #include "cli/framework/flags.h"
+#include "cli/services/cluster_session.h"
 #include "gateway/requests/cors.h"
 #include "gateway/requests/headers.h"
 

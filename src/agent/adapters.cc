@@ -330,7 +330,8 @@ std::optional<Refusal> Adapters::check_name(const std::string& name) const {
     }
   }
   const auto users = slugs_.find(lora::discovery_slug(name));
-  const bool is_taken = users != slugs_.end() && users->second.size() > users->second.count(name);
+  const bool is_taken = services_.engine.traits().has_frontend && users != slugs_.end() &&
+                        users->second.size() > users->second.count(name);
   return name_conflict(name, options_.base_model, is_taken);
 }
 

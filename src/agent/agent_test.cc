@@ -24,6 +24,7 @@ std::string as_stock(std::string body) {
 }
 
 TEST_F(AgentTest, AnswersAsAStockWorkerDoes) {
+  engine.engine_kind = "dynamo";
   dynamod::testing::FakeWorker stock(loop.executor(), loop);
   const std::string missing = "file:///no/such/dir";
   stock.set_source(missing, {.kind = dynamod::testing::FakeSource::Kind::kMissing});
@@ -109,6 +110,7 @@ TEST_F(AgentTest, ALoadGoesOnWithoutItsCaller) {
 }
 
 TEST_F(AgentTest, OneOfTwoNamesThatDynamoCannotTellApartIsLoaded) {
+  engine.engine_kind = "dynamo";
   for (const char* name : {"org/x", "org_x"}) {
     call("POST", "/v1/loras", worker::encode_load_request({name, uri("one")}), "respond-async");
   }

@@ -11,7 +11,7 @@ namespace dynamod::agent {
 
 struct LoadWaiters {
   std::size_t requests = 0;  // of clients
-  std::size_t trials = 0;    // the operator's calls
+  std::size_t trials = 0;    // calls with x-dynamod-trial
   SteadyTime last_left_at = {};
 
   [[nodiscard]] bool empty() const { return requests + trials == 0; }

@@ -178,9 +178,11 @@ std::string Router::rival_base(const Model& model) const {
   return rival ? rival->base.str() : "";
 }
 
-void Router::for_each_listed(const std::function<void(const BaseWorkers&)>& visit) const {
+void Router::for_each_listed(const std::function<void(const BaseWorkers&)>& visit,
+                             const std::function<void()>& then) const {
   const std::scoped_lock lock(mutex_);
   for (const auto& [name, base] : listed_) visit(*base);
+  then();
 }
 
 Router::KnownBase* Router::find_or_add_base(std::string_view name) {

@@ -80,8 +80,10 @@ class Router {
   [[nodiscard]] std::vector<WorkerHealth> review(SteadyTime now);
   // The other base model that has the adapter's name, or has loaded an adapter of that name; or "".
   [[nodiscard]] std::string rival_base(const Model& model) const;
-  // Visits the base models that are configured or have workers, under the router's lock.
-  void for_each_listed(const std::function<void(const BaseWorkers&)>& visit) const;
+  // Visits the base models that are configured or have workers, and calls `then`, all under one
+  // hold of the router's lock. So no other caller acts between the visits and `then`.
+  void for_each_listed(const std::function<void(const BaseWorkers&)>& visit,
+                       const std::function<void()>& then) const;
 
  private:
   using Bases = std::map<std::string, BasePtr, std::less<>>;

@@ -80,8 +80,10 @@ FrontendPlan plan_for_frontend(const Router& router, const Target& target,
   plan.rival_base = router.rival_base(*target.model);
   if (!plan.rival_base.empty()) return plan;
   FrontendPlanner planner{*target.model, tried, clock, plan};
-  router.for_each_listed([&planner](const BaseWorkers& base) { planner.add_conflicts(base); });
-  if (plan.conflicts.empty() && target.model->is_on_demand) planner.add_holders(*target.base);
+  const auto add_conflicts = [&](const BaseWorkers& base) { planner.add_conflicts(base); };
+  router.for_each_listed(add_conflicts, [&] {
+    if (plan.conflicts.empty() && target.model->is_on_demand) planner.add_holders(*target.base);
+  });
   return plan;
 }
 

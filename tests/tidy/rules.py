@@ -220,12 +220,13 @@ def written_texts(text: str) -> str:
 
 
 def message_searches(text: str, written: str) -> list[int]:
-    """The lines that search a message, or search anything for a phrase that is in `written`."""
+    """The lines that search a message, or search anything for a phrase that is in `written` or for a (Reason)."""
     code = _without_comments(text)
     found = [match.start() for match in re.finditer(
         rf"\b(?:message|warning)(?:\(\)|\))?{_SEARCH}|\b(?:PartialMatch|FullMatch|regex_search)\([\w.>()-]*message\b", code)]
     found += [match.start() for match in re.finditer(_SEARCH + r"\s*" + _LITERAL, code)
-              if re.search(r"[a-z]\W* \W*[A-Za-z]{2}", match[1]) and match[1] in written]
+              if (re.search(r"[a-z]\W* \W*[A-Za-z]{2}", match[1]) and match[1] in written)
+              or re.search(r"\([A-Z][a-z]\w+\)", match[1])]
     return sorted({line_of(code, position) for position in found})
 
 

@@ -203,6 +203,7 @@ class Messages(unittest.TestCase):
                      "std::string_view(seen->message).find(':')",
                      "RE2::PartialMatch(problem.message, kRank, &rank)",
                      'body.contains("host slots")',
+                     'answer.body.contains("(FollowerFailed)")',
                      'text.ends_with(\n"its host slots")'):
             self.assertEqual(1, len(self.problems(code)), code)
 

@@ -2,13 +2,11 @@
 #include "ui/diagnosis/why/source_remedies.h"
 
 #include <algorithm>
-#include <array>
 #include <utility>
 
 #include <fmt/format.h>
 
 #include "adapter/secrets/source_secret.h"
-#include "base/text/ascii.h"
 #include "protocol/lora/source_uri.h"
 #include "ui/diagnosis/why/status_message.h"
 
@@ -182,14 +180,6 @@ bool may_have_credentials(const Scene& scene, const kube::Pod& pod) {
       });
 }
 
-bool is_network_failure(std::string_view message) {
-  constexpr std::array kSigns = {
-      "connect",          "resolve host",          "dns error",  "timed out", "no route",
-      "no answer within", "error sending request", "certificate"};
-  const std::string text = lower(message);
-  return std::ranges::any_of(kSigns, [&](const char* sign) { return text.contains(sign); });
-}
-
 }  // namespace
 
 bool has_agent(const kube::Pod* pod) {
@@ -244,7 +234,7 @@ Remedy source_unavailable(const Scene& scene, const Problem& problem) {
   const kube::Pod* pod = scene.worker(problem.pod);
   Remedy remedy{.inspect = {check_command(scene, problem),
                             scene.commands.kubectl({"get", "networkpolicies"})}};
-  if (is_network_failure(problem.message) || has_agent(pod)) {
+  if (StatusMessage{problem.message}.blames_network() || has_agent(pod)) {
     remedy.advice =
         "The worker cannot reach the source. Check DNS, egress policies, proxies and the endpoint "
         "(AWS_ENDPOINT_URL, HF_ENDPOINT). If `dynamod check` works for you, the cause is in the "

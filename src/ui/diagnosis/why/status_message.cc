@@ -15,6 +15,13 @@ bool StatusMessage::blames_cache() const {
   return text.contains("cache");
 }
 
+bool StatusMessage::blames_network() const {
+  static const RE2 kSigns(
+      "(?i)connect|resolve host|dns error|timed out|no route|no answer within|"
+      "error sending request|certificate");
+  return RE2::PartialMatch(text, kSigns);
+}
+
 bool StatusMessage::blames_rule() const {
   return text.contains("administrator") || text.contains(" is denied");
 }

@@ -22,6 +22,7 @@ struct StatusMessage {
 
   [[nodiscard]] bool reports_download_speed() const;
   [[nodiscard]] bool blames_cache() const;
+  [[nodiscard]] bool blames_network() const;
   // An administrator's rule, and not the source, has denied it.
   [[nodiscard]] bool blames_rule() const;
   [[nodiscard]] bool names_graph(const std::string& name) const;

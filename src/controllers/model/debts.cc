@@ -4,8 +4,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "controllers/model/state/debt_record.h"
 #include "controllers/model/planning/copy_rules.h"
+#include "controllers/model/state/debt_record.h"
 
 namespace dynamod::controllers::model {
 
@@ -13,15 +13,14 @@ DebtPlan plan_debts(const std::vector<std::string>& owed, const EndpointView& vi
                     const WantedDebts& wanted, SteadyTime now) {
   DebtPlan plan;
   for (const std::string& name : owed) {
+    const AdapterView& adapter = view.adapter(name);
     if (const auto live = wanted.find(name); live != wanted.end()) {
-      const AdapterView& adapter = view.adapter(name);
       const bool is_ours = adapter.listed && adapter.source == live->second;
       if (!is_ours || adapter.running) plan.unpaid.push_back(name);
       continue;
     }
-    CopyPlan copy{.worker = *view.worker, .name = name, .adapter = view.adapter(name),
-                  .desired = Desired::kNothing};
-    if (surely_absent(copy.worker, copy.adapter)) continue;
+    if (surely_absent(*view.worker, adapter)) continue;
+    CopyPlan copy{*view.worker, name, adapter, CopyState::kUnexamined, Desired::kNothing};
     pace_unload(copy, now);
     plan.unpaid.push_back(name);
     if (copy.due() == Step::kUnload) plan.unload.push_back(name);
@@ -57,10 +56,9 @@ Async<runtime::Requeue> DebtReconciler::reconcile(kube::ObjectKey key) {
   EndpointView view;
   view.worker = worker;
   services_.pool.show(view, owed);
-  // What is owed may be a load that was never seen to end.
-  for (const std::string& name : owed) view.adapters[name].load.assume_sent();
   WantedDebts wanted;
   for (const std::string& name : owed) {
+    view.adapters[name].load.assume_sent();  // what is owed may be a load that was not seen to end
     if (auto source = wanted_source(*pod, name)) wanted.emplace(name, *std::move(source));
   }
   const SteadyTime now = services_.clock.now();

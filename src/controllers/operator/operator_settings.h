@@ -1,4 +1,4 @@
-// The settings of an operator. cli/operator_options.h declares the flags that fill them.
+// The settings of an operator. cli/services/operator_options.h declares the flags that fill them.
 #pragma once
 
 #include <cstdint>

@@ -56,11 +56,10 @@ const kube::Condition* failed_check(const DynamoModelStatus& status) {
   return degraded != nullptr && is_outage(degraded->reason) ? degraded : nullptr;
 }
 
-// Whether a request would load the accepted version of a model that is not ready.
+// Whether a request would load the accepted version of an OnDemand model that is not ready.
 bool loads_for_requests(const DynamoModel& model, const DynamoModelStatus& status,
                         const Assessment& found) {
-  if (!is_served_on_demand(model.spec, status.accepted) || found.outlook() == Outlook::kAwaitsPods)
-    return false;
+  if (found.outlook() == Outlook::kAwaitsPods) return false;
   // Without kept copies, the slot that is missing is the one for requests.
   if (found.condition == kReadyCondition && found.reason == "CapacityExceeded")
     return !model.spec.placement || model.spec.placement->kept_copies() > 0 ||
@@ -79,11 +78,12 @@ bool loads_for_requests(const DynamoModel& model, const DynamoModelStatus& statu
 
 bool answers_requests(const DynamoModel& model, const DynamoModelStatus& status,
                       const Assessment& found) {
-  if (found.ready == nullptr) return false;
+  const Availability availability = serving_of(model.spec, status).availability;
+  if (found.ready == nullptr || availability == Availability::kScaledToZero) return false;
   if (found.is_ready()) return true;
   if (failed_check(status) != nullptr || is_outage(found.reason)) return false;
   return status.ready_endpoints + status.outdated_endpoints > 0 ||
-         loads_for_requests(model, status, found);
+         (availability == Availability::kOnDemand && loads_for_requests(model, status, found));
 }
 
 Health broken_health(const Assessment& found) {

@@ -35,7 +35,8 @@ void expect_assessments(PlacementPolicy policy, const std::vector<AssessedCase>&
     DynamoModel model{.metadata = {.generation = 2},
                       .spec = {"m", "base", ModelType::kLora, {{.uri = "s3://b/v1"}}, {{policy}}},
                       .status = {.observed_generation = 2}};
-    model.status.accepted = {.source_hash = sha256_hex("s3://b/v1"), .revision = "r1"};
+    model.status.accepted = {
+        .model_name = "m", .source_hash = sha256_hex("s3://b/v1"), .revision = "r1"};
     for (const std::string& reason : one.endpoints) {
       const bool is_ready = reason == "Loaded";
       model.status.endpoints.push_back({.pod_name = "w", .ready = is_ready, .reason = reason});

@@ -1,4 +1,4 @@
-// What a DynamoModel serves. The operator, the gateway and assess() all ask here. Pure.
+// What a DynamoModel serves. The gateway and assess() ask here; the planner decides it. Pure.
 #pragma once
 
 #include <cstdint>

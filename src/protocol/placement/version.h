@@ -55,7 +55,8 @@ inline constexpr std::string_view kWeightHeader = "x-dynamod-weight";
 // engine is busy, suspect or paused, the load alone decides.
 inline constexpr std::string_view kCheckHeader = "x-dynamod-check";
 inline constexpr std::string_view kCheckFailedCode = "RequestsFailing";
-// From the operator, on every ensure. No client waits for this load, so it takes only an idle slot.
+// On the operator's ensures, and on a gateway's for a further copy. No client waits for such a
+// load, so it takes only an idle slot.
 inline constexpr std::string_view kTrialHeader = "x-dynamod-trial";
 
 // From an agent, through the gateway, to the client.

@@ -36,8 +36,9 @@ class ScaleToZeroSim : public VersionTest {
   }
 
   // Leaves the model at zero, without a copy. Returns the weights that served.
-  std::string update_at_zero(const std::string& name, Content content) {
-    std::string weights = serve(name, replicas(1));
+  std::string update_at_zero(const std::string& name, Content content,
+                             const kinds::Placement& before = replicas(1)) {
+    std::string weights = serve(name, before);
     scale_to_zero(name);
     run_for(15s);  // an agent keeps a released copy for 10 s
     models.update_source(name, content);
@@ -73,6 +74,25 @@ TEST_P(ScaleToZeroSim, ThePreviousVersionAnswersUnderAnotherPolicy) {
     models.set_placement(name, placement);
     expect_previous_version(name, weights);
   }
+}
+
+TEST_P(ScaleToZeroSim, ThePreviousVersionOfAFormerOnDemandModelAnswers) {
+  const std::string weights = update_at_zero("m", Content::kMissing, kOnDemandOnly);
+  models.set_placement("m", replicas(1));
+  expect_previous_version("m", weights);
+}
+
+TEST_P(ScaleToZeroSim, AChangeOfPolicyUnderSuspendIsNotReady) {
+  serve("m", kOnDemandOnly);
+  scale_to_zero("m");
+  models.edit("m", [](kinds::DynamoModelSpec& spec) {
+    spec.suspend = true;
+    spec.placement = kOnDemandOnly;
+  });
+  run_for(15s);
+  const kinds::DynamoModel model = models.get("m");
+  EXPECT_EQ(kinds::assess(model).reason, kinds::reason::kSuspended);
+  EXPECT_FALSE(kinds::assess(model).serves);
 }
 
 TEST_P(ScaleToZeroSim, OnlyTheNewVersionAnswersAfterAGoodUpdateAtZero) {

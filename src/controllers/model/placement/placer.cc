@@ -15,12 +15,6 @@ namespace {
 // Freed slots are offered in batches, because each offer examines every model with kept copies.
 constexpr Duration kSlotOfferPause = std::chrono::seconds(1);
 
-// Whether the copies stay where they are, because the spec or the list of workers is unreliable, or
-// because no load may start.
-bool is_frozen(const ModelWorld& world) {
-  return world.discovery_failure || !world.problems.empty() || is_halted(world);
-}
-
 // An update takes a copy out of service on workers that cannot hold two versions.
 std::size_t spares_for(const ModelWorld& world) {
   const PlacementView& view = *world.placement;
@@ -153,10 +147,12 @@ std::vector<EndpointView> Placer::assign(ModelWorld& world, const std::vector<st
   std::set<std::size_t> own = holders(base, names);
   std::map<std::size_t, bool> assigned;  // by index of the worker
   for (const std::size_t index : own) assigned.emplace(index, false);
+  // Copies stay where they are while the spec or the workers are unreliable, or no load may start.
+  const bool is_frozen = world.discovery_failure || !world.problems.empty() || is_halted(world);
   for (const KeptCopy& copy : base.ledger.find(model.metadata.key()).copies) {
     const auto index = base.fleet.index_of(copy.pod_uid);
     if (!index) continue;
-    assigned[*index] = copy.is_assigned && is_frozen(world);
+    assigned[*index] = copy.is_assigned && is_frozen;
     if (copy.takes_slot) own.insert(*index);
   }
   if (model.metadata.deleting()) {

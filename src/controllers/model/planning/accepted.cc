@@ -5,7 +5,7 @@
 //     and at least one. An OnDemand model without kept copies waits for its trial, and a model that
 //     is scaled to zero for the scale-up.
 // If an update has failed and workers hold only the last good version, that one is accepted.
-// The placement follows the spec once requests would find that version under it.
+// accepted.policy changes once the accepted version can be served under the new policy.
 // A model that is being deleted, has lost its name, or is not a lora has none.
 #include <algorithm>
 

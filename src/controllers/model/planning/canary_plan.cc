@@ -72,7 +72,7 @@ CanaryResult active_result(const ModelWorld& world, const ModelPlan& plan,
   if (tally.unknown > 0 && stored != nullptr && lora::is_load_failure(stored->reason) &&
       stored->observed_generation == world.model->metadata.generation)
     return {CanaryState::kFailed, CanaryCause::kStoredFailure};
-  return {canary.tried.revision.empty() ? CanaryState::kResolving : CanaryState::kLoading};
+  return {CanaryState::kLoading};
 }
 
 // Nothing if the canary is active.

@@ -90,7 +90,7 @@ TEST(PlanCanary, TakesTrafficOnceAWorkerHasLoadedIt) {
   constexpr auto kSourceNotFound = EndpointReason::kSourceNotFound;
   using S = CanaryScene;
   check_canary_cases({
-      {"new", [](S&) {}, kResolving, "Loading 0% 0/2 resolve"},
+      {"new", [](S&) {}, kLoading, "Loading 0% 0/2 resolve"},
       {"resolved", [](S& s) { s.resolve(); }, kLoading, "Loading 0% 0/2 w-0 w-1"},
       {"slow load", [](S& s) { s.resolve(); s.answer("w-0", Ensured::kLoading); },
        kLoading, "Loading 0% 0/2 w-0 w-1"},
@@ -119,7 +119,7 @@ TEST(PlanCanary, TakesTrafficOnceAWorkerHasLoadedIt) {
        kFailed, "SourceNotFound 0% 0/2 resolve"},
       {"failure of an earlier spec",
        [](S& s) { s.fail_resolve(kSourceNotFound); s.store(); s.restart(); ++s.model.metadata.generation; },
-       kResolving, "Loading 0% 0/2 resolve"}});
+       kLoading, "Loading 0% 0/2 resolve"}});
 }
 
 TEST(PlanCanary, CallsNoWorkerWhileSomethingForbidsIt) {
@@ -193,9 +193,9 @@ TEST(PlanCanary, StaysAcceptedUntilItsSourceChangesOrNoWorkerCanLoadIt) {
        [](S& s) { s.accept(); for (const auto& one : s.workers) s.answer(one.pod_name.str(), Ensured::kFailed); },
        kFailed, "RankTooHigh 0% 0/3"},
       {"new URI", [](S& s) { s.accept(); s.model.spec.canary->source.uri = "s3://b/v3"; s.restart(); },
-       kResolving, "Loading 0% 0/2 resolve"},
+       kLoading, "Loading 0% 0/2 resolve"},
       {"new signers", [](S& s) { s.accept(); s.policy.cluster.signers = "pem"; s.restart(); },
-       kResolving, "Loading 0% 0/2 resolve"},
+       kLoading, "Loading 0% 0/2 resolve"},
       {"aborted", [](S& s) { s.accept(); s.model.spec.canary.reset(); }, kNone, "none"}});
 }
 

@@ -10,7 +10,7 @@ namespace dynamod::controllers::model {
 
 namespace {
 
-bool are_twins(const std::string& a, const std::string& b) {
+bool collide_on_dynamo(const std::string& a, const std::string& b) {
   return a != b && (lora::discovery_slug(a) == lora::discovery_slug(b) ||
                     lora::lora_id(a) == lora::lora_id(b));
 }
@@ -72,16 +72,17 @@ CopyState obstacle_to(const ModelWorld& world, const EndpointView& view, const s
   if (worker.contact) return CopyState::kNoContact;
   if (!worker.listed_once) return CopyState::kNotListedYet;
   if (version.needs_agent && !worker.traits.enforces_terms) return CopyState::kAgentRequired;
-  if (view.blocking_debt != nullptr) return CopyState::kLeftoverTwin;
-  if (former_twin(world, view, name) != nullptr) return CopyState::kFormerTwin;
+  if (view.blocking_debt != nullptr) return CopyState::kLeftoverCollision;
+  if (colliding_former_name(world, view, name) != nullptr) return CopyState::kFormerNameCollision;
   return view.id_collision ? CopyState::kIdCollision : CopyState::kMissing;
 }
 
-const std::string* former_twin(const ModelWorld& world, const EndpointView& view,
-                               const std::string& name) {
+const std::string* colliding_former_name(const ModelWorld& world, const EndpointView& view,
+                                         const std::string& name) {
   if (!view.worker->is_dynamo || !world.applied) return nullptr;
   for (const std::string& other : world.applied->names) {
-    if (are_twins(other, name) && !surely_absent(*view.worker, view.adapter(other))) return &other;
+    if (collide_on_dynamo(other, name) && !surely_absent(*view.worker, view.adapter(other)))
+      return &other;
   }
   return nullptr;
 }
@@ -90,7 +91,7 @@ bool serves_until_renamed(const ModelWorld& world, const std::string& former_nam
   const auto& accepted = world.status().accepted;
   return !world.conflict_owner && accepted && accepted->model_name == former_name &&
          former_name != world.name() &&
-         !(world.may_have_dynamo && are_twins(former_name, world.name()));
+         !(world.may_have_dynamo && collide_on_dynamo(former_name, world.name()));
 }
 
 bool retry_is_disruptive(const AdapterView& adapter) {

@@ -21,8 +21,9 @@ void pace_unload(CopyPlan& copy, SteadyTime now);
 
 // A former name that Dynamo confuses with `name`, while the worker may have it; null if there is
 // none. Both have one entry in its discovery, which goes with the first that is unloaded.
-[[nodiscard]] const std::string* former_twin(const ModelWorld& world, const EndpointView& view,
-                                             const std::string& name);
+[[nodiscard]] const std::string* colliding_former_name(const ModelWorld& world,
+                                                       const EndpointView& view,
+                                                       const std::string& name);
 
 // A frontend or a gateway learns of a new copy later than the operator does: Dynamo's frontend took
 // up to 0.7 s. The stored times have whole seconds, so the actual wait is 1 to 2 s.

@@ -43,18 +43,19 @@ enum class Loaded : std::uint8_t {
   kOther,   // of another source, or of an unknown one
 };
 
-// In the order in which inspect() tests them.
+// In the order in which inspect() tests them, which comparisons rely on. A copy's terms are what a
+// load says beside its source: the model's UID, the revision, `moves` and the fetch constraints.
 enum class CopyState : std::uint8_t {
   kUnexamined,  // a former name, or a mode that loads nothing
   kPodNotReady,
   kNoContact,
   kNotListedYet,
   kAgentRequired,
-  kLeftoverTwin,  // Dynamo confuses the name with one that a deleted model has left,
-  kFormerTwin,    // with a former name of this model,
-  kIdCollision,   // or with another listed one
-  kBusy,          // an operation is queued or running
-  kSuperseded,    // the same, but the agent would cancel it for the wanted load
+  kLeftoverCollision,    // Dynamo confuses the name with one that a deleted model has left,
+  kFormerNameCollision,  // with a former name of this model,
+  kIdCollision,          // or with another listed one
+  kBusy,                 // an operation is queued or running
+  kSuperseded,           // the same, but the agent would cancel it for the wanted load
   kMissing,
   kOutdated,
   kContradicted,  // the agent confirmed the load, and reports other terms
@@ -134,7 +135,7 @@ struct EndpointPlan : CopyPlan {
 [[nodiscard]] std::vector<EndpointPlan> inspect(const ModelWorld& world, const Goal& goal);
 void desire(const ModelWorld& world, const Goal& goal, std::span<EndpointPlan> endpoints,
             SteadyTime now);
-// `is_rolling_out` tells whether the annotation has `from` when the calls are made.
+// `is_rolling_out`: the annotation says that copies may be of a previous source (Applied::from).
 void pace(const ModelWorld& world, const Goal& goal, bool is_rolling_out,
           std::span<EndpointPlan> endpoints, PlanTime now);
 [[nodiscard]] std::vector<Operation> diff(const ModelWorld& world, const Goal& goal,

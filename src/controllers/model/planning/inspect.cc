@@ -46,7 +46,7 @@ const FailedOperation* last_failure(const ModelWorld& world, const Versions& ver
                                     const AdapterView& adapter) {
   if (!adapter.failed) return nullptr;
   const Operation& operation = adapter.failed->operation;
-  // It would pause a later attempt at the update for as long as its disruptive retry waits.
+  // The failure of an earlier update must not pause this one until its own retry is due.
   if (adapter.failed->is_restored && operation.update != update_id(world)) return nullptr;
   const Text& revision = operation.terms.revision;
   const bool is_outdated =
@@ -57,8 +57,8 @@ const FailedOperation* last_failure(const ModelWorld& world, const Versions& ver
   return is_outdated ? nullptr : &*adapter.failed;
 }
 
-// The agent is told once. An older one reports no revision, and `moves` alone is not worth new
-// weights to an All model.
+// An amendment is sent once. An old agent reports no revision and would read the source again, so
+// the copy of an All model is not amended there.
 bool has_other_terms(const ModelWorld& world, const Versions& versions, const CopyPlan& copy) {
   const auto& told = copy.adapter.told;
   if (!copy.worker.traits.reads_uids || copy.adapter.running || !told ||

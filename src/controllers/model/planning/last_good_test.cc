@@ -4,6 +4,8 @@
 #include "controllers/model/planning/test_world.h"
 #include "controllers/model/planning/tracking.h"
 #include "controllers/model/status/report.h"
+#include "kinds/model/assessment.h"
+#include "kube/condition.h"
 
 namespace dynamod::controllers::model {
 namespace {
@@ -113,6 +115,50 @@ TEST(PlanLastGood, TheStatusCallsTheCopyOutdatedAndNamesItsSource) {
   EXPECT_EQ(status.endpoints.at(0).source, kGoodUri);
   EXPECT_EQ(status.endpoints.at(0).reason, "SourceNotFound");
   EXPECT_EQ(status.endpoints.at(0).message, "it said no; the last good version is served");
+}
+
+TEST(PlanLastGood, BehindAGatewayOnlyACopyOfTheAcceptedVersionServes) {
+  struct Case {
+    const char* held_uri;
+    bool has_gateway;
+    bool is_suspended;
+    std::string degraded;
+  };
+
+  const Case cases[] = {{kGoodUri, true, false, "UpdateFailed"},
+                        {kGoodUri, true, true, ""},
+                        {"s3://b/older", false, false, "UpdateFailed"},
+                        {"s3://b/older", true, false, "LoadsFailing"},
+                        {"s3://b/older", true, true, "LoadsFailing"}};
+  for (const Case& one : cases) {
+    kinds::DynamoModel model = lora("x").get();
+    model.spec.suspend = one.is_suspended;
+    model.status.accepted = {.model_name = "x", .source_hash = source_hash(kGoodUri)};
+    const EndpointBuilder holder =
+        refusing("w-0").lists("x", one.held_uri).with([&](TestEndpoint& view) {
+          view.traits.has_gateway = one.has_gateway;
+        });
+    ModelWorld world = failed_update({holder}, ModelBuilder(model));
+    world.history.record = HistoryRecord{.last_good = kinds::ModelSource{.uri = kGoodUri}};
+    const auto status = report_model(world, decide(world, kPlanTime), kPlanTime, {}).status;
+    const auto* degraded = kube::find_condition(status.conditions, kinds::kDegradedCondition);
+    EXPECT_EQ(degraded == nullptr ? "" : degraded->reason, one.degraded) << &one - cases;
+    EXPECT_EQ(kinds::assess(model, status).serves, one.degraded != "LoadsFailing") << &one - cases;
+  }
+}
+
+TEST(PlanLastGood, AnUpdateThatIsTakenBackReportsAFailedResolve) {
+  const EndpointBuilder downloading =
+      worker("w-0")
+          .lists("x", kBadUri)
+          .runs(Operation::Kind::kReload, "x", kGoodUri)
+          .with([](TestEndpoint& view) { view.traits.supersedes = true; });
+  ModelWorld world = world_of(lora("x"), applied_for(lora("x"), kGoodUri), {downloading});
+  world.source.interval = std::chrono::minutes(1);
+  world.source.resolution.failure = {lora::EndpointReason::kSourceUnavailable, "no answer"};
+  const Decided plan = decide(world, kPlanTime);
+  EXPECT_EQ(plan.endpoints.at(0).blocker, Blocker::kUnresolved);
+  EXPECT_EQ(plan.shown.at(0).reason, lora::EndpointReason::kSourceUnavailable);
 }
 
 }  // namespace

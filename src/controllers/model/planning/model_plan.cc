@@ -49,14 +49,11 @@ Deletion plan_deletion(const ModelWorld& world, PlanTime now, const PlanOptions&
   Deletion deletion;
   for (const EndpointView& view : world.endpoints) {
     Debt debt{view.worker->pod_name, view.worker->pod_uid, {}};
-    bool is_skipped = false;
     for (const std::string& name : world.owned_names) {
-      if (surely_absent(*view.worker, view.adapter(name))) continue;
-      const bool is_unsent = never_received(world, *view.worker, view.adapter(name));
-      is_skipped |= is_unsent;
-      if (!is_unsent) debt.names.push_back(name);
+      const AdapterView& adapter = view.adapter(name);
+      if (!surely_absent(*view.worker, adapter) && !never_received(world, *view.worker, adapter))
+        debt.names.push_back(name);
     }
-    deletion.never_reached += is_skipped ? 1 : 0;
     if (!debt.names.empty()) deletion.debts.push_back(std::move(debt));
   }
   const bool is_revoked = !world.placement || !world.placement->unrevoked;
@@ -83,6 +80,8 @@ void note_wait(const CopyPlan& copy, ModelPlan& plan) {
 // The copies that the operator keeps, and the annotation that records them.
 void plan_copies(const ModelWorld& world, PlanTime now, ModelPlan& plan) {
   plan.endpoints = inspect(world, plan);
+  if (plan.mode == Mode::kActive)
+    plan.versions.wanted.digest = verified_digest(plan.versions, plan.endpoints);
   desire(world, plan, plan.endpoints, now.steady);
   std::optional<Applied> applied = next_applied(world, plan, plan.endpoints);
   pace(world, plan, applied && applied->from, plan.endpoints, now);
@@ -103,7 +102,6 @@ ModelPlan plan_model(const ModelWorld& world, PlanTime now, const PlanOptions& o
   plan_copies(world, now, plan);
   const bool has_finalizer = world.model->metadata.has_finalizer(kinds::kFinalizer);
   if (plan.mode == Mode::kActive) {
-    plan.versions.wanted.digest = verified_digest(plan.versions, plan.endpoints);
     plan_resolve(world, plan, now.steady, plan);
     plan.update = plan_update_trial(world, plan.versions, now.steady, plan);
     plan.is_rolled_out = is_rolled_out(world, plan);

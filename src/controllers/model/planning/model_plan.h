@@ -28,8 +28,7 @@ struct Debt {
 };
 
 struct Deletion {
-  std::vector<Debt> debts = {};   // by pod name
-  std::size_t never_reached = 0;  // silent pods that it does not wait for
+  std::vector<Debt> debts = {};  // by pod name
   bool is_over = false;
   bool gave_up = false;  // it is over although debts or revocations remain
 };
@@ -49,8 +48,8 @@ struct ModelPlan : Goal, Agenda {
   std::optional<HistoryRecord> write_history = {};
   FinalizerChange finalizer = FinalizerChange::kKeep;
   std::vector<Operation> actions = {};
-  bool awaits_witness = false;  // some copy has Blocker::kStatusWrite
-  bool awaits_status = false;   // or Blocker::kHandoverStatus
+  bool awaits_witness = false;  // a load waits for a status write: Blocker::kStatusWrite
+  bool awaits_status = false;   // an unload or a reload does: Blocker::kHandoverStatus
 
   UpdateTrial update = {};
   // Every worker that answers and should hold the wanted version does, and there is one. An

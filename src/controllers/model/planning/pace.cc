@@ -1,4 +1,4 @@
-// Why a call has to wait. The rules run in order, and each sees only the calls that are still due.
+// Why a call has to wait. The rules run in order, and each sees only the loads that are still due.
 // To add a reason, add a Blocker, its rule here, and its text in status/endpoint_status.cc.
 #include <algorithm>
 #include <utility>
@@ -64,7 +64,7 @@ class Pacer {
   void pace_removal_or_restore(CopyPlan& copy) const {
     if (copy.desired == Desired::kNothing) pace_unload(copy, now_.steady);
     if (copy.desired != Desired::kLastGood) return;
-    // The next process would believe a status that claims the wanted source for this container.
+    // The status must first stop claiming the wanted source here: a restarted operator trusts it.
     const kinds::ModelEndpoint* seen = find_seen(world_.status(), copy.worker);
     const bool may_load = seen == nullptr
                               ? !world_.placement || admits_load(world_.status(), copy.worker)
@@ -89,8 +89,8 @@ class Pacer {
     return one.last_failed == nullptr ? std::nullopt : std::optional(one.last_failed->retry_at);
   }
 
-  // With `from` in the annotation the next process trusts nothing anyway, but for a placed model it
-  // examines only the pods in the status.
+  // Whether a restarted operator would expect a load here. During a rollout it doubts every copy,
+  // but for a placed model it examines only the pods in the status.
   [[nodiscard]] bool is_recorded(const WorkerView& worker) const {
     const bool is_examined = !world_.placement || find_seen(world_.status(), worker) != nullptr;
     return (is_rolling_out_ && is_examined) || admits_load(world_.status(), worker);

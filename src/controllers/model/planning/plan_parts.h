@@ -14,7 +14,7 @@ namespace dynamod::controllers::model {
 // annotation.cc: Applied::from before the copies are examined. "" stands for an unknown source.
 [[nodiscard]] std::optional<std::string> replaced_source(const ModelWorld& world,
                                                          const Versions& versions);
-// The next dynamod.dev/applied. Its `unsent` holds only if no operation follows.
+// The next dynamod.dev/applied. The caller clears `unsent` if it sends an operation.
 [[nodiscard]] std::optional<Applied> next_applied(const ModelWorld& world, const Goal& goal,
                                                   std::span<const EndpointPlan> endpoints);
 

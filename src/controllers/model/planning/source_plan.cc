@@ -22,7 +22,7 @@ void resolve_source(const ModelWorld& world, const Versions& versions, Agenda& a
   if (view.resolution.is_running || !agenda.resolves.empty()) return;
   ResolveCall& call = agenda.resolves.emplace_back(ResolveCall{
       .version = view.version_to_resolve(), .interval = view.interval, .request = view.request});
-  // The failure has an undo pin the digest. If nobody does, the next attempt takes a cached copy.
+  // Reporting an overwritten source once lets `rollout undo` pin the digest. A retry takes a cache.
   call.asks_source_first = !view.expected_digest.empty() && !view.resolution.failure;
   // A rollback must not need the store. A cache says nothing about the source's current content or
   // a new Secret, so it answers only for a new source.
@@ -102,10 +102,8 @@ UpdateTrial plan_update_trial(const ModelWorld& world, const Versions& versions,
   }
   round.ask_spares(true);  // one of them may have the files when the source has not
   const TrialTally& tally = round.tally();
-  UpdateTrial update{.state = State::kPending, .since = round.since()};
-  if (tally.loaded > 0) {
-    update.state = State::kPassed;
-  } else if (tally.asked > 0 && tally.without_room == tally.asked) {
+  UpdateTrial update{.state = State::kPending, .since = round.progress().since.value_or(now)};
+  if (tally.loaded > 0 || (tally.asked > 0 && tally.without_room == tally.asked)) {
     update.state = State::kNone;
   } else if (tally.none_can_load() && tally.failed > 0) {
     update = {State::kFailed, tally.failure};

@@ -168,19 +168,6 @@ TEST(Suspend, ReleasesOnlyTheCopyThatATerminatingAgentWaitsFor) {
   EXPECT_THAT(decide(world, kPlanTime).actions, ::testing::ElementsAre(unload("w-1", "x")));
 }
 
-TEST(Applied, KeepsTheIntegrityTheRevisionAndTheRequest) {
-  const Applied applied{.names = {"x"},
-                        .source = "s",
-                        .from = std::nullopt,
-                        .unsure = {},
-                        .integrity = "i",
-                        .revision = "r",
-                        .request = "q"};
-  EXPECT_EQ(decode_applied(encode_applied(applied)), applied);
-  EXPECT_EQ(encode_applied(decode_applied(R"({"names":["x"],"source":"s"})").value()),
-            R"({"names":["x"],"source":"s"})");
-}
-
 TEST(DescribeSource, JudgesTheAcceptedVersionByTheCurrentPolicy) {
   using Prefixes = std::vector<std::string>;
   const std::string digest = digest_of_digit('1');

@@ -80,7 +80,8 @@ struct Scene {
     const TrialPlan& trial = planned.at(static_cast<std::size_t>(
         std::ranges::find(planned, track, &TrialPlan::track) - planned.begin()));
     TrialProgress& progress = trials[track];
-    if (!is_same_trial(progress.version, trial.version)) progress = {.version = trial.version};
+    if (!is_same_trial(progress.version, trial.version))
+      progress = {.version = trial.version, .since = now.steady};
     TrialCopy& copy = progress.copies[pod + "-uid"];
     record_call(copy, {}, trial.attempt, now.steady);
     record_answer(copy, track, outcome, now.steady);

@@ -136,7 +136,8 @@ std::optional<ModelVersion> earlier_source(const ModelWorld& world,
 bool loses_evidence(const ModelWorld& world, const ModelPlan& plan) {
   if (plan.is_rolled_out || world.discovery_failure || world.awaits_worker()) return false;
   const auto& source = world.history.record->source;
-  if (source && !world.conflict_owner && is_accepted_on_demand(*world.model, *source)) return false;
+  const bool stays_on_demand = is_on_demand(*world.model) && !world.conflict_owner;
+  if (source && stays_on_demand && is_accepted_on_demand(*world.model, *source)) return false;
   const auto has = [&](Loaded loaded) {
     return std::ranges::any_of(plan.endpoints, [&](const EndpointPlan& one) {
       return one.view.is_endpoint && one.remaining() == loaded;

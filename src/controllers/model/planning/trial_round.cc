@@ -64,12 +64,10 @@ TrialRound::TrialRound(const ModelWorld& world, Track track, ModelVersion versio
              .version = std::move(version),
              .name = std::move(name),
              .attempt = attempt_of(*world.model)},
-      now_(now),
-      since_(now) {
+      now_(now) {
   const auto found = world.trials.find(track);
-  if (found == world.trials.end() || !is_same_trial(found->second.version, trial_.version)) return;
-  progress_ = &found->second;
-  since_ = progress_->since;
+  if (found != world.trials.end() && is_same_trial(found->second.version, trial_.version))
+    progress_ = &found->second;
 }
 
 const TrialCopy& TrialRound::copy_on(const WorkerView& worker) const {

@@ -63,8 +63,6 @@ class TrialRound {
     return progress_->attempt == trial_.attempt ? progress_->deaths : 0;
   }
 
-  [[nodiscard]] SteadyTime since() const { return since_; }
-
   // Adds the trial to the agenda, with the calls that are due. Without a period it only stays
   // alive.
   TrialPlan& finish(Agenda& agenda, const Period& period);
@@ -77,7 +75,6 @@ class TrialRound {
   const TrialProgress* progress_;
   TrialPlan trial_;
   SteadyTime now_;
-  SteadyTime since_;
   TrialTally tally_;
   std::vector<const WorkerView*> asked_;
 };

@@ -74,6 +74,7 @@ TEST(UpdateTrial, GatewaysSwitchOnlyAfterALoadOrWithoutASlot) {
   for (const auto& one : cases) {
     Scene scene = updated_on_demand();
     answer_in_turn(scene, Track::kWanted, one.answers);
+    scene.wait(kResolveQuietFor);
     scene.store();
     EXPECT_EQ(scene.model.status.accepted->revision, one.revision) << one.answers;
     EXPECT_EQ(state_of(scene), one.state) << one.answers;

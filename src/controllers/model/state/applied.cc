@@ -18,14 +18,10 @@ std::string encode_applied(const Applied& applied) {
   return encode_json(kube::to_json(applied));
 }
 
-Result<Applied> decode_applied(std::string_view annotation) {
-  return kube::from_json<Applied>(decode_json(annotation).value_or(nullptr));
-}
-
 std::optional<Applied> applied_of(const kinds::DynamoModel& model) {
   const std::string_view annotation = model.metadata.annotation(kinds::kAppliedAnnotation);
   if (annotation.empty()) return std::nullopt;
-  auto applied = decode_applied(annotation);
+  auto applied = kube::from_json<Applied>(decode_json(annotation).value_or(nullptr));
   return applied ? std::optional(*std::move(applied)) : std::nullopt;
 }
 

@@ -51,10 +51,7 @@ struct Applied {
 };
 
 [[nodiscard]] std::string encode_applied(const Applied& applied);
-// Error kInvalid for anything else; the caller treats the model as taken over from another
-// operator.
-[[nodiscard]] Result<Applied> decode_applied(std::string_view annotation);
-// What outlives the object in its annotation; nothing when there is none or it is garbage.
+// Empty if the annotation is absent or malformed, as for a model from another operator.
 [[nodiscard]] std::optional<Applied> applied_of(const kinds::DynamoModel& model);
 
 // The form in which sources are compared: sha256 (hex) of the URI as written.

@@ -62,10 +62,10 @@ struct TrialCopy {
 struct TrialProgress {
   ModelVersion version = {};
   std::map<Text, TrialCopy> copies = {};  // by pod UID
-  SteadyTime since = {};
-  std::size_t attempt = 0;          // see TrialPlan
-  unsigned deaths = 0;              // of engines, during the loads of that attempt
-  SteadyTime gateway_seen_at = {};  // or when no worker could have reported one
+  std::optional<SteadyTime> since = {};   // empty before the first round
+  std::size_t attempt = 0;                // see TrialPlan
+  unsigned deaths = 0;                    // of engines, during the loads of that attempt
+  SteadyTime gateway_seen_at = {};        // or when no worker could have reported one
 };
 
 struct TrialCall {

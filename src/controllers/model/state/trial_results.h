@@ -12,10 +12,9 @@ namespace dynamod::controllers::model {
 // The trial of an update of which the operator keeps no copy.
 struct UpdateTrial {
   enum class State : std::uint8_t {
-    kNone,  // none is needed, or none is possible
+    kNone,  // it has passed, none is needed, or none is possible
     kPending,
     kFailed,
-    kPassed,
   };
 
   State state = State::kNone;
@@ -41,19 +40,18 @@ struct CheckResult {
   Failure failure = {};  // of the last three states
 };
 
-//   kNone --> kResolving --> kLoading --> kServing --> kPromoting --> kNone
-//                 |  ^          |            |
-//                 v  |          |            |  every worker that is asked fails
-//               kFailed <-------+------------+
+//   kNone --> kLoading --> kServing --> kPromoting --> kNone
+//               |  ^          |
+//               v  |          |  every worker that is asked fails
+//             kFailed <-------+
 //
-// Removing spec.canary leads to kNone, and changing its source to kResolving. kRejected and
+// Removing spec.canary leads to kNone, and changing its source to kLoading. kRejected and
 // kWaiting last as long as their cause. The state is derived in each reconcile and never stored.
 enum class CanaryState : std::uint8_t {
   kNone,
   kRejected,  // the spec, the policy or the workers do not allow it; waiting does not help
   kWaiting,   // for the stable version, a worker, or the end of a suspension
-  kResolving,
-  kLoading,
+  kLoading,   // its source is resolved first
   kFailed,
   kServing,
   kPromoting,  // it keeps its share until the rollout of spec.source makes it the stable version

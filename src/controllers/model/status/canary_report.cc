@@ -21,7 +21,6 @@ Obstacle explain_progress(const CanaryResult& canary) {
     return {std::string(to_string(failure.reason)),
             "Takes no traffic: " + kinds::with_canary_paths(message_with_pod(failure))};
   }
-  // One message for kResolving and kLoading saves a write.
   if (canary.state != CanaryState::kServing)
     return {"Loading", "Takes no traffic until a worker has loaded it"};
   std::string message = fmt::format("Gets {} % of the requests; loaded on {} of {} worker(s)",

@@ -1,5 +1,6 @@
 // The condition Degraded. A message starts with the worker's reason and ends with the cure. It
 // stays for as long as that reason does, because the workers' own words differ between attempts.
+#include <algorithm>
 #include <optional>
 
 #include <fmt/format.h>
@@ -31,6 +32,8 @@ std::string_view cure_for(EndpointReason reason) {
       return "make room in the agents' caches";
     case EndpointReason::kFollowerFailed:
       return "check that follower's agent and disk";
+    case EndpointReason::kSuspended:
+      return "remove spec.suspend";
     default:
       return "see the worker's log, or change spec.source";
   }
@@ -121,15 +124,29 @@ std::optional<Obstacle> failed_update(const ModelWorld& world, const ModelPlan& 
   return holds ? stored : std::nullopt;
 }
 
-// A model that has served has lost its last kept copy, and workers fail to load another.
+// A gateway sends no request to a copy of another version than the accepted one.
+bool may_answer(const EndpointPlan& one, const kinds::AcceptedVersion& accepted) {
+  const AdapterView& adapter = one.view.adapter(accepted.model_name);
+  if (!one.worker.traits.has_gateway || one.worker.is_dynamo)
+    return adapter.listed || one.adapter.listed;
+  return adapter.listed && (!adapter.source || *adapter.source == accepted.source_hash) &&
+         (accepted.revision.empty() || !adapter.told ||
+          adapter.told->revision == accepted.revision);
+}
+
+// A model that has served has lost its last usable copy, and workers cannot load another.
 std::optional<Obstacle> lost_copies(const ModelWorld& world, const ModelPlan& plan,
                                     const kinds::DynamoModelStatus& status) {
   const auto& record = world.history.record;
+  const bool has_copy = status.ready_endpoints + status.outdated_endpoints > 0;
+  const auto answers = [&](const EndpointPlan& one) { return may_answer(one, *plan.accepted); };
   if (!record || !(record->served || record->last_good) ||
       kinds::is_served_on_demand(world.model->spec, plan.accepted) ||
-      status.ready_endpoints + status.outdated_endpoints > 0)
+      (has_copy && std::ranges::any_of(plan.endpoints, answers)))
     return std::nullopt;
-  const std::optional<Failure> failure = update_failure(world, plan);
+  std::optional<Failure> failure = update_failure(world, plan);
+  if (has_copy && world.model->spec.suspend)
+    failure = {EndpointReason::kSuspended, "no worker holds the accepted version"};
   if (!failure) return std::nullopt;
   return explain(kinds::reason::kLoadsFailing, *failure, cure_for(failure->reason));
 }

@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "base/text/size.h"
 #include "controllers/model/planning/copy_rules.h"
 #include "controllers/model/state/witness.h"
 #include "controllers/model/status/status_parts.h"
@@ -22,25 +23,15 @@ constexpr const char* kLoadingText = "the worker is loading the adapter";
 constexpr const char* kContradictionText =
     "the agent confirmed the load, but reports another revision or other checks";
 
-// " 1.2 GB/s"; "" if the agent reports no speed.
-std::string speed_text(std::uint64_t bytes_per_second) {
-  constexpr std::pair<double, const char*> kUnits[] = {{1e9, "GB"}, {1e6, "MB"}, {1e3, "kB"}};
-  const auto speed = static_cast<double>(bytes_per_second);
-  for (const auto& [size, name] : kUnits) {
-    if (speed >= size)
-      return fmt::format(" {:.{}f} {}/s", speed / size, speed < 10 * size ? 1 : 0, name);
-  }
-  return "";
-}
-
 // "Loading 37 % 1.2 GB/s"
 std::string progress_text(const worker::AdapterReport& told) {
   using worker::AdapterState;
   if (told.state == AdapterState::kFetching && told.bytes_total > 0) {
     const double part =
         static_cast<double>(told.bytes_done) / static_cast<double>(told.bytes_total);
+    const std::uint64_t speed = told.bytes_per_second;
     return fmt::format("Loading {} %{}", static_cast<int>(std::min(part, 1.0) * 100),
-                       speed_text(told.bytes_per_second));
+                       speed == 0 ? "" : " " + size_text(speed) + "/s");
   }
   if (told.state == AdapterState::kFetching) return "Loading: the adapter is being fetched";
   if (told.state == AdapterState::kVerifying) return "Loading: the files are being verified";
@@ -121,12 +112,12 @@ Explanation explain_state(const ModelWorld& world, const EndpointPlan& one,
       return {kWorkerStarting, "waiting for the worker's first answer"};
     case CopyState::kAgentRequired:
       return explain_missing_agent(one);
-    case CopyState::kLeftoverTwin:
+    case CopyState::kLeftoverCollision:
       return {kNameConflict,
               "waits until " + *one.view.blocking_debt +
                   ", left by a deleted model, is unloaded: Dynamo takes both for one name"};
-    case CopyState::kFormerTwin:
-      return {kReloading, "waits until " + *former_twin(world, one.view, one.name) +
+    case CopyState::kFormerNameCollision:
+      return {kReloading, "waits until " + *colliding_former_name(world, one.view, one.name) +
                               ", its former name, is unloaded: Dynamo takes both for one name"};
     case CopyState::kIdCollision:
       return {kNameConflict,
@@ -164,7 +155,7 @@ Explanation explain_blocker(const ModelWorld& world, const EndpointPlan& one, Ex
     case Blocker::kUnresolved:
       if (!world.source.resolution.failure || is_on_demand(*world.model))
         return {text.reason, "waits until the source is resolved"};
-      return *one.failure;
+      return *world.source.resolution.failure;
     case Blocker::kHandover:
     case Blocker::kHandoverStatus:
       if (one.desired == Desired::kNothing && one.loaded == Loaded::kOther)

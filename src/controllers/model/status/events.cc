@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "controllers/model/planning/copy_rules.h"
 #include "controllers/model/status/report.h"
 #include "kinds/model/reasons.h"
 #include "protocol/lora/load_failure.h"
@@ -163,7 +164,8 @@ class Announcer {
     } else if (plan_.deletion.is_over && !world_.owned_names.empty() &&
                !is_on_demand(*world_.model)) {
       // A placed model's last reconcile no longer sees the workers that it has left.
-      const std::size_t reached = world_.endpoints.size() - plan_.deletion.never_reached;
+      const auto reached = std::ranges::count_if(
+          plan_.endpoints, [](const auto& one) { return surely_absent(one.worker, one.adapter); });
       report_.events.push_back({false, "LoRAUnloaded",
                                 world_.placement
                                     ? "Unloaded LoRA from every worker that kept it"

@@ -28,7 +28,8 @@ kinds::DynamoModel model_in(const HealthCase& one) {
   model.spec.suspend = one.suspend;
   model.status.ready_endpoints = one.ready;
   model.status.outdated_endpoints = one.outdated;
-  if (one.is_accepted) model.status.accepted = {.revision = "r"};
+  if (one.is_accepted)
+    model.status.accepted = {.model_name = "m", .source_hash = "h", .revision = "r"};
   model.status.conditions = {
       {.type = std::string(kinds::kReadyCondition),
        .status = one.reason.empty() ? kube::ConditionStatus::kTrue : kube::ConditionStatus::kFalse,

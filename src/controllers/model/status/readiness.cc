@@ -51,7 +51,9 @@ bool has_all_copies(const ModelWorld& world, const ModelPlan& plan) {
 bool has_pending_change(const ModelWorld& world, const ModelPlan& plan) {
   const PlacementView& view = *world.placement;
   const auto assigned = std::ranges::count_if(world.endpoints, &EndpointView::should_hold);
+  const kinds::PlacementPolicy policy = world.model->spec.policy();
   return awaits_source(world, plan) || (is_on_demand(*world.model) && plan.versions.is_update) ||
+         (plan.accepted && plan.accepted->policy.value_or(policy) != policy) ||
          !has_all_copies(world, plan) ||
          std::cmp_greater(assigned, view.copies * view.groups.size());
 }
@@ -187,12 +189,11 @@ std::optional<Obstacle> stall(const ModelWorld& world) {
                          world.name(), *world.conflict_name, *world.conflict_owner)}};
   }
   if (world.conflict_owner) {
-    return {
-        {"NameConflict",
-         fmt::format("modelName \"{0}\" on base model {1} belongs to DynamoModel {2} (names that "
-                     "differ only in case or punctuation are one name to Dynamo): choose "
-                     "another modelName or delete {2}",
-                     world.name(), world.model->spec.base_model_name, *world.conflict_owner)}};
+    return {{"NameConflict",
+             fmt::format("modelName \"{0}\" on base model {1} belongs to DynamoModel {2} (Dynamo's "
+                         "workers also confuse names that differ only in case, punctuation or "
+                         "non-ASCII letters): choose another modelName or delete {2}",
+                         world.name(), world.model->spec.base_model_name, *world.conflict_owner)}};
   }
   if (!world.source.denial) return std::nullopt;
   return {{"SourceDenied", "spec.source is denied: " + *world.source.denial}};

@@ -90,7 +90,7 @@ void ModelOperator::connect() {
     }
   });
   caches_.frontends.on_change([this](const PodPtr& before, const PodPtr& now) {
-    placer_.frontends_changed((now ? now : before)->metadata.ns);
+    placer_.workers_changed((now ? now : before)->metadata.ns);
   });
   caches_.users.on_change([this](const auto& before, const auto& now) {
     if (!before || !now || before->spec != now->spec)

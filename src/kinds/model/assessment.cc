@@ -70,10 +70,12 @@ bool loads_for_requests(const DynamoModel& model, const DynamoModelStatus& statu
     return true;
   // If the other workers fail too, the operator's check reports it.
   if (is_storage_fault(found.reason)) return true;
-  // A worker cannot load the wanted version, which says nothing about an earlier one.
+  // A worker cannot load the wanted version, which says nothing about an earlier one, nor about the
+  // workers that have the files.
   const kube::Condition* degraded = true_condition(status, kDegradedCondition);
   return accepts_other_source(model, status) ||
-         (degraded != nullptr && degraded->reason == reason::kUpdateFailed);
+         (degraded != nullptr && (degraded->reason == reason::kUpdateFailed ||
+                                  degraded->reason == reason::kSomeLoadsFailing));
 }
 
 bool answers_requests(const DynamoModel& model, const DynamoModelStatus& status,
@@ -82,6 +84,8 @@ bool answers_requests(const DynamoModel& model, const DynamoModelStatus& status,
   if (found.ready == nullptr || availability == Availability::kScaledToZero) return false;
   if (found.is_ready()) return true;
   if (failed_check(status) != nullptr || is_outage(found.reason)) return false;
+  // Its requests pass a gateway, which uses only copies of an accepted version.
+  if (!status.accepted && model.spec.policy() == PlacementPolicy::kOnDemand) return false;
   return status.ready_endpoints + status.outdated_endpoints > 0 ||
          (availability == Availability::kOnDemand && loads_for_requests(model, status, found));
 }

@@ -21,6 +21,9 @@ constexpr Duration kAgentRetryMax = std::chrono::seconds(30);
 // Thousands of models may name a store that is gone.
 constexpr Duration kSourceRetryFirst = std::chrono::seconds(30);
 constexpr Duration kSourceRetryMax = std::chrono::minutes(5);
+// With up to so many jobs, the end of an outage is noticed sooner: each pause is used six times.
+constexpr std::size_t kFewJobs = 64;
+constexpr Duration kOutageRetryFirst = std::chrono::seconds(5);
 
 // Whether a resolve failed because of the agent and not the source, so that another may succeed.
 bool is_agent_failure(lora::EndpointReason reason) {
@@ -220,10 +223,12 @@ void Resolver::record_success(Job& job, worker::ResolveOutcome outcome) {
 
 void Resolver::record_failure(Job& job, const worker::Outcome& outcome) {
   const bool is_agents = is_agent_failure(outcome.reason);
-  const Duration wait =
-      std::min(is_agents ? backoff(kAgentRetryFirst, job.failures++, kAgentRetryMax)
-                         : backoff(kSourceRetryFirst, job.failures++, kSourceRetryMax),
-               job.call.interval.value_or(Duration::max()));
+  Duration wait = backoff(kSourceRetryFirst, job.failures, kSourceRetryMax);
+  if (is_agents) wait = backoff(kAgentRetryFirst, job.failures, kAgentRetryMax);
+  if (outcome.reason == lora::EndpointReason::kSourceUnavailable && jobs_.size() <= kFewJobs)
+    wait = backoff(kOutageRetryFirst, job.failures / 6, kSourceRetryMax);
+  wait = std::min(wait, job.call.interval.value_or(Duration::max()));
+  ++job.failures;
   job.resolution.next_at = context_.clock.now() + context_.rng.jitter(wait, kResolveJitter);
   context_.log.error("Failed to resolve a source",
                      {{"model", job.model.text()},

@@ -53,9 +53,9 @@ class Placer {
   Placer(Services services, Enqueue enqueue);
 
   void model_changed(const ModelPtr& before, const ModelPtr& now);
-  // A pod or a slice with this base key has changed, or what a worker says about itself.
+  // A pod or a slice with this base key has changed, or what a worker says about itself. A
+  // namespace alone stands for all of its base models.
   void workers_changed(const std::string& base);
-  void frontends_changed(const std::string& name_space);
   // Acts on those changes now. Otherwise a timer does, so that several are taken together.
   void refresh_scheduled();
 

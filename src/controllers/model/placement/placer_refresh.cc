@@ -65,10 +65,6 @@ void Placer::workers_changed(const std::string& base) {
   }
 }
 
-void Placer::frontends_changed(const std::string& name_space) {
-  for (PlacedBase* base : bases_with_prefix(name_space + "/")) schedule(*base, Duration::zero());
-}
-
 // If pods may not be listed, the workers' own watch reports that.
 Async<> Placer::await_frontends() {
   co_await services_.caches.frontends.wait_answered();

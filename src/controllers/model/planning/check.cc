@@ -24,14 +24,17 @@ bool is_reported(const kinds::DynamoModelStatus& status) {
   return stored != nullptr && stored->reason != kinds::reason::kUpdateFailed;
 }
 
-// A worker that cannot store its kept copy, if requests therefore depend on loads on demand.
+// A worker that cannot read or store its kept copy, if requests therefore depend on loads on
+// demand.
 const kinds::ModelEndpoint* failed_keeper(const kinds::DynamoModel& model) {
   const kinds::DynamoModelStatus& status = model.status;
   if (!kinds::is_served_on_demand(model.spec, status.accepted) ||
       status.ready_endpoints + status.outdated_endpoints > 0)
     return nullptr;
-  const auto found = std::ranges::find_if(status.endpoints, [](const kinds::ModelEndpoint& one) {
-    return kinds::is_storage_fault(one.reason.view());
+  const auto found = std::ranges::find_if(status.endpoints, [&](const kinds::ModelEndpoint& one) {
+    const bool is_unreadable = kinds::find_reason(one.reason.view()).link == kinds::Link::kSource;
+    return kinds::is_storage_fault(one.reason.view()) ||
+           (is_unreadable && !kinds::accepts_other_source(model, status));
   });
   return found == status.endpoints.end() ? nullptr : &*found;
 }

@@ -52,7 +52,8 @@ bool has_pending_change(const ModelWorld& world, const ModelPlan& plan) {
   const PlacementView& view = *world.placement;
   const auto assigned = std::ranges::count_if(world.endpoints, &EndpointView::should_hold);
   const kinds::PlacementPolicy policy = world.model->spec.policy();
-  return awaits_source(world, plan) || (is_on_demand(*world.model) && plan.versions.is_update) ||
+  return awaits_source(world, plan) ||
+         (is_on_demand(*world.model) && (!plan.accepted || plan.versions.is_update)) ||
          (plan.accepted && plan.accepted->policy.value_or(policy) != policy) ||
          !has_all_copies(world, plan) ||
          std::cmp_greater(assigned, view.copies * view.groups.size());

@@ -20,17 +20,13 @@ namespace {
 
 const kube::Container* serving_container(const kube::Pod& pod, std::uint16_t port) {
   const auto& containers = pod.spec.containers;
-  for (const kube::Container& container : containers) {
-    for (const kube::ContainerPort& declared : container.ports) {
-      if (declared.container_port == port) return &container;
-    }
-  }
-  // An agent that is a native sidecar.
-  for (const kube::Container& container : pod.spec.init_containers) {
-    const auto& ports = container.ports;
-    if (is_agent(container) ||
-        std::ranges::find(ports, port, &kube::ContainerPort::container_port) != ports.end())
-      return &container;
+  const auto has_port = [port](const kube::Container& container) {
+    return std::ranges::count(container.ports, port, &kube::ContainerPort::container_port) > 0;
+  };
+  const auto declaring = std::ranges::find_if(containers, has_port);
+  if (declaring != containers.end()) return &*declaring;
+  for (const kube::Container& sidecar : pod.spec.init_containers) {
+    if (is_agent(sidecar) || has_port(sidecar)) return &sidecar;
   }
   const auto main = std::ranges::find(containers, "main", &kube::Container::name);
   if (main != containers.end()) return &*main;
@@ -93,9 +89,8 @@ SliceIndex index_slices(const std::vector<SlicePtr>& slices) {
 }
 
 bool is_own_address(const kube::Pod& pod, const std::string& address) {
-  if (pod.status.pod_ip == address) return true;
-  return std::ranges::find(pod.status.pod_ips, address, &kube::PodIp::ip) !=
-         pod.status.pod_ips.end();
+  return pod.status.pod_ip == address ||
+         std::ranges::count(pod.status.pod_ips, address, &kube::PodIp::ip) > 0;
 }
 
 bool has_agent_container(const kube::Pod& pod) {
@@ -121,9 +116,7 @@ std::optional<std::uint32_t> annotated_host_slots(const kube::Pod& pod) {
 
 std::optional<std::string> prefill_group(const kube::Pod& pod) {
   const auto label = [&](std::string_view name) { return std::string(pod.metadata.label(name)); };
-  std::string type = label(kinds::kComponentTypeLabel);
-  if (type == "worker") type = label(kinds::kSubComponentTypeLabel);
-  if (type != "prefill" || !runs_vllm(pod)) return std::nullopt;
+  if (!has_prefill_role(pod) || !runs_vllm(pod)) return std::nullopt;
   if (const std::string graph = label(kinds::kGraphDeploymentLabel); !graph.empty())
     return "graph:" + graph;
   if (const std::string selector = label(kinds::kSelectorLabel); !selector.empty())

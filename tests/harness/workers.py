@@ -16,6 +16,8 @@ from .paths import CACHE, HARNESS, REPOSITORY
 from .process import Process
 
 DYNAMO_VERSIONS = ("0.9.1", "1.3.1", "1.6.1")  # the oldest form of answers, the middle one, the newest
+# With those on both sides of each change in the table of engines, and the newest that installs.
+RULE_VERSIONS = ("0.9.1", "1.2.1", "1.3.1", "1.4.2", "1.5.1", "1.6.1", "1.7.0.dev20261026")
 BASE_MODEL = "Qwen/Qwen3-0.6B"  # the name on the page; the tiny model answers to it
 WORKER_PORT = 9090
 
@@ -38,9 +40,19 @@ def ensure_environment(name: str) -> Path:
     return environments.ensure_environment(name, HARNESS / "requirements" / f"{name}.txt")
 
 
+def ensure_dynamo(version: str) -> Path:
+    """A version without a list of its own takes the other packages of the newest one that has a list."""
+    if version in DYNAMO_VERSIONS:
+        return ensure_environment(f"dynamo-{version}")
+    pinned = (HARNESS / "requirements" / f"dynamo-{DYNAMO_VERSIONS[-1]}.txt").read_text().split()
+    packages = [f"{line.split('==')[0]}=={version}" if line.startswith("ai-dynamo") else line for line in pinned]
+    return environments.ensure(f"dynamo-{version}", "\n".join(packages),
+                               lambda folder: environments.install(folder, "--no-deps", *packages))
+
+
 def ensure(versions=DYNAMO_VERSIONS, s3: bool = True) -> None:
     for version in versions:
-        ensure_environment(f"dynamo-{version}")
+        ensure_dynamo(version)
     if s3:
         ensure_environment("s3")
     tiny_model.ensure(CACHE)
@@ -57,9 +69,9 @@ class Fleet:
         self.data = tiny_model.ensure(CACHE)
         self.workers: dict[str, Process] = {}
         self.frontend: Process | None = None
-        self._release = tuple(map(int, version.split(".")))
+        self._release = tuple(map(int, version.split(".")[:2]))
         self._etcd = start_etcd(folder, _ETCD_PORT) if self._release < (1, 0) else None
-        self._python = ensure_environment(f"dynamo-{version}") / "bin" / "python"
+        self.python = ensure_dynamo(version) / "bin" / "python"
 
     def __enter__(self) -> "Fleet":
         return self
@@ -74,7 +86,7 @@ class Fleet:
         self.workers.clear()
         self.frontend = None
 
-    def start_worker(self, address: str, *options: str, lora: bool = True) -> Process:
+    def start_worker(self, address: str, *options: str, lora: bool = True, variables: dict | None = None) -> Process:
         """Serving on address:9090 when this returns."""
         script = REPOSITORY / "examples" / "dynamo" / "engine" / "light_worker.py"
         environment = {
@@ -82,8 +94,9 @@ class Fleet:
             "DYN_SYSTEM_HOST": address, "DYN_SYSTEM_PORT": str(WORKER_PORT), "DYN_SYSTEM_ENABLED": "true",
             "DYN_SYSTEM_USE_ENDPOINT_HEALTH_STATUS": '["generate"]',
             "DYN_LORA_ENABLED": str(lora).lower(), "DYN_LORA_PATH": str(self.folder / f"loras-{address}"),
+            **(variables or {}),
         }
-        process = Process(f"worker {address}", [self._python, script, self.data / "model", "--name", BASE_MODEL, *options],
+        process = Process(f"worker {address}", [self.python, script, self.data / "model", "--name", BASE_MODEL, *options],
                           self.folder / f"worker-{address}.log", environment)
         self.workers[address] = process
         process.wait_until(lambda: _answers(f"{worker_url(address)}/health"), 60, "healthy answer")
@@ -96,11 +109,17 @@ class Fleet:
         self.workers[address].kill()
         return self.start_worker(address, *options)
 
-    def start_frontend(self) -> Process:
-        environment = {**self._discovery("127.0.0.1"), "DYN_LORA_ENABLED": "true", "DYN_LORA_ALLOCATION_ENABLED": "false"}
-        self.frontend = Process("frontend", [self._python, "-m", "dynamo.frontend", "--http-host", "127.0.0.1",
-                                             "--http-port", _FRONTEND_PORT],
+    def launch_frontend(self, *flags: str, variables: dict | None = None) -> Process:
+        """Does not wait for it."""
+        environment = {**self._discovery("127.0.0.1"), "DYN_LORA_ENABLED": "true", "DYN_LORA_ALLOCATION_ENABLED": "false",
+                       **(variables or {})}
+        self.frontend = Process("frontend", [self.python, "-m", "dynamo.frontend", "--http-host", "127.0.0.1",
+                                             "--http-port", _FRONTEND_PORT, *flags],
                                 self.folder / "frontend.log", environment)
+        return self.frontend
+
+    def start_frontend(self) -> Process:
+        self.launch_frontend()
         self.frontend.wait_until(lambda: BASE_MODEL in served_models(), 60, "base model in /v1/models")
         return self.frontend
 

@@ -23,6 +23,10 @@ constexpr std::array kVllmChanges{Change{{0, 31}, Behavior::kCachesByPath},
                                   Change{{0, 36}, Behavior::kTakesShortEmbedding},
                                   Change{{0, 36}, Behavior::kIgnoresPreClassifier}};
 constexpr std::array kSglangChanges{Change{{1, 0}, Behavior::kSkipsUnknownWeights}};
+// tests/engine_rules/dynamo compares these with Dynamo's own runtime and frontend.
+constexpr std::array kDynamoChanges{Change{{1, 3}, Behavior::kRoutesToHolders},
+                                    Change{{1, 5}, Behavior::kChecksHealth},
+                                    Change{{1, 6}, Behavior::kLimitsPrefix}};
 
 constexpr std::array kEngines{
     EngineTraits{.kind = EngineKind::kVllm,
@@ -58,7 +62,10 @@ constexpr std::array kEngines{
                               .newest = {1, 0},
                               .changes = kSglangChanges}},
     // A stock worker behind the agent, which has taken its usual port.
-    EngineTraits{.kind = EngineKind::kDynamo, .name = "dynamo", .port = kSystemPort + 1},
+    EngineTraits{.kind = EngineKind::kDynamo,
+                 .name = "dynamo",
+                 .port = kSystemPort + 1,
+                 .versions = {.assumed = {1, 3}, .newest = {1, 7}, .changes = kDynamoChanges}},
     // It runs inside the agent.
     EngineTraits{.kind = EngineKind::kMock, .name = "mock", .port = kSystemPort}};
 

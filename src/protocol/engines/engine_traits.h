@@ -40,6 +40,10 @@ enum class Behavior : std::uint8_t {
   kTakesShortEmbedding,
   kIgnoresPreClassifier,
   kSkipsUnknownWeights,
+  // Of Dynamo.
+  kRoutesToHolders,  // with DYN_LORA_ENABLED, a frontend skips the workers that lack an adapter
+  kChecksHealth,     // a worker's health check is reliable, and Dynamo's operator turns it on
+  kLimitsPrefix,     // a frontend knows DYN_NAMESPACE_PREFIX_STRICT
 };
 
 struct Change {

@@ -1,0 +1,42 @@
+// What a container says about the Dynamo that it runs: its version, and how a frontend routes.
+// Pure. What each version does is in engine_traits.h.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "base/document/json.h"
+#include "protocol/engines/engine_traits.h"
+#include "protocol/engines/words.h"
+
+namespace dynamod::engines {
+
+// States the version of an image whose tag does not. A component's runtimeVersionOverride sets it.
+inline constexpr std::string_view kDynamoVersionVariable = "DYNAMOD_RUNTIME_VERSION";
+
+// On a worker it adds the routes for adapters. On a frontend it makes requests go to the holders.
+inline constexpr std::string_view kDynamoLoraVariable = "DYN_LORA_ENABLED";
+// Unless it is false, a frontend with the variable above chooses the holders itself.
+inline constexpr std::string_view kDynamoAllocationVariable = "DYN_LORA_ALLOCATION_ENABLED";
+
+// By kDynamoVersionVariable, or else by the tag of one of Dynamo's own images.
+[[nodiscard]] std::optional<EngineVersion> dynamo_version(const json::object& container);
+
+[[nodiscard]] bool dynamo_has(const json::object& container, Behavior behavior);
+
+struct RouterSettings {
+  Word mode = {.text = "round-robin"};
+  bool has_affinity = false;
+
+  // Whether a frontend with kDynamoLoraVariable then serves no model, not even the base model.
+  // False if the mode is unknown.
+  [[nodiscard]] bool refuses_lora() const;
+  // "router mode random with session affinity"
+  [[nodiscard]] std::string text() const;
+};
+
+// From the flags, also in a shell's text, and from the variables that are their defaults.
+[[nodiscard]] RouterSettings read_router_settings(const json::object& frontend);
+
+}  // namespace dynamod::engines

@@ -1,0 +1,35 @@
+// Prints what a version of Dynamo does. `router CONTAINER` instead prints whether a frontend with
+// that container, given as JSON, cannot have DYN_LORA_ENABLED.
+#include <string_view>
+
+#include <fmt/format.h>
+
+#include "base/document/json.h"
+#include "print_table.h"
+#include "protocol/engines/dynamo_runtime.h"
+
+namespace dynamod::engines {
+namespace {
+
+base::json::value rules_of(EngineKind kind, EngineVersion version) {
+  return {{"routes_to_holders", has_behavior(kind, version, Behavior::kRoutesToHolders)},
+          {"checks_health", has_behavior(kind, version, Behavior::kChecksHealth)},
+          {"limits_prefix", has_behavior(kind, version, Behavior::kLimitsPrefix)},
+          {"is_known", !is_newer_than_known(kind, version)}};
+}
+
+int print_router(std::string_view container) {
+  const auto fields = base::decode_json(container);
+  if (!fields || !fields->is_object()) return 2;
+  fmt::print("{}\n", read_router_settings(fields->get_object()).refuses_lora());
+  return 0;
+}
+
+}  // namespace
+}  // namespace dynamod::engines
+
+int main(int argc, char** argv) {
+  namespace engines = dynamod::engines;
+  if (argc == 3 && std::string_view(argv[1]) == "router") return engines::print_router(argv[2]);
+  return engines::print_table(argc, argv, engines::rules_of);
+}

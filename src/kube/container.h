@@ -43,6 +43,7 @@ struct Container {
   std::vector<ContainerPort> ports = {};
   std::vector<EnvVar> env = {};
   std::string restart_policy = {};  // "Always" makes an init container a native sidecar
+  std::string image = {};
 
   static constexpr void fields(auto&& field) {
     field("name", &Container::name, kRequired);
@@ -51,6 +52,7 @@ struct Container {
     field("ports", &Container::ports);
     field("env", &Container::env);
     field("restartPolicy", &Container::restart_policy);
+    field("image", &Container::image);
   }
 
   friend bool operator==(const Container&, const Container&) = default;

@@ -50,7 +50,7 @@ void HistoryRecorder::forget(const kube::ObjectKey& key) {
   failures_.erase(key);
 }
 
-Async<> HistoryRecorder::record(ModelPtr model, kinds::PastSource replaced) {
+Async<> HistoryRecorder::record(ModelPtr model, std::optional<kinds::PastSource> replaced) {
   const Result<> written = co_await write_revisions(model, std::move(replaced));
   const kube::ObjectKey key = model->metadata.key();
   if (!written) {
@@ -71,16 +71,22 @@ Async<> HistoryRecorder::record(ModelPtr model, kinds::PastSource replaced) {
   co_return Result<>{};
 }
 
-Async<> HistoryRecorder::write_revisions(ModelPtr model, kinds::PastSource replaced) {
-  const client::ListQuery query{
-      .ns = model->metadata.ns,
-      .label_selector = fmt::format("{}={}", kinds::kModelUidLabel, model->metadata.uid)};
+Async<> HistoryRecorder::write_revisions(ModelPtr model,
+                                         std::optional<kinds::PastSource> replaced) {
+  const kube::ObjectMeta& meta = model->metadata;
+  const std::string uid =
+      replaced ? meta.uid : annotated_history(*model).value_or(HistoryRecord()).uid;
+  if (uid.empty()) co_return Result<>{};
+  const client::ListQuery query{.ns = meta.ns,
+                                .label_selector = fmt::format("{}={}", kinds::kModelUidLabel, uid)};
   CO_TRY(auto existing, co_await services_.client.list<SourceRevision>(query));
-  const RevisionChanges changes = plan_revisions(*model, replaced, std::move(existing));
-  if (changes.create) {
-    json::value document = kube::to_json(*changes.create);
+  const RevisionChanges changes = replaced ? plan_revisions(*model, *replaced, std::move(existing))
+                                           : plan_restore(meta, existing);
+  for (const SourceRevision& revision : changes.create) {
+    json::value document = kube::to_json(revision);
     services_.faults.at("model.before_revision");
-    CO_CHECK(co_await services_.client.create(SourceRevision::kType, std::move(document)));
+    const auto made = co_await services_.client.create(SourceRevision::kType, std::move(document));
+    if (replaced || (!made && made.error().kind != Error::Kind::kAlreadyExists)) CO_CHECK(made);
     services_.faults.at("model.after_revision");
   }
   const client::RemoveOptions options;

@@ -36,8 +36,9 @@ class HistoryRecorder {
   [[nodiscard]] HistoryView observe(const ModelWorld& world, const kinds::SourcePolicy& policy);
 
   // Records `replaced`; call it before the annotation forgets that source. Repeating it is safe.
-  // Returns an error while a retry may help. Otherwise it warns and succeeds.
-  [[nodiscard]] Async<> record(ModelPtr model, kinds::PastSource replaced);
+  // Returns an error while a retry may help. Otherwise it warns and succeeds. Without `replaced`,
+  // a model that a backup has restored takes over the revisions of the UID in its annotation.
+  [[nodiscard]] Async<> record(ModelPtr model, std::optional<kinds::PastSource> replaced);
 
   // The model is gone.
   void forget(const kube::ObjectKey& key);
@@ -48,7 +49,7 @@ class HistoryRecorder {
     SteadyTime at;
   };
 
-  Async<> write_revisions(ModelPtr model, kinds::PastSource replaced);
+  Async<> write_revisions(ModelPtr model, std::optional<kinds::PastSource> replaced);
 
   Services services_;
   std::map<kube::ObjectKey, Adoption> adoptions_;

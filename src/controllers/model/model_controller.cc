@@ -49,7 +49,8 @@ Async<runtime::Requeue> ModelController::reconcile(kube::ObjectKey key) {
   const ModelPlan plan = plan_model(world, now, options_.plan);
   services_.placer.resolve(*model, plan);
   services_.trials.apply(*model, plan.trials);
-  if (world.history.replaced) CO_CHECK(co_await history_.record(model, *world.history.replaced));
+  if (world.history.replaced || (plan.write_history && !world.history.stored))
+    CO_CHECK(co_await history_.record(model, world.history.replaced));
   CO_CHECK(co_await write_intent(model, &plan));
   for (const Operation& action : plan.actions) submit(action);
 

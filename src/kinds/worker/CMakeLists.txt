@@ -1,3 +1,4 @@
 dynamod_layer(kinds/worker
-  USES base kinds kube
-  SOURCES worker_port.cc)
+  USES base kinds kube protocol/engines
+  SOURCES dynamo_pod.cc worker_port.cc
+  TESTS dynamo_pod_test.cc)

@@ -45,11 +45,12 @@ std::optional<Obstacle> find_shortage(const Occupancy& occupancy, const Assignme
     const auto full = std::ranges::find_if(assignment.full, is_in_group);
     if (full != assignment.full.end())
       return capacity_exceeded(occupancy, workers[*full], placed, wanted);
+    const bool is_alone = occupancy.fleet.groups().size() == 1;
     return Obstacle{
         "NotEnoughWorkers",
         fmt::format("{} copies are wanted, but {} has {} worker(s): add workers, or "
                     "lower spec.placement.replicas",
-                    wanted, group == 0 ? "the base model" : "a role of the graph", endpoints)};
+                    wanted, is_alone ? "the base model" : "a graph or a role", endpoints)};
   }
   return std::nullopt;
 }

@@ -3,36 +3,15 @@
 
 #include <algorithm>
 #include <functional>
-#include <ranges>
 #include <set>
 
 #include <fmt/format.h>
 
-#include "base/text/ascii.h"
+#include "kinds/worker/dynamo_pod.h"
 
 namespace dynamod::controllers::model {
 
 namespace {
-
-constexpr std::string_view kLoraVariable = "DYN_LORA_ENABLED";
-constexpr std::string_view kAllocationVariable = "DYN_LORA_ALLOCATION_ENABLED";
-
-enum class Switch : std::uint8_t { kUnset, kOn, kOff, kUnreadable };
-
-Switch read_switch(const kube::Container& container, std::string_view name) {
-  const auto sets_it = [&](const std::string& word) { return word.contains(name); };
-  if (std::ranges::any_of(container.command, sets_it) ||
-      std::ranges::any_of(container.args, sets_it))
-    return Switch::kUnreadable;
-  for (const kube::EnvVar& variable : std::views::reverse(container.env)) {
-    if (variable.name != name) continue;
-    const std::string value = lower(variable.value);
-    if (value.empty() || value.contains("$(")) return Switch::kUnreadable;
-    const bool is_on = value == "true" || value == "1" || value == "on" || value == "yes";
-    return is_on ? Switch::kOn : Switch::kOff;
-  }
-  return Switch::kUnset;
-}
 
 template <class Test>
 bool any_answering(const Fleet& fleet, Test test) {
@@ -76,15 +55,6 @@ std::optional<Obstacle> demand_obstacle(const Occupancy& occupancy, bool has_ans
 
 }  // namespace
 
-bool routes_to_holders(const kube::Pod& frontend) {
-  return std::ranges::any_of(frontend.spec.containers, [](const kube::Container& container) {
-    const Switch lora = read_switch(container, kLoraVariable);
-    const Switch allocation = read_switch(container, kAllocationVariable);
-    return (lora == Switch::kOn || lora == Switch::kUnreadable) &&
-           (allocation == Switch::kOff || allocation == Switch::kUnreadable);
-  });
-}
-
 FleetSummary summarize_fleet(const Occupancy& occupancy,
                              const std::optional<std::vector<PodPtr>>& frontends) {
   const Fleet& fleet = occupancy.fleet;
@@ -112,21 +82,18 @@ FleetSummary summarize_fleet(const Occupancy& occupancy,
     return summary;
   }
   bool has_good_frontend = false;
-  std::optional<std::string_view> misconfigured;  // a graph
   for (const PodPtr& pod : needs_frontend&& frontends ? *frontends : std::vector<PodPtr>()) {
     const auto graph = graphs.find(pod->metadata.label(kinds::kGraphDeploymentLabel));
     if (graph == graphs.end() || kube::terminating(*pod)) continue;
-    const bool is_good = routes_to_holders(*pod);
-    has_good_frontend |= is_good;
-    if (!is_good && !misconfigured) misconfigured = *graph;
-  }
-  if (summary.has_dynamo && misconfigured) {
-    summary.replicas_obstacle = Obstacle{
+    const kinds::FrontendFault fault = kinds::frontend_fault(pod->spec);
+    has_good_frontend |= fault == kinds::FrontendFault::kNone;
+    if (fault == kinds::FrontendFault::kNone || !summary.has_dynamo || summary.replicas_obstacle)
+      continue;
+    summary.replicas_obstacle = {
         "FrontendMisconfigured",
-        fmt::format("A frontend of graph {} sends requests to workers that do not hold the "
-                    "adapter: set {}=true and {}=false in its env",
-                    *misconfigured, kLoraVariable, kAllocationVariable)};
-  } else if (!summary.has_dynamo && !has_gateway && !has_good_frontend) {
+        fmt::format("A frontend of graph {} {}", *graph, kinds::frontend_fault_text(fault))};
+  }
+  if (!summary.has_dynamo && !has_gateway && !has_good_frontend) {
     summary.replicas_obstacle =
         no_gateway("Replicas needs a gateway, and none is connected to the workers");
   }

@@ -11,10 +11,6 @@
 
 namespace dynamod::controllers::model {
 
-// Whether a Dynamo frontend sends a request only to workers that hold its adapter. A variable whose
-// value is not in the pod counts as set correctly.
-[[nodiscard]] bool routes_to_holders(const kube::Pod& frontend);
-
 struct FleetSummary {
   bool has_endpoints = false;
   bool has_answer = false;  // some worker has listed its adapters

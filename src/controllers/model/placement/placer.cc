@@ -7,6 +7,7 @@
 #include "controllers/model/planning/plan_parts.h"
 #include "controllers/model/state/witness.h"
 #include "kinds/model/assessment.h"
+#include "kinds/model/serving.h"
 #include "protocol/placement/rendezvous.h"
 
 namespace dynamod::controllers::model {
@@ -82,12 +83,14 @@ PlacementView Placer::view_of(const PlacedBase& base, const ModelWorld& world) {
       .routing = on_demand ? summary.on_demand_routing : summary.replicas_routing,
       .obstacle = on_demand ? summary.on_demand_obstacle : summary.replicas_obstacle,
       .is_provisional = summary.is_provisional,
-      .replaces_in_place = summary.holds_versions};
+      .replaces_in_place = summary.holds_versions,
+      .is_everywhere = base.has_old_dynamo && !kinds::wants_no_copies(model.spec)};
   // Without a revision, only a kept copy can bring the accepted version back if the update fails.
   if (on_demand && kinds::accepts_other_source(model, model.status) &&
       model.status.accepted->revision.empty() &&
       model.status.ready_endpoints + model.status.outdated_endpoints == 0)
     view.copies = std::max<std::size_t>(view.copies, 1);
+  if (view.is_everywhere) view.copies = 1;
   for (const auto& [group, endpoints] : base.fleet.groups()) view.groups.push_back(group);
   if (model.metadata.deleting()) view.unrevoked = revoker_.unconfirmed(base.id, model.metadata.uid);
   return view;

@@ -33,6 +33,7 @@ struct PlacedBase {
   Ledger ledger = {};
   std::size_t services = 0;
   bool has_one_batch_slot = false;
+  bool has_old_dynamo = false;  // a worker or its frontend; see kinds::predates_holder_routing()
   std::set<Text> passed_over = {};  // pods that some model found full
   bool is_stale = true;             // `fleet` must be rebuilt before it is used
 };

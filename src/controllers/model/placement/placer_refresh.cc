@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "controllers/model/placement/placer.h"
+#include "kinds/worker/dynamo_pod.h"
 
 namespace dynamod::controllers::model {
 
@@ -132,7 +133,14 @@ std::vector<std::size_t> Placer::rebuild(PlacedBase& base) {
   const Caches& caches = services_.caches;
   Members members = join_members(base.name, caches.pods.by_index(kByBase, base.key),
                                  caches.slices.by_index(kByBase, base.key), services_.worker_port);
+  base.has_old_dynamo = members.has_old_dynamo;
+  for (const PodPtr& pod : caches.frontends.by_index(kByNamespace, base.name_space)) {
+    const std::string_view graph = pod->metadata.label(kinds::kGraphDeploymentLabel);
+    base.has_old_dynamo |= std::ranges::count(members.all, graph, &WorkerView::graph) > 0 &&
+                           !graph.empty() && kinds::predates_holder_routing(pod->spec);
+  }
   for (WorkerView& worker : members.all) {
+    if (base.has_old_dynamo) worker.group = worker.key;
     static_cast<WorkerContact&>(worker) = services_.pool.contact_of(worker.pod_uid);
     if (worker.traits.host_slots != 0) worker.host_slots = worker.traits.host_slots;
   }

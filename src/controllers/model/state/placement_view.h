@@ -44,6 +44,7 @@ struct PlacementView {
   std::optional<Obstacle> shortage = {};  // why fewer copies are assigned
   bool is_provisional = false;            // answers that are on their way may change the obstacle
   bool replaces_in_place = false;         // every worker can hold two versions side by side
+  bool is_everywhere = false;             // each worker is a group, because Dynamo is too old
   // Of a deleted model: set until every agent has confirmed the deletion. It names the first few
   // pods that are failing to.
   std::optional<std::vector<Text>> unrevoked = {};

@@ -51,7 +51,9 @@ struct HistoryView {
 
 [[nodiscard]] std::string encode_history(const HistoryRecord& record);
 
-// Returns nothing if the annotation is absent or malformed, or has another format or UID.
+// Returns nothing if the annotation is absent or malformed, or has another format.
+[[nodiscard]] std::optional<HistoryRecord> annotated_history(const kinds::DynamoModel& model);
+// Nor if it has another UID.
 [[nodiscard]] std::optional<HistoryRecord> history_of(const kinds::DynamoModel& model);
 
 }  // namespace dynamod::controllers::model

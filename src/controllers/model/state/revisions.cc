@@ -45,6 +45,20 @@ SourceRevision new_revision(const kube::ObjectMeta& model, const kinds::PastSour
 
 }  // namespace
 
+RevisionChanges plan_restore(const kube::ObjectMeta& model,
+                             const std::vector<SourceRevision>& existing) {
+  RevisionChanges changes;
+  for (const SourceRevision& one : existing) {
+    const std::string uid(one.metadata.label(kinds::kModelUidLabel));
+    if (one.metadata.controller_owner() != nullptr || changes.remove.size() == kRemovalsMax ||
+        one.metadata.name != revision_name({.name = model.name, .uid = uid}, one.revision))
+      continue;
+    changes.create.push_back(new_revision(model, one.data, one.revision));
+    changes.remove.push_back(one.metadata.key());
+  }
+  return changes;
+}
+
 RevisionChanges plan_revisions(const kinds::DynamoModel& model, const kinds::PastSource& replaced,
                                std::vector<SourceRevision> existing) {
   std::erase_if(existing, [&](const SourceRevision& revision) {
@@ -55,8 +69,8 @@ RevisionChanges plan_revisions(const kinds::DynamoModel& model, const kinds::Pas
   std::ranges::sort(existing, std::greater(), &SourceRevision::revision);
   RevisionChanges changes;
   if (existing.empty() || existing.front().data != replaced) {
-    const std::int64_t latest = existing.empty() ? 0 : existing.front().revision;
-    changes.create = new_revision(model.metadata, replaced, std::max<std::int64_t>(latest, 0) + 1);
+    const auto latest = std::max<std::int64_t>(existing.empty() ? 0 : existing.front().revision, 0);
+    changes.create.push_back(new_revision(model.metadata, replaced, latest + 1));
   } else {
     existing.erase(existing.begin());
   }

@@ -1,7 +1,6 @@
 // Which ControllerRevisions to create and delete when a source is replaced. Pure.
 #pragma once
 
-#include <optional>
 #include <vector>
 
 #include "kinds/model/dynamo_model.h"
@@ -10,7 +9,7 @@
 namespace dynamod::controllers::model {
 
 struct RevisionChanges {
-  std::optional<kinds::SourceRevision> create = {};
+  std::vector<kinds::SourceRevision> create = {};
   std::vector<kube::ObjectKey> remove = {};  // after the creation
 };
 
@@ -20,5 +19,10 @@ struct RevisionChanges {
 [[nodiscard]] RevisionChanges plan_revisions(const kinds::DynamoModel& model,
                                              const kinds::PastSource& replaced,
                                              std::vector<kinds::SourceRevision> existing);
+
+// A backup restores revisions without their owner, and the model with a new UID. Replaces those
+// that were this model's with copies that it owns.
+[[nodiscard]] RevisionChanges plan_restore(const kube::ObjectMeta& model,
+                                           const std::vector<kinds::SourceRevision>& existing);
 
 }  // namespace dynamod::controllers::model

@@ -26,7 +26,7 @@ class RevisionList {
   std::size_t record(char letter, std::size_t writes = 100) {
     const RevisionChanges changes = plan_revisions(model.get(), past_source(letter), all);
     std::size_t count = 0;
-    if (changes.create && count++ < writes) all.push_back(*changes.create);
+    if (!changes.create.empty() && count++ < writes) all.push_back(changes.create.front());
     for (const kube::ObjectKey& key : changes.remove) {
       if (count++ < writes)
         std::erase_if(all, [&](const auto& one) { return one.metadata.key() == key; });
@@ -81,6 +81,25 @@ TEST(PlanRevisions, NeverDeletesWhatTheModelDoesNotOwn) {
   list.record('A');
   list.all.at(0).metadata.owner_references.at(0).uid = "a-stateful-set";
   EXPECT_TRUE(plan_revisions(list.model.get(), past_source('a'), list.all).remove.empty());
+}
+
+TEST(PlanRestore, TakesOverOnlyTheOwnerlessRevisionsOfTheSameName) {
+  RevisionList list;
+  list.record('A');
+  list.record('B');
+  kube::ObjectMeta restored = list.model.get().metadata;
+  restored.uid = "new-uid";
+  EXPECT_TRUE(plan_restore(restored, list.all).create.empty()) << "the original still owns them";
+  for (kinds::SourceRevision& one : list.all) one.metadata.owner_references.clear();
+  EXPECT_TRUE(plan_restore({.name = "copy", .uid = "copy-uid"}, list.all).remove.empty());
+  const RevisionChanges changes = plan_restore(restored, list.all);
+  ASSERT_EQ(changes.create.size(), 2U);
+  for (std::size_t i = 0; i < changes.create.size(); ++i) {
+    EXPECT_EQ(changes.create[i].metadata.controller_owner()->uid, "new-uid");
+    EXPECT_EQ(changes.create[i].revision, list.all[i].revision);
+    EXPECT_EQ(changes.create[i].data, list.all[i].data);
+    EXPECT_EQ(changes.remove.at(i), list.all[i].metadata.key());
+  }
 }
 
 }  // namespace

@@ -62,7 +62,7 @@ struct WorkerView : WorkerIdentity, WorkerContact {
 
   std::uint64_t key = 0;  // placement::rendezvous_key() of the pod's UID
   std::uint64_t node = 0;
-  // Each role of a graph with prefill workers is a group. All other workers are group 0.
+  // The workers of one Dynamo frontend are a group, or one for each role. Plain engines are 0.
   std::uint64_t group = 0;
   std::string graph;
   std::uint32_t host_slots = 0;  // 0 means no limit

@@ -78,7 +78,8 @@ Readiness placed_and_ready(const ModelWorld& world) {
     cause = {"OnDemand", "Loaded when a request needs it"};
     if (view.copies > 0) cause.message += fmt::format(", and kept on {} worker(s)", view.copies);
   }
-  if (view.copies > 0 && view.groups.size() > 1) cause.message += ", in each role";
+  if (view.copies > 0 && view.groups.size() > 1) cause.message += ", in each role and graph";
+  if (view.is_everywhere) cause.message = "Loaded on every worker, as Dynamo before 1.3 requires";
   if (view.routing == Routing::kAssumed) {
     cause.message +=
         "; the frontend could not be checked: it needs DYN_LORA_ENABLED=true and "

@@ -2,8 +2,8 @@
 #include "controllers/model/workers/batch_slots.h"
 
 #include <algorithm>
-#include <utility>
 
+#include "kinds/worker/dynamo_pod.h"
 #include "protocol/engines/command_line.h"
 #include "protocol/engines/engine_slots.h"
 
@@ -19,21 +19,6 @@ bool is_agent_of_vllm(const kube::Container& container) {
   return text.contains("--engine=vllm ") || text.contains("--engine vllm ");
 }
 
-engines::CommandLine command_line_of(const kube::Container& container,
-                                     engines::EngineKind assumed) {
-  json::array env;
-  for (const kube::EnvVar& variable : container.env) {
-    // An empty value may come from a valueFrom. Left out, it reads as unknown.
-    if (!variable.value.empty())
-      env.push_back(json::object{{"name", variable.name.str()}, {"value", variable.value.str()}});
-  }
-  const json::object fields{
-      {"env", std::move(env)},
-      {"command", json::array(container.command.begin(), container.command.end())},
-      {"args", json::array(container.args.begin(), container.args.end())}};
-  return engines::read_command_line(fields, assumed);
-}
-
 }  // namespace
 
 bool has_one_batch_slot(const kube::PodSpec& spec) {
@@ -42,15 +27,18 @@ bool has_one_batch_slot(const kube::PodSpec& spec) {
                        std::ranges::any_of(spec.init_containers, is_agent_of_vllm);
   const auto assumed = is_vllm ? engines::EngineKind::kVllm : engines::EngineKind::kSglang;
   return std::ranges::any_of(spec.containers, [assumed](const kube::Container& container) {
-    return command_line_of(container, assumed).has_one_batch_slot();
+    return engines::read_command_line(kinds::container_fields(container), assumed)
+        .has_one_batch_slot();
   });
 }
 
 std::uint32_t stated_host_slots(const kube::PodSpec& spec) {
   for (const kube::Container& container : spec.containers) {
+    const json::object fields = kinds::container_fields(container);
     // The engines' flags have different names, so a wrong assumption finds nothing.
     for (const auto assumed : {engines::EngineKind::kVllm, engines::EngineKind::kSglang}) {
-      const std::uint32_t slots = engines::stated_slots(command_line_of(container, assumed)).host;
+      const std::uint32_t slots =
+          engines::stated_slots(engines::read_command_line(fields, assumed)).host;
       if (slots != 0) return slots;
     }
   }

@@ -16,7 +16,8 @@ class ListedNames {
 
   void add(const Text& name, int workers) {
     const auto names = by_id_.try_emplace(lora::lora_id(name)).first;
-    if ((names->second[name] += workers) == 0) names->second.erase(name);
+    const auto count = names->second[name] += workers;
+    if (count == 0) names->second.erase(name);
     if (names->second.empty()) by_id_.erase(names);
   }
 

@@ -11,6 +11,7 @@
 #include "controllers/model/workers/batch_slots.h"
 #include "kinds/graph/graph_component.h"
 #include "kinds/model/dynamo_model.h"
+#include "kinds/worker/dynamo_pod.h"
 #include "protocol/lora/log_excerpt.h"
 #include "protocol/placement/rendezvous.h"
 
@@ -186,13 +187,14 @@ Members join_members(const std::string& base_model, const std::vector<PodPtr>& p
         previous->spec.init_containers != pod->spec.init_containers) {
       stated_slots = stated_host_slots(pod->spec);
       members.has_one_batch_slot = members.has_one_batch_slot || has_one_batch_slot(pod->spec);
+      members.has_old_dynamo = members.has_old_dynamo || kinds::predates_holder_routing(pod->spec);
     }
     previous = pod.get();
     member.host_slots = annotated_host_slots(*pod).value_or(stated_slots);
-    if (graphs_with_prefill.contains(member.graph)) {
-      member.group = placement::rendezvous_key(member.graph +
-                                               (has_prefill_role(*pod) ? "/prefill" : "/decode"));
-    }
+    std::string group = kinds::dynamo_namespace_of(pod->spec);
+    if (graphs_with_prefill.contains(member.graph))
+      group = member.graph + (has_prefill_role(*pod) ? "/prefill" : "/decode");
+    if (!group.empty()) member.group = placement::rendezvous_key(group);
     const auto listed = index.addresses.find(pod->metadata.uid);
     member.is_in_service = listed != index.addresses.end() && !member.terminating;
     const std::string base(pod->metadata.annotation(kinds::kBaseModelAnnotation));

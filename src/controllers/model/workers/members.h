@@ -35,6 +35,7 @@ struct Members {
   std::size_t services = 0;  // distinct Services whose slices name the base model
   std::vector<MemberWarning> warnings;  // sorted
   bool has_one_batch_slot = false;  // some engine runs one adapter per batch
+  bool has_old_dynamo = false;      // see kinds::predates_holder_routing()
 };
 
 [[nodiscard]] Members join_members(const std::string& base_model, const std::vector<PodPtr>& pods,

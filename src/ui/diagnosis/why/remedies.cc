@@ -11,6 +11,7 @@
 
 #include "base/text/ascii.h"
 #include "kube/quantity.h"
+#include "protocol/engines/dynamo_runtime.h"
 #include "protocol/engines/engine_slots.h"
 #include "ui/diagnosis/why/pods.h"
 #include "ui/diagnosis/why/source_remedies.h"
@@ -203,6 +204,15 @@ Remedy no_gateway(const Scene& scene, const Problem& problem) {
 }
 
 Remedy frontend_misconfigured(const Scene& scene, const Problem& problem) {
+  for (const Workload& workload : scene.workloads) {
+    // The variable would stop such a frontend altogether.
+    if (workload.type == "frontend" && StatusMessage{problem.message}.names_graph(workload.name) &&
+        engines::read_router_settings(workload.engine()).refuses_lora()) {
+      return {.advice =
+                  "Give the model the policy All, or the frontend the router mode kv, or "
+                  "round-robin or random without session affinity."};
+    }
+  }
   Remedy remedy = read_log(scene, problem,
                            "Set DYN_LORA_ENABLED=true and DYN_LORA_ALLOCATION_ENABLED=false in the "
                            "frontend. This replaces its pods.");

@@ -1,0 +1,107 @@
+// Any container of a pod may be the one that runs Dynamo.
+#include "kinds/worker/dynamo_pod.h"
+
+#include <algorithm>
+#include <ranges>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "base/text/ascii.h"
+#include "protocol/engines/command_line.h"
+#include "protocol/engines/dynamo_runtime.h"
+
+namespace dynamod::kinds {
+
+namespace {
+
+const kube::EnvVar* last_variable(const kube::Container& container, std::string_view name) {
+  for (const kube::EnvVar& variable : std::views::reverse(container.env)) {
+    if (variable.name == name) return &variable;
+  }
+  return nullptr;
+}
+
+bool may_be_switched(const kube::Container& container, std::string_view name, bool on) {
+  const auto sets_it = [&](const std::string& word) { return word.contains(name); };
+  if (std::ranges::any_of(container.command, sets_it) ||
+      std::ranges::any_of(container.args, sets_it))
+    return true;
+  const kube::EnvVar* variable = last_variable(container, name);
+  if (variable == nullptr) return false;
+  const std::string value = lower(variable->value);
+  if (value.empty() || value.contains("$(")) return true;
+  return on == (value == "true" || value == "1" || value == "on" || value == "yes");
+}
+
+bool drives_plain_engine(const kube::Container& agent) {
+  return std::ranges::any_of(agent.args, [](const std::string& word) {
+    return word == "--engine=vllm" || word == "--engine=sglang";
+  });
+}
+
+}  // namespace
+
+json::object container_fields(const kube::Container& container) {
+  json::array env;
+  for (const kube::EnvVar& variable : container.env) {
+    json::object fields{{"name", variable.name.str()}};
+    // An empty value may come from a valueFrom, which kube::EnvVar does not keep.
+    if (variable.value.empty()) fields["valueFrom"] = json::object{{"unknown", true}};
+    if (!variable.value.empty()) fields["value"] = variable.value.str();
+    env.push_back(std::move(fields));
+  }
+  return {{"image", container.image},
+          {"env", std::move(env)},
+          {"command", json::array(container.command.begin(), container.command.end())},
+          {"args", json::array(container.args.begin(), container.args.end())}};
+}
+
+std::string dynamo_namespace_of(const kube::PodSpec& worker) {
+  for (const kube::Container& container : worker.containers) {
+    // The plain engines of a graph have a namespace too, but no component.
+    const kube::EnvVar* name_space = last_variable(container, "DYN_NAMESPACE");
+    if (name_space != nullptr && last_variable(container, "DYN_COMPONENT") != nullptr)
+      return name_space->value.str();
+  }
+  return "";
+}
+
+bool predates_holder_routing(const kube::PodSpec& spec) {
+  if (std::ranges::any_of(spec.containers, drives_plain_engine)) return false;
+  return std::ranges::any_of(spec.containers, [](const kube::Container& container) {
+    // Dynamo's images can also run a plain engine.
+    const json::object fields = container_fields(container);
+    const engines::Launcher launcher =
+        engines::read_command_line(fields, engines::EngineKind::kVllm).launcher;
+    return launcher != engines::Launcher::kServe && launcher != engines::Launcher::kModule &&
+           !engines::dynamo_has(fields, engines::Behavior::kRoutesToHolders);
+  });
+}
+
+FrontendFault frontend_fault(const kube::PodSpec& frontend) {
+  if (predates_holder_routing(frontend)) return FrontendFault::kNone;
+  FrontendFault fault = FrontendFault::kVariables;
+  for (const kube::Container& container : frontend.containers) {
+    if (engines::read_router_settings(container_fields(container)).refuses_lora())
+      return FrontendFault::kRouterMode;
+    if (may_be_switched(container, engines::kDynamoLoraVariable, true) &&
+        may_be_switched(container, engines::kDynamoAllocationVariable, false))
+      fault = FrontendFault::kNone;
+  }
+  return fault;
+}
+
+std::string frontend_fault_text(FrontendFault fault) {
+  constexpr std::string_view kEffect = "sends requests to workers that do not hold the adapter";
+  if (fault == FrontendFault::kRouterMode) {
+    return fmt::format(
+        "{}, because of its router mode: use the policy All, or the mode kv, or round-robin or "
+        "random without session affinity",
+        kEffect);
+  }
+  return fmt::format("{}: set {}=true and {}=false in its env", kEffect,
+                     engines::kDynamoLoraVariable, engines::kDynamoAllocationVariable);
+}
+
+}  // namespace dynamod::kinds

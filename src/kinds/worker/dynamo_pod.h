@@ -1,0 +1,34 @@
+// What the pods of Dynamo's workers and frontends say about where requests go. Pure.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "base/document/json.h"
+#include "kube/pod.h"
+
+namespace dynamod::kinds {
+
+// In the form that protocol/engines reads. A variable without a literal value is unknown there.
+[[nodiscard]] json::object container_fields(const kube::Container& container);
+
+// The namespace in which frontends find the worker; "" unless an operator made it for Dynamo.
+[[nodiscard]] std::string dynamo_namespace_of(const kube::PodSpec& worker);
+
+// Whether the pod runs a Dynamo whose frontend sends an adapter's requests to every worker, and
+// whose workers answer for a missing adapter with the base model.
+[[nodiscard]] bool predates_holder_routing(const kube::PodSpec& spec);
+
+// Why a frontend sends requests to workers that lack the adapter.
+enum class FrontendFault : std::uint8_t {
+  kNone,
+  kVariables,   // a variable whose value is not in the pod counts as set correctly
+  kRouterMode,  // no variable helps
+};
+
+// kNone if it predates the routing to holders, because every worker then gets a copy.
+[[nodiscard]] FrontendFault frontend_fault(const kube::PodSpec& frontend);
+// What follows "A frontend ", with the remedy.
+[[nodiscard]] std::string frontend_fault_text(FrontendFault fault);
+
+}  // namespace dynamod::kinds

@@ -5,6 +5,7 @@ metadata:
   name: my-fleet
   annotations:
     dynamod.dev/gateway: "true"
+    dynamod.dev/disruption-budget: "1"
 spec:
   components:
     - name: Worker

@@ -6,6 +6,7 @@ metadata:
   annotations:
     dynamod.dev/agent: inject
     dynamod.dev/gateway: "true"
+    dynamod.dev/disruption-budget: "1"
 spec:
   components:
     - name: Worker

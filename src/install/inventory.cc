@@ -31,8 +31,6 @@ constexpr kube::ResourceType kClusterBindings{kRbac, "v1", "clusterrolebindings"
 constexpr kube::ResourceType kClusterRoles{kRbac, "v1", "clusterroles", "ClusterRole", false};
 constexpr kube::ResourceType kHttpRoutes{"gateway.networking.k8s.io", "v1", "httproutes",
                                          "HTTPRoute"};
-constexpr kube::ResourceType kBudgets{"policy", "v1", "poddisruptionbudgets",
-                                      "PodDisruptionBudget"};
 constexpr kube::ResourceType kPolicyMaps{"", "v1", "configmaps", "ConfigMap"};
 
 // The order of deletion. The permissions go right after the Deployment, so that a pod that is still
@@ -144,7 +142,8 @@ class Survey {
     // What else the Helm chart adds: a disruption budget, and Helm's record of the release.
     const client::ListQuery budgets{.ns = installation_.ns,
                                     .label_selector = "app.kubernetes.io/name=" + application_};
-    CO_CHECK(co_await add_matching(kBudgets, budgets, &inventory_.operator_objects));
+    CO_CHECK(
+        co_await add_matching(kube::kDisruptionBudgets, budgets, &inventory_.operator_objects));
     const client::ListQuery records{.ns = installation_.ns,
                                     .label_selector = "owner=helm,name=" + release_};
     co_return co_await add_matching(kube::Secret::kType, records, &inventory_.operator_objects);
@@ -159,7 +158,7 @@ class Survey {
     for (const kube::ResourceType& type : kOperatorTypes) {
       if (type.namespaced) CO_CHECK(co_await add_chart_objects(type, query));
     }
-    CO_CHECK(co_await add_chart_objects(kBudgets, query));
+    CO_CHECK(co_await add_chart_objects(kube::kDisruptionBudgets, query));
     co_return co_await add_if_permitted(kHttpRoutes, query);
   }
 

@@ -85,6 +85,7 @@ json::array graph_rules() {
       rule(graph::kDeployments, {"get", "list", "watch", "create", "patch", "delete"}),
       rule(graph::kLeaderWorkerSets, {"get", "list", "watch", "create", "patch", "delete"}),
       rule(graph::kInferencePools, {"create", "patch", "delete"}),
+      rule(graph::kDisruptionBudgets, {"get", "list", "watch", "create", "patch", "delete"}),
       rule(graph::kIngresses, {"get", "list", "watch", "create", "patch", "delete"}),
       // OwnerReferencesPermissionEnforcement requires "delete" to add an owner to a shared object.
       rule(graph::kServiceAccounts, {"get", "list", "watch", "create", "patch", "delete"}),

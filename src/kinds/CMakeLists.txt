@@ -5,7 +5,8 @@ dynamod_layer(kinds
     conversion/conversion_component.cc conversion/conversion_graph.cc conversion/conversion_pod.cc
     conversion/conversion_specs.cc conversion/conversion_stash.cc graph/component_validation.cc graph/multinode_validation.cc
     graph/graph_admission.cc graph/graph_defaults.cc graph/graph_leftovers.cc graph/graph_validation.cc
-    graph/pod_template.cc graph/runtime_version.cc model/dynamo_model_admission.cc model/dynamo_model_validation.cc
+    graph/pod_template.cc graph/runtime_version.cc graph/scaled_replicas.cc
+    model/dynamo_model_admission.cc model/dynamo_model_validation.cc
     model/canary_validation.cc model/source_validation.cc
     model/source_policy.cc model/source_policy_yaml.cc model/assessment.cc model/reasons.cc model/serving.cc
   TESTS
@@ -13,6 +14,7 @@ dynamod_layer(kinds
     crd_refused_fields_test.cc
     crd_graphs_test.cc crd_test.cc schema_test.cc conversion/conversion_test.cc graph/graph_admission_test.cc
     graph/graph_defaults_test.cc graph/graph_test.cc graph/graph_validation_test.cc graph/runtime_version_test.cc
+    graph/scaled_replicas_test.cc
     model/dynamo_model_admission_test.cc model/dynamo_model_test.cc model/dynamo_model_validation_test.cc
     model/canary_validation_test.cc model/source_validation_test.cc
   TEST_USES kube/schema local/apiserver/validation testing

@@ -14,6 +14,8 @@ inline constexpr ResourceType kJobs{"batch", "v1", "jobs", "Job"};
 inline constexpr ResourceType kMutatingWebhooks{"admissionregistration.k8s.io", "v1",
                                                 "mutatingwebhookconfigurations",
                                                 "MutatingWebhookConfiguration", false};
+inline constexpr ResourceType kDisruptionBudgets{"policy", "v1", "poddisruptionbudgets",
+                                                 "PodDisruptionBudget"};
 inline constexpr ResourceType kNamespaces{"", "v1", "namespaces", "Namespace", false};
 inline constexpr ResourceType kValidatingWebhooks{"admissionregistration.k8s.io", "v1",
                                                   "validatingwebhookconfigurations",

@@ -194,6 +194,7 @@ MESSAGE_READERS = {
     "controllers/graph/admission/dry_run.cc": (4, "the API server"),
     "controllers/graph/admission/field_names.cc": (4, "the API server"),
     "controllers/graph/apply/applier.cc": (2, "the API server"),
+    "controllers/graph/status/pod_trouble.cc": (1, "the scheduler"),
     "controllers/model/workers/batch_slots.cc": (1, "a command line"),
     "kube/wire/api_error.cc": (1, "the API server"),
     "local/up/apply_manifests.cc": (1, "the API server"),

@@ -15,6 +15,7 @@ dynamod_layer(controllers/graph
     injection/agent_resources.cc injection/cache_volume.cc
     multinode/group_pod.cc multinode/group_templates.cc multinode/launch_plan.cc multinode/parallelism.cc
     gateway/gateway_applier.cc gateway/gateway_args.cc gateway/gateway_plan.cc gateway/render_gateway.cc
+    render/disruption_budget.cc render/dynamo_settings.cc status/outdated_pods.cc
     apply/extensions.cc picker/endpoint_picker.cc workload/leader_worker_set.cc workload/workload.cc
   TESTS
     injection/injection_test.cc gateway/gateway_applier_test.cc gateway/render_gateway_test.cc
@@ -23,6 +24,6 @@ dynamod_layer(controllers/graph
     render/render_test.cc status/report_test.cc admission/dry_run_test.cc render/completion_test.cc
     admission/pod_rules_test.cc injection/platform_test.cc
     multinode/group_templates_test.cc multinode/real_shell_test.cc
-    workload/workload_test.cc
+    workload/workload_test.cc render/dynamo_settings_test.cc day_two_test.cc
   TEST_USES local/apiserver testing
   TEST_LIBRARIES rapidcheck)

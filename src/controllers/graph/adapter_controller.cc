@@ -55,17 +55,24 @@ Async<runtime::Requeue> AdapterController::reconcile(kube::ObjectKey key) {
   co_return runtime::Requeue{};
 }
 
-// The uid keeps a graph that was deleted meanwhile from being made again.
+// The uid keeps a graph that was deleted meanwhile from being made again. An apply removes what its
+// manager has applied before and leaves out now, so it has the counts of all adapters.
 Async<> AdapterController::scale(GraphPtr graph, std::string component, std::int32_t replicas) {
   const kube::ResourceType& type = kinds::DynamoGraphDeployment::kType;
-  json::value patch{
-      {"apiVersion", type.api_version()},
-      {"kind", type.kind},
-      {"metadata", json::object{{"name", graph->metadata.name},
-                                {"namespace", graph->metadata.ns},
-                                {"uid", graph->metadata.uid}}},
-      {"spec", json::object{{"components", json::array{json::object{{"name", component},
-                                                                    {"replicas", replicas}}}}}}};
+  kinds::ReplicaCounts counts = services_.caches.scaled_replicas(*graph);
+  counts.insert_or_assign(std::move(component), replicas);
+  json::array components;
+  for (const auto& [name, count] : counts)
+    components.push_back(json::object{{"name", name}, {"replicas", count}});
+  json::object annotations;
+  annotations[kinds::kScaledReplicasAnnotation] = kinds::counts_text(counts);
+  json::value patch{{"apiVersion", type.api_version()},
+                    {"kind", type.kind},
+                    {"metadata", json::object{{"name", graph->metadata.name},
+                                              {"namespace", graph->metadata.ns},
+                                              {"uid", graph->metadata.uid},
+                                              {"annotations", std::move(annotations)}}},
+                    {"spec", json::object{{"components", std::move(components)}}}};
   const client::ApplyOptions options{.subresource = "",
                                      .field_manager = std::string(kScalingManager)};
   CO_CHECK(co_await services_.client.apply(type, std::move(patch), options));

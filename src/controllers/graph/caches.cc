@@ -27,6 +27,12 @@ Caches::Caches(const runtime::InformerServices& services, const std::string& nam
       adapters(services, all_of(name_space)),
       children(services, name_space) {
   components.add_index(kByOwner, owner_uid<kinds::DynamoComponentDeployment>);
+  components.add_index(kByFormerGraph, [](const kinds::DynamoComponentDeployment& component) {
+    const kube::ObjectMeta& meta = component.metadata;
+    if (meta.controller_owner() != nullptr || meta.annotation(kSource).empty())
+      return std::vector<std::string>();
+    return std::vector{kube::ObjectKey{meta.ns, place_of(component).graph}.text()};
+  });
   adapters.add_index(kByOwner, owner_uid<kinds::DynamoGraphDeploymentScalingAdapter>);
   graphs.add_index(kBySharedAccount, [](const kinds::DynamoGraphDeployment& graph) {
     std::vector<std::string> values;
@@ -34,6 +40,23 @@ Caches::Caches(const runtime::InformerServices& services, const std::string& nam
       if (has_component_of(graph, type)) values.push_back((graph.metadata.ns + "/").append(type));
     return values;
   });
+}
+
+kinds::ReplicaCounts Caches::scaled_replicas(const kinds::DynamoGraphDeployment& graph) const {
+  kinds::ReplicaCounts counts;
+  for (const kinds::Component& component : graph.spec.components) {
+    // A picker's count has a limit, which only the graph's validation enforces.
+    if (!component.scaling_adapter || component.type == kinds::kEpp) continue;
+    const auto adapter =
+        adapters.find({graph.metadata.ns, object_name(graph.metadata.name, component.name)});
+    if (!adapter || adapter->metadata.deleting()) continue;
+    const kube::OwnerReference* owner = adapter->metadata.controller_owner();
+    const auto& target = adapter->spec.dgd_ref;
+    if ((owner == nullptr || owner->uid == graph.metadata.uid) &&
+        target.name == graph.metadata.name && target.component_name == component.name)
+      counts.emplace(component.name, adapter->spec.replicas);
+  }
+  return counts;
 }
 
 ChildPtr Caches::find(const kube::ResourceType& type, const kube::ObjectKey& key) const {

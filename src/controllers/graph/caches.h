@@ -9,6 +9,7 @@
 #include "kinds/graph/graph_component_deployment.h"
 #include "kinds/graph/graph_deployment.h"
 #include "kinds/graph/graph_scaling_adapter.h"
+#include "kinds/graph/scaled_replicas.h"
 #include "kube/runtime/informer.h"
 
 namespace dynamod::controllers::graph {
@@ -19,6 +20,9 @@ using AdapterPtr = std::shared_ptr<const kinds::DynamoGraphDeploymentScalingAdap
 
 // Index of graphs. Values: "<namespace>/<type>", for the component types with a shared account.
 inline constexpr const char* kBySharedAccount = "account";
+// Index of the component deployments that a graph made, and that a backup has restored without
+// their owner. Values: "<namespace>/<graph>".
+inline constexpr const char* kByFormerGraph = "former graph";
 
 class Caches {
  public:
@@ -32,6 +36,10 @@ class Caches {
 
   // What a write of ours returned: the copy holds it at once.
   void note_write(const kube::ResourceType& type, const json::value& written);
+
+  // Of the components whose scaling adapters exist.
+  [[nodiscard]] kinds::ReplicaCounts scaled_replicas(
+      const kinds::DynamoGraphDeployment& graph) const;
 
   runtime::Informer<kinds::DynamoGraphDeployment> graphs;
   runtime::Informer<kinds::DynamoComponentDeployment> components;

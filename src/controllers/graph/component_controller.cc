@@ -11,6 +11,7 @@
 #include "controllers/graph/injection/agent_role.h"
 #include "controllers/graph/render/accounts.h"
 #include "controllers/graph/render/render_component.h"
+#include "controllers/graph/status/outdated_pods.h"
 #include "controllers/graph/status/pod_trouble.h"
 #include "controllers/graph/workload/workload.h"
 #include "kinds/graph/graph_validation.h"
@@ -142,11 +143,15 @@ Async<ComponentController::Rendered> ComponentController::render(ComponentPtr co
   if (component->spec.multinode) CO_CHECK(co_await children.watch_extension(kLeaderWorkerSets));
   result.workload = workload_key(*component, children.sets_of(component->metadata));
   const ChildPtr live = children.find(workload_type(component->spec), result.workload);
-  const bool pods_stay = live && live->metadata.annotation(kSource) == source.source;
+  // A workload without an owner comes from a backup, perhaps of another namespace.
+  const bool pods_stay = live && live->metadata.annotation(kSource) == source.source &&
+                         live->metadata.controller_owner() != nullptr;
   if (!pods_stay) options.pull_secrets = co_await pull_secrets_.of(component->metadata.ns);
   CO_TRY(result.objects, render_component(completed, options));
   make_object(result.objects.front().object, "metadata")["name"] = result.workload.name;
-  result.upkeep = keep_pods(result.objects.front(), live.get(), source);
+  const Wanted fresh = result.objects.front();
+  if (keep_pods(result.objects.front(), live.get(), source) == PodUpkeep::kOutdated)
+    result.outdated = outdated_text(result.objects.front(), fresh);
   const bool has_account =
       graph_of(*component) == nullptr && completed.metadata.annotation(kDiscoveryBackend) != "etcd";
   if (!has_account) co_return result;
@@ -175,11 +180,13 @@ Async<> ComponentController::apply_all(ComponentPtr component, Rendered rendered
              addition.is_warning ? runtime::EventType::kWarning : runtime::EventType::kNormal,
              addition.reason, addition.message);
   }
-  if (rendered.upkeep == PodUpkeep::kOutdated) tell_outdated(*component);
+  if (!rendered.outdated.empty()) tell_outdated(*component, rendered.outdated);
   const Children& children = services_.caches.children;
   outcome->deployment = children.find(workload_type(component->spec), rendered.workload);
   const auto& pods = component->spec.multinode ? children.group_pods : children.pods;
-  outcome->trouble = pod_trouble(pods.by_index(kByComponent, rendered.workload.text()));
+  const auto own_pods = pods.by_index(kByComponent, rendered.workload.text());
+  outcome->trouble = pod_trouble(own_pods);
+  if (outcome->deployment) outcome->trouble += stuck_update_remedy(*outcome->deployment, own_pods);
   if (tally->error || !outcome->current) co_return Result<>{};
   co_return co_await remove_unwanted(component, std::move(rendered.objects));
 }
@@ -227,13 +234,12 @@ Async<runtime::Requeue> ComponentController::report(ComponentPtr component,
   co_return runtime::Requeue{};
 }
 
-void ComponentController::tell_outdated(const DynamoComponentDeployment& component) {
+void ComponentController::tell_outdated(const DynamoComponentDeployment& component,
+                                        std::string text) {
   const std::string source = source_of(component).source;
   std::string& told = told_outdated_[component.metadata.key()];
   if (std::exchange(told, source) == source) return;
-  record(component, runtime::EventType::kNormal, "RenderingOutdated",
-         "Its pods are kept as they are; this version would make them otherwise, and will with the "
-         "next change of the spec or the next restart");
+  record(component, runtime::EventType::kNormal, "RenderingOutdated", std::move(text));
 }
 
 // People look at the graph first.

@@ -29,7 +29,7 @@ class ComponentController final : public runtime::Reconciler {
     std::vector<Wanted> objects = {};
     kube::ObjectKey workload = {};
     std::vector<Addition> additions = {};
-    PodUpkeep upkeep = PodUpkeep::kRendered;
+    std::string outdated = {};  // what to tell if the pods are kept as another version made them
   };
 
   [[nodiscard]] bool owner_is_going(const kinds::DynamoComponentDeployment& component) const;
@@ -40,7 +40,7 @@ class ComponentController final : public runtime::Reconciler {
                     Tally* tally);
   Async<> remove_unwanted(ComponentPtr component, std::vector<Wanted> wanted);
   Async<runtime::Requeue> report(ComponentPtr component, ComponentOutcome outcome);
-  void tell_outdated(const kinds::DynamoComponentDeployment& component);
+  void tell_outdated(const kinds::DynamoComponentDeployment& component, std::string text);
   void record(const kinds::DynamoComponentDeployment& component, runtime::EventType type,
               std::string reason, std::string note);
 

@@ -10,6 +10,7 @@
 #include "controllers/graph/apply/ownership.h"
 #include "controllers/graph/apply/restart.h"
 #include "controllers/graph/picker/endpoint_picker.h"
+#include "controllers/graph/render/disruption_budget.h"
 #include "controllers/graph/status/report_component.h"
 #include "controllers/graph/status/rolling_update.h"
 #include "kinds/graph/graph_validation.h"
@@ -30,6 +31,17 @@ std::vector<kube::OwnerReference> account_owners(const Caches& caches, const std
     if (!graph->metadata.deleting()) owners.push_back(owner_of(*graph, OwnerRole::kSharer));
   }
   return owners;
+}
+
+// Those from a backup count, because workers of Dynamo's operator do not have the usual names.
+std::vector<ComponentPtr> components_of(const Caches& caches, const DynamoGraphDeployment& graph) {
+  std::vector<ComponentPtr> found = caches.components.by_index(kByOwner, graph.metadata.uid);
+  for (const ComponentPtr& one :
+       caches.components.by_index(kByFormerGraph, graph.metadata.key().text())) {
+    if (std::ranges::count(graph.spec.components, one->spec.name, &kinds::Component::name) > 0)
+      found.push_back(one);
+  }
+  return found;
 }
 
 std::vector<ComponentProgress> progress_of(const DynamoGraphDeployment& graph,
@@ -54,7 +66,7 @@ std::vector<ComponentProgress> progress_of(const DynamoGraphDeployment& graph,
 
 GraphContext context_of(const Caches& caches, const DynamoGraphDeployment& graph,
                         const GraphPast& past, const RestartPlan& restart) {
-  GraphContext context;
+  GraphContext context{.scaled = caches.scaled_replicas(graph)};
   for (const auto& [name, deployment] : past.chosen)
     context.past[name] = past_of(graph, *deployment);
   for (const auto& [name, id] : restart.ids) context.past[name].restarted_by = id;
@@ -86,15 +98,14 @@ Async<runtime::Requeue> GraphController::reconcile(kube::ObjectKey key) {
 }
 
 Async<runtime::Requeue> GraphController::bring_about(GraphPtr graph) {
-  for (const kube::ResourceType& extension : extensions_needed(graph->spec.components)) {
+  for (const kube::ResourceType& extension : extensions_needed(*graph)) {
     const Result<> watched = co_await services_.caches.children.watch_extension(extension);
     if (watched) continue;
     GraphOutcome blocked{.error = watched.error().message};
     CO_CHECK(co_await report(graph, std::move(blocked)));
     co_return runtime::Requeue{kInstallationPoll};
   }
-  const GraphPast past =
-      look_back(*graph, services_.caches.components.by_index(kByOwner, graph->metadata.uid));
+  const GraphPast past = look_back(*graph, components_of(services_.caches, *graph));
   const RestartPlan restart = plan_restart(*graph, progress_of(*graph, past));
   const GraphContext context = context_of(services_.caches, *graph, past, restart);
   RenderedGraph rendered = render_graph(*graph, context);
@@ -161,6 +172,11 @@ Async<> GraphController::remove_surplus(GraphPtr graph, const GraphPast* past,
     if (component != graph->spec.components.end() && component->scaling_adapter) continue;
     CO_CHECK(co_await services_.applier.remove(kinds::DynamoGraphDeploymentScalingAdapter::kType,
                                                adapter->metadata));
+  }
+  for (const kube::ObjectKey& key : unwanted_budgets(*graph)) {
+    if (const ChildPtr budget =
+            services_.caches.children.find_owned(kDisruptionBudgets, key, graph->metadata))
+      CO_CHECK(co_await services_.applier.remove(kDisruptionBudgets, budget->metadata));
   }
   const ChildPtr pool = services_.caches.children.find_owned(
       kInferencePools, pool_key(graph->metadata.key()), graph->metadata);

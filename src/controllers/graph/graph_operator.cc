@@ -98,7 +98,8 @@ Async<> GraphOperator::begin() {
     if (!caches_.graphs.synced()) co_await contact_changed_.wait();
   }
   caches_.children.start();
-  for (const kube::ResourceType& extension : {kLeaderWorkerSets, kInferencePools})
+  for (const kube::ResourceType& extension :
+       {kLeaderWorkerSets, kInferencePools, kDisruptionBudgets})
     tasks_.spawn("find " + extension.resource_name(), watch_if_installed(extension));
   co_await caches_.components.wait_synced();
   co_await caches_.adapters.wait_synced();
@@ -126,8 +127,11 @@ Async<> GraphOperator::watch_if_installed(kube::ResourceType extension) {
 void GraphOperator::graph_changed(const GraphPtr& before, const GraphPtr& now) {
   const kinds::DynamoGraphDeployment& graph = now ? *now : *before;
   graphs_.queue().add(graph.metadata.key());
-  for (const AdapterPtr& adapter : caches_.adapters.by_index(kByOwner, graph.metadata.uid))
-    adapters_.queue().add(adapter->metadata.key());
+  // By name, because an adapter from a backup has no owner.
+  for (const kinds::Component& component : graph.spec.components) {
+    if (component.scaling_adapter)
+      adapters_.queue().add({graph.metadata.ns, object_name(graph.metadata.name, component.name)});
+  }
 }
 
 void GraphOperator::component_changed(const ComponentPtr& before, const ComponentPtr& now) {
@@ -142,6 +146,8 @@ void GraphOperator::adapter_changed(const AdapterPtr& before, const AdapterPtr& 
   if (!now) applier_.forget(kinds::DynamoGraphDeploymentScalingAdapter::kType, meta.key());
   adapters_.queue().add(meta.key());
   if (!now) wake_owners(meta);
+  if (before && now && before->spec != now->spec)
+    graphs_.queue().add({meta.ns, now->spec.dgd_ref.name});
 }
 
 void GraphOperator::child_changed(const kube::ResourceType& type, const ChildPtr& before,

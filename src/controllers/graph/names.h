@@ -52,6 +52,7 @@ inline constexpr std::string_view kGatewayTlsSecret = "dynamod.dev/gateway-tls-s
 inline constexpr std::string_view kGatewayApiKeysSecret = "dynamod.dev/gateway-api-keys-secret";
 inline constexpr std::string_view kGatewayArgs = "dynamod.dev/gateway-args";
 inline constexpr std::string_view kGatewaySecrets = "dynamod.dev/gateway-secrets";
+inline constexpr std::string_view kGatewayScheduling = "dynamod.dev/gateway-scheduling";
 // On a graph or a worker: the ServiceAccounts of the gateways that its agents accept.
 inline constexpr std::string_view kGatewayAccounts = "dynamod.dev/gateway-accounts";
 // "false" on a graph or a worker: a plain engine behind a gateway keeps its own --host.
@@ -72,6 +73,8 @@ inline constexpr std::string_view kSource = "dynamod.dev/source";
 inline constexpr std::string_view kCustomType = "dynamod.dev/type";
 // On a component that Dynamo's operator made: the source that its pods were made from.
 inline constexpr std::string_view kAdopted = "dynamod.dev/adopted-source";
+// On a component with a frontend: its NamespaceScope, unless that is kExact.
+inline constexpr std::string_view kNamespaceScope = "dynamod.dev/namespace-scope";
 // On a Deployment: the pod template as we wrote it, for the time when we would write another.
 inline constexpr std::string_view kTemplate = "dynamod.dev/template";
 // Hash of an object as we wrote it last: what we no longer want has to go.

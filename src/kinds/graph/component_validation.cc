@@ -159,6 +159,29 @@ void check_sidecar(const Component& component, const std::string& path, Verdict&
                       "must match a podTemplate.spec.containers name other than \"main\""));
 }
 
+// In Dynamo's sidecar layout, `main` is a stock engine and Dynamo runs in `runtime`. A user who
+// gives that container its settings needs nothing from the operator.
+void check_sidecar_layout(const Component& component, const std::string& path, Verdict& verdict) {
+  const json::array& containers = array_in(template_spec(component.pod_template), "initContainers");
+  for (std::size_t i = 0; i < containers.size() && is_worker_type(component.type); ++i) {
+    const json::object* runtime = containers[i].if_object();
+    if (runtime == nullptr || text_in(*runtime, "name") != "runtime" ||
+        text_in(*runtime, "restartPolicy") != "Always")
+      continue;
+    const std::string text = encode_json(*runtime);
+    if (text.contains("\"DYN_NAMESPACE\"")) continue;
+    const std::string at = fmt::format("{}.podTemplate.spec.initContainers[{}]", path, i);
+    const std::string detail =
+        "a sidecar named \"runtime\" is Dynamo's sidecar layout, which dynamod does not render: "
+        "run Dynamo's worker in \"main\", or run this graph with Dynamo's own operator";
+    if (text.contains("dynamo")) {
+      verdict.problems.push_back(forbidden(at, detail));
+    } else {
+      verdict.warnings.push_back(fmt::format("{}: if it runs Dynamo, {}", at, detail));
+    }
+  }
+}
+
 void check_cache(const Component& component, const std::string& path, std::string_view framework,
                  Verdict& verdict) {
   if (!component.compilation_cache || !component.compilation_cache->mount_path.empty()) return;
@@ -190,6 +213,7 @@ void check_component(const Component& component, const std::string& path,
   check_main(component, path, verdict);
   check_shared_memory(component, path, verdict);
   check_sidecar(component, path, verdict);
+  check_sidecar_layout(component, path, verdict);
   check_cache(component, path, framework, verdict);
 }
 

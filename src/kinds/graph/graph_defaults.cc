@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/document/json_fields.h"
+#include "kinds/graph/scaled_replicas.h"
 
 namespace dynamod::kinds {
 
@@ -15,26 +16,6 @@ constexpr std::string_view kOriginVersion = "1.5.0";
 
 bool is_alpha(const json::object& object) {
   return text_in(object, "apiVersion").ends_with("/v1alpha1");
-}
-
-bool is_scaled(const json::object& component, bool alpha) {
-  const json::value* adapter = value_in(component, "scalingAdapter");
-  return adapter != nullptr &&
-         (!alpha || (adapter->is_object() && true_in(adapter->get_object(), "enabled")));
-}
-
-void set_replicas(json::object& component, const json::object& before, bool alpha) {
-  if (value_in(component, "replicas") != nullptr) return;
-  const json::value* scaled = is_scaled(component, alpha) ? value_in(before, "replicas") : nullptr;
-  component["replicas"] = scaled == nullptr ? json::value(1) : *scaled;
-}
-
-const json::object& component_named(const json::object& spec, std::string_view name) {
-  static const json::object none;
-  for (const json::value& component : array_in(spec, "components"))
-    if (component.is_object() && text_in(component.get_object(), "name") == name)
-      return component.get_object();
-  return none;
 }
 
 void set_if_absent(json::object& annotations, std::string_view name, std::string_view value) {
@@ -74,22 +55,7 @@ void set_graph_defaults(json::object& graph, const json::object* before) {
     set_if_absent(annotations, "nvidia.com/workload-provider", "component");
     set_if_absent(annotations, "nvidia.com/dynamo-operator-origin-version", kOriginVersion);
   }
-  json::value* spec = graph.if_contains("spec");
-  if (spec == nullptr || !spec->is_object()) return;
-  const json::object nothing;
-  const json::object& old_spec = before == nullptr ? nothing : object_in(*before, "spec");
-  const bool alpha = is_alpha(graph);
-  json::value* components = spec->get_object().if_contains(alpha ? "services" : "components");
-  if (components == nullptr) return;
-  if (json::array* list = components->if_array()) {
-    for (json::value& component : *list)
-      if (json::object* fields = component.if_object())
-        set_replicas(*fields, component_named(old_spec, text_in(*fields, "name")), alpha);
-  } else if (json::object* services = components->if_object()) {
-    for (auto& [name, service] : *services)
-      if (json::object* fields = service.if_object())
-        set_replicas(*fields, object_in(object_in(old_spec, "services"), name), alpha);
-  }
+  complete_replicas(graph, before == nullptr ? json::object() : *before);
 }
 
 void set_component_defaults(json::object& component, const json::object* before) {

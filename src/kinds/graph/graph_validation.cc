@@ -28,6 +28,15 @@ std::string component_path(std::size_t index) {
 
 // --- annotations ---
 
+bool is_count_or_percent(std::string_view value) {
+  constexpr std::size_t kDigitsMax = 6;
+  if (value == "100%") return true;
+  const bool is_percent = value.ends_with('%');
+  if (is_percent) value.remove_suffix(1);
+  return !value.empty() && value.size() <= (is_percent ? 2 : kDigitsMax) &&
+         std::ranges::all_of(value, is_digit);
+}
+
 struct AnnotationRule {
   std::string_view name;
   bool (*right)(std::string_view value);
@@ -43,7 +52,9 @@ constexpr AnnotationRule kAnnotationRules[] = {
      [](std::string_view value) { return value == "pod" || value == "container"; },
      R"(must be "pod" or "container")"},
     {"nvidia.com/workload-provider", [](std::string_view value) { return value == "component"; },
-     R"(must be "component": dynamod does not use Grove)"},
+     R"(must be "component": dynamod does not use Grove or DisaggregatedSet)"},
+    {kDisruptionBudgetAnnotation, is_count_or_percent,
+     R"(must say how many pods of a component may be unavailable, such as "1" or "25%")"},
 };
 
 void check_annotations(const kube::ObjectMeta& metadata, Verdict& verdict) {

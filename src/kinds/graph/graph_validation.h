@@ -11,6 +11,9 @@
 
 namespace dynamod::kinds {
 
+// On a graph: how many pods of each component may be unavailable during evictions.
+inline constexpr std::string_view kDisruptionBudgetAnnotation = "dynamod.dev/disruption-budget";
+
 // The rules that concern one object. What dynamod does not do (Grove, multinode
 // TensorRT-LLM, checkpoints, GPU memory services) is refused, never ignored.
 [[nodiscard]] kube::Verdict validate_graph(const DynamoGraphDeployment& graph);

@@ -87,6 +87,7 @@ class Children {
   runtime::Informer<ChildOf<kRoleBindings>> bindings_;
   runtime::Informer<ChildOf<kLeaderWorkerSets>> sets_;
   runtime::Informer<ChildOf<kInferencePools>> pools_;
+  runtime::Informer<ChildOf<kDisruptionBudgets>> budgets_;
 };
 
 // Index of pods. Values: "<namespace>/<workload>".

@@ -6,21 +6,33 @@
 
 #include <fmt/format.h>
 
+#include "controllers/graph/render/disruption_budget.h"
+#include "controllers/graph/render/render_graph.h"
+#include "kinds/graph/graph_validation.h"
+
 namespace dynamod::controllers::graph {
 
 namespace {
 
 struct Extension {
   kube::ResourceType type;
-  bool (*is_needed_by)(const kinds::Component&);
+  bool (*is_needed_by)(const kinds::DynamoGraphDeployment&);
   std::string_view field;
   std::string_view remedy;
 };
 
+bool has_groups(const kinds::DynamoGraphDeployment& graph) {
+  return std::ranges::any_of(graph.spec.components,
+                             [](const kinds::Component& one) { return one.multinode.has_value(); });
+}
+
 constexpr Extension kExtensions[] = {
-    {kLeaderWorkerSets, [](const kinds::Component& c) { return c.multinode.has_value(); },
-     "multinode", "install the LeaderWorkerSet controller (https://lws.sigs.k8s.io)"},
-    {kInferencePools, [](const kinds::Component& c) { return c.type == kinds::kEpp; },
+    {kDisruptionBudgets, wants_budgets, kinds::kDisruptionBudgetAnnotation,
+     "remove the annotation"},
+    {kLeaderWorkerSets, has_groups, "multinode",
+     "install the LeaderWorkerSet controller (https://lws.sigs.k8s.io)"},
+    {kInferencePools,
+     [](const kinds::DynamoGraphDeployment& graph) { return has_component_of(graph, kinds::kEpp); },
      "the type epp",
      "install the Gateway API Inference Extension "
      "(https://gateway-api-inference-extension.sigs.k8s.io)"}};
@@ -36,10 +48,10 @@ bool is_extension(const kube::ResourceType& type) {
   return std::ranges::find(kExtensions, type, &Extension::type) != std::end(kExtensions);
 }
 
-std::vector<kube::ResourceType> extensions_needed(const std::vector<kinds::Component>& components) {
+std::vector<kube::ResourceType> extensions_needed(const kinds::DynamoGraphDeployment& graph) {
   std::vector<kube::ResourceType> types;
   for (const Extension& extension : kExtensions)
-    if (std::ranges::any_of(components, extension.is_needed_by)) types.push_back(extension.type);
+    if (extension.is_needed_by(graph)) types.push_back(extension.type);
   return types;
 }
 

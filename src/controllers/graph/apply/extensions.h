@@ -1,4 +1,4 @@
-// The kinds of other projects that some graphs need. A cluster may lack their CRDs, and an
+// The kinds that only some graphs need. A cluster may lack the CRDs of other projects, and an
 // operator with the RBAC of an older release may not use them.
 #pragma once
 
@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "controllers/graph/render/wanted.h"
-#include "kinds/graph/graph_component.h"
+#include "kinds/graph/graph_deployment.h"
 #include "kube/client/kube_client.h"
 
 namespace dynamod::controllers::graph {
@@ -14,7 +14,7 @@ namespace dynamod::controllers::graph {
 [[nodiscard]] bool is_extension(const kube::ResourceType& type);
 
 [[nodiscard]] std::vector<kube::ResourceType> extensions_needed(
-    const std::vector<kinds::Component>& components);
+    const kinds::DynamoGraphDeployment& graph);
 
 // Says which field needs the extension `type`, and what to install.
 [[nodiscard]] std::string missing_extension_text(const kube::ResourceType& type);

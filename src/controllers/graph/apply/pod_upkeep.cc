@@ -5,8 +5,10 @@
 
 #include "base/document/json_fields.h"
 #include "controllers/graph/names.h"
+#include "controllers/graph/render/env.h"
 #include "controllers/graph/render/pod_parts.h"
 #include "controllers/graph/workload/workload.h"
+#include "kinds/gateway_pod.h"
 
 namespace dynamod::controllers::graph {
 
@@ -21,10 +23,37 @@ std::optional<json::object> template_to_keep(const Child* live, const PodSource&
     const json::object& there = object_in(fields_of(live->spec), field);
     return source.adopt && !there.empty() ? std::optional(there) : std::nullopt;
   }
-  if (live->metadata.annotation(kSource) != source.source) return std::nullopt;
+  const std::string_view made_from = live->metadata.annotation(kSource);
+  if (made_from != source.source && (made_from.empty() || made_from != source.former_source))
+    return std::nullopt;
   auto written = decode_json(text);
   if (!written || !written->is_object()) return std::nullopt;
   return std::move(written->get_object());
+}
+
+// A backup can be restored into another namespace, and the pods of a graph name theirs.
+bool names_other_namespace(const json::object& pods, const std::string& ns) {
+  constexpr std::string_view kFlag = "--namespace=";
+  for (const std::string_view path :
+       {"spec.containers", "leaderTemplate.spec.containers", "workerTemplate.spec.containers"}) {
+    for (const json::value& one : array_at(pods, path)) {
+      const json::object& container = fields_of(one);
+      if (literal_env(array_in(container, "env"), "DYN_PARENT_DGD_K8S_NAMESPACE").value_or(ns) !=
+          ns)
+        return true;
+      const std::vector<std::string> args = texts_in(container, "args");
+      if (text_in(container, "name") == kinds::kGatewayType && args.size() > 1 &&
+          args[1].starts_with(kFlag) && args[1].substr(kFlag.size()) != ns)
+        return true;
+    }
+  }
+  return false;
+}
+
+// An edit of the workers has moved them to a Dynamo namespace that this frontend does not see.
+bool lacks_needed_prefix(const json::object& pods, const json::object& rendered) {
+  return object_at(rendered, "metadata.annotations").contains(kNamespaceScope) &&
+         !encode_json(pods).contains("\"DYN_NAMESPACE_PREFIX\"");
 }
 
 // Which Secrets there are is no matter of the version.
@@ -42,7 +71,11 @@ PodUpkeep keep_pods(Wanted& deployment, const Child* live, const PodSource& sour
   const std::string_view field = pods_field(deployment.type);
   json::object& rendered = make_object(spec, field);
   PodUpkeep upkeep = PodUpkeep::kRendered;
-  if (std::optional<json::object> kept = template_to_keep(live, source, field)) {
+  std::optional<json::object> kept = template_to_keep(live, source, field);
+  const bool is_restored = kept && live->metadata.controller_owner() == nullptr;
+  if (is_restored && names_other_namespace(*kept, deployment.key().ns)) kept.reset();
+  if (kept && !source.adopt && lacks_needed_prefix(*kept, rendered)) kept.reset();
+  if (kept) {
     const bool same = equal_json(without_pull_secrets(*kept), without_pull_secrets(rendered));
     upkeep = same ? PodUpkeep::kKept : PodUpkeep::kOutdated;
     rendered = *std::move(kept);

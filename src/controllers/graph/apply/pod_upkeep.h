@@ -19,6 +19,7 @@ struct PodSource {
   std::string source = {};  // hash of what the user wrote
   // The pods of a Deployment without our annotations (another operator made it) are of this source.
   bool adopt = false;
+  std::string former_source = {};  // the hash that an earlier release computed for the same spec
 };
 
 // Writes the source and the template's text into `deployment`, and puts the template that is to

@@ -95,7 +95,9 @@ Step plan_step(const Wanted& wanted, const Child* live, const kube::OwnerReferen
   if (relation == Relation::kForeign && !wanted.shared_by.empty()) return Step::kNone;
   if (relation == Relation::kForeign) return Step::kForeign;
   if (relation == Relation::kStale || live->metadata.deleting()) return Step::kWait;
-  if (wanted.upkeep == Upkeep::kCreate) return Step::kNone;
+  // One from a backup gets its owner.
+  if (wanted.upkeep == Upkeep::kCreate)
+    return live->metadata.controller_owner() == nullptr ? Step::kWrite : Step::kNone;
   return is_as_wanted(wanted, *live) ? Step::kNone : Step::kWrite;
 }
 

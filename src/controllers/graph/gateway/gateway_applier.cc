@@ -3,10 +3,12 @@
 
 #include <vector>
 
+#include "base/document/json_fields.h"
 #include "controllers/graph/apply/ownership.h"
 #include "controllers/graph/apply/pod_upkeep.h"
 #include "controllers/graph/gateway/render_gateway.h"
 #include "controllers/graph/render/accounts.h"
+#include "controllers/graph/render/pod_parts.h"
 #include "controllers/graph/status/pod_trouble.h"
 #include "controllers/graph/status/report_component.h"
 
@@ -44,10 +46,15 @@ std::optional<kube::ObjectKey> graph_of_gateway(const kube::ObjectKey& gateway) 
 }
 
 Async<GatewayState> GatewayApplier::ensure(GraphPtr graph, GatewayPlan plan, Tally* tally) {
-  const PodSource source{.source = gateway_source(plan)};
+  PodSource source = gateway_source(plan);
   const ChildPtr before = caches_.children.find(kDeployments, plan.key);
+  // One that has no pod to keep gets its tolerations at once.
+  if (before && !plan.tolerations.empty() &&
+      integer_in(fields_of(before->status), "readyReplicas") == 0)
+    source.former_source.clear();
   RenderOptions options = options_;
-  if (!before || before->metadata.annotation(kSource) != source.source)
+  if (!before || before->metadata.annotation(kSource) != source.source ||
+      before->metadata.controller_owner() == nullptr)
     options.pull_secrets = co_await pull_secrets_.of(plan.key.ns);
   std::vector<Wanted> workload = render_gateway(plan, options);
   (void)keep_pods(workload.front(), before.get(), source);

@@ -2,6 +2,7 @@
 #include "controllers/graph/gateway/gateway_plan.h"
 
 #include <algorithm>
+#include <array>
 #include <ranges>
 #include <set>
 #include <utility>
@@ -28,6 +29,14 @@ constexpr std::size_t kServiceNameMax = 63;
 constexpr std::size_t kGatewaySecretsMax = 16;  // far more than there are flags that name files
 // Each gateway holds a stream to every agent.
 constexpr std::int64_t kGatewayReplicasMax = 100;
+
+using SchedulingField = std::pair<std::string_view, json::kind>;
+constexpr auto kSchedulingFields =
+    std::to_array<SchedulingField>({{"nodeSelector", json::kind::object},
+                                    {"affinity", json::kind::object},
+                                    {"tolerations", json::kind::array},
+                                    {"topologySpreadConstraints", json::kind::array},
+                                    {"priorityClassName", json::kind::string}});
 
 auto bad_annotation(std::string_view name, std::string_view value, std::string_view expected) {
   return fail(Error::Kind::kInvalid, fmt::format("the annotation {} must be {}, not {}", name,
@@ -74,8 +83,26 @@ Result<GatewayArgs> further_args(const kube::ObjectMeta& graph) {
   return args;
 }
 
+Result<json::object> read_scheduling(const kube::ObjectMeta& graph) {
+  const std::string_view text = graph.annotation(kGatewayScheduling);
+  if (text.empty()) return json::object();
+  const auto is_known = [](const auto& field) {
+    const auto* known = std::ranges::find(kSchedulingFields, std::string_view(field.key()),
+                                          &SchedulingField::first);
+    return known != kSchedulingFields.end() && field.value().kind() == known->second;
+  };
+  const auto fields = decode_json(text, {.size_bytes_max = kGatewayArgsBytesMax});
+  if (fields && fields->is_object() && std::ranges::all_of(fields->get_object(), is_known))
+    return fields->get_object();
+  return bad_annotation(
+      kGatewayScheduling, text,
+      fmt::format("a JSON object of up to {} bytes with any of a pod's fields {}",
+                  kGatewayArgsBytesMax, fmt::join(std::views::keys(kSchedulingFields), ", ")));
+}
+
 Result<> read_gateway_settings(const kube::ObjectMeta& graph, GatewayPlan& plan) {
   TRY(plan.args, further_args(graph));
+  TRY(plan.scheduling, read_scheduling(graph));
   TRY(plan.secrets, further_secrets(graph));
   TRY(plan.tls_secret, secret_named_by(graph, kGatewayTlsSecret));
   TRY(plan.api_keys_secret, secret_named_by(graph, kGatewayApiKeysSecret));
@@ -132,6 +159,7 @@ Result<> read_gateway_workers(std::span<const GraphMember> members, GatewayPlan&
   const kinds::Component* plain = nullptr;
   std::set<std::string> base_models;
   std::set<std::string> pull_secrets;
+  std::set<std::string> tolerations;
   for (const GraphMember& member : members) {
     const kinds::Component& component = member.component;
     const AgentRole role = agent_role(component);
@@ -141,6 +169,11 @@ Result<> read_gateway_workers(std::span<const GraphMember> members, GatewayPlan&
     for (const json::value& secret :
          array_in(kinds::template_spec(component.pod_template), "imagePullSecrets"))
       pull_secrets.emplace(text_in(fields_of(secret), "name"));
+    for (const json::value& toleration :
+         array_in(kinds::template_spec(component.pod_template), "tolerations")) {
+      if (tolerations.insert(encode_json(toleration)).second)
+        plan.tolerations.push_back(toleration);
+    }
   }
   if (base_models.empty()) {
     return fail(Error::Kind::kInvalid,
@@ -191,7 +224,10 @@ Result<std::optional<GatewayPlan>> plan_gateway(const kinds::DynamoGraphDeployme
   if (choice.empty() || choice == "false") return std::nullopt;
   if (choice != "true")
     return bad_annotation(kinds::kGatewayAnnotation, choice, R"("true" or "false")");
-  GatewayPlan plan{.key = gateway_key(graph.metadata.key()), .graph = graph.metadata.name};
+  GatewayPlan plan{.key = gateway_key(graph.metadata.key()),
+                   .graph = graph.metadata.name,
+                   .labels = graph.spec.labels,
+                   .annotations = graph.spec.annotations};
   CHECK_OK(check_gateway_name(plan.key.name, members));
   CHECK_OK(read_gateway_settings(graph.metadata, plan));
   CHECK_OK(read_gateway_workers(members, plan));

@@ -25,6 +25,11 @@ struct GatewayPlan {
   std::string restart_id = {};
   GatewayArgs args = {};
   std::vector<std::string> secrets = {};  // for flags that name files; sorted
+  json::object scheduling = {};           // fields of the pod's spec, from the annotation
+  // The graph's spec.labels and spec.annotations, and its workers' tolerations.
+  kube::Labels labels = {};
+  kube::Labels annotations = {};
+  json::array tolerations = {};
 };
 
 // A component with what it inherits from its graph, and the name of its objects.

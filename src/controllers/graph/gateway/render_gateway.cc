@@ -114,6 +114,21 @@ void mount_secret(json::object& pod_spec, json::object& container, const SecretM
           json::object{{"name", mount.volume}, {"mountPath", mount.directory}, {"readOnly", true}});
 }
 
+json::object gateway_selector(const GatewayPlan& plan) {
+  return {{kinds::kSelectorLabel, plan.key.name}};
+}
+
+// A spread constraint without a selector would count no pods.
+void add_scheduling(json::object& pod_spec, const GatewayPlan& plan) {
+  if (!plan.tolerations.empty()) pod_spec["tolerations"] = plan.tolerations;
+  for (const auto& field : plan.scheduling) pod_spec[field.key()] = field.value();
+  if (!plan.scheduling.contains("topologySpreadConstraints")) return;
+  for (json::value& constraint : make_array(pod_spec, "topologySpreadConstraints")) {
+    if (json::object* fields = constraint.if_object())
+      fields->emplace("labelSelector", json::object{{"matchLabels", gateway_selector(plan)}});
+  }
+}
+
 json::object gateway_pod_spec(const GatewayPlan& plan, const RenderOptions& options) {
   const auto grace = std::chrono::ceil<std::chrono::seconds>(
       plan.args.drain_delay + plan.args.drain_limit + kGatewayExitTime);
@@ -137,23 +152,26 @@ json::object gateway_pod_spec(const GatewayPlan& plan, const RenderOptions& opti
   for (const std::string& name : plan.pull_secrets)
     make_array(spec, "imagePullSecrets").push_back(json::object{{"name", name}});
   add_pull_secrets(spec, options.pull_secrets);
+  add_scheduling(spec, plan);
   return spec;
 }
 
 kube::Labels gateway_labels(const GatewayPlan& plan) {
-  return {{std::string(kComponentLabel), std::string(kinds::kGatewayType)},
-          {std::string(kinds::kGraphDeploymentLabel), plan.graph}};
-}
-
-json::object gateway_selector(const GatewayPlan& plan) {
-  return {{kinds::kSelectorLabel, plan.key.name}};
+  kube::Labels labels{{std::string(kComponentLabel), std::string(kinds::kGatewayType)},
+                      {std::string(kinds::kGraphDeploymentLabel), plan.graph}};
+  labels.insert(plan.labels.begin(), plan.labels.end());
+  // These would make it a worker.
+  for (const std::string_view key : {kinds::kBaseModelHashLabel, kDiscoveryEnabledLabel})
+    labels.erase(std::string(key));
+  return labels;
 }
 
 Wanted gateway_deployment(const GatewayPlan& plan, const RenderOptions& options) {
   kube::Labels pod_labels = gateway_labels(plan);
-  pod_labels.emplace(kinds::kComponentTypeLabel, kinds::kGatewayType);
-  pod_labels.emplace(kinds::kSelectorLabel, plan.key.name);
+  pod_labels[std::string(kinds::kComponentTypeLabel)] = kinds::kGatewayType;
+  pod_labels[std::string(kinds::kSelectorLabel)] = plan.key.name;
   json::object metadata{{"labels", kube::to_json(pod_labels)}};
+  if (!plan.annotations.empty()) metadata["annotations"] = kube::to_json(plan.annotations);
   if (!plan.restart_id.empty()) make_object(metadata, "annotations")[kRestartAt] = plan.restart_id;
   json::object spec{
       {"selector", json::object{{"matchLabels", gateway_selector(plan)}}},
@@ -163,7 +181,7 @@ Wanted gateway_deployment(const GatewayPlan& plan, const RenderOptions& options)
       {"template",
        json::object{{"metadata", std::move(metadata)}, {"spec", gateway_pod_spec(plan, options)}}}};
   if (plan.replicas) spec["replicas"] = *plan.replicas;
-  Wanted deployment = wanted_object(kDeployments, plan.key, gateway_labels(plan));
+  Wanted deployment = wanted_object(kDeployments, plan.key, gateway_labels(plan), plan.annotations);
   deployment.object["spec"] = std::move(spec);
   return deployment;
 }
@@ -171,8 +189,8 @@ Wanted gateway_deployment(const GatewayPlan& plan, const RenderOptions& options)
 // The metrics port has no authentication, so it is left out: users put this Service behind load
 // balancers.
 Wanted gateway_service(const GatewayPlan& plan) {
-  Wanted service =
-      wanted_object(kServices, {plan.key.ns, service_name(plan.key.name)}, gateway_labels(plan));
+  Wanted service = wanted_object(kServices, {plan.key.ns, service_name(plan.key.name)},
+                                 gateway_labels(plan), plan.annotations);
   json::object& spec = make_object(service.object, "spec");
   const bool has_tls = !plan.tls_secret.empty() || plan.args.has("--tls-cert-file");
   spec["selector"] = gateway_selector(plan);
@@ -190,7 +208,7 @@ std::vector<Wanted> render_gateway(const GatewayPlan& plan, const RenderOptions&
   return {gateway_deployment(plan, options), gateway_service(plan)};
 }
 
-std::string gateway_source(const GatewayPlan& plan) {
+PodSource gateway_source(const GatewayPlan& plan) {
   json::object source{{"baseModels", kube::to_json(plan.base_models)},
                       {"frontend", plan.frontend_url},
                       {"tls", plan.tls_secret},
@@ -201,7 +219,12 @@ std::string gateway_source(const GatewayPlan& plan) {
   // Only if they are set, so that an upgrade keeps the pods of a gateway without them.
   if (!plan.args.flags.empty()) source["args"] = kube::to_json(plan.args.flags);
   if (!plan.secrets.empty()) source["secrets"] = kube::to_json(plan.secrets);
-  return fingerprint(source);
+  if (!plan.scheduling.empty()) source["scheduling"] = plan.scheduling;
+  // Release 0.2.0 passed none of these on.
+  const std::string former = fingerprint(source);
+  source["inherited"] =
+      json::array{kube::to_json(plan.labels), kube::to_json(plan.annotations), plan.tolerations};
+  return {.source = fingerprint(source), .former_source = former};
 }
 
 }  // namespace dynamod::controllers::graph

@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "controllers/graph/apply/pod_upkeep.h"
 #include "controllers/graph/gateway/gateway_plan.h"
 #include "controllers/graph/render/pod_template.h"
 #include "controllers/graph/render/wanted.h"
@@ -15,6 +16,6 @@ namespace dynamod::controllers::graph {
                                                  const RenderOptions& options);
 
 // Hash of what the user wrote for the gateway's pods. They are replaced only when it changes.
-[[nodiscard]] std::string gateway_source(const GatewayPlan& plan);
+[[nodiscard]] PodSource gateway_source(const GatewayPlan& plan);
 
 }  // namespace dynamod::controllers::graph

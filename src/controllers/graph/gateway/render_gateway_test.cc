@@ -355,10 +355,11 @@ TEST(RenderGateway, FitsThePodAndTheServiceToTheFlags) {
 }
 
 TEST(RenderGateway, ReplacesPodsWhenFlagsOrSecretsChange) {
-  const std::string plain = gateway_source(gateway_plan_with("a: b"));
-  EXPECT_EQ(gateway_source(gateway_plan_with("dynamod.dev/gateway-args: ' '")), plain);
-  EXPECT_NE(gateway_source(gateway_plan_with("dynamod.dev/gateway-args: --access-log")), plain);
-  EXPECT_NE(gateway_source(gateway_plan_with("dynamod.dev/gateway-secrets: a")), plain);
+  const std::string plain = gateway_source(gateway_plan_with("a: b")).source;
+  EXPECT_EQ(gateway_source(gateway_plan_with("dynamod.dev/gateway-args: ' '")).source, plain);
+  EXPECT_NE(gateway_source(gateway_plan_with("dynamod.dev/gateway-args: --access-log")).source,
+            plain);
+  EXPECT_NE(gateway_source(gateway_plan_with("dynamod.dev/gateway-secrets: a")).source, plain);
 }
 
 TEST(GatewayWorker, IsWarnedOfAdaptersThatOnlyItsEngineKnows) {

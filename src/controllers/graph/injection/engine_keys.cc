@@ -62,6 +62,7 @@ struct KeySource {
     kGenerated,       // by kGenerateAdminKey
     kSharedVariable,  // from a Secret or a ConfigMap
     kSharedFile,      // on a volume
+    kUnlisted,        // it may come from a Secret in envFrom
     kLocalVariable,   // only the engine's container has its value
     kArgument,        // written out in command or args
     kUnreadable,
@@ -69,6 +70,11 @@ struct KeySource {
 
   Kind kind = Kind::kNone;
   std::string name = {};  // of the variable or the file
+
+  // Containers read a Secret when they start, so after a rotation only the engine knows its key.
+  [[nodiscard]] bool is_variable() const {
+    return kind == Kind::kSharedVariable || kind == Kind::kUnlisted || kind == Kind::kLocalVariable;
+  }
 };
 
 bool generates_admin_key(const json::object& engine) {
@@ -92,7 +98,13 @@ KeySource key_source(const EngineKey& key, const json::object& engine,
   const engines::Word* value = flag != nullptr ? &flag->word : line.variables.find(key.variable);
   if (value == nullptr || value->is("")) {
     const bool is_admin = key.option == engines::Option::kAdminKey;
-    return {is_admin && generates_admin_key(engine) ? Kind::kGenerated : Kind::kNone};
+    if (is_admin) return {generates_admin_key(engine) ? Kind::kGenerated : Kind::kNone};
+    const auto is_secret = [](const json::value& from) {
+      return fields_of(from).contains("secretRef");
+    };
+    const bool may_be_set =
+        value == nullptr && std::ranges::any_of(array_in(engine, "envFrom"), is_secret);
+    return {may_be_set ? Kind::kUnlisted : Kind::kNone, std::string(key.variable)};
   }
   const std::string& name = value->origin.name;
   if (value->comes_from(engines::Origin::Kind::kVariable))
@@ -156,6 +168,11 @@ bool agent_has_key(const json::object& agent, const EngineKey& key) {
 
 void prepare_keys(json::object& engine, json::array& volumes, engines::EngineKind kind) {
   using Kind = KeySource::Kind;
+  // The hook of an earlier call may be for other keys.
+  if (writes_keys(engine)) {
+    make_object(engine, "lifecycle").erase("postStart");
+    if (object_in(engine, "lifecycle").empty()) engine.erase("lifecycle");
+  }
   const bool can_add_hook = value_in(object_in(engine, "lifecycle"), "postStart") == nullptr;
   json::array hook{"/bin/sh", "-c", kWriteKeys, "sh"};
   bool needs_hook = false;
@@ -168,7 +185,7 @@ void prepare_keys(json::object& engine, json::array& volumes, engines::EngineKin
     const KeySource source = key_source(key, engine, line);
     if (source.kind == Kind::kNone && key.option == engines::Option::kAdminKey)
       generate_admin_key(engine, line);
-    if (source.kind != Kind::kLocalVariable || !can_add_hook) continue;
+    if (!source.is_variable() || !can_add_hook) continue;
     hook.emplace_back(source.name);
     hook.emplace_back(key.file);
     needs_hook = true;
@@ -195,8 +212,8 @@ void share_keys(json::object& agent, const json::object& engine, const engines::
     const KeySource source = key_source(key, engine, line);
     if (source.kind == Kind::kSharedVariable)
       share_variable(agent, key.variable, engine, source.name);
-    const bool is_written = source.kind == Kind::kGenerated ||
-                            (source.kind == Kind::kLocalVariable && writes_keys(engine));
+    const bool is_written =
+        source.kind == Kind::kGenerated || (source.is_variable() && writes_keys(engine));
     if (!is_written && source.kind != Kind::kSharedFile) continue;
     const std::string_view file = is_written ? key.file : std::string_view(source.name);
     if (share_path(agent, engine, file))
@@ -216,6 +233,12 @@ std::vector<std::string> key_warnings(const json::object& engine,
           "the value of {0} or {1} cannot be passed to the agent: take it from a Secret with "
           "valueFrom, or set {1} for the agent too",
           key.flag, key.variable));
+    }
+    if (kind == Kind::kSharedVariable && !writes_keys(engine)) {
+      warnings.push_back(fmt::format(
+          "beside a postStart hook, the agent cannot follow a rotation of {}: restart the pods "
+          "after changing its Secret",
+          key.variable));
     }
     if (kind != Kind::kNone || key.option != engines::Option::kAdminKey) continue;
     warnings.push_back(fmt::format(

@@ -1,6 +1,6 @@
 // Passes an engine's API keys to the agent without repeating one in the pod's specification. A
-// Secret or a file is shared by reference. A literal, or the admin key that is generated for
-// SGLang, is written by the engine's container to a memory volume that the agent reads.
+// Secret or a file is shared by reference. The engine's container also writes each key that it has
+// in a variable to a memory volume, where the agent finds a literal, a generated or a rotated one.
 #pragma once
 
 #include <string>

@@ -243,7 +243,9 @@ TEST(Injection, SharesAKeyFromASecretByReference) {
         injected(fmt::format("{}, env: [{{name: {}, {}}}]", command, variable, kSecretSource));
     EXPECT_EQ(pod.agent_variable("VLLM_API_KEY"), R"({"secretKeyRef":{"name":"s","key":"k"}})")
         << command;
-    EXPECT_FALSE(pod.engine.contains("lifecycle"));
+    // After a rotation, only the engine's container knows the key in use.
+    EXPECT_THAT(encode_json(pod.engine.at("lifecycle")), HasSubstr(variable));
+    EXPECT_THAT(pod.agent_variable("DYNAMOD_ENGINE_API_KEY_FILE"), HasSubstr("/dynamod/keys/"));
   }
 }
 

@@ -170,6 +170,9 @@ json::object complete_container(const json::object& written, const ContainerCont
   json::array env = overlay_env(infrastructure_env(context.infrastructure),
                                 default_env(is_dynamo ? context.type : "", context.place,
                                             context.discovery, text_in(written, "name")));
+  if (is_dynamo)
+    env = overlay_env(std::move(env),
+                      dynamo_env(context.type, written, context.place, context.scope));
   env = overlay_env(std::move(env), array_in(written, "env"));
   if (context.type == kinds::kFrontend) disable_lora_allocation(env);
   const std::span<const Port> own_ports =

@@ -7,6 +7,7 @@
 #include <string_view>
 
 #include "base/document/json.h"
+#include "controllers/graph/render/dynamo_settings.h"
 #include "controllers/graph/render/env.h"
 
 namespace dynamod::controllers::graph {
@@ -19,6 +20,7 @@ struct ContainerContext {
   // Of a plain engine: it starts as its image does, and an agent beside it serves the port where
   // workers are asked.
   std::optional<std::int64_t> engine_port = {};
+  NamespaceScope scope = NamespaceScope::kPrefix;  // of a frontend
 };
 
 // `written` over the defaults of the type: its command, ports, three probes and environment. What

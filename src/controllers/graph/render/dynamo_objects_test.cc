@@ -98,6 +98,12 @@ void disable_allocation(json::object& object) {
   });
 }
 
+void drop_namespace_prefix(json::object& object) {
+  visit_main(object, [](json::object& main) {
+    erase_named(make_array(main, "env"), "DYN_NAMESPACE_PREFIX");
+  });
+}
+
 struct Difference {
   std::string_view what;
   void (*make_ours)(json::object&);
@@ -110,6 +116,7 @@ constexpr Difference kDifferences[] = {
     {"The version that made a graph decides nothing on one node", forget_origin_version},
     {"A frontend beside workers that take adapters knows of them", enable_adapters},
     {"Such a frontend routes an adapter to the workers that hold it", disable_allocation},
+    {"A frontend does not use the workers of a graph with a longer name", drop_namespace_prefix},
 };
 
 // --- comparing ---

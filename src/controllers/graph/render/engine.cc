@@ -167,12 +167,4 @@ std::optional<Addition> review_worker(const kinds::Component& component,
                   .is_warning = true};
 }
 
-std::vector<Addition> complete_frontend(kinds::Component& component) {
-  if (component.type != kinds::kFrontend) return {};
-  if (!enable_in_env(make_main_container(component.pod_template))) return {};
-  return {{"LoRAEnabled",
-           fmt::format("{} is beside workers that take adapters: it gets DYN_LORA_ENABLED=true",
-                       component.name)}};
-}
-
 }  // namespace dynamod::controllers::graph

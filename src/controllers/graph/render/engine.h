@@ -52,7 +52,4 @@ inline constexpr std::string_view kShellCommandEdited = "ShellCommandEdited";
 // DynamoModels will load adapters on this component.
 [[nodiscard]] bool takes_adapters(const kinds::Component& component);
 
-// A frontend beside workers that take adapters.
-[[nodiscard]] std::vector<Addition> complete_frontend(kinds::Component& component);
-
 }  // namespace dynamod::controllers::graph

@@ -79,8 +79,7 @@ json::array default_env(std::string_view type, const Place& place, Discovery dis
     for (const auto& [name, value] : kFrontendEnv) add(env, name, value);
   if (type == kinds::kEpp)
     for (const auto& [name, value] : kPickerEnv) add(env, name, value);
-  if (type == kinds::kFrontend || type == kinds::kEpp)
-    add(env, "DYN_NAMESPACE_PREFIX", place.dynamo_namespace);
+  if (type == kinds::kEpp) add(env, "DYN_NAMESPACE_PREFIX", place.dynamo_namespace);
   if (type == kinds::kPlanner)
     for (const auto& [name, value] : kPlannerEnv) add(env, name, value);
   if (kinds::is_worker_type(type))

@@ -33,7 +33,8 @@ void complete_sidecar(json::object& sidecar, const json::object& main,
   const ContainerContext context{.type = kinds::kFrontend,
                                  .place = component.place,
                                  .discovery = component.discovery,
-                                 .infrastructure = component.infrastructure};
+                                 .infrastructure = component.infrastructure,
+                                 .scope = component.scope};
   sidecar = complete_container(sidecar, context);
   json::array mounts = array_in(sidecar, "volumeMounts");
   for (const json::value& mount : array_in(main, "volumeMounts")) {
@@ -143,6 +144,7 @@ Result<json::object> render_pod_template(const kinds::DynamoComponentDeployment&
                                          const Place& place, const ComponentLabels& labels,
                                          const RenderOptions& options) {
   kinds::ComponentDeploymentSpec component = deployment.spec;
+  state_runtime_version(component);
   if (options.platform.has_ipv6_pods) move_engine_to_ipv6(component);
   json::object pod_spec = kinds::template_spec(component.pod_template);
   const VolumeGroup group = pod_spec.contains("securityContext") || options.platform.assigns_ids
@@ -153,7 +155,8 @@ Result<json::object> render_pod_template(const kinds::DynamoComponentDeployment&
                            .place = place,
                            .discovery = discovery_of(labels.annotations),
                            .infrastructure = options.infrastructure,
-                           .engine_port = engine_port(component)};
+                           .engine_port = engine_port(component),
+                           .scope = namespace_scope_of(deployment)};
   CHECK_OK(complete_containers(pod_spec, component, context));
   json::object& main = make_array(pod_spec, "containers").front().get_object();
   complete_engine_probes(main, component);

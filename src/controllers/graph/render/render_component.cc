@@ -12,6 +12,7 @@
 #include "controllers/graph/render/leftovers.h"
 #include "controllers/graph/render/pod_parts.h"
 #include "controllers/graph/workload/leader_worker_set.h"
+#include "controllers/graph/workload/workload.h"
 #include "kinds/conversion/conversion.h"
 #include "kube/encode.h"
 
@@ -25,14 +26,6 @@ std::string value_of(const kube::Labels& annotations, std::string_view key,
                      std::string_view usual) {
   const auto found = annotations.find(key);
   return std::string(found == annotations.end() ? usual : std::string_view(found->second));
-}
-
-// "2" is a number of pods, "25%" a part of them.
-json::value pods_or_percent(const std::string& text) {
-  const bool digits = !text.empty() && text.size() < 10 &&
-                      std::ranges::all_of(text, [](char c) { return c >= '0' && c <= '9'; });
-  if (digits) return std::stoi(text);
-  return json::string(text);
 }
 
 json::object rollout_strategy(const kube::Labels& annotations) {

@@ -11,6 +11,8 @@
 #include "controllers/graph/apply/documents.h"
 #include "controllers/graph/picker/endpoint_picker.h"
 #include "controllers/graph/render/accounts.h"
+#include "controllers/graph/render/disruption_budget.h"
+#include "controllers/graph/render/dynamo_settings.h"
 #include "controllers/graph/render/env.h"
 #include "controllers/graph/render/leftovers.h"
 #include "controllers/graph/render/pod_parts.h"
@@ -116,6 +118,7 @@ struct Shared {
   json::object leftovers;  // v1alpha1's services
   std::string framework;
   bool takes_adapters = false;
+  NamespaceScope scope = NamespaceScope::kExact;
 };
 
 RenderedComponent render_one(const Component& written, const Shared& shared,
@@ -133,6 +136,7 @@ RenderedComponent render_one(const Component& written, const Shared& shared,
                                      : complete_worker(spec, graph.spec.backend_framework);
   if (auto warning = review_worker(spec, shared.framework))
     result.additions.push_back(*std::move(warning));
+  if (auto warning = review_runtime(spec)) result.additions.push_back(*std::move(warning));
   if (const auto ignored = text_in(leftovers, "dynamoNamespace"); !ignored.empty())
     result.additions.push_back(
         {"FieldIgnored",
@@ -143,6 +147,7 @@ RenderedComponent render_one(const Component& written, const Shared& shared,
   if (!spec.replicas) spec.replicas = 1;
   spec.backend_framework = shared.framework;
   // After the source is computed, because it is nothing that the user wrote.
+  set_namespace_scope(spec, shared.scope);
   if (wants_gateway(graph) && takes_adapters(spec))
     add_below(spec.pod_template, "annotations",
               {{std::string(kGatewayAccounts), gateway_key(graph.metadata.key()).name}});
@@ -221,11 +226,20 @@ RenderedGraph render_graph(const DynamoGraphDeployment& graph, const GraphContex
   for (Component component : graph.spec.components) {
     inherit(component, graph, object_in(shared.leftovers, component.name));
     shared.takes_adapters = shared.takes_adapters || takes_adapters(component);
+    const auto past = context.past.find(component.name);
+    const bool is_adopted =
+        past != context.past.end() &&
+        (past->second.adopt || !past->second.adopted_source.empty() ||
+         (!past->second.object.empty() &&
+          past->second.object != object_name(graph.metadata.name, component.name)));
+    shared.scope = std::max(shared.scope, scope_needed_by(component, is_adopted));
     members.push_back({.component = std::move(component)});
   }
 
   RenderedGraph result;
-  for (const Component& component : graph.spec.components) {
+  for (Component component : graph.spec.components) {
+    if (const auto scaled = context.scaled.find(component.name); scaled != context.scaled.end())
+      component.replicas = scaled->second;
     const auto past = context.past.find(component.name);
     result.components.push_back(
         render_one(component, shared, past == context.past.end() ? ComponentPast{} : past->second));
@@ -250,6 +264,7 @@ RenderedGraph render_graph(const DynamoGraphDeployment& graph, const GraphContex
                                .dynamo_namespace = dynamo_namespace(ns, name, member.component)}));
   }
   append(result.first, render_claims(graph, leftovers));
+  append(result.first, render_budgets(graph));
   return result;
 }
 

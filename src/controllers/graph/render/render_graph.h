@@ -9,6 +9,7 @@
 #include "controllers/graph/render/engine.h"
 #include "controllers/graph/render/wanted.h"
 #include "kinds/graph/graph_deployment.h"
+#include "kinds/graph/scaled_replicas.h"
 
 namespace dynamod::controllers::graph {
 
@@ -26,6 +27,8 @@ struct GraphContext {
   // All graphs of the namespace that have a planner, this one among them if it has.
   std::vector<kube::OwnerReference> planners = {};
   std::vector<kube::OwnerReference> pickers = {};  // the same for endpoint pickers
+  // Of the scaling adapters. They count, whatever a client has written into the graph meanwhile.
+  kinds::ReplicaCounts scaled = {};
 };
 
 struct RenderedComponent {

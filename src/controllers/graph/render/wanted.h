@@ -39,6 +39,7 @@ inline constexpr kube::ResourceType kRoles{"rbac.authorization.k8s.io", "v1", "r
 inline constexpr kube::ResourceType kRoleBindings{"rbac.authorization.k8s.io", "v1", "rolebindings",
                                                   "RoleBinding"};
 using kube::kClaims;
+using kube::kDisruptionBudgets;
 
 // The kinds of other projects, which a cluster may lack.
 inline constexpr kube::ResourceType kLeaderWorkerSets{"leaderworkerset.x-k8s.io", "v1",

@@ -5,6 +5,9 @@
 
 #include <fmt/format.h>
 
+#include "base/document/json_fields.h"
+#include "controllers/graph/names.h"
+#include "controllers/graph/render/pod_parts.h"
 #include "protocol/lora/log_excerpt.h"
 #include "protocol/lora/worker_text.h"
 
@@ -43,10 +46,16 @@ std::string container_trouble(const kube::ContainerStatus& container) {
   return terminated ? end_text(container, *terminated) : "";
 }
 
+const kube::PodCondition* failed_scheduling(const kube::Pod& pod) {
+  const kube::PodCondition* scheduled = kube::find_condition(pod, "PodScheduled");
+  const bool has_failed =
+      scheduled != nullptr && scheduled->status == kube::ConditionStatus::kFalse;
+  return has_failed && !pod.metadata.deleting() ? scheduled : nullptr;
+}
+
 std::string trouble_of(const kube::Pod& pod) {
   if (pod.metadata.deleting() || kube::is_ready(pod)) return "";
-  const kube::PodCondition* scheduled = kube::find_condition(pod, "PodScheduled");
-  if (scheduled != nullptr && scheduled->status == kube::ConditionStatus::kFalse)
+  if (const kube::PodCondition* scheduled = failed_scheduling(pod))
     return "cannot be scheduled: " + lora::worker_text(scheduled->message);
   for (const auto& container : pod.status.init_container_statuses) {
     const auto& ended = container.state.terminated;
@@ -71,6 +80,23 @@ std::string pod_trouble(const std::vector<PodPtr>& pods) {
       return fmt::format("pod {}: {}", pod->metadata.name, text);
   }
   return "";
+}
+
+std::string stuck_update_remedy(const Child& workload, const std::vector<PodPtr>& pods) {
+  const json::object& status = fields_of(workload.status);
+  const std::int64_t desired = integer_in(fields_of(workload.spec), "replicas", 1);
+  const bool has_old_pods = integer_in(status, "replicas") > integer_in(status, "updatedReplicas");
+  const auto lacks_room = [](const PodPtr& pod) {
+    const kube::PodCondition* scheduled = failed_scheduling(*pod);
+    return scheduled != nullptr && scheduled->message.contains("Insufficient");
+  };
+  if (!has_old_pods || integer_in(status, "readyReplicas") < desired ||
+      std::ranges::none_of(pods, lacks_room))
+    return "";
+  return fmt::format(
+      "; the old pods keep their resources until a new one is ready: to stop one first, give the "
+      "component's podTemplate the annotation {}: \"1\"",
+      kMaxUnavailable);
 }
 
 }  // namespace dynamod::controllers::graph

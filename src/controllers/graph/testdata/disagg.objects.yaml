@@ -95,7 +95,6 @@ spec:
         - {name: DYN_DISCOVERY_BACKEND, value: kubernetes}
         - {name: DYNAMO_PORT, value: "8000"}
         - {name: DYN_HTTP_PORT, value: "8000"}
-        - {name: DYN_NAMESPACE_PREFIX, value: demo-disagg}
         - {name: HF_HOME, value: /cache}
         command: [python3]
         args: [-m, dynamo.frontend]

@@ -101,7 +101,6 @@ spec:
         - {name: DYN_DISCOVERY_BACKEND, value: kubernetes}
         - {name: DYNAMO_PORT, value: "8000"}
         - {name: DYN_HTTP_PORT, value: "8000"}
-        - {name: DYN_NAMESPACE_PREFIX, value: default-my-deployment}
         - {name: DYN_LORA_ENABLED, value: "true"}
         - {name: DYN_LORA_ALLOCATION_ENABLED, value: "false"}
         command: [python3]

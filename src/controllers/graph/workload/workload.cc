@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "base/text/ascii.h"
 #include "controllers/graph/names.h"
 
 namespace dynamod::controllers::graph {
@@ -40,6 +41,11 @@ std::span<const std::string_view> pod_template_paths(const kube::ResourceType& t
   if (type == kLeaderWorkerSets) return kSetTemplates;
   if (type == kDeployments) return kDeploymentTemplates;
   return {};
+}
+
+json::value pods_or_percent(std::string_view text) {
+  const bool is_number = !text.empty() && text.size() < 10 && std::ranges::all_of(text, is_digit);
+  return is_number ? json::value(std::stoi(std::string(text))) : json::value(json::string(text));
 }
 
 kube::ObjectKey workload_key(const kinds::DynamoComponentDeployment& component,

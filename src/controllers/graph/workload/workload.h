@@ -26,4 +26,7 @@ namespace dynamod::controllers::graph {
 [[nodiscard]] kube::ObjectKey workload_key(const kinds::DynamoComponentDeployment& component,
                                            const std::vector<ChildPtr>& owned_sets = {});
 
+// "2" is a number of pods, "25%" a part of them.
+[[nodiscard]] json::value pods_or_percent(std::string_view text);
+
 }  // namespace dynamod::controllers::graph

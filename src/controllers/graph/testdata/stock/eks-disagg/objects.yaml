@@ -113,7 +113,6 @@ spec:
         - {name: DYN_DISCOVERY_BACKEND, value: kubernetes}
         - {name: DYNAMO_PORT, value: "8000"}
         - {name: DYN_HTTP_PORT, value: "8000"}
-        - {name: DYN_NAMESPACE_PREFIX, value: demo-eks-disagg}
         - {name: HF_HOME, value: /home/dynamo/.cache/huggingface}
         resources: {limits: {cpu: "8"}, requests: {cpu: "8"}}
         volumeMounts:

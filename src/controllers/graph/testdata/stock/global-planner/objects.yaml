@@ -105,6 +105,7 @@ spec:
         image: "nvcr.io/nvidia/ai-dynamo/vllm-runtime:1.3.1"
         command: [python3, -m, dynamo.frontend]
         args: [--router-mode, round-robin, --namespace, demo-gp-ctrl]
+    metadata: {annotations: {dynamod.dev/namespace-scope: prefix}}
   replicas: 1
 ---
 apiVersion: apps/v1
@@ -116,6 +117,7 @@ metadata:
     nvidia.com/dynamo-component: Frontend
     nvidia.com/dynamo-graph-deployment-name: gp-ctrl
     nvidia.com/dynamo-namespace: demo-gp-ctrl
+  annotations: {dynamod.dev/namespace-scope: prefix}
 spec:
   selector: {matchLabels: {nvidia.com/selector: gp-ctrl-frontend}}
   strategy: {type: RollingUpdate, rollingUpdate: {maxSurge: 25%, maxUnavailable: 25%}}
@@ -130,6 +132,7 @@ spec:
         nvidia.com/dynamo-namespace: demo-gp-ctrl
         nvidia.com/metrics-enabled: "true"
         nvidia.com/selector: gp-ctrl-frontend
+      annotations: {dynamod.dev/namespace-scope: prefix}
     spec:
       containers:
       - name: main
@@ -181,6 +184,7 @@ metadata:
     nvidia.com/dynamo-discovery-enabled: "true"
     nvidia.com/dynamo-graph-deployment-name: gp-ctrl
     nvidia.com/dynamo-namespace: demo-gp-ctrl
+  annotations: {dynamod.dev/namespace-scope: prefix}
 spec:
   selector:
     nvidia.com/dynamo-component: Frontend

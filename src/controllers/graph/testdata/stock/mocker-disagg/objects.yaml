@@ -107,7 +107,6 @@ spec:
         - {name: DYN_DISCOVERY_BACKEND, value: kubernetes}
         - {name: DYNAMO_PORT, value: "8000"}
         - {name: DYN_HTTP_PORT, value: "8000"}
-        - {name: DYN_NAMESPACE_PREFIX, value: demo-mocker-disagg}
         terminationMessagePolicy: FallbackToLogsOnError
         volumeMounts: [{name: shared-memory, mountPath: /dev/shm}]
       volumes: [{name: shared-memory, emptyDir: {medium: Memory, sizeLimit: 8Gi}}]
@@ -220,7 +219,7 @@ spec:
         - {name: DYN_PARENT_DGD_K8S_NAMESPACE, value: demo}
         - {name: DYN_DISCOVERY_BACKEND, value: kubernetes}
         - {name: DYN_FORWARDPASS_METRIC_PORT, value: "20380"}
-        - {name: DYN_HEALTH_CHECK_ENABLED, value: "false"}
+        - {name: DYN_HEALTH_CHECK_ENABLED, value: "true"}
         - {name: DYN_SYSTEM_ENABLED, value: "true"}
         - {name: DYN_SYSTEM_PORT, value: "9090"}
         - {name: DYN_SYSTEM_USE_ENDPOINT_HEALTH_STATUS, value: '["generate"]'}
@@ -340,7 +339,7 @@ spec:
         - {name: DYN_PARENT_DGD_K8S_NAMESPACE, value: demo}
         - {name: DYN_DISCOVERY_BACKEND, value: kubernetes}
         - {name: DYN_FORWARDPASS_METRIC_PORT, value: "20380"}
-        - {name: DYN_HEALTH_CHECK_ENABLED, value: "false"}
+        - {name: DYN_HEALTH_CHECK_ENABLED, value: "true"}
         - {name: DYN_SYSTEM_ENABLED, value: "true"}
         - {name: DYN_SYSTEM_PORT, value: "9090"}
         - {name: DYN_SYSTEM_USE_ENDPOINT_HEALTH_STATUS, value: '["generate"]'}

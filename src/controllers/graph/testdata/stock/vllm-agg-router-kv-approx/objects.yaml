@@ -105,7 +105,6 @@ spec:
         - {name: DYN_DISCOVERY_BACKEND, value: kubernetes}
         - {name: DYNAMO_PORT, value: "8000"}
         - {name: DYN_HTTP_PORT, value: "8000"}
-        - {name: DYN_NAMESPACE_PREFIX, value: demo-vllm-agg-router-kv-approx}
         - {name: DYN_ROUTER_MODE, value: kv}
         livenessProbe:
           httpGet: {path: /live, port: http, scheme: HTTP}

@@ -98,7 +98,6 @@ spec:
         - {name: DYN_DISCOVERY_BACKEND, value: kubernetes}
         - {name: DYNAMO_PORT, value: "8000"}
         - {name: DYN_HTTP_PORT, value: "8000"}
-        - {name: DYN_NAMESPACE_PREFIX, value: demo-vllm-agg-router}
         - {name: DYN_ROUTER_MODE, value: kv}
         command: [python3]
         args: [-m, dynamo.frontend]

@@ -102,7 +102,6 @@ spec:
         - {name: DYN_DISCOVERY_BACKEND, value: kubernetes}
         - {name: DYNAMO_PORT, value: "8000"}
         - {name: DYN_HTTP_PORT, value: "8000"}
-        - {name: DYN_NAMESPACE_PREFIX, value: demo-vllm-agg-tracing}
         - {name: DYN_LOGGING_JSONL, value: "true"}
         - name: OTEL_EXPORTER_OTLP_TRACES_ENDPOINT
           value: "http://tempo.observability.svc.cluster.local:4317"

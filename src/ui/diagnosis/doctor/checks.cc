@@ -140,6 +140,32 @@ std::optional<Finding> check_version(const Installation& installation,
                  std::move(remedy)};
 }
 
+// An operator goes with its namespace, and nobody then removes the finalizers of the models there.
+std::optional<Finding> check_namespace(const InstallationFacts& facts, ui::ShellCommands commands) {
+  if (!facts.is_namespace_terminating) return std::nullopt;
+  // By now, only the webhooks may be left of the operator, and a namespaced one has none.
+  const Installation& installation = facts.installation;
+  const auto hooks = facts.objects.find(std::string(cli::kWebhookConfigurationName));
+  const bool has_hooks = hooks != facts.objects.end() && hooks->second;
+  std::string home = installation.options.ns;
+  if (installation.form == InstallForm::kNotFound)
+    home = has_hooks ? string_at(*hooks->second, "webhooks[0].clientConfig.service.namespace")
+                     : facts.ns;
+  if (home != facts.ns || installation.form == InstallForm::kOneMachine) return std::nullopt;
+  commands = commands.in(facts.ns);
+  commands.plugin_name = "dynamod";
+  commands.other_flags.clear();
+  std::vector<std::string> words{"uninstall", "--keep-objects"};
+  if (!has_webhooks(facts)) words.emplace_back("--namespaced");
+  return Finding{
+      "namespace",
+      Verdict::kBroken,
+      "NamespaceTerminating",
+      facts.ns + " is being deleted with its operator, so its models keep their finalizers",
+      {.advice = "Remove the finalizers, so that the deletion can end.",
+       .fix = {commands.plugin(words)}}};
+}
+
 Finding check_health(const std::string& check, const PodsHealth& health, const std::string& scope,
                      const ui::ShellCommands& commands) {
   if (health.unread) return {check, Verdict::kUnknown, "NotChecked", health.unread->message};
@@ -196,6 +222,7 @@ Report diagnose_installation(const InstallationFacts& facts, const ui::ShellComm
   Report report{.subject = cli::version_text(), .findings = {check_server(facts, commands)}};
   if (!facts.version) return report;
   std::vector<Finding>& findings = report.findings;
+  if (auto ending = check_namespace(facts, commands)) findings.push_back(*std::move(ending));
   findings.push_back(check_definitions(facts, commands));
   findings.push_back(check_operator(facts.installation, facts.scope, facts.now, commands));
   if (auto version = check_version(facts.installation, commands))

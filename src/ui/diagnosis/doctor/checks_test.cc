@@ -92,6 +92,14 @@ TEST(Doctor, PassesEachFormOfInstallation) {
   }
 }
 
+TEST(Doctor, GivesTheCommandThatEndsANamespaceWhoseOperatorIsGone) {
+  Installed installed({.scope = cli::InstallScope::kNamespace});
+  installed.deployments = installed.leases = {};
+  installed.facts.is_namespace_terminating = true;
+  EXPECT_THAT(report_text(installed.report()),
+              HasSubstr("dynamod uninstall --keep-objects --namespaced"));
+}
+
 struct Fault {
   std::function<void(Installed&)> arrange;
   Verdict verdict;
@@ -107,6 +115,7 @@ std::vector<Fault> installation_faults() {
   return {
       {[](Installed& i) { i.facts.version = fail(Error::Kind::kUnavailable, "refused"); }, kBroken, "ApiServerUnreachable", "refused"},
       {[](Installed& i) { i.facts.version = json::object{{"gitVersion", "v1.29.1-eks"}}; }, kBroken, "KubernetesTooOld", "1.30"},
+      {[](Installed& i) { i.facts.is_namespace_terminating = true; }, kBroken, "NamespaceTerminating", "dynamod uninstall --keep-objects"},
       {[=](Installed& i) { i.facts.objects.at(kModelCrd) = missing; }, kBroken, "CRDOutdated",
        "dynamod manifests --namespace ops --part=cluster | kubectl apply --server-side --force-conflicts -f - --context c"},
       {[](Installed& i) { i.object(kModelCrd).erase("status"); }, kBroken, "CRDOutdated", "is not established"},

@@ -228,6 +228,10 @@ Task<InstallationFacts> gather_installation_facts(ClusterReader& reader, std::st
   if (!facts.version) co_return facts;
   facts.installation = co_await find_installation(reader, ns);
   facts.now = reader.clock().wall();
+  const kube::ObjectKey own{"", ns};
+  const auto name_space = co_await reader.client().get(kube::kNamespaces, own);
+  facts.is_namespace_terminating =
+      name_space && string_at(*name_space, "status.phase") == "Terminating";
   co_await read_objects(reader, &facts);
   const InstallForm form = facts.installation.form;
   if (form == InstallForm::kLeaseOnly || form == InstallForm::kNotFound) infer_options(facts);

@@ -38,6 +38,7 @@ struct InstallationFacts {
   // The CRDs and webhook configurations of the manifests, by name.
   std::map<std::string, Result<json::value>> objects = {};
   bool serves_models = true;
+  bool is_namespace_terminating = false;  // the user's
   Listing webhook_slices = {};
   Result<> invalid_model_dry_run = {};  // only admission refuses this model
   Result<> graph_dry_run = {};          // of a valid v1alpha1 graph

@@ -241,7 +241,7 @@ class Announcer {
 Announced Announced::from_status(const kinds::DynamoModel& model, WallTime now) {
   Announced announced;
   for (const kube::Condition& condition : model.status.conditions) {
-    if (std::string problem = problem_of(condition); !problem.empty())
+    if (const std::string problem = problem_of(condition); !problem.empty())
       announced.problems.insert(problem);
   }
   const auto* ready =

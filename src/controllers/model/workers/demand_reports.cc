@@ -26,7 +26,7 @@ auto failures_in(const std::vector<DemandReport>& reports) {
 
 std::vector<std::string> DemandReports::set(const Text& pod_uid, const worker::ListOutcome& list) {
   std::map<std::string, std::vector<DemandReport>> now;  // by model UID
-  if (auto before = models_by_pod_.extract(pod_uid)) {
+  if (const auto before = models_by_pod_.extract(pod_uid)) {
     for (const std::string& uid : before.mapped()) now[uid];
   }
   for (const worker::ResidentCopy& copy : list.resident)

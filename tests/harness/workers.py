@@ -138,8 +138,8 @@ class Fleet:
     def _discovery(self, address: str) -> dict[str, str]:
         store = self.folder / "discovery"
         store.mkdir(parents=True, exist_ok=True)
-        # From 1.4 on the last one is an address, before it an interface.
-        interface = address if self._release >= (1, 4) else "lo"
+        # From 1.6 on the last one is an address, before it an interface.
+        interface = address if self._release >= (1, 6) else "lo"
         backend = "etcd" if self._etcd else "file"
         return {
             "DYN_DISCOVERY_BACKEND": backend, "DYN_STORE_KV": backend, "DYN_FILE_KV": str(store),

@@ -70,7 +70,7 @@ def serves(fleet, flags, variables):
     frontend = fleet.launch_frontend(*flags, variables=variables)
 
     def has_refused():
-        return re.search(r"ERROR.*(LoRA|DYN_LORA)", frontend.log.read_text(errors="replace"))
+        return re.search(r"(ERROR|failed).*(LoRA|DYN_LORA)", frontend.log.read_text(errors="replace"))
 
     frontend.wait_until(lambda: workers.served_models() or has_refused(), 120, f"model or refusal with {flags}")
     is_listed = bool(workers.served_models())

@@ -87,7 +87,7 @@ test-core: configure-dev ## The same without the tests of src/local, the whole p
 
 test-all: ## Run every suite and lint, go on after a failure, and sum up (needs root, Go 1.26 and 8 GB of memory)
 	@SANITIZE=1 $(PYTHON) tools/run-suites lint test test-up test-browser test-kubernetes test-cluster test-streams test-clients test-differential \
-	  test-oracles test-kill test-openapi test-sources test-gateway test-monitoring test-monitoring-go test-engine-rules test-engines test-packages test-demo \
+	  test-oracles test-kill test-openapi test-sources test-gateway test-dynamo test-monitoring test-monitoring-go test-engine-rules test-engines test-packages test-demo \
 	  test-standalone test-threads test-upgrade test-sim test-cluster-ipv6 test-cluster-users test-cluster-upgrade test-multinode test-kubernetes-lws test-arm64
 
 SEEDS := 200
@@ -156,6 +156,9 @@ test-sources: release-for-tests ## Fetch adapters from servers that others wrote
 
 test-gateway: release-for-tests ## Send the gateway aiperf's load and bad input, and stop and kill its workers
 	@tests/e2e/gateway/run
+
+test-dynamo: release-for-tests ## Release versions, fail workers and flood a gateway in front of Dynamo's real runtime and frontend
+	@tests/e2e/dynamo/run
 
 test-monitoring: release-for-tests ## Scrape the demo with Prometheus, test the alerts with promtool and Argo CD's health checks with Lua
 	@tools/bootstrap monitoring

@@ -390,7 +390,8 @@ std::vector<std::string> Adapters::capabilities() const {
         placement::kCanUsePeers, placement::kCanSupersede}) {
     words.emplace_back(word);
   }
-  if (!services_.engine.traits().has_frontend) words.emplace_back(placement::kCanCarry);
+  words.emplace_back(services_.engine.traits().has_frontend ? placement::kCanShare
+                                                            : placement::kCanCarry);
   if (options_.naming == Naming::kVersioned) words.emplace_back(placement::kCanHoldVersions);
   if (progress_) words.emplace_back(placement::kCanJudgeProgress);
   return words;

@@ -93,6 +93,7 @@ class Adapters {
 
   [[nodiscard]] std::optional<engines::EngineVersion> engine_version() const { return version_; }
 
+  [[nodiscard]] placement::DynamoInstance instance() const { return instance_; }
   // Empty until the engine has listed a base model.
   [[nodiscard]] const std::optional<placement::EngineModels>& models() const { return models_; }
 
@@ -216,6 +217,7 @@ class Adapters {
   std::optional<ProgressReport> progress_;  // empty without a ProgressMonitor
   std::optional<placement::EngineModels> models_;
   std::optional<engines::EngineVersion> version_;
+  placement::DynamoInstance instance_;
   std::uint64_t failed_polls_ = 0;  // in a row
   SteadyTime healthy_at_{};
   std::optional<SteadyTime> asleep_at_;  // when a load last found the engine asleep

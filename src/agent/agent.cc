@@ -11,7 +11,7 @@ Agent::Agent(const Adapters::Services& services, AdaptersOptions options)
       leases_({services.context(), services.storage, adapters_, drain_}),
       feed_(services, adapters_, drain_),
       loras_(services.clock, services.metrics, adapters_, leases_.loader()),
-      placement_({services.storage, adapters_, leases_, drain_, feed_, loras_}) {
+      placement_({services.clock, services.storage, adapters_, leases_, drain_, feed_, loras_}) {
   adapters_.on_readiness_change([this] { leases_.wake_requests(); });
 }
 

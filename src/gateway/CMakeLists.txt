@@ -13,11 +13,13 @@ dynamod_layer(gateway
     attempts/agent_answer.cc attempts/agent_dispatcher.cc attempts/attempts.cc attempts/dispatcher.cc
     attempts/retry_policy.cc attempts/upstream_client.cc
     frontend/frontend_dispatcher.cc frontend/frontend_plan.cc
+    frontend/frontend_answer.cc frontend/frontend_fleet.cc frontend/frontend_queue.cc frontend/queue_keeper.cc
   TESTS
     agent_token_test.cc gateway_test.cc catalogue/catalogue_test.cc catalogue/version_choice_test.cc
     requests/adapter_usage_test.cc requests/canary_test.cc requests/clients_test.cc
     requests/headers_test.cc requests/request_handler_test.cc requests/version_usage_test.cc
     requests/scale_from_zero_test.cc requests/stored_responses_test.cc requests/tenants_test.cc requests/usage_test.cc
     attempts/agent_answer_test.cc attempts/agent_dispatcher_test.cc attempts/sick_workers_test.cc
-    frontend/frontend_dispatcher_test.cc frontend/frontend_plan_test.cc
+    frontend/frontend_dispatcher_test.cc frontend/frontend_plan_test.cc frontend/frontend_queue_test.cc
+    frontend/steering_test.cc frontend/versioned_names_test.cc
   TEST_USES testing)

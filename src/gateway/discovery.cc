@@ -39,6 +39,12 @@ ModelPtr model_of(const runtime::ErasedObject& object) {
   return stored != nullptr && stored->model ? ModelPtr(object, &*stored->model) : nullptr;
 }
 
+std::string worker_selector(const GatewayOptions& options) {
+  if (options.graph.empty()) return std::string(kinds::kBaseModelHashLabel);
+  return fmt::format("{},{}={}", kinds::kBaseModelHashLabel, kinds::kGraphDeploymentLabel,
+                     options.graph);
+}
+
 Result<> first_list(std::string_view resource, const runtime::Contact& contact) {
   if (contact.synced) return {};
   return fail(Error::Kind::kUnavailable,
@@ -55,8 +61,7 @@ Discovery::Discovery(const runtime::InformerServices& services, http::Transport&
       upstream_(upstream_of(options)),
       followers_(services.context(), workers, router, token, upstream_),
       models_(services, kinds::DynamoModel::kType, {.ns = options.name_space}, decode_model),
-      pods_(services,
-            {.ns = options.name_space, .label_selector = std::string(kinds::kBaseModelHashLabel)}) {
+      pods_(services, {.ns = options.name_space, .label_selector = worker_selector(options)}) {
   models_.on_change([this](const runtime::ErasedObject& before, const runtime::ErasedObject& now) {
     model_changed(before, now);
   });

@@ -41,6 +41,7 @@ Gateway::Gateway(const GatewayServices& services, const GatewayOptions& options)
       observability_(services.metrics),
       sick_(services.log),
       tasks_(services.executor) {
+  if (has_fair_queue(options)) queues_.emplace(context_, shared_, services.workers);
   discovery_.on_contact([this] { shared_.is_synced = discovery_.synced().has_value(); });
   observability_.add_ready_check("gateway", [this] { return readiness(); });
 }
@@ -49,6 +50,9 @@ void Gateway::start() {
   discovery_.start();
   tasks_.spawn("age the adapters' usage", age_usage());
   tasks_.spawn("review the workers", review_workers());
+  if (!queues_) return;
+  tasks_.spawn("review the queues", queues_->review_queues());
+  tasks_.spawn("share the windows", queues_->share_windows());
 }
 
 Task<> Gateway::stop() {
@@ -75,7 +79,8 @@ Async<http::Response> Gateway::handle(http::Request request) {
     CO_TRY(const std::string text, co_await http::read_all(std::move(response.body), SIZE_MAX));
     response.body =
         http::text_body(text + sick_.metrics_text() + demand_metrics_text(shared_.router) +
-                        shared_.usage.metrics_text() + shared_.keys.accounts().metrics_text());
+                        (queues_ ? queues_->metrics_text() : "") + shared_.usage.metrics_text() +
+                        shared_.keys.accounts().metrics_text());
   }
   co_return response;
 }

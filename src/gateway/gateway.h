@@ -2,8 +2,11 @@
 // that serves requests has a RequestHandler (requests/request_handler.h) on shared().
 #pragma once
 
+#include <optional>
+
 #include "base/task_group.h"
 #include "gateway/discovery.h"
+#include "gateway/frontend/queue_keeper.h"
 #include "gateway/shared_state.h"
 #include "gateway/workers/sick_report.h"
 #include "http/server/observability.h"
@@ -45,6 +48,7 @@ class Gateway final : public http::Handler {
   Discovery discovery_;
   http::Observability observability_;
   SickReport sick_;
+  std::optional<QueueKeeper> queues_;
   bool was_ready_ = false;
   TaskGroup tasks_;
 };

@@ -17,6 +17,9 @@ namespace dynamod::gateway {
 // Leaves time for an answer within the 10 minutes that the SDKs wait.
 inline constexpr Duration kHoldLimitMax = std::chrono::minutes(5);
 
+// The --router-mode of Dynamo's frontend, which decides whether a request can be pinned.
+enum class RouterMode : std::uint8_t { kOther, kRoundRobin, kKv };
+
 struct GatewayOptions {
   std::string name_space = {};
   std::vector<std::string> base_models = {};  // empty: all of the namespace
@@ -34,7 +37,15 @@ struct GatewayOptions {
   std::vector<std::string> cors_origins = {};     // from parse_origin()
   std::vector<std::string> forward_headers = {};  // from parse_forward_header()
   bool keeps_stream_options = false;              // no engine is asked for a stream's usage
+  std::string graph = {};                         // if set, only its pods are workers
+  // These two matter only with `frontend`.
+  RouterMode frontend_router_mode = RouterMode::kOther;
+  bool no_fair_queue = false;
 };
+
+[[nodiscard]] inline bool has_fair_queue(const GatewayOptions& options) {
+  return options.frontend && !options.no_fair_queue;
+}
 
 [[nodiscard]] inline Upstream upstream_of(const GatewayOptions& options) {
   return options.frontend ? Upstream::kFrontend : Upstream::kAgents;

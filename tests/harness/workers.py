@@ -67,6 +67,7 @@ class Fleet:
     def __init__(self, folder: Path, version: str = "1.6.1"):
         self.folder = folder
         self.data = tiny_model.ensure(CACHE)
+        self.script = REPOSITORY / "examples" / "dynamo" / "engine" / "light_worker.py"
         self.workers: dict[str, Process] = {}
         self.frontend: Process | None = None
         self._release = tuple(map(int, version.split(".")[:2]))
@@ -88,7 +89,6 @@ class Fleet:
 
     def start_worker(self, address: str, *options: str, lora: bool = True, variables: dict | None = None) -> Process:
         """Serving on address:9090 when this returns."""
-        script = REPOSITORY / "examples" / "dynamo" / "engine" / "light_worker.py"
         environment = {
             **self._discovery(address), **_S3_ENVIRONMENT,
             "DYN_SYSTEM_HOST": address, "DYN_SYSTEM_PORT": str(WORKER_PORT), "DYN_SYSTEM_ENABLED": "true",
@@ -96,7 +96,7 @@ class Fleet:
             "DYN_LORA_ENABLED": str(lora).lower(), "DYN_LORA_PATH": str(self.folder / f"loras-{address}"),
             **(variables or {}),
         }
-        process = Process(f"worker {address}", [self.python, script, self.data / "model", "--name", BASE_MODEL, *options],
+        process = Process(f"worker {address}", [self.python, self.script, self.data / "model", "--name", BASE_MODEL, *options],
                           self.folder / f"worker-{address}.log", environment)
         self.workers[address] = process
         process.wait_until(lambda: _answers(f"{worker_url(address)}/health"), 60, "healthy answer")

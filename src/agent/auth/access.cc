@@ -10,6 +10,7 @@
 #include "protocol/inference/routes.h"
 #include "protocol/placement/capabilities.h"
 #include "protocol/placement/holdings.h"
+#include "protocol/placement/window_shares.h"
 #include "protocol/worker/lora_api.h"
 
 namespace dynamod::agent {
@@ -36,6 +37,7 @@ constexpr auto kFixedRoutes = std::to_array<FixedRoute>({
     {"POST", placement::kResolvePath, Route::kControl},
     {"POST", placement::kRevocationsPath, Route::kControl},
     {"GET", placement::kHoldingsPath, Route::kPlacement},
+    {"POST", placement::kSharesPath, Route::kPlacement},
     {"POST", placement::kEnsurePath, Route::kEnsure},
     {"GET", inference::kModelsPath, Route::kDirectInference},
 });

@@ -22,7 +22,7 @@ enum class Route : std::uint8_t {
   kList,             // GET /v1/loras
   kControl,          // load, unload, resolve and revoke
   kEnsure,           // a load on demand; the operator loads canaries with it
-  kPlacement,        // holdings, and inference with a gateway's headers
+  kPlacement,        // holdings, shares, and inference with a gateway's headers
   kDirectInference,  // without those headers
   kFiles,            // cached files, for peers
   kOther,

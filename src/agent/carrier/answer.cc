@@ -132,7 +132,8 @@ class RelayedBody final : public http::Body {
     // The copy may be gone by now, but its name in the engine contains the client's.
     const std::string_view digest = value.substr(value.find('@') + 1);
     const std::optional<std::string> name = parse_versioned_name(value, digest);
-    return name && digest.size() == kNameDigestDigits ? json_escaped(*name) : std::string(value);
+    return name && digest.size() == placement::kNameDigestDigits ? json_escaped(*name)
+                                                                 : std::string(value);
   }
 
   std::string filter(std::string piece) {

@@ -17,7 +17,7 @@ bool is_kept_copy(const CopyEntry& copy) {
 
 // A released copy is reported as gone: a gateway would otherwise use it forever.
 bool is_offered(const Resident& resident, RequestPath path) {
-  if (path == RequestPath::kAroundAgent) return resident.state != ResidentState::kUnloading;
+  if (path == RequestPath::kByName) return resident.state != ResidentState::kUnloading;
   return resident.is_open() && resident.role != Role::kReleased;
 }
 
@@ -69,7 +69,7 @@ std::vector<CopyPtr> CopyIndex::copies_of(const std::string& uid) const {
 }
 
 void CopyIndex::bind(const placement::Version& version, const ResidentPtr& resident, Track track) {
-  if (path_ == RequestPath::kAroundAgent) {
+  if (path_ == RequestPath::kByName) {
     if (resident->kept_version.value_or(version) != version) return;
     unbind_all(*resident);
   }
@@ -83,7 +83,7 @@ void CopyIndex::bind(const placement::Version& version, const ResidentPtr& resid
   }
   copy->is_overwritten = false;
   changed(copy, Urgency::kHoldings);
-  if (path_ == RequestPath::kThroughAgent && !copy->is_canary) mark_overwritten(copy);
+  if (path_ == RequestPath::kByVersion && !copy->is_canary) mark_overwritten(copy);
   if (resident->versions.size() <= kVersionsPerResidentMax) return;
   const std::size_t oldest = resident->kept_version == resident->versions.front() ? 1 : 0;
   unbind(CopyPtr(copies_.at(resident->versions[oldest])));

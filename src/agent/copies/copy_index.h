@@ -35,12 +35,13 @@ using CopyPtr = std::shared_ptr<CopyEntry>;
 
 enum class Urgency : std::uint8_t { kCounts, kHoldings };
 
-// How requests reach the engine.
+// How a request finds its copy.
 enum class RequestPath : std::uint8_t {
-  kThroughAgent,
-  // A frontend routes by name to whatever is in the engine. So that gateways know which weights
-  // that is, a resident is reported under exactly one version, for as long as it may be loaded.
-  kAroundAgent,
+  kByVersion,  // through the agent, or through a frontend by a versioned name
+  // A frontend routes by the clients' name to whatever is in the engine. So that gateways know
+  // which weights that is, a resident is reported under exactly one version, for as long as it may
+  // be loaded.
+  kByName,
 };
 
 class CopyIndex {

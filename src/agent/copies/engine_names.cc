@@ -1,15 +1,13 @@
-// Versioned names outlive the agent in its engine, so their form must not change.
+// A name is versioned only if encoding its parts gives it back.
 #include "agent/copies/engine_names.h"
 
-#include <fmt/format.h>
-
 #include "base/text/url.h"
+#include "protocol/placement/version.h"
 
 namespace dynamod::agent {
 
 std::string engine_name_of(Naming naming, std::string_view name, std::string_view digest) {
-  if (naming == Naming::kUnchanged || digest.empty()) return std::string(name);
-  return fmt::format("{}@{}", percent_encode(name, "/"), digest.substr(0, kNameDigestDigits));
+  return naming == Naming::kUnchanged ? std::string(name) : placement::versioned_name(name, digest);
 }
 
 std::optional<std::string> parse_versioned_name(std::string_view engine_name,

@@ -20,8 +20,8 @@ namespace {
 // Each change costs Dynamo's frontend tens of milliseconds.
 constexpr Duration kFrontendChangeInterval = std::chrono::milliseconds(200);
 constexpr int kFrontendChangeBurst = 4;
-// With versioned names the agent carries every request, and unloads only what has none. The engine
-// may still be aborting one whose client has left.
+// An agent that carries every request unloads only what has none. The engine may still be aborting
+// one whose client has left.
 constexpr Duration kCarriedLinger = std::chrono::minutes(1);
 
 constexpr Duration kProbeWaitLimit = std::chrono::minutes(1);
@@ -43,8 +43,7 @@ EngineSlots::EngineSlots(Services services, placement::Slots slots, Naming namin
     : services_(std::move(services)),
       slots_(slots),
       naming_(naming),
-      table_(services_.clock,
-             traits_.has_frontend ? RequestPath::kAroundAgent : RequestPath::kThroughAgent),
+      table_(services_.clock, is_routed_by_name() ? RequestPath::kByName : RequestPath::kByVersion),
       demand_names_(services_.clock, services_.storage),
       budget_(traits_.has_frontend ? kFrontendChangeInterval : Duration(), kFrontendChangeBurst),
       resident_metric_(services_.metrics.gauge("dynamod_agent_resident_adapters",
@@ -62,7 +61,7 @@ EngineSlots::EngineSlots(Services services, placement::Slots slots, Naming namin
 
 Async<> EngineSlots::start() {
   CO_CHECK(co_await demand_names_.load());
-  if (traits_.has_frontend) {  // gateways must know of them before the engine's first list
+  if (is_routed_by_name()) {  // gateways must know of them before the engine's first list
     for (const auto& [name, version] : demand_names_.all()) discover(name, "");
   }
   tasks_.spawn("evict adapters", sweep_forever());
@@ -71,7 +70,8 @@ Async<> EngineSlots::start() {
 
 Duration EngineSlots::lingers() const {
   const Duration own = services_.engine.lingers();
-  return naming_ == Naming::kVersioned ? std::min(own, kCarriedLinger) : own;
+  const bool is_carried = naming_ == Naming::kVersioned && !traits_.has_frontend;
+  return is_carried ? std::min(own, kCarriedLinger) : own;
 }
 
 Weights EngineSlots::weights_in(const std::string& directory) const {
@@ -85,7 +85,7 @@ Resident EngineSlots::describe(const std::string& name, Weights weights) const {
   resident.name = name;
   resident.engine_name = engine_name_of(naming_, name, weights.digest);
   resident.weights = std::move(weights);
-  if (traits_.has_frontend) resident.slug = lora::discovery_slug(name);
+  if (traits_.has_frontend) resident.slug = lora::discovery_slug(resident.engine_name);
   if (traits_.derives_ids) resident.lora_id = lora::lora_id(resident.engine_name);
   return resident;
 }

@@ -114,6 +114,10 @@ class EngineSlots {
  private:
   using Listed = std::map<std::string, std::string>;  // the engine's name to its directory
 
+  [[nodiscard]] bool is_routed_by_name() const {
+    return traits_.has_frontend && naming_ == Naming::kUnchanged;
+  }
+
   // Kept names: engine_slots.cc
   [[nodiscard]] Resident describe(const std::string& name, Weights weights) const;
   [[nodiscard]] ResidentPtr staged(const std::string& name) const;
@@ -126,6 +130,7 @@ class EngineSlots {
   void forget(const ResidentPtr& resident);
 
   // The engine's list: engine_slots_list.cc
+  Async<std::vector<engine::HeldAdapter>> list_with_directories();
   void note_call(const std::string& engine_name);
   void reconcile(const Listed& listed, std::uint64_t calls_before);
   void discover(const std::string& engine_name, const std::string& directory);

@@ -234,7 +234,7 @@ Task<EngineSlots::PlaceResult> EngineSlots::load_spare(Resident wanted,
   }
   const Result<> loaded = co_await load_into_engine(resident);
   // A frontend can reach it now, even if no request is left for it.
-  if (traits_.has_frontend && resident->state != ResidentState::kGone) {
+  if (is_routed_by_name() && resident->state != ResidentState::kGone) {
     table_.bind(version, resident);
   }
   if (loaded) co_return placed;

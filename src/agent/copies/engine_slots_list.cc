@@ -9,7 +9,7 @@ namespace dynamod::agent {
 Async<std::vector<engine::HeldAdapter>> EngineSlots::list() {
   const std::uint64_t calls_before = calls_;
   ++running_lists_;
-  const auto adapters = co_await services_.engine.list();
+  const auto adapters = co_await list_with_directories();
   Listed listed;
   if (adapters) {
     for (const engine::HeldAdapter& adapter : *adapters) listed[adapter.name] = adapter.folder;
@@ -28,6 +28,29 @@ Async<std::vector<engine::HeldAdapter>> EngineSlots::list() {
   };
   (void)co_await demand_names_.prune(in_engine);  // the next list tries again
   co_return kept_adapters;
+}
+
+// Dynamo's worker lists only names. A versioned one identifies its directory among the agent's
+// holds.
+Async<std::vector<engine::HeldAdapter>> EngineSlots::list_with_directories() {
+  CO_TRY(std::vector<engine::HeldAdapter> adapters, co_await services_.engine.list());
+  if (naming_ != Naming::kVersioned) co_return adapters;
+  std::optional<std::set<std::string>> holds;
+  for (engine::HeldAdapter& adapter : adapters) {
+    const std::size_t mark = adapter.name.find('@');
+    if (!adapter.folder.empty() || mark == std::string::npos) continue;
+    if (const ResidentPtr known = table_.find(adapter.name)) {
+      adapter.folder = known->weights.directory;
+      continue;
+    }
+    if (!holds) {
+      CO_TRY(holds, co_await services_.storage.holds());
+    }
+    const auto digest = holds->lower_bound(adapter.name.substr(mark + 1));
+    if (digest != holds->end() && parse_versioned_name(adapter.name, *digest))
+      adapter.folder = services_.storage.folder_of(*digest);
+  }
+  co_return adapters;
 }
 
 void EngineSlots::note_engine_ended() {
@@ -91,7 +114,7 @@ void EngineSlots::discover(const std::string& engine_name, const std::string& di
   const auto demanded = demand_names_.all().find(engine_name);
   if (demanded == demand_names_.all().end()) {
     if (!client_name && !staged(engine_name)) table_.stage(engine_name, resident);
-  } else if (traits_.has_frontend) {
+  } else if (is_routed_by_name()) {
     table_.copies().bind(demanded->second, resident);
   }
 }

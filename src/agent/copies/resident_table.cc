@@ -50,7 +50,7 @@ void ResidentTable::apply(const ResidentPtr& resident, ResidentEvent event) {
   const bool has_new_state = now.state != before.state;
   if (has_new_state) resident->state_since = clock_.now();
   if ((is_kept && !is_gone) != (before.role == Role::kKept)) copies_.announce(Urgency::kHoldings);
-  const bool may_be_reached = copies_.path() == RequestPath::kAroundAgent && !is_kept && !is_gone;
+  const bool may_be_reached = copies_.path() == RequestPath::kByName && !is_kept && !is_gone;
   const bool has_stopped = has_new_state && now.state != ResidentState::kLoaded;
   if (!may_be_reached && (has_stopped || now.role == Role::kUnwanted))
     copies_.unbind_all(*resident);
@@ -138,9 +138,8 @@ void ResidentTable::set_kept_version(const ResidentPtr& resident,
 
 void ResidentTable::bind(const placement::Version& version, const ResidentPtr& resident,
                          Track track) {
-  const ResidentEvent outdated = copies_.path() == RequestPath::kAroundAgent
-                                     ? ResidentEvent::kDismissed
-                                     : ResidentEvent::kOvertaken;
+  const ResidentEvent outdated = copies_.path() == RequestPath::kByName ? ResidentEvent::kDismissed
+                                                                        : ResidentEvent::kOvertaken;
   for (const CopyPtr& copy : copies_.copies_of(version.uid)) {
     const ResidentPtr other = copy->resident;
     if (!other || other == resident || other->role == Role::kKept) continue;
@@ -159,7 +158,7 @@ void ResidentTable::drop_model(const std::string& uid) {
   for (const CopyPtr& copy : copies_.copies_of(uid)) {
     const ResidentPtr resident = copy->resident;
     if (!resident) continue;
-    if (copies_.path() == RequestPath::kThroughAgent) copies_.unbind(copy);
+    if (copies_.path() == RequestPath::kByVersion) copies_.unbind(copy);
     const auto is_other = [&uid](const placement::Version& version) { return version.uid != uid; };
     if (std::ranges::none_of(resident->versions, is_other))
       apply(resident, ResidentEvent::kDismissed);

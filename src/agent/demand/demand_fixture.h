@@ -27,10 +27,10 @@ class DemandTest : public AgentTest {
     start();
   }
 
-  void configure_dynamo(std::uint32_t host_slots) {
+  void configure_dynamo(std::uint32_t host_slots, Naming naming = Naming::kUnchanged) {
     engine.engine_kind = "dynamo";
     engine.says_folders = false;
-    configure(Naming::kUnchanged, host_slots);
+    configure(naming, host_slots);
   }
 
   // The model `name`, with the UID "uid-NAME", from a directory with weights of its own.

@@ -85,7 +85,8 @@ placement::HoldingsUpdate HoldingsFeed::summary() const {
           .kept_adapters = static_cast<std::uint32_t>(adapters_.slots().table().kept_count()),
           .progress = adapters_.progress().state,
           .engine = std::string(adapters_.engine_name()),
-          .engine_version = version ? version->text() : ""};
+          .engine_version = version ? version->text() : "",
+          .instance = adapters_.instance()};
 }
 
 // Older gateways end the requests of a worker that is unready for 30 s. So a paused or stopping

@@ -36,6 +36,30 @@ TEST_F(NamesTest, ARestartedAgentReportsWhatTheFrontendCanStillReach) {
   EXPECT_THAT(in_engine(), ElementsAre("f"));
 }
 
+TEST_F(NamesTest, ARestartedAgentKnowsDynamosVersionedNamesWithoutTheirDirectories) {
+  configure_dynamo(8, Naming::kVersioned);
+  keep(model("a"));
+  keep(model("a", "newer"));
+  EXPECT_EQ(ask(model("b")), "fetch");
+  EXPECT_THAT(in_engine(), ElementsAre("a", "a", "b"));
+  engine.calls.clear();
+  configure_dynamo(8, Naming::kVersioned);
+  loop.run_for(10s);
+  EXPECT_EQ(ask(without_uri(model("a", "newer"))), "hit");
+  EXPECT_EQ(ask(model("b")), "disk");
+  EXPECT_THAT(engine.calls, IsEmpty());
+  loop.run_for(1min);
+  EXPECT_THAT(in_engine(), ElementsAre("a", "b"));
+}
+
+TEST_F(NamesTest, GatewaysLearnEachOthersDemands) {
+  configure_dynamo(8);
+  EXPECT_EQ(call("POST", "/v1/shares", R"({"gateway":"a","requests":7})").second,
+            R"({"others":[]})");
+  EXPECT_EQ(call("POST", "/v1/shares", R"({"gateway":"b"})").second, R"({"others":[7]})");
+  EXPECT_EQ(call("POST", "/v1/shares", "{}").first, 400);
+}
+
 TEST_F(NamesTest, ACopyIsReportedWhileItsEvictionFails) {
   configure_dynamo(2);
   ask(model("a"));

@@ -75,6 +75,7 @@ Async<http::Response> PlacementServer::handle(http::Request request) {
       Route{placement::kEnsurePath, "POST", &PlacementServer::ensure},
       Route{placement::kResolvePath, "POST", &PlacementServer::resolve},
       Route{placement::kRevocationsPath, "POST", &PlacementServer::revoke},
+      Route{placement::kSharesPath, "POST", &PlacementServer::share},
       Route{placement::kDrainPath, "GET", &PlacementServer::drain},
       Route{placement::kEngineLivePath, "GET", &PlacementServer::engine_live},
       Route{placement::kEngineReadyPath, "GET", &PlacementServer::engine_ready}};
@@ -161,6 +162,15 @@ Async<http::Response> PlacementServer::revoke(http::Request request) {
   }
   services_.leases.revoke(uids);
   co_return http::json_response(200, R"({"status":"success"})");
+}
+
+Async<http::Response> PlacementServer::share(http::Request request) {
+  const Result<json::object> body = co_await read_object(std::move(request.body));
+  if (!body) co_return bad_body(body.error());
+  const Result<placement::GatewayDemand> demand = placement::read_demand(*body);
+  if (!demand) co_return bad_body(demand.error());
+  co_return http::json_response(
+      200, placement::encode_other_demands(demands_.post(*demand, services_.clock.now())));
 }
 
 // The kubelet reports a hook that fails as an event, so the time limit is a success too.

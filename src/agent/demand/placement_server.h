@@ -1,4 +1,4 @@
-// The routes of protocol/placement: holdings, ensure, resolve, revocations, drain and probes.
+// The routes of protocol/placement: holdings, ensure, resolve, revocations, shares, drain, probes.
 #pragma once
 
 #include <cstddef>
@@ -6,6 +6,7 @@
 #include "agent/demand/holdings_feed.h"
 #include "agent/demand/leases.h"
 #include "http/handler.h"
+#include "protocol/placement/window_shares.h"
 
 namespace dynamod::agent {
 
@@ -13,6 +14,7 @@ class PlacementServer final : public http::Handler {
  public:
   // All outlive the server.
   struct Services {
+    const Clock& clock;
     Storage& storage;
     Adapters& adapters;
     Leases& leases;
@@ -30,12 +32,14 @@ class PlacementServer final : public http::Handler {
   Async<http::Response> ensure(http::Request request);
   Async<http::Response> resolve(http::Request request);
   Async<http::Response> revoke(http::Request request);
+  Async<http::Response> share(http::Request request);
   Async<http::Response> drain(http::Request request);
   Async<http::Response> engine_live(http::Request request);
   Async<http::Response> engine_ready(http::Request request);
 
   Services services_;
   std::size_t resolving_ = 0;
+  placement::DemandBoard demands_;
 };
 
 }  // namespace dynamod::agent

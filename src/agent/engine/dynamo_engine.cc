@@ -1,9 +1,12 @@
 // Outcomes of src/protocol/worker as Results.
 #include "agent/engine/dynamo_engine.h"
 
+#include <algorithm>
 #include <utility>
 
 #include <fmt/format.h>
+
+#include "base/document/json_fields.h"
 
 namespace dynamod::engine {
 
@@ -86,6 +89,34 @@ Async<EngineSignals> DynamoEngine::last_signals() {
 Task<bool> DynamoEngine::is_asleep() {
   const Result<EngineSignals> signals = co_await last_signals();
   co_return signals && !signals->is_awake.value_or(true);
+}
+
+std::uint32_t sequences_in_metadata(std::string_view body) {
+  constexpr std::int64_t kFactorMax = 65'535;
+  const Result<json::value> metadata = decode_json(body);
+  if (!metadata || !metadata->is_object()) return 0;
+  std::int64_t most = 0;
+  // The cards of adapters may lack the numbers.
+  for (const auto& [key, card] : object_in(metadata->get_object(), "model_cards")) {
+    if (!card.is_object()) continue;
+    const json::object& config =
+        object_in(object_in(card.get_object(), "card_json"), "runtime_config");
+    most = std::max(
+        most,
+        std::clamp<std::int64_t>(integer_in(config, "max_num_seqs"), 0, kFactorMax) *
+            std::clamp<std::int64_t>(integer_in(config, "data_parallel_size"), 1, kFactorMax));
+  }
+  return static_cast<std::uint32_t>(most);
+}
+
+// Only workers with Kubernetes discovery serve their metadata.
+Task<placement::DynamoInstance> DynamoEngine::find_instance() {
+  const Result<EngineSignals> signals = co_await last_signals();
+  if (!signals || signals->worker_id == 0) co_return placement::DynamoInstance();
+  const auto metadata = co_await worker_.get("/metadata", EngineLimits().look);
+  if (!metadata && metadata.error().is_timeout()) co_return placement::DynamoInstance();
+  co_return placement::DynamoInstance{signals->worker_id,
+                                      metadata ? sequences_in_metadata(metadata->body) : 0};
 }
 
 Task<EngineHealth> DynamoEngine::health() {

@@ -16,6 +16,9 @@ struct DynamoFrontend {
   std::string base_model;
 };
 
+// From a worker's answer to GET /metadata, over all its data-parallel ranks; 0 if it does not say.
+[[nodiscard]] std::uint32_t sequences_in_metadata(std::string_view body);
+
 class DynamoEngine final : public Engine {
  public:
   // `metrics` outlives the object. Without it, the worker counts as having none.
@@ -46,6 +49,7 @@ class DynamoEngine final : public Engine {
   [[nodiscard]] Task<EngineHealth> health() override;
   // By vLLM's gauge, because a worker has no route that says so.
   [[nodiscard]] Task<bool> is_asleep() override;
+  [[nodiscard]] Task<placement::DynamoInstance> find_instance() override;
   [[nodiscard]] Async<bool> caches_by_name() override;
   // A worker cannot preempt its requests.
   [[nodiscard]] Task<worker::CacheReset> reset_prefix_cache(ResetMode mode) override;

@@ -9,6 +9,7 @@
 
 #include "agent/engine/next_token.h"
 #include "base/async.h"
+#include "protocol/placement/holdings.h"
 #include "protocol/worker/prefix_cache.h"
 
 namespace dynamod::engine {
@@ -100,6 +101,10 @@ class Engine {
   // asleep_error(), without reaching it.
   [[nodiscard]] virtual Task<bool> is_asleep() { co_return false; }
 
+  // With Traits::has_frontend.
+  [[nodiscard]] virtual Task<placement::DynamoInstance> find_instance() {
+    co_return placement::DynamoInstance();
+  }
   // Whether its prefix cache may take new weights under an old name for the old ones.
   [[nodiscard]] virtual Async<bool> caches_by_name() { co_return false; }
 

@@ -43,6 +43,9 @@ class EngineWrapper : public Engine {
 
   [[nodiscard]] Task<bool> is_asleep() override { return inner_.is_asleep(); }
 
+  [[nodiscard]] Task<placement::DynamoInstance> find_instance() override {
+    return inner_.find_instance();
+  }
   [[nodiscard]] Async<bool> caches_by_name() override { return inner_.caches_by_name(); }
 
   [[nodiscard]] Task<worker::CacheReset> reset_prefix_cache(ResetMode mode) override {

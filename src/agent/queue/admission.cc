@@ -14,7 +14,6 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr double kOutputTokenWeight = 2;
 constexpr Duration kQueueReviewInterval = 100ms;
 // With fewer requests in flight, few can wait in the engine.
 constexpr std::size_t kSampledRequestsMin = 4;
@@ -71,7 +70,8 @@ void Admission::Ticket::note_output(const inference::Usage& usage) {
   if (usage.output > 0) silent_stream_.reset();
   const auto unexpected =
       static_cast<double>(usage.input - std::min(usage.input, details_.prompt_tokens));
-  const double total = unexpected + (kOutputTokenWeight * static_cast<double>(usage.output));
+  const double total =
+      unexpected + (placement::kOutputTokenWeight * static_cast<double>(usage.output));
   FairQueue::charge(entry_, total - std::exchange(charged_, total));
 }
 

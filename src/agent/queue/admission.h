@@ -11,21 +11,20 @@
 
 #include "agent/engine/metrics/metrics_reader.h"
 #include "agent/queue/admission_window.h"
-#include "agent/queue/fair_queue.h"
 #include "base/broadcast.h"
 #include "base/context.h"
 #include "base/count_guard.h"
 #include "base/task_group.h"
 #include "protocol/inference/usage_reader.h"
+#include "protocol/placement/fair_queue.h"
 
 namespace dynamod::agent {
 
-// Three quarters of the server's connections, so that other tenants can still connect.
-inline constexpr std::size_t kQueuedRequestsMax = 3072;
+using placement::FairQueue;
 
 struct AdmissionOptions {
   std::uint32_t batch_slots = 0;  // 0 is no limit
-  std::size_t queued_max = kQueuedRequestsMax;
+  std::size_t queued_max = placement::kQueuedRequestsMax;
 };
 
 class Admission {

@@ -21,7 +21,7 @@ class AdmissionTest : public DemandTest, public http::Transport {
     loop.await(reader_.stop());
   }
 
-  void open(std::size_t queued_max = kQueuedRequestsMax) {
+  void open(std::size_t queued_max = placement::kQueuedRequestsMax) {
     const Context context{loop.executor(), loop, loop.rng(), log, metrics};
     admission_.emplace(context, reader_, AdmissionOptions{.queued_max = queued_max});
     carrier_.emplace(Carrier::Services{context, whole->leases(), *this, whole->handler(),

@@ -152,11 +152,6 @@ Result<std::unique_ptr<engine::Engine>> make_driver(const AgentFlags& flags, Age
 
 Result<std::unique_ptr<engine::Engine>> make_engine(const AgentFlags& flags, AgentDoors& doors) {
   TRY(auto driver, make_driver(flags, doors));
-  if (flags.versioned_names && driver->traits().has_frontend) {
-    return fail(Error::Kind::kInvalid,
-                "--versioned-names: Dynamo's frontend routes by the adapters' own names; leave the "
-                "flag out with --engine dynamo");
-  }
   if (flags.versioned_names) return driver;  // no name ever gets other weights
   const engines::EngineKind kind = engines::find_engine(flags.engine)->kind;
   if (kind != engines::EngineKind::kVllm && kind != engines::EngineKind::kDynamo) return driver;

@@ -84,8 +84,8 @@ void add_placement_flags(Command& command, AgentFlags& flags) {
            "distinct adapters in one batch of the engine, for its queue and for gateways; 0 is no limit")
       .between(0, kSlotsMax);
   add_option(command, "--versioned-names", flags.versioned_names,
-                "put each adapter's digest into its name in the engine, so that an update has no "
-                "gap; clients must then send their requests to the agent")
+             "put each adapter's digest into its name in the engine, so that an update has no "
+             "gap; clients must then send their requests to the agent, or for Dynamo to a gateway")
       .from("DYNAMOD_VERSIONED_NAMES");
   add_option(command, "--no-fair-queue", flags.no_fair_queue,
              "send every request to the engine at once, instead of queueing it fairly by tenant")

@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "base/text/host_names.h"
 #include "cli/framework/flags.h"
 #include "cli/services/cluster_session.h"
 #include "gateway/requests/cors.h"
@@ -25,6 +26,28 @@ void add_frontend_flag(Command& command, std::optional<Url>& target) {
   };
   add_flag(command, "frontend-url", set,
            "URL of Dynamo's frontend, which then gets the requests instead of the agents");
+}
+
+void add_router_mode_flag(Command& command, gateway::RouterMode& target) {
+  const auto set = [&target](const std::string& mode) {
+    target = gateway::RouterMode::kOther;
+    if (mode == "kv") target = gateway::RouterMode::kKv;
+    if (mode == "round-robin") target = gateway::RouterMode::kRoundRobin;
+    return Result<>();
+  };
+  add_flag(command, "frontend-router-mode", set,
+           "the frontend's --router-mode; with kv, and for a base model with round-robin, requests "
+           "are steered around a failing worker");
+}
+
+void add_graph_flag(Command& command, std::string& target) {
+  const auto set = [&target](const std::string& name) -> Result<> {
+    if (!has_subdomain_characters(name))
+      return fail(Error::Kind::kInvalid, "write the name of a DynamoGraphDeployment");
+    target = name;
+    return {};
+  };
+  add_flag(command, "graph", set, "use only the workers of this DynamoGraphDeployment");
 }
 
 void add_mebibytes_flag(Command& command, const std::string& flag, std::size_t& bytes,
@@ -80,11 +103,16 @@ void add_gateway_flags(Command& command, GatewayFlags& flags) {
   add_flag(command, "namespace", options.name_space,
            "namespace of the models and workers; default: the pod's or the kubeconfig's");
   add_base_model_flag(command, options.base_models);
+  add_graph_flag(command, options.graph);
   add_flag(command, "host", flags.host, "address to listen on; default: all, IPv4 and IPv6");
   add_flag(command, "port", flags.port, "port for clients");
   add_flag(command, "metrics-port", flags.metrics_port, "port of /metrics, /livez and /readyz");
   add_extra_address_flag(command, flags);
   add_frontend_flag(command, options.frontend);
+  add_router_mode_flag(command, options.frontend_router_mode);
+  add_option(command, "--no-fair-queue", options.no_fair_queue,
+             "send every request to Dynamo's frontend at once, instead of queueing it by tenant")
+      .from(environment_name("no-fair-queue"));
   add_flag(command, "threads", flags.threads,
            "threads that serve requests; 0: one for each core, at most 16 without a CPU limit")
       .between(0U, kGatewayThreadsMax);

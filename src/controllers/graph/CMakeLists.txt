@@ -14,7 +14,7 @@ dynamod_layer(controllers/graph
     injection/agent_auth.cc injection/engine_loopback.cc injection/engine_probes.cc
     injection/agent_resources.cc injection/cache_volume.cc
     multinode/group_pod.cc multinode/group_templates.cc multinode/launch_plan.cc multinode/parallelism.cc
-    gateway/gateway_applier.cc gateway/gateway_args.cc gateway/gateway_plan.cc gateway/render_gateway.cc
+    gateway/gateway_applier.cc gateway/gateway_args.cc gateway/dynamo_gateway.cc gateway/gateway_plan.cc gateway/render_gateway.cc
     render/disruption_budget.cc render/dynamo_settings.cc status/outdated_pods.cc
     apply/extensions.cc picker/endpoint_picker.cc workload/leader_worker_set.cc workload/workload.cc
   TESTS

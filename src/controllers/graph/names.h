@@ -62,7 +62,9 @@ inline constexpr std::string_view kDrainSeconds = "dynamod.dev/drain-seconds";
 // On a graph or a worker: the agent's flags of these names.
 inline constexpr std::string_view kStallLimit = "dynamod.dev/stall-limit";
 inline constexpr std::string_view kStallRestartLimit = "dynamod.dev/stall-restart-limit";
-// "false" turns the agents' fair queues off.
+// "true" on a graph with a gateway: Dynamo's workers give each version of an adapter its own name.
+inline constexpr std::string_view kVersionedNames = "dynamod.dev/versioned-names";
+// "false" turns the fair queues off.
 inline constexpr std::string_view kFairQueue = "dynamod.dev/fair-queue";
 
 // --- ours, for ourselves ---

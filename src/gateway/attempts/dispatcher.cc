@@ -35,13 +35,13 @@ void Dispatcher::start_copy(Assignment copy) {
                     add_copy(&services_, exchange_.target, exchange_.tenant, std::move(copy)));
 }
 
-http::Request Dispatcher::upstream_request() const {
+http::Request Dispatcher::upstream_request(http::Splice edit) const {
   const http::Request& head = exchange_.request;
   const bool has_body = exchange_.route->format != inference::BodyFormat::kNone;
   return {.method = head.method,
           .target = head.target,
           .headers = forwarded_headers(head.headers),
-          .body = has_body ? exchange_.body.open() : nullptr};
+          .body = has_body ? exchange_.body.open(std::move(edit)) : nullptr};
 }
 
 Duration Dispatcher::time_until(SteadyTime end) const {

@@ -52,7 +52,7 @@ class Dispatcher {
   // Has the assignment's worker load the target, without waiting for it.
   void start_copy(Assignment copy);
 
-  [[nodiscard]] http::Request upstream_request() const;
+  [[nodiscard]] http::Request upstream_request(http::Splice edit = {}) const;
   [[nodiscard]] Duration time_until(SteadyTime end) const;
   // Ends the request.
   [[nodiscard]] Attempt final_error(const ApiError& error) const;

@@ -1,17 +1,24 @@
 // The frontend knows adapters only by name, and learns of loads and evictions late.
 #include "gateway/frontend/frontend_dispatcher.h"
 
+#include <algorithm>
 #include <utility>
 
 #include <fmt/format.h>
 
 #include "gateway/attempts/agent_answer.h"
 #include "gateway/requests/headers.h"
+#include "protocol/inference/event_framer.h"
+#include "protocol/inference/stream_events.h"
+#include "protocol/lora/source_terms.h"
 #include "protocol/placement/refusal.h"
 
 namespace dynamod::gateway {
 
 namespace {
+
+constexpr std::string_view kDecodePinHeader = "x-worker-instance-id";
+constexpr std::string_view kPrefillPinHeader = "x-prefill-instance-id";
 
 bool is_served_for_every_adapter(inference::Operation operation) {
   return operation == inference::Operation::kChat ||
@@ -52,26 +59,47 @@ Task<AttemptOrShortage> FrontendDispatcher::attempt(WorkerQuery query, SteadyTim
   const ModelPtr model = exchange_.target.model;
   if (model && ignores_model(exchange_.route->operation))
     co_return final_error(unknown_path(exchange_.route->path));
-  FrontendPlan plan;
-  if (model)
-    plan =
-        plan_for_frontend(services_.shared.router, exchange_.target, query.tried, services_.clock);
+  FrontendPlan plan = plan_for_frontend(services_.shared.router, exchange_.target,
+                                        plan_query(query), services_.clock);
   start_background(plan);
   if (!plan.rival_base.empty())
     co_return final_error(ambiguous_model(*model, exchange_.is_isolated() ? "" : plan.rival_base));
+  if (!plan.conflicts.empty() || plan.shortage) leave_window();
   if (!plan.conflicts.empty())
     co_return co_await clear_conflicts(std::move(plan.conflicts), hold_end);
-  if (!plan.is_placed) co_return std::unexpected(Shortage::kWorkers);
+  if (plan.shortage) co_return std::unexpected(*plan.shortage);
+
   for (Assignment& holder : plan.holders) {
-    if (holder.is_loading() || distrusts_holders_) {
-      std::optional<Attempt> failed = co_await ensure(holder.worker(), hold_end);
-      if (failed) co_return *std::move(failed);
+    const bool lacks_digest = holder.worker()->has_versioned_names && plan.digest.empty();
+    const bool is_distrusted = distrusts_holders_ && model && model->is_on_demand;
+    if (model && (holder.is_loading() || lacks_digest || is_distrusted)) {
+      if (holder.is_loading()) leave_window();
+      std::expected<std::string, Attempt> digest = co_await ensure(holder.worker(), hold_end);
+      if (!digest) co_return std::move(digest).error();
+      if (lacks_digest) plan.digest = *std::move(digest);
     }
     holder.confirm();
     holder.set_result(AttemptResult::kInconclusive);
   }
   distrusts_holders_ = false;
-  co_return co_await send(std::move(plan.holders));
+  co_return co_await send(std::move(plan));
+}
+
+FrontendQuery FrontendDispatcher::plan_query(const WorkerQuery& query) const {
+  const http::Headers& headers = exchange_.request.headers;
+  const bool has_own_pin = headers.find(kDecodePinHeader) || headers.find(kPrefillPinHeader);
+  // An adapter's first failure may be an unload, so its retry is outside the budget.
+  const bool is_free = query.charge == Charge::kRetry && exchange_.target.model && breaks_ == 1;
+  return {.tried = query.tried,
+          .caution = breaks_ > 0 ? Caution::kAfterFailure : Caution::kNormal,
+          .charge = is_free ? Charge::kFree : query.charge,
+          .mode = has_own_pin || avoids_pins_ ? RouterMode::kOther
+                                              : services_.shared.options.frontend_router_mode};
+}
+
+// A request that waits for a load or a worker leaves its place to one that an engine can run.
+void FrontendDispatcher::leave_window() const {
+  if (exchange_.ticket) exchange_.ticket->release();
 }
 
 // An agent replaces the outdated copy, or without a URI unloads it. Its holdings then end the
@@ -80,10 +108,10 @@ Task<Attempt> FrontendDispatcher::clear_conflicts(std::vector<WorkerPtr> workers
                                                   SteadyTime hold_end) {
   for (const WorkerPtr& worker : workers) {
     if (exchange_.target.model->base != worker->pod.base) continue;
-    std::optional<Attempt> failed = co_await ensure(worker, hold_end);
-    if (failed && failed->result != AttemptResult::kRefused &&
-        failed->result != AttemptResult::kUnsent) {
-      co_return *std::move(failed);
+    std::expected<std::string, Attempt> ensured = co_await ensure(worker, hold_end);
+    if (!ensured && ensured.error().result != AttemptResult::kRefused &&
+        ensured.error().result != AttemptResult::kUnsent) {
+      co_return std::move(ensured).error();
     }
   }
   co_return Attempt{.result = AttemptResult::kRefused,
@@ -91,67 +119,131 @@ Task<Attempt> FrontendDispatcher::clear_conflicts(std::vector<WorkerPtr> workers
                                          workers.front()->pod.name)};
 }
 
-Task<std::optional<Attempt>> FrontendDispatcher::ensure(WorkerPtr worker, SteadyTime hold_end) {
+Task<std::expected<std::string, Attempt>> FrontendDispatcher::ensure(WorkerPtr worker,
+                                                                     SteadyTime hold_end) {
   http::Request request = ensure_request(exchange_.target, Fetch::kAllowed, time_until(hold_end));
   add_tenant_headers(request.headers, exchange_.tenant.get());
   add_load_hints(request.headers, exchange_.target, *worker);
   const Result<Answer> answer = co_await services_.upstream.call_worker(worker, std::move(request));
-  if (!answer) co_return lost_call(worker, answer.error());
+  if (!answer) co_return std::unexpected(lost_call(worker, answer.error()));
   const http::Response& response = answer->response;
   if (response.status == 200) {
     const std::string load = response.headers.get(placement::kLoadHeader);
     if (load != "hit") {
       if (load_ != "fetch") load_ = load;
-      lag_end_ = services_.clock.now() + kFrontendLagLimit;
-      has_doubted_error_ = false;
+      lag_start_ = services_.clock.now();
+      doubts_ = 0;
     }
-    co_return std::nullopt;
+    const std::string digest = response.headers.get(placement::kDigestHeader);
+    co_return lora::is_content_digest(digest) ? digest : "";
   }
   const auto refusal = placement::read_refusal(response.status, response.headers, answer->start);
   if (!refusal || refusal->word() == placement::kRefusalElsewhere) {
-    co_return Attempt{.result = AttemptResult::kRefused,
-                      .worker = worker,
-                      .cause = fmt::format("worker {} cannot load it now", worker->pod.name)};
+    co_return std::unexpected(
+        Attempt{.result = AttemptResult::kRefused,
+                .worker = worker,
+                .cause = fmt::format("worker {} cannot load it now", worker->pod.name)});
   }
   Answer refused{respond(exchange_.api(), error_of_refusal(exchange_.target, *refusal))};
   refused.response.headers.set(placement::kRefusalHeader, std::string(refusal->word()));
-  co_return Attempt{.answer = std::move(refused)};
+  co_return std::unexpected(Attempt{.answer = std::move(refused)});
 }
 
-Task<Attempt> FrontendDispatcher::send(std::vector<Assignment> holders) {
-  const Url frontend = *services_.shared.options.frontend;
-  Result<Answer> answer = co_await services_.upstream.call(frontend, upstream_request());
-  if (!answer) co_return lost_call(nullptr, answer.error());
-  if (std::optional<Attempt> doubted = doubt(answer->response.status))
-    co_return *std::move(doubted);
-  if (!holders.empty()) answer->response.headers.set(placement::kLoadHeader, load_);
-  answer->assignments = std::move(holders);
-  co_return Attempt{.answer = *std::move(answer)};
-}
-
-std::optional<Attempt> FrontendDispatcher::doubt(int status) {
-  const ModelPtr& model = exchange_.target.model;
-  if (!model) return std::nullopt;
-  if (status == 404) {
-    const SteadyTime now = services_.clock.now();
-    if (!lag_end_) lag_end_ = now + kFrontendLagLimit;
-    const bool is_loaded = model->is_on_demand || model->has_ready_endpoint;
-    if (is_loaded && now >= *lag_end_) {
-      // SDKs do not retry a 404. On other paths it may mean that the frontend lacks the API.
-      if (!is_served_for_every_adapter(exchange_.route->operation)) return std::nullopt;
-      return final_error(unknown_to_frontend(model->name));
-    }
-    if (!is_loaded && !model->failure.empty()) return final_error(unusable_model(*model));
-    if (!is_loaded) lag_end_.reset();
-  } else if (status == 400 || status == 500 || status == 503) {
-    // It also answers so when its chosen worker has just unloaded the adapter, or has died.
-    if (std::exchange(has_doubted_error_, true)) return std::nullopt;
-  } else {
-    return std::nullopt;
+http::Request FrontendDispatcher::prepare(const FrontendPlan& plan) const {
+  http::Splice name;
+  if (const auto& field = exchange_.model_field; field && !plan.digest.empty()) {
+    const std::string versioned = placement::versioned_name(exchange_.target.name(), plan.digest);
+    name = {field->offset, field->size, inference::encode_model(*exchange_.route, versioned)};
   }
+  http::Request request = upstream_request(std::move(name));
+  if (!plan.is_pinned) return request;
+  for (const Assignment& holder : plan.holders) {
+    const Worker& worker = *holder.worker();
+    request.headers.set(worker.pod.role == Role::kPrefill ? kPrefillPinHeader : kDecodePinHeader,
+                        std::to_string(worker.instance_id));
+  }
+  return request;
+}
+
+Task<Attempt> FrontendDispatcher::send(FrontendPlan plan) {
+  const Url frontend = *services_.shared.options.frontend;
+  Result<Answer> answer = co_await services_.upstream.call(frontend, prepare(plan));
+  if (!answer) co_return lost_call(nullptr, answer.error());
+
+  const http::Response& response = answer->response;
+  const bool is_stream = response.status == 200 && inference::is_event_stream(response.headers);
+  const FrontendAnswer seen{
+      .status = is_stream ? inference::status_of_events(answer->start) : response.status,
+      .is_for_adapter = exchange_.target.model != nullptr,
+      .has_versioned_name = plan.may_be_versioned,
+      .has_prefill = plan.holders.size() > 1,
+      .is_pinned = plan.is_pinned,
+      .doubts = doubts_};
+  const FrontendVerdict verdict = read_frontend_answer(seen);
+  avoids_pins_ = plan.is_pinned && verdict == FrontendVerdict::kDoubtful;
+  if (verdict == FrontendVerdict::kDoubtful) {
+    ++doubts_;
+    co_return try_again(seen.status);
+  }
+  if (verdict == FrontendVerdict::kLagging) {
+    if (std::optional<Attempt> waited = wait_for_frontend(seen)) co_return *std::move(waited);
+  }
+  if (verdict == FrontendVerdict::kBroken) {
+    ++breaks_;
+    distrusts_holders_ = true;
+    for (Assignment& holder : plan.holders) {
+      if (!plan.is_pinned) break;
+      holder.set_result(AttemptResult::kBroken);
+      holder.finish();
+      unjudged_.push_back(std::move(holder));
+    }
+    co_return Attempt{.result = AttemptResult::kBroken, .answer = *std::move(answer)};
+  }
+  if (seen.status >= 300) plan.is_pinned = false;  // it says nothing about a worker
+  co_return accept(*std::move(answer), std::move(plan));
+}
+
+Attempt FrontendDispatcher::accept(Answer answer, FrontendPlan plan) {
+  http::Headers& headers = answer.response.headers;
+  if (exchange_.target.model && !plan.holders.empty()) headers.set(placement::kLoadHeader, load_);
+  if (!plan.digest.empty()) headers.set(placement::kDigestHeader, plan.digest);
+  answer.has_versioned_name = !plan.digest.empty();
+  if (plan.is_pinned) {
+    headers.set(placement::kWorkerHeader, plan.holders.front().worker()->pod.name);
+    for (Assignment& holder : plan.holders) holder.set_result(AttemptResult::kAnswered);
+    for (Assignment& failed : unjudged_) {
+      const bool has_answered =
+          std::ranges::count(plan.holders, failed.worker(), &Assignment::worker) > 0;
+      failed.judge(has_answered ? Verdict::kUnproven : Verdict::kWorkersFault);
+    }
+  }
+  answer.assignments = std::move(plan.holders);
+  return {.answer = std::move(answer)};
+}
+
+std::optional<Attempt> FrontendDispatcher::wait_for_frontend(const FrontendAnswer& answer) {
+  const Model& model = *exchange_.target.model;
+  const SteadyTime now = services_.clock.now();
+  if (!model.is_on_demand && !model.has_ready_endpoint && !answer.has_versioned_name) {
+    if (!model.failure.empty()) return final_error(unusable_model(model));
+    lag_start_.reset();
+    leave_window();
+    return try_again(answer.status);
+  }
+  // On other paths a 404 may mean that the frontend lacks the API.
+  const bool has_api = is_served_for_every_adapter(exchange_.route->operation);
+  const Duration limit =
+      answer.has_versioned_name && has_api ? kVersionedLagLimit : kFrontendLagLimit;
+  lag_start_ = lag_start_.value_or(now);
+  if (now - *lag_start_ < limit) return try_again(answer.status);
+  if (!has_api || answer.status != 404) return std::nullopt;
+  return final_error(unknown_to_frontend(model.name));  // SDKs do not retry a 404
+}
+
+Attempt FrontendDispatcher::try_again(int status) {
   distrusts_holders_ = true;
-  return Attempt{.result = AttemptResult::kRefused,
-                 .cause = fmt::format("Dynamo's frontend answers {}", status)};
+  return {.result = AttemptResult::kRefused,
+          .cause = fmt::format("Dynamo's frontend answers {}", status)};
 }
 
 // Neither the frontend nor an agent's load is an engine that holds the request.

@@ -1,14 +1,18 @@
-// In front of Dynamo: has the agents load an OnDemand adapter, then forwards the request unchanged
-// to Dynamo's frontend, which chooses among the holders. No result counts against a worker.
+// In front of Dynamo: has the agents load an OnDemand adapter, then forwards the request to
+// Dynamo's frontend, which chooses among the holders of the name. While a worker is in doubt, the
+// request is pinned to another if the frontend allows that. Only a pinned attempt counts against a
+// worker.
 #pragma once
 
+#include <optional>
+#include <string>
+#include <vector>
+
 #include "gateway/attempts/dispatcher.h"
+#include "gateway/frontend/frontend_answer.h"
 #include "gateway/frontend/frontend_plan.h"
 
 namespace dynamod::gateway {
-
-// How long the frontend may take to learn of a load.
-inline constexpr Duration kFrontendLagLimit = std::chrono::seconds(2);
 
 class FrontendDispatcher final : public Dispatcher {
  public:
@@ -18,19 +22,27 @@ class FrontendDispatcher final : public Dispatcher {
   [[nodiscard]] Task<AttemptOrShortage> attempt(WorkerQuery query, SteadyTime hold_end) override;
 
  private:
+  [[nodiscard]] FrontendQuery plan_query(const WorkerQuery& query) const;
+  void leave_window() const;
   Task<Attempt> clear_conflicts(std::vector<WorkerPtr> workers, SteadyTime hold_end);
-  // Returns nothing if the worker holds the adapter.
-  Task<std::optional<Attempt>> ensure(WorkerPtr worker, SteadyTime hold_end);
-  Task<Attempt> send(std::vector<Assignment> holders);
+  // Returns the digest of the worker's copy, which may be "".
+  Task<std::expected<std::string, Attempt>> ensure(WorkerPtr worker, SteadyTime hold_end);
+  Task<Attempt> send(FrontendPlan plan);
+  [[nodiscard]] http::Request prepare(const FrontendPlan& plan) const;
+  [[nodiscard]] Attempt accept(Answer answer, FrontendPlan plan);
   // Returns nothing if the frontend's answer goes to the client.
-  [[nodiscard]] std::optional<Attempt> doubt(int status);
+  [[nodiscard]] std::optional<Attempt> wait_for_frontend(const FrontendAnswer& answer);
+  [[nodiscard]] Attempt try_again(int status);
   [[nodiscard]] Attempt lost_call(WorkerPtr worker, const Error& error) const;
   void start_background(FrontendPlan& plan);
 
   std::string load_ = "hit";
   bool distrusts_holders_ = false;  // the frontend has failed since the last ensure
-  bool has_doubted_error_ = false;  // since the last load
-  std::optional<SteadyTime> lag_end_;
+  bool avoids_pins_ = false;        // the frontend did not take the last one
+  unsigned doubts_ = 0;             // since the last load
+  unsigned breaks_ = 0;
+  std::optional<SteadyTime> lag_start_;
+  std::vector<Assignment> unjudged_;  // of the pinned attempts that failed
 };
 
 }  // namespace dynamod::gateway

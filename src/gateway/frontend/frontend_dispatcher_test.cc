@@ -1,33 +1,13 @@
 // In front of Dynamo: what the agents are asked, and when the frontend gets the request.
-#include "gateway/frontend/frontend_dispatcher.h"
-
-#include "gateway/gateway_fixture.h"
+#include "gateway/frontend/frontend_fixture.h"
 
 namespace dynamod::gateway {
 namespace {
 
-class FrontendDispatchTest : public GatewayTest {
- protected:
-  FrontendDispatchTest() : agent_(add_worker()) {
-    options_.frontend = parse_url("http://frontend:8000").value();
-    net.listen("frontend:8000", frontend_);
-    frontend_.usual.headers = {};
-    declare("a");
-  }
-
-  static Reply loaded(Duration delay = {}) {
-    return {.headers = {{"x-dynamod-load", "fetch"}}, .delay = delay};
-  }
-
-  static Reply status(int code) { return {.status = code, .headers = {}}; }
-
-  ScriptedAgent frontend_{loop};
-  ScriptedAgent& agent_;
-};
+using FrontendDispatchTest = FrontendTest;
 
 TEST_F(FrontendDispatchTest, LoadsOnEachRoleBeforeForwardingTheRequestUnchanged) {
-  ScriptedAgent& prefill = add_worker(
-      parsed(R"({"metadata":{"labels":{"nvidia.com/dynamo-component-type":"prefill"}}})"));
+  ScriptedAgent& prefill = add_prefill_worker();
   agent_.usual = prefill.usual = loaded(seconds(1));
   start();
   ClientCall& call = begin(chat("a"));

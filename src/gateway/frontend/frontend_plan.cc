@@ -1,10 +1,14 @@
-// The balancer only places copies here; the frontend chooses among their holders.
+// The balancer places copies and chooses a name; the frontend chooses among that name's holders,
+// unless the request is pinned.
 #include "gateway/frontend/frontend_plan.h"
 
 #include <algorithm>
 #include <chrono>
 #include <mutex>
 #include <optional>
+#include <set>
+
+#include "gateway/frontend/frontend_fleet.h"
 
 namespace dynamod::gateway {
 
@@ -23,38 +27,131 @@ constexpr Duration kUseReportInterval = std::chrono::seconds(1);
 
 // A friend of BaseWorkers, because it opens several routes under one lock.
 struct FrontendPlanner {
-  void add_conflicts(const BaseWorkers& base) {
-    const std::scoped_lock lock(base.mutex_);
-    for (const BaseWorkers::Pool* pool : {&base.decode_, &base.prefill_}) {
-      for (const WorkerId id : find_conflicts(pool->fleet, model.version, model.name))
-        plan.conflicts.push_back(pool->workers[id]);
+  using Pool = BaseWorkers::Pool;
+  // By WorkerId. Workers with equal keys would serve the adapter under one name, so the frontend
+  // can pair them. A worker without a key cannot serve it.
+  using NameKeys = std::vector<std::optional<Text>>;
+
+  void add_conflicts(const BaseWorkers& other) {
+    const std::scoped_lock lock(other.mutex_);
+    for (const Pool* pool : {&other.decode_, &other.prefill_}) {
+      for (const WorkerId id : find_conflicts(pool->fleet, model->version, model->name)) {
+        if (!pool->workers[id]->has_versioned_names) plan.conflicts.push_back(pool->workers[id]);
+      }
     }
   }
 
-  void add_holders(BaseWorkers& base) {
+  void add_holders() {
     const std::scoped_lock lock(base.mutex_);
-    add_holder(base, base.decode_);
-    if (plan.is_placed && base.prefill_.fleet.usable_workers() > 0) add_holder(base, base.prefill_);
+    if (query.charge == Charge::kRetry && !base.retries_.has_retry(now)) {
+      plan.shortage = Shortage::kRetries;
+      return;
+    }
+    if (query.charge == Charge::kRetry) base.retries_.spend(now);
+    if (query.charge == Charge::kNewRequest) base.retries_.note_request(now);
+
+    const bool has_prefill = plan.may_be_versioned ? base.prefill_.has_workers()
+                                                   : base.prefill_.fleet.usable_workers() > 0;
+    const bool steers = should_steer(has_prefill);
+    if (!is_on_demand() && !plan.may_be_versioned && !steers) return;
+    if (!(has_prefill ? add_pair() : add_holder(base.decode_, unnamed_workers(base.decode_)))) {
+      // A worker without an agent, or one that reports nothing, may have the plain name.
+      if (is_on_demand() || (plan.may_be_versioned && !fleet.has_plain_names))
+        plan.shortage = Shortage::kWorkers;
+      plan.digest.clear();
+      surplus = std::exchange(plan.holders, {});
+      return;
+    }
+    plan.is_pinned = steers && std::ranges::all_of(plan.holders, [](const Assignment& holder) {
+                       return holder.worker()->instance_id != 0;
+                     });
   }
 
-  void add_holder(BaseWorkers& base, BaseWorkers::Pool& pool) {
-    const SteadyTime now = clock.now();
-    const Constraints constraints{.excluded = pool.ids_of(tried), .now = now};
-    Wanted wanted = wanted_of(&model, {});
+  [[nodiscard]] bool is_on_demand() const { return model != nullptr && model->is_on_demand; }
+
+  // In round-robin mode, the frontend ignores an adapter's pin, and before 1.6 a decode worker's.
+  [[nodiscard]] bool should_steer(bool has_prefill) const {
+    const bool takes_pins =
+        query.mode == RouterMode::kKv ||
+        (query.mode == RouterMode::kRoundRobin && model == nullptr && !has_prefill);
+    if (!takes_pins) return false;
+    const placement::Version& version = model == nullptr ? kBaseVersion : model->version;
+    return query.caution == Caution::kAfterFailure || base.decode_.fleet.has_doubts(version) ||
+           base.prefill_.fleet.has_doubts(version);
+  }
+
+  [[nodiscard]] Wanted wanted() const {
+    return wanted_of(model, {.holders = is_on_demand() ? Holders::kAny : Holders::kLoadedOnly});
+  }
+
+  // The content of an OnDemand version is pinned, and a worker need not have it yet.
+  [[nodiscard]] NameKeys name_keys(Pool& pool) const {
+    std::vector<Candidate> candidates;
+    pool.fleet.candidates(wanted(), {.now = now}, candidates);
+    NameKeys keys(candidates.size());
+    for (WorkerId id = 0; id < keys.size(); ++id) {
+      const Candidate& one = candidates[id];
+      if (!one.load.is_usable() || (!is_on_demand() && !one.is_loaded())) continue;
+      if (model != nullptr && pool.workers[id]->has_versioned_names) {
+        keys[id] = is_on_demand() ? Text("versioned") : content_on(*one.held, id);
+      } else if (!is_canary) {
+        keys[id] = Text();
+      }
+    }
+    return keys;
+  }
+
+  // A canary cannot have the clients' name, which is the stable version's.
+  [[nodiscard]] std::vector<WorkerId> unnamed_workers(const Pool& pool) const {
+    std::vector<WorkerId> ids;
+    for (const WorkerPtr& worker : pool.workers) {
+      if (is_canary && worker && !worker->has_versioned_names) ids.push_back(worker->id);
+    }
+    return ids;
+  }
+
+  [[nodiscard]] static std::vector<WorkerId> unpaired(const NameKeys& keys,
+                                                      std::span<const std::optional<Text>> others) {
+    std::set<std::string_view> offered;
+    for (const std::optional<Text>& key : others) {
+      if (key) offered.insert(*key);
+    }
+    std::vector<WorkerId> ids;
+    for (WorkerId id = 0; id < keys.size(); ++id) {
+      const std::optional<Text>& key = keys[id];
+      if (!key || !offered.contains(*key)) ids.push_back(id);
+    }
+    return ids;
+  }
+
+  bool add_pair() {
+    const NameKeys decode = name_keys(base.decode_);
+    const NameKeys prefill = name_keys(base.prefill_);
+    return add_holder(base.decode_, unpaired(decode, prefill)) &&
+           add_holder(base.prefill_, unpaired(prefill, {&decode[plan.holders[0].worker()->id], 1}));
+  }
+
+  bool add_holder(Pool& pool, std::vector<WorkerId> excluded) {
+    for (const WorkerId id : pool.ids_of(query.tried)) excluded.push_back(id);
+    // Two trials in one request could not be told apart.
+    const Caution caution = has_trial ? Caution::kAfterFailure : query.caution;
+    const Constraints constraints{
+        .excluded = std::move(excluded), .preferences = {.caution = caution}, .now = now};
+    Wanted asked = wanted();
     // A prefill copy completes a change that the decode role has begun, or it would never catch up.
     const bool completes_change = !plan.holders.empty() && plan.holders.back().is_loading();
     SteadyTime& paid_at = base.frontend_changes_paid_at_;
-    if (paid_at >= now + kChangeBurst && !completes_change) wanted.demand.copies_max = 0;
-    std::optional<WorkerRoute> route = pool.balancer.route(wanted, constraints);
-    plan.is_placed = route.has_value();
-    if (!route) return;
+    if (paid_at >= now + kChangeBurst && !completes_change) asked.demand.copies_max = 0;
+    std::optional<WorkerRoute> route = pool.balancer.route(asked, constraints);
+    if (!route) return false;
     if (route->adds_copy || route->background_copy)
       paid_at = std::max(paid_at, now) + kChangeInterval;
     if (const std::optional<WorkerId> id = route->background_copy)
-      plan.extra_copies.push_back(base.unsent(pool, pool.fleet.open_copy(wanted, *id, now), clock));
-    wanted.holders = Holders::kLoadedOnly;
+      plan.extra_copies.push_back(base.unsent(pool, pool.fleet.open_copy(asked, *id, now), clock));
+
+    asked.holders = Holders::kLoadedOnly;
     if (const auto loaded =
-            route->is_loading ? pool.balancer.route(wanted, constraints) : std::nullopt) {
+            route->is_loading ? pool.balancer.route(asked, constraints) : std::nullopt) {
       if (route->adds_copy) {
         plan.extra_copies.push_back(base.unsent(pool, *route, clock));
       } else {
@@ -63,26 +160,41 @@ struct FrontendPlanner {
       route = loaded;
     }
     plan.holders.push_back(base.unsent(pool, *route, clock));
-    if (route->is_loading) return;
+    has_trial = route->visit.is_trial;
+    if (route->is_loading || route->held == nullptr) return true;
+    if (pool.workers[route->worker]->has_versioned_names && plan.digest.empty())
+      plan.digest = content_on(*route->held, route->worker).str();
     for (const WorkerId id : take_use_reports(pool.fleet, *route->held, now))
       plan.use_reports.push_back(pool.workers[id]);
+    return true;
   }
 
-  const Model& model;
-  std::span<const WorkerPtr> tried;
+  const Model* model;  // null for the base model
+  BaseWorkers& base;
+  bool is_canary;
+  const FrontendQuery& query;
   const Clock& clock;
   FrontendPlan& plan;
+  FrontendFleet fleet = frontend_fleet(base, nullptr);
+  SteadyTime now = clock.now();
+  bool has_trial = false;
+  std::vector<Assignment> surplus = {};  // they cannot end while the lock is held
 };
 
 FrontendPlan plan_for_frontend(const Router& router, const Target& target,
-                               std::span<const WorkerPtr> tried, const Clock& clock) {
+                               const FrontendQuery& query, const Clock& clock) {
   FrontendPlan plan;
-  plan.rival_base = router.rival_base(*target.model);
+  if (target.model) plan.rival_base = router.rival_base(*target.model);
   if (!plan.rival_base.empty()) return plan;
-  FrontendPlanner planner{*target.model, tried, clock, plan};
+  FrontendPlanner planner{target.model.get(), *target.base, target.is_canary(), query, clock, plan};
+  plan.may_be_versioned = target.model && planner.fleet.has_versioned_names;
+  if (!target.model || target.is_canary()) {
+    planner.add_holders();
+    return plan;
+  }
   const auto add_conflicts = [&](const BaseWorkers& base) { planner.add_conflicts(base); };
   router.for_each_listed(add_conflicts, [&] {
-    if (plan.conflicts.empty() && target.model->is_on_demand) planner.add_holders(*target.base);
+    if (plan.conflicts.empty()) planner.add_holders();
   });
   return plan;
 }

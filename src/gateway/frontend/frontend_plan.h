@@ -1,15 +1,24 @@
-// What must happen before a request for an adapter may go to Dynamo's frontend, which knows
-// adapters only by name and sends its requests around the agents.
+// What must happen before a request may go to Dynamo's frontend, which knows adapters only by name
+// and sends its requests around the agents.
 #pragma once
 
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "gateway/options.h"
 #include "gateway/router.h"
 
 namespace dynamod::gateway {
+
+struct FrontendQuery {
+  std::span<const WorkerPtr> tried = {};
+  Caution caution = Caution::kNormal;  // kAfterFailure pins the request, if the mode allows that
+  Charge charge = Charge::kNewRequest;
+  RouterMode mode = RouterMode::kOther;
+};
 
 struct FrontendPlan {
   // Another base model that has the name, or an adapter of that name; or "". The frontend could
@@ -18,15 +27,19 @@ struct FrontendPlan {
   // Workers of any base model with other weights under the name. If there are any, nothing else is
   // planned.
   std::vector<WorkerPtr> conflicts;
-  bool is_placed = true;                 // false: some role has no holder and cannot get one now
-  std::vector<Assignment> holders;       // of an OnDemand model, one for each role
+  std::optional<Shortage> shortage;  // kWorkers: some role has no holder and cannot get one now
+  // One for each role, the decode role first. There are none if the frontend needs no help.
+  std::vector<Assignment> holders;
+  bool is_pinned = false;         // the frontend is told to use the holders
+  bool may_be_versioned = false;  // the adapter's name, because some worker has versioned names
+  std::string digest;             // of the holders' copies, if they have a versioned name
   std::vector<Assignment> extra_copies;  // for a hot adapter; the request does not wait for them
   std::vector<WorkerPtr> use_reports;
 };
 
-// `target` is an adapter. `clock` outlives the plan's assignments.
+// `clock` outlives the plan's assignments.
 [[nodiscard]] FrontendPlan plan_for_frontend(const Router& router, const Target& target,
-                                             std::span<const WorkerPtr> tried, const Clock& clock);
+                                             const FrontendQuery& query, const Clock& clock);
 
 // The workers on which the frontend would find other weights under `name`. These hold another
 // model's copy, or another version that demand has loaded.

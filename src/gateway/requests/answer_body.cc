@@ -17,11 +17,11 @@ namespace {
 class AnswerBody final : public http::Body {
  public:
   AnswerBody(UpstreamClient& upstream, Answer answer, bool is_stream,
-             std::optional<inference::ModelRewriter> sealer, std::unique_ptr<Exchange> exchange)
+             std::optional<inference::ModelRewriter> rewriter, std::unique_ptr<Exchange> exchange)
       : upstream_(upstream),
         exchange_(std::move(exchange)),
         answer_(std::move(answer)),
-        sealer_(std::move(sealer)) {
+        rewriter_(std::move(rewriter)) {
     if (is_stream) framer_.emplace();
     unsent_ = pass(std::exchange(answer_.start, {}));
     if (!answer_.rest) unsent_ += end();
@@ -53,7 +53,7 @@ class AnswerBody final : public http::Body {
   // Every byte from upstream goes through here.
   std::string pass(std::string bytes) {
     if (bytes.empty()) return bytes;
-    if (sealer_) bytes = sealer_->put(std::move(bytes));
+    if (rewriter_) bytes = rewriter_->put(std::move(bytes));
     if (framer_) bytes = framer_->put(std::move(bytes));
     exchange_->record.read_usage(bytes);
     if (!framer_) return bytes;
@@ -99,7 +99,7 @@ class AnswerBody final : public http::Body {
   UpstreamClient& upstream_;
   std::unique_ptr<Exchange> exchange_;  // null after kOpen
   Answer answer_;
-  std::optional<inference::ModelRewriter> sealer_;
+  std::optional<inference::ModelRewriter> rewriter_;
   std::optional<inference::EventFramer> framer_;  // for an event stream
   std::string unsent_;
   Phase phase_ = Phase::kOpen;
@@ -116,17 +116,18 @@ http::Response relay(UpstreamClient& upstream, Answer answer, std::unique_ptr<Ex
   using inference::AnswerFormat;
   const bool is_stream = answer.rest && inference::is_event_stream(response.headers);
   const AnswerFormat format = is_stream ? AnswerFormat::kEvents : AnswerFormat::kJson;
-  std::optional<inference::ModelRewriter> sealer;
+  std::optional<inference::ModelRewriter> rewriter;
   if (response.status < 300) {
     const inference::Route& route = *exchange->route;
     if (inference::runs_model(route.operation))
       exchange->record.count_usage({route, format, exchange->usage_event}, response.headers);
-    sealer = make_sealer(*exchange, answer.worker.get(), format);
+    rewriter = make_sealer(*exchange, answer.worker.get(), format);
+    if (answer.has_versioned_name) rewriter.emplace(exchange->target.name(), format);
   }
   // An error event may follow a stream.
-  if (is_stream || sealer) response.headers.remove("content-length");
+  if (is_stream || rewriter) response.headers.remove("content-length");
   response.body = std::make_unique<AnswerBody>(upstream, std::move(answer), is_stream,
-                                               std::move(sealer), std::move(exchange));
+                                               std::move(rewriter), std::move(exchange));
   return response;
 }
 

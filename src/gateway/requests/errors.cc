@@ -102,6 +102,15 @@ ApiError path_not_isolated(std::string_view path, const engines::ServingEngine& 
                   in_quotes(path), cause, cure)};
 }
 
+ApiError frontend_drops_salt(engines::EngineVersion version) {
+  return {403, "path_not_allowed",
+          fmt::format("This key may not use this model, because Dynamo {} does not keep the caches "
+                      "of tenants apart. Ask the operator to upgrade to Dynamo {}, or to set "
+                      "`allowSharedCache: true` for this tenant in the keys file.",
+                      version.text(),
+                      engines::first_version_with(engines::Behavior::kPassesSalt).text())};
+}
+
 ApiError media_not_isolated() {
   return {400, "unsupported_parameter",
           "An engine shares the `uuid` of an image or a sound between tenants, so this key may not "

@@ -1,12 +1,15 @@
 // Everything that the gateway knows about one request, from its head to the end of its answer.
 #pragma once
 
+#include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 
 #include "gateway/requests/request_record.h"
 #include "http/body/body_budget.h"
 #include "http/buffered_body.h"
+#include "protocol/inference/request_body.h"
 #include "protocol/inference/routes.h"
 #include "protocol/placement/prompt.h"
 
@@ -20,6 +23,13 @@ struct Exchange {
       : request(std::move(arrived)),
         route(inference::find_route(request.path(), request.method)),
         record(context, shared, metrics, request) {}
+
+  Exchange(const Exchange&) = delete;
+  Exchange& operator=(const Exchange&) = delete;
+
+  ~Exchange() {
+    if (ticket) ticket->release(record.output_tokens());
+  }
 
   // Whose shape its errors have.
   [[nodiscard]] inference::Api api() const {
@@ -41,12 +51,15 @@ struct Exchange {
   // Both are released when the answer begins.
   http::Reservation memory;
   http::BufferedBody body;
+  std::optional<inference::BodyField> model_field;  // only in front of Dynamo
 
   Target target;             // an attempt may change its version
   std::string response_tag;  // of the worker that stores the response that it refers to, or ""
   placement::Prompt prompt;  // released with the body
   bool streams_first_token = false;
   inference::UsageEvent usage_event = inference::UsageEvent::kKept;
+
+  std::unique_ptr<FrontendQueue::Ticket> ticket;  // null unless it passes the fair queue here
 };
 
 }  // namespace dynamod::gateway

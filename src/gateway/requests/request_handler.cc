@@ -3,8 +3,10 @@
 
 #include <utility>
 
+#include "base/count_guard.h"
 #include "gateway/attempts/agent_dispatcher.h"
 #include "gateway/frontend/frontend_dispatcher.h"
+#include "gateway/frontend/frontend_fleet.h"
 #include "gateway/requests/answer_body.h"
 #include "gateway/requests/cors.h"
 #include "gateway/requests/headers.h"
@@ -74,6 +76,25 @@ std::optional<ApiError> admit_tenant(Exchange& exchange, Upstream upstream) {
   return std::nullopt;
 }
 
+// Dynamo's frontend takes the salt of a prompt in `nvext`. One that is too old would drop it there,
+// but refuses it at the top of a chat or a completion, also if its version is not known here.
+std::expected<void, ApiError> salt_for_frontend(const Exchange& exchange,
+                                                inference::BodyEdit& edit) {
+  using enum inference::Operation;
+  const inference::Operation operation = exchange.route->operation;
+  if (operation != kChat && operation != kCompletions && operation != kResponses) return {};
+  edit.frontend_salt = edit.cache_salt;
+  if (!exchange.needs_salt()) {
+    edit.cache_salt.clear();
+    return {};
+  }
+  const auto oldest = frontend_fleet(*exchange.target.base, nullptr).oldest;
+  constexpr auto kPassesSalt = engines::Behavior::kPassesSalt;
+  if (!oldest || engines::has_behavior(engines::EngineKind::kDynamo, oldest, kPassesSalt))
+    return {};
+  return std::unexpected(frontend_drops_salt(*oldest));
+}
+
 // Also gives `facts` the salt that the agent will find, which points into `edit`.
 std::expected<void, ApiError> isolate_body(const Exchange& exchange, inference::RequestFacts& facts,
                                            inference::BodyEdit& edit) {
@@ -113,6 +134,10 @@ Async<http::Response> RequestHandler::handle(http::Request request) {
         co_await bodies_.read(std::move(exchange->request.body), length, owner);
     if (const auto read = on_body(*exchange, std::move(body)); !read)
       own = respond(exchange->api(), read.error());
+  }
+  if (!own && has_fair_queue(shared_.options)) {
+    const std::optional<ApiError> refusal = co_await wait_for_turn(exchange.get());
+    if (refusal) own = respond(exchange->api(), *refusal);
   }
   if (own) co_return on_answer(std::move(exchange), Answer{*std::move(own)});
 
@@ -172,6 +197,10 @@ std::expected<void, ApiError> RequestHandler::on_body(Exchange& exchange,
     if (auto refusal = exchange.record.reserve_tokens(exchange.prompt.size_bytes))
       return std::unexpected(*std::move(refusal));
   }
+  if (shared_.options.frontend) {
+    exchange.model_field = facts.model;
+    if (exchange.is_isolated()) CHECK_OK(salt_for_frontend(exchange, edit));
+  }
   exchange.streams_first_token = inference::streams_first_token(route, facts);
   exchange.memory = std::move(body->reservation);
   exchange.body = inference::edit_body(route, facts, edit, body->bytes);
@@ -192,6 +221,30 @@ std::expected<void, ApiError> RequestHandler::choose_target(
   return {};
 }
 
+Task<std::optional<ApiError>> RequestHandler::wait_for_turn(Exchange* exchange) {
+  using State = FrontendQueue::Ticket::State;
+  if (!inference::runs_model(exchange->route->operation)) co_return std::nullopt;
+  const Target& target = exchange->target;
+  const FrontendFleet fleet = frontend_fleet(*target.base, target.model.get());
+  const placement::FairQueue::Request request{
+      .tenant = exchange->tenant ? exchange->tenant->name : target.name(),
+      .weight = exchange->tenant ? exchange->tenant->weight : 1,
+      .adapter = target.model ? target.model->version.uid + target.model->version.source : "",
+      .tokens = static_cast<double>(inference::estimated_tokens(exchange->prompt.size_bytes)),
+      .running_max = fleet.model_window};
+  exchange->ticket = std::make_unique<FrontendQueue::Ticket>(services_, target.base->queue(),
+                                                             request, fleet.window);
+  FrontendQueue::Ticket& ticket = *exchange->ticket;
+  if (ticket.state() == State::kWaiting) {
+    const CountGuard held(target.base->demand().held);
+    co_await ticket.wait(shared_.options.answer_limit);
+  }
+  const State state = ticket.state();
+  if (state != State::kWaiting && state != State::kRefused) co_return std::nullopt;
+  exchange->ticket = nullptr;
+  co_return too_many_held();
+}
+
 std::unique_ptr<Dispatcher> RequestHandler::make_dispatcher(const Exchange& exchange) {
   if (!shared_.options.frontend)
     return std::make_unique<AgentDispatcher>(services_, exchange, background_);
@@ -209,6 +262,7 @@ http::Response RequestHandler::on_answer(std::unique_ptr<Exchange> exchange, Ans
     headers.set(placement::kVersionHeader, std::string(version));
   }
   exchange->record.begin_answer(answer.response);
+  if (exchange->ticket && answer.response.status < 300) exchange->ticket->note_output();
   if (answer.response.status >= 400) remove_agent_error_headers(headers);
   add_cors_headers(shared_.options.cors_origins, exchange->request.headers, headers);
   // The client reconnects to another replica before this one closes its idle connections.

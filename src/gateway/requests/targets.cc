@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "gateway/frontend/frontend_fleet.h"
 #include "protocol/inference/request_body.h"
 
 namespace dynamod::gateway {
@@ -58,17 +59,21 @@ std::expected<VersionChoice, ApiError> version_for(const Exchange& exchange,
                                                    Upstream upstream, Rng& rng) {
   const Target& target = exchange.target;
   const http::Headers& headers = exchange.request.headers;
-  // Dynamo's frontend knows adapters only by name.
-  const bool has_versions = target.model && upstream == Upstream::kAgents;
+  const auto header = headers.find(placement::kVersionHeader);
+  if (!header && (!target.model || !target.model->canary)) return VersionChoice::kStable;
+  const bool has_versions =
+      target.model &&
+      (upstream == Upstream::kAgents || frontend_fleet(*target.base, nullptr).has_versioned_names);
   const Canary* canary = has_versions ? target.model->canary.get() : nullptr;
-  if (const auto header = headers.find(placement::kVersionHeader)) {
+  if (header) {
     const std::optional<VersionChoice> forced = parse_forced_version(*header);
     if (!forced) return std::unexpected(invalid_version(*header));
     if (*forced == VersionChoice::kStable || canary != nullptr) return *forced;
     if (has_versions) return std::unexpected(no_canary(*target.model));
     return std::unexpected(canary_impossible(
-        target.name(),
-        target.model ? "Dynamo's frontend serves one version of each name" : "it is a base model"));
+        target.name(), target.model ? "Dynamo's frontend serves one version of each name, unless "
+                                      "the graph has dynamod.dev/versioned-names"
+                                    : "it is a base model"));
   }
   if (canary == nullptr) return VersionChoice::kStable;
   const std::string user = inference::decode_user(*exchange.route, session.user);

@@ -174,12 +174,32 @@ TEST_F(GatewayTest, InFrontOfDynamoANamedTenantUsesOnlyTheApisThatKeepItsSalt) {
   options_.base_models = {"base"};
   start();
   ASSERT_TRUE(gateway_->shared().keys.replace("version: 1\ntenants: [{name: a, keys: [k]}]"));
-  for (const auto& [path, status] : {std::pair("/v1/completions", 200), {"/v1/responses", 403}}) {
+  for (const auto& [path, status] :
+       {std::pair("/v1/completions", 200), {"/v1/responses", 200}, {"/v1/messages", 403}}) {
     http::Request request = post("{}", path);
     request.headers.add("x-api-key", "k");
     EXPECT_EQ(send(std::move(request)).status, status);
   }
   EXPECT_EQ(string_at(parsed(frontend.seen.at(0).body), "cache_salt"), tenant_salt("a", ""));
+  EXPECT_EQ(string_at(parsed(frontend.seen.at(1).body), "nvext.cache_salt"), tenant_salt("a", ""));
+}
+
+TEST_F(GatewayTest, ADynamoThatDropsTheSaltServesOnlyTenantsThatMayShareItsCache) {
+  ScriptedAgent frontend(loop);
+  net.listen("10.9.0.1:8000", frontend);
+  options_.frontend = parse_url("http://10.9.0.1:8000").value();
+  add_worker(parsed(R"({"spec":{"containers":[{"name":"main","image":"vllm-runtime:1.2.1"}]}})"));
+  start();
+  ASSERT_TRUE(gateway_->shared().keys.replace(
+      "version: 1\ntenants: [{name: a, keys: [k]}, {name: b, keys: [s], allowSharedCache: true}]"));
+  const auto ask = [this](const char* key) -> ClientCall& {
+    http::Request request = post("{}", "/v1/responses");
+    request.headers.add("x-api-key", key);
+    return send(std::move(request));
+  };
+  EXPECT_THAT(ask("k").error("message"), HasSubstr("Dynamo 1.2 does not keep the caches"));
+  EXPECT_EQ(ask("s").status, 200);
+  EXPECT_EQ(string_at(parsed(frontend.seen.at(0).body), "cache_salt"), "");
 }
 
 TEST_F(TenantsTest, AStoredResponseBelongsToItsTenant) {

@@ -97,6 +97,18 @@ std::optional<Sickness> FleetHealth::sickness(WorkerId id, SteadyTime now) const
   return std::nullopt;
 }
 
+bool FleetHealth::has_doubts(const placement::Version& version) const {
+  const auto is_doubted = [](const Breaker& breaker) {
+    return !breaker.is_closed() || breaker.awaits_verdict() || breaker.faults() > 0;
+  };
+  return std::ranges::any_of(workers_, [&](const auto& entry) {
+    const Trouble& trouble = entry.second;
+    const auto model = trouble.models.find(model_key(version).version);
+    return is_doubted(trouble.requests) ||
+           (model != trouble.models.end() && is_doubted(model->second.breaker));
+  });
+}
+
 void FleetHealth::begin(Visit& visit, SteadyTime now) {
   visit.began_at = now;
   const auto found = workers_.find(visit.worker);

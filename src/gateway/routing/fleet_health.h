@@ -75,6 +75,10 @@ class FleetHealth {
   void assess(ModelKey model, Caution caution, SteadyTime now, std::span<Candidate> workers) const;
   [[nodiscard]] std::optional<Sickness> sickness(WorkerId id, SteadyTime now) const;
 
+  // Whether some worker has faults or failures that await their verdicts, in all or for the
+  // version.
+  [[nodiscard]] bool has_doubts(const placement::Version& version) const;
+
   // Sets visit.is_trial and visit.began_at.
   void begin(Visit& visit, SteadyTime now);
   // `adapter` is the name to report. If needs_verdict(result), judge() must follow. Neither

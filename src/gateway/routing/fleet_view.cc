@@ -144,15 +144,16 @@ void FleetView::apply_copy(WorkerId id, const placement::Copy& copy) {
     break;
   }
   HeldVersion& held = find_or_add(copy.version, copy.name);
-  if (!copy.content.empty() && copy.content.size() <= kContentBytesMax) held.content = copy.content;
-  change_copy(id, held, [this, id, &copy](HeldCopy& known) {
+  const bool has_content = !copy.content.empty() && copy.content.size() <= kContentBytesMax;
+  if (has_content && held.content.view() != copy.content) held.content = copy.content;
+  const Text content = has_content ? held.content : Text();  // the copies share its memory
+  change_copy(id, held, [this, id, &copy, &content](HeldCopy& known) {
     if (known.state == CopyState::kLoaded && copy.state == CopyState::kGone) {
       index_.note_eviction(id, copy.version);
     }
     known.state = copy.state;
     known.is_kept = copy.is_kept;
     known.is_canary = copy.is_canary;
-    const std::size_t content = copy.content.empty() ? 0 : std::hash<std::string>()(copy.content);
     if (std::exchange(known.content, content) != content || copy.is_kept ||
         copy.state != CopyState::kLoaded) {
       known.is_outdated = false;
@@ -296,7 +297,7 @@ FleetView::Peers FleetView::peers_for(const placement::Version& version,
   std::vector<WorkerId> loading;
   for (const auto& [uid, held] : versions_of(version.uid)) {
     if (!version.is_served_by(held.version)) continue;
-    if (!held.content.empty()) peers.digest = held.content;
+    if (!held.content.empty()) peers.digest = held.content.str();
     bool is_earlier = true;
     for (const HeldCopy& copy : held.copies) {
       const WorkerState& worker = workers_[copy.worker];
@@ -316,6 +317,17 @@ FleetView::Peers FleetView::peers_for(const placement::Version& version,
   return peers;
 }
 
+std::vector<bool> FleetView::loaded_on(const placement::Version& version) const {
+  std::vector<bool> is_loaded(loads_.size());
+  for (const auto& [uid, held] : versions_of(version.uid)) {
+    if (!version.is_served_by(held.version)) continue;
+    for (const HeldCopy& copy : held.copies) {
+      if (copy.state == CopyState::kLoaded) is_loaded[copy.worker] = true;
+    }
+  }
+  return is_loaded;
+}
+
 std::optional<Sickness> FleetView::sickness(WorkerId id, SteadyTime now) const {
   const WorkerState& worker = workers_[id];
   if (worker.is_terminating || worker.is_draining) return std::nullopt;
@@ -326,6 +338,15 @@ std::optional<Sickness> FleetView::sickness(WorkerId id, SteadyTime now) const {
   if (!worker.was_usable || (is_connected && worker.progress == EngineProgress::kPaused))
     return std::nullopt;
   return Sickness{is_connected ? SickReason::kNotReady : SickReason::kUnreachable};
+}
+
+bool FleetView::has_doubts(const placement::Version& version) const {
+  for (WorkerId id = 0; id < workers_.size(); ++id) {
+    const WorkerState& worker = workers_[id];
+    if (worker.phase != Phase::kRemoved && worker.was_usable && !loads_[id].is_usable())
+      return true;
+  }
+  return health_.has_doubts(version);
 }
 
 HeldVersion& FleetView::find_or_add(const placement::Version& version, std::string_view name) {

@@ -82,9 +82,14 @@ class FleetView {
   // those that began to load it before `loader` did.
   [[nodiscard]] Peers peers_for(const placement::Version& version,
                                 std::optional<WorkerId> loader) const;
+  // By WorkerId: whether it has loaded a copy of the version.
+  [[nodiscard]] std::vector<bool> loaded_on(const placement::Version& version) const;
+
   // A worker that is starting, paused or terminating is not sick.
   [[nodiscard]] std::optional<Sickness> sickness(WorkerId id, SteadyTime now) const;
 
+  // Whether some worker has stopped being usable, or may be failing the version's requests.
+  [[nodiscard]] bool has_doubts(const placement::Version& version) const;
   [[nodiscard]] std::size_t usable_workers() const { return usable_workers_; }
 
   // Indexed by id.

@@ -28,7 +28,7 @@ void mark_outdated(HeldVersions& versions, const placement::Version& wanted,
   bool has_spare = false;
   for_each_loaded(false, [&](const HeldVersion&, const HeldCopy&) { has_spare = true; });
   if (!has_spare) return;
-  std::vector<std::pair<const HeldVersion*, std::size_t>> kept;
+  std::vector<std::pair<const HeldVersion*, Text>> kept;
   for_each_loaded(true, [&](const HeldVersion& held, const HeldCopy& copy) {
     if (workers[copy.worker].load.availability == Availability::kDisconnected) return;
     const std::pair entry(&held, copy.content);
@@ -39,7 +39,7 @@ void mark_outdated(HeldVersions& versions, const placement::Version& wanted,
   for_each_loaded(false, [&](const HeldVersion& held, HeldCopy& copy) {
     copy.is_outdated = std::ranges::none_of(kept, [&](const auto& other) {
       const auto& [version, content] = other;
-      return content != 0 && copy.content != 0 ? content == copy.content : version == &held;
+      return !content.empty() && !copy.content.empty() ? content == copy.content : version == &held;
     });
     if (copy.is_outdated && !copy.is_canary) has_outdated[copy.worker] = true;
   });
@@ -50,6 +50,10 @@ void mark_outdated(HeldVersions& versions, const placement::Version& wanted,
 }
 
 }  // namespace
+
+Text content_on(const HeldVersion& held, WorkerId worker) {
+  return std::ranges::find(held.copies, worker, &HeldCopy::worker)->content;
+}
 
 void find_holders(HeldVersions& versions, const placement::Version& wanted, Holders holders,
                   std::span<Candidate> workers) {

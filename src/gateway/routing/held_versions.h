@@ -9,6 +9,7 @@
 #include <unordered_map>
 #include <vector>
 
+#include "base/text/text.h"
 #include "gateway/routing/candidate.h"
 #include "protocol/placement/holdings.h"
 
@@ -26,7 +27,7 @@ struct HeldCopy {
   std::uint32_t reported = 0;  // the agent's count of requests
   std::uint32_t others = 0;    // of those, the ones from other gateways and clients
   std::uint32_t own = 0;
-  std::size_t content = 0;  // a hash of its digest; 0 if the agent reports none
+  Text content = {};  // its digest; "" if the agent reports none
 };
 
 struct HeldVersion {
@@ -34,9 +35,12 @@ struct HeldVersion {
   std::string name;
   std::vector<HeldCopy> copies = {};
   SteadyTime next_use_report = SteadyTime::min();
-  std::string content = {};                    // as last reported
+  Text content = {};                           // as last reported
   SteadyTime copies_from = SteadyTime::min();  // it gets no background copy before this time
 };
+
+// The worker has a copy.
+[[nodiscard]] Text content_on(const HeldVersion& held, WorkerId worker);
 
 // By the model's UID.
 using HeldVersions = std::unordered_multimap<std::string, HeldVersion>;

@@ -19,6 +19,11 @@ struct Worker {
   // After this time, requests stop waiting for the worker. Its agent's updates postpone it.
   std::atomic<SteadyTime> lost_at = SteadyTime();
   std::atomic<bool> judges_progress = false;  // see placement::kCanJudgeProgress
+  // What the agent of a Dynamo worker has last reported.
+  std::atomic<bool> has_versioned_names = false;
+  std::atomic<bool> takes_shares = false;
+  std::atomic<std::uint64_t> instance_id = 0;  // these two as in placement::DynamoInstance
+  std::atomic<std::uint32_t> sequences = 0;
 };
 
 using WorkerPtr = std::shared_ptr<const Worker>;

@@ -119,6 +119,19 @@ std::optional<engines::ServingEngine> BaseWorkers::isolation_obstacle(
   return decode_.fleet.usable_workers() > 0 ? decode_.engines.obstacle(route) : std::nullopt;
 }
 
+void BaseWorkers::for_each_worker(
+    const Model* model, const std::function<void(const WorkerPtr&, WorkerState)>& visit) const {
+  const std::scoped_lock lock(mutex_);
+  for (const Pool* pool : {&decode_, &prefill_}) {
+    const std::vector<bool> is_holder =
+        pool->fleet.loaded_on(model == nullptr ? kBaseVersion : model->version);
+    for (const WorkerPtr& worker : pool->workers) {
+      if (worker)
+        visit(worker, {pool->fleet.loads()[worker->id].is_usable(), is_holder[worker->id]});
+    }
+  }
+}
+
 void BaseWorkers::review(SteadyTime now, std::vector<WorkerHealth>& all) {
   const std::scoped_lock lock(mutex_);
   for (Pool* pool : {&decode_, &prefill_}) {
@@ -200,6 +213,10 @@ LoadHints BaseWorkers::hints_for(const Model& model, const Worker& loader) const
 
 bool BaseWorkers::Pool::has(const Worker& worker) const {
   return worker.id < workers.size() && workers[worker.id].get() == &worker;
+}
+
+bool BaseWorkers::Pool::has_workers() const {
+  return std::ranges::any_of(workers, [](const WorkerPtr& worker) { return worker != nullptr; });
 }
 
 std::vector<WorkerId> BaseWorkers::Pool::ids_of(std::span<const WorkerPtr> some) const {

@@ -4,6 +4,7 @@
 
 #include <atomic>
 #include <expected>
+#include <functional>
 #include <map>
 #include <memory>
 #include <mutex>
@@ -12,6 +13,7 @@
 #include <vector>
 
 #include "gateway/catalogue/model.h"
+#include "gateway/frontend/frontend_queue.h"
 #include "gateway/routing/balancer.h"
 #include "gateway/routing/retry_budget.h"
 #include "gateway/workers/assignment.h"
@@ -103,6 +105,18 @@ class BaseWorkers : public std::enable_shared_from_this<BaseWorkers> {
   [[nodiscard]] std::optional<engines::ServingEngine> isolation_obstacle(
       const inference::Route& route) const;
 
+  struct WorkerState {
+    bool is_usable;
+    bool is_holder;  // it has loaded the model
+  };
+
+  // `model` may be null. `visit` runs under the lock.
+  void for_each_worker(const Model* model,
+                       const std::function<void(const WorkerPtr&, WorkerState)>& visit) const;
+
+  // Requests pass it only in front of Dynamo.
+  [[nodiscard]] const std::shared_ptr<FrontendQueue>& queue() const { return queue_; }
+
   // Expires old failures, and appends every worker.
   void review(SteadyTime now, std::vector<WorkerHealth>& all);
 
@@ -123,6 +137,7 @@ class BaseWorkers : public std::enable_shared_from_this<BaseWorkers> {
   // The workers of one role.
   struct Pool {
     [[nodiscard]] bool has(const Worker& worker) const;
+    [[nodiscard]] bool has_workers() const;
     [[nodiscard]] std::vector<WorkerId> ids_of(std::span<const WorkerPtr> some) const;
     [[nodiscard]] std::vector<WorkerId> excluded_by(const WorkerQuery& query) const;
     [[nodiscard]] std::optional<WorkerId> find_tag(std::string_view tag) const;
@@ -146,6 +161,7 @@ class BaseWorkers : public std::enable_shared_from_this<BaseWorkers> {
   std::atomic<std::size_t> size_ = 0;
   std::atomic<std::uint32_t> max_model_len_ = 0;
   BaseDemand demand_;
+  const std::shared_ptr<FrontendQueue> queue_ = std::make_shared<FrontendQueue>();
   mutable std::mutex mutex_;
   Pool decode_;
   Pool prefill_;

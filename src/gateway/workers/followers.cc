@@ -126,7 +126,11 @@ Result<> Followers::apply(Follower& follower, std::string_view line) {
       return fail(Error::Kind::kConflict, "the agent's base model has changed");
     }
     follower.worker->judges_progress = has_capability(update, placement::kCanJudgeProgress);
+    follower.worker->has_versioned_names = has_capability(update, placement::kCanHoldVersions);
+    follower.worker->takes_shares = has_capability(update, placement::kCanShare);
   }
+  follower.worker->instance_id = update.instance.id;
+  follower.worker->sequences = update.instance.sequences;
   const SteadyTime now = context_.clock.now();
   // A stopping agent is not ready, and still finishes its answers.
   if (update.is_ready || update.is_draining || follower.worker->judges_progress)

@@ -1,11 +1,15 @@
 // The same labels and port as the operator uses.
 #include "gateway/workers/worker_pod.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "kinds/group_pod.h"
 #include "kinds/names.h"
+#include "kinds/worker/dynamo_pod.h"
 #include "kinds/worker/worker_port.h"
+#include "protocol/engines/command_line.h"
+#include "protocol/engines/dynamo_runtime.h"
 #include "protocol/engines/engine_traits.h"
 
 namespace dynamod::gateway {
@@ -27,6 +31,27 @@ std::optional<engines::EngineKind> engine_in_args(const kube::Pod& pod) {
   return std::nullopt;
 }
 
+// vLLM's batch size is that of one data-parallel rank, and SGLang's that of all.
+std::uint32_t stated_sequences(const engines::CommandLine& line) {
+  constexpr std::int64_t kFactorMax = 65'535;
+  const auto number = [&line](engines::Option option, std::int64_t least) {
+    return std::clamp(line.options.number(option).value_or(0), least, std::int64_t{kFactorMax});
+  };
+  const bool has_ranks = line.engine == engines::EngineKind::kVllm;
+  return static_cast<std::uint32_t>(
+      number(engines::Option::kBatchSize, 0) *
+      (has_ranks ? number(engines::Option::kDataParallelSize, 1) : 1));
+}
+
+void read_dynamo_settings(const kube::Pod& pod, WorkerPod& worker) {
+  for (const kube::Container& container : pod.spec.containers) {
+    const json::object fields = kinds::container_fields(container);
+    if (!worker.dynamo_version) worker.dynamo_version = engines::dynamo_version(fields);
+    const auto line = engines::read_command_line(fields, engines::EngineKind::kVllm);
+    if (line.launcher == engines::Launcher::kDynamo) worker.sequences = stated_sequences(line);
+  }
+}
+
 }  // namespace
 
 std::optional<WorkerPod> read_worker_pod(const kube::Pod& pod, Upstream upstream) {
@@ -43,7 +68,7 @@ std::optional<WorkerPod> read_worker_pod(const kube::Pod& pod, Upstream upstream
   }
   const bool is_prefill =
       type == "prefill" || metadata.label(kinds::kSubComponentTypeLabel) == "prefill";
-  return WorkerPod{.name = metadata.name,
+  WorkerPod worker{.name = metadata.name,
                    .uid = metadata.uid,
                    .base = std::string(base),
                    .role = is_prefill ? Role::kPrefill : Role::kDecode,
@@ -53,6 +78,8 @@ std::optional<WorkerPod> read_worker_pod(const kube::Pod& pod, Upstream upstream
                                .target = "/"},
                    .is_terminating = metadata.deleting(),
                    .engine = engine_in_args(pod)};
+  if (upstream == Upstream::kFrontend) read_dynamo_settings(pod, worker);
+  return worker;
 }
 
 }  // namespace dynamod::gateway

@@ -31,6 +31,9 @@ struct WorkerPod {
   Url address = {};
   bool is_terminating = false;
   std::optional<engines::EngineKind> engine = {};  // by the --engine of its agent
+  // With Upstream::kFrontend, as far as its containers state them.
+  std::optional<engines::EngineVersion> dynamo_version = {};
+  std::uint32_t sequences = 0;  // that its engine runs at a time
 
   friend bool operator==(const WorkerPod&, const WorkerPod&) = default;
 };

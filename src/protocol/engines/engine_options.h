@@ -21,6 +21,7 @@ enum class Option : std::uint8_t {
   kApiKey,
   kApiServerCount,
   kAttentionDataParallelSize,
+  kBatchSize,    // how many sequences run at a time
   kBatchSlots,   // how many adapters one batch may use
   kCacheReport,  // answers count their cached tokens
   kCertificate,

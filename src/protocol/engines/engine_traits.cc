@@ -24,9 +24,10 @@ constexpr std::array kVllmChanges{Change{{0, 31}, Behavior::kCachesByPath},
                                   Change{{0, 36}, Behavior::kIgnoresPreClassifier}};
 constexpr std::array kSglangChanges{Change{{1, 0}, Behavior::kSkipsUnknownWeights}};
 // tests/engine_rules/dynamo compares these with Dynamo's own runtime and frontend.
-constexpr std::array kDynamoChanges{Change{{1, 3}, Behavior::kRoutesToHolders},
-                                    Change{{1, 5}, Behavior::kChecksHealth},
-                                    Change{{1, 6}, Behavior::kLimitsPrefix}};
+constexpr std::array kDynamoChanges{
+    Change{{1, 3}, Behavior::kRoutesToHolders}, Change{{1, 3}, Behavior::kPassesSalt},
+    Change{{1, 5}, Behavior::kChecksHealth}, Change{{1, 6}, Behavior::kSglangTakesSalt},
+    Change{{1, 6}, Behavior::kLimitsPrefix}};
 
 constexpr std::array kEngines{
     EngineTraits{.kind = EngineKind::kVllm,

@@ -42,6 +42,8 @@ enum class Behavior : std::uint8_t {
   kSkipsUnknownWeights,
   // Of Dynamo.
   kRoutesToHolders,  // with DYN_LORA_ENABLED, a frontend skips the workers that lack an adapter
+  kPassesSalt,       // a frontend hands nvext.cache_salt to the worker; older ones drop it
+  kSglangTakesSalt,  // dynamo.sglang hands it to its engine
   kChecksHealth,     // a worker's health check is reliable, and Dynamo's operator turns it on
   kLimitsPrefix,     // a frontend knows DYN_NAMESPACE_PREFIX_STRICT
 };

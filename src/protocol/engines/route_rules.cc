@@ -92,8 +92,9 @@ constexpr auto make_route_rules() {
       {kSglang, {"/vertex_generate"}, {}, kClientKeys, kNativeUsage, false},
 
       // The frontend is a compiled program. It drops the salt on its other generating routes, and
-      // its workers decide what becomes of it on these.
+      // its workers decide what becomes of it on these. See also Behavior::kPassesSalt.
       {kDynamo, kOpenAiPaths, {}, kHonoured, kTokenUsage, true, kUnchecked},
+      {kDynamo, {"/v1/responses"}, {}, kHonoured, kTokenUsage, true, kUnchecked},
       {kDynamo, kPoolingPaths, {}, kHonoured, kTokenUsage, true, kUnchecked},
       {kDynamo, kScoringPaths, {}, kHonoured, kTokenUsage, true, kUnchecked},
       {kDynamo, {"/classify", "/v1/classify"}, {}, kHonoured, kTokenUsage, true, kUnchecked},

@@ -82,6 +82,8 @@ http::BufferedBody edit_body(const Route& route, const RequestFacts& facts, cons
   std::string added;
   if (!edit.cache_salt.empty())
     add_member(added, "cache_salt", encode_json(json::string(edit.cache_salt)));
+  if (!edit.frontend_salt.empty())
+    add_member(added, "nvext", encode_json(json::object{{"cache_salt", edit.frontend_salt}}));
   if (!edit.previous_response.empty())
     add_member(added, "previous_response_id", encode_json(json::string(edit.previous_response)));
   if (edit.asks_for_usage) {

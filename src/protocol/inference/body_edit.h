@@ -20,8 +20,9 @@ namespace dynamod::inference {
 
 struct BodyEdit {
   bool drops_controls = false;
-  // These two need drops_controls, and are added unless they are empty.
+  // These three need drops_controls, and are added unless they are empty.
   std::string cache_salt = {};
+  std::string frontend_salt = {};  // Dynamo's nvext.cache_salt
   std::string previous_response = {};
   bool asks_for_usage = false;  // needs lacks_stream_usage()
 };

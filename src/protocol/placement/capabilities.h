@@ -27,6 +27,7 @@ inline constexpr std::string_view kCanSupersede = "supersede";
 inline constexpr std::string_view kCanResolve = "resolve";
 inline constexpr std::string_view kCanRevoke = "revoke";
 inline constexpr std::string_view kCanEnsure = "ensure";
+inline constexpr std::string_view kCanShare = "shares";  // see window_shares.h
 
 // POST {"source":{"uri":"..."}}: resolves and checks a source without downloading its weights.
 // Answers as POST /v1/loras does, with "revision" on success and "reason" on failure.

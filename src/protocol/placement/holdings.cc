@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <array>
 #include <bit>
+#include <charconv>
 #include <cstring>
 
 #include "base/document/json_fields.h"
@@ -176,6 +177,9 @@ std::string encode_update(const HoldingsUpdate& update) {
   put_unless_default(object, "baseModel", update.base_model);
   put_unless_default(object, "engine", update.engine);
   put_unless_default(object, "engineVersion", update.engine_version);
+  // As text, because not every reader of JSON keeps 64 bits.
+  if (update.instance.id != 0) object["instance"] = std::to_string(update.instance.id);
+  put_unless_default(object, "sequences", update.instance.sequences);
   if (update.progress != EngineProgress::kNormal) object["progress"] = to_string(update.progress);
   if (update.models) object["models"] = encode_models(*update.models);
   if (update.work) object["work"] = encode_work(*update.work);
@@ -209,7 +213,10 @@ Result<HoldingsUpdate> parse_update(std::string_view line) {
       .base_model = std::string(text_in(*object, "baseModel")),
       .progress = parse_progress(text_in(*object, "progress")),
       .engine = std::string(text_in(*object, "engine")),
-      .engine_version = std::string(text_in(*object, "engineVersion"))};
+      .engine_version = std::string(text_in(*object, "engineVersion")),
+      .instance = {.sequences = count_in(*object, "sequences")}};
+  const std::string_view instance = text_in(*object, "instance");
+  std::from_chars(instance.data(), instance.data() + instance.size(), update.instance.id);
   if (object->contains("models")) update.models = read_models(object_in(*object, "models"));
   if (object->contains("work")) update.work = read_work(object_in(*object, "work"));
   for (const json::value& item : array_in(*object, "copies")) {

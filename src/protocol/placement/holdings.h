@@ -71,6 +71,14 @@ struct EngineModels {
   friend bool operator==(const EngineModels&, const EngineModels&) = default;
 };
 
+// A worker as Dynamo's frontend knows it. 0 is unknown.
+struct DynamoInstance {
+  std::uint64_t id = 0;
+  std::uint32_t sequences = 0;  // that its engine runs at a time
+
+  friend bool operator==(const DynamoInstance&, const DynamoInstance&) = default;
+};
+
 struct HoldingsUpdate {
   std::string epoch = {};      // differs for each start of the agent
   std::uint64_t sequence = 0;  // increases by one with each line of a stream
@@ -94,6 +102,7 @@ struct HoldingsUpdate {
   // Likewise: the value of --engine, and "0.36" or "" if the version is unknown.
   std::string engine = {};
   std::string engine_version = {};
+  DynamoInstance instance = {};  // in every update
 
   friend bool operator==(const HoldingsUpdate&, const HoldingsUpdate&) = default;
 };

@@ -21,6 +21,15 @@ struct Version {
   friend auto operator<=>(const Version&, const Version&) = default;
 };
 
+inline constexpr std::size_t kNameDigestDigits = 16;
+
+// The name that an agent with kCanHoldVersions gives an adapter in its engine, such as
+// "acme/support@0123456789abcdef". `digest` may begin with "sha256:". Without one, the adapter
+// keeps its name. It is percent-encoded, because SGLang splits names at ":" and vLLM joins them
+// with "," in its metrics. Such names outlive the agent in its engine, so their form must not
+// change.
+[[nodiscard]] std::string versioned_name(std::string_view name, std::string_view digest);
+
 // From a client, to choose between a model's stable version and its canary. The gateway's answer
 // has kVersionHeader too.
 inline constexpr std::string_view kSessionHeader = "x-session-id";

@@ -4,6 +4,7 @@ import json
 import re
 import shutil
 import subprocess
+from pathlib import Path
 
 import oracle
 import pytest
@@ -12,6 +13,7 @@ from harness import workers
 
 RELEASES = [oracle.Release("dynamo", version) for version in workers.RULE_VERSIONS]
 FIRST, SECOND, THIRD = "127.0.0.2", "127.0.0.3", "127.0.0.4"
+MESSAGES = [{"role": "user", "content": "hello"}]
 AFFINITY = ["--router-session-affinity-ttl-secs", "60"]
 
 
@@ -121,3 +123,29 @@ def test_the_health_check_fails_a_worker_whose_engine_fails(fleet, tmp_path):
     assert statuses() == {200}
     (fleet.data / "model" / "model.safetensors").unlink()
     worker.wait_until(lambda: statuses() == {503}, 120, "failing probes")
+
+
+@every_release
+def test_whether_a_tenants_salt_reaches_the_worker(release, fleet):
+    variables = {"PYTHONPATH": str(fleet.script.parent)}
+    fleet.script = Path(__file__).with_name("salt_worker.py")
+    fleet.start_worker(FIRST, variables=variables)
+    fleet.start_frontend()
+
+    def post(path, **members):
+        body = {"model": workers.BASE_MODEL, "cache_salt": "a", "nvext": {"cache_salt": "a"}, **members}
+        return workers.call("POST", workers.frontend_url() + path, body)[0]
+
+    statuses = {post("/v1/completions", prompt="hello"), post("/v1/chat/completions", messages=MESSAGES)}
+    post("/v1/responses", input="hello")
+    passes = rules(release)["passes_salt"]
+    assert statuses == {200 if passes else 400}
+    assert fleet.calls(FIRST).count("salt a") == (3 if passes else 0)
+
+
+@every_release
+def test_whether_the_sglang_worker_reads_the_salt(release):
+    sources = list(workers.ensure_dynamo(release.version).glob("lib/*/site-packages/dynamo/sglang/**/*.py"))
+    assert sources
+    reads_salt = any("cache_salt" in path.read_text() for path in sources if "tests" not in path.parts[-4:])
+    assert reads_salt == rules(release)["sglang_takes_salt"]

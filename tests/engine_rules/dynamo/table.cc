@@ -13,6 +13,8 @@ namespace {
 
 base::json::value rules_of(EngineKind kind, EngineVersion version) {
   return {{"routes_to_holders", has_behavior(kind, version, Behavior::kRoutesToHolders)},
+          {"passes_salt", has_behavior(kind, version, Behavior::kPassesSalt)},
+          {"sglang_takes_salt", has_behavior(kind, version, Behavior::kSglangTakesSalt)},
           {"checks_health", has_behavior(kind, version, Behavior::kChecksHealth)},
           {"limits_prefix", has_behavior(kind, version, Behavior::kLimitsPrefix)},
           {"is_known", !is_newer_than_known(kind, version)}};

@@ -37,7 +37,9 @@ ClusterTest::ClusterTest(ClusterOptions options)
   environment.api.on_write = [this](const testing::ScriptedApi::Write& write) { on_write(write); };
   api_port_.open();
   environment.net.set_latency(kApiAddress, environment.between(0ms, 20ms));
-  for (int i = 0; i < 3; ++i) kubelets.add_pod();
+  const bool has_prefill = options.fleet == Fleet::kDisaggregated;
+  for (int i = 0; i < (has_prefill ? 4 : 3); ++i) kubelets.add_pod(has_prefill && i % 2 == 1);
+  if (options.has_frontend()) frontend_.emplace(environment, kubelets);
   for (int i = 0; i < 2; ++i) {
     if (i < options.operators) start_operator();
     start_gateway();
@@ -49,6 +51,7 @@ void ClusterTest::TearDown() {
   environment.loop.await(traffic.stop());
   for (const auto& gateway : gateways) environment.loop.await(gateway->stop());
   for (const auto& one : operators) one->kill();
+  if (frontend_) environment.loop.await(frontend_->stop());
   environment.loop.await(kubelets.stop());
 
   for (const std::string& violation : environment.violations()) ADD_FAILURE() << violation;

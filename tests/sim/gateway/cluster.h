@@ -10,6 +10,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "sim/gateway/dynamo_frontend.h"
 #include "sim/gateway/kubelets.h"
 #include "sim/gateway/traffic.h"
 #include "sim/seeds.h"
@@ -64,6 +65,7 @@ class ClusterTest : public ::testing::TestWithParam<std::uint64_t> {
 
   Port api_port_;
   ProcessContext operator_context_;
+  std::optional<DynamoFrontend> frontend_;
 };
 
 }  // namespace dynamod::sim

@@ -87,11 +87,27 @@ Async<> EngineProcess::run_load(std::string name, std::string directory,
 
 Async<> EngineProcess::unload(std::string name) {
   world_.environment.note(fmt::format("{} engine: unload {}", pod_, name));
+  if (world_.environment.options.has_frontend()) {
+    if (unloading_.insert(name).second) tasks_.spawn("unload", unload_when_idle(name));
+    while (unloading_.contains(name) && !is_dead_) co_await changed_.wait();
+    if (is_dead_) co_return fail(Error::Kind::kMayHaveArrived, "connection reset");
+    co_return Result<>();
+  }
   if (mock_.in_flight().contains(name)) {
     world_.environment.violate(fmt::format("{} evicts {} while it is in flight", pod_, name));
   }
   check_files();
-  return mock_.unload(std::move(name));
+  co_return co_await mock_.unload(std::move(name));
+}
+
+// As Dynamo's worker does it from 1.6 on.
+Async<> EngineProcess::unload_when_idle(std::string name) {
+  while (mock_.in_flight().contains(name) && !is_dead_)
+    co_await world_.environment.loop.sleep_for(kEngineLoadTime);
+  CO_CHECK(co_await mock_.unload(name));
+  unloading_.erase(name);
+  changed_.notify_all();
+  co_return Result<>();
 }
 
 void EngineProcess::check_files() const {
@@ -135,7 +151,8 @@ Async<std::vector<engine::HeldAdapter>> EngineLink::list() {
   CO_TRY(const EngineProcess* const process, connect());
   process->check_files();
   std::vector<engine::HeldAdapter> held;
-  for (const auto& [name, directory] : process->mock().held()) held.push_back({name, directory});
+  for (const auto& [name, directory] : process->mock().held())
+    held.push_back({name, traits().has_frontend ? "" : directory});
   co_await travel();
   co_return held;
 }
@@ -144,7 +161,7 @@ Async<engine::NextToken> EngineLink::next_token(std::string adapter) {
   co_await travel();
   CO_TRY(const EngineProcess* const process, connect());
   const auto held = process->mock().held().find(adapter);
-  if (held != process->mock().held().end() &&
+  if (held != process->mock().held().end() && !traits().has_frontend &&
       environment_.failing_weights.contains(digest_in(held->second)))
     co_return fail(Error::Kind::kInternal, "the adapter's output is not finite");
   co_return fail(Error::Kind::kInvalid, "the mock engine runs no model");

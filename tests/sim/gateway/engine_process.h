@@ -37,6 +37,10 @@ class EngineProcess {
 
   [[nodiscard]] AilingRoutes& routes() { return routes_; }
 
+  [[nodiscard]] bool serves(const std::string& name) const {
+    return mock_.held().contains(name) && !unloading_.contains(name);
+  }
+
   // As in a real engine, a load goes on when its caller is gone.
   Async<> load(std::string name, std::string directory);
   Async<> unload(std::string name);
@@ -51,6 +55,7 @@ class EngineProcess {
   };
 
   Async<> crash_soon();
+  Async<> unload_when_idle(std::string name);
   Async<> run_load(std::string name, std::string directory, std::shared_ptr<bool> has_ended);
 
   WorkerWorld world_;
@@ -62,6 +67,7 @@ class EngineProcess {
   agent::MockCompletions completions_;
   AilingRoutes routes_;
   std::multiset<std::string> loading_;
+  std::set<std::string> unloading_;
   Broadcast changed_;
   bool is_dead_ = false;
   TaskGroup tasks_;
@@ -77,7 +83,14 @@ class EngineLink final : public engine::Engine {
   // From now on it has no effect.
   void kill() { is_dead_ = true; }
 
-  [[nodiscard]] std::string_view kind() const override { return "mock"; }
+  [[nodiscard]] std::string_view kind() const override {
+    return environment_.options.has_frontend() ? "dynamo" : "mock";
+  }
+
+  [[nodiscard]] engine::Traits traits() const override {
+    const bool is_dynamo = environment_.options.has_frontend();
+    return {.derives_ids = is_dynamo, .has_frontend = is_dynamo};
+  }
 
   [[nodiscard]] const std::vector<std::string>& base_names() const override { return base_names_; }
 
@@ -86,6 +99,10 @@ class EngineLink final : public engine::Engine {
   Async<std::vector<engine::HeldAdapter>> list() override;
   Async<engine::NextToken> next_token(std::string adapter) override;
   Task<engine::EngineHealth> health() override;
+
+  Task<placement::DynamoInstance> find_instance() override {
+    co_return placement::DynamoInstance{.id = 1, .sequences = 2};
+  }
 
  private:
   Task<> travel();

@@ -29,6 +29,11 @@ struct Harm {
   int deaths = 0;
 };
 
+inline constexpr const char* kFrontendAddress = "frontend:8000";
+
+// The last two are Dynamo's workers, behind its frontend.
+enum class Fleet : std::uint8_t { kPlain, kAggregated, kDisaggregated };
+
 struct ClusterOptions {
   int operators = 2;
   placement::Slots slots = {.host = 6, .batch = 3};
@@ -36,6 +41,9 @@ struct ClusterOptions {
   // Agents admit only the callers that --agent-auth does, and copy files from each other. The
   // source policy has an allow-list.
   bool is_strict = false;
+  Fleet fleet = Fleet::kPlain;
+
+  [[nodiscard]] bool has_frontend() const { return fleet != Fleet::kPlain; }
 };
 
 class Environment {

@@ -20,6 +20,12 @@ client::ClusterAccess access_without_credentials() {
   return access;
 }
 
+gateway::GatewayOptions options_for(const ClusterOptions& cluster) {
+  gateway::GatewayOptions options{.name_space = kNamespace};
+  if (cluster.has_frontend()) options.frontend = url_of(kFrontendAddress);
+  return options;
+}
+
 }  // namespace
 
 GatewayProcess::GatewayProcess(Environment& environment, const std::string& name)
@@ -29,7 +35,7 @@ GatewayProcess::GatewayProcess(Environment& environment, const std::string& name
       context_(environment, name),
       transport_(environment.net.client(name)),
       client_(*transport_, environment.loop, access_without_credentials()),
-      core_({context_.get(), client_, *transport_}, {.name_space = kNamespace}),
+      core_({context_.get(), client_, *transport_}, options_for(environment.options)),
       requests_(context_.get(), core_.shared(), *transport_) {
   environment_.note("start " + name_);
   core_.start();

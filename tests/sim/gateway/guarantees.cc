@@ -12,7 +12,8 @@ namespace dynamod::sim {
 
 using namespace std::chrono_literals;
 
-GuaranteesTest::GuaranteesTest(bool is_strict) : VersionTest(is_strict) {
+GuaranteesTest::GuaranteesTest(bool is_strict, Fleet fleet)
+    : VersionTest(is_strict, {.host = 16, .batch = 8}, fleet) {
   probes.on_end = [this](const std::string& name, const Probe& probe) { check_probe(name, probe); };
 }
 

@@ -37,7 +37,7 @@ class GuaranteesTest : public VersionTest {
     SteadyTime unusable = SteadyTime::min();
   };
 
-  explicit GuaranteesTest(bool is_strict);
+  explicit GuaranteesTest(bool is_strict, Fleet fleet = Fleet::kPlain);
 
   Record& record(const std::string& name) { return records_[models.uid(name)]; }
 

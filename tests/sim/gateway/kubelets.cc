@@ -18,8 +18,10 @@ using namespace std::chrono_literals;
 
 constexpr Duration kTerminationGrace = 30s;
 
-json::object worker_pod_spec(const std::string& name) {
-  const json::object main{{"name", "main"}, {"command", json::array{"vllm", "serve"}}};
+json::object worker_pod_spec(const std::string& name, bool is_dynamo) {
+  const json::object main{{"name", "main"},
+                          {"command", is_dynamo ? json::array{"python3", "-m", "dynamo.vllm"}
+                                                : json::array{"vllm", "serve"}}};
   const json::object sidecar{{"name", kinds::kAgentContainer},
                              {"command", json::array{"dynamod", "agent", "--versioned-names"}}};
   return {{"nodeName", "node-" + name}, {"containers", json::array{main, sidecar}}};
@@ -27,14 +29,21 @@ json::object worker_pod_spec(const std::string& name) {
 
 }  // namespace
 
-WorkerPod& Kubelets::add_pod() {
+WorkerPod& Kubelets::add_pod(bool is_prefill) {
   Environment& environment = world_.environment;
   const std::string name = fmt::format("w-{}", pods_.size());
   environment.note("add pod " + name);
-  reporter_.create(name, kBaseModel, {}, worker_pod_spec(name));
+  const bool is_dynamo = environment.options.has_frontend();
+  json::object labels;
+  if (is_dynamo) {
+    labels = {{kinds::kGraphDeploymentLabel, "graph"},
+              {kinds::kComponentTypeLabel, is_prefill ? "prefill" : "worker"}};
+  }
+  reporter_.create(name, kBaseModel, labels, worker_pod_spec(name, is_dynamo));
   pods_.push_back(
       std::make_unique<WorkerPod>(world_, name, fmt::format("10.0.1.{}", pods_.size() + 1)));
   WorkerPod& pod = *pods_.back();
+  pod.is_prefill = is_prefill;
   environment.net.set_latency(pod.address(), environment.between(0ms, 10ms));
   tasks_.spawn("report", report(&pod));
   return pod;

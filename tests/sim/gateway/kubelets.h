@@ -21,7 +21,7 @@ class Kubelets {
         reporter_(world.environment.loop, world.environment.api, kReportLagMax),
         tasks_(world.environment.loop.executor()) {}
 
-  WorkerPod& add_pod();
+  WorkerPod& add_pod(bool is_prefill = false);
   // SIGKILL; they start again after some seconds.
   void crash(WorkerPod& pod, Containers containers);
   // A graceful deletion. It ends when the pod `is_gone`.

@@ -65,7 +65,8 @@ constexpr auto kEditsAtZero = std::to_array<std::string_view>(
 
 class RandomActionsSim : public GuaranteesTest {
  protected:
-  RandomActionsSim() : GuaranteesTest(GetParam() % 2 == 0) {
+  explicit RandomActionsSim(Fleet fleet = Fleet::kPlain)
+      : GuaranteesTest(GetParam() % 2 == 0, fleet) {
     const std::string without(base::Env::of_process().get("DYNAMOD_SIM_WITHOUT"));
     for (const auto word : std::views::split(without, ',')) {
       const std::string kind(word.begin(), word.end());
@@ -77,6 +78,13 @@ class RandomActionsSim : public GuaranteesTest {
   void TearDown() override {
     GuaranteesTest::TearDown();
     if (HasFailure()) std::cerr << "The actions of seed " << GetParam() << ":\n" << actions_;
+  }
+
+  void play() {
+    create_models();
+    for (auto left = number_from_env("DYNAMOD_SIM_ROUNDS", kActionRounds); left > 0; --left)
+      play_round();
+    if (is_intact()) finish();
   }
 
   void create_models() {
@@ -324,7 +332,7 @@ class RandomActionsSim : public GuaranteesTest {
       kubelets.crash(pod, kind == "kill-agent" ? Containers::kAgent : Containers::kEngine);
     } else if (kind == "kill-pod") {
       note_kill(pod);
-      kubelets.add_pod();
+      kubelets.add_pod(pod.is_prefill);
       kubelets.lose_pod(pod);
     } else if (kind == "replace-workers") {
       for (const char* name : kModelNames) release(name);
@@ -347,13 +355,23 @@ class RandomActionsSim : public GuaranteesTest {
 };
 
 TEST_P(RandomActionsSim, TheGuaranteesHold) {
-  create_models();
-  for (auto left = number_from_env("DYNAMOD_SIM_ROUNDS", kActionRounds); left > 0; --left)
-    play_round();
-  if (is_intact()) finish();
+  play();
 }
 
 DYNAMOD_SIM_WORKLOAD(RandomActionsSim);
+
+// Of every four seeds, two have prefill and decode workers.
+class DynamoActionsSim : public RandomActionsSim {
+ protected:
+  DynamoActionsSim()
+      : RandomActionsSim(GetParam() % 4 < 2 ? Fleet::kDisaggregated : Fleet::kAggregated) {}
+};
+
+TEST_P(DynamoActionsSim, TheGuaranteesHold) {
+  play();
+}
+
+DYNAMOD_SIM_WORKLOAD(DynamoActionsSim);
 
 }  // namespace
 }  // namespace dynamod::sim

@@ -21,9 +21,12 @@ bool wants_no_copy(const kinds::DynamoModel& model) {
   return model.spec.placement == replicas(0);
 }
 
-VersionTest::VersionTest(bool is_strict, placement::Slots slots)
-    : ClusterTest(
-          {.operators = 1, .slots = slots, .cache_eviction_percent = 0, .is_strict = is_strict}),
+VersionTest::VersionTest(bool is_strict, placement::Slots slots, Fleet fleet)
+    : ClusterTest({.operators = 1,
+                   .slots = slots,
+                   .cache_eviction_percent = 0,
+                   .is_strict = is_strict,
+                   .fleet = fleet}),
       probes(environment, models, gateways, traffic) {
   store.refused_secrets.insert(kWrongSecret);
   probes.start();
@@ -80,7 +83,7 @@ Result<kinds::PastSource> VersionTest::undo(const std::string& name) {
 
 void VersionTest::replace_workers() {
   for (WorkerPod* pod : kubelets.running()) {
-    kubelets.add_pod();
+    kubelets.add_pod(pod->is_prefill);
     run_for(environment.between(1s, 3s));
     kubelets.delete_pod(*pod);
     EXPECT_TRUE(environment.loop.run_until([pod] { return pod->is_gone; }, 1min));

@@ -21,7 +21,8 @@ inline constexpr const char* kWrongSecret = "wrong";
 
 class VersionTest : public ClusterTest {
  protected:
-  explicit VersionTest(bool is_strict = true, placement::Slots slots = {.host = 16, .batch = 8});
+  explicit VersionTest(bool is_strict = true, placement::Slots slots = {.host = 16, .batch = 8},
+                       Fleet fleet = Fleet::kPlain);
 
   // A failure also prints the models.
   void TearDown() override;

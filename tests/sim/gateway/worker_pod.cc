@@ -55,7 +55,7 @@ struct WorkerPod::AgentProcess {
                 {.engine = url_of(pod.engine_address()),
                  .kind = engines::EngineKind::kMock,
                  .direct_calls = agent::DirectCalls::kServed}),
-        access(pod.world_.environment, carrier),
+        access(pod.world_.environment, link.traits().has_frontend ? core.handler() : carrier),
         port(pod.world_.environment, pod.address(), access) {}
 
   ProcessContext context;
@@ -98,7 +98,7 @@ void WorkerPod::start_agent() {
 Async<> WorkerPod::run_agent(AgentProcess* process) {
   const Result<> started = co_await process->core.start();
   if (!started) world_.environment.violate(name_ + " cannot start: " + started.error().message);
-  process->monitor.start();
+  if (!process->link.traits().has_frontend) process->monitor.start();
   if (!process->is_dead) process->port.open();
   while (!process->is_dead) co_await process->died.wait();
   // The broken connections cancel their handlers first.
@@ -132,6 +132,10 @@ Async<> WorkerPod::drain() {
   CO_CHECK(co_await world_.environment.net.send(url_of(address()), std::move(hook), options));
   world_.environment.note(name_ + ": SIGTERM");
   co_await process->core.shut_down();
+  // Dynamo's worker finishes its requests, which the agent does not see.
+  while (process->link.traits().has_frontend && has_engine() &&
+         !engine().mock().in_flight().empty())
+    co_await world_.environment.loop.sleep_for(std::chrono::milliseconds(100));
   // The server's grace period, in which the last bytes reach the gateway.
   co_await world_.environment.loop.sleep_for(std::chrono::milliseconds(100));
   co_return Result<>();

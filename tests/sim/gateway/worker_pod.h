@@ -47,13 +47,15 @@ class WorkerPod {
 
   [[nodiscard]] std::string address() const { return ip_ + ":9090"; }
 
+  [[nodiscard]] std::string engine_address() const { return ip_ + ":8000"; }
+
+  bool is_prefill = false;
   bool is_terminating = false;
   bool is_gone = false;
 
  private:
   struct AgentProcess;
 
-  [[nodiscard]] std::string engine_address() const { return ip_ + ":8000"; }
 
   Async<> run_agent(AgentProcess* process);
 

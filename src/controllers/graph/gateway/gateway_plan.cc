@@ -12,6 +12,7 @@
 #include "base/document/json_fields.h"
 #include "base/text/ascii.h"
 #include "base/text/host_names.h"
+#include "controllers/graph/gateway/dynamo_gateway.h"
 #include "controllers/graph/injection/agent_role.h"
 #include "controllers/graph/render/container.h"
 #include "controllers/graph/render/engine.h"
@@ -141,12 +142,14 @@ Result<> check_gateway_name(const std::string& name, std::span<const GraphMember
                           namesake->component.name, name));
 }
 
-Result<std::string> frontend_url_for(const kinds::Component& worker,
-                                     std::span<const GraphMember> members) {
+Result<> read_frontend(const kinds::DynamoGraphDeployment& graph, const kinds::Component& worker,
+                       std::span<const GraphMember> members, GatewayPlan& plan) {
   for (const GraphMember& member : members) {
     if (member.component.type != kinds::kFrontend) continue;
-    return fmt::format("http://{}:{}", service_name(member.object),
-                       main_port(kinds::kFrontend).number);
+    plan.frontend_url = fmt::format("http://{}:{}", service_name(member.object),
+                                    main_port(kinds::kFrontend).number);
+    plan.variables = frontend_variables(graph, member.component, members);
+    return {};
   }
   return fail(Error::Kind::kInvalid,
               fmt::format("component {} runs Dynamo's worker, which the gateway reaches through a "
@@ -154,7 +157,8 @@ Result<std::string> frontend_url_for(const kinds::Component& worker,
                           worker.name));
 }
 
-Result<> read_gateway_workers(std::span<const GraphMember> members, GatewayPlan& plan) {
+Result<> read_gateway_workers(const kinds::DynamoGraphDeployment& graph,
+                              std::span<const GraphMember> members, GatewayPlan& plan) {
   const kinds::Component* dynamo = nullptr;
   const kinds::Component* plain = nullptr;
   std::set<std::string> base_models;
@@ -187,9 +191,7 @@ Result<> read_gateway_workers(std::span<const GraphMember> members, GatewayPlan&
                             "({}): put them into separate graphs",
                             dynamo->name, plain->name));
   }
-  if (dynamo != nullptr) {
-    TRY(plan.frontend_url, frontend_url_for(*dynamo, members));
-  }
+  if (dynamo != nullptr) CHECK_OK(read_frontend(graph, *dynamo, members, plan));
   plan.base_models.assign(base_models.begin(), base_models.end());
   plan.pull_secrets.assign(pull_secrets.begin(), pull_secrets.end());
   return {};
@@ -216,10 +218,14 @@ void inherit_gateway(kinds::Component& component, const kinds::DynamoGraphDeploy
   if (!has_frontend && !text_in(main, "image").contains("/ai-dynamo/"))
     annotations.emplace(kAgent, "inject");
   add_below(component.pod_template, "annotations", annotations);
+  if (graph.metadata.annotation(kVersionedNames) == "true" &&
+      agent_role(component) == AgentRole::kBesideDynamo)
+    add_below(component.pod_template, "annotations", {{std::string(kVersionedNames), "true"}});
 }
 
 Result<std::optional<GatewayPlan>> plan_gateway(const kinds::DynamoGraphDeployment& graph,
                                                 std::span<const GraphMember> members) {
+  CHECK_OK(check_versioned_names(graph, members));
   const std::string_view choice = graph.metadata.annotation(kinds::kGatewayAnnotation);
   if (choice.empty() || choice == "false") return std::nullopt;
   if (choice != "true")
@@ -230,7 +236,7 @@ Result<std::optional<GatewayPlan>> plan_gateway(const kinds::DynamoGraphDeployme
                    .annotations = graph.spec.annotations};
   CHECK_OK(check_gateway_name(plan.key.name, members));
   CHECK_OK(read_gateway_settings(graph.metadata, plan));
-  CHECK_OK(read_gateway_workers(members, plan));
+  CHECK_OK(read_gateway_workers(graph, members, plan));
   // The status remembers the last restart, so that removing spec.restart restarts nothing.
   if (graph.status.restart) plan.restart_id = graph.status.restart->observed_id;
   if (graph.spec.restart) plan.restart_id = graph.spec.restart->id;

@@ -90,6 +90,8 @@ json::object gateway_container(const GatewayPlan& plan, const std::string& image
                     {"readOnlyRootFilesystem", true},
                     {"capabilities", json::object{{"drop", json::array{"ALL"}}}}}},
       {"terminationMessagePolicy", "FallbackToLogsOnError"}};
+  for (const auto& [name, value] : plan.variables)
+    make_array(container, "env").push_back(json::object{{"name", name}, {"value", value}});
   normalize_quantities(container);
   return container;
 }
@@ -224,6 +226,7 @@ PodSource gateway_source(const GatewayPlan& plan) {
   const std::string former = fingerprint(source);
   source["inherited"] =
       json::array{kube::to_json(plan.labels), kube::to_json(plan.annotations), plan.tolerations};
+  if (!plan.variables.empty()) source["variables"] = kube::to_json(plan.variables);
   return {.source = fingerprint(source), .former_source = former};
 }
 

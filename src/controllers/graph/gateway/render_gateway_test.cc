@@ -66,6 +66,43 @@ std::string admission_problems(json::value document) {
   return plan.verdict.problems.empty() ? "" : kube::problems_text(plan.verdict.problems);
 }
 
+TEST(PlanGateway, DynamosWorkersGetVersionedNamesOnlyOnRequestAndBehindAGateway) {
+  const std::string components =
+      fmt::format("{}, {}", kFrontendYaml, worker_yaml("command: [python3, -m, dynamo.vllm]"));
+  const std::string versioned = "dynamod.dev/versioned-names: 'true'";
+  const auto setting = [&](std::string_view annotations) {
+    const json::object pod = worker_pod_spec(graph_document(annotations, components));
+    return variable_of(container_at(pod, 1), "DYNAMOD_VERSIONED_NAMES");
+  };
+  EXPECT_EQ(setting(kGatewayOn), "-");
+  EXPECT_EQ(setting(fmt::format("{}, {}", kGatewayOn, versioned)), "true");
+  EXPECT_THAT(admission_problems(graph_document(versioned, components)),
+              ::testing::HasSubstr("needs a gateway"));
+}
+
+TEST(PlanGateway, WarnsOfDynamoWorkersThatCanAnswerWrongly) {
+  const auto warning = [](std::string_view annotations, std::string_view type,
+                          std::string_view engine) {
+    const std::string components = fmt::format(
+        "{{name: W, type: {}, modelRef: {{name: m}}, podTemplate: {{spec: {{containers: [{{name: "
+        "main, image: 'ai-dynamo/i:1.5.1', command: [python3, -m, dynamo.{}]}}]}}}}}}, {}",
+        type, engine, kFrontendYaml);
+    const RenderedGraph rendered =
+        render_graph(typed_graph(graph_document(annotations, components)), {});
+    const std::vector<Addition>& additions = rendered.components.at(0).additions;
+    const auto found = std::ranges::find(additions, "CheckDynamoWorker", &Addition::reason);
+    return found == additions.end() ? "" : found->message;
+  };
+  using ::testing::HasSubstr;
+  const std::string versioned = fmt::format("{}, dynamod.dev/versioned-names: 'true'", kGatewayOn);
+  EXPECT_EQ(warning("", "worker", "vllm"), "");
+  EXPECT_THAT(warning("", "prefill", "vllm"), HasSubstr("one version may prefill"));
+  EXPECT_THAT(warning(kGatewayOn, "worker", "sglang"), HasSubstr("with the base model"));
+  EXPECT_EQ(warning(versioned, "prefill", "sglang"), "");
+  EXPECT_THAT(warning(versioned + ", dynamod.dev/gateway-api-keys-secret: k", "worker", "sglang"),
+              HasSubstr("tenants share the prefix cache"));
+}
+
 TEST(PlanGateway, RefusesWhatCannotWork) {
   struct Row {
     std::string annotation;
@@ -76,7 +113,19 @@ TEST(PlanGateway, RefusesWhatCannotWork) {
 
   const std::string plain = worker_yaml("command: [vllm, serve, m]");
   const std::string dynamo = worker_yaml("command: [python3, -m, dynamo.vllm]", "Stock");
+  const auto beside = [&dynamo](std::string_view container) {
+    return fmt::format(
+        "{}, {{name: F, type: frontend, podTemplate: {{spec: {{containers: [{{name: main, "
+        "{}}}]}}}}}}",
+        dynamo, container);
+  };
+  const std::string versioned = "dynamod.dev/versioned-names: 'true'";
   const Row rows[] = {
+      {"dynamod.dev/versioned-names: 'yes'", plain, R"(must be "true" or "false")"},
+      {versioned, beside("image: vllm-runtime:1.2.1"), "F runs a Dynamo before 1.3: upgrade it"},
+      {versioned, beside("image: i, args: [--router-mode=direct]"), "F has router mode direct"},
+      {versioned, beside("image: i, env: [{name: DYN_LORA_ENABLED, value: 'false'}]"),
+       "F has DYN_LORA_ENABLED=false"},
       {"dynamod.dev/gateway-replicas: many", plain, "must be a number from 0 to 100"},
       {"dynamod.dev/gateway-replicas: '101'", plain, "must be a number from 0 to 100"},
       {"dynamod.dev/gateway-tls-secret: other/tls", plain, "must be the name of a Secret"},

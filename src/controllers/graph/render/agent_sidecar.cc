@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "base/document/json_fields.h"
+#include "controllers/graph/gateway/dynamo_gateway.h"
 #include "controllers/graph/injection/agent_access.h"
 #include "controllers/graph/injection/agent_resources.h"
 #include "controllers/graph/injection/cache_volume.h"
@@ -26,7 +27,7 @@ namespace dynamod::controllers::graph {
 namespace {
 
 constexpr std::string_view kCachePath = "/dynamod/adapters";
-constexpr std::string_view kVersionedNames = "DYNAMOD_VERSIONED_NAMES";
+constexpr std::string_view kVersionedNamesVariable = "DYNAMOD_VERSIONED_NAMES";
 
 using engines::EngineKind;
 using engines::EngineTraits;
@@ -332,7 +333,7 @@ void prepare_for_gateway(json::object& pod_spec, json::object& engine, AgentRole
   if (role == AgentRole::kBesideDynamo) move_system_port(engine);
   if (role == AgentRole::kMain) {
     declare_system_port(engine);
-    default_variable(engine, kVersionedNames, "true");
+    default_variable(engine, kVersionedNamesVariable, "true");
   }
   wait_for_agent_drain(pod_spec, engine);
 }
@@ -394,7 +395,8 @@ Result<> add_agent(json::object& pod_spec, const kinds::ComponentDeploymentSpec&
   share_base_model(agent, main, line);
   share_proxy(agent, main, line);
   share_slots(agent, line, role);
-  if (role == AgentRole::kCarrier) default_variable(agent, kVersionedNames, "true");
+  if (role == AgentRole::kCarrier || has_versioned_names(component))
+    default_variable(agent, kVersionedNamesVariable, "true");
   if (serves_gateway(role)) wait_for_agent_drain(pod_spec, agent);
   limit_cache(pod_spec, agent);
   share_host_cache(pod_spec, json::object(agent));

@@ -38,12 +38,16 @@ Addition unusable_router_mode(const std::string& name, const engines::RouterSett
 
 }  // namespace
 
+bool names_namespace(const kinds::Component& component) {
+  const json::object& main = kinds::main_container(component.pod_template);
+  return mentions(main, "DYN_NAMESPACE") || mentions(main, "--namespace") ||
+         mentions(main, "dyn://");
+}
+
 NamespaceScope scope_needed_by(const kinds::Component& component, bool is_adopted) {
   if (component.type == kinds::kFrontend || component.type == kinds::kPlanner)
     return NamespaceScope::kExact;
-  const json::object& main = kinds::main_container(component.pod_template);
-  if (mentions(main, "DYN_NAMESPACE") || mentions(main, "--namespace") || mentions(main, "dyn://"))
-    return NamespaceScope::kPrefix;
+  if (names_namespace(component)) return NamespaceScope::kPrefix;
   return is_adopted ? NamespaceScope::kGenerations : NamespaceScope::kExact;
 }
 
@@ -70,9 +74,9 @@ json::array dynamo_env(std::string_view type, const json::object& written, const
                        NamespaceScope scope) {
   json::object defaults;
   // A frontend prefers the prefix to its namespace, so a user's own namespace had no effect.
-  const bool names_namespace =
+  const bool has_namespace =
       mentions(written, "DYN_NAMESPACE\"") || mentions(written, "--namespace");
-  if (type == kinds::kFrontend && (scope != NamespaceScope::kExact || names_namespace))
+  if (type == kinds::kFrontend && (scope != NamespaceScope::kExact || has_namespace))
     default_variable(defaults, "DYN_NAMESPACE_PREFIX", place.dynamo_namespace);
   if (type == kinds::kFrontend && scope == NamespaceScope::kGenerations &&
       !mentions(written, "DYN_NAMESPACE_PREFIX") && !mentions(written, "--namespace-prefix"))

@@ -19,6 +19,9 @@ enum class NamespaceScope : std::uint8_t {
   kPrefix,       // the user has chosen the workers' namespaces
 };
 
+// Whether its user may have chosen a Dynamo namespace for it, which other graphs can share.
+[[nodiscard]] bool names_namespace(const kinds::Component& component);
+
 // What a frontend needs to find this component, which has inherited from its graph.
 [[nodiscard]] NamespaceScope scope_needed_by(const kinds::Component& component, bool is_adopted);
 // Tells a graph's component that has a frontend, in an annotation of its pods.

@@ -15,6 +15,7 @@
 #include "controllers/graph/render/pod_parts.h"
 #include "kinds/graph/pod_template.h"
 #include "protocol/engines/command_edit.h"
+#include "protocol/engines/dynamo_runtime.h"
 #include "protocol/engines/engine_traits.h"
 
 namespace dynamod::controllers::graph {
@@ -23,7 +24,6 @@ namespace {
 
 constexpr std::array<std::string_view, 3> kEngines = {"vllm", "sglang", "trtllm"};
 constexpr std::string_view kModulePrefix = "dynamo.";
-constexpr std::string_view kLoraEnabled = "DYN_LORA_ENABLED";
 
 // "dynamo.vllm" and "dynamo.vllm.omni" run vllm.
 std::string_view engine_of_module(std::string_view module) {
@@ -38,8 +38,8 @@ void append(json::object& container, std::string_view list, json::value value) {
 }
 
 bool enable_in_env(json::object& container) {
-  if (has_env(array_in(container, "env"), kLoraEnabled)) return false;
-  append(container, "env", json::object{{"name", kLoraEnabled}, {"value", "true"}});
+  if (has_env(array_in(container, "env"), engines::kDynamoLoraVariable)) return false;
+  append(container, "env", json::object{{"name", engines::kDynamoLoraVariable}, {"value", "true"}});
   return true;
 }
 
@@ -59,7 +59,8 @@ std::vector<Addition> complete_stock_worker(kinds::Component& component,
                                      component.name, module)});
   }
   if (!takes_adapters(component)) return additions;
-  std::string added = enable_in_env(main) ? "DYN_LORA_ENABLED=true" : "";
+  std::string added =
+      enable_in_env(main) ? fmt::format("{}=true", engines::kDynamoLoraVariable) : "";
   const engines::CommandLine line = engines::read_command_line(main, engines::EngineKind::kVllm);
   if (line.launcher == engines::Launcher::kDynamo) {
     const std::string flags = add_missing_flags(main, line, AdapterServer::kDynamoWorker);

@@ -2,12 +2,15 @@
 //   - while the spec is invalid, denied or suspended, or the workers are unknown;
 //   - while the source is unresolved, or no agent has found content that meets its pin or keys;
 //   - during an update or a rename, until as many kept copies serve the new version as the old one,
-//     and at least one. An OnDemand model without kept copies waits for its trial, and a model that
-//     is scaled to zero for the scale-up.
+//     and at least one; with versioned names, one for each Dynamo frontend and role. An OnDemand
+//     model without kept copies waits for its trial, and one that is scaled to zero for the
+//     scale-up.
 // If an update has failed and workers hold only the last good version, that one is accepted.
 // accepted.policy changes once the accepted version can be served under the new policy.
 // A model that is being deleted, has lost its name, or is not a lora has none.
 #include <algorithm>
+#include <map>
+#include <ranges>
 
 #include "controllers/model/planning/plan_parts.h"
 #include "kinds/model/reasons.h"
@@ -31,6 +34,7 @@ bool new_version_serves(const ModelWorld& world, const ModelPlan& plan,
   std::size_t new_copies = 0;
   std::size_t old_copies = 0;
   std::size_t assigned = 0;
+  std::map<std::uint64_t, bool> is_in_group;  // of the groups that hold versions side by side
   for (const EndpointPlan& one : plan.endpoints) {
     // A worker without the agent will never hold the new version.
     if (!one.view.is_endpoint || one.state == CopyState::kAgentRequired) continue;
@@ -40,7 +44,11 @@ bool new_version_serves(const ModelWorld& world, const ModelPlan& plan,
                                ? one.view.adapter(old.model_name).listed && !one.worker.contact
                                : one.remaining() == Loaded::kOther;
     old_copies += holds_old && one.worker.pod_ready ? 1 : 0;
+    if (one.worker.traits.holds_versions && one.worker.is_usable() && one.view.should_hold)
+      is_in_group[one.worker.group] |= one.is_ready();
   }
+  if (is_in_group.size() > 1 && std::ranges::count(std::views::values(is_in_group), false) > 0)
+    return false;
   // Old copies that are on their way out will never be replaced.
   if (world.placement) {
     const std::size_t wanted = world.placement->copies * world.placement->groups.size();

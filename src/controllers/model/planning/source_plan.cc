@@ -39,7 +39,7 @@ bool needs_trial(const ModelWorld& world, const Versions& versions) {
     return false;
   // Dynamo's frontend would send the accepted version's requests to the new weights.
   return std::ranges::none_of(*world.workers, [](const WorkerView& worker) {
-    return worker.is_in_service && worker.is_dynamo;
+    return worker.is_in_service && worker.is_routed_by_name();
   });
 }
 

@@ -42,6 +42,8 @@ struct WorkerContact {
   bool awaits_gateway = false;   // it is set up for a gateway, which may be starting like us
   std::optional<SteadyTime> terminating_since = {};
 
+  // Its frontend sends a name's requests to whichever weights have that name.
+  [[nodiscard]] bool is_routed_by_name() const { return is_dynamo && !traits.holds_versions; }
   [[nodiscard]] bool lacks_lora() const {
     return contact && contact->reason == lora::EndpointReason::kLoraDisabled;
   }

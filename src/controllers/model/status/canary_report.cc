@@ -44,14 +44,13 @@ Obstacle canary_condition(const ModelWorld& world, const CanaryResult& canary) {
     case CanaryCause::kDynamoWorker:
       return {"CanaryUnsupported",
               pod +
-                  " is a Dynamo worker, which cannot hold two versions of a name: remove "
-                  "spec.canary, and test the new version as a DynamoModel with another modelName"};
+                  " is a Dynamo worker without versioned names: give its graph the annotations "
+                  "dynamod.dev/gateway and dynamod.dev/versioned-names, both \"true\""};
     case CanaryCause::kNoGateway:
       return {"GatewayRequired",
               fmt::format("A canary needs a gateway, and none is connected to the workers: add the "
                           "annotation {}: \"true\" to the graph, or run `dynamod gateway` in front "
-                          "of workers with agents. The engines must be plain vLLM or SGLang, not "
-                          "Dynamo's workers",
+                          "of workers with agents",
                           kinds::kGatewayAnnotation)};
     case CanaryCause::kOneVersionPerName:
       return {"CanaryUnsupported",

@@ -127,7 +127,7 @@ std::optional<Obstacle> failed_update(const ModelWorld& world, const ModelPlan& 
 // A gateway sends no request to a copy of another version than the accepted one.
 bool may_answer(const EndpointPlan& one, const kinds::AcceptedVersion& accepted) {
   const AdapterView& adapter = one.view.adapter(accepted.model_name);
-  if (!one.worker.traits.has_gateway || one.worker.is_dynamo)
+  if (!one.worker.traits.has_gateway || one.worker.is_routed_by_name())
     return adapter.listed || one.adapter.listed;
   return adapter.listed && (!adapter.source || *adapter.source == accepted.source_hash) &&
          (accepted.revision.empty() || !adapter.told ||

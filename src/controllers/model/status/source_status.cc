@@ -46,7 +46,9 @@ std::optional<Obstacle> content_difference(const ModelPlan& plan) {
     if (!one.view.is_endpoint || one.state == CopyState::kAgentRequired) continue;
     if (one.remaining() == Loaded::kOther) return std::nullopt;  // a rollout
     const auto& told = one.adapter.told;
-    if (one.remaining() == Loaded::kWanted && told && !told->digest.empty())
+    // The agent's last list may be from before the load that has just ended.
+    if (one.remaining() == Loaded::kWanted && told && !told->digest.empty() &&
+        one.adapter.source == told->source)
       digests[told->digest].push_back(one.worker.pod_name);
   }
   if (digests.size() < 2) return std::nullopt;

@@ -1,11 +1,11 @@
 // Who goes next: by service, by batch slots, and after waiting for too long.
-#include "agent/queue/fair_queue.h"
+#include "protocol/placement/fair_queue.h"
 
 #include <deque>
 
 #include <gmock/gmock.h>
 
-namespace dynamod::agent {
+namespace dynamod::placement {
 namespace {
 
 using namespace std::chrono_literals;
@@ -153,4 +153,4 @@ TEST_F(FairQueueTest, TheNewestRequestOfTheLargestTenantIsRefused) {
 }
 
 }  // namespace
-}  // namespace dynamod::agent
+}  // namespace dynamod::placement

@@ -1,12 +1,12 @@
 // Start-time fair queueing, with tokens as the unit of service. The level follows the tenants that
 // are chosen, so service without competition leaves no debt.
-#include "agent/queue/fair_queue.h"
+#include "protocol/placement/fair_queue.h"
 
 #include <algorithm>
 #include <limits>
 #include <tuple>
 
-namespace dynamod::agent {
+namespace dynamod::placement {
 
 namespace {
 
@@ -29,6 +29,7 @@ FairQueue::Handle FairQueue::add(const Request& request, SteadyTime now) {
   if (!request.adapter.empty()) {
     const auto [adapter, is_new] = adapters_.try_emplace(request.adapter, Adapter{.since = now});
     ++adapter->second.waiting;
+    adapter->second.running_max = request.running_max;
     entry.adapter = &*adapter;
     // Of the requests that have waited for one load, the first pays for it.
     if (is_new && request.has_caused_load) entry.tokens += kLoadTokens;
@@ -127,8 +128,10 @@ bool FairQueue::review(SteadyTime now) {
 }
 
 bool FairQueue::may_start(const Entry& entry) const {
-  if (entry.adapter == nullptr || batch_slots_ == 0) return true;
+  if (entry.adapter == nullptr) return true;
   const Adapter& adapter = entry.adapter->second;
+  if (adapter.running >= adapter.running_max) return false;
+  if (batch_slots_ == 0) return true;
   return adapter.running > 0 ? !adapter.draining_since : used_slots_ < batch_slots_;
 }
 
@@ -216,4 +219,4 @@ FairQueue::Adapter* FairQueue::choose_to_drain(double least_service, SteadyTime 
   return chosen;
 }
 
-}  // namespace dynamod::agent
+}  // namespace dynamod::placement

@@ -13,7 +13,7 @@
 
 #include "base/system/clock.h"
 
-namespace dynamod::agent {
+namespace dynamod::placement {
 
 // An adapter that has waited this long for a batch slot has one drained for it. An adapter keeps a
 // slot for at least as long.
@@ -23,6 +23,12 @@ inline constexpr Duration kBatchSlotPatience = std::chrono::seconds(2);
 inline constexpr Duration kStarvationLimit = std::chrono::seconds(10);
 // What a load costs its tenant, in tokens: about the prefill that it delays.
 inline constexpr double kLoadTokens = 2000;
+
+// An output token costs as much as this many of a prompt.
+inline constexpr double kOutputTokenWeight = 2;
+
+// Three quarters of a server's connections, so that other tenants can still connect.
+inline constexpr std::size_t kQueuedRequestsMax = 3072;
 
 class FairQueue {
   struct Tenant {
@@ -38,6 +44,7 @@ class FairQueue {
     std::size_t running = 0;  // above 0, it has a batch slot
     SteadyTime since = {};    // when it got its slot, or began to wait for one
     std::optional<SteadyTime> draining_since = std::nullopt;
+    std::size_t running_max = SIZE_MAX;
     double least_service = 0;  // of its running requests' tenants, during review()
   };
 
@@ -59,6 +66,7 @@ class FairQueue {
     std::string adapter = {};  // "" for the base model
     double tokens = 0;         // of its uncached input
     bool has_caused_load = false;
+    std::size_t running_max = SIZE_MAX;  // for its adapter, from now on
   };
 
   // Valid until remove(). Its `id` is unique.
@@ -117,4 +125,4 @@ class FairQueue {
   std::uint64_t handovers_ = 0;
 };
 
-}  // namespace dynamod::agent
+}  // namespace dynamod::placement

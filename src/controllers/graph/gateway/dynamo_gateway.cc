@@ -1,0 +1,121 @@
+// A new versioned name is on one worker first, so every frontend must route a name to its holders.
+#include "controllers/graph/gateway/dynamo_gateway.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include "base/document/json_fields.h"
+#include "controllers/graph/injection/agent_role.h"
+#include "controllers/graph/render/dynamo_settings.h"
+#include "controllers/graph/render/env.h"
+#include "kinds/gateway_pod.h"
+#include "kinds/graph/pod_template.h"
+#include "kube/validation.h"
+#include "protocol/engines/command_line.h"
+#include "protocol/engines/dynamo_runtime.h"
+
+namespace dynamod::controllers::graph {
+
+namespace {
+
+// "" if the component does not keep a frontend from routing to holders.
+std::string obstacle_to_versioned_names(kinds::Component component) {
+  const bool is_frontend = component.type == kinds::kFrontend;
+  if (!is_frontend && agent_role(component) != AgentRole::kBesideDynamo) return "";
+  state_runtime_version(component);
+  const json::object& main = kinds::main_container(component.pod_template);
+  constexpr auto kNeeded = engines::Behavior::kRoutesToHolders;
+  if (!engines::dynamo_has(main, kNeeded)) {
+    return fmt::format("runs a Dynamo before {}: upgrade it",
+                       engines::first_version_with(kNeeded).text());
+  }
+  if (!is_frontend) return "";
+  if (const auto router = engines::read_router_settings(main); router.refuses_lora()) {
+    return fmt::format(
+        "has {}: choose the mode kv, or round-robin or random without session affinity",
+        router.text());
+  }
+  if (literal_env(array_in(main, "env"), engines::kDynamoLoraVariable) != "false") return "";
+  return fmt::format("has {}=false: remove that variable", engines::kDynamoLoraVariable);
+}
+
+}  // namespace
+
+bool has_versioned_names(const kinds::Component& component) {
+  if (agent_role(component) != AgentRole::kBesideDynamo) return false;
+  const kube::Labels annotations = kinds::template_annotations(component.pod_template);
+  const auto choice = annotations.find(kVersionedNames);
+  return choice != annotations.end() && choice->second == "true";
+}
+
+Result<> check_versioned_names(const kinds::DynamoGraphDeployment& graph,
+                               std::span<const GraphMember> members) {
+  const auto invalid = [](const std::string& cause) {
+    return fail(Error::Kind::kInvalid, fmt::format("the annotation {} {}", kVersionedNames, cause));
+  };
+  const std::string_view choice = graph.metadata.annotation(kVersionedNames);
+  if (!choice.empty() && choice != "true" && choice != "false")
+    return invalid(fmt::format(R"(must be "true" or "false", not {})", kube::quote(choice)));
+  if (choice == "true" && !wants_gateway(graph)) {
+    return invalid(fmt::format(R"(needs a gateway: add {}: "true")", kinds::kGatewayAnnotation));
+  }
+  if (std::ranges::none_of(members, has_versioned_names, &GraphMember::component)) return {};
+  for (const GraphMember& member : members) {
+    const std::string obstacle = obstacle_to_versioned_names(member.component);
+    if (obstacle.empty()) continue;
+    return invalid(fmt::format("needs requests to reach only an adapter's holders, but {} {}",
+                               member.component.name, obstacle));
+  }
+  return {};
+}
+
+kube::Labels frontend_variables(const kinds::DynamoGraphDeployment& graph,
+                                const kinds::Component& frontend,
+                                std::span<const GraphMember> members) {
+  kube::Labels variables;
+  const auto router = engines::read_router_settings(kinds::main_container(frontend.pod_template));
+  if (router.mode.is("kv") || router.mode.is("round-robin"))
+    variables.emplace("DYNAMOD_FRONTEND_ROUTER_MODE", router.mode.text);
+  const auto may_reach_others = [](const kinds::Component& component) {
+    return component.global_dynamo_namespace || names_namespace(component);
+  };
+  if (std::ranges::none_of(members, may_reach_others, &GraphMember::component))
+    variables.emplace("DYNAMOD_GRAPH", graph.metadata.name);
+  if (graph.metadata.annotation(kFairQueue) == "false")
+    variables.emplace("DYNAMOD_NO_FAIR_QUEUE", "true");
+  return variables;
+}
+
+std::optional<Addition> review_dynamo_worker(const kinds::DynamoGraphDeployment& graph,
+                                             kinds::Component worker) {
+  if (!takes_adapters(worker)) return std::nullopt;
+  state_runtime_version(worker);
+  const json::object& main = kinds::main_container(worker.pod_template);
+  const engines::CommandLine line = engines::read_command_line(main, engines::EngineKind::kVllm);
+  if (line.launcher != engines::Launcher::kDynamo) return std::nullopt;
+  const bool is_sglang = line.engine == engines::EngineKind::kSglang;
+
+  std::vector<std::string> warnings;
+  if (!has_versioned_names(worker) && (is_sglang || worker.type == kinds::kPrefill)) {
+    warnings.push_back(fmt::format(
+        R"(during an update of an adapter, {}: give the graph the annotations {} and {}, both "true")",
+        worker.type == kinds::kPrefill ? "one version may prefill a request and the other decode it"
+                                       : "dynamo.sglang may answer for it with the base model",
+        kinds::kGatewayAnnotation, kVersionedNames));
+  }
+  constexpr auto kNeeded = engines::Behavior::kSglangTakesSalt;
+  if (is_sglang && !graph.metadata.annotation(kGatewayApiKeysSecret).empty() &&
+      !engines::dynamo_has(main, kNeeded)) {
+    warnings.push_back(
+        fmt::format("tenants share the prefix cache of dynamo.sglang before {}: upgrade it",
+                    engines::first_version_with(kNeeded).text()));
+  }
+  if (warnings.empty()) return std::nullopt;
+  return Addition{.reason = "CheckDynamoWorker",
+                  .message = fmt::format("{}: {}", worker.name, fmt::join(warnings, "; ")),
+                  .is_warning = true};
+}
+
+}  // namespace dynamod::controllers::graph

@@ -1,0 +1,28 @@
+// What a gateway in front of Dynamo needs from its graph, and what a graph lacks without one. Pure.
+#pragma once
+
+#include <optional>
+#include <span>
+
+#include "controllers/graph/gateway/gateway_plan.h"
+#include "controllers/graph/render/engine.h"
+
+namespace dynamod::controllers::graph {
+
+// Of a component that has inherited from its graph.
+[[nodiscard]] bool has_versioned_names(const kinds::Component& component);
+
+// Error kInvalid if the graph asks for versioned names and cannot have them.
+[[nodiscard]] Result<> check_versioned_names(const kinds::DynamoGraphDeployment& graph,
+                                             std::span<const GraphMember> members);
+
+// The gateway's environment variables that describe `frontend` and the workers that it reaches.
+[[nodiscard]] kube::Labels frontend_variables(const kinds::DynamoGraphDeployment& graph,
+                                              const kinds::Component& frontend,
+                                              std::span<const GraphMember> members);
+
+// A warning if a completed Dynamo worker can give wrong answers, or lets tenants share a cache.
+[[nodiscard]] std::optional<Addition> review_dynamo_worker(
+    const kinds::DynamoGraphDeployment& graph, kinds::Component worker);
+
+}  // namespace dynamod::controllers::graph

@@ -1,0 +1,47 @@
+// Every ready pod counts, whatever its agent says: the frontend sends it requests.
+#include "gateway/frontend/frontend_fleet.h"
+
+#include <algorithm>
+
+namespace dynamod::gateway {
+
+namespace {
+
+// The command line may lower what the worker's card says, and only one of them may be known.
+std::size_t batch_size_of(const Worker& worker) {
+  const std::uint32_t reported = worker.sequences;
+  const std::uint32_t stated = worker.pod.sequences;
+  return reported == 0 || stated == 0 ? std::max(reported, stated) : std::min(reported, stated);
+}
+
+// The reserve replaces finished requests without a pause, and evens out the frontend's choices.
+std::size_t window_for(std::size_t sequences) {
+  return sequences == 0 ? SIZE_MAX : sequences + std::max<std::size_t>(2, sequences / 8);
+}
+
+}  // namespace
+
+FrontendFleet frontend_fleet(const BaseWorkers& base, const Model* model) {
+  FrontendFleet fleet;
+  std::size_t sequences = 0;
+  std::size_t holders_sequences = 0;
+  bool is_size_known = true;
+  base.for_each_worker(model, [&](const WorkerPtr& worker, BaseWorkers::WorkerState state) {
+    (worker->has_versioned_names ? fleet.has_versioned_names : fleet.has_plain_names) = true;
+    if (const auto version = worker->pod.dynamo_version)
+      fleet.oldest = std::min(*version, fleet.oldest.value_or(*version));
+    const bool is_first = !fleet.board || worker->pod.uid < fleet.board->pod.uid;
+    if (state.is_usable && worker->takes_shares && is_first) fleet.board = worker;
+    if (worker->pod.role == Role::kPrefill) return;
+    const std::size_t size = batch_size_of(*worker);
+    is_size_known = is_size_known && size > 0;
+    sequences += size;
+    if (state.is_holder) holders_sequences += size;
+  });
+  if (!is_size_known) return fleet;
+  fleet.window = window_for(sequences);
+  fleet.model_window = window_for(holders_sequences);
+  return fleet;
+}
+
+}  // namespace dynamod::gateway

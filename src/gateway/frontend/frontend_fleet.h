@@ -1,0 +1,27 @@
+// What the workers of one base model mean, together, for a request to Dynamo's frontend.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+
+#include "gateway/workers/base_workers.h"
+
+namespace dynamod::gateway {
+
+struct FrontendFleet {
+  // Both are true while a change of the naming rolls through the workers.
+  bool has_versioned_names = false;
+  bool has_plain_names = false;
+  std::optional<engines::EngineVersion> oldest = {};  // of the versions that the pods state
+  // How many requests the frontend should have at a time, in all and for the model. Both are
+  // SIZE_MAX unless every worker's batch size is known.
+  std::size_t window = SIZE_MAX;
+  std::size_t model_window = SIZE_MAX;
+  WorkerPtr board = nullptr;  // whose agent the gateways post their demands to; may be null
+};
+
+// `model` is null for the base model.
+[[nodiscard]] FrontendFleet frontend_fleet(const BaseWorkers& base, const Model* model);
+
+}  // namespace dynamod::gateway

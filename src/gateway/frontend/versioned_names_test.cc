@@ -1,0 +1,144 @@
+// In front of Dynamo's workers with versioned names: which name the frontend and the client get.
+#include "gateway/frontend/frontend_fixture.h"
+
+namespace dynamod::gateway {
+namespace {
+
+class VersionedNamesTest : public FrontendTest {
+ protected:
+  VersionedNamesTest() { declare_kept("k"); }
+
+  static std::string digest_of(char digit) { return "sha256:" + std::string(64, digit); }
+
+  static std::string name_of(char digit, const std::string& name = "k") {
+    return name + "@" + std::string(16, digit);
+  }
+
+  void keep(ScriptedAgent& agent, char digit) {
+    agent.state.capabilities.emplace_back("versioned-names");
+    agent.state.copies = {copy_of("k")};
+    agent.state.copies[0].is_kept = true;
+    agent.state.copies[0].content = digest_of(digit);
+  }
+
+  std::set<std::string> names_sent() const {
+    std::set<std::string> names;
+    for (const auto& seen : frontend_.seen) names.insert(string_at(parsed(seen.body), "model"));
+    return names;
+  }
+};
+
+TEST_F(VersionedNamesTest, TheFrontendGetsTheVersionedNameAndTheClientItsOwn) {
+  keep(agent_, '1');
+  frontend_.replies = {
+      {.headers = {}, .pieces = {R"({"model":"k@11)", R"(11111111111111"})"}},
+      events({"data: {\"model\":\"" + name_of('1') + "\"}\n\n"}, ScriptedBody::End::kClean)};
+  start();
+  const ClientCall& call = send(chat("k"));
+  EXPECT_EQ(call.body, R"({"model":"k"})");
+  EXPECT_EQ(call.headers.get("x-dynamod-digest"), digest_of('1'));
+  EXPECT_EQ(send(chat("k")).body, "data: {\"model\":\"k\"}\n\n");
+  EXPECT_EQ(send(chat("base")).status, 200);
+  EXPECT_THAT(names_sent(), ::testing::ElementsAre("base", name_of('1')));
+  EXPECT_TRUE(agent_.seen.empty());
+}
+
+TEST_F(VersionedNamesTest, ALoadOnDemandTellsTheName) {
+  keep(agent_, '1');
+  agent_.usual.headers = {{"x-dynamod-load", "fetch"}, {"x-dynamod-digest", digest_of('2')}};
+  start();
+  for (int count = 0; count < 2; ++count) EXPECT_EQ(send(chat("a")).status, 200);
+  EXPECT_THAT(names_sent(), ::testing::ElementsAre(name_of('2', "a")));
+}
+
+TEST_F(VersionedNamesTest, OnlyANameThatBothRolesHoldIsUsed) {
+  ScriptedAgent& prefill = add_prefill_worker();
+  keep(agent_, '1');
+  keep(add_worker(), '2');
+  keep(prefill, '3');
+  start();
+  ClientCall& held = begin(chat("k"));
+  loop.run_for(seconds(5));
+  EXPECT_TRUE(frontend_.seen.empty());
+  prefill.state.copies[0].content = digest_of('2');
+  EXPECT_EQ(finish(held).status, 200);
+  frontend_.usual.delay = seconds(1);
+  for (int count = 0; count < 20; ++count) begin(chat("k"));
+  loop.run_for(seconds(2));
+  EXPECT_THAT(names_sent(), ::testing::ElementsAre(name_of('2')));
+}
+
+TEST_F(VersionedNamesTest, ThePlainNameServesUntilBothRolesHaveVersionedNames) {
+  keep(agent_, '1');
+  add_prefill_worker().has_holdings = false;
+  start();
+  EXPECT_EQ(send(chat("k")).status, 200);
+  EXPECT_THAT(names_sent(), ::testing::ElementsAre("k"));
+  keep(add_prefill_worker(), '1');
+  propagate();
+  EXPECT_EQ(send(chat("k")).headers.get("x-dynamod-digest"), digest_of('1'));
+}
+
+TEST_F(VersionedNamesTest, ARequestWaitsUntilTheFrontendKnowsTheNameForBothRoles) {
+  keep(agent_, '1');
+  keep(add_prefill_worker(), '1');
+  frontend_.usual = status(404);
+  start();
+  ClientCall& call = begin(chat("k"));
+  loop.run_for(seconds(5));
+  frontend_.usual = status(503);
+  loop.run_for(seconds(5));
+  frontend_.usual = status(200);
+  EXPECT_EQ(finish(call).status, 200);
+  frontend_.usual = status(404);
+  EXPECT_THAT(send(chat("k")).error("message"), HasSubstr("frontend does not know it"));
+}
+
+TEST_F(VersionedNamesTest, TheUseOfAReplacedCopyIsReported) {
+  keep(agent_, '1');
+  agent_.state.copies[0].is_kept = false;
+  start();
+  EXPECT_EQ(send(chat("k")).status, 200);
+  loop.settle();
+  EXPECT_EQ(agent_.seen.at(0).target, "/v1/ensure");
+}
+
+TEST_F(VersionedNamesTest, ACanaryIsLoadedOnlyWhereItGetsItsOwnName) {
+  const json::value canary{{"source", json::object{{"uri", uri_of("new")}}}, {"weight", 100}};
+  const json::value accepted{
+      {"modelName", "k"}, {"sourceHash", sha256_hex(uri_of("new"))}, {"revision", "r2"}};
+  declare("k", {{"spec", {{"placement", nullptr}, {"canary", canary}}},
+                {"status",
+                 {{"readyEndpoints", 1}, {"canary", {{"accepted", accepted}, {"weight", 100}}}}}});
+  keep(agent_, '1');
+  agent_.usual.headers = {{"x-dynamod-load", "fetch"}, {"x-dynamod-digest", digest_of('2')}};
+  const ScriptedAgent& plain = add_worker();
+  frontend_.usual.delay = seconds(1);
+  start();
+  for (int count = 0; count < 30; ++count) begin(chat("k"));
+  EXPECT_EQ(send(chat("k")).headers.get("x-dynamod-version"), "canary");
+  EXPECT_THAT(names_sent(), ::testing::ElementsAre(name_of('2')));
+  EXPECT_TRUE(plain.seen.empty());
+}
+
+TEST(ReadFrontendAnswer, RetriesWhatALateViewCanCause) {
+  using enum FrontendVerdict;
+  const std::pair<FrontendAnswer, FrontendVerdict> rows[] = {
+      {{.status = 200}, kFinal},
+      {{.status = 500}, kBroken},
+      {{.status = 404}, kFinal},
+      {{.status = 404, .is_for_adapter = true}, kLagging},
+      {{.status = 400}, kFinal},
+      {{.status = 400, .is_pinned = true}, kDoubtful},
+      {{.status = 400, .is_for_adapter = true}, kDoubtful},
+      {{.status = 400, .is_for_adapter = true, .doubts = 1}, kFinal},
+      {{.status = 400, .is_for_adapter = true, .has_versioned_name = true, .doubts = 2}, kDoubtful},
+      {{.status = 503, .is_for_adapter = true, .has_versioned_name = true}, kDoubtful},
+      {{.status = 503, .has_versioned_name = true, .has_prefill = true}, kLagging},
+      {{.status = 529, .is_for_adapter = true}, kFinal}};
+  for (const auto& [answer, verdict] : rows)
+    EXPECT_EQ(read_frontend_answer(answer), verdict) << answer.status;
+}
+
+}  // namespace
+}  // namespace dynamod::gateway

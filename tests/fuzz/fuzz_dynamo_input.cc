@@ -1,0 +1,26 @@
+// Any bytes as a worker's metadata, as a frontend's container, and as the demands of gateways.
+#include <cstddef>
+#include <cstdint>
+#include <string_view>
+
+#include "agent/engine/dynamo_engine.h"
+#include "protocol/engines/dynamo_runtime.h"
+#include "protocol/placement/window_shares.h"
+
+extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
+  using namespace dynamod;
+  const std::string_view text(reinterpret_cast<const char*>(data), size);
+  (void)engine::sequences_in_metadata(text);
+
+  const auto others = placement::parse_other_demands(text);
+  DYN_ASSERT(placement::parse_other_demands(placement::encode_other_demands(others)) == others);
+  const std::size_t share = placement::own_share(size + 1, others);
+  DYN_ASSERT(share >= (size + 1) / (others.size() + 1) && share <= size + 1);
+
+  const auto value = base::decode_json(text);
+  if (!value || !value->is_object()) return 0;
+  (void)placement::read_demand(value->get_object());
+  (void)engines::dynamo_version(value->get_object());
+  (void)engines::read_router_settings(value->get_object()).text();
+  return 0;
+}

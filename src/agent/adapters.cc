@@ -330,8 +330,8 @@ std::optional<Refusal> Adapters::check_name(const std::string& name) const {
     }
   }
   const auto users = slugs_.find(lora::discovery_slug(name));
-  const bool is_taken = services_.engine.traits().has_frontend && users != slugs_.end() &&
-                        users->second.size() > users->second.count(name);
+  const bool is_taken =
+      has_frontend() && users != slugs_.end() && users->second.size() > users->second.count(name);
   return name_conflict(name, options_.base_model, is_taken);
 }
 
@@ -390,8 +390,7 @@ std::vector<std::string> Adapters::capabilities() const {
         placement::kCanUsePeers, placement::kCanSupersede}) {
     words.emplace_back(word);
   }
-  words.emplace_back(services_.engine.traits().has_frontend ? placement::kCanShare
-                                                            : placement::kCanCarry);
+  words.emplace_back(has_frontend() ? placement::kCanShare : placement::kCanCarry);
   if (options_.naming == Naming::kVersioned) words.emplace_back(placement::kCanHoldVersions);
   if (progress_) words.emplace_back(placement::kCanJudgeProgress);
   return words;

@@ -93,6 +93,7 @@ class Adapters {
 
   [[nodiscard]] std::optional<engines::EngineVersion> engine_version() const { return version_; }
 
+  [[nodiscard]] bool has_frontend() const { return services_.engine.traits().has_frontend; }
   [[nodiscard]] placement::DynamoInstance instance() const { return instance_; }
   // Empty until the engine has listed a base model.
   [[nodiscard]] const std::optional<placement::EngineModels>& models() const { return models_; }

@@ -108,7 +108,7 @@ Task<> Adapters::poll_engine() {
     set_readiness(lacks_lora ? Readiness::kWithoutLora : Readiness::kStarting, health.message);
     co_return;
   }
-  if (services_.engine.traits().has_frontend && (has_started || instance_.id == 0))
+  if (has_frontend() && (has_started || instance_.id == 0))
     instance_ = co_await services_.engine.find_instance();
   Result<> observed;
   if (has_adopted_) {

@@ -13,7 +13,7 @@ dynamod_layer(gateway
     attempts/agent_answer.cc attempts/agent_dispatcher.cc attempts/attempts.cc attempts/dispatcher.cc
     attempts/retry_policy.cc attempts/upstream_client.cc
     frontend/frontend_dispatcher.cc frontend/frontend_plan.cc
-    frontend/frontend_answer.cc frontend/frontend_fleet.cc frontend/frontend_queue.cc frontend/queue_keeper.cc
+    frontend/frontend_answer.cc frontend/frontend_fleet.cc frontend/frontend_queue.cc frontend/frontend_upkeep.cc
   TESTS
     agent_token_test.cc gateway_test.cc catalogue/catalogue_test.cc catalogue/version_choice_test.cc
     requests/adapter_usage_test.cc requests/canary_test.cc requests/clients_test.cc

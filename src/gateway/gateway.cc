@@ -41,7 +41,7 @@ Gateway::Gateway(const GatewayServices& services, const GatewayOptions& options)
       observability_(services.metrics),
       sick_(services.log),
       tasks_(services.executor) {
-  if (has_fair_queue(options)) queues_.emplace(context_, shared_, services.workers);
+  if (options.frontend) upkeep_.emplace(context_, shared_, services.workers);
   discovery_.on_contact([this] { shared_.is_synced = discovery_.synced().has_value(); });
   observability_.add_ready_check("gateway", [this] { return readiness(); });
 }
@@ -50,9 +50,11 @@ void Gateway::start() {
   discovery_.start();
   tasks_.spawn("age the adapters' usage", age_usage());
   tasks_.spawn("review the workers", review_workers());
-  if (!queues_) return;
-  tasks_.spawn("review the queues", queues_->review_queues());
-  tasks_.spawn("share the windows", queues_->share_windows());
+  if (!upkeep_) return;
+  tasks_.spawn("keep the accepted copies", upkeep_->keep_accepted_copies());
+  if (!has_fair_queue(shared_.options)) return;
+  tasks_.spawn("review the queues", upkeep_->review_queues());
+  tasks_.spawn("share the windows", upkeep_->share_windows());
 }
 
 Task<> Gateway::stop() {
@@ -79,7 +81,7 @@ Async<http::Response> Gateway::handle(http::Request request) {
     CO_TRY(const std::string text, co_await http::read_all(std::move(response.body), SIZE_MAX));
     response.body =
         http::text_body(text + sick_.metrics_text() + demand_metrics_text(shared_.router) +
-                        (queues_ ? queues_->metrics_text() : "") + shared_.usage.metrics_text() +
+                        (upkeep_ ? upkeep_->metrics_text() : "") + shared_.usage.metrics_text() +
                         shared_.keys.accounts().metrics_text());
   }
   co_return response;

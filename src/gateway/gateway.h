@@ -6,7 +6,7 @@
 
 #include "base/task_group.h"
 #include "gateway/discovery.h"
-#include "gateway/frontend/queue_keeper.h"
+#include "gateway/frontend/frontend_upkeep.h"
 #include "gateway/shared_state.h"
 #include "gateway/workers/sick_report.h"
 #include "http/server/observability.h"
@@ -48,7 +48,7 @@ class Gateway final : public http::Handler {
   Discovery discovery_;
   http::Observability observability_;
   SickReport sick_;
-  std::optional<QueueKeeper> queues_;
+  std::optional<FrontendUpkeep> upkeep_;
   bool was_ready_ = false;
   TaskGroup tasks_;
 };

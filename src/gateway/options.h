@@ -38,8 +38,9 @@ struct GatewayOptions {
   std::vector<std::string> forward_headers = {};  // from parse_forward_header()
   bool keeps_stream_options = false;              // no engine is asked for a stream's usage
   std::string graph = {};                         // if set, only its pods are workers
-  // These two matter only with `frontend`.
+  // These three matter only with `frontend`.
   RouterMode frontend_router_mode = RouterMode::kOther;
+  std::optional<engines::EngineVersion> frontend_version = {};
   bool no_fair_queue = false;
 };
 

@@ -123,7 +123,7 @@ void check_edit(const Route& route, std::string body) {
   const ScanResult facts = scan_request(route, {}, body);
   if (!facts) return;
   auto expected = decode_json(body);
-  const BodyEdit edit{true, "salt", "", lacks_stream_usage(route, *facts)};
+  const BodyEdit edit{true, "salt", "", "", lacks_stream_usage(route, *facts)};
   dynamod::testing::SimLoop loop;
   const std::string edited =
       loop.await(http::read_all(edit_body(route, *facts, edit, body).open(), SIZE_MAX)).value();

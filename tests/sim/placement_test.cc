@@ -523,6 +523,7 @@ TEST_P(PlacementSim, ConvergesAfterRandomChanges) {
     const std::size_t copies = wanted.try_emplace(name_of(i), 1).first->second;
     EXPECT_EQ(holders(name_of(i)).size(), copies) << name_of(i);
     EXPECT_EQ(model->status.ready_endpoints, static_cast<int>(copies)) << name_of(i);
+    if (copies == 0) continue;  // a new source is accepted only when a worker has loaded it
     EXPECT_EQ(model->status.accepted->source_hash,
               controllers::model::source_hash(model->spec.source->uri));
     for (const std::string& pod : holders(name_of(i)))

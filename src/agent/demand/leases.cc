@@ -211,7 +211,8 @@ std::optional<LeaseResult> Leases::answer_now(const CarriedRequest& request, Loa
   const CopyPtr copy = table_.copies().find_open(request.version);
   if (!copy) return std::nullopt;
   // After a model is renamed, a frontend knows only the name that is in the engine.
-  const bool needs_name = services_.adapters.options().naming == Naming::kUnchanged;
+  const bool needs_name = services_.adapters.options().naming == Naming::kUnchanged ||
+                          services_.adapters.has_frontend();
   if (needs_name && copy->name != request.model) return std::nullopt;
   const ResidentPtr resident = copy->resident;
   // A canary may be an earlier version, whose copy would otherwise expire.

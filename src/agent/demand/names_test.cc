@@ -52,6 +52,14 @@ TEST_F(NamesTest, ARestartedAgentKnowsDynamosVersionedNamesWithoutTheirDirectori
   EXPECT_THAT(in_engine(), ElementsAre("a", "b"));
 }
 
+TEST_F(NamesTest, AFrontendNeedsANewVersionedNameAfterARename) {
+  configure_dynamo(8, Naming::kVersioned);
+  EXPECT_EQ(ask(model("a")), "fetch");
+  EXPECT_EQ(ask(renamed(model("a"), "b")), "disk");
+  loop.run_for(2s);
+  EXPECT_THAT(in_engine(), ElementsAre("b"));
+}
+
 TEST_F(NamesTest, GatewaysLearnEachOthersDemands) {
   configure_dynamo(8);
   EXPECT_EQ(call("POST", "/v1/shares", R"({"gateway":"a","requests":7})").second,

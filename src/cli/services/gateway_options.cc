@@ -40,6 +40,16 @@ void add_router_mode_flag(Command& command, gateway::RouterMode& target) {
            "are steered around a failing worker");
 }
 
+void add_frontend_version_flag(Command& command, std::optional<engines::EngineVersion>& target) {
+  const auto set = [&target](const std::string& text) -> Result<> {
+    target = engines::parse_engine_version(text);
+    if (target) return {};
+    return fail(Error::Kind::kInvalid, "write a version such as 1.6");
+  };
+  add_flag(command, "frontend-version", set,
+           "Dynamo's version; named tenants can use /v1/responses only if it is 1.3 or later");
+}
+
 void add_graph_flag(Command& command, std::string& target) {
   const auto set = [&target](const std::string& name) -> Result<> {
     if (!has_subdomain_characters(name))
@@ -110,6 +120,7 @@ void add_gateway_flags(Command& command, GatewayFlags& flags) {
   add_extra_address_flag(command, flags);
   add_frontend_flag(command, options.frontend);
   add_router_mode_flag(command, options.frontend_router_mode);
+  add_frontend_version_flag(command, options.frontend_version);
   add_option(command, "--no-fair-queue", options.no_fair_queue,
              "send every request to Dynamo's frontend at once, instead of queueing it by tenant")
       .from(environment_name("no-fair-queue"));

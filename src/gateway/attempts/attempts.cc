@@ -62,6 +62,8 @@ Task<Answer> Attempts::run() {
       note_failure(*std::move(attempt));
       if (policy_.reached_limit() != RetryPolicy::Limit::kNone) co_return give_up();
       if (!has_alternatives) end = co_await pause();
+    } else if (attempt.error() == Shortage::kTurn) {
+      end = co_await wait_for_turn();
     } else {
       end = co_await on_shortage(attempt.error());
     }
@@ -195,6 +197,17 @@ bool Attempts::stays_stranded(Shortage shortage) {
 bool Attempts::has_room_to_hold() const {
   const bool is_small = exchange_.tenant && exchange_.record.earlier_requests() < kSmallTenantMax;
   return services_.held < kHeldRequestsMax + (is_small ? kHeldReserve : 0);
+}
+
+// The time in the queue is no part of the hold.
+Task<std::optional<Answer>> Attempts::wait_for_turn() {
+  const SteadyTime began = services_.clock.now();
+  const BasePtr base = exchange_.target.base;
+  const CountGuard held(base->demand().held);
+  const bool has_turn = co_await exchange_.ticket->wait(services_.shared.options.answer_limit);
+  deadline_ += services_.clock.now() - began;
+  if (has_turn) co_return std::nullopt;
+  co_return error_or(too_many_held());
 }
 
 Task<std::optional<Answer>> Attempts::pause() {

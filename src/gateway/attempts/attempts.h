@@ -43,6 +43,7 @@ class Attempts {
 
   // These return the answer that ends the request, or nothing if it goes on.
   [[nodiscard]] Task<std::optional<Answer>> on_shortage(Shortage shortage);
+  [[nodiscard]] Task<std::optional<Answer>> wait_for_turn();
   [[nodiscard]] Task<std::optional<Answer>> pause();
   [[nodiscard]] std::optional<Answer> refresh_target();
 

@@ -8,12 +8,12 @@ FrontendVerdict read_frontend_answer(const FrontendAnswer& answer) {
   const int status = answer.status;
   if (status == 500) return kBroken;
   if (status == 404) return answer.is_for_adapter ? kLagging : kFinal;
-  if (status == 503 && answer.has_versioned_name && answer.has_prefill) return kLagging;
   if (status != 400 && status != 503) return kFinal;
-  // Several workers may unload an old version at once.
-  const unsigned doubts_max = answer.has_versioned_name ? 3 : 1;
+  // A worker that lacks the name causes 400, and a role without a holder 503.
+  const bool may_be_lag = status == 400 ? !answer.is_pinned : answer.has_prefill;
+  if (answer.has_versioned_name && answer.has_changed && may_be_lag) return kLagging;
   const bool may_be_stale = answer.is_for_adapter || answer.is_pinned;
-  return may_be_stale && answer.doubts < doubts_max ? kDoubtful : kFinal;
+  return may_be_stale && !answer.was_doubtful ? kDoubtful : kFinal;
 }
 
 }  // namespace dynamod::gateway

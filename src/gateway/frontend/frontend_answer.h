@@ -19,13 +19,14 @@ struct FrontendAnswer {
   bool is_for_adapter = false;
   bool has_versioned_name = false;
   bool has_prefill = false;  // the request needs a holder of each role
+  bool has_changed = false;  // a copy was loaded or unloaded a moment ago
   bool is_pinned = false;
-  unsigned doubts = 0;  // earlier answers that were kDoubtful, since the last load
+  bool was_doubtful = false;  // an earlier answer, since the last load
 };
 
 enum class FrontendVerdict : std::uint8_t {
   kFinal,
-  kLagging,   // the frontend may not know the name yet, for one role or both
+  kLagging,   // the frontend may not know yet who holds the name
   kDoubtful,  // a bad request, or the chosen worker has just unloaded the adapter or left
   kBroken,    // the chosen worker has failed
 };

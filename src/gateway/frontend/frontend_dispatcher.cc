@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "gateway/attempts/agent_answer.h"
+#include "gateway/frontend/frontend_fleet.h"
 #include "gateway/requests/headers.h"
 #include "protocol/inference/event_framer.h"
 #include "protocol/inference/stream_events.h"
@@ -59,12 +60,13 @@ Task<AttemptOrShortage> FrontendDispatcher::attempt(WorkerQuery query, SteadyTim
   const ModelPtr model = exchange_.target.model;
   if (model && ignores_model(exchange_.route->operation))
     co_return final_error(unknown_path(exchange_.route->path));
-  FrontendPlan plan = plan_for_frontend(services_.shared.router, exchange_.target,
-                                        plan_query(query), services_.clock);
+  const FrontendQuery asked = plan_query(query);
+  queued_holders_.reset();
+  FrontendPlan plan =
+      plan_for_frontend(services_.shared.router, exchange_.target, asked, services_.clock);
   start_background(plan);
   if (!plan.rival_base.empty())
     co_return final_error(ambiguous_model(*model, exchange_.is_isolated() ? "" : plan.rival_base));
-  if (!plan.conflicts.empty() || plan.shortage) leave_window();
   if (!plan.conflicts.empty())
     co_return co_await clear_conflicts(std::move(plan.conflicts), hold_end);
   if (plan.shortage) co_return std::unexpected(*plan.shortage);
@@ -73,7 +75,6 @@ Task<AttemptOrShortage> FrontendDispatcher::attempt(WorkerQuery query, SteadyTim
     const bool lacks_digest = holder.worker()->has_versioned_names && plan.digest.empty();
     const bool is_distrusted = distrusts_holders_ && model && model->is_on_demand;
     if (model && (holder.is_loading() || lacks_digest || is_distrusted)) {
-      if (holder.is_loading()) leave_window();
       std::expected<std::string, Attempt> digest = co_await ensure(holder.worker(), hold_end);
       if (!digest) co_return std::move(digest).error();
       if (lacks_digest) plan.digest = *std::move(digest);
@@ -82,7 +83,9 @@ Task<AttemptOrShortage> FrontendDispatcher::attempt(WorkerQuery query, SteadyTim
     holder.set_result(AttemptResult::kInconclusive);
   }
   distrusts_holders_ = false;
-  co_return co_await send(std::move(plan));
+  if (takes_turn()) co_return co_await send(std::move(plan));
+  queued_holders_ = std::move(plan.holders);
+  co_return std::unexpected(Shortage::kTurn);
 }
 
 FrontendQuery FrontendDispatcher::plan_query(const WorkerQuery& query) const {
@@ -91,15 +94,31 @@ FrontendQuery FrontendDispatcher::plan_query(const WorkerQuery& query) const {
   // An adapter's first failure may be an unload, so its retry is outside the budget.
   const bool is_free = query.charge == Charge::kRetry && exchange_.target.model && breaks_ == 1;
   return {.tried = query.tried,
+          .holders = query.holders,
+          .prompt = &exchange_.prompt,
           .caution = breaks_ > 0 ? Caution::kAfterFailure : Caution::kNormal,
-          .charge = is_free ? Charge::kFree : query.charge,
+          .charge = is_free || queued_holders_ ? Charge::kFree : query.charge,
           .mode = has_own_pin || avoids_pins_ ? RouterMode::kOther
                                               : services_.shared.options.frontend_router_mode};
 }
 
-// A request that waits for a load or a worker leaves its place to one that an engine can run.
-void FrontendDispatcher::leave_window() const {
-  if (exchange_.ticket) exchange_.ticket->release();
+bool FrontendDispatcher::takes_turn() {
+  if (ticket_ || !has_fair_queue(services_.shared.options) ||
+      !inference::runs_model(exchange_.route->operation))
+    return true;
+  const Target& target = exchange_.target;
+  const Tenant* tenant = exchange_.tenant.get();
+  const FrontendFleet fleet = frontend_fleet(*target.base, target.model.get());
+  const placement::FairQueue::Request request{
+      .tenant = tenant != nullptr ? tenant->name : target.name(),
+      .weight = tenant != nullptr ? tenant->weight : 1,
+      .adapter = target.model ? target.model->version.uid + target.model->version.source : "",
+      .tokens = static_cast<double>(inference::estimated_tokens(exchange_.prompt.size_bytes)),
+      .has_caused_load = load_ != "hit",
+      .running_max = fleet.model_window};
+  ticket_ = std::make_unique<FrontendQueue::Ticket>(services_, target.base->queue(), request,
+                                                    fleet.window);
+  return ticket_->has_turn();
 }
 
 // An agent replaces the outdated copy, or without a URI unloads it. Its holdings then end the
@@ -132,7 +151,7 @@ Task<std::expected<std::string, Attempt>> FrontendDispatcher::ensure(WorkerPtr w
     if (load != "hit") {
       if (load_ != "fetch") load_ = load;
       lag_start_ = services_.clock.now();
-      doubts_ = 0;
+      was_doubtful_ = false;
     }
     const std::string digest = response.headers.get(placement::kDigestHeader);
     co_return lora::is_content_digest(digest) ? digest : "";
@@ -146,7 +165,12 @@ Task<std::expected<std::string, Attempt>> FrontendDispatcher::ensure(WorkerPtr w
   }
   Answer refused{respond(exchange_.api(), error_of_refusal(exchange_.target, *refusal))};
   refused.response.headers.set(placement::kRefusalHeader, std::string(refusal->word()));
-  co_return std::unexpected(Attempt{.answer = std::move(refused)});
+  // A canary that has no other holder falls back to the stable version.
+  const bool may_fall_back = exchange_.target.choice == VersionChoice::kCanary;
+  co_return std::unexpected(
+      Attempt{.result = may_fall_back ? AttemptResult::kDeclined : AttemptResult::kInconclusive,
+              .answer = std::move(refused),
+              .worker = worker});
 }
 
 http::Request FrontendDispatcher::prepare(const FrontendPlan& plan) const {
@@ -177,12 +201,13 @@ Task<Attempt> FrontendDispatcher::send(FrontendPlan plan) {
       .is_for_adapter = exchange_.target.model != nullptr,
       .has_versioned_name = plan.may_be_versioned,
       .has_prefill = plan.holders.size() > 1,
+      .has_changed = plan.has_changed || load_ != "hit",
       .is_pinned = plan.is_pinned,
-      .doubts = doubts_};
+      .was_doubtful = was_doubtful_};
   const FrontendVerdict verdict = read_frontend_answer(seen);
   avoids_pins_ = plan.is_pinned && verdict == FrontendVerdict::kDoubtful;
   if (verdict == FrontendVerdict::kDoubtful) {
-    ++doubts_;
+    was_doubtful_ = true;
     co_return try_again(seen.status);
   }
   if (verdict == FrontendVerdict::kLagging) {
@@ -227,13 +252,13 @@ std::optional<Attempt> FrontendDispatcher::wait_for_frontend(const FrontendAnswe
   if (!model.is_on_demand && !model.has_ready_endpoint && !answer.has_versioned_name) {
     if (!model.failure.empty()) return final_error(unusable_model(model));
     lag_start_.reset();
-    leave_window();
     return try_again(answer.status);
   }
   // On other paths a 404 may mean that the frontend lacks the API.
   const bool has_api = is_served_for_every_adapter(exchange_.route->operation);
-  const Duration limit =
-      answer.has_versioned_name && has_api ? kVersionedLagLimit : kFrontendLagLimit;
+  const Duration limit = answer.has_versioned_name && has_api && answer.status != 400
+                             ? kVersionedLagLimit
+                             : kFrontendLagLimit;
   lag_start_ = lag_start_.value_or(now);
   if (now - *lag_start_ < limit) return try_again(answer.status);
   if (!has_api || answer.status != 404) return std::nullopt;

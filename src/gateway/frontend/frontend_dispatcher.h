@@ -1,7 +1,6 @@
-// In front of Dynamo: has the agents load an OnDemand adapter, then forwards the request to
-// Dynamo's frontend, which chooses among the holders of the name. While a worker is in doubt, the
-// request is pinned to another if the frontend allows that. Only a pinned attempt counts against a
-// worker.
+// In front of Dynamo: has the agents load an OnDemand adapter, passes the fair queue, and forwards
+// the request to Dynamo's frontend, which chooses among the holders of the name. While a worker is
+// in doubt, the request is pinned if the frontend allows that. Only then does it count against one.
 #pragma once
 
 #include <optional>
@@ -16,14 +15,15 @@ namespace dynamod::gateway {
 
 class FrontendDispatcher final : public Dispatcher {
  public:
-  FrontendDispatcher(DispatchServices& services, const Exchange& exchange, TaskGroup& background)
-      : Dispatcher(services, exchange, background) {}
+  FrontendDispatcher(DispatchServices& services, Exchange& exchange, TaskGroup& background)
+      : Dispatcher(services, exchange, background), ticket_(exchange.ticket) {}
 
   [[nodiscard]] Task<AttemptOrShortage> attempt(WorkerQuery query, SteadyTime hold_end) override;
 
  private:
   [[nodiscard]] FrontendQuery plan_query(const WorkerQuery& query) const;
-  void leave_window() const;
+  // Enters the fair queue once. Returns false if the request must wait there.
+  [[nodiscard]] bool takes_turn();
   Task<Attempt> clear_conflicts(std::vector<WorkerPtr> workers, SteadyTime hold_end);
   // Returns the digest of the worker's copy, which may be "".
   Task<std::expected<std::string, Attempt>> ensure(WorkerPtr worker, SteadyTime hold_end);
@@ -36,10 +36,13 @@ class FrontendDispatcher final : public Dispatcher {
   [[nodiscard]] Attempt lost_call(WorkerPtr worker, const Error& error) const;
   void start_background(FrontendPlan& plan);
 
+  std::unique_ptr<FrontendQueue::Ticket>& ticket_;
+  // While the request is queued, so that a hot adapter gains copies.
+  std::optional<std::vector<Assignment>> queued_holders_;
   std::string load_ = "hit";
   bool distrusts_holders_ = false;  // the frontend has failed since the last ensure
   bool avoids_pins_ = false;        // the frontend did not take the last one
-  unsigned doubts_ = 0;             // since the last load
+  bool was_doubtful_ = false;       // since the last load
   unsigned breaks_ = 0;
   std::optional<SteadyTime> lag_start_;
   std::vector<Assignment> unjudged_;  // of the pinned attempts that failed

@@ -15,8 +15,10 @@ std::size_t batch_size_of(const Worker& worker) {
 }
 
 // The reserve replaces finished requests without a pause, and evens out the frontend's choices.
-std::size_t window_for(std::size_t sequences) {
-  return sequences == 0 ? SIZE_MAX : sequences + std::max<std::size_t>(2, sequences / 8);
+// With prefill workers, it also holds the requests that are there.
+std::size_t window_for(std::size_t sequences, bool has_prefill) {
+  if (sequences == 0) return SIZE_MAX;
+  return sequences + std::max<std::size_t>(2, sequences / (has_prefill ? 2 : 8));
 }
 
 }  // namespace
@@ -26,12 +28,12 @@ FrontendFleet frontend_fleet(const BaseWorkers& base, const Model* model) {
   std::size_t sequences = 0;
   std::size_t holders_sequences = 0;
   bool is_size_known = true;
+  bool has_prefill = false;
   base.for_each_worker(model, [&](const WorkerPtr& worker, BaseWorkers::WorkerState state) {
     (worker->has_versioned_names ? fleet.has_versioned_names : fleet.has_plain_names) = true;
-    if (const auto version = worker->pod.dynamo_version)
-      fleet.oldest = std::min(*version, fleet.oldest.value_or(*version));
     const bool is_first = !fleet.board || worker->pod.uid < fleet.board->pod.uid;
     if (state.is_usable && worker->takes_shares && is_first) fleet.board = worker;
+    has_prefill = has_prefill || worker->pod.role == Role::kPrefill;
     if (worker->pod.role == Role::kPrefill) return;
     const std::size_t size = batch_size_of(*worker);
     is_size_known = is_size_known && size > 0;
@@ -39,8 +41,8 @@ FrontendFleet frontend_fleet(const BaseWorkers& base, const Model* model) {
     if (state.is_holder) holders_sequences += size;
   });
   if (!is_size_known) return fleet;
-  fleet.window = window_for(sequences);
-  fleet.model_window = window_for(holders_sequences);
+  fleet.window = window_for(sequences, has_prefill);
+  fleet.model_window = window_for(holders_sequences, has_prefill);
   return fleet;
 }
 

@@ -3,7 +3,6 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <optional>
 
 #include "gateway/workers/base_workers.h"
 
@@ -13,7 +12,6 @@ struct FrontendFleet {
   // Both are true while a change of the naming rolls through the workers.
   bool has_versioned_names = false;
   bool has_plain_names = false;
-  std::optional<engines::EngineVersion> oldest = {};  // of the versions that the pods state
   // How many requests the frontend should have at a time, in all and for the model. Both are
   // SIZE_MAX unless every worker's batch size is known.
   std::size_t window = SIZE_MAX;

@@ -8,6 +8,7 @@
 #include <optional>
 #include <set>
 
+#include "gateway/frontend/frontend_answer.h"
 #include "gateway/frontend/frontend_fleet.h"
 
 namespace dynamod::gateway {
@@ -47,12 +48,16 @@ struct FrontendPlanner {
       plan.shortage = Shortage::kRetries;
       return;
     }
+    choose_holders();
+    if (plan.shortage) return;
     if (query.charge == Charge::kRetry) base.retries_.spend(now);
     if (query.charge == Charge::kNewRequest) base.retries_.note_request(now);
+  }
 
+  void choose_holders() {
     const bool has_prefill = plan.may_be_versioned ? base.prefill_.has_workers()
                                                    : base.prefill_.fleet.usable_workers() > 0;
-    const bool steers = should_steer(has_prefill);
+    steers = should_steer(has_prefill);
     if (!is_on_demand() && !plan.may_be_versioned && !steers) return;
     if (!(has_prefill ? add_pair() : add_holder(base.decode_, unnamed_workers(base.decode_)))) {
       // A worker without an agent, or one that reports nothing, may have the plain name.
@@ -81,7 +86,8 @@ struct FrontendPlanner {
   }
 
   [[nodiscard]] Wanted wanted() const {
-    return wanted_of(model, {.holders = is_on_demand() ? Holders::kAny : Holders::kLoadedOnly});
+    return wanted_of(model, {.holders = is_on_demand() ? query.holders : Holders::kLoadedOnly,
+                             .prompt = steers ? query.prompt : &kNoPrompt});
   }
 
   // The content of an OnDemand version is pinned, and a worker need not have it yet.
@@ -162,6 +168,7 @@ struct FrontendPlanner {
     plan.holders.push_back(base.unsent(pool, *route, clock));
     has_trial = route->visit.is_trial;
     if (route->is_loading || route->held == nullptr) return true;
+    plan.has_changed = plan.has_changed || route->held->changed_at > now - kVersionedLagLimit;
     if (pool.workers[route->worker]->has_versioned_names && plan.digest.empty())
       plan.digest = content_on(*route->held, route->worker).str();
     for (const WorkerId id : take_use_reports(pool.fleet, *route->held, now))
@@ -177,6 +184,7 @@ struct FrontendPlanner {
   FrontendPlan& plan;
   FrontendFleet fleet = frontend_fleet(base, nullptr);
   SteadyTime now = clock.now();
+  bool steers = false;
   bool has_trial = false;
   std::vector<Assignment> surplus = {};  // they cannot end while the lock is held
 };

@@ -15,6 +15,8 @@ namespace dynamod::gateway {
 
 struct FrontendQuery {
   std::span<const WorkerPtr> tried = {};
+  Holders holders = Holders::kAny;
+  const placement::Prompt* prompt = &kNoPrompt;
   Caution caution = Caution::kNormal;  // kAfterFailure pins the request, if the mode allows that
   Charge charge = Charge::kNewRequest;
   RouterMode mode = RouterMode::kOther;
@@ -31,6 +33,7 @@ struct FrontendPlan {
   // One for each role, the decode role first. There are none if the frontend needs no help.
   std::vector<Assignment> holders;
   bool is_pinned = false;         // the frontend is told to use the holders
+  bool has_changed = false;       // the copies, so recently that the frontend may not know it
   bool may_be_versioned = false;  // the adapter's name, because some worker has versioned names
   std::string digest;             // of the holders' copies, if they have a versioned name
   std::vector<Assignment> extra_copies;  // for a hot adapter; the request does not wait for them

@@ -11,6 +11,12 @@
 
 namespace dynamod::gateway {
 
+namespace {
+
+constexpr Duration kSilencePeriodMin = std::chrono::minutes(1);
+
+}  // namespace
+
 FrontendQueue::Ticket::Ticket(const Context& context, std::shared_ptr<FrontendQueue> queue,
                               const placement::FairQueue::Request& request, std::size_t window)
     : context_(context), queue_(std::move(queue)) {
@@ -25,13 +31,14 @@ FrontendQueue::Ticket::Ticket(const Context& context, std::shared_ptr<FrontendQu
     shared.remove(*shared.waiting_.at(shared.queue_.newest_of_largest()->id), State::kRefused, now);
 }
 
-FrontendQueue::Ticket::State FrontendQueue::Ticket::state() const {
+bool FrontendQueue::Ticket::has_turn() const {
   const std::scoped_lock lock(queue_->mutex_);
-  return state_;
+  return state_ == State::kAdmitted || state_ == State::kReleased;
 }
 
-Task<> FrontendQueue::Ticket::wait(Duration limit) {
+Task<bool> FrontendQueue::Ticket::wait(Duration limit) {
   (void)co_await with_timeout(context_.clock, limit, "", wait_without_limit());
+  co_return has_turn();
 }
 
 // A wake-up is posted to this thread, so it cannot run between the test and the wait.
@@ -46,11 +53,9 @@ Async<> FrontendQueue::Ticket::wait_without_limit() {
 }
 
 void FrontendQueue::Ticket::note_output() {
-  constexpr int kDecay = 16;
   const SteadyTime now = context_.clock.now();
   const std::scoped_lock lock(queue_->mutex_);
-  Duration& longest = queue_->longest_silence_;
-  longest = std::max(now - admitted_at_, longest - (longest / kDecay));
+  queue_->silences_[0] = std::max(queue_->silences_[0], now - admitted_at_);
   queue_->end_silence(*this);
 }
 
@@ -67,7 +72,11 @@ void FrontendQueue::Ticket::release(std::uint64_t output_tokens) {
 
 void FrontendQueue::review(std::size_t window, SteadyTime now) {
   const std::scoped_lock lock(mutex_);
-  const Duration limit = std::max(kSilenceLimitMin, 2 * longest_silence_);
+  const Duration limit = std::max(kSilenceLimitMin, 2 * std::ranges::max(silences_));
+  if (now - period_start_ >= std::max(kSilencePeriodMin, limit)) {
+    silences_ = {Duration::zero(), silences_[0]};
+    period_start_ = now;
+  }
   while (!silent_.empty() && now - silent_.front()->admitted_at_ >= limit)
     remove(*silent_.front(), Ticket::State::kReleased, now);
   set_window(window);

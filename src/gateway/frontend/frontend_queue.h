@@ -2,6 +2,7 @@
 // many go to the frontend as the engines run at a time. A gateway's threads share it.
 #pragma once
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <list>
@@ -26,13 +27,6 @@ class FrontendQueue {
   // A request's place in the queue, and then in the window. Only its own thread may use it.
   class Ticket {
    public:
-    enum class State : std::uint8_t {
-      kWaiting,
-      kAdmitted,
-      kReleased,  // it goes on outside the window
-      kRefused,   // the queue is full, and its tenant has the most requests in it
-    };
-
     // `context` outlives it. `window` is that of all gateways together.
     Ticket(const Context& context, std::shared_ptr<FrontendQueue> queue,
            const placement::FairQueue::Request& request, std::size_t window);
@@ -41,9 +35,9 @@ class FrontendQueue {
 
     ~Ticket() { release(); }
 
-    [[nodiscard]] State state() const;
-    // Until it no longer waits, or for `limit`.
-    Task<> wait(Duration limit);
+    [[nodiscard]] bool has_turn() const;
+    // Returns false after `limit`, or if the queue is full and its tenant has the most requests.
+    [[nodiscard]] Task<bool> wait(Duration limit);
     // The answer has begun.
     void note_output();
     // Gives up its place, and charges its tenant for the output.
@@ -51,6 +45,9 @@ class FrontendQueue {
 
    private:
     friend class FrontendQueue;
+
+    // kReleased: it goes on outside the window.
+    enum class State : std::uint8_t { kWaiting, kAdmitted, kReleased, kRefused };
 
     Async<> wait_without_limit();
 
@@ -94,7 +91,9 @@ class FrontendQueue {
   std::vector<std::uint32_t> other_demands_;
   std::size_t window_ = SIZE_MAX;
   std::size_t share_ = SIZE_MAX;
-  Duration longest_silence_ = {};  // it shrinks with each quicker answer
+  // The longest times until a first output, in the current period and in the one before.
+  std::array<Duration, 2> silences_ = {};
+  SteadyTime period_start_ = {};
 };
 
 }  // namespace dynamod::gateway

@@ -60,7 +60,7 @@ TEST_F(FrontendQueueTest, AnAdapterTakesOnlyWhatItsHoldersRun) {
   EXPECT_EQ(frontend_.open_requests(), 18);
 }
 
-TEST_F(FrontendQueueTest, RequestsThatHangOrWaitForALoadLeaveTheWindow) {
+TEST_F(FrontendQueueTest, RequestsThatHangOrWaitForALoadAreOutsideTheWindow) {
   agent_.usual = loaded(seconds(20));
   frontend_.replies.assign(8, {.headers = {}, .delay = kNever});
   start();
@@ -70,11 +70,30 @@ TEST_F(FrontendQueueTest, RequestsThatHangOrWaitForALoadLeaveTheWindow) {
   EXPECT_LE(send(chat("base")).took, kSilenceLimitMin + milliseconds(1250));
 }
 
+TEST_F(FrontendQueueTest, ABurstForAColdAdapterIsQueuedAfterItsLoad) {
+  agent_.usual = loaded(seconds(5));
+  start();
+  flood("a", 80);
+  loop.run_for(milliseconds(5100));
+  EXPECT_EQ(frontend_.open_requests(), 8);
+}
+
+TEST_F(FrontendQueueTest, TheWaitIsNoPartOfTheHoldAndEndsWithACurrentModel) {
+  start();
+  flood("quiet", 400);
+  ClientCall& last = begin(chat("quiet"));
+  loop.run_for(seconds(45));
+  EXPECT_FALSE(last.is_done);
+  api.remove("dynamomodels", "ns", "quiet");
+  EXPECT_EQ(finish(last).status, 404);
+}
+
 TEST_F(FrontendQueueTest, LongAnswersAreNotTakenForAHang) {
   frontend_.usual.delay = seconds(60);
   start();
   EXPECT_EQ(send(chat("base")).status, 200);
-  flood("base", 80);
+  frontend_.replies.assign(100, status(200));
+  flood("base", 180);
   loop.run_for(seconds(59));
   EXPECT_EQ(frontend_.open_requests(), 8);
 }

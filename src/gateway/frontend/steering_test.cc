@@ -61,7 +61,7 @@ TEST_F(SteeringTest, RequestsArePinnedOnlyWhileAWorkerFails) {
   expect_answers("base", 100);
   EXPECT_LT(router_.failures, 15);
   EXPECT_EQ(send(chat("base")).worker(), "w1");
-  EXPECT_THAT(scrape(), HasSubstr(R"(worker="w0",base_model="base",reason="errors"} 1)"));
+  EXPECT_THAT(scrape(), HasSubstr(R"(reason="errors",worker="w0"} 1)"));
 
   router_.sick.clear();
   expect_answers("base", 200);
@@ -77,8 +77,8 @@ TEST_F(SteeringTest, ThePartnerOfASickPrefillWorkerStaysInUse) {
   router_.sick = "3";
   expect_answers("k", 100);
   EXPECT_LT(router_.failures, 15);
-  EXPECT_THAT(scrape(), ::testing::ContainsRegex(R"(worker="w0"[^}]*"none")"));
-  EXPECT_THAT(scrape(), ::testing::ContainsRegex(R"(worker="w1"[^}]*"none")"));
+  EXPECT_THAT(scrape(), HasSubstr(R"(reason="none",worker="w0")"));
+  EXPECT_THAT(scrape(), HasSubstr(R"(reason="none",worker="w1")"));
 }
 
 TEST_F(SteeringTest, AWorkerWhoseHealthCheckFailsIsAvoidedBeforeItsPodIsUnready) {

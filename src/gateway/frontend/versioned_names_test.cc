@@ -92,6 +92,8 @@ TEST_F(VersionedNamesTest, ARequestWaitsUntilTheFrontendKnowsTheNameForBothRoles
   EXPECT_EQ(finish(call).status, 200);
   frontend_.usual = status(404);
   EXPECT_THAT(send(chat("k")).error("message"), HasSubstr("frontend does not know it"));
+  frontend_.usual = status(503);
+  EXPECT_LT(send(chat("k")).took, seconds(1)) << "the copies are old, so it is overloaded";
 }
 
 TEST_F(VersionedNamesTest, TheUseOfAReplacedCopyIsReported) {
@@ -103,7 +105,21 @@ TEST_F(VersionedNamesTest, TheUseOfAReplacedCopyIsReported) {
   EXPECT_EQ(agent_.seen.at(0).target, "/v1/ensure");
 }
 
-TEST_F(VersionedNamesTest, ACanaryIsLoadedOnlyWhereItGetsItsOwnName) {
+TEST_F(VersionedNamesTest, AReplacedCopyOfTheAcceptedVersionIsKeptInUseWithoutRequests) {
+  keep(agent_, '1');
+  agent_.state.copies.push_back(agent_.state.copies[0]);
+  agent_.state.copies[0].is_kept = false;
+  agent_.state.copies[1].version.source = "next";
+  start();
+  loop.run_for(seconds(20));
+  EXPECT_EQ(agent_.seen.size(), 4);
+  declare("k",
+          parsed(R"({"spec":{"placement":null},"status":{"accepted":{"sourceHash":"next"}}})"));
+  loop.run_for(seconds(20));
+  EXPECT_EQ(agent_.seen.size(), 4);
+}
+
+TEST_F(VersionedNamesTest, ACanaryIsLoadedOnlyWhereItGetsItsOwnNameOrFallsBack) {
   const json::value canary{{"source", json::object{{"uri", uri_of("new")}}}, {"weight", 100}};
   const json::value accepted{
       {"modelName", "k"}, {"sourceHash", sha256_hex(uri_of("new"))}, {"revision", "r2"}};
@@ -115,6 +131,9 @@ TEST_F(VersionedNamesTest, ACanaryIsLoadedOnlyWhereItGetsItsOwnName) {
   const ScriptedAgent& plain = add_worker();
   frontend_.usual.delay = seconds(1);
   start();
+  agent_.replies = {refusal(502, "failed")};
+  EXPECT_EQ(send(chat("k")).headers.get("x-dynamod-digest"), digest_of('1'));
+  frontend_.seen.clear();
   for (int count = 0; count < 30; ++count) begin(chat("k"));
   EXPECT_EQ(send(chat("k")).headers.get("x-dynamod-version"), "canary");
   EXPECT_THAT(names_sent(), ::testing::ElementsAre(name_of('2')));
@@ -131,10 +150,11 @@ TEST(ReadFrontendAnswer, RetriesWhatALateViewCanCause) {
       {{.status = 400}, kFinal},
       {{.status = 400, .is_pinned = true}, kDoubtful},
       {{.status = 400, .is_for_adapter = true}, kDoubtful},
-      {{.status = 400, .is_for_adapter = true, .doubts = 1}, kFinal},
-      {{.status = 400, .is_for_adapter = true, .has_versioned_name = true, .doubts = 2}, kDoubtful},
+      {{.status = 400, .is_for_adapter = true, .was_doubtful = true}, kFinal},
+      {{.status = 400, .has_versioned_name = true, .has_changed = true}, kLagging},
       {{.status = 503, .is_for_adapter = true, .has_versioned_name = true}, kDoubtful},
-      {{.status = 503, .has_versioned_name = true, .has_prefill = true}, kLagging},
+      {{.status = 503, .has_versioned_name = true, .has_prefill = true, .has_changed = true},
+       kLagging},
       {{.status = 529, .is_for_adapter = true}, kFinal}};
   for (const auto& [answer, verdict] : rows)
     EXPECT_EQ(read_frontend_answer(answer), verdict) << answer.status;

@@ -102,13 +102,14 @@ ApiError path_not_isolated(std::string_view path, const engines::ServingEngine& 
                   in_quotes(path), cause, cure)};
 }
 
-ApiError frontend_drops_salt(engines::EngineVersion version) {
+ApiError frontend_drops_salt(std::optional<engines::EngineVersion> version) {
   return {403, "path_not_allowed",
-          fmt::format("This key may not use this model, because Dynamo {} does not keep the caches "
-                      "of tenants apart. Ask the operator to upgrade to Dynamo {}, or to set "
+          fmt::format("This key may not make this request, because Dynamo before {} does not keep "
+                      "the caches of tenants apart. Ask the operator to {}, or to set "
                       "`allowSharedCache: true` for this tenant in the keys file.",
-                      version.text(),
-                      engines::first_version_with(engines::Behavior::kPassesSalt).text())};
+                      engines::first_version_with(engines::Behavior::kPassesSalt).text(),
+                      version ? "upgrade Dynamo " + version->text()
+                              : "state Dynamo's version in `runtimeVersionOverride`")};
 }
 
 ApiError media_not_isolated() {

@@ -26,7 +26,7 @@ using inference::ApiError;
 [[nodiscard]] ApiError path_names_caches(std::string_view path);
 [[nodiscard]] ApiError path_not_isolated(std::string_view path,
                                          const engines::ServingEngine& engine);
-[[nodiscard]] ApiError frontend_drops_salt(engines::EngineVersion version);
+[[nodiscard]] ApiError frontend_drops_salt(std::optional<engines::EngineVersion> version);
 [[nodiscard]] ApiError media_not_isolated();
 [[nodiscard]] ApiError background_not_metered();
 [[nodiscard]] ApiError not_ready(std::string_view why);

@@ -3,10 +3,8 @@
 
 #include <utility>
 
-#include "base/count_guard.h"
 #include "gateway/attempts/agent_dispatcher.h"
 #include "gateway/frontend/frontend_dispatcher.h"
-#include "gateway/frontend/frontend_fleet.h"
 #include "gateway/requests/answer_body.h"
 #include "gateway/requests/cors.h"
 #include "gateway/requests/headers.h"
@@ -76,9 +74,10 @@ std::optional<ApiError> admit_tenant(Exchange& exchange, Upstream upstream) {
   return std::nullopt;
 }
 
-// Dynamo's frontend takes the salt of a prompt in `nvext`. One that is too old would drop it there,
-// but refuses it at the top of a chat or a completion, also if its version is not known here.
+// Dynamo's frontend takes the salt of a prompt in `nvext`, and one that is too old drops it there.
+// That one refuses a salt at the top of a chat or a completion, so those need no known version.
 std::expected<void, ApiError> salt_for_frontend(const Exchange& exchange,
+                                                std::optional<engines::EngineVersion> version,
                                                 inference::BodyEdit& edit) {
   using enum inference::Operation;
   const inference::Operation operation = exchange.route->operation;
@@ -88,11 +87,10 @@ std::expected<void, ApiError> salt_for_frontend(const Exchange& exchange,
     edit.cache_salt.clear();
     return {};
   }
-  const auto oldest = frontend_fleet(*exchange.target.base, nullptr).oldest;
-  constexpr auto kPassesSalt = engines::Behavior::kPassesSalt;
-  if (!oldest || engines::has_behavior(engines::EngineKind::kDynamo, oldest, kPassesSalt))
-    return {};
-  return std::unexpected(frontend_drops_salt(*oldest));
+  const bool is_safe = version ? *version >= first_version_with(engines::Behavior::kPassesSalt)
+                               : operation != kResponses;
+  if (is_safe) return {};
+  return std::unexpected(frontend_drops_salt(version));
 }
 
 // Also gives `facts` the salt that the agent will find, which points into `edit`.
@@ -134,10 +132,6 @@ Async<http::Response> RequestHandler::handle(http::Request request) {
         co_await bodies_.read(std::move(exchange->request.body), length, owner);
     if (const auto read = on_body(*exchange, std::move(body)); !read)
       own = respond(exchange->api(), read.error());
-  }
-  if (!own && has_fair_queue(shared_.options)) {
-    const std::optional<ApiError> refusal = co_await wait_for_turn(exchange.get());
-    if (refusal) own = respond(exchange->api(), *refusal);
   }
   if (own) co_return on_answer(std::move(exchange), Answer{*std::move(own)});
 
@@ -199,7 +193,8 @@ std::expected<void, ApiError> RequestHandler::on_body(Exchange& exchange,
   }
   if (shared_.options.frontend) {
     exchange.model_field = facts.model;
-    if (exchange.is_isolated()) CHECK_OK(salt_for_frontend(exchange, edit));
+    if (exchange.is_isolated())
+      CHECK_OK(salt_for_frontend(exchange, shared_.options.frontend_version, edit));
   }
   exchange.streams_first_token = inference::streams_first_token(route, facts);
   exchange.memory = std::move(body->reservation);
@@ -221,31 +216,7 @@ std::expected<void, ApiError> RequestHandler::choose_target(
   return {};
 }
 
-Task<std::optional<ApiError>> RequestHandler::wait_for_turn(Exchange* exchange) {
-  using State = FrontendQueue::Ticket::State;
-  if (!inference::runs_model(exchange->route->operation)) co_return std::nullopt;
-  const Target& target = exchange->target;
-  const FrontendFleet fleet = frontend_fleet(*target.base, target.model.get());
-  const placement::FairQueue::Request request{
-      .tenant = exchange->tenant ? exchange->tenant->name : target.name(),
-      .weight = exchange->tenant ? exchange->tenant->weight : 1,
-      .adapter = target.model ? target.model->version.uid + target.model->version.source : "",
-      .tokens = static_cast<double>(inference::estimated_tokens(exchange->prompt.size_bytes)),
-      .running_max = fleet.model_window};
-  exchange->ticket = std::make_unique<FrontendQueue::Ticket>(services_, target.base->queue(),
-                                                             request, fleet.window);
-  FrontendQueue::Ticket& ticket = *exchange->ticket;
-  if (ticket.state() == State::kWaiting) {
-    const CountGuard held(target.base->demand().held);
-    co_await ticket.wait(shared_.options.answer_limit);
-  }
-  const State state = ticket.state();
-  if (state != State::kWaiting && state != State::kRefused) co_return std::nullopt;
-  exchange->ticket = nullptr;
-  co_return too_many_held();
-}
-
-std::unique_ptr<Dispatcher> RequestHandler::make_dispatcher(const Exchange& exchange) {
+std::unique_ptr<Dispatcher> RequestHandler::make_dispatcher(Exchange& exchange) {
   if (!shared_.options.frontend)
     return std::make_unique<AgentDispatcher>(services_, exchange, background_);
   return std::make_unique<FrontendDispatcher>(services_, exchange, background_);

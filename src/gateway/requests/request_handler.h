@@ -2,9 +2,8 @@
 // Exchange, which goes through fixed phases:
 //   1. on_head: the key, the path, the method and the limits, before the body takes memory
 //   2. on_body: the model, its version, the worker of a stored response, and the body's edits
-//   3. wait_for_turn: in front of Dynamo, the fair queue (frontend/frontend_queue.h)
-//   4. the attempt loop (attempts/attempts.h)
-//   5. on_answer: headers, then the body and the end of the exchange (answer_body.h)
+//   3. the attempt loop (attempts/attempts.h)
+//   4. on_answer: headers, then the body and the end of the exchange (answer_body.h)
 // A phase that answers the request itself skips to the last.
 #pragma once
 
@@ -36,14 +35,12 @@ class RequestHandler final : public http::Handler {
   [[nodiscard]] std::optional<http::Response> on_head(Exchange& exchange) const;
   [[nodiscard]] std::expected<void, ApiError> on_body(Exchange& exchange,
                                                       Result<http::ReadBody> body) const;
-  // `exchange` outlives the call. Returns nothing if the request goes on.
-  [[nodiscard]] Task<std::optional<ApiError>> wait_for_turn(Exchange* exchange);
   [[nodiscard]] http::Response on_answer(std::unique_ptr<Exchange> exchange, Answer answer);
 
   [[nodiscard]] std::expected<void, ApiError> choose_target(
       Exchange& exchange, const inference::RequestFacts& facts,
       const inference::Session& session) const;
-  [[nodiscard]] std::unique_ptr<Dispatcher> make_dispatcher(const Exchange& exchange);
+  [[nodiscard]] std::unique_ptr<Dispatcher> make_dispatcher(Exchange& exchange);
 
   SharedState& shared_;
   RequestMetrics metrics_;

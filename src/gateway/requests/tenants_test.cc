@@ -171,6 +171,7 @@ TEST_F(GatewayTest, InFrontOfDynamoANamedTenantUsesOnlyTheApisThatKeepItsSalt) {
   ScriptedAgent frontend(loop);
   net.listen("10.9.0.1:8000", frontend);
   options_.frontend = parse_url("http://10.9.0.1:8000").value();
+  options_.frontend_version = {1, 3};
   options_.base_models = {"base"};
   start();
   ASSERT_TRUE(gateway_->shared().keys.replace("version: 1\ntenants: [{name: a, keys: [k]}]"));
@@ -184,11 +185,11 @@ TEST_F(GatewayTest, InFrontOfDynamoANamedTenantUsesOnlyTheApisThatKeepItsSalt) {
   EXPECT_EQ(string_at(parsed(frontend.seen.at(1).body), "nvext.cache_salt"), tenant_salt("a", ""));
 }
 
-TEST_F(GatewayTest, ADynamoThatDropsTheSaltServesOnlyTenantsThatMayShareItsCache) {
+TEST_F(GatewayTest, ADynamoThatMayDropTheSaltServesOnlyTenantsThatMayShareItsCache) {
   ScriptedAgent frontend(loop);
   net.listen("10.9.0.1:8000", frontend);
   options_.frontend = parse_url("http://10.9.0.1:8000").value();
-  add_worker(parsed(R"({"spec":{"containers":[{"name":"main","image":"vllm-runtime:1.2.1"}]}})"));
+  options_.base_models = {"base"};
   start();
   ASSERT_TRUE(gateway_->shared().keys.replace(
       "version: 1\ntenants: [{name: a, keys: [k]}, {name: b, keys: [s], allowSharedCache: true}]"));
@@ -197,7 +198,7 @@ TEST_F(GatewayTest, ADynamoThatDropsTheSaltServesOnlyTenantsThatMayShareItsCache
     request.headers.add("x-api-key", key);
     return send(std::move(request));
   };
-  EXPECT_THAT(ask("k").error("message"), HasSubstr("Dynamo 1.2 does not keep the caches"));
+  EXPECT_THAT(ask("k").error("message"), HasSubstr("state Dynamo's version"));
   EXPECT_EQ(ask("s").status, 200);
   EXPECT_EQ(string_at(parsed(frontend.seen.at(0).body), "cache_salt"), "");
 }

@@ -112,7 +112,7 @@ Result<> FleetView::apply(WorkerId id, const placement::HoldingsUpdate& update, 
                 fmt::format("update {} does not follow the previous one", update.sequence));
   }
   for (const placement::Copy& copy : update.copies) {
-    apply_copy(id, copy);
+    apply_copy(id, copy, now);
     if (worker.held.size() <= kCopiesPerWorkerMax) continue;
     drop_copies(id);
     disconnect(id);
@@ -134,7 +134,7 @@ Result<> FleetView::apply(WorkerId id, const placement::HoldingsUpdate& update, 
   return {};
 }
 
-void FleetView::apply_copy(WorkerId id, const placement::Copy& copy) {
+void FleetView::apply_copy(WorkerId id, const placement::Copy& copy, SteadyTime now) {
   // The version is the key, so the copy may be known under the model's previous name.
   for (auto& [uid, renamed] : entries_of(versions_, copy.version.uid)) {
     if (renamed.name == copy.name || renamed.version != copy.version) continue;
@@ -147,7 +147,8 @@ void FleetView::apply_copy(WorkerId id, const placement::Copy& copy) {
   const bool has_content = !copy.content.empty() && copy.content.size() <= kContentBytesMax;
   if (has_content && held.content.view() != copy.content) held.content = copy.content;
   const Text content = has_content ? held.content : Text();  // the copies share its memory
-  change_copy(id, held, [this, id, &copy, &content](HeldCopy& known) {
+  change_copy(id, held, [&](HeldCopy& known) {
+    if (known.content != content) held.changed_at = now;
     if (known.state == CopyState::kLoaded && copy.state == CopyState::kGone) {
       index_.note_eviction(id, copy.version);
     }
@@ -326,6 +327,24 @@ std::vector<bool> FleetView::loaded_on(const placement::Version& version) const 
     }
   }
   return is_loaded;
+}
+
+std::vector<FleetView::ReplacedCopy> FleetView::replaced_copies() const {
+  std::vector<ReplacedCopy> found;
+  for (const auto& [uid, held] : versions_) {
+    if (versions_.count(uid) == 1) continue;
+    std::vector<bool> keeps_other(loads_.size());
+    for (const auto& [same_uid, other] : versions_of(uid)) {
+      for (const HeldCopy& copy : other.copies) {
+        if (copy.is_kept) keeps_other[copy.worker] = true;
+      }
+    }
+    for (const HeldCopy& copy : held.copies) {
+      if (!copy.is_kept && copy.state == CopyState::kLoaded && keeps_other[copy.worker])
+        found.push_back({copy.worker, &held});
+    }
+  }
+  return found;
 }
 
 std::optional<Sickness> FleetView::sickness(WorkerId id, SteadyTime now) const {

@@ -85,6 +85,14 @@ class FleetView {
   // By WorkerId: whether it has loaded a copy of the version.
   [[nodiscard]] std::vector<bool> loaded_on(const placement::Version& version) const;
 
+  struct ReplacedCopy {
+    WorkerId worker;
+    const HeldVersion* held;
+  };
+
+  // The loaded spare copies beside which their worker keeps another version of the model.
+  [[nodiscard]] std::vector<ReplacedCopy> replaced_copies() const;
+
   // A worker that is starting, paused or terminating is not sick.
   [[nodiscard]] std::optional<Sickness> sickness(WorkerId id, SteadyTime now) const;
 
@@ -131,7 +139,7 @@ class FleetView {
 
   [[nodiscard]] WorkerRoute count(const WorkerRoute& route);
   void stop_waiting(const WorkerRoute& route);
-  void apply_copy(WorkerId id, const placement::Copy& copy);
+  void apply_copy(WorkerId id, const placement::Copy& copy, SteadyTime now);
   void recount_active(WorkerId id);
   void drop_copies(WorkerId id);
   template <class Change>

@@ -34,6 +34,7 @@ struct HeldVersion {
   placement::Version version;
   std::string name;
   std::vector<HeldCopy> copies = {};
+  SteadyTime changed_at = SteadyTime::min();  // when a copy was last loaded or unloaded
   SteadyTime next_use_report = SteadyTime::min();
   Text content = {};                           // as last reported
   SteadyTime copies_from = SteadyTime::min();  // it gets no background copy before this time

@@ -132,6 +132,18 @@ void BaseWorkers::for_each_worker(
   }
 }
 
+std::vector<BaseWorkers::ReplacedCopy> BaseWorkers::replaced_copies() const {
+  std::vector<ReplacedCopy> found;
+  const std::scoped_lock lock(mutex_);
+  for (const Pool* pool : {&decode_, &prefill_}) {
+    for (const auto& [id, held] : pool->fleet.replaced_copies()) {
+      const WorkerPtr& worker = pool->workers[id];
+      if (worker->has_versioned_names) found.push_back({worker, held->name, held->version});
+    }
+  }
+  return found;
+}
+
 void BaseWorkers::review(SteadyTime now, std::vector<WorkerHealth>& all) {
   const std::scoped_lock lock(mutex_);
   for (Pool* pool : {&decode_, &prefill_}) {

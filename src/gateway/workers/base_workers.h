@@ -44,7 +44,8 @@ struct Assignments {
 };
 
 // kStranded: the worker with the query's response_tag cannot get the adapter, which others serve.
-enum class Shortage : std::uint8_t { kWorkers, kRetries, kStranded };
+// kTurn: the request has entered the queue in front of Dynamo.
+enum class Shortage : std::uint8_t { kWorkers, kRetries, kStranded, kTurn };
 
 // As in protocol/placement/peers.h.
 struct LoadHints {
@@ -114,6 +115,14 @@ class BaseWorkers : public std::enable_shared_from_this<BaseWorkers> {
   void for_each_worker(const Model* model,
                        const std::function<void(const WorkerPtr&, WorkerState)>& visit) const;
 
+  struct ReplacedCopy {
+    WorkerPtr worker;
+    std::string name;
+    placement::Version version;
+  };
+
+  // As in FleetView, on the workers with versioned names.
+  [[nodiscard]] std::vector<ReplacedCopy> replaced_copies() const;
   // Requests pass it only in front of Dynamo.
   [[nodiscard]] const std::shared_ptr<FrontendQueue>& queue() const { return queue_; }
 

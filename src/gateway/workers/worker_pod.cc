@@ -9,7 +9,6 @@
 #include "kinds/worker/dynamo_pod.h"
 #include "kinds/worker/worker_port.h"
 #include "protocol/engines/command_line.h"
-#include "protocol/engines/dynamo_runtime.h"
 #include "protocol/engines/engine_traits.h"
 
 namespace dynamod::gateway {
@@ -43,13 +42,13 @@ std::uint32_t stated_sequences(const engines::CommandLine& line) {
       (has_ranks ? number(engines::Option::kDataParallelSize, 1) : 1));
 }
 
-void read_dynamo_settings(const kube::Pod& pod, WorkerPod& worker) {
+std::uint32_t stated_sequences(const kube::Pod& pod) {
   for (const kube::Container& container : pod.spec.containers) {
-    const json::object fields = kinds::container_fields(container);
-    if (!worker.dynamo_version) worker.dynamo_version = engines::dynamo_version(fields);
-    const auto line = engines::read_command_line(fields, engines::EngineKind::kVllm);
-    if (line.launcher == engines::Launcher::kDynamo) worker.sequences = stated_sequences(line);
+    const engines::CommandLine line =
+        engines::read_command_line(kinds::container_fields(container), engines::EngineKind::kVllm);
+    if (line.launcher == engines::Launcher::kDynamo) return stated_sequences(line);
   }
+  return 0;
 }
 
 }  // namespace
@@ -68,7 +67,7 @@ std::optional<WorkerPod> read_worker_pod(const kube::Pod& pod, Upstream upstream
   }
   const bool is_prefill =
       type == "prefill" || metadata.label(kinds::kSubComponentTypeLabel) == "prefill";
-  WorkerPod worker{.name = metadata.name,
+  return WorkerPod{.name = metadata.name,
                    .uid = metadata.uid,
                    .base = std::string(base),
                    .role = is_prefill ? Role::kPrefill : Role::kDecode,
@@ -77,9 +76,8 @@ std::optional<WorkerPod> read_worker_pod(const kube::Pod& pod, Upstream upstream
                                .port = kinds::worker_port_of(pod, std::nullopt),
                                .target = "/"},
                    .is_terminating = metadata.deleting(),
-                   .engine = engine_in_args(pod)};
-  if (upstream == Upstream::kFrontend) read_dynamo_settings(pod, worker);
-  return worker;
+                   .engine = engine_in_args(pod),
+                   .sequences = upstream == Upstream::kFrontend ? stated_sequences(pod) : 0};
 }
 
 }  // namespace dynamod::gateway

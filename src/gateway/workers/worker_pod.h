@@ -31,9 +31,8 @@ struct WorkerPod {
   Url address = {};
   bool is_terminating = false;
   std::optional<engines::EngineKind> engine = {};  // by the --engine of its agent
-  // With Upstream::kFrontend, as far as its containers state them.
-  std::optional<engines::EngineVersion> dynamo_version = {};
-  std::uint32_t sequences = 0;  // that its engine runs at a time
+  // How many its engine runs at a time, by its command line; only with Upstream::kFrontend.
+  std::uint32_t sequences = 0;
 
   friend bool operator==(const WorkerPod&, const WorkerPod&) = default;
 };

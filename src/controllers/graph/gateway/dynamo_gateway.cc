@@ -20,10 +20,13 @@ namespace dynamod::controllers::graph {
 
 namespace {
 
+bool serves_requests(const kinds::Component& component) {
+  return component.type == kinds::kFrontend || agent_role(component) == AgentRole::kBesideDynamo;
+}
+
 // "" if the component does not keep a frontend from routing to holders.
 std::string obstacle_to_versioned_names(kinds::Component component) {
-  const bool is_frontend = component.type == kinds::kFrontend;
-  if (!is_frontend && agent_role(component) != AgentRole::kBesideDynamo) return "";
+  if (!serves_requests(component)) return "";
   state_runtime_version(component);
   const json::object& main = kinds::main_container(component.pod_template);
   constexpr auto kNeeded = engines::Behavior::kRoutesToHolders;
@@ -31,7 +34,7 @@ std::string obstacle_to_versioned_names(kinds::Component component) {
     return fmt::format("runs a Dynamo before {}: upgrade it",
                        engines::first_version_with(kNeeded).text());
   }
-  if (!is_frontend) return "";
+  if (component.type != kinds::kFrontend) return "";
   if (const auto router = engines::read_router_settings(main); router.refuses_lora()) {
     return fmt::format(
         "has {}: choose the mode kv, or round-robin or random without session affinity",
@@ -39,6 +42,20 @@ std::string obstacle_to_versioned_names(kinds::Component component) {
   }
   if (literal_env(array_in(main, "env"), engines::kDynamoLoraVariable) != "false") return "";
   return fmt::format("has {}=false: remove that variable", engines::kDynamoLoraVariable);
+}
+
+// Of the frontends and workers; nothing unless each states its version.
+std::optional<engines::EngineVersion> oldest_dynamo(std::span<const GraphMember> members) {
+  std::optional<engines::EngineVersion> oldest;
+  for (const GraphMember& member : members) {
+    if (!serves_requests(member.component)) continue;
+    kinds::Component component = member.component;
+    state_runtime_version(component);
+    const auto version = engines::dynamo_version(kinds::main_container(component.pod_template));
+    if (!version) return std::nullopt;
+    oldest = std::min(*version, oldest.value_or(*version));
+  }
+  return oldest;
 }
 
 }  // namespace
@@ -78,6 +95,8 @@ kube::Labels frontend_variables(const kinds::DynamoGraphDeployment& graph,
   const auto router = engines::read_router_settings(kinds::main_container(frontend.pod_template));
   if (router.mode.is("kv") || router.mode.is("round-robin"))
     variables.emplace("DYNAMOD_FRONTEND_ROUTER_MODE", router.mode.text);
+  if (const auto version = oldest_dynamo(members))
+    variables.emplace("DYNAMOD_FRONTEND_VERSION", version->text());
   const auto may_reach_others = [](const kinds::Component& component) {
     return component.global_dynamo_namespace || names_namespace(component);
   };

@@ -148,6 +148,8 @@ Result<> read_frontend(const kinds::DynamoGraphDeployment& graph, const kinds::C
     if (member.component.type != kinds::kFrontend) continue;
     plan.frontend_url = fmt::format("http://{}:{}", service_name(member.object),
                                     main_port(kinds::kFrontend).number);
+    plan.has_versioned_names =
+        std::ranges::any_of(members, has_versioned_names, &GraphMember::component);
     plan.variables = frontend_variables(graph, member.component, members);
     return {};
   }

@@ -222,6 +222,8 @@ PodSource gateway_source(const GatewayPlan& plan) {
   if (!plan.args.flags.empty()) source["args"] = kube::to_json(plan.args.flags);
   if (!plan.secrets.empty()) source["secrets"] = kube::to_json(plan.secrets);
   if (!plan.scheduling.empty()) source["scheduling"] = plan.scheduling;
+  // A gateway of release 0.2.0 would go on sending the plain names.
+  if (plan.has_versioned_names) source["versionedNames"] = true;
   // Release 0.2.0 passed none of these on.
   const std::string former = fingerprint(source);
   source["inherited"] =

@@ -146,9 +146,9 @@ json::array agent_args(const kinds::Component& component, const json::object& ma
 }
 
 // Of the agent itself: it goes on while the engine starts or is gone, and says so at /health.
-json::object agent_probe(std::string_view path) {
+json::object agent_probe(std::string_view path, std::int64_t period_s = 10) {
   return {{"httpGet", json::object{{"path", path}, {"port", "system"}, {"scheme", "HTTP"}}},
-          {"periodSeconds", 10},
+          {"periodSeconds", period_s},
           {"timeoutSeconds", 4},
           {"failureThreshold", 3}};
 }
@@ -380,7 +380,9 @@ Result<> add_agent(json::object& pod_spec, const kinds::ComponentDeploymentSpec&
     agent.emplace("args", agent_args(component, main, line, role));
   declare_system_port(agent);
   agent.emplace("livenessProbe", agent_probe("/metrics"));
-  agent.emplace("readinessProbe", agent_probe("/health"));
+  // Dynamo's frontend sends requests to a sick worker until its pod is unready.
+  agent.emplace("readinessProbe",
+                agent_probe("/health", role == AgentRole::kBesideDynamo ? 2 : 10));
   agent.emplace("terminationMessagePolicy", "FallbackToLogsOnError");
   agent.emplace("securityContext", agent_security_context(main));
   if (json::object resources = agent_resources(pod_spec, main, role); !resources.empty())

@@ -265,7 +265,7 @@ spec:
           failureThreshold: 3
         readinessProbe:
           httpGet: {path: /health, port: system, scheme: HTTP}
-          periodSeconds: 10
+          periodSeconds: 2
           timeoutSeconds: 4
           failureThreshold: 3
         terminationMessagePolicy: FallbackToLogsOnError
@@ -377,6 +377,10 @@ spec:
         resources: {requests: {cpu: 100m, memory: 64Mi}, limits: {memory: 1Gi}}
         securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
         terminationMessagePolicy: FallbackToLogsOnError
+        env:
+        - {name: DYNAMOD_FRONTEND_ROUTER_MODE, value: round-robin}
+        - {name: DYNAMOD_FRONTEND_VERSION, value: "1.6"}
+        - {name: DYNAMOD_GRAPH, value: fleet}
         volumeMounts: [{name: agent-token, mountPath: /dynamod/agent-token, readOnly: true}]
 ---
 apiVersion: v1

@@ -1,5 +1,6 @@
 # LoRAEnabled: Frontend is beside workers that take adapters: it gets DYN_LORA_ENABLED=true
 # LoRAEnabled: Decode has a modelRef, so adapters may be loaded on it: it gets DYN_LORA_ENABLED=true and --enable-lora --max-lora-rank 16 --lora-target-modules all (the annotation dynamod.dev/lora: "false" on it turns that off)
+# CheckDynamoWorker: Decode: during an update of an adapter, dynamo.sglang may answer for it with the base model: give the graph the annotations dynamod.dev/gateway and dynamod.dev/versioned-names, both "true"
 ---
 apiVersion: v1
 kind: ServiceAccount

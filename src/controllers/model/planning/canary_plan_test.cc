@@ -145,7 +145,7 @@ TEST(PlanCanary, CallsNoWorkerWhileSomethingForbidsIt) {
          s.model.spec.placement = {.policy = kinds::PlacementPolicy::kReplicas, .replicas = 0};
        },
        kServing, "Loaded 10% 2/2 @r1"},
-      {"Dynamo", [](S& s) { s.workers[2].is_dynamo = true; }, kRejected, "CanaryUnsupported 0% 0/0"},
+      {"Dynamo", [](S& s) { s.workers[2].is_dynamo = true; s.workers[2].traits.holds_versions = false; }, kRejected, "CanaryUnsupported 0% 0/0"},
       {"plain names", [](S& s) { s.workers[0].traits.holds_versions = false; },
        kRejected, "CanaryUnsupported 0% 0/0"},
       {"no gateway", [](S& s) { for (auto& one : s.workers) one.traits = {}; },

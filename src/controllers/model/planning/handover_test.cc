@@ -147,6 +147,22 @@ TEST(AcceptedVersion, ChangesWhenTheNewVersionHasAsManyCopies) {
   }
 }
 
+TEST(AcceptedVersion, WithVersionedNamesWaitsForACopyInEachRole) {
+  for (const auto& [workers, changes] : {std::pair("NNOO", false), std::pair("NONO", true)}) {
+    ModelWorld world = placed_world(2, workers, kFirstUri);
+    world.placement->groups = {0, 1};
+    for (std::size_t i = 0; i < world.endpoints.size(); ++i) {
+      const auto worker = std::make_shared<WorkerView>(*world.endpoints[i].worker);
+      worker->group = i / 2;
+      worker->traits.holds_versions = true;
+      world.endpoints[i].worker = worker;
+    }
+    EXPECT_EQ(decide(world, kPlanTime).accepted->source_hash,
+              source_hash(changes ? kSpecUri : kFirstUri))
+        << workers;
+  }
+}
+
 TEST(AcceptedVersion, AtZeroTakesANewNameAtOnceButNoUntestedSource) {
   ModelWorld world = placed_world(0, "", kFirstUri);
   edit_model(world, [](auto& m) { m.status.accepted->model_name = "former"; });

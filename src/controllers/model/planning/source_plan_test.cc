@@ -228,6 +228,10 @@ TEST(SourceStatus, ReportsDifferentDigestsOnlyOutsideARollout) {
       {{agent_with("w-0", {'1'}), agent_with("w-1", {'1'})}, false},
       {{agent_with("w-0", {'1'}), agent_with("w-1", {'2'})}, true},
       {{agent_with("w-0", {'1'}), worker("w-1").lists("x", kTermsUri)}, false},
+      {{agent_with("w-0", {'1'}), agent_with("w-1", {'2'}).with([](TestEndpoint& view) {
+          view.adapters.at("x").told->source = "of the list before the update's load";
+        })},
+       false},
       {{agent_with("w-0", {'1'}), agent_with("w-1", {'2'}), worker("w-2").lists("x", "s3://b/old")},
        false},
   };

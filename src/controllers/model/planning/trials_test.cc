@@ -113,6 +113,8 @@ TEST(UpdateTrial, AsksOnlyAgentsThatCanRunIt) {
 TEST(UpdateTrial, IsLeftOutBesideDynamoAndForAFirstVersion) {
   Scene dynamo = updated_on_demand();
   dynamo.workers[1].is_dynamo = true;
+  EXPECT_EQ(dynamo.plan().accepted->revision, "r0") << "with versioned names it has a trial";
+  dynamo.workers[1].traits.holds_versions = false;
   EXPECT_EQ(dynamo.plan().accepted->revision, "r2");
   Scene first = updated_on_demand();
   first.model.status.accepted.reset();

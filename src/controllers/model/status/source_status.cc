@@ -48,7 +48,7 @@ std::optional<Obstacle> content_difference(const ModelPlan& plan) {
     const auto& told = one.adapter.told;
     // The agent's last list may be from before the load that has just ended.
     if (one.remaining() == Loaded::kWanted && told && !told->digest.empty() &&
-        one.adapter.source == told->source)
+        (told->source.empty() || one.adapter.source == told->source))
       digests[told->digest].push_back(one.worker.pod_name);
   }
   if (digests.size() < 2) return std::nullopt;

@@ -236,6 +236,7 @@ Attempt FrontendDispatcher::accept(Answer answer, FrontendPlan plan) {
   if (plan.is_pinned) {
     headers.set(placement::kWorkerHeader, plan.holders.front().worker()->pod.name);
     for (Assignment& holder : plan.holders) holder.set_result(AttemptResult::kAnswered);
+    if (breaks_ > 0) exchange_.target.base->pin_helped_at() = services_.clock.now();
     for (Assignment& failed : unjudged_) {
       const bool has_answered =
           std::ranges::count(plan.holders, failed.worker(), &Assignment::worker) > 0;

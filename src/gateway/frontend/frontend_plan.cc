@@ -21,6 +21,8 @@ using placement::CopyState;
 // a base model, after a burst of twenty.
 constexpr Duration kChangeInterval = std::chrono::milliseconds(200);
 constexpr Duration kChangeBurst = 20 * kChangeInterval;
+// The worker that failed a request without a pin is unknown, so all are pinned for this long.
+constexpr Duration kPinnedAfterFailure = std::chrono::seconds(10);
 // An agent protects a copy from eviction for 3 s after each report.
 constexpr Duration kUseReportInterval = std::chrono::seconds(1);
 
@@ -81,8 +83,9 @@ struct FrontendPlanner {
         (query.mode == RouterMode::kRoundRobin && model == nullptr && !has_prefill);
     if (!takes_pins) return false;
     const placement::Version& version = model == nullptr ? kBaseVersion : model->version;
-    return query.caution == Caution::kAfterFailure || base.decode_.fleet.has_doubts(version) ||
-           base.prefill_.fleet.has_doubts(version);
+    return query.caution == Caution::kAfterFailure ||
+           base.pin_helped_at().load() > now - kPinnedAfterFailure ||
+           base.decode_.fleet.has_doubts(version) || base.prefill_.fleet.has_doubts(version);
   }
 
   [[nodiscard]] Wanted wanted() const {

@@ -64,7 +64,7 @@ TEST_F(SteeringTest, RequestsArePinnedOnlyWhileAWorkerFails) {
   EXPECT_THAT(scrape(), HasSubstr(R"(reason="errors",worker="w0"} 1)"));
 
   router_.sick.clear();
-  expect_answers("base", 200);
+  expect_answers("base", 300);
   router_.pinned.clear();
   expect_answers("base", 5);
   EXPECT_TRUE(router_.pinned.empty());

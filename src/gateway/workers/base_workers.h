@@ -123,6 +123,9 @@ class BaseWorkers : public std::enable_shared_from_this<BaseWorkers> {
 
   // As in FleetView, on the workers with versioned names.
   [[nodiscard]] std::vector<ReplacedCopy> replaced_copies() const;
+
+  // When a request last failed at Dynamo's frontend, and was answered once it was pinned.
+  [[nodiscard]] std::atomic<SteadyTime>& pin_helped_at() { return pin_helped_at_; }
   // Requests pass it only in front of Dynamo.
   [[nodiscard]] const std::shared_ptr<FrontendQueue>& queue() const { return queue_; }
 
@@ -170,6 +173,7 @@ class BaseWorkers : public std::enable_shared_from_this<BaseWorkers> {
   std::atomic<std::size_t> size_ = 0;
   std::atomic<std::uint32_t> max_model_len_ = 0;
   BaseDemand demand_;
+  std::atomic<SteadyTime> pin_helped_at_ = SteadyTime::min();
   const std::shared_ptr<FrontendQueue> queue_ = std::make_shared<FrontendQueue>();
   mutable std::mutex mutex_;
   Pool decode_;

@@ -258,8 +258,9 @@ class RandomActionsSim : public GuaranteesTest {
       models.set_placement(name, pick(kPlacements));
     } else if (kind == "scale") {
       const kinds::PlacementPolicy policy = models.get(name).spec.policy();
+      const bool has_roles = environment.options.fleet == Fleet::kDisaggregated;  // of two each
       if (policy == kinds::PlacementPolicy::kReplicas)
-        models.set_placement(name, replicas(1 + draw(3)));
+        models.set_placement(name, replicas(1 + draw(has_roles ? 2 : 3)));
       if (policy == kinds::PlacementPolicy::kOnDemand)
         models.set_placement(name, on_demand_keeping(draw(3)));
     } else if (kind == "zero") {

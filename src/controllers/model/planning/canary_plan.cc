@@ -30,7 +30,7 @@ bool lacks_gateway(const ModelWorld& world) {
 std::optional<CanaryResult> rejection_by_workers(const ModelWorld& world, bool needs_gateway) {
   constexpr CanaryState kRejected = CanaryState::kRejected;
   if (const auto* found = find_worker(world, [](auto& one) { return one.is_routed_by_name(); }))
-    return {{kRejected, CanaryCause::kDynamoWorker, found->pod_name}};
+    return {{kRejected, CanaryCause::kOneVersionPerName, found->pod_name}};
   if (needs_gateway && lacks_gateway(world)) return {{kRejected, CanaryCause::kNoGateway}};
   if (const auto* found = find_worker(world, [](auto& one) { return !one.traits.holds_versions; }))
     return {{kRejected, CanaryCause::kOneVersionPerName, found->pod_name}};

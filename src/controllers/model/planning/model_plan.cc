@@ -1,7 +1,6 @@
 // The order of the planner's parts, and the end of a deleted model.
 #include "controllers/model/planning/model_plan.h"
 
-#include <algorithm>
 #include <utility>
 
 #include "controllers/model/planning/copy_rules.h"

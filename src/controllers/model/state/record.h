@@ -6,7 +6,6 @@
 #include <cstdint>
 #include <optional>
 #include <string>
-#include <string_view>
 
 #include "controllers/model/state/version.h"
 #include "kinds/model/source_history.h"

@@ -2,7 +2,6 @@
 #include "controllers/model/state/revisions.h"
 
 #include <algorithm>
-#include <functional>
 #include <limits>
 #include <string>
 

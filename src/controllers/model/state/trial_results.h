@@ -60,7 +60,6 @@ enum class CanaryState : std::uint8_t {
 enum class CanaryCause : std::uint8_t {
   kNone,
   kSpec,  // see CanaryView::rejection
-  kDynamoWorker,
   kNoGateway,
   kOneVersionPerName,
   kOldAgent,

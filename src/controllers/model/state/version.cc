@@ -1,7 +1,6 @@
 // Converts between a version and its form in the status.
 #include "controllers/model/state/version.h"
 
-#include <memory>
 #include <utility>
 
 namespace dynamod::controllers::model {

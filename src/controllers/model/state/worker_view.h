@@ -57,6 +57,7 @@ struct WorkerView : WorkerIdentity, WorkerContact {
   bool is_in_service = false;  // an EndpointSlice of its base model names it, and it stays
   bool pod_ready = false;
   bool has_agent_container = false;
+  bool is_prefill = false;
   std::string pod_message;  // why it is not ready
   // Of a vLLM prefill worker: the workers that can serve an adapter in its place.
   std::optional<std::string> prefill_group;

@@ -41,11 +41,6 @@ Obstacle canary_condition(const ModelWorld& world, const CanaryResult& canary) {
       break;
     case CanaryCause::kSpec:
       return *world.canary.rejection;
-    case CanaryCause::kDynamoWorker:
-      return {"CanaryUnsupported",
-              pod +
-                  " is a Dynamo worker without versioned names: give its graph the annotations "
-                  "dynamod.dev/gateway and dynamod.dev/versioned-names, both \"true\""};
     case CanaryCause::kNoGateway:
       return {"GatewayRequired",
               fmt::format("A canary needs a gateway, and none is connected to the workers: add the "
@@ -54,7 +49,9 @@ Obstacle canary_condition(const ModelWorld& world, const CanaryResult& canary) {
                           kinds::kGatewayAnnotation)};
     case CanaryCause::kOneVersionPerName:
       return {"CanaryUnsupported",
-              pod + " cannot hold two versions of a name: start its agent with --versioned-names"};
+              pod +
+                  " cannot hold two versions of a name: start its agent with --versioned-names, "
+                  "or give a Dynamo graph dynamod.dev/gateway and dynamod.dev/versioned-names"};
     case CanaryCause::kOldAgent:
       return {"AgentRequired", pod + " needs a newer dynamod agent for this source"};
     case CanaryCause::kNoStableVersion:

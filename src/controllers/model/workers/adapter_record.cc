@@ -1,7 +1,6 @@
 // One function for each event.
 #include "controllers/model/workers/adapter_record.h"
 
-#include <algorithm>
 #include <utility>
 
 namespace dynamod::controllers::model {

@@ -160,6 +160,7 @@ WorkerView describe_worker(const kube::Pod& pod, PortOverride fixed) {
   worker.pod_ready = kube::is_ready(pod);
   worker.has_agent_container = has_agent_container(pod);
   worker.pod_message = unready_message(pod);
+  worker.is_prefill = has_prefill_role(pod);
   worker.prefill_group = prefill_group(pod);
   worker.debts = debts_of(pod);
   worker.key = placement::rendezvous_key(pod.metadata.uid);

@@ -65,12 +65,10 @@ std::optional<WorkerPod> read_worker_pod(const kube::Pod& pod, Upstream upstream
   if (!base.empty() && lora::base_model_hash(base) != metadata.label(kinds::kBaseModelHashLabel)) {
     return std::nullopt;
   }
-  const bool is_prefill =
-      type == "prefill" || metadata.label(kinds::kSubComponentTypeLabel) == "prefill";
   return WorkerPod{.name = metadata.name,
                    .uid = metadata.uid,
                    .base = std::string(base),
-                   .role = is_prefill ? Role::kPrefill : Role::kDecode,
+                   .role = kinds::has_prefill_role(pod) ? Role::kPrefill : Role::kDecode,
                    .address = {.scheme = "http",
                                .host = pod.status.pod_ip,
                                .port = kinds::worker_port_of(pod, std::nullopt),

@@ -8,6 +8,8 @@
 #include <fmt/format.h>
 
 #include "base/text/ascii.h"
+#include "kinds/graph/graph_component.h"
+#include "kinds/names.h"
 #include "protocol/engines/command_line.h"
 #include "protocol/engines/dynamo_runtime.h"
 
@@ -55,6 +57,11 @@ json::object container_fields(const kube::Container& container) {
           {"env", std::move(env)},
           {"command", json::array(container.command.begin(), container.command.end())},
           {"args", json::array(container.args.begin(), container.args.end())}};
+}
+
+bool has_prefill_role(const kube::Pod& pod) {
+  return pod.metadata.label(kComponentTypeLabel) == kPrefill ||
+         pod.metadata.label(kSubComponentTypeLabel) == kPrefill;
 }
 
 std::string dynamo_namespace_of(const kube::PodSpec& worker) {

@@ -12,6 +12,8 @@ namespace dynamod::kinds {
 // In the form that protocol/engines reads. A variable without a literal value is unknown there.
 [[nodiscard]] json::object container_fields(const kube::Container& container);
 
+[[nodiscard]] bool has_prefill_role(const kube::Pod& pod);
+
 // The namespace in which frontends find the worker; "" unless an operator made it for Dynamo.
 [[nodiscard]] std::string dynamo_namespace_of(const kube::PodSpec& worker);
 

@@ -2,11 +2,11 @@
 #include "kinds/worker/worker_port.h"
 
 #include <algorithm>
-#include <charconv>
 #include <ranges>
 #include <string_view>
 #include <vector>
 
+#include "base/text/number.h"
 #include "kinds/graph/pod_template.h"
 #include "kinds/names.h"
 
@@ -25,12 +25,6 @@ const kube::EnvVar* find_variable(const Container& container, std::string_view n
   return nullptr;
 }
 
-bool mentions(const Container& container, std::string_view text) {
-  const auto has_text = [&](const std::string& word) { return word.contains(text); };
-  return std::ranges::any_of(container.command, has_text) ||
-         std::ranges::any_of(container.args, has_text);
-}
-
 std::optional<std::uint16_t> declared_system_port(const Container& container) {
   const auto port = std::ranges::find(container.ports, "system", &kube::ContainerPort::name);
   if (port == container.ports.end()) return std::nullopt;
@@ -46,9 +40,7 @@ std::uint16_t port_in_env(const Container& container) {
     const kube::EnvVar* other = find_variable(container, text.substr(2, text.size() - 3));
     if (other != nullptr) text = other->value;
   }
-  std::uint16_t port = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), port);
-  if (error == std::errc() && end == text.data() + text.size() && port != 0) return port;
+  if (const auto port = parse_number<std::uint16_t>(text); port > 0) return *port;
   return declared_system_port(container).value_or(kWorkerPort);
 }
 
@@ -63,6 +55,12 @@ std::vector<const Container*> running_containers(const kube::Pod& pod) {
 }
 
 }  // namespace
+
+bool mentions(const Container& container, std::string_view text) {
+  const auto has_text = [&](const std::string& word) { return word.contains(text); };
+  return std::ranges::any_of(container.command, has_text) ||
+         std::ranges::any_of(container.args, has_text);
+}
 
 bool is_agent(const Container& container) {
   if (container.name == kAgentContainer || mentions(container, "dynamod agent")) return true;

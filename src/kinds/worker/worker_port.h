@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <string_view>
 
 #include "kube/pod.h"
 
@@ -12,6 +13,9 @@ inline constexpr std::uint16_t kWorkerPort = 9090;  // the default of Dynamo's o
 
 // The value of --worker-port, if it was given.
 using PortOverride = std::optional<std::uint16_t>;
+
+// Whether a word of the command or the arguments contains the text.
+[[nodiscard]] bool mentions(const kube::Container& container, std::string_view text);
 
 // Injected, or written by hand as `dynamod agent`.
 [[nodiscard]] bool is_agent(const kube::Container& container);

@@ -18,6 +18,8 @@ std::string_view find_excuse(const Circumstances& facts) {
        facts.worker_replaced && facts.source_unavailable && !facts.has_peers},
       {"a new worker gets no unchecked copy of a pinned URI",
        facts.worker_replaced && facts.adds_pin},
+      {"a new worker has read other files than the workers of the other role",
+       facts.worker_replaced && facts.has_roles && facts.was_overwritten},
       {"a new worker may not or cannot load it", facts.worker_replaced && facts.source_unusable}};
   for (const auto& [text, applies] : excuses) {
     if (applies) return text;

@@ -23,6 +23,8 @@ struct Circumstances {
   bool source_unavailable = false;  // an outage, slow downloads, or overwritten files
   bool source_unusable = false;     // a revoked key, a full disk, or an overwrite with bad weights
   bool has_peers = false;
+  bool has_roles = false;  // prefill and decode workers
+  bool was_overwritten = false;
   bool adds_pin = false;  // an unfinished update pins the URI that has served without a pin
 };
 

@@ -111,6 +111,7 @@ void GuaranteesTest::check_probe(const std::string& name, const Probe& probe) {
   known.is_serving = false;
   note_circumstances();
   const SteadyTime since = probe.begun - kFaultCountsFor;
+  const bool has_roles = environment.options.fleet == Fleet::kDisaggregated;
   const std::string_view excuse = find_excuse({.gateway_killed = gateway_killed_at >= probe.begun,
                                                .holder_killed = known.holder_killed >= since,
                                                .worker_replaced = workers_replaced_until >= since,
@@ -120,6 +121,8 @@ void GuaranteesTest::check_probe(const std::string& name, const Probe& probe) {
                                                .source_unavailable = known.unavailable >= since,
                                                .source_unusable = known.unusable >= since,
                                                .has_peers = environment.options.is_strict,
+                                               .has_roles = has_roles,
+                                               .was_overwritten = known.was_overwritten,
                                                .adds_pin = adds_pin(models.get(name))});
   if (excuse.empty()) environment.violate(name + " was serving, and " + probe.error);
   if (!excuse.empty()) environment.note(fmt::format("{} may fail: {}", name, excuse));

@@ -12,11 +12,6 @@ namespace dynamod::controllers::model {
 
 namespace {
 
-const TrialProgress& no_progress() {
-  static const TrialProgress kNone;
-  return kNone;
-}
-
 // Each edit and each dynamod.dev/reconcile is a fresh attempt.
 std::size_t attempt_of(const kinds::DynamoModel& model) {
   return std::hash<std::string_view>()(model.metadata.annotation(kinds::kReconcileAnnotation)) +
@@ -59,15 +54,16 @@ std::vector<const WorkerView*> rank_workers(const ModelWorld& world, const Trial
 TrialRound::TrialRound(const ModelWorld& world, Track track, ModelVersion version, std::string name,
                        SteadyTime now)
     : world_(world),
-      progress_(&no_progress()),
       trial_{.track = track,
              .version = std::move(version),
              .name = std::move(name),
              .attempt = attempt_of(*world.model)},
       now_(now) {
+  static const TrialProgress kNoProgress;
   const auto found = world.trials.find(track);
-  if (found != world.trials.end() && is_same_trial(found->second.version, trial_.version))
-    progress_ = &found->second;
+  const bool has_begun =
+      found != world.trials.end() && is_same_trial(found->second.version, trial_.version);
+  progress_ = has_begun ? &found->second : &kNoProgress;
 }
 
 const TrialCopy& TrialRound::copy_on(const WorkerView& worker) const {
@@ -114,10 +110,11 @@ void TrialRound::ask_spares(bool after_failures) {
            tally_.asked == tally_.refused + (after_failures ? tally_.failed : 0);
   };
   if (!needs_spare()) return;
-  for (const WorkerView* worker : rank_workers(world_, progress_, trial_.version.needs_agent,
-                                               asked_.size() + kTrialSparesMax)) {
+  for (const WorkerView* worker :
+       rank_workers(world_, progress_, trial_.version.needs_agent, world_.workers->size())) {
     if (!needs_spare()) break;
-    if (std::ranges::find(asked_, worker) != asked_.end()) continue;
+    const bool has_other_role = !asked_.empty() && worker->prefills() != asked_[0]->prefills();
+    if (has_other_role || std::ranges::find(asked_, worker) != asked_.end()) continue;
     ++tally_.spares;
     ask(*worker);
   }

@@ -51,7 +51,8 @@ class TrialRound {
 
   // Asks the workers of these pods that answer.
   void ask(const std::set<Text>& pod_uids);
-  // Asks further workers while all have refused, or also while all have failed.
+  // Asks further workers while all have refused, or also while all have failed. They have the role
+  // of the first, because a worker of the other role cannot take its place.
   void ask_spares(bool after_failures);
 
   [[nodiscard]] const TrialTally& tally() const { return tally_; }
@@ -71,7 +72,7 @@ class TrialRound {
   void ask(const WorkerView& worker);
 
   const ModelWorld& world_;
-  const TrialProgress* progress_;
+  const TrialProgress* progress_ = nullptr;
   TrialPlan trial_;
   SteadyTime now_;
   TrialTally tally_;

@@ -148,6 +148,17 @@ TEST(Check, OnlyTheOperatorsOwnCallsChangeACondition) {
   }
 }
 
+TEST(Check, OnlyAWorkerOfTheSameRoleCanReplaceOneThatFails) {
+  for (const auto& [answers, state] : {std::pair("FF", "LoadsFailing LoadsFailing down"),
+                                       std::pair("FL", "OnDemand SomeLoadsFailing serves")}) {
+    Scene scene = reported_as_failing(true);
+    scene.workers[0].is_prefill = scene.workers[2].is_prefill = true;
+    answer_in_turn(scene, Track::kAccepted, answers);
+    scene.store();
+    EXPECT_EQ(state_of(scene), state);
+  }
+}
+
 TEST(Check, StartsWithoutRequestsWhenNoKeptCopyCanBeStored) {
   for (const auto& [answers, state] : {std::pair("DL", CheckResult::State::kPassing),
                                        std::pair("DDD", CheckResult::State::kLoadsFailing)}) {

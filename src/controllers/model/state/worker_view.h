@@ -72,6 +72,9 @@ struct WorkerView : WorkerIdentity, WorkerContact {
 
   [[nodiscard]] bool is_reachable() const { return callable && !contact; }
 
+  // Its role needs a copy of its own. Older Dynamo prefills with adapters that it does not list.
+  [[nodiscard]] bool prefills() const { return is_prefill && traits.holds_versions; }
+
   // Nothing new is known of it until its first list has come or failed.
   [[nodiscard]] bool is_awaited() const { return is_reachable() && !listed_once; }
 

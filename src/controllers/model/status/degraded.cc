@@ -134,28 +134,20 @@ bool may_answer(const EndpointPlan& one, const kinds::AcceptedVersion& accepted)
           adapter.told->revision == accepted.revision);
 }
 
-// Of a role that needs a copy of its own. Older Dynamo prefills with adapters that it does not
-// list.
-bool is_prefill(const EndpointPlan& one) {
-  return one.worker.is_prefill && one.worker.traits.holds_versions;
-}
-
 // A model that has served has lost its last usable copy, and workers cannot load another.
 std::optional<Obstacle> lost_copies(const ModelWorld& world, const ModelPlan& plan,
                                     const kinds::DynamoModelStatus& status) {
   const auto& record = world.history.record;
   const bool has_copy = status.ready_endpoints + status.outdated_endpoints > 0;
-  const auto decodes = [&](auto& one) {
-    return !is_prefill(one) && may_answer(one, *plan.accepted);
+  const auto has_copy_in_role = [&](bool prefills) {
+    return std::ranges::any_of(plan.endpoints, [&](const EndpointPlan& one) {
+      return one.worker.prefills() == prefills && may_answer(one, *plan.accepted);
+    });
   };
-  const auto prefills = [&](auto& one) {
-    return is_prefill(one) && may_answer(one, *plan.accepted);
-  };
-  const bool answers = std::ranges::any_of(plan.endpoints, decodes) &&
-                       (std::ranges::none_of(plan.endpoints, is_prefill) ||
-                        std::ranges::any_of(plan.endpoints, prefills));
+  const bool needs_prefill = std::ranges::any_of(*world.workers, &WorkerView::prefills);
   if (!record || !(record->served || record->last_good) ||
-      kinds::is_served_on_demand(world.model->spec, plan.accepted) || (has_copy && answers))
+      kinds::is_served_on_demand(world.model->spec, plan.accepted) ||
+      (has_copy && has_copy_in_role(false) && (!needs_prefill || has_copy_in_role(true))))
     return std::nullopt;
   std::optional<Failure> failure = update_failure(world, plan);
   if (has_copy && world.model->spec.suspend)

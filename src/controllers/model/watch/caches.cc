@@ -103,9 +103,8 @@ std::vector<std::string> slug_keys(const kinds::DynamoModel& model) {
 }
 
 bool has_gate(const kube::Pod& pod) {
-  const auto& gates = pod.spec.readiness_gates;
-  return std::ranges::find(gates, kinds::kAdaptersLoadedCondition,
-                           &kube::PodReadinessGate::condition_type) != gates.end();
+  return std::ranges::count(pod.spec.readiness_gates, kinds::kAdaptersLoadedCondition,
+                            &kube::PodReadinessGate::condition_type) > 0;
 }
 
 Caches::Caches(runtime::InformerServices all, const std::string& name_space)

@@ -2,14 +2,13 @@
 #include "controllers/model/workers/members.h"
 
 #include <algorithm>
-#include <charconv>
 #include <map>
 #include <set>
 #include <utility>
 
+#include "base/text/number.h"
 #include "controllers/model/state/debt_record.h"
 #include "controllers/model/workers/batch_slots.h"
-#include "kinds/graph/graph_component.h"
 #include "kinds/model/dynamo_model.h"
 #include "kinds/worker/dynamo_pod.h"
 #include "protocol/lora/log_excerpt.h"
@@ -47,10 +46,7 @@ const kube::ContainerStatus* status_of(const kube::Pod& pod, const kube::Contain
 // "dynamo.vllm" in the command or the arguments of the container `main`.
 bool runs_vllm(const kube::Pod& pod) {
   const auto main = std::ranges::find(pod.spec.containers, "main", &kube::Container::name);
-  if (main == pod.spec.containers.end()) return false;
-  const auto names_vllm = [](const std::string& word) { return word.contains("dynamo.vllm"); };
-  return std::ranges::any_of(main->command, names_vllm) ||
-         std::ranges::any_of(main->args, names_vllm);
+  return main != pod.spec.containers.end() && kinds::mentions(*main, "dynamo.vllm");
 }
 
 // The text of a container that has ended has the tail of its log at the end.
@@ -99,25 +95,10 @@ bool has_agent_container(const kube::Pod& pod) {
          std::ranges::any_of(pod.spec.init_containers, is_agent);
 }
 
-bool has_prefill_role(const kube::Pod& pod) {
-  return pod.metadata.label(kinds::kComponentTypeLabel) == kinds::kPrefill ||
-         pod.metadata.label(kinds::kSubComponentTypeLabel) == kinds::kPrefill;
-}
-
-// Empty unless the annotation is a positive number.
-std::optional<std::uint32_t> annotated_host_slots(const kube::Pod& pod) {
-  const std::string_view text = pod.metadata.annotation(kinds::kHostSlotsAnnotation);
-  std::uint32_t slots = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), slots);
-  if (error != std::errc() || end != text.data() + text.size() || slots == 0) return std::nullopt;
-  return slots;
-}
-
-}  // namespace
-
+// The group in which a vLLM prefill worker is covered by a sibling; nothing for other pods.
 std::optional<std::string> prefill_group(const kube::Pod& pod) {
   const auto label = [&](std::string_view name) { return std::string(pod.metadata.label(name)); };
-  if (!has_prefill_role(pod) || !runs_vllm(pod)) return std::nullopt;
+  if (!kinds::has_prefill_role(pod) || !runs_vllm(pod)) return std::nullopt;
   if (const std::string graph = label(kinds::kGraphDeploymentLabel); !graph.empty())
     return "graph:" + graph;
   if (const std::string selector = label(kinds::kSelectorLabel); !selector.empty())
@@ -125,6 +106,8 @@ std::optional<std::string> prefill_group(const kube::Pod& pod) {
   const kube::OwnerReference* owner = pod.metadata.controller_owner();
   return owner == nullptr ? std::nullopt : std::optional("workload:" + owner->name);
 }
+
+}  // namespace
 
 WorkerIdentity identify(const kube::Pod& pod, PortOverride fixed) {
   const std::uint16_t port = worker_port_of(pod, fixed);
@@ -160,7 +143,7 @@ WorkerView describe_worker(const kube::Pod& pod, PortOverride fixed) {
   worker.pod_ready = kube::is_ready(pod);
   worker.has_agent_container = has_agent_container(pod);
   worker.pod_message = unready_message(pod);
-  worker.is_prefill = has_prefill_role(pod);
+  worker.is_prefill = kinds::has_prefill_role(pod);
   worker.prefill_group = prefill_group(pod);
   worker.debts = debts_of(pod);
   worker.key = placement::rendezvous_key(pod.metadata.uid);
@@ -176,7 +159,7 @@ Members join_members(const std::string& base_model, const std::vector<PodPtr>& p
   members.services = index.services.size();
   std::set<std::string_view> graphs_with_prefill;
   for (const PodPtr& pod : pods) {
-    if (has_prefill_role(*pod))
+    if (kinds::has_prefill_role(*pod))
       graphs_with_prefill.insert(pod->metadata.label(kinds::kGraphDeploymentLabel));
   }
   const kube::Pod* previous = nullptr;
@@ -191,10 +174,12 @@ Members join_members(const std::string& base_model, const std::vector<PodPtr>& p
       members.has_old_dynamo = members.has_old_dynamo || kinds::predates_holder_routing(pod->spec);
     }
     previous = pod.get();
-    member.host_slots = annotated_host_slots(*pod).value_or(stated_slots);
+    const auto annotated =
+        parse_number<std::uint32_t>(pod->metadata.annotation(kinds::kHostSlotsAnnotation));
+    member.host_slots = annotated > 0U ? *annotated : stated_slots;
     std::string group = kinds::dynamo_namespace_of(pod->spec);
     if (graphs_with_prefill.contains(member.graph))
-      group = member.graph + (has_prefill_role(*pod) ? "/prefill" : "/decode");
+      group = member.graph + (kinds::has_prefill_role(*pod) ? "/prefill" : "/decode");
     if (!group.empty()) member.group = placement::rendezvous_key(group);
     const auto listed = index.addresses.find(pod->metadata.uid);
     member.is_in_service = listed != index.addresses.end() && !member.terminating;

@@ -47,8 +47,4 @@ struct Members {
 // Everything that the pod alone says.
 [[nodiscard]] WorkerView describe_worker(const kube::Pod& pod, PortOverride fixed);
 
-// The group in which a vLLM prefill worker is covered by a sibling; nothing for other pods
-// (reference "G2 prefill fallback").
-[[nodiscard]] std::optional<std::string> prefill_group(const kube::Pod& pod);
-
 }  // namespace dynamod::controllers::model

@@ -173,15 +173,15 @@ TEST(PrefillGroup, IsOnlyOfVllmPrefillWorkers) {
   p.metadata.labels = {{"nvidia.com/dynamo-component-type", "prefill"},
                        {"nvidia.com/dynamo-graph-deployment-name", "g"},
                        {"nvidia.com/selector", "s"}};
-  EXPECT_EQ(prefill_group(p), "graph:g");
+  EXPECT_EQ(describe_worker(p, {}).prefill_group, "graph:g");
   p.metadata.labels.erase("nvidia.com/dynamo-graph-deployment-name");
-  EXPECT_EQ(prefill_group(p), "workload:s");
+  EXPECT_EQ(describe_worker(p, {}).prefill_group, "workload:s");
   p.metadata.labels["nvidia.com/dynamo-component-type"] = "worker";
-  EXPECT_EQ(prefill_group(p), std::nullopt);
+  EXPECT_EQ(describe_worker(p, {}).prefill_group, std::nullopt);
   p.metadata.labels["nvidia.com/dynamo-sub-component-type"] = "prefill";
-  EXPECT_EQ(prefill_group(p), "workload:s");
+  EXPECT_EQ(describe_worker(p, {}).prefill_group, "workload:s");
   p.spec.containers[0].args = {"-m", "dynamo.sglang"};
-  EXPECT_EQ(prefill_group(p), std::nullopt);
+  EXPECT_EQ(describe_worker(p, {}).prefill_group, std::nullopt);
 }
 
 TEST(Debts, AreReadBackFromTheConditionTheyAreWrittenTo) {

@@ -46,6 +46,7 @@ class EngineWrapper : public Engine {
   [[nodiscard]] Task<placement::DynamoInstance> find_instance() override {
     return inner_.find_instance();
   }
+
   [[nodiscard]] Async<bool> caches_by_name() override { return inner_.caches_by_name(); }
 
   [[nodiscard]] Task<worker::CacheReset> reset_prefix_cache(ResetMode mode) override {

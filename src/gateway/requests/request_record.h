@@ -98,6 +98,7 @@ class RequestRecord {
   }
 
   [[nodiscard]] std::uint64_t output_tokens() const { return usage_ ? usage_->usage(0).output : 0; }
+
   void note_error_event(int status) { answered_ = outcome_of(status, ""); }
 
   void end_answer() { outcome_ = answered_; }

@@ -98,6 +98,7 @@ class FleetView {
 
   // Whether some worker has stopped being usable, or may be failing the version's requests.
   [[nodiscard]] bool has_doubts(const placement::Version& version) const;
+
   [[nodiscard]] std::size_t usable_workers() const { return usable_workers_; }
 
   // Indexed by id.

@@ -126,6 +126,7 @@ class BaseWorkers : public std::enable_shared_from_this<BaseWorkers> {
 
   // When a request last failed at Dynamo's frontend, and was answered once it was pinned.
   [[nodiscard]] std::atomic<SteadyTime>& pin_helped_at() { return pin_helped_at_; }
+
   // Requests pass it only in front of Dynamo.
   [[nodiscard]] const std::shared_ptr<FrontendQueue>& queue() const { return queue_; }
 

@@ -106,7 +106,9 @@ class Graph(Up):
 
     def post(self, path, body, key="", url="", limit=60):
         headers = {"Content-Type": "application/json", "Authorization": f"Bearer {key}"}
-        return _DIRECT.open(urllib.request.Request((url or self.url) + path, json.dumps(body).encode(), headers), None, limit)
+        return _DIRECT.open(
+            urllib.request.Request((url or self.url) + path, json.dumps(body).encode(), headers), None, limit
+        )
 
     def ask(self, model="support", stream=False, tokens=4, **options):
         began = time.monotonic()

@@ -5,8 +5,8 @@ import statistics
 import time
 
 import pytest
-from dynamo_graph import AGGREGATED, BASE, DISAGGREGATED, TINY, Clients, Graph, version
 
+from dynamo_graph import AGGREGATED, BASE, DISAGGREGATED, TINY, Clients, Graph, version
 from harness import canary, tiny_model
 
 ALPHA, BETA = version(TINY / "adapters/alpha"), version(TINY / "adapters/beta")
@@ -132,7 +132,9 @@ def test_a_quiet_tenant_waits_a_fifth_of_what_it_does_at_the_frontend(shared):
             rate = (len(flood.replies) - before + len(quiet)) / (time.monotonic() - began)
         assert all(reply.text.startswith(BASE_ANSWER) for reply in flood.replies + quiet)
         median = statistics.median(reply.seconds for reply in quiet)
-        print(f"through {len(urls)}: {alone:.2f} s alone, {median:.2f} s beside the flood, {rate:.1f} requests a second")
+        print(
+            f"through {len(urls)}: {alone:.2f} s alone, {median:.2f} s beside the flood, {rate:.1f} requests a second"
+        )
         return median - alone, rate
 
     wait, rate = measure(shared.urls("frontend"))

@@ -6,6 +6,7 @@ PEFT computes each version's answer beforehand, so a completion proves which wei
 from functools import partial
 
 import pytest
+
 from harness import canary
 from on_demand_test import PROMPT, START_SECONDS, TOKENS, Fleet, write_reference
 

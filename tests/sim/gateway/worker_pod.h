@@ -56,7 +56,6 @@ class WorkerPod {
  private:
   struct AgentProcess;
 
-
   Async<> run_agent(AgentProcess* process);
 
   WorkerWorld world_;

@@ -17,8 +17,8 @@ struct GatewayPlan {
   std::string graph = {};
   std::vector<std::string> base_models = {};  // sorted
   std::string frontend_url = {};              // "" unless the workers are Dynamo's
-  kube::Labels variables = {};  // likewise; unlike a flag, an older gateway ignores one
-  bool has_versioned_names = false;           // on Dynamo's workers
+  kube::Labels variables = {};       // likewise; unlike a flag, an older gateway ignores one
+  bool has_versioned_names = false;  // on Dynamo's workers
   std::optional<std::int32_t> replicas = {};  // empty leaves them to an autoscaler
   std::string tls_secret = {};
   std::string api_keys_secret = {};

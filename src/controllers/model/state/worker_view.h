@@ -44,6 +44,7 @@ struct WorkerContact {
 
   // Its frontend sends a name's requests to whichever weights have that name.
   [[nodiscard]] bool is_routed_by_name() const { return is_dynamo && !traits.holds_versions; }
+
   [[nodiscard]] bool lacks_lora() const {
     return contact && contact->reason == lora::EndpointReason::kLoraDisabled;
   }

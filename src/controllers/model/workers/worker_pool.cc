@@ -213,8 +213,8 @@ Async<> WorkerPool::run_order(WorkerPtr worker, Operation started) {
   }
   if (!is_cancelled) report(*worker, started, outcome, now - began);
   // Idle: ask at once what is there now; busy: let some more come together first.
-  const SteadyTime soon = worker->queue.slots_in_use() == 0 ? now : now + list_pause();
-  worker->list_at = std::min(worker->list_at, soon);
+  const bool is_idle = worker->queue.slots_in_use() == 0 && !worker->is_starved;
+  worker->list_at = std::min(worker->list_at, is_idle ? now : now + list_pause());
   worker->wake.notify();
   progress_.notify_all();
   pump_starved();

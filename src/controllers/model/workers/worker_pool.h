@@ -31,7 +31,7 @@ struct WorkerPoolOptions {
   // workers hold much in all: reading their lists shall take a small part of the time. When none
   // runs it comes at once.
   Duration list_after_change = std::chrono::milliseconds(100);
-  Duration list_per_adapter = std::chrono::microseconds(8);
+  Duration list_per_adapter = std::chrono::microseconds(16);
   Duration load_limit =
       std::chrono::hours(1);  // how long an unanswered load may go on at the worker
   RetryTimes retry;

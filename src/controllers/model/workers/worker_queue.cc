@@ -169,21 +169,21 @@ WorkerQueue::ListChange WorkerQueue::listed(std::uint64_t epoch, std::uint64_t t
   state_.resident = names.size();
   state_.list_failures = 0;
   state_.contact.reset();
-  // Both are sorted, so one pass merges them.
   auto& records = state_.records;
-  auto name = names.begin();
-  for (auto entry = records.begin(); entry != records.end() || name != names.end();) {
-    if (name != names.end() && (entry == records.end() || *name < entry->first))
-      entry = records.emplace_hint(entry, *name, AdapterRecord{});
-    const bool present = name != names.end() && *name == entry->first;
-    if (present) ++name;
-    if (listed_names_ != nullptr && present != entry->second.listed)
-      listed_names_->add(entry->first, present ? 1 : -1);
-    const event::Listed list{present, ticket, draining() < kDrainingMax};
-    if (apply(entry->second, list, now).changed) change.names.push_back(entry->first.str());
-    entry =
-        is_blank(entry->second, now, inherited_until_) ? records.erase(entry) : std::next(entry);
+  for (const std::string& name : names) {
+    if (!records.contains(name)) records.try_emplace(name);
   }
+  for (auto next = records.begin(); next != records.end();) {
+    const auto entry = next++;
+    auto& [name, record] = *entry;
+    const bool present = std::ranges::binary_search(names, name.view(), std::less());
+    if (listed_names_ != nullptr && present != record.listed)
+      listed_names_->add(name, present ? 1 : -1);
+    const event::Listed list{present, ticket, draining() < kDrainingMax};
+    if (apply(record, list, now).changed) change.names.push_back(name.str());
+    if (is_blank(record, now, inherited_until_)) records.erase(entry);
+  }
+  std::ranges::sort(change.names);
   return change;
 }
 
@@ -196,10 +196,11 @@ std::vector<std::string> WorkerQueue::reported(std::uint64_t epoch,
   has_agent_ = !reports.empty();
   state_.reports_progress = std::ranges::any_of(reports, is_in_progress);
   for (const worker::AdapterReport& report : reports) state_.records.try_emplace(report.name);
-  auto report = reports.begin();
   for (auto& [name, record] : state_.records) {
     event::Reported reported{.lists_calls = lists_calls};
-    if (report != reports.end() && report->name == name) reported.report = &*report++;
+    const auto report =
+        std::ranges::lower_bound(reports, name.view(), std::less(), &worker::AdapterReport::name);
+    if (report != reports.end() && report->name == name) reported.report = &*report;
     if (apply(record, reported, now).changed) changed.push_back(name.str());
   }
   return changed;

@@ -10,6 +10,8 @@
 #include <string>
 #include <vector>
 
+#include <boost/unordered/unordered_flat_map.hpp>
+
 #include "base/system/rng.h"
 #include "controllers/model/workers/adapter_record.h"
 #include "controllers/model/workers/listed_names.h"
@@ -123,9 +125,13 @@ class WorkerQueue {
   [[nodiscard]] std::size_t resident() const { return state_.resident; }
 
  private:
+  struct NameHash : std::hash<std::string_view> {
+    using is_transparent = void;
+  };
+
   // Everything that a restart of the worker invalidates.
   struct Incarnation {
-    std::map<Text, AdapterRecord, std::less<>> records;
+    boost::unordered_flat_map<Text, AdapterRecord, NameHash, std::equal_to<>> records;
     std::deque<Text> waiting;                            // queued or cancelled; may repeat
     std::array<std::size_t, kPhaseCount> by_phase = {};  // kIdle is not counted; see apply()
     std::map<Text, std::uint64_t> downloads;  // the ID of the call in flight, by URI

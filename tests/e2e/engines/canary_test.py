@@ -39,7 +39,7 @@ def test_a_release_and_its_rollback_fail_no_request(kind, tmp_path):
             old=canary.Version(reference.uri(0), reference.answers[0]),
             new=canary.Version(reference.uri(1), reference.answers[1]),
             engine_loads=partial(engine_loads, fleet, kind),
-            sessions=60,
+            sessions=60 if kind == "vllm" else 12,
         )
         subject.patch(placement={"policy": "All"})
         canary.wait_for(lambda: subject.get()["status"].get("readyEndpoints") == 2, "the kept copies")

@@ -101,7 +101,7 @@ TEST_F(FrontendQueueTest, LongAnswersAreNotTakenForAHang) {
 TEST_F(FrontendQueueTest, AClientThatLeavesGivesUpItsPlace) {
   start();
   flood("base", 8);
-  ClientCall& waiting = begin(chat("base"));
+  const ClientCall& waiting = begin(chat("base"));
   loop.settle();
   waiting.leave->interrupt();
   loop.run_for(seconds(5));

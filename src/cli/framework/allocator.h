@@ -1,4 +1,4 @@
-// A setting of glibc's allocator for the commands on the request path.
+// A setting of glibc's allocator for the commands that make or serve many requests.
 #pragma once
 
 #include <malloc.h>

@@ -124,14 +124,20 @@ std::optional<Obstacle> failed_update(const ModelWorld& world, const ModelPlan& 
   return holds ? stored : std::nullopt;
 }
 
-// A gateway sends no request to a copy of another version than the accepted one.
-bool may_answer(const EndpointPlan& one, const kinds::AcceptedVersion& accepted) {
+// A gateway sends no request to a copy of another version than the accepted one. It keeps a copy of
+// that version in use after an update has replaced it, which the agent then lists as a spare one.
+bool may_answer(const ModelWorld& world, const EndpointPlan& one,
+                const kinds::AcceptedVersion& accepted) {
   const AdapterView& adapter = one.view.adapter(accepted.model_name);
   if (!one.worker.traits.has_gateway || one.worker.is_routed_by_name())
     return adapter.listed || one.adapter.listed;
-  return adapter.listed && (!adapter.source || *adapter.source == accepted.source_hash) &&
-         (accepted.revision.empty() || !adapter.told ||
-          adapter.told->revision == accepted.revision);
+  const bool is_kept =
+      adapter.listed && (!adapter.source || *adapter.source == accepted.source_hash) &&
+      (accepted.revision.empty() || !adapter.told || adapter.told->revision == accepted.revision);
+  return is_kept || std::ranges::any_of(world.demand, [&](const DemandReport& spare) {
+           return spare.pod_uid == one.worker.pod_uid && !spare.failure &&
+                  !spare.revision.empty() && spare.revision == accepted.revision;
+         });
 }
 
 // A model that has served has lost its last usable copy, and workers cannot load another.
@@ -141,13 +147,13 @@ std::optional<Obstacle> lost_copies(const ModelWorld& world, const ModelPlan& pl
   const bool has_copy = status.ready_endpoints + status.outdated_endpoints > 0;
   const auto has_copy_in_role = [&](bool prefills) {
     return std::ranges::any_of(plan.endpoints, [&](const EndpointPlan& one) {
-      return one.worker.prefills() == prefills && may_answer(one, *plan.accepted);
+      return one.worker.prefills() == prefills && may_answer(world, one, *plan.accepted);
     });
   };
-  const bool needs_prefill = std::ranges::any_of(*world.workers, &WorkerView::prefills);
   if (!record || !(record->served || record->last_good) ||
       kinds::is_served_on_demand(world.model->spec, plan.accepted) ||
-      (has_copy && has_copy_in_role(false) && (!needs_prefill || has_copy_in_role(true))))
+      (has_copy && has_copy_in_role(false) &&
+       (std::ranges::none_of(*world.workers, &WorkerView::prefills) || has_copy_in_role(true))))
     return std::nullopt;
   std::optional<Failure> failure = update_failure(world, plan);
   if (has_copy && world.model->spec.suspend)

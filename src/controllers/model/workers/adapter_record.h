@@ -46,6 +46,7 @@ struct AdapterRecord {
   std::uint64_t last_ticket = 0;  // of the last list that began before the call ended
   Phase phase = Phase::kIdle;
   bool listed = false;
+  bool is_in_list = false;      // only while WorkerQueue applies a list
   bool vanished = false;        // it left the list although nothing unloaded it
   bool unload_may_run = false;  // an unload got no answer
 

@@ -171,12 +171,13 @@ WorkerQueue::ListChange WorkerQueue::listed(std::uint64_t epoch, std::uint64_t t
   state_.contact.reset();
   auto& records = state_.records;
   for (const std::string& name : names) {
-    if (!records.contains(name)) records.try_emplace(name);
+    const auto known = records.find(name);
+    (known != records.end() ? known->second : records[name]).is_in_list = true;
   }
   for (auto next = records.begin(); next != records.end();) {
     const auto entry = next++;
     auto& [name, record] = *entry;
-    const bool present = std::ranges::binary_search(names, name.view(), std::less());
+    const bool present = std::exchange(record.is_in_list, false);
     if (listed_names_ != nullptr && present != record.listed)
       listed_names_->add(name, present ? 1 : -1);
     const event::Listed list{present, ticket, draining() < kDrainingMax};

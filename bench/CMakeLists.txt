@@ -28,10 +28,12 @@ dynamod_bench_program(ttft_sim
   SOURCES placement/ttft/engine.cc placement/ttft/gateway_router.cc placement/ttft/model_routers.cc placement/ttft/ttft_sim.cc
   USES dynamod_gateway_routing)
 
-# The backend and the client of bench/gateway need nothing of Kubernetes.
-foreach(name instant_engine inference_load)
+# The backend and the clients of bench/gateway need nothing of Kubernetes.
+foreach(name gpu_engine inference_load workload)
   add_executable(${name} EXCLUDE_FROM_ALL gateway/${name}.cc)
   target_link_libraries(${name} PRIVATE dynamod_http CLI11::CLI11)
   target_precompile_headers(${name} REUSE_FROM dynamod_pch)
   add_dependencies(bench_programs ${name})
 endforeach()
+target_sources(gpu_engine PRIVATE gateway/gpu_scheduler.cc)
+target_include_directories(gpu_engine PRIVATE ${CMAKE_SOURCE_DIR})

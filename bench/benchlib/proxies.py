@@ -7,6 +7,7 @@ import os
 import subprocess
 import time
 import urllib.request
+from collections.abc import Sequence
 from contextlib import ExitStack
 from dataclasses import dataclass, field
 from pathlib import Path
@@ -25,7 +26,7 @@ from harness.process import Process
 NGINX = Path("/usr/sbin/nginx")
 BASE_MODEL = "bench/base"
 GATEWAY, AGENT, BOTH = "gateway", "agent", "gateway and agent"
-NGINX_PORT, ROUTER_PORT = 8001, 8002
+NGINX_PORT = 8001
 START_LIMIT_SECONDS = 120
 READY_MODELS_PER_SECOND_MIN = 20
 
@@ -36,8 +37,8 @@ TENANTS = f"""version: 1
 tenants:
   - name: bench
     keys: [{API_KEY}]
-    models: ["adapters/*"]
-    limits: {{parallelRequests: 10000, requestsPerMinute: 100000000, tokensPerMinute: 100000000000}}
+    models: ["adapters/*", {BASE_MODEL}]
+    limits: {{parallelRequests: 100000, requestsPerMinute: 100000000, tokensPerMinute: 100000000000}}
   - name: quiet
     keys: [{QUIET_API_KEY}]
     models: ["adapters/*"]
@@ -136,13 +137,14 @@ class Site(ExitStack):
     """Starts processes, and stops them in reverse order at the end of `with`."""
 
     def __init__(self, directory: Path, number: int = 0, engines: int = 2, program: Path = DYNAMOD) -> None:
-        """Sites with different numbers can run at once, but only one with nginx and one with vllm-router."""
+        """Sites with different numbers can run at once, but only one with nginx."""
         super().__init__()
         directory.mkdir(parents=True)
         self.program = program
         self.workers = Base(BASE_MODEL, 10 * number, engines)
         first = 8100 + 100 * number
         self.api_port, self.gateway_port, self.metrics_port, self.operator_port = range(first, first + 4)
+        self.router_port, self.router_metrics_port = first + 4, first + 5
         self.engine_ports = range(first + 10, first + 10 + engines)
         self.directory = directory
         self.kubeconfig = directory / "apiserver" / "kubeconfig"
@@ -158,10 +160,10 @@ class Site(ExitStack):
         process.wait_until(lambda: answers(health_url), START_LIMIT_SECONDS, health_url)
         return process
 
-    def start_engines(self) -> Proxy:
+    def start_engines(self, options: Sequence[str] = ("--instant",)) -> Proxy:
         for port in self.engine_ports:
-            flags = [f"--port={port}", f"--base-model={BASE_MODEL}"]
-            self.serve(f"engine-{port}", f"http://127.0.0.1:{port}/health", TOOLS / "instant_engine", *flags)
+            flags = [f"--port={port}", f"--base-model={BASE_MODEL}", *options]
+            self.serve(f"engine-{port}", f"http://127.0.0.1:{port}/health", TOOLS / "gpu_engine", *flags)
         return Proxy("direct", self.engine_ports[0])
 
     def start_nginx(self, retries: str = NGINX_WITHOUT_RETRIES) -> Proxy:
@@ -178,10 +180,11 @@ class Site(ExitStack):
 
     def start_router(self, policy: str = "round_robin") -> Proxy:
         flags = ["--worker-urls", *(f"http://127.0.0.1:{port}" for port in self.engine_ports), f"--policy={policy}"]
-        flags += ["--host=127.0.0.1", f"--port={ROUTER_PORT}", "--prometheus-host=127.0.0.1", "--prometheus-port=8072"]
-        health_url = f"http://127.0.0.1:{ROUTER_PORT}/health"
+        flags += ["--host=127.0.0.1", f"--port={self.router_port}", "--prometheus-host=127.0.0.1"]
+        flags += [f"--prometheus-port={self.router_metrics_port}"]
+        health_url = f"http://127.0.0.1:{self.router_port}/health"
         router = self.serve("vllm-router", health_url, install_router(), *flags, "--log-level=warning")
-        return Proxy("vllm-router", ROUTER_PORT, {"vllm-router": [router.pid]})
+        return Proxy("vllm-router", self.router_port, {"vllm-router": [router.pid]})
 
     def start_api_server(self) -> Kube:
         """The embedded one, with the CRD of DynamoModel."""
@@ -246,6 +249,7 @@ class Site(ExitStack):
         """All of its processes, in front of engines that are running."""
         agents = self.start_agents(self.start_api_server())
         gateway = self.start_gateway()
-        self.start_operator()
-        self.declare_models(sources, models)
+        if models:
+            self.start_operator()
+            self.declare_models(sources, models)
         return dynamod_proxy(name, self.gateway_port, gateway, agents)

@@ -1,0 +1,234 @@
+// The client of bench/gateway's workloads: holds conversations of random sizes with random models,
+// and prints one line of JSON. The same seed gives the same requests at the same times.
+#include <algorithm>
+#include <cmath>
+#include <iostream>
+#include <map>
+#include <random>
+#include <string>
+#include <vector>
+
+#include <CLI/CLI.hpp>
+#include <fmt/format.h>
+
+#include "base/document/json.h"
+#include "base/seconds.h"
+#include "base/system/process_doors.h"
+#include "base/task_group.h"
+#include "http/client/pooled_transport.h"
+
+namespace dynamod::bench {
+namespace {
+
+constexpr std::size_t kBytesPerToken = 4;
+constexpr std::size_t kQuestionTokens = 100;
+
+struct Workload {
+  std::string url;
+  std::vector<std::string> models;  // their popularity follows Zipf's law
+  double rate = 0;                  // conversations a second, as a Poisson process; or else
+  std::size_t clients = 0;          // each starts one when its last has ended
+  double ramp = 0;                  // seconds over which the clients start
+  std::size_t count = SIZE_MAX;     // of conversations
+  double seconds = 60;
+  double warm_up = 0;
+  std::size_t shared = 0;  // tokens that all prompts start with
+  double prompt = 100;     // mean tokens
+  double output = 100;
+  double spread = 0;  // sigma of the lognormal distribution of both
+  int turns = 1;
+  double think = 0;     // mean seconds between turns
+  double patience = 0;  // seconds after which a client gives up; 0 is never
+  bool is_whole = false;
+  bool names_session = false;
+  std::uint64_t seed = 0;
+};
+
+Duration from_seconds(double seconds) {
+  return std::chrono::round<Duration>(std::chrono::duration<double>(seconds));
+}
+
+void add_text(std::string& text, std::size_t tokens, std::mt19937_64& random) {
+  std::generate_n(std::back_inserter(text), tokens * kBytesPerToken,
+                  [&random] { return static_cast<char>('a' + (random() % 26)); });
+}
+
+class Clients {
+ public:
+  Clients(const Executor& executor, Clock& clock, http::Transport& transport, Url url,
+          Workload load)
+      : clock_(clock),
+        transport_(transport),
+        url_(std::move(url)),
+        load_(std::move(load)),
+        counted_from_(clock.now() + from_seconds(load_.warm_up)),
+        tasks_(executor) {
+    std::vector<double> weights;
+    while (weights.size() < load_.models.size())
+      weights.push_back(1.0 / static_cast<double>(weights.size() + 1));
+    popularity_ = {weights.begin(), weights.end()};
+  }
+
+  Task<> run() {
+    for (std::size_t index = 0; index < load_.clients; ++index)
+      tasks_.spawn("client", repeat(load_.ramp * static_cast<double>(index) /
+                                    static_cast<double>(load_.clients)));
+    if (load_.rate > 0) tasks_.spawn("arrivals", arrive());
+    co_await clock_.sleep_for(from_seconds(load_.seconds));
+    is_over_ = true;
+    co_await tasks_.stop();
+  }
+
+  // A request that is still without a token counts with its wait so far.
+  [[nodiscard]] json::object report() {
+    std::ranges::sort(first_tokens_);
+    if (first_tokens_.empty()) first_tokens_.push_back(0);
+    const auto percentile = [this](std::size_t percent) {
+      return first_tokens_[(first_tokens_.size() - 1) * percent / 100];
+    };
+    double sum = 0;
+    for (const double one : first_tokens_) sum += one;
+    return {{"mean_ms", sum / static_cast<double>(first_tokens_.size())},
+            {"p90_ms", percentile(90)},
+            {"p99_ms", percentile(99)},
+            {"outcomes", json::value_from(outcomes_)}};
+  }
+
+ private:
+  // Notes the time from its start to its end.
+  class Stopwatch {
+   public:
+    explicit Stopwatch(Clients& clients) : clients_(clients), began_(clients.clock_.now()) {}
+
+    Stopwatch(const Stopwatch&) = delete;
+    Stopwatch& operator=(const Stopwatch&) = delete;
+
+    ~Stopwatch() {
+      if (began_ >= clients_.counted_from_)
+        clients_.first_tokens_.push_back(1000 * to_seconds(clients_.clock_.now() - began_));
+    }
+
+   private:
+    Clients& clients_;
+    SteadyTime began_;
+  };
+
+  Async<> repeat(double delay) {
+    co_await clock_.sleep_for(from_seconds(delay));
+    while (begun_ < load_.count) CO_CHECK(co_await converse(begun_++));
+    co_return Result<>();
+  }
+
+  Async<> arrive() {
+    std::mt19937_64 random(load_.seed);
+    for (SteadyTime due = clock_.now(); begun_ < load_.count;) {
+      due += from_seconds(std::exponential_distribution(load_.rate)(random));
+      co_await clock_.sleep_until(due);
+      tasks_.spawn("conversation", converse(begun_++));
+    }
+    co_return Result<>();
+  }
+
+  Async<> converse(std::size_t number) {
+    std::mt19937_64 random((load_.seed << 32U) + number + 1);
+    const auto size = [this, &random](double mean) {
+      const double factor =
+          std::exp(load_.spread * (std::normal_distribution()(random) - (load_.spread / 2)));
+      return static_cast<std::size_t>(std::max(mean * std::min(factor, 8.0), 1.0));
+    };
+    const std::string& model = load_.models[popularity_(random)];
+    std::string prompt(load_.shared * kBytesPerToken, 's');
+    add_text(prompt, size(load_.prompt), random);
+    for (int turn = 1;; ++turn) {
+      const std::size_t output = size(load_.output);
+      http::Request request{
+          .method = "POST",
+          .target = "/v1/chat/completions",
+          .headers = {{"Authorization", "Bearer sk-bench"}, {"Content-Type", "application/json"}},
+          .body = http::text_body(fmt::format(
+              R"({{"messages":[{{"role":"user","content":"{}"}}],"max_tokens":{},"stream":{},"model":"{}"}})",
+              prompt, output, !load_.is_whole, model))};
+      if (load_.names_session)
+        request.headers.set("x-session-id",
+                            load_.models.size() > 1 ? model : std::to_string(number));
+      const Result<int> status = co_await ask(std::move(request));
+      if (is_over_) co_return fail(Error::Kind::kCancelled, "the time is over");
+      const char* failure = !status && status.error().is_timeout() ? "abandoned" : "broken";
+      if (clock_.now() >= counted_from_) ++outcomes_[status ? std::to_string(*status) : failure];
+      if (turn == load_.turns || status != 200) co_return Result<>();
+      add_text(prompt, output + kQuestionTokens, random);
+      co_await clock_.sleep_for(
+          from_seconds(load_.think * std::exponential_distribution()(random)));
+    }
+  }
+
+  Async<int> ask(http::Request request) {
+    http::SendOptions limits;
+    if (load_.patience > 0) limits.deadline = from_seconds(load_.patience);
+    std::optional<Stopwatch> first_token(std::in_place, *this);
+    CO_TRY(http::Response response, co_await transport_.send(url_, std::move(request), limits));
+    CO_TRY(const std::optional<std::string> first, co_await response.body->next());
+    first_token.reset();
+    CO_TRY(const std::string rest, co_await read_all(std::move(response.body), SIZE_MAX));
+    const bool is_complete =
+        (first.value_or("") + rest).contains(load_.is_whole ? "usage" : "[DONE]");
+    if (response.status == 200 && !is_complete) co_return fail(Error::Kind::kInvalid, "incomplete");
+    co_return response.status;
+  }
+
+  Clock& clock_;
+  http::Transport& transport_;
+  Url url_;
+  Workload load_;
+  SteadyTime counted_from_;
+  std::discrete_distribution<std::size_t> popularity_;
+  std::size_t begun_ = 0;
+  bool is_over_ = false;
+  std::vector<double> first_tokens_;
+  std::map<std::string, std::size_t> outcomes_;
+  TaskGroup tasks_;
+};
+
+Async<> generate(cli::ProcessDoors* doors, Workload load) {
+  CO_TRY(const Url url, parse_url(load.url));
+  const auto dialer = http::make_tcp_dialer(doors->executor);
+  http::PooledTransport transport(doors->executor, *doors->clock, *dialer);
+  Clients clients(doors->executor, *doors->clock, transport, url, std::move(load));
+  co_await clients.run();
+  std::cout << encode_json(clients.report()) << "\n";
+  co_await transport.stop();
+  co_return Result<>{};
+}
+
+}  // namespace
+}  // namespace dynamod::bench
+
+int main(int argc, char** argv) {
+  using namespace dynamod;
+  CLI::App app("Holds conversations, and prints the times to their first tokens");
+  bench::Workload load;
+  app.add_option("--url", load.url)->required();
+  app.add_option("--models", load.models, "the most popular first")->required();
+  app.add_option("--rate", load.rate, "conversations a second");
+  app.add_option("--clients", load.clients, "each starts a conversation when its last has ended");
+  app.add_option("--ramp", load.ramp, "seconds over which the clients start");
+  app.add_option("--count", load.count, "of conversations");
+  app.add_option("--seconds", load.seconds);
+  app.add_option("--warm-up", load.warm_up, "seconds that do not count");
+  app.add_option("--shared", load.shared, "tokens that all prompts start with");
+  app.add_option("--prompt", load.prompt, "mean tokens");
+  app.add_option("--output", load.output, "mean tokens");
+  app.add_option("--spread", load.spread, "sigma of the lognormal distribution of both");
+  app.add_option("--turns", load.turns)->check(CLI::PositiveNumber);
+  app.add_option("--think", load.think, "mean seconds between turns");
+  app.add_option("--patience", load.patience, "seconds after which a client gives up");
+  app.add_option("--whole", load.is_whole, "do not stream");
+  app.add_option("--names-session", load.names_session,
+                 "x-session-id is the model or conversation");
+  app.add_option("--seed", load.seed);
+  CLI11_PARSE(app, argc, argv);
+  cli::ProcessDoors doors(LogLevel::kInfo);
+  const Result<> ended = cli::run_to_end(doors, bench::generate(&doors, load));
+  if (!ended) std::cerr << ended.error().message << "\n";
+  return ended ? 0 : 1;
+}

@@ -2,7 +2,7 @@ dynamod_layer(agent
   USES adapter agent/engine base http protocol/engines protocol/inference protocol/lora protocol/placement protocol/worker
   SOURCES
     carrier/answer.cc carrier/background_responses.cc carrier/carrier.cc carrier/engine_pages.cc carrier/faults.cc
-    carrier/rules.cc mock_answers.cc
+    carrier/rules.cc carrier/stage_reporter.cc mock_answers.cc
     adapter_record.cc adapters.cc answers.cc effects.cc engine_watch.cc journal.cc journal_file.cc
     lora_server.cc mock_completions.cc record_views.cc storage.cc base_config.cc
     agent.cc lease.cc slot_report.cc

@@ -9,7 +9,7 @@ dynamod_layer(base
     system/open_files.cc system/process_doors.cc system/process_signals.cc system/process_socket.cc
     system/processes.cc text/hash.cc text/text.cc text/text_pool.cc text/timestamp.cc text/url.cc text/utf8.cc
     system/cores.cc system/loop_thread.cc text/base64url.cc text/duration.cc system/compat/descriptors.cc
-    metric_text.cc text/host_names.cc
+    metric_text.cc text/host_names.cc logging/log_writer.cc
   TESTS
     broadcast_test.cc log_test.cc mailbox_test.cc metrics_test.cc rare_test.cc task_group_test.cc with_timeout_test.cc
     document/go_number_test.cc document/json_fields_test.cc document/json_order_test.cc document/json_test.cc
@@ -17,5 +17,5 @@ dynamod_layer(base
     system/folders_test.cc system/offload_test.cc system/process_doors_test.cc system/processes_test.cc
     text/hash_test.cc text/text_test.cc text/timestamp_test.cc text/url_test.cc text/utf8_test.cc
     system/cores_test.cc system/loop_thread_test.cc lru_map_test.cc single_flight_test.cc system/compat/descriptors_test.cc
-    async_mutex_test.cc text/host_names_test.cc
+    async_mutex_test.cc text/host_names_test.cc logging/log_writer_test.cc
   TEST_USES testing)

@@ -2,8 +2,10 @@
 // over a socket.
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "base/async.h"
@@ -21,6 +23,20 @@ class Stream {
   [[nodiscard]] virtual Async<std::string> read() = 0;
   // Returns when all of it is with the peer's kernel (so back-pressure is natural).
   [[nodiscard]] virtual Async<> write(std::string bytes) = 0;
+
+  // Passes what arrives to `take`, as read() would return it, until `take` returns false. Returns
+  // true if the stream has ended instead. It must not be cancelled; close() ends it.
+  [[nodiscard]] virtual Async<bool> read_while(std::function<bool(std::string_view)> take) {
+    for (;;) {
+      CO_TRY(const std::string bytes, co_await read());
+      if (bytes.empty()) co_return true;
+      if (!take(bytes)) co_return false;
+    }
+  }
+
+  // Writes what needs no waiting, and returns its size. It may be 0 at any time; errors are left
+  // to write(). Not while a write() runs.
+  [[nodiscard]] virtual std::size_t try_write(std::string_view /*bytes*/) { return 0; }
 
   // Nothing more will be written: the peer sees the end, and may still send. Does nothing where
   // that cannot be told (TLS).

@@ -8,7 +8,7 @@ dynamod_layer(gateway
     workers/assignment.cc workers/base_workers.cc workers/followers.cc workers/sick_report.cc
     workers/worker_engines.cc workers/worker_pod.cc
     requests/adapter_usage.cc requests/answer_body.cc requests/cors.cc requests/errors.cc
-    requests/headers.cc requests/model_list.cc requests/request_handler.cc requests/request_record.cc
+    requests/headers.cc requests/keep_alive.cc requests/model_list.cc requests/request_handler.cc requests/request_record.cc
     requests/stored_responses.cc requests/targets.cc requests/version_usage.cc
     attempts/agent_answer.cc attempts/agent_dispatcher.cc attempts/attempts.cc attempts/dispatcher.cc
     attempts/retry_policy.cc attempts/upstream_client.cc
@@ -17,7 +17,7 @@ dynamod_layer(gateway
   TESTS
     agent_token_test.cc gateway_test.cc catalogue/catalogue_test.cc catalogue/version_choice_test.cc
     requests/adapter_usage_test.cc requests/canary_test.cc requests/clients_test.cc
-    requests/headers_test.cc requests/request_handler_test.cc requests/version_usage_test.cc
+    requests/overload_test.cc requests/headers_test.cc requests/request_handler_test.cc requests/version_usage_test.cc
     requests/scale_from_zero_test.cc requests/stored_responses_test.cc requests/tenants_test.cc requests/usage_test.cc
     attempts/agent_answer_test.cc attempts/agent_dispatcher_test.cc attempts/sick_workers_test.cc
     frontend/frontend_dispatcher_test.cc frontend/frontend_plan_test.cc frontend/frontend_queue_test.cc

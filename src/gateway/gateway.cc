@@ -35,7 +35,7 @@ Gateway::Gateway(const GatewayServices& services, const GatewayOptions& options)
     : context_(services.context()),
       shared_{.options = options,
               .router = Router(upstream_of(options), options.base_models),
-              .bodies = http::BodyBudget(options.body_memory_bytes)},
+              .memory = http::MemoryBudget(limits_of(options))},
       discovery_({services.context(), services.client}, services.workers, shared_.router,
                  shared_.agent_token, options),
       observability_(services.metrics),
@@ -99,6 +99,7 @@ Async<> Gateway::review_workers() {
   constexpr Duration kReviewInterval = std::chrono::seconds(1);
   for (;;) {
     co_await context_.clock.sleep_for(kReviewInterval);
+    shared_.stalls.beat(context_.clock.now());
     sick_.update(shared_.router.review(context_.clock.now()));
   }
 }
@@ -113,7 +114,12 @@ void Gateway::update_gauges() {
   set("dynamod_gateway_workers", "Worker pods.", counts.workers);
   set("dynamod_gateway_usable_workers", "Workers whose agent is connected and ready.",
       counts.usable_workers);
-  set("dynamod_gateway_body_bytes", "Memory reserved for request bodies.", shared_.bodies.used());
+  set("dynamod_gateway_body_bytes", "Memory reserved for request bodies.",
+      shared_.memory.used_by_bodies());
+  set("dynamod_gateway_memory_bytes", "Memory reserved for open requests and their bodies.",
+      shared_.memory.used());
+  set("dynamod_gateway_memory_limit_bytes", "The most memory that may be reserved.",
+      shared_.memory.limit());
   set("dynamod_gateway_api_server_connected", "1 while the API server answers the watches.",
       discovery_.is_connected() ? 1 : 0);
 }

@@ -53,7 +53,7 @@ class GatewayTest : public runtime::RuntimeTest {
     if (!gateway_) return;
     loop.await(handler_->stop());
     loop.await(gateway_->stop());
-    EXPECT_EQ(gateway_->shared().bodies.used(), 0);
+    EXPECT_EQ(gateway_->shared().memory.used(), 0);
     EXPECT_EQ(metrics.gauge("dynamod_gateway_in_flight", "").value(), 0);
   }
 
@@ -147,6 +147,8 @@ class GatewayTest : public runtime::RuntimeTest {
     http::Response response = loop.await(gateway_->handle({.target = "/metrics"})).value();
     return loop.await(http::read_all(std::move(response.body), SIZE_MAX)).value();
   }
+
+  void cut() { handler_->cut(); }
 
   [[nodiscard]] std::string logged() const { return fmt::to_string(fmt::join(lines, "\n")); }
 

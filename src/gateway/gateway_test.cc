@@ -393,10 +393,11 @@ TEST_F(GatewayTest, ClientKeysAreRequiredAndReloaded) {
   add_worker();
   start();
   client::MapFiles files;
-  ReloadedFiles reloaded(context(), files, {"keys"}, [this](const auto& contents) -> Result<> {
-    CHECK_OK(gateway_->shared().keys.replace(contents[0]));
-    return {};
-  });
+  ReloadedFiles reloaded(context(), files, loop, {"keys"},
+                         [this](const auto& contents) -> Result<> {
+                           CHECK_OK(gateway_->shared().keys.replace(contents[0]));
+                           return {};
+                         });
   EXPECT_THAT(reloaded.load().error().message, HasSubstr("keys: no such file"));
   files.contents["keys"] = "one\n";
   ASSERT_TRUE(reloaded.load());
@@ -417,7 +418,7 @@ TEST_F(GatewayTest, ClientKeysAreRequiredAndReloaded) {
   EXPECT_EQ(lines_with("secret"), 0);
 
   files.contents["keys"] = "two\n";
-  loop.run_for(ReloadedFiles::kInterval);
+  loop.run_for(2 * ReloadedFiles::kInterval);
   EXPECT_EQ(status_with("one"), 401);
   EXPECT_EQ(status_with("two"), 200);
   loop.await(tasks.stop());

@@ -10,12 +10,16 @@
 #include "base/result.h"
 #include "base/text/url.h"
 #include "gateway/workers/worker_pod.h"
+#include "http/body/memory_limits.h"
 #include "protocol/inference/request_body.h"
 
 namespace dynamod::gateway {
 
 // Leaves time for an answer within the 10 minutes that the SDKs wait.
 inline constexpr Duration kHoldLimitMax = std::chrono::minutes(5);
+
+// Load balancers usually cut a connection that has been silent for 60 s.
+inline constexpr Duration kStreamKeepAlive = std::chrono::seconds(45);
 
 // The --router-mode of Dynamo's frontend, which decides whether a request can be pinned.
 enum class RouterMode : std::uint8_t { kOther, kRoundRobin, kKv };
@@ -42,7 +46,19 @@ struct GatewayOptions {
   RouterMode frontend_router_mode = RouterMode::kOther;
   std::optional<engines::EngineVersion> frontend_version = {};
   bool no_fair_queue = false;
+  // Zero turns it off. Unless it is set, it is kStreamKeepAlive, and does not apply to a held
+  // request.
+  std::optional<Duration> stream_keep_alive = std::nullopt;
+  http::ProcessLimits process = {};  // without a memory limit, that of a graph's gateway applies
+  std::size_t request_bytes = http::kRequestBytes;
 };
+
+[[nodiscard]] inline http::MemoryLimits limits_of(const GatewayOptions& options) {
+  http::ProcessLimits process = options.process;
+  if (process.memory_bytes == 0)
+    process.memory_bytes = http::gateway_memory_bytes(options.body_memory_bytes);
+  return http::memory_limits(process, options.body_memory_bytes, options.request_bytes);
+}
 
 [[nodiscard]] inline bool has_fair_queue(const GatewayOptions& options) {
   return options.frontend && !options.no_fair_queue;

@@ -10,10 +10,11 @@
 
 namespace dynamod::gateway {
 
-ReloadedFiles::ReloadedFiles(Context context, const Files& files, std::vector<std::string> paths,
-                             Apply apply)
+ReloadedFiles::ReloadedFiles(Context context, const Files& files, Offload& pool,
+                             std::vector<std::string> paths, Apply apply)
     : context_(std::move(context)),
       files_(files),
+      pool_(pool),
       paths_(std::move(paths)),
       apply_(std::move(apply)) {}
 
@@ -41,7 +42,8 @@ Async<> ReloadedFiles::run() {
   for (;;) {
     is_valid.set(previous ? 1 : 0);
     co_await context_.clock.sleep_for(kInterval);
-    Result<> loaded = load();
+    auto job = [this] { return load(); };
+    Result<> loaded = co_await offload(pool_, job);
     if (!loaded && (previous || previous.error() != loaded.error())) {
       context_.log.error("Cannot reload; the previous contents stay in use",
                          {{"error", loaded.error().message}});

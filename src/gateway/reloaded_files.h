@@ -7,6 +7,7 @@
 
 #include "base/context.h"
 #include "base/system/files.h"
+#include "base/system/offload.h"
 
 namespace dynamod::gateway {
 
@@ -15,19 +16,23 @@ class ReloadedFiles {
   static constexpr Duration kInterval = std::chrono::seconds(2);
 
   // Takes the contents in the order of the paths. On an error it must keep the previous ones.
+  // After the first time, it runs on another thread.
   using Apply = std::function<Result<>(const std::vector<std::string>& contents)>;
 
-  // `files` outlives it.
-  ReloadedFiles(Context context, const Files& files, std::vector<std::string> paths, Apply apply);
+  // `files` and `pool` outlive it.
+  ReloadedFiles(Context context, const Files& files, Offload& pool, std::vector<std::string> paths,
+                Apply apply);
 
   // Reads the files, and applies them if they have changed. The error names the files.
   [[nodiscard]] Result<> load();
-  // Calls load() every kInterval, logs each change and each new error, and sets a gauge.
+  // Calls load() in the pool every kInterval, logs each change and each new error, and sets a
+  // gauge.
   Async<> run();
 
  private:
   Context context_;
   const Files& files_;
+  Offload& pool_;
   std::vector<std::string> paths_;
   Apply apply_;
   std::vector<std::string> contents_;  // as last read

@@ -9,6 +9,7 @@
 
 #include "http/handler.h"
 #include "protocol/placement/holdings.h"
+#include "protocol/placement/stage.h"
 #include "testing/sim_loop.h"
 
 namespace dynamod::gateway {
@@ -50,6 +51,7 @@ struct Reply {
   std::deque<std::string> pieces = {"{}"};
   Duration gap = {};
   ScriptedBody::End end = ScriptedBody::End::kClean;
+  std::vector<placement::Stage> stages = {};  // reported before the delay
 };
 
 inline Reply refusal(int status, const std::string& word) {
@@ -86,6 +88,8 @@ class ScriptedAgent final : public http::Handler {
     seen.push_back({request.target, request.headers, std::move(body)});
     Reply reply = replies.empty() ? usual : replies.front();
     if (!replies.empty()) replies.pop_front();
+    for (const placement::Stage stage : reply.stages)
+      request.responder->inform(placement::stage_report(stage));
     if (reply.delay > Duration::zero()) co_await clock_.sleep_for(reply.delay);
     co_return http::Response{
         reply.status, reply.headers,

@@ -8,19 +8,22 @@
 #include "gateway/requests/adapter_usage.h"
 #include "gateway/router.h"
 #include "gateway/tenants/client_keys.h"
-#include "http/body/body_budget.h"
+#include "gateway/workers/stall_guard.h"
+#include "http/body/memory_budget.h"
 
 namespace dynamod::gateway {
 
 struct SharedState {
   const GatewayOptions options;
   Router router;
-  http::BodyBudget bodies;
+  http::MemoryBudget memory;
   AdapterUsage usage = {};
   ClientKeys keys = {};
   AgentToken agent_token = {};
+  StallGuard stalls = {};
   std::atomic<bool> is_synced = false;  // until then, no name is known to be unknown
   std::atomic<bool> is_draining = false;
+  std::atomic<bool> is_cutting = false;  // the drain limit has passed
 };
 
 }  // namespace dynamod::gateway

@@ -10,9 +10,10 @@ dynamod_layer(http
     streams/byte_queue.cc streams/spdy_frames.cc streams/spdy_session.cc streams/web_socket.cc
     buffered_body.cc pool/pooled_connection.cc client/pooled_transport.cc pool/request_head.cc
     client/resolving_dialer.cc pool/response_reader.cc server/shared_listener.cc
-    address/curl_address.cc body/body_budget.cc body/body_reader.cc body/upload_pace.cc
+    address/curl_address.cc body/body_reader.cc body/memory_budget.cc body/memory_limits.cc body/upload_pace.cc
+    server/outbox.cc
   TESTS
-    address/curl_address_test.cc
+    address/curl_address_test.cc body/memory_budget_test.cc server/relay_test.cc
     certificate_test.cc message_test.cc client/curl_limits_test.cc client/curl_network_test.cc
     client/curl_transport_test.cc client/handler_transport_test.cc client/parsed_answer_test.cc
     client/curl_upload_test.cc client/connector_test.cc streams/stream_call_test.cc

@@ -14,6 +14,7 @@ namespace {
 constexpr std::pair<int, std::string_view> kReasonPhrases[] = {
     {100, "Continue"},
     {101, "Switching Protocols"},
+    {102, "Processing"},
     {200, "OK"},
     {201, "Created"},
     {202, "Accepted"},

@@ -59,6 +59,28 @@ class Body {
 // All that is left of `body` (null is ""). kTooLarge over `size_bytes_max`.
 [[nodiscard]] Async<std::string> read_all(std::unique_ptr<Body> body, std::size_t size_bytes_max);
 
+struct Response;
+
+// What a server can send besides its handler's response. Nothing here waits. It lives as long as
+// the handler's call and the response's body.
+class Responder {
+ public:
+  virtual ~Responder() = default;
+  // Sends an interim response with status 102. Only before the response or begin().
+  virtual void inform(const Headers& headers) = 0;
+
+  // Whether the two below may be called.
+  [[nodiscard]] virtual bool can_begin() const { return false; }
+
+  // Sends the head of a response of unknown length now. The handler's response then adds only its
+  // body.
+  virtual void begin(const Response& /*head*/) {}
+
+  // Adds bytes to a body of unknown length: after begin(), or between two of its pieces. They are
+  // dropped while the caller does not read.
+  virtual void insert(std::string_view /*bytes*/) {}
+};
+
 struct Request {
   std::string method = "GET";
   std::string target = "/";  // path and query, percent-encoded as it stands on the wire
@@ -69,6 +91,7 @@ struct Request {
   std::string peer = {};  // "10.0.0.1:1234"
   std::vector<std::string> peer_certificates_pem =
       {};  // the verified client certificate first; empty without one
+  Responder* responder = nullptr;  // null if the server has none
 
   [[nodiscard]] std::string_view path() const;   // up to '?'
   [[nodiscard]] std::string_view query() const;  // after '?', or ""

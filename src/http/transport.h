@@ -13,6 +13,16 @@
 
 namespace dynamod::http {
 
+// Follows a call until its response. A transport may report neither. It must not end the call.
+class SendObserver {
+ public:
+  virtual ~SendObserver() = default;
+  // The whole request has been written, and its body is not read again.
+  virtual void on_sent() = 0;
+
+  virtual void on_interim(const Headers& /*headers*/) {}
+};
+
 struct SendOptions {
   // The whole exchange, body included; a streaming answer (a watch) sets none and limits the wait
   // for its head alone.
@@ -27,6 +37,7 @@ struct SendOptions {
   // Asked for each resolved IP address of the peer, before a connection to it is made or reused.
   // If none is permitted, nothing is sent, and the call ends with kForbidden.
   std::function<bool(std::string_view address)> permits_address = {};
+  SendObserver* observer = nullptr;  // it outlives send()
 };
 
 // `peer` says where; `request.target` says what (peer.target is not used).

@@ -15,6 +15,18 @@ namespace {
 
 using Kind = SimFault::Kind;
 
+class InterimRelay final : public http::Responder {
+ public:
+  explicit InterimRelay(http::SendObserver* observer) : observer_(observer) {}
+
+  void inform(const http::Headers& headers) override {
+    if (observer_ != nullptr) observer_->on_interim(headers);
+  }
+
+ private:
+  http::SendObserver* observer_;
+};
+
 constexpr Duration kNoLimit =
     std::chrono::hours(24 * 365 * 100);  // may be added to a time without overflow
 
@@ -156,6 +168,9 @@ Async<http::Response> SimNet::send_as(std::string client, Url peer, http::Reques
   }
   const auto connection = connect(host->second, options);
   request.peer = client.empty() ? "client:0" : client + ":0";
+  InterimRelay interims(options.observer);
+  request.responder = &interims;
+  if (options.observer != nullptr) options.observer->on_sent();
   CO_TRY(http::Response response,
          co_await http::HandlerCall::run(connection, exchange(address, fault, std::move(request))));
   if (fault.kind == Kind::kCutBody && response.body)

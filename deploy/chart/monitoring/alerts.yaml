@@ -86,6 +86,15 @@ groups:
       summary: A gateway fails requests.
       description: '{{ $value | humanizePercentage }} of the requests to {{ $labels.gateway }} in {{ $labels.namespace }} fail for lack of a worker, a slot or an adapter.'
       runbook_url: docs/troubleshooting.md#dynamodgatewayerrors
+  - alert: DynamodGatewayLogLost
+    expr: |
+      sum by (namespace, gateway) (increase(dynamod_gateway_log_lines_lost_total{job="dynamod-gateway"}[15m])) > 0
+    for: 1m
+    labels: {severity: warning}
+    annotations:
+      summary: A gateway has dropped lines of its log.
+      description: The log of {{ $labels.gateway }} in {{ $labels.namespace }} was not read, so its access log lacks requests.
+      runbook_url: docs/troubleshooting.md#dynamodgatewayloglost
   - alert: DynamodGatewayDown
     expr: |
       max by (namespace, gateway) (up{job="dynamod-gateway"}) == 0

@@ -57,7 +57,7 @@ Async<> read_answer(RemoteFile* remote, RangeSink* sink, StallWatch* stall) {
   stall->something_came();
   // It is kept for what comes after a break: the answer of a range has none.
   if (opened.offered.kind != OfferedDigest::Kind::kNone) remote->file.offered = opened.offered;
-  const http::Taker take = [remote, sink, stall](std::string_view bytes) -> Result<> {
+  const http::Taker take = [remote, sink, stall](std::string_view bytes) -> Result<http::Flow> {
     if (bytes.size() > sink->missing().size()) {
       return fail(Error::Kind::kConflict,
                   fmt::format("{} is longer than the source said", remote->file.name));
@@ -67,7 +67,8 @@ Async<> read_answer(RemoteFile* remote, RangeSink* sink, StallWatch* stall) {
     // Less than before when what the sink had could not be written.
     remote->progress->done_bytes += sink->missing().begin - before;
     stall->something_came();
-    return taken;
+    CHECK_OK(std::move(taken));
+    return http::Flow::kGoOn;
   };
   CO_CHECK(co_await http::pour(opened.body.get(), take));
   if (sink->missing().size() == 0) co_return Result<>();

@@ -1,9 +1,11 @@
-// A request costs one hash if its token is cached, and at most one signature check otherwise.
+// A request costs at most one hash if its token is cached, and at most one signature check
+// otherwise.
 #include "agent/auth/guard.h"
 
 #include <utility>
 
 #include <fmt/format.h>
+#include <openssl/crypto.h>
 
 #include "base/text/hash.h"
 #include "protocol/lora/endpoint_reason.h"
@@ -112,13 +114,18 @@ Async<http::Response> Guard::handle_with_token(http::Request request, Route rout
 Guard::Verified Guard::verify(const std::string& token) {
   if (std::exchange(cached_generation_, keys_.generation()) != keys_.generation()) cached_.clear();
   const WallTime now = context_.clock.wall();
-  std::string digest = sha256(token);
-  if (const Identity* known = cached_.find(digest)) {
+  // The comparison takes the same time wherever the tokens differ.
+  if (token.size() != last_token_.size() ||
+      CRYPTO_memcmp(token.data(), last_token_.data(), token.size()) != 0) {
+    last_token_ = token;
+    last_digest_ = sha256(token);
+  }
+  if (const Identity* known = cached_.find(last_digest_)) {
     if (now < known->valid_until) return *known;
-    cached_.erase(digest);
+    cached_.erase(last_digest_);
   }
   TRY(const Identity identity, identify(token, keys_.keys(), options_.accounts, now));
-  cached_.put(std::move(digest), identity);
+  cached_.put(last_digest_, identity);
   return identity;
 }
 

@@ -7,6 +7,8 @@
 #include "agent/carrier/rules.h"
 #include "agent/copies/engine_names.h"
 #include "base/document/json.h"
+#include "http/server/pour.h"
+#include "http/server/watchdog.h"
 #include "protocol/inference/api_error.h"
 #include "protocol/inference/event_framer.h"
 #include "protocol/inference/model_rewriter.h"
@@ -30,10 +32,12 @@ std::string json_escaped(std::string_view text) {
   return quoted.substr(1, quoted.size() - 2);
 }
 
-class RelayedBody final : public http::Body {
+class RelayedBody final : public http::PouringBody {
  public:
-  RelayedBody(http::Response& answer, Lease lease, AnswerOptions options)
-      : options_(std::move(options)),
+  RelayedBody(Clock& clock, http::Response& answer, Lease lease, AnswerOptions options)
+      : clock_(clock),
+        reader_timer_(clock),
+        options_(std::move(options)),
         lease_(std::move(lease)),
         upstream_(std::move(answer.body)),
         is_stream_(inference::is_event_stream(answer.headers)) {
@@ -74,23 +78,26 @@ class RelayedBody final : public http::Body {
     co_return Result<>{};
   }
 
-  Async<std::optional<std::string>> next() override {
-    std::string bytes;
-    while (bytes.empty() && upstream_) {
-      auto piece = co_await upstream_->next();
-      if (piece && *piece) {
-        end_prefill(**piece);
-        count_output(**piece);
-        bytes = filter(std::move(**piece));
-        continue;
-      }
-      end();
-      if (!piece && !route_) co_return piece;
-      bytes = piece ? framer_.finish() : framer_.fail(broken_stream_event(piece.error()));
+  Async<bool> pour(http::Taker take) override {
+    end_reader_wait();
+    if (!upstream_) co_return true;
+    http::Taker relay = [this, &take](std::string_view bytes) { return pass(bytes, take); };
+    const Result<bool> has_ended = co_await http::pour(upstream_.get(), std::move(relay));
+    if (has_ended == false) {
+      begin_reader_wait();
+      co_return false;
     }
-    if (bytes.empty()) co_return std::nullopt;
-    co_return bytes;
+    end();
+    if (!has_ended && !route_) co_return has_ended;
+    const std::string last =
+        has_ended ? framer_.finish() : framer_.fail(broken_stream_event(has_ended.error()));
+    if (last.empty()) co_return true;
+    CO_TRY(const http::Flow flow, take(last));
+    co_return flow == http::Flow::kGoOn;
   }
+
+  // The transport returns the answer to a POST with its first piece.
+  [[nodiscard]] bool has_begun() const override { return options_.route.method == "POST"; }
 
   [[nodiscard]] std::optional<std::uint64_t> size() const override {
     if (!upstream_) return 0;
@@ -98,6 +105,29 @@ class RelayedBody final : public http::Body {
   }
 
  private:
+  Result<http::Flow> pass(std::string_view bytes, const http::Taker& take) {
+    piece_ = bytes;
+    end_prefill(piece_);
+    count_output(piece_);
+    if (rewriter_) piece_ = rewriter_->put(std::move(piece_));
+    if (route_) piece_ = framer_.put(std::move(piece_));
+    Result<http::Flow> flow = piece_.empty() ? http::Flow::kGoOn : take(piece_);
+    http::recycle(piece_);
+    return flow;
+  }
+
+  void begin_reader_wait() {
+    if (!options_.ticket || options_.keep_lease) return;
+    paused_at_ = clock_.now();
+    reader_timer_.arm(kReaderWaitMax - reader_wait_, [this] { options_.ticket.reset(); });
+  }
+
+  void end_reader_wait() {
+    if (!paused_at_) return;
+    reader_wait_ += clock_.now() - *std::exchange(paused_at_, std::nullopt);
+    reader_timer_.pause();
+  }
+
   // The engine's request is closed before its lease ends.
   void end() {
     upstream_.reset();
@@ -117,7 +147,8 @@ class RelayedBody final : public http::Body {
   }
 
   void end_prefill(std::string_view piece) {
-    if (options_.prefill && inference::status_of_events(piece) < 300) {
+    if (!options_.prefill || inference::without_comments(piece).empty()) return;
+    if (inference::status_of_events(piece) < 300) {
       options_.prefill->end(placement::WorkMeter::End::kFirstToken);
     }
     options_.prefill.reset();
@@ -136,12 +167,6 @@ class RelayedBody final : public http::Body {
                                                                  : std::string(value);
   }
 
-  std::string filter(std::string piece) {
-    if (rewriter_) piece = rewriter_->put(std::move(piece));
-    if (route_) piece = framer_.put(std::move(piece));
-    return piece;
-  }
-
   [[nodiscard]] std::string broken_stream_event(const Error& error) const {
     return inference::error_event(
         *route_, {.status = 502,
@@ -149,6 +174,11 @@ class RelayedBody final : public http::Body {
                   .message = "The engine failed before the answer was complete: " + error.message});
   }
 
+  Clock& clock_;
+  http::Watchdog reader_timer_;
+  std::optional<SteadyTime> paused_at_;
+  Duration reader_wait_ = {};
+  std::string piece_;  // a member only to keep its memory
   AnswerOptions options_;
   std::string response_id_;  // the engine's, once it has passed
   std::optional<Lease> lease_;
@@ -162,13 +192,14 @@ class RelayedBody final : public http::Body {
 
 }  // namespace
 
-Async<http::Response> relay_answer(http::Response answer, Lease lease, AnswerOptions options) {
+Async<http::Response> relay_answer(Clock* clock, http::Response answer, Lease lease,
+                                   AnswerOptions options) {
   http::Response response{.status = answer.status, .headers = headers_for_caller(answer.headers)};
   if (!lease.digest().empty()) {
     response.headers.add(std::string(placement::kDigestHeader), lease.digest());
   }
   response.headers.add(std::string(placement::kLoadHeader), std::string(to_string(lease.load())));
-  auto body = std::make_unique<RelayedBody>(answer, std::move(lease), std::move(options));
+  auto body = std::make_unique<RelayedBody>(*clock, answer, std::move(lease), std::move(options));
   CO_CHECK(co_await body->rewrite_if_short());
   response.body = std::move(body);
   co_return response;

@@ -10,10 +10,15 @@
 #include "agent/copies/work_tracker.h"
 #include "agent/lease.h"
 #include "agent/queue/admission.h"
+#include "http/body/memory_budget.h"
 #include "http/message.h"
 #include "protocol/inference/routes.h"
 
 namespace dynamod::agent {
+
+// An answer that has waited this long for its reader, in all, gives up its place in the window and
+// its batch slot. Engines do not wait for a reader, and have usually finished the request by then.
+inline constexpr Duration kReaderWaitMax = std::chrono::seconds(2);
 
 struct AnswerOptions {
   inference::Route route = {};
@@ -26,11 +31,12 @@ struct AnswerOptions {
   std::function<void(std::string response_id, Lease lease)> keep_lease = {};
   std::unique_ptr<WorkTracker::Prefill> prefill = nullptr;  // it ends with the first bytes
   std::shared_ptr<Admission::Ticket> ticket = nullptr;      // it lasts as long as the lease
+  http::Reservation memory = {};                            // for the open request
 };
 
 // Adds the digest and load headers. A short answer that needs rewriting is read whole first, and
-// the error is that of reading it.
-[[nodiscard]] Async<http::Response> relay_answer(http::Response answer, Lease lease,
+// the error is that of reading it. `clock` outlives the body.
+[[nodiscard]] Async<http::Response> relay_answer(Clock* clock, http::Response answer, Lease lease,
                                                  AnswerOptions options);
 
 }  // namespace dynamod::agent

@@ -9,6 +9,7 @@
 
 #include "agent/carrier/faults.h"
 #include "agent/carrier/rules.h"
+#include "agent/carrier/stage_reporter.h"
 #include "agent/progress/probe_gate.h"
 #include "base/with_timeout.h"
 #include "http/buffered_body.h"
@@ -95,6 +96,31 @@ Async<bool> poll_through(LeaseSource& leases) {
 
 }  // namespace
 
+// The body of a request. Once the engine has it, it is kept only for a retry, and only while memory
+// is plentiful.
+class Carrier::Upload final : public http::SendObserver {
+ public:
+  explicit Upload(http::ReadBody body)
+      : memory_(std::move(body.reservation)), bytes_(std::in_place, std::move(body.bytes)) {}
+
+  [[nodiscard]] bool can_send() const { return bytes_.has_value(); }
+
+  [[nodiscard]] std::unique_ptr<http::Body> open(http::Splice edit) const {
+    DYN_ASSERT(bytes_);
+    return bytes_->open(std::move(edit));
+  }
+
+  void on_sent() override {
+    if (memory_.pressure() < http::kSpareBodyPressureMax) return;
+    bytes_.reset();
+    memory_ = {};
+  }
+
+ private:
+  http::Reservation memory_;
+  std::optional<http::BufferedBody> bytes_;
+};
+
 struct Carrier::Call {
   inference::Route route;
   bool is_direct = false;
@@ -105,7 +131,9 @@ struct Carrier::Call {
   http::Headers headers;
   std::string added_key;  // the agent's key, if it is in `headers`
   std::string response_tag;
-  http::BufferedBody body;
+  Upload body;
+  http::Reservation memory;  // for the open request
+  StageReporter* stages = nullptr;
   SteadyTime answer_end = {};
   Duration queued = {};
   bool is_unbatchable = false;
@@ -125,7 +153,7 @@ struct Carrier::Turn {
 Carrier::Carrier(Services services, CarrierOptions options)
     : services_(std::move(services)),
       options_(std::move(options)),
-      budget_(options_.buffered_bytes_max),
+      budget_(options_.limits),
       gateway_bodies_(services_, budget_, kBodyMemoryWaitLimit, inference::kRequestBytesLimitMax),
       direct_bodies_(services_, budget_, kBodyMemoryWaitLimit, inference::kRequestBytesMax),
       pages_(services_.engine, options_.engine, services_.next),
@@ -164,6 +192,9 @@ Async<http::Response> Carrier::carry(const inference::Route& route, http::Reques
   const std::string_view owner =
       request.headers.find(placement::kTenantHeader)
           .value_or(request.headers.find(placement::kModelHeader).value_or(""));
+  std::optional<http::Reservation> memory = budget_.try_admit_request(owner);
+  if (!memory) co_return body_refused(route.api, http::out_of_memory());
+  StageReporter stages(services_.clock, request);
   auto body =
       co_await reader.read(std::move(request.body), http::content_length(request.headers), owner);
   if (!body) co_return body_refused(route.api, body.error());
@@ -171,6 +202,10 @@ Async<http::Response> Carrier::carry(const inference::Route& route, http::Reques
   if (!facts) co_return inference::error_response(route.api, facts.error());
   auto wanted = read_wanted(request.headers, facts->model);
   if (!wanted) co_return inference::error_response(route.api, wanted.error());
+  if (owner.empty()) {
+    if (!memory->assign_to(wanted->model)) co_return body_refused(route.api, http::out_of_memory());
+    (void)body->reservation.assign_to(wanted->model);
+  }
   // Checked before the lease too, so that such a request loads nothing.
   if (!wanted->version.uid.empty() && !applies_adapters(options_.kind, route)) {
     co_return adapter_not_applied(route);
@@ -200,7 +235,9 @@ Async<http::Response> Carrier::carry(const inference::Route& route, http::Reques
             .headers = headers_for_engine(request.headers),
             .added_key = adds_key ? options_.api_key() : "",
             .response_tag = is_direct ? "" : request.headers.get(placement::kResponseTagHeader),
-            .body = http::BufferedBody(std::move(body->bytes)),
+            .body = Upload(*std::move(body)),
+            .memory = *std::move(memory),
+            .stages = &stages,
             .is_unbatchable = is_unbatchable};
   if (!call.added_key.empty()) call.headers.set("Authorization", "Bearer " + call.added_key);
   http::Response response = co_await forward(&call);
@@ -219,14 +256,17 @@ Task<http::Response> Carrier::forward(Call* call) {
     std::expected<Turn, http::Response> turn = co_await take_turn(call);
     if (!turn) co_return std::move(turn).error();
     const std::string& adapter = turn->lease.engine_name();
+    call->stages->enter(placement::Stage::kAtEngine);
     Result<http::Response> answer = co_await send(*call, turn->engine_model, adapter);
     if (answer && answer->status >= 400) {
       answer = co_await check_error(*std::move(answer), adapter, call->added_key);
     }
     const bool has_head = answer.has_value();
-    if (has_head)
-      answer = co_await relay_answer(*std::move(answer), std::move(turn->lease),
+    if (has_head) {
+      turn->options.memory = std::move(call->memory);
+      answer = co_await relay_answer(&services_.clock, *std::move(answer), std::move(turn->lease),
                                      std::move(turn->options));
+    }
     if (answer) {
       if (answer->status < 300) services_.leases.note_success(call->wanted);
       if (answer->status >= 500 && answer->status != 503) co_await note_error(*call, *answer);
@@ -239,7 +279,7 @@ Task<http::Response> Carrier::forward(Call* call) {
       co_return failure_response(call->route.api, failure, answer.error());
     // NOLINTNEXTLINE(bugprone-use-after-move): without a head, no answer has taken the lease
     const bool has_changed = co_await services_.leases.recheck(std::move(turn->lease));
-    if (!has_changed || !may_retry)
+    if (!has_changed || !may_retry || !call->body.can_send())
       co_return failure_response(call->route.api, failure, answer.error());
     call->wanted.hold = std::max(hold_end + call->queued - services_.clock.now(), Duration::zero());
   }
@@ -251,6 +291,7 @@ Task<std::expected<Carrier::Turn, http::Response>> Carrier::take_turn(Call* call
   using State = Admission::Ticket::State;
   const Clock& clock = services_.clock;
   for (std::optional<SteadyTime> preempted_at;; preempted_at = clock.now()) {
+    call->stages->enter(placement::Stage::kHeld);
     // A gateway names every adapter by its UID, and may know further names of the base model.
     CarriedRequest wanted = call->wanted;
     if (!call->is_direct && wanted.version.uid.empty()) wanted.model.clear();
@@ -279,6 +320,7 @@ Task<std::expected<Carrier::Turn, http::Response>> Carrier::take_turn(Call* call
     AnswerOptions options = answer_options(*call, model);
     options.ticket = enter_queue(*call, *lease, options);
     if (options.ticket && options.ticket->state() != State::kAdmitted) {
+      call->stages->enter(placement::Stage::kQueued);
       auto refusal = co_await wait_for_turn(call, &*lease, options.ticket.get());
       if (refusal) co_return std::unexpected(*std::move(refusal));
     }
@@ -351,7 +393,7 @@ Task<LeaseResult> Carrier::acquire_for_direct_call(CarriedRequest wanted) {
   co_return adapter;
 }
 
-Async<http::Response> Carrier::send(const Call& call, const std::string& engine_model,
+Async<http::Response> Carrier::send(Call& call, const std::string& engine_model,
                                     const std::string& adapter) {
   http::Request request{
       .method = std::string(call.route.method), .target = call.target, .headers = call.headers};
@@ -364,7 +406,8 @@ Async<http::Response> Carrier::send(const Call& call, const std::string& engine_
   }
   return services_.engine.send(options_.engine, std::move(request),
                                {.head_limit = call.answer_end - services_.clock.now(),
-                                .response_bytes_max = std::numeric_limits<std::size_t>::max()});
+                                .response_bytes_max = std::numeric_limits<std::size_t>::max(),
+                                .observer = &call.body});
 }
 
 AnswerOptions Carrier::answer_options(const Call& call, const std::string& engine_model) {

@@ -29,6 +29,11 @@ inline constexpr Duration kEngineAnswerLimit = inference::kAnswerLimitMax;
 // For a direct caller. It is well above the SDKs' own ten minutes.
 inline constexpr Duration kDirectAnswerLimit = std::chrono::minutes(30);
 
+// A body that is larger than its share is admitted alone.
+[[nodiscard]] inline http::MemoryLimits carrier_limits(const http::ProcessLimits& process) {
+  return http::memory_limits(process, process.memory_bytes / 4);
+}
+
 // Whether inference requests without a gateway's headers are served, and GET /v1/models.
 enum class DirectCalls : std::uint8_t { kLeftToNext, kServed };
 
@@ -41,9 +46,7 @@ struct CarrierOptions {
   // can send a gateway's headers, and such an agent was not set up for a gateway.
   std::function<std::string()> api_key = {};
   std::function<std::optional<engines::EngineVersion>()> version = {};  // of the engine
-  // A quarter of the memory limit that the agent's container gets by default. A body that is larger
-  // than its share is admitted alone.
-  std::size_t buffered_bytes_max = std::size_t{128} << 20;
+  http::MemoryLimits limits = carrier_limits({http::kAgentMemoryBytes});
 };
 
 // The lease is held until the answer's body has ended or is destroyed. Cancelling handle(), or
@@ -67,6 +70,7 @@ class Carrier final : public http::Handler {
   Task<> stop() { return background_.stop(); }
 
  private:
+  class Upload;
   struct Call;
   struct Turn;
 
@@ -79,7 +83,7 @@ class Carrier final : public http::Handler {
   Task<std::optional<http::Response>> wait_for_turn(Call* call, const Lease* lease,
                                                     Admission::Ticket* ticket);
   Task<LeaseResult> acquire_for_direct_call(CarriedRequest wanted);
-  Async<http::Response> send(const Call& call, const std::string& engine_model,
+  Async<http::Response> send(Call& call, const std::string& engine_model,
                              const std::string& adapter);
   AnswerOptions answer_options(const Call& call, const std::string& engine_model);
   Task<> note_error(const Call& call, http::Response& answer);
@@ -88,7 +92,7 @@ class Carrier final : public http::Handler {
 
   Services services_;
   CarrierOptions options_;
-  http::BodyBudget budget_;
+  http::MemoryBudget budget_;
   http::BodyReader gateway_bodies_;
   http::BodyReader direct_bodies_;
   EnginePages pages_;

@@ -109,7 +109,7 @@ class CarrierTest : public ::testing::Test,
         CarrierOptions{.kind = kind,
                        .direct_calls = direct,
                        .api_key = [] { return "engine-key"; },
-                       .buffered_bytes_max = 1000});
+                       .limits = http::memory_limits({http::kAgentMemoryBytes}, 1000)});
   }
 
   http::Response post(const std::string& body, http::Headers headers,

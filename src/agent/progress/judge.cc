@@ -1,6 +1,8 @@
 // The transitions, in the order of their precedence.
 #include "agent/progress/judge.h"
 
+#include <algorithm>
+
 namespace dynamod::agent {
 
 namespace {
@@ -47,8 +49,9 @@ Judgement judge_progress(const Judgement& before, const ProgressEvidence& eviden
   // Nothing is left that could show progress, and the counters of an idle engine stand still too.
   if (evidence.probe == ProbeState::kRefused && !is_running) return {};
 
+  const Duration patience = std::clamp(3 * evidence.longest_prefill, kProbeAfter, kProbeAfterMax);
   Judgement next{
-      .state = before.state, .waiting_since = since, .wants_probe = now - since >= kProbeAfter};
+      .state = before.state, .waiting_since = since, .wants_probe = now - since >= patience};
   if (evidence.counters != CounterTrend::kUnknown) {
     next.still_since = before.still_since.value_or(now);
   }

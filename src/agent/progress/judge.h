@@ -17,6 +17,8 @@ using placement::EngineProgress;
 
 // An engine that has work and shows no progress for this long gets a minimal request.
 inline constexpr Duration kProbeAfter = std::chrono::seconds(5);
+// A long prompt gets three times its expected prefill instead, up to this.
+inline constexpr Duration kProbeAfterMax = std::chrono::seconds(30);
 // A healthy engine answers that request in this time. SGLang takes at least a second.
 inline constexpr Duration kProbeGrace = std::chrono::milliseconds(1500);
 
@@ -53,6 +55,7 @@ struct ProgressEvidence {
   CounterTrend counters = CounterTrend::kUnknown;
   ProbeState probe = ProbeState::kNone;
   std::optional<SteadyTime> counted_at = {};  // the last reading, with kStill; by default, now
+  Duration longest_prefill = {};              // as expected, of the prompts that the engine has
 };
 
 struct Judgement {

@@ -31,7 +31,7 @@ ProgressMonitor::ProgressMonitor(const Services& services, const ProgressOptions
     : services_(services),
       adapters_(services.agent.adapters()),
       limits_(options.limits),
-      watched_(services.carried, adapters_.slots().probe_gate()),
+      watched_(services.carried, adapters_.slots().probe_gate(), [this] { on_output(); }),
       checks_(services.keyed, options.engine, options.kind),
       sampled_at_(services.clock.now()),
       tasks_(services.executor) {}
@@ -44,17 +44,32 @@ void ProgressMonitor::start() {
 Async<> ProgressMonitor::judge_forever() {
   for (;;) {
     co_await services_.clock.sleep_for(kJudgePeriod);
-    const ProgressEvidence evidence = take_evidence();
-    const Judgement before = judgement_;
-    judgement_ = judge_progress(before, evidence, limits_, services_.clock.now());
-    if (judgement_.state != before.state || judgement_.wants_restart != before.wants_restart) {
-      publish(before);
-    }
-    // An engine that is stopping closes its port first, and then finishes its requests.
-    const bool is_finishing = !evidence.is_up && services_.agent.is_draining();
-    if (judgement_.ends_requests && !is_finishing) watched_.end_unanswered();
-    if (evidence.is_up) start_checks();
+    judge();
   }
+}
+
+void ProgressMonitor::judge() {
+  const SteadyTime now = services_.clock.now();
+  const ProgressEvidence evidence = take_evidence();
+  const Judgement before = judgement_;
+  judgement_ = judge_progress(before, evidence, limits_, now);
+  const Duration silence = now - before.waiting_since.value_or(now);
+  if (evidence.has_progressed && silence >= kProbeAfter && before.state != EngineProgress::kStalled)
+    adapters_.work().meter().note_silence(silence, now);
+  if (judgement_.state != before.state || judgement_.wants_restart != before.wants_restart) {
+    publish(before);
+  }
+  // An engine that is stopping closes its port first, and then finishes its requests.
+  const bool is_finishing = !evidence.is_up && services_.agent.is_draining();
+  if (judgement_.ends_requests && !is_finishing) watched_.end_unanswered();
+  if (evidence.is_up) start_checks();
+}
+
+// The next turn of a conversation may follow its answer at once, and must find the worker healthy.
+void ProgressMonitor::on_output() {
+  const SteadyTime now = services_.clock.now();
+  const bool was_silent = now - judgement_.waiting_since.value_or(now) >= kProbeAfter;
+  if (was_silent && !stuck_rank_ && adapters_.is_engine_up()) judge();
 }
 
 ProgressEvidence ProgressMonitor::take_evidence() {
@@ -78,6 +93,7 @@ ProgressEvidence ProgressMonitor::take_evidence() {
   ProgressEvidence evidence =
       std::exchange(found_, {.is_paused = found_.is_paused, .counters = found_.counters});
   evidence.is_up = is_up;
+  evidence.longest_prefill = adapters_.work().meter().longest_prefill();
   if (evidence.counters == CounterTrend::kStill) evidence.counted_at = seen_->time;
   evidence.work = current_work(activity.has_abandoned);
   if (probing_since_ && now - *probing_since_ >= kProbeGrace) {

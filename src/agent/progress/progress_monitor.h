@@ -41,6 +41,8 @@ class ProgressMonitor {
 
  private:
   Async<> judge_forever();
+  void judge();
+  void on_output();
   [[nodiscard]] ProgressEvidence take_evidence();
   [[nodiscard]] EngineWork current_work(bool has_abandoned) const;
   void start_checks();

@@ -7,13 +7,14 @@
 #include <optional>
 #include <string>
 
+#include "http/server/pour.h"
 #include "protocol/inference/routes.h"
 #include "protocol/inference/stream_events.h"
 
 namespace dynamod::agent {
 
 // One POST from its start to the end of its answer, whose body it becomes.
-class WatchedTransport::Exchange final : public http::Body {
+class WatchedTransport::Exchange final : public http::PouringBody {
  public:
   Exchange(WatchedTransport& owner, const inference::Route* route)
       : owner_(owner),
@@ -51,18 +52,31 @@ class WatchedTransport::Exchange final : public http::Body {
     // A background response is acknowledged before the model has seen it.
     const bool is_queued = may_be_queued_ && first_ && first_->contains(R"("status":"queued")");
     if (response.status != 200 || is_queued) shows_progress_ = false;
-    note(first_);
+    is_waiting_ = false;
+    pass_.reset();
+    if (!first_) upstream_.reset();
     owner_.unanswered_.erase(std::exchange(entry_, owner_.unanswered_.end()));
+    if (first_) note(*first_);
     co_return response;
   }
 
-  Async<std::optional<std::string>> next() override {
-    if (first_ || !upstream_) co_return std::exchange(first_, std::nullopt);
+  Async<bool> pour(http::Taker take) override {
+    if (const std::optional<std::string> first = std::exchange(first_, std::nullopt)) {
+      CO_TRY(const http::Flow flow, take(*first));
+      if (flow == http::Flow::kPause) co_return false;
+    }
+    if (!upstream_) co_return true;
     is_waiting_ = true;
     if (is_unbatchable_) pass_ = owner_.gate_.enter_now(ProbeGate::Side::kClient);
-    Result<std::optional<std::string>> piece = co_await upstream_->next();
-    if (piece) note(*piece);
-    co_return piece;
+    http::Taker watch = [this, &take](std::string_view piece) {
+      note(piece);
+      return take(piece);
+    };
+    CO_TRY(const bool has_ended, co_await http::pour(upstream_.get(), std::move(watch)));
+    is_waiting_ = false;
+    pass_.reset();
+    if (has_ended) upstream_.reset();
+    co_return has_ended;
   }
 
   [[nodiscard]] std::optional<std::uint64_t> size() const override {
@@ -72,12 +86,11 @@ class WatchedTransport::Exchange final : public http::Body {
   }
 
  private:
-  void note(const std::optional<std::string>& piece) {
-    is_waiting_ = false;
-    pass_.reset();
-    if (!piece) return upstream_.reset();
-    if (shows_progress_ && inference::is_model_output(*piece))
-      owner_.activity_ = {.has_output = true};
+  void note(std::string_view piece) {
+    Activity& activity = owner_.activity_;
+    const bool is_known = activity.has_output && !activity.has_abandoned;
+    if (is_known || !shows_progress_ || !inference::is_model_output(piece)) return;
+    if (!std::exchange(activity, {.has_output = true}).has_output) owner_.on_output_();
   }
 
   WatchedTransport& owner_;

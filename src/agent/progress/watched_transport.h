@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstddef>
+#include <functional>
 #include <list>
 #include <memory>
 #include <utility>
@@ -20,8 +21,10 @@ class WatchedTransport final : public http::Transport {
     bool has_abandoned = false;  // after the last output, a request ended without its answer
   };
 
-  // Both outlive the object.
-  WatchedTransport(http::Transport& next, ProbeGate& gate) : next_(next), gate_(gate) {}
+  // The references outlive the object. `on_output` is called for the first output after each
+  // take_activity(), before the caller gets that output.
+  WatchedTransport(http::Transport& next, ProbeGate& gate, std::function<void()> on_output)
+      : next_(next), gate_(gate), on_output_(std::move(on_output)) {}
 
   // A POST or PUT returns when the first piece of its answer's body has arrived. One with
   // kUnbatchableHeader first waits for the agent's own requests.
@@ -47,6 +50,7 @@ class WatchedTransport final : public http::Transport {
 
   http::Transport& next_;
   ProbeGate& gate_;
+  std::function<void()> on_output_;
   std::list<std::shared_ptr<Interruption>> unanswered_;
   std::size_t running_ = 0;
   Activity activity_;

@@ -36,6 +36,8 @@ Admission::Ticket::Ticket(Admission& admission, const FairQueue::Request& reques
       entry_(admission.queue_.add(request, arrived_)),
       details_(details) {
   admission_.waiting_.emplace(entry_->id, this);
+  if (admission_.queue_.waiting() == 1 && admission_.has_backlog())
+    admission_.window_.stretch(request.tokens);
   admission_.start_requests();
   if (admission_.queue_.waiting() > admission_.queued_max_) {
     const FairQueue::Handle refused = admission_.queue_.newest_of_largest();
@@ -72,7 +74,7 @@ void Admission::Ticket::note_output(const inference::Usage& usage) {
       static_cast<double>(usage.input - std::min(usage.input, details_.prompt_tokens));
   const double total =
       unexpected + (placement::kOutputTokenWeight * static_cast<double>(usage.output));
-  FairQueue::charge(entry_, total - std::exchange(charged_, total));
+  admission_.queue_.charge(entry_, total - std::exchange(charged_, total));
 }
 
 Admission::Admission(const Context& context, engine::MetricsReader& engine,

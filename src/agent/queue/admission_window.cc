@@ -39,8 +39,13 @@ void AdmissionWindow::update(const Sample& sample, SteadyTime now) {
     return;
   }
   is_full_ = engine.waiting > 0;
-  if (!is_full_) return grow(sample, engine, now);
-  const std::size_t fitting = capacity_of(engine, sample.in_flight) + reserve;
+  if (!is_full_) {
+    proven_ = std::max(proven_, std::min(engine.running, sample.in_flight));
+    burst_tokens_ = 0;
+    return grow(sample, engine, now);
+  }
+  proven_ = capacity_of(engine, sample.in_flight);
+  const std::size_t fitting = proven_ + reserve;
   size_ = engine.waiting > reserve ? fitting : std::max(size_, fitting);
   step_ = reserve;
   changed_at_ = now;
@@ -62,8 +67,17 @@ void AdmissionWindow::note_silence(SteadyTime now) {
   if (!is_unlimited()) probe(reserve_for(size_), std::chrono::seconds(1), now);
 }
 
+void AdmissionWindow::stretch(double tokens) {
+  if (is_full_ || size_ >= proven_ + reserve_for(proven_) || burst_tokens_ + tokens > kBurstTokens)
+    return;
+  burst_tokens_ += tokens;
+  ++size_;
+}
+
 void AdmissionWindow::note_idle() {
+  const std::size_t proven = proven_;
   *this = {};
+  proven_ = proven;
 }
 
 void AdmissionWindow::probe(std::size_t by, Duration interval, SteadyTime now) {

@@ -18,6 +18,9 @@ class AdmissionWindow {
   // Before the first sample, and after a time without load.
   static constexpr std::size_t kInitial = 16;
 
+  // About a second of a GPU's prefill. It bounds what a burst can put before another tenant.
+  static constexpr double kBurstTokens = 32'000;
+
   struct Sample {
     std::optional<EngineQueue> engine = std::nullopt;  // nothing if it has no waiting gauge
     // Engines update their gauges after a step, so without this they may be older than the last
@@ -44,7 +47,10 @@ class AdmissionWindow {
   void estimate(const Traffic& traffic, SteadyTime now);
   // The engine's metrics did not arrive.
   void note_silence(SteadyTime now);
-  // Requests may now have other sizes, so what was learned is dropped.
+  // A request with `tokens` of input finds the window full and no queue. The window grows for it at
+  // once, if the engine has run that many before and has not had kBurstTokens since it was sampled.
+  void stretch(double tokens);
+  // Requests may now have other sizes, so only stretch() uses what was learned.
   void note_idle();
 
  private:
@@ -53,6 +59,8 @@ class AdmissionWindow {
 
   std::size_t size_ = kInitial;
   std::size_t step_ = kInitial;
+  std::size_t proven_ = 0;  // requests that the engine has run at once
+  double burst_tokens_ = 0;
   unsigned silences_ = 0;
   bool is_full_ = false;  // every rank had a queue at the last sample
   SteadyTime changed_at_ = {};

@@ -1,4 +1,4 @@
-// The affinity mask, and CPU quotas from /sys/fs/cgroup.
+// The affinity mask, and limits from /sys/fs/cgroup.
 #include "base/system/cores.h"
 
 #include <algorithm>
@@ -28,28 +28,51 @@ std::optional<unsigned> quota_in(const Files& files, const std::string& director
       std::min<std::int64_t>((quota - 1) / period + 1, std::numeric_limits<unsigned>::max()));
 }
 
-}  // namespace
+// Version 2 has "max" for no limit, and version 1 a huge number.
+std::optional<std::uint64_t> memory_limit_in(const Files& files, const std::string& directory) {
+  constexpr std::uint64_t kUnlimitedMin = std::uint64_t{1} << 60;
+  std::istringstream number(files.read(directory + "/memory.max").value_or("") +
+                            files.read(directory + "/memory.limit_in_bytes").value_or(""));
+  std::uint64_t bytes = 0;
+  if (!(number >> bytes) || bytes == 0 || bytes >= kUnlimitedMin) return std::nullopt;
+  return bytes;
+}
 
 // Each line is "ID:CONTROLLERS:PATH". A container without a cgroup namespace sees the host's path
 // there, but its own group at the root of the mount, so the walk goes all the way up.
-std::optional<unsigned> cgroup_cores(const Files& files) {
-  std::optional<unsigned> lowest;
+template <class Number>
+std::optional<Number> lowest_limit(const Files& files, const std::string& controller,
+                                   std::optional<Number> (*read)(const Files&,
+                                                                 const std::string&)) {
+  std::optional<Number> lowest;
   std::istringstream lines(files.read("/proc/self/cgroup").value_or(""));
   std::string id;
   std::string controllers;
   std::string path;
   while (std::getline(lines, id, ':') && std::getline(lines, controllers, ':') &&
          std::getline(lines, path)) {
-    if (!controllers.empty() && !("," + controllers + ",").contains(",cpu,")) continue;
-    const std::string mount = std::string(kCgroupRoot) + (controllers.empty() ? "" : "/cpu");
+    if (!controllers.empty() && !("," + controllers + ",").contains("," + controller + ","))
+      continue;
+    const std::string mount =
+        std::string(kCgroupRoot) + (controllers.empty() ? "" : "/" + controller);
     if (path == "/") path.clear();
     for (;; path.resize(path.rfind('/'))) {
-      const std::optional<unsigned> quota = quota_in(files, mount + path);
-      if (quota && (!lowest || *quota < *lowest)) lowest = quota;
+      const std::optional<Number> limit = read(files, mount + path);
+      if (limit && (!lowest || *limit < *lowest)) lowest = limit;
       if (!path.contains('/')) break;
     }
   }
   return lowest;
+}
+
+}  // namespace
+
+std::optional<unsigned> cgroup_cores(const Files& files) {
+  return lowest_limit(files, "cpu", quota_in);
+}
+
+std::optional<std::uint64_t> cgroup_memory(const Files& files) {
+  return lowest_limit(files, "memory", memory_limit_in);
 }
 
 unsigned usable_cores(const Files& files) {

@@ -1,6 +1,7 @@
-// How many cores this process may use.
+// How many cores and how much memory this process may use.
 #pragma once
 
+#include <cstdint>
 #include <optional>
 
 #include "base/system/files.h"
@@ -13,5 +14,8 @@ namespace dynamod::base {
 // The lowest CPU quota of the process's cgroup (v1 or v2) and its ancestors, rounded up to whole
 // cores. Returns nothing if there is no quota or it cannot be read.
 [[nodiscard]] std::optional<unsigned> cgroup_cores(const Files& files);
+
+// The same for the memory limit, in bytes.
+[[nodiscard]] std::optional<std::uint64_t> cgroup_memory(const Files& files);
 
 }  // namespace dynamod::base

@@ -18,6 +18,8 @@ class OpenFiles {
   // The limit that this process was given, for programs that it starts: they may use select().
   [[nodiscard]] const rlimit& given() const { return given_; }
 
+  [[nodiscard]] rlim_t limit() const { return given_.rlim_max; }
+
  private:
   rlimit given_{};
 };

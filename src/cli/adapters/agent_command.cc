@@ -16,7 +16,9 @@
 #include "agent/group/group_cache.h"
 #include "agent/group/group_engine.h"
 #include "agent/group/group_follower.h"
+#include "base/system/cores.h"
 #include "base/system/folders.h"
+#include "base/logging/log_writer.h"
 #include "base/system/loop_thread.h"
 #include "base/system/process_doors.h"
 #include "cli/adapters/adapter_world.h"
@@ -40,15 +42,18 @@ constexpr unsigned kThreads = 2;  // for the journal and the cache's folders
 constexpr Duration kServerGrace = std::chrono::seconds(2);
 
 struct AgentDoors : ProcessDoors {
-  AgentDoors(LogLevel level, const Env& process_env, engine::EngineKeys keys)
-      : ProcessDoors(level),
+  AgentDoors(LogLevel level, const LogWriter& writer, const Env& process_env, engine::EngineKeys keys)
+      : ProcessDoors(level, writer.sink()),
         env(process_env),
+        limits(agent::carrier_limits(
+            {cgroup_memory(*files).value_or(http::kAgentMemoryBytes), open_files.limit()})),
         offload(make_thread_offload(executor, kThreads)),
         folders(make_real_folders()),
         direct(http::make_curl_transport(executor, *clock, direct_options())),
         keyed(*direct, *key_files, std::move(keys)) {}
 
   const Env& env;
+  http::MemoryLimits limits;
   std::unique_ptr<Offload> offload;
   std::unique_ptr<Folders> folders;
   std::unique_ptr<http::CurlTransport> direct;  // to the engine
@@ -105,8 +110,10 @@ adapter::PeerOptions peer_options(AdapterDoors& doors, const AgentAuthFlags& fla
 }
 
 // The carrier applies its own limit first, so that its 413 has the API's shape.
-http::ServerOptions server_options() {
-  return {.request = {.body_bytes_max = 2 * inference::kRequestBytesLimitMax}};
+http::ServerOptions server_options(const http::MemoryLimits& limits) {
+  return {.request = {.body_bytes_max = 2 * inference::kRequestBytesLimitMax},
+          .connections_max = limits.connections,
+          .closes_idle = true};
 }
 
 engine::SglangPaths sglang_paths(const AgentFlags& flags, const AgentDoors& doors) {
@@ -212,11 +219,11 @@ class AgentProcess {
                agent_options(flags, base_search_)),
         handler_(
             {doors.context(), agent_, *engine_, *doors.direct, doors.keyed, *doors.engine_metrics},
-            flags, parse_url(engine_url(flags)).value_or(Url())),
+            flags, parse_url(engine_url(flags)).value_or(Url()), doors.limits),
         auth_({doors.context(), *doors.files, *doors.offload, doors.env, store_, handler_.get()},
               flags),
         server_(doors.executor, *doors.clock,
-                group_ ? static_cast<http::Handler&>(group_->leader) : auth_, server_options()) {}
+                group_ ? static_cast<http::Handler&>(group_->leader) : auth_, server_options(doors.limits)) {}
 
   ~AgentProcess() { fetch_thread_.stop(); }  // before the members that it uses are destroyed
 
@@ -309,12 +316,13 @@ Async<> with_watchdog(AgentDoors& doors, const AgentFlags& flags, Async<> work) 
 }
 
 Result<> run_agent_once(const AgentFlags& flags, const Env& env, const std::vector<Url>& members) {
+  const LogWriter log_writer(STDERR_FILENO);
   if (flags.group.rank > 0) {
-    AgentDoors doors(flags.log_level, env, {});
+    AgentDoors doors(flags.log_level, log_writer, env, {});
     return run_to_end(doors, with_watchdog(doors, flags, serve_follower(doors, flags, members[0])));
   }
   TRY(engine::EngineKeys keys, engine_keys(flags, env));
-  AgentDoors doors(flags.log_level, env, std::move(keys));
+  AgentDoors doors(flags.log_level, log_writer, env, std::move(keys));
   TRY(const auto faults, make_kill_faults(env.get("DYNAMOD_FAULTS")));
   TRY(auto base, read_base(flags.base_dir));
   doors.engine_metrics.emplace(doors.executor, *doors.clock, doors.keyed,

@@ -8,7 +8,8 @@
 
 namespace dynamod::cli {
 
-AgentHandler::AgentHandler(const Services& services, const AgentFlags& flags, const Url& engine_url)
+AgentHandler::AgentHandler(const Services& services, const AgentFlags& flags, const Url& engine_url,
+                           const http::MemoryLimits& limits)
     : first_(&services.agent.handler()) {
   if (services.engine.traits().has_frontend) return;
   http::Transport* transport = &services.curl;
@@ -42,7 +43,8 @@ AgentHandler::AgentHandler(const Services& services, const AgentFlags& flags, co
           .direct_calls =
               flags.versioned_names ? agent::DirectCalls::kServed : agent::DirectCalls::kLeftToNext,
           .api_key = [&keys = services.keys] { return keys.accepted_api_key(); },
-          .version = [&agent = services.agent] { return agent.adapters().engine_version(); }});
+          .version = [&agent = services.agent] { return agent.adapters().engine_version(); },
+          .limits = limits});
 }
 
 void AgentHandler::start() {

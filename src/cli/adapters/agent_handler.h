@@ -25,7 +25,8 @@ class AgentHandler {
   };
 
   // The mock engine has no URL.
-  AgentHandler(const Services& services, const AgentFlags& flags, const Url& engine_url);
+  AgentHandler(const Services& services, const AgentFlags& flags, const Url& engine_url,
+               const http::MemoryLimits& limits);
 
   [[nodiscard]] http::Handler& get() { return *first_; }
 

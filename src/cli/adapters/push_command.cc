@@ -70,7 +70,7 @@ Async<adapter::PushContent> read_push_content(adapter::Source* source, std::stri
     adapter::Sha256 hash;
     const http::Taker take = [&hash](std::string_view bytes) {
       hash.add(bytes);
-      return Result<>();
+      return http::Flow::kGoOn;
     };
     CO_CHECK(co_await http::pour(opened.body.get(), take));
     file.sha256 = hash.hex();

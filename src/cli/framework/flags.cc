@@ -92,10 +92,14 @@ Argument& add_option(Command& command, std::string name, std::vector<std::string
   return argument;
 }
 
+Result<Duration> parse_delay(const std::string& text) {
+  return text == "0" || text == "0s" ? Duration::zero() : parse_duration(text);
+}
+
 Argument& add_delay_flag(Command& command, const std::string& flag, Duration& target,
                          std::string help) {
   const auto store = [&target](const std::string& value) -> Result<> {
-    TRY(target, value == "0" || value == "0s" ? Duration::zero() : parse_duration(value));
+    TRY(target, parse_delay(value));
     return {};
   };
   return add_flag(command, flag, store, std::move(help))

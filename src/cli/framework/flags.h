@@ -64,6 +64,7 @@ Argument& add_flag(Command& command, const std::string& flag, Target&& target, s
 }
 
 // A duration, or "0" or "0s" for none.
+[[nodiscard]] Result<Duration> parse_delay(const std::string& text);
 Argument& add_delay_flag(Command& command, const std::string& flag, Duration& target,
                          std::string help);
 // Bytes, written as 500MB, 1.5GB or 2GiB.

@@ -7,7 +7,9 @@
 #include <utility>
 
 #include <malloc.h>
+#include <unistd.h>
 
+#include "base/logging/log_writer.h"
 #include "base/system/cores.h"
 #include "base/system/loop_thread.h"
 #include "cli/framework/allocator.h"
@@ -20,6 +22,7 @@
 #include "http/server/server.h"
 #include "http/server/shared_listener.h"
 #include "http/server/tls.h"
+#include "http/server/watchdog.h"
 
 namespace dynamod::cli {
 
@@ -28,6 +31,9 @@ namespace {
 // A pod without a CPU limit sees all the cores of its node.
 constexpr unsigned kThreadsWithoutQuotaMax = 16;
 constexpr Duration kScrapeGrace = std::chrono::seconds(1);
+// After the drain limit, for the error events to be written.
+constexpr Duration kCutGrace = std::chrono::seconds(1);
+constexpr Duration kLogCheckPeriod = std::chrono::seconds(1);
 constexpr Duration kAddressRetryPeriod = std::chrono::milliseconds(100);
 
 unsigned serving_threads(const GatewayFlags& flags, const Files& files) {
@@ -37,9 +43,12 @@ unsigned serving_threads(const GatewayFlags& flags, const Files& files) {
 }
 
 // The handler limits bodies itself, to refuse them in the API's shape.
-http::ServerOptions client_server_options(Duration idle_limit) {
+http::ServerOptions client_server_options(const gateway::GatewayOptions& options,
+                                          std::size_t threads) {
   return {.request = {.body_bytes_max = UINT64_MAX},
-          .idle_limit = idle_limit,
+          .connections_max = (limits_of(options).connections / threads) + 1,
+          .closes_idle = true,
+          .idle_limit = options.idle_limit,
           .body_limit = http::kUploadGrace};
 }
 
@@ -56,9 +65,9 @@ class ServingThread {
   [[nodiscard]] Executor executor() { return thread_.executor(); }
 
   // `doors` and `shared` outlive the thread.
-  Async<> start(ProcessDoors* doors, gateway::SharedState* shared,
+  Async<> start(ProcessDoors* doors, gateway::SharedState* shared, http::ServerOptions options,
                 std::unique_ptr<http::Listener> listener) {
-    return thread_.run(start_here(doors, shared, std::move(listener)));
+    return thread_.run(start_here(doors, shared, options, std::move(listener)));
   }
 
   // After start().
@@ -72,15 +81,15 @@ class ServingThread {
  private:
   // Created, used and destroyed on the thread.
   struct Parts {
-    Parts(LoopThread& thread, ProcessDoors& doors, gateway::SharedState& shared)
+    Parts(LoopThread& thread, ProcessDoors& doors, gateway::SharedState& shared,
+          const http::ServerOptions& options)
         : rng(random_seed()),
           dialer(http::make_resolving_dialer(thread.executor(), thread.clock())),
           transport(thread.executor(), thread.clock(), *dialer,
                     {.silence_limit = shared.options.answer_limit}),
           handler({thread.executor(), thread.clock(), rng, doors.log, doors.metrics}, shared,
                   transport),
-          server(thread.executor(), thread.clock(), handler,
-                 client_server_options(shared.options.idle_limit)) {}
+          server(thread.executor(), thread.clock(), handler, options) {}
 
     Rng rng;
     std::unique_ptr<http::Dialer> dialer;
@@ -89,9 +98,9 @@ class ServingThread {
     http::Server server;
   };
 
-  Async<> start_here(ProcessDoors* doors, gateway::SharedState* shared,
+  Async<> start_here(ProcessDoors* doors, gateway::SharedState* shared, http::ServerOptions options,
                      std::unique_ptr<http::Listener> listener) {
-    parts_ = std::make_unique<Parts>(thread_, *doors, *shared);
+    parts_ = std::make_unique<Parts>(thread_, *doors, *shared, options);
     parts_->server.listen(std::move(listener));
     co_return Result<>();
   }
@@ -102,7 +111,10 @@ class ServingThread {
   }
 
   Async<> stop_here(Duration limit) {
-    co_await parts_->server.stop(limit);
+    http::Watchdog cut(thread_.clock());
+    cut.arm(limit, [this] { parts_->handler.cut(); });
+    co_await parts_->server.stop(limit + kCutGrace);
+    cut.disarm();
     co_await parts_->handler.stop();
     co_await parts_->transport.stop();
     parts_.reset();
@@ -116,9 +128,12 @@ class ServingThread {
 class GatewayProcess {
  public:
   // All outlive the process.
-  GatewayProcess(ProcessDoors& doors, const GatewayFlags& flags, client::KubeClient& client)
+  GatewayProcess(ProcessDoors& doors, const LogWriter& log_writer, const GatewayFlags& flags,
+                 client::KubeClient& client)
       : doors_(doors),
+        log_writer_(log_writer),
         flags_(flags),
+        reloads_(make_thread_offload(doors.executor, 1)),
         dialer_(http::make_tcp_dialer(doors.executor)),
         agents_(doors.executor, *doors.clock, *dialer_),
         gateway_({doors.context(), client, agents_}, flags.options),
@@ -133,16 +148,20 @@ class GatewayProcess {
     CO_TRY(auto metrics,
            http::make_tcp_listener(doors_.executor, flags_.host, flags_.metrics_port));
     CO_TRY(auto listeners, http::make_shared_listeners(executors, flags_.host, flags_.port, tls_));
-    doors_.log.info("Serving", {{"address", listeners.front()->address()},
-                                {"metrics", metrics->address()},
-                                {"namespace", flags_.options.name_space},
-                                {"threads", std::to_string(threads_.size())}});
+    doors_.log.info("Serving",
+                    {{"address", listeners.front()->address()},
+                     {"metrics", metrics->address()},
+                     {"namespace", flags_.options.name_space},
+                     {"threads", std::to_string(threads_.size())},
+                     {"requests_max", std::to_string(limits_of(flags_.options).requests)}});
     metrics_server_.listen(std::move(metrics));
     gateway_.start();
     for (gateway::ReloadedFiles& files : secrets_) tasks_.spawn("reload a Secret", files.run());
+    tasks_.spawn("count lost log lines", count_lost_lines());
+    const http::ServerOptions options = client_server_options(flags_.options, threads_.size());
     for (std::size_t index = 0; index < threads_.size(); ++index) {
-      const Result<> started =
-          co_await threads_[index].start(&doors_, &gateway_.shared(), std::move(listeners[index]));
+      const Result<> started = co_await threads_[index].start(&doors_, &gateway_.shared(), options,
+                                                              std::move(listeners[index]));
       DYN_ASSERT(started);
     }
     if (flags_.extra_address) co_await listen_on_extra_address(executors);
@@ -170,19 +189,31 @@ class GatewayProcess {
     }
   }
 
+  Async<> count_lost_lines() {
+    CounterMetric lost = doors_.metrics.counter(
+        "dynamod_gateway_log_lines_lost_total",
+        "Log lines that were dropped, because the log was not read or could not be written.");
+    for (;;) {
+      co_await doors_.clock->sleep_for(kLogCheckPeriod);
+      lost.add(static_cast<double>(log_writer_.dropped()) - lost.value());
+    }
+  }
+
   Result<> load_secrets() {
     if (!flags_.api_keys_file.empty()) {
-      secrets_.emplace_back(doors_.context(), *doors_.files, std::vector{flags_.api_keys_file},
+      secrets_.emplace_back(doors_.context(), *doors_.files, *reloads_,
+                            std::vector{flags_.api_keys_file},
                             [this](const auto& contents) { return apply_keys(contents[0]); });
     }
     if (!flags_.agent_token_file.empty()) {
       secrets_.emplace_back(
-          doors_.context(), *doors_.files, std::vector{flags_.agent_token_file},
+          doors_.context(), *doors_.files, *reloads_, std::vector{flags_.agent_token_file},
           [this](const auto& text) { return gateway_.shared().agent_token.replace(text[0]); });
     }
     if (!flags_.tls_cert_file.empty()) {
       secrets_.emplace_back(
-          doors_.context(), *doors_.files, std::vector{flags_.tls_cert_file, flags_.tls_key_file},
+          doors_.context(), *doors_.files, *reloads_,
+          std::vector{flags_.tls_cert_file, flags_.tls_key_file},
           [this](const auto& contents) { return apply_certificate(contents[0], contents[1]); });
     }
     for (gateway::ReloadedFiles& files : secrets_) {
@@ -214,6 +245,11 @@ class GatewayProcess {
     TaskGroup stops(doors_.executor);
     for (ServingThread& thread : threads_) stops.spawn("drain", thread.stop(flags_.drain_limit));
     co_await stops.wait_idle();
+    if (gateway_.shared().is_cutting) {
+      doors_.log.warning(
+          "Requests were still running at --drain-limit, and ended with an error; raise it, and "
+          "the pod's grace period");
+    }
     co_await tasks_.stop();
     co_await metrics_server_.stop(kScrapeGrace);
     co_await gateway_.stop();
@@ -221,7 +257,9 @@ class GatewayProcess {
   }
 
   ProcessDoors& doors_;
+  const LogWriter& log_writer_;
   const GatewayFlags& flags_;
+  std::unique_ptr<Offload> reloads_;
   std::unique_ptr<http::Dialer> dialer_;
   http::PooledTransport agents_;
   gateway::Gateway gateway_;
@@ -232,13 +270,16 @@ class GatewayProcess {
   TaskGroup tasks_;
 };
 
-Async<> serve_gateway(ProcessDoors* doors, const Env* env, GatewayFlags flags) {
+Async<> serve_gateway(ProcessDoors* doors, const LogWriter* log_writer, const Env* env,
+                      GatewayFlags flags) {
   ClusterSession session(*doors, *env);
   const client::KubeClientOptions client_options;
   CO_CHECK(co_await session.open(flags.cluster, client_options));
   std::string& name_space = flags.options.name_space;
   if (name_space.empty()) name_space = session.access().default_namespace;
-  GatewayProcess process(*doors, flags, session.client());
+  flags.options.process = {cgroup_memory(*doors->files).value_or(0), doors->open_files.limit()};
+  if (!flags.tls_cert_file.empty()) flags.options.request_bytes = http::kTlsRequestBytes;
+  GatewayProcess process(*doors, *log_writer, flags, session.client());
   co_return co_await process.run();
 }
 
@@ -254,8 +295,9 @@ Result<> run_gateway(const GatewayFlags& flags, const Env& env) {
   }
   return_large_bodies_to_the_system();
   disable_fast_bins();
-  ProcessDoors doors(flags.log_level);
-  return run_to_end(doors, serve_gateway(&doors, &env, flags));
+  const LogWriter log_writer(STDERR_FILENO);
+  ProcessDoors doors(flags.log_level, log_writer.sink());
+  return run_to_end(doors, serve_gateway(&doors, &log_writer, &env, flags));
 }
 
 }  // namespace dynamod::cli

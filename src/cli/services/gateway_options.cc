@@ -106,6 +106,16 @@ void add_extra_address_flag(Command& command, GatewayFlags& flags) {
            "HOST:PORT on which clients are served too, from the moment that it is free");
 }
 
+void add_keep_alive_flag(Command& command, std::optional<Duration>& target) {
+  const auto set = [&target](const std::string& text) -> Result<> {
+    TRY(target, parse_delay(text));
+    return {};
+  };
+  add_flag(command, "stream-keep-alive", set,
+           "how long a stream may be silent before it gets a comment, 0 for never; default: 45s, "
+           "except while it is held for a worker");
+}
+
 }  // namespace
 
 void add_gateway_flags(Command& command, GatewayFlags& flags) {
@@ -139,6 +149,7 @@ void add_gateway_flags(Command& command, GatewayFlags& flags) {
            "how long a request waits for its adapter or a worker");
   add_flag(command, "answer-limit", options.answer_limit,
            "how long an answer may take to begin, or pause");
+  add_keep_alive_flag(command, options.stream_keep_alive);
   add_flag(command, "idle-limit", options.idle_limit,
            "how long an idle client connection stays open");
   add_mebibytes_flag(command, "body-limit-mib", options.body_bytes_max,

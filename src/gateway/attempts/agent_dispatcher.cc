@@ -19,6 +19,9 @@ constexpr Duration kHoldOverrun = std::chrono::seconds(1);
 constexpr Duration kBacklogCheckInterval = std::chrono::milliseconds(250);
 // In one attempt.
 constexpr unsigned kMovesMax = 2;
+// A queued request is likelier to need another worker than a running one, so its body stays longer.
+// But bodies that wait for one model's workers must not keep those of other models unread.
+constexpr double kQueuedBodyPressureMax = 0.875;
 
 }  // namespace
 
@@ -57,6 +60,7 @@ class AgentDispatcher::BacklogWatch {
 
   void check() {
     timer_.reset();
+    if (!dispatcher_.exchange_.can_send()) return;
     const Target& target = dispatcher_.exchange_.target;
     Assignments made = target.base->reconsider(waiting_, target.model.get(), query_);
     if (made.background_copy) dispatcher_.start_copy(*std::move(made.background_copy));
@@ -96,6 +100,8 @@ Task<AttemptOrShortage> AgentDispatcher::attempt(WorkerQuery query, SteadyTime h
         co_await interruptible(watch.interruption(), std::move(call));
     if (ended) {
       sent.emplace(*std::move(ended));
+    } else if (!exchange_.can_send()) {
+      sent.emplace(fail(Error::Kind::kUnavailable, "its body was dropped while it moved"));
     } else {
       assignment.emplace(watch.take_move());
     }
@@ -113,13 +119,25 @@ Async<Answer> AgentDispatcher::send(const Assignment& assignment, SteadyTime hol
   const WorkerPtr& worker = assignment.worker();
   http::Request request = prepare(*worker, time_until(hold_end));
   if (assignment.is_loading()) add_load_hints(request.headers, exchange_.target, *worker);
-  return services_.upstream.call_worker(worker, std::move(request));
+  is_sent_ = false;
+  exchange_.record.set_stage(placement::Stage::kAtEngine);
+  return services_.upstream.call_worker(worker, std::move(request), this);
+}
+
+void AgentDispatcher::on_interim(const http::Headers& headers) {
+  const std::optional<placement::Stage> stage = placement::read_stage_report(headers);
+  if (!stage) return;
+  exchange_.record.set_stage(*stage);
+  if (!is_sent_ || stage == placement::Stage::kHeld) return;
+  exchange_.drop_body_above(stage == placement::Stage::kQueued ? kQueuedBodyPressureMax
+                                                               : http::kSpareBodyPressureMax);
 }
 
 http::Request AgentDispatcher::prepare(const Worker& worker, Duration hold) const {
   http::Request request = upstream_request();
   add_carry_headers(request.headers, exchange_.target, Fetch::kAllowed, hold);
   add_tenant_headers(request.headers, exchange_.tenant.get());
+  request.headers.add(std::string(placement::kReportStagesHeader), "1");
   if (const auto& names = services_.shared.options.forward_headers; !names.empty()) {
     request.headers.add(std::string(placement::kForwardHeader),
                         fmt::to_string(fmt::join(names, ",")));

@@ -8,7 +8,7 @@ namespace dynamod::gateway {
 
 class AgentDispatcher final : public Dispatcher {
  public:
-  AgentDispatcher(DispatchServices& services, const Exchange& exchange, TaskGroup& background)
+  AgentDispatcher(DispatchServices& services, Exchange& exchange, TaskGroup& background)
       : Dispatcher(services, exchange, background) {}
 
   [[nodiscard]] Task<AttemptOrShortage> attempt(WorkerQuery query, SteadyTime hold_end) override;
@@ -16,9 +16,14 @@ class AgentDispatcher final : public Dispatcher {
  private:
   class BacklogWatch;
 
+  void on_sent() override { is_sent_ = true; }
+
+  void on_interim(const http::Headers& headers) override;
   [[nodiscard]] Async<Answer> send(const Assignment& assignment, SteadyTime hold_end);
   [[nodiscard]] http::Request prepare(const Worker& worker, Duration hold) const;
   [[nodiscard]] Attempt interpret(Answer answer, SteadyTime hold_end) const;
+
+  bool is_sent_ = false;  // in the current call
 };
 
 }  // namespace dynamod::gateway

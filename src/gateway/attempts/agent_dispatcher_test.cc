@@ -39,12 +39,12 @@ TEST_F(AgentDispatchTest, SendsARequestToAHolderWithItsVersion) {
       ::testing::ElementsAre(Pair("x-dynamod-load", "hit"), Pair("x-dynamod-digest", "sha256:1"),
                              Pair("x-dynamod-worker", "w0"), Pair("x-dynamod-version", "stable")));
   const placement::Version version = copy_of("a").version;
-  EXPECT_THAT(
-      first_.seen.at(0).headers.fields(),
-      ::testing::ElementsAre(
-          Pair("x-dynamod-model", "a"), Pair("x-dynamod-uid", version.uid),
-          Pair("x-dynamod-source", version.source), Pair("x-dynamod-revision", "r1"),
-          Pair("x-dynamod-uri", percent_encode(uri_of("a"))), Pair("x-dynamod-hold-ms", "30000")));
+  EXPECT_THAT(first_.seen.at(0).headers.fields(),
+              ::testing::ElementsAre(
+                  Pair("x-dynamod-model", "a"), Pair("x-dynamod-uid", version.uid),
+                  Pair("x-dynamod-source", version.source), Pair("x-dynamod-revision", "r1"),
+                  Pair("x-dynamod-uri", percent_encode(uri_of("a"))),
+                  Pair("x-dynamod-hold-ms", "30000"), Pair("x-dynamod-report-stages", "1")));
   EXPECT_EQ(first_.seen.at(0).body, R"({"messages":["a prompt"],"model":"a"})");
 }
 

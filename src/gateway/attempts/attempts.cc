@@ -31,6 +31,11 @@ Verdict verdict_on(const Assignment& failed, const Assignment& answering) {
                                                                 : Verdict::kUnproven;
 }
 
+Async<> wait_in_queue(FrontendQueue::Ticket* ticket, Duration limit) {
+  (void)co_await ticket->wait(limit);
+  co_return Result<>();
+}
+
 Task<AttemptOrShortage> no_attempt() {
   co_return std::unexpected(Shortage::kWorkers);
 }
@@ -46,14 +51,14 @@ Attempts::Attempts(DispatchServices& services, Exchange& exchange, Dispatcher& d
 
 Task<Answer> Attempts::run() {
   for (;;) {
+    if (services_.shared.is_cutting) co_return error_or(not_ready("stopping"));
     // Before any attempt, because a worker may still have a copy that demand has loaded.
     if (const ModelPtr& model = exchange_.target.model; model && model->is_scaled_to_zero)
       co_return error_or(scaled_to_zero(*model));
     const SteadyTime began = services_.clock.now();
     auto next = may_attempt() ? dispatcher_.attempt(next_query(), hold_end()) : no_attempt();
-    exchange_.record.set_at_worker(true);
     AttemptOrShortage attempt = co_await std::move(next);
-    exchange_.record.set_at_worker(false);
+    exchange_.record.set_stage(placement::Stage::kHeld);
     if (attempt && is_final(attempt->result)) co_return accept(*std::move(attempt));
     std::optional<Answer> end;
     if (attempt) {
@@ -61,6 +66,7 @@ Task<Answer> Attempts::run() {
       extend_hold(*attempt, began);
       note_failure(*std::move(attempt));
       if (policy_.reached_limit() != RetryPolicy::Limit::kNone) co_return give_up();
+      if (!exchange_.can_send()) co_return error_or(cannot_resend(cause_));
       if (!has_alternatives) end = co_await pause();
     } else if (attempt.error() == Shortage::kTurn) {
       end = co_await wait_for_turn();
@@ -80,6 +86,7 @@ bool Attempts::may_attempt() const {
 WorkerQuery Attempts::next_query() const {
   WorkerQuery query = policy_.query();
   query.tried = tried_;
+  if (exchange_.tenant) query.tenant = std::hash<std::string>()(exchange_.tenant->name) | 1U;
   query.response_tag = exchange_.response_tag;
   if (exchange_.needs_salt()) query.isolated_on = exchange_.route;
   // The stable version is better than a canary on a sick worker.
@@ -204,9 +211,12 @@ Task<std::optional<Answer>> Attempts::wait_for_turn() {
   const SteadyTime began = services_.clock.now();
   const BasePtr base = exchange_.target.base;
   const CountGuard held(base->demand().held);
-  const bool has_turn = co_await exchange_.ticket->wait(services_.shared.options.answer_limit);
+  exchange_.record.set_stage(placement::Stage::kQueued);
+  const Result<> waited = co_await services_.upstream.until_cut(
+      wait_in_queue(exchange_.ticket.get(), services_.shared.options.answer_limit));
+  exchange_.record.set_stage(placement::Stage::kHeld);
   deadline_ += services_.clock.now() - began;
-  if (has_turn) co_return std::nullopt;
+  if (!waited || exchange_.ticket->has_turn()) co_return std::nullopt;
   co_return error_or(too_many_held());
 }
 
@@ -235,6 +245,7 @@ std::optional<Answer> Attempts::refresh_target() {
   if (!current) return Answer{respond(exchange_.api(), current.error())};
   // Failures say nothing about another version.
   if (target.model && target.model->version != current->model->version) {
+    if (exchange_.has_sent_head()) return error_or(version_replaced(target.name()));
     policy_.note_new_version();
     error_.reset();
     unjudged_.clear();

@@ -29,6 +29,11 @@ Async<> add_copy(DispatchServices* services, Target target, TenantPtr tenant,
 
 }  // namespace
 
+bool Dispatcher::on_comment() {
+  if (exchange_.keep_alive) exchange_.keep_alive->send();
+  return exchange_.keep_alive != nullptr;
+}
+
 void Dispatcher::start_copy(Assignment copy) {
   if (background_.size() >= kBackgroundCallsMax) return;
   background_.spawn("add a copy",
@@ -53,6 +58,7 @@ Attempt Dispatcher::final_error(const ApiError& error) const {
 }
 
 Attempt Dispatcher::failed_call(WorkerPtr worker, const Error& error) const {
+  if (error.kind == Error::Kind::kCancelled) return final_error(not_ready("stopping"));
   const AttemptResult result = result_of_error(error);
   if (is_final(result)) {
     Attempt late = final_error(

@@ -36,18 +36,20 @@ struct Attempt {
 
 using AttemptOrShortage = std::expected<Attempt, Shortage>;
 
-// Of one request.
-class Dispatcher {
+// Of one request. It observes the call that carries the request.
+class Dispatcher : protected CallObserver {
  public:
-  virtual ~Dispatcher() = default;
+  ~Dispatcher() override = default;
   // An agent may hold the request until `hold_end`. What `query` refers to outlives the call.
   [[nodiscard]] virtual Task<AttemptOrShortage> attempt(WorkerQuery query, SteadyTime hold_end) = 0;
 
  protected:
   // All outlive it. `background` runs the calls that outlive the request; `services` outlives those
   // too.
-  Dispatcher(DispatchServices& services, const Exchange& exchange, TaskGroup& background)
+  Dispatcher(DispatchServices& services, Exchange& exchange, TaskGroup& background)
       : services_(services), exchange_(exchange), background_(background) {}
+
+  [[nodiscard]] bool on_comment() override;
 
   // Has the assignment's worker load the target, without waiting for it.
   void start_copy(Assignment copy);
@@ -60,7 +62,7 @@ class Dispatcher {
   [[nodiscard]] Attempt failed_call(WorkerPtr worker, const Error& error) const;
 
   DispatchServices& services_;
-  const Exchange& exchange_;
+  Exchange& exchange_;
   TaskGroup& background_;
 };
 

@@ -362,6 +362,17 @@ TEST_F(SickWorkersTest, ASuspectEngineIsAbsentIfOthersCanServeAndKeepsItsRequest
   EXPECT_EQ(finish(running).status, 200);
 }
 
+TEST_F(SickWorkersTest, TheAnswerThatMadeAWorkerSuspectEndsThatBeforeItsAgentSaysSo) {
+  agents_[0].replies = {{.delay = seconds(3)}};
+  ClientCall& running = begin(chat("a"));
+  agents_[0].state.progress = placement::EngineProgress::kSuspect;
+  propagate();
+  agents_[0].is_silent = true;
+  EXPECT_EQ(sick(), "suspect - - -");
+  EXPECT_EQ(finish(running).worker(), "w0");
+  EXPECT_EQ(sick(), "- - - -");
+}
+
 TEST_F(SickWorkersTest, RequestsStayOnAPausedEngineAndOnAStoppingOlderAgent) {
   ScriptedAgent& older = add_worker();
   older.state.copies = {copy_of("cold")};

@@ -5,6 +5,7 @@
 
 #include "gateway/workers/followers.h"
 #include "protocol/inference/event_framer.h"
+#include "protocol/inference/stream_events.h"
 
 namespace dynamod::gateway {
 
@@ -21,6 +22,16 @@ Error normalized(Error error) {
     error.kind = Error::Kind::kMayHaveArrived;
   }
   return error;
+}
+
+// Drops the comments at the start of a stream, unless the observer cannot stand in for them.
+bool has_begun_stream(std::string& start, CallObserver* observer) {
+  if (start.empty() || observer == nullptr) return !start.empty();
+  const std::string_view rest = inference::without_comments(start);
+  const bool has_event = !rest.empty() && !rest.starts_with(':');
+  if (has_event || !observer->on_comment()) return true;
+  start.erase(0, start.size() - rest.size());
+  return false;
 }
 
 }  // namespace
@@ -42,6 +53,8 @@ class UpstreamClient::Watch {
     return entry_->interruption;
   }
 
+  void note_bytes() const { entry_->has_heard = true; }
+
  private:
   UpstreamClient& client_;
   std::list<Waiting>::iterator entry_;
@@ -51,40 +64,47 @@ UpstreamClient::~UpstreamClient() {
   if (sweep_timer_) clock_.cancel(*sweep_timer_);
 }
 
-// `worker` outlives the call.
 template <class T>
-Async<T> UpstreamClient::unless_lost(const Worker* worker, Duration patience, Async<T> operation) {
-  const Watch watch(*this, {worker, clock_.now() + patience, std::make_shared<Interruption>()});
+Async<T> UpstreamClient::watched(const Watch* watch, Async<T> operation) {
+  if (shared_.is_cutting) watch->interruption()->interrupt();
   std::optional<Result<T>> result =
-      co_await interruptible(watch.interruption(), std::move(operation));
-  if (!result) co_return fail(Error::Kind::kMayHaveArrived, "the worker stopped responding");
-  co_return *std::move(result);
+      co_await interruptible(watch->interruption(), std::move(operation));
+  if (result) co_return *std::move(result);
+  if (shared_.is_cutting) co_return fail(Error::Kind::kCancelled, "the gateway is stopping");
+  co_return fail(Error::Kind::kMayHaveArrived, "the worker stopped responding");
 }
 
-Async<Answer> UpstreamClient::call_worker(WorkerPtr worker, http::Request request) {
-  token_.add_to(request.headers);
-  Async<Answer> operation = call(worker->pod.address, std::move(request));
+Async<Answer> UpstreamClient::call_worker(WorkerPtr worker, http::Request request,
+                                          CallObserver* observer) {
+  shared_.agent_token.add_to(request.headers);
+  const Watch watch(*this, {worker.get(), Duration::zero()});
   Result<Answer> answer =
-      co_await unless_lost(worker.get(), Duration::zero(), std::move(operation));
+      co_await watched(&watch, exchange(worker->pod.address, std::move(request), observer));
   if (!answer) co_return answer;
   CO_CHECK(check_admitted(answer->response));
   answer->worker = std::move(worker);
   co_return answer;
 }
 
-Async<Answer> UpstreamClient::call(Url peer, http::Request request) {
+Async<Answer> UpstreamClient::call(Url peer, http::Request request, CallObserver* observer) {
+  const Watch watch(*this, {nullptr, Duration::zero()});
+  co_return co_await watched(&watch, exchange(std::move(peer), std::move(request), observer));
+}
+
+Async<Answer> UpstreamClient::exchange(Url peer, http::Request request, CallObserver* observer) {
   const http::SendOptions options{.connect_limit = kUpstreamConnectLimit,
-                                  .head_limit = answer_limit_,
-                                  .response_bytes_max = SIZE_MAX};
+                                  .head_limit = answer_limit(),
+                                  .response_bytes_max = SIZE_MAX,
+                                  .observer = observer};
   Result<http::Response> head =
       co_await transport_.send(std::move(peer), std::move(request), options);
   if (!head) co_return std::unexpected(normalized(std::move(head).error()));
 
   Answer answer{*std::move(head)};
   answer.rest = std::move(answer.response.body);
-  const std::size_t enough =
-      inference::is_event_stream(answer.response.headers) ? 1 : kBufferedAnswerBytesMax;
-  while (answer.rest && answer.start.size() < enough) {
+  const bool is_stream = inference::is_event_stream(answer.response.headers);
+  while (answer.rest && answer.start.size() < kBufferedAnswerBytesMax) {
+    if (is_stream && has_begun_stream(answer.start, observer)) break;
     Result<std::optional<std::string>> piece = co_await answer.rest->next();
     if (!piece) {
       const bool is_silent = piece.error().kind == Error::Kind::kTimeout;
@@ -98,14 +118,29 @@ Async<Answer> UpstreamClient::call(Url peer, http::Request request) {
     } else {
       answer.start += **piece;
     }
+    if (!is_stream && answer.rest && answer.rest->size() == 0) answer.rest = nullptr;
   }
   co_return answer;
 }
 
-Async<std::optional<std::string>> UpstreamClient::next(const Worker* worker, http::Body* body) {
-  if (worker == nullptr) return body->next();
+Async<bool> UpstreamClient::pour(const Worker* worker, http::Body* body, http::Taker take) {
   // An agent that shuts down ends its holdings before its answers, so these may go on.
-  return unless_lost(worker, kAgentSilenceLimit, body->next());
+  const Watch watch(*this, {worker, kAgentSilenceLimit});
+  http::Taker hear = [&watch, &take](std::string_view bytes) {
+    watch.note_bytes();
+    return take(bytes);
+  };
+  co_return co_await watched(&watch, http::pour(body, std::move(hear)));
+}
+
+Async<> UpstreamClient::until_cut(Async<> waiting) {
+  const Watch watch(*this, {nullptr, Duration::zero()});
+  co_return co_await watched(&watch, std::move(waiting));
+}
+
+// A copy, because an interrupted call may resume at once and change the list.
+void UpstreamClient::cut() {
+  for (const Waiting& waiting : std::list(waiting_)) waiting.interruption->interrupt();
 }
 
 void UpstreamClient::arm_sweep() {
@@ -119,8 +154,11 @@ void UpstreamClient::sweep() {
   const SteadyTime now = clock_.now();
   // An interrupted call may resume at once and change the list.
   std::vector<std::shared_ptr<Interruption>> lost;
-  for (const Waiting& waiting : waiting_) {
-    if (now >= waiting.patient_until && now >= waiting.worker->lost_at.load()) {
+  const bool has_listened = shared_.stalls.has_listened(now);
+  for (Waiting& waiting : waiting_) {
+    if (std::exchange(waiting.has_heard, false)) waiting.heard_at = now;
+    if (has_listened && waiting.worker != nullptr && now >= waiting.heard_at + waiting.patience &&
+        now >= waiting.worker->lost_at.load()) {
       lost.push_back(waiting.interruption);
     }
   }

@@ -1,5 +1,6 @@
 // Calls from one thread to agents and to Dynamo's frontend. A call ends when its worker is lost,
-// without a timer of its own: one sweep checks all that are waiting.
+// without a timer of its own: one sweep checks all that are waiting. All end when the gateway
+// stops.
 #pragma once
 
 #include <list>
@@ -10,8 +11,8 @@
 
 #include "base/context.h"
 #include "base/interruptible.h"
-#include "gateway/agent_token.h"
-#include "gateway/router.h"
+#include "gateway/shared_state.h"
+#include "http/server/pour.h"
 #include "http/transport.h"
 
 namespace dynamod::gateway {
@@ -29,46 +30,61 @@ struct Answer {
   bool has_versioned_name = false;             // in its `model`, where the client expects its own
 };
 
+class CallObserver : public http::SendObserver {
+ public:
+  // A stream has sent a comment before its first event. Returns true if the call should wait on.
+  [[nodiscard]] virtual bool on_comment() = 0;
+};
+
 class UpstreamClient {
  public:
-  // `transport` and `token` outlive it, and it outlives its calls.
-  UpstreamClient(Clock& clock, http::Transport& transport, const AgentToken& token,
-                 Duration answer_limit)
-      : clock_(clock), transport_(transport), token_(token), answer_limit_(answer_limit) {}
+  // All outlive it, and it outlives its calls.
+  UpstreamClient(Clock& clock, http::Transport& transport, const SharedState& shared)
+      : clock_(clock), transport_(transport), shared_(shared) {}
 
   UpstreamClient(const UpstreamClient&) = delete;
   UpstreamClient& operator=(const UpstreamClient&) = delete;
   ~UpstreamClient();
 
   // Both return once the body has begun. Errors: kUnavailable if nothing was sent, kTimeout after
-  // the answer limit, and kMayHaveArrived for any other failure. Only call_worker() sends the
-  // token; its error is kUnauthorized if the agent refuses it.
-  [[nodiscard]] Async<Answer> call_worker(WorkerPtr worker, http::Request request);
-  [[nodiscard]] Async<Answer> call(Url peer, http::Request request);
+  // the answer limit, kCancelled after cut(), and kMayHaveArrived for any other failure. Only
+  // call_worker() sends the token; its error is kUnauthorized if the agent refuses it. `observer`
+  // outlives the call.
+  [[nodiscard]] Async<Answer> call_worker(WorkerPtr worker, http::Request request,
+                                          CallObserver* observer = nullptr);
+  [[nodiscard]] Async<Answer> call(Url peer, http::Request request, CallObserver* observer);
 
-  // The next piece of an answer's rest. `body` outlives the call; `worker` may be null.
-  [[nodiscard]] Async<std::optional<std::string>> next(const Worker* worker, http::Body* body);
+  // As http::pour(), for an answer's rest. `body` outlives the call; `worker` may be null.
+  [[nodiscard]] Async<bool> pour(const Worker* worker, http::Body* body, http::Taker take);
 
-  [[nodiscard]] Duration answer_limit() const { return answer_limit_; }
+  // For another wait that cut() should end.
+  [[nodiscard]] Async<> until_cut(Async<> waiting);
+
+  // Ends the calls that are waiting. Set SharedState::is_cutting first, which ends later ones.
+  void cut();
+
+  [[nodiscard]] Duration answer_limit() const { return shared_.options.answer_limit; }
 
  private:
   struct Waiting {
-    const Worker* worker;
-    SteadyTime patient_until;
-    std::shared_ptr<Interruption> interruption;
+    const Worker* worker;  // null if it cannot be lost
+    Duration patience;     // after its last bytes
+    std::shared_ptr<Interruption> interruption = std::make_shared<Interruption>();
+    SteadyTime heard_at = {};  // as of the last sweep
+    bool has_heard = true;     // since then
   };
 
   class Watch;
 
   template <class T>
-  Async<T> unless_lost(const Worker* worker, Duration patience, Async<T> operation);
+  Async<T> watched(const Watch* watch, Async<T> operation);
+  Async<Answer> exchange(Url peer, http::Request request, CallObserver* observer);
   void arm_sweep();
   void sweep();
 
   Clock& clock_;
   http::Transport& transport_;
-  const AgentToken& token_;
-  Duration answer_limit_;
+  const SharedState& shared_;
   std::list<Waiting> waiting_;
   std::optional<Clock::TimerId> sweep_timer_;
 };

@@ -83,7 +83,7 @@ Task<AttemptOrShortage> FrontendDispatcher::attempt(WorkerQuery query, SteadyTim
     holder.set_result(AttemptResult::kInconclusive);
   }
   distrusts_holders_ = false;
-  if (takes_turn()) co_return co_await send(std::move(plan));
+  if (takes_turn(plan.fleet)) co_return co_await send(std::move(plan));
   queued_holders_ = std::move(plan.holders);
   co_return std::unexpected(Shortage::kTurn);
 }
@@ -99,16 +99,16 @@ FrontendQuery FrontendDispatcher::plan_query(const WorkerQuery& query) const {
           .caution = breaks_ > 0 ? Caution::kAfterFailure : Caution::kNormal,
           .charge = is_free || queued_holders_ ? Charge::kFree : query.charge,
           .mode = has_own_pin || avoids_pins_ ? RouterMode::kOther
-                                              : services_.shared.options.frontend_router_mode};
+                                              : services_.shared.options.frontend_router_mode,
+          .tenant = query.tenant};
 }
 
-bool FrontendDispatcher::takes_turn() {
-  if (ticket_ || !has_fair_queue(services_.shared.options) ||
+bool FrontendDispatcher::takes_turn(const FrontendFleet& fleet) {
+  if (exchange_.ticket || !has_fair_queue(services_.shared.options) ||
       !inference::runs_model(exchange_.route->operation))
     return true;
   const Target& target = exchange_.target;
   const Tenant* tenant = exchange_.tenant.get();
-  const FrontendFleet fleet = frontend_fleet(*target.base, target.model.get());
   const placement::FairQueue::Request request{
       .tenant = tenant != nullptr ? tenant->name : target.name(),
       .weight = tenant != nullptr ? tenant->weight : 1,
@@ -116,9 +116,9 @@ bool FrontendDispatcher::takes_turn() {
       .tokens = static_cast<double>(inference::estimated_tokens(exchange_.prompt.size_bytes)),
       .has_caused_load = load_ != "hit",
       .running_max = fleet.model_window};
-  ticket_ = std::make_unique<FrontendQueue::Ticket>(services_, target.base->queue(), request,
-                                                    fleet.window);
-  return ticket_->has_turn();
+  exchange_.ticket = std::make_unique<FrontendQueue::Ticket>(services_, target.base->queue(),
+                                                             request, fleet.window);
+  return exchange_.ticket->has_turn();
 }
 
 // An agent replaces the outdated copy, or without a URI unloads it. Its holdings then end the
@@ -191,7 +191,8 @@ http::Request FrontendDispatcher::prepare(const FrontendPlan& plan) const {
 
 Task<Attempt> FrontendDispatcher::send(FrontendPlan plan) {
   const Url frontend = *services_.shared.options.frontend;
-  Result<Answer> answer = co_await services_.upstream.call(frontend, prepare(plan));
+  exchange_.record.set_stage(placement::Stage::kAtEngine);
+  Result<Answer> answer = co_await services_.upstream.call(frontend, prepare(plan), this);
   if (!answer) co_return lost_call(nullptr, answer.error());
 
   const http::Response& response = answer->response;

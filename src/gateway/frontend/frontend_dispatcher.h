@@ -16,14 +16,16 @@ namespace dynamod::gateway {
 class FrontendDispatcher final : public Dispatcher {
  public:
   FrontendDispatcher(DispatchServices& services, Exchange& exchange, TaskGroup& background)
-      : Dispatcher(services, exchange, background), ticket_(exchange.ticket) {}
+      : Dispatcher(services, exchange, background) {}
 
   [[nodiscard]] Task<AttemptOrShortage> attempt(WorkerQuery query, SteadyTime hold_end) override;
 
  private:
+  void on_sent() override { exchange_.drop_body_above(http::kSpareBodyPressureMax); }
+
   [[nodiscard]] FrontendQuery plan_query(const WorkerQuery& query) const;
   // Enters the fair queue once. Returns false if the request must wait there.
-  [[nodiscard]] bool takes_turn();
+  [[nodiscard]] bool takes_turn(const FrontendFleet& fleet);
   Task<Attempt> clear_conflicts(std::vector<WorkerPtr> workers, SteadyTime hold_end);
   // Returns the digest of the worker's copy, which may be "".
   Task<std::expected<std::string, Attempt>> ensure(WorkerPtr worker, SteadyTime hold_end);
@@ -36,7 +38,6 @@ class FrontendDispatcher final : public Dispatcher {
   [[nodiscard]] Attempt lost_call(WorkerPtr worker, const Error& error) const;
   void start_background(FrontendPlan& plan);
 
-  std::unique_ptr<FrontendQueue::Ticket>& ticket_;
   // While the request is queued, so that a hot adapter gains copies.
   std::optional<std::vector<Assignment>> queued_holders_;
   std::string load_ = "hit";

@@ -45,15 +45,16 @@ struct FrontendPlanner {
   }
 
   void add_holders() {
+    const TenantKey owner = retry_owner(model, query.tenant);
     const std::scoped_lock lock(base.mutex_);
-    if (query.charge == Charge::kRetry && !base.retries_.has_retry(now)) {
+    if (query.charge == Charge::kRetry && !base.retries_.has_retry(owner, now)) {
       plan.shortage = Shortage::kRetries;
       return;
     }
     choose_holders();
     if (plan.shortage) return;
-    if (query.charge == Charge::kRetry) base.retries_.spend(now);
-    if (query.charge == Charge::kNewRequest) base.retries_.note_request(now);
+    if (query.charge == Charge::kRetry) base.retries_.spend(owner, now);
+    if (query.charge == Charge::kNewRequest) base.retries_.note_request(owner, now);
   }
 
   void choose_holders() {
@@ -63,7 +64,7 @@ struct FrontendPlanner {
     if (!is_on_demand() && !plan.may_be_versioned && !steers) return;
     if (!(has_prefill ? add_pair() : add_holder(base.decode_, unnamed_workers(base.decode_)))) {
       // A worker without an agent, or one that reports nothing, may have the plain name.
-      if (is_on_demand() || (plan.may_be_versioned && !fleet.has_plain_names))
+      if (is_on_demand() || (plan.may_be_versioned && !plan.fleet.has_plain_names))
         plan.shortage = Shortage::kWorkers;
       plan.digest.clear();
       surplus = std::exchange(plan.holders, {});
@@ -90,7 +91,8 @@ struct FrontendPlanner {
 
   [[nodiscard]] Wanted wanted() const {
     return wanted_of(model, {.holders = is_on_demand() ? query.holders : Holders::kLoadedOnly,
-                             .prompt = steers ? query.prompt : &kNoPrompt});
+                             .prompt = steers ? query.prompt : &kNoPrompt,
+                             .tenant = query.tenant});
   }
 
   // The content of an OnDemand version is pinned, and a worker need not have it yet.
@@ -185,7 +187,6 @@ struct FrontendPlanner {
   const FrontendQuery& query;
   const Clock& clock;
   FrontendPlan& plan;
-  FrontendFleet fleet = frontend_fleet(base, nullptr);
   SteadyTime now = clock.now();
   bool steers = false;
   bool has_trial = false;
@@ -198,7 +199,8 @@ FrontendPlan plan_for_frontend(const Router& router, const Target& target,
   if (target.model) plan.rival_base = router.rival_base(*target.model);
   if (!plan.rival_base.empty()) return plan;
   FrontendPlanner planner{target.model.get(), *target.base, target.is_canary(), query, clock, plan};
-  plan.may_be_versioned = target.model && planner.fleet.has_versioned_names;
+  plan.fleet = frontend_fleet(*target.base, target.model.get());
+  plan.may_be_versioned = target.model && plan.fleet.has_versioned_names;
   if (!target.model || target.is_canary()) {
     planner.add_holders();
     return plan;

@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "gateway/frontend/frontend_fleet.h"
 #include "gateway/options.h"
 #include "gateway/router.h"
 
@@ -20,6 +21,7 @@ struct FrontendQuery {
   Caution caution = Caution::kNormal;  // kAfterFailure pins the request, if the mode allows that
   Charge charge = Charge::kNewRequest;
   RouterMode mode = RouterMode::kOther;
+  TenantKey tenant = 0;
 };
 
 struct FrontendPlan {
@@ -38,6 +40,7 @@ struct FrontendPlan {
   std::string digest;             // of the holders' copies, if they have a versioned name
   std::vector<Assignment> extra_copies;  // for a hot adapter; the request does not wait for them
   std::vector<WorkerPtr> use_reports;
+  FrontendFleet fleet;
 };
 
 // `clock` outlives the plan's assignments.

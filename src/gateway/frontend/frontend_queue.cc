@@ -63,8 +63,7 @@ void FrontendQueue::Ticket::release(std::uint64_t output_tokens) {
   const SteadyTime now = context_.clock.now();
   const std::scoped_lock lock(queue_->mutex_);
   if (state_ != State::kWaiting && state_ != State::kAdmitted) return;
-  placement::FairQueue::charge(entry_,
-                               placement::kOutputTokenWeight * static_cast<double>(output_tokens));
+  queue_->queue_.charge(entry_, placement::kOutputTokenWeight * static_cast<double>(output_tokens));
   is_asleep_ = false;
   queue_->remove(*this, State::kReleased, now);
   queue_->start_requests(now);

@@ -1,4 +1,5 @@
-// Pieces pass one at a time, so a slow client slows its worker and fills no buffer.
+// A piece passes from the read to the write by calls, and needs no allocation. A slow client slows
+// its worker and fills no buffer.
 #include "gateway/requests/answer_body.h"
 
 #include <optional>
@@ -14,7 +15,7 @@ namespace dynamod::gateway {
 
 namespace {
 
-class AnswerBody final : public http::Body {
+class AnswerBody final : public http::PouringBody {
  public:
   AnswerBody(UpstreamClient& upstream, Answer answer, bool is_stream,
              std::optional<inference::ModelRewriter> rewriter, std::unique_ptr<Exchange> exchange)
@@ -23,24 +24,32 @@ class AnswerBody final : public http::Body {
         answer_(std::move(answer)),
         rewriter_(std::move(rewriter)) {
     if (is_stream) framer_.emplace();
-    unsent_ = pass(std::exchange(answer_.start, {}));
+    if (!is_stream) exchange_->keep_alive = nullptr;
+    unsent_ = std::exchange(answer_.start, {});
+    pass();
     if (!answer_.rest) unsent_ += end();
   }
 
-  Async<std::optional<std::string>> next() override {
-    while (unsent_.empty() && phase_ == Phase::kOpen) {
-      Result<std::optional<std::string>> piece =
-          co_await upstream_.next(answer_.worker.get(), answer_.rest.get());
-      if (piece && *piece) {
-        unsent_ = pass(**std::move(piece));
-      } else {
-        unsent_ = piece ? end() : break_off(piece.error());
-      }
+  Async<bool> pour(http::Taker take) override {
+    CO_TRY(http::Flow flow, hand_over(take));
+    if (flow == http::Flow::kGoOn && phase_ == Phase::kOpen) {
+      http::Taker relay = [this, &take](std::string_view bytes) {
+        unsent_ = bytes;
+        pass();
+        return hand_over(take);
+      };
+      const Result<bool> has_ended =
+          co_await upstream_.pour(answer_.worker.get(), answer_.rest.get(), std::move(relay));
+      if (has_ended == false) co_return false;
+      unsent_ = has_ended ? end() : break_off(has_ended.error());
+      CO_TRY(flow, hand_over(take));
     }
-    if (!unsent_.empty()) co_return std::exchange(unsent_, {});
-    if (phase_ == Phase::kEnded) co_return std::nullopt;
+    if (flow == http::Flow::kPause) co_return false;
+    if (phase_ == Phase::kEnded) co_return true;
     co_return fail(Error::Kind::kMayHaveArrived, stream_broken().message);
   }
+
+  [[nodiscard]] bool has_begun() const override { return !unsent_.empty(); }
 
   [[nodiscard]] std::optional<std::uint64_t> size() const override {
     if (phase_ != Phase::kEnded) return std::nullopt;
@@ -50,17 +59,23 @@ class AnswerBody final : public http::Body {
  private:
   enum class Phase : std::uint8_t { kOpen, kEnded, kBroken };
 
-  // Every byte from upstream goes through here.
-  std::string pass(std::string bytes) {
-    if (bytes.empty()) return bytes;
-    if (rewriter_) bytes = rewriter_->put(std::move(bytes));
-    if (framer_) bytes = framer_->put(std::move(bytes));
-    exchange_->record.read_usage(bytes);
-    if (!framer_) return bytes;
-    const int status = inference::status_of_events(bytes);
+  // Every byte from upstream goes through here, in unsent_.
+  void pass() {
+    if (rewriter_) unsent_ = rewriter_->put(std::move(unsent_));
+    if (framer_) unsent_ = framer_->put(std::move(unsent_));
+    if (!unsent_.empty()) exchange_->record.read_usage(unsent_);
+    if (!framer_) return;
+    if (exchange_->keep_alive) exchange_->keep_alive->note_output(framer_->is_between_events());
+    const int status = inference::status_of_events(unsent_);
     if (status >= 400) exchange_->record.note_error_event(status);
     if (inference::is_engine_error(status)) revise_result(AttemptResult::kInterrupted);
-    return bytes;
+  }
+
+  Result<http::Flow> hand_over(const http::Taker& take) {
+    if (unsent_.empty()) return http::Flow::kGoOn;
+    Result<http::Flow> flow = take(unsent_);
+    http::recycle(unsent_);
+    return flow;
   }
 
   // Both return the last bytes.
@@ -72,12 +87,14 @@ class AnswerBody final : public http::Body {
 
   std::string break_off(const Error& cause) {
     exchange_->record.break_answer();
-    // The limit is the gateway's own, and a slow engine is not sick.
-    const bool is_late = cause.kind == Error::Kind::kTimeout;
-    revise_result(is_late ? AttemptResult::kInconclusive : AttemptResult::kInterrupted);
-    const ApiError error =
-        is_late ? upstream_timed_out(peer_name(answer_.worker.get()), upstream_.answer_limit())
-                : stream_broken();
+    ApiError error = stream_broken();
+    if (cause.kind == Error::Kind::kCancelled) error = stream_cut();
+    if (cause.kind == Error::Kind::kTimeout)
+      error = upstream_timed_out(peer_name(answer_.worker.get()), upstream_.answer_limit());
+    // Those two are the gateway's own doing, and a slow engine is not sick.
+    const bool is_ours =
+        cause.kind == Error::Kind::kCancelled || cause.kind == Error::Kind::kTimeout;
+    revise_result(is_ours ? AttemptResult::kInconclusive : AttemptResult::kInterrupted);
     const inference::Route& route = *exchange_->route;
     close(Phase::kBroken);
     return framer_ ? framer_->fail(inference::error_event(route, error)) : "";

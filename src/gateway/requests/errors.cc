@@ -236,6 +236,31 @@ ApiError too_many_held() {
           .retry_after = kRetryAfter};
 }
 
+ApiError wait_too_long(Duration patience) {
+  return {.status = 429,
+          .code = "overloaded",
+          .message = fmt::format("The workers are overloaded. This tenant's clients give up after "
+                                 "about {:.1f} s, and this request would take longer. Try again "
+                                 "later, or raise the client's timeout.",
+                                 to_seconds(patience)),
+          .retry_after = std::max<Duration>(kRetryAfter, patience / 2)};
+}
+
+ApiError cannot_resend(std::string_view cause) {
+  return {
+      .status = 503,
+      .code = "worker_failed",
+      .message = fmt::format("The request was not answered: {}. The gateway is short of memory, "
+                             "and has not kept it for another worker. Send it again.",
+                             cause),
+      .retry_after = kRetryAfter};
+}
+
+ApiError version_replaced(std::string_view name) {
+  return {503, "version_replaced",
+          fmt::format("The model `{}` was updated while the request waited. Send it again.", name)};
+}
+
 ApiError upstream_failed(std::string_view cause) {
   return {502, "worker_failed",
           fmt::format("The request failed several times before its answer began: {}.", cause)};
@@ -264,6 +289,10 @@ ApiError upstream_timed_out(std::string_view peer, Duration limit) {
 
 ApiError stream_broken() {
   return {502, "worker_failed", "The worker failed during the answer, which is incomplete."};
+}
+
+ApiError stream_cut() {
+  return {503, "gateway_stopped", "The gateway stopped during the answer, which is incomplete."};
 }
 
 }  // namespace dynamod::gateway

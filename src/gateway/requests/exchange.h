@@ -6,8 +6,9 @@
 #include <string>
 #include <utility>
 
+#include "gateway/requests/keep_alive.h"
 #include "gateway/requests/request_record.h"
-#include "http/body/body_budget.h"
+#include "http/body/memory_budget.h"
 #include "http/buffered_body.h"
 #include "protocol/inference/request_body.h"
 #include "protocol/inference/routes.h"
@@ -43,14 +44,28 @@ struct Exchange {
   // Whether only an engine that honours the salt on the route may answer.
   [[nodiscard]] bool needs_salt() const { return is_isolated() && !tenant->allows_shared_cache; }
 
+  // A peer has the body. If memory is short, the request gives up its further attempts.
+  void drop_body_above(double pressure) {
+    if (body_memory.pressure() < pressure) return;
+    is_body_dropped = true;
+    body = {};
+    body_memory = {};
+  }
+
+  [[nodiscard]] bool can_send() const { return !is_body_dropped; }
+
+  [[nodiscard]] bool has_sent_head() const { return keep_alive && keep_alive->has_sent_head(); }
+
   http::Request request;          // without its body, once that is read
   const inference::Route* route;  // null unless the path is an engine's
   RequestRecord record;
-  TenantPtr tenant;  // null if the gateway has no keys
+  TenantPtr tenant;          // null if the gateway has no keys
+  http::Reservation memory;  // for the open request
 
   // Both are released when the answer begins.
-  http::Reservation memory;
+  http::Reservation body_memory;
   http::BufferedBody body;
+  bool is_body_dropped = false;
   std::optional<inference::BodyField> model_field;  // only in front of Dynamo
 
   Target target;             // an attempt may change its version
@@ -60,6 +75,7 @@ struct Exchange {
   inference::UsageEvent usage_event = inference::UsageEvent::kKept;
 
   std::unique_ptr<FrontendQueue::Ticket> ticket;  // null unless it passes the fair queue here
+  std::unique_ptr<KeepAlive> keep_alive;          // null unless it is a stream
 };
 
 }  // namespace dynamod::gateway

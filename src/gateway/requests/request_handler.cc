@@ -61,6 +61,11 @@ http::Response answer_models(const Router& router, const Exchange& exchange) {
   return target ? describe_model(*target, tenant.get()) : respond(api, target.error());
 }
 
+// Without keys, the tenant is the model, which only the body names.
+std::string_view owner_of(const Exchange& exchange) {
+  return exchange.tenant ? std::string_view(exchange.tenant->name) : "";
+}
+
 std::optional<ApiError> admit_tenant(Exchange& exchange, Upstream upstream) {
   if (!exchange.tenant) return std::nullopt;
   if (auto refusal = exchange.record.admit_tenant(*exchange.tenant)) return refusal;
@@ -116,8 +121,8 @@ RequestHandler::RequestHandler(const Context& context, SharedState& shared,
                                http::Transport& transport)
     : shared_(shared),
       metrics_(context.metrics),
-      bodies_(context, shared.bodies, shared.options.hold_limit, shared.options.body_bytes_max),
-      upstream_(context.clock, transport, shared.agent_token, shared.options.answer_limit),
+      bodies_(context, shared.memory, shared.options.hold_limit, shared.options.body_bytes_max),
+      upstream_(context.clock, transport, shared),
       services_{context, shared, upstream_, metrics_},
       background_(context.executor) {}
 
@@ -127,9 +132,8 @@ Async<http::Response> RequestHandler::handle(http::Request request) {
   std::optional<http::Response> own = on_head(*exchange);
   if (!own) {
     const std::optional<std::uint64_t> length = http::content_length(exchange->request.headers);
-    const std::string_view owner = exchange->tenant ? std::string_view(exchange->tenant->name) : "";
     Result<http::ReadBody> body =
-        co_await bodies_.read(std::move(exchange->request.body), length, owner);
+        co_await bodies_.read(std::move(exchange->request.body), length, owner_of(*exchange));
     if (const auto read = on_body(*exchange, std::move(body)); !read)
       own = respond(exchange->api(), read.error());
   }
@@ -139,10 +143,33 @@ Async<http::Response> RequestHandler::handle(http::Request request) {
   const std::unique_ptr<Dispatcher> dispatcher = make_dispatcher(*exchange);
   Attempts attempts(services_, *exchange, *dispatcher);
   Answer answer = co_await attempts.run();
+  if (exchange->has_sent_head()) co_await fit_to_early_head(exchange.get(), &answer);
   co_return on_answer(std::move(exchange), std::move(answer));
 }
 
-std::optional<http::Response> RequestHandler::on_head(Exchange& exchange) const {
+void RequestHandler::cut() {
+  shared_.is_cutting = true;
+  upstream_.cut();
+}
+
+ApiError RequestHandler::shed_for_memory() {
+  metrics_.shed_for_memory.add();
+  return inference::unreadable_body(http::out_of_memory());
+}
+
+// The status and the headers stay for the record, and the server sends only the body.
+Task<> RequestHandler::fit_to_early_head(const Exchange* exchange, Answer* answer) {
+  const Result<std::string> own =
+      co_await http::read_all(std::move(answer->response.body), SIZE_MAX);
+  const std::optional<ApiError> error =
+      exchange->keep_alive->mismatch(*answer, own.value_or("") + answer->start);
+  if (!error) co_return;
+  answer->rest = nullptr;
+  answer->response.status = error->status;
+  answer->response.body = http::text_body(inference::error_event(*exchange->route, *error));
+}
+
+std::optional<http::Response> RequestHandler::on_head(Exchange& exchange) {
   const http::Request& request = exchange.request;
   const std::string_view path = request.path();
   const Api api = exchange.api();
@@ -164,11 +191,15 @@ std::optional<http::Response> RequestHandler::on_head(Exchange& exchange) const 
   if (exchange.route == nullptr) return answer_models(shared_.router, exchange);
   if (const std::optional<ApiError> refusal = admit_tenant(exchange, upstream_of(shared_.options)))
     return respond(api, *refusal);
+  auto memory = shared_.memory.try_admit_request(owner_of(exchange));
+  if (!memory) return respond(api, shed_for_memory());
+  exchange.memory = *std::move(memory);
   return std::nullopt;
 }
 
 std::expected<void, ApiError> RequestHandler::on_body(Exchange& exchange,
-                                                      Result<http::ReadBody> body) const {
+                                                      Result<http::ReadBody> body) {
+  if (!body && body.error().kind == Error::Kind::kRateLimited) metrics_.shed_for_memory.add();
   if (!body) return std::unexpected(inference::unreadable_body(body.error()));
   if (!inference::response_id_in(exchange.request.path()).empty())
     return find_stored_response(shared_.router, exchange);
@@ -177,6 +208,11 @@ std::expected<void, ApiError> RequestHandler::on_body(Exchange& exchange,
       inference::scan_request(route, exchange.request.headers, body->bytes));
   const inference::Session session = inference::find_session(exchange.request.headers, facts);
   CHECK_OK(choose_target(exchange, facts, session));
+  if (!exchange.tenant) {
+    const std::string& owner = exchange.target.name();
+    if (!exchange.memory.assign_to(owner)) return std::unexpected(shed_for_memory());
+    (void)body->reservation.assign_to(owner);
+  }
 
   inference::BodyEdit edit;
   TRY(edit.previous_response, find_previous_response(shared_.router, exchange, facts));
@@ -190,6 +226,7 @@ std::expected<void, ApiError> RequestHandler::on_body(Exchange& exchange,
   if (inference::runs_model(route.operation)) {
     if (auto refusal = exchange.record.reserve_tokens(exchange.prompt.size_bytes))
       return std::unexpected(*std::move(refusal));
+    if (auto refusal = exchange.record.join_queue()) return std::unexpected(*std::move(refusal));
   }
   if (shared_.options.frontend) {
     exchange.model_field = facts.model;
@@ -197,7 +234,9 @@ std::expected<void, ApiError> RequestHandler::on_body(Exchange& exchange,
       CHECK_OK(salt_for_frontend(exchange, shared_.options.frontend_version, edit));
   }
   exchange.streams_first_token = inference::streams_first_token(route, facts);
-  exchange.memory = std::move(body->reservation);
+  exchange.keep_alive =
+      KeepAlive::start(services_.clock, shared_.options, exchange, facts.is_stream);
+  exchange.body_memory = std::move(body->reservation);
   exchange.body = inference::edit_body(route, facts, edit, body->bytes);
   return {};
 }
@@ -224,7 +263,7 @@ std::unique_ptr<Dispatcher> RequestHandler::make_dispatcher(Exchange& exchange) 
 
 http::Response RequestHandler::on_answer(std::unique_ptr<Exchange> exchange, Answer answer) {
   exchange->body = {};
-  exchange->memory = {};
+  exchange->body_memory = {};
   exchange->prompt = {};
   http::Headers& headers = answer.response.headers;
   remove_hop_by_hop(headers);

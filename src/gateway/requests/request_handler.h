@@ -27,16 +27,22 @@ class RequestHandler final : public http::Handler {
 
   [[nodiscard]] Async<http::Response> handle(http::Request request) override;
 
+  // The drain limit has passed: every request ends now, with an error that its client can read.
+  void cut();
+
   // Call after the last request, before destruction.
   Task<> stop() { return background_.stop(); }
 
  private:
   // Returns nothing if the request goes on.
-  [[nodiscard]] std::optional<http::Response> on_head(Exchange& exchange) const;
+  [[nodiscard]] std::optional<http::Response> on_head(Exchange& exchange);
   [[nodiscard]] std::expected<void, ApiError> on_body(Exchange& exchange,
-                                                      Result<http::ReadBody> body) const;
+                                                      Result<http::ReadBody> body);
   [[nodiscard]] http::Response on_answer(std::unique_ptr<Exchange> exchange, Answer answer);
 
+  [[nodiscard]] ApiError shed_for_memory();
+  // Makes an answer that cannot follow the head that was sent into an error event.
+  [[nodiscard]] static Task<> fit_to_early_head(const Exchange* exchange, Answer* answer);
   [[nodiscard]] std::expected<void, ApiError> choose_target(
       Exchange& exchange, const inference::RequestFacts& facts,
       const inference::Session& session) const;

@@ -95,10 +95,10 @@ TEST_F(RequestHandlerTest, LargeBodiesTakeTurnsWithinTheBudget) {
   for (int count = 0; count < 6; ++count) calls.push_back(&begin(upload(3 * kMiB / 2)));
   std::size_t most = 0;
   loop.run_until([&] {
-    most = std::max(most, gateway_->shared().bodies.used());
+    most = std::max(most, gateway_->shared().memory.used_by_bodies());
     return std::ranges::all_of(calls, &ClientCall::is_done);
   });
-  EXPECT_EQ(most, 3 * kMiB);
+  EXPECT_EQ(most, (3 * kMiB) + (4 * http::kSmallBodyBytesMax)) << "two, and the starts of four";
   for (const ClientCall* call : calls) EXPECT_EQ(call->status, 200);
   EXPECT_EQ(agent_.seen.back().body.size(), 3 * kMiB / 2);
 }
@@ -109,7 +109,7 @@ TEST_F(RequestHandlerTest, ABodyWithoutALengthKeepsOnlyWhatItUses) {
   request.headers = {};
   ClientCall& call = begin(std::move(request));
   propagate();
-  EXPECT_EQ(gateway_->shared().bodies.used(), kMiB + 5);
+  EXPECT_EQ(gateway_->shared().memory.used_by_bodies(), kMiB + 5);
   EXPECT_EQ(finish(call).status, 200);
 }
 
@@ -130,10 +130,10 @@ TEST_F(RequestHandlerTest, AFullShareDelaysOnlyBodiesOfItsClass) {
   EXPECT_EQ(send(upload(2 * kMiB)).status, 200);
 }
 
-TEST_F(RequestHandlerTest, AnUploadThatStallsEarlyReservesNothing) {
+TEST_F(RequestHandlerTest, AnUploadThatStallsEarlyReservesOnlyItsStart) {
   stall(kMiB, 64 * kKiB);
   propagate();
-  EXPECT_EQ(gateway_->shared().bodies.used(), 0);
+  EXPECT_EQ(gateway_->shared().memory.used_by_bodies(), 64 * kKiB);
   EXPECT_EQ(send(upload(kMiB)).took, seconds(0));
 }
 

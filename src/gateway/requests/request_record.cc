@@ -9,6 +9,7 @@
 #include "base/seconds.h"
 #include "base/text/utf8.h"
 #include "gateway/attempts/retry_policy.h"
+#include "gateway/requests/errors.h"
 
 namespace dynamod::gateway {
 
@@ -26,6 +27,11 @@ std::vector<double> latency_buckets() {
 
 std::string loggable(std::string_view text) {
   return std::string(cut_utf8(text, kLoggedBytesMax));
+}
+
+CounterMetric shed_metric(Metrics& metrics, const char* cause) {
+  return metrics.counter("dynamod_gateway_shed_requests_total",
+                         "Requests that were refused at once under overload.", {{"cause", cause}});
 }
 
 CounterMetric token_metric(Metrics& metrics, const char* kind) {
@@ -61,6 +67,8 @@ Outcome outcome_of(int status, std::string_view refusal) {
 RequestMetrics::RequestMetrics(Metrics& metrics)
     : retries(metrics.counter("dynamod_gateway_retries_total",
                               "Attempts that failed or were refused before the first byte.")),
+      shed_for_memory(shed_metric(metrics, "memory")),
+      shed_for_patience(shed_metric(metrics, "patience")),
       input_tokens(token_metric(metrics, "input")),
       cached_tokens(token_metric(metrics, "cached")),
       output_tokens(token_metric(metrics, "output")),
@@ -106,6 +114,8 @@ RequestRecord::RequestRecord(const Context& context, SharedState& shared, Reques
 
 RequestRecord::~RequestRecord() {
   const Duration duration = context_.clock.now() - started_;
+  if (outcome_ == Outcome::kCancelled && shared_.is_cutting) outcome_ = Outcome::kInterrupted;
+  if (stage_ == placement::Stage::kQueued) set_stage(placement::Stage::kHeld);
   metrics_.in_flight.add(-1);
   metrics_.requests[static_cast<std::size_t>(outcome_)].add();
   if (outcome_ == Outcome::kOk) metrics_.duration.observe(to_seconds(duration));
@@ -127,14 +137,15 @@ RequestRecord::~RequestRecord() {
   if (usage.audio_seconds > 0) metrics_.audio_seconds.add(static_cast<double>(usage.audio_seconds));
   if (charge_) {
     const auto first_byte = has_begun_well_ ? std::optional(first_byte_) : std::nullopt;
-    charge_->finish({has_failed, usage, first_byte}, started_ + duration);
+    charge_->finish({has_failed, usage, first_byte, outcome_ == Outcome::kCancelled, queued_},
+                    started_ + duration);
   }
   if (line_) log(duration, usage);
 }
 
 inference::Usage RequestRecord::take_usage() {
   if (!prompt_bytes_) return {};
-  if (is_at_worker_)
+  if (stage_ == placement::Stage::kAtEngine)
     return {.input = inference::estimated_tokens(*prompt_bytes_), .is_estimate = true};
   if (!usage_) return {};
   if (outcome_ == Outcome::kOk) usage_->finish();
@@ -156,6 +167,23 @@ std::optional<inference::ApiError> RequestRecord::reserve_tokens(std::uint64_t p
   prompt_bytes_ = prompt_bytes;
   if (!charge_) return std::nullopt;
   return charge_->reserve(inference::estimated_tokens(prompt_bytes), context_.clock.now());
+}
+
+std::optional<inference::ApiError> RequestRecord::join_queue() {
+  DYN_ASSERT(charge_ && base_);
+  const std::optional<Duration> patience = charge_->join_queue(base_->name(), context_.clock.now());
+  if (!patience) return std::nullopt;
+  metrics_.shed_for_patience.add();
+  return wait_too_long(*patience);
+}
+
+void RequestRecord::set_stage(placement::Stage stage) {
+  if (stage == placement::Stage::kQueued || stage_ == placement::Stage::kQueued) {
+    const SteadyTime now = context_.clock.now();
+    if (stage_ == placement::Stage::kQueued) queued_ += now - queued_since_;
+    queued_since_ = now;
+  }
+  stage_ = stage;
 }
 
 void RequestRecord::name_model(std::string_view name, const Target* target) {
@@ -200,6 +228,11 @@ VersionUsage* RequestRecord::version_usage() const {
   return serving_ == Serving::kCanary ? &adapter_->canary : &adapter_->stable;
 }
 
+void RequestRecord::send_early_head(http::Headers& headers) {
+  if (charge_) charge_->add_headers(context_.clock.now(), headers);
+  if (line_) line_->status = 200;
+}
+
 void RequestRecord::begin_answer(http::Response& response) {
   http::Headers& headers = response.headers;
   first_byte_ = context_.clock.now() - started_;
@@ -208,6 +241,7 @@ void RequestRecord::begin_answer(http::Response& response) {
   if (charge_ && charge_->refusal()) answered_ = Outcome::kLimited;
   has_begun_well_ = answered_ == Outcome::kOk;
   if (has_begun_well_) {
+    if (charge_) charge_->note_first_byte(started_ + first_byte_);
     metrics_.first_byte.observe(to_seconds(first_byte_));
     VersionUsage* usage = version_usage();
     if (usage != nullptr) usage->observe_first_token(first_byte_ - lost_on_canary_);
@@ -220,7 +254,7 @@ void RequestRecord::begin_answer(http::Response& response) {
     if (adapter_ && index > 0) ++adapter_->misses;
   }
   if (!line_) return;
-  line_->status = response.status;
+  if (line_->status == 0) line_->status = response.status;
   line_->worker = headers.get(placement::kWorkerHeader);
   line_->load = loggable(load);
   line_->digest = loggable(headers.get(placement::kDigestHeader));

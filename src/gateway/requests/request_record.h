@@ -10,6 +10,7 @@
 #include "base/context.h"
 #include "gateway/shared_state.h"
 #include "http/message.h"
+#include "protocol/placement/stage.h"
 
 namespace dynamod::gateway {
 
@@ -43,6 +44,8 @@ struct RequestMetrics {
   std::vector<CounterMetric> loads;            // hit, disk, fetch
   std::vector<CounterMetric> failed_attempts;  // by AttemptResult
   CounterMetric retries;
+  CounterMetric shed_for_memory;
+  CounterMetric shed_for_patience;
   CounterMetric input_tokens;
   CounterMetric cached_tokens;
   CounterMetric output_tokens;
@@ -70,13 +73,18 @@ class RequestRecord {
   // For a request that runs the model. Returns an error if its tenant has no tokens left.
   [[nodiscard]] std::optional<inference::ApiError> reserve_tokens(std::uint64_t prompt_bytes);
 
+  // Also for such a request. Returns an error if its client would probably give up first.
+  [[nodiscard]] std::optional<inference::ApiError> join_queue();
+
   // Of its tenant, in flight when it arrived.
   [[nodiscard]] std::uint64_t earlier_requests() const {
     return charge_ ? charge_->earlier_requests() : 0;
   }
 
-  // While this is set, a request that is abandoned is taken to have cost its prompt.
-  void set_at_worker(bool is_at_worker) { is_at_worker_ = is_at_worker; }
+  // A request that is abandoned at kAtEngine is taken to have cost its prompt.
+  void set_stage(placement::Stage stage);
+
+  [[nodiscard]] placement::Stage stage() const { return stage_; }
 
   // The version that the request is for from now on. Ignored for a base model.
   void set_version(const Target& target);
@@ -84,6 +92,8 @@ class RequestRecord {
   void fail_canary();
   // The value of placement::kVersionHeader, or "" if no version was chosen.
   [[nodiscard]] std::string_view version() const;
+  // A head with status 200 goes out before the answer. Adds the headers of the tenant's limits.
+  void send_early_head(http::Headers& headers);
   // The response is about to be sent. Adds the headers of the tenant's limits.
   void begin_answer(http::Response& response);
 
@@ -135,7 +145,9 @@ class RequestRecord {
   Outcome answered_ = Outcome::kCancelled;
   Outcome outcome_ = Outcome::kCancelled;
   bool is_adapter_ = false;
-  bool is_at_worker_ = false;
+  placement::Stage stage_ = placement::Stage::kHeld;
+  SteadyTime queued_since_ = {};
+  Duration queued_ = {};
   bool has_begun_well_ = false;
   std::optional<std::uint64_t> prompt_bytes_;  // set if the request runs the model
   std::optional<inference::UsageReader> usage_;

@@ -243,7 +243,7 @@ TEST_F(TenantsTest, ANamedTenantCannotNameACachedImage) {
 TEST_F(TenantsTest, OneTenantsWaitingBodiesDoNotKeepAnothersFromBeingRead) {
   const std::string body = R"({"prompt":")" + std::string(std::size_t{1000} << 10, 'a') + "\"}";
   std::vector<http::Reservation> flood;
-  while (auto reserved = gateway_->shared().bodies.try_reserve(body.size(), "rival"))
+  while (auto reserved = gateway_->shared().memory.try_reserve(body.size(), "rival"))
     flood.push_back(*std::move(reserved));
   EXPECT_EQ(send(as("small", post(body))).status, 200);
   EXPECT_EQ(send(as("rival", post(body))).error("code"), "queue_full");

@@ -66,15 +66,29 @@ TEST(Breaker, CountsOnlyTheFaultsSinceTheLastSuccess) {
 TEST(RetryBudget, IsABurstPlusAShareOfRequestsPlusARate) {
   RetryBudget budget;
   const auto retries_after = [&budget](int requests, SteadyTime now) {
-    for (int count = 0; count < requests; ++count) budget.note_request(now);
+    for (int count = 0; count < requests; ++count) budget.note_request(1, now);
     int retries = 0;
-    for (; budget.has_retry(now); ++retries) budget.spend(now);
+    for (; budget.has_retry(1, now); ++retries) budget.spend(1, now);
     return retries;
   };
   EXPECT_EQ(retries_after(10'000, kStart), 100);
   EXPECT_EQ(retries_after(100, kStart), 20);
   EXPECT_EQ(retries_after(0, kStart + 3s), 30);
   EXPECT_EQ(retries_after(0, kStart + 1h), 100);
+}
+
+TEST(RetryBudget, ATenantKeepsTheShareOfItsOwnRequests) {
+  RetryBudget budget;
+  while (budget.has_retry(1, kStart)) budget.spend(1, kStart);
+  int retries = 0;
+  for (int request = 0; request < 100; ++request) {
+    budget.note_request(2, kStart);
+    while (budget.has_retry(1, kStart)) budget.spend(1, kStart);
+    if (request % 5 != 0 || !budget.has_retry(2, kStart)) continue;
+    budget.spend(2, kStart);
+    ++retries;
+  }
+  EXPECT_EQ(retries, 20);
 }
 
 }  // namespace

@@ -89,6 +89,7 @@ struct Candidate {
   Affinity affinity = {};
   Health health = {};
   bool is_excluded = false;     // for this request, which may have tried it already
+  bool is_full = false;         // a new copy would evict another
   HeldVersion* held = nullptr;  // for a holder of an adapter; the choice does not read it
 };
 

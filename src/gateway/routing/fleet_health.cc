@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <array>
+#include <utility>
 
 #include <boost/container_hash/hash.hpp>
 
@@ -47,24 +48,27 @@ std::string_view to_string(SickReason reason) {
   return kSickWords.at(static_cast<std::size_t>(reason));
 }
 
-ModelKey model_key(const placement::Version& version) {
-  if (version.uid.empty()) return {};
+ModelKey model_key(const placement::Version& version, TenantKey tenant) {
+  if (version.uid.empty()) return {.tenant = tenant};
   const std::hash<std::string> hash;
   std::size_t all = 0;
   for (const std::string* text :
        {&version.uid, &version.source, &version.revision, &version.digest})
     boost::hash_combine(all, hash(*text));
-  return {hash(version.uid), all};
+  return {hash(version.uid), all, tenant};
 }
 
 void FleetHealth::assess(ModelKey model, Caution caution, SteadyTime now,
                          std::span<Candidate> workers) const {
   for (const auto& [id, trouble] : workers_) {
-    const std::uint64_t limit = trouble.failures.is_wide ? kFaultsUntilExcluded : UINT64_MAX;
+    const bool is_wide =
+        trouble.failures.is_wide && trouble.failures.witnesses.concern(model.tenant);
+    const std::uint64_t limit = is_wide ? kFaultsUntilExcluded : UINT64_MAX;
     Health one{.serving = standing_of(trouble.requests, limit, caution, now),
                .is_busy = now < trouble.busy_until,
                .is_trial_due = !trouble.requests.is_closed()};
-    if (const auto failing = trouble.models.find(model.version); failing != trouble.models.end()) {
+    const auto failing = trouble.models.find(model.version);
+    if (failing != trouble.models.end() && failing->second.witnesses.concern(model.tenant)) {
       const Breaker& breaker = failing->second.breaker;
       one.serving = std::max(one.serving, standing_of(breaker, kFaultsUntilExcluded, caution, now));
       one.is_trial_due = one.is_trial_due || !breaker.is_closed();
@@ -91,7 +95,8 @@ std::optional<Sickness> FleetHealth::sickness(WorkerId id, SteadyTime now) const
     return !breaker.is_closed() && !breaker.is_trial_overdue(now);
   };
   for (const auto& [key, model] : trouble.models) {
-    if (is_current(model.breaker)) return Sickness{SickReason::kModelErrors, model.adapter};
+    if (is_current(model.breaker) && model.witnesses.are_confirmed)
+      return Sickness{SickReason::kModelErrors, model.adapter};
   }
   if (is_current(trouble.loads)) return Sickness{SickReason::kLoadErrors};
   return std::nullopt;
@@ -135,6 +140,11 @@ void FleetHealth::end(const Visit& visit, AttemptResult result, std::string_view
       trouble.apply(visit, visit.is_trial ? Event::kTrialPasses : Event::kSuccess, now);
       trouble.failures = trouble.faults = {};
       trouble.interruptions = {};
+      // The answer may overtake the agent's report of it. If the agent stays suspicious, as it does
+      // of one stuck rank, further answers change nothing.
+      if (trouble.is_suspect && visit.began_at < trouble.suspect_since &&
+          !std::exchange(trouble.has_answered_as_suspect, true))
+        trouble.is_suspect = false;
       return;
     case AttemptResult::kLoadFailed:
       trouble.loads.apply(Event::kFailure, now);
@@ -199,7 +209,8 @@ void FleetHealth::on_interrupted(const Visit& visit, std::string_view adapter,
     return last.answered_at >= run.since && last.interrupted_at < run.since;
   };
   const bool is_due = run.count >= kFaultsUntilExcluded && run.spread.is_wide &&
-                      ejected() < ejected_max && std::ranges::any_of(last_, is_sound);
+                      run.spread.witnesses.are_confirmed && ejected() < ejected_max &&
+                      std::ranges::any_of(last_, is_sound);
   if (trouble.requests.is_closed() && !is_due) return;
   trouble.requests.apply(Event::kFailure, now);
   apply_verdict(trouble.requests, visit, Verdict::kWorkersFault, 1, now);
@@ -215,6 +226,9 @@ void FleetHealth::judge(const Visit& visit, AttemptResult result, Verdict verdic
     if (apply_verdict(trouble.loads, visit, verdict, 1, now))
       trouble.loads.apply(Event::kOpen, now);
   } else {
+    const auto failing = trouble.models.find(visit.model.version);
+    if (verdict == Verdict::kWorkersFault && failing != trouble.models.end())
+      failing->second.witnesses.are_confirmed = true;
     judge_model(trouble.find(visit.model), visit, verdict, now);
     const bool is_due = apply_verdict(trouble.requests, visit, verdict, kFaultsUntilExcluded, now);
     if (verdict == Verdict::kWorkersFault && trouble.requests.faults() > 0) {
@@ -229,8 +243,12 @@ void FleetHealth::judge(const Visit& visit, AttemptResult result, Verdict verdic
   if (visit.is_trial) trouble.apply(visit, Event::kTrialIsVoid, now);
 }
 
-void FleetHealth::set_suspect(WorkerId id, bool is_suspect) {
-  if (is_suspect || workers_.contains(id)) workers_[id].is_suspect = is_suspect;
+void FleetHealth::set_suspect(WorkerId id, bool is_suspect, SteadyTime now) {
+  if (!is_suspect && !workers_.contains(id)) return;
+  Trouble& trouble = workers_[id];
+  if (is_suspect && !trouble.is_suspect) trouble.suspect_since = now;
+  if (!is_suspect) trouble.has_answered_as_suspect = false;
+  trouble.is_suspect = is_suspect;
 }
 
 void FleetHealth::forget(WorkerId id) {
@@ -268,7 +286,13 @@ std::size_t FleetHealth::excluded(ModelKey model) const {
   }));
 }
 
+void FleetHealth::Witnesses::add(TenantKey tenant) {
+  if (first == 0) first = tenant;
+  are_confirmed = are_confirmed || tenant == 0 || tenant != first;
+}
+
 void FleetHealth::Spread::add(ModelKey model) {
+  witnesses.add(model.tenant);
   if (first_adapter == 0) first_adapter = model.adapter;
   is_wide = is_wide || model.adapter == 0 || model.adapter != first_adapter;
 }
@@ -288,7 +312,12 @@ Breaker* FleetHealth::Trouble::track(ModelKey model, std::string_view adapter) {
   if (models.size() < kFailingModelsMax) {
     models.try_emplace(model.version, FailingModel{std::string(adapter)});
   }
-  return find(model);
+  const auto found = models.find(model.version);
+  if (found == models.end()) return nullptr;
+  FailingModel& failing = found->second;
+  if (failing.breaker.failures() == 0) failing.witnesses = {};
+  failing.witnesses.add(model.tenant);
+  return &failing.breaker;
 }
 
 }  // namespace dynamod::gateway

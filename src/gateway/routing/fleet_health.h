@@ -27,13 +27,17 @@ inline constexpr Duration kSlowLoadMin = std::chrono::seconds(2);
 // For each worker. Failures of further models count only towards its ejection.
 inline constexpr std::size_t kFailingModelsMax = 256;
 
-// Both are 0 for the base model.
+// The hash of a key's tenant. 0 without keys, where a model's failures are those of its tenant.
+using TenantKey = std::uint64_t;
+
+// What a request asks for, and who asks.
 struct ModelKey {
-  std::uint64_t adapter = 0;
+  std::uint64_t adapter = 0;  // both are 0 for the base model
   std::uint64_t version = 0;
+  TenantKey tenant = 0;
 };
 
-[[nodiscard]] ModelKey model_key(const placement::Version& version);
+[[nodiscard]] ModelKey model_key(const placement::Version& version, TenantKey tenant = 0);
 
 // An attempt on a worker.
 struct Visit {
@@ -91,7 +95,7 @@ class FleetHealth {
   // A load for a request has ended well.
   void note_load(WorkerId id, SteadyTime now) { last_of(id).loaded_at = now; }
 
-  void set_suspect(WorkerId id, bool is_suspect);
+  void set_suspect(WorkerId id, bool is_suspect, SteadyTime now);
 
   void forget(WorkerId id);
 
@@ -99,9 +103,21 @@ class FleetHealth {
   void expire(std::size_t ejected_max, SteadyTime now);
 
  private:
+  // Whose requests have failed. Until a second tenant or a verdict confirms that the worker is at
+  // fault, the failures steer only that tenant's requests.
+  struct Witnesses {
+    void add(TenantKey tenant);
+
+    [[nodiscard]] bool concern(TenantKey tenant) const { return are_confirmed || tenant == first; }
+
+    TenantKey first = 0;
+    bool are_confirmed = false;
+  };
+
   struct FailingModel {
     std::string adapter;
     Breaker breaker = {};
+    Witnesses witnesses = {};
   };
 
   // Whether a series of events concerns more than one adapter, or the base model.
@@ -110,6 +126,7 @@ class FleetHealth {
 
     std::uint64_t first_adapter = 0;
     bool is_wide = false;
+    Witnesses witnesses = {};
   };
 
   // A request that is not sent again gets no verdict. Its worker is compared with the others.
@@ -129,7 +146,7 @@ class FleetHealth {
   struct Trouble {
     // To each breaker that the visit depends on.
     void apply(const Visit& visit, Breaker::Event event, SteadyTime now);
-    // Both return null for a model that is not tracked.
+    // Both return null for a model that is not tracked. A failure follows track().
     [[nodiscard]] Breaker* find(ModelKey model);
     [[nodiscard]] Breaker* track(ModelKey model, std::string_view adapter);
 
@@ -141,7 +158,9 @@ class FleetHealth {
     std::map<std::uint64_t, FailingModel> models;  // by ModelKey::version
     SteadyTime busy_until = SteadyTime::min();
     SteadyTime no_loads_until = SteadyTime::min();  // instead of an ejection
+    SteadyTime suspect_since = {};
     bool is_suspect = false;
+    bool has_answered_as_suspect = false;
   };
 
   [[nodiscard]] LastResults& last_of(WorkerId id);

@@ -126,7 +126,7 @@ Result<> FleetView::apply(WorkerId id, const placement::HoldingsUpdate& update, 
   worker.is_ready = update.is_ready;
   worker.is_draining = update.is_draining;
   worker.progress = update.progress;
-  health_.set_suspect(id, update.progress == EngineProgress::kSuspect);
+  health_.set_suspect(id, update.progress == EngineProgress::kSuspect, now);
   loads_[id].requests = std::max(update.requests, worker.own);
   loads_[id].slots = update.slots;
   loads_[id].kept_adapters = update.kept_adapters;
@@ -190,14 +190,16 @@ void FleetView::candidates(const Wanted& wanted, const Constraints& constraints,
                            std::vector<Candidate>& workers) {
   workers.resize(loads_.size());
   for (WorkerId id = 0; id < loads_.size(); ++id) {
+    const std::uint32_t host_slots = loads_[id].slots.host;
     workers[id] = {.load = loads_[id],
                    .is_excluded = constraints.only.value_or(id) != id ||
-                                  (wanted.needs_terms && !workers_[id].enforces_terms)};
+                                  (wanted.needs_terms && !workers_[id].enforces_terms),
+                   .is_full = host_slots > 0 && workers_[id].held.size() >= host_slots};
   }
   for (const WorkerId id : constraints.excluded) workers[id].is_excluded = true;
   if (!constraints.only) {
-    health_.assess(model_key(wanted.version), constraints.preferences.caution, constraints.now,
-                   workers);
+    health_.assess(model_key(wanted.version, wanted.tenant), constraints.preferences.caution,
+                   constraints.now, workers);
   }
   index_.look_up(*wanted.prompt, wanted.version, workers);
   if (!wanted.is_base_model())
@@ -209,7 +211,9 @@ WorkerRoute FleetView::open(WorkerRoute route, const Wanted& wanted, Duration wo
                             SteadyTime now) {
   const WorkerId id = route.worker;
   if (route.adds_copy) route.held = &find_or_add(wanted.version, wanted.name);
-  route.visit = {.worker = id, .model = model_key(wanted.version), .needs_load = route.is_loading};
+  route.visit = {.worker = id,
+                 .model = model_key(wanted.version, wanted.tenant),
+                 .needs_load = route.is_loading};
   health_.begin(route.visit, now);
   route.work = estimates_.add(id, work, now);
   index_.note_request(id, *wanted.prompt, wanted.version);

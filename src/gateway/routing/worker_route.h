@@ -30,6 +30,7 @@ struct Wanted {
   bool needs_terms = false;         // only workers with kCanEnforceTerms may answer
   const placement::Prompt* prompt = &kNoPrompt;
   bool is_movable = false;  // its first bytes are its first token, so until then nothing is lost
+  TenantKey tenant = 0;
 };
 
 struct Constraints {

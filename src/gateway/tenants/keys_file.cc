@@ -1,10 +1,12 @@
 // A released gateway takes each line without a space for a key, and refuses a file that has any
-// other. So a file is YAML only if it has such a line, and no gateway reads it in two ways.
+// other. So a file is YAML only if it has such a line, or begins like JSON of that form.
 #include "gateway/tenants/keys_file.h"
 
 #include <algorithm>
 #include <charconv>
+#include <cmath>
 #include <initializer_list>
+#include <iterator>
 #include <map>
 #include <unordered_map>
 #include <utility>
@@ -27,6 +29,9 @@ constexpr std::size_t kTenantNameBytesMax = 63;
 constexpr std::size_t kKeyBytesMax = 4096;
 constexpr std::size_t kSelectorBytesMax = 1024;
 constexpr std::size_t kKeysFileDepthMax = 8;
+// Together they bound the mappings that one tenant can make the reader visit.
+constexpr std::size_t kMergedMax = 4;
+constexpr std::size_t kMergeDepthMax = 3;
 
 std::unexpected<Error> bad_line(int line, std::string_view problem) {
   return fail(Error::Kind::kInvalid, fmt::format("line {}: {}", line, problem));
@@ -47,8 +52,7 @@ bool starts_like_yaml(std::string_view line) {
 
 struct Lines {
   std::vector<KeyEntry> keys = {};
-  int first_other = 0;       // the first line that is no key
-  bool has_non_key = false;  // so a released gateway refuses the file
+  int first_other = 0;  // the first line that is no key
   bool has_mapping = false;
 };
 
@@ -59,13 +63,12 @@ Lines read_lines(std::string_view text) {
     const std::string_view line = trimmed(text.substr(0, end));
     text.remove_prefix(std::min(end + 1, text.size()));
     if (line.empty() || line.starts_with('#')) continue;
-    if (!is_key_text(line)) lines.has_non_key = true;
     if (is_key_text(line) && !(line.contains(':') && starts_like_yaml(line))) {
       lines.keys.push_back({sha256(line), number});
       continue;
     }
     if (lines.first_other == 0) lines.first_other = number;
-    if (line.contains(": ")) lines.has_mapping = true;
+    if (line.contains(": ") || line.starts_with("{\"")) lines.has_mapping = true;
   }
   return lines;
 }
@@ -106,13 +109,26 @@ class KeysReader {
 
   // An unknown field is not quoted, because it may be a misplaced key.
   static Result<Fields> fields_of(const YamlNode& node, std::string_view what,
-                                  std::initializer_list<std::string_view> known) {
+                                  std::initializer_list<std::string_view> known,
+                                  std::size_t merges_left = kMergeDepthMax) {
     const auto expected = [&] { return fmt::format("{}", fmt::join(known, ", ")); };
     if (node.kind != YamlNode::Kind::kMapping)
       return bad_line(node.line, fmt::format("{} must have the fields {}", what, expected()));
     Fields fields;
+    Items merged;
     for (std::size_t at = 0; at + 1 < node.children.size(); at += 2) {
       const YamlNode& key = *node.children[at];
+      if (key.text == "<<") {
+        const YamlNode* from = resolved(node.children[at + 1]);
+        const Items more = from->kind == YamlNode::Kind::kSequence ? from->children : Items{from};
+        if (merges_left == 0 || merged.size() + more.size() > kMergedMax) {
+          return bad_line(key.line,
+                          fmt::format("`<<` takes at most {} mappings, and nests at most {} deep",
+                                      kMergedMax, kMergeDepthMax));
+        }
+        std::ranges::transform(more, std::back_inserter(merged), resolved);
+        continue;
+      }
       if (std::ranges::find(known, key.text) == known.end())
         return bad_line(key.line, fmt::format("unknown field; {} has {}", what, expected()));
       const YamlNode* value = resolved(node.children[at + 1]);
@@ -121,6 +137,10 @@ class KeysReader {
         return bad_line(key.line, fmt::format("`{}` is empty; give it a value", key.text));
       if (!fields.emplace(key.text, value).second)
         return bad_line(key.line, fmt::format("`{}` is repeated; write it once", key.text));
+    }
+    for (const YamlNode* from : merged) {
+      TRY(Fields inherited, fields_of(*from, what, known, merges_left - 1));
+      fields.merge(inherited);
     }
     return fields;
   }
@@ -150,11 +170,11 @@ class KeysReader {
     const auto field = fields.find(name);
     if (field == fields.end()) return 0;
     const std::string& text = field->second->text;
-    std::uint64_t number = 0;
+    double number = 0;  // Helm writes a million as 1e+06
     const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
     if (error == std::errc() && end == text.data() + text.size() && number >= 1 &&
-        number <= highest) {
-      return number;
+        number <= static_cast<double>(highest) && number == std::floor(number)) {
+      return static_cast<std::uint64_t>(number);
     }
     return bad_line(
         field->second->line,
@@ -282,10 +302,13 @@ Error without_details(const Error& error) {
 }  // namespace
 
 Result<KeysFile> parse_keys_file(std::string_view bytes) {
-  // What a released gateway accepts is not decoded, which could split one of its comments.
+  // Keys that a released gateway accepts are not decoded, which could split one of its comments. In
+  // a file whose lines end with CR, it finds only one comment.
   Lines lines = read_lines(bytes);
-  const std::string text = lines.has_non_key ? decode_text_file(bytes) : "";
-  if (lines.has_non_key) lines = read_lines(text);
+  const bool has_cr_endings = lines.keys.empty() && !trimmed(bytes).contains('\n');
+  const bool is_decoded = lines.first_other != 0 || has_cr_endings;
+  const std::string text = is_decoded ? decode_text_file(bytes) : "";
+  if (is_decoded) lines = read_lines(text);
   if (lines.first_other == 0) return KeysFile{.unnamed = std::move(lines.keys)};
   if (!lines.has_mapping) {
     return fail(Error::Kind::kInvalid,

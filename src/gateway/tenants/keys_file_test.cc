@@ -71,7 +71,8 @@ TEST(KeysFile, AnErrorNamesItsLineAndQuotesNoValue) {
   for (const auto& [text, expected] : std::initializer_list<std::pair<std::string, std::string>>{
            {"one\nSECRET two", "line 2 has a space"},
            {"tenants:\n", "line 1 has a space"},
-           {R"({"version":1,"keys":["SECRET"]})", "line 1 has a space"},
+           {R"({"version":1,"keys":["SECRET")", "check the indentation"},
+           {head + "- &a {name: a, <<: [*a, *a]}", "line 3"},
            {"tenants: []", "line 1: begin the file with `version: 1`"},
            {"version: 2", "line 1: this dynamod reads only"},
            {"version: 1\n---\nversion: 1", "line 3: this is a second document"},
@@ -93,12 +94,28 @@ TEST(KeysFile, AnErrorNamesItsLineAndQuotesNoValue) {
            {head + "- name: a\n  selector: {team: a}", "line 4: `selector` must be text"},
            {head + "- name: a\n  allowSharedCache: 1", "line 4: `allowSharedCache` must be true"},
            {head + "- name: a\n  weight: 0", "line 4: `weight` must be a whole number"},
-           {head + "- name: a\n  limits: {tokensPerMinute: 1e3}", "line 4: `tokensPerMinute`"},
+           {head + "- name: a\n  limits: {tokensPerMinute: 1.5}", "line 4: `tokensPerMinute`"},
            {head + "- name: a\n   keys: [SECRET]", "line 4"}}) {
     const Result<KeysFile> file = parse_keys_file(text);
     ASSERT_FALSE(file) << text;
     EXPECT_THAT(file.error().message, ::testing::HasSubstr(expected));
     EXPECT_THAT(file.error().message, ::testing::Not(::testing::HasSubstr("SECRET")));
+  }
+}
+
+TEST(KeysFile, ReadsWhatEditorsAndTemplatesWrite) {
+  EXPECT_EQ(parse_keys_file("# team\rone\rtwo\r").value().unnamed.size(), 2);
+  for (const char* text :
+       {R"({"version":1,"tenants":[{"name":"b","weight":2,"limits":{"tokensPerMinute":1e+06}}]})",
+        "# team\rversion: 1\rtenants:\r- name: b\r  weight: 2\r  limits: {tokensPerMinute: "
+        "1000000}\r",
+        "version: 1\ntenants:\n- &usual {name: a, weight: 3, limits: {tokensPerMinute: 1e6}}\n"
+        "- <<: *usual\n  name: b\n  weight: 2"}) {
+    const Result<KeysFile> file = parse_keys_file(text);
+    ASSERT_TRUE(file) << file.error().message;
+    EXPECT_EQ(file->tenants.back().name, "b");
+    EXPECT_EQ(file->tenants.back().weight, 2);
+    EXPECT_EQ(file->tenants.back().limits.tokens_per_minute, 1'000'000);
   }
 }
 

@@ -84,13 +84,15 @@ std::optional<inference::ApiError> RateLimiter::reserve(const TenantLimits& limi
   return std::nullopt;
 }
 
-void RateLimiter::finish(const TenantLimits& limits, std::uint64_t reserved, std::uint64_t used,
+void RateLimiter::finish(const TenantLimits& limits, const Reserved& reserved, std::uint64_t used,
                          SteadyTime now) {
   DYN_ASSERT(running_ > 0);
   --running_;
   if (limits.tokens_per_minute == 0) return;
   recover(limits, now);
-  tokens_ = std::max(tokens_ + static_cast<double>(used) - static_cast<double>(reserved), 0.0);
+  const double refund = static_cast<double>(reserved.tokens) - static_cast<double>(used);
+  const double unrecovered = std::max(reserved.recovered_at - recovered_tokens_, 0.0);
+  tokens_ = std::max(tokens_ - std::min(refund, unrecovered), 0.0);
 }
 
 void RateLimiter::add_headers(const TenantLimits& limits, SteadyTime now, http::Headers& headers) {
@@ -108,7 +110,9 @@ void RateLimiter::recover(const TenantLimits& limits, SteadyTime now) {
     return limit == 0 ? 0 : std::max(used - (minutes * static_cast<double>(limit)), 0.0);
   };
   requests_ = after(requests_, limits.requests_per_minute);
-  tokens_ = after(tokens_, limits.tokens_per_minute);
+  const double left = after(tokens_, limits.tokens_per_minute);
+  recovered_tokens_ += tokens_ - left;
+  tokens_ = left;
 }
 
 std::optional<inference::ApiError> RateLimiter::check_tokens(const TenantLimits& limits) const {

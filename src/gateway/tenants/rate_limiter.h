@@ -26,6 +26,11 @@ struct TenantLimits {
 // each call, so that they can change without resetting what was used. Errors are 429.
 class RateLimiter {
  public:
+  struct Reserved {
+    std::uint64_t tokens = 0;
+    double recovered_at = 0;  // the tokens that will have recovered in all when these have
+  };
+
   // Unless it returns an error, the request counts, and finish() must follow.
   [[nodiscard]] std::optional<inference::ApiError> admit(const TenantLimits& limits,
                                                          SteadyTime now);
@@ -33,8 +38,14 @@ class RateLimiter {
   // that no request is too large to ever pass.
   [[nodiscard]] std::optional<inference::ApiError> reserve(const TenantLimits& limits,
                                                            std::uint64_t tokens, SteadyTime now);
-  // Replaces the reserved tokens with the used ones.
-  void finish(const TenantLimits& limits, std::uint64_t reserved, std::uint64_t used,
+
+  // Directly after reserve().
+  [[nodiscard]] Reserved last_reserved(std::uint64_t tokens) const {
+    return {tokens, recovered_tokens_ + tokens_};
+  }
+
+  // Replaces the reserved tokens with the used ones. What has recovered already is not refunded.
+  void finish(const TenantLimits& limits, const Reserved& reserved, std::uint64_t used,
               SteadyTime now);
 
   // OpenAI's x-ratelimit-* headers, for the rates that are limited.
@@ -47,6 +58,7 @@ class RateLimiter {
   std::uint64_t running_ = 0;
   double requests_ = 0;  // used, and not yet recovered
   double tokens_ = 0;
+  double recovered_tokens_ = 0;
   SteadyTime recovered_at_ = {};
 };
 

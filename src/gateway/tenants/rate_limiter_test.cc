@@ -34,7 +34,7 @@ TEST(RateLimiter, CountsParallelRequestsAlsoFromBeforeTheLimit) {
   RateLimiter limiter;
   EXPECT_EQ(wait_of(limiter.admit({}, {})), 0s);
   EXPECT_EQ(wait_of(limiter.admit(limits, {})), 1s);
-  limiter.finish({}, 0, 0, {});
+  limiter.finish({}, {}, 0, {});
   EXPECT_EQ(wait_of(limiter.admit(limits, {})), 0s);
 }
 
@@ -45,7 +45,7 @@ TEST(RateLimiter, ALargeRequestPassesAndIsPaidForAfterwards) {
   EXPECT_FALSE(limiter.admit(limits, {}));
   EXPECT_EQ(wait_of(limiter.reserve(limits, 89, {})), 0s);
   EXPECT_EQ(wait_of(limiter.reserve(limits, 1, {})), 30s);
-  limiter.finish(limits, 89, 119, {});
+  limiter.finish(limits, limiter.last_reserved(89), 119, {});
   EXPECT_EQ(wait_of(limiter.admit(limits, {})), 60s);
   EXPECT_EQ(wait_of(limiter.admit(limits, SteadyTime() + 60s)), 0s);
 }
@@ -55,8 +55,21 @@ TEST(RateLimiter, AFailedRequestGetsItsTokensBack) {
   RateLimiter limiter;
   EXPECT_FALSE(limiter.admit(limits, {}));
   EXPECT_FALSE(limiter.reserve(limits, 1000, {}));
-  limiter.finish(limits, 1000, 0, {});
+  limiter.finish(limits, limiter.last_reserved(1000), 0, {});
   EXPECT_FALSE(limiter.admit(limits, {}));
+}
+
+TEST(RateLimiter, ARefundDoesNotCancelTheUseOfLaterRequests) {
+  const TenantLimits limits{.tokens_per_minute = 60};
+  const SteadyTime later = SteadyTime() + 50s;
+  RateLimiter limiter;
+  EXPECT_FALSE(limiter.admit(limits, {}));
+  EXPECT_FALSE(limiter.reserve(limits, 60, {}));
+  const RateLimiter::Reserved first = limiter.last_reserved(60);
+  EXPECT_FALSE(limiter.admit(limits, later));
+  EXPECT_FALSE(limiter.reserve(limits, 89, later));
+  limiter.finish(limits, first, 0, later);
+  EXPECT_EQ(wait_of(limiter.admit(limits, later)), 30s);
 }
 
 }  // namespace

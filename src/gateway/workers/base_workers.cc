@@ -28,7 +28,12 @@ Wanted wanted_of(const Model* model, const WorkerQuery& query) {
                                             query.holders, model->needs_terms};
   wanted.prompt = query.prompt;
   wanted.is_movable = query.is_movable;
+  wanted.tenant = query.tenant;
   return wanted;
+}
+
+TenantKey retry_owner(const Model* model, TenantKey tenant) {
+  return tenant != 0 || model == nullptr ? tenant : std::hash<std::string>()(model->version.uid);
 }
 
 BaseWorkers::BaseWorkers(std::string_view name, Upstream upstream)
@@ -146,6 +151,7 @@ std::vector<BaseWorkers::ReplacedCopy> BaseWorkers::replaced_copies() const {
 
 void BaseWorkers::review(SteadyTime now, std::vector<WorkerHealth>& all) {
   const std::scoped_lock lock(mutex_);
+  retries_.forget_idle_tenants(now);
   for (Pool* pool : {&decode_, &prefill_}) {
     pool->fleet.expire_history(now);
     for (const WorkerPtr& worker : pool->workers) {
@@ -158,8 +164,9 @@ std::expected<Assignments, Shortage> BaseWorkers::assign(const Model* model,
                                                          const WorkerQuery& query,
                                                          const Clock& clock) {
   const SteadyTime now = clock.now();
+  const TenantKey owner = retry_owner(model, query.tenant);
   const std::scoped_lock lock(mutex_);
-  if (query.charge == Charge::kRetry && !retries_.has_retry(now))
+  if (query.charge == Charge::kRetry && !retries_.has_retry(owner, now))
     return std::unexpected(Shortage::kRetries);
   const Wanted wanted = wanted_of(model, query);
   const std::optional<WorkerId> only = decode_.find_tag(query.response_tag);
@@ -173,8 +180,8 @@ std::expected<Assignments, Shortage> BaseWorkers::assign(const Model* model,
         only && decode_.balancer.is_stranded_on(*only, wanted_of(model, {}), now);
     return std::unexpected(is_stranded ? Shortage::kStranded : Shortage::kWorkers);
   }
-  if (query.charge == Charge::kRetry) retries_.spend(now);
-  if (query.charge == Charge::kNewRequest) retries_.note_request(now);
+  if (query.charge == Charge::kRetry) retries_.spend(owner, now);
+  if (query.charge == Charge::kNewRequest) retries_.note_request(owner, now);
   Assignments made{Assignment(shared_from_this(), decode_.workers[route->worker], *route, clock)};
   if (const std::optional<WorkerId> id = route->background_copy) {
     made.background_copy.emplace(unsent(decode_, decode_.fleet.open_copy(wanted, *id, now), clock));
@@ -221,6 +228,11 @@ LoadHints BaseWorkers::hints_for(const Model& model, const Worker& loader) const
     }
   }
   return hints;
+}
+
+std::string BaseWorkers::known_digest(const Model& model) const {
+  const std::scoped_lock lock(mutex_);
+  return decode_.fleet.peers_for(model.version, std::nullopt).digest;
 }
 
 bool BaseWorkers::Pool::has(const Worker& worker) const {

@@ -33,7 +33,11 @@ struct WorkerQuery {
   const placement::Prompt* prompt = &kNoPrompt;
   bool is_movable = false;                        // as in Wanted
   const inference::Route* isolated_on = nullptr;  // if set, only workers that isolate tenants there
+  TenantKey tenant = 0;
 };
+
+// Whose retries a request uses. Without keys, its model is its tenant.
+[[nodiscard]] TenantKey retry_owner(const Model* model, TenantKey tenant);
 
 // `model` is null for the base model.
 [[nodiscard]] Wanted wanted_of(const Model* model, const WorkerQuery& query);
@@ -142,6 +146,8 @@ class BaseWorkers : public std::enable_shared_from_this<BaseWorkers> {
   [[nodiscard]] Assignments reconsider(Assignment& waiting, const Model* model,
                                        const WorkerQuery& query);
   [[nodiscard]] LoadHints hints_for(const Model& model, const Worker& loader) const;
+  // The digest of the version's files, or "" until a worker has reported it.
+  [[nodiscard]] std::string known_digest(const Model& model) const;
 
  private:
   friend class Assignment;

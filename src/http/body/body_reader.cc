@@ -1,6 +1,7 @@
 // A body that waits for memory is not read, so TCP slows its client down.
 #include "http/body/body_reader.h"
 
+#include <algorithm>
 #include <utility>
 
 #include <fmt/format.h>
@@ -86,7 +87,7 @@ class BodyReader::Waiter {
     if (!queue_.empty()) queue_.front()->changed_.notify();
   }
 
-  BodyBudget& budget_;
+  MemoryBudget& budget_;
   std::list<Waiter*>& queue_;
   std::size_t bytes_;
   std::string_view owner_;
@@ -95,13 +96,24 @@ class BodyReader::Waiter {
   std::list<Waiter*>::iterator entry_;
 };
 
+Error out_of_memory() {
+  return {Error::Kind::kRateLimited,
+          "The memory for open requests is in use. Send fewer at a time, or try again later."};
+}
+
 Async<ReadBody> BodyReader::read(std::unique_ptr<Body> body, std::optional<std::uint64_t> length,
                                  std::string_view owner) {
   if (length > bytes_max_) co_return too_large(bytes_max_);
   ReadBody read;
+  if (!body || length == 0) co_return read;
+  // It also covers the start of a larger body, while that waits.
+  const std::size_t small_bytes = std::min(length.value_or(UINT64_MAX), kSmallBodyBytesMax);
+  std::optional<Reservation> small = budget_.try_reserve(small_bytes, owner);
+  if (!small) co_return std::unexpected(out_of_memory());
+  read.reservation = *std::move(small);
   std::optional<UploadPace> pace;  // while it reads into a reservation
   SteadyTime started = clock_.now();
-  while (body) {
+  for (;;) {
     auto reading = pace ? pace->next(*body) : body->next();
     CO_TRY(std::optional<std::string> piece, co_await std::move(reading));
     if (!piece) break;
@@ -121,9 +133,10 @@ Async<ReadBody> BodyReader::read(std::unique_ptr<Body> body, std::optional<std::
       read.bytes.reserve(bytes);
       started += clock_.now() - now;
     }
-    if (read.bytes.empty() && read.reservation.bytes() == 0) {
+    if (read.bytes.empty() && size == length.value_or(size) && !pace) {
       read.bytes = *std::move(piece);
     } else {
+      if (read.bytes.empty()) read.bytes.reserve(read.reservation.bytes());
       read.bytes += *piece;
     }
   }

@@ -7,7 +7,7 @@
 #include <string>
 
 #include "base/context.h"
-#include "http/body/body_budget.h"
+#include "http/body/memory_budget.h"
 #include "http/message.h"
 
 namespace dynamod::http {
@@ -22,10 +22,14 @@ struct ReadBody {
   std::string bytes;
 };
 
+// Error kRateLimited, for a request that the budget does not admit.
+[[nodiscard]] Error out_of_memory();
+
 class BodyReader {
  public:
   // `budget` outlives it. A body waits for at most `wait_limit` for each reservation.
-  BodyReader(const Context& context, BodyBudget& budget, Duration wait_limit, std::size_t bytes_max)
+  BodyReader(const Context& context, MemoryBudget& budget, Duration wait_limit,
+             std::size_t bytes_max)
       : executor_(context.executor),
         clock_(context.clock),
         budget_(budget),
@@ -34,7 +38,7 @@ class BodyReader {
 
   // `length` is the Content-Length, if there is one. Errors: kTooLarge beyond
   // `bytes_max`, kRateLimited if no memory became free, kTimeout for a slow upload,
-  // and those of the body. `owner` is that of BodyBudget, and outlives the call.
+  // and those of the body. `owner` is that of MemoryBudget, and outlives the call.
   [[nodiscard]] Async<ReadBody> read(std::unique_ptr<Body> body,
                                      std::optional<std::uint64_t> length,
                                      std::string_view owner = {});
@@ -47,10 +51,10 @@ class BodyReader {
 
   Executor executor_;
   Clock& clock_;
-  BodyBudget& budget_;
+  MemoryBudget& budget_;
   Duration wait_limit_;
   std::size_t bytes_max_;
-  std::array<std::list<Waiter*>, 2> queues_;  // by BodyClass
+  std::array<std::list<Waiter*>, 4> queues_;  // by MemoryUse
 };
 
 }  // namespace dynamod::http

@@ -16,7 +16,7 @@ constexpr std::size_t kBytesPerCheck = kContendedBytesPerSecondMin / kChecksPerS
 
 }  // namespace
 
-UploadPace::UploadPace(Clock& clock, BodyBudget& budget, BodyClass kind)
+UploadPace::UploadPace(Clock& clock, MemoryBudget& budget, MemoryUse kind)
     : clock_(clock), budget_(budget), kind_(kind) {
   schedule_check();
 }

@@ -7,7 +7,7 @@
 
 #include "base/interruptible.h"
 #include "base/system/clock.h"
-#include "http/body/body_budget.h"
+#include "http/body/memory_budget.h"
 #include "http/message.h"
 
 namespace dynamod::http {
@@ -18,7 +18,7 @@ inline constexpr std::size_t kContendedBytesPerSecondMin = std::size_t{256} << 1
 class UploadPace {
  public:
   // `clock` and `budget` outlive it. `kind` is the class of the upload's reservation.
-  UploadPace(Clock& clock, BodyBudget& budget, BodyClass kind);
+  UploadPace(Clock& clock, MemoryBudget& budget, MemoryUse kind);
   UploadPace(const UploadPace&) = delete;
   UploadPace& operator=(const UploadPace&) = delete;
 
@@ -32,8 +32,8 @@ class UploadPace {
   void check();
 
   Clock& clock_;
-  BodyBudget& budget_;
-  BodyClass kind_;
+  MemoryBudget& budget_;
+  MemoryUse kind_;
   std::size_t credit_bytes_ = kContendedBytesPerSecondMin;
   Clock::TimerId timer_ = 0;
   std::shared_ptr<Interruption> interruption_ = std::make_shared<Interruption>();

@@ -155,19 +155,24 @@ class Transfer::Pouring {
   Transfer& transfer_;
 };
 
-Async<> Transfer::pour(Taker take) {
+Async<bool> Transfer::pour(Taker take) {
   const Pouring pouring(*this, std::move(take));
   const std::string waiting = std::exchange(buffer_, {});
   if (!waiting.empty() && !hand_over(waiting)) co_return std::unexpected(*error_);
   if (paused_) resume();
-  while (!finished_) co_await changed_.wait();
+  while (!finished_ && taker_) co_await changed_.wait();
+  if (!taker_) co_return false;
   if (error_) co_return std::unexpected(*error_);
-  co_return Result<>();
+  co_return true;
 }
 
 bool Transfer::hand_over(std::string_view bytes) {
-  const Result<> taken = taker_(bytes);
+  const Result<Flow> taken = taker_(bytes);
   if (!taken) error_ = taken.error();
+  if (taken == Flow::kPause) {
+    taker_ = nullptr;
+    changed_.notify();
+  }
   return taken.has_value();
 }
 
@@ -266,7 +271,7 @@ std::size_t Transfer::take_body(std::string_view bytes) {
     return 0;
   }
   body_bytes_ += bytes.size();
-  if (taker_) return hand_over(bytes) ? bytes.size() : 0;
+  if (taker_ && !bytes.empty()) return hand_over(bytes) ? bytes.size() : 0;
   // Room for as much as is expected: growing copies all that is there.
   if (buffer_.empty()) buffer_.reserve(std::max(piece_bytes_, bytes.size()));
   buffer_ += bytes;

@@ -63,7 +63,7 @@ class Transfer {
   Async<std::optional<std::string>> next();
 
   // As pour(); `take` is called from inside libcurl.
-  Async<> pour(Taker take);
+  Async<bool> pour(Taker take);
 
   // True once a byte of the request may have left.
   [[nodiscard]] bool sent() const;

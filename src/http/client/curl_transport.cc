@@ -109,7 +109,7 @@ class PooledTransport::ExchangeBody final : public PouringBody {
 
   Async<std::optional<std::string>> next() override { return exchange_->transfer.next(); }
 
-  Async<> pour(Taker take) override { return exchange_->transfer.pour(std::move(take)); }
+  Async<bool> pour(Taker take) override { return exchange_->transfer.pour(std::move(take)); }
 
  private:
   std::unique_ptr<Exchange> exchange_;

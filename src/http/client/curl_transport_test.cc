@@ -147,10 +147,10 @@ Async<std::string> pour_all(Transport* transport, Url url, std::size_t bytes_mos
   CO_TRY(const Response response,
          co_await transport->send(std::move(url), std::move(request), options));
   const auto all = std::make_shared<std::string>();
-  const Taker take = [all, bytes_most](std::string_view bytes) -> Result<> {
+  const Taker take = [all, bytes_most](std::string_view bytes) -> Result<Flow> {
     *all += bytes;
     if (all->size() > bytes_most) return fail(Error::Kind::kTooLarge, "the disk is full");
-    return {};
+    return Flow::kGoOn;
   };
   CO_CHECK(co_await pour(response.body.get(), take));
   co_return *all;

@@ -29,7 +29,7 @@ Duration connect_limit_of(const SendOptions& options) {
 }  // namespace
 
 // Holds a connection from the request's first byte to the end of the response, whose body it is.
-class PooledTransport::Exchange final : public Body {
+class PooledTransport::Exchange final : public PouringBody {
  public:
   Exchange(PooledTransport& transport, Connection connection)
       : transport_(transport), connection_(std::move(connection)) {}
@@ -39,7 +39,7 @@ class PooledTransport::Exchange final : public Body {
 
   ~Exchange() override { transport_.release(std::move(connection_)); }
 
-  Async<std::optional<std::string>> next() override { return connection_->next_piece(); }
+  Async<bool> pour(Taker take) override { return connection_->pour(std::move(take)); }
 
   [[nodiscard]] std::optional<std::uint64_t> size() const override {
     return connection_->bytes_left();
@@ -84,7 +84,7 @@ Async<Response> PooledTransport::send(Url peer, Request request, SendOptions opt
   auto exchange = std::make_unique<Exchange>(*this, connection);
   if (options.still_wanted && !options.still_wanted())
     co_return fail(Error::Kind::kCancelled, "the request was withdrawn before it was sent");
-  connection->begin(request.method, limits);
+  connection->begin(request.method, limits, options.observer);
   if (request.body) {
     CO_CHECK(co_await connection->upload(std::move(out), std::move(request.body), length));
   } else {

@@ -17,6 +17,31 @@ constexpr std::size_t kUnreadBytesMax = std::size_t{64} << 10;
 
 }  // namespace
 
+// One call of pour(), however it ends.
+class PooledConnection::Pouring {
+ public:
+  Pouring(PooledConnection& connection, Taker taker)
+      : take(std::move(taker)), connection_(connection) {
+    connection_.pouring_ = this;
+  }
+
+  Pouring(const Pouring&) = delete;
+  Pouring& operator=(const Pouring&) = delete;
+
+  ~Pouring() {
+    connection_.pouring_ = nullptr;
+    connection_.watch(connection_.limits_.start, std::nullopt);
+  }
+
+  [[nodiscard]] bool is_open() const { return flow == Flow::kGoOn; }
+
+  Taker take;
+  Result<Flow> flow = Flow::kGoOn;
+
+ private:
+  PooledConnection& connection_;
+};
+
 PooledConnection::PooledConnection(const Executor& executor, Clock& clock, std::string address,
                                    std::unique_ptr<Stream> stream)
     : clock_(clock),
@@ -32,8 +57,13 @@ Task<> PooledConnection::read_until_closed() {
       co_await room_.wait();
       continue;
     }
-    const Result<std::string> bytes = co_await stream_->read();
-    if (!closed_) receive(bytes);
+    auto take = [this](std::string_view bytes) {
+      if (!closed_) receive(bytes);
+      return !closed_ && !buffer_full();
+    };
+    const Result<bool> has_ended = co_await stream_->read_while(take);
+    if (!has_ended) fail_with({Error::Kind::kMayHaveArrived, has_ended.error().message});
+    if (!closed_ && *has_ended) receive({});
   }
 }
 
@@ -41,30 +71,43 @@ bool PooledConnection::buffer_full() const {
   return response_ && !response_->done() && response_->body_bytes() >= kUnreadBytesMax;
 }
 
-void PooledConnection::receive(const Result<std::string>& bytes) {
+void PooledConnection::receive(std::string_view bytes) {
   // Between responses, bytes mean the same as the end: the peer is giving up the connection.
   if (!response_ || response_->done()) return close();
-  if (!bytes) return fail_with({Error::Kind::kMayHaveArrived, bytes.error().message});
   const bool had_head = response_->has_head();
   // A FIN acknowledges all that preceded it, so this one crossed the request on its way.
-  if (bytes->empty() && !had_head && is_reused_ && has_unacknowledged_bytes(*stream_)) {
+  if (bytes.empty() && !had_head && is_reused_ && has_unacknowledged_bytes(*stream_)) {
     return fail_with(
         {Error::Kind::kUnavailable, "the idle connection was closed before the request arrived"});
   }
-  Result<> parsed = bytes->empty() ? response_->put_end() : response_->put(*bytes);
+  Result<> parsed = bytes.empty() ? response_->put_end() : response_->put(bytes);
   if (!parsed) return fail_with(std::move(parsed).error());
-  if (bytes->empty()) return close();
+  if (bytes.empty()) return close();
+  if (!had_head) {
+    for (const Headers& interim : response_->take_interims()) {
+      if (observer_ != nullptr) observer_->on_interim(interim);
+    }
+  }
   if (!response_->has_head()) return;
   if (!had_head) watch(limits_.start, std::nullopt);
   if (upload_ && (response_->status() >= 300 || response_->done() || buffer_full()))
     upload_->interrupt();
-  progress_.notify();
+  if (pouring_ != nullptr) hand_over();
+  const bool has_news = pouring_ != nullptr ? !pouring_->is_open() || response_->done() : !had_head;
+  if (has_news) progress_.notify();
 }
 
-void PooledConnection::begin(std::string_view method, const ExchangeLimits& limits) {
+void PooledConnection::note_sent() {
+  phase_ = Phase::kSent;
+  if (observer_ != nullptr) observer_->on_sent();
+}
+
+void PooledConnection::begin(std::string_view method, const ExchangeLimits& limits,
+                             SendObserver* observer) {
   DYN_ASSERT(phase_ == Phase::kIdle && !closed_);
   phase_ = Phase::kSending;
   limits_ = limits;
+  observer_ = observer;
   response_.emplace(method);
   bytes_taken_ = 0;
   watch(limits_.start, limits_.head);
@@ -72,7 +115,7 @@ void PooledConnection::begin(std::string_view method, const ExchangeLimits& limi
 
 Task<> PooledConnection::write_request(std::string bytes) {
   const Result<> written = co_await stream_->write(std::move(bytes));
-  if (written) phase_ = Phase::kSent;
+  if (written) note_sent();
 }
 
 Async<> PooledConnection::upload(std::string head, std::unique_ptr<Body> body,
@@ -111,33 +154,45 @@ Async<> PooledConnection::write_pieces(std::string out, std::unique_ptr<Body> bo
       append_chunk(out, *piece);
     }
   }
-  phase_ = Phase::kSent;
+  note_sent();
   co_return Result<>{};
 }
 
 Async<Response> PooledConnection::head() {
   while (!response_->has_head() && !failure_) co_await progress_.wait();
+  observer_ = nullptr;
   if (!response_->has_head()) co_return std::unexpected(*failure_);
   co_return Response{.status = response_->status(), .headers = response_->take_headers()};
 }
 
-Async<std::optional<std::string>> PooledConnection::next_piece() {
-  while (response_->body_bytes() == 0 && !response_->done()) {
-    if (failure_) co_return std::unexpected(*failure_);
-    if (limits_.silence) watch(clock_.now(), limits_.silence);
-    co_await progress_.wait();
-    if (limits_.silence) watch(limits_.start, std::nullopt);
-  }
-  if (response_->body_bytes() == 0) co_return std::nullopt;
-  if (response_->body_bytes() > limits_.response_bytes_max - bytes_taken_) {
-    close();
-    co_return fail(
+Async<bool> PooledConnection::pour(Taker take) {
+  Pouring pouring(*this, std::move(take));
+  hand_over();
+  while (pouring.is_open() && !response_->done() && !failure_) co_await progress_.wait();
+  hand_over();  // what came together with a failure
+  if (!pouring.flow) co_return std::unexpected(std::move(pouring.flow).error());
+  if (!pouring.is_open()) co_return false;
+  if (!response_->done()) co_return std::unexpected(*failure_);
+  co_return true;
+}
+
+void PooledConnection::hand_over() {
+  if (!pouring_->is_open()) return;
+  const std::string_view bytes = response_->body();
+  if (bytes.size() > limits_.response_bytes_max - bytes_taken_) {
+    pouring_->flow = fail(
         Error::Kind::kTooLarge,
         fmt::format("the answer is larger than the {} bytes allowed", limits_.response_bytes_max));
+    return close();
   }
-  if (buffer_full()) room_.notify();
-  bytes_taken_ += response_->body_bytes();
-  co_return response_->take_body();
+  if (!bytes.empty()) {
+    if (buffer_full()) room_.notify();
+    bytes_taken_ += bytes.size();
+    pouring_->flow = pouring_->take(bytes);
+    response_->drop_body();
+  }
+  if (limits_.silence && pouring_->is_open() && !response_->done())
+    watch(clock_.now(), limits_.silence);
 }
 
 void PooledConnection::watch(SteadyTime since, std::optional<Duration> limit) {
@@ -156,6 +211,7 @@ void PooledConnection::time_out(Duration limit) {
 }
 
 bool PooledConnection::rest(Duration idle_limit) {
+  observer_ = nullptr;
   // After an unhandled exception, uvicorn answers 500 and then closes without having said so.
   if (closed_ || phase_ != Phase::kSent || !response_->reusable() || response_->status() == 500) {
     close();

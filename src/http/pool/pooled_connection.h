@@ -11,6 +11,7 @@
 #include "base/notifier.h"
 #include "http/pool/response_reader.h"
 #include "http/server/watchdog.h"
+#include "http/transport.h"
 
 namespace dynamod::http {
 
@@ -35,7 +36,8 @@ class PooledConnection {
   // Reads until the connection is closed.
   Task<> read_until_closed();
 
-  void begin(std::string_view method, const ExchangeLimits& limits);
+  // `observer` may be null. It lives until head() has returned, or until rest().
+  void begin(std::string_view method, const ExchangeLimits& limits, SendObserver* observer);
   // These two send the request. They report no error of the connection, because a peer that stops
   // reading may have answered: head() decides.
   Task<> write_request(std::string bytes);
@@ -44,8 +46,8 @@ class PooledConnection {
   Async<> upload(std::string head, std::unique_ptr<Body> body, std::optional<std::uint64_t> length);
   // The response without its body.
   Async<Response> head();
-  // As Body::next() and Body::size().
-  Async<std::optional<std::string>> next_piece();
+  // As http::pour() and Body::size().
+  Async<bool> pour(Taker take);
 
   [[nodiscard]] std::optional<std::uint64_t> bytes_left() const { return response_->bytes_left(); }
 
@@ -61,7 +63,12 @@ class PooledConnection {
  private:
   enum class Phase : std::uint8_t { kIdle, kSending, kSent };
 
-  void receive(const Result<std::string>& bytes);
+  class Pouring;
+
+  // No bytes stand for the end of the connection.
+  void receive(std::string_view bytes);
+  void note_sent();
+  void hand_over();
   [[nodiscard]] bool buffer_full() const;
   Async<> write_pieces(std::string out, std::unique_ptr<Body> body,
                        std::optional<std::uint64_t> length);
@@ -80,6 +87,8 @@ class PooledConnection {
   std::optional<ResponseReader> response_;  // empty while idle
   std::size_t bytes_taken_ = 0;
   std::optional<Error> failure_;
+  SendObserver* observer_ = nullptr;
+  Pouring* pouring_ = nullptr;            // set while pour() runs
   std::shared_ptr<Interruption> upload_;  // set while upload() runs
   Watchdog watchdog_;
   Notifier progress_;  // for the caller

@@ -45,7 +45,9 @@ Result<std::size_t> ResponseReader::parse(std::string_view bytes) {
     if (head_bytes_ > kResponseHeadBytesMax) return not_http("its head is too long");
     if (error == boost::beast::http::error::need_more) return used;
     if (error) return not_http(error.message());
-    if (parser_->is_done() && is_interim()) parser_.emplace(head_only_);
+    if (!parser_->is_done() || !is_interim()) continue;
+    interims_.push_back(take_headers());
+    parser_.emplace(head_only_);
   }
   surplus_ = surplus_ || used < bytes.size();
   return is_upgraded() ? used : bytes.size();

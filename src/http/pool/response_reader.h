@@ -5,17 +5,19 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include <boost/beast/http/basic_parser.hpp>
 
 #include "http/message.h"
+#include "http/server/pour.h"
 
 namespace dynamod::http {
 
 // For the head with any interim responses before it, and for a chunk's header or the trailer.
 inline constexpr std::size_t kResponseHeadBytesMax = std::size_t{64} << 10;
 
-// Interim responses (1xx) are skipped. All errors are kMayHaveArrived, and final; body bytes that
+// Interim responses (1xx) are set aside. All errors are kMayHaveArrived, and final; body bytes that
 // were parsed before an error can still be taken.
 class ResponseReader {
  public:
@@ -47,6 +49,14 @@ class ResponseReader {
   [[nodiscard]] std::size_t body_bytes() const { return parser_->body.size(); }
 
   [[nodiscard]] std::string take_body() { return std::exchange(parser_->body, {}); }
+
+  // The same without giving up their memory.
+  [[nodiscard]] std::string_view body() const { return parser_->body; }
+
+  void drop_body() { recycle(parser_->body); }
+
+  // The headers of the interim responses since the last call.
+  [[nodiscard]] std::vector<Headers> take_interims() { return std::exchange(interims_, {}); }
 
   // After an expected 101: the bytes of the next protocol that came with the head.
   [[nodiscard]] std::string take_rest() { return std::exchange(unparsed_, {}); }
@@ -97,6 +107,7 @@ class ResponseReader {
   Upgrade upgrade_;
   std::optional<Parser> parser_;  // never empty; replaced after an interim response
   std::string unparsed_;
+  std::vector<Headers> interims_;
   std::size_t head_bytes_ = 0;
   bool surplus_ = false;
 };

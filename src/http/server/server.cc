@@ -3,6 +3,7 @@
 
 #include <utility>
 
+#include "base/with_timeout.h"
 #include "http/server/server_connection.h"
 
 namespace dynamod::http {
@@ -12,6 +13,11 @@ namespace {
 // After a failed accept (no file descriptors left): long enough not to spin, short enough not to be
 // noticed.
 constexpr Duration kAcceptPause = std::chrono::milliseconds(50);
+
+Async<> wait_for_room(Notifier* room) {
+  co_await room->wait();
+  co_return Result<>{};
+}
 
 }  // namespace
 
@@ -29,7 +35,12 @@ void Server::listen(std::unique_ptr<Listener> listener) {
 Async<> Server::accept_all(std::shared_ptr<Port> port) {
   while (!stopping_) {
     if (connections_.size() >= options_.connections_max) {
-      co_await port->room.wait();
+      if (options_.closes_idle) {
+        close_one_idle();
+        (void)co_await with_timeout(clock_, kAcceptPause, "", wait_for_room(&port->room));
+      } else {
+        co_await port->room.wait();
+      }
       continue;
     }
     Result<std::unique_ptr<Stream>> stream = co_await port->listener->accept();
@@ -42,6 +53,16 @@ Async<> Server::accept_all(std::shared_ptr<Port> port) {
     }
   }
   co_return Result<>{};
+}
+
+// Busy connections move to the back, so that the next call does not pass them again.
+void Server::close_one_idle() {
+  for (std::size_t left = connections_.size(); left > 0; --left) {
+    ServerConnection& first = *connections_.front();
+    if (first.is_closed()) return;
+    if (first.is_idle()) return first.abort();
+    connections_.splice(connections_.end(), connections_, connections_.begin());
+  }
 }
 
 void Server::serve(std::unique_ptr<Stream> stream) {

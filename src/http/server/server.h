@@ -19,8 +19,9 @@ class ServerConnection;
 
 struct ServerOptions {
   RequestLimits request = {};
-  // A connection costs about 40 kB; at this number the next callers wait in the kernel's queue.
+  // A connection costs about 8 kB; at this number the next callers wait in the kernel's queue.
   std::size_t connections_max = 4096;
+  bool closes_idle = false;  // at that number, so that no caller waits for an idle connection
   Duration head_limit = std::chrono::seconds(
       10);  // from a request's first byte (or the connection) to its whole head
   Duration idle_limit =
@@ -63,6 +64,7 @@ class Server {
   using Connections = std::list<std::unique_ptr<ServerConnection>>;
 
   Async<> accept_all(std::shared_ptr<Port> port);
+  void close_one_idle();
   Async<> run(Connections::iterator connection);
 
   Executor executor_;

@@ -13,6 +13,8 @@ namespace {
 
 // Of a request's body, waiting for its handler, before the connection is read no further.
 constexpr std::size_t kBodyBufferBytesMax = std::size_t{64} << 10;
+// Of a streamed answer, waiting for its caller, before its source is paused.
+constexpr std::size_t kUnsentBytesMax = std::size_t{16} << 10;
 // A connection that is closed with unread bytes is reset, and the answer may be lost with it. So
 // what a refused caller still sends is read for a while.
 constexpr Duration kLingerLimit = std::chrono::seconds(2);
@@ -95,10 +97,10 @@ ServerConnection::ServerConnection(const Executor& executor, Clock& clock, Handl
       stream_(std::move(stream)),
       parser_(std::make_unique<RequestParser>(options.request)),
       read_watchdog_(clock),
-      write_watchdog_(clock),
       parsed_(executor),
       room_(executor),
-      answering_task_(executor) {}
+      answering_task_(executor),
+      outbox_(clock, *stream_, answering_task_, options.write_limit, [this] { abort(); }) {}
 
 Task<> ServerConnection::run() {
   await_request(options_.head_limit);
@@ -227,14 +229,41 @@ Async<bool> ServerConnection::answer_one() {
   }
   if (response.upgrade && !parser_->done())
     response = text_response(400, "a request that upgrades its connection has no body\n");
-  const bool closes = refusal_ || draining_ || response.headers.find("Connection") == "close";
-  const bool keeps_alive = parser_->keeps_alive() && parser_->done() && !closes;
-  const Framing framing = frame_response(response, method, parser_->speaks_http_1_1(), keeps_alive);
+  if (const std::optional<Framing> begun = std::exchange(begun_, std::nullopt)) {
+    if (!handled || !response.body) co_return false;
+    CO_TRY(const bool whole, co_await write_body(std::move(response.body), *begun, ""));
+    co_return whole && begun->keeps_alive;
+  }
+  const Framing framing =
+      frame_response(response, method, parser_->speaks_http_1_1(), may_keep_alive(response));
   if (response.upgrade) {
     CO_CHECK(co_await run_upgrade(std::move(response), framing));
     co_return false;
   }
   co_return co_await write_response(std::move(response), framing);
+}
+
+bool ServerConnection::may_keep_alive(const Response& response) const {
+  const bool closes = refusal_ || draining_ || response.headers.find("Connection") == "close";
+  return parser_->keeps_alive() && parser_->done() && !closes;
+}
+
+void ServerConnection::inform(const Headers& headers) {
+  if (closed_ || begun_ || !parser_->speaks_http_1_1()) return;
+  outbox_.put(response_head({.status = 102, .headers = headers}, {}));
+}
+
+void ServerConnection::begin(const Response& head) {
+  DYN_ASSERT(!begun_ && can_begin());
+  begun_ = Framing{.end = Framing::End::kChunks, .keeps_alive = may_keep_alive(head)};
+  if (!closed_) outbox_.put(response_head(head, *begun_));
+}
+
+void ServerConnection::insert(std::string_view bytes) {
+  if (closed_ || outbox_.size() > kUnsentBytesMax) return;
+  std::string chunk;
+  append_chunk(chunk, bytes);
+  outbox_.put(chunk);
 }
 
 Async<> ServerConnection::run_upgrade(Response response, Framing framing) {
@@ -263,6 +292,7 @@ Async<std::string> ServerConnection::next_input() {
 Request ServerConnection::take_request() {
   Request request = parser_->take_head();
   request.peer = stream_->peer();
+  request.responder = this;
   request.peer_certificates_pem = stream_->peer_certificates_pem();
   if (!parser_->done()) {
     request.body = std::make_unique<RequestBody>(*this, content_length(request.headers));
@@ -322,6 +352,9 @@ Async<bool> ServerConnection::write_response(Response response, Framing framing)
 // that is cut off.
 Async<bool> ServerConnection::write_body(std::unique_ptr<Body> body, Framing framing,
                                          std::string head) {
+  auto* const pouring =
+      framing.end == Framing::End::kChunks ? dynamic_cast<PouringBody*>(body.get()) : nullptr;
+  if (pouring) co_return co_await pour_chunks(pouring, std::move(head));
   std::string out = std::move(head);
   if (framing.end != Framing::End::kLength) {
     CO_CHECK(
@@ -358,12 +391,33 @@ Async<bool> ServerConnection::write_body(std::unique_ptr<Body> body, Framing fra
   co_return true;
 }
 
+// Each piece goes from the callback that has read it to the socket.
+Async<bool> ServerConnection::pour_chunks(PouringBody* body, std::string head) {
+  std::string out = std::move(head);
+  if (!body->has_begun()) CO_CHECK(co_await write(std::exchange(out, {})));
+  const Taker send = [this, &out](std::string_view piece) {
+    append_chunk(out, piece);
+    if (!closed_) outbox_.put(out);
+    recycle(out);
+    return closed_ || outbox_.size() > kUnsentBytesMax ? Flow::kPause : Flow::kGoOn;
+  };
+  for (;;) {
+    const Result<bool> has_ended = co_await body->pour(send);
+    if (has_ended == true) out += kLastChunk;
+    CO_CHECK(co_await write(std::exchange(out, {})));
+    if (!has_ended) abort();
+    if (has_ended != false) co_return has_ended.has_value();
+  }
+}
+
 Async<> ServerConnection::write(std::string bytes) {
   if (closed_) co_return fail(Error::Kind::kUnavailable, "the caller went away");
-  write_watchdog_.arm(options_.write_limit, [this] { abort(); });
-  Result<> written = co_await stream_->write(std::move(bytes));
-  write_watchdog_.pause();
-  co_return written;
+  co_return co_await outbox_.write(std::move(bytes));
+}
+
+bool ServerConnection::is_idle() const {
+  return discarded_ ||
+         (request_number_ > 0 && !answering_ && !parser_->started() && input_.empty());
 }
 
 void ServerConnection::drain() {

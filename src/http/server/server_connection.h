@@ -8,6 +8,8 @@
 
 #include "base/notifier.h"
 #include "base/task_group.h"
+#include "http/server/outbox.h"
+#include "http/server/pour.h"
 #include "http/server/request_parser.h"
 #include "http/server/response_head.h"
 #include "http/server/server.h"
@@ -15,7 +17,7 @@
 
 namespace dynamod::http {
 
-class ServerConnection {
+class ServerConnection final : private Responder {
  public:
   // All but `stream` outlive the connection.
   ServerConnection(const Executor& executor, Clock& clock, Handler& handler,
@@ -26,6 +28,11 @@ class ServerConnection {
   // The request that runs is answered, then the connection closed; at once when none runs.
   void drain();
   void abort();
+
+  // Whether closing it loses no request: it is between two, or has refused its last.
+  [[nodiscard]] bool is_idle() const;
+
+  [[nodiscard]] bool is_closed() const { return closed_; }
 
  private:
   class RequestBody;
@@ -43,7 +50,15 @@ class ServerConnection {
   Async<bool> answer_one();
   Async<bool> write_response(Response response, Framing framing);
   Async<bool> write_body(std::unique_ptr<Body> body, Framing framing, std::string head);
+  Async<bool> pour_chunks(PouringBody* body, std::string head);
   Async<> write(std::string bytes);
+  [[nodiscard]] bool may_keep_alive(const Response& response) const;
+  void inform(const Headers& headers) override;
+
+  [[nodiscard]] bool can_begin() const override { return parser_->speaks_http_1_1(); }
+
+  void begin(const Response& head) override;
+  void insert(std::string_view bytes) override;
   Async<std::optional<std::string>> next_body_piece();
   [[nodiscard]] Request take_request();
   void next_request();
@@ -65,11 +80,12 @@ class ServerConnection {
   bool closed_ = false;
   std::optional<std::size_t> discarded_;  // set: what still comes is thrown away
   Watchdog read_watchdog_;
-  Watchdog write_watchdog_;
   Notifier parsed_;                   // for answer_all() and the request's body
   Notifier room_;                     // for run()
   std::unique_ptr<Upgrade> upgrade_;  // set: no HTTP any more, input is its own
+  std::optional<Framing> begun_;      // of a head that was sent before the handler's response
   TaskGroup answering_task_;
+  Outbox outbox_;
 };
 
 }  // namespace dynamod::http

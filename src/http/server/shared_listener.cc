@@ -122,6 +122,8 @@ class CountedStream final : public Stream {
 
   Async<> write(std::string bytes) override { return stream_->write(std::move(bytes)); }
 
+  std::size_t try_write(std::string_view bytes) override { return stream_->try_write(bytes); }
+
   void close_write() override { stream_->close_write(); }
 
   void close() override { stream_->close(); }

@@ -1,7 +1,10 @@
 // Asio's sockets and SSL streams behind base::Stream. Asio's own SSL code is compiled here, once.
 #include "http/server/socket_stream.h"
 
+#include <algorithm>
 #include <array>
+#include <cerrno>
+#include <optional>
 #include <utility>
 
 #include <boost/asio/redirect_error.hpp>
@@ -11,6 +14,7 @@
 #include <linux/sockios.h>
 #include <sys/ioctl.h>
 
+#include "base/broadcast.h"
 #include "base/text/url.h"
 #include "http/openssl.h"
 #include "http/server/tls_context.h"
@@ -22,6 +26,9 @@ namespace {
 // These two bound how long a writer with a fast peer keeps other connections waiting.
 constexpr unsigned kWritesPerTurnMax = 16;
 constexpr std::size_t kDirectWriteBytesMax = std::size_t{32} << 10;
+
+// Asio needs memory for each read that waits. This holds a usual event or request.
+constexpr std::size_t kWaitingReadBytes = 2048;
 
 // co_await that gives its error instead of throwing it.
 auto into(boost::system::error_code& error) {
@@ -49,7 +56,6 @@ void close_socket(TcpSocket& socket) {
   socket.close(ignored);
 }
 
-// What both kinds do alike over their Asio stream.
 template <class AsioStream>
 Async<std::string> read_from(AsioStream* stream, std::array<char, kStreamReadMax>* buffer) {
   boost::system::error_code error;
@@ -71,15 +77,35 @@ class TcpStream final : public Stream {
  public:
   explicit TcpStream(TcpSocket socket) : socket_(std::move(socket)), peer_(peer_of(socket_)) {}
 
-  Async<std::string> read() override { return read_from(&socket_, &buffer_); }
+  Async<std::string> read() override {
+    boost::system::error_code error = read_error_;
+    std::size_t count = 0;
+    if (!error) count = co_await socket_.async_read_some(net::buffer(buffer_), into(error));
+    if (is_end(error)) co_return std::string();
+    if (error) co_return std::unexpected(broken(error));
+    co_return with_rest(count, [](std::string_view bytes) { return std::string(bytes); });
+  }
+
+  // No coroutine resumes until the end.
+  Async<bool> read_while(std::function<bool(std::string_view)> take) override {
+    Reading reading{std::move(take)};
+    read_for(reading);
+    while (!reading.end) co_await reading.ended.wait();
+    if (*reading.end && !is_end(*reading.end)) co_return std::unexpected(broken(*reading.end));
+    co_return is_end(*reading.end);
+  }
+
+  std::size_t try_write(std::string_view bytes) override {
+    const ssize_t sent =
+        ::send(socket_.native_handle(), bytes.data(), bytes.size(), MSG_DONTWAIT | MSG_NOSIGNAL);
+    return sent > 0 ? static_cast<std::size_t>(sent) : 0;
+  }
 
   // Most writes fit the socket's buffer and need no turn of the event loop. The rest, and errors,
   // go through Asio.
   Async<> write(std::string bytes) override {
     if (++writes_ % kWritesPerTurnMax != 0 && bytes.size() <= kDirectWriteBytesMax) {
-      const ssize_t sent =
-          ::send(socket_.native_handle(), bytes.data(), bytes.size(), MSG_DONTWAIT | MSG_NOSIGNAL);
-      if (sent > 0) bytes.erase(0, static_cast<std::size_t>(sent));
+      bytes.erase(0, try_write(bytes));
       if (bytes.empty()) co_return Result<>{};
     }
     co_return co_await write_to(&socket_, std::move(bytes));
@@ -97,10 +123,46 @@ class TcpStream final : public Stream {
   [[nodiscard]] int descriptor() { return socket_.native_handle(); }
 
  private:
+  struct Reading {
+    std::function<bool(std::string_view)> take;
+    std::optional<boost::system::error_code> end = std::nullopt;  // no error: `take` has had enough
+    Broadcast ended = {};
+  };
+
+  void read_for(Reading& reading) {
+    if (read_error_) return finish(reading, read_error_);
+    socket_.async_read_some(
+        net::buffer(buffer_), [this, &reading](boost::system::error_code error, std::size_t count) {
+          if (error || !with_rest(count, reading.take)) return finish(reading, error);
+          read_for(reading);
+        });
+  }
+
+  static void finish(Reading& reading, boost::system::error_code error) {
+    reading.end = error;
+    reading.ended.notify_all();
+  }
+
+  // Calls `use` with the `count` bytes in buffer_. If they fill it, those behind them come too, by
+  // way of the stack, which all connections of a thread share.
+  template <class Use>
+  std::invoke_result_t<Use, std::string_view> with_rest(std::size_t count, const Use& use) {
+    if (count < buffer_.size()) return use(std::string_view(buffer_.data(), count));
+    std::array<char, kStreamReadMax> all;
+    std::ranges::copy(buffer_, all.begin());
+    const ssize_t more =
+        ::recv(socket_.native_handle(), all.data() + count, all.size() - count, MSG_DONTWAIT);
+    if (more > 0) count += static_cast<std::size_t>(more);
+    if (more < 0 && errno != EAGAIN && errno != EINTR)
+      read_error_.assign(errno, boost::system::system_category());
+    return use(std::string_view(all.data(), count));
+  }
+
   TcpSocket socket_;
   std::string peer_;
   unsigned writes_ = 0;
-  std::array<char, kStreamReadMax> buffer_;
+  boost::system::error_code read_error_;  // the kernel reports it only once
+  std::array<char, kWaitingReadBytes> buffer_;
 };
 
 class TlsStream final : public Stream {

@@ -5,7 +5,7 @@
 #include <chrono>
 #include <string_view>
 
-#include "base/document/json.h"
+#include "base/document/json_fields.h"
 #include "base/text/utf8.h"
 
 namespace dynamod::inference {
@@ -63,6 +63,18 @@ ApiError unreadable_body(const Error& error) {
     default:
       return {400, "invalid_body", "The request body cannot be read: " + error.message};
   }
+}
+
+ApiError read_error(int status, std::string_view body) {
+  const json::value document = decode_json(body).value_or(nullptr);
+  ApiError error{.status = status,
+                 .code = string_at(document, "error.code"),
+                 .message = string_at(document, "error.message"),
+                 .param = string_at(document, "error.param")};
+  if (error.message.empty()) error.message = string_at(document, "message");
+  if (error.message.empty())
+    error.message = "The request failed with HTTP status " + std::to_string(status) + ".";
+  return error;
 }
 
 http::Response error_response(Api api, const ApiError& error) {

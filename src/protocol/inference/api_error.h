@@ -36,6 +36,9 @@ struct ApiError {
 // For an error of http::BodyReader::read().
 [[nodiscard]] ApiError unreadable_body(const Error& error);
 
+// What an error response in either shape says. It accepts any body.
+[[nodiscard]] ApiError read_error(int status, std::string_view body);
+
 [[nodiscard]] http::Response error_response(Api api, const ApiError& error);
 
 // A complete server-sent event on which the SDKs raise an exception. It must not follow a partial

@@ -31,6 +31,9 @@ class EventFramer {
   // comes from error_event().
   [[nodiscard]] std::string fail(std::string event);
 
+  // Whether the bytes that were returned end with a whole event.
+  [[nodiscard]] bool is_between_events() const { return sent_ == Position::kBetweenEvents; }
+
  private:
   enum class Position : std::uint8_t { kBetweenEvents, kInsideEvent };
 

@@ -18,6 +18,9 @@ constexpr std::string_view kDataField = "data:";
 constexpr std::size_t kKeyBytesKept = std::string_view("response").size() + 1;
 constexpr std::size_t kEditedKeyBytesKept = std::string_view("previous_response_id").size() + 1;
 
+constexpr std::size_t kKnownStartBytesMax = 512;
+constexpr std::size_t kSpareBytesMax = 2048;
+
 std::optional<ResponseMember> response_member(std::string_view key) {
   if (key == "model") return ResponseMember::kModel;
   if (key == "id") return ResponseMember::kId;
@@ -33,6 +36,8 @@ struct ModelRewriter::Pass {
   std::size_t at = 0;
   std::size_t copied = 0;  // the input before this is in `output`, or dropped
   std::string output = {};
+  std::size_t event_at = SIZE_MAX;  // of the current line, if it is the first with data
+  std::size_t name_at = 0;
 };
 
 ModelRewriter::ModelRewriter(std::string_view name, AnswerFormat format)
@@ -45,10 +50,11 @@ ModelRewriter::ModelRewriter(ResponseEdit edit, AnswerFormat format) : ModelRewr
 }
 
 std::string ModelRewriter::put(std::string piece) {
-  Pass pass{piece};
+  Pass pass{.input = piece, .output = std::move(spare_)};
+  pass.output.clear();
   while (pass.at < piece.size()) {
     if (line_ != Line::kData && line_ != Line::kIgnored) {
-      read_line_start(pass);
+      if (!skip_known_start(pass)) read_line_start(pass);
     } else if (is_line_end(piece[pass.at])) {
       end_line(pass);
     } else if (line_ == Line::kIgnored || document_.token == Token::kDone) {
@@ -61,9 +67,25 @@ std::string ModelRewriter::put(std::string piece) {
       read_string(pass);
     }
   }
-  if (pass.copied == 0 && pass.output.empty()) return piece;
-  pass.output.append(piece, pass.copied);
-  return std::move(pass.output);
+  if (pass.copied > 0 || !pass.output.empty()) {
+    pass.output.append(piece, pass.copied);
+    piece.swap(pass.output);
+  }
+  if (pass.output.capacity() <= kSpareBytesMax) spare_ = std::move(pass.output);
+  return piece;
+}
+
+bool ModelRewriter::skip_known_start(Pass& pass) {
+  if (line_ == Line::kFieldName || document_.has_data) return false;
+  pass.event_at = pass.at;
+  if (known_start_.empty() || !pass.input.substr(pass.at).starts_with(known_start_)) return false;
+  pass.output.append(pass.input, pass.copied, pass.at + known_name_at_ - pass.copied);
+  pass.output += quoted_name_;
+  pass.copied = pass.at += known_start_.size();
+  line_ = Line::kData;
+  document_.has_data = true;
+  document_.token = Token::kDone;
+  return true;
 }
 
 void ModelRewriter::read_line_start(Pass& pass) {
@@ -77,6 +99,7 @@ void ModelRewriter::read_line_start(Pass& pass) {
   } else if (c == kDataField[field_bytes_]) {
     ++pass.at;
     line_ = ++field_bytes_ == kDataField.size() ? Line::kData : Line::kFieldName;
+    if (line_ == Line::kData) document_.has_data = true;
   } else {
     line_ = Line::kIgnored;
   }
@@ -89,6 +112,7 @@ void ModelRewriter::read_structure(Pass& pass) {
   const Member member = std::exchange(json.member, Member::kOther);
   if (c == '"' && member == Member::kModel) {
     json.token = Token::kReplacedString;
+    pass.name_at = pass.at - 1;
     if (pass.copied == 0) pass.output.reserve(pass.input.size() + quoted_name_.size());
     pass.output.append(pass.input, pass.copied, pass.at - 1 - pass.copied).append(quoted_name_);
     pass.copied = pass.at;
@@ -132,6 +156,10 @@ void ModelRewriter::read_string(Pass& pass) {
   const bool is_escaped = std::exchange(json.is_escaped, false);
   if (c == '"' && !is_escaped) {
     json.token = is_replaced ? Token::kDone : Token::kStructure;
+    if (is_replaced && pass.event_at < pass.at && pass.at - pass.event_at <= kKnownStartBytesMax) {
+      known_start_ = pass.input.substr(pass.event_at, pass.at - pass.event_at);
+      known_name_at_ = pass.name_at - pass.event_at;
+    }
   } else {
     json.is_escaped = c == '\\' && !is_escaped;
     if (!json.is_escaped) pass.at = find_byte<ByteClass::kQuoteOrBackslash>(pass.input, pass.at);
@@ -170,6 +198,7 @@ void ModelRewriter::skip_line(Pass& pass) {
 void ModelRewriter::end_line(Pass& pass) {
   line_ = pass.input[pass.at++] == '\r' ? Line::kAfterCarriageReturn : Line::kStart;
   field_bytes_ = 0;
+  pass.event_at = SIZE_MAX;
   if (document_.token == Token::kHeldString) pass.output += std::exchange(held_, {});
   if (document_.token != Token::kStructure) document_.token = Token::kDone;
 }

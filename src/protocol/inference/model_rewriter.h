@@ -46,6 +46,7 @@ class ModelRewriter {
   struct Document {
     Token token = Token::kStructure;
     Member member = Member::kOther;
+    bool has_data = false;
     bool is_escaped = false;  // the last byte was the backslash of an escape
     std::size_t depth = 0;
     std::size_t model_depth = 1;  // 2 inside `message` or `response`
@@ -54,6 +55,7 @@ class ModelRewriter {
 
   struct Pass;
 
+  [[nodiscard]] bool skip_known_start(Pass& pass);
   void read_line_start(Pass& pass);
   void read_structure(Pass& pass);
   void read_string(Pass& pass);
@@ -71,6 +73,10 @@ class ModelRewriter {
   Line line_;
   std::size_t field_bytes_ = 0;  // how much of "data:" the line has matched
   Document document_;
+  // The events of a stream begin alike. This is one's text up to the end of the engine's name.
+  std::string known_start_;
+  std::size_t known_name_at_ = 0;
+  std::string spare_;  // the memory of the last piece, for the next output
 };
 
 }  // namespace dynamod::inference

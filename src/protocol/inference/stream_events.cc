@@ -32,15 +32,26 @@ int status_of_event(std::string_view data) {
 }  // namespace
 
 int status_of_events(std::string_view events) {
-  // Generated text has its quotes escaped, so ordinary events are not parsed.
+  // Generated text has its quotes escaped, so ordinary events are not parsed. The search stops at
+  // each first letter of the mark, and "e" is the most frequent.
+  constexpr std::string_view kErrorMark = R"(rror")";
   constexpr std::string_view kData = "data:";
   while (!events.empty()) {
     const std::string_view line = events.substr(0, events.find('\n'));
     events.remove_prefix(std::min(events.size(), line.size() + 1));
-    if (!line.starts_with(kData) || !line.contains(R"(error")")) continue;
+    if (!line.starts_with(kData) || !line.contains(kErrorMark)) continue;
     if (const int status = status_of_event(line.substr(kData.size())); status != 200) return status;
   }
   return 200;
+}
+
+std::string_view without_comments(std::string_view events) {
+  while (events.starts_with(':') || events.starts_with('\n') || events.starts_with('\r')) {
+    const std::size_t end = events.find_first_of("\r\n");
+    if (end == std::string_view::npos) break;
+    events.remove_prefix(end + 1);
+  }
+  return events;
 }
 
 bool is_model_output(std::string_view piece) {

@@ -68,6 +68,7 @@ std::optional<FairQueue::Handle> FairQueue::start_next(std::size_t window, Stead
 }
 
 void FairQueue::charge(Handle request, double tokens) {
+  if (waiting_.empty()) return;
   Tenant& tenant = request->tenant->second;
   tenant.service += tokens / tenant.weight;
 }
@@ -122,7 +123,7 @@ bool FairQueue::review(SteadyTime now) {
   if (has_given_up) drain_limit_ = std::min<Duration>(2 * drain_limit_, std::chrono::hours(24));
   if (draining >= std::min<std::size_t>(starvation.adapters, std::max(batch_slots_ / 2, 1U)))
     return false;
-  Adapter* const drained = choose_to_drain(starvation.least_service, now);
+  Adapter* const drained = choose_to_drain(starvation, now);
   if (drained != nullptr) drained->draining_since = now;
   return drained != nullptr;
 }
@@ -167,7 +168,7 @@ FairQueue::Handle FairQueue::start(Handle request, SteadyTime now) {
   ++tenant.running;
   tenant.waiting_since = now;
   tenant.service = std::max(tenant.service, level_);  // waiting for a slot earns no credit either
-  charge(request, request->tokens);
+  tenant.service += request->tokens / tenant.weight;
   if (request->adapter == nullptr) return request;
   Adapter& adapter = request->adapter->second;
   --adapter.waiting;
@@ -186,7 +187,9 @@ FairQueue::Starvation FairQueue::find_starvation(SteadyTime now) const {
   }
   for (const Entry& entry : waiting_) {
     if (entry.adapter == nullptr || !is_starved(entry.adapter->second, now)) continue;
-    const bool is_overdue = now - entry.adapter->second.since >= kStarvationLimit;
+    const Duration waited = now - entry.adapter->second.since;
+    const bool is_overdue = waited >= kStarvationLimit;
+    if (waited >= batch_slots_ * kBatchSlotPatience) found.takes_from_equals = true;
     found.least_service = std::min(found.least_service,
                                    is_overdue ? -kUnlimitedService : entry.tenant->second.service);
   }
@@ -195,7 +198,7 @@ FairQueue::Starvation FairQueue::find_starvation(SteadyTime now) const {
 
 // The adapter of the best served tenants, and of several the one with the fewest requests. No
 // tenant loses its slot to one that has been served better.
-FairQueue::Adapter* FairQueue::choose_to_drain(double least_service, SteadyTime now) {
+FairQueue::Adapter* FairQueue::choose_to_drain(const Starvation& starvation, SteadyTime now) {
   for (auto& [name, adapter] : adapters_) adapter.least_service = kUnlimitedService;
   for (const Entry& entry : running_) {
     if (entry.adapter == nullptr) continue;
@@ -210,10 +213,10 @@ FairQueue::Adapter* FairQueue::choose_to_drain(double least_service, SteadyTime 
   Adapter* chosen = nullptr;
   for (const Entry& entry : running_) {
     Adapter* const adapter = entry.adapter != nullptr ? &entry.adapter->second : nullptr;
-    if (adapter == nullptr || adapter->draining_since || adapter->least_service < least_service ||
-        now - adapter->since < kBatchSlotPatience) {
+    if (adapter == nullptr || adapter->draining_since || now - adapter->since < kBatchSlotPatience)
       continue;
-    }
+    const double lead = adapter->least_service - starvation.least_service;
+    if (lead < 0 || (lead == 0 && !starvation.takes_from_equals)) continue;
     if (chosen == nullptr || rank(*adapter) < rank(*chosen)) chosen = adapter;
   }
   return chosen;

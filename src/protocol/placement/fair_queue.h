@@ -15,8 +15,10 @@
 
 namespace dynamod::placement {
 
-// An adapter that has waited this long for a batch slot has one drained for it. An adapter keeps a
-// slot for at least as long.
+// An adapter that has waited this long for a batch slot has one drained for it, if that takes the
+// slot from a better served tenant. Within one tenant it waits this long for each slot, because a
+// drain delays more requests than it helps, and one of many slots soon becomes free anyway. An
+// adapter keeps a slot for at least this long.
 inline constexpr Duration kBatchSlotPatience = std::chrono::seconds(2);
 // After this time without a turn, a tenant or an adapter gets every fourth one, however well it has
 // been served. Otherwise an endless series of new tenants could starve it.
@@ -27,7 +29,7 @@ inline constexpr double kLoadTokens = 2000;
 // An output token costs as much as this many of a prompt.
 inline constexpr double kOutputTokenWeight = 2;
 
-// Three quarters of a server's connections, so that other tenants can still connect.
+// Choosing a request takes a pass over these.
 inline constexpr std::size_t kQueuedRequestsMax = 3072;
 
 class FairQueue {
@@ -81,8 +83,9 @@ class FairQueue {
   // Returns nothing while `window` requests run, or no waiting one may. Call it after each change,
   // until it does.
   [[nodiscard]] std::optional<Handle> start_next(std::size_t window, SteadyTime now);
-  // Further work for a running request. It may be negative, to correct an estimate.
-  static void charge(Handle request, double tokens);
+  // Further work for a running request. It may be negative, to correct an estimate. It is free
+  // while no request waits.
+  void charge(Handle request, double tokens);
   void remove(Handle request, SteadyTime now);
 
   // The newest waiting request of the tenant that has the most. There must be one.
@@ -99,6 +102,7 @@ class FairQueue {
   struct Starvation {
     std::size_t adapters = 0;
     double least_service = 0;  // of their tenants; minus infinity after kStarvationLimit
+    bool takes_from_equals = false;
   };
 
   [[nodiscard]] bool may_start(const Entry& entry) const;
@@ -109,7 +113,7 @@ class FairQueue {
   [[nodiscard]] std::optional<Handle> least_served(const Predicate& is_eligible);
   Handle start(Handle request, SteadyTime now);
   [[nodiscard]] Starvation find_starvation(SteadyTime now) const;
-  [[nodiscard]] Adapter* choose_to_drain(double least_service, SteadyTime now);
+  [[nodiscard]] Adapter* choose_to_drain(const Starvation& starvation, SteadyTime now);
 
   std::uint32_t batch_slots_;
   std::list<Entry> waiting_;  // in order of arrival

@@ -62,9 +62,26 @@ TEST_F(FairQueueTest, SharesFollowWeightsAndOutput) {
   add("b", 20);
   EXPECT_EQ(std::ranges::count(serve(16), 'a'), 12);
   while (start(1) != "b") finish_oldest();
-  FairQueue::charge(running_.front(), 10'000);
+  queue_.charge(running_.front(), 10'000);
   finish_oldest();
   EXPECT_EQ(serve(4), "aaaa");
+}
+
+TEST_F(FairQueueTest, OutputWithoutCompetitionLeavesNoDebt) {
+  add("a");
+  EXPECT_EQ(start(), "a");
+  queue_.charge(running_.front(), 1e6);
+  add("a", 3);
+  add("b", 3);
+  finish_oldest();
+  EXPECT_EQ(serve(4), "baba");
+}
+
+TEST_F(FairQueueTest, WithinOneTenantADrainWaitsLongerTheMoreSlotsThereAre) {
+  for (const char* adapter : {"x", "y", "z"}) add("a", 1, adapter);
+  EXPECT_EQ(start(), "aa");
+  EXPECT_FALSE(review_after((2 * kBatchSlotPatience) - 1ms));
+  EXPECT_TRUE(review_after(1ms));
 }
 
 TEST_F(FairQueueTest, ALoadIsChargedOnce) {
@@ -76,7 +93,7 @@ TEST_F(FairQueueTest, ALoadIsChargedOnce) {
 TEST_F(FairQueueTest, AnEndlessSeriesOfNewTenantsStarvesNoOldOne) {
   add("a", 2);
   EXPECT_EQ(start(1), "a");
-  FairQueue::charge(running_.front(), 1e9);
+  queue_.charge(running_.front(), 1e9);
   finish_oldest();
   int turn = 0;
   for (std::string served; served != "a" && turn < 100; ++turn) {
@@ -102,9 +119,9 @@ TEST_F(FairQueueTest, AnAdapterWithoutASlotWaitsAndOthersPass) {
 TEST_F(FairQueueTest, DrainsTheSlotOfTheBestServedTenantAndHandsItOn) {
   add("a", 1, "x");
   EXPECT_EQ(start(), "a");
-  FairQueue::charge(running_.front(), 1000);
   add("b", 1, "y");
   add("c", 1, "z");
+  queue_.charge(running_.front(), 1000);
   EXPECT_EQ(start(), "b");
   EXPECT_FALSE(review_after(kBatchSlotPatience - 1ms));
   EXPECT_TRUE(review_after(1ms));
@@ -122,8 +139,8 @@ TEST_F(FairQueueTest, ABetterServedTenantGetsASlotDrainedOnlyWhenItIsOverdue) {
   add("b", 1, "x");
   add("c", 1, "y");
   EXPECT_EQ(start(), "abc");
-  FairQueue::charge(running_.front(), 1000);
   add("a", 1, "z");
+  queue_.charge(running_.front(), 1000);
   EXPECT_FALSE(review_after(kStarvationLimit - 1ms));
   EXPECT_TRUE(review_after(1ms));
 }

@@ -38,6 +38,7 @@ WorkMeter::Prefill WorkMeter::begin_prefill(const Prompt& prompt, const Version&
                                             FirstToken first_token, SteadyTime now) {
   const std::uint64_t bytes = cache(prompt, version);
   const Duration work = prefill_time(bytes, assumed_);
+  if (bytes >= kSampleBytesMin) long_prompts_.insert(bytes);
   if (first_token == FirstToken::kHidden) {
     // Nothing corrects this estimate, and the engine may ignore parts of the body.
     const Duration bounded = std::min<Duration>(work, std::chrono::seconds(10));
@@ -52,6 +53,7 @@ WorkMeter::Prefill WorkMeter::begin_prefill(const Prompt& prompt, const Version&
 }
 
 void WorkMeter::end_prefill(const Prefill& prefill, End end, SteadyTime now) {
+  long_prompts_.extract(prefill.uncached_bytes);
   if (prefill.id == 0) {
     hidden_end_ -= std::clamp(prefill.hidden_end - now, Duration::zero(), prefill.hidden_work);
     return;
@@ -63,9 +65,21 @@ void WorkMeter::end_prefill(const Prefill& prefill, End end, SteadyTime now) {
       ended.is_first && first_token_at_ <= ended.sent_at && loaded_at_ <= ended.sent_at;
   first_token_at_ = now;
   last_started_id_ = std::max(last_started_id_, prefill.id);
-  if (!was_alone || ended.bytes < kSampleBytesMin) return;
-  seconds_per_byte_.add(sample_seconds(now - ended.sent_at) / static_cast<double>(ended.bytes),
-                        now);
+  if (was_alone && ended.bytes >= kSampleBytesMin)
+    add_prefill_sample(now - ended.sent_at, ended.bytes, now);
+}
+
+Duration WorkMeter::longest_prefill() const {
+  return long_prompts_.empty() ? Duration::zero() : prefill_time(*long_prompts_.rbegin(), assumed_);
+}
+
+void WorkMeter::note_silence(Duration took, SteadyTime now) {
+  if (waiting_.empty() && !long_prompts_.empty())
+    add_prefill_sample(took, *long_prompts_.rbegin(), now);
+}
+
+void WorkMeter::add_prefill_sample(Duration took, std::uint64_t bytes, SteadyTime now) {
+  seconds_per_byte_.add(sample_seconds(took) / static_cast<double>(bytes), now);
   if (const Speeds measured = speeds(now); measured.prefill_bytes_per_second > 0) {
     assumed_ = measured;
   }

@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <deque>
 #include <map>
+#include <set>
 #include <vector>
 
 #include "base/system/clock.h"
@@ -39,6 +40,12 @@ class WorkMeter {
   [[nodiscard]] Prefill begin_prefill(const Prompt& prompt, const Version& version,
                                       FirstToken first_token, SteadyTime now);
   void end_prefill(const Prefill& prefill, End end, SteadyTime now);
+
+  // How long the largest prompt that may still be in its prefill should take.
+  [[nodiscard]] Duration longest_prefill() const;
+  // The engine has shown no progress for `took`, and then gone on. Without streams, only this shows
+  // that its prefills are slow.
+  void note_silence(Duration took, SteadyTime now);
 
   // A request that waits for a load counts as queued between these calls.
   void begin_hold(std::uint64_t prompt_bytes) { held_bytes_ += prompt_bytes; }
@@ -94,13 +101,15 @@ class WorkMeter {
 
   // Returns the bytes that were not cached.
   std::uint64_t cache(const Prompt& prompt, const Version& version);
+  void add_prefill_sample(Duration took, std::uint64_t bytes, SteadyTime now);
   [[nodiscard]] Speeds speeds(SteadyTime now) const;
   [[nodiscard]] WorkReport summary(SteadyTime now) const;
 
   ReportedKeys blocks_{kCachedBlocksDefault};
   ReportedKeys files_{kCachedFilesMax};
   std::vector<std::uint64_t> sessions_;
-  std::map<std::uint64_t, Waiting> waiting_;  // for a visible first token, by id
+  std::map<std::uint64_t, Waiting> waiting_;   // for a visible first token, by id
+  std::multiset<std::uint64_t> long_prompts_;  // their uncached bytes
   std::uint64_t waiting_bytes_ = 0;
   std::uint64_t held_bytes_ = 0;
   std::uint64_t last_id_ = 0;

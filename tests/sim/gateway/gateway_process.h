@@ -23,6 +23,8 @@ class GatewayProcess {
 
   [[nodiscard]] gateway::ClientKeys& keys() { return core_.shared().keys; }
 
+  [[nodiscard]] const http::MemoryBudget& memory() { return core_.shared().memory; }
+
   [[nodiscard]] bool is_dead() const { return is_dead_; }
 
   [[nodiscard]] bool is_ready() { return !is_dead_ && core_.readiness().has_value(); }

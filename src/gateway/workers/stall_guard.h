@@ -1,0 +1,33 @@
+// Whether the thread that reads the agents' streams has been running. While it is stalled or
+// throttled, an agent's silence says nothing about the agent. Safe to use from any thread.
+#pragma once
+
+#include <atomic>
+#include <chrono>
+
+#include "gateway/workers/followers.h"
+
+namespace dynamod::gateway {
+
+class StallGuard {
+ public:
+  // Call from that thread once a second.
+  void beat(SteadyTime now) {
+    if (is_overdue(now)) deaf_until_ = now + kAgentSilenceLimit;
+    beaten_at_ = now;
+  }
+
+  [[nodiscard]] bool has_listened(SteadyTime now) const {
+    return !is_overdue(now) && now >= deaf_until_.load();
+  }
+
+ private:
+  [[nodiscard]] bool is_overdue(SteadyTime now) const {
+    return now - placement::kHeartbeatInterval > beaten_at_.load();
+  }
+
+  std::atomic<SteadyTime> beaten_at_ = SteadyTime::max();
+  std::atomic<SteadyTime> deaf_until_ = SteadyTime::min();
+};
+
+}  // namespace dynamod::gateway

@@ -229,7 +229,7 @@ bench-apiserver: release-for-tests ## Measure our API server beside kube-apiserv
 	@$(RELEASE)/bench/store_bench $(RELEASE)
 	@bench/apiserver/run
 
-bench-engines: release-for-tests ## Measure conversations on two real vLLM workers, beside vllm-router (6 GB of packages, 8 GB of memory; eight minutes)
+bench-engines: release-for-tests ## Measure conversations on two real vLLM workers, beside vllm-router (6 GB of packages, 8 GB of memory; 15 minutes)
 	@tools/bootstrap proxies
 	@bench/conversations/run
 

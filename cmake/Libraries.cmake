@@ -12,6 +12,9 @@ find_package(SQLite3 REQUIRED)
 find_library(DYNAMOD_RE2 re2 REQUIRED)  # Debian 12 ships no CMake package for it
 add_library(re2::re2 UNKNOWN IMPORTED)
 set_target_properties(re2::re2 PROPERTIES IMPORTED_LOCATION ${DYNAMOD_RE2})
+find_library(DYNAMOD_NGHTTP2 nghttp2 REQUIRED)  # nor for this one
+add_library(nghttp2::nghttp2 UNKNOWN IMPORTED)
+set_target_properties(nghttp2::nghttp2 PROPERTIES IMPORTED_LOCATION ${DYNAMOD_NGHTTP2})
 find_package(ZLIB REQUIRED)
 find_package(LibArchive REQUIRED)
 find_package(pugixml REQUIRED)

@@ -94,7 +94,7 @@ gateway:
   frontendUrl: ""  # Of Dynamo's frontend, if the workers are Dynamo's.
   replicas: 2  # null leaves them to an autoscaler.
   resources:
-    requests: {cpu: 100m, memory: 64Mi}
+    requests: {cpu: 500m, memory: 64Mi}
     limits: {memory: 1Gi}
   tlsSecret: ""  # Has tls.crt and tls.key.
   apiKeysSecret: ""  # Has `keys`: one key on each line, or tenants (docs/tenants.md).

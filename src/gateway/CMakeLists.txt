@@ -11,7 +11,7 @@ dynamod_layer(gateway
     requests/headers.cc requests/keep_alive.cc requests/model_list.cc requests/request_handler.cc requests/request_record.cc
     requests/stored_responses.cc requests/targets.cc requests/version_usage.cc
     attempts/agent_answer.cc attempts/agent_dispatcher.cc attempts/attempts.cc attempts/dispatcher.cc
-    attempts/retry_policy.cc attempts/upstream_client.cc
+    attempts/held_requests.cc attempts/retry_policy.cc attempts/upstream_client.cc
     frontend/frontend_dispatcher.cc frontend/frontend_plan.cc
     frontend/frontend_answer.cc frontend/frontend_fleet.cc frontend/frontend_queue.cc frontend/frontend_upkeep.cc
   TESTS
@@ -19,7 +19,7 @@ dynamod_layer(gateway
     requests/adapter_usage_test.cc requests/canary_test.cc requests/clients_test.cc
     requests/overload_test.cc requests/headers_test.cc requests/request_handler_test.cc requests/version_usage_test.cc
     requests/scale_from_zero_test.cc requests/stored_responses_test.cc requests/tenants_test.cc requests/usage_test.cc
-    attempts/agent_answer_test.cc attempts/agent_dispatcher_test.cc attempts/sick_workers_test.cc
+    attempts/agent_answer_test.cc attempts/agent_dispatcher_test.cc attempts/held_requests_test.cc attempts/sick_workers_test.cc
     frontend/frontend_dispatcher_test.cc frontend/frontend_plan_test.cc frontend/frontend_queue_test.cc
     frontend/steering_test.cc frontend/versioned_names_test.cc
   TEST_USES testing)

@@ -41,6 +41,7 @@ bool Router::replace_model(const ModelPtr& before, const ModelPtr& now) {
     --old_base->models;
     update_base(*old_base);
   }
+  if (now || before) held_.wake((now ? now : before)->name);
   return adds_base;
 }
 
@@ -82,7 +83,10 @@ Result<> Router::apply(const Worker& worker, const placement::HoldingsUpdate& up
                        SteadyTime now) {
   const BasePtr base = find_base(worker.pod.base);
   if (!base) return {};
+  const std::size_t usable = base->usable();
   CHECK_OK(base->apply(worker, update, now));
+  if (base->usable() > usable) held_.wake_all();
+  for (const placement::Copy& copy : update.copies) held_.wake(copy.name);
   if (!update.models) return {};
   const std::scoped_lock lock(mutex_);
   index_aliases();

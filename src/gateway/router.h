@@ -11,6 +11,7 @@
 #include <string>
 #include <vector>
 
+#include "gateway/attempts/held_requests.h"
 #include "gateway/catalogue/catalogue.h"
 #include "gateway/catalogue/version_choice.h"
 #include "gateway/workers/base_workers.h"
@@ -76,6 +77,8 @@ class Router {
   [[nodiscard]] std::vector<ModelPtr> page(std::string_view after, std::size_t count) const;
   [[nodiscard]] Counts counts() const;
 
+  [[nodiscard]] HeldRequests& held() { return held_; }
+
   // Expires old failures, and returns every worker.
   [[nodiscard]] std::vector<WorkerHealth> review(SteadyTime now);
   // The other base model that has the adapter's name, or has loaded an adapter of that name; or "".
@@ -100,6 +103,7 @@ class Router {
 
   Upstream upstream_;
   bool serves_all_bases_ = true;
+  HeldRequests held_;  // its lock is taken last
   mutable std::mutex mutex_;
   Catalogue catalogue_;
   std::map<std::string, KnownBase, std::less<>> bases_;  // configured, or with models or workers

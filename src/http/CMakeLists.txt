@@ -1,6 +1,6 @@
 dynamod_layer(http
   USES base
-  LIBRARIES CURL::libcurl OpenSSL::SSL ZLIB::ZLIB
+  LIBRARIES CURL::libcurl OpenSSL::SSL ZLIB::ZLIB nghttp2::nghttp2
   SOURCES
     certificate.cc message.cc openssl.cc client/connector.cc client/content_length.cc client/curl_error.cc
     client/curl_multi.cc client/curl_request.cc client/curl_setup.cc client/curl_transfer.cc client/curl_transport.cc
@@ -11,9 +11,11 @@ dynamod_layer(http
     buffered_body.cc pool/pooled_connection.cc client/pooled_transport.cc pool/request_head.cc
     client/resolving_dialer.cc pool/response_reader.cc server/shared_listener.cc
     address/curl_address.cc body/body_reader.cc body/memory_budget.cc body/memory_limits.cc body/upload_pace.cc
-    server/outbox.cc
+    server/outbox.cc multiplex/multiplexed_server.cc multiplex/multiplexed_transport.cc multiplex/session.cc
+    multiplex/stream_body.cc pool/read_gatherer.cc
   TESTS
-    address/curl_address_test.cc body/memory_budget_test.cc server/relay_test.cc
+    address/curl_address_test.cc body/memory_budget_test.cc multiplex/multiplexed_test.cc server/relay_test.cc
+    pool/read_gatherer_test.cc
     certificate_test.cc message_test.cc client/curl_limits_test.cc client/curl_network_test.cc
     client/curl_transport_test.cc client/handler_transport_test.cc client/parsed_answer_test.cc
     client/curl_upload_test.cc client/connector_test.cc streams/stream_call_test.cc

@@ -52,7 +52,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
 
   Echo echo;  // NOLINT(misc-const-correctness): the server takes it by reference
   http::Server server(loop.executor(), loop, echo,
-                      {.request = {.head_bytes_max = 4096, .body_bytes_max = 65536}});
+                      {.request = {.head_bytes_max = 4096, .body_bytes_max = 65536}, .speaks_http_2 = true});
   auto [near, far] = dynamod::testing::make_pipe(loop.executor());
   std::string received;
   TaskGroup caller(loop.executor());
@@ -61,7 +61,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   caller.spawn("send", send(near.get(), bytes, step));
   loop.run_for(std::chrono::minutes(10));
   DYN_ASSERT(server.connections() == 0);
-  DYN_ASSERT(received.empty() || received.starts_with("HTTP/1.1 "));
+  DYN_ASSERT(received.empty() || received.starts_with("HTTP/1.1 ") || bytes.starts_with("PRI "));
   loop.await(server.stop(Duration{}));
   loop.await(caller.stop());
   return 0;

@@ -89,7 +89,7 @@ groups:
   - alert: DynamodGatewayLogLost
     expr: |
       sum by (namespace, gateway) (increase(dynamod_gateway_log_lines_lost_total{job="dynamod-gateway"}[15m])) > 0
-    for: 1m
+    for: 5m
     labels: {severity: warning}
     annotations:
       summary: A gateway has dropped lines of its log.

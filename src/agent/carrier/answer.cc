@@ -8,7 +8,7 @@
 #include "agent/copies/engine_names.h"
 #include "base/document/json.h"
 #include "http/server/pour.h"
-#include "http/server/watchdog.h"
+#include "http/server/reader_wait.h"
 #include "protocol/inference/api_error.h"
 #include "protocol/inference/event_framer.h"
 #include "protocol/inference/model_rewriter.h"
@@ -35,8 +35,7 @@ std::string json_escaped(std::string_view text) {
 class RelayedBody final : public http::PouringBody {
  public:
   RelayedBody(Clock& clock, http::Response& answer, Lease lease, AnswerOptions options)
-      : clock_(clock),
-        reader_timer_(clock),
+      : reader_wait_(clock),
         options_(std::move(options)),
         lease_(std::move(lease)),
         upstream_(std::move(answer.body)),
@@ -79,7 +78,7 @@ class RelayedBody final : public http::PouringBody {
   }
 
   Async<bool> pour(http::Taker take) override {
-    end_reader_wait();
+    reader_wait_.end();
     if (!upstream_) co_return true;
     http::Taker relay = [this, &take](std::string_view bytes) { return pass(bytes, take); };
     const Result<bool> has_ended = co_await http::pour(upstream_.get(), std::move(relay));
@@ -118,14 +117,7 @@ class RelayedBody final : public http::PouringBody {
 
   void begin_reader_wait() {
     if (!options_.ticket || options_.keep_lease) return;
-    paused_at_ = clock_.now();
-    reader_timer_.arm(kReaderWaitMax - reader_wait_, [this] { options_.ticket.reset(); });
-  }
-
-  void end_reader_wait() {
-    if (!paused_at_) return;
-    reader_wait_ += clock_.now() - *std::exchange(paused_at_, std::nullopt);
-    reader_timer_.pause();
+    reader_wait_.begin([this] { options_.ticket.reset(); });
   }
 
   // The engine's request is closed before its lease ends.
@@ -174,10 +166,7 @@ class RelayedBody final : public http::PouringBody {
                   .message = "The engine failed before the answer was complete: " + error.message});
   }
 
-  Clock& clock_;
-  http::Watchdog reader_timer_;
-  std::optional<SteadyTime> paused_at_;
-  Duration reader_wait_ = {};
+  http::ReaderWait reader_wait_;
   std::string piece_;  // a member only to keep its memory
   AnswerOptions options_;
   std::string response_id_;  // the engine's, once it has passed

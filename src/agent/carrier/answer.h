@@ -16,10 +16,6 @@
 
 namespace dynamod::agent {
 
-// An answer that has waited this long for its reader, in all, gives up its place in the window and
-// its batch slot. Engines do not wait for a reader, and have usually finished the request by then.
-inline constexpr Duration kReaderWaitMax = std::chrono::seconds(2);
-
 struct AnswerOptions {
   inference::Route route = {};
   std::string response_tag = {};  // for the IDs of responses; may be ""

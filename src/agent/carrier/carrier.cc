@@ -100,8 +100,11 @@ Async<bool> poll_through(LeaseSource& leases) {
 // is plentiful.
 class Carrier::Upload final : public http::SendObserver {
  public:
-  explicit Upload(http::ReadBody body)
-      : memory_(std::move(body.reservation)), bytes_(std::in_place, std::move(body.bytes)) {}
+  // `stages` outlives it.
+  Upload(http::ReadBody body, StageReporter& stages)
+      : stages_(&stages),
+        memory_(std::move(body.reservation)),
+        bytes_(std::in_place, std::move(body.bytes)) {}
 
   [[nodiscard]] bool can_send() const { return bytes_.has_value(); }
 
@@ -111,12 +114,14 @@ class Carrier::Upload final : public http::SendObserver {
   }
 
   void on_sent() override {
+    stages_->enter(placement::Stage::kAtEngine);
     if (memory_.pressure() < http::kSpareBodyPressureMax) return;
     bytes_.reset();
     memory_ = {};
   }
 
  private:
+  StageReporter* stages_;
   http::Reservation memory_;
   std::optional<http::BufferedBody> bytes_;
 };
@@ -235,7 +240,7 @@ Async<http::Response> Carrier::carry(const inference::Route& route, http::Reques
             .headers = headers_for_engine(request.headers),
             .added_key = adds_key ? options_.api_key() : "",
             .response_tag = is_direct ? "" : request.headers.get(placement::kResponseTagHeader),
-            .body = Upload(*std::move(body)),
+            .body = Upload(*std::move(body), stages),
             .memory = *std::move(memory),
             .stages = &stages,
             .is_unbatchable = is_unbatchable};
@@ -256,7 +261,9 @@ Task<http::Response> Carrier::forward(Call* call) {
     std::expected<Turn, http::Response> turn = co_await take_turn(call);
     if (!turn) co_return std::move(turn).error();
     const std::string& adapter = turn->lease.engine_name();
-    call->stages->enter(placement::Stage::kAtEngine);
+    if (turn->options.prefill) turn->options.prefill->enter_engine();
+    // libcurl, which speaks TLS, does not say when it has sent a request.
+    if (options_.engine.scheme == "https") call->stages->enter(placement::Stage::kAtEngine);
     Result<http::Response> answer = co_await send(*call, turn->engine_model, adapter);
     if (answer && answer->status >= 400) {
       answer = co_await check_error(*std::move(answer), adapter, call->added_key);

@@ -39,14 +39,16 @@ void AdmissionWindow::update(const Sample& sample, SteadyTime now) {
     return;
   }
   is_full_ = engine.waiting > 0;
+  const std::size_t growth =
+      note_growth(std::min(engine.running, capacity_of(engine, sample.in_flight)), now);
   if (!is_full_) {
     proven_ = std::max(proven_, std::min(engine.running, sample.in_flight));
     burst_tokens_ = 0;
     return grow(sample, engine, now);
   }
   proven_ = capacity_of(engine, sample.in_flight);
-  const std::size_t fitting = proven_ + reserve;
-  size_ = engine.waiting > reserve ? fitting : std::max(size_, fitting);
+  const std::size_t fitting = proven_ + std::max(reserve, 2 * growth);
+  size_ = engine.waiting > std::max(reserve, 2 * growth) ? fitting : std::max(size_, fitting);
   step_ = reserve;
   changed_at_ = now;
 }
@@ -78,6 +80,17 @@ void AdmissionWindow::note_idle() {
   const std::size_t proven = proven_;
   *this = {};
   proven_ = proven;
+}
+
+// While its batch grows, an engine's queue only waits for a step's prefill, and must not run dry.
+std::size_t AdmissionWindow::note_growth(std::size_t running, SteadyTime now) {
+  constexpr Duration kStepMax = std::chrono::milliseconds(500);
+  if (running != running_) {
+    growth_ = running - std::min(running, running_);
+    grown_at_ = now;
+  }
+  running_ = running;
+  return now - grown_at_ < kStepMax && running >= kInitial ? growth_ : 0;
 }
 
 void AdmissionWindow::probe(std::size_t by, Duration interval, SteadyTime now) {

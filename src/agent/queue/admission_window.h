@@ -54,6 +54,7 @@ class AdmissionWindow {
   void note_idle();
 
  private:
+  [[nodiscard]] std::size_t note_growth(std::size_t running, SteadyTime now);
   void probe(std::size_t by, Duration interval, SteadyTime now);
   void grow(const Sample& sample, const EngineQueue& engine, SteadyTime now);
 
@@ -61,6 +62,9 @@ class AdmissionWindow {
   std::size_t step_ = kInitial;
   std::size_t proven_ = 0;  // requests that the engine has run at once
   double burst_tokens_ = 0;
+  std::size_t running_ = 0;  // at the last sample
+  std::size_t growth_ = 0;   // of that, at its last change
+  SteadyTime grown_at_ = {};
   unsigned silences_ = 0;
   bool is_full_ = false;  // every rank had a queue at the last sample
   SteadyTime changed_at_ = {};

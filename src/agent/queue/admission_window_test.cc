@@ -31,14 +31,33 @@ TEST(AdmissionWindow, FollowsTheFirstSample) {
 TEST(AdmissionWindow, DoublesUntilTheEngineIsFullAndThenProbesInSmallSteps) {
   AdmissionWindow window;
   std::vector<std::size_t> sizes;
-  for (const std::size_t capacity : {200U, 200U, 200U, 200U, 200U, 200U, 300U, 300U}) {
+  SteadyTime now = {};
+  for (const std::size_t capacity : {200U, 200U, 200U, 200U, 200U, 200U, 200U, 300U, 300U}) {
     const std::size_t running = std::min(window.size(), capacity);
-    window.update({EngineQueue{running, window.size() - running}, true, window.size(), true}, {});
+    window.update({EngineQueue{running, window.size() - running}, true, window.size(), true},
+                  now += 1s);
     sizes.push_back(window.size());
   }
-  EXPECT_THAT(sizes, ::testing::ElementsAre(32, 64, 128, 256, 212, 212, 224, 248));
+  EXPECT_THAT(sizes, ::testing::ElementsAre(32, 64, 128, 256, 344, 212, 212, 224, 248));
   window.note_idle();
   EXPECT_EQ(window.size(), AdmissionWindow::kInitial);
+}
+
+TEST(AdmissionWindow, WhileTheBatchGrowsTwoStepsOfPromptsWaitInTheEngine) {
+  AdmissionWindow window;
+  window.update({EngineQueue{20, 60}, true, 80, true}, {});
+  window.update({EngineQueue{40, 40}, true, 80, true}, SteadyTime() + 250ms);
+  EXPECT_EQ(window.size(), 80);
+}
+
+TEST(AdmissionWindow, ABurstMayHaveWhatTheEngineHasRunUpToItsTokens) {
+  for (const auto& [tokens, size] : {std::pair(40.0, 170U), std::pair(4000.0, 24U)}) {
+    AdmissionWindow window;
+    window.update({EngineQueue{160, 0}, true, 160, false}, {});
+    window.note_idle();
+    for (int count = 0; count < 500; ++count) window.stretch(tokens);
+    EXPECT_EQ(window.size(), size);
+  }
 }
 
 TEST(AdmissionWindow, BetweenRareSamplesStreamsShowWhetherTheEngineHasAQueue) {

@@ -54,6 +54,19 @@ TEST(CgroupCores, ReadsVersionOneInAContainer) {
   EXPECT_EQ(cgroup_cores(files), 3U);
 }
 
+TEST(CgroupMemory, IsTheLowestRealLimitInEitherVersion) {
+  EXPECT_EQ(cgroup_memory(KernelFiles({{"/proc/self/cgroup", "0::/a/b\n"},
+                                       {"/sys/fs/cgroup/a/b/memory.max", "max\n"},
+                                       {"/sys/fs/cgroup/a/memory.max", "536870912\n"}})),
+            536'870'912U);
+  const auto of_version_one = [](const char* limit) {
+    return cgroup_memory(KernelFiles({{"/proc/self/cgroup", "4:memory:/kubepods/p\n"},
+                                      {"/sys/fs/cgroup/memory/memory.limit_in_bytes", limit}}));
+  };
+  EXPECT_EQ(of_version_one("1073741824\n"), 1'073'741'824U);
+  EXPECT_EQ(of_version_one("9223372036854771712\n"), std::nullopt);
+}
+
 TEST(UsableCores, IsAtLeastOneAndAtMostTheQuota) {
   EXPECT_GE(usable_cores(KernelFiles({})), 1U);
   const KernelFiles files({{"/proc/self/cgroup", "0::/\n"}, {"/sys/fs/cgroup/cpu.max", "1 100\n"}});

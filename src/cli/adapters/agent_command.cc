@@ -112,6 +112,7 @@ adapter::PeerOptions peer_options(AdapterDoors& doors, const AgentAuthFlags& fla
 // The carrier applies its own limit first, so that its 413 has the API's shape.
 http::ServerOptions server_options(const http::MemoryLimits& limits) {
   return {.request = {.body_bytes_max = 2 * inference::kRequestBytesLimitMax},
+          .speaks_http_2 = true,
           .connections_max = limits.connections,
           .closes_idle = true};
 }

@@ -21,8 +21,9 @@ AgentHandler::AgentHandler(const Services& services, const AgentFlags& flags, co
     transport = to_mock_.get();
   } else if (engine_url.scheme == "http") {
     dialer_ = http::make_resolving_dialer(services.executor, services.clock);
-    transport = &pool_.emplace(services.executor, services.clock, *dialer_,
-                               http::PoolOptions{.silence_limit = agent::kEngineAnswerLimit});
+    transport = &pool_.emplace(
+        services.executor, services.clock, *dialer_,
+        http::PoolOptions{.silence_limit = agent::kEngineAnswerLimit, .gathers_reads = true});
   }
   http::Transport& keyed = to_mock_ ? *to_mock_ : services.keys;
   monitor_.emplace(agent::ProgressMonitor::Services{services.context(), services.agent, *transport,

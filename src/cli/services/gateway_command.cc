@@ -19,6 +19,7 @@
 #include "gateway/requests/request_handler.h"
 #include "http/client/pooled_transport.h"
 #include "http/client/resolving_dialer.h"
+#include "http/multiplex/multiplexed_transport.h"
 #include "http/server/server.h"
 #include "http/server/shared_listener.h"
 #include "http/server/tls.h"
@@ -86,14 +87,17 @@ class ServingThread {
         : rng(random_seed()),
           dialer(http::make_resolving_dialer(thread.executor(), thread.clock())),
           transport(thread.executor(), thread.clock(), *dialer,
-                    {.silence_limit = shared.options.answer_limit}),
+                    {.silence_limit = shared.options.answer_limit, .gathers_reads = true}),
+          multiplexed(thread.executor(), thread.clock(), *dialer, transport,
+                      shared.options.answer_limit),
           handler({thread.executor(), thread.clock(), rng, doors.log, doors.metrics}, shared,
-                  transport),
+                  multiplexed),
           server(thread.executor(), thread.clock(), handler, options) {}
 
     Rng rng;
     std::unique_ptr<http::Dialer> dialer;
     http::PooledTransport transport;
+    http::MultiplexedTransport multiplexed;
     gateway::RequestHandler handler;
     http::Server server;
   };
@@ -116,6 +120,7 @@ class ServingThread {
     co_await parts_->server.stop(limit + kCutGrace);
     cut.disarm();
     co_await parts_->handler.stop();
+    co_await parts_->multiplexed.stop();
     co_await parts_->transport.stop();
     parts_.reset();
     co_return Result<>();

@@ -120,13 +120,21 @@ Async<Answer> AgentDispatcher::send(const Assignment& assignment, SteadyTime hol
   http::Request request = prepare(*worker, time_until(hold_end));
   if (assignment.is_loading()) add_load_hints(request.headers, exchange_.target, *worker);
   is_sent_ = false;
-  exchange_.record.set_stage(placement::Stage::kAtEngine);
+  has_report_ = false;
+  exchange_.record.set_stage(placement::Stage::kHeld);
   return services_.upstream.call_worker(worker, std::move(request), this);
+}
+
+// An agent reports nothing about a request that does not wait.
+void AgentDispatcher::on_sent() {
+  is_sent_ = true;
+  if (!has_report_) exchange_.record.set_stage(placement::Stage::kAtEngine);
 }
 
 void AgentDispatcher::on_interim(const http::Headers& headers) {
   const std::optional<placement::Stage> stage = placement::read_stage_report(headers);
   if (!stage) return;
+  has_report_ = true;
   exchange_.record.set_stage(*stage);
   if (!is_sent_ || stage == placement::Stage::kHeld) return;
   exchange_.drop_body_above(stage == placement::Stage::kQueued ? kQueuedBodyPressureMax

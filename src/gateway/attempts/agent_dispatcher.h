@@ -16,14 +16,15 @@ class AgentDispatcher final : public Dispatcher {
  private:
   class BacklogWatch;
 
-  void on_sent() override { is_sent_ = true; }
+  void on_sent() override;
 
   void on_interim(const http::Headers& headers) override;
   [[nodiscard]] Async<Answer> send(const Assignment& assignment, SteadyTime hold_end);
   [[nodiscard]] http::Request prepare(const Worker& worker, Duration hold) const;
   [[nodiscard]] Attempt interpret(Answer answer, SteadyTime hold_end) const;
 
-  bool is_sent_ = false;  // in the current call
+  bool is_sent_ = false;     // in the current call
+  bool has_report_ = false;  // of its stage
 };
 
 }  // namespace dynamod::gateway

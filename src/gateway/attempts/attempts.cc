@@ -1,4 +1,5 @@
-// A held request polls the router: a change may come from any thread, and holds are rare.
+// The router wakes a held request. It also looks again by itself, since breakers close and slots
+// become idle with time alone.
 #include "gateway/attempts/attempts.h"
 
 #include <algorithm>
@@ -67,7 +68,7 @@ Task<Answer> Attempts::run() {
       note_failure(*std::move(attempt));
       if (policy_.reached_limit() != RetryPolicy::Limit::kNone) co_return give_up();
       if (!exchange_.can_send()) co_return error_or(cannot_resend(cause_));
-      if (!has_alternatives) end = co_await pause();
+      if (!has_alternatives) end = co_await pause(true);
     } else if (attempt.error() == Shortage::kTurn) {
       end = co_await wait_for_turn();
     } else {
@@ -191,7 +192,7 @@ Task<std::optional<Answer>> Attempts::on_shortage(Shortage shortage) {
     if (!model->failure.empty()) co_return error_or(unusable_model(*model));
   }
   if (stays_stranded(shortage)) co_return error_or(stranded_response(exchange_.target.name()));
-  co_return co_await pause();
+  co_return co_await pause(!tried_.empty());
 }
 
 bool Attempts::stays_stranded(Shortage shortage) {
@@ -220,7 +221,7 @@ Task<std::optional<Answer>> Attempts::wait_for_turn() {
   co_return error_or(too_many_held());
 }
 
-Task<std::optional<Answer>> Attempts::pause() {
+Task<std::optional<Answer>> Attempts::pause(bool has_failed) {
   const Duration left = hold_end() - services_.clock.now();
   if (left <= Duration::zero()) {
     co_return error_or(
@@ -231,7 +232,13 @@ Task<std::optional<Answer>> Attempts::pause() {
   const BasePtr base = exchange_.target.base;
   const CountGuard held_for_base(base->demand().held);
   if (base->usable() == 0) base->demand().lacked_workers_at = services_.clock.now();
-  co_await services_.clock.sleep_for(std::min(left, services_.rng.jitter(pause_, kHoldJitter)));
+  const Duration longest = std::min(left, services_.rng.jitter(pause_, kHoldJitter));
+  // After a failed attempt the pause is a backoff, which no change shortens.
+  const Duration shortest = has_failed ? longest : std::min(longest, kHoldPauseMin);
+  co_await services_.clock.sleep_for(shortest);
+  if (longest > shortest)
+    co_await services_.shared.router.held().wait(services_, exchange_.target.name(),
+                                                 longest - shortest);
   pause_ = std::min(2 * pause_, kHoldPauseMax);
   tried_.resize(spent_);
   policy_.note_pause();

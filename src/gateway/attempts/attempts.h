@@ -44,7 +44,7 @@ class Attempts {
   // These return the answer that ends the request, or nothing if it goes on.
   [[nodiscard]] Task<std::optional<Answer>> on_shortage(Shortage shortage);
   [[nodiscard]] Task<std::optional<Answer>> wait_for_turn();
-  [[nodiscard]] Task<std::optional<Answer>> pause();
+  [[nodiscard]] Task<std::optional<Answer>> pause(bool has_failed);
   [[nodiscard]] std::optional<Answer> refresh_target();
 
   DispatchServices& services_;

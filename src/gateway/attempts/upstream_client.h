@@ -63,6 +63,8 @@ class UpstreamClient {
   // Ends the calls that are waiting. Set SharedState::is_cutting first, which ends later ones.
   void cut();
 
+  [[nodiscard]] Clock& clock() const { return clock_; }
+
   [[nodiscard]] Duration answer_limit() const { return shared_.options.answer_limit; }
 
  private:

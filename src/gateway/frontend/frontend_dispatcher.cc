@@ -189,9 +189,15 @@ http::Request FrontendDispatcher::prepare(const FrontendPlan& plan) const {
   return request;
 }
 
+// A request that the frontend may not know what to do with keeps its body for the next attempt.
+void FrontendDispatcher::on_sent() {
+  exchange_.record.set_stage(placement::Stage::kAtEngine);
+  if (!may_lag_ && !was_doubtful_) exchange_.drop_body_above(http::kSpareBodyPressureMax);
+}
+
 Task<Attempt> FrontendDispatcher::send(FrontendPlan plan) {
   const Url frontend = *services_.shared.options.frontend;
-  exchange_.record.set_stage(placement::Stage::kAtEngine);
+  may_lag_ = plan.has_changed || load_ != "hit";
   Result<Answer> answer = co_await services_.upstream.call(frontend, prepare(plan), this);
   if (!answer) co_return lost_call(nullptr, answer.error());
 
@@ -202,7 +208,7 @@ Task<Attempt> FrontendDispatcher::send(FrontendPlan plan) {
       .is_for_adapter = exchange_.target.model != nullptr,
       .has_versioned_name = plan.may_be_versioned,
       .has_prefill = plan.holders.size() > 1,
-      .has_changed = plan.has_changed || load_ != "hit",
+      .has_changed = may_lag_,
       .is_pinned = plan.is_pinned,
       .was_doubtful = was_doubtful_};
   const FrontendVerdict verdict = read_frontend_answer(seen);

@@ -21,7 +21,7 @@ class FrontendDispatcher final : public Dispatcher {
   [[nodiscard]] Task<AttemptOrShortage> attempt(WorkerQuery query, SteadyTime hold_end) override;
 
  private:
-  void on_sent() override { exchange_.drop_body_above(http::kSpareBodyPressureMax); }
+  void on_sent() override;
 
   [[nodiscard]] FrontendQuery plan_query(const WorkerQuery& query) const;
   // Enters the fair queue once. Returns false if the request must wait there.
@@ -44,6 +44,7 @@ class FrontendDispatcher final : public Dispatcher {
   bool distrusts_holders_ = false;  // the frontend has failed since the last ensure
   bool avoids_pins_ = false;        // the frontend did not take the last one
   bool was_doubtful_ = false;       // since the last load
+  bool may_lag_ = false;            // the frontend may not know the name yet
   unsigned breaks_ = 0;
   std::optional<SteadyTime> lag_start_;
   std::vector<Assignment> unjudged_;  // of the pinned attempts that failed

@@ -8,6 +8,7 @@
 #include "gateway/attempts/dispatcher.h"
 #include "gateway/requests/errors.h"
 #include "gateway/requests/stored_responses.h"
+#include "http/server/reader_wait.h"
 #include "protocol/inference/event_framer.h"
 #include "protocol/inference/stream_events.h"
 
@@ -20,6 +21,7 @@ class AnswerBody final : public http::PouringBody {
   AnswerBody(UpstreamClient& upstream, Answer answer, bool is_stream,
              std::optional<inference::ModelRewriter> rewriter, std::unique_ptr<Exchange> exchange)
       : upstream_(upstream),
+        reader_wait_(upstream.clock()),
         exchange_(std::move(exchange)),
         answer_(std::move(answer)),
         rewriter_(std::move(rewriter)) {
@@ -31,6 +33,7 @@ class AnswerBody final : public http::PouringBody {
   }
 
   Async<bool> pour(http::Taker take) override {
+    reader_wait_.end();
     CO_TRY(http::Flow flow, hand_over(take));
     if (flow == http::Flow::kGoOn && phase_ == Phase::kOpen) {
       http::Taker relay = [this, &take](std::string_view bytes) {
@@ -40,11 +43,11 @@ class AnswerBody final : public http::PouringBody {
       };
       const Result<bool> has_ended =
           co_await upstream_.pour(answer_.worker.get(), answer_.rest.get(), std::move(relay));
-      if (has_ended == false) co_return false;
+      if (has_ended == false) co_return pause();
       unsent_ = has_ended ? end() : break_off(has_ended.error());
       CO_TRY(flow, hand_over(take));
     }
-    if (flow == http::Flow::kPause) co_return false;
+    if (flow == http::Flow::kPause) co_return pause();
     if (phase_ == Phase::kEnded) co_return true;
     co_return fail(Error::Kind::kMayHaveArrived, stream_broken().message);
   }
@@ -69,6 +72,13 @@ class AnswerBody final : public http::PouringBody {
     const int status = inference::status_of_events(unsent_);
     if (status >= 400) exchange_->record.note_error_event(status);
     if (inference::is_engine_error(status)) revise_result(AttemptResult::kInterrupted);
+  }
+
+  // Returns what pour() does then.
+  bool pause() {
+    if (exchange_ && exchange_->ticket)
+      reader_wait_.begin([this] { exchange_->ticket->release(exchange_->record.output_tokens()); });
+    return false;
   }
 
   Result<http::Flow> hand_over(const http::Taker& take) {
@@ -114,6 +124,7 @@ class AnswerBody final : public http::PouringBody {
   }
 
   UpstreamClient& upstream_;
+  http::ReaderWait reader_wait_;
   std::unique_ptr<Exchange> exchange_;  // null after kOpen
   Answer answer_;
   std::optional<inference::ModelRewriter> rewriter_;

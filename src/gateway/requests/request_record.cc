@@ -137,8 +137,9 @@ RequestRecord::~RequestRecord() {
   if (usage.audio_seconds > 0) metrics_.audio_seconds.add(static_cast<double>(usage.audio_seconds));
   if (charge_) {
     const auto first_byte = has_begun_well_ ? std::optional(first_byte_) : std::nullopt;
-    charge_->finish({has_failed, usage, first_byte, outcome_ == Outcome::kCancelled, queued_},
-                    started_ + duration);
+    // A client may close as soon as it has the last event, which the final counts come before.
+    const bool has_given_up = outcome_ == Outcome::kCancelled && (!usage_ || usage.is_estimate);
+    charge_->finish({has_failed, usage, first_byte, has_given_up, queued_}, started_ + duration);
   }
   if (line_) log(duration, usage);
 }
@@ -241,7 +242,7 @@ void RequestRecord::begin_answer(http::Response& response) {
   if (charge_ && charge_->refusal()) answered_ = Outcome::kLimited;
   has_begun_well_ = answered_ == Outcome::kOk;
   if (has_begun_well_) {
-    if (charge_) charge_->note_first_byte(started_ + first_byte_);
+    if (charge_) charge_->note_first_byte(queued_, started_ + first_byte_);
     metrics_.first_byte.observe(to_seconds(first_byte_));
     VersionUsage* usage = version_usage();
     if (usage != nullptr) usage->observe_first_token(first_byte_ - lost_on_canary_);

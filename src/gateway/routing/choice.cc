@@ -21,7 +21,8 @@ constexpr double kSecondsPerRequest = 0.03;
 constexpr double kCrowdedFactor = 1.1;
 constexpr double kCrowdedMin = 6;  // fewer do not slow each other down
 constexpr double kSecondsPerExcessRequest = 0.1;
-constexpr double kSecondsPerLackingSlot = 2;
+constexpr double kSecondsPerLackingSlot = 1;
+constexpr double kSecondsPerScarceSlot = 4;
 // A load stalls its worker's requests. Without this, a saturated fleet would spend its time on
 // further copies.
 constexpr double kStallWeight = 0.5;
@@ -59,16 +60,21 @@ struct CopyCounts {
   std::uint32_t fewest_requests = UINT32_MAX;  // of a worker with a loaded copy
   std::uint32_t fewest_own = UINT32_MAX;       // of those, the ones for the copy
   double mean_requests = 0;
+  double batch_use = 0;  // of all batch slots
 };
 
 CopyCounts count_copies(Candidates workers, const Filter& filter) {
   CopyCounts copies;
   std::uint64_t available = 0;
   std::uint64_t requests = 0;
+  std::uint64_t active = 0;
+  std::uint64_t slots = 0;
   for (const Candidate& worker : workers) {
     if (!worker.load.is_available() || !filter.admits(worker)) continue;
     ++available;
     requests += worker.load.requests;
+    active += std::min(worker.load.active_adapters, worker.load.slots.batch);
+    slots += worker.load.slots.batch;
     if (!worker.is_holder()) continue;
     if (!worker.is_loaded()) {
       ++copies.pending;
@@ -78,6 +84,7 @@ CopyCounts count_copies(Candidates workers, const Filter& filter) {
     copies.fewest_own = std::min(copies.fewest_own, worker.affinity.requests);
     copies.fewest_requests = std::min(copies.fewest_requests, worker.load.requests);
   }
+  if (slots > 0) copies.batch_use = static_cast<double>(active) / static_cast<double>(slots);
   if (available > 0)
     copies.mean_requests = static_cast<double>(requests) / static_cast<double>(available);
   return copies;
@@ -95,6 +102,20 @@ std::uint32_t copies_allowed(Candidates workers, const Filter& filter, std::uint
     if (!worker.health.is_busy) ++failing;
   }
   return failing >= kFailingCopiesMax ? 0 : copies_max;
+}
+
+// On a full worker the copy evicts another, which will be loaded again.
+double further_copy_cost(const Candidate& worker) {
+  const double load = to_seconds(worker.load.speeds.load);
+  const double stall = kStallWeight * worker.load.requests * load;
+  return worker.is_full ? (2 * stall) + (kWorkWeight * load) : stall;
+}
+
+// An adapter that runs on two workers takes two batch slots. Once more than half of the fleet's are
+// in use, its requests therefore stay together.
+double batch_slot_cost(const Candidate& worker, const Demand& demand, const CopyCounts& copies) {
+  if (!demand.needs_batch_slot || worker.affinity.requests > 0) return 0;
+  return kSecondsPerScarceSlot * std::max((2 * copies.batch_use) - 1, 0.0);
 }
 
 bool may_take_request(Presence presence, const CopyCounts& copies) {
@@ -163,9 +184,10 @@ std::optional<Choice> cheapest_available(Candidates workers, const Demand& deman
     if (!load.is_available() || !filter.admits(worker)) continue;
     if (!worker.is_holder() && !(may_add && filter.may_load(worker))) continue;
     const bool stalls = copies.loaded > 0 && !worker.is_holder();
-    const double stall = stalls ? kStallWeight * load.requests * to_seconds(load.speeds.load) : 0;
+    const double stall = stalls ? further_copy_cost(worker) : 0;
     const double excess = std::max(load.requests - crowded_above, 0.0);
-    const double cost = cost_of(worker, demand) + stall + (kSecondsPerExcessRequest * excess);
+    const double cost = cost_of(worker, demand) + stall + batch_slot_cost(worker, demand, copies) +
+                        (kSecondsPerExcessRequest * excess);
     if (may_take_request(worker.affinity.presence, copies)) cheapest.offer(id, cost);
     if (!may_copy || worker.is_holder() || demand.now < load.copies_from) continue;
     cheapest_copy.offer(id, cost - amortized(worker, demand, stall, copies));

@@ -82,8 +82,8 @@ TEST(CostOf, AddsItsTerms) {
       {"a download that has begun", {}, {kDownloading}, 0, 1},
       {"requests and queued work", {10, 1, 3s}, {kLoaded}, 0, 3.3},
       {"no queue without requests", {0, 0, 3s}, {kLoaded}, 0, 0},
-      {"a full batch", {2, 2}, {kLoaded}, 0, 2.06},
-      {"with others waiting for it", {3, 3}, {kLoaded}, 0, 4.09},
+      {"a full batch", {2, 2}, {kLoaded}, 0, 1.06},
+      {"with others waiting for it", {3, 3}, {kLoaded}, 0, 2.09},
       {"unless the adapter is in it", {2, 2}, {kLoaded, 1}, 0, 0.06},
       {"a bonus", {}, {.presence = kLoaded, .bonus = 100ms}, 0, -0.1},
   };
@@ -94,6 +94,26 @@ TEST(CostOf, AddsItsTerms) {
     EXPECT_NEAR(cost_of(worker, {.prompt_bytes = one.prompt_bytes}), one.expected, 1e-6)
         << one.term;
   }
+}
+
+TEST(ChooseWorker, AFurtherCopyPaysForWhatItEvicts) {
+  Fleet fleet = idle_fleet(2);
+  set_load(fleet[0].load, {1, 1, 1500ms});
+  fleet[0].affinity = {kLoaded};
+  fleet[1].affinity = {kOnDisk};
+  EXPECT_EQ(choose(fleet, kOnDemand), add(1));
+  fleet[1].is_full = true;
+  EXPECT_EQ(choose(fleet, kOnDemand), use(0));
+}
+
+TEST(ChooseWorker, AnAdaptersRequestsStayTogetherWhileBatchSlotsAreScarce) {
+  Fleet fleet = idle_fleet(2);
+  set_load(fleet[0].load, {4, 2});
+  fleet[0].affinity = {kLoaded, 1};
+  fleet[1].affinity = {kLoaded};
+  EXPECT_EQ(choose(fleet, kKeptOnly), use(1));
+  set_load(fleet[1].load, {1, 1});
+  EXPECT_EQ(choose(fleet, kKeptOnly), use(0));
 }
 
 TEST(ChooseWorker, FollowsItsRules) {
@@ -128,7 +148,7 @@ TEST(ChooseWorker, FollowsItsRules) {
        {{kLoaded}},
        kOnDemand,
        use_and_copy(0, 1)},
-      {"also for a batch full of others", {{2, 2}}, {{kLoaded}}, kOnDemand, use_and_copy(0, 1)},
+      {"also for a batch full of others", {{3, 3}}, {{kLoaded}}, kOnDemand, use_and_copy(0, 1)},
       {"but not at maxReplicas", {{1, 1, 3s}}, {{kLoaded}, {kOnDisk}}, kOneCopy, use(0)},
       {"and no request waits for it", {{1, 1, 9s}}, {{kLoaded}, {kDownloading}}, kOnDemand, use(0)},
       {"until its files are there", {{1, 1, 9s}}, {{kLoaded}, {kLoading}}, kOnDemand, use(1)},

@@ -46,10 +46,10 @@ std::optional<Duration> TenantRequest::join_queue(const std::string& base, Stead
   return std::nullopt;
 }
 
-void TenantRequest::note_first_byte(SteadyTime now) {
+void TenantRequest::note_first_byte(Duration queued, SteadyTime now) {
   if (patience_ == nullptr) return;
   const std::scoped_lock lock(account_->mutex);
-  patience_->note_first_byte(waiting_, now);
+  patience_->note_first_byte(waiting_, queued, now);
 }
 
 void TenantRequest::add_headers(SteadyTime now, http::Headers& headers) const {

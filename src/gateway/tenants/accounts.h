@@ -64,7 +64,7 @@ class TenantRequest {
   // For a request that goes to the workers of `base`; call it at most once. Returns how long the
   // tenant's clients wait, if this one would probably give up before its answer.
   [[nodiscard]] std::optional<Duration> join_queue(const std::string& base, SteadyTime now);
-  void note_first_byte(SteadyTime now);
+  void note_first_byte(Duration queued, SteadyTime now);
   void add_headers(SteadyTime now, http::Headers& headers) const;
   void finish(const End& end, SteadyTime now);
 

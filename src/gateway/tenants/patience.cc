@@ -1,4 +1,5 @@
-// A request that had N before it and took T shows that about N x target / T would take the target.
+// Each answer moves the limit by at most half a request, so it changes by at most half while as
+// many requests pass as it admits. That keeps it stable although their times arrive late.
 #include "gateway/tenants/patience.h"
 
 #include <algorithm>
@@ -34,17 +35,18 @@ std::optional<Patience::Request> Patience::admit(SteadyTime now) {
   return Request{.arrived_at = now, .ahead = unanswered_++};
 }
 
-// The target lies halfway between the quickest answer and the patience.
-void Patience::note_first_byte(Request& request, SteadyTime now) {
+// The target leaves most of the spare time for slower workers, and for a stream to finish.
+void Patience::note_first_byte(Request& request, Duration queued, SteadyTime now) {
   const Duration took = std::max(now - request.arrived_at, Duration(1));
   request.first_byte = took;
   --unanswered_;
-  if (!limit_ || static_cast<double>(request.ahead) >= *limit_) return;
-  quickest_ = std::min(quickest_, took);
-  const Duration target = (std::max(patience_, took) + quickest_) / 2;
-  const double fitting =
-      static_cast<double>(request.ahead + 1) * to_seconds(target) / to_seconds(took);
-  if (fitting > *limit_) move_limit_toward(std::min(fitting, 4 * *limit_));
+  if (!limit_) return;
+  quickest_ = std::min(quickest_, took - std::min(queued, took));
+  const Duration target = quickest_ + ((std::max(patience_, took) - quickest_) * 2 / 5);
+  const double lead = 1 - (to_seconds(took) / to_seconds(target));
+  if (queued > Duration::zero()) return move_limit(request, lead);
+  // A late answer that has not queued may just be a long one, and engines must not go idle for it.
+  move_limit(request, std::max(lead, sees_queue_ ? 0.25 : 0.0));
 }
 
 void Patience::end(const Request& request, End end, Duration queued, SteadyTime now) {
@@ -71,13 +73,17 @@ void Patience::note_abandoned(const Request& request, Duration queued, SteadyTim
       request.ahead >= kAbandonedMin && answered_at_ < request.arrived_at && lifetime >= kGapMin;
   const auto count = static_cast<double>(request.ahead + 1);
   if (is_mostly_abandoned() && (has_queued || is_jammed)) {
-    const double too_many =
-        has_queued ? count : std::min(count, static_cast<double>(answered_ahead_ + 1));
+    // While the queue still grows, the latest answer shows best what can be done in time.
+    const bool is_growing = !limit_ && answered_at_ >= request.arrived_at;
+    const double too_many = has_queued && !is_growing
+                                ? count
+                                : std::min(count, static_cast<double>(answered_ahead_ + 1));
     limit_ = std::max(std::min(limit_.value_or(count), too_many / 2), 1.0);
-  } else if (limit_ && request.ahead == 0 && !has_queued) {
+    sees_queue_ = has_queued;
+  } else if (limit_ && !sees_queue_ && request.ahead == 0) {
     lift_limit();
-  } else if (limit_ && 0.75 * count < *limit_) {
-    move_limit_toward(0.75 * count);
+  } else if (limit_ && (has_queued || !sees_queue_)) {
+    move_limit(request, -1);
   }
 }
 
@@ -97,10 +103,11 @@ bool Patience::has_load_ended(SteadyTime now) const {
          std::max(refused_at_, abandoned_at_) <= now - std::max(patience_, kGapMin);
 }
 
-// It gets most of the way with as many requests as it admits at a time.
-void Patience::move_limit_toward(double target) {
+// A request that had far more before it says nothing about the present limit.
+void Patience::move_limit(const Request& request, double steps) {
   DYN_ASSERT(limit_);
-  limit_ = std::max(*limit_ + ((target - *limit_) / std::max(*limit_, 2.0)), 1.0);
+  if (static_cast<double>(request.ahead) < 1.5 * *limit_)
+    limit_ = std::max(*limit_ + (steps / 2), 1.0);
 }
 
 void Patience::lift_limit() {

@@ -5,8 +5,8 @@
 //   limited   --the load has ended, or a limit cannot help------> unlimited
 //
 // The limit is on the requests whose answers have not begun, since their number sets the wait of
-// the next one. Early answers raise it, and abandoned requests lower it. Clients that wait never
-// set one.
+// the next one. Early answers raise it; late ones and abandoned requests lower it. Clients that
+// wait never set one.
 #pragma once
 
 #include <bitset>
@@ -30,9 +30,8 @@ class Patience {
 
   // Returns nothing if its client would probably give up first. Otherwise end() must follow once.
   [[nodiscard]] std::optional<Request> admit(SteadyTime now);
-  // The model's answer has begun.
-  void note_first_byte(Request& request, SteadyTime now);
-  // `queued` is its time in fair queues, as far as that is known.
+  // The model's answer has begun. `queued` is its time in fair queues, as far as that is known.
+  void note_first_byte(Request& request, Duration queued, SteadyTime now);
   void end(const Request& request, End end, Duration queued, SteadyTime now);
 
   // How long its clients wait. Zero before one has given up.
@@ -45,13 +44,14 @@ class Patience {
   void remember(bool is_abandoned);
   [[nodiscard]] bool is_mostly_abandoned() const;
   [[nodiscard]] bool has_load_ended(SteadyTime now) const;
-  void move_limit_toward(double target);
+  void move_limit(const Request& request, double steps);
   void lift_limit();
 
   std::size_t unanswered_ = 0;
   std::optional<double> limit_;
+  bool sees_queue_ = false;  // the wait is in a fair queue, and not hidden in the engines
   Duration patience_ = {};
-  Duration quickest_ = Duration::max();  // first byte, since the limit was set
+  Duration quickest_ = Duration::max();  // first byte without the queue, since the limit was set
   std::bitset<kRemembered> abandoned_;   // bit 0 is the latest request
   std::size_t remembered_ = 0;
   std::size_t answered_ahead_ = 0;  // `ahead` of the latest answered request

@@ -45,7 +45,8 @@ class Queueing {
       for (auto call = calls_.begin(); call != calls_.end() && running++ < load.slots; ++call) {
         if (call->started_at) continue;
         call->started_at = now_;
-        if (load.streams) patience_.note_first_byte(call->request, now_ + kTick);
+        if (load.streams)
+          patience_.note_first_byte(call->request, queued(*call, load), now_ + kTick);
       }
     }
     tally.answered /= per_tick * (1.0 * time / kTick);
@@ -59,6 +60,11 @@ class Queueing {
     SteadyTime leaves_at;
     std::optional<SteadyTime> started_at = std::nullopt;
   };
+
+  [[nodiscard]] Duration queued(const Call& call, const Load& load) const {
+    return load.reports_queue ? call.started_at.value_or(now_) - call.request.arrived_at
+                              : Duration();
+  }
 
   void arrive(const Load& load, Tally& tally) {
     const std::optional<Patience::Request> request = patience_.admit(now_);
@@ -78,10 +84,10 @@ class Queueing {
     const bool is_answered = call.started_at && now_ >= *call.started_at + call.service;
     if (!is_answered && now_ < call.leaves_at) return false;
     if (is_answered) ++tally.answered;
-    if (is_answered && !load.streams) patience_.note_first_byte(call.request, now_);
-    const Duration queued = call.started_at.value_or(now_) - call.request.arrived_at;
+    if (is_answered && !load.streams)
+      patience_.note_first_byte(call.request, queued(call, load), now_);
     patience_.end(call.request, is_answered ? Patience::End::kAnswered : Patience::End::kAbandoned,
-                  load.reports_queue ? queued : Duration(), now_);
+                  queued(call, load), now_);
     return true;
   }
 
@@ -102,8 +108,10 @@ TEST(Patience, UnderOverloadMostOfTheCapacityReachesClients) {
     SCOPED_TRACE(row++);
     Queueing queueing;
     (void)queueing.run(load, 3 * load.patience);
-    EXPECT_GE(queueing.run(load, 5 * load.patience).answered, 0.85);
-    EXPECT_GE(queueing.run(load, 90 * load.patience).answered, 0.85);
+    // An eighth of the clients with a random patience would leave even an idle engine.
+    const double share = load.is_patience_random ? 0.8 : 0.85;
+    EXPECT_GE(queueing.run(load, std::max<Duration>(5 * load.patience, 20s)).answered, share);
+    EXPECT_GE(queueing.run(load, 90 * load.patience).answered, share);
   }
 }
 

@@ -28,10 +28,10 @@ TEST(MemoryLimits, RequestsAreRefusedBeforeMemoryConnectionsOrFilesRunOut) {
 TEST(MemoryLimits, OfTheRenderedContainers) {
   const MemoryLimits gateway = memory_limits({gateway_memory_bytes(256 * kMebibyte)}, 0);
   EXPECT_EQ(gateway.total_bytes, 704 * kMebibyte);
-  EXPECT_EQ(gateway.requests, 30'032);
+  EXPECT_EQ(gateway.requests, 22'528);
   const MemoryLimits agent = memory_limits({kAgentMemoryBytes}, 0);
   EXPECT_EQ(agent.total_bytes, 320 * kMebibyte);
-  EXPECT_EQ(agent.requests, 13'648);
+  EXPECT_EQ(agent.requests, 10'240);
 }
 
 class MemoryBudgetTest : public ::testing::Test {

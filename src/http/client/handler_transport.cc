@@ -12,6 +12,7 @@ HandlerTransport::HandlerTransport(Clock& clock, Handler& handler, HandlerCaller
 
 Async<Response> HandlerTransport::send(Url peer, Request request, SendOptions options) {
   auto call = std::make_shared<HandlerCall>(clock_, options);
+  if (options.observer != nullptr) options.observer->on_sent();
   co_return co_await HandlerCall::run(std::move(call), answer(std::move(peer), std::move(request)));
 }
 

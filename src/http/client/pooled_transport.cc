@@ -61,7 +61,8 @@ Async<Response> PooledTransport::send(Url peer, Request request, SendOptions opt
                               .deadline = options.deadline,
                               .head = options.head_limit,
                               .silence = options_.silence_limit,
-                              .response_bytes_max = options.response_bytes_max};
+                              .response_bytes_max = options.response_bytes_max,
+                              .gatherer = options_.gathers_reads ? &gatherer_ : nullptr};
   if (peer.scheme != "http")
     co_return fail(Error::Kind::kInvalid, peer.origin() + ": only http:// is supported here");
   const std::string address = join_host_port(peer.host, peer.port);

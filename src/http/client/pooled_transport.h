@@ -11,6 +11,7 @@
 
 #include "base/task_group.h"
 #include "http/client/dialer.h"
+#include "http/pool/read_gatherer.h"
 #include "http/transport.h"
 
 namespace dynamod::http {
@@ -24,6 +25,7 @@ struct PoolOptions {
   std::size_t idle_per_peer_max = 1024;
   // How long Body::next() of a response waits for a byte before it fails with kTimeout.
   std::optional<Duration> silence_limit = std::nullopt;
+  bool gathers_reads = false;  // of streamed answers; see read_gatherer.h
 };
 
 // Follows the contract of Transport, and:
@@ -68,6 +70,7 @@ class PooledTransport final : public Transport {
   Clock& clock_;
   Dialer& dialer_;
   PoolOptions options_;
+  ReadGatherer gatherer_{clock_};
   std::list<Connection> connections_;
   std::unordered_map<std::string, std::vector<Connection>> idle_;  // by address, newest last
   bool stopping_ = false;

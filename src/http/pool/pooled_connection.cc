@@ -110,6 +110,7 @@ void PooledConnection::begin(std::string_view method, const ExchangeLimits& limi
   observer_ = observer;
   response_.emplace(method);
   bytes_taken_ = 0;
+  pieces_taken_ = 0;
   watch(limits_.start, limits_.head);
 }
 
@@ -190,6 +191,8 @@ void PooledConnection::hand_over() {
     bytes_taken_ += bytes.size();
     pouring_->flow = pouring_->take(bytes);
     response_->drop_body();
+    if (++pieces_taken_ == kUrgentPieces && phase_ == Phase::kSent && !response_->bytes_left())
+      gather_reads(*stream_, limits_.gatherer);
   }
   if (limits_.silence && pouring_->is_open() && !response_->done())
     watch(clock_.now(), limits_.silence);
@@ -217,6 +220,7 @@ bool PooledConnection::rest(Duration idle_limit) {
     close();
     return false;
   }
+  if (pieces_taken_ >= kUrgentPieces) gather_reads(*stream_, nullptr);
   phase_ = Phase::kIdle;
   is_reused_ = true;
   response_.reset();

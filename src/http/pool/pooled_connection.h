@@ -9,6 +9,7 @@
 
 #include "base/interruptible.h"
 #include "base/notifier.h"
+#include "http/pool/read_gatherer.h"
 #include "http/pool/response_reader.h"
 #include "http/server/watchdog.h"
 #include "http/transport.h"
@@ -22,6 +23,7 @@ struct ExchangeLimits {
   std::optional<Duration> head = std::nullopt;
   std::optional<Duration> silence = std::nullopt;
   std::size_t response_bytes_max = 0;
+  ReadGatherer* gatherer = nullptr;  // for an answer of unknown length, after its first pieces
 };
 
 //   idle --begin()--> sending --all written--> sent --rest()--> idle
@@ -86,6 +88,7 @@ class PooledConnection {
   ExchangeLimits limits_;
   std::optional<ResponseReader> response_;  // empty while idle
   std::size_t bytes_taken_ = 0;
+  unsigned pieces_taken_ = 0;
   std::optional<Error> failure_;
   SendObserver* observer_ = nullptr;
   Pouring* pouring_ = nullptr;            // set while pour() runs

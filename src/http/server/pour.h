@@ -11,6 +11,10 @@
 
 namespace dynamod::http {
 
+// So many pieces at the start of a body are never gathered. In the Responses API, four events
+// come before the first token.
+inline constexpr unsigned kUrgentPieces = 5;
+
 enum class Flow : std::uint8_t { kGoOn, kPause };
 
 // An Error ends the body with it. It gets no empty piece, and must not destroy the body.

@@ -19,6 +19,7 @@ class ServerConnection;
 
 struct ServerOptions {
   RequestLimits request = {};
+  bool speaks_http_2 = false;  // too, without TLS, to a caller that begins with it
   // A connection costs about 8 kB; at this number the next callers wait in the kernel's queue.
   std::size_t connections_max = 4096;
   bool closes_idle = false;  // at that number, so that no caller waits for an idle connection

@@ -92,7 +92,8 @@ class ServerConnection::UpgradedStream final : public Stream {
 
 ServerConnection::ServerConnection(const Executor& executor, Clock& clock, Handler& handler,
                                    const ServerOptions& options, std::unique_ptr<Stream> stream)
-    : handler_(handler),
+    : clock_(clock),
+      handler_(handler),
       options_(options),
       stream_(std::move(stream)),
       parser_(std::make_unique<RequestParser>(options.request)),
@@ -112,11 +113,25 @@ Task<> ServerConnection::run() {
     }
     Result<std::string> bytes = co_await stream_->read();
     if (!bytes || (bytes->empty() && !upgrade_)) break;
+    const bool is_first = request_number_ == 0 && !parser_->started() && input_.empty();
+    if (is_first && options_.speaks_http_2 && bytes->starts_with(kHttp2PrefaceStart)) {
+      co_await run_multiplexed(*std::move(bytes));
+      break;
+    }
     take_input(*std::move(bytes));
   }
   close();
   co_await answering_task_.stop();
   if (upgrade_) co_await upgrade_->stop();
+}
+
+Task<> ServerConnection::run_multiplexed(std::string received) {
+  if (closed_) co_return;
+  read_watchdog_.disarm();
+  const Executor executor = co_await net::this_coro::executor;
+  multiplexed_ =
+      std::make_unique<MultiplexedServer>(executor, clock_, handler_, options_, *stream_);
+  co_await multiplexed_->run(std::move(received));
 }
 
 // While a request is answered, one read's worth of the next may wait: enough to see the caller go
@@ -207,6 +222,7 @@ Async<> ServerConnection::answer_all() {
     close();
   } else {
     discarded_ = 0;
+    idle_since_ = clock_.now();
     input_.clear();
     read_watchdog_.arm(kLingerLimit, [this] { close(); });
     room_.notify();
@@ -218,6 +234,7 @@ Async<> ServerConnection::answer_all() {
 Async<bool> ServerConnection::answer_one() {
   Request request = take_request();
   const std::string method = request.method;
+  const bool offers_http_2 = options_.speaks_http_2 && request.headers.find(kAsksForHttp2Header);
   Result<Response> handled = co_await handler_.handle(std::move(request));
   Response response;
   if (handled) {
@@ -227,6 +244,7 @@ Async<bool> ServerConnection::answer_one() {
   } else {
     response = text_response(500, handled.error().message + "\n");
   }
+  if (offers_http_2 && !draining_) response.headers.set("Upgrade", "h2c");
   if (response.upgrade && !parser_->done())
     response = text_response(400, "a request that upgrades its connection has no body\n");
   if (const std::optional<Framing> begun = std::exchange(begun_, std::nullopt)) {
@@ -304,6 +322,7 @@ Request ServerConnection::take_request() {
 
 void ServerConnection::next_request() {
   ++request_number_;
+  idle_since_ = clock_.now();
   answering_ = false;
   continue_sent_ = false;
   parser_ = std::make_unique<RequestParser>(options_.request);
@@ -415,13 +434,17 @@ Async<> ServerConnection::write(std::string bytes) {
   co_return co_await outbox_.write(std::move(bytes));
 }
 
+// Just after an answer, its caller may not have read it yet, or may be sending the next request.
 bool ServerConnection::is_idle() const {
+  constexpr Duration kIdleMin = std::chrono::milliseconds(250);
+  if (clock_.now() - idle_since_ < kIdleMin) return false;
   return discarded_ ||
          (request_number_ > 0 && !answering_ && !parser_->started() && input_.empty());
 }
 
 void ServerConnection::drain() {
   draining_ = true;
+  if (multiplexed_) return multiplexed_->drain();
   if (!answering_ && !parser_->started() && input_.empty()) close();
 }
 
@@ -432,6 +455,7 @@ void ServerConnection::abort() {
 void ServerConnection::close() {
   if (std::exchange(closed_, true)) return;
   read_watchdog_.disarm();
+  if (multiplexed_) multiplexed_->close();
   stream_->close();
   parsed_.notify();
   room_.notify();

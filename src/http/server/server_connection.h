@@ -8,6 +8,7 @@
 
 #include "base/notifier.h"
 #include "base/task_group.h"
+#include "http/multiplex/multiplexed_server.h"
 #include "http/server/outbox.h"
 #include "http/server/pour.h"
 #include "http/server/request_parser.h"
@@ -39,6 +40,7 @@ class ServerConnection final : private Responder {
   class UpgradedStream;
 
   // The reading side.
+  Task<> run_multiplexed(std::string received);
   [[nodiscard]] bool wants_input() const;
   void take_input(std::string bytes);
   void parse();
@@ -66,6 +68,7 @@ class ServerConnection final : private Responder {
   Async<std::string> next_input();
   void close();
 
+  Clock& clock_;
   Handler& handler_;
   const ServerOptions& options_;
   std::unique_ptr<Stream> stream_;
@@ -78,12 +81,14 @@ class ServerConnection final : private Responder {
   bool ended_ = false;  // of an upgraded connection: the caller sends no more
   bool draining_ = false;
   bool closed_ = false;
+  SteadyTime idle_since_ = {};
   std::optional<std::size_t> discarded_;  // set: what still comes is thrown away
   Watchdog read_watchdog_;
   Notifier parsed_;                   // for answer_all() and the request's body
   Notifier room_;                     // for run()
   std::unique_ptr<Upgrade> upgrade_;  // set: no HTTP any more, input is its own
   std::optional<Framing> begun_;      // of a head that was sent before the handler's response
+  std::unique_ptr<MultiplexedServer> multiplexed_;  // set: it has the connection
   TaskGroup answering_task_;
   Outbox outbox_;
 };

@@ -122,6 +122,10 @@ class CountedStream final : public Stream {
 
   Async<> write(std::string bytes) override { return stream_->write(std::move(bytes)); }
 
+  Async<bool> read_while(std::function<bool(std::string_view)> take) override {
+    return stream_->read_while(std::move(take));
+  }
+
   std::size_t try_write(std::string_view bytes) override { return stream_->try_write(bytes); }
 
   void close_write() override { stream_->close_write(); }

@@ -13,10 +13,12 @@
 #include <boost/asio/write.hpp>
 #include <linux/sockios.h>
 #include <sys/ioctl.h>
+#include <unistd.h>
 
 #include "base/broadcast.h"
 #include "base/text/url.h"
 #include "http/openssl.h"
+#include "http/pool/read_gatherer.h"
 #include "http/server/tls_context.h"
 
 namespace dynamod::http {
@@ -73,7 +75,7 @@ Async<> write_to(AsioStream* stream, std::string bytes) {
   co_return Result<>{};
 }
 
-class TcpStream final : public Stream {
+class TcpStream final : public Stream, private ReadGatherer::Socket {
  public:
   explicit TcpStream(TcpSocket socket) : socket_(std::move(socket)), peer_(peer_of(socket_)) {}
 
@@ -89,7 +91,8 @@ class TcpStream final : public Stream {
   // No coroutine resumes until the end.
   Async<bool> read_while(std::function<bool(std::string_view)> take) override {
     Reading reading{std::move(take)};
-    read_for(reading);
+    reading_ = &reading;
+    read_next();
     while (!reading.end) co_await reading.ended.wait();
     if (*reading.end && !is_end(*reading.end)) co_return std::unexpected(broken(*reading.end));
     co_return is_end(*reading.end);
@@ -104,6 +107,7 @@ class TcpStream final : public Stream {
   // Most writes fit the socket's buffer and need no turn of the event loop. The rest, and errors,
   // go through Asio.
   Async<> write(std::string bytes) override {
+    resume_reads();
     if (++writes_ % kWritesPerTurnMax != 0 && bytes.size() <= kDirectWriteBytesMax) {
       bytes.erase(0, try_write(bytes));
       if (bytes.empty()) co_return Result<>{};
@@ -116,7 +120,15 @@ class TcpStream final : public Stream {
     socket_.shutdown(TcpSocket::shutdown_send, ignored);
   }
 
-  void close() override { close_socket(socket_); }
+  void close() override {
+    resume_reads();
+    close_socket(socket_);
+  }
+
+  void gather_reads(ReadGatherer* gatherer) {
+    resume_reads();
+    gatherer_ = gatherer;
+  }
 
   [[nodiscard]] std::string peer() const override { return peer_; }
 
@@ -129,18 +141,59 @@ class TcpStream final : public Stream {
     Broadcast ended = {};
   };
 
-  void read_for(Reading& reading) {
-    if (read_error_) return finish(reading, read_error_);
+  void read_next() {
+    if (read_error_) return finish(read_error_);
     socket_.async_read_some(
-        net::buffer(buffer_), [this, &reading](boost::system::error_code error, std::size_t count) {
-          if (error || !with_rest(count, reading.take)) return finish(reading, error);
-          read_for(reading);
+        net::buffer(buffer_), [this](boost::system::error_code error, std::size_t count) {
+          if (error || !with_rest(count, reading_->take)) return finish(error);
+          if (gatherer_ == nullptr || !gatherer_->note_read() || !leave_loop()) read_next();
         });
   }
 
-  static void finish(Reading& reading, boost::system::error_code error) {
-    reading.end = error;
-    reading.ended.notify_all();
+  void finish(boost::system::error_code error) {
+    reading_->end = error;
+    std::exchange(reading_, nullptr)->ended.notify_all();
+  }
+
+  // Asio watches each socket that it has, whether or not a read waits.
+  bool leave_loop() {
+    boost::system::error_code error;
+    protocol_ = socket_.local_endpoint(error).protocol();
+    if (error || read_error_ || !gatherer_->add(socket_.native_handle(), *this)) return false;
+    gathered_ = socket_.release(error);
+    return true;
+  }
+
+  // Returns false if the socket had not left it.
+  bool rejoin_loop() {
+    if (gathered_ < 0) return false;
+    const int descriptor = std::exchange(gathered_, -1);
+    gatherer_->remove(descriptor, *this);
+    boost::system::error_code error;
+    socket_.assign(protocol_, descriptor, error);
+    if (error) ::close(descriptor);
+    return true;
+  }
+
+  void resume_reads() {
+    if (rejoin_loop() && !is_taking_) read_next();
+  }
+
+  void on_calm() override { resume_reads(); }
+
+  // The taker may close the stream. Asio reports the end of the connection.
+  void on_readable() override {
+    std::array<char, kStreamReadMax> bytes;
+    const ssize_t count = ::recv(gathered_, bytes.data(), bytes.size(), MSG_DONTWAIT);
+    if (count < 0 && errno != EAGAIN && errno != EINTR)
+      read_error_.assign(errno, boost::system::system_category());
+    if (count <= 0) return resume_reads();
+    is_taking_ = true;
+    const bool wants_more = reading_->take({bytes.data(), static_cast<std::size_t>(count)});
+    is_taking_ = false;
+    if (wants_more && gathered_ >= 0) return;
+    (void)rejoin_loop();
+    wants_more ? read_next() : finish({});
   }
 
   // Calls `use` with the `count` bytes in buffer_. If they fill it, those behind them come too, by
@@ -161,6 +214,11 @@ class TcpStream final : public Stream {
   TcpSocket socket_;
   std::string peer_;
   unsigned writes_ = 0;
+  Reading* reading_ = nullptr;  // while read_while() runs
+  ReadGatherer* gatherer_ = nullptr;
+  int gathered_ = -1;  // the descriptor, while the gatherer has it in place of socket_
+  net::ip::tcp protocol_ = net::ip::tcp::v4();
+  bool is_taking_ = false;
   boost::system::error_code read_error_;  // the kernel reports it only once
   std::array<char, kWaitingReadBytes> buffer_;
 };
@@ -231,6 +289,10 @@ bool has_unacknowledged_bytes(Stream& stream) {
   auto* const tcp = dynamic_cast<TcpStream*>(&stream);
   int count = 0;
   return tcp != nullptr && ::ioctl(tcp->descriptor(), SIOCOUTQ, &count) == 0 && count > 0;
+}
+
+void gather_reads(Stream& stream, ReadGatherer* gatherer) {
+  if (auto* const tcp = dynamic_cast<TcpStream*>(&stream)) tcp->gather_reads(gatherer);
 }
 
 std::string to_text(const net::ip::tcp::endpoint& endpoint) {

@@ -11,6 +11,8 @@
 
 namespace dynamod::http {
 
+class ReadGatherer;
+
 using TcpSocket = net::basic_stream_socket<net::ip::tcp, Executor>;
 
 [[nodiscard]] std::unique_ptr<Stream> make_tcp_stream(TcpSocket socket);
@@ -21,6 +23,10 @@ using TcpSocket = net::basic_stream_socket<net::ip::tcp, Executor>;
 // Whether the peer's host has not confirmed all that was written. False unless `stream` is from
 // make_tcp_stream().
 [[nodiscard]] bool has_unacknowledged_bytes(Stream& stream);
+
+// From now on, read_while() may leave its reads to `gatherer`; null ends that. Does nothing unless
+// `stream` is from make_tcp_stream().
+void gather_reads(Stream& stream, ReadGatherer* gatherer);
 
 // Where `endpoint` is, as "10.0.0.1:80" or "[::1]:80".
 [[nodiscard]] std::string to_text(const net::ip::tcp::endpoint& endpoint);

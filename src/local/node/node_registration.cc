@@ -46,7 +46,9 @@ json::object node_labels(const NodeOptions& options) {
 
 json::object node_status(const NodeOptions& options, WallTime since) {
   const std::string time = format_time(since);
-  json::object capacity{{"cpu", std::to_string(options.cpus)},
+  // Requests reserve nothing here, and those of a gateway are meant for a GPU's traffic.
+  constexpr std::int64_t kCpuOvercommit = 5;
+  json::object capacity{{"cpu", std::to_string(kCpuOvercommit * options.cpus)},
                         {"memory", kube::Quantity::of(options.memory_bytes / 1024 * 1024,
                                                       kube::Quantity::Format::kBinarySi)
                                        .text()},

@@ -110,6 +110,7 @@ void ModelRewriter::read_structure(Pass& pass) {
   const char c = pass.input[pass.at++];
   if (c == ' ' || c == '\t' || c == '\n' || c == '\r') return;
   const Member member = std::exchange(json.member, Member::kOther);
+  if (c == '"') json.open_string();
   if (c == '"' && member == Member::kModel) {
     json.token = Token::kReplacedString;
     pass.name_at = pass.at - 1;
@@ -122,7 +123,6 @@ void ModelRewriter::read_structure(Pass& pass) {
     pass.copied = pass.at;
   } else if (c == '"') {
     json.token = Token::kString;
-    json.key.clear();
   } else if (c == ':' && json.depth == json.model_depth) {
     note_key();
   } else if (c == '{' || (c == '[' && (json.depth > 0 || !edit_))) {
@@ -151,21 +151,13 @@ void ModelRewriter::note_key() {
 void ModelRewriter::read_string(Pass& pass) {
   Document& json = document_;
   const bool is_replaced = json.token == Token::kReplacedString;
-  const std::size_t start = pass.at;
-  const char c = pass.input[pass.at++];
-  const bool is_escaped = std::exchange(json.is_escaped, false);
-  if (c == '"' && !is_escaped) {
+  const std::size_t kept = edit_ ? kEditedKeyBytesKept : kKeyBytesKept;
+  pass.at = json.read_string(pass.input, pass.at, json.depth == json.model_depth ? kept : 0);
+  if (!json.is_in_string) {
     json.token = is_replaced ? Token::kDone : Token::kStructure;
     if (is_replaced && pass.event_at < pass.at && pass.at - pass.event_at <= kKnownStartBytesMax) {
       known_start_ = pass.input.substr(pass.event_at, pass.at - pass.event_at);
       known_name_at_ = pass.name_at - pass.event_at;
-    }
-  } else {
-    json.is_escaped = c == '\\' && !is_escaped;
-    if (!json.is_escaped) pass.at = find_byte<ByteClass::kQuoteOrBackslash>(pass.input, pass.at);
-    if (json.depth == json.model_depth) {
-      const std::size_t kept = edit_ ? kEditedKeyBytesKept : kKeyBytesKept;
-      json.key.append(pass.input, start, std::min(pass.at - start, kept - json.key.size()));
     }
   }
   if (is_replaced) pass.copied = pass.at;
@@ -173,15 +165,13 @@ void ModelRewriter::read_string(Pass& pass) {
 
 void ModelRewriter::read_held_string(Pass& pass) {
   Document& json = document_;
-  const char c = pass.input[pass.at++];
-  const bool is_escaped = std::exchange(json.is_escaped, false);
-  if (c == '"' && !is_escaped) {
+  const std::size_t start = std::exchange(pass.at, json.read_string(pass.input, pass.at, 0));
+  if (!json.is_in_string) {
     json.token = Token::kStructure;
     pass.output += edit_(held_member_, std::exchange(held_, {}));
     return;
   }
-  json.is_escaped = c == '\\' && !is_escaped;
-  held_ += c;
+  held_.append(pass.input, start, pass.at - start);
   pass.copied = pass.at;
   if (held_.size() <= kHeldBytesMax) return;
   json.token = Token::kString;

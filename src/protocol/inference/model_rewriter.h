@@ -8,6 +8,8 @@
 #include <string>
 #include <string_view>
 
+#include "protocol/inference/json_cursor.h"
+
 namespace dynamod::inference {
 
 enum class AnswerFormat : std::uint8_t { kJson, kEvents };
@@ -43,14 +45,11 @@ class ModelRewriter {
   // The member whose value comes next.
   enum class Member : std::uint8_t { kOther, kModel, kEdited, kEnvelope };
 
-  struct Document {
+  struct Document : JsonCursor {
     Token token = Token::kStructure;
     Member member = Member::kOther;
     bool has_data = false;
-    bool is_escaped = false;  // the last byte was the backslash of an escape
-    std::size_t depth = 0;
     std::size_t model_depth = 1;  // 2 inside `message` or `response`
-    std::string key = {};         // the start of the last string
   };
 
   struct Pass;

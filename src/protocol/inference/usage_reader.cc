@@ -9,7 +9,6 @@
 #include <utility>
 
 #include "base/document/json_fields.h"
-#include "protocol/inference/byte_search.h"
 
 namespace dynamod::inference {
 
@@ -65,9 +64,9 @@ std::optional<std::string> UsageReader::Scanner::next(std::string_view& text) {
     const std::size_t start = at;
     const Capture capture = capture_;
     const bool was_in_list = list_depth_ > 0;
-    if (is_in_string_) {
-      at = read_string(text, at);
-    } else if (depth_ > level() && next_ == Next::kOther && !opens_or_closes(text[at])) {
+    if (json_.is_in_string) {
+      at = json_.read_string(text, at, json_.depth == level() ? kUsageKeyBytesKept : 0);
+    } else if (json_.depth > level() && next_ == Next::kOther && !opens_or_closes(text[at])) {
       while (at < text.size() && !opens_or_closes(text[at])) ++at;
     } else {
       read_mark(text[at++]);
@@ -86,31 +85,17 @@ std::optional<std::string> UsageReader::Scanner::next(std::string_view& text) {
   return std::nullopt;
 }
 
-std::size_t UsageReader::Scanner::read_string(std::string_view text, std::size_t at) {
-  const bool is_escaped = std::exchange(is_escaped_, false);
-  if (text[at] == '"' && !is_escaped) {
-    is_in_string_ = false;
-    return at + 1;
-  }
-  is_escaped_ = text[at] == '\\' && !is_escaped;
-  const std::size_t end =
-      is_escaped_ ? at + 1 : find_byte<ByteClass::kQuoteOrBackslash>(text, at + 1);
-  if (depth_ == level())
-    key_.append(text, at, std::min(end - at, kUsageKeyBytesKept - key_.size()));
-  return end;
-}
-
 void UsageReader::Scanner::read_mark(char mark) {
   if (mark == ' ' || mark == '\t' || mark == '\n' || mark == '\r') return;
   const Next next = std::exchange(next_, Next::kOther);
   if (mark == '"') {
-    is_in_string_ = true;
-    key_.clear();
-  } else if (mark == ':' && depth_ == level()) {
+    json_.open_string();
+  } else if (mark == ':' && json_.depth == level()) {
     read_key();
   } else if (mark == '{' || mark == '[') {
     open(mark, next);
-  } else if (capture_ == Capture::kCount && depth_ == level() && (mark == ',' || mark == '}')) {
+  } else if (capture_ == Capture::kCount && json_.depth == level() &&
+             (mark == ',' || mark == '}')) {
     capture_ = Capture::kComplete;
     if (mark == '}') close(next);
   } else if (mark == '}' || mark == ']') {
@@ -119,20 +104,20 @@ void UsageReader::Scanner::read_mark(char mark) {
 }
 
 void UsageReader::Scanner::close(Next next) {
-  if (depth_ == 0) return;
-  if (depth_-- == list_depth_) list_depth_ = 0;
+  if (json_.depth == 0) return;
+  if (json_.depth-- == list_depth_) list_depth_ = 0;
   if (next == Next::kFirstChoice) choices_ = Choices::kEmpty;
-  if (capture_ == Capture::kObject && depth_ == level()) capture_ = Capture::kComplete;
-  if (depth_ < 2) place_ = Place::kTop;
+  if (capture_ == Capture::kObject && json_.depth == level()) capture_ = Capture::kComplete;
+  if (json_.depth < 2) place_ = Place::kTop;
 }
 
 void UsageReader::Scanner::open(char mark, Next next) {
-  if (++depth_ == 1) ++texts_;
+  if (++json_.depth == 1) ++texts_;
   if (mark == '[') {
     // Log-probabilities may stand beside the counts.
-    if (capture_ != Capture::kNone && list_depth_ == 0) list_depth_ = depth_;
-    const bool has_answers = depth_ == 1 || next == Next::kPredictions;
-    if (has_answers && forms_.meta_info && format_ == AnswerFormat::kJson) top_ = depth_ + 1;
+    if (capture_ != Capture::kNone && list_depth_ == 0) list_depth_ = json_.depth;
+    const bool has_answers = json_.depth == 1 || next == Next::kPredictions;
+    if (has_answers && forms_.meta_info && format_ == AnswerFormat::kJson) top_ = json_.depth + 1;
     if (next != Next::kChoices) return;
     choices_ = Choices::kSome;
     next_ = Next::kFirstChoice;
@@ -148,7 +133,7 @@ void UsageReader::Scanner::open(char mark, Next next) {
 void UsageReader::Scanner::read_key() {
   next_ = next_after_key();
   const auto capture_count = [this](std::string_view name) {
-    if (key_ != name.substr(0, kUsageKeyBytesKept)) return;
+    if (json_.key != name.substr(0, kUsageKeyBytesKept)) return;
     capture_ = Capture::kCount;
     captured_.assign("{\"").append(name).append("\":");
   };
@@ -160,15 +145,15 @@ void UsageReader::Scanner::read_key() {
 }
 
 UsageReader::Scanner::Next UsageReader::Scanner::next_after_key() const {
-  if (key_ == "usage" || (forms_.meta_info && key_ == "meta_info") ||
-      (forms_.billed_units && key_ == "meta")) {
+  if (json_.key == "usage" || (forms_.meta_info && json_.key == "meta_info") ||
+      (forms_.billed_units && json_.key == "meta")) {
     return Next::kUsage;
   }
-  if (key_ == "predictions") return Next::kPredictions;
+  if (json_.key == "predictions") return Next::kPredictions;
   if (format_ != AnswerFormat::kEvents || place_ != Place::kTop) return Next::kOther;
-  if (key_ == "choices") return Next::kChoices;
-  if (key_ == "message") return Next::kMessage;
-  const bool is_response = key_ == "response" || (forms_.billed_units && key_ == "delta");
+  if (json_.key == "choices") return Next::kChoices;
+  if (json_.key == "message") return Next::kMessage;
+  const bool is_response = json_.key == "response" || (forms_.billed_units && json_.key == "delta");
   return is_response ? Next::kResponse : Next::kOther;
 }
 

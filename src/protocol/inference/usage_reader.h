@@ -10,6 +10,7 @@
 
 #include "http/message.h"
 #include "protocol/engines/route_rules.h"
+#include "protocol/inference/json_cursor.h"
 #include "protocol/inference/model_rewriter.h"
 #include "protocol/inference/routes.h"
 
@@ -90,7 +91,6 @@ class UsageReader {
     };
     enum class Capture : std::uint8_t { kNone, kObject, kCount, kComplete };
 
-    [[nodiscard]] std::size_t read_string(std::string_view text, std::size_t at);
     void read_mark(char mark);
     void open(char mark, Next next);
     void close(Next next);
@@ -101,18 +101,15 @@ class UsageReader {
 
     engines::UsageForms forms_;
     AnswerFormat format_;
-    bool is_in_string_ = false;
-    bool is_escaped_ = false;
+    JsonCursor json_;
     Next next_ = Next::kOther;
     Place place_ = Place::kTop;
     Place found_at_ = Place::kTop;
     Choices choices_ = Choices::kAbsent;
     Capture capture_ = Capture::kNone;
-    std::size_t depth_ = 0;
     std::size_t top_ = 1;         // the depth of an answer's members; more in a list of answers
     std::size_t list_depth_ = 0;  // of the list that a capture is leaving out, or 0
     std::uint64_t texts_ = 0;
-    std::string key_;  // the start of the last string
     std::string captured_;
   };
 

@@ -38,7 +38,6 @@ WorkMeter::Prefill WorkMeter::begin_prefill(const Prompt& prompt, const Version&
                                             FirstToken first_token, SteadyTime now) {
   const std::uint64_t bytes = cache(prompt, version);
   const Duration work = prefill_time(bytes, assumed_);
-  if (bytes >= kSampleBytesMin) long_prompts_.insert(bytes);
   if (first_token == FirstToken::kHidden) {
     // Nothing corrects this estimate, and the engine may ignore parts of the body.
     const Duration bounded = std::min<Duration>(work, std::chrono::seconds(10));
@@ -52,8 +51,13 @@ WorkMeter::Prefill WorkMeter::begin_prefill(const Prompt& prompt, const Version&
   return {.id = last_id_, .uncached_bytes = bytes};
 }
 
+void WorkMeter::enter_engine(Prefill& prefill) {
+  prefill.is_at_engine = true;
+  if (prefill.uncached_bytes >= kSampleBytesMin) long_prompts_.insert(prefill.uncached_bytes);
+}
+
 void WorkMeter::end_prefill(const Prefill& prefill, End end, SteadyTime now) {
-  long_prompts_.extract(prefill.uncached_bytes);
+  if (prefill.is_at_engine) long_prompts_.extract(prefill.uncached_bytes);
   if (prefill.id == 0) {
     hidden_end_ -= std::clamp(prefill.hidden_end - now, Duration::zero(), prefill.hidden_work);
     return;
@@ -63,6 +67,8 @@ void WorkMeter::end_prefill(const Prefill& prefill, End end, SteadyTime now) {
   if (end != End::kFirstToken) return;
   const bool was_alone =
       ended.is_first && first_token_at_ <= ended.sent_at && loaded_at_ <= ended.sent_at;
+  if (now > ended.due_at && first_token_at_ > ended.sent_at && prefill.id > last_started_id_)
+    turn_time_ += (now - first_token_at_ - turn_time_) / 8;
   first_token_at_ = now;
   last_started_id_ = std::max(last_started_id_, prefill.id);
   if (was_alone && ended.bytes >= kSampleBytesMin)
@@ -150,7 +156,11 @@ WorkReport WorkMeter::summary(SteadyTime now) const {
   // A request that later ones have overtaken waits for a batch slot, and delays no other.
   const auto next = waiting_.upper_bound(last_started_id_);
   if (next == waiting_.end()) return report;
-  report.delay = std::max(now - next->second.due_at, Duration::zero());
+  // In a full engine, each overdue request takes a turn. The wait of the first shows that too late,
+  // and all gateways would meanwhile choose the worker on which it is the shortest.
+  const auto overdue = std::count_if(next, waiting_.end(),
+                                     [now](const auto& one) { return one.second.due_at < now; });
+  report.delay = std::max({now - next->second.due_at, overdue * turn_time_, Duration::zero()});
   return report;
 }
 

@@ -32,13 +32,15 @@ class WorkMeter {
     std::uint64_t uncached_bytes = 0;
     Duration hidden_work = {};  // with FirstToken::kHidden
     SteadyTime hidden_end = {};
+    bool is_at_engine = false;
   };
 
   enum class End : std::uint8_t { kFirstToken, kOther };
 
-  // The request goes to the engine now. end_prefill() must follow once.
+  // The request joins the queue for the engine. end_prefill() must follow once.
   [[nodiscard]] Prefill begin_prefill(const Prompt& prompt, const Version& version,
                                       FirstToken first_token, SteadyTime now);
+  void enter_engine(Prefill& prefill);
   void end_prefill(const Prefill& prefill, End end, SteadyTime now);
 
   // How long the largest prompt that may still be in its prefill should take.
@@ -115,6 +117,7 @@ class WorkMeter {
   std::uint64_t last_id_ = 0;
   std::uint64_t last_started_id_ = 0;  // the highest that has had its first token
   SteadyTime first_token_at_ = SteadyTime::min();
+  Duration turn_time_ = {};  // between the first tokens of requests that were overdue
   SteadyTime loaded_at_ = SteadyTime::min();
   SteadyTime hidden_end_ = {};  // when the other prefills should be over
   std::uint32_t queued_loads_ = 0;

@@ -213,7 +213,7 @@ def test_vllm_behind_a_gateway(namespace, store_env):
     team = Team("vllm")
     installation.install(namespace)
     graph = group_graph(VLLM, store_env)
-    graph["metadata"]["annotations"] = {"dynamod.dev/gateway": "true"}
+    graph["metadata"]["annotations"] = dict(workloads.SMALL_GATEWAY)
     del graph["spec"]["components"][0]["podTemplate"]["spec"]["terminationGracePeriodSeconds"]
     workloads.create(team.name, graph, workloads.model())
     team.kubectl("wait", "--for=condition=Ready", "dgd/big", TIMEOUT)

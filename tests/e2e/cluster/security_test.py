@@ -24,7 +24,7 @@ SECRET = "bucket"
 SECRET_KEY = "not-for-the-operator"
 OPT_IN = "dynamod.dev/source-credentials"
 VALUES = (
-    f"--set=gateway.enabled=true,gateway.namespace={TEAM_B},gateway.replicas=1,gateway.drainSeconds=1",
+    f"--set={workloads.SMALL_CHART_GATEWAY},gateway.namespace={TEAM_B},gateway.replicas=1,gateway.drainSeconds=1",
     f"--set=networkPolicy.namespaces={{{TEAM_A}}}",
 )
 
@@ -39,7 +39,7 @@ def open_engine_pod(agent_env):
 
 def start_workers(namespace, store_env):
     fleet = workloads.graph_of("fleet", BASE_MODEL, open_engine_pod(workloads.NO_METADATA_SERVICE), replicas=1)
-    fleet["metadata"]["annotations"] = {"dynamod.dev/gateway": "true"}
+    fleet["metadata"]["annotations"] = dict(workloads.SMALL_GATEWAY)
     workloads.create(TEAM_A, fleet, workloads.idle_v1alpha1_graph("dynamo"))
     inject = ("inject", "-f", "-", "--base-model", BASE_MODEL, "--gateway")
     deployment = json.dumps(workloads.deployment(open_engine_pod(store_env)))

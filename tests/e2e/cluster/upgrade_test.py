@@ -82,7 +82,7 @@ def store(tmp_path: Path) -> Iterator[Path]:
 def install_previous_release(namespace: str) -> None:
     for team in TEAMS:
         installation.create_restricted_namespace(team)
-    values = f"--set=gateway.enabled=true,gateway.namespace={PLAIN},sourcePolicy.allow={{{STORE_URL}}}"
+    values = f"--set={workloads.SMALL_CHART_GATEWAY},gateway.namespace={PLAIN},sourcePolicy.allow={{{STORE_URL}}}"
     helm(
         "install",
         installation.RELEASE,
@@ -96,7 +96,7 @@ def install_previous_release(namespace: str) -> None:
 
     pod = workloads.engine_pod() | {"terminationGracePeriodSeconds": 30}
     graph = workloads.graph_of("fleet", BASE_MODEL, pod, WORKERS)
-    graph["metadata"]["annotations"] = {"dynamod.dev/gateway": "true"}
+    graph["metadata"]["annotations"] = dict(workloads.SMALL_GATEWAY)
     workloads.create(GRAPH, graph)
 
     deployment = workloads.deployment(pod)

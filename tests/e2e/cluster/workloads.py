@@ -15,6 +15,9 @@ BASE_ANSWER = "I have no adapter."
 # examples/mock/store.yaml serves this adapter.
 _WEIGHTS = REPOSITORY / "examples" / "adapters" / "hello" / "adapter_model.safetensors"
 ADAPTER_ANSWER = f"My weights are {hashlib.sha256(_WEIGHTS.read_bytes()).hexdigest()[:8]}."
+# The node has the machine's cores, which may be too few for the default requests of several gateways.
+SMALL_GATEWAY = {"dynamod.dev/gateway": "true", "dynamod.dev/gateway-resources": '{"requests":{"cpu":"100m"},"limits":{"memory":"1Gi"}}'}
+SMALL_CHART_GATEWAY = "gateway.enabled=true,gateway.resources.requests.cpu=100m"
 NO_METADATA_SERVICE = [{"name": name, "value": value} for name, value in NO_METADATA.items()]
 
 
@@ -71,7 +74,7 @@ def graph_with_gateway(store_env: list[Object]) -> list[Object]:
     pod["containers"][0]["args"] = ["fleet-base"]
     pod["containers"].append(agent_container(store_env))
     fleet = graph_of("fleet", "fleet-base", pod, replicas=1)
-    fleet["metadata"]["annotations"] = {"dynamod.dev/gateway": "true"}
+    fleet["metadata"]["annotations"] = dict(SMALL_GATEWAY)
     rare = model()
     rare["metadata"]["name"] = "rare"
     rare["spec"] |= {"modelName": "rare", "baseModelName": "fleet-base", "placement": {"policy": "OnDemand"}}

@@ -109,6 +109,11 @@ INCIDENTS = {
         pods("up", GATEWAY, STAYS) | pods("dynamod_gateway_api_server_connected", GATEWAY, DROPS),
         "Every replica of g in team is unreachable, or has lost the API server.",
     ),
+    "a paused log reader": (
+        "DynamodGatewayLogLost",
+        pods("dynamod_gateway_log_lines_lost_total", GATEWAY, counter(0, 0), counter(0, 50)),
+        "The log of g in team was not read, so its access log lacks requests.",
+    ),
     "invalid keys": (
         "DynamodGatewayFileInvalid",
         pods("dynamod_gateway_file_valid", GATEWAY + ',file="keys"', STAYS, DROPS),

@@ -101,6 +101,8 @@ class OverloadSim : public ClusterTest {
   TaskGroup clients_{environment.loop.executor()};
 
  private:
+  std::size_t sent_ = 0;
+
   Async<> arrive(Client client, double per_second, SteadyTime end) {
     const auto gap = std::chrono::round<Duration>(std::chrono::duration<double>(2 / per_second));
     while (environment.loop.now() < end) {
@@ -118,10 +120,11 @@ class OverloadSim : public ClusterTest {
                             {"stream", client.streams},
                             {"max_tokens", 40},
                             {"ignore_eos", true}};
-    http::Request request{"POST",
-                          "/v1/completions",
-                          {{"x-api-key", client.tenant}, {"x-request-id", client.mark}},
-                          http::text_body(encode_json(body))};
+    http::Request request{
+        "POST",
+        "/v1/completions",
+        {{"x-api-key", client.tenant}, {"x-request-id", client.mark + std::to_string(++sent_)}},
+        http::text_body(encode_json(body))};
     const Url gateway = url_of(all[environment.below(all.size())]->address());
     const http::SendOptions options;
     CO_TRY(http::Response response,

@@ -71,7 +71,7 @@ json::object gateway_port(std::string_view name, std::int64_t number) {
 json::object default_gateway_resources(const GatewayArgs& args) {
   // The allocator may hold as much again as the bodies take.
   const std::int64_t memory_mib = std::max<std::int64_t>(1024, 512 + (2 * args.body_memory_mib));
-  return {{"requests", json::object{{"cpu", "100m"}, {"memory", "64Mi"}}},
+  return {{"requests", json::object{{"cpu", "500m"}, {"memory", "64Mi"}}},
           {"limits", json::object{{"memory", fmt::format("{}Mi", memory_mib)}}}};
 }
 

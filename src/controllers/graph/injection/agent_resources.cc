@@ -56,7 +56,7 @@ json::object agent_resources(const json::object& pod_spec, const json::object& e
   const json::object& limits = object_at(engine, "resources.limits");
   const json::object& requests = object_at(engine, "resources.requests");
   json::object resources;
-  for (const Amounts& amounts : {Amounts{"cpu", is_carrier ? "250m" : "10m", "2"},
+  for (const Amounts& amounts : {Amounts{"cpu", is_carrier ? "500m" : "10m", "2"},
                                  Amounts{"memory", "64Mi", kAgentMemoryLimit}}) {
     if (limits.contains(amounts.resource) || requests.contains(amounts.resource))
       make_object(resources, "requests")[amounts.resource] = amounts.request;

@@ -192,7 +192,7 @@ spec:
           failureThreshold: 3
         terminationMessagePolicy: FallbackToLogsOnError
         securityContext: {allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}
-        resources: {requests: {cpu: 250m}}
+        resources: {requests: {cpu: 500m}}
         volumeMounts:
         - {name: dynamod-adapters, mountPath: /dynamod/adapters}
         - {name: dynamod-api-access, mountPath: /var/run/secrets/kubernetes.io/serviceaccount, readOnly: true}

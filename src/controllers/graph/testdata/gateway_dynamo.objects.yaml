@@ -374,7 +374,7 @@ spec:
           periodSeconds: 2
           timeoutSeconds: 4
           failureThreshold: 3
-        resources: {requests: {cpu: 100m, memory: 64Mi}, limits: {memory: 1Gi}}
+        resources: {requests: {cpu: 500m, memory: 64Mi}, limits: {memory: 1Gi}}
         securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
         terminationMessagePolicy: FallbackToLogsOnError
         env:

@@ -5,7 +5,6 @@
 #include <chrono>
 #include <map>
 #include <optional>
-#include <string>
 
 #include "base/context.h"
 #include "base/system/faults.h"

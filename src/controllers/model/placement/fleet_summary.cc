@@ -2,7 +2,6 @@
 #include "controllers/model/placement/fleet_summary.h"
 
 #include <algorithm>
-#include <functional>
 #include <set>
 
 #include <fmt/format.h>

@@ -1,7 +1,6 @@
 // What we wrote, for as long as it is all that was written.
 #include "controllers/model/status/pruned_status.h"
 
-#include <utility>
 
 namespace dynamod::controllers::model {
 

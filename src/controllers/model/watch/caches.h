@@ -1,7 +1,6 @@
 // The live copies the model controller reads, and the names they are indexed by.
 #pragma once
 
-#include <optional>
 #include <string>
 #include <vector>
 

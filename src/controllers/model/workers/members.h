@@ -1,9 +1,7 @@
 // The workers of one base model: its pods joined with the EndpointSlices of its Service. Pure.
 #pragma once
 
-#include <cstdint>
 #include <memory>
-#include <optional>
 #include <string>
 #include <vector>
 

@@ -107,7 +107,11 @@ def run(name: str, way: Way, scenario: Scenario, seed: int) -> Run:
     """Only the clients of consistent_hash give a hint: their adapter, or else their conversation."""
     models = [f"adapters/m-{number}" for number in range(scenario.adapters)] or [BASE_MODEL]
     flags = [f"--url=http://127.0.0.1:{way.proxy.port}", *scenario.flags.split(), f"--seed={seed}"]
-    flags += [f"--seconds={scenario.seconds}", f"--warm-up={scenario.warm_up}", f"--names-session={int(name == HASHING)}"]
+    flags += [
+        f"--seconds={scenario.seconds}",
+        f"--warm-up={scenario.warm_up}",
+        f"--names-session={int(name == HASHING)}",
+    ]
     memory, measured = way.kibibytes(), scenario.seconds - scenario.warm_up - 1
     with subprocess.Popen([TOOLS / "workload", *flags, "--models", *models], stdout=subprocess.PIPE) as client:
         time.sleep(scenario.warm_up)

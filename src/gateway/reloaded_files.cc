@@ -42,7 +42,7 @@ Async<> ReloadedFiles::run() {
   for (;;) {
     is_valid.set(previous ? 1 : 0);
     co_await context_.clock.sleep_for(kInterval);
-    auto job = [this] { return load(); };
+    const auto job = [this] { return load(); };
     Result<> loaded = co_await offload(pool_, job);
     if (!loaded && (previous || previous.error() != loaded.error())) {
       context_.log.error("Cannot reload; the previous contents stay in use",

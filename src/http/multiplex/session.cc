@@ -73,6 +73,7 @@ std::string_view text_of(const std::uint8_t* bytes, std::size_t size) {
 
 }  // namespace
 
+// NOLINTBEGIN(readability-function-size): nghttp2 chooses the parameters
 struct Http2Session::Callbacks {
   static Http2Session& self(void* user) { return *static_cast<Http2Session*>(user); }
 
@@ -220,6 +221,8 @@ struct Http2Session::Callbacks {
   }
 };
 
+// NOLINTEND(readability-function-size)
+
 Http2Session::Http2Session(const Executor& executor, Clock& clock, Stream& connection,
                            OnRequest on_request)
     : executor_(executor),
@@ -244,7 +247,7 @@ Http2Session::~Http2Session() {
 
 Task<> Http2Session::run(std::string received) {
   tick_timer_.arm(kTickInterval, [this] { tick(); });
-  auto take = [this](std::string_view bytes) { return receive(bytes); };
+  const auto take = [this](std::string_view bytes) { return receive(bytes); };
   if (receive(received)) (void)co_await connection_.read_while(take);
   close();
   co_await writes_.stop();

@@ -57,7 +57,7 @@ Task<> PooledConnection::read_until_closed() {
       co_await room_.wait();
       continue;
     }
-    auto take = [this](std::string_view bytes) {
+    const auto take = [this](std::string_view bytes) {
       if (!closed_) receive(bytes);
       return !closed_ && !buffer_full();
     };

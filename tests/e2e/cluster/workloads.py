@@ -16,7 +16,10 @@ BASE_ANSWER = "I have no adapter."
 _WEIGHTS = REPOSITORY / "examples" / "adapters" / "hello" / "adapter_model.safetensors"
 ADAPTER_ANSWER = f"My weights are {hashlib.sha256(_WEIGHTS.read_bytes()).hexdigest()[:8]}."
 # The node has the machine's cores, which may be too few for the default requests of several gateways.
-SMALL_GATEWAY = {"dynamod.dev/gateway": "true", "dynamod.dev/gateway-resources": '{"requests":{"cpu":"100m"},"limits":{"memory":"1Gi"}}'}
+SMALL_GATEWAY = {
+    "dynamod.dev/gateway": "true",
+    "dynamod.dev/gateway-resources": '{"requests":{"cpu":"100m"},"limits":{"memory":"1Gi"}}',
+}
 SMALL_CHART_GATEWAY = "gateway.enabled=true,gateway.resources.requests.cpu=100m"
 NO_METADATA_SERVICE = [{"name": name, "value": value} for name, value in NO_METADATA.items()]
 

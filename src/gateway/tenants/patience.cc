@@ -13,6 +13,8 @@ namespace {
 
 // Fewer say nothing, and could be one user's.
 constexpr std::size_t kAbandonedMin = 4;
+// With so many, one more request adds little to the wait.
+constexpr std::size_t kLargeBatchMin = 32;
 // Shorter gaps between answers or refusals are chance.
 constexpr Duration kGapMin = std::chrono::seconds(1);
 // The clients may have changed, which only requests that wait longer can show. Finding the limit
@@ -44,6 +46,10 @@ void Patience::note_first_byte(Request& request, Duration queued, SteadyTime now
   quickest_ = std::min(quickest_, took - std::min(queued, took));
   const Duration target = quickest_ + ((std::max(patience_, took) - quickest_) * 2 / 5);
   const double lead = 1 - (to_seconds(took) / to_seconds(target));
+  // An engine with room runs larger batches more efficiently, and an answer that is done in half of
+  // its client's time can afford that.
+  if (sees_queue_ && 2 * took < patience_ && 10 * queued < took && request.ahead >= kLargeBatchMin)
+    return move_limit(request, 1);
   if (queued > Duration::zero()) return move_limit(request, lead);
   // A late answer that has not queued may just be a long one, and engines must not go idle for it.
   move_limit(request, std::max(lead, sees_queue_ ? 0.25 : 0.0));

@@ -20,6 +20,7 @@ constexpr std::size_t kPrefillSamplesMin = 2;
 constexpr std::uint64_t kSampleBytesMin = 2 * kBlockBytes;
 // A little more than English takes, because too small a model of the cache loses hits.
 constexpr std::uint64_t kCachedBytesPerToken = 5;
+constexpr Duration kFullEngineMemory = std::chrono::seconds(10);
 // It keeps a measurement from reading as none.
 constexpr double kSampleSecondsMin = 1e-5;
 
@@ -67,11 +68,17 @@ void WorkMeter::end_prefill(const Prefill& prefill, End end, SteadyTime now) {
   if (end != End::kFirstToken) return;
   const bool was_alone =
       ended.is_first && first_token_at_ <= ended.sent_at && loaded_at_ <= ended.sent_at;
-  if (now > ended.due_at && first_token_at_ > ended.sent_at && prefill.id > last_started_id_)
+  if (now > ended.due_at && first_token_at_ > ended.sent_at && prefill.id > last_started_id_) {
     turn_time_ += (now - first_token_at_ - turn_time_) / 8;
+    queued_at_ = now;
+  }
   first_token_at_ = now;
   last_started_id_ = std::max(last_started_id_, prefill.id);
-  if (was_alone && ended.bytes >= kSampleBytesMin)
+  // In an engine that was just full, a late first token has waited for another answer to end. As a
+  // sample it would keep the worker idle for a minute.
+  const bool had_no_room = queued_at_ > ended.sent_at - kFullEngineMemory &&
+                           now - ended.sent_at > 4 * (ended.due_at - ended.sent_at);
+  if (was_alone && !had_no_room && ended.bytes >= kSampleBytesMin)
     add_prefill_sample(now - ended.sent_at, ended.bytes, now);
 }
 

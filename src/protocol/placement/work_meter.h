@@ -118,6 +118,7 @@ class WorkMeter {
   std::uint64_t last_started_id_ = 0;  // the highest that has had its first token
   SteadyTime first_token_at_ = SteadyTime::min();
   Duration turn_time_ = {};  // between the first tokens of requests that were overdue
+  SteadyTime queued_at_ = SteadyTime::min();  // when a request had last waited for its turn
   SteadyTime loaded_at_ = SteadyTime::min();
   SteadyTime hidden_end_ = {};  // when the other prefills should be over
   std::uint32_t queued_loads_ = 0;

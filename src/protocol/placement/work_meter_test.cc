@@ -40,6 +40,27 @@ class WorkMeterTest : public ::testing::Test {
   SteadyTime now_{1h};
 };
 
+TEST_F(WorkMeterTest, AWaitInAnEngineThatWasJustFullIsNoSlowPrefill) {
+  const auto first = begin(prompt(1, 4));
+  const auto second = begin(prompt(2, 4));
+  answer_after(first, 1s);
+  answer_after(second, 1s);
+  for (std::uint64_t id = 3; id < 7; ++id) answer_after(begin(prompt(id, 4)), 1s);
+  EXPECT_EQ(report().speeds.prefill_bytes_per_second, 0);
+  now_ += 10s;
+  answer_after(begin(prompt(7, 4)), 1s);
+  EXPECT_EQ(report().speeds.prefill_bytes_per_second, 4 * kBlockBytes);
+}
+
+TEST_F(WorkMeterTest, OnlyAPromptThatTheEngineHasCanExplainItsSilence) {
+  auto prefill = begin(prompt(1, 125));
+  EXPECT_EQ(meter_.longest_prefill(), 0s);
+  meter_.enter_engine(prefill);
+  EXPECT_EQ(meter_.longest_prefill(), 2s);
+  answer_after(prefill, 2s);
+  EXPECT_EQ(meter_.longest_prefill(), 0s);
+}
+
 TEST_F(WorkMeterTest, AStreamIsQueuedUntilItsFirstTokenAndThenOverdue) {
   const auto first = begin(prompt(1, 125));  // 2 s at the default rate
   const auto second = begin(prompt(1, 250));

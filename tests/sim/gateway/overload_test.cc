@@ -137,13 +137,13 @@ class OverloadSim : public ClusterTest {
 TEST_P(OverloadSim, MostOfTheCapacityReachesClientsThatGiveUp) {
   const double capacity = measure_capacity();
   const Duration patience = environment.between(4s, 6s);
-  offer({"loud", patience, environment.chance(50)}, 10 * capacity, (3 * patience) + 10s);
-  offer({"quiet"}, 0.2, (3 * patience) + 10s);
+  offer({"loud", patience, environment.chance(50)}, 10 * capacity, (3 * patience) + 30s);
+  offer({"quiet"}, 0.2, (3 * patience) + 30s);
   run_for(3 * patience);
   const std::size_t before = seen_["loud"].answered + seen_["quiet"].answered;
-  run_for(10s);
+  run_for(30s);
   const std::size_t answered = seen_["loud"].answered + seen_["quiet"].answered - before;
-  EXPECT_GE(static_cast<double>(answered), 0.85 * capacity * 10);
+  EXPECT_GE(static_cast<double>(answered), 0.85 * capacity * 30);
   finish();
   EXPECT_LT(seen_["loud"].slowest_refusal, 1s);
   EXPECT_EQ(seen_["loud"].failed + seen_["quiet"].failed + seen_["quiet"].refused, 0);

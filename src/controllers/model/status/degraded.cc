@@ -126,6 +126,7 @@ std::optional<Obstacle> failed_update(const ModelWorld& world, const ModelPlan& 
 
 // A gateway sends no request to a copy of another version than the accepted one. It keeps a copy of
 // that version in use after an update has replaced it, which the agent then lists as a spare one.
+// That list has no sources, but a spare copy that gets no requests is soon unloaded.
 bool may_answer(const ModelWorld& world, const EndpointPlan& one,
                 const kinds::AcceptedVersion& accepted) {
   const AdapterView& adapter = one.view.adapter(accepted.model_name);
@@ -136,7 +137,7 @@ bool may_answer(const ModelWorld& world, const EndpointPlan& one,
       (accepted.revision.empty() || !adapter.told || adapter.told->revision == accepted.revision);
   return is_kept || std::ranges::any_of(world.demand, [&](const DemandReport& spare) {
            return spare.pod_uid == one.worker.pod_uid && !spare.failure &&
-                  !spare.revision.empty() && spare.revision == accepted.revision;
+                  (accepted.revision.empty() || spare.revision == accepted.revision);
          });
 }
 

@@ -122,4 +122,11 @@ def miss_milliseconds(ours: Proxy) -> Figures:
     """How much longer than a hit a request takes whose adapter is fetched, and then one that finds it on disk."""
     one_by_one = Load(requests=len(COLD_MODELS), connections=1, models=COLD_MODELS)
     hit = run(ours, replace(one_by_one, models=HOT_MODELS)).p50_us
-    return {kind: (run(ours, one_by_one, (f"ok {kind}",)).p50_us - hit) / 1000 for kind in ("fetch", "disk")}
+    figures = {}
+    for kind in ("fetch", "disk"):
+        # A few copies of the first pass are not evicted, which does not move the median.
+        outcome = run(ours, one_by_one, (f"ok {kind}", "ok hit"))
+        if outcome.counts.get("ok hit", 0) > len(COLD_MODELS) // 20:
+            raise SystemExit(f"too many hits among cold adapters: {outcome.counts}")
+        figures[kind] = (outcome.p50_us - hit) / 1000
+    return figures

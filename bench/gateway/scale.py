@@ -67,7 +67,7 @@ SCENARIOS = {
     "long": Scenario("long answers in a full KV cache: tokens a second", "--clients=400 --prompt=300 --output=700 --spread=0.5", 45, tokens, 15, engine_flags=("--cache-tokens=150000",)),
     "contexts": Scenario("900 unstreamed prompts of 128 kB: the number that run", "--clients=900 --count=900 --ramp=5 --shared=32000 --prompt=20 --output=1000000 --whole=1", 25, lambda run: run.running, engines=4, engine_flags=ROOMY),
     "memory": Scenario("3,000 open streams: KiB for each", "--clients=3000 --count=3000 --ramp=4 --prompt=100 --output=1000000", 12, lambda run: run.kibibytes / run.running, engines=4, engine_flags=ROOMY),
-    "overload": Scenario("ten times the capacity, with clients that wait 20 s: answers a second", "--rate=210 --prompt=1000 --output=150 --spread=0.3 --whole=1 --patience=20", 90, lambda run: run.outcomes.get("200", 0) / 40, 50, may_fail=True),
+    "overload": Scenario("ten times the capacity, with clients that wait 20 s: answers a second", "--rate=210 --prompt=1000 --output=150 --spread=0.3 --whole=1 --patience=20", 130, lambda run: run.outcomes.get("200", 0) / 50, 80, may_fail=True),
 }  # fmt: skip
 
 

@@ -46,10 +46,11 @@ void Patience::note_first_byte(Request& request, Duration queued, SteadyTime now
   quickest_ = std::min(quickest_, took - std::min(queued, took));
   const Duration target = quickest_ + ((std::max(patience_, took) - quickest_) * 2 / 5);
   const double lead = 1 - (to_seconds(took) / to_seconds(target));
-  // An engine with room runs larger batches more efficiently, and an answer that is done in half of
-  // its client's time can afford that.
-  if (sees_queue_ && 2 * took < patience_ && 10 * queued < took && request.ahead >= kLargeBatchMin)
-    return move_limit(request, 1);
+  // A GPU's answers slow down with its batch, and not in a queue. Larger batches are more
+  // efficient, so the limit grows quickly while answers are early, and then only to find the
+  // clients' patience.
+  if (sees_queue_ && request.ahead >= kLargeBatchMin && 10 * queued < took)
+    return move_limit(request, 2 * took < patience_ ? 1 : 0.05);
   if (queued > Duration::zero()) return move_limit(request, lead);
   // A late answer that has not queued may just be a long one, and engines must not go idle for it.
   move_limit(request, std::max(lead, sees_queue_ ? 0.25 : 0.0));
@@ -88,7 +89,7 @@ void Patience::note_abandoned(const Request& request, Duration queued, SteadyTim
     sees_queue_ = has_queued;
   } else if (limit_ && !sees_queue_ && request.ahead == 0) {
     lift_limit();
-  } else if (limit_ && (has_queued || !sees_queue_)) {
+  } else if (limit_ && (has_queued || !sees_queue_ || request.ahead >= kLargeBatchMin)) {
     move_limit(request, -1);
   }
 }

@@ -23,6 +23,7 @@ struct Load {
   bool is_patience_random = false;  // from none to twice that
   bool reports_queue = true;
   bool streams = false;
+  double slowdown = 0;  // of the service, for each request that runs
 };
 
 struct Tally {
@@ -45,6 +46,8 @@ class Queueing {
       for (auto call = calls_.begin(); call != calls_.end() && running++ < load.slots; ++call) {
         if (call->started_at) continue;
         call->started_at = now_;
+        call->service = std::chrono::round<Duration>(
+            call->service * (1 + (load.slowdown * static_cast<double>(running))));
         if (load.streams)
           patience_.note_first_byte(call->request, queued(*call, load), now_ + kTick);
       }
@@ -113,6 +116,14 @@ TEST(Patience, UnderOverloadMostOfTheCapacityReachesClients) {
     EXPECT_GE(queueing.run(load, std::max<Duration>(5 * load.patience, 20s)).answered, share);
     EXPECT_GE(queueing.run(load, 90 * load.patience).answered, share);
   }
+}
+
+// With 400 running, an answer takes 21 s. The capacity is that of 200 running: 18 a second.
+TEST(Patience, ABatchThatSlowsDownStopsGrowingBeforeItsClientsLeave) {
+  const Load gpu{.slots = 400, .offered = 0.25, .patience = 20s, .slowdown = 0.05};
+  Queueing queueing;
+  (void)queueing.run(gpu, 100s);
+  EXPECT_GE(400 * queueing.run(gpu, 300s).answered, 0.9 * 18);
 }
 
 TEST(Patience, ClientsThatWaitAreNeverRefused) {

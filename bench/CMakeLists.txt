@@ -19,7 +19,7 @@ endfunction()
 
 dynamod_bench_program(worker_farm SOURCES benchlib/worker_farm.cc USES dynamod_testing)
 dynamod_bench_program(model_load SOURCES benchlib/model_load.cc USES dynamod_kinds)
-dynamod_bench_program(bare_client SOURCES benchlib/bare_client.cc benchlib/bare_worker.cc USES dynamod_kinds dynamod_protocol_worker)
+dynamod_bench_program(bare_client SOURCES benchlib/bare_client.cc benchlib/bare_worker.cc USES dynamod_allocator dynamod_kinds dynamod_protocol_worker)
 dynamod_bench_program(scripted_api_server SOURCES converge/scripted_api_server.cc USES dynamod_testing dynamod_kinds)
 dynamod_bench_program(http_bench SOURCES converge/http_bench.cc USES dynamod_testing)
 dynamod_bench_program(store_bench SOURCES apiserver/store_bench.cc USES dynamod_testing dynamod_local_apiserver_store)

@@ -28,5 +28,5 @@ dynamod_layer(cli
 
 # The one binary.
 add_executable(dynamod main.cc)
-target_link_libraries(dynamod PRIVATE dynamod_cli)
+target_link_libraries(dynamod PRIVATE dynamod_allocator dynamod_cli)
 target_precompile_headers(dynamod REUSE_FROM dynamod_pch)

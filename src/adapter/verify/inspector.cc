@@ -4,13 +4,13 @@
 #include <algorithm>
 
 #include <fmt/format.h>
-#include <malloc.h>
 
 #include "adapter/cache/disk.h"
 #include "adapter/verify/findings.h"
 #include "adapter/verify/formats/python_json.h"
 #include "adapter/verify/inspect.h"
 #include "adapter/verify/weight_scan.h"
+#include "base/system/allocator.h"
 #include "protocol/lora/worker_text.h"
 
 namespace dynamod::adapter {
@@ -179,7 +179,7 @@ Result<AdapterReport> Inspector::inspect(const std::string& directory,
   if (!has_large_header(directory, known)) return read_and_judge(directory, weights_sha256, known);
   const std::scoped_lock lock(large_header_mutex_);
   Result<AdapterReport> report = read_and_judge(directory, weights_sha256, known);
-  malloc_trim(0);  // otherwise each thread's arena keeps what its largest check took
+  return_free_memory();  // otherwise each thread's arena keeps what its largest check took
   return report;
 }
 

@@ -28,7 +28,6 @@
 #include "cli/adapters/agent_keys.h"
 #include "cli/adapters/agent_supervisor.h"
 #include "cli/adapters/cluster_secrets.h"
-#include "cli/framework/allocator.h"
 #include "http/server/listener.h"
 #include "http/server/server.h"
 #include "protocol/engines/engine_traits.h"
@@ -337,7 +336,6 @@ Result<> run_agent_once(const AgentFlags& flags, const Env& env, const std::vect
 }  // namespace
 
 Result<> run_agent(const AgentFlags& flags, const Env& env) {
-  disable_fast_bins();
   TRY(const std::vector<Url> members, agent::group_members(flags.group, flags.port));
   const auto run = [&] { return run_agent_once(flags, env, members); };
   return flags.supervise ? supervise(run) : run();

@@ -6,13 +6,11 @@
 #include <list>
 #include <utility>
 
-#include <malloc.h>
 #include <unistd.h>
 
 #include "base/logging/log_writer.h"
 #include "base/system/cores.h"
 #include "base/system/loop_thread.h"
-#include "cli/framework/allocator.h"
 #include "cli/services/cluster_session.h"
 #include "gateway/gateway.h"
 #include "gateway/reloaded_files.h"
@@ -51,14 +49,6 @@ http::ServerOptions client_server_options(const gateway::GatewayOptions& options
           .closes_idle = true,
           .idle_limit = options.idle_limit,
           .body_limit = http::kUploadGrace};
-}
-
-// By default glibc moves large blocks into each thread's heap and keeps them there when they are
-// freed, so that every thread could come to hold the whole budget for bodies.
-void return_large_bodies_to_the_system() {
-  constexpr int kTrimThresholdBytes = 8 << 20;
-  mallopt(M_MMAP_THRESHOLD, static_cast<int>(http::kMediumBodyBytesMax));
-  mallopt(M_TRIM_THRESHOLD, kTrimThresholdBytes);
 }
 
 class ServingThread {
@@ -298,8 +288,6 @@ Result<> run_gateway(const GatewayFlags& flags, const Env& env) {
   if (std::max(flags.options.answer_limit, flags.options.idle_limit) > inference::kAnswerLimitMax) {
     return fail(Error::Kind::kInvalid, "--answer-limit and --idle-limit must be at most 24h");
   }
-  return_large_bodies_to_the_system();
-  disable_fast_bins();
   const LogWriter log_writer(STDERR_FILENO);
   ProcessDoors doors(flags.log_level, log_writer.sink());
   return run_to_end(doors, serve_gateway(&doors, &log_writer, &env, flags));

@@ -12,7 +12,6 @@
 #include "base/system/process_doors.h"
 #include "base/system/processes.h"
 #include "base/with_timeout.h"
-#include "cli/framework/allocator.h"
 #include "cli/services/cluster_session.h"
 #include "controllers/operator/operator_clients.h"
 #include "controllers/operator/operator_controllers.h"
@@ -176,7 +175,6 @@ Result<> run_operator(const OperatorOptions& options, const Env& env) {
   if (options.agent_auth && options.service_account.empty())
     return fail(Error::Kind::kInvalid,
                 "--agent-auth needs --service-account, the name of the operator's ServiceAccount");
-  disable_fast_bins();
   Doors doors(options, env);
   TRY(doors.faults, make_kill_faults(env.get("DYNAMOD_FAULTS")));
   OperatorOptions completed = options;

@@ -1,8 +1,7 @@
 // Flags become the options of each controller here.
 #include "controllers/operator/operator_controllers.h"
 
-#include <malloc.h>
-
+#include "base/system/allocator.h"
 #include "controllers/operator/operator_settings.h"
 
 namespace dynamod::cli {
@@ -117,7 +116,7 @@ Async<> OperatorControllers::keep_connections() {
 Async<> OperatorControllers::give_back_memory() {
   for (;;) {
     co_await clock_.sleep_for(kMemoryPeriod);
-    malloc_trim(0);
+    return_free_memory();
   }
 }
 

@@ -44,7 +44,8 @@ class RelayedBody final : public http::PouringBody {
     if (!is_stream_) options_.prefill.reset();
     if (is_stream_ && options_.is_direct) route_ = options_.route;
     const AnswerFormat format = is_stream_ ? AnswerFormat::kEvents : AnswerFormat::kJson;
-    if (options_.ticket && answer.status < 300 &&
+    // The gateway reads the usage for the bill. Here only the fair queue needs it.
+    if (options_.ticket && (is_stream_ || options_.ticket->is_charged()) && answer.status < 300 &&
         inference::generates_tokens(options_.route.operation))
       usage_.emplace(options_.route, format);
     // A transcription may be plain text, all of it generated. Ollama's API streams lines of JSON.

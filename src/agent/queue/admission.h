@@ -50,6 +50,10 @@ class Admission {
 
     // Until it no longer waits, or for `limit`, or within 100 ms after `is_leaving` becomes true.
     Task<> wait(Duration limit, std::function<bool()> is_leaving = {});
+
+    // Whether the output costs its tenant anything now: it is free while no request waits.
+    [[nodiscard]] bool is_charged() const { return admission_.queued() > 0; }
+
     // A piece of the answer has arrived. `usage` is what the answer has shown so far.
     void note_output(const inference::Usage& usage);
 

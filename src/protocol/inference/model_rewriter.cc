@@ -1,5 +1,5 @@
-// Two small state machines: one for the lines of an event stream, and one that follows the nesting
-// of the JSON in them. After the name, the rest of an event is only searched for its end.
+// A small state machine follows the lines of an event stream, and a JsonCursor the JSON in them.
+// After the name, the rest of an event is only searched for its end.
 #include "protocol/inference/model_rewriter.h"
 
 #include <algorithm>
@@ -106,31 +106,29 @@ void ModelRewriter::read_line_start(Pass& pass) {
 }
 
 void ModelRewriter::read_structure(Pass& pass) {
+  using enum JsonCursor::Mark;
   Document& json = document_;
-  const char c = pass.input[pass.at++];
-  if (c == ' ' || c == '\t' || c == '\n' || c == '\r') return;
+  const JsonCursor::Mark mark = json.read_mark(pass.input[pass.at++]);
+  if (mark == kSpace) return;
   const Member member = std::exchange(json.member, Member::kOther);
-  if (c == '"') json.open_string();
-  if (c == '"' && member == Member::kModel) {
+  if (mark == kString && member == Member::kModel) {
     json.token = Token::kReplacedString;
     pass.name_at = pass.at - 1;
     if (pass.copied == 0) pass.output.reserve(pass.input.size() + quoted_name_.size());
     pass.output.append(pass.input, pass.copied, pass.at - 1 - pass.copied).append(quoted_name_);
     pass.copied = pass.at;
-  } else if (c == '"' && member == Member::kEdited) {
+  } else if (mark == kString && member == Member::kEdited) {
     json.token = Token::kHeldString;
     pass.output.append(pass.input, pass.copied, pass.at - pass.copied);
     pass.copied = pass.at;
-  } else if (c == '"') {
+  } else if (mark == kString) {
     json.token = Token::kString;
-  } else if (c == ':' && json.depth == json.model_depth) {
+  } else if (mark == kKey) {
     note_key();
-  } else if (c == '{' || (c == '[' && (json.depth > 0 || !edit_))) {
-    ++json.depth;
-    if (member == Member::kEnvelope) json.model_depth = 2;
-  } else if ((c == '}' || c == ']') && json.depth > 0) {
-    --json.depth;
-    if (json.depth < 2) json.model_depth = 1;
+  } else if (mark == kList && json.depth == json.top && edit_) {
+    json.enter_answers();
+  } else if (mark == kObject && member == Member::kEnvelope) {
+    json.is_in_envelope = true;
   }
 }
 
@@ -152,7 +150,7 @@ void ModelRewriter::read_string(Pass& pass) {
   Document& json = document_;
   const bool is_replaced = json.token == Token::kReplacedString;
   const std::size_t kept = edit_ ? kEditedKeyBytesKept : kKeyBytesKept;
-  pass.at = json.read_string(pass.input, pass.at, json.depth == json.model_depth ? kept : 0);
+  pass.at = json.read_string(pass.input, pass.at, kept);
   if (!json.is_in_string) {
     json.token = is_replaced ? Token::kDone : Token::kStructure;
     if (is_replaced && pass.event_at < pass.at && pass.at - pass.event_at <= kKnownStartBytesMax) {

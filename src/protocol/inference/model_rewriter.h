@@ -49,7 +49,6 @@ class ModelRewriter {
     Token token = Token::kStructure;
     Member member = Member::kOther;
     bool has_data = false;
-    std::size_t model_depth = 1;  // 2 inside `message` or `response`
   };
 
   struct Pass;

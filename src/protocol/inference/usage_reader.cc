@@ -65,8 +65,8 @@ std::optional<std::string> UsageReader::Scanner::next(std::string_view& text) {
     const Capture capture = capture_;
     const bool was_in_list = list_depth_ > 0;
     if (json_.is_in_string) {
-      at = json_.read_string(text, at, json_.depth == level() ? kUsageKeyBytesKept : 0);
-    } else if (json_.depth > level() && next_ == Next::kOther && !opens_or_closes(text[at])) {
+      at = json_.read_string(text, at, kUsageKeyBytesKept);
+    } else if (json_.depth > json_.level() && next_ == Next::kOther && !opens_or_closes(text[at])) {
       while (at < text.size() && !opens_or_closes(text[at])) ++at;
     } else {
       read_mark(text[at++]);
@@ -85,48 +85,41 @@ std::optional<std::string> UsageReader::Scanner::next(std::string_view& text) {
   return std::nullopt;
 }
 
-void UsageReader::Scanner::read_mark(char mark) {
-  if (mark == ' ' || mark == '\t' || mark == '\n' || mark == '\r') return;
+void UsageReader::Scanner::read_mark(char c) {
+  using enum JsonCursor::Mark;
+  const bool may_end_count = capture_ == Capture::kCount && json_.depth == json_.level();
+  const JsonCursor::Mark mark = json_.read_mark(c);
+  if (mark == kSpace) return;
   const Next next = std::exchange(next_, Next::kOther);
-  if (mark == '"') {
-    json_.open_string();
-  } else if (mark == ':' && json_.depth == level()) {
-    read_key();
-  } else if (mark == '{' || mark == '[') {
-    open(mark, next);
-  } else if (capture_ == Capture::kCount && json_.depth == level() &&
-             (mark == ',' || mark == '}')) {
-    capture_ = Capture::kComplete;
-    if (mark == '}') close(next);
-  } else if (mark == '}' || mark == ']') {
-    close(next);
-  }
+  if (may_end_count && (c == ',' || c == '}')) capture_ = Capture::kComplete;
+  if (mark == kKey) read_key();
+  if (mark == kObject || mark == kList) open(mark, next);
+  if (mark == kEnd) close(next);
 }
 
 void UsageReader::Scanner::close(Next next) {
-  if (json_.depth == 0) return;
-  if (json_.depth-- == list_depth_) list_depth_ = 0;
+  if (json_.depth + 1 == list_depth_) list_depth_ = 0;
   if (next == Next::kFirstChoice) choices_ = Choices::kEmpty;
-  if (capture_ == Capture::kObject && json_.depth == level()) capture_ = Capture::kComplete;
-  if (json_.depth < 2) place_ = Place::kTop;
+  if (capture_ == Capture::kObject && json_.depth == json_.level()) capture_ = Capture::kComplete;
 }
 
-void UsageReader::Scanner::open(char mark, Next next) {
-  if (++json_.depth == 1) ++texts_;
-  if (mark == '[') {
+void UsageReader::Scanner::open(JsonCursor::Mark mark, Next next) {
+  if (json_.depth == 1) ++texts_;
+  if (mark == JsonCursor::Mark::kList) {
     // Log-probabilities may stand beside the counts.
     if (capture_ != Capture::kNone && list_depth_ == 0) list_depth_ = json_.depth;
     const bool has_answers = json_.depth == 1 || next == Next::kPredictions;
-    if (has_answers && forms_.meta_info && format_ == AnswerFormat::kJson) top_ = json_.depth + 1;
+    if (has_answers && forms_.meta_info && format_ == AnswerFormat::kJson) json_.enter_answers();
     if (next != Next::kChoices) return;
     choices_ = Choices::kSome;
     next_ = Next::kFirstChoice;
   } else if (next == Next::kUsage) {
     capture_ = Capture::kObject;
     captured_ = "{";
-    found_at_ = place_;
+    was_in_message_ = json_.is_in_envelope && is_message_;
   } else if (next == Next::kMessage || next == Next::kResponse) {
-    place_ = next == Next::kMessage ? Place::kMessage : Place::kResponse;
+    json_.is_in_envelope = true;
+    is_message_ = next == Next::kMessage;
   }
 }
 
@@ -150,7 +143,7 @@ UsageReader::Scanner::Next UsageReader::Scanner::next_after_key() const {
     return Next::kUsage;
   }
   if (json_.key == "predictions") return Next::kPredictions;
-  if (format_ != AnswerFormat::kEvents || place_ != Place::kTop) return Next::kOther;
+  if (format_ != AnswerFormat::kEvents || json_.is_in_envelope) return Next::kOther;
   if (json_.key == "choices") return Next::kChoices;
   if (json_.key == "message") return Next::kMessage;
   const bool is_response = json_.key == "response" || (forms_.billed_units && json_.key == "delta");
@@ -224,8 +217,8 @@ bool UsageReader::read_event(std::string_view data) {
   std::optional<std::string> object;
   while (std::optional<std::string> found = scanner.next(data)) object = std::move(found);
   if (!object || !read_counts(*object)) return false;
-  const bool is_running_total = scanner.choices() == Scanner::Choices::kSome ||
-                                scanner.place() == Scanner::Place::kMessage || forms_.meta_info;
+  const bool is_running_total =
+      scanner.choices() == Scanner::Choices::kSome || scanner.was_in_message() || forms_.meta_info;
   is_final_ = !is_running_total;
   // An engine that counts in its other events would have sent the last one without being asked.
   const UsageEvent event = std::exchange(event_, UsageEvent::kKept);

@@ -59,11 +59,9 @@ class UsageReader {
   [[nodiscard]] Usage usage(std::uint64_t prompt_bytes) const;
 
  private:
-  // Follows the nesting of one JSON text. Answers echo parts of their requests, so a member with
-  // the right name counts only at the right level.
+  // Finds the counts in one JSON text.
   class Scanner {
    public:
-    enum class Place : std::uint8_t { kTop, kMessage, kResponse };
     enum class Choices : std::uint8_t { kAbsent, kEmpty, kSome };
 
     Scanner(engines::UsageForms forms, AnswerFormat format) : forms_(forms), format_(format) {}
@@ -75,7 +73,8 @@ class UsageReader {
     // The JSON texts so far.
     [[nodiscard]] std::uint64_t texts() const { return texts_; }
 
-    [[nodiscard]] Place place() const { return found_at_; }
+    // Whether the last counts were in an event's `message`.
+    [[nodiscard]] bool was_in_message() const { return was_in_message_; }
 
     [[nodiscard]] Choices choices() const { return choices_; }
 
@@ -91,23 +90,20 @@ class UsageReader {
     };
     enum class Capture : std::uint8_t { kNone, kObject, kCount, kComplete };
 
-    void read_mark(char mark);
-    void open(char mark, Next next);
+    void read_mark(char c);
+    void open(JsonCursor::Mark mark, Next next);
     void close(Next next);
     void read_key();
     [[nodiscard]] Next next_after_key() const;
-
-    [[nodiscard]] std::size_t level() const { return place_ == Place::kTop ? top_ : 2; }
 
     engines::UsageForms forms_;
     AnswerFormat format_;
     JsonCursor json_;
     Next next_ = Next::kOther;
-    Place place_ = Place::kTop;
-    Place found_at_ = Place::kTop;
+    bool is_message_ = false;  // the last envelope
+    bool was_in_message_ = false;
     Choices choices_ = Choices::kAbsent;
     Capture capture_ = Capture::kNone;
-    std::size_t top_ = 1;         // the depth of an answer's members; more in a list of answers
     std::size_t list_depth_ = 0;  // of the list that a capture is leaving out, or 0
     std::uint64_t texts_ = 0;
     std::string captured_;

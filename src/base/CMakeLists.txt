@@ -8,7 +8,7 @@ dynamod_layer(base
     system/clock.cc system/env.cc system/faults.cc system/files.cc system/folders.cc system/offload.cc
     system/open_files.cc system/process_doors.cc system/process_signals.cc system/process_socket.cc
     system/processes.cc text/hash.cc text/text.cc text/text_pool.cc text/timestamp.cc text/url.cc text/utf8.cc
-    system/allocator.cc system/cores.cc system/loop_thread.cc text/base64url.cc text/duration.cc system/compat/descriptors.cc
+    memory/allocator.cc system/cores.cc system/loop_thread.cc text/base64url.cc text/duration.cc system/compat/descriptors.cc
     metric_text.cc text/host_names.cc logging/log_writer.cc
   TESTS
     broadcast_test.cc log_test.cc mailbox_test.cc metrics_test.cc rare_test.cc task_group_test.cc with_timeout_test.cc
@@ -23,6 +23,6 @@ dynamod_layer(base
 # A program that links to this uses jemalloc. A sanitizer brings its own allocator.
 add_library(dynamod_allocator INTERFACE)
 if(NOT DYNAMOD_SANITIZE)
-  target_sources(dynamod_allocator INTERFACE ${CMAKE_CURRENT_SOURCE_DIR}/system/allocator_settings.cc)
+  target_sources(dynamod_allocator INTERFACE ${CMAKE_CURRENT_SOURCE_DIR}/memory/allocator_settings.cc)
   target_link_libraries(dynamod_allocator INTERFACE jemalloc::jemalloc)
 endif()

@@ -1,4 +1,5 @@
-#include "base/system/allocator.h"
+// jemalloc is found at run time, so that this layer need not link to it.
+#include "base/memory/allocator.h"
 
 #include <cstddef>
 

@@ -1,8 +1,9 @@
 dynamod_layer(agent
-  USES adapter agent/engine base http protocol/engines protocol/inference protocol/lora protocol/placement protocol/worker
+  USES adapter agent/engine base http protocol/engines protocol/inference protocol/lora protocol/placement
+    protocol/telemetry protocol/worker
   SOURCES
     carrier/answer.cc carrier/background_responses.cc carrier/carrier.cc carrier/engine_pages.cc carrier/faults.cc
-    carrier/rules.cc carrier/stage_reporter.cc mock_answers.cc
+    carrier/rules.cc carrier/stage_reporter.cc carrier/wait_record.cc mock_answers.cc
     adapter_record.cc adapters.cc answers.cc effects.cc engine_watch.cc journal.cc journal_file.cc
     lora_server.cc mock_completions.cc record_views.cc storage.cc base_config.cc
     agent.cc lease.cc slot_report.cc
@@ -12,7 +13,7 @@ dynamod_layer(agent
     demand/demand_loader.cc demand/drain.cc demand/holdings_feed.cc demand/leases.cc demand/placement_server.cc
     fetch/failure_log.cc fetch/fetcher.cc fetch/file_holds.cc
     group/group_cache.cc group/group_engine.cc group/group_follower.cc group/group_leader.cc group/members.cc group/sync_api.cc
-    progress/engine_checks.cc progress/judge.cc progress/progress_monitor.cc progress/watched_transport.cc
+    progress/engine_checks.cc progress/engine_reporter.cc progress/judge.cc progress/progress_monitor.cc progress/watched_transport.cc
     queue/admission.cc queue/admission_window.cc
   TESTS adapter_record_test.cc agent_test.cc answers_test.cc engine_trouble_test.cc journal_test.cc mock_completions_test.cc
     base_config_test.cc slot_report_test.cc carrier/carrier_test.cc fetch/fetch_test.cc group/group_test.cc

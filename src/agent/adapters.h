@@ -76,6 +76,9 @@ class Adapters {
   // When the engine last passed its health check.
   [[nodiscard]] SteadyTime healthy_at() const { return healthy_at_; }
 
+  // Of its last health check.
+  [[nodiscard]] engine::HealthCause health_cause() const { return health_cause_; }
+
   // From the first call on, a health check that is merely slow never makes the engine unready.
   void set_progress(ProgressReport report);
 
@@ -221,6 +224,7 @@ class Adapters {
   placement::DynamoInstance instance_;
   std::uint64_t failed_polls_ = 0;  // in a row
   SteadyTime healthy_at_{};
+  engine::HealthCause health_cause_ = engine::HealthCause::kOther;
   std::optional<SteadyTime> asleep_at_;  // when a load last found the engine asleep
   bool has_adopted_ = false;
   std::uint64_t started_polls_ = 0;

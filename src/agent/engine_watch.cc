@@ -76,6 +76,7 @@ Task<engine::EngineHealth> Adapters::check_health() {
     health = co_await services_.engine.health();
   }
   if (health.state != engine::EngineState::kStarting) healthy_at_ = services_.clock.now();
+  health_cause_ = health.cause;
   co_return health;
 }
 

@@ -68,7 +68,8 @@ class Lease {
     std::string engine_name = {};
     std::string digest = {};  // "sha256:<hex>"; "" for the base model, and if it is unknown
     LoadKind load = LoadKind::kHit;
-    std::uint64_t serial = 0;  // distinguishes this load of the adapter from a later one
+    std::uint64_t serial = 0;       // distinguishes this load of the adapter from a later one
+    SteadyTime downloaded_at = {};  // if the request has waited for a download
   };
 
   // `release` runs once, when the lease is destroyed.
@@ -96,6 +97,10 @@ class Lease {
 
   [[nodiscard]] std::uint64_t serial() const { return terms_.serial; }
 
+  [[nodiscard]] SteadyTime downloaded_at() const { return terms_.downloaded_at; }
+
+  void set_downloaded_at(SteadyTime time) { terms_.downloaded_at = time; }
+
  private:
   Terms terms_;
   std::function<void()> release_;
@@ -113,6 +118,11 @@ class LeaseSource {
   // Waits for a load for at most `request.hold`. After that, or after a cancellation, the load
   // continues only if it needs no busy slot.
   [[nodiscard]] virtual Task<LeaseResult> acquire(CarriedRequest request) = 0;
+
+  // Whether a load for requests still lacks the version's files.
+  [[nodiscard]] virtual bool is_downloading(const placement::Version& /*version*/) const {
+    return false;
+  }
 
   // For a lease that has waited in the queue: why its request cannot go to the engine now.
   [[nodiscard]] virtual std::optional<placement::Refusal> confirm(const Lease& /*lease*/) const {

@@ -35,7 +35,9 @@ Gateway::Gateway(const GatewayServices& services, const GatewayOptions& options)
     : context_(services.context()),
       shared_{.options = options,
               .router = Router(upstream_of(options), options.base_models),
-              .memory = http::MemoryBudget(limits_of(options))},
+              .memory = http::MemoryBudget(limits_of(options)),
+              .activity = ActivityLog(services.clock.wall()),
+              .tracer = telemetry::Tracer(options.traces)},
       discovery_({services.context(), services.client}, services.workers, shared_.router,
                  shared_.agent_token, options),
       observability_(services.metrics),
@@ -74,6 +76,10 @@ Result<> Gateway::readiness() {
 }
 
 Async<http::Response> Gateway::handle(http::Request request) {
+  if (request.path() == telemetry::kActivityPath && request.method == "GET") {
+    co_return http::text_response(
+        200, telemetry::encode_activity(activity(ActivityLog::Scope::kAll)), "application/json");
+  }
   const bool is_scrape = request.path() == "/metrics";
   if (is_scrape) update_gauges();
   CO_TRY(http::Response response, co_await observability_.handle(std::move(request)));
@@ -82,15 +88,22 @@ Async<http::Response> Gateway::handle(http::Request request) {
     response.body =
         http::text_body(text + sick_.metrics_text() + demand_metrics_text(shared_.router) +
                         (upkeep_ ? upkeep_->metrics_text() : "") + shared_.usage.metrics_text() +
+                        trouble_metrics_text(activity(ActivityLog::Scope::kRecent)) +
                         shared_.keys.accounts().metrics_text());
   }
   co_return response;
+}
+
+telemetry::Activity Gateway::activity(ActivityLog::Scope scope) const {
+  return shared_.activity.report(shared_.router, scope, context_.clock.now(),
+                                 context_.clock.wall());
 }
 
 Async<> Gateway::age_usage() {
   for (;;) {
     co_await context_.clock.sleep_for(AdapterUsage::kAgingInterval);
     shared_.usage.age();
+    shared_.activity.prune(shared_.router, context_.clock.now());
     shared_.keys.accounts().age(context_.clock.now());
   }
 }
@@ -100,6 +113,7 @@ Async<> Gateway::review_workers() {
   for (;;) {
     co_await context_.clock.sleep_for(kReviewInterval);
     shared_.stalls.beat(context_.clock.now());
+    shared_.activity.review(context_.clock.now());
     sick_.update(shared_.router.review(context_.clock.now()));
   }
 }

@@ -19,8 +19,9 @@ struct GatewayServices : Context {
   http::Transport& workers;  // for the holdings streams
 };
 
-// As a Handler it serves the paths of http/server/observability.h. It is ready once it has listed
-// models and pods and tried each agent, and stays ready while the API server is down.
+// As a Handler it serves the paths of http/server/observability.h, and its activity. It is ready
+// once it has listed models and pods and tried each agent, and stays ready while the API server is
+// down.
 class Gateway final : public http::Handler {
  public:
   Gateway(const GatewayServices& services, const GatewayOptions& options);
@@ -36,6 +37,7 @@ class Gateway final : public http::Handler {
   [[nodiscard]] SharedState& shared() { return shared_; }
 
   [[nodiscard]] Result<> readiness();
+  [[nodiscard]] telemetry::Activity activity(ActivityLog::Scope scope) const;
   [[nodiscard]] Async<http::Response> handle(http::Request request) override;
 
  private:

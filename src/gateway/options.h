@@ -12,6 +12,7 @@
 #include "gateway/workers/worker_pod.h"
 #include "http/body/memory_limits.h"
 #include "protocol/inference/request_body.h"
+#include "protocol/telemetry/trace_settings.h"
 
 namespace dynamod::gateway {
 
@@ -51,6 +52,7 @@ struct GatewayOptions {
   std::optional<Duration> stream_keep_alive = std::nullopt;
   http::ProcessLimits process = {};  // without a memory limit, that of a graph's gateway applies
   std::size_t request_bytes = http::kRequestBytes;
+  telemetry::TraceSettings traces = {};
 };
 
 [[nodiscard]] inline http::MemoryLimits limits_of(const GatewayOptions& options) {

@@ -5,11 +5,13 @@
 
 #include "gateway/agent_token.h"
 #include "gateway/options.h"
+#include "gateway/records/activity_log.h"
 #include "gateway/requests/adapter_usage.h"
 #include "gateway/router.h"
 #include "gateway/tenants/client_keys.h"
 #include "gateway/workers/stall_guard.h"
 #include "http/body/memory_budget.h"
+#include "protocol/telemetry/tracer.h"
 
 namespace dynamod::gateway {
 
@@ -17,6 +19,8 @@ struct SharedState {
   const GatewayOptions options;
   Router router;
   http::MemoryBudget memory;
+  ActivityLog activity;
+  telemetry::Tracer tracer;
   AdapterUsage usage = {};
   ClientKeys keys = {};
   AgentToken agent_token = {};

@@ -328,5 +328,18 @@ TEST(InjectAgain, RefusesARecordThatItCannotRead) {
   }
 }
 
+TEST(InjectChart, GivesTheAgentTheCollectorOfTheAnnotation) {
+  std::string manifest = vllm("a", "meta/llama");
+  const std::string_view start = "template: {";
+  manifest.insert(manifest.find(start) + start.size(),
+                  "metadata: {annotations: {dynamod.dev/traces-endpoint: 'http://old:4318'}}, ");
+  manifest = inject_agent(manifest, {}).value().yaml;
+  EXPECT_THAT(manifest, HasSubstr("OTEL_EXPORTER_OTLP_ENDPOINT"));
+  manifest.replace(manifest.find("old", manifest.find("traces-endpoint")), 3, "new");
+  const json::value again = decode_yaml(inject_agent(manifest, {}).value().yaml).value();
+  EXPECT_THAT(encode_json(*find_json(again, "spec.template.spec")),
+              ::testing::AllOf(HasSubstr("//new:"), ::testing::Not(HasSubstr("//old:"))));
+}
+
 }  // namespace
 }  // namespace dynamod::install

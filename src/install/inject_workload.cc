@@ -12,6 +12,7 @@
 #include "base/document/json_fields.h"
 #include "controllers/graph/injection/agent_auth.h"
 #include "controllers/graph/injection/cache_volume.h"
+#include "controllers/graph/injection/trace_variables.h"
 #include "controllers/graph/multinode/group_pod.h"
 #include "controllers/graph/multinode/parallelism.h"
 #include "controllers/graph/names.h"
@@ -239,8 +240,12 @@ Result<std::string> inject_pod(json::object& pod_template, const PodTarget& pod,
                 fmt::format("the engine has --port {}, which the agent needs: give it another",
                             engines::kSystemPort));
   }
-  if (pod.member() != graph::GroupMember::kFollower)
+  if (pod.member() != graph::GroupMember::kFollower) {
     CHECK_OK(require_tokens(spec, options, warnings));
+    CHECK_OK(graph::add_trace_variables(
+        spec, array_in(kinds::main_container(component.pod_template), "env"),
+        text_in(object_at(pod_template, "metadata.annotations"), graph::kTracesEndpoint)));
+  }
   copy_engine_annotations(component.pod_template.get_object(), pod_template);
   label_base_model(pod_template, options.base_model);
   if (options.for_gateway)

@@ -76,6 +76,20 @@ groups:
       summary: A canary fails more requests than its stable version.
       description: '{{ $value | humanizePercentage }} of the requests for the canary of {{ $labels.model }} in {{ $labels.namespace }} fail.'
       runbook_url: docs/troubleshooting.md#dynamodcanaryfailing
+  # The thresholds are those of `kubectl dynamo status`. The ranges bridge the moments without a series.
+  - alert: DynamodModelRequestsFail
+    expr: |
+      sum by (namespace, model) (sum_over_time(dynamod_gateway_recent_requests{job="dynamod-gateway",kind!="all"}[2m]))
+        / sum by (namespace, model) (sum_over_time(dynamod_gateway_recent_requests{job="dynamod-gateway",kind="all"}[2m])) > 0.25
+      or
+      sum by (namespace, model) (sum_over_time(dynamod_gateway_recent_requests{job="dynamod-gateway",kind=~"failed|refused"}[2m]))
+        / sum by (namespace, model) (sum_over_time(dynamod_gateway_recent_requests{job="dynamod-gateway",kind="all"}[2m])) > 0.05
+    for: 5m
+    labels: {severity: critical}
+    annotations:
+      summary: Clients of a model fail, give up or wait.
+      description: '{{ $value | humanizePercentage }} of the requests for {{ $labels.model }} in {{ $labels.namespace }} fail, are abandoned or wait too long.'
+      runbook_url: docs/troubleshooting.md#dynamodmodelrequestsfail
   - alert: DynamodGatewayErrors
     expr: |
       sum by (namespace, gateway) (rate(dynamod_gateway_requests_total{job="dynamod-gateway",result=~"busy|unavailable|load_failed|worker_error|interrupted"}[5m]))

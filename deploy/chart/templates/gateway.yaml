@@ -160,6 +160,9 @@ spec:
         {{- range $gateway.extraArgs }}
         - {{ quote . }}
         {{- end }}
+        {{- with $gateway.env }}
+        env: {{ toJson . }}
+        {{- end }}
         ports:
         - {name: http, containerPort: {{ $port }}, protocol: TCP}
         - {name: metrics, containerPort: {{ $metricsPort }}, protocol: TCP}

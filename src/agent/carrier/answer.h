@@ -13,6 +13,7 @@
 #include "http/body/memory_budget.h"
 #include "http/message.h"
 #include "protocol/inference/routes.h"
+#include "protocol/telemetry/tracer.h"
 
 namespace dynamod::agent {
 
@@ -28,6 +29,7 @@ struct AnswerOptions {
   std::unique_ptr<WorkTracker::Prefill> prefill = nullptr;  // it ends with the first bytes
   std::shared_ptr<Admission::Ticket> ticket = nullptr;      // it lasts as long as the lease
   http::Reservation memory = {};                            // for the open request
+  std::shared_ptr<telemetry::OpenSpan> span = nullptr;  // the agent's; it lasts as long as the body
 };
 
 // Adds the digest and load headers. A short answer that needs rewriting is read whole first, and

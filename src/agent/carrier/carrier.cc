@@ -10,6 +10,7 @@
 #include "agent/carrier/faults.h"
 #include "agent/carrier/rules.h"
 #include "agent/carrier/stage_reporter.h"
+#include "agent/carrier/wait_record.h"
 #include "agent/progress/probe_gate.h"
 #include "base/with_timeout.h"
 #include "http/buffered_body.h"
@@ -139,6 +140,7 @@ struct Carrier::Call {
   Upload body;
   http::Reservation memory;  // for the open request
   StageReporter* stages = nullptr;
+  WaitRecord* waits = nullptr;
   SteadyTime answer_end = {};
   Duration queued = {};
   bool is_unbatchable = false;
@@ -200,6 +202,7 @@ Async<http::Response> Carrier::carry(const inference::Route& route, http::Reques
   std::optional<http::Reservation> memory = budget_.try_admit_request(owner);
   if (!memory) co_return body_refused(route.api, http::out_of_memory());
   StageReporter stages(services_.clock, request);
+  WaitRecord waits(services_, services_.tracer, request);
   auto body =
       co_await reader.read(std::move(request.body), http::content_length(request.headers), owner);
   if (!body) co_return body_refused(route.api, body.error());
@@ -243,9 +246,12 @@ Async<http::Response> Carrier::carry(const inference::Route& route, http::Reques
             .body = Upload(*std::move(body), stages),
             .memory = *std::move(memory),
             .stages = &stages,
+            .waits = &waits,
             .is_unbatchable = is_unbatchable};
   if (!call.added_key.empty()) call.headers.set("Authorization", "Bearer " + call.added_key);
+  waits.pass_on(call.headers);
   http::Response response = co_await forward(&call);
+  waits.note_answer(response);
   if (call.queued > Duration::zero() && response.status >= 400 && !is_direct) {
     response.headers.set(placement::kQueuedHeader,
                          std::to_string(call.queued / std::chrono::milliseconds(1)));
@@ -307,8 +313,10 @@ Task<std::expected<Carrier::Turn, http::Response>> Carrier::take_turn(Call* call
                                      : services_.leases.acquire(std::move(wanted));
     std::optional<WorkTracker::Hold> hold(std::in_place, services_.leases.work(),
                                           call->prompt.size_bytes);
+    call->waits->begin(telemetry::Wait::kLoad);
     LeaseResult lease = co_await std::move(acquiring);
     hold.reset();
+    end_load_wait(*call, lease);
     if (preempted_at) {
       call->queued += clock.now() - *preempted_at;
       // The version has served here, so another worker can probably answer.
@@ -335,6 +343,14 @@ Task<std::expected<Carrier::Turn, http::Response>> Carrier::take_turn(Call* call
       co_return Turn{*std::move(lease), std::move(model), std::move(options)};
     preempted_metric_.add();
   }
+}
+
+void Carrier::end_load_wait(const Call& call, const LeaseResult& lease) const {
+  if (lease && lease->load() == LoadKind::kHit) return call.waits->cancel();
+  if (lease) call.waits->note_download(lease->downloaded_at());
+  if (!lease && services_.leases.is_downloading(call.wanted.version))
+    call.waits->note_download(services_.clock.now());
+  call.waits->end();
 }
 
 std::shared_ptr<Admission::Ticket> Carrier::enter_queue(const Call& call, const Lease& lease,
@@ -364,6 +380,7 @@ Task<std::optional<http::Response>> Carrier::wait_for_turn(Call* call, const Lea
   const inference::Api api = call->route.api;
   const Clock& clock = services_.clock;
   const SteadyTime begun = clock.now();
+  call->waits->begin(telemetry::Wait::kQueue);
   std::optional<placement::Refusal> refusal;
   const auto is_preempted = [this, call, lease] {
     return services_.leases.is_preempted(call->wanted, *lease);
@@ -375,6 +392,7 @@ Task<std::optional<http::Response>> Carrier::wait_for_turn(Call* call, const Lea
     if (is_preempted()) break;
   }
   call->queued += clock.now() - begun;
+  call->waits->end();
   if (ticket->state() == State::kRefused) {
     refusal = {placement::Refusal::Kind::kBusy,
                "The worker's queue is full, and this client has the most requests in it. Send "
@@ -421,6 +439,7 @@ AnswerOptions Carrier::answer_options(const Call& call, const std::string& engin
   AnswerOptions options{.route = call.route, .response_tag = call.response_tag};
   if (engine_model != call.wanted.model) options.client_name = call.wanted.model;
   options.is_direct = call.is_direct;
+  options.span = call.waits->span();
   if (call.facts.is_background) {
     options.keep_lease = [this, headers = call.headers](std::string response_id, Lease lease) {
       background_.follow(std::move(response_id), headers, std::move(lease));

@@ -60,6 +60,7 @@ class Carrier final : public http::Handler {
     http::Handler& next;             // for all other paths; must serve GET /v1/loras
     Admission* admission = nullptr;  // without it, no request waits for its turn
     engine::MetricsReader* engine_metrics = nullptr;  // null for the mock engine
+    telemetry::Tracer* tracer = nullptr;
   };
 
   Carrier(Services services, CarrierOptions options);
@@ -77,6 +78,7 @@ class Carrier final : public http::Handler {
   Async<http::Response> carry(const inference::Route& route, http::Request request);
   Task<http::Response> forward(Call* call);
   Task<std::expected<Turn, http::Response>> take_turn(Call* call);
+  void end_load_wait(const Call& call, const LeaseResult& lease) const;
   [[nodiscard]] std::shared_ptr<Admission::Ticket> enter_queue(const Call& call, const Lease& lease,
                                                                const AnswerOptions& options) const;
   // Returns nothing if the ticket is admitted or the lease preempted. All three outlive the call.

@@ -65,13 +65,15 @@ class CarrierTest : public ::testing::Test,
  protected:
   Task<LeaseResult> acquire(CarriedRequest request) override {
     ++acquired;
+    const SteadyTime downloaded_at = loop.now() + (load_time / 4);
+    if (load_time > Duration::zero()) co_await loop.sleep_for(load_time);
     if (refusal) co_return std::unexpected(*refusal);
     const bool is_adapter = request.model == "pirate";
     if (!is_adapter && request.model != "base" && !request.model.empty()) {
       co_return std::unexpected(placement::Refusal{placement::Refusal::Kind::kUnknown, "unknown"});
     }
     ++leases;
-    const Lease::Terms adapter{"pirate@1", "sha256:1", LoadKind::kDisk};
+    const Lease::Terms adapter{"pirate@1", "sha256:1", LoadKind::kDisk, 0, downloaded_at};
     co_return Lease(is_adapter ? adapter : Lease::Terms{}, [this] { --leases; });
   }
 
@@ -104,12 +106,17 @@ class CarrierTest : public ::testing::Test,
   }
 
   void start(EngineKind kind = EngineKind::kVllm, DirectCalls direct = DirectCalls::kServed) {
-    carrier.emplace(
-        Carrier::Services{{loop.executor(), loop, rng, log, metrics}, *this, *this, *this},
-        CarrierOptions{.kind = kind,
-                       .direct_calls = direct,
-                       .api_key = [] { return "engine-key"; },
-                       .limits = http::memory_limits({http::kAgentMemoryBytes}, 1000)});
+    carrier.emplace(Carrier::Services{{loop.executor(), loop, rng, log, metrics},
+                                      *this,
+                                      *this,
+                                      *this,
+                                      nullptr,
+                                      nullptr,
+                                      &tracer},
+                    CarrierOptions{.kind = kind,
+                                   .direct_calls = direct,
+                                   .api_key = [] { return "engine-key"; },
+                                   .limits = http::memory_limits({http::kAgentMemoryBytes}, 1000)});
   }
 
   http::Response post(const std::string& body, http::Headers headers,
@@ -169,6 +176,8 @@ class CarrierTest : public ::testing::Test,
   http::SendOptions sent_options;
   http::Request sent;
   std::string sent_body;
+  Duration load_time = {};
+  telemetry::Tracer tracer{{.endpoint = Url(), .sampled_share = 0}};
   std::optional<Carrier> carrier;
 };
 
@@ -519,6 +528,26 @@ TEST_F(CarrierTest, OnlyTheEnginesOwnFailuresAreNoted) {
   }
   (void)carry();
   EXPECT_EQ(results, "ok LoadFailed Unreachable ");
+}
+
+TEST_F(CarrierTest, ReportsItsWaitsAndPassesItsSpanToTheEngine) {
+  load_time = std::chrono::seconds(4);
+  answers.push_back(http::json_response(200, "{}"));
+  const telemetry::TraceContext gateway{{1, 2}, 3, true};
+  http::Headers headers = gateway_headers();
+  headers.add("x-dynamod-report-stages", "1");
+  headers.add("traceparent", gateway.header());
+  http::Response response = post(kPirate, std::move(headers));
+  EXPECT_EQ(response.headers.get("x-dynamod-waits"), R"({"download":1000000,"load":3000000})");
+  const std::vector<telemetry::Span> waits = tracer.take(9).spans;
+  response = {};
+  const telemetry::Span own = tracer.take(9).spans.at(0);
+  EXPECT_EQ(own.parent, gateway.span);
+  EXPECT_EQ(sent.headers.get("traceparent"), own.context.header());
+  ASSERT_EQ(waits.size(), 2);
+  EXPECT_EQ(waits[0].name + " " + waits[1].name, "download load");
+  EXPECT_EQ(waits[1].parent, own.context.span);
+  EXPECT_EQ(waits[1].end - waits[1].start, std::chrono::seconds(3));
 }
 
 }  // namespace

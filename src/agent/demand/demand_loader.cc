@@ -99,7 +99,7 @@ json::array DemandLoader::loads_as_json() const {
     json::object entry{{"name", load->request.model},
                        {"uid", version.uid},
                        {"canary", load->request.is_canary},
-                       {"state", to_string(load->is_fetched ? kLoading : kFetching)}};
+                       {"state", to_string(load->fetched_at ? kLoading : kFetching)}};
     if (const auto progress = load->fetch.progress()) {
       entry["bytesDone"] = progress->done_bytes.load();
       entry["bytesTotal"] = progress->total_bytes.load();
@@ -137,7 +137,7 @@ Task<DemandLoad::Outcome> DemandLoader::fetch_and_place(std::shared_ptr<DemandLo
   const std::string& name = request.model;
   const SteadyTime begun = services_.clock.now();
   const auto files = co_await load->fetch.run();
-  load->is_fetched = true;
+  load->fetched_at = services_.clock.now();
   if (!files) {
     const Error& error = files.error();
     if (error.kind == Error::Kind::kCancelled) {

@@ -35,7 +35,7 @@ struct DemandLoad {
   CarriedRequest request;  // the first one
   Fetcher::Fetch fetch;
   std::shared_ptr<LoadWaiters> waiters = std::make_shared<LoadWaiters>();
-  bool is_fetched = false;
+  std::optional<SteadyTime> fetched_at;
   bool has_reached_engine = false;
   SteadyTime reached_engine_at = {};
   std::optional<Outcome> outcome;

@@ -135,6 +135,11 @@ Task<CheckResult> Leases::check(CarriedRequest request, std::string engine_name)
   co_return CheckResult::kFailed;
 }
 
+bool Leases::is_downloading(const placement::Version& version) const {
+  const std::shared_ptr<DemandLoad> load = loader_.find(version);
+  return load && !load->fetched_at;
+}
+
 // A stopping agent finishes its queue.
 std::optional<placement::Refusal> Leases::confirm(const Lease& lease) const {
   const Adapters& adapters = services_.adapters;
@@ -343,8 +348,11 @@ Task<std::optional<LeaseResult>> Leases::wait_for_demand(CarriedRequest request,
   // Even if the next load has already closed it: this request was there first.
   const ResidentPtr& resident = outcome->placed.resident;
   if (resident->state != ResidentState::kLoaded) co_return answer_now(request, outcome->kind);
-  co_return table_.lease(table_.copies().entry(request.version, request.model), resident,
-                         outcome->kind);
+  Lease lease =
+      table_.lease(table_.copies().entry(request.version, request.model), resident, outcome->kind);
+  if (outcome->kind == LoadKind::kFetch)
+    lease.set_downloaded_at(load->fetched_at.value_or(SteadyTime()));
+  co_return lease;
 }
 
 void Leases::count(const LeaseResult& result) {

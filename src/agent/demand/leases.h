@@ -41,6 +41,7 @@ class Leases final : public LeaseSource {
   [[nodiscard]] const DemandLoader& loader() const { return loader_; }
 
   [[nodiscard]] Task<LeaseResult> acquire(CarriedRequest request) override;
+  [[nodiscard]] bool is_downloading(const placement::Version& version) const override;
   [[nodiscard]] std::optional<placement::Refusal> confirm(const Lease& lease) const override;
   [[nodiscard]] bool is_preempted(const CarriedRequest& request, const Lease& lease) const override;
   [[nodiscard]] Task<bool> recheck(Lease lease) override;

@@ -81,6 +81,9 @@ class Admission {
 
   [[nodiscard]] std::size_t queued() const { return queue_.waiting(); }
 
+  // The queued requests, if the engine has room for more than it runs.
+  [[nodiscard]] std::size_t without_batch_slot() const { return has_backlog() ? 0 : queued(); }
+
  private:
   void start_requests();
   void end_wait(FairQueue::Handle entry, Ticket::State state);

@@ -1,7 +1,7 @@
 dynamod_layer(cli/adapters
   USES
     adapter agent agent/auth agent/engine base cli/framework http kinds kube kube/client protocol/engines
-    protocol/inference protocol/lora protocol/placement ui
+    protocol/inference protocol/lora protocol/placement protocol/telemetry ui
   SOURCES
     adapter_argument.cc adapter_world.cc agent_auth.cc agent_checks.cc agent_cluster.cc agent_command.cc
     agent_handler.cc agent_keys.cc agent_options.cc agent_supervisor.cc cache_add.cc cache_command.cc

@@ -28,6 +28,7 @@
 #include "cli/adapters/agent_keys.h"
 #include "cli/adapters/agent_supervisor.h"
 #include "cli/adapters/cluster_secrets.h"
+#include "cli/framework/trace_export.h"
 #include "http/server/listener.h"
 #include "http/server/server.h"
 #include "protocol/engines/engine_traits.h"
@@ -217,8 +218,9 @@ class AgentProcess {
                                           group_ ? group_->replicate() : nullptr)),
         agent_({doors.context(), faults, *storage_, group_ ? group_->engine : *engine_},
                agent_options(flags, base_search_)),
+        tracer_(trace_settings_or_warn(doors.env, doors.log, "dynamod-agent")),
         handler_(
-            {doors.context(), agent_, *engine_, *doors.direct, doors.keyed, *doors.engine_metrics},
+            {doors.context(), agent_, *engine_, *doors.direct, doors.keyed, *doors.engine_metrics, tracer_},
             flags, parse_url(engine_url(flags)).value_or(Url()), doors.limits),
         auth_({doors.context(), *doors.files, *doors.offload, doors.env, store_, handler_.get()},
               flags),
@@ -228,11 +230,13 @@ class AgentProcess {
   ~AgentProcess() { fetch_thread_.stop(); }  // before the members that it uses are destroyed
 
   Async<> run() {
+    TraceExport traces(doors_.context(), tracer_);
     const Result<> served = co_await serve();
     co_await agent_.shut_down();
     co_await server_.stop(kServerGrace);
     co_await auth_.stop();
     co_await handler_.stop();
+    co_await traces.exporter.stop();
     co_await agent_.stop();
     co_await doors_.engine_metrics->stop();
     if (group_) co_await group_->leader.stop();
@@ -284,6 +288,7 @@ class AgentProcess {
   std::unique_ptr<LeaderParts> group_;  // null on one node
   std::unique_ptr<agent::Storage> storage_;
   agent::Agent agent_;
+  telemetry::Tracer tracer_;
   AgentHandler handler_;
   AgentAuth auth_;
   http::Server server_;

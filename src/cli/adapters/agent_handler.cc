@@ -11,7 +11,17 @@ namespace dynamod::cli {
 AgentHandler::AgentHandler(const Services& services, const AgentFlags& flags, const Url& engine_url,
                            const http::MemoryLimits& limits)
     : first_(&services.agent.handler()) {
-  if (services.engine.traits().has_frontend) return;
+  if (!services.engine.traits().has_frontend) add_carrier(services, flags, engine_url, limits);
+  reporter_.emplace(
+      agent::EngineReporter::Services{services.agent.adapters(), *first_,
+                                      admission_ ? &*admission_ : nullptr,
+                                      mock_ ? nullptr : &services.engine_metrics},
+      mock_ ? "" : engine_url.origin(),
+      flags.engine_url.empty() ? agent::EnginePlace::kInPod : agent::EnginePlace::kAtUrl);
+}
+
+void AgentHandler::add_carrier(const Services& services, const AgentFlags& flags,
+                               const Url& engine_url, const http::MemoryLimits& limits) {
   http::Transport* transport = &services.curl;
   if (auto* mock = dynamic_cast<engine::MockEngine*>(&services.engine)) {
     mock_ =
@@ -37,7 +47,7 @@ AgentHandler::AgentHandler(const Services& services, const AgentFlags& flags, co
   first_ = &carrier_.emplace(
       agent::Carrier::Services{services.context(), services.agent.leases(), *transport, *first_,
                                admission_ ? &*admission_ : nullptr,
-                               mock_ ? nullptr : &services.engine_metrics},
+                               mock_ ? nullptr : &services.engine_metrics, &services.tracer},
       agent::CarrierOptions{
           .engine = engine_url,
           .kind = engines::find_engine(flags.engine)->kind,

@@ -7,6 +7,7 @@
 #include "agent/agent.h"
 #include "agent/carrier/carrier.h"
 #include "agent/engine/keyed_transport.h"
+#include "agent/progress/engine_reporter.h"
 #include "agent/progress/progress_monitor.h"
 #include "cli/adapters/agent_options.h"
 #include "http/client/pooled_transport.h"
@@ -22,13 +23,14 @@ class AgentHandler {
     http::Transport& curl;  // for an engine with an https URL
     engine::KeyedTransport& keys;
     engine::MetricsReader& engine_metrics;
+    telemetry::Tracer& tracer;
   };
 
   // The mock engine has no URL.
   AgentHandler(const Services& services, const AgentFlags& flags, const Url& engine_url,
                const http::MemoryLimits& limits);
 
-  [[nodiscard]] http::Handler& get() { return *first_; }
+  [[nodiscard]] http::Handler& get() { return *reporter_; }
 
   // Call before the server listens.
   void start();
@@ -36,6 +38,9 @@ class AgentHandler {
   Task<> stop();
 
  private:
+  void add_carrier(const Services& services, const AgentFlags& flags, const Url& engine_url,
+                   const http::MemoryLimits& limits);
+
   std::unique_ptr<http::Handler> mock_;
   std::unique_ptr<http::Transport> to_mock_;
   std::unique_ptr<http::Dialer> dialer_;
@@ -43,7 +48,8 @@ class AgentHandler {
   std::optional<agent::ProgressMonitor> monitor_;  // set if carrier_ is
   std::optional<agent::Admission> admission_;
   std::optional<agent::Carrier> carrier_;  // none beside a Dynamo worker
-  http::Handler* first_;
+  http::Handler* first_;                   // after the reporter
+  std::optional<agent::EngineReporter> reporter_;
 };
 
 }  // namespace dynamod::cli

@@ -17,15 +17,6 @@ namespace dynamod::plugin {
 
 namespace {
 
-diagnosis::ClusterReader& make_reader(Session& session) {
-  const auto pods = [&session](const std::string& ns) -> http::Transport& {
-    return session.pods(ns);
-  };
-  return session.own(std::make_unique<diagnosis::ClusterReader>(diagnosis::ClusterReader::Services{
-      session.context().executor, session.clock(), session.client(), session.transport(),
-      session.access(), pods}));
-}
-
 Result<> print_report(const Session& session, const diagnosis::Report& report) {
   if (session.wants_document()) return session.print_document(diagnosis::report_json(report));
   return Session::print(diagnosis::report_text(report));

@@ -2,6 +2,8 @@
 #pragma once
 
 #include "cli/plugin/session.h"
+#include "ui/diagnosis/cluster_reader.h"
+#include "ui/diagnosis/installation.h"
 #include "ui/view/observer.h"
 
 namespace dynamod::plugin {
@@ -15,6 +17,28 @@ namespace dynamod::plugin {
 [[nodiscard]] inline view::ObserverServices observer_services(Session& session) {
   return {session.context(), session.client(),
           [&session](const std::string& ns) -> http::Transport& { return session.pods(ns); }};
+}
+
+// The session owns it.
+[[nodiscard]] inline diagnosis::ClusterReader& make_reader(Session& session) {
+  return session.own(std::make_unique<diagnosis::ClusterReader>(diagnosis::ClusterReader::Services{
+      session.context().executor, session.clock(), session.client(), session.transport(),
+      session.access(), observer_services(session).pod_transports}));
+}
+
+inline Async<std::optional<view::Attention>> check_operator(Session* session,
+                                                            diagnosis::ClusterReader* reader,
+                                                            std::string ns) {
+  const diagnosis::Installation installation = co_await diagnosis::find_installation(*reader, ns);
+  co_return diagnosis::missing_operator(installation, ns, session->clock().wall(),
+                                        session->commands());
+}
+
+// For a view of everything in `ns`, which is "" for all namespaces.
+[[nodiscard]] inline view::ObserverOptions whole_view(Session& session, const std::string& ns) {
+  return {.ns = ns, .check_operator = [&session, reader = &make_reader(session), ns] {
+            return check_operator(&session, reader, ns);
+          }};
 }
 
 // Returns a started observer, which the session owns and stops.

@@ -35,7 +35,7 @@ overview::TextOptions text_options(const Session& session) {
 }
 
 Async<> print_overview(Session& session, Arguments /*arguments*/) {
-  view::Observer& observer = start_observer(session, {.ns = session.scope()});
+  view::Observer& observer = start_observer(session, whole_view(session, session.scope()));
   const auto view = co_await observer.complete_view();
   CO_CHECK(check_connection(*view));
   if (session.wants_document()) co_return session.print_document(overview::status_document(*view));
@@ -53,7 +53,7 @@ Async<> print_one_sample(Session& session, view::Subscription& views) {
     CO_CHECK(overview::check_gateways(*view, options));
     if (view->traffic && session.wants_document()) {
       for (const std::string& notice : view->notices) Session::note("Note: " + notice);
-      co_return session.print_document(overview::traffic_document(*view->traffic));
+      co_return session.print_document(overview::traffic_document(*view->traffic, view->bases));
     }
     if (view->traffic) co_return Session::print(overview::top_text(*view, options, kEveryRow));
     if (!view->is_complete) continue;
@@ -110,7 +110,7 @@ SessionCommand status_command() {
 
 SessionCommand top_command() {
   return {.name = "top",
-          .help = "show live requests, latency and tokens, by model, version and tenant",
+          .help = "show what workers are short of, and live requests by model, version and tenant",
           .arguments = {{.name = "--once",
                          .help = "print one sample, as in a pipe",
                          .type = ValueType::kSwitch}},

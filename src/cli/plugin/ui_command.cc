@@ -72,7 +72,7 @@ Result<> start_dashboard(Session& session, std::uint16_t port, std::string api_k
                                             .ns = session.scope(),
                                             .version = cli::version_text(),
                                             .commands = command_style(session)};
-  view::Observer& observer = start_observer(session, {.ns = options.ns});
+  view::Observer& observer = start_observer(session, whole_view(session, options.ns));
   session.own(std::make_unique<DashboardServer>(session, observer, options, *std::move(listeners)));
   CHECK_OK(Session::print(fmt::format("http://{}/#token={}\n", address, token)));
   Session::note(fmt::format(

@@ -1,7 +1,7 @@
 dynamod_layer(cli/services
   USES
     base cli/adapters cli/framework controllers/operator gateway http install kube/client kube/runtime
-    protocol/engines ui
+    protocol/engines protocol/telemetry ui
   SOURCES
     cluster_session.cc gateway_command.cc gateway_options.cc operator_command.cc operator_options.cc
     service_commands.cc

@@ -11,6 +11,7 @@
 #include "base/logging/log_writer.h"
 #include "base/system/cores.h"
 #include "base/system/loop_thread.h"
+#include "cli/framework/trace_export.h"
 #include "cli/services/cluster_session.h"
 #include "gateway/gateway.h"
 #include "gateway/reloaded_files.h"
@@ -149,6 +150,7 @@ class GatewayProcess {
                      {"namespace", flags_.options.name_space},
                      {"threads", std::to_string(threads_.size())},
                      {"requests_max", std::to_string(limits_of(flags_.options).requests)}});
+    TraceExport traces(doors_.context(), gateway_.shared().tracer);
     metrics_server_.listen(std::move(metrics));
     gateway_.start();
     for (gateway::ReloadedFiles& files : secrets_) tasks_.spawn("reload a Secret", files.run());
@@ -162,6 +164,7 @@ class GatewayProcess {
     if (flags_.extra_address) co_await listen_on_extra_address(executors);
     co_await doors_.stop->wait();
     co_await drain();
+    co_await traces.exporter.stop();
     doors_.log.info("Stopped");
     co_return Result<>();
   }
@@ -274,6 +277,7 @@ Async<> serve_gateway(ProcessDoors* doors, const LogWriter* log_writer, const En
   if (name_space.empty()) name_space = session.access().default_namespace;
   flags.options.process = {cgroup_memory(*doors->files).value_or(0), doors->open_files.limit()};
   if (!flags.tls_cert_file.empty()) flags.options.request_bytes = http::kTlsRequestBytes;
+  flags.options.traces = trace_settings_or_warn(*env, doors->log, "dynamod-gateway");
   GatewayProcess process(*doors, *log_writer, flags, session.client());
   co_return co_await process.run();
 }

@@ -10,7 +10,7 @@ dynamod_layer(controllers/graph
     status/pod_trouble.cc status/report_component.cc status/report_graph.cc status/rolling_update.cc status/tally.cc
     injection/agent_access.cc injection/engine_flags.cc injection/engine_keys.cc
     injection/agent_role.cc injection/dynamo_port.cc injection/slot_flags.cc
-    injection/parallel_settings.cc injection/worker_drain.cc
+    injection/parallel_settings.cc injection/trace_variables.cc injection/worker_drain.cc
     injection/agent_auth.cc injection/engine_loopback.cc injection/engine_probes.cc
     injection/agent_resources.cc injection/cache_volume.cc
     multinode/group_pod.cc multinode/group_templates.cc multinode/launch_plan.cc multinode/parallelism.cc

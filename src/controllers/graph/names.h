@@ -66,6 +66,8 @@ inline constexpr std::string_view kStallRestartLimit = "dynamod.dev/stall-restar
 inline constexpr std::string_view kVersionedNames = "dynamod.dev/versioned-names";
 // "false" turns the fair queues off.
 inline constexpr std::string_view kFairQueue = "dynamod.dev/fair-queue";
+// The base URL of a collector, to which the gateway and the agents send traces.
+inline constexpr std::string_view kTracesEndpoint = "dynamod.dev/traces-endpoint";
 
 // --- ours, for ourselves ---
 // Hash of what a user wrote for a component: pods are made anew only when it changes.

@@ -1,7 +1,7 @@
 // Flags become the options of each controller here.
 #include "controllers/operator/operator_controllers.h"
 
-#include "base/system/allocator.h"
+#include "base/memory/allocator.h"
 #include "controllers/operator/operator_settings.h"
 
 namespace dynamod::cli {

@@ -107,6 +107,7 @@ Task<AttemptOrShortage> AgentDispatcher::attempt(WorkerQuery query, SteadyTime h
     }
   }
   Result<Answer>& answer = *sent;
+  if (answer) exchange_.record.read_waits(answer->response.headers);
   if (answer && answer->response.headers.find(placement::kLoadHeader)) assignment->confirm();
   Attempt attempt = answer ? interpret(*std::move(answer), hold_end)
                            : failed_call(assignment->worker(), answer.error());
@@ -121,7 +122,7 @@ Async<Answer> AgentDispatcher::send(const Assignment& assignment, SteadyTime hol
   if (assignment.is_loading()) add_load_hints(request.headers, exchange_.target, *worker);
   is_sent_ = false;
   has_report_ = false;
-  exchange_.record.set_stage(placement::Stage::kHeld);
+  exchange_.record.begin_attempt(worker->pod.name, request.headers);
   return services_.upstream.call_worker(worker, std::move(request), this);
 }
 
@@ -135,7 +136,11 @@ void AgentDispatcher::on_interim(const http::Headers& headers) {
   const std::optional<placement::Stage> stage = placement::read_stage_report(headers);
   if (!stage) return;
   has_report_ = true;
-  exchange_.record.set_stage(*stage);
+  if (stage == placement::Stage::kHeld) {
+    exchange_.record.wait_for_load();
+  } else {
+    exchange_.record.set_stage(*stage);
+  }
   if (!is_sent_ || stage == placement::Stage::kHeld) return;
   exchange_.drop_body_above(stage == placement::Stage::kQueued ? kQueuedBodyPressureMax
                                                                : http::kSpareBodyPressureMax);

@@ -37,7 +37,8 @@ TEST_F(AgentDispatchTest, SendsARequestToAHolderWithItsVersion) {
   EXPECT_THAT(
       call.headers.fields(),
       ::testing::ElementsAre(Pair("x-dynamod-load", "hit"), Pair("x-dynamod-digest", "sha256:1"),
-                             Pair("x-dynamod-worker", "w0"), Pair("x-dynamod-version", "stable")));
+                             Pair("x-dynamod-worker", "w0"), Pair("x-dynamod-version", "stable"),
+                             ::testing::Key("x-request-id"), ::testing::Key("Server-Timing")));
   const placement::Version version = copy_of("a").version;
   EXPECT_THAT(first_.seen.at(0).headers.fields(),
               ::testing::ElementsAre(

@@ -59,8 +59,9 @@ Task<Answer> Attempts::run() {
     const SteadyTime began = services_.clock.now();
     auto next = may_attempt() ? dispatcher_.attempt(next_query(), hold_end()) : no_attempt();
     AttemptOrShortage attempt = co_await std::move(next);
-    exchange_.record.set_stage(placement::Stage::kHeld);
-    if (attempt && is_final(attempt->result)) co_return accept(*std::move(attempt));
+    const bool has_failed = attempt && !is_final(attempt->result);
+    exchange_.record.end_attempt(has_failed ? rule_of(attempt->result).word : "");
+    if (attempt && !has_failed) co_return accept(*std::move(attempt));
     std::optional<Answer> end;
     if (attempt) {
       const bool has_alternatives = attempt->worker != nullptr;

@@ -143,6 +143,7 @@ Task<std::expected<std::string, Attempt>> FrontendDispatcher::ensure(WorkerPtr w
   http::Request request = ensure_request(exchange_.target, Fetch::kAllowed, time_until(hold_end));
   add_tenant_headers(request.headers, exchange_.tenant.get());
   add_load_hints(request.headers, exchange_.target, *worker);
+  exchange_.record.wait_for_load();
   const Result<Answer> answer = co_await services_.upstream.call_worker(worker, std::move(request));
   if (!answer) co_return std::unexpected(lost_call(worker, answer.error()));
   const http::Response& response = answer->response;
@@ -198,7 +199,9 @@ void FrontendDispatcher::on_sent() {
 Task<Attempt> FrontendDispatcher::send(FrontendPlan plan) {
   const Url frontend = *services_.shared.options.frontend;
   may_lag_ = plan.has_changed || load_ != "hit";
-  Result<Answer> answer = co_await services_.upstream.call(frontend, prepare(plan), this);
+  http::Request request = prepare(plan);
+  exchange_.record.begin_attempt("", request.headers);
+  Result<Answer> answer = co_await services_.upstream.call(frontend, std::move(request), this);
   if (!answer) co_return lost_call(nullptr, answer.error());
 
   const http::Response& response = answer->response;

@@ -22,8 +22,10 @@ TEST_F(FrontendDispatchTest, LoadsOnEachRoleBeforeForwardingTheRequestUnchanged)
   EXPECT_EQ(frontend_.seen.at(0).body, R"({"messages":["a prompt"],"model":"a"})");
   EXPECT_TRUE(frontend_.seen.at(0).headers.fields().empty());
   EXPECT_THAT(call.headers.fields(),
-              ::testing::ElementsAre(::testing::Pair("x-dynamod-load", "fetch"),
-                                     ::testing::Pair("x-dynamod-version", "stable")));
+              ::testing::ElementsAre(
+                  ::testing::Pair("x-dynamod-load", "fetch"),
+                  ::testing::Pair("x-dynamod-version", "stable"), ::testing::Key("x-request-id"),
+                  ::testing::Pair("Server-Timing", "load;dur=2000.0, total;dur=2000.0")));
 }
 
 TEST_F(FrontendDispatchTest, RetriesTheFrontends404ForTwoSecondsAfterALoad) {

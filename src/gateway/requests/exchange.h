@@ -23,7 +23,7 @@ struct Exchange {
            http::Request arrived)
       : request(std::move(arrived)),
         route(inference::find_route(request.path(), request.method)),
-        record(context, shared, metrics, request) {}
+        record(context, shared, metrics, request, route) {}
 
   Exchange(const Exchange&) = delete;
   Exchange& operator=(const Exchange&) = delete;

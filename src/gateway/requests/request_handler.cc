@@ -201,8 +201,10 @@ std::expected<void, ApiError> RequestHandler::on_body(Exchange& exchange,
                                                       Result<http::ReadBody> body) {
   if (!body && body.error().kind == Error::Kind::kRateLimited) metrics_.shed_for_memory.add();
   if (!body) return std::unexpected(inference::unreadable_body(body.error()));
-  if (!inference::response_id_in(exchange.request.path()).empty())
+  if (!inference::response_id_in(exchange.request.path()).empty()) {
+    exchange.record.end_upload(false);
     return find_stored_response(shared_.router, exchange);
+  }
   const inference::Route& route = *exchange.route;
   TRY(inference::RequestFacts facts,
       inference::scan_request(route, exchange.request.headers, body->bytes));
@@ -238,6 +240,7 @@ std::expected<void, ApiError> RequestHandler::on_body(Exchange& exchange,
       KeepAlive::start(services_.clock, shared_.options, exchange, facts.is_stream);
   exchange.body_memory = std::move(body->reservation);
   exchange.body = inference::edit_body(route, facts, edit, body->bytes);
+  exchange.record.end_upload(facts.is_stream);
   return {};
 }
 
@@ -245,9 +248,11 @@ std::expected<void, ApiError> RequestHandler::choose_target(
     Exchange& exchange, const inference::RequestFacts& facts,
     const inference::Session& session) const {
   const std::string_view name = facts.model ? std::string_view(facts.model->name) : "";
-  auto target = find_requested(shared_.router, exchange.tenant.get(), name, services_.clock.now());
+  auto target = find_allowed(shared_.router, exchange.tenant.get(), name);
+  // Also a model that cannot be served, so that its errors have its name.
   exchange.record.name_model(name, target ? &*target : nullptr);
   TRY(exchange.target, std::move(target));
+  CHECK_OK(check_usable(exchange.target, services_.clock.now()));
   TRY(const VersionChoice choice,
       version_for(exchange, session, upstream_of(shared_.options), services_.rng));
   exchange.target.select(choice);

@@ -1,32 +1,30 @@
-// The log line has no query, headers or body, which may hold keys and prompts.
+// Everything is reported at the end of the request, apart from the end of its wait.
 #include "gateway/requests/request_record.h"
 
 #include <algorithm>
 #include <array>
 
-#include <fmt/format.h>
-
 #include "base/seconds.h"
-#include "base/text/utf8.h"
 #include "gateway/attempts/retry_policy.h"
+#include "gateway/records/request_summary.h"
 #include "gateway/requests/errors.h"
 
 namespace dynamod::gateway {
 
 namespace {
 
-constexpr std::array<std::string_view, 11> kOutcomeWords = {
-    "ok",          "invalid",      "unauthorized", "not_found", "busy",   "unavailable",
-    "load_failed", "worker_error", "interrupted",  "cancelled", "limited"};
 constexpr std::array<std::string_view, 3> kLoadWords = {"hit", "disk", "fetch"};
-constexpr std::size_t kLoggedBytesMax = 256;
+// Such a wait, or such a time to the first token of a stream, is logged without --access-log.
+constexpr Duration kSlowRequestWait = std::chrono::seconds(5);
 
 std::vector<double> latency_buckets() {
   return {kLatencyBuckets.begin(), kLatencyBuckets.end()};
 }
 
-std::string loggable(std::string_view text) {
-  return std::string(cut_utf8(text, kLoggedBytesMax));
+telemetry::Total finish_total(inference::FinishReason reason) {
+  using enum telemetry::Total;
+  constexpr std::array kByReason = {kStop, kLength, kToolCalls, kOtherFinish};
+  return kByReason.at(std::to_underlying(reason));
 }
 
 CounterMetric shed_metric(Metrics& metrics, const char* cause) {
@@ -41,10 +39,6 @@ CounterMetric token_metric(Metrics& metrics, const char* kind) {
 }
 
 }  // namespace
-
-std::string_view to_string(Outcome outcome) {
-  return kOutcomeWords.at(static_cast<std::size_t>(outcome));
-}
 
 Outcome outcome_of(int status, std::string_view refusal) {
   if (status < 400) return Outcome::kOk;
@@ -81,7 +75,7 @@ RequestMetrics::RequestMetrics(Metrics& metrics)
       first_byte(metrics.histogram("dynamod_gateway_first_byte_seconds",
                                    "Time until the first byte of a successful answer's body.",
                                    latency_buckets())) {
-  for (const std::string_view word : kOutcomeWords) {
+  for (const std::string_view word : telemetry::kOutcomeNames) {
     requests.push_back(metrics.counter("dynamod_gateway_requests_total", "Finished requests.",
                                        {{"result", std::string(word)}}));
   }
@@ -103,19 +97,32 @@ void RequestMetrics::count_failed_attempt(AttemptResult result) {
   failed_attempts.at(static_cast<std::size_t>(result)).add();
 }
 
+bool RequestMetrics::may_log_slow_request(SteadyTime now) {
+  constexpr Duration kCost = std::chrono::milliseconds(100);
+  if (slow_lines_paid_at >= now + std::chrono::seconds(1)) return false;
+  slow_lines_paid_at = std::max(slow_lines_paid_at, now) + kCost;
+  return true;
+}
+
 RequestRecord::RequestRecord(const Context& context, SharedState& shared, RequestMetrics& metrics,
-                             const http::Request& request)
-    : context_(context), shared_(shared), metrics_(metrics), started_(context.clock.now()) {
+                             const http::Request& request, const inference::Route* route)
+    : context_(context),
+      shared_(shared),
+      metrics_(metrics),
+      request_(request),
+      route_(route),
+      started_(context.clock.now()),
+      timeline_(started_),
+      trace_({shared.tracer, context.clock, context.rng}, request.headers) {
   metrics_.in_flight.add(1);
-  if (!shared_.options.access_log) return;
-  line_ = std::make_unique<LogLine>(
-      LogLine{request.peer, loggable(request.method), loggable(request.path())});
 }
 
 RequestRecord::~RequestRecord() {
-  const Duration duration = context_.clock.now() - started_;
   if (outcome_ == Outcome::kCancelled && shared_.is_cutting) outcome_ = Outcome::kInterrupted;
-  if (stage_ == placement::Stage::kQueued) set_stage(placement::Stage::kHeld);
+  const SteadyTime now = context_.clock.now();
+  const Duration duration = now - started_;
+  if (stage_ == placement::Stage::kQueued) queued_ += now - queued_since_;
+  if (!has_begun_) is_slow_ = end_wait(timeline_.times(now), false, now);
   metrics_.in_flight.add(-1);
   metrics_.requests[static_cast<std::size_t>(outcome_)].add();
   if (outcome_ == Outcome::kOk) metrics_.duration.observe(to_seconds(duration));
@@ -135,13 +142,68 @@ RequestRecord::~RequestRecord() {
   metrics_.cached_tokens.add(static_cast<double>(usage.cached));
   metrics_.output_tokens.add(static_cast<double>(usage.output));
   if (usage.audio_seconds > 0) metrics_.audio_seconds.add(static_cast<double>(usage.audio_seconds));
+  // A client may close as soon as it has the last event, which the final counts come before.
+  const bool has_given_up = outcome_ == Outcome::kCancelled && (!usage_ || usage.is_estimate);
   if (charge_) {
     const auto first_byte = has_begun_well_ ? std::optional(first_byte_) : std::nullopt;
-    // A client may close as soon as it has the last event, which the final counts come before.
-    const bool has_given_up = outcome_ == Outcome::kCancelled && (!usage_ || usage.is_estimate);
-    charge_->finish({has_failed, usage, first_byte, has_given_up, queued_}, started_ + duration);
+    charge_->finish({has_failed, usage, first_byte, has_given_up, queued_}, now);
   }
-  if (line_) log(duration, usage);
+  if (outcome_ != Outcome::kLimited) count_version(has_failed, usage, now);
+  if (route_ != nullptr) {
+    Outcome seen = outcome_ == Outcome::kCancelled && !has_given_up ? Outcome::kOk : outcome_;
+    // The client has made no mistake: the model exists.
+    if (seen == Outcome::kNotFound && is_unaccepted_) seen = Outcome::kUnavailable;
+    shared_.activity.end(activity_, labels_.model, seen, now, context_.clock.wall());
+  }
+  describe(usage, now);
+}
+
+bool RequestRecord::end_wait(const PhaseTimes& phases, bool needed_load, SteadyTime now) {
+  const Duration waited = phases.waited();
+  const Duration until_first_token = waited + phases[RequestPhase::kFirstToken];
+  shared_.activity.end_wait(activity_, {waited, until_first_token, has_begun_well_, needed_load},
+                            now);
+  return until_first_token >= kSlowRequestWait;
+}
+
+void RequestRecord::count_version(bool has_failed, const inference::Usage& usage, SteadyTime now) {
+  using enum telemetry::Total;
+  if (!activity_.is_compared() || serving_ == Serving::kNone) return;
+  telemetry::VersionTotals totals;
+  totals[kRequests] = 1;
+  totals[kErrors] = has_failed ? 1 : 0;
+  const auto finish = finish_ ? finish_->reason() : std::nullopt;
+  if (!has_failed && usage_ && (outcome_ == Outcome::kOk || finish)) {
+    totals[kAnswers] = 1;
+    totals[kFirstTokenMicroseconds] =
+        static_cast<std::uint64_t>((first_byte_ - lost_on_canary_) / std::chrono::microseconds(1));
+    totals[kOutputTokens] = usage.output;
+    if (finish) totals[finish_total(*finish)] = 1;
+  }
+  shared_.activity.count_version(activity_, serving_ == Serving::kCanary, totals, now);
+}
+
+void RequestRecord::describe(const inference::Usage& usage, SteadyTime now) {
+  const bool logs_all = shared_.options.access_log;
+  const bool is_logged = logs_all || (is_slow_ && metrics_.may_log_slow_request(now));
+  telemetry::OpenSpan* span = trace_.span();
+  if (!is_logged && span == nullptr) return;
+  const RequestSummary summary{.request = request_,
+                               .route = route_,
+                               .id = trace_.id(),
+                               .model = labels_.model,
+                               .tenant = labels_.tenant,
+                               .worker = labels_.worker,
+                               .load = labels_.load,
+                               .version = version(),
+                               .digest = labels_.digest,
+                               .status = status_,
+                               .outcome = outcome_,
+                               .first_byte = first_byte_,
+                               .phases = timeline_.times(now),
+                               .usage = usage};
+  if (is_logged) log_request(context_.log, logs_all ? "Request" : "Slow request", summary, span);
+  if (span != nullptr) describe_span(*span, summary);
 }
 
 inference::Usage RequestRecord::take_usage() {
@@ -157,7 +219,7 @@ inference::Usage RequestRecord::take_usage() {
 }
 
 void RequestRecord::name_tenant(const Tenant& tenant) {
-  if (line_) line_->tenant = tenant.name;
+  labels_.tenant = tenant.name;
 }
 
 std::optional<inference::ApiError> RequestRecord::admit_tenant(const Tenant& tenant) {
@@ -178,13 +240,56 @@ std::optional<inference::ApiError> RequestRecord::join_queue() {
   return wait_too_long(*patience);
 }
 
+void RequestRecord::end_upload(bool is_stream) {
+  is_stream_ = is_stream;
+  timeline_.enter(RequestPhase::kWorker, context_.clock.now());
+}
+
+RequestPhase RequestRecord::engine_phase() const {
+  return is_stream_ ? RequestPhase::kFirstToken : RequestPhase::kGeneration;
+}
+
 void RequestRecord::set_stage(placement::Stage stage) {
-  if (stage == placement::Stage::kQueued || stage_ == placement::Stage::kQueued) {
-    const SteadyTime now = context_.clock.now();
-    if (stage_ == placement::Stage::kQueued) queued_ += now - queued_since_;
-    queued_since_ = now;
-  }
+  using enum RequestPhase;
+  const std::array by_stage = {kWorker, kQueue, engine_phase()};
+  enter(stage, by_stage.at(std::to_underlying(stage)));
+}
+
+void RequestRecord::wait_for_load() {
+  enter(placement::Stage::kHeld, RequestPhase::kLoad);
+}
+
+void RequestRecord::enter(placement::Stage stage, RequestPhase phase) {
+  using enum ActivityLog::State;
+  const SteadyTime now = context_.clock.now();
+  if (stage_ == placement::Stage::kQueued) queued_ += now - queued_since_;
+  queued_since_ = now;
   stage_ = stage;
+  timeline_.enter(phase, now);
+  const std::array by_stage = {kHeld, kQueued, is_stream_ ? kBeforeFirstToken : kRunning};
+  activity_.set_state(by_stage.at(std::to_underlying(stage)), now);
+}
+
+void RequestRecord::begin_attempt(std::string_view worker, http::Headers& to_peer) {
+  if (stage_ != placement::Stage::kHeld) set_stage(placement::Stage::kHeld);
+  timeline_.begin_attempt(context_.clock.now());
+  labels_.worker = worker;
+  trace_.begin_attempt(worker, to_peer);
+}
+
+void RequestRecord::read_waits(http::Headers& from_agent) {
+  const auto header = from_agent.find(telemetry::kWaitsHeader);
+  if (!header) return;
+  timeline_.correct_attempt(telemetry::parse_waits(*header), engine_phase(), context_.clock.now());
+  from_agent.remove(telemetry::kWaitsHeader);
+}
+
+void RequestRecord::end_attempt(std::string_view failure) {
+  set_stage(placement::Stage::kHeld);
+  timeline_.end_attempt(queued_since_);
+  if (failure.empty()) return;
+  labels_.worker.clear();
+  trace_.fail_attempt(failure);
 }
 
 void RequestRecord::name_model(std::string_view name, const Target* target) {
@@ -194,15 +299,17 @@ void RequestRecord::name_model(std::string_view name, const Target* target) {
     const Model& model = *target->model;
     adapter_ = shared_.usage.begin(model.name, model.canary ? Versions::kTwo : Versions::kOne);
   }
-  if (line_) line_->model = loggable(name);
+  labels_.model = name;
   if (target == nullptr) return;
+  shared_.activity.begin(activity_, *target, context_.clock.now(), context_.clock.wall());
+  is_unaccepted_ = !target->is_accepted();
   base_ = target->base;
   ++base_->demand().requests;
   ++base_->demand().in_flight;
   if (charge_) return;
   const std::string& tenant = is_adapter_ ? target->model->name : base_->name();
   charge_.emplace(shared_.keys.accounts().of_model(tenant), TenantLimits(), started_);
-  if (line_) line_->tenant = loggable(tenant);
+  labels_.tenant = tenant;
 }
 
 void RequestRecord::set_version(const Target& target) {
@@ -215,7 +322,9 @@ void RequestRecord::fail_canary() {
     ++usage->requests;
     ++usage->errors;
   }
-  lost_on_canary_ = context_.clock.now() - started_;
+  const SteadyTime now = context_.clock.now();
+  count_version(true, {}, now);
+  lost_on_canary_ = now - started_;
   serving_ = Serving::kStable;
 }
 
@@ -231,18 +340,20 @@ VersionUsage* RequestRecord::version_usage() const {
 
 void RequestRecord::send_early_head(http::Headers& headers) {
   if (charge_) charge_->add_headers(context_.clock.now(), headers);
-  if (line_) line_->status = 200;
+  headers.set(kRequestIdHeader, trace_.id());
+  status_ = 200;
 }
 
 void RequestRecord::begin_answer(http::Response& response) {
   http::Headers& headers = response.headers;
-  first_byte_ = context_.clock.now() - started_;
-  if (charge_) charge_->add_headers(started_ + first_byte_, headers);
+  const SteadyTime now = context_.clock.now();
+  first_byte_ = now - started_;
+  if (charge_) charge_->add_headers(now, headers);
   answered_ = outcome_of(response.status, headers.find(placement::kRefusalHeader).value_or(""));
   if (charge_ && charge_->refusal()) answered_ = Outcome::kLimited;
   has_begun_well_ = answered_ == Outcome::kOk;
   if (has_begun_well_) {
-    if (charge_) charge_->note_first_byte(queued_, started_ + first_byte_);
+    if (charge_) charge_->note_first_byte(queued_, now);
     metrics_.first_byte.observe(to_seconds(first_byte_));
     VersionUsage* usage = version_usage();
     if (usage != nullptr) usage->observe_first_token(first_byte_ - lost_on_canary_);
@@ -254,35 +365,30 @@ void RequestRecord::begin_answer(http::Response& response) {
     metrics_.loads[index].add();
     if (adapter_ && index > 0) ++adapter_->misses;
   }
-  if (!line_) return;
-  if (line_->status == 0) line_->status = response.status;
-  line_->worker = headers.get(placement::kWorkerHeader);
-  line_->load = loggable(load);
-  line_->digest = loggable(headers.get(placement::kDigestHeader));
+  if (status_ == 0) status_ = response.status;
+  labels_.worker = headers.find(placement::kWorkerHeader).value_or("");
+  labels_.load = load;
+  labels_.digest = headers.find(placement::kDigestHeader).value_or("");
+
+  const PhaseTimes phases = timeline_.times(now);
+  has_begun_ = true;
+  is_slow_ = end_wait(phases, index > 0 && index < kLoadWords.size(), now);
+  timeline_.enter(RequestPhase::kGeneration, now);
+  activity_.set_state(ActivityLog::State::kRunning, now);
+  headers.set(kRequestIdHeader, trace_.id());
+  headers.add("Server-Timing", phases.server_timing());
 }
 
-void RequestRecord::log(Duration duration, const inference::Usage& usage) const {
-  const auto milliseconds = [](Duration time) {
-    return fmt::format("{:.1f}", 1000 * to_seconds(time));
-  };
-  context_.log.info("Request", {{"client", line_->client},
-                                {"method", line_->method},
-                                {"path", line_->path},
-                                {"model", line_->model},
-                                {"status", std::to_string(line_->status)},
-                                {"result", std::string(to_string(outcome_))},
-                                {"worker", line_->worker},
-                                {"load", line_->load},
-                                {"version", std::string(version())},
-                                {"first_byte_ms", milliseconds(first_byte_)},
-                                {"duration_ms", milliseconds(duration)},
-                                {"tenant", line_->tenant},
-                                {"digest", line_->digest},
-                                {"input_tokens", std::to_string(usage.input)},
-                                {"cached_tokens", std::to_string(usage.cached)},
-                                {"output_tokens", std::to_string(usage.output)},
-                                {"estimated", usage.is_estimate ? "true" : "false"},
-                                {"audio_seconds", std::to_string(usage.audio_seconds)}});
+void RequestRecord::count_usage(inference::UsageReader reader, const http::Headers& headers) {
+  usage_.emplace(std::move(reader)).read_headers(headers);
+  if (activity_.is_compared())
+    finish_ = std::make_unique<inference::FinishReader>(route_->operation);
+}
+
+void RequestRecord::read_usage(std::string& piece) {
+  if (is_stream_) activity_.set_state(ActivityLog::State::kRunning, context_.clock.now());
+  if (finish_) finish_->put(piece);
+  if (usage_) usage_->put(piece);
 }
 
 }  // namespace dynamod::gateway

@@ -1,4 +1,4 @@
-// The metrics and the access log line of one request.
+// Follows one request, for the metrics, its tenant, the activity report, the log and the trace.
 #pragma once
 
 #include <cstdint>
@@ -8,28 +8,17 @@
 #include <vector>
 
 #include "base/context.h"
+#include "gateway/records/request_trace.h"
+#include "gateway/records/timeline.h"
 #include "gateway/shared_state.h"
 #include "http/message.h"
+#include "protocol/inference/answers/finish_reader.h"
 #include "protocol/placement/stage.h"
 
 namespace dynamod::gateway {
 
-// The `result` label; docs/reference/metrics.md explains each.
-enum class Outcome : std::uint8_t {
-  kOk,
-  kInvalid,
-  kUnauthorized,
-  kNotFound,
-  kBusy,
-  kUnavailable,
-  kLoadFailed,
-  kWorkerError,
-  kInterrupted,
-  kCancelled,
-  kLimited,
-};
+using telemetry::Outcome;
 
-[[nodiscard]] std::string_view to_string(Outcome outcome);
 // `refusal` is the value of placement::kRefusalHeader, or "".
 [[nodiscard]] Outcome outcome_of(int status, std::string_view refusal);
 
@@ -39,6 +28,8 @@ struct RequestMetrics {
 
   // `result` is not final.
   void count_failed_attempt(AttemptResult result);
+  // Without the access log, a thread logs up to ten slow requests a second.
+  [[nodiscard]] bool may_log_slow_request(SteadyTime now);
 
   std::vector<CounterMetric> requests;         // by Outcome
   std::vector<CounterMetric> loads;            // hit, disk, fetch
@@ -53,14 +44,15 @@ struct RequestMetrics {
   GaugeMetric in_flight;
   HistogramMetric duration;
   HistogramMetric first_byte;
+  SteadyTime slow_lines_paid_at = SteadyTime::min();
 };
 
 // Reports the request when it is destroyed: as cancelled, unless it was ended.
 class RequestRecord {
  public:
-  // All but `request` outlive it.
+  // All outlive it. `route` is null unless the path is an engine's.
   RequestRecord(const Context& context, SharedState& shared, RequestMetrics& metrics,
-                const http::Request& request);
+                const http::Request& request, const inference::Route* route);
   RequestRecord(const RequestRecord&) = delete;
   RequestRecord& operator=(const RequestRecord&) = delete;
   ~RequestRecord();
@@ -70,6 +62,8 @@ class RequestRecord {
   [[nodiscard]] std::optional<inference::ApiError> admit_tenant(const Tenant& tenant);
   // `target` is null for an unknown name. Without keys, the model is the tenant.
   void name_model(std::string_view name, const Target* target);
+  // The body has been read and checked.
+  void end_upload(bool is_stream);
   // For a request that runs the model. Returns an error if its tenant has no tokens left.
   [[nodiscard]] std::optional<inference::ApiError> reserve_tokens(std::uint64_t prompt_bytes);
 
@@ -84,7 +78,17 @@ class RequestRecord {
   // A request that is abandoned at kAtEngine is taken to have cost its prompt.
   void set_stage(placement::Stage stage);
 
+  // kHeld, while a worker gets the adapter.
+  void wait_for_load();
+
   [[nodiscard]] placement::Stage stage() const { return stage_; }
+
+  // The request is about to be sent to `worker`, or with "" to Dynamo's frontend.
+  void begin_attempt(std::string_view worker, http::Headers& to_peer);
+  // Takes the agent's measurements out of its answer.
+  void read_waits(http::Headers& from_agent);
+  // Also without begin_attempt(). `failure` is "" if no further attempt is needed.
+  void end_attempt(std::string_view failure);
 
   // The version that the request is for from now on. Ignored for a base model.
   void set_version(const Target& target);
@@ -92,20 +96,15 @@ class RequestRecord {
   void fail_canary();
   // The value of placement::kVersionHeader, or "" if no version was chosen.
   [[nodiscard]] std::string_view version() const;
-  // A head with status 200 goes out before the answer. Adds the headers of the tenant's limits.
+  // A head with status 200 goes out before the answer. Adds the ID and the tenant's limits.
   void send_early_head(http::Headers& headers);
-  // The response is about to be sent. Adds the headers of the tenant's limits.
+  // The response is about to be sent. Adds those too, and the times so far.
   void begin_answer(http::Response& response);
 
   // For a successful answer of the model. Each of its pieces then goes through read_usage(), which
   // may remove an event.
-  void count_usage(inference::UsageReader reader, const http::Headers& headers) {
-    usage_.emplace(std::move(reader)).read_headers(headers);
-  }
-
-  void read_usage(std::string& piece) {
-    if (usage_) usage_->put(piece);
-  }
+  void count_usage(inference::UsageReader reader, const http::Headers& headers);
+  void read_usage(std::string& piece);
 
   [[nodiscard]] std::uint64_t output_tokens() const { return usage_ ? usage_->usage(0).output : 0; }
 
@@ -116,16 +115,13 @@ class RequestRecord {
   void break_answer() { outcome_ = Outcome::kInterrupted; }
 
  private:
-  struct LogLine {
-    std::string client;
-    std::string method;
-    std::string path;
+  // Only for the log and the trace.
+  struct Labels {
     std::string model = {};
     std::string worker = {};
     std::string load = {};
     std::string tenant = {};
     std::string digest = {};
-    int status = 0;
   };
 
   enum class Serving : std::uint8_t { kNone, kStable, kCanary };
@@ -133,18 +129,33 @@ class RequestRecord {
   // Null if no version was chosen, or if the adapter is not tracked.
   [[nodiscard]] VersionUsage* version_usage() const;
   [[nodiscard]] inference::Usage take_usage();
-  void log(Duration duration, const inference::Usage& usage) const;
+  void enter(placement::Stage stage, RequestPhase phase);
+  [[nodiscard]] RequestPhase engine_phase() const;
+  // Returns whether it has been long enough for a line in the log.
+  [[nodiscard]] bool end_wait(const PhaseTimes& phases, bool needed_load, SteadyTime now);
+  void count_version(bool has_failed, const inference::Usage& usage, SteadyTime now);
+  void describe(const inference::Usage& usage, SteadyTime now);
 
   const Context& context_;
   SharedState& shared_;
   RequestMetrics& metrics_;
+  const http::Request& request_;
+  const inference::Route* route_;
   SteadyTime started_;
+  Timeline timeline_;
+  RequestTrace trace_;
+  ActivityLog::Request activity_;
+  int status_ = 0;  // that the client has got
+  bool is_stream_ = false;
+  bool has_begun_ = false;
+  bool is_slow_ = false;
   Duration first_byte_ = {};
   Duration lost_on_canary_ = {};
   Serving serving_ = Serving::kNone;
   Outcome answered_ = Outcome::kCancelled;
   Outcome outcome_ = Outcome::kCancelled;
   bool is_adapter_ = false;
+  bool is_unaccepted_ = false;
   placement::Stage stage_ = placement::Stage::kHeld;
   SteadyTime queued_since_ = {};
   Duration queued_ = {};
@@ -154,7 +165,8 @@ class RequestRecord {
   std::optional<TenantRequest> charge_;
   BasePtr base_;
   std::shared_ptr<AdapterUsage::Counters> adapter_;  // null if it is not tracked
-  std::unique_ptr<LogLine> line_;                    // null without --access-log
+  std::unique_ptr<inference::FinishReader> finish_;  // null unless versions are compared
+  Labels labels_;
 };
 
 }  // namespace dynamod::gateway

@@ -11,20 +11,6 @@ namespace dynamod::gateway {
 
 namespace {
 
-std::expected<Target, ApiError> find_allowed(const Router& router, const Tenant* tenant,
-                                             std::string_view name) {
-  std::optional<Target> target = router.find(name);
-  if (target && may_use(tenant, *target)) return *std::move(target);
-  std::vector<std::string> similar = router.similar_names(name);
-  if (tenant != nullptr && tenant->is_named) {
-    std::erase_if(similar, [&](const std::string& other) {
-      const std::optional<Target> found = router.find(other);
-      return !found || !may_use(tenant, *found);
-    });
-  }
-  return std::unexpected(unknown_model(name, near_match(name, similar)));
-}
-
 // After the first worker has come, the operator needs a moment to accept the adapters.
 bool is_starting(BaseWorkers& base, SteadyTime now) {
   constexpr Duration kAcceptanceTime = std::chrono::seconds(30);
@@ -39,6 +25,20 @@ bool may_use(const Tenant* tenant, const Target& target) {
   return tenant->access.allows_base(target.base->name());
 }
 
+std::expected<Target, ApiError> find_allowed(const Router& router, const Tenant* tenant,
+                                             std::string_view name) {
+  std::optional<Target> target = router.find(name);
+  if (target && may_use(tenant, *target)) return *std::move(target);
+  std::vector<std::string> similar = router.similar_names(name);
+  if (tenant != nullptr && tenant->is_named) {
+    std::erase_if(similar, [&](const std::string& other) {
+      const std::optional<Target> found = router.find(other);
+      return !found || !may_use(tenant, *found);
+    });
+  }
+  return std::unexpected(unknown_model(name, near_match(name, similar)));
+}
+
 std::expected<Target, ApiError> find_served(const Router& router, const Tenant* tenant,
                                             std::string_view name) {
   TRY(Target target, find_allowed(router, tenant, name));
@@ -46,12 +46,10 @@ std::expected<Target, ApiError> find_served(const Router& router, const Tenant* 
   return target;
 }
 
-std::expected<Target, ApiError> find_requested(const Router& router, const Tenant* tenant,
-                                               std::string_view name, SteadyTime now) {
-  TRY(Target target, find_allowed(router, tenant, name));
+std::expected<void, ApiError> check_usable(const Target& target, SteadyTime now) {
   if (!target.is_accepted() && (!target.model->failure.empty() || !is_starting(*target.base, now)))
     return std::unexpected(unusable_model(*target.model));
-  return target;
+  return {};
 }
 
 std::expected<VersionChoice, ApiError> version_for(const Exchange& exchange,

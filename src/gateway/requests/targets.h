@@ -15,14 +15,17 @@ namespace dynamod::gateway {
 // for one that does not exist.
 [[nodiscard]] bool may_use(const Tenant* tenant, const Target& target);
 
+// A base model or any adapter.
+[[nodiscard]] std::expected<Target, ApiError> find_allowed(const Router& router,
+                                                           const Tenant* tenant,
+                                                           std::string_view name);
 // A base model or an accepted adapter.
 [[nodiscard]] std::expected<Target, ApiError> find_served(const Router& router,
                                                           const Tenant* tenant,
                                                           std::string_view name);
-// Also an adapter that the operator can accept only once its base model has a worker.
-[[nodiscard]] std::expected<Target, ApiError> find_requested(const Router& router,
-                                                             const Tenant* tenant,
-                                                             std::string_view name, SteadyTime now);
+// A request may also wait for an adapter that the operator can accept only once its base model has
+// a worker.
+[[nodiscard]] std::expected<void, ApiError> check_usable(const Target& target, SteadyTime now);
 
 // Between the stable version of exchange.target and its canary.
 [[nodiscard]] std::expected<VersionChoice, ApiError> version_for(const Exchange& exchange,

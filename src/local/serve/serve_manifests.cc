@@ -58,7 +58,12 @@ json::object agent_pod_spec(const ServePlan& plan) {
                                  fmt::format("--host-slots={}", host_slots(plan))};
   if (!plan.engine_url.empty()) words.push_back("--engine-url=" + plan.engine_url);
   if (!plan.base_path.empty()) words.push_back("--base-dir=" + plan.base_path);
-  const json::object agent{{"name", "main"}, {"image", "dynamod"}, {"args", container_args(words)}};
+  json::object agent{{"name", "main"}, {"image", "dynamod"}, {"args", container_args(words)}};
+  if (!plan.engine_url.empty()) {
+    // The default probe follows the engine, which a restart of the agent cannot bring back.
+    const json::object request{{"path", "/metrics"}, {"port", "system"}};
+    agent["livenessProbe"] = json::object{{"httpGet", request}, {"timeoutSeconds", 4}};
+  }
   return {{"containers", json::array{agent}}};
 }
 

@@ -62,6 +62,20 @@ json::object model_traffic_json(const view::ModelTraffic& model) {
   return object;
 }
 
+json::object load_json(const view::Load& load) {
+  json::object object{{"running", load.running},
+                      {"waiting", load.waiting},
+                      {"wait", rounded(load.wait_seconds)},
+                      {"shortage", to_string(load.shortage)},
+                      {"advice", shortage_text(load.shortage)}};
+  if (load.kv_cache) object["kvCache"] = rounded(*load.kv_cache);
+  return object;
+}
+
+void put_time(json::object& object, std::string_view name, std::optional<WallTime> time) {
+  if (time) object[name] = time_json(*time);
+}
+
 json::object canary_json(const view::Canary& canary) {
   json::object object{{"source", canary.source},
                       {"wantedWeight", canary.wanted_weight},
@@ -69,6 +83,11 @@ json::object canary_json(const view::Canary& canary) {
                       {"ready", canary.is_ready}};
   put_text(object, "digest", canary.digest);
   put_text(object, "reason", canary.reason);
+  if (const auto& totals = canary.comparison) {
+    object["totals"] = json::object{{"since", time_json(totals->since)},
+                                    {"stable", totals->stable.to_json()},
+                                    {"canary", totals->canary.to_json()}};
+  }
   return object;
 }
 
@@ -92,10 +111,18 @@ json::object api_json(const view::Connection& connection) {
 }
 
 json::object api_json(const view::Base& base) {
-  return {{"namespace", base.ns},         {"name", base.name},
-          {"workers", base.workers},      {"readyWorkers", base.ready_workers},
-          {"adapters", base.adapters},    {"readyAdapters", base.ready_adapters},
-          {"slotsUsed", base.slots_used}, {"slots", base.slots}};
+  json::object object{{"namespace", base.ns},
+                      {"name", base.name},
+                      {"workers", base.workers},
+                      {"readyWorkers", base.ready_workers},
+                      {"adapters", base.adapters},
+                      {"readyAdapters", base.ready_adapters},
+                      {"slotsUsed", base.slots_used},
+                      {"slots", base.slots},
+                      {"unusedAdapters", base.unused_adapters}};
+  put_time(object, "watchedSince", base.watched_since);
+  if (base.load) object["load"] = load_json(*base.load);
+  return object;
 }
 
 json::object api_json(const view::Gateway& gateway) {
@@ -106,7 +133,7 @@ json::object api_json(const view::Gateway& gateway) {
 }
 
 json::object api_json(const view::Attention& item) {
-  constexpr std::array kSubjects = {"Base", "Gateway", "Worker", "Model"};
+  constexpr std::array kSubjects = {"Operator", "Base", "Gateway", "Worker", "Model"};
   json::object object{
       {"severity", item.severity == view::Attention::Severity::kError ? "Error" : "Warning"},
       {"subject", kSubjects.at(std::to_underlying(item.subject))},
@@ -181,6 +208,8 @@ json::object api_json(const view::Model& model) {
                       {"readyEndpoints", model.ready_endpoints},
                       {"totalEndpoints", model.total_endpoints}};
   if (model.canary) object["canary"] = canary_json(*model.canary);
+  put_time(object, "lastUsed", model.last_used);
+  put_time(object, "watchedSince", model.watched_since);
   return object;
 }
 

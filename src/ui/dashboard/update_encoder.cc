@@ -33,6 +33,7 @@ json::object summary_json(const view::View* before, const view::View& now) {
   };
   json::object update{{"time", time_json(now.time)}};
   if (differs(&view::View::connection)) update["connection"] = api_json(now.connection);
+  if (differs(&view::View::sees_requests)) update["seesRequests"] = now.sees_requests;
   if (differs(&view::View::notices))
     update["notices"] = json::array(now.notices.begin(), now.notices.end());
   if (differs(&view::View::bases)) update["bases"] = api_array(now.bases);

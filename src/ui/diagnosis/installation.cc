@@ -10,6 +10,7 @@
 #include "kube/documents.h"
 #include "kube/selector.h"
 #include "ui/diagnosis/cluster_reader.h"
+#include "ui/view/model_health.h"
 
 namespace dynamod::diagnosis {
 
@@ -209,6 +210,21 @@ Finding check_operator(const Installation& installation, const std::string& ns, 
   if (installation.unread) return passed(kOperatorCheck, message + "; its Lease cannot be read");
   if (auto problem = lease_problem(installation, now, commands)) return *std::move(problem);
   return passed(kOperatorCheck, message + ", leader " + *installation.lease->holder_identity);
+}
+
+std::optional<view::Attention> missing_operator(const Installation& installation,
+                                                const std::string& ns, WallTime now,
+                                                const ui::ShellCommands& commands) {
+  const Finding finding = check_operator(installation, ns, now, commands);
+  if (finding.verdict != Verdict::kBroken || installation.form == InstallForm::kNotFound)
+    return std::nullopt;
+  return view::Attention{
+      .subject = view::Attention::Subject::kOperator,
+      .ns = installation.options.ns,
+      .name = std::string(cli::kOperatorName),
+      .summary = "No operator is running, so statuses are stale and changes wait.",
+      .message = view::message_text(finding.message),
+      .command = commands.plugin({"doctor"})};
 }
 
 Remedy reinstall(const Installation& installation, cli::InstallPart part, std::string advice,

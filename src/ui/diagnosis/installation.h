@@ -45,6 +45,12 @@ struct Installation {
 [[nodiscard]] Finding check_operator(const Installation& installation, const std::string& ns,
                                      WallTime now, const ui::ShellCommands& commands);
 
+// For a view: an item if the operator is known not to run. One outside the cluster may leave no
+// trace, so finding none is no proof.
+[[nodiscard]] std::optional<view::Attention> missing_operator(const Installation& installation,
+                                                              const std::string& ns, WallTime now,
+                                                              const ui::ShellCommands& commands);
+
 // Restores missing or outdated objects. Of the namespace's part, it restores only the permissions,
 // so that it cannot replace the operator's settings.
 [[nodiscard]] Remedy reinstall(const Installation& installation, cli::InstallPart part,

@@ -4,6 +4,8 @@
 #include <array>
 #include <utility>
 
+#include "base/text/timestamp.h"
+
 namespace dynamod::overview {
 
 namespace {
@@ -75,11 +77,52 @@ json::value slot_limit(std::uint64_t slots) {
   return slots == 0 ? json::value() : json::value(slots);
 }
 
+json::value time_or_null(std::optional<WallTime> time) {
+  return time ? json::value(format_time(*time)) : json::value();
+}
+
+json::value document_of(const view::Load& load) {
+  return json::object{{"running", load.running},
+                      {"waiting", load.waiting},
+                      {"meanWaitSeconds", load.wait_seconds},
+                      {"kvCacheShare", number_or_null(load.kv_cache)},
+                      {"shortage", to_string(load.shortage)}};
+}
+
+json::object document_of(const telemetry::VersionTotals& totals) {
+  using enum telemetry::Total;
+  const auto mean = [&totals](telemetry::Total sum, double unit) {
+    if (totals[kAnswers] == 0) return json::value();
+    return json::value(static_cast<double>(totals[sum]) * unit /
+                       static_cast<double>(totals[kAnswers]));
+  };
+  return {{"requests", totals[kRequests]},
+          {"errors", totals[kErrors]},
+          {"answers", totals[kAnswers]},
+          {"meanFirstTokenSeconds", mean(kFirstTokenMicroseconds, 1e-6)},
+          {"meanOutputTokens", mean(kOutputTokens, 1)},
+          {"finishReasons", json::object{{"stop", totals[kStop]},
+                                         {"length", totals[kLength]},
+                                         {"toolCalls", totals[kToolCalls]},
+                                         {"other", totals[kOtherFinish]}}}};
+}
+
+json::value document_of(const telemetry::Comparison& comparison) {
+  return json::object{{"since", format_time(comparison.since)},
+                      {"stable", document_of(comparison.stable)},
+                      {"canary", document_of(comparison.canary)}};
+}
+
 json::object document_of(const view::Base& base) {
-  return {{"namespace", base.ns},         {"name", base.name},
-          {"workers", base.workers},      {"readyWorkers", base.ready_workers},
-          {"adapters", base.adapters},    {"readyAdapters", base.ready_adapters},
-          {"slotsUsed", base.slots_used}, {"slots", slot_limit(base.slots)}};
+  return {{"namespace", base.ns},
+          {"name", base.name},
+          {"workers", base.workers},
+          {"readyWorkers", base.ready_workers},
+          {"adapters", base.adapters},
+          {"readyAdapters", base.ready_adapters},
+          {"slotsUsed", base.slots_used},
+          {"slots", slot_limit(base.slots)},
+          {"load", base.load ? document_of(*base.load) : json::value()}};
 }
 
 json::object document_of(const view::Worker& worker) {
@@ -110,7 +153,8 @@ json::object document_of(const view::Canary& canary) {
           {"digest", canary.digest},
           {"weight", canary.weight},
           {"ready", canary.is_ready},
-          {"reason", canary.reason}};
+          {"reason", canary.reason},
+          {"totals", canary.comparison ? document_of(*canary.comparison) : json::value()}};
 }
 
 json::object document_of(const view::Model& model) {
@@ -133,6 +177,9 @@ json::object document_of(const view::Model& model) {
       {"placement", model.is_lora ? json::value(model.policy) : json::value()},
       {"source", model.source},
       {"digest", model.digest},
+      {"lastUsed", time_or_null(model.last_used)},
+      {"watchedSince", time_or_null(model.watched_since)},
+      {"symptom", model.symptom ? json::value(model.symptom->summary) : json::value()},
       {"canary", model.canary ? json::value(document_of(*model.canary)) : json::value()}};
   document["copies"] = std::move(copies);
   return document;
@@ -151,6 +198,7 @@ json::object status_document(const view::View& view) {
   json::object document;
   document["attentionTotal"] = view.attention_total;
   document["attention"] = documents_of(view.attention);
+  document["seesRequests"] = view.sees_requests;
   document["notices"] = json::value_from(view.notices);
   document["baseModels"] = documents_of(view.bases);
   document["workers"] = documents_of(view.workers);
@@ -159,11 +207,12 @@ json::object status_document(const view::View& view) {
   return document;
 }
 
-json::object traffic_document(const view::Traffic& traffic) {
+json::object traffic_document(const view::Traffic& traffic, const std::vector<view::Base>& bases) {
   json::object document;
   add_totals(document, traffic);
   document["durationSeconds"] = document_of(traffic.duration);
   document["models"] = documents_of(traffic.models);
+  document["baseModels"] = documents_of(bases);
   document["held"] = traffic.held;
   document["activeTenants"] = traffic.active_tenants;
   document["tenants"] = documents_of(traffic.tenants);
@@ -175,7 +224,7 @@ std::string_view severity_word(const view::Attention& item) {
 }
 
 std::string_view subject_word(const view::Attention& item) {
-  constexpr std::array kSubjectWords = {"base model", "gateway", "worker", "model"};
+  constexpr std::array kSubjectWords = {"operator", "base model", "gateway", "worker", "model"};
   return kSubjectWords.at(std::to_underlying(item.subject));
 }
 

@@ -9,7 +9,8 @@
 namespace dynamod::overview {
 
 [[nodiscard]] json::object status_document(const view::View& view);
-[[nodiscard]] json::object traffic_document(const view::Traffic& traffic);
+[[nodiscard]] json::object traffic_document(const view::Traffic& traffic,
+                                            const std::vector<view::Base>& bases);
 
 [[nodiscard]] std::string_view severity_word(const view::Attention& item);  // "error"
 [[nodiscard]] std::string_view subject_word(const view::Attention& item);   // "worker"

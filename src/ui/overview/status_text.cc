@@ -13,6 +13,7 @@
 #include <fmt/ranges.h>
 
 #include "base/text/utf8.h"
+#include "ui/overview/activity_text.h"
 #include "ui/overview/overview_document.h"
 #include "ui/plugin/output_text.h"
 #include "ui/terminal_text.h"
@@ -110,7 +111,8 @@ std::string canary_cell(const view::Model& model) {
   return model.canary->reason;
 }
 
-StatusRow model_status_row(const view::Model& model) {
+// `now` is absent if no model has a last use, which leaves that column out.
+StatusRow model_status_row(const view::Model& model, std::optional<WallTime> now) {
   std::set<std::string_view> holders;
   for (const view::Copy& copy : model.copies) {
     if (copy.role != view::CopyRole::kCanary &&
@@ -118,25 +120,44 @@ StatusRow model_status_row(const view::Model& model) {
       holders.insert(copy.worker);
   }
   const std::string health(to_string(model.health));
-  return {model.ns,
-          2 * std::to_underlying(model.health) + (model.canary ? 0 : 1),
-          health,
-          {model.name, model.base, model.reason == health ? health : health + ": " + model.reason,
-           model.is_lora ? std::string(model.policy) : "-",
-           model.is_lora ? std::to_string(holders.size()) : "-", canary_cell(model)},
-          {model.model_name, or_dash(ui::short_digest(model.digest)), or_dash(model.source)}};
+  const int rank = 1 + (2 * std::to_underlying(model.health)) + (model.canary ? 0 : 1);
+  StatusRow row{
+      model.ns,
+      model.symptom && model.symptom->is_severe ? 0 : rank,
+      health,
+      {model.name, model.base, model.reason == health ? health : health + ": " + model.reason,
+       model.is_lora ? std::string(model.policy) : "-",
+       model.is_lora ? std::to_string(holders.size()) : "-", canary_cell(model)},
+      {model.model_name, or_dash(ui::short_digest(model.digest)), or_dash(model.source)}};
+  if (now) row.cells.push_back(last_use_cell(model, *now));
+  return row;
 }
 
 template <class Item>
-std::vector<StatusRow> status_rows(const std::vector<Item>& items, StatusRow (*row)(const Item&)) {
+std::vector<StatusRow> status_rows(const std::vector<Item>& items, const auto& row) {
   std::vector<StatusRow> rows;
   rows.reserve(items.size());
   for (const Item& item : items) rows.push_back(row(item));
   return rows;
 }
 
+std::string model_table(const view::View& view, const TextOptions& options) {
+  const bool has_uses = std::ranges::any_of(
+      view.models, [](const view::Model& model) { return model.watched_since || model.last_used; });
+  StatusRow header{.cells = {"MODEL", "BASE MODEL", "STATUS", "PLACEMENT", "COPIES", "CANARY"},
+                   .wide_cells = {"MODEL NAME", "DIGEST", "SOURCE"}};
+  if (has_uses) header.cells.emplace_back("LAST USED");
+  const auto row = [&](const view::Model& model) {
+    return model_status_row(model, has_uses ? std::optional(view.time) : std::nullopt);
+  };
+  return status_table(std::move(header), status_rows(view.models, row), options);
+}
+
 std::string attention_text(const view::View& view, const TextOptions& options) {
-  if (view.attention.empty()) return "Nothing needs attention.\n";
+  if (view.attention.empty()) {
+    return view.sees_requests ? "Nothing needs attention.\n"
+                              : "No problem was found, but requests could not be checked.\n";
+  }
   const std::size_t limit = options.columns == 0 ? kAttentionShownMax : kAttentionOnScreenMax;
   const std::size_t shown =
       std::min(view.attention.size(), options.wide ? view::kAttentionMax : limit);
@@ -173,9 +194,7 @@ std::string status_text(const view::View& view, const TextOptions& options) {
                        status_rows(view.workers, worker_status_row), options);
   text += status_table({.cells = {"GATEWAY", "STATUS"}, .wide_cells = {"PROBLEM"}},
                        status_rows(view.gateways, gateway_status_row), options);
-  text += status_table({.cells = {"MODEL", "BASE MODEL", "STATUS", "PLACEMENT", "COPIES", "CANARY"},
-                        .wide_cells = {"MODEL NAME", "DIGEST", "SOURCE"}},
-                       status_rows(view.models, model_status_row), options);
+  text += model_table(view, options) + unused_text(view) + comparison_text(view, options);
   if (view.models.empty()) {
     text += fmt::format("\nThere are no models yet. `{}` adds one.\n",
                         options.commands.plugin({"add", "NAME", "URI"}));

@@ -6,25 +6,16 @@
 
 #include <fmt/format.h>
 
-#include "base/text/utf8.h"
+#include "ui/overview/activity_text.h"
 #include "ui/plugin/output_text.h"
 
 namespace dynamod::overview {
 
 namespace {
 
-std::string seconds_text(double seconds) {
-  return seconds < 0.9995 ? fmt::format("{:.0f}ms", seconds * 1000)
-                          : fmt::format("{:.1f}s", seconds);
-}
-
 std::string latency_text(const std::optional<view::Quantiles>& quantiles,
                          double view::Quantiles::* which) {
   return quantiles ? seconds_text(*quantiles.*which) : "-";
-}
-
-std::string percent_text(std::optional<double> share) {
-  return share ? fmt::format("{:.1f}%", *share * 100) : "-";
 }
 
 std::string share_of_requests(double per_second, const view::Rates& rates) {
@@ -46,15 +37,6 @@ void add_token_cells(const std::optional<view::TokenRates>& tokens, ui::TableRow
   row.push_back(tokens ? token_rate_text(tokens->input) : "-");
   row.push_back(tokens ? token_rate_text(tokens->output) : "-");
   row.push_back(percent_text(tokens ? tokens->cached_share() : std::nullopt));
-}
-
-// A long name would push the numbers off a screen. Its two ends identify it best.
-std::string fitted_name(std::string_view name, const TextOptions& options) {
-  constexpr std::size_t kHalfMin = 8;
-  const std::size_t half = std::max(kHalfMin, options.columns / 7);
-  if (options.columns == 0 || name.size() <= (2 * half) + 3) return std::string(name);
-  return fmt::format("{}...{}", cut_utf8(name, half),
-                     name.substr(cut_utf8(name, name.size() - half).size()));
 }
 
 std::string quantiles_text(const std::optional<view::Quantiles>& quantiles) {
@@ -200,7 +182,8 @@ std::string top_text(const view::View& view, const TextOptions& options, std::si
   std::string text = sampling_warning(view);
   if (!view.traffic) return text + "Waiting for two samples of the gateways' metrics...\n";
   const view::Traffic& traffic = *view.traffic;
-  text += totals_text(traffic) + tokens_text(traffic) + "\n";
+  text += totals_text(traffic) + tokens_text(traffic) + load_text(view, options) +
+          symptoms_text(view, options) + "\n";
   // Each table has half of the rows, and those that the other does not need.
   const std::size_t left = rows_left(rows, text);
   text += traffic_table(traffic.models, options,

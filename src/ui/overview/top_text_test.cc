@@ -95,5 +95,28 @@ TEST(CheckGateways, OnePermittedGatewayIsEnough) {
   EXPECT_THAT(top_text(view, {}, 24), ::testing::StartsWith("Forbidden.\n"));
 }
 
+TEST(TopText, SaysWhatIsShortAndWhoSuffers) {
+  view::View view = view_with_traffic();
+  view.bases = {{.ns = "team",
+                 .name = "qwen",
+                 .workers = 2,
+                 .ready_workers = 2,
+                 .load = view::Load{16, 212, 6.4, 0.31, view::Shortage::kWorkers}}};
+  view.attention = {{.name = "rare",
+                     .summary = "Of 3 recent requests, 3 failed.",
+                     .reason = view::kRequestTrouble}};
+  view.gateways[0].unnamed_errors = 7;
+  EXPECT_THAT(top_text(view, {.ns = "team", .columns = 80}, 24), ::testing::HasSubstr(R"(
+
+BASE MODEL   WORKERS   RUNNING   WAITING   WAIT AVG   KV CACHE
+qwen         2/2       16        212       6.4s       31%
+Workers are short: add more.
+
+rare: Of 3 recent requests, 3 failed.
+Recent errors before a model (unknown name, key, limit or memory): 7
+
+MODEL )"));
+}
+
 }  // namespace
 }  // namespace dynamod::overview

@@ -10,6 +10,9 @@
 
 #include <fmt/format.h>
 
+#include "ui/view/model_health.h"
+#include "ui/view/symptom_items.h"
+
 namespace dynamod::view {
 
 namespace {
@@ -20,6 +23,7 @@ using NameInNamespace = std::pair<std::string_view, std::string_view>;
 
 // The reasons of agents and gateways, and what each means.
 constexpr auto kSicknesses = std::to_array<std::pair<std::string_view, std::string_view>>({
+    {"down", "Start it again if it runs outside the pod. Otherwise read its log."},
     {"stalled", "Its engine has stopped making progress. Read its log, or delete the pod."},
     {"suspect", "Its engine has work and shows no progress: it hangs, or is in a long prefill."},
     {"paused", "Its engine is asleep or paused, and takes no requests until it is resumed."},
@@ -29,11 +33,6 @@ constexpr auto kSicknesses = std::to_array<std::pair<std::string_view, std::stri
     {"not_ready", "Its engine is down or restarting."},
     {"unreachable", "A gateway cannot reach its agent. Check the pod and the network."},
 });
-
-std::string why_command(const Model& model, const CommandStyle& style) {
-  return fmt::format("{} why {} -n {}{}", style.plugin_name, model.name, model.ns,
-                     style.cluster_flags);
-}
 
 bool lacks_only_workers(const Model& model) {
   const kinds::Reason& reason = kinds::find_reason(model.reason);
@@ -56,6 +55,8 @@ Attention base_item(const Base& base, const std::vector<const Model*>& waiting,
 }
 
 bool needs_attention(const Model& model) {
+  if (model.symptom && model.reason == model.symptom->reason)
+    return false;  // it gets its item later
   // A user who scales a model to zero expects no answers; one who suspends it does.
   return model.health <= Health::kDegraded ||
          (model.health == Health::kSuspended && !model.serves &&
@@ -91,9 +92,10 @@ void add_models(const View& view, const CommandStyle& style, std::vector<Attenti
 // `pod` is a Worker or a Gateway.
 std::optional<Attention> pod_item(const auto& pod, Subject subject, const Readings& readings,
                                   const CommandStyle& style) {
-  const auto reading = readings.find({pod.ns, pod.name});
-  const bool is_silent =
-      reading != readings.end() && reading->second.state == Reading::State::kUnreachable;
+  const Reading::State state = reading_of(readings, {pod.ns, pod.name}).state;
+  // A worker without LoRA answers with an error, and a gateway never should.
+  const bool is_silent = state == Reading::State::kUnreachable ||
+                         (state == Reading::State::kRejected && subject == Subject::kGateway);
   if (pod.is_ready && !is_silent) return std::nullopt;
   return Attention{
       .severity = Severity::kWarning,
@@ -129,11 +131,20 @@ std::optional<Attention> gateway_item(const Gateway& gateway, const Readings& re
                    .reason = kSickGateway};
 }
 
+std::string sickness_summary(const Worker& worker, const Reading& reading) {
+  if (!reading.engine || !reading.engine->is_down)
+    return fmt::format("It is sick: {}.", worker.sickness);
+  return fmt::format(
+      "The engine at {} {}.", message_text(reading.engine->address),
+      reading.engine->refuses_connections ? "refuses connections" : "is not healthy");
+}
+
 // It is an error if no other worker of the base model takes requests.
-Attention sick_item(const View& view, const Worker& worker, const CommandStyle& style) {
+Attention sick_item(const View& view, const Worker& worker, const Reading& reading,
+                    const CommandStyle& style) {
   const bool has_server = std::ranges::any_of(view.workers, [&worker](const Worker& other) {
     return other.is_ready && other.sickness != "stalled" && other.sickness != "paused" &&
-           other.ns == worker.ns && other.base == worker.base;
+           other.sickness != "down" && other.ns == worker.ns && other.base == worker.base;
   });
   const auto* known =
       std::ranges::find(kSicknesses, worker.sickness, [](const auto& row) { return row.first; });
@@ -141,11 +152,21 @@ Attention sick_item(const View& view, const Worker& worker, const CommandStyle& 
           .subject = Subject::kWorker,
           .ns = worker.ns,
           .name = worker.name,
-          .summary = fmt::format("It is sick: {}.", worker.sickness),
+          .summary = sickness_summary(worker, reading),
           .message = std::string(known == kSicknesses.end() ? "" : known->second),
           .command = fmt::format("kubectl logs {} --all-containers --tail=50 -n {}{}", worker.name,
                                  worker.ns, style.cluster_flags),
           .reason = kSickWorker};
+}
+
+// Nothing else can say which models' requests fail while no gateway answers.
+std::string with_affected_models(const View& view, const std::string& ns, std::string message) {
+  std::vector<const Model*> models;
+  for (const Model& model : view.models) {
+    if (model.ns == ns) models.push_back(&model);
+  }
+  if (models.empty()) return message;
+  return fmt::format("No gateway answers for {}. {}", names_text(models), message);
 }
 
 // Whether a ready worker is set up for a gateway, and has none.
@@ -182,9 +203,11 @@ void add_missing_gateways(const View& view, const Observation& observation,
          .ns = worker->ns,
          .name = worker->base,
          .summary = "Its workers are set up for a gateway, and none is running.",
-         .message = is_graph ? "Check the graph's GatewayReady and dynamod.dev/gateway-replicas."
-                             : "Run one in this namespace (the chart's gateway.enabled), or inject "
-                               "the agent without --gateway.",
+         .message = with_affected_models(
+             view, worker->ns,
+             is_graph ? "Check the graph's GatewayReady and dynamod.dev/gateway-replicas."
+                      : "Run one in this namespace (the chart's gateway.enabled), or inject "
+                        "the agent without --gateway."),
          .command = fmt::format("kubectl {} -n {}{}",
                                 is_graph ? "describe dynamographdeployments" : "get deployments",
                                 worker->ns, observation.commands.cluster_flags),
@@ -196,18 +219,23 @@ void add_pods(const View& view, const Readings& readings, const CommandStyle& st
               std::vector<Attention>& items) {
   std::set<std::string_view> served_namespaces;
   for (const Gateway& gateway : view.gateways) {
-    if (gateway.is_ready) served_namespaces.insert(gateway.ns);
+    if (!pod_item(gateway, Subject::kGateway, readings, style))
+      served_namespaces.insert(gateway.ns);
   }
   for (const Gateway& gateway : view.gateways) {
     auto item = gateway_item(gateway, readings, style);
     if (!item) continue;
-    if (!served_namespaces.contains(gateway.ns)) item->severity = Severity::kError;
+    if (!served_namespaces.contains(gateway.ns)) {
+      item->severity = Severity::kError;
+      item->message = with_affected_models(view, gateway.ns, std::move(item->message));
+    }
     items.push_back(*std::move(item));
   }
   for (const Worker& worker : view.workers) {
     if (worker.is_terminating) continue;
     if (!worker.sickness.empty()) {
-      items.push_back(sick_item(view, worker, style));
+      items.push_back(
+          sick_item(view, worker, reading_of(readings, {worker.ns, worker.name}), style));
     } else if (auto item = pod_item(worker, Subject::kWorker, readings, style)) {
       items.push_back(*std::move(item));
     }
@@ -220,6 +248,8 @@ std::vector<Attention> attention_of(const View& view, const Observation& observa
                                     const Readings& readings) {
   std::vector<Attention> items;
   add_models(view, observation.commands, items);
+  add_symptom_items(view, observation.commands, items);
+  if (observation.missing_operator) items.push_back(*observation.missing_operator);
   add_pods(view, readings, observation.commands, items);
   add_missing_gateways(view, observation, readings, items);
   const auto traffic = traffic_by_model(view.traffic);
@@ -231,7 +261,8 @@ std::vector<Attention> attention_of(const View& view, const Observation& observa
   std::ranges::sort(items, {}, [&rates](const Attention& item) {
     const NameInNamespace name(item.ns, item.name);
     const auto rate = rates.find(name);
-    return std::tuple(item.severity, item.subject, rate == rates.end() ? 0 : -rate->second, name);
+    return std::tuple(item.severity, item.reason != kRequestTrouble, item.subject,
+                      rate == rates.end() ? 0 : -rate->second, name);
   });
   return items;
 }

@@ -23,6 +23,7 @@ class ScriptedPods final : public http::Transport {
     if (refusal) co_return std::unexpected(*refusal);
     const auto answer = answers.find(peer.host + request.target);
     if (answer != answers.end()) co_return answer->second(request);
+    if (request.target == telemetry::kActivityPath) co_return http::text_response(404, "");
     co_await clock_.sleep_for(std::chrono::hours(1));
     co_return fail(Error::Kind::kTimeout, "no answer");
   }

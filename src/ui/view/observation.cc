@@ -11,6 +11,7 @@
 
 #include "kinds/group_pod.h"
 #include "ui/view/attention.h"
+#include "ui/view/fleet_activity.h"
 #include "ui/view/model_health.h"
 #include "ui/view/model_row.h"
 
@@ -18,15 +19,8 @@ namespace dynamod::view {
 
 namespace {
 
-constexpr double kErrorShareMax = 0.05;  // of a model's requests
 // A running operator writes the status of a changed model well within this.
 constexpr Duration kUnseenChangeLimit = std::chrono::seconds(10);
-
-const Reading& reading_of(const Readings& readings, const kube::ObjectKey& key) {
-  static const Reading kNone;
-  const auto found = readings.find(key);
-  return found == readings.end() ? kNone : found->second;
-}
 
 std::string problem_of(const kube::Pod& pod, const Reading& reading) {
   const std::string unready = kube::unready_text(pod);
@@ -58,11 +52,14 @@ Worker worker_row(const kube::Pod& pod, std::string_view base, const Reading& re
   }
   if (reading.list) {
     worker.engine = reading.list->engine;
-    if (worker.is_ready) worker.sickness = reading.list->sickness;
+    // A stall also makes the pod unready.
+    if (worker.is_ready || (!worker.is_terminating && reading.list->sickness == "stalled"))
+      worker.sickness = reading.list->sickness;
     worker.slots = reading.list->slots;
     worker.kept = reading.list->loaded;
     worker.on_demand = static_cast<std::uint32_t>(reading.list->on_demand.size());
   }
+  if (reading.engine && reading.engine->is_down && !worker.is_terminating) worker.sickness = "down";
   if (worker.slots.host == 0) {
     const std::string_view slots = pod.metadata.annotation(kinds::kHostSlotsAnnotation);
     std::from_chars(slots.data(), slots.data() + slots.size(), worker.slots.host);
@@ -164,17 +161,17 @@ void note_outdated_statuses(const Observation& observation, std::vector<Model>& 
   }
 }
 
-// Only the gateways know of failed requests: no status shows them.
-void note_errors(const Rates& rates, std::string_view whose, Model& model) {
-  if (model.health <= Health::kDegraded || !model.serves ||
-      rates.errors_per_second <= kErrorShareMax * rates.requests_per_second ||
-      rates.requests_per_second <= 0)
+// Likewise after the last holder has gone. A running operator corrects that within moments.
+void note_lost_copies(Model& model) {
+  if (model.health != Health::kReady || !model.is_lora || model.policy == "OnDemand" ||
+      model.ready_endpoints == 0 || !model.copies.empty())
     return;
-  model.health = Health::kDegraded;
-  model.reason = "RequestErrors";
-  model.summary =
-      fmt::format("{:.0f}% of {} requests fail.",
-                  100 * std::min(1.0, rates.errors_per_second / rates.requests_per_second), whose);
+  model.health = Health::kFailed;
+  model.serves = false;
+  model.reason = kinds::reason::kNoReadyEndpoints;
+  model.summary = "The workers that held it are gone.";
+  model.message = "The status still says Ready, because no operator is running.";
+  model.ready_endpoints = 0;
 }
 
 std::vector<Model> models_of(const Observation& observation, const std::vector<Worker>& workers,
@@ -188,14 +185,10 @@ std::vector<Model> models_of(const Observation& observation, const std::vector<W
   models.reserve(observation.models.size());
   // The operator may have answered since the connection was lost.
   const WallTime now = observation.connection.data_from.value_or(observation.time);
-  const auto traffic = traffic_by_model(observation.traffic);
   for (const auto& model : observation.models) {
     Model& row = models.emplace_back(model_row(*model, by_namespace[model->metadata.ns], now));
     note_overdue_change(observation, now, row);
-    const auto used = traffic.find({row.ns, row.model_name});
-    if (used == traffic.end()) continue;
-    note_errors(used->second->canary.value_or(Rates()), "the canary's", row);
-    note_errors(used->second->all, "its", row);
+    if (observation.missing_operator) note_lost_copies(row);
   }
   if (observation.workers) note_outdated_statuses(observation, models);
   return models;
@@ -225,11 +218,7 @@ std::vector<Base> bases_of(const View& view) {
     ++base.workers;
     if (worker.is_ready) ++base.ready_workers;
   }
-  for (const Model& model : view.models) {
-    Base& base = found[{model.ns, model.base}];
-    if (model.is_lora) ++base.adapters;
-    if (model.is_lora && model.health == Health::kReady) ++base.ready_adapters;
-  }
+  for (const Model& model : view.models) found[{model.ns, model.base}];
   std::vector<Base> bases;
   for (auto& [key, base] : found) {
     base.ns = key.first;
@@ -237,6 +226,32 @@ std::vector<Base> bases_of(const View& view) {
     bases.push_back(std::move(base));
   }
   return bases;
+}
+
+void count_adapters(View& view) {
+  std::map<std::pair<std::string_view, std::string_view>, Base*> bases;
+  for (Base& base : view.bases) bases[{base.ns, base.name}] = &base;
+  for (const Model& model : view.models) {
+    if (!model.is_lora) continue;
+    Base& base = *bases.at({model.ns, model.base});
+    ++base.adapters;
+    if (model.health == Health::kReady) ++base.ready_adapters;
+    if (model.is_unused()) ++base.unused_adapters;
+    base.watched_since = model.watched_since;
+  }
+}
+
+std::vector<std::string> older_gateway_notices(const Observation& observation,
+                                               const Readings& readings) {
+  for (const auto& pod : observation.gateways) {
+    const Reading& reading = reading_of(readings, pod->metadata.key());
+    if (reading.state != Reading::State::kAnswered || reading.activity) continue;
+    return {
+        fmt::format("Gateway {} is of an earlier release, so its waiting and abandoned requests "
+                    "and the last use of models are missing.",
+                    pod->metadata.name)};
+  }
+  return {};
 }
 
 std::vector<std::string> notices_of(const Observation& observation, const Readings& readings) {
@@ -248,7 +263,7 @@ std::vector<std::string> notices_of(const Observation& observation, const Readin
   }
   const auto forbidden = std::ranges::find_if(
       readings, [](const auto& entry) { return entry.second.state == Reading::State::kForbidden; });
-  if (forbidden == readings.end()) return {};
+  if (forbidden == readings.end()) return older_gateway_notices(observation, readings);
   return {fmt::format(
       "Port-forwarding is forbidden in namespace {}, so slots, download progress, copies loaded on "
       "demand and traffic are missing. The permissions to get and create pods/portforward are "
@@ -258,9 +273,16 @@ std::vector<std::string> notices_of(const Observation& observation, const Readin
 
 }  // namespace
 
+const Reading& reading_of(const Readings& readings, const kube::ObjectKey& pod) {
+  static const Reading kNone;
+  const auto found = readings.find(pod);
+  return found == readings.end() ? kNone : found->second;
+}
+
 View build_view(const Observation& observation, const Readings& readings) {
   View view{.time = observation.time,
             .connection = observation.connection,
+            .sees_requests = observation.workers.has_value(),
             .notices = notices_of(observation, readings),
             .traffic = observation.traffic};
   view.workers = observation.workers ? workers_of_pods(observation, readings)
@@ -277,6 +299,8 @@ View build_view(const Observation& observation, const Readings& readings) {
   view.models = models_of(observation, view.workers, readings);
   count_kept_copies(view);
   view.bases = bases_of(view);
+  add_activity(readings, view);
+  count_adapters(view);
   view.attention = attention_of(view, observation, readings);
   view.attention_total = view.attention.size();
   view.attention.resize(std::min(view.attention_total, kAttentionMax));

@@ -11,6 +11,7 @@
 
 #include "kinds/model/dynamo_model.h"
 #include "kube/pod.h"
+#include "protocol/telemetry/agent_reports.h"
 #include "ui/view/gateway_sample.h"
 #include "ui/view/view.h"
 #include "ui/view/worker_list.h"
@@ -29,12 +30,17 @@ struct Reading {
 
   State state = State::kNotAsked;
   std::string problem = {};
-  std::optional<WorkerList> list = {};     // of a worker that answered
-  std::deque<GatewaySample> samples = {};  // of a gateway
+  std::optional<WorkerList> list = {};                 // of a worker that answered
+  std::deque<GatewaySample> samples = {};              // of a gateway
+  std::optional<telemetry::Activity> activity = {};    // likewise, from release 0.3.0 on
+  std::optional<telemetry::EngineReport> engine = {};  // of a worker, also in kRejected
 };
 
 using Readings = std::map<kube::ObjectKey, Reading>;
 using Pods = std::vector<std::shared_ptr<const kube::Pod>>;
+
+// An empty one for a pod that is not asked.
+[[nodiscard]] const Reading& reading_of(const Readings& readings, const kube::ObjectKey& pod);
 
 // Objects are sorted by namespace, then name.
 struct Observation {
@@ -46,6 +52,7 @@ struct Observation {
   Pods gateways = {};
   std::optional<Traffic> traffic = {};
   CommandStyle commands = {};
+  std::optional<Attention> missing_operator = {};
   // For models with a change that the operator has not seen: since when. The start of the epoch
   // if it was so when they were first listed.
   std::map<kube::ObjectKey, WallTime> unseen_since = {};

@@ -241,11 +241,11 @@ TEST_F(BuildView, OrdersAttentionByUrgency) {
   const View view = build();
   Lines names;
   for (const Attention& item : view.attention) names.push_back(item.name);
-  ASSERT_EQ(names, (Lines{"typo", "c-busy", "b-idle", "w1", "d-errors", "a-partial"}));
+  ASSERT_EQ(names, (Lines{"typo", "c-busy", "b-idle", "d-errors", "w1", "a-partial"}));
   EXPECT_EQ(view.attention[0].summary,
             "No worker serves this base model, so 2 models are not served.");
   EXPECT_EQ(view.attention[1].command, "kubectl dynamo why c-busy -n ns --context prod");
-  EXPECT_EQ(view.attention[4].summary, "20% of its requests fail.");
+  EXPECT_EQ(view.attention[3].summary, "Of 100 recent requests, 20 failed.");
   EXPECT_EQ(view.find_model("ns", "d-errors")->health, Health::kDegraded);
   // Otherwise each sample would send every busy model to the dashboard again.
   observation.traffic->models[0].all.requests_per_second = 99;

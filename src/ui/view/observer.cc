@@ -9,6 +9,7 @@
 #include <fmt/format.h>
 
 #include "base/broadcast.h"
+#include "base/with_timeout.h"
 #include "kinds/gateway_pod.h"
 #include "kinds/group_pod.h"
 #include "kinds/worker/worker_port.h"
@@ -25,6 +26,8 @@ using ContactState = runtime::Contact::State;
 constexpr Duration kViewInterval = std::chrono::milliseconds(250);
 constexpr Duration kViewIntervalPerModel = std::chrono::microseconds(100);
 constexpr Duration kRefreshInterval = std::chrono::seconds(4);  // a view also changes with time
+constexpr Duration kOperatorCheckInterval = std::chrono::seconds(10);
+constexpr Duration kOperatorCheckLimit = std::chrono::seconds(5);
 constexpr Duration kHistoryLength = std::chrono::minutes(5);
 constexpr Duration kHistoryStep = std::chrono::milliseconds(1500);
 constexpr std::size_t kHistoryModelsMax = 1000;  // 20 kB each
@@ -123,6 +126,7 @@ class Observer::State {
     gateways_.start();
     poller_.start();
     tasks_.spawn("refresh the view", refresh());
+    if (options_.check_operator) tasks_.spawn("check the operator", watch_operator());
   }
 
   Task<> stop() {
@@ -137,8 +141,10 @@ class Observer::State {
     subscribers_ += count;
     if (subscribers_ == 0) {
       was_complete_ = false;
+      has_checked_operator_ = false;
       view_.reset();
     }
+    subscribed_.notify_all();
     update_polling();
   }
 
@@ -185,6 +191,23 @@ class Observer::State {
       update_polling();
       mark_stale();
     }
+  }
+
+  Async<> watch_operator() {
+    while (true) {
+      while (subscribers_ == 0) co_await subscribed_.wait();
+      Result<std::optional<Attention>> found =
+          co_await with_timeout(clock_, kOperatorCheckLimit, "operator", options_.check_operator());
+      if (found) missing_operator_ = *std::move(found);
+      has_checked_operator_ = true;
+      mark_stale();
+      (void)co_await with_timeout(clock_, kOperatorCheckInterval, "pause", next_subscriber());
+    }
+  }
+
+  Async<> next_subscriber() {
+    co_await subscribed_.wait();
+    co_return Result<>();
   }
 
   // While the API server is lost every request would fail, and erase what the view last knew.
@@ -248,6 +271,7 @@ class Observer::State {
   bool is_complete() {
     const Connection::State state = connection().state;
     if (state != Connection::State::kConnected) return state != Connection::State::kLoading;
+    if (options_.check_operator && !has_checked_operator_) return false;
     const auto is_new = [](const auto& entry) {
       return entry.second.state == Reading::State::kNotAsked;
     };
@@ -263,6 +287,7 @@ class Observer::State {
       return observation;
     observation.models = models_.all();
     observation.unseen_since = unseen_since_;
+    observation.missing_operator = missing_operator_;
     // Workers without the list of gateways would seem to have none.
     if (workers_.synced() && gateways_.synced() &&
         workers_.contact().state != ContactState::kRefused) {
@@ -302,12 +327,15 @@ class Observer::State {
   Poller poller_;
   int subscribers_ = 0;
   bool was_complete_ = false;  // a pod that appears later does not make the view incomplete
+  bool has_checked_operator_ = false;
+  std::optional<Attention> missing_operator_;
   std::optional<WallTime> data_from_;
   std::map<kube::ObjectKey, WallTime> unseen_since_;             // see Observation
   std::shared_ptr<const View> view_;                             // null while it is stale
   std::map<kube::ObjectKey, std::deque<TrafficPoint>> history_;  // by the clients' name
   WallTime recorded_at_;
   Broadcast changed_;
+  Broadcast subscribed_;
   TaskGroup tasks_;
 };
 

@@ -34,6 +34,8 @@ struct ObserverOptions {
   std::string only_base = {};
   Gateways gateways = Gateways::kSample;  // with kListOnly, the view has no traffic
   CommandStyle commands = {};
+  // If set, it is asked now and then. It returns an item if no operator is running.
+  std::function<Async<std::optional<Attention>>()> check_operator = {};
 };
 
 class Subscription;

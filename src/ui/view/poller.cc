@@ -135,38 +135,56 @@ void Poller::start_due_requests() {
 }
 
 Async<> Poller::poll(kube::ObjectKey pod, PollTarget target) {
-  const Result<std::string> body =
+  Result<PodAnswer> fetched =
       co_await with_timeout(context_.clock, kPollLimit, "pod " + pod.name, fetch(pod, target));
+  const PodAnswer answer =
+      fetched ? *std::move(fetched) : PodAnswer{std::unexpected(fetched.error())};
   const auto found = schedules_.find(pod);
   if (found == schedules_.end() || found->second.target.uid != target.uid) co_return Result<>();
   Schedule& schedule = found->second;
   schedule.is_running = false;
-  if (!body && schedule.target != target) co_return Result<>();  // it is due again
+  if (!answer.body && schedule.target != target) co_return Result<>();  // it is due again
   Reading& reading = readings_.at(pod);
-  const bool has_changed = record(reading, target.kind, body);
+  const bool has_new_report = reading.engine != answer.engine;
+  const bool has_changed = record(reading, target.kind, answer) || has_new_report;
+  reading.engine = answer.engine;
   schedule.due = context_.clock.now() + pause_after(schedule, reading);
   if (reading.state == Reading::State::kForbidden) forbid_namespace(pod.ns);
   if (has_changed) on_change_();
   co_return Result<>();
 }
 
-Async<std::string> Poller::fetch(kube::ObjectKey pod, PollTarget target) {
+Async<Poller::PodAnswer> Poller::fetch(kube::ObjectKey pod, PollTarget target) {
+  if (target.kind == PollTarget::Kind::kWorker)
+    co_return co_await get(pod, target, std::string(worker::kLorasPath));
+  CO_TRY(PodAnswer metrics, co_await get(pod, target, "/metrics"));
+  CO_TRY(PodAnswer activity, co_await get(pod, target, std::string(telemetry::kActivityPath)));
+  if (activity.body) metrics.activity = *std::move(activity.body);
+  co_return metrics;
+}
+
+Async<Poller::PodAnswer> Poller::get(kube::ObjectKey pod, PollTarget target, std::string path) {
   const bool is_worker = target.kind == PollTarget::Kind::kWorker;
-  const std::string path(is_worker ? worker::kLorasPath : "/metrics");
   http::Transport& transport = transports_(pod.ns);
   const Url peer{.scheme = "http", .host = pod.name, .port = target.port, .target = "/"};
   http::Request request{.target = path};
+  if (is_worker) request.headers.add(std::string(telemetry::kEngineReportHeader), "1");
   const http::SendOptions options;
   CO_TRY(http::Response response, co_await transport.send(peer, std::move(request), options));
   const std::size_t size_max = is_worker ? worker::kAnswerSizeMax : kMetricsBytesMax;
   CO_TRY(std::string body, co_await http::read_all(std::move(response.body), size_max));
-  if (response.status == 200) co_return body;
+  auto engine =
+      telemetry::parse_engine_report(response.headers.get(telemetry::kEngineReportHeader));
+  if (response.status == 200) co_return PodAnswer{std::move(body), std::move(engine)};
   const std::string cause = string_at(decode_json(body).value_or(nullptr), "message");
-  co_return fail(Error::Kind::kBadRequest, fmt::format("GET {}: HTTP {}{}{}", path, response.status,
-                                                       cause.empty() ? "" : ": ", cause));
+  co_return PodAnswer{
+      fail(Error::Kind::kBadRequest, fmt::format("GET {}: HTTP {}{}{}", path, response.status,
+                                                 cause.empty() ? "" : ": ", cause)),
+      std::move(engine)};
 }
 
-bool Poller::record(Reading& reading, PollTarget::Kind kind, const Result<std::string>& body) {
+bool Poller::record(Reading& reading, PollTarget::Kind kind, const PodAnswer& answer) {
+  const Result<std::string>& body = answer.body;
   const auto fail_with = [&reading](const Error& error) {
     const Reading::State state = state_after(error);
     // The view has one notice for a missing permission.
@@ -185,6 +203,12 @@ bool Poller::record(Reading& reading, PollTarget::Kind kind, const Result<std::s
     Result<GatewaySample> sample = read_gateway_sample(*body, context_.clock.now());
     if (!sample) return fail_with(sample.error());
     add_sample(reading.samples, *std::move(sample));
+    reading.activity.reset();
+    if (answer.activity) {
+      Result<telemetry::Activity> activity = telemetry::parse_activity(*answer.activity);
+      if (!activity) return fail_with(activity.error());
+      reading.activity = *std::move(activity);
+    }
   }
   reading.state = Reading::State::kAnswered;
   reading.problem.clear();

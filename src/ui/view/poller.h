@@ -1,4 +1,5 @@
-// Asks workers for their lists and gateways for their metrics, each pod on its own schedule.
+// Asks workers for their lists and gateways for their metrics and activity, each pod on its own
+// schedule.
 #pragma once
 
 #include <cstdint>
@@ -59,12 +60,19 @@ class Poller {
     bool is_hurried = false;
   };
 
+  struct PodAnswer {
+    Result<std::string> body;  // an error for a status other than 200
+    std::optional<telemetry::EngineReport> engine = {};
+    std::optional<std::string> activity = {};
+  };
+
   Async<> run();
   void start_due_requests();
   Async<> poll(kube::ObjectKey pod, PollTarget target);
-  Async<std::string> fetch(kube::ObjectKey pod, PollTarget target);
+  Async<PodAnswer> fetch(kube::ObjectKey pod, PollTarget target);
+  Async<PodAnswer> get(kube::ObjectKey pod, PollTarget target, std::string path);
   // Returns whether the reading has changed.
-  bool record(Reading& reading, PollTarget::Kind kind, const Result<std::string>& body);
+  bool record(Reading& reading, PollTarget::Kind kind, const PodAnswer& answer);
   void forbid_namespace(const std::string& ns);
   [[nodiscard]] Duration pause_after(const Schedule& schedule, const Reading& reading) const;
 

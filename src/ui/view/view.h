@@ -13,6 +13,8 @@
 #include "base/text/text.h"
 #include "kinds/model/assessment.h"
 #include "protocol/placement/slots.h"
+#include "ui/view/capacity.h"
+#include "ui/view/symptoms.h"
 #include "ui/view/traffic.h"
 
 namespace dynamod::view {
@@ -57,7 +59,8 @@ struct Canary {
   std::int32_t wanted_weight = 0;  // of the spec
   std::int32_t weight = 0;         // what gateways send to it
   bool is_ready = false;
-  std::string reason = {};  // of the condition CanaryReady
+  std::string reason = {};                               // of the condition CanaryReady
+  std::optional<telemetry::Comparison> comparison = {};  // absent until it has had a request
 
   friend bool operator==(const Canary&, const Canary&) = default;
 };
@@ -83,6 +86,12 @@ struct Model {
   std::int32_t total_endpoints = 0;
   std::optional<Canary> canary = {};
   std::vector<Copy> copies = {};  // by worker, then role
+  std::optional<Symptom> symptom = {};
+  std::optional<WallTime> last_used = {};  // by a request through a gateway
+  // Every request since then is known. Absent unless all gateways of its namespace report.
+  std::optional<WallTime> watched_since = {};
+
+  [[nodiscard]] bool is_unused() const { return is_lora && watched_since && !last_used; }
 
   friend bool operator==(const Model&, const Model&) = default;
 };
@@ -97,7 +106,7 @@ struct Worker {
   bool is_terminating = false;
   bool is_live = false;       // its own list is current; otherwise copies come from the statuses
   std::string problem = {};   // why it is not ready, or why its list cannot be read
-  std::string sickness = {};  // of a ready pod, from its agent or a gateway: "stalled", "errors"
+  std::string sickness = {};  // from its agent or a gateway: "down", "stalled", "errors"
   std::int32_t restarts = 0;
   placement::Slots slots = {};  // 0: no limit, or not known
   std::uint32_t kept = 0;       // host slots used by copies that the operator keeps
@@ -112,6 +121,9 @@ struct Gateway {
   bool is_ready = false;
   std::string problem = {};   // why it is not ready, or why its metrics cannot be read
   bool is_forbidden = false;  // the user may not port-forward to it
+  // Of its recent requests that ended before they had a model.
+  std::uint64_t unnamed_errors = 0;
+  std::optional<Symptom> symptom = {};
 
   friend bool operator==(const Gateway&, const Gateway&) = default;
 };
@@ -126,6 +138,10 @@ struct Base {
   std::uint32_t ready_adapters = 0;
   std::uint64_t slots_used = 0;
   std::uint64_t slots = 0;  // host slots of all workers; 0 if one of them has no known limit
+  std::uint32_t unused_adapters = 0;
+  std::optional<WallTime> watched_since = {};  // as its adapters have it
+  std::optional<Load> load = {};               // absent unless a gateway reports on it
+  std::optional<Symptom> symptom = {};         // of the requests without an adapter
 
   friend bool operator==(const Base&, const Base&) = default;
 };
@@ -140,10 +156,11 @@ struct CommandStyle {
 inline constexpr std::string_view kSickWorker = "WorkerSick";
 inline constexpr std::string_view kSickGateway = "GatewaySick";
 inline constexpr std::string_view kMissingGateway = "GatewayNotRunning";
+inline constexpr std::string_view kRequestTrouble = "RequestTrouble";
 
 struct Attention {
   enum class Severity : std::uint8_t { kError, kWarning };
-  enum class Subject : std::uint8_t { kBase, kGateway, kWorker, kModel };
+  enum class Subject : std::uint8_t { kOperator, kBase, kGateway, kWorker, kModel };
 
   Severity severity = Severity::kError;
   Subject subject = Subject::kModel;
@@ -181,6 +198,8 @@ struct View {
   Connection connection = {};
   // The objects are listed and each pod has been asked once, or `connection` says why not.
   bool is_complete = false;
+  // False if requests may fail unseen: pods cannot be listed, or a ready gateway gives no report.
+  bool sees_requests = true;
   std::vector<std::string> notices = {};  // what the view lacks, and why: a missing permission
   std::vector<Base> bases = {};
   std::vector<Worker> workers = {};

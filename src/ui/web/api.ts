@@ -34,6 +34,8 @@ export interface Update {
   /** Only in the first update. `namespace` is "" for all namespaces. */
   scope?: Scope;
   connection?: Connection;
+  /** False if requests may fail unseen, because a gateway gives no report. */
+  seesRequests?: boolean;
   /** What the view lacks and why, such as a missing permission. */
   notices?: string[];
   bases?: Base[];
@@ -78,6 +80,23 @@ export interface Base {
   slotsUsed: number;
   /** 0: no known limit. */
   slots: number;
+  /** Those without a request since `watchedSince`. */
+  unusedAdapters: number;
+  watchedSince?: number;
+  /** Absent unless a gateway reports on it. */
+  load?: Load;
+}
+
+export interface Load {
+  running: number;
+  waiting: number;
+  /** The mean before the engine, in seconds. */
+  wait: number;
+  /** 0 to 1. */
+  kvCache?: number;
+  shortage: "None" | "Workers" | "BatchSlots" | "HostSlots";
+  /** The shortage as a sentence. */
+  advice: string;
 }
 
 export interface Gateway {
@@ -100,7 +119,7 @@ export interface Worker {
   /** False: its copies come from the models' statuses, without progress or demand copies. */
   live: boolean;
   problem?: string;
-  /** Of a ready pod, from its agent or a gateway: "stalled", "errors". */
+  /** From its agent or a gateway: "down", "stalled", "errors". */
   sickness?: string;
   restarts: number;
   /** 0: no known limit. */
@@ -146,6 +165,10 @@ export interface Model {
   readyEndpoints: number;
   totalEndpoints: number;
   canary?: Canary;
+  /** By a request through a gateway. */
+  lastUsed?: number;
+  /** Every request since then is known. */
+  watchedSince?: number;
   /** A number is short for { worker: id, state: "Loaded", role: "Kept" }. A worker may have two. */
   copies: (number | Copy)[];
 }
@@ -158,11 +181,26 @@ export interface Canary {
   weight: number;
   ready: boolean;
   reason?: string;
+  /** Of both versions, since the canary's start. */
+  totals?: { since: number; stable: VersionTotals; canary: VersionTotals };
+}
+
+/** A member that is 0 is absent. All after `answers` are sums over those. */
+export interface VersionTotals {
+  requests?: number;
+  errors?: number;
+  answers?: number;
+  firstTokenMicroseconds?: number;
+  outputTokens?: number;
+  stop?: number;
+  length?: number;
+  toolCalls?: number;
+  otherFinish?: number;
 }
 
 export interface Attention {
   severity: "Error" | "Warning";
-  subject: "Base" | "Gateway" | "Worker" | "Model";
+  subject: "Operator" | "Base" | "Gateway" | "Worker" | "Model";
   namespace: string;
   name: string;
   summary: string;

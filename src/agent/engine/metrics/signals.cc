@@ -82,6 +82,7 @@ void add_to_rank(RankSignals& rank, const EngineSample& sample) {
   const auto sequences = static_cast<std::size_t>(std::min(sample.value, kSequencesMax));
   if (meaning == kTokens) rank.counters.tokens = rank.counters.tokens.value_or(0) + sample.value;
   if (meaning == kCacheUsage) rank.counters.cache_usage += sample.value;
+  if (meaning == kCacheUsage) rank.has_cache_usage = true;
   if (meaning == kRunning) rank.running = std::max(rank.running, sequences);
   if (meaning == kWaiting) rank.waiting = std::max(rank.waiting.value_or(0), sequences);
   if (meaning == kWaitingForCapacity)
@@ -102,6 +103,7 @@ void EngineSignals::add_line(std::string_view line) {
   } else if (meaning == MetricMeaning::kCacheConfig || meaning == MetricMeaning::kCacheTokens) {
     // A prefix is cached by only one rank.
     cache_tokens = std::max(cache_tokens, cache_tokens_in(*sample));
+    if (meaning == MetricMeaning::kCacheTokens) full_cache_usage = std::max(sample->value, 1.0);
   } else {
     const Rank rank =
         number_in_label(sample->series, engines::watch_rules(sample->rule->engine).rank_label);
@@ -132,6 +134,13 @@ std::optional<EngineQueue> EngineSignals::queue() const {
   }
   if (queues == 0) return std::nullopt;
   return EngineQueue{sequences - (queues * shortest), queues * shortest};
+}
+
+std::optional<double> EngineSignals::cache_share() const {
+  const auto caches =
+      std::ranges::count_if(ranks, [](const auto& rank) { return rank.second.has_cache_usage; });
+  if (caches == 0) return std::nullopt;
+  return std::min(1.0, counters().cache_usage / full_cache_usage / static_cast<double>(caches));
 }
 
 bool EngineSignals::has_several_ranks() const {

@@ -36,6 +36,7 @@ using Rank = std::optional<std::uint32_t>;
 
 struct RankSignals {
   EngineCounters counters = {};
+  bool has_cache_usage = false;
   std::size_t running = 0;
   std::optional<std::size_t> waiting = {};
   std::optional<std::size_t> waiting_for_capacity = {};
@@ -45,6 +46,7 @@ struct EngineSignals {
   std::map<Rank, RankSignals> ranks = {};
   std::optional<bool> is_awake = {};  // false if any rank sleeps
   std::uint64_t cache_tokens = 0;  // the size of its prefix cache: 0 if unknown, and 1 if it is off
+  double full_cache_usage = 1;     // the engine counts a share, or else tokens
   worker::CacheMetrics prefix_cache = {};
   std::uint64_t worker_id = 0;  // of a Dynamo worker from 1.0 on
 
@@ -54,6 +56,8 @@ struct EngineSignals {
   [[nodiscard]] EngineCounters counters() const;
   // Nothing if the engine has no waiting gauge.
   [[nodiscard]] std::optional<EngineQueue> queue() const;
+  // The part of the KV cache that running requests use, over all ranks.
+  [[nodiscard]] std::optional<double> cache_share() const;
   [[nodiscard]] bool has_several_ranks() const;
 };
 

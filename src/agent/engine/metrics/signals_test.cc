@@ -95,5 +95,16 @@ TEST(EngineQueue, TextAfterTheValueIsNoLabel) {
   EXPECT_EQ(queue.value_or(EngineQueue{}).waiting, 1);
 }
 
+TEST(EngineSignals, GiveTheShareOfTheKvCacheThatIsInUse) {
+  EXPECT_EQ(read_engine_signals("vllm:num_requests_running 3").cache_share(), std::nullopt);
+  EXPECT_EQ(read_engine_signals("vllm:kv_cache_usage_perc{engine=\"0\"} 1\n"
+                                "vllm:kv_cache_usage_perc{engine=\"1\"} 0.5")
+                .cache_share(),
+            0.75);
+  EXPECT_EQ(read_engine_signals("sglang:num_used_tokens 100\nsglang:max_total_num_tokens 400")
+                .cache_share(),
+            0.25);
+}
+
 }  // namespace
 }  // namespace dynamod::engine

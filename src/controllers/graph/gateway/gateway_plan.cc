@@ -14,6 +14,7 @@
 #include "base/text/host_names.h"
 #include "controllers/graph/gateway/dynamo_gateway.h"
 #include "controllers/graph/injection/agent_role.h"
+#include "controllers/graph/injection/trace_variables.h"
 #include "controllers/graph/render/container.h"
 #include "controllers/graph/render/engine.h"
 #include "controllers/graph/render/pod_parts.h"
@@ -239,6 +240,9 @@ Result<std::optional<GatewayPlan>> plan_gateway(const kinds::DynamoGraphDeployme
   CHECK_OK(check_gateway_name(plan.key.name, members));
   CHECK_OK(read_gateway_settings(graph.metadata, plan));
   CHECK_OK(read_gateway_workers(graph, members, plan));
+  const json::array* env = graph.spec.env.if_array();
+  TRY(plan.trace_variables, trace_variables(graph.metadata.annotation(kTracesEndpoint),
+                                            env != nullptr ? *env : json::array()));
   // The status remembers the last restart, so that removing spec.restart restarts nothing.
   if (graph.status.restart) plan.restart_id = graph.status.restart->observed_id;
   if (graph.spec.restart) plan.restart_id = graph.spec.restart->id;

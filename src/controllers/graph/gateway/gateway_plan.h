@@ -19,6 +19,7 @@ struct GatewayPlan {
   std::string frontend_url = {};              // "" unless the workers are Dynamo's
   kube::Labels variables = {};       // likewise; unlike a flag, an older gateway ignores one
   bool has_versioned_names = false;  // on Dynamo's workers
+  json::array trace_variables = {};
   std::optional<std::int32_t> replicas = {};  // empty leaves them to an autoscaler
   std::string tls_secret = {};
   std::string api_keys_secret = {};

@@ -92,6 +92,8 @@ json::object gateway_container(const GatewayPlan& plan, const std::string& image
       {"terminationMessagePolicy", "FallbackToLogsOnError"}};
   for (const auto& [name, value] : plan.variables)
     make_array(container, "env").push_back(json::object{{"name", name}, {"value", value}});
+  for (const json::value& variable : plan.trace_variables)
+    make_array(container, "env").push_back(variable);
   normalize_quantities(container);
   return container;
 }
@@ -222,6 +224,7 @@ PodSource gateway_source(const GatewayPlan& plan) {
   if (!plan.args.flags.empty()) source["args"] = kube::to_json(plan.args.flags);
   if (!plan.secrets.empty()) source["secrets"] = kube::to_json(plan.secrets);
   if (!plan.scheduling.empty()) source["scheduling"] = plan.scheduling;
+  if (!plan.trace_variables.empty()) source["traces"] = plan.trace_variables;
   // A gateway of release 0.2.0 would go on sending the plain names.
   if (plan.has_versioned_names) source["versionedNames"] = true;
   // Release 0.2.0 passed none of these on.

@@ -147,6 +147,7 @@ TEST(PlanGateway, RefusesWhatCannotWork) {
       {"dynamod.dev/gateway-args: --" + std::string(kGatewayArgsBytesMax, 'a'), plain,
        "at most 16384 bytes"},
       {"dynamod.dev/stall-limit: soon", plain, R"(stall-limit: "soon" is not a duration)"},
+      {"dynamod.dev/traces-endpoint: collector", plain, "must be the URL of a collector"},
       {"dynamod.dev/fair-queue: 'off'", plain, R"(fair-queue must be "true" or "false")"},
       {"dynamod.dev/gateway-accounts: 'a,$(B)'", plain, "must be names of ServiceAccounts"},
       {"dynamod.dev/agent: 'false'", plain, "a gateway needs a worker that takes adapters"},
@@ -440,6 +441,31 @@ TEST(GatewayWorker, KeepsAllItsServedNames) {
     EXPECT_THAT(words, ::testing::HasSubstr("--enable-lora"));
     EXPECT_THAT(texts_in(container_at(pod, 1), "args"), ::testing::Contains("--base-model=m"));
   }
+}
+
+TEST(PlanGateway, SendsTracesOnlyWithTheAnnotation) {
+  const auto variables = [](std::string_view annotation) {
+    json::value graph = graph_document(fmt::format("{}, {}", kGatewayOn, annotation),
+                                       worker_yaml("command: [vllm, serve, m]"));
+    make_object(graph.get_object(), "spec")["env"] =
+        decode_yaml(
+            "[{name: OTEL_TRACES_SAMPLER, value: always_on}, "
+            "{name: OTEL_EXPORTER_OTLP_TRACES_ENDPOINT, value: 'grpc://engines'}]")
+            .value();
+    std::string text;
+    for (const Wanted& object : all_objects(typed_graph(graph))) {
+      if (object.type != kDeployments) continue;
+      const json::object& ours =
+          array_at(object.object, "spec.template.spec.containers").back().as_object();
+      for (const char* name : {"OTEL_EXPORTER_OTLP_ENDPOINT", "OTEL_EXPORTER_OTLP_TRACES_ENDPOINT",
+                               "OTEL_TRACES_SAMPLER"})
+        text += variable_of(ours, name) + " ";
+    }
+    return text;
+  };
+  EXPECT_EQ(variables("a: b"), "- - - - - - ");
+  EXPECT_EQ(variables("dynamod.dev/traces-endpoint: 'http://c:4318'"),
+            "http://c:4318 - always_on http://c:4318 - always_on ");
 }
 
 }  // namespace

@@ -6,6 +6,7 @@
 #include "base/document/json_fields.h"
 #include "controllers/graph/injection/agent_auth.h"
 #include "controllers/graph/injection/engine_probes.h"
+#include "controllers/graph/injection/trace_variables.h"
 #include "controllers/graph/injection/worker_drain.h"
 #include "controllers/graph/render/agent_sidecar.h"
 #include "controllers/graph/render/container.h"
@@ -168,6 +169,9 @@ Result<json::object> render_pod_template(const kinds::DynamoComponentDeployment&
   if (role != AgentRole::kNone) {
     CHECK_OK(add_agent(pod_spec, component, options.agent_image));
     CHECK_OK(set_agent_settings(pod_spec, labels.annotations));
+    const json::array& engine_env = array_in(kinds::main_container(component.pod_template), "env");
+    if (const auto collector = labels.annotations.find(kTracesEndpoint); collector != labels.annotations.end())
+ CHECK_OK(add_trace_variables(pod_spec, engine_env, collector->second));
     CHECK_OK(authenticate_callers(pod_spec, role, labels.annotations, options.agent_auth));
   }
   add_claimed_volumes(pod_spec);

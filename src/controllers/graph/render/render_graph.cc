@@ -66,7 +66,7 @@ void inherit(Component& component, const DynamoGraphDeployment& graph,
   // Before 1.0, Dynamo ran vLLM on several nodes with Ray, and its images may have nothing else.
   if (component.multinode && graph.metadata.annotation(kOriginVersion).starts_with("0."))
     add_below(pod_template, "annotations", {{std::string(kVllmExecutor), "ray"}});
-  for (const std::string_view key : {kDrainSeconds, kStallLimit, kStallRestartLimit, kFairQueue}) {
+  for (const std::string_view key : {kDrainSeconds, kStallLimit, kStallRestartLimit, kFairQueue, kTracesEndpoint}) {
     const std::string_view value = graph.metadata.annotation(key);
     if (!value.empty() && kinds::is_worker_type(component.type))
       add_below(pod_template, "annotations", {{std::string(key), std::string(value)}});

@@ -196,10 +196,23 @@ Step base_model_link(const Scene& scene) {
   return check_base_model(scene);
 }
 
+// The pod of an engine that has hung or died looks like one that starts.
+Step examine_pod_and_engine(const Scene& scene, const kube::Pod& pod) {
+  Step finding = examine_pod(scene, pod);
+  if (!finding || finding->reason != "PodNotReady") return finding;
+  std::vector<view::Attention> items = scene.facts.attention;
+  std::erase_if(items,
+                [&pod](const view::Attention& item) { return item.name != pod.metadata.name; });
+  Step sick = from_attention("", items, view::kSickWorker);
+  if (!sick) return finding;
+  sick->verdict = Verdict::kBroken;
+  return sick;
+}
+
 Step worst_pod(const Scene& scene, const std::vector<kube::Pod>& pods, std::string check) {
   Step worst;
   for (const kube::Pod& pod : pods) {
-    Step finding = examine_pod(scene, pod);
+    Step finding = examine_pod_and_engine(scene, pod);
     if (finding && (!worst || finding->verdict > worst->verdict)) worst = std::move(finding);
     if (worst && worst->verdict == Verdict::kBroken) break;
   }
@@ -339,10 +352,23 @@ Step canary_link(const Scene& scene) {
   return finding;
 }
 
+// It is a warning, because it lasts for half a minute after the cause has gone.
+Step requests_link(const Scene& scene) {
+  std::vector<view::Attention> items = scene.facts.attention;
+  std::erase_if(items, [](const view::Attention& item) {
+    return item.subject != view::Attention::Subject::kModel;
+  });
+  Step finding = from_attention("requests", items, view::kRequestTrouble);
+  if (!finding) return finding;
+  finding->verdict = Verdict::kWarning;
+  finding->remedy.inspect = {scene.commands.plugin({"top"})};
+  return finding;
+}
+
 constexpr std::array kChain = {model_link,      operator_link,  deletion_link, spec_link,
                                base_model_link, pods_link,      sickness_link, worker_api_link,
                                gateway_link,    placement_link, source_link,   adapter_link,
-                               rollout_link,    canary_link};
+                               rollout_link,    canary_link,    requests_link};
 
 void follow_chain(const Scene& scene, Report& report) {
   // Pods that the user may not read are not known to be down.

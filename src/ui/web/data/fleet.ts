@@ -19,6 +19,7 @@ export interface Fleet {
   time: number;
   scope: Scope;
   connection: Connection;
+  seesRequests: boolean;
   notices: string[];
   bases: Base[];
   gateways: Gateway[];
@@ -35,6 +36,7 @@ export const emptyFleet: Fleet = {
   time: 0,
   scope: { server: "", namespace: "", version: "", plugin: "kubectl dynamo", clusterFlags: "" },
   connection: { state: "Loading", message: "" },
+  seesRequests: true,
   notices: [],
   bases: [],
   gateways: [],

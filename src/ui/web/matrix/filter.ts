@@ -13,9 +13,19 @@ export const STATES = {
   ready: { label: "Ready", matches: ({ health }) => health === "Ready" },
   canary: { label: "With a canary", matches: ({ canary }) => canary !== undefined },
   placed: { label: "On a worker", matches: ({ copies }) => copies.length > 0 },
+  unused: {
+    label: "Unused",
+    matches: ({ lora, watchedSince, lastUsed }) =>
+      lora && watchedSince !== undefined && lastUsed === undefined,
+  },
 } satisfies Record<string, { label: string; matches: (model: Model) => boolean }>;
 
-export const ORDERS = { state: "Problems first", name: "By name", requests: "Busiest first" };
+export const ORDERS = {
+  state: "Problems first",
+  name: "By name",
+  requests: "Busiest first",
+  idle: "Least recently used",
+};
 
 export interface Filter {
   /** Words, each of which must be in one of a model's names or its reason. */
@@ -78,6 +88,7 @@ export function select(
   const rate = (model: Model) => all.requests?.get(clientKey(model)) ?? 0;
   if (filter.order === "state") rows.sort((a, b) => RANKS[a.health] - RANKS[b.health]);
   if (filter.order === "requests") rows.sort((a, b) => rate(b) - rate(a));
+  if (filter.order === "idle") rows.sort((a, b) => (a.lastUsed ?? 0) - (b.lastUsed ?? 0));
   const rowPools = new Set(rows.map(poolOf));
   return { rows, columns: workers.filter((worker) => rowPools.has(poolOf(worker))) };
 }

@@ -64,6 +64,11 @@ interface RowProps {
   qualified: boolean;
 }
 
+function lastUse({ lastUsed, watchedSince }: Model): string {
+  if (lastUsed) return ` Last used ${new Date(lastUsed).toLocaleString()}.`;
+  return watchedSince ? ` Unused since at least ${new Date(watchedSince).toLocaleString()}.` : "";
+}
+
 export function Row({ model, index, columns, active, qualified }: RowProps) {
   const copies = useMemo(() => copiesByWorker(model), [model]);
   // Preact skips a tree that it has seen, so scrolling renders only the rows and cells that appear.
@@ -75,7 +80,7 @@ export function Row({ model, index, columns, active, qualified }: RowProps) {
           role="rowheader"
           aria-colindex={1}
           id={active === -1 ? ACTIVE_CELL_ID : undefined}
-          title={`${keyOf(model)}: ${model.summary}`}
+          title={`${keyOf(model)}: ${model.summary}${lastUse(model)}`}
         >
           <HealthIcon health={model.health} />
           <a class="clip" href={href.model(model)} tabIndex={-1}>

@@ -49,6 +49,14 @@ export function FactsCard({ model, details, now }: { model: Model; details: Mode
         <Fact name="Source">{details.source && <code>{details.source}</code>}</Fact>
         <Fact name="Digest">{details.digest && <code>{details.digest}</code>}</Fact>
         <Fact name="Revision">{details.revision && <code>{details.revision}</code>}</Fact>
+        <Fact name="Last used">
+          {model.lastUsed ? (
+            <Time time={model.lastUsed} now={now} />
+          ) : (
+            model.watchedSince && "Not while watched"
+          )}
+        </Fact>
+        <Fact name="Watched from">{model.watchedSince && <Time time={model.watchedSince} now={now} />}</Fact>
         <Fact name="Created">{details.created && <Time time={details.created} now={now} />}</Fact>
       </dl>
     </Card>

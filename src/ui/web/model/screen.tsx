@@ -11,6 +11,7 @@ import { EventsCard, HistoryCard } from "./past";
 import { ConditionsCard, EndpointsCard } from "./state";
 import { TrafficCard } from "./traffic";
 import { useDetails } from "./use_details";
+import { VersionsCard } from "./versions";
 
 interface Props {
   fleet: Fleet;
@@ -65,6 +66,7 @@ function Page({ fleet, client, model }: Props & { model: Model }) {
         <div class="with-sidebar">
           <div class="stack">
             <ConditionsCard details={details} now={now} />
+            {model.canary?.totals && <VersionsCard totals={model.canary.totals} now={now} />}
             {model.lora && <TrafficCard series={details.series} hasGateway={hasGateway} />}
             <EndpointsCard model={model} details={details} />
             <EventsCard details={details} now={now} />

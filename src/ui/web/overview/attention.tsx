@@ -7,15 +7,22 @@ import { type Fleet, keyOf, spansNamespaces } from "../data/fleet";
 import { href } from "../route";
 import { count } from "../text/format";
 
-const SUBJECTS = { Base: "base model", Gateway: "gateway", Worker: "worker", Model: "model" };
+const SUBJECTS = {
+  Operator: "operator",
+  Base: "base model",
+  Gateway: "gateway",
+  Worker: "worker",
+  Model: "model",
+};
 
 export function AttentionCard({ fleet, isLive }: { fleet: Fleet; isLive: boolean }) {
   const { items, total } = fleet.attention;
   if (total === 0) {
+    const calm = isLive ? "Nothing needs attention" : "Nothing needed attention at that time";
     return (
       <div class="card all-clear">
-        <Icon name="ok" tone={isLive ? "good" : "muted"} />
-        <h2>{isLive ? "Nothing needs attention" : "Nothing needed attention at that time"}</h2>
+        <Icon name="ok" tone={isLive && fleet.seesRequests ? "good" : "muted"} />
+        <h2>{fleet.seesRequests ? calm : "No problem was found, but requests could not be checked"}</h2>
       </div>
     );
   }
@@ -35,7 +42,11 @@ export function AttentionCard({ fleet, isLive }: { fleet: Fleet; isLive: boolean
         {(shown) => (
           <ul class="rows attention">
             {shown.map((item) => (
-              <Item key={`${item.subject} ${keyOf(item)}`} item={item} qualified={qualified} />
+              <Item
+                key={`${item.subject} ${keyOf(item)} ${item.command}`}
+                item={item}
+                qualified={qualified}
+              />
             ))}
           </ul>
         )}
@@ -50,6 +61,7 @@ function Item({ item, qualified }: { item: Attention; qualified: boolean }) {
     Worker: href.matrix({ worker: item.name }),
     Base: href.matrix({ base: item.name }),
     Gateway: undefined,
+    Operator: undefined,
   }[item.subject];
   const name = qualified ? keyOf(item) : item.name;
   return (

@@ -1,9 +1,10 @@
 // Base models with their workers, adapters and slots.
 import { Icon } from "../components/icon";
 import { Card, Meter, Paged, Table } from "../components/layout";
+import { Time } from "../components/time";
 import { type Fleet, keyOf } from "../data/fleet";
 import { href } from "../route";
-import { count } from "../text/format";
+import { count, NO_VALUE } from "../text/format";
 
 export function BasesCard({ fleet }: { fleet: Fleet }) {
   return (
@@ -12,7 +13,14 @@ export function BasesCard({ fleet }: { fleet: Fleet }) {
         {(shown) => (
           <Table
             label="Base models"
-            columns={["Name", "Namespace", "Workers ready", "Adapters ready", "Slots used"]}
+            columns={[
+              "Name",
+              "Namespace",
+              "Workers ready",
+              "Adapters ready",
+              "Adapters unused",
+              "Slots used",
+            ]}
           >
             {shown.map((base) => (
               <tr key={keyOf(base)}>
@@ -32,6 +40,20 @@ export function BasesCard({ fleet }: { fleet: Fleet }) {
                 </td>
                 <td>
                   <Ready ready={base.readyAdapters} all={base.adapters} />
+                </td>
+                <td>
+                  {base.watchedSince === undefined ? (
+                    NO_VALUE
+                  ) : (
+                    <>
+                      <a href={href.matrix({ base: base.name, state: "unused" })}>
+                        {count(base.unusedAdapters)} unused
+                      </a>{" "}
+                      <span class="muted">
+                        (watching began <Time time={base.watchedSince} now={fleet.time} />)
+                      </span>
+                    </>
+                  )}
                 </td>
                 <td>
                   <span class="inline">

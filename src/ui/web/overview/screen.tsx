@@ -3,6 +3,7 @@ import { NoModels } from "../components/no_models";
 import type { Fleet } from "../data/fleet";
 import { AttentionCard } from "./attention";
 import { BasesCard } from "./bases";
+import { LoadCard } from "./load";
 import { TenantsCard } from "./tenants";
 import { Totals } from "./totals";
 import { BusiestCard, TrafficCard } from "./traffic";
@@ -24,6 +25,7 @@ export function OverviewScreen({ fleet, isLive }: { fleet: Fleet; isLive: boolea
       ) : (
         <NoModels fleet={fleet} />
       )}
+      <LoadCard fleet={fleet} />
       <TenantsCard fleet={fleet} />
       {fleet.bases.length > 0 && <BasesCard fleet={fleet} />}
     </div>

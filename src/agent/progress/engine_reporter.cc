@@ -1,0 +1,60 @@
+// A viewer makes the agent read the engine's metrics, within the budget that all reads share.
+#include "agent/progress/engine_reporter.h"
+
+#include <algorithm>
+#include <cmath>
+
+namespace dynamod::agent {
+
+namespace {
+
+constexpr Duration kFreshReadingAge = std::chrono::seconds(1);
+constexpr Duration kReportedReadingAgeMax = std::chrono::seconds(15);
+constexpr Duration kReportReadLimit = std::chrono::milliseconds(500);
+
+void add_signals(const engine::EngineSignals& signals, telemetry::EngineReport& report) {
+  for (const auto& [number, rank] : signals.ranks) {
+    const std::size_t waiting = rank.waiting.value_or(0);
+    const std::size_t for_capacity = std::min(waiting, rank.waiting_for_capacity.value_or(waiting));
+    report.waiting += static_cast<std::uint32_t>(waiting);
+    report.without_batch_slot += static_cast<std::uint32_t>(waiting - for_capacity);
+  }
+  if (const std::optional<double> share = signals.cache_share())
+    report.kv_cache_percent = static_cast<std::uint32_t>(std::lround(100 * *share));
+}
+
+}  // namespace
+
+Async<http::Response> EngineReporter::handle(http::Request request) {
+  if (request.path() == worker::kLorasPath && request.headers.find(telemetry::kEngineReportHeader))
+    return list_with_report(std::move(request));
+  return services_.next.handle(std::move(request));
+}
+
+Async<http::Response> EngineReporter::list_with_report(http::Request request) {
+  engine::MetricsReader* metrics = services_.engine_metrics;
+  if (metrics != nullptr && services_.adapters.is_engine_up() && !metrics->recent(kFreshReadingAge))
+    (void)co_await metrics->read(engine::ReadPriority::kRoutine, kReportReadLimit);
+  CO_TRY(http::Response response, co_await services_.next.handle(std::move(request)));
+  response.headers.set(telemetry::kEngineReportHeader, telemetry::encode_engine_report(report()));
+  co_return response;
+}
+
+telemetry::EngineReport EngineReporter::report() const {
+  const Adapters& adapters = services_.adapters;
+  const bool has_run = adapters.healthy_at() != SteadyTime();
+  const bool refuses = adapters.health_cause() == engine::HealthCause::kNotListening;
+  telemetry::EngineReport report{.address = address_,
+                                 .is_down = !adapters.is_engine_up() &&
+                                            (has_run || (refuses && place_ == EnginePlace::kAtUrl)),
+                                 .refuses_connections = refuses};
+  if (services_.admission != nullptr)
+    report.without_batch_slot =
+        static_cast<std::uint32_t>(services_.admission->without_batch_slot());
+  if (services_.engine_metrics == nullptr) return report;
+  if (const auto reading = services_.engine_metrics->recent(kReportedReadingAgeMax))
+    add_signals(reading->signals, report);
+  return report;
+}
+
+}  // namespace dynamod::agent

@@ -1,0 +1,45 @@
+// How busy the workers of a base model are, and what they are short of. Pure.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string_view>
+
+#include "protocol/telemetry/activity.h"
+
+namespace dynamod::view {
+
+enum class Shortage : std::uint8_t { kNone, kWorkers, kBatchSlots, kHostSlots };
+
+// "None", "Workers", "BatchSlots" or "HostSlots".
+[[nodiscard]] std::string_view to_string(Shortage shortage);
+// One sentence: what is short, and what to change.
+[[nodiscard]] std::string_view shortage_text(Shortage shortage);
+
+// Summed over the ready workers.
+struct WorkerPressure {
+  std::uint64_t workers = 0;
+  std::uint64_t waiting_in_engines = 0;
+  std::uint64_t without_batch_slot = 0;
+  std::uint64_t kv_caches = 0;  // those whose use is known
+  std::uint64_t kv_cache_percent = 0;
+  std::uint64_t host_slots = 0;
+  std::uint64_t host_slots_taken = 0;  // also by loads
+  std::uint64_t downloads = 0;
+};
+
+struct Load {
+  std::uint64_t running = 0;
+  std::uint64_t waiting = 0;  // in gateways, agents and engines
+  // The mean before the engine, of the recent requests and of those that still wait.
+  double wait_seconds = 0;
+  std::optional<double> kv_cache = {};  // 0 to 1: the mean share that running requests use
+  Shortage shortage = Shortage::kNone;
+
+  friend bool operator==(const Load&, const Load&) = default;
+};
+
+// `recent` is of the base model and all its adapters.
+[[nodiscard]] Load load_of(const telemetry::RecentRequests& recent, const WorkerPressure& workers);
+
+}  // namespace dynamod::view

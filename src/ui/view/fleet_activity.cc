@@ -1,0 +1,158 @@
+// Reports are summed over the gateways of a namespace. Those of 0.2.0 have none, and count with the
+// rates of their metrics.
+#include "ui/view/fleet_activity.h"
+
+#include <algorithm>
+#include <cmath>
+#include <map>
+#include <set>
+#include <utility>
+
+#include "base/seconds.h"
+
+namespace dynamod::view {
+
+namespace {
+
+using telemetry::Measure;
+using telemetry::ModelActivity;
+using telemetry::RecentRequests;
+using Name = std::pair<std::string_view, std::string_view>;  // in a namespace
+
+struct BaseSums {
+  std::optional<WallTime> watched_since = {};  // absent if no gateway reports on it
+  RecentRequests recent = {};
+  WorkerPressure workers = {};
+  bool has_sick_worker = false;
+
+  [[nodiscard]] Engines engines() const {
+    const std::uint64_t at_engines = recent.measures[Measure::kRunning];
+    const bool is_stuck = has_sick_worker || 2 * workers.waiting_in_engines > at_engines;
+    return is_stuck ? Engines::kStuck : Engines::kWorking;
+  }
+};
+
+struct Sums {
+  std::map<Name, BaseSums> bases;
+  std::map<Name, ModelActivity> models;     // by the clients' name; without their own `name`
+  std::set<std::string_view> half_watched;  // namespaces with a gateway that gives no report
+};
+
+void add_model(const ModelActivity& model, ModelActivity& sum) {
+  sum.last_used = std::max(sum.last_used, model.last_used);
+  sum.recent += model.recent;
+  if (!model.comparison) return;
+  if (!sum.comparison) sum.comparison = {.since = model.comparison->since};
+  sum.comparison->since = std::min(sum.comparison->since, model.comparison->since);
+  sum.comparison->stable += model.comparison->stable;
+  sum.comparison->canary += model.comparison->canary;
+}
+
+// A replica that has started later may have replaced one, whose knowledge is lost.
+void add_report(const telemetry::Activity& activity, Gateway& gateway, Sums& sums) {
+  std::uint64_t named = 0;
+  for (const telemetry::BaseActivity& base : activity.bases) {
+    BaseSums& sum = sums.bases[{gateway.ns, base.name}];
+    sum.watched_since = std::max(sum.watched_since.value_or(activity.since), activity.since);
+    for (const ModelActivity& model : base.models) {
+      add_model(model, sums.models[{gateway.ns, model.name}]);
+      sum.recent += model.recent;
+      named += model.recent.total();
+    }
+  }
+  for (const ModelActivity& model : activity.unknown)
+    add_model(model, sums.models[{gateway.ns, model.name}]);
+  gateway.unnamed_errors = activity.unnamed.troubled() + activity.unnamed.rejected();
+  gateway.symptom = find_unnamed_symptom(activity.unnamed, named);
+}
+
+RecentRequests recent_of(const ModelTraffic& traffic) {
+  const auto count = [](double per_second) {
+    return static_cast<std::uint64_t>(
+        std::round(std::min(per_second, 1e9) * to_seconds(kRateWindow)));
+  };
+  const Rates canary = traffic.canary.value_or(Rates());
+  RecentRequests recent;
+  recent.measures[Measure::kArrived] = count(traffic.all.requests_per_second);
+  recent.ended[telemetry::Outcome::kWorkerError] = count(traffic.all.errors_per_second);
+  recent.measures[Measure::kCanaryEnded] = count(canary.requests_per_second);
+  recent.measures[Measure::kCanaryFailed] = count(canary.errors_per_second);
+  return recent;
+}
+
+void add_gateways(const Readings& readings, View& view, Sums& sums) {
+  std::set<std::string_view> reporting;
+  for (Gateway& gateway : view.gateways) {
+    const auto& activity = reading_of(readings, {gateway.ns, gateway.name}).activity;
+    if (activity) {
+      add_report(*activity, gateway, sums);
+      reporting.insert(gateway.ns);
+    } else if (gateway.is_ready) {
+      sums.half_watched.insert(gateway.ns);
+    }
+  }
+  if (!sums.half_watched.empty()) view.sees_requests = false;
+  if (!view.traffic) return;
+  for (const ModelTraffic& model : view.traffic->models) {
+    if (!reporting.contains(model.ns))
+      sums.models[{model.ns, model.model_name}].recent = recent_of(model);
+  }
+}
+
+void add_worker(const Worker& worker, const Reading& reading, BaseSums& sums) {
+  const bool is_silent = reading.state == Reading::State::kUnreachable;
+  if (!worker.sickness.empty() || (worker.is_ready && is_silent)) sums.has_sick_worker = true;
+  if (!worker.is_ready) return;
+  WorkerPressure& sum = sums.workers;
+  ++sum.workers;
+  if (const auto& engine = reading.engine) {
+    sum.waiting_in_engines += engine->waiting;
+    sum.without_batch_slot += engine->without_batch_slot;
+    sum.kv_caches += engine->kv_cache_percent ? 1U : 0U;
+    sum.kv_cache_percent += engine->kv_cache_percent.value_or(0);
+  }
+  if (!reading.list || worker.slots.host == 0) return;
+  const std::vector<ListedCopy>& loads = reading.list->demand_loads;
+  sum.host_slots += worker.slots.host;
+  sum.host_slots_taken +=
+      std::min<std::uint64_t>(worker.slots.host, worker.kept + worker.on_demand + loads.size());
+  sum.downloads += static_cast<std::uint64_t>(
+      std::ranges::count(loads, CopyState::kFetching, &ListedCopy::state));
+}
+
+void describe_use(const Sums& sums, const BaseSums& base, Model& model) {
+  if (!sums.half_watched.contains(model.ns)) model.watched_since = base.watched_since;
+  const auto found = sums.models.find({model.ns, model.is_lora ? model.model_name : model.base});
+  if (found == sums.models.end()) return;
+  const ModelActivity& activity = found->second;
+  // An earlier use was that of a deleted model with the same name.
+  if (activity.last_used > WallTime() && activity.last_used >= model.created.value_or(WallTime()))
+    model.last_used = activity.last_used;
+  if (model.canary) model.canary->comparison = activity.comparison;
+  if (model.is_lora) model.symptom = find_symptom(activity.recent, base.engines());
+  // Otherwise its status already says what is wrong.
+  if (!model.symptom || model.health <= Health::kDegraded || !model.serves) return;
+  model.health = Health::kDegraded;
+  model.reason = model.symptom->reason;
+  model.summary = model.symptom->summary;
+}
+
+}  // namespace
+
+void add_activity(const Readings& readings, View& view) {
+  Sums sums;
+  add_gateways(readings, view, sums);
+  for (const Worker& worker : view.workers) {
+    add_worker(worker, reading_of(readings, {worker.ns, worker.name}),
+               sums.bases[{worker.ns, worker.base}]);
+  }
+  for (Model& model : view.models) describe_use(sums, sums.bases[{model.ns, model.base}], model);
+  for (Base& base : view.bases) {
+    const BaseSums& sum = sums.bases[{base.ns, base.name}];
+    if (sum.watched_since) base.load = load_of(sum.recent, sum.workers);
+    if (const auto own = sums.models.find({base.ns, base.name}); own != sums.models.end())
+      base.symptom = find_symptom(own->second.recent, sum.engines());
+  }
+}
+
+}  // namespace dynamod::view

@@ -1,0 +1,113 @@
+// The symptom comes first, and a known cause follows as advice.
+#include "ui/view/symptom_items.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <map>
+#include <utility>
+
+#include <fmt/format.h>
+
+namespace dynamod::view {
+
+namespace {
+
+constexpr std::size_t kOwnItemsMax = 3;
+constexpr std::size_t kNamedModelsMax = 10;
+
+Attention symptom_item(const Symptom& symptom, Attention::Subject subject, const auto& row) {
+  return {
+      .severity = symptom.is_severe ? Attention::Severity::kError : Attention::Severity::kWarning,
+      .subject = subject,
+      .ns = row.ns,
+      .name = row.name,
+      .summary = symptom.summary,
+      .message = std::string(symptom.advice),
+      .reason = kRequestTrouble};
+}
+
+std::string top_command(const std::string& ns, const CommandStyle& style) {
+  return fmt::format("{} top -n {}{}", style.plugin_name, ns, style.cluster_flags);
+}
+
+// `model` is null for the base model's own requests.
+void add_next_step(const Base& base, const Model* model, const CommandStyle& style,
+                   Attention& item) {
+  const Shortage shortage = base.load ? base.load->shortage : Shortage::kNone;
+  const bool is_short = shortage != Shortage::kNone && base.ready_workers > 0;
+  if (is_short) item.message = fmt::format("{} {}", item.message, shortage_text(shortage));
+  item.command =
+      is_short || model == nullptr ? top_command(base.ns, style) : why_command(*model, style);
+}
+
+void add_base_items(const Base& base, std::vector<const Model*> models, const CommandStyle& style,
+                    std::vector<Attention>& items) {
+  if (base.symptom) {
+    items.push_back(symptom_item(*base.symptom, Attention::Subject::kBase, base));
+    add_next_step(base, nullptr, style, items.back());
+  }
+  const bool shares_item = models.size() > kOwnItemsMax;
+  std::ranges::sort(models, {}, [](const Model* model) {
+    return std::pair(!model->symptom || !model->symptom->is_severe, std::string_view(model->name));
+  });
+  for (const Model* model : models) {
+    DYN_ASSERT(model->symptom);
+    Attention& item =
+        items.emplace_back(symptom_item(*model->symptom, Attention::Subject::kModel, *model));
+    add_next_step(base, model, style, item);
+    if (!shares_item) continue;
+    item.subject = Attention::Subject::kBase;
+    item.name = base.name;
+    item.summary = fmt::format("Clients fail, give up or wait for {} of its adapters: {}.",
+                               models.size(), names_text(models));
+    item.message = fmt::format("{}: {} {}", model->name, model->symptom->summary, item.message);
+    return;
+  }
+}
+
+}  // namespace
+
+std::string why_command(const Model& model, const CommandStyle& style) {
+  return fmt::format("{} why {} -n {}{}", style.plugin_name, model.name, model.ns,
+                     style.cluster_flags);
+}
+
+std::string names_text(const std::vector<const Model*>& models) {
+  const std::size_t named = std::min(models.size(), kNamedModelsMax);
+  std::string text;
+  for (std::size_t index = 0; index < named; ++index) {
+    if (index > 0) text += index + 1 == models.size() ? " and " : ", ";
+    text += models[index]->name;
+  }
+  return named == models.size() ? text : fmt::format("{} and {} more", text, models.size() - named);
+}
+
+void add_symptom_items(const View& view, const CommandStyle& style, std::vector<Attention>& items) {
+  using Key = std::pair<std::string_view, std::string_view>;
+  std::map<Key, Attention*> explained;
+  for (Attention& item : items) {
+    if (item.subject == Attention::Subject::kModel) explained[{item.ns, item.name}] = &item;
+  }
+  std::map<Key, std::vector<const Model*>> by_base;
+  for (const Model& model : view.models) {
+    if (!model.symptom) continue;
+    const auto known = explained.find({model.ns, model.name});
+    if (known == explained.end()) {
+      by_base[{model.ns, model.base}].push_back(&model);
+      continue;
+    }
+    Attention& item = *known->second;
+    item.summary = fmt::format("{} {}", model.symptom->summary, item.summary);
+    item.reason = kRequestTrouble;
+    if (model.symptom->is_severe) item.severity = Attention::Severity::kError;
+  }
+  for (const Base& base : view.bases)
+    add_base_items(base, std::move(by_base[{base.ns, base.name}]), style, items);
+  for (const Gateway& gateway : view.gateways) {
+    if (!gateway.symptom) continue;
+    items.push_back(symptom_item(*gateway.symptom, Attention::Subject::kGateway, gateway));
+    items.back().command = top_command(gateway.ns, style);
+  }
+}
+
+}  // namespace dynamod::view

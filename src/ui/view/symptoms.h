@@ -1,0 +1,39 @@
+// Whether clients suffer, judged by their requests alone and whatever the cause. Pure.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "protocol/telemetry/activity.h"
+
+namespace dynamod::view {
+
+// The reasons of a model that has nothing but a symptom.
+inline constexpr std::string_view kRequestErrors = "RequestErrors";
+inline constexpr std::string_view kRequestsAbandoned = "RequestsAbandoned";
+inline constexpr std::string_view kRequestsWait = "RequestsWait";
+
+struct Symptom {
+  bool is_severe = false;  // most requests are affected, and not by their clients' mistakes
+  std::string_view reason = {};
+  std::string summary = {};      // one sentence, with the counts
+  std::string_view advice = {};  // what the most frequent result usually means
+
+  friend bool operator==(const Symptom&, const Symptom&) = default;
+};
+
+// A long answer that is not streamed looks like a hung one. Such requests count as waiting only
+// with kStuck: a worker is sick, or the engines hold back more requests than they run.
+enum class Engines : std::uint8_t { kWorking, kStuck };
+
+// For the requests of one model.
+[[nodiscard]] std::optional<Symptom> find_symptom(telemetry::RecentRequests recent,
+                                                  Engines engines);
+
+// For those of a gateway that ended without a model. It had `named` others.
+[[nodiscard]] std::optional<Symptom> find_unnamed_symptom(telemetry::RecentRequests unnamed,
+                                                          std::uint64_t named);
+
+}  // namespace dynamod::view

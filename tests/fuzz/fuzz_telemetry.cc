@@ -1,0 +1,42 @@
+// Any bytes as a trace's header, as the OTEL_* variables, and as the reports of a gateway and an
+// agent. What is read can be written and read again, and every view of it is finite.
+#include <cmath>
+#include <cstddef>
+#include <cstdint>
+#include <string_view>
+
+#include "protocol/inference/answers/finish_reader.h"
+#include "protocol/telemetry/agent_reports.h"
+#include "protocol/telemetry/otlp.h"
+#include "ui/view/capacity.h"
+#include "ui/view/symptoms.h"
+
+extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
+  using namespace dynamod;
+  using namespace dynamod::telemetry;
+  const std::string bytes(reinterpret_cast<const char*>(data), size);
+  if (const auto context = parse_traceparent(bytes))
+    DYN_ASSERT(parse_traceparent(context->header()) == context);
+  if (const auto report = parse_engine_report(bytes))
+    DYN_ASSERT(report->kv_cache_percent.value_or(0) <= 100);
+  const WaitMicroseconds waits = parse_waits(bytes);
+  DYN_ASSERT(parse_waits(encode_waits(waits)) == waits);
+  if (const auto activity = parse_activity(bytes)) {
+    DYN_ASSERT(parse_activity(encode_activity(*activity)) == activity);
+    (void)view::find_symptom(activity->unnamed, view::Engines::kStuck);
+    DYN_ASSERT(std::isfinite(view::load_of(activity->unnamed, {.workers = 1}).wait_seconds));
+  }
+  for (const char* name : {"OTEL_EXPORTER_OTLP_ENDPOINT", "OTEL_EXPORTER_OTLP_HEADERS",
+                           "OTEL_RESOURCE_ATTRIBUTES", "OTEL_BSP_SCHEDULE_DELAY"}) {
+    const Env env({{name, bytes}, {"OTEL_EXPORTER_OTLP_ENDPOINT", "http://collector"}});
+    const Result<TraceSettings> settings = read_trace_settings(env, "fuzz");
+    if (!settings) continue;
+    DYN_ASSERT(settings->interval > Duration::zero());
+    const Span span{.name = bytes};
+    DYN_ASSERT(decode_json(encode_spans({&span, 1}, settings->resource, OtlpEncoding::kJson)));
+  }
+  inference::FinishReader reader(inference::Operation::kChat);
+  reader.put(std::string_view(bytes).substr(0, size / 2));
+  reader.put(std::string_view(bytes).substr(size / 2));
+  return 0;
+}

@@ -4,7 +4,7 @@ SHELL := /bin/bash
 .DEFAULT_GOAL := help
 .PHONY: help help-all core test-core run run-kubernetes install package image image-root test test-all test-up test-kubernetes test-cluster test-packages \
   test-demo test-gateway test-dynamo test-oracles test-sources test-engines test-engine-rules test-clients test-openapi test-differential test-kill test-streams soak fuzz lint format \
-  test-browser test-monitoring test-monitoring-go test-standalone test-sim test-threads test-upgrade test-cluster-ipv6 test-cluster-users \
+  test-browser test-monitoring test-monitoring-go test-traces test-standalone test-sim test-threads test-upgrade test-cluster-ipv6 test-cluster-users \
   bench bench-apiserver bench-engines bench-fetch bench-gateway bench-placement clean configure-dev dev release release-for-tests \
   dist test-cluster-upgrade deb portable portable-root image-root-arm64 test-arm64 test-multinode test-kubernetes-lws
 MAKEFLAGS += --no-print-directory
@@ -87,7 +87,7 @@ test-core: configure-dev ## The same without the tests of src/local, the whole p
 
 test-all: ## Run every suite and lint, go on after a failure, and sum up (needs root, Go 1.26 and 8 GB of memory)
 	@SANITIZE=1 $(PYTHON) tools/run-suites lint test test-up test-browser test-kubernetes test-cluster test-streams test-clients test-differential \
-	  test-oracles test-kill test-openapi test-sources test-gateway test-dynamo test-monitoring test-monitoring-go test-engine-rules test-engines test-packages test-demo \
+	  test-oracles test-kill test-openapi test-sources test-gateway test-dynamo test-monitoring test-monitoring-go test-traces test-engine-rules test-engines test-packages test-demo \
 	  test-standalone test-threads test-upgrade test-sim test-cluster-ipv6 test-cluster-users test-cluster-upgrade test-multinode test-kubernetes-lws test-arm64
 
 SEEDS := 200
@@ -167,6 +167,9 @@ test-monitoring: release-for-tests ## Scrape the demo with Prometheus, test the 
 test-monitoring-go: release-for-tests ## Judge statuses with Flux's kstatus, and the chart's monitoring with its projects' schemas (Go 1.26 in PATH)
 	@tools/bootstrap monitoring
 	@tests/e2e/monitoring/run --go
+
+test-traces: release-for-tests ## Send traces to a real OpenTelemetry collector, also from vLLM (Go 1.26 in PATH, 6 GB of packages)
+	@tests/e2e/traces/run
 
 test-engines: release-for-tests ## Load adapters into vLLM, SGLang and a Dynamo worker on this machine's CPUs (9 GB of packages, 8 GB of memory)
 	@tests/e2e/engines/run

@@ -40,6 +40,13 @@ def answers(result: str, during: float) -> dict[str, str]:
     }
 
 
+def recent(**counts: int) -> dict[str, str]:
+    return {
+        f'dynamod_gateway_recent_requests{{{GATEWAY},model="m",kind="{kind}"}}': gauge("stale", count)
+        for kind, count in counts.items()
+    }
+
+
 def reconciles(errors: str) -> dict[str, str]:
     name = f'dynamo_operator_reconcile_total{{{OPERATOR},resource_type="DynamoModel",result='
     return {name + '"success"}': counter(0, 0), name + '"error"}': errors}
@@ -94,6 +101,16 @@ INCIDENTS = {
         version("canary", 100, 10) | version("stable", 0, 0),
         "10% of the requests for the canary of m in team fail.",
     ),
+    "clients give up or wait": (
+        "DynamodModelRequestsFail",
+        recent(all=100, abandoned=20, waited=20, failed=0),
+        "40% of the requests for m in team fail, are abandoned or wait too long.",
+    ),
+    "one model fails": (
+        "DynamodModelRequestsFail",
+        recent(all=100, failed=10),
+        "10% of the requests for m in team fail, are abandoned or wait too long.",
+    ),
     "workers fail": (
         "DynamodGatewayErrors",
         answers("worker_error", 25),
@@ -143,6 +160,7 @@ NOISE = {
     "both versions fail": ("DynamodCanaryFailing", version("canary", 10, 2) | version("stable", 100, 15)),
     "too few errors to judge": ("DynamodCanaryFailing", version("canary", 1, 0.5) | version("stable", 100, 0)),
     "clients' mistakes": ("DynamodGatewayErrors", answers("not_found", 100)),
+    "some users press stop": ("DynamodModelRequestsFail", recent(all=100, abandoned=15, failed=1)),
     "one gateway of two": ("DynamodGatewayDown", pods("up", GATEWAY, STAYS, DROPS)),
     "a short ejection": ("DynamodWorkerSick", pods("dynamod_gateway_sick_worker", SICK, gauge("stale", 1, BEGINS + 3))),
     "one worker of two": ("DynamodWorkersDown", pods("dynamod_agent_ready", AGENT, STAYS, DROPS)),

@@ -22,6 +22,7 @@ ClusterTest::ClusterTest(ClusterOptions options)
       models(environment, store),
       kubelets({environment, store, models}),
       traffic(environment, models, gateways),
+      status(environment, models, kubelets, gateways),
       api_port_(environment, kApiAddress, environment.api),
       operator_context_(environment, "operator") {
   environment.api.serve_builtin_types();
@@ -48,6 +49,7 @@ ClusterTest::ClusterTest(ClusterOptions options)
 }
 
 void ClusterTest::TearDown() {
+  environment.loop.await(status.stop());
   environment.loop.await(traffic.stop());
   for (const auto& gateway : gateways) environment.loop.await(gateway->stop());
   for (const auto& one : operators) one->kill();

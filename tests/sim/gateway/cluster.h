@@ -12,6 +12,7 @@
 
 #include "sim/gateway/dynamo_frontend.h"
 #include "sim/gateway/kubelets.h"
+#include "sim/gateway/status_check.h"
 #include "sim/gateway/traffic.h"
 #include "sim/seeds.h"
 #include "sim/sim_operator.h"
@@ -58,6 +59,7 @@ class ClusterTest : public ::testing::TestWithParam<std::uint64_t> {
   std::vector<std::unique_ptr<SimOperator>> operators;
   Gateways gateways;
   Traffic traffic;
+  StatusCheck status;
   std::size_t api_writes = 0;  // without those of Leases
 
  private:

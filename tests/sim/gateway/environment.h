@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <deque>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
@@ -27,6 +28,16 @@ inline constexpr unsigned kTokensPerSecond = 40;  // of each request, in every e
 struct Harm {
   int errors = 0;
   int deaths = 0;
+};
+
+// One request, as its client has seen it.
+struct SeenRequest {
+  std::string model;
+  std::string gateway;
+  SteadyTime begun;
+  std::optional<SteadyTime> ended = {};
+  bool was_answered = false;
+  bool is_long = false;  // it asks for an answer that takes many seconds
 };
 
 inline constexpr const char* kFrontendAddress = "frontend:8000";
@@ -57,6 +68,7 @@ class Environment {
   testing::SimNet net;
   std::map<std::string, Harm> harm;       // by x-request-id
   std::set<std::string> failing_weights;  // digests; engines answer their requests with 500
+  std::deque<SeenRequest> requests;
 
   [[nodiscard]] bool chance(unsigned percent) { return loop.rng().between(1, 100) <= percent; }
 
@@ -82,6 +94,28 @@ class Environment {
   Broadcast healed_;
   std::deque<std::string> lines_;
   std::vector<std::string> violations_;
+};
+
+// Adds a request to Environment::requests. It ends, unanswered by default, with this object.
+class RequestEntry {
+ public:
+  RequestEntry(Environment& environment, std::string model, std::string gateway)
+      : clock_(environment.loop),
+        seen_(environment.requests.emplace_back(std::move(model), std::move(gateway),
+                                                clock_.now())) {}
+
+  RequestEntry(const RequestEntry&) = delete;
+  RequestEntry& operator=(const RequestEntry&) = delete;
+
+  ~RequestEntry() { seen_.ended = clock_.now(); }
+
+  void note_long() { seen_.is_long = true; }
+
+  void note_answer() { seen_.was_answered = true; }
+
+ private:
+  const Clock& clock_;
+  SeenRequest& seen_;
 };
 
 // The log and the metrics of one process.

@@ -25,6 +25,9 @@ class GatewayProcess {
 
   [[nodiscard]] const http::MemoryBudget& memory() { return core_.shared().memory; }
 
+  // The handler of its metrics port.
+  [[nodiscard]] http::Handler& pages() { return core_; }
+
   [[nodiscard]] bool is_dead() const { return is_dead_; }
 
   [[nodiscard]] bool is_ready() { return !is_dead_ && core_.readiness().has_value(); }

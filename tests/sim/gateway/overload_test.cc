@@ -125,12 +125,16 @@ class OverloadSim : public ClusterTest {
         "/v1/completions",
         {{"x-api-key", client.tenant}, {"x-request-id", client.mark + std::to_string(++sent_)}},
         http::text_body(encode_json(body))};
-    const Url gateway = url_of(all[environment.below(all.size())]->address());
+    const GatewayProcess* chosen = all[environment.below(all.size())];
+    const Url gateway = url_of(chosen->address());
+    RequestEntry entry(environment, "all", chosen->name());
     const http::SendOptions options;
     CO_TRY(http::Response response,
            co_await environment.net.send(gateway, std::move(request), options));
     CO_TRY(const std::string text, co_await http::read_all(std::move(response.body), SIZE_MAX));
-    co_return response.status == 200 && text.contains("\"error\"") ? 500 : response.status;
+    if (response.status == 200 && text.contains("\"error\"")) co_return 500;
+    if (response.status == 200) entry.note_answer();
+    co_return response.status;
   }
 };
 

@@ -106,6 +106,8 @@ std::string defect_of(const Completion& completion, const Question& question,
 }  // namespace
 
 Async<std::string> Traffic::exchange(GatewayProcess* gateway, Question question) {
+  RequestEntry entry(environment_, question.model, gateway->name());
+  if (question.tokens > kLongAnswerTokens) entry.note_long();
   const SteadyTime known_since = gateway->informed_until();
   const std::string label =
       fmt::format("the request of {:.3f} for {} through {}",
@@ -143,6 +145,7 @@ Async<std::string> Traffic::exchange(GatewayProcess* gateway, Question question)
                                      response->headers.get(placement::kWorkerHeader)));
   }
   if (!transfer || completion.has_error) co_return failed("the answer broke off");
+  entry.note_answer();
   co_return weights;
 }
 

@@ -1,0 +1,147 @@
+"""One tree for each request, from the gateway through the agent to the engine."""
+
+import http.client
+import json
+import os
+import signal
+import urllib.request
+from concurrent.futures import ThreadPoolExecutor
+
+import pytest
+
+from collector import Collector
+from harness import engine_environment, tiny_model
+from harness.copying_fleet import CopyingFleet
+from harness.metadata import NO_METADATA
+from harness.mock_fleet import post
+from harness.paths import REPOSITORY
+from harness.ports import free_port
+from harness.process import Process
+from harness.up import WAIT_SECONDS, Up
+
+VLLM_START_SECONDS = 900
+
+
+@pytest.fixture
+def collector(tmp_path):
+    made = Collector(tmp_path)
+    yield made
+    made.process.kill()
+
+
+class TracedFleet(CopyingFleet):
+    def __init__(self, directory, endpoint):
+        self._endpoint = endpoint
+        super().__init__(directory, REPOSITORY / "examples/adapters/hello", workers=2)
+
+    def _graph(self):
+        graph = super()._graph()
+        graph["metadata"]["annotations"]["dynamod.dev/traces-endpoint"] = self._endpoint
+        graph["spec"]["env"] = [{"name": "OTEL_RESOURCE_ATTRIBUTES", "value": "zone=test"}]
+        return graph
+
+    def deny_next_download(self):
+        store, denied = self.store, []
+
+        class Denying(store.RequestHandlerClass):
+            def do_GET(self):
+                if denied:
+                    return super().do_GET()
+                denied.append(self.path)
+                return self._answer(403, b"<Error><Code>AccessDenied</Code></Error>")
+
+        store.RequestHandlerClass = Denying
+
+    def wait_until_listed(self, name):
+        def is_listed():
+            with urllib.request.urlopen(f"http://{self.gateway}:8000/v1/models") as answer:
+                return name in [model["id"] for model in json.load(answer)["data"]]
+
+        self.process.wait_until(is_listed, WAIT_SECONDS, f"{name} in the gateway")
+
+
+def test_a_cold_request_with_a_retry_is_one_tree(tmp_path, collector):
+    with TracedFleet(tmp_path, collector.url) as fleet:
+        fleet.declare("cold", "OnDemand")
+        fleet.wait_until_listed("cold")
+        fleet.deny_next_download()
+        answer = fleet.post("cold")
+        assert answer.status == 200
+        trace = answer.headers["x-request-id"]
+        collector.wait_for(trace, {"download", "agent (failed)"})
+
+    assert collector.tree(trace) == (
+        "POST /v1/chat/completions\n"
+        "  attempt (failed)\n"
+        "    agent (failed)\n"
+        "      download\n"
+        "  attempt\n"
+        "    agent\n"
+        "      download\n"
+        "      load\n"
+    )
+    request, *below = collector.spans(trace)
+    assert (request.service, {span.service for span in below}) == ("dynamod-gateway", {"dynamod-gateway", "dynamod-agent"})
+    assert (request["gen_ai.request.model"], request["dynamod.request_id"]) == ("cold", trace)
+    assert int(request["gen_ai.usage.output_tokens"]) == answer.json()["usage"]["completion_tokens"]
+    timing = dict(part.split(";dur=") for part in answer.headers["server-timing"].split(", "))
+    for phase in ("attempts", "download"):
+        assert request[f"dynamod.{phase}_ms"] == pytest.approx(float(timing[phase]), abs=0.06)
+    text = collector.file.read_text()
+    assert '"zone"' in text
+    assert "Who are you" not in text
+
+
+@pytest.mark.parametrize("fault", [signal.SIGSTOP, signal.SIGKILL])
+def test_a_hung_or_dead_collector_changes_no_answer(tmp_path, collector, fault):
+    with TracedFleet(tmp_path, collector.url) as fleet:
+        fleet.declare("one", "All")
+        fleet.wait_until_listed("one")
+        expected = fleet.post("one").json()["choices"]
+        os.kill(collector.process.pid, fault)
+
+        def has_given_up():
+            with ThreadPoolExecutor(32) as pool:
+                assert all(answer.json()["choices"] == expected for answer in pool.map(fleet.post, ["one"] * 32))
+            return "Spans are dropped" in fleet.kubectl("logs", "deployment/fleet-gateway")
+
+        fleet.process.wait_until(has_given_up, WAIT_SECONDS, "the warning")
+        assert has_given_up()
+
+
+@pytest.fixture
+def vllm(tmp_path, collector):
+    tiny_model.write_model(tmp_path / "model", only_words=True)
+    port = free_port()
+    flags = f"""--served-model-name=tiny --host=127.0.0.1 --port={port} --enable-lora --max-model-len=512
+        --dtype=float32 --enforce-eager --num-gpu-blocks-override=256
+        --otlp-traces-endpoint=grpc://127.0.0.1:{collector.grpc_port}"""
+    variables = engine_environment.CPU | {"VLLM_ALLOW_RUNTIME_LORA_UPDATING": "1"}
+    command = ["env", *map("=".join, variables.items()), engine_environment.ensure() / "vllm", "serve", tmp_path / "model"]
+    engine = Process("vllm", [*command, *flags.split()], tmp_path / "vllm.log")
+    try:
+        engine.wait_until(lambda: "startup complete" in engine.log.read_text(), VLLM_START_SECONDS, "its start")
+        yield f"http://127.0.0.1:{port}"
+    finally:
+        engine.kill()
+
+
+def test_serve_puts_the_span_of_vllm_below_the_agents(tmp_path, collector, vllm, monkeypatch):
+    tiny_model.write_adapter(tmp_path / "one", 1, 4)
+    variables = {"OTEL_EXPORTER_OTLP_ENDPOINT": collector.url, "OTEL_EXPORTER_OTLP_PROTOCOL": "http/json"}
+    for name, value in (variables | NO_METADATA | {"XDG_CACHE_HOME": str(tmp_path / "cache")}).items():
+        monkeypatch.setenv(name, value)
+    up = Up(tmp_path)
+    try:
+        done = up.dynamod("serve", f"--engine-url={vllm}", "one", "--detach", f"--data-dir={up.data}", f"--port={up.port}")
+        assert done.returncode == 0, done.stdout + done.stderr
+        body = {"model": "one", "prompt": " hello", "max_tokens": 4}
+        answer = post(http.client.HTTPConnection("127.0.0.1", up.port, timeout=WAIT_SECONDS), body, "/v1/completions")
+        assert answer.status == 200
+        trace = answer.headers["x-request-id"]
+        collector.wait_for(trace, {"llm_request"})
+        assert collector.tree(trace) == "POST /v1/completions\n  attempt\n    agent\n      llm_request\n"
+        [base] = json.loads(up.dynamod("kubectl", "status", "-o", "json").stdout)["baseModels"]
+        assert base["load"]["kvCacheShare"] == 0
+    finally:
+        up.dynamod("down", "--data-dir", up.data)

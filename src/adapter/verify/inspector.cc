@@ -10,7 +10,7 @@
 #include "adapter/verify/formats/python_json.h"
 #include "adapter/verify/inspect.h"
 #include "adapter/verify/weight_scan.h"
-#include "base/system/allocator.h"
+#include "base/memory/allocator.h"
 #include "protocol/lora/worker_text.h"
 
 namespace dynamod::adapter {

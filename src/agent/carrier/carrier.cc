@@ -348,7 +348,13 @@ Task<std::expected<Carrier::Turn, http::Response>> Carrier::take_turn(Call* call
 void Carrier::end_load_wait(const Call& call, const LeaseResult& lease) const {
   if (lease && lease->load() == LoadKind::kHit) return call.waits->cancel();
   if (lease) call.waits->note_download(lease->downloaded_at());
-  if (!lease && services_.leases.is_downloading(call.wanted.version))
+  using enum lora::EndpointReason;
+  const auto is_of_source = [](lora::EndpointReason reason) {
+    return reason == kSourceNotFound || reason == kSourceDenied || reason == kSourceUnavailable ||
+           reason == kSourceChanged;
+  };
+  if (!lease &&
+      (is_of_source(lease.error().reason) || services_.leases.is_downloading(call.wanted.version)))
     call.waits->note_download(services_.clock.now());
   call.waits->end();
 }

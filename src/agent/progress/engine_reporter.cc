@@ -16,6 +16,8 @@ void add_signals(const engine::EngineSignals& signals, telemetry::EngineReport& 
   for (const auto& [number, rank] : signals.ranks) {
     const std::size_t waiting = rank.waiting.value_or(0);
     const std::size_t for_capacity = std::min(waiting, rank.waiting_for_capacity.value_or(waiting));
+    if (rank.waiting)
+      report.running = report.running.value_or(0) + static_cast<std::uint32_t>(rank.running);
     report.waiting += static_cast<std::uint32_t>(waiting);
     report.without_batch_slot += static_cast<std::uint32_t>(waiting - for_capacity);
   }

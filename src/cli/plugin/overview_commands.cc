@@ -51,14 +51,15 @@ Async<> print_one_sample(Session& session, view::Subscription& views) {
     const auto view = co_await views.next();
     CO_CHECK(check_connection(*view));
     CO_CHECK(overview::check_gateways(*view, options));
+    if (!view->is_complete) continue;
+    if (!deadline) deadline = session.clock().now() + kSampleLimit;
+    const bool is_late = session.clock().now() >= *deadline;
+    if (!is_late && (!view->traffic || !view->has_all_traffic)) continue;
     if (view->traffic && session.wants_document()) {
       for (const std::string& notice : view->notices) Session::note("Note: " + notice);
       co_return session.print_document(overview::traffic_document(*view->traffic, view->bases));
     }
     if (view->traffic) co_return Session::print(overview::top_text(*view, options, kEveryRow));
-    if (!view->is_complete) continue;
-    if (!deadline) deadline = session.clock().now() + kSampleLimit;
-    if (session.clock().now() < *deadline) continue;
     // check_gateways() has found one.
     const view::Gateway& gateway =
         *std::ranges::find(view->gateways, false, &view::Gateway::is_forbidden);

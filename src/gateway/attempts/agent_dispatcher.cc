@@ -121,7 +121,7 @@ Async<Answer> AgentDispatcher::send(const Assignment& assignment, SteadyTime hol
   http::Request request = prepare(*worker, time_until(hold_end));
   if (assignment.is_loading()) add_load_hints(request.headers, exchange_.target, *worker);
   is_sent_ = false;
-  has_report_ = false;
+  reported_.reset();
   exchange_.record.begin_attempt(worker->pod.name, request.headers);
   return services_.upstream.call_worker(worker, std::move(request), this);
 }
@@ -129,18 +129,21 @@ Async<Answer> AgentDispatcher::send(const Assignment& assignment, SteadyTime hol
 // An agent reports nothing about a request that does not wait.
 void AgentDispatcher::on_sent() {
   is_sent_ = true;
-  if (!has_report_) exchange_.record.set_stage(placement::Stage::kAtEngine);
+  note_stage(reported_.value_or(placement::Stage::kAtEngine));
+}
+
+// An agent also holds a request whose body it is still reading.
+void AgentDispatcher::note_stage(placement::Stage stage) {
+  if (stage == placement::Stage::kHeld && is_sent_ && exchange_.target.model)
+    return exchange_.record.wait_for_load();
+  exchange_.record.set_stage(stage);
 }
 
 void AgentDispatcher::on_interim(const http::Headers& headers) {
   const std::optional<placement::Stage> stage = placement::read_stage_report(headers);
   if (!stage) return;
-  has_report_ = true;
-  if (stage == placement::Stage::kHeld) {
-    exchange_.record.wait_for_load();
-  } else {
-    exchange_.record.set_stage(*stage);
-  }
+  reported_ = stage;
+  note_stage(*stage);
   if (!is_sent_ || stage == placement::Stage::kHeld) return;
   exchange_.drop_body_above(stage == placement::Stage::kQueued ? kQueuedBodyPressureMax
                                                                : http::kSpareBodyPressureMax);

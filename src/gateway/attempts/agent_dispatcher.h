@@ -19,12 +19,13 @@ class AgentDispatcher final : public Dispatcher {
   void on_sent() override;
 
   void on_interim(const http::Headers& headers) override;
+  void note_stage(placement::Stage stage);
   [[nodiscard]] Async<Answer> send(const Assignment& assignment, SteadyTime hold_end);
   [[nodiscard]] http::Request prepare(const Worker& worker, Duration hold) const;
   [[nodiscard]] Attempt interpret(Answer answer, SteadyTime hold_end) const;
 
-  bool is_sent_ = false;     // in the current call
-  bool has_report_ = false;  // of its stage
+  bool is_sent_ = false;                      // in the current call
+  std::optional<placement::Stage> reported_;  // of its stage
 };
 
 }  // namespace dynamod::gateway

@@ -2,6 +2,7 @@
 #include "gateway/records/activity_log.h"
 
 #include <algorithm>
+#include <tuple>
 #include <utility>
 
 #include "base/metric_text.h"
@@ -15,6 +16,7 @@ using telemetry::Outcome;
 
 constexpr std::int64_t kWindowPeriods = 6;
 constexpr std::size_t kUnknownNamesMax = 100;
+constexpr std::size_t kRefusedTenantsMax = 100;
 
 std::int64_t period_at(SteadyTime time) {
   return time.time_since_epoch() / (telemetry::kRecentWindow / kWindowPeriods);
@@ -24,7 +26,7 @@ std::uint64_t whole_milliseconds(Duration time) {
   return static_cast<std::uint64_t>(std::max(time, Duration()) / std::chrono::milliseconds(1));
 }
 
-bool is_waiting(ActivityLog::State state) {
+bool is_queueing(ActivityLog::State state) {
   return state == ActivityLog::State::kHeld || state == ActivityLog::State::kQueued;
 }
 
@@ -39,11 +41,11 @@ ActivityLog::Period& ActivityLog::current(Periods& periods, SteadyTime now) {
   return periods.emplace_back(number);
 }
 
-void ActivityLog::count_end(Periods& periods, Outcome outcome, SteadyTime now) {
+void ActivityLog::count_end(Periods& periods, Outcome outcome, SteadyTime arrived, SteadyTime now) {
   Period& period = current(periods, now);
   ++period.requests.ended[outcome];
   if (outcome == Outcome::kOk) return;
-  period.first_trouble = std::min(period.first_trouble, now);
+  period.first_trouble = std::min(period.first_trouble, arrived);
   period.last_trouble = std::max(period.last_trouble, now);
 }
 
@@ -69,7 +71,7 @@ void ActivityLog::begin(Request& request, const Target& target, SteadyTime now, 
   const std::string& base = target.base->name();
   const Canary* canary = target.model ? target.model->canary.get() : nullptr;
   request.arrived_ = now;
-  request.set_state(State::kHeld, now);
+  request.output_at_ = now;
   const std::scoped_lock lock(mutex_);
   Entry& entry = entries_[target.model ? target.model->name : base];
   if (entry.base != base) entry.base = base;
@@ -78,7 +80,7 @@ void ActivityLog::begin(Request& request, const Target& target, SteadyTime now, 
   ++current(entry.periods, now).requests.measures[Measure::kArrived];
   request.entry_ = &entry;
   open_.push_back(request);
-  if (canary == nullptr) return;
+  if (canary == nullptr) return entry.versions.reset();
   if (!entry.versions || entry.versions->stable != target.model->version ||
       entry.versions->canary != canary->model.version) {
     entry.versions = std::make_shared<Versions>(target.model->version, canary->model.version,
@@ -94,17 +96,20 @@ void ActivityLog::end_wait(const Request& request, const Waited& waited, SteadyT
   auto& measures = period.requests.measures;
   ++measures[Measure::kWaits];
   measures[Measure::kWaitMilliseconds] += whole_milliseconds(waited.before_engine);
+  const bool is_delayed = waited.without_download >= telemetry::kQueueDelay;
+  if (is_delayed) delays_[request.entry_->base].set(0);
   if (!waited.has_answer) return;
   if (waited.needed_load) ++measures[Measure::kLoaded];
   if (waited.until_first_token >= telemetry::kLongWait) {
     ++measures[Measure::kWaitedLong];
-  } else if (waited.before_engine >= telemetry::kQueueDelay) {
+  } else if (is_delayed) {
     ++period.delayed;
   }
 }
 
 void ActivityLog::count_version(const Request& request, bool is_canary,
-                                const telemetry::VersionTotals& totals, SteadyTime now) {
+                                const telemetry::VersionTotals& totals, Outcome outcome,
+                                SteadyTime now) {
   if (!request.is_compared()) return;
   const std::scoped_lock lock(mutex_);
   telemetry::Comparison& comparison = request.versions_->totals;
@@ -112,20 +117,42 @@ void ActivityLog::count_version(const Request& request, bool is_canary,
   if (!is_canary) return;
   auto& measures = current(request.entry_->periods, now).requests.measures;
   ++measures[Measure::kCanaryEnded];
-  measures[Measure::kCanaryFailed] += totals[telemetry::Total::kErrors];
+  if (telemetry::is_service_error(outcome)) ++measures[Measure::kCanaryFailed];
 }
 
-void ActivityLog::end(Request& request, const std::string& name, Outcome outcome, SteadyTime now,
+void ActivityLog::count_for_tenant(Names names, Outcome outcome, SteadyTime arrived,
+                                   SteadyTime now) {
+  const bool is_refused =
+      names.model.empty() && (outcome == Outcome::kLimited || outcome == Outcome::kBusy);
+  if (is_refused && !names.tenant.empty() && tenants_.size() < kRefusedTenantsMax)
+    tenants_.try_emplace(names.tenant);
+  const auto found = tenants_.find(names.tenant);
+  if (found == tenants_.end()) return;
+  RefusedTenant& tenant = found->second;
+  count_end(tenant.periods, outcome, arrived, now);
+  if (is_refused) tenant.refused_at = now;
+  if (outcome != Outcome::kOk) return;
+  tenant.last_model = names.model;
+  tenant.answered_at = std::max(tenant.answered_at, arrived);
+}
+
+void ActivityLog::end(Request& request, Names names, Outcome outcome, SteadyTime now,
                       WallTime wall) {
   const std::scoped_lock lock(mutex_);
   Entry* entry = std::exchange(request.entry_, nullptr);
-  count_end(entry != nullptr ? entry->periods : unnamed_, outcome, now);
+  count_for_tenant(names, outcome, entry != nullptr ? request.arrived_ : now, now);
   if (entry == nullptr) {
+    const std::string& name = names.model;
+    count_end(unnamed_, outcome, now, now);
     if (!name.empty() && (unknown_.size() < kUnknownNamesMax || unknown_.contains(name)))
-      count_end(unknown_[name], outcome, now);
+      count_end(unknown_[name], outcome, now, now);
     return;
   }
-  if (outcome == Outcome::kOk) answered_at_ = entry->answered_at = now;
+  count_end(entry->periods, outcome, request.arrived_, now);
+  if (outcome == Outcome::kOk) {
+    entry->answered_at = std::max(entry->answered_at, request.arrived_);
+    answered_at_ = std::max(answered_at_, request.arrived_);
+  }
   open_.erase(open_.iterator_to(request));
   --entry->open;
   entry->last_used = wall;
@@ -136,7 +163,7 @@ void ActivityLog::review(SteadyTime now) {
   for (auto& [base, seconds] : delays_) seconds <<= 1;
   for (const Request& request : open_) {
     if (now - request.arrived_ < telemetry::kQueueDelay) break;  // the later ones are younger
-    if (is_waiting(request.state_.load(std::memory_order_relaxed)))
+    if (is_queueing(request.state_.load(std::memory_order_relaxed)))
       delays_[request.entry_->base].set(0);
   }
   std::erase_if(delays_, [](const auto& base) { return base.second.none(); });
@@ -149,6 +176,9 @@ void ActivityLog::prune(const Router& router, SteadyTime now) {
     const auto is_over = [now](const Periods& periods) {
       return periods.empty() || periods.back().number < period_at(now) - kWindowPeriods;
     };
+    std::erase_if(tenants_, [now](const auto& named) {
+      return now - named.second.refused_at > telemetry::kRecentWindow;
+    });
     std::erase_if(unknown_, [&is_over](const auto& named) { return is_over(named.second); });
     for (auto& [name, entry] : entries_) {
       if (is_over(entry.periods)) entry.periods = Periods();
@@ -167,20 +197,21 @@ void ActivityLog::count_open(const Request& request, SteadyTime now, Period& cou
   auto& measures = counts.requests.measures;
   const State state = request.state_.load(std::memory_order_relaxed);
   const Duration age = now - request.arrived_;
-  if (state != State::kRunning && age >= telemetry::kLongWait) {
-    ++measures[Measure::kWaitedLong];
-  } else if (is_waiting(state) && age >= telemetry::kQueueDelay) {
-    ++counts.delayed;
-  }
-  if (is_waiting(state)) {
-    ++measures[state == State::kHeld ? Measure::kHeld : Measure::kQueued];
+  if (is_queueing(state) || state == State::kLoading) {
+    ++measures[state == State::kQueued ? Measure::kQueued : Measure::kHeld];
     ++measures[Measure::kWaits];
     measures[Measure::kWaitMilliseconds] += whole_milliseconds(age);
+    if (age >= telemetry::kLongWait) {
+      ++measures[Measure::kWaitedLong];
+    } else if (is_queueing(state) && age >= telemetry::kQueueDelay) {
+      ++counts.delayed;
+    }
     return;
   }
   ++measures[Measure::kRunning];
-  const Duration silence = now - request.changed_at_.load(std::memory_order_relaxed);
-  if (state == State::kRunning && silence >= telemetry::kLongWait) ++measures[Measure::kSilent];
+  const Duration silence = now - request.output_at_.load(std::memory_order_relaxed);
+  if (silence < telemetry::kLongWait || state == State::kUnread) return;
+  ++measures[state == State::kAwaitingTokens ? Measure::kWaitedLong : Measure::kSilent];
 }
 
 bool ActivityLog::has_standing_queue(const std::string& base) const {
@@ -213,6 +244,9 @@ telemetry::Activity ActivityLog::report(const Router& router, Scope scope, Stead
       if (entry.versions) compared.emplace(name, *entry.versions);
     }
     activity.unnamed = sum(unnamed_, answered_at_, now).requests;
+    for (const auto& [name, tenant] : tenants_)
+      activity.tenants.push_back(
+          {name, tenant.last_model, sum(tenant.periods, tenant.answered_at, now).requests});
     for (const auto& [name, periods] : unknown_)
       activity.unknown.push_back(
           {.name = name, .recent = sum(periods, answered_at_, now).requests});
@@ -239,16 +273,17 @@ std::string trouble_metrics_text(const telemetry::Activity& activity) {
   std::vector<const telemetry::ModelActivity*> models;
   for (const telemetry::BaseActivity& base : activity.bases) {
     for (const telemetry::ModelActivity& model : base.models) {
-      if (model.recent.troubled() > 0) models.push_back(&model);
+      if (model.recent.total() > 0) models.push_back(&model);
     }
   }
   if (models.empty()) return "";
   std::ranges::sort(models, std::greater(), [](const auto* model) {
-    return std::pair(model->recent.troubled(), std::string_view(model->name));
+    return std::tuple(model->recent.troubled(), model->recent.total(),
+                      std::string_view(model->name));
   });
   models.resize(std::min(models.size(), kTroubledModelsMax));
   MetricText metric("dynamod_gateway_recent_requests", MetricType::Gauge,
-                    "Requests of the last 30 s, for the models whose clients have trouble.");
+                    "Requests of the last 30 s, and those of them that have had trouble.");
   for (const telemetry::ModelActivity* model : models) {
     const telemetry::RecentRequests& recent = model->recent;
     for (const auto& [kind, count] :
@@ -256,7 +291,7 @@ std::string trouble_metrics_text(const telemetry::Activity& activity) {
           std::pair("refused", recent.refused()),
           std::pair("abandoned", recent.ended[Outcome::kCancelled]),
           std::pair("waited", recent.measures[Measure::kWaitedLong])}) {
-      metric.add({{"model", model->name}, {"kind", kind}}, count);
+      if (count > 0) metric.add({{"model", model->name}, {"kind", kind}}, count);
     }
   }
   return metric.text();

@@ -135,6 +135,7 @@ TEST_F(ReportedActivity, ComparesBothVersionsSinceTheCanaryBegan) {
       encode_json(totals.stable.to_json()),
       R"({"requests":1,"answers":1,"firstTokenMicroseconds":100000,"outputTokens":10,"stop":1})");
   EXPECT_EQ(totals.canary[Total::kErrors], 1);
+  EXPECT_EQ(model().recent.measures[kCanaryFailed], 0);  // the mistake was the client's
   EXPECT_EQ(totals.canary[Total::kOutputTokens], 64);
   EXPECT_EQ(totals.canary[Total::kLength], 1);
 
@@ -142,6 +143,54 @@ TEST_F(ReportedActivity, ComparesBothVersionsSinceTheCanaryBegan) {
   EXPECT_FALSE(model().comparison);
   ask_version("stable", {});
   EXPECT_EQ(model().comparison.value().canary[Total::kRequests], 0);
+}
+
+TEST_F(ReportedActivity, TakesNoOlderRequestsSuccessForARecovery) {
+  agents_[0].replies = {{.delay = 3s}};
+  agents_[0].usual = {.status = 400};
+  start();
+  ClientCall& admitted = begin(chat("a"));
+  propagate();
+  send(chat("a"));
+  EXPECT_EQ(finish(admitted).status, 200);
+  EXPECT_EQ(model().recent.rejected(), 1);
+}
+
+TEST_F(ReportedActivity, SeesAQueueInWaitsForSlotsButNotInDownloads) {
+  start();
+  for (const std::string wait : {"download", "load"}) {
+    agents_[0].usual = {.headers = {{"x-dynamod-load", wait == "load" ? "disk" : "fetch"},
+                                    {"x-dynamod-waits", "{\"" + wait + "\":3000000}"}},
+                        .delay = 3s};
+    for (int count = 0; count < 60; ++count, loop.run_for(500ms)) begin(chat("a"));
+    EXPECT_EQ(model().recent.measures[kWaitedLong] > 0, wait == "load");
+  }
+}
+
+TEST_F(ReportedActivity, CountsAStreamThatHasStopped) {
+  agents_[0].usual = events({"data: {}\n\n"}, ScriptedBody::End::kHang);
+  start();
+  begin(post(R"({"model":"a","stream":true})"));
+  loop.run_for(14s);
+  EXPECT_EQ(model().recent.measures[kWaitedLong], 0);
+  loop.run_for(2s);
+  EXPECT_EQ(model().recent.measures[kWaitedLong], 1);
+}
+
+TEST_F(ReportedActivity, CountsRefusalsBeforeTheBodyForTheirTenant) {
+  start();
+  ASSERT_TRUE(gateway_->shared().keys.replace(
+      "version: 1\ntenants: [{name: small, keys: [k], limits: {requestsPerMinute: 6}}]"));
+  for (int count = 0; count < 60; ++count, loop.run_for(500ms)) {
+    http::Request request = chat("a");
+    request.headers.add("x-api-key", "k");
+    send(std::move(request));
+  }
+  const telemetry::TenantActivity tenant = report().tenants.at(0);
+  EXPECT_EQ(tenant.name + " " + tenant.last_model, "small a");
+  EXPECT_GT(tenant.recent.rejected(), 45);
+  loop.run_for(1min);
+  EXPECT_TRUE(report().tenants.empty());
 }
 
 }  // namespace

@@ -96,9 +96,7 @@ void describe_span(telemetry::OpenSpan& span, const RequestSummary& summary) {
     span.set(fmt::format("{}{}_ms", attribute::kOwnPrefix, kPhaseNames[index]),
              1000 * to_seconds(summary.phases.times[index]));
   }
-  telemetry::RecentRequests alone;
-  alone.ended[summary.outcome] = 1;
-  if (alone.failed() + alone.refused() > 0) span.fail(result_word(summary));
+  if (is_service_error(summary.outcome)) span.fail(result_word(summary));
 }
 
 }  // namespace dynamod::gateway

@@ -34,6 +34,7 @@ class AnswerBody final : public http::PouringBody {
 
   Async<bool> pour(http::Taker take) override {
     reader_wait_.end();
+    if (exchange_) exchange_->record.note_output();
     CO_TRY(http::Flow flow, hand_over(take));
     if (flow == http::Flow::kGoOn && phase_ == Phase::kOpen) {
       http::Taker relay = [this, &take](std::string_view bytes) {
@@ -76,6 +77,7 @@ class AnswerBody final : public http::PouringBody {
 
   // Returns what pour() does then.
   bool pause() {
+    if (exchange_) exchange_->record.note_pause();
     if (exchange_ && exchange_->ticket)
       reader_wait_.begin([this] { exchange_->ticket->release(exchange_->record.output_tokens()); });
     return false;

@@ -148,12 +148,13 @@ RequestRecord::~RequestRecord() {
     const auto first_byte = has_begun_well_ ? std::optional(first_byte_) : std::nullopt;
     charge_->finish({has_failed, usage, first_byte, has_given_up, queued_}, now);
   }
-  if (outcome_ != Outcome::kLimited) count_version(has_failed, usage, now);
+  if (outcome_ != Outcome::kLimited) count_version(outcome_, usage, now);
   if (route_ != nullptr) {
     Outcome seen = outcome_ == Outcome::kCancelled && !has_given_up ? Outcome::kOk : outcome_;
     // The client has made no mistake: the model exists.
     if (seen == Outcome::kNotFound && is_unaccepted_) seen = Outcome::kUnavailable;
-    shared_.activity.end(activity_, labels_.model, seen, now, context_.clock.wall());
+    shared_.activity.end(activity_, {labels_.model, labels_.tenant}, seen, now,
+                         context_.clock.wall());
   }
   describe(usage, now);
 }
@@ -161,26 +162,32 @@ RequestRecord::~RequestRecord() {
 bool RequestRecord::end_wait(const PhaseTimes& phases, bool needed_load, SteadyTime now) {
   const Duration waited = phases.waited();
   const Duration until_first_token = waited + phases[RequestPhase::kFirstToken];
-  shared_.activity.end_wait(activity_, {waited, until_first_token, has_begun_well_, needed_load},
-                            now);
+  // Without the agent's measurement, a download is a part of the load.
+  const Duration download = phases[RequestPhase::kDownload];
+  const bool hides_download = download == Duration::zero() && labels_.load != "disk";
+  const Duration without_download =
+      waited - (hides_download ? phases[RequestPhase::kLoad] : download);
+  shared_.activity.end_wait(
+      activity_, {waited, until_first_token, without_download, has_begun_well_, needed_load}, now);
   return until_first_token >= kSlowRequestWait;
 }
 
-void RequestRecord::count_version(bool has_failed, const inference::Usage& usage, SteadyTime now) {
+void RequestRecord::count_version(Outcome outcome, const inference::Usage& usage, SteadyTime now) {
   using enum telemetry::Total;
   if (!activity_.is_compared() || serving_ == Serving::kNone) return;
+  const bool has_failed = outcome != Outcome::kOk && outcome != Outcome::kCancelled;
   telemetry::VersionTotals totals;
   totals[kRequests] = 1;
   totals[kErrors] = has_failed ? 1 : 0;
   const auto finish = finish_ ? finish_->reason() : std::nullopt;
-  if (!has_failed && usage_ && (outcome_ == Outcome::kOk || finish)) {
+  if (!has_failed && usage_ && (outcome == Outcome::kOk || finish)) {
     totals[kAnswers] = 1;
     totals[kFirstTokenMicroseconds] =
         static_cast<std::uint64_t>((first_byte_ - lost_on_canary_) / std::chrono::microseconds(1));
     totals[kOutputTokens] = usage.output;
     if (finish) totals[finish_total(*finish)] = 1;
   }
-  shared_.activity.count_version(activity_, serving_ == Serving::kCanary, totals, now);
+  shared_.activity.count_version(activity_, serving_ == Serving::kCanary, totals, outcome, now);
 }
 
 void RequestRecord::describe(const inference::Usage& usage, SteadyTime now) {
@@ -241,7 +248,8 @@ std::optional<inference::ApiError> RequestRecord::join_queue() {
 }
 
 void RequestRecord::end_upload(bool is_stream) {
-  is_stream_ = is_stream;
+  // Ollama's lines of JSON are read like an answer that is not streamed.
+  is_stream_ = is_stream && route_->operation != inference::Operation::kOllama;
   timeline_.enter(RequestPhase::kWorker, context_.clock.now());
 }
 
@@ -266,8 +274,9 @@ void RequestRecord::enter(placement::Stage stage, RequestPhase phase) {
   queued_since_ = now;
   stage_ = stage;
   timeline_.enter(phase, now);
-  const std::array by_stage = {kHeld, kQueued, is_stream_ ? kBeforeFirstToken : kRunning};
-  activity_.set_state(by_stage.at(std::to_underlying(stage)), now);
+  const std::array by_stage = {phase == RequestPhase::kLoad ? kLoading : kHeld, kQueued,
+                               is_stream_ ? kAwaitingTokens : kGenerating};
+  activity_.set_state(by_stage.at(std::to_underlying(stage)));
 }
 
 void RequestRecord::begin_attempt(std::string_view worker, http::Headers& to_peer) {
@@ -323,7 +332,7 @@ void RequestRecord::fail_canary() {
     ++usage->errors;
   }
   const SteadyTime now = context_.clock.now();
-  count_version(true, {}, now);
+  count_version(Outcome::kWorkerError, {}, now);
   lost_on_canary_ = now - started_;
   serving_ = Serving::kStable;
 }
@@ -374,9 +383,14 @@ void RequestRecord::begin_answer(http::Response& response) {
   has_begun_ = true;
   is_slow_ = end_wait(phases, index > 0 && index < kLoadWords.size(), now);
   timeline_.enter(RequestPhase::kGeneration, now);
-  activity_.set_state(ActivityLog::State::kRunning, now);
+  note_pause();
   headers.set(kRequestIdHeader, trace_.id());
   headers.add("Server-Timing", phases.server_timing());
+}
+
+void RequestRecord::note_output() {
+  activity_.note_output(context_.clock.now());
+  activity_.set_state(ActivityLog::State::kAwaitingTokens);
 }
 
 void RequestRecord::count_usage(inference::UsageReader reader, const http::Headers& headers) {
@@ -386,7 +400,7 @@ void RequestRecord::count_usage(inference::UsageReader reader, const http::Heade
 }
 
 void RequestRecord::read_usage(std::string& piece) {
-  if (is_stream_) activity_.set_state(ActivityLog::State::kRunning, context_.clock.now());
+  note_output();
   if (finish_) finish_->put(piece);
   if (usage_) usage_->put(piece);
 }

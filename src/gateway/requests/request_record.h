@@ -108,6 +108,12 @@ class RequestRecord {
 
   [[nodiscard]] std::uint64_t output_tokens() const { return usage_ ? usage_->usage(0).output : 0; }
 
+  // The client reads no further for now.
+  void note_pause() { activity_.set_state(ActivityLog::State::kUnread); }
+
+  // The answer waits for its engine from now on.
+  void note_output();
+
   void note_error_event(int status) { answered_ = outcome_of(status, ""); }
 
   void end_answer() { outcome_ = answered_; }
@@ -133,7 +139,7 @@ class RequestRecord {
   [[nodiscard]] RequestPhase engine_phase() const;
   // Returns whether it has been long enough for a line in the log.
   [[nodiscard]] bool end_wait(const PhaseTimes& phases, bool needed_load, SteadyTime now);
-  void count_version(bool has_failed, const inference::Usage& usage, SteadyTime now);
+  void count_version(Outcome outcome, const inference::Usage& usage, SteadyTime now);
   void describe(const inference::Usage& usage, SteadyTime now);
 
   const Context& context_;

@@ -72,6 +72,12 @@ std::vector<ModelActivity> read_models(const json::array& array) {
 
 }  // namespace
 
+bool is_service_error(Outcome outcome) {
+  RecentRequests alone;
+  alone.ended[outcome] = 1;
+  return alone.failed() + alone.refused() > 0;
+}
+
 std::uint64_t RecentRequests::failed() const {
   return ended[Outcome::kLoadFailed] + ended[Outcome::kWorkerError] + ended[Outcome::kInterrupted];
 }
@@ -110,6 +116,12 @@ std::string encode_activity(const Activity& activity) {
                       {"since", unix_seconds(activity.since)},
                       {"unnamed", recent_json(activity.unnamed)}};
   object["unknown"] = models_json(activity.unknown);
+  json::array& tenants = make_array(object, "tenants");
+  for (const TenantActivity& tenant : activity.tenants) {
+    tenants.push_back(json::object{{"name", tenant.name},
+                                   {"lastModel", tenant.last_model},
+                                   {"recent", recent_json(tenant.recent)}});
+  }
   object["baseModels"] = std::move(bases);
   return encode_json(std::move(object));
 }
@@ -128,6 +140,13 @@ Result<Activity> parse_activity(std::string_view text) {
     BaseActivity& base = activity.bases.emplace_back();
     base.name = text_in(item.get_object(), "name");
     base.models = read_models(array_in(item.get_object(), "models"));
+  }
+  for (const json::value& item : array_in(*object, "tenants")) {
+    const json::object* tenant = item.if_object();
+    if (tenant == nullptr) continue;
+    activity.tenants.push_back({std::string(text_in(*tenant, "name")),
+                                std::string(text_in(*tenant, "lastModel")),
+                                read_recent(object_in(*tenant, "recent"))});
   }
   return activity;
 }

@@ -38,9 +38,12 @@ inline constexpr auto kOutcomeNames = std::to_array<std::string_view>(
     {"ok", "invalid", "unauthorized", "not_found", "busy", "unavailable", "load_failed",
      "worker_error", "interrupted", "cancelled", "limited"});
 
+// Whether the request has failed or was refused, and its client is not to blame.
+[[nodiscard]] bool is_service_error(Outcome outcome);
+
 // A report covers at least this time, and at most a sixth more.
 inline constexpr Duration kRecentWindow = std::chrono::seconds(30);
-// It leaves out errors and abandoned requests that came within this time, once a later request has
+// It leaves out errors and abandoned requests that came within this time, once a newer request has
 // succeeded. Such trouble is over, and comes with every start and restart.
 inline constexpr Duration kBriefTrouble = std::chrono::seconds(10);
 // A request has waited too long after this time, or after kQueueDelay in a standing queue. A queue
@@ -63,7 +66,7 @@ enum class Measure : std::uint8_t {
   kHeld,    // for a worker or a load
   kQueued,  // in a fair queue
   kRunning,
-  kSilent,  // running, without output for kLongWait, as a long answer without streaming also is
+  kSilent,  // running for kLongWait without streaming, so either long or hung
 };
 inline constexpr auto kMeasureNames = std::to_array<std::string_view>(
     {"arrived", "loaded", "canaryEnded", "canaryFailed", "waitedLong", "waits", "waitMilliseconds",
@@ -127,6 +130,15 @@ struct BaseActivity {
   friend bool operator==(const BaseActivity&, const BaseActivity&) = default;
 };
 
+// A tenant whose requests have ended before their model was read, as they do at its limits.
+struct TenantActivity {
+  std::string name = {};
+  std::string last_model = {};  // of a request that was let in; "" if none was
+  RecentRequests recent = {};   // all that have ended since the first of those
+
+  friend bool operator==(const TenantActivity&, const TenantActivity&) = default;
+};
+
 // Its times are whole seconds of the gateway's clock.
 struct Activity {
   WallTime since = {};                   // when the gateway started
@@ -134,6 +146,7 @@ struct Activity {
   RecentRequests unnamed = {};           // those that ended before they had a known model
   // Those of `unnamed` again, for up to 100 names that it does not serve, or not to that client.
   std::vector<ModelActivity> unknown = {};
+  std::vector<TenantActivity> tenants = {};  // up to 100
 
   friend bool operator==(const Activity&, const Activity&) = default;
 };

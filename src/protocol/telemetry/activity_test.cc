@@ -18,7 +18,8 @@ TEST(Activity, IsReadAsItWasWritten) {
   const Activity activity{.since = WallTime(1s),
                           .bases = {{"base", {busy, {"idle", WallTime(9s)}}}, {"unused"}},
                           .unnamed = busy.recent,
-                          .unknown = {{.name = "typo", .recent = busy.recent}}};
+                          .unknown = {{.name = "typo", .recent = busy.recent}},
+                          .tenants = {{"acme", "a", busy.recent}}};
   const std::string text = encode_activity(activity);
   EXPECT_EQ(parse_activity(text), activity);
   EXPECT_TRUE(text.contains(R"({"name":"idle","lastUsed":9})")) << text;
@@ -38,7 +39,7 @@ TEST(AgentReports, AreReadAsTheyWereWritten) {
   waits[Wait::kQueue] = 1500;
   EXPECT_EQ(parse_waits(encode_waits(waits)), waits);
   EXPECT_EQ(parse_waits("queue=3"), WaitMicroseconds());
-  const EngineReport report{"http://engine:8000", true, true, 4, 2, 0};
+  const EngineReport report{"http://engine:8000", true, true, 4, 2, 0, 9};
   EXPECT_EQ(parse_engine_report(encode_engine_report(report)), report);
   EXPECT_EQ(parse_engine_report("{}"), EngineReport());
   EXPECT_EQ(parse_engine_report(""), std::nullopt);

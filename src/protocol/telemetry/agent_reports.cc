@@ -40,6 +40,7 @@ std::string encode_engine_report(const EngineReport& report) {
                       {"waiting", report.waiting},
                       {"withoutBatchSlot", report.without_batch_slot}};
   if (report.kv_cache_percent) object["kvCachePercent"] = *report.kv_cache_percent;
+  if (report.running) object["running"] = *report.running;
   return encode_json(object);
 }
 
@@ -54,6 +55,7 @@ std::optional<EngineReport> parse_engine_report(std::string_view header) {
       .without_batch_slot = number_up_to(*object, "withoutBatchSlot", INT32_MAX)};
   if (object->contains("kvCachePercent"))
     report.kv_cache_percent = number_up_to(*object, "kvCachePercent", 100);
+  if (object->contains("running")) report.running = number_up_to(*object, "running", INT32_MAX);
   return report;
 }
 

@@ -35,6 +35,7 @@ struct EngineReport {
   std::uint32_t waiting = 0;             // in the engine's own queue
   std::uint32_t without_batch_slot = 0;  // there and in the agent's: they wait only for a slot
   std::optional<std::uint32_t> kv_cache_percent = {};
+  std::optional<std::uint32_t> running = {};  // absent if the engine does not say
 
   friend bool operator==(const EngineReport&, const EngineReport&) = default;
 };

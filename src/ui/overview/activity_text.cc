@@ -41,6 +41,18 @@ std::string keep_first(std::vector<Row>& rows, std::size_t count, const TextOpti
   return fmt::format("and {} more; -o wide lists all\n", hidden);
 }
 
+// A live screen would cut a long line.
+std::string wrapped(std::string_view line, const TextOptions& options) {
+  std::string text;
+  while (options.columns > 0 && line.size() >= options.columns) {
+    const std::size_t space = line.rfind(' ', options.columns - 1);
+    if (space == std::string_view::npos) break;
+    text.append(line.substr(0, space)) += '\n';
+    line.remove_prefix(space + 1);
+  }
+  return text.append(line) + '\n';
+}
+
 std::string qualified_name(const auto& row, const TextOptions& options) {
   return fitted_name(options.ns.empty() ? row.ns + "/" + row.name : row.name, options);
 }
@@ -144,8 +156,8 @@ std::string load_text(const view::View& view, const TextOptions& options) {
                      seconds_text(load.wait_seconds),
                      load.kv_cache ? fmt::format("{:.0f}%", 100 * *load.kv_cache) : "-"});
     if (load.shortage == view::Shortage::kNone) continue;
-    if (loads.size() > 1) sentences += ui::terminal_line(name) + ": ";
-    sentences.append(shortage_text(load.shortage)) += '\n';
+    const std::string start = loads.size() > 1 ? ui::terminal_line(name) + ": " : "";
+    sentences += wrapped(start + std::string(shortage_text(load.shortage)), options);
   }
   if (sentences.empty()) sentences.append(shortage_text(view::Shortage::kNone)) += '\n';
   return "\n" + ui::aligned_table(std::move(table)) + rest + sentences;
@@ -159,7 +171,7 @@ std::string symptoms_text(const view::View& view, const TextOptions& options) {
   }
   std::string text = keep_first(lines, kSymptomsShownMax, options);
   for (const std::string& line : lines | std::views::reverse)
-    text.insert(0, ui::terminal_line(line) + "\n");
+    text.insert(0, wrapped(ui::terminal_line(line), options));
   std::uint64_t unnamed = 0;
   for (const view::Gateway& gateway : view.gateways) unnamed += gateway.unnamed_errors;
   if (unnamed > 0) {

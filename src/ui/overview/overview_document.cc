@@ -224,7 +224,8 @@ std::string_view severity_word(const view::Attention& item) {
 }
 
 std::string_view subject_word(const view::Attention& item) {
-  constexpr std::array kSubjectWords = {"operator", "base model", "gateway", "worker", "model"};
+  constexpr std::array kSubjectWords = {"operator", "base model", "gateway",
+                                        "worker",   "model",      "tenant"};
   return kSubjectWords.at(std::to_underlying(item.subject));
 }
 

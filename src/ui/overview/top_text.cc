@@ -19,8 +19,9 @@ std::string latency_text(const std::optional<view::Quantiles>& quantiles,
 }
 
 std::string share_of_requests(double per_second, const view::Rates& rates) {
-  if (rates.requests_per_second <= 0) return "-";
-  return percent_text(std::min(1.0, per_second / rates.requests_per_second));
+  // A model's requests count when they begin, and their errors later.
+  const double requests = std::max(rates.requests_per_second, per_second);
+  return requests > 0 ? percent_text(per_second / requests) : "-";
 }
 
 std::string errors_text(const view::Rates& rates) {

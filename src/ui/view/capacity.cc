@@ -14,6 +14,7 @@ using telemetry::Measure;
 // A shorter mean wait is that of a fleet which is merely well used.
 constexpr double kNoticedWaitSeconds = 0.25;
 constexpr std::uint64_t kThrashingLoadsMin = 10;
+constexpr std::uint64_t kBusyBatchMin = 8;
 
 bool lacks_host_slots(const telemetry::RecentRequests& recent, const WorkerPressure& workers,
                       bool is_slow) {
@@ -28,30 +29,33 @@ bool lacks_host_slots(const telemetry::RecentRequests& recent, const WorkerPress
 Shortage shortage_of(const telemetry::RecentRequests& recent, const WorkerPressure& workers,
                      const Load& load) {
   const std::uint64_t held = recent.measures[Measure::kHeld];
-  if (workers.workers == 0)
-    return held + recent.refused() > 0 ? Shortage::kWorkers : Shortage::kNone;
+  if (workers.workers == 0) return Shortage::kReadyWorker;
   const bool is_slow = load.wait_seconds >= kNoticedWaitSeconds;
   const std::uint64_t queued = load.waiting - held;
   if (queued > held && (is_slow || workers.waiting_in_engines > load.running))
     return 2 * workers.without_batch_slot > queued ? Shortage::kBatchSlots : Shortage::kWorkers;
   if (lacks_host_slots(recent, workers, is_slow)) return Shortage::kHostSlots;
-  // A gateway that sheds load keeps the queue short.
+  // A gateway that sheds load keeps the queue short. It also sheds beside idle workers, if one
+  // answer takes longer than its client waits.
   const bool sheds = 20 * recent.ended[telemetry::Outcome::kBusy] > recent.total();
-  return sheds ? Shortage::kWorkers : Shortage::kNone;
+  const bool is_busy =
+      is_slow || load.waiting > 0 || load.running >= kBusyBatchMin * workers.workers;
+  return sheds && is_busy ? Shortage::kWorkers : Shortage::kNone;
 }
 
 }  // namespace
 
 std::string_view to_string(Shortage shortage) {
-  constexpr std::array kNames = {"None", "Workers", "BatchSlots", "HostSlots"};
+  constexpr std::array kNames = {"None", "Workers", "BatchSlots", "HostSlots", "ReadyWorker"};
   return kNames.at(std::to_underlying(shortage));
 }
 
 std::string_view shortage_text(Shortage shortage) {
   constexpr std::array kTexts = {
       "Nothing is short.", "Workers are short: add more.",
-      "Batch slots are short: raise the engines' --max-loras (SGLang: --max-loras-per-batch).",
-      "Host slots are short: raise the engines' --max-cpu-loras (SGLang: --max-loaded-loras)."};
+      "Batch slots are short: raise --max-loras (SGLang: --max-loras-per-batch).",
+      "Host slots are short: raise --max-cpu-loras (SGLang: --max-loaded-loras).",
+      "No worker is ready: start or repair one."};
   return kTexts.at(std::to_underlying(shortage));
 }
 

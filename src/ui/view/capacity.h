@@ -9,9 +9,9 @@
 
 namespace dynamod::view {
 
-enum class Shortage : std::uint8_t { kNone, kWorkers, kBatchSlots, kHostSlots };
+enum class Shortage : std::uint8_t { kNone, kWorkers, kBatchSlots, kHostSlots, kReadyWorker };
 
-// "None", "Workers", "BatchSlots" or "HostSlots".
+// "None", "Workers", "BatchSlots", "HostSlots" or "ReadyWorker".
 [[nodiscard]] std::string_view to_string(Shortage shortage);
 // One sentence: what is short, and what to change.
 [[nodiscard]] std::string_view shortage_text(Shortage shortage);

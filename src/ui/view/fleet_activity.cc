@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "base/seconds.h"
+#include "ui/view/model_health.h"
 
 namespace dynamod::view {
 
@@ -23,18 +24,27 @@ struct BaseSums {
   std::optional<WallTime> watched_since = {};  // absent if no gateway reports on it
   RecentRequests recent = {};
   WorkerPressure workers = {};
-  bool has_sick_worker = false;
+  std::set<std::string_view> sick = {};
+  std::uint64_t running_in_engines = 0;
+  bool has_silent_engine = false;  // a ready one that does not say what it runs
 
-  [[nodiscard]] Engines engines() const {
-    const std::uint64_t at_engines = recent.measures[Measure::kRunning];
-    const bool is_stuck = has_sick_worker || 2 * workers.waiting_in_engines > at_engines;
-    return is_stuck ? Engines::kStuck : Engines::kWorking;
+  // For requests that go to `sick_holders` sick workers of `holders`.
+  [[nodiscard]] Engines engines(std::size_t sick_holders, std::size_t holders) const {
+    const auto& sent = recent.measures;
+    const bool are_queued = 2 * workers.waiting_in_engines > sent[Measure::kRunning];
+    // Something before the engines has them, such as a frozen frontend.
+    const bool are_lost =
+        !has_silent_engine &&
+        2 * (running_in_engines + workers.waiting_in_engines) < sent[Measure::kSilent];
+    const bool are_on_sick = !sick.empty() && 4 * sick_holders >= holders;
+    return are_queued || are_lost || are_on_sick ? Engines::kStuck : Engines::kWorking;
   }
 };
 
 struct Sums {
   std::map<Name, BaseSums> bases;
-  std::map<Name, ModelActivity> models;     // by the clients' name; without their own `name`
+  std::map<Name, ModelActivity> models;  // by the clients' name; without their own `name`
+  std::map<Name, telemetry::TenantActivity> tenants;
   std::set<std::string_view> half_watched;  // namespaces with a gateway that gives no report
 };
 
@@ -62,6 +72,11 @@ void add_report(const telemetry::Activity& activity, Gateway& gateway, Sums& sum
   }
   for (const ModelActivity& model : activity.unknown)
     add_model(model, sums.models[{gateway.ns, model.name}]);
+  for (const telemetry::TenantActivity& tenant : activity.tenants) {
+    telemetry::TenantActivity& sum = sums.tenants[{gateway.ns, tenant.name}];
+    sum.recent += tenant.recent;
+    if (!tenant.last_model.empty()) sum.last_model = tenant.last_model;
+  }
   gateway.unnamed_errors = activity.unnamed.troubled() + activity.unnamed.rejected();
   gateway.symptom = find_unnamed_symptom(activity.unnamed, named);
 }
@@ -101,10 +116,13 @@ void add_gateways(const Readings& readings, View& view, Sums& sums) {
 
 void add_worker(const Worker& worker, const Reading& reading, BaseSums& sums) {
   const bool is_silent = reading.state == Reading::State::kUnreachable;
-  if (!worker.sickness.empty() || (worker.is_ready && is_silent)) sums.has_sick_worker = true;
+  if (!worker.sickness.empty() || (worker.is_ready && is_silent)) sums.sick.insert(worker.name);
+  // A worker that drains is not ready.
+  if (reading.engine) sums.running_in_engines += reading.engine->running.value_or(0);
   if (!worker.is_ready) return;
   WorkerPressure& sum = sums.workers;
   ++sum.workers;
+  if (!reading.engine || !reading.engine->running) sums.has_silent_engine = true;
   if (const auto& engine = reading.engine) {
     sum.waiting_in_engines += engine->waiting;
     sum.without_batch_slot += engine->without_batch_slot;
@@ -129,7 +147,10 @@ void describe_use(const Sums& sums, const BaseSums& base, Model& model) {
   if (activity.last_used > WallTime() && activity.last_used >= model.created.value_or(WallTime()))
     model.last_used = activity.last_used;
   if (model.canary) model.canary->comparison = activity.comparison;
-  if (model.is_lora) model.symptom = find_symptom(activity.recent, base.engines());
+  const auto sick_holders = static_cast<std::size_t>(std::ranges::count_if(
+      model.copies, [&base](const Copy& copy) { return base.sick.contains(copy.worker); }));
+  if (model.is_lora)
+    model.symptom = find_symptom(activity.recent, base.engines(sick_holders, model.copies.size()));
   // Otherwise its status already says what is wrong.
   if (!model.symptom || model.health <= Health::kDegraded || !model.serves) return;
   model.health = Health::kDegraded;
@@ -147,11 +168,17 @@ void add_activity(const Readings& readings, View& view) {
                sums.bases[{worker.ns, worker.base}]);
   }
   for (Model& model : view.models) describe_use(sums, sums.bases[{model.ns, model.base}], model);
+  for (const auto& [key, tenant] : sums.tenants) {
+    if (auto symptom = find_symptom(tenant.recent, Engines::kWorking)) {
+      view.tenants.push_back({std::string(key.first), message_text(key.second),
+                              message_text(tenant.last_model), *std::move(symptom)});
+    }
+  }
   for (Base& base : view.bases) {
     const BaseSums& sum = sums.bases[{base.ns, base.name}];
     if (sum.watched_since) base.load = load_of(sum.recent, sum.workers);
     if (const auto own = sums.models.find({base.ns, base.name}); own != sums.models.end())
-      base.symptom = find_symptom(own->second.recent, sum.engines());
+      base.symptom = find_symptom(own->second.recent, sum.engines(sum.sick.size(), base.workers));
   }
 }
 

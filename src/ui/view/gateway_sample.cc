@@ -192,8 +192,14 @@ std::optional<ModelTraffic> model_traffic(const std::string& ns, const Text& mod
   if (!overall && !versions) return std::nullopt;
   ModelTraffic traffic{.ns = ns, .model_name = model.str(), .all = overall ? *overall : *versions};
   if (versions) traffic.all.first_token = versions->first_token;
-  traffic.hit_rate = hit_rate_of(value_of(values, {model, Version::kAll, Kind::kMisses}),
-                                 traffic.all.requests_per_second - traffic.all.errors_per_second);
+  // A request that still waits is neither a hit nor a miss.
+  Buckets answers;
+  for (const Version version : {Version::kStable, Version::kCanary})
+    add_buckets(values, {model, version, Kind::kFirstToken}, answers);
+  traffic.hit_rate =
+      hit_rate_of(value_of(values, {model, Version::kAll, Kind::kMisses}),
+                  answers.empty() ? traffic.all.requests_per_second - traffic.all.errors_per_second
+                                  : answers.rbegin()->second);
   traffic.in_flight = value_of(values, {model, Version::kAll, Kind::kInFlight}).value_or(0);
   // An older gateway has no series by version.
   traffic.stable =

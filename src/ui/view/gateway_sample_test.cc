@@ -172,8 +172,10 @@ TEST(TrafficOf, CountsNoFailedRequestAsAHit) {
 TEST(TrafficOf, SplitsAModelByVersionAndListsTheBusiestFirst) {
   const auto samples = sampled({"", R"(
       @adapter_requests_total{model="old"} 2
-      @adapter_requests_total{model="x"} 20 @adapter_misses_total{model="x"} 5
+      @adapter_requests_total{model="x"} 20 @adapter_misses_total{model="x"} 4
       @version_requests_total{model="x",version="stable"} 16
+      @version_first_token_seconds_bucket{model="x",version="stable",le="2"} 14
+      @version_first_token_seconds_bucket{model="x",version="stable",le="+Inf"} 14
       @version_requests_total{model="x",version="canary"} 4
       @version_errors_total{model="x",version="canary"} 2
       @version_first_token_seconds_bucket{model="x",version="canary",le="2"} 2
@@ -182,8 +184,9 @@ TEST(TrafficOf, SplitsAModelByVersionAndListsTheBusiestFirst) {
   ASSERT_EQ(traffic.models.size(), 2);
   const ModelTraffic& x = traffic.models[0];
   EXPECT_EQ(x.all.requests_per_second, 20);
-  EXPECT_EQ(x.hit_rate, 0.75);
-  EXPECT_EQ(x.stable, Rates{.requests_per_second = 16});
+  EXPECT_EQ(x.hit_rate, 0.75);  // Of 16 answers: two requests failed and two still wait.
+  EXPECT_EQ(x.stable.requests_per_second, 16);
+  EXPECT_EQ(x.stable.errors_per_second, 0);
   EXPECT_EQ(x.canary.value().errors_per_second, 2);
   EXPECT_EQ(x.canary->first_token.value().p50, 1);
   EXPECT_EQ(traffic.models[1].stable.requests_per_second, 2);

@@ -296,6 +296,11 @@ View build_view(const Observation& observation, const Readings& readings) {
                              .problem = problem_of(*pod, reading),
                              .is_forbidden = reading.state == Reading::State::kForbidden});
   }
+  for (const Gateway& gateway : view.gateways) {
+    const Reading& reading = reading_of(readings, {gateway.ns, gateway.name});
+    const bool is_coming = reading.state == Reading::State::kNotAsked && gateway.is_ready;
+    if (is_coming || reading.samples.size() == 1) view.has_all_traffic = false;
+  }
   view.models = models_of(observation, view.workers, readings);
   count_kept_copies(view);
   view.bases = bases_of(view);

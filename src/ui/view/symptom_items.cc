@@ -34,7 +34,7 @@ std::string top_command(const std::string& ns, const CommandStyle& style) {
 void add_next_step(const Base& base, const Model* model, const CommandStyle& style,
                    Attention& item) {
   const Shortage shortage = base.load ? base.load->shortage : Shortage::kNone;
-  const bool is_short = shortage != Shortage::kNone && base.ready_workers > 0;
+  const bool is_short = shortage != Shortage::kNone && shortage != Shortage::kReadyWorker;
   if (is_short) item.message = fmt::format("{} {}", item.message, shortage_text(shortage));
   item.command =
       is_short || model == nullptr ? top_command(base.ns, style) : why_command(*model, style);
@@ -54,6 +54,7 @@ void add_base_items(const Base& base, std::vector<const Model*> models, const Co
     DYN_ASSERT(model->symptom);
     Attention& item =
         items.emplace_back(symptom_item(*model->symptom, Attention::Subject::kModel, *model));
+    if (!model->serves) item.message = model->summary;
     add_next_step(base, model, style, item);
     if (!shares_item) continue;
     item.subject = Attention::Subject::kBase;
@@ -103,6 +104,13 @@ void add_symptom_items(const View& view, const CommandStyle& style, std::vector<
   }
   for (const Base& base : view.bases)
     add_base_items(base, std::move(by_base[{base.ns, base.name}]), style, items);
+  for (const RefusedTenant& tenant : view.tenants) {
+    Attention& item =
+        items.emplace_back(symptom_item(tenant.symptom, Attention::Subject::kTenant, tenant));
+    if (!tenant.last_model.empty())
+      item.summary += fmt::format(" It last used {}.", tenant.last_model);
+    item.command = top_command(tenant.ns, style);
+  }
   for (const Gateway& gateway : view.gateways) {
     if (!gateway.symptom) continue;
     items.push_back(symptom_item(*gateway.symptom, Attention::Subject::kGateway, gateway));

@@ -25,7 +25,7 @@ struct Symptom {
 };
 
 // A long answer that is not streamed looks like a hung one. Such requests count as waiting only
-// with kStuck: a worker is sick, or the engines hold back more requests than they run.
+// with kStuck: their workers are sick, or the engines do not run most of what they were sent.
 enum class Engines : std::uint8_t { kWorking, kStuck };
 
 // For the requests of one model.

@@ -59,8 +59,8 @@ TEST(Capacity, NamesWhatIsShort) {
   const char* const held = R"("held":9,"waits":9,"waitMilliseconds":90000)";
   const WorkerPressure full{.workers = 1, .host_slots = 4, .host_slots_taken = 4};
   for (const Case& one : std::initializer_list<Case>{
-           {"", {}, kNone},
-           {held, {}, kWorkers},
+           {"", full, kNone},
+           {held, {}, kReadyWorker},
            {R"("running":900,"queued":3,"waits":900,"waitMilliseconds":9000)", full, kNone},
            {queue, full, kWorkers},
            {queue, {.workers = 1, .without_batch_slot = 40}, kBatchSlots},
@@ -69,7 +69,8 @@ TEST(Capacity, NamesWhatIsShort) {
            {R"("arrived":100,"loaded":60)", {.workers = 1, .host_slots = 99}, kNone},
            {held, full, kHostSlots},
            {held, {.workers = 1, .host_slots = 4, .host_slots_taken = 4, .downloads = 1}, kNone},
-           {R"("ended":{"ok":10,"busy":90})", full, kWorkers}}) {
+           {R"("running":1,"ended":{"cancelled":10,"busy":90})", full, kNone},
+           {R"("running":50,"ended":{"ok":10,"busy":90})", full, kWorkers}}) {
     EXPECT_EQ(load_of(recent(one.requests), one.workers).shortage, one.shortage) << one.requests;
   }
   EXPECT_EQ(
@@ -172,6 +173,39 @@ TEST_F(ReportedFleet, DistrustsStatusesWithoutAnOperator) {
   loop.await(checking.stop());
   EXPECT_EQ(view->attention.at(0).subject, Attention::Subject::kOperator);
   EXPECT_EQ(view->models.at(0).summary, "The workers that held it are gone.");
+}
+
+TEST_F(ReportedFleet, TellsLongAnswersFromRequestsThatNoEngineHas) {
+  report("g0", later, {{"a", later, recent(R"("running":9,"silent":9)")}});
+  for (const std::uint32_t running : {9U, 0U}) {
+    pods.answers["w0/v1/loras"] = [running](http::Request& /*request*/) {
+      http::Response response = http::text_response(200, R"({"loras":{}})");
+      response.headers.set(telemetry::kEngineReportHeader,
+                           telemetry::encode_engine_report({.running = running}));
+      return response;
+    };
+    EXPECT_EQ(look().attention.empty(), running > 0);
+  }
+}
+
+TEST_F(ReportedFleet, NamesATenantAtItsLimitAndItsModel) {
+  report("g0", later, {});
+  pods.answer("g0/activity",
+              telemetry::encode_activity(
+                  {.tenants = {{"small", "a", recent(R"("ended":{"ok":1,"limited":9})")}}}));
+  EXPECT_EQ(look().attention.at(0).summary,
+            "Of 10 recent requests, 9 were refused. It last used a.");
+}
+
+TEST_F(ReportedFleet, KnowsWhileTheTrafficLacksAGateway) {
+  report("g0", later, {});
+  const auto subscription = observer.subscribe();
+  loop.run_for(5s);
+  report("g1", later, {});
+  loop.run_for(500ms);
+  EXPECT_TRUE(observer.view()->traffic && !observer.view()->has_all_traffic);
+  loop.run_for(2s);
+  EXPECT_TRUE(observer.view()->has_all_traffic);
 }
 
 }  // namespace

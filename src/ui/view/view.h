@@ -146,6 +146,14 @@ struct Base {
   friend bool operator==(const Base&, const Base&) = default;
 };
 
+// A tenant whose requests are refused before a gateway has read their model.
+struct RefusedTenant {
+  std::string ns = {};
+  std::string name = {};
+  std::string last_model = {};  // the clients' name; "" if none of its requests was let in
+  Symptom symptom = {};
+};
+
 // How the commands of Attention reach the cluster that is shown.
 struct CommandStyle {
   std::string plugin_name = "kubectl dynamo";
@@ -160,7 +168,7 @@ inline constexpr std::string_view kRequestTrouble = "RequestTrouble";
 
 struct Attention {
   enum class Severity : std::uint8_t { kError, kWarning };
-  enum class Subject : std::uint8_t { kOperator, kBase, kGateway, kWorker, kModel };
+  enum class Subject : std::uint8_t { kOperator, kBase, kGateway, kWorker, kModel, kTenant };
 
   Severity severity = Severity::kError;
   Subject subject = Subject::kModel;
@@ -205,9 +213,11 @@ struct View {
   std::vector<Worker> workers = {};
   std::vector<Gateway> gateways = {};
   std::vector<Model> models = {};
+  std::vector<RefusedTenant> tenants = {};
   std::vector<Attention> attention = {};  // most urgent first; at most kAttentionMax
   std::size_t attention_total = 0;
   std::optional<Traffic> traffic = {};  // absent until a gateway has been sampled twice
+  bool has_all_traffic = true;          // false while it lacks a gateway that will be in it
 
   // Null if there is none.
   [[nodiscard]] const Model* find_model(std::string_view ns, std::string_view name) const;

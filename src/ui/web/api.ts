@@ -94,7 +94,7 @@ export interface Load {
   wait: number;
   /** 0 to 1. */
   kvCache?: number;
-  shortage: "None" | "Workers" | "BatchSlots" | "HostSlots";
+  shortage: "None" | "Workers" | "BatchSlots" | "HostSlots" | "ReadyWorker";
   /** The shortage as a sentence. */
   advice: string;
 }
@@ -200,7 +200,7 @@ export interface VersionTotals {
 
 export interface Attention {
   severity: "Error" | "Warning";
-  subject: "Operator" | "Base" | "Gateway" | "Worker" | "Model";
+  subject: "Operator" | "Base" | "Gateway" | "Worker" | "Model" | "Tenant";
   namespace: string;
   name: string;
   summary: string;

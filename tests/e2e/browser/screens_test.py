@@ -32,6 +32,7 @@ def test_the_overview_starts_with_what_needs_attention(page, dashboard, fleet):
     send_traffic_until(page, fleet, card(page, "Other models").get_by_role("cell", name=BASE), BASE)
     expect(card(page, "Other models")).not_to_contain_text("support")
     expect(page.get_by_text(re.compile(f"^{ABOVE_ZERO}.* in/s$"))).to_be_visible()
+    expect(card(page, "Load")).to_contain_text("Nothing is short.")
     check_appearance(page, "overview")
 
     attention.get_by_role("button", name="Copy").click()
@@ -44,6 +45,20 @@ def test_the_overview_starts_with_what_needs_attention(page, dashboard, fleet):
     expect(card(page, "Events")).to_contain_text("SourceNotFound: (see above)")
     expect(page.get_by_text(re.compile("Failed to .*s3://loras/missing"))).to_have_count(1)
     check_appearance(page, "model-failed")
+
+
+def test_unused_adapters_and_a_canarys_totals_are_one_click_away(page, dashboard, fleet):
+    dashboard.open(page)
+    fleet.chat("support")
+    card(page, "Base models").get_by_role("row").filter(has_text=BASE).get_by_role("link", name="unused").click()
+    expect(page.get_by_role("combobox", name="State")).to_have_value("unused")
+    expect(page.get_by_role("rowheader").first).to_be_visible()
+    expect(row(page, "support")).to_have_count(0)
+
+    dashboard.open(page, "models/dynamo-system/support")
+    expect(card(page, "Totals by version").get_by_role("row", name="Output tokens")).to_contain_text(re.compile(r"\d"))
+    expect(card(page, "Details")).to_contain_text("Last used")
+    check_appearance(page, "model-totals")
 
 
 def test_the_matrix_follows_a_download_a_request_and_a_deletion(page, dashboard, fleet):

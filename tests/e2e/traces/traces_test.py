@@ -133,7 +133,7 @@ def test_serve_puts_the_span_of_vllm_below_the_agents(tmp_path, collector, vllm,
         monkeypatch.setenv(name, value)
     up = Up(tmp_path)
     try:
-        done = up.dynamod("serve", f"--engine-url={vllm}", "one", "--detach", f"--data-dir={up.data}", f"--port={up.port}")
+        done = up.dynamod("serve", f"--engine-url={vllm}", tmp_path / "one", "--detach", f"--data-dir={up.data}", f"--port={up.port}")
         assert done.returncode == 0, done.stdout + done.stderr
         body = {"model": "one", "prompt": " hello", "max_tokens": 4}
         answer = post(http.client.HTTPConnection("127.0.0.1", up.port, timeout=WAIT_SECONDS), body, "/v1/completions")

@@ -13,6 +13,7 @@ const SUBJECTS = {
   Gateway: "gateway",
   Worker: "worker",
   Model: "model",
+  Tenant: "tenant",
 };
 
 export function AttentionCard({ fleet, isLive }: { fleet: Fleet; isLive: boolean }) {
@@ -62,6 +63,7 @@ function Item({ item, qualified }: { item: Attention; qualified: boolean }) {
     Base: href.matrix({ base: item.name }),
     Gateway: undefined,
     Operator: undefined,
+    Tenant: undefined,
   }[item.subject];
   const name = qualified ? keyOf(item) : item.name;
   return (

@@ -355,7 +355,7 @@ void Carrier::end_load_wait(const Call& call, const LeaseResult& lease) const {
   };
   if (!lease &&
       (is_of_source(lease.error().reason) || services_.leases.is_downloading(call.wanted.version)))
-    call.waits->note_download(services_.clock.now());
+    call.waits->relabel(telemetry::Wait::kDownload);
   call.waits->end();
 }
 

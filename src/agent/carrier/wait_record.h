@@ -26,6 +26,9 @@ class WaitRecord {
   void note_download(SteadyTime time);
   void end();
 
+  // The whole of the current wait has been for `wait`.
+  void relabel(telemetry::Wait wait) { wait_ = wait; }
+
   // It had no need to wait.
   void cancel() { wait_.reset(); }
 

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "base/async.h"
+#include "base/system/clock.h"
 #include "http/message.h"
 #include "protocol/lora/endpoint_reason.h"
 #include "protocol/lora/source_terms.h"

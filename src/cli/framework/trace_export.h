@@ -12,7 +12,7 @@ namespace dynamod::cli {
 
 // The variables may be meant for another program, such as the engine. So a setting that cannot be
 // used only turns traces off.
-[[nodiscard]] inline telemetry::TraceSettings trace_settings_or_warn(const Env& env, Log& log,
+[[nodiscard]] inline telemetry::TraceSettings trace_settings_or_warn(const Env& env, const Log& log,
                                                                      std::string_view service) {
   Result<telemetry::TraceSettings> settings = telemetry::read_trace_settings(env, service);
   if (!settings) log.warning("Traces are off", {{"error", settings.error().message}});

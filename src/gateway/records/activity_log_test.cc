@@ -97,7 +97,7 @@ TEST_F(ReportedActivity, TellsALongAnswerFromAStreamWithoutAToken) {
   agents_[0].usual.delay = 1min;
   start();
   begin(chat("a"));
-  ClientCall& stream = begin(post(R"({"model":"a","stream":true})"));
+  const ClientCall& stream = begin(post(R"({"model":"a","stream":true})"));
   loop.run_for(16s);
   EXPECT_EQ(model().recent.measures[kRunning], 2);
   EXPECT_EQ(model().recent.measures[kSilent], 1);

@@ -33,7 +33,7 @@ std::string_view operation_name(const inference::Route* route) {
 
 }  // namespace
 
-void log_request(Log& log, std::string_view message, const RequestSummary& summary,
+void log_request(const Log& log, std::string_view message, const RequestSummary& summary,
                  const telemetry::OpenSpan* span) {
   const inference::Usage& usage = summary.usage;
   using enum RequestPhase;

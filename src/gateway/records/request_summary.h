@@ -31,7 +31,7 @@ struct RequestSummary {
 };
 
 // `span` may be null.
-void log_request(Log& log, std::string_view message, const RequestSummary& summary,
+void log_request(const Log& log, std::string_view message, const RequestSummary& summary,
                  const telemetry::OpenSpan* span);
 void describe_span(telemetry::OpenSpan& span, const RequestSummary& summary);
 

@@ -23,7 +23,7 @@ std::unexpected<Error> bad_variable(const std::string& name, std::string_view pr
 }
 
 std::string exporter_variable(const Env& env, std::string_view setting) {
-  std::string own = fmt::format("OTEL_EXPORTER_OTLP_TRACES_{}", setting);
+  const std::string own = fmt::format("OTEL_EXPORTER_OTLP_TRACES_{}", setting);
   return env.get(own).empty() ? fmt::format("OTEL_EXPORTER_OTLP_{}", setting) : own;
 }
 
@@ -122,8 +122,8 @@ Result<TraceSettings> read_trace_settings(const Env& env, std::string_view servi
   resource.try_emplace("service.name", service);
   if (std::string name = env.get("OTEL_SERVICE_NAME"); !name.empty())
     resource["service.name"] = std::move(name);
-  if (std::string host = env.get("HOSTNAME"); !host.empty())
-    resource.try_emplace("service.instance.id", std::move(host));
+  if (const std::string host = env.get("HOSTNAME"); !host.empty())
+    resource.try_emplace("service.instance.id", host);
   settings.resource.assign(resource.begin(), resource.end());
   return settings;
 }

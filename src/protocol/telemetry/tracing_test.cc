@@ -1,6 +1,7 @@
 // The header, the variables, sampling and the export. tests/e2e/traces has a real collector.
 #include <gmock/gmock.h>
 
+#include "base/document/json.h"
 #include "http/handler.h"
 #include "protocol/telemetry/span_exporter.h"
 #include "testing/sim_loop.h"

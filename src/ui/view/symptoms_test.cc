@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 #include <gmock/gmock.h>
 
+#include "protocol/telemetry/agent_reports.h"
 #include "ui/view/cluster_fixture.h"
 
 namespace dynamod::view {

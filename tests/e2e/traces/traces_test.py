@@ -33,6 +33,16 @@ class TracedFleet(CopyingFleet):
     def __init__(self, directory, endpoint):
         self._endpoint = endpoint
         super().__init__(directory, REPOSITORY / "examples/adapters/hello", workers=2)
+        denials = self._denials = []
+
+        # Installed before the first connection, because agents keep theirs open.
+        class Denying(self.store.RequestHandlerClass):
+            def do_GET(self):
+                if denials:
+                    return self._answer(denials.pop(), b"<Error><Code>AccessDenied</Code></Error>")
+                return super().do_GET()
+
+        self.store.RequestHandlerClass = Denying
 
     def _graph(self):
         graph = super()._graph()
@@ -41,16 +51,7 @@ class TracedFleet(CopyingFleet):
         return graph
 
     def deny_next_download(self):
-        store, denied = self.store, []
-
-        class Denying(store.RequestHandlerClass):
-            def do_GET(self):
-                if denied:
-                    return super().do_GET()
-                denied.append(self.path)
-                return self._answer(403, b"<Error><Code>AccessDenied</Code></Error>")
-
-        store.RequestHandlerClass = Denying
+        self._denials.append(403)
 
     def wait_until_listed(self, name):
         def is_listed():

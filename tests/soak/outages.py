@@ -41,7 +41,9 @@ class Outages:
                 self.unnoticed.append(outage.__name__)
                 self._fleet.log("unnoticed", Counter(answers), view["attention"])
         self._fleet.kubectl("delete", "dynamomodel", NAME, "--wait=false")
-        self._fleet.wait(f"deletion of {NAME}", lambda: NAME not in self._fleet.kubectl("get", "dynamomodels", "-oname"))
+        self._fleet.wait(
+            f"deletion of {NAME}", lambda: NAME not in self._fleet.kubectl("get", "dynamomodels", "-oname")
+        )
 
     def broken_weights(self):
         store = self._fleet.store

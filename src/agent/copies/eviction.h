@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "agent/copies/resident.h"
+#include "protocol/placement/holdings.h"
 
 namespace dynamod::agent {
 
@@ -22,7 +23,7 @@ inline constexpr Duration kUnloadPatience = std::chrono::seconds(2);
 inline constexpr Duration kUnloadRetryPause = std::chrono::seconds(1);
 // Idle times after which a resident is unloaded although its slot is not needed.
 inline constexpr Duration kReleasedIdleMax = std::chrono::seconds(10);
-inline constexpr Duration kOldVersionIdleMax = std::chrono::minutes(1);
+using placement::kOldVersionIdleMax;
 // No request can load a superseded version again, so it keeps its slot until it has been idle for
 // this time.
 inline constexpr Duration kSupersededIdleMin = std::chrono::seconds(10);

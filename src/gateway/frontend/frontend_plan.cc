@@ -173,7 +173,9 @@ struct FrontendPlanner {
     plan.holders.push_back(base.unsent(pool, *route, clock));
     has_trial = route->visit.is_trial;
     if (route->is_loading || route->held == nullptr) return true;
-    plan.has_changed = plan.has_changed || route->held->changed_at > now - kVersionedLagLimit;
+    const SteadyTime changed_at =
+        std::max(route->held->changed_at, pool.fleet.unreported_unloads_at());
+    plan.has_changed = plan.has_changed || changed_at > now - kVersionedLagLimit;
     if (pool.workers[route->worker]->has_versioned_names && plan.digest.empty())
       plan.digest = content_on(*route->held, route->worker).str();
     for (const WorkerId id : take_use_reports(pool.fleet, *route->held, now))

@@ -96,6 +96,22 @@ TEST_F(VersionedNamesTest, ARequestWaitsUntilTheFrontendKnowsTheNameForBothRoles
   EXPECT_LT(send(chat("k")).took, seconds(1)) << "the copies are old, so it is overloaded";
 }
 
+TEST_F(VersionedNamesTest, ARequestOutlastsTheUnloadOfACopyThatARestartedAgentDoesNotReport) {
+  keep(agent_, '1');
+  ScriptedAgent& spare = add_worker();
+  keep(spare, '1');
+  spare.state.copies[0].is_kept = false;
+  start();
+  spare.state.epoch = "2";
+  spare.state.copies.clear();
+  loop.run_for(placement::kOldVersionIdleMax + seconds(5));
+  frontend_.replies = {status(400), status(400), status(400)};
+  EXPECT_EQ(send(chat("k")).status, 200);
+  loop.run_for(seconds(30));
+  frontend_.replies = {status(400), status(400), status(400)};
+  EXPECT_EQ(send(chat("k")).status, 400);
+}
+
 TEST_F(VersionedNamesTest, TheUseOfAReplacedCopyIsReported) {
   keep(agent_, '1');
   agent_.state.copies[0].is_kept = false;

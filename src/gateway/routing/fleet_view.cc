@@ -65,11 +65,16 @@ WorkerId FleetView::add_worker(std::string_view pod_uid) {
     return worker.phase == Phase::kRemoved && worker.own == 0;
   });
   const auto id = static_cast<WorkerId>(free - workers_.begin());
+  // A pod leaves the fleet while its agent restarts, and the epoch shows that when it returns.
+  const auto key = placement::rendezvous_key(pod_uid);
+  const auto former =
+      static_cast<WorkerId>(std::ranges::find(loads_, key, &WorkerLoad::key) - loads_.begin());
+  const std::string epoch = former < workers_.size() ? workers_[former].epoch : "";
   workers_.resize(std::max(workers_.size(), id + 1));
   loads_.resize(workers_.size());
   workers_[id] = {};
-  loads_[id] = {.key = placement::rendezvous_key(pod_uid),
-                .availability = Availability::kDisconnected};
+  workers_[id].epoch = epoch;
+  loads_[id] = {.key = key, .availability = Availability::kDisconnected};
   estimates_.reset(id);
   return id;
 }
@@ -98,6 +103,8 @@ Result<> FleetView::apply(WorkerId id, const placement::HoldingsUpdate& update, 
   WorkerState& worker = workers_[id];
   DYN_ASSERT(worker.phase != Phase::kRemoved);
   if (update.is_snapshot) {
+    if (!worker.epoch.empty() && update.epoch != worker.epoch)
+      unreported_unloads_at_ = now + placement::kOldVersionIdleMax;
     drop_copies(id);
     worker.phase = Phase::kConnected;
     worker.epoch = update.epoch;

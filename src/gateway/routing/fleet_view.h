@@ -101,6 +101,10 @@ class FleetView {
 
   [[nodiscard]] std::size_t usable_workers() const { return usable_workers_; }
 
+  // A restarted agent does not know whose the spare copies in its engine are, so it cannot report
+  // them. This is when it unloads them.
+  [[nodiscard]] SteadyTime unreported_unloads_at() const { return unreported_unloads_at_; }
+
   // Indexed by id.
   [[nodiscard]] std::span<const WorkerLoad> loads() const { return loads_; }
 
@@ -159,6 +163,7 @@ class FleetView {
   WorkEstimates estimates_{loads_};
   std::uint64_t last_ticket_ = 0;
   std::size_t usable_workers_ = 0;
+  SteadyTime unreported_unloads_at_ = SteadyTime::min();
 };
 
 }  // namespace dynamod::gateway

@@ -21,6 +21,8 @@ inline constexpr std::string_view kHoldingsPath = "/v1/holdings";
 inline constexpr Duration kHeartbeatInterval = std::chrono::seconds(2);
 // Changes of request counts alone are reported together, after this delay.
 inline constexpr Duration kCountsInterval = std::chrono::milliseconds(100);
+// An agent unloads a spare copy of an old or unknown version that has been idle for this long.
+inline constexpr Duration kOldVersionIdleMax = std::chrono::minutes(1);
 // A snapshot of 10,000 copies fits.
 inline constexpr std::size_t kUpdateSizeMax = std::size_t{8} << 20;
 

@@ -42,14 +42,18 @@ class Collector:
         self.file = directory / "spans.json"
         ports = {"http": self.http_port, "grpc": self.grpc_port}
         config = {
-            "receivers": {"otlp": {"protocols": {name: {"endpoint": f"127.0.0.1:{port}"} for name, port in ports.items()}}},
+            "receivers": {
+                "otlp": {"protocols": {name: {"endpoint": f"127.0.0.1:{port}"} for name, port in ports.items()}}
+            },
             "exporters": {"file": {"path": str(self.file), "flush_interval": "100ms"}},
             "service": {
                 "pipelines": {"traces": {"receivers": ["otlp"], "exporters": ["file"]}},
                 "telemetry": {"metrics": {"level": "none"}},
             },
         }
-        self.process = Process("collector", [_PROGRAM, f"--config=yaml:{json.dumps(config)}"], directory / "collector.log")
+        self.process = Process(
+            "collector", [_PROGRAM, f"--config=yaml:{json.dumps(config)}"], directory / "collector.log"
+        )
         self.process.wait_until(self._listens, WAIT_SECONDS, "its port")
 
     def spans(self, trace_id: str) -> list[Span]:

@@ -82,7 +82,10 @@ def test_a_cold_request_with_a_retry_is_one_tree(tmp_path, collector):
         "      load\n"
     )
     request, *below = collector.spans(trace)
-    assert (request.service, {span.service for span in below}) == ("dynamod-gateway", {"dynamod-gateway", "dynamod-agent"})
+    assert (request.service, {span.service for span in below}) == (
+        "dynamod-gateway",
+        {"dynamod-gateway", "dynamod-agent"},
+    )
     assert (request["gen_ai.request.model"], request["dynamod.request_id"]) == ("cold", trace)
     assert int(request["gen_ai.usage.output_tokens"]) == answer.json()["usage"]["completion_tokens"]
     timing = dict(part.split(";dur=") for part in answer.headers["server-timing"].split(", "))
@@ -118,7 +121,13 @@ def vllm(tmp_path, collector):
         --dtype=float32 --enforce-eager --num-gpu-blocks-override=256
         --otlp-traces-endpoint=grpc://127.0.0.1:{collector.grpc_port}"""
     variables = engine_environment.CPU | {"VLLM_ALLOW_RUNTIME_LORA_UPDATING": "1"}
-    command = ["env", *map("=".join, variables.items()), engine_environment.ensure() / "vllm", "serve", tmp_path / "model"]
+    command = [
+        "env",
+        *map("=".join, variables.items()),
+        engine_environment.ensure() / "vllm",
+        "serve",
+        tmp_path / "model",
+    ]
     engine = Process("vllm", [*command, *flags.split()], tmp_path / "vllm.log")
     try:
         engine.wait_until(lambda: "startup complete" in engine.log.read_text(), VLLM_START_SECONDS, "its start")
@@ -134,7 +143,9 @@ def test_serve_puts_the_span_of_vllm_below_the_agents(tmp_path, collector, vllm,
         monkeypatch.setenv(name, value)
     up = Up(tmp_path)
     try:
-        done = up.dynamod("serve", f"--engine-url={vllm}", tmp_path / "one", "--detach", f"--data-dir={up.data}", f"--port={up.port}")
+        done = up.dynamod(
+            "serve", f"--engine-url={vllm}", tmp_path / "one", "--detach", f"--data-dir={up.data}", f"--port={up.port}"
+        )
         assert done.returncode == 0, done.stdout + done.stderr
         body = {"model": "one", "prompt": " hello", "max_tokens": 4}
         answer = post(http.client.HTTPConnection("127.0.0.1", up.port, timeout=WAIT_SECONDS), body, "/v1/completions")

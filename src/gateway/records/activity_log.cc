@@ -291,7 +291,7 @@ std::string trouble_metrics_text(const telemetry::Activity& activity) {
           std::pair("refused", recent.refused()),
           std::pair("abandoned", recent.ended[Outcome::kCancelled]),
           std::pair("waited", recent.measures[Measure::kWaitedLong])}) {
-      if (count > 0) metric.add({{"model", model->name}, {"kind", kind}}, count);
+      metric.add({{"model", model->name}, {"kind", kind}}, count);
     }
   }
   return metric.text();

@@ -28,10 +28,10 @@ TEST(MemoryLimits, RequestsAreRefusedBeforeMemoryConnectionsOrFilesRunOut) {
 TEST(MemoryLimits, OfTheRenderedContainers) {
   const MemoryLimits gateway = memory_limits({gateway_memory_bytes(256 * kMebibyte)}, 0);
   EXPECT_EQ(gateway.total_bytes, 704 * kMebibyte);
-  EXPECT_EQ(gateway.requests, 22'528);
+  EXPECT_EQ(gateway.requests, 15'016);
   const MemoryLimits agent = memory_limits({kAgentMemoryBytes}, 0);
   EXPECT_EQ(agent.total_bytes, 320 * kMebibyte);
-  EXPECT_EQ(agent.requests, 10'240);
+  EXPECT_EQ(agent.requests, 6'824);
 }
 
 class MemoryBudgetTest : public ::testing::Test {

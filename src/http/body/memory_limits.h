@@ -9,7 +9,7 @@
 namespace dynamod::http {
 
 // What an open request costs beside its body: two connections, its coroutines and its headers.
-inline constexpr std::size_t kRequestBytes = std::size_t{32} << 10;
+inline constexpr std::size_t kRequestBytes = std::size_t{48} << 10;
 // OpenSSL and Asio keep six buffers for a connection.
 inline constexpr std::size_t kTlsRequestBytes = std::size_t{128} << 10;
 

@@ -170,7 +170,7 @@ def test_a_dry_run_needs_no_cluster_and_creates_nothing(plugin):
 def test_status_shows_workers_slots_and_models(plugin):
     text = plugin.dynamo("status", "-o", "wide").stdout
     assert re.search(rf"^{BASE} +2/2 +\d+/\d+ +\d+/64$", text, re.M)
-    assert re.search(rf"^acme-greeter +{BASE} +Ready +All +2 +- +(-|now|\d+s ago) +Acme/Greeter +sha256:", text, re.M)
+    assert re.search(rf"^acme-greeter +{BASE} +Ready +All +2 +- +unused +Acme/Greeter +sha256:", text, re.M)
     document = json.loads(plugin.dynamo("-A", "status", "-o", "json").stdout)
     workers = [worker for worker in document["workers"] if worker["namespace"] == NAMESPACE]
     assert [(worker["engine"], worker["slots"]) for worker in workers] == [("mock", 32)] * 2

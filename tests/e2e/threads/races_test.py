@@ -14,6 +14,7 @@ import pytest
 
 from harness.mock_fleet import BASE, WAIT_SECONDS, WORKERS, MockFleet
 from harness.paths import REPOSITORY
+from harness.ports import free_port
 from traffic import Traffic
 
 PROGRAM = Path(os.environ.get("DYNAMOD_TSAN_BINARY") or REPOSITORY / "build/tsan/src/cli/dynamod-core")
@@ -24,7 +25,9 @@ def program(tmp_path):
     """A script that runs the program with its reports in files, also in a pod. Any report fails the test."""
     script = tmp_path / "dynamod"
     options = shlex.quote(f"log_path={tmp_path}/report second_deadlock_stack=1")
-    script.write_text(f'#!/bin/sh\nTSAN_OPTIONS={options} exec {shlex.quote(str(PROGRAM))} "$@"\n')
+    # All threads make spans, for a collector that is down.
+    traces = f"OTEL_EXPORTER_OTLP_ENDPOINT=http://127.0.0.1:{free_port()} OTEL_TRACES_SAMPLER=always_on"
+    script.write_text(f'#!/bin/sh\n{traces} TSAN_OPTIONS={options} exec {shlex.quote(str(PROGRAM))} "$@"\n')
     script.chmod(0o755)
     yield script
     if reports := [path.read_text() for path in tmp_path.glob("report.*")]:

@@ -72,6 +72,7 @@ class Traffic:
                 connection.getresponse().close()
 
     def _read_state(self, _: dict) -> None:
-        for url in (f"{self._gateway.url}/v1/models", f"http://127.0.0.1:{self._gateway.metrics_port}/metrics"):
+        pages = f"http://127.0.0.1:{self._gateway.metrics_port}"
+        for url in (f"{self._gateway.url}/v1/models", f"{pages}/metrics", f"{pages}/activity"):
             with urllib.request.urlopen(url, timeout=WAIT_SECONDS) as response:
                 response.read()

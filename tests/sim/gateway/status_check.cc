@@ -27,6 +27,19 @@ Task<std::string> page_of(GatewayProcess* gateway, std::string path) {
   co_return *text;
 }
 
+std::string attention_in(const std::string& status) {
+  return status.substr(0, status.find("\n\n"));
+}
+
+// An item lists ten adapters. The others must stand out in the table of models.
+bool is_named(const std::string& status, const std::string& model) {
+  const std::string attention = attention_in(status);
+  if (attention.contains(" " + model)) return true;
+  const std::size_t start = status.find("\n" + model + " ");
+  if (!attention.contains(" more.") || start == std::string::npos) return false;
+  return !status.substr(start, status.find('\n', start + 1) - start).contains(" Ready ");
+}
+
 }  // namespace
 
 StatusCheck::StatusCheck(Environment& environment, const Models& models, const Kubelets& kubelets,
@@ -71,6 +84,10 @@ std::set<std::string> StatusCheck::suffering_models() {
 }
 
 Task<std::string> StatusCheck::attention() {
+  co_return attention_in(co_await status());
+}
+
+Task<std::string> StatusCheck::status() {
   view::Observation observation{.time = environment_.loop.wall(),
                                 .connection = {view::Connection::State::kConnected},
                                 .workers = view::Pods()};
@@ -98,9 +115,8 @@ Task<std::string> StatusCheck::attention() {
         .activity = *telemetry::parse_activity(activity)};
     observation.gateways.push_back(std::move(pod));
   }
-  const std::string text = overview::status_text(view::build_view(observation, readings),
-                                                 {.ns = kNamespace, .wide = true});
-  co_return text.substr(0, text.find("\n\n"));
+  co_return overview::status_text(view::build_view(observation, readings),
+                                  {.ns = kNamespace, .wide = true});
 }
 
 Async<> StatusCheck::run() {
@@ -108,7 +124,7 @@ Async<> StatusCheck::run() {
     co_await environment_.loop.sleep_for(5s);
     const std::set<std::string> suffering = suffering_models();
     if (suffering.empty()) continue;
-    const std::string text = co_await attention();
+    const std::string text = co_await status();
     std::map<std::string, std::string> shown{{kBaseModel, kBaseModel}};
     for (const std::string& name : models_.live_names()) {
       const kinds::DynamoModel model = models_.get(name);
@@ -117,7 +133,7 @@ Async<> StatusCheck::run() {
     for (const std::string& name : suffering) {
       if (!shown.contains(name)) continue;  // it is deleted or renamed
       checked_.insert(name);
-      if (!text.contains(" " + shown[name]))
+      if (!is_named(text, shown[name]))
         environment_.violate("the clients of " + name + " suffer, and the status says: " + text);
     }
   }

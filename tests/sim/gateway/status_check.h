@@ -27,6 +27,7 @@ class StatusCheck {
 
  private:
   Async<> run();
+  [[nodiscard]] Task<std::string> status();
   [[nodiscard]] std::set<std::string> suffering_models();
 
   Environment& environment_;

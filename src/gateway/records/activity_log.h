@@ -1,5 +1,5 @@
 // Collects what protocol/telemetry/activity.h reports. Safe to use from any thread. It is only in
-// memory, and takes about 200 bytes for each model that has had a request.
+// memory, with an entry for each model that has had a request.
 #pragma once
 
 #include <atomic>
@@ -72,7 +72,7 @@ class ActivityLog {
 
     void note_output(SteadyTime now) { output_at_.store(now, std::memory_order_relaxed); }
 
-    // Whether its model has a canary, so that end() needs its totals.
+    // Whether its model has a canary, so that count_version() needs its totals.
     [[nodiscard]] bool is_compared() const { return versions_ != nullptr; }
 
    private:

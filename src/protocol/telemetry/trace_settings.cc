@@ -1,4 +1,4 @@
-// Each OTEL_EXPORTER_OTLP_* variable has a twin for traces alone, which comes first.
+// OTEL_EXPORTER_OTLP_TRACES_* takes precedence over the general OTEL_EXPORTER_OTLP_* variable.
 #include "protocol/telemetry/trace_settings.h"
 
 #include <algorithm>

@@ -168,9 +168,11 @@ def test_a_dry_run_needs_no_cluster_and_creates_nothing(plugin):
 
 @pytest.mark.usefixtures("greeter")
 def test_status_shows_workers_slots_and_models(plugin):
+    plugin.dynamo("ask", "Acme/Greeter", "hello")
     text = plugin.dynamo("status", "-o", "wide").stdout
     assert re.search(rf"^{BASE} +2/2 +\d+/\d+ +\d+/64$", text, re.M)
-    assert re.search(rf"^acme-greeter +{BASE} +Ready +All +2 +- +unused +Acme/Greeter +sha256:", text, re.M)
+    row = rf"^acme-greeter +{BASE} +Ready +All +2 +- +\w+ ago +Acme/Greeter +sha256:"
+    assert re.search(row, text, re.M)
     document = json.loads(plugin.dynamo("-A", "status", "-o", "json").stdout)
     workers = [worker for worker in document["workers"] if worker["namespace"] == NAMESPACE]
     assert [(worker["engine"], worker["slots"]) for worker in workers] == [("mock", 32)] * 2

@@ -4,8 +4,8 @@ SHELL := /bin/bash
 .DEFAULT_GOAL := help
 .PHONY: help help-all core test-core run run-kubernetes install package image image-root test test-all test-up test-kubernetes test-cluster test-packages \
   test-demo test-gateway test-dynamo test-oracles test-sources test-engines test-engine-rules test-clients test-openapi test-differential test-kill test-streams soak fuzz lint format \
-  test-browser test-monitoring test-monitoring-go test-traces test-standalone test-sim test-threads test-upgrade test-cluster-ipv6 test-cluster-users \
-  bench bench-apiserver bench-engines bench-fetch bench-gateway bench-placement clean configure-dev dev release release-for-tests \
+  test-browser test-monitoring test-monitoring-go test-traces test-trainers test-standalone test-sim test-threads test-upgrade test-cluster-ipv6 test-cluster-users \
+  bench bench-apiserver bench-engines bench-fetch bench-gateway bench-placement bench-publishing clean configure-dev dev release release-for-tests \
   dist test-cluster-upgrade deb portable portable-root image-root-arm64 test-arm64 test-multinode test-kubernetes-lws
 MAKEFLAGS += --no-print-directory
 
@@ -87,7 +87,7 @@ test-core: configure-dev ## The same without the tests of src/local, the whole p
 
 test-all: ## Run every suite and lint, go on after a failure, and sum up (needs root, Go 1.26 and 8 GB of memory)
 	@SANITIZE=1 $(PYTHON) tools/run-suites lint test test-up test-browser test-kubernetes test-cluster test-streams test-clients test-differential \
-	  test-oracles test-kill test-openapi test-sources test-gateway test-dynamo test-monitoring test-monitoring-go test-traces test-engine-rules test-engines test-packages test-demo \
+	  test-oracles test-kill test-openapi test-sources test-gateway test-dynamo test-monitoring test-monitoring-go test-traces test-trainers test-engine-rules test-engines test-packages test-demo \
 	  test-standalone test-threads test-upgrade test-sim test-cluster-ipv6 test-cluster-users test-cluster-upgrade test-multinode test-kubernetes-lws test-arm64
 
 SEEDS := 200
@@ -171,6 +171,9 @@ test-monitoring-go: release-for-tests ## Judge statuses with Flux's kstatus, and
 test-traces: release-for-tests ## Send traces to a real OpenTelemetry collector, also from vLLM (Go 1.26 in PATH, 6 GB of packages)
 	@tests/e2e/traces/run
 
+test-trainers: release-for-tests ## Publish with TRL's client, and from a PEFT training run to real vLLM (6 GB of packages)
+	@tests/e2e/trainers/run
+
 test-engines: release-for-tests ## Load adapters into vLLM, SGLang and a Dynamo worker on this machine's CPUs (9 GB of packages, 8 GB of memory)
 	@tests/e2e/engines/run
 
@@ -249,6 +252,9 @@ bench-placement: release-for-tests ## Measure the first token and misses on simu
 	@tools/bootstrap plot
 	@cmake --build $(RELEASE) --target ttft_sim model_load bare_client
 	@bench/placement/run --plot build/placement.svg --first-token-plot build/first-token.svg $(if $(TRACES),--traces $(TRACES))
+
+bench-publishing: release-for-tests ## Measure a publishing call beside loads into real vLLM (6 GB of packages, 8 GB of memory; 10 minutes)
+	@bench/publishing/run
 
 clean: ## Remove what was built here (the cache folder of Kubernetes programs stays)
 	@rm -rf build dist src/ui/web/node_modules

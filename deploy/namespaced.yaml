@@ -94,6 +94,13 @@ rules:
 - apiGroups:
   - nvidia.com
   resources:
+  - dynamomodels
+  verbs:
+  - create
+  - delete
+- apiGroups:
+  - nvidia.com
+  resources:
   - dynamocomponentdeployments
   verbs:
   - create

@@ -144,6 +144,11 @@ spec:
                     - rule: '!(has(self.publicKey) && self.publicKey.contains(''PRIVATE KEY'')) && !(has(self.certificateAuthority) && self.certificateAuthority.contains(''PRIVATE KEY''))'
                       message: must not contain a private key
                     description: Requires a valid OpenSSF model-signing signature, model.sig, beside the adapter's files. Needs the agent.
+                  within:
+                    type: array
+                    items:
+                      type: string
+                    description: URI prefixes that the source, its redirects and its symbolic links must stay under, in addition to the source policy. Needs an agent newer than 0.2.
                 required:
                 - uri
                 description: Where to get a lora from; required when modelType is lora.
@@ -219,6 +224,11 @@ spec:
                         - rule: '!(has(self.publicKey) && self.publicKey.contains(''PRIVATE KEY'')) && !(has(self.certificateAuthority) && self.certificateAuthority.contains(''PRIVATE KEY''))'
                           message: must not contain a private key
                         description: Requires a valid OpenSSF model-signing signature, model.sig, beside the adapter's files. Needs the agent.
+                      within:
+                        type: array
+                        items:
+                          type: string
+                        description: URI prefixes that the source, its redirects and its symbolic links must stay under, in addition to the source policy. Needs an agent newer than 0.2.
                     required:
                     - uri
                     description: Where to get the canary version from.
@@ -289,6 +299,11 @@ spec:
                   sourceHash:
                     type: string
                     description: SHA-256 of the source's URI.
+                  within:
+                    type: array
+                    items:
+                      type: string
+                    description: The source's own prefixes.
                 required:
                 - modelName
                 - sourceHash
@@ -339,6 +354,11 @@ spec:
                       sourceHash:
                         type: string
                         description: SHA-256 of the source's URI.
+                      within:
+                        type: array
+                        items:
+                          type: string
+                        description: The source's own prefixes.
                     required:
                     - modelName
                     - sourceHash

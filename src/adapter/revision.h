@@ -22,6 +22,7 @@ struct Pin {
   std::vector<std::string> peers = {};
   std::string known_digest = {};
   std::optional<Duration> listing_limit = {};  // of a resolve, as in worker::ResolveHints
+  bool wants_digest = false;                   // a resolve then reads all files
 };
 
 // The hub's commit, else a hash of the files' names, sizes, and ETags or modification times.

@@ -300,7 +300,7 @@ Async<Resolved> Store::resolve_here(std::string uri, Pin pin) {
     co_return Resolved{copy->adapter.revision, copy->report.problems,
                        is_checked ? "sha256:" + copy->adapter.digest : ""};
   }
-  Result<Resolved> resolved = co_await resolve_job(job, pin.listing_limit);
+  Result<Resolved> resolved = co_await resolve_job(job, pin);
   if (!resolved) co_return job.explain(std::move(resolved).error());
   co_return resolved;
 }

@@ -184,7 +184,7 @@ class Store {
   Async<Fetched> fetch_pinned(Job job, Pin pin, std::shared_ptr<Watch> watch);
   Async<Fetched> fetch_revision(Job job, std::string revision, std::shared_ptr<Watch> watch);
   Async<Snapshot> look_for(Job job, std::string revision);
-  Async<Resolved> resolve_job(Job job, std::optional<Duration> listing_limit);
+  Async<Resolved> resolve_job(Job job, Pin pin);
   Async<Resolved> check_listed(Job job, Snapshot snapshot);
 
   // store_copies.cc

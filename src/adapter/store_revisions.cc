@@ -134,7 +134,8 @@ Async<Snapshot> Store::look_for(Job job, std::string revision) {
   co_return co_await look(std::move(job));
 }
 
-Async<Resolved> Store::resolve_job(Job job, std::optional<Duration> listing_limit) {
+Async<Resolved> Store::resolve_job(Job job, Pin pin) {
+  const std::optional<Duration> listing_limit = pin.listing_limit;
   if (listing_limit == Duration::zero())
     co_return fail(Error::Kind::kUnavailable, "this agent's cache does not have the content");
   auto listing = listing_limit
@@ -142,8 +143,9 @@ Async<Resolved> Store::resolve_job(Job job, std::optional<Duration> listing_limi
                      : look(job);
   CO_TRY(Snapshot snapshot, co_await std::move(listing));
   Resolved resolved{revision_of(job.parsed.scheme, snapshot)};
-  const bool is_checked = has_integrity_terms(job.terms);
-  if (resolved.revision.empty() || (is_checked && !can_skip_weights(snapshot))) {
+  const bool is_checked = has_integrity_terms(job.terms) || pin.wants_digest;
+  if (resolved.revision.empty() || pin.wants_digest ||
+      (is_checked && !can_skip_weights(snapshot))) {
     CO_TRY(Fetched whole,
            co_await fetch_listed(job, std::move(snapshot), std::make_shared<Watch>()));
     if (resolved.revision.empty()) resolved.revision = content_revision(whole.adapter.digest);

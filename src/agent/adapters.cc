@@ -387,7 +387,7 @@ std::vector<std::string> Adapters::capabilities() const {
   for (const std::string_view word :
        {placement::kCanStreamHoldings, placement::kCanLoadOnDemand, placement::kCanResolve,
         placement::kCanRevoke, placement::kCanEnsure, placement::kCanEnforceTerms,
-        placement::kCanUsePeers, placement::kCanSupersede}) {
+        placement::kCanUsePeers, placement::kCanSupersede, placement::kCanPublish}) {
     words.emplace_back(word);
   }
   words.emplace_back(has_frontend() ? placement::kCanShare : placement::kCanCarry);

@@ -9,7 +9,9 @@ dynamod_layer(gateway
     workers/worker_engines.cc workers/worker_pod.cc
     requests/adapter_usage.cc requests/answer_body.cc requests/cors.cc requests/errors.cc
     requests/headers.cc requests/keep_alive.cc requests/model_list.cc requests/request_handler.cc requests/request_record.cc
-    requests/stored_responses.cc requests/targets.cc requests/version_usage.cc
+    requests/required_digest.cc requests/stored_responses.cc requests/targets.cc requests/version_usage.cc
+    publishing/agent_questions.cc publishing/call.cc publishing/expiry.cc publishing/failures.cc publishing/keepers.cc
+    publishing/publication.cc publishing/publisher.cc publishing/sources.cc publishing/trainer_routes.cc
     records/activity_log.cc records/request_summary.cc records/request_trace.cc records/timeline.cc
     attempts/agent_answer.cc attempts/agent_dispatcher.cc attempts/attempts.cc attempts/dispatcher.cc
     attempts/held_requests.cc attempts/retry_policy.cc attempts/upstream_client.cc
@@ -20,7 +22,7 @@ dynamod_layer(gateway
     requests/adapter_usage_test.cc requests/canary_test.cc requests/clients_test.cc
     requests/overload_test.cc requests/headers_test.cc requests/request_handler_test.cc requests/version_usage_test.cc
     requests/scale_from_zero_test.cc requests/stored_responses_test.cc requests/tenants_test.cc requests/usage_test.cc
-    records/activity_log_test.cc records/request_trace_test.cc
+    publishing/call_test.cc publishing/publisher_test.cc records/activity_log_test.cc records/request_trace_test.cc
     attempts/agent_answer_test.cc attempts/agent_dispatcher_test.cc attempts/held_requests_test.cc attempts/sick_workers_test.cc
     frontend/frontend_dispatcher_test.cc frontend/frontend_plan_test.cc frontend/frontend_queue_test.cc
     frontend/steering_test.cc frontend/versioned_names_test.cc

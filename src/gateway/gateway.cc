@@ -44,6 +44,8 @@ Gateway::Gateway(const GatewayServices& services, const GatewayOptions& options)
       sick_(services.log),
       tasks_(services.executor) {
   if (options.frontend) upkeep_.emplace(context_, shared_, services.workers);
+  if (!options.publish.sources.empty())
+    shared_.publisher = &publisher_.emplace(context_, shared_, services.client, services.workers);
   discovery_.on_contact([this] { shared_.is_synced = discovery_.synced().has_value(); });
   observability_.add_ready_check("gateway", [this] { return readiness(); });
 }
@@ -52,6 +54,7 @@ void Gateway::start() {
   discovery_.start();
   tasks_.spawn("age the adapters' usage", age_usage());
   tasks_.spawn("review the workers", review_workers());
+  if (publisher_) publisher_->start();
   if (!upkeep_) return;
   tasks_.spawn("keep the accepted copies", upkeep_->keep_accepted_copies());
   if (!has_fair_queue(shared_.options)) return;
@@ -61,6 +64,7 @@ void Gateway::start() {
 
 Task<> Gateway::stop() {
   co_await tasks_.stop();
+  if (publisher_) co_await publisher_->stop();
   co_await discovery_.stop();
 }
 

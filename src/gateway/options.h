@@ -9,6 +9,7 @@
 
 #include "base/result.h"
 #include "base/text/url.h"
+#include "gateway/publishing/sources.h"
 #include "gateway/workers/worker_pod.h"
 #include "http/body/memory_limits.h"
 #include "protocol/inference/request_body.h"
@@ -53,6 +54,7 @@ struct GatewayOptions {
   http::ProcessLimits process = {};  // without a memory limit, that of a graph's gateway applies
   std::size_t request_bytes = http::kRequestBytes;
   telemetry::TraceSettings traces = {};
+  PublishOptions publish = {};
 };
 
 [[nodiscard]] inline http::MemoryLimits limits_of(const GatewayOptions& options) {

@@ -17,6 +17,12 @@ const std::string& Target::name() const {
   return alias.empty() ? base->name() : alias;
 }
 
+std::string Target::digest() const {
+  if (!model) return "";
+  return !model->version.digest.empty() || !base ? model->version.digest
+                                                 : base->known_digest(*model);
+}
+
 void Target::select(VersionChoice chosen) {
   DYN_ASSERT(!is_canary());
   choice = chosen;
@@ -156,6 +162,11 @@ std::vector<std::string> Router::base_names() const {
 std::vector<ModelPtr> Router::page(std::string_view after, std::size_t count) const {
   const std::scoped_lock lock(mutex_);
   return catalogue_.page(after, count);
+}
+
+std::vector<ModelPtr> Router::published(std::string_view publisher) const {
+  const std::scoped_lock lock(mutex_);
+  return catalogue_.published(publisher);
 }
 
 Router::Counts Router::counts() const {

@@ -33,6 +33,9 @@ struct Target {
 
   [[nodiscard]] bool is_canary() const { return choice != VersionChoice::kStable; }
 
+  // Of the adapter's files: the pinned one, or what a worker has reported. "" if it is not known.
+  [[nodiscard]] std::string digest() const;
+
   // Turns the stable version into its canary, which it must have, unless `chosen` is kStable.
   void select(VersionChoice chosen);
 };
@@ -75,6 +78,8 @@ class Router {
   // The base models that are configured or have workers, then the aliases.
   [[nodiscard]] std::vector<std::string> base_names() const;
   [[nodiscard]] std::vector<ModelPtr> page(std::string_view after, std::size_t count) const;
+  // As in Catalogue.
+  [[nodiscard]] std::vector<ModelPtr> published(std::string_view publisher) const;
   [[nodiscard]] Counts counts() const;
 
   [[nodiscard]] HeldRequests& held() { return held_; }

@@ -15,6 +15,8 @@
 
 namespace dynamod::gateway {
 
+class Publisher;
+
 struct SharedState {
   const GatewayOptions options;
   Router router;
@@ -25,6 +27,7 @@ struct SharedState {
   ClientKeys keys = {};
   AgentToken agent_token = {};
   StallGuard stalls = {};
+  Publisher* publisher = nullptr;       // null without --publish-from
   std::atomic<bool> is_synced = false;  // until then, no name is known to be unknown
   std::atomic<bool> is_draining = false;
   std::atomic<bool> is_cutting = false;  // the drain limit has passed

@@ -79,6 +79,7 @@ json::array graph_rules() {
   // "finalizers" is asked of whoever names an owner that has to wait for what it owns.
   json::array rules = {
       rule(Graph::kType, "status", {"patch"}), rule(Graph::kType, "finalizers", {"update"}),
+      rule(kinds::DynamoModel::kType, {"create", "delete"}),  // for gateways that publish
       rule(Component::kType, {"create", "patch", "delete"}),
       rule(Component::kType, "status", {"patch"}), rule(Component::kType, "finalizers", {"update"}),
       rule(Adapter::kType, {"create", "delete"}), rule(Adapter::kType, "status", {"patch"}),

@@ -33,6 +33,11 @@ inline constexpr std::string_view kExpectedDigestAnnotation = "dynamod.dev/expec
 inline constexpr std::string_view kHistoryAnnotation = "dynamod.dev/history";
 // On a DynamoModel: a new value resolves the source again and retries failed loads.
 inline constexpr std::string_view kReconcileAnnotation = "dynamod.dev/reconcile";
+// On a DynamoModel that a gateway has created: who has published it, and when it was last
+// published or, if it may expire, used. The label is "true".
+inline constexpr std::string_view kPublisherAnnotation = "dynamod.dev/publisher";
+inline constexpr std::string_view kUsedAtAnnotation = "dynamod.dev/used-at";
+inline constexpr std::string_view kPublishedLabel = "dynamod.dev/published";
 // On a pod: the condition that names adapters still to be unloaded there.
 inline constexpr std::string_view kAdapterDebtCondition = "dynamod.dev/AdapterDebt";
 // "true" on a component: its pods get a readiness gate with the condition below, which the model

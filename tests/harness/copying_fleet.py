@@ -6,9 +6,11 @@ import http.client
 import json
 import re
 import threading
+from collections.abc import Mapping
 from concurrent.futures import ThreadPoolExecutor
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
+from types import MappingProxyType
 from urllib.parse import parse_qs, urlsplit
 
 from .metadata import NO_METADATA
@@ -97,6 +99,9 @@ class _Bucket(BaseHTTPRequestHandler):
 class CopyingFleet(Up):
     """A context manager. Each worker has a cache of its own."""
 
+    annotations: Mapping[str, str] = MappingProxyType({"dynamod.dev/gateway": "true"})
+    agent_flags: tuple[str, ...] = (f"--mock-token-rate={_TOKENS_PER_SECOND}",)
+
     def __init__(self, directory: Path, adapter: Path, workers: int, program: Path = DYNAMOD):
         super().__init__(directory, program)
         self.workers = workers
@@ -147,7 +152,7 @@ class CopyingFleet(Up):
             return set(filter(None, pool.map(self.ask, names)))
 
     def _graph(self) -> dict:
-        flags = [f"--base-model={BASE}", "--cache-dir=adapters", f"--mock-token-rate={_TOKENS_PER_SECOND}"]
+        flags = [f"--base-model={BASE}", "--cache-dir=adapters", *self.agent_flags]
         probe = {"httpGet": {"path": "/health", "port": 9090}, "periodSeconds": 1, "failureThreshold": 600}
         main = {"name": "main", "image": "dynamod", "args": ["agent", "--engine=mock", *flags]}
         pod = {"containers": [main | {"startupProbe": probe, "readinessProbe": probe}]}
@@ -155,6 +160,6 @@ class CopyingFleet(Up):
         return {
             "apiVersion": "nvidia.com/v1beta1",
             "kind": "DynamoGraphDeployment",
-            "metadata": {"name": "fleet", "annotations": {"dynamod.dev/gateway": "true"}},
+            "metadata": {"name": "fleet", "annotations": dict(self.annotations)},
             "spec": {"components": [worker | {"podTemplate": {"spec": pod}}]},
         }

@@ -37,6 +37,9 @@ NEWEST_SGLANG_PACKAGES = ["meteorjson==3.13.0"]
 # PEFT takes torch and transformers from vLLM's environment, too.
 PEFT = "0.22.0"
 PEFT_PACKAGES = [f"peft=={PEFT}", "accelerate==1.16.0"]
+TRL = "1.21.0"
+TRL_PACKAGES = [f"trl=={TRL}", *PEFT_PACKAGES, "datasets==5.2.0", "dill==0.4.1", "multiprocess==0.70.19", "pandas==3.1.2",
+                "pyarrow==27.0.0", "python-dateutil==4.0.0", "xxhash==4.1.0"]
 
 # For a tiny model on few cores, without the network. 24,000 Python files are compiled once, whatever the caller prefers.
 CPU = {"PYTHONDONTWRITEBYTECODE": "", "VLLM_CPU_KVCACHE_SPACE": "1", "VLLM_CPU_OMP_THREADS_BIND": "nobind",
@@ -107,14 +110,23 @@ def ensure_sglang(version: str = SGLANG) -> Path:
 
 def ensure_peft() -> Path:
     """Its bin folder."""
+    return _ensure_beside_vllm(f"peft-{PEFT}", PEFT_PACKAGES)
+
+
+def ensure_trl() -> Path:
+    """The bin folder of an environment with PEFT and TRL's client."""
+    return _ensure_beside_vllm(f"trl-{TRL}", TRL_PACKAGES)
+
+
+def _ensure_beside_vllm(name: str, packages: list[str]) -> Path:
     libraries = next((ensure().parent / "lib").glob("python*/site-packages"))
 
     def fill(folder: Path) -> None:
-        environments.install(folder, "--no-deps", *PEFT_PACKAGES)
+        environments.install(folder, "--no-deps", *packages)
         own = next((folder / "lib").glob("python*/site-packages"))
         (own / "vllm.pth").write_text(f"{libraries}\n")
 
-    return environments.ensure(f"peft-{PEFT}", "\n".join([*PEFT_PACKAGES, str(libraries)]), fill) / "bin"
+    return environments.ensure(name, "\n".join([*packages, str(libraries)]), fill) / "bin"
 
 
 def ensure_all() -> None:

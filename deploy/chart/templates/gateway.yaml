@@ -25,7 +25,11 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata: {{- toYaml $metadata | nindent 2 }}
 rules:
+{{- if hasKey $flags "--publish-from" }}
+- {apiGroups: [nvidia.com], resources: [dynamomodels], verbs: [get, list, watch, create, patch, delete]}
+{{- else }}
 - {apiGroups: [nvidia.com], resources: [dynamomodels], verbs: [list, watch]}
+{{- end }}
 - {apiGroups: [""], resources: [pods], verbs: [list, watch]}
 ---
 apiVersion: rbac.authorization.k8s.io/v1

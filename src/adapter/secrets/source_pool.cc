@@ -18,7 +18,7 @@ SourcePool::SourcePool(Clock& clock, Sources plain, SourcePoolOptions options)
 Async<std::shared_ptr<SourceSet>> SourcePool::acquire(std::string uri, lora::SourceTerms terms) {
   SourceGuard guard(options_.restrictions, terms);
   CO_CHECK(guard.check(uri));
-  if (terms.secret.empty() && terms.allowed.empty()) co_return plain_;
+  if (terms.secret.empty() && terms.allowed.empty() && terms.within.empty()) co_return plain_;
   if (!options_.build || (!terms.secret.empty() && !secrets_)) {
     co_return fail(Error::Kind::kForbidden, "only an agent can use a Secret or an allow-list");
   }
@@ -27,7 +27,7 @@ Async<std::shared_ptr<SourceSet>> SourcePool::acquire(std::string uri, lora::Sou
     CO_TRY(secret, co_await secrets_->get(terms.secret));
     CO_CHECK(secret->check_covers(uri));
   }
-  const Key key(secret ? secret->version : "", terms.allowed);
+  const Key key(secret ? secret->version : "", terms.allowed, terms.within);
   if (!sets_.contains(key)) {
     if (secret) drop_earlier_versions(*secret);
     CO_CHECK(make_room());

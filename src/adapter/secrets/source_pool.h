@@ -9,6 +9,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -55,7 +56,8 @@ class SourcePool {
   [[nodiscard]] Async<std::shared_ptr<SourceSet>> acquire(std::string uri, lora::SourceTerms terms);
 
  private:
-  using Key = std::pair<std::string, std::vector<std::string>>;  // a Secret's version, `allowed`
+  // The version of the Secret, and the two lists of prefixes.
+  using Key = std::tuple<std::string, std::vector<std::string>, std::vector<std::string>>;
 
   void drop_earlier_versions(const SourceSecret& current);
   [[nodiscard]] Result<> make_room();

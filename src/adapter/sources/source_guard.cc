@@ -93,6 +93,7 @@ SourceGuard::SourceGuard(const SourceRestrictions& agent, const lora::SourceTerm
       allowed_addresses_(agent.allowed_addresses) {
   if (!agent.prefixes.empty()) lists_.push_back({"the agent's --allow-source", agent.prefixes});
   if (!terms.allowed.empty()) lists_.push_back({"the source policy", terms.allowed});
+  if (!terms.within.empty()) lists_.push_back({"spec.source.within", terms.within});
   // Terms come with a request, so they cannot lift what the agent's flags restrict.
   for (const std::string& prefix : agent.any() ? agent.prefixes : terms.allowed) {
     named_servers_.push_back(lora::prefix_server(prefix));

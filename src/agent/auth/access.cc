@@ -7,6 +7,7 @@
 #include "adapter/copies/peer_api.h"
 #include "agent/carrier/carrier.h"
 #include "base/text/ascii.h"
+#include "base/text/host_names.h"
 #include "protocol/inference/routes.h"
 #include "protocol/placement/capabilities.h"
 #include "protocol/placement/holdings.h"
@@ -38,6 +39,8 @@ constexpr auto kFixedRoutes = std::to_array<FixedRoute>({
     {"POST", placement::kRevocationsPath, Route::kControl},
     {"GET", placement::kHoldingsPath, Route::kPlacement},
     {"POST", placement::kSharesPath, Route::kPlacement},
+    {"POST", placement::kDigestPath, Route::kPlacement},
+    {"GET", placement::kEngineSettingsPath, Route::kPlacement},
     {"POST", placement::kEnsurePath, Route::kEnsure},
     {"GET", inference::kModelsPath, Route::kDirectInference},
 });
@@ -64,9 +67,7 @@ Route route_of(const http::Request& request) {
 }
 
 Caller caller_without_token(std::string_view peer) {
-  const bool is_loopback =
-      peer.starts_with("127.") || peer.starts_with("[::1]:") || peer.starts_with("[::ffff:127.");
-  return is_loopback ? Caller::kLoopback : Caller::kAnonymous;
+  return is_loopback_peer(peer) ? Caller::kLoopback : Caller::kAnonymous;
 }
 
 bool is_permitted(Route route, Caller caller, DirectInference direct) {

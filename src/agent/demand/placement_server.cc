@@ -74,6 +74,7 @@ Async<http::Response> PlacementServer::handle(http::Request request) {
       Route{placement::kHoldingsPath, "GET", &PlacementServer::holdings},
       Route{placement::kEnsurePath, "POST", &PlacementServer::ensure},
       Route{placement::kResolvePath, "POST", &PlacementServer::resolve},
+      Route{placement::kDigestPath, "POST", &PlacementServer::resolve},
       Route{placement::kRevocationsPath, "POST", &PlacementServer::revoke},
       Route{placement::kSharesPath, "POST", &PlacementServer::share},
       Route{placement::kDrainPath, "GET", &PlacementServer::drain},
@@ -128,6 +129,7 @@ Async<http::Response> PlacementServer::resolve(http::Request request) {
   if (uri.empty()) co_return error_of(422, "source.uri is required and must be a string");
   Result<adapter::Pin> pin = read_pin(*body);
   if (!pin) co_return error_of(422, pin.error().message);
+  pin->wants_digest = request.path() == placement::kDigestPath;
   // The checks need the engine's base model.
   if (services_.adapters.readiness() != Readiness::kReady) {
     co_return response_of(services_.adapters.unavailable("load_lora", std::nullopt));

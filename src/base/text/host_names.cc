@@ -54,4 +54,8 @@ bool is_loopback_host(std::string_view host) {
   return error ? host == "localhost" : address.is_loopback();
 }
 
+bool is_loopback_peer(std::string_view peer) {
+  return peer.starts_with("127.") || peer.starts_with("[::1]:") || peer.starts_with("[::ffff:127.");
+}
+
 }  // namespace dynamod::base

@@ -3,15 +3,32 @@
 
 #include "agent/engine/mock_engine.h"
 #include "agent/mock_completions.h"
+#include "cli/adapters/agent_checks.h"
 #include "http/client/handler_transport.h"
 #include "http/client/resolving_dialer.h"
 
 namespace dynamod::cli {
 
+namespace {
+
+engine::StatedSettings stated_settings(const AgentFlags& flags) {
+  const adapter::EngineLimits limits = engine_limits(flags);
+  const bool knows_flags = flags.engine_url.empty() || !flags.engine_flags.empty();
+  // The mock engine runs all its adapters at once.
+  const bool has_no_batch = flags.engine == "mock" && flags.slots.batch == 0;
+  return {.rank_max = limits.rank_max,
+          .batch_slots = has_no_batch ? flags.slots.host : flags.slots.batch,
+          .data_ranks = knows_flags ? limits.slots.data_ranks : 0};
+}
+
+}  // namespace
+
 AgentHandler::AgentHandler(const Services& services, const AgentFlags& flags, const Url& engine_url,
                            const http::MemoryLimits& limits)
     : first_(&services.agent.handler()) {
   if (!services.engine.traits().has_frontend) add_carrier(services, flags, engine_url, limits);
+  first_ = &settings_.emplace(services.keys, engine_url, engines::find_engine(flags.engine)->kind,
+                              stated_settings(flags), *first_);
   reporter_.emplace(
       agent::EngineReporter::Services{services.agent.adapters(), *first_,
                                       admission_ ? &*admission_ : nullptr,

@@ -6,6 +6,7 @@
 
 #include "agent/agent.h"
 #include "agent/carrier/carrier.h"
+#include "agent/engine/engine_settings.h"
 #include "agent/engine/keyed_transport.h"
 #include "agent/progress/engine_reporter.h"
 #include "agent/progress/progress_monitor.h"
@@ -48,7 +49,8 @@ class AgentHandler {
   std::optional<agent::ProgressMonitor> monitor_;  // set if carrier_ is
   std::optional<agent::Admission> admission_;
   std::optional<agent::Carrier> carrier_;  // none beside a Dynamo worker
-  http::Handler* first_;                   // after the reporter
+  std::optional<engine::EngineSettings> settings_;
+  http::Handler* first_;  // after the reporter
   std::optional<agent::EngineReporter> reporter_;
 };
 

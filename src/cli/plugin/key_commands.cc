@@ -5,10 +5,16 @@
 #include <fmt/format.h>
 
 #include "base/text/hash.h"
+#include "base/with_timeout.h"
 #include "cli/plugin/commands.h"
 #include "cli/plugin/session.h"
+#include "kinds/gateway_pod.h"
+#include "kinds/names.h"
+#include "kube/pod.h"
+#include "protocol/telemetry/activity.h"
 #include "ui/keys/key_list.h"
 #include "ui/keys/keys_secret.h"
+#include "ui/view/poller.h"
 
 namespace dynamod::plugin {
 
@@ -25,6 +31,8 @@ class KeyCommand {
     const keys::NewKey added = requested_key(sha256(key));
     if (const auto tenant = keys::tenant_of(added); !tenant)
       co_return session_.wrong_usage(tenant.error().message);
+    if (!added.publish_from.empty() && !arguments_.has("--file"))
+      CO_CHECK(co_await check_gateways());
     const keys::KeysEdit edit = [&added](std::string_view text) { return add_key(text, added); };
     CO_CHECK(co_await change(edit));
     if (Session::print(key + "\n")) {
@@ -80,9 +88,44 @@ class KeyCommand {
                      .limits = {.parallel_requests = number("--parallel-requests"),
                                 .requests_per_minute = number("--requests-per-minute"),
                                 .tokens_per_minute = number("--tokens-per-minute")},
-                     .allows_shared_cache = arguments_.is_on("--allow-shared-cache")};
+                     .allows_shared_cache = arguments_.is_on("--allow-shared-cache"),
+                     .publish_models = arguments_.list("--publish-model"),
+                     .publish_from = arguments_.list("--publish-from")};
     if (arguments_.has("--selector")) key.selector = arguments_.text("--selector");
     return key;
+  }
+
+  // A gateway up to release 0.2 would reject the whole file. It also lacks the page of its
+  // activity.
+  Async<> check_gateways() {
+    constexpr Duration kPodLimit = std::chrono::seconds(10);
+    CO_CHECK(co_await session_.connect());
+    const client::ListQuery query{
+        .ns = session_.ns(),
+        .label_selector = fmt::format("{}={}", kinds::kComponentTypeLabel, kinds::kGatewayType),
+        .field_selector = "status.phase=Running"};
+    CO_TRY(const std::vector<kube::Pod> pods, co_await session_.client().list<kube::Pod>(query));
+    for (const kube::Pod& pod : pods) {
+      const Url peer{.scheme = "http",
+                     .host = pod.metadata.name,
+                     .port = view::metrics_port(pod),
+                     .target = "/"};
+      auto asking =
+          session_.pods(query.ns).send(peer, {.target = std::string(telemetry::kActivityPath)}, {});
+      const auto answer =
+          co_await with_timeout(session_.clock(), kPodLimit, "pod " + peer.host, std::move(asking));
+      if (!answer) {
+        Session::note(fmt::format("Warning: the release of the gateway {} is not known: {}",
+                                  peer.host, answer.error().message));
+      } else if (answer->status == 404) {
+        co_return fail(
+            Error::Kind::kInvalid,
+            fmt::format("the gateway {} is of release 0.2 or earlier, and would reject a "
+                        "keys file with `publish`. Upgrade all gateways first.",
+                        peer.host));
+      }
+    }
+    co_return Result<>();
   }
 
   Async<> open_store() {
@@ -185,7 +228,13 @@ std::vector<Argument> create_arguments() {
                      "the most input and output tokens a minute, in each gateway replica"),
       {.name = "--allow-shared-cache",
        .help = "also let it use paths on which the engine shares its prefix cache between tenants",
-       .type = ValueType::kSwitch}};
+       .type = ValueType::kSwitch},
+      {.name = "--publish-model",
+       .help = "a name under which it may publish, or a pattern with *; may be repeated",
+       .repeats = cli::Repeats::kEachFlag},
+      {.name = "--publish-from",
+       .help = "a directory or URI prefix from which it may publish; may be repeated",
+       .repeats = cli::Repeats::kEachFlag}};
 }
 
 }  // namespace

@@ -1,6 +1,9 @@
 // `kubectl dynamo set`, `delete`, `rollout` and `canary`: arguments, and the wiring of ui/rollout.
+#include <algorithm>
+
 #include <fmt/format.h>
 
+#include "base/text/timestamp.h"
 #include "cli/plugin/commands.h"
 #include "cli/plugin/session.h"
 #include "cli/plugin/source_argument.h"
@@ -67,8 +70,9 @@ class RolloutCommand {
     if (undo.source.secret_ref != past.source.secret_ref)
       Session::note("spec.source.secretRef stays as it is, although that revision had another.");
     if (undo.source.digest != past.source.digest) Session::note(pinned);
-    const Result<> changed =
-        co_await change(spec, done, rollout::source_progress, undo.expectation);
+    json::object annotations;
+    if (!undo.expectation.empty()) annotations[kinds::kExpectedDigestAnnotation] = undo.expectation;
+    const Result<> changed = co_await change(spec, done, rollout::source_progress, annotations);
     if (changed && model_.spec == spec && !undo.expectation.empty() &&
         !arguments_.is_on("--wait")) {
       // Only the operator's check of the source shows whether a pin is needed.
@@ -100,7 +104,22 @@ class RolloutCommand {
                                 spec.placement->policy == kinds::PlacementPolicy::kReplicas;
     const ProgressOf progress =
         scales_to_zero ? rollout::observed_progress : rollout::source_progress;
-    co_return co_await change(std::move(spec), "changed", progress);
+    // The files at the same URI may have been overwritten.
+    if (!wanted.uri || !spec.source->has_content_of(*model_.spec.source) ||
+        !spec.source->digest.empty())
+      co_return co_await change(std::move(spec), "changed", progress);
+    const auto is_stock = [](const kinds::ModelEndpoint& one) {
+      return one.ready && one.digest.empty();
+    };
+    if (std::ranges::any_of(model_.status.endpoints, is_stock))
+      Session::note(
+          "Warning: workers without the agent keep the files that they have. Give new files a new "
+          "URI.");
+    json::object request{{kinds::kReconcileAnnotation, format_micro_time(session_.clock().wall())}};
+    const std::string done = spec == model_.spec ? "reads its source again" : "changed";
+    co_return co_await change(std::move(spec), done,
+                              scales_to_zero ? progress : rollout::reread_progress,
+                              std::move(request));
   }
 
   Async<> remove() {
@@ -148,13 +167,14 @@ class RolloutCommand {
 
  private:
   Async<> change(kinds::DynamoModelSpec spec, std::string done, ProgressOf progress_of,
-                 std::string expectation = {}) {
-    if (spec == model_.spec) done = "unchanged";
+                 json::object annotations = {}) {
+    if (spec == model_.spec && !annotations.contains(kinds::kReconcileAnnotation))
+      done = "unchanged";
     if (arguments_.is_on("--dry-run")) {
       CO_CHECK(rollout::validate_change(model_, spec));
       co_return say(fmt::format(" {} (dry run)", done));
     }
-    CO_TRY(model_, co_await client_.change_spec(model_, std::move(spec), std::move(expectation)));
+    CO_TRY(model_, co_await client_.change_spec(model_, std::move(spec), std::move(annotations)));
     CO_CHECK(say(" " + done));
     if (!arguments_.is_on("--wait")) co_return Result<>();
     CO_TRY(const std::string text, co_await wait(progress_of, timeout()));
@@ -251,7 +271,8 @@ SessionCommand set_command() {
       .help = "change a model's source or placement",
       .arguments = change_arguments(
           {{.name = "URI",
-            .help = "the new source; leave it out to keep the model's",
+            .help = "the new source, or the same one to read it again; leave it out to keep the "
+                    "model's",
             .completes = Completes::kFiles},
            {.name = "--digest", .help = "the only content that may be loaded; '' removes the pin"},
            {.name = "--secret",

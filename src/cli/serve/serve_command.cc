@@ -18,6 +18,7 @@
 #include "cli/serve/running_engine.h"
 #include "cli/serve/serve_directory.h"
 #include "cli/serve/serve_guide.h"
+#include "cli/services/publish_flags.h"
 #include "gateway/tenants/client_keys.h"
 #include "gateway/tenants/keys_file.h"
 #include "http/server/listener.h"
@@ -55,6 +56,7 @@ void add_serve_flags(Command& command, ServeOptions& options) {
   add_option(command, "--watch", options.watch,
              "serve checkpoints as they are saved into the directories")
       .excludes("--dry-run");
+  add_publish_flags(command, options.publish);
   add_option(command, "--workers", options.workers, "number of engines, each with its own GPUs")
       .between(1, kServeWorkersMax);
   add_option(command, "--engine", options.engine,
@@ -92,6 +94,8 @@ Result<serve::ServePlan> read_options(ServeOptions& options, const Env& env) {
   serve::ServePlan plan{.engine = engines::find_engine(options.engine)->kind,
                         .workers = options.workers};
   TRY(plan.engine_flags, serve::read_engine_flags(options.engine_flags));
+  CHECK_OK(check_publish_flags(options.publish, !options.api_keys_file.empty()));
+  plan.publish_flags = publish_arguments(options.publish);
   if (options.host == "localhost") options.host = "127.0.0.1";
   if (options.port == 0) {
     options.port = kUsualServePort;
@@ -125,6 +129,11 @@ Result<> check_address(const ProcessDoors& doors, const ServeOptions& options) {
       !listener)
     return fail(listener.error().kind,
                 listener.error().message + "; choose another --host or --port");
+  if (const std::uint16_t port = options.publish.trainer_port;
+      port != 0 &&
+      (port == options.port || !http::make_tcp_listener(doors.executor, options.host, port)))
+    return fail(Error::Kind::kUnavailable,
+                fmt::format("port {} is taken: choose another --trainer-port", port));
   for (const std::uint16_t port : serve::kPodPorts) {
     // No pod has this address, so only a listener on all addresses is in the way.
     if (http::make_tcp_listener(doors.executor, "127.255.255.254", port)) continue;
@@ -242,7 +251,7 @@ Command serve_command(const Env& env) {
       .name = "serve",
       .help = "serve your own base model and adapters with OpenAI's API",
       .examples = {"Qwen/Qwen3-0.6B ./adapters support=hf://acme/support -- --max-model-len 8192",
-                   "Qwen/Qwen3-0.6B ./checkpoints --watch",
+                   "Qwen/Qwen3-0.6B ./checkpoints --watch", "Qwen/Qwen3-0.6B --publish-from ./run",
                    "--engine-url localhost:8000 ./adapters"}};
   const auto options = std::make_shared<ServeOptions>();
   add_serve_flags(command, *options);

@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "gateway/publishing/sources.h"
 #include "local/up/machine_settings.h"
 
 namespace dynamod::cli {
@@ -21,6 +22,7 @@ struct ServeOptions {
   std::string host = "127.0.0.1";
   std::uint16_t port = 0;  // 0 until one is chosen
   std::string api_keys_file;
+  gateway::PublishOptions publish;
   bool watch = false;
   bool dry_run = false;
   std::string output;  // of a dry run: "", "yaml" or "json"

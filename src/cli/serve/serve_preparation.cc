@@ -112,8 +112,9 @@ Async<> ServePreparation::plan(ServeSetup* setup) {
   if (starts_vllm(plan)) limits.slots = plan.engine_flags.slots;
   CO_CHECK(co_await check_adapters(setup));
   if (derives_rank) {
+    const bool gets_more = options_.watch || !plan.publish_flags.empty();
     plan.rank_limit =
-        serve::rank_limit_for(std::max(needed_rank_, options_.watch ? kWatchedRankLimit : 0));
+        serve::rank_limit_for(std::max(needed_rank_, gets_more ? kWatchedRankLimit : 0));
   }
   // A flag of ours would override the same setting in the user's file.
   if (starts_vllm(plan) && !plan.engine_flags.has_config_file) CO_CHECK(co_await fit_slots(setup));

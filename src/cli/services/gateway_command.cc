@@ -13,6 +13,7 @@
 #include "base/system/loop_thread.h"
 #include "cli/framework/trace_export.h"
 #include "cli/services/cluster_session.h"
+#include "cli/services/publish_flags.h"
 #include "gateway/gateway.h"
 #include "gateway/reloaded_files.h"
 #include "gateway/requests/request_handler.h"
@@ -52,6 +53,18 @@ http::ServerOptions client_server_options(const gateway::GatewayOptions& options
           .body_limit = http::kUploadGrace};
 }
 
+class TrainerPort final : public http::Handler {
+ public:
+  explicit TrainerPort(gateway::RequestHandler& handler) : handler_(handler) {}
+
+  [[nodiscard]] Async<http::Response> handle(http::Request request) override {
+    return handler_.handle_on(gateway::Port::kTrainer, std::move(request));
+  }
+
+ private:
+  gateway::RequestHandler& handler_;
+};
+
 class ServingThread {
  public:
   [[nodiscard]] Executor executor() { return thread_.executor(); }
@@ -63,8 +76,8 @@ class ServingThread {
   }
 
   // After start().
-  Async<> listen(std::unique_ptr<http::Listener> listener) {
-    return thread_.run(listen_here(std::move(listener)));
+  Async<> listen(gateway::Port port, std::unique_ptr<http::Listener> listener) {
+    return thread_.run(listen_here(port, std::move(listener)));
   }
 
   // Requests that run may take `limit`.
@@ -83,14 +96,17 @@ class ServingThread {
                       shared.options.answer_limit),
           handler({thread.executor(), thread.clock(), rng, doors.log, doors.metrics}, shared,
                   multiplexed),
-          server(thread.executor(), thread.clock(), handler, options) {}
+          server(thread.executor(), thread.clock(), handler, options),
+          trainer_server(thread.executor(), thread.clock(), trainer_port, options) {}
 
     Rng rng;
     std::unique_ptr<http::Dialer> dialer;
     http::PooledTransport transport;
     http::MultiplexedTransport multiplexed;
     gateway::RequestHandler handler;
+    TrainerPort trainer_port{handler};
     http::Server server;
+    http::Server trainer_server;
   };
 
   Async<> start_here(ProcessDoors* doors, gateway::SharedState* shared, http::ServerOptions options,
@@ -100,15 +116,24 @@ class ServingThread {
     co_return Result<>();
   }
 
-  Async<> listen_here(std::unique_ptr<http::Listener> listener) {
-    parts_->server.listen(std::move(listener));
+  Async<> listen_here(gateway::Port port, std::unique_ptr<http::Listener> listener) {
+    (port == gateway::Port::kTrainer ? parts_->trainer_server : parts_->server)
+        .listen(std::move(listener));
+    co_return Result<>();
+  }
+
+  static Async<> stop_server(http::Server* server, Duration limit) {
+    co_await server->stop(limit);
     co_return Result<>();
   }
 
   Async<> stop_here(Duration limit) {
     http::Watchdog cut(thread_.clock());
     cut.arm(limit, [this] { parts_->handler.cut(); });
-    co_await parts_->server.stop(limit + kCutGrace);
+    TaskGroup stops(thread_.executor());
+    for (http::Server* server : {&parts_->server, &parts_->trainer_server})
+      stops.spawn("stop a server", stop_server(server, limit + kCutGrace));
+    co_await stops.wait_idle();
     cut.disarm();
     co_await parts_->handler.stop();
     co_await parts_->multiplexed.stop();
@@ -161,7 +186,11 @@ class GatewayProcess {
                                                               std::move(listeners[index]));
       DYN_ASSERT(started);
     }
-    if (flags_.extra_address) co_await listen_on_extra_address(executors);
+    const auto [extra_host, extra_port] = flags_.extra_address.value_or(std::pair(flags_.host, 0));
+    if (const std::uint16_t port = flags_.options.publish.trainer_port; port != 0)
+      co_await listen_when_free(executors, gateway::Port::kTrainer, extra_host, port);
+    if (flags_.extra_address)
+      co_await listen_when_free(executors, gateway::Port::kClients, extra_host, extra_port);
     co_await doors_.stop->wait();
     co_await drain();
     co_await traces.exporter.stop();
@@ -171,18 +200,20 @@ class GatewayProcess {
 
  private:
   // In a rolling update the previous gateway holds the address until this one is ready.
-  Task<> listen_on_extra_address(std::vector<Executor> executors) {
-    const auto& [host, port] = *flags_.extra_address;
+  Task<> listen_when_free(std::vector<Executor> executors, gateway::Port kind, std::string host,
+                          std::uint16_t port) {
     for (bool is_first = true; !doors_.stop->received(); is_first = false) {
       auto listeners = http::make_shared_listeners(executors, host, port, tls_);
       if (listeners) {
         doors_.log.info("Serving", {{"address", listeners->front()->address()}});
         for (std::size_t index = 0; index < threads_.size(); ++index)
-          (void)co_await threads_[index].listen(std::move((*listeners)[index]));
+          (void)co_await threads_[index].listen(kind, std::move((*listeners)[index]));
         co_return;
       }
       if (is_first)
-        doors_.log.warning("Waiting for --extra-address", {{"error", listeners.error().message}});
+        doors_.log.warning(kind == gateway::Port::kTrainer ? "Waiting for --trainer-port"
+                                                           : "Waiting for --extra-address",
+                           {{"error", listeners.error().message}});
       co_await doors_.clock->sleep_for(kAddressRetryPeriod);
     }
   }
@@ -292,6 +323,10 @@ Result<> run_gateway(const GatewayFlags& flags, const Env& env) {
   if (std::max(flags.options.answer_limit, flags.options.idle_limit) > inference::kAnswerLimitMax) {
     return fail(Error::Kind::kInvalid, "--answer-limit and --idle-limit must be at most 24h");
   }
+  CHECK_OK(check_publish_flags(flags.options.publish, !flags.api_keys_file.empty()));
+  if (const std::uint16_t port = flags.options.publish.trainer_port;
+      port != 0 && (port == flags.port || port == flags.metrics_port))
+    return fail(Error::Kind::kInvalid, "--trainer-port must differ from --port and --metrics-port");
   const LogWriter log_writer(STDERR_FILENO);
   ProcessDoors doors(flags.log_level, log_writer.sink());
   return run_to_end(doors, serve_gateway(&doors, &log_writer, &env, flags));

@@ -81,12 +81,25 @@ void Catalogue::replace(const ModelPtr& before, ModelPtr now) {
       now = std::make_shared<const Model>(std::move(with_uri));
     }
     if (old.is_accepted) by_suffix_.erase(&old);
+    if (const auto own = by_publisher_.find(old.publisher.view()); own != by_publisher_.end()) {
+      own->second.erase(*known);
+      if (own->second.empty()) by_publisher_.erase(own);
+    }
     by_name_.erase(known);
   }
   if (!now) return;
   const auto [added, is_new] = by_name_.insert(std::move(now));
   DYN_ASSERT(is_new);
   if ((*added)->is_accepted) by_suffix_.insert(added->get());
+  if (!(*added)->publisher.empty()) by_publisher_[(*added)->publisher.str()].insert(*added);
+}
+
+std::vector<ModelPtr> Catalogue::published(std::string_view publisher) const {
+  std::vector<ModelPtr> models;
+  for (const auto& [name, own] : by_publisher_) {
+    if (publisher.empty() || name == publisher) models.insert(models.end(), own.begin(), own.end());
+  }
+  return models;
 }
 
 ModelPtr Catalogue::find(std::string_view name) const {

@@ -1,6 +1,8 @@
 // The adapters that a gateway knows, by their clients' names. It takes no lock.
 #pragma once
 
+#include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <set>
@@ -34,6 +36,9 @@ class Catalogue {
   // one typo shares one of them.
   [[nodiscard]] std::vector<std::string> neighbours(std::string_view name) const;
 
+  // The models of one publisher, or with "" of all.
+  [[nodiscard]] std::vector<ModelPtr> published(std::string_view publisher) const;
+
   [[nodiscard]] std::size_t accepted() const { return by_suffix_.size(); }
 
  private:
@@ -55,6 +60,7 @@ class Catalogue {
 
   std::set<ModelPtr, ByName> by_name_;
   std::set<const Model*, BySuffix> by_suffix_;  // the accepted ones of by_name_
+  std::map<std::string, std::set<ModelPtr>, std::less<>> by_publisher_;
 };
 
 // The candidate that is most like `name`, ignoring case, if one is close enough to be meant.

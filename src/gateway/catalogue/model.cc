@@ -81,15 +81,13 @@ void take_version(const kinds::ServedVersion& served, TextPool& texts, Model& mo
   model.uri =
       served.loads_on_demand && served.source != nullptr ? Text(served.source->uri) : Text();
   // From the status alone: the operator has checked that against the source policy.
-  const lora::SourceTerms terms{.secret = accepted.secret_name,
-                                .digest = accepted.digest,
-                                .allowed = accepted.allowed_prefixes};
+  const lora::SourceTerms terms = accepted.terms();
   model.terms = Text();
   if (terms != lora::SourceTerms()) {
     model.terms =
         texts.get(percent_encode(encode_json(lora::encode_source_terms(terms)), ":/,[]{}\""));
   }
-  model.needs_terms = !terms.secret.empty() || !terms.digest.empty();
+  model.needs = lora::needed_enforcement(terms);
 }
 
 // For an accepted version that the spec has moved on from. The model's author can edit the
@@ -140,6 +138,8 @@ std::optional<Model> read_model(const json::object& object, TextPool& texts) {
   model.base = texts.get(spec.base_model_name);
   model.object = text_in(metadata, "name");
   model.labels = texts.get(labels_text(labels_in(metadata)));
+  model.publisher =
+      texts.get(text_in(object_in(metadata, "annotations"), kinds::kPublisherAnnotation));
   model.created = parse_time(text_in(metadata, "creationTimestamp")).value_or(WallTime());
   model.rendezvous_key = placement::rendezvous_key(model.name);
   model.has_ready_endpoint = fields.ready_endpoints > 0;

@@ -13,6 +13,7 @@
 #include "base/text/text.h"
 #include "base/text/text_pool.h"
 #include "gateway/routing/candidate.h"
+#include "protocol/lora/source_terms.h"
 #include "protocol/placement/version.h"
 
 namespace dynamod::gateway {
@@ -22,14 +23,15 @@ struct Canary;
 struct Model {
   std::string name = {};  // the clients' name
   Text base = {};
-  Text object = {};  // metadata.name
-  Text labels = {};  // from labels_text()
+  Text object = {};     // metadata.name
+  Text labels = {};     // from labels_text()
+  Text publisher = {};  // "" unless a gateway has created it
   WallTime created = {};
   bool is_accepted = false;   // if not, it is known only to explain why it is not served
   bool is_on_demand = false;  // and a revision is accepted
   bool has_ready_endpoint = false;
-  bool needs_terms = false;        // an agent that ignored `terms` would serve something else
-  bool is_scaled_to_zero = false;  // see kinds::Availability
+  lora::Enforcement needs = lora::Enforcement::kNone;  // of an agent, for `terms`
+  bool is_scaled_to_zero = false;                      // see kinds::Availability
   std::uint32_t copies_max = UINT32_MAX;
   std::uint64_t rendezvous_key = 0;
   placement::Version version = {};

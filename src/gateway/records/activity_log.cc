@@ -220,6 +220,13 @@ bool ActivityLog::has_standing_queue(const std::string& base) const {
          std::chrono::seconds(found->second.count()) >= telemetry::kStandingTime;
 }
 
+WallTime ActivityLog::last_use(const std::string& model, WallTime wall) const {
+  const std::scoped_lock lock(mutex_);
+  const auto entry = entries_.find(model);
+  if (entry == entries_.end()) return {};
+  return entry->second.open > 0 ? wall : entry->second.last_used;
+}
+
 telemetry::Activity ActivityLog::report(const Router& router, Scope scope, SteadyTime now,
                                         WallTime wall) const {
   telemetry::Activity activity{.since = start_};

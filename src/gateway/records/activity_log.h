@@ -118,6 +118,9 @@ class ActivityLog {
   // Call now and then. It forgets deleted models.
   void prune(const Router& router, SteadyTime now);
 
+  // `wall` while the model has a request. The epoch if it has had none.
+  [[nodiscard]] WallTime last_use(const std::string& model, WallTime wall) const;
+
   // With kRecent, the report has only the models that have recent requests.
   enum class Scope : std::uint8_t { kAll, kRecent };
   [[nodiscard]] telemetry::Activity report(const Router& router, Scope scope, SteadyTime now,

@@ -18,12 +18,12 @@ constexpr std::size_t kQuotedBytesMax = 256;
 constexpr Duration kRetryAfter = std::chrono::seconds(1);
 constexpr Duration kDeniedRetryAfter = std::chrono::seconds(5);
 
+}  // namespace
+
 std::string in_quotes(std::string_view text) {
   const std::string_view start = cut_utf8(text, kQuotedBytesMax);
   return fmt::format("`{}{}`", start, start.size() < text.size() ? "..." : "");
 }
-
-}  // namespace
 
 http::Response respond(inference::Api api, const ApiError& error) {
   http::Response response = inference::error_response(api, error);

@@ -16,6 +16,9 @@ using inference::ApiError;
 // both are counted alike.
 [[nodiscard]] http::Response respond(inference::Api api, const ApiError& error);
 
+// A client's text for a message, cut to a length that is fit for one.
+[[nodiscard]] std::string in_quotes(std::string_view text);
+
 [[nodiscard]] ApiError unauthorized();
 [[nodiscard]] ApiError origin_not_allowed(std::string_view origin);
 [[nodiscard]] ApiError unknown_response(std::string_view id);

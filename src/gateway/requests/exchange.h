@@ -68,9 +68,10 @@ struct Exchange {
   bool is_body_dropped = false;
   std::optional<inference::BodyField> model_field;  // only in front of Dynamo
 
-  Target target;             // an attempt may change its version
-  std::string response_tag;  // of the worker that stores the response that it refers to, or ""
-  placement::Prompt prompt;  // released with the body
+  std::string required_digest;  // "" if the client requires none
+  Target target;                // an attempt may change its version
+  std::string response_tag;     // of the worker that stores the response that it refers to, or ""
+  placement::Prompt prompt;     // released with the body
   bool streams_first_token = false;
   inference::UsageEvent usage_event = inference::UsageEvent::kKept;
 

@@ -26,6 +26,7 @@ std::string model_json(const Target& target, const Tenant* tenant) {
         std::chrono::duration_cast<std::chrono::seconds>(model->created.time_since_epoch()).count();
     if (tenant == nullptr || tenant->access.allows_base(model->base))
       object["parent"] = model->base.view();
+    if (const std::string digest = target.digest(); !digest.empty()) object["digest"] = digest;
   }
   const std::uint32_t length = target.base ? target.base->max_model_len() : 0;
   if (length > 0) object["max_model_len"] = length;

@@ -3,12 +3,15 @@
 
 #include <utility>
 
+#include "base/count_guard.h"
 #include "gateway/attempts/agent_dispatcher.h"
 #include "gateway/frontend/frontend_dispatcher.h"
+#include "gateway/publishing/trainer_routes.h"
 #include "gateway/requests/answer_body.h"
 #include "gateway/requests/cors.h"
 #include "gateway/requests/headers.h"
 #include "gateway/requests/model_list.h"
+#include "gateway/requests/required_digest.h"
 #include "gateway/requests/stored_responses.h"
 #include "gateway/requests/targets.h"
 #include "gateway/tenants/isolation.h"
@@ -126,16 +129,24 @@ RequestHandler::RequestHandler(const Context& context, SharedState& shared,
       services_{context, shared, upstream_, metrics_},
       background_(context.executor) {}
 
-Async<http::Response> RequestHandler::handle(http::Request request) {
+Async<http::Response> RequestHandler::handle_on(Port port, http::Request request) {
   if (is_health_path(request.path()) && !is_preflight(request)) co_return health(shared_, request);
+  if (const TrainerRoute* route = find_trainer_route(request.path()))
+    co_return co_await answer_trainer(&services_, &shared_, route, port, std::move(request));
   auto exchange = std::make_unique<Exchange>(services_, shared_, metrics_, std::move(request));
-  std::optional<http::Response> own = on_head(*exchange);
+  std::optional<http::Response> own = on_head(*exchange, port);
   if (!own) {
     const std::optional<std::uint64_t> length = http::content_length(exchange->request.headers);
     Result<http::ReadBody> body =
         co_await bodies_.read(std::move(exchange->request.body), length, owner_of(*exchange));
-    if (const auto read = on_body(*exchange, std::move(body)); !read)
-      own = respond(exchange->api(), read.error());
+    auto facts = scan_body(*exchange, body);
+    if (facts && facts->model && services_.held < kHeldRequestsMax &&
+        may_lag(shared_, *exchange, facts->model->name)) {
+      const CountGuard held(services_.held);
+      co_await catch_up(&services_, &shared_, exchange.get(), facts->model->name);
+    }
+    const auto read = facts ? on_body(*exchange, *body, *facts) : std::unexpected(facts.error());
+    if (!read) own = respond(exchange->api(), read.error());
   }
   if (own) co_return on_answer(std::move(exchange), Answer{*std::move(own)});
 
@@ -143,6 +154,8 @@ Async<http::Response> RequestHandler::handle(http::Request request) {
   const std::unique_ptr<Dispatcher> dispatcher = make_dispatcher(*exchange);
   Attempts attempts(services_, *exchange, *dispatcher);
   Answer answer = co_await attempts.run();
+  if (const std::optional<ApiError> error = check_answered_digest(*exchange, answer))
+    answer = Answer{respond(exchange->api(), *error)};
   if (exchange->has_sent_head()) co_await fit_to_early_head(exchange.get(), &answer);
   co_return on_answer(std::move(exchange), std::move(answer));
 }
@@ -169,7 +182,7 @@ Task<> RequestHandler::fit_to_early_head(const Exchange* exchange, Answer* answe
   answer->response.body = http::text_body(inference::error_event(*exchange->route, *error));
 }
 
-std::optional<http::Response> RequestHandler::on_head(Exchange& exchange) {
+std::optional<http::Response> RequestHandler::on_head(Exchange& exchange, Port port) {
   const http::Request& request = exchange.request;
   const std::string_view path = request.path();
   const Api api = exchange.api();
@@ -178,8 +191,9 @@ std::optional<http::Response> RequestHandler::on_head(Exchange& exchange) {
     return is_allowed ? preflight_response(request.headers)
                       : respond(api, origin_not_allowed(request.headers.get("origin")));
   }
-  std::optional<TenantPtr> tenant = shared_.keys.identify(request.headers);
-  if (!tenant) return with_header(respond(api, unauthorized()), "WWW-Authenticate", "Bearer");
+  std::expected<TenantPtr, ApiError> tenant = identify_caller(shared_, port, request.headers);
+  if (!tenant && tenant.error().status != 401) return respond(api, tenant.error());
+  if (!tenant) return with_header(respond(api, tenant.error()), "WWW-Authenticate", "Bearer");
   exchange.tenant = *std::move(tenant);
   if (exchange.tenant) exchange.record.name_tenant(*exchange.tenant);
   if (exchange.route == nullptr && !is_models_path(path)) return respond(api, unknown_path(path));
@@ -197,23 +211,28 @@ std::optional<http::Response> RequestHandler::on_head(Exchange& exchange) {
   return std::nullopt;
 }
 
-std::expected<void, ApiError> RequestHandler::on_body(Exchange& exchange,
-                                                      Result<http::ReadBody> body) {
+std::expected<inference::RequestFacts, ApiError> RequestHandler::scan_body(
+    Exchange& exchange, const Result<http::ReadBody>& body) {
   if (!body && body.error().kind == Error::Kind::kRateLimited) metrics_.shed_for_memory.add();
   if (!body) return std::unexpected(inference::unreadable_body(body.error()));
+  if (!inference::response_id_in(exchange.request.path()).empty()) return {};
+  TRY(exchange.required_digest, required_digest(exchange.request.headers));
+  return inference::scan_request(*exchange.route, exchange.request.headers, body->bytes);
+}
+
+std::expected<void, ApiError> RequestHandler::on_body(Exchange& exchange, http::ReadBody& body,
+                                                      inference::RequestFacts& facts) {
   if (!inference::response_id_in(exchange.request.path()).empty()) {
     exchange.record.end_upload(false);
     return find_stored_response(shared_.router, exchange);
   }
   const inference::Route& route = *exchange.route;
-  TRY(inference::RequestFacts facts,
-      inference::scan_request(route, exchange.request.headers, body->bytes));
   const inference::Session session = inference::find_session(exchange.request.headers, facts);
   CHECK_OK(choose_target(exchange, facts, session));
   if (!exchange.tenant) {
     const std::string& owner = exchange.target.name();
     if (!exchange.memory.assign_to(owner)) return std::unexpected(shed_for_memory());
-    (void)body->reservation.assign_to(owner);
+    (void)body.reservation.assign_to(owner);
   }
 
   inference::BodyEdit edit;
@@ -238,8 +257,8 @@ std::expected<void, ApiError> RequestHandler::on_body(Exchange& exchange,
   exchange.streams_first_token = inference::streams_first_token(route, facts);
   exchange.keep_alive =
       KeepAlive::start(services_.clock, shared_.options, exchange, facts.is_stream);
-  exchange.body_memory = std::move(body->reservation);
-  exchange.body = inference::edit_body(route, facts, edit, body->bytes);
+  exchange.body_memory = std::move(body.reservation);
+  exchange.body = inference::edit_body(route, facts, edit, body.bytes);
   exchange.record.end_upload(facts.is_stream);
   return {};
 }
@@ -254,7 +273,9 @@ std::expected<void, ApiError> RequestHandler::choose_target(
   TRY(exchange.target, std::move(target));
   CHECK_OK(check_usable(exchange.target, services_.clock.now()));
   TRY(const VersionChoice choice,
-      version_for(exchange, session, upstream_of(shared_.options), services_.rng));
+      exchange.required_digest.empty()
+          ? version_for(exchange, session, upstream_of(shared_.options), services_.rng)
+          : version_with_digest(exchange));
   exchange.target.select(choice);
   exchange.record.set_version(exchange.target);
   return {};

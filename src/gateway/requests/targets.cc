@@ -21,6 +21,7 @@ bool is_starting(BaseWorkers& base, SteadyTime now) {
 
 bool may_use(const Tenant* tenant, const Target& target) {
   if (tenant == nullptr || !tenant->is_named) return true;
+  if (target.model && tenant->publish && target.model->publisher == tenant->name) return true;
   if (target.model) return tenant->access.allows_adapter(target.model->name, target.model->labels);
   return tenant->access.allows_base(target.base->name());
 }

@@ -1,5 +1,5 @@
 dynamod_layer(gateway/routing
-  USES base protocol/placement
+  USES base protocol/lora protocol/placement
   SOURCES
     affinity_index.cc balancer.cc breaker.cc choice.cc fleet_health.cc fleet_view.cc held_versions.cc work_estimates.cc
     worker_sets.cc

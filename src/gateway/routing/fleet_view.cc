@@ -109,7 +109,7 @@ Result<> FleetView::apply(WorkerId id, const placement::HoldingsUpdate& update, 
     worker.phase = Phase::kConnected;
     worker.epoch = update.epoch;
     worker.is_capable = has_element(update.capabilities, capability_);
-    worker.enforces_terms = has_element(update.capabilities, placement::kCanEnforceTerms);
+    worker.enforces = placement::enforcement_of(update.capabilities);
     worker.offers_files = has_element(update.capabilities, placement::kCanUsePeers);
     loads_[id].takes_loads = has_element(update.capabilities, placement::kCanLoadOnDemand);
   } else if (worker.phase != Phase::kConnected || update.epoch != worker.epoch ||
@@ -198,10 +198,10 @@ void FleetView::candidates(const Wanted& wanted, const Constraints& constraints,
   workers.resize(loads_.size());
   for (WorkerId id = 0; id < loads_.size(); ++id) {
     const std::uint32_t host_slots = loads_[id].slots.host;
-    workers[id] = {.load = loads_[id],
-                   .is_excluded = constraints.only.value_or(id) != id ||
-                                  (wanted.needs_terms && !workers_[id].enforces_terms),
-                   .is_full = host_slots > 0 && workers_[id].held.size() >= host_slots};
+    workers[id] = {
+        .load = loads_[id],
+        .is_excluded = constraints.only.value_or(id) != id || workers_[id].enforces < wanted.needs,
+        .is_full = host_slots > 0 && workers_[id].held.size() >= host_slots};
   }
   for (const WorkerId id : constraints.excluded) workers[id].is_excluded = true;
   if (!constraints.only) {
@@ -307,12 +307,15 @@ FleetView::Peers FleetView::peers_for(const placement::Version& version,
                                       std::optional<WorkerId> loader) const {
   Peers peers;
   std::vector<WorkerId> loading;
+  Text kept;  // a spare copy may be from before an overwrite
   for (const auto& [uid, held] : versions_of(version.uid)) {
     if (!version.is_served_by(held.version)) continue;
     if (!held.content.empty()) peers.digest = held.content.str();
     bool is_earlier = true;
     for (const HeldCopy& copy : held.copies) {
       const WorkerState& worker = workers_[copy.worker];
+      if (copy.is_kept && copy.state == CopyState::kLoaded && worker.phase == Phase::kConnected)
+        kept = copy.content;
       if (copy.worker == loader) is_earlier = false;
       if (copy.worker == loader || worker.phase != Phase::kConnected || !worker.offers_files) {
         continue;
@@ -321,6 +324,7 @@ FleetView::Peers FleetView::peers_for(const placement::Version& version,
       if (copy.state == CopyState::kLoading && is_earlier) loading.push_back(copy.worker);
     }
   }
+  if (!kept.empty()) peers.digest = kept.str();
   if (!peers.workers.empty()) {  // so that loaders begin with different holders
     const auto start = static_cast<std::ptrdiff_t>(loader.value_or(0) % peers.workers.size());
     std::ranges::rotate(peers.workers, peers.workers.begin() + start);
@@ -329,12 +333,13 @@ FleetView::Peers FleetView::peers_for(const placement::Version& version,
   return peers;
 }
 
-std::vector<bool> FleetView::loaded_on(const placement::Version& version) const {
+std::vector<bool> FleetView::loaded_on(const placement::Version& version, Copies copies) const {
   std::vector<bool> is_loaded(loads_.size());
   for (const auto& [uid, held] : versions_of(version.uid)) {
     if (!version.is_served_by(held.version)) continue;
     for (const HeldCopy& copy : held.copies) {
-      if (copy.state == CopyState::kLoaded) is_loaded[copy.worker] = true;
+      if (copy.state == CopyState::kLoaded && (copy.is_kept || copies == Copies::kAny))
+        is_loaded[copy.worker] = true;
     }
   }
   return is_loaded;

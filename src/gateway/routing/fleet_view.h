@@ -82,8 +82,10 @@ class FleetView {
   // those that began to load it before `loader` did.
   [[nodiscard]] Peers peers_for(const placement::Version& version,
                                 std::optional<WorkerId> loader) const;
-  // By WorkerId: whether it has loaded a copy of the version.
-  [[nodiscard]] std::vector<bool> loaded_on(const placement::Version& version) const;
+  // By WorkerId: whether it has loaded such a copy of the version.
+  enum class Copies : std::uint8_t { kAny, kKept };
+  [[nodiscard]] std::vector<bool> loaded_on(const placement::Version& version,
+                                            Copies copies = Copies::kAny) const;
 
   struct ReplacedCopy {
     WorkerId worker;
@@ -130,7 +132,7 @@ class FleetView {
     bool is_draining = false;     // says the agent
     bool is_terminating = false;  // says the pod
     bool is_capable = false;
-    bool enforces_terms = false;
+    lora::Enforcement enforces = lora::Enforcement::kNone;
     bool offers_files = false;
     placement::EngineProgress progress = placement::EngineProgress::kNormal;
     bool was_usable = false;

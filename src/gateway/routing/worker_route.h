@@ -9,6 +9,7 @@
 #include "gateway/routing/choice.h"
 #include "gateway/routing/held_versions.h"
 #include "gateway/routing/work_estimates.h"
+#include "protocol/lora/source_terms.h"
 #include "protocol/placement/prompt.h"
 
 namespace dynamod::gateway {
@@ -26,8 +27,8 @@ struct Wanted {
   const placement::Version& version;
   std::string_view name;
   Demand demand = {};
-  Holders holders = Holders::kAny;  // kLoadedOnly adds no copy
-  bool needs_terms = false;         // only workers with kCanEnforceTerms may answer
+  Holders holders = Holders::kAny;                     // kLoadedOnly adds no copy
+  lora::Enforcement needs = lora::Enforcement::kNone;  // of a worker that may answer
   const placement::Prompt* prompt = &kNoPrompt;
   bool is_movable = false;  // its first bytes are its first token, so until then nothing is lost
   TenantKey tenant = 0;

@@ -16,7 +16,7 @@ Result<std::size_t> ClientKeys::replace(std::string_view text) {
   for (const KeyEntry& key : file.unnamed) {
     Tenant tenant{.name = "key:" + key_id(key.digest)};
     tenant.account = accounts_.of_tenant(tenant.name);
-    tenants->emplace(key.digest, std::make_shared<const Tenant>(std::move(tenant)));
+    tenants->by_digest.emplace(key.digest, std::make_shared<const Tenant>(std::move(tenant)));
   }
   for (TenantEntry& entry : file.tenants) {
     const auto tenant =
@@ -27,30 +27,42 @@ Result<std::size_t> ClientKeys::replace(std::string_view text) {
                                               .limits = entry.limits,
                                               .account = accounts_.of_tenant(entry.name),
                                               .default_salt = tenant_salt(entry.name, ""),
-                                              .allows_shared_cache = entry.allows_shared_cache});
-    for (const KeyEntry& key : entry.keys) tenants->emplace(key.digest, tenant);
+                                              .allows_shared_cache = entry.allows_shared_cache,
+                                              .publish = std::move(entry.publish)});
+    tenants->by_name.emplace(entry.name, tenant);
+    for (const KeyEntry& key : entry.keys) tenants->by_digest.emplace(key.digest, tenant);
   }
-  const std::size_t count = tenants->size();
+  const std::size_t count = tenants->by_digest.size();
   std::shared_ptr<const Tenants> replaced = std::move(tenants);  // freed after the lock
   const std::scoped_lock lock(mutex_);
   tenants_.swap(replaced);
   return count;
 }
 
+std::shared_ptr<const ClientKeys::Tenants> ClientKeys::current() const {
+  const std::scoped_lock lock(mutex_);
+  return tenants_;
+}
+
+std::optional<TenantPtr> ClientKeys::find(const std::string& name) const {
+  const std::shared_ptr<const Tenants> tenants = current();
+  if (!tenants) return TenantPtr();
+  const auto found = tenants->by_name.find(name);
+  return found == tenants->by_name.end() ? std::nullopt : std::optional(found->second);
+}
+
 std::optional<TenantPtr> ClientKeys::identify(const http::Headers& headers) const {
-  std::unique_lock lock(mutex_);
-  const std::shared_ptr<const Tenants> tenants = tenants_;
-  lock.unlock();
+  const std::shared_ptr<const Tenants> tenants = current();
   if (!tenants) return TenantPtr();
 
   constexpr std::string_view kScheme = "bearer ";
-  auto found = tenants->end();
+  auto found = tenants->by_digest.end();
   const std::string_view authorization = headers.find("authorization").value_or("");
   if (lower(authorization.substr(0, kScheme.size())) == kScheme)
-    found = tenants->find(sha256(trimmed(authorization.substr(kScheme.size()))));
-  if (const auto key = found == tenants->end() ? headers.find("x-api-key") : std::nullopt)
-    found = tenants->find(sha256(*key));
-  if (found == tenants->end()) return std::nullopt;
+    found = tenants->by_digest.find(sha256(trimmed(authorization.substr(kScheme.size()))));
+  if (const auto key = found == tenants->by_digest.end() ? headers.find("x-api-key") : std::nullopt)
+    found = tenants->by_digest.find(sha256(*key));
+  if (found == tenants->by_digest.end()) return std::nullopt;
   return found->second;
 }
 

@@ -25,6 +25,7 @@ struct Tenant {
   AccountPtr account = {};
   std::string default_salt = {};     // of a named tenant, for requests without their own
   bool allows_shared_cache = false;  // so it may also use routes on which the salt is ignored
+  std::optional<PublishRights> publish = std::nullopt;
 };
 
 using TenantPtr = std::shared_ptr<const Tenant>;
@@ -40,11 +41,19 @@ class ClientKeys {
   // SHA-256 digests are compared, so the time reveals nothing about a key.
   [[nodiscard]] std::optional<TenantPtr> identify(const http::Headers& headers) const;
 
+  // The same for the named tenant that a port stands for. It need not have a key.
+  [[nodiscard]] std::optional<TenantPtr> find(const std::string& name) const;
+
   // Of the keys' tenants, or without keys of the models.
   [[nodiscard]] Accounts& accounts() { return accounts_; }
 
  private:
-  using Tenants = std::unordered_map<std::string, TenantPtr>;  // by digest
+  struct Tenants {
+    std::unordered_map<std::string, TenantPtr> by_digest;
+    std::unordered_map<std::string, TenantPtr> by_name;
+  };
+
+  [[nodiscard]] std::shared_ptr<const Tenants> current() const;
 
   Accounts accounts_;
   mutable std::mutex mutex_;

@@ -20,6 +20,8 @@
 #include "base/text/ascii.h"
 #include "base/text/hash.h"
 #include "protocol/inference/request_body.h"
+#include "protocol/lora/source_prefix.h"
+#include "protocol/lora/source_terms.h"
 
 namespace dynamod::gateway {
 
@@ -209,24 +211,49 @@ class KeysReader {
     return keys;
   }
 
-  Result<ModelAccess> read_access(const Fields& fields) {
-    const auto selector = fields.find("selector");
-    if (selector == fields.end() && !fields.contains("models")) return ModelAccess::everything();
+  Result<ModelAccess> read_models(const Fields& fields) {
     ModelAccess access;
     TRY(const Items models, list_in(fields, "models"));
     for (const YamlNode* node : models) {
       TRY(const std::string_view name, text_of(*node, "a model", inference::kModelNameBytesMax));
-      if (name.contains('*')) {
-        access.patterns.emplace_back(name);
-      } else {
-        access.names.emplace(name);
-      }
+      access.add(name);
       if (++listed_models_ <= kListedModelsMax && access.patterns.size() <= kTenantPatternsMax)
         continue;
       return bad_line(node->line, fmt::format("too many models: a tenant may have {} patterns, and "
                                               "the file {} entries; use a selector",
                                               kTenantPatternsMax, kListedModelsMax));
     }
+    return access;
+  }
+
+  Result<PublishRights> read_publish(const YamlNode& node) {
+    TRY(const Fields fields, fields_of(node, "`publish`", {"models", "from", "maxModels"}));
+    PublishRights rights;
+    TRY(rights.models, read_models(fields));
+    TRY(const Items from, list_in(fields, "from"));
+    if (rights.models == ModelAccess() || from.empty() || from.size() > kPublishPrefixesMax) {
+      return bad_line(node.line, fmt::format("`publish` needs `models`, and 1 to {} paths or URI "
+                                             "prefixes in `from`",
+                                             kPublishPrefixesMax));
+    }
+    for (const YamlNode* item : from) {
+      TRY(const std::string_view text, text_of(*item, "a prefix", lora::kPrefixBytesMax));
+      const Result<> valid = lora::check_source_prefix(
+          fmt::format("{}{}", text.starts_with('/') ? "file://" : "", text));
+      if (!valid)
+        return bad_line(item->line,
+                        "write an absolute path, or a prefix; it " + valid.error().message);
+      rights.from.emplace_back(text);
+    }
+    TRY(const std::uint64_t limit, number_in(fields, "maxModels", kPublishedModelsMax));
+    rights.models_max = static_cast<std::uint32_t>(limit);
+    return rights;
+  }
+
+  Result<ModelAccess> read_access(const Fields& fields) {
+    const auto selector = fields.find("selector");
+    if (selector == fields.end() && !fields.contains("models")) return ModelAccess::everything();
+    TRY(ModelAccess access, read_models(fields));
     if (selector == fields.end()) return access;
     TRY(const std::string_view text, text_of(*selector->second, "`selector`", kSelectorBytesMax));
     auto parsed = kube::parse_label_selector(text);
@@ -249,9 +276,9 @@ class KeysReader {
   }
 
   Result<TenantEntry> read_tenant(const YamlNode& node) {
-    TRY(const Fields fields,
-        fields_of(node, "a tenant",
-                  {"name", "keys", "models", "selector", "weight", "limits", "allowSharedCache"}));
+    TRY(const Fields fields, fields_of(node, "a tenant",
+                                       {"name", "keys", "models", "selector", "weight", "limits",
+                                        "allowSharedCache", "publish"}));
     const auto name = fields.find("name");
     if (name == fields.end()) return bad_line(node.line, "the tenant needs a `name`");
     const YamlNode& named = *name->second;
@@ -278,6 +305,9 @@ class KeysReader {
       if (word != "true" && word != "false")
         return bad_line(waiver->second->line, "`allowSharedCache` must be true or false");
       tenant.allows_shared_cache = word == "true";
+    }
+    if (const auto publish = fields.find("publish"); publish != fields.end()) {
+      TRY(tenant.publish, read_publish(*publish->second));
     }
     return tenant;
   }

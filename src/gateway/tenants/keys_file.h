@@ -4,6 +4,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -19,6 +20,8 @@ inline constexpr std::size_t kListedModelsMax = 200'000;  // of all tenants toge
 inline constexpr std::size_t kTenantPatternsMax = 64;
 inline constexpr std::uint64_t kTenantWeightMax = 1000;
 inline constexpr std::uint64_t kTenantLimitMax = 1'000'000'000'000;
+inline constexpr std::size_t kPublishPrefixesMax = 16;  // of a tenant, and of a gateway
+inline constexpr std::uint32_t kPublishedModelsMax = 10'000;
 // In place of a key, it precedes the key's SHA-256 in hexadecimal.
 inline constexpr std::string_view kKeyDigestPrefix = "sha256:";
 
@@ -36,6 +39,7 @@ struct TenantEntry {
   std::uint32_t weight = 1;
   TenantLimits limits = {};
   bool allows_shared_cache = false;
+  std::optional<PublishRights> publish = std::nullopt;
   int line = 0;
 
   friend bool operator==(const TenantEntry&, const TenantEntry&) = default;

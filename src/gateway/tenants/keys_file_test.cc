@@ -9,6 +9,19 @@
 namespace dynamod::gateway {
 namespace {
 
+TEST(KeysFile, APublisherNeedsNamesAndPrefixes) {
+  const auto read = [](const std::string& entry) {
+    return parse_keys_file("version: 1\ntenants:\n- name: a\n  publish: " + entry);
+  };
+  EXPECT_EQ(read("{models: [one, a/*], from: [/run, 's3://b'], maxModels: 3}")->tenants[0].publish,
+            (PublishRights{{{"one"}, {"a/*"}}, {"/run", "s3://b"}, 3}));
+  for (const char* entry :
+       {"true", "{}", "{models: [a]}", "{from: [/run]}", "{models: [], from: [/run]}",
+        "{models: [a], from: [run]}", "{models: [a], from: [/run/../etc]}",
+        "{models: [a], from: [/run], maxModels: 0}"})
+    EXPECT_THAT(read(entry).error().message, ::testing::StartsWith("line 4: ")) << entry;
+}
+
 TEST(KeysFile, ReadsEveryFieldOfATenant) {
   const KeysFile file = parse_keys_file(fmt::format(R"(# keys
 version: 1
@@ -37,6 +50,7 @@ tenants:
       3,
       {8, 600, 100'000},
       false,
+      std::nullopt,
       5};
   EXPECT_EQ(file.tenants[0], acme);
   EXPECT_EQ(file.tenants[1].access, (ModelAccess{{"base"}, {"acme/*"}}));

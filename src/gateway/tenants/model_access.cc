@@ -30,6 +30,14 @@ bool matches_pattern(std::string_view pattern, std::string_view name) {
 
 }  // namespace
 
+void ModelAccess::add(std::string_view text) {
+  if (text.contains('*')) {
+    patterns.emplace_back(text);
+  } else {
+    names.emplace(text);
+  }
+}
+
 bool ModelAccess::allows_base(std::string_view name) const {
   return names.contains(name) || std::ranges::any_of(patterns, [name](const std::string& pattern) {
            return matches_pattern(pattern, name);

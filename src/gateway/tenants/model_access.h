@@ -1,6 +1,7 @@
 // Which models a tenant may use. Pure.
 #pragma once
 
+#include <cstdint>
 #include <optional>
 #include <set>
 #include <string>
@@ -19,12 +20,24 @@ struct ModelAccess {
 
   [[nodiscard]] static ModelAccess everything() { return {.patterns = {"*"}}; }
 
+  // A name, or a pattern if it has a star.
+  void add(std::string_view text);
+
   // `name` is the base model's own, not an alias.
   [[nodiscard]] bool allows_base(std::string_view name) const;
   // `labels` is from labels_text().
   [[nodiscard]] bool allows_adapter(std::string_view name, std::string_view labels) const;
 
   friend bool operator==(const ModelAccess&, const ModelAccess&) = default;
+};
+
+// What a tenant may publish. It may also use the models that it has published.
+struct PublishRights {
+  ModelAccess models = {};
+  std::vector<std::string> from = {};  // absolute paths and URI prefixes
+  std::uint32_t models_max = 0;        // 0: the gateway's limit
+
+  friend bool operator==(const PublishRights&, const PublishRights&) = default;
 };
 
 // A compact form of valid labels, which models that are labelled alike can share.

@@ -25,7 +25,7 @@ std::string response_tag_for(std::string_view pod_uid) {
 Wanted wanted_of(const Model* model, const WorkerQuery& query) {
   Wanted wanted = model == nullptr ? Wanted::base_model()
                                    : Wanted{model->version, model->name, model->demand(),
-                                            query.holders, model->needs_terms};
+                                            query.holders, model->needs};
   wanted.prompt = query.prompt;
   wanted.is_movable = query.is_movable;
   wanted.tenant = query.tenant;
@@ -135,6 +135,21 @@ void BaseWorkers::for_each_worker(
         visit(worker, {pool->fleet.loads()[worker->id].is_usable(), is_holder[worker->id]});
     }
   }
+}
+
+std::vector<BaseWorkers::Keeper> BaseWorkers::keepers(const placement::Version* version) const {
+  std::vector<Keeper> found;
+  const std::scoped_lock lock(mutex_);
+  for (const Pool* pool : {&decode_, &prefill_}) {
+    const std::vector<bool> keeps = pool->fleet.loaded_on(
+        version == nullptr ? kBaseVersion : *version, FleetView::Copies::kKept);
+    for (const WorkerPtr& worker : pool->workers) {
+      if (worker && worker->can_publish && worker->has_versioned_names)
+        found.push_back(
+            {worker, pool->fleet.loads()[worker->id].is_available(), keeps[worker->id]});
+    }
+  }
+  return found;
 }
 
 std::vector<BaseWorkers::ReplacedCopy> BaseWorkers::replaced_copies() const {

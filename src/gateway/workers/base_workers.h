@@ -119,6 +119,15 @@ class BaseWorkers : public std::enable_shared_from_this<BaseWorkers> {
   void for_each_worker(const Model* model,
                        const std::function<void(const WorkerPtr&, WorkerState)>& visit) const;
 
+  struct Keeper {
+    WorkerPtr worker;
+    bool is_available = false;  // it is usable, and not terminating
+    bool keeps = false;         // the operator has loaded the version there
+  };
+
+  // The workers that can take published versions. `version` may be null.
+  [[nodiscard]] std::vector<Keeper> keepers(const placement::Version* version) const;
+
   struct ReplacedCopy {
     WorkerPtr worker;
     std::string name;

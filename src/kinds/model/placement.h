@@ -9,6 +9,7 @@
 
 #include "base/text/text.h"
 #include "kube/fields.h"
+#include "protocol/lora/source_terms.h"
 
 namespace dynamod::kinds {
 
@@ -71,6 +72,12 @@ struct AcceptedVersion {
   bool loads_denied = false;
   std::optional<PlacementPolicy> policy = {};
   std::optional<std::int32_t> max_replicas = {};
+  std::vector<std::string> within = {};
+
+  // Those of a load on demand: the verified digest stands in for the keys.
+  [[nodiscard]] lora::SourceTerms terms() const {
+    return {.secret = secret_name, .digest = digest, .allowed = allowed_prefixes, .within = within};
+  }
 
   static constexpr void fields(auto&& field) {
     field("allowedPrefixes", &AcceptedVersion::allowed_prefixes, kube::kOptional,
@@ -100,6 +107,7 @@ struct AcceptedVersion {
           "SHA-256 of the source policy's signers, if the content was checked against them.");
     field("sourceHash", &AcceptedVersion::source_hash, kube::kRequired,
           "SHA-256 of the source's URI.");
+    field("within", &AcceptedVersion::within, kube::kOptional, "The source's own prefixes.");
   }
 
   friend bool operator==(const AcceptedVersion&, const AcceptedVersion&) = default;

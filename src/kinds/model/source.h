@@ -3,6 +3,7 @@
 
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "kube/fields.h"
 
@@ -46,6 +47,7 @@ struct ModelSource {
   std::string digest = {};
   std::optional<SourceVerify> verify = {};
   std::string interval = {};
+  std::vector<std::string> within = {};
 
   static constexpr void fields(auto&& field) {
     field("digest", &ModelSource::digest, kube::kOptional,
@@ -65,6 +67,9 @@ struct ModelSource {
     field("verify", &ModelSource::verify, kube::kOptional,
           "Requires a valid OpenSSF model-signing signature, model.sig, beside the adapter's "
           "files. Needs the agent.");
+    field("within", &ModelSource::within, kube::kOptional,
+          "URI prefixes that the source, its redirects and its symbolic links must stay under, "
+          "in addition to the source policy. Needs an agent newer than 0.2.");
   }
 
   // Credentials and the interval are not content.

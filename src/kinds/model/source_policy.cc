@@ -75,7 +75,8 @@ Result<lora::SourceTerms> source_terms(const SourcePolicy& policy, std::string_v
                                        const ModelSource& source) {
   SourceRules rules = source_rules(policy, ns);
   lora::SourceTerms terms{.secret = source.secret_ref ? source.secret_ref->name : "",
-                          .digest = source.digest};
+                          .digest = source.digest,
+                          .within = source.within};
   if (rules.allow) {
     TRY(terms.allowed, binding_prefixes(std::move(*rules.allow), ns, source.uri));
   }

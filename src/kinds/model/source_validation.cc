@@ -9,6 +9,7 @@
 
 #include "base/text/duration.h"
 #include "kube/selector.h"
+#include "protocol/lora/source_prefix.h"
 #include "protocol/lora/source_terms.h"
 #include "protocol/lora/trust_bundle.h"
 
@@ -22,6 +23,7 @@ std::vector<std::string_view> agent_fields(const ModelSource& source) {
   if (!source.interval.empty()) paths.emplace_back("spec.source.interval");
   if (source.secret_ref) paths.emplace_back("spec.source.secretRef");
   if (source.verify) paths.emplace_back("spec.source.verify");
+  if (!source.within.empty()) paths.emplace_back("spec.source.within");
   return paths;
 }
 
@@ -72,6 +74,21 @@ void check_pem(std::string_view field, const std::string& pem, lora::TrustConten
                                            kube::kRedacted, bundle.error().message));
 }
 
+void check_within(const ModelSource& source, kube::Verdict& verdict) {
+  const auto refuse = [&verdict](std::string detail) {
+    verdict.problems.push_back(
+        kube::invalid("spec.source.within", kube::kRedacted, std::move(detail)));
+  };
+  if (source.within.size() > lora::kPrefixesMax)
+    return refuse(fmt::format("must have at most {} prefixes", lora::kPrefixesMax));
+  for (const std::string& prefix : source.within) {
+    if (const Result<> valid = lora::check_source_prefix(prefix); !valid)
+      return refuse("each prefix " + valid.error().message);
+  }
+  if (!source.within.empty() && !lora::is_under_any_prefix(source.uri, source.within))
+    refuse("must cover spec.source.uri: add its prefix, or remove the field");
+}
+
 }  // namespace
 
 void check_source_terms(const DynamoModelSpec& spec, kube::Verdict& verdict) {
@@ -80,6 +97,7 @@ void check_source_terms(const DynamoModelSpec& spec, kube::Verdict& verdict) {
   const ModelSource& source = *spec.source;
   check_digest(source.digest, verdict);
   check_interval(source.interval, verdict);
+  check_within(source, verdict);
   if (source.secret_ref) check_secret_name(source.secret_ref->name, verdict);
   if (source.verify) {
     check_pem("certificateAuthority", source.verify->certificate_authority,

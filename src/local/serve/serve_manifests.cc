@@ -23,15 +23,18 @@ constexpr std::size_t kDerivedNameMax = 200;
 
 json::object graph_annotations(const ServePlan& plan) {
   json::object annotations{{kinds::kGatewayAnnotation, "true"}};
+  const json::array publish(plan.publish_flags.begin(), plan.publish_flags.end());
   if (!plan.machine) {
     if (!plan.api_keys_file.empty())
       annotations["dynamod.dev/gateway-api-keys-secret"] = api_keys_secret(plan);
+    if (!publish.empty()) annotations["dynamod.dev/gateway-args"] = encode_json(publish);
     return annotations;
   }
   json::array flags{"--extra-address=" + plan.machine->address,
                     fmt::format("--port={}", kGatewayPodPort),
                     fmt::format("--metrics-port={}", kGatewayMetricsPort), "--drain-delay=0s"};
   if (!plan.api_keys_file.empty()) flags.emplace_back("--api-keys-file=" + plan.api_keys_file);
+  flags.insert(flags.end(), publish.begin(), publish.end());
   annotations["dynamod.dev/gateway-args"] = encode_json(flags);
   annotations["dynamod.dev/gateway-replicas"] = "1";
   return annotations;
@@ -79,6 +82,10 @@ json::object vllm_pod_spec(const ServePlan& plan) {
   json::object engine{{"name", "main"},
                       {"image", fmt::format("vllm/vllm-openai:v{}", kVllmVersion)},
                       {"args", container_args(words)}};
+  // Only then does vLLM report the settings that trainers check. The gateway keeps its other
+  // routes closed.
+  if (!plan.publish_flags.empty())
+    engine["env"] = json::array{json::object{{"name", "VLLM_SERVER_DEV_MODE"}, {"value", "1"}}};
   if (!plan.machine || plan.machine->requests_gpus) {
     const json::object limits{{"nvidia.com/gpu", std::to_string(flags.gpus)}};
     engine["resources"] = json::object{{"limits", limits}};

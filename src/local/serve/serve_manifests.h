@@ -46,7 +46,8 @@ struct ServePlan {
   std::vector<std::string> slot_flags = {};  // that make the slots fit the GPU
   int workers = 1;
   std::string api_keys_file = {};
-  std::optional<MachinePlan> machine = {};  // none for a cluster
+  std::vector<std::string> publish_flags = {};  // of the gateway
+  std::optional<MachinePlan> machine = {};      // none for a cluster
 };
 
 // "qwen3-0-6b"; short enough for the names that are derived from it.

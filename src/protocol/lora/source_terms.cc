@@ -53,6 +53,8 @@ Result<> read_term(std::string_view name, const json::value& value, SourceTerms&
     TRY(terms.trust, read_texts(name, value, kTrustBundlesMax, kTrustBytesMax));
   } else if (name == "allowed") {
     TRY(terms.allowed, read_texts(name, value, kPrefixesMax, kPrefixBytesMax));
+  } else if (name == "within") {
+    TRY(terms.within, read_texts(name, value, kPrefixesMax, kPrefixBytesMax));
   } else {
     return fail(Error::Kind::kInvalid,
                 "terms has a member that this version cannot enforce: upgrade the agent");
@@ -62,6 +64,12 @@ Result<> read_term(std::string_view name, const json::value& value, SourceTerms&
 
 }  // namespace
 
+Enforcement needed_enforcement(const SourceTerms& terms) {
+  if (!terms.within.empty()) return Enforcement::kWithin;
+  const bool has_terms = !terms.secret.empty() || !terms.digest.empty() || !terms.trust.empty();
+  return has_terms ? Enforcement::kTerms : Enforcement::kNone;
+}
+
 json::object encode_source_terms(const SourceTerms& terms) {
   json::object object;
   if (!terms.secret.empty()) object["secret"] = terms.secret;
@@ -69,6 +77,8 @@ json::object encode_source_terms(const SourceTerms& terms) {
   if (!terms.trust.empty()) object["trust"] = json::array(terms.trust.begin(), terms.trust.end());
   if (!terms.allowed.empty())
     object["allowed"] = json::array(terms.allowed.begin(), terms.allowed.end());
+  if (!terms.within.empty())
+    object["within"] = json::array(terms.within.begin(), terms.within.end());
   return object;
 }
 

@@ -5,6 +5,7 @@
 
 #include <compare>
 #include <cstddef>
+#include <cstdint>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -29,11 +30,20 @@ struct SourceTerms {
   // The administrator's prefixes that bind this source's redirects, symbolic links and addresses.
   // Empty if no allow-list applies.
   std::vector<std::string> allowed = {};
+  // The model's own prefixes, which bind its redirects and symbolic links as well. They are a list
+  // of their own because a prefix may be a link: a narrower one is not always a stricter one.
+  std::vector<std::string> within = {};
 
   friend auto operator<=>(const SourceTerms&, const SourceTerms&) = default;
 };
 
-// The members "secret", "digest", "trust" and "allowed"; empty ones are left out.
+// Which terms a worker enforces. Each level includes those before it.
+enum class Enforcement : std::uint8_t { kNone, kTerms, kWithin };
+
+// A worker below this level must not get the source at all. One that ignores `allowed` may.
+[[nodiscard]] Enforcement needed_enforcement(const SourceTerms& terms);
+
+// The members have the names of the fields; empty ones are left out.
 [[nodiscard]] json::object encode_source_terms(const SourceTerms& terms);
 
 // Error kInvalid, also for an unknown member: a term that an agent ignored would not be enforced.

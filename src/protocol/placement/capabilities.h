@@ -2,7 +2,12 @@
 // routes that come with it. Callers test these words, never a version or an engine's name.
 #pragma once
 
+#include <algorithm>
+#include <span>
+#include <string>
 #include <string_view>
+
+#include "protocol/lora/source_terms.h"
 
 namespace dynamod::placement {
 
@@ -16,6 +21,8 @@ inline constexpr std::string_view kCanLoadOnDemand = "on-demand";
 inline constexpr std::string_view kCanHoldVersions = "versioned-names";
 // It enforces a load's terms (protocol/lora/source_terms.h), and reads oci://, gs:// and az://.
 inline constexpr std::string_view kCanEnforceTerms = "terms";
+// It also enforces the term `within`, and has kDigestPath and kEngineSettingsPath.
+inline constexpr std::string_view kCanPublish = "publish";
 // It reports EngineProgress, ends the requests of a stalled engine itself, and sets kFaultHeader.
 inline constexpr std::string_view kCanJudgeProgress = "progress";
 // It takes the hints of peers.h in a load, a resolve and a carried request.
@@ -29,9 +36,19 @@ inline constexpr std::string_view kCanRevoke = "revoke";
 inline constexpr std::string_view kCanEnsure = "ensure";
 inline constexpr std::string_view kCanShare = "shares";  // see window_shares.h
 
+[[nodiscard]] inline lora::Enforcement enforcement_of(std::span<const std::string> capabilities) {
+  if (std::ranges::count(capabilities, kCanPublish) > 0) return lora::Enforcement::kWithin;
+  return std::ranges::count(capabilities, kCanEnforceTerms) > 0 ? lora::Enforcement::kTerms
+                                                                : lora::Enforcement::kNone;
+}
+
 // POST {"source":{"uri":"..."}}: resolves and checks a source without downloading its weights.
 // Answers as POST /v1/loras does, with "revision" on success and "reason" on failure.
 inline constexpr std::string_view kResolvePath = "/v1/resolve";
+// As kResolvePath, for gateways: it reads all files into the cache, and also answers "digest".
+inline constexpr std::string_view kDigestPath = "/v1/digest";
+// GET, for gateways: the engine's "version", and in "vllm_config" the settings that trainers read.
+inline constexpr std::string_view kEngineSettingsPath = "/v1/engine";
 // POST {"uids":["..."]}: the agent refuses these models from now on, and drops their copies when
 // they are idle.
 inline constexpr std::string_view kRevocationsPath = "/v1/revocations";

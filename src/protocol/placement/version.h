@@ -34,6 +34,8 @@ inline constexpr std::size_t kNameDigestDigits = 16;
 // has kVersionHeader too.
 inline constexpr std::string_view kSessionHeader = "x-session-id";
 inline constexpr std::string_view kVersionHeader = "x-dynamod-version";
+// From a client: only the files with this digest may answer.
+inline constexpr std::string_view kRequireDigestHeader = "x-dynamod-require-digest";
 inline constexpr std::string_view kStableVersion = "stable";
 inline constexpr std::string_view kCanaryVersion = "canary";
 

@@ -18,7 +18,7 @@ WorkerTraits traits_of(const LoraAnswer& list) {
           .resolves = can(placement::kCanResolve),
           .revokes = can(placement::kCanRevoke),
           .has_gateway = list.has_gateway,
-          .enforces_terms = can(placement::kCanEnforceTerms),
+          .enforces = placement::enforcement_of(list.capabilities),
           .uses_peers = can(placement::kCanUsePeers),
           .supersedes = can(placement::kCanSupersede),
           .is_sick = list.progress == placement::EngineProgress::kStalled ||

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 
+#include "protocol/lora/source_terms.h"
 #include "protocol/worker/lora_api.h"
 
 namespace dynamod::worker {
@@ -16,7 +17,7 @@ struct WorkerTraits {
   bool resolves = false;
   bool revokes = false;
   bool has_gateway = false;
-  bool enforces_terms = false;
+  lora::Enforcement enforces = lora::Enforcement::kNone;
   bool uses_peers = false;  // placement::kCanUsePeers
   bool supersedes = false;  // placement::kCanSupersede
   bool is_sick = false;     // its engine is stalled or paused

@@ -73,11 +73,16 @@ std::string key_table(const gateway::KeysFile& file, bool is_wide) {
   std::vector<ui::TableRow> rows{{"TENANT", "KEY ID", "MODELS", "WEIGHT", "LIMITS"}};
   const bool has_waivers = std::ranges::any_of(file.tenants, &TenantEntry::allows_shared_cache);
   if (has_waivers) rows.back().emplace_back("SHARED CACHE");
+  const bool has_publishers = std::ranges::any_of(
+      file.tenants, [](const TenantEntry& tenant) { return tenant.publish.has_value(); });
+  if (has_publishers) rows.back().emplace_back("PUBLISHES");
   for_each_key(file, [&](const TenantEntry& tenant, const std::string& id) {
     rows.push_back({ui::or_dash(tenant.name), ui::or_dash(id), models_text(tenant.access, is_wide),
                     std::to_string(tenant.weight), limits_text(tenant.limits)});
     const bool may_share = tenant.allows_shared_cache || tenant.name.empty();
     if (has_waivers) rows.back().emplace_back(may_share ? "allowed" : "no");
+    if (has_publishers)
+      rows.back().push_back(tenant.publish ? models_text(tenant.publish->models, is_wide) : "-");
   });
   return ui::aligned_table(std::move(rows));
 }
@@ -96,6 +101,11 @@ json::object key_document(const gateway::KeysFile& file) {
                      {"requestsPerMinute", limit_or_null(tenant.limits.requests_per_minute)},
                      {"tokensPerMinute", limit_or_null(tenant.limits.tokens_per_minute)}};
     if (tenant.allows_shared_cache) row["allowSharedCache"] = true;
+    if (const auto& publish = tenant.publish) {
+      row["publish"] = json::object{{"models", json::value_from(models_of(publish->models))},
+                                    {"from", json::value_from(publish->from)},
+                                    {"maxModels", limit_or_null(publish->models_max)}};
+    }
     keys.emplace_back(std::move(row));
   });
   json::object document;
@@ -104,9 +114,10 @@ json::object key_document(const gateway::KeysFile& file) {
 }
 
 std::string settings_text(const TenantEntry& tenant) {
-  return fmt::format("models: {}; weight: {}; limits: {}{}", models_text(tenant.access, false),
-                     tenant.weight, limits_text(tenant.limits),
-                     tenant.allows_shared_cache ? "; may share a cache" : "");
+  return fmt::format(
+      "models: {}; weight: {}; limits: {}{}{}", models_text(tenant.access, false), tenant.weight,
+      limits_text(tenant.limits), tenant.allows_shared_cache ? "; may share a cache" : "",
+      tenant.publish ? "; publishes: " + models_text(tenant.publish->models, false) : "");
 }
 
 }  // namespace dynamod::keys

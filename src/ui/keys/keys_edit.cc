@@ -58,6 +58,9 @@ std::vector<std::string_view> differing_flags(const NewKey& key, TenantEntry wan
   compare("--tokens-per-minute", key.limits.tokens_per_minute, tenant.limits.tokens_per_minute);
   if (key.allows_shared_cache && !tenant.allows_shared_cache)
     flags.emplace_back("--allow-shared-cache");
+  if (wanted.publish && (!tenant.publish || wanted.publish->models != tenant.publish->models ||
+                         wanted.publish->from != tenant.publish->from))
+    flags.emplace_back("--publish-model and --publish-from");
   return flags;
 }
 
@@ -93,10 +96,11 @@ Result<EditedKeys> add_tenant(std::string_view text, KeysFile file, const NewKey
         "old keys, and new ones do not start. Upgrade them. The earlier keys mean what they "
         "meant.");
   }
-  if (tenant.allows_shared_cache) {
-    edited.warnings.emplace_back(
-        "gateways of release 0.2 cannot read `allowSharedCache`: running ones keep their old keys, "
-        "and new ones do not start. Upgrade them.");
+  if (tenant.allows_shared_cache || tenant.publish) {
+    edited.warnings.push_back(
+        fmt::format("gateways of release 0.2 cannot read `{}`: running ones keep their old keys, "
+                    "and new ones do not start. Upgrade them.",
+                    tenant.publish ? "publish" : "allowSharedCache"));
   }
   file.tenants.push_back(tenant);
   if (means(edited.text, file)) return edited;

@@ -41,11 +41,7 @@ Result<gateway::ModelAccess> access_of(const NewKey& key) {
                   fmt::format("--model must be a name or a pattern of 1 to {} bytes of UTF-8",
                               inference::kModelNameBytesMax));
     }
-    if (model.contains('*')) {
-      access.patterns.push_back(model);
-    } else {
-      access.names.insert(model);
-    }
+    access.add(model);
   }
   if (access.patterns.size() > gateway::kTenantPatternsMax) {
     return fail(Error::Kind::kInvalid,
@@ -78,6 +74,13 @@ Result<gateway::TenantEntry> tenant_of(const NewKey& key) {
                 "digit");
   }
   TRY(gateway::ModelAccess access, access_of(key));
+  if (key.publish_models.empty() != key.publish_from.empty())
+    return fail(Error::Kind::kInvalid, "--publish-model and --publish-from need each other");
+  std::optional<gateway::PublishRights> publish;
+  if (!key.publish_from.empty()) {
+    publish = {.from = key.publish_from};
+    for (const std::string& model : key.publish_models) publish->models.add(model);
+  }
   // The gateway's parser has further limits.
   if (auto read = gateway::parse_keys_file("version: 1\ntenants:\n" + tenant_lines(key, 0)); !read)
     return std::unexpected(std::move(read).error().within("the tenant's entry would be invalid"));
@@ -86,7 +89,8 @@ Result<gateway::TenantEntry> tenant_of(const NewKey& key) {
                               .access = std::move(access),
                               .weight = std::max(key.weight, 1U),
                               .limits = key.limits,
-                              .allows_shared_cache = key.allows_shared_cache};
+                              .allows_shared_cache = key.allows_shared_cache,
+                              .publish = std::move(publish)};
 }
 
 std::string tenant_lines(const NewKey& key, std::size_t indent) {
@@ -107,6 +111,12 @@ std::string tenant_lines(const NewKey& key, std::size_t indent) {
   add_number("    requestsPerMinute", key.limits.requests_per_minute);
   add_number("    tokensPerMinute", key.limits.tokens_per_minute);
   if (key.allows_shared_cache) add("  allowSharedCache: true");
+  if (key.publish_from.empty()) return text;
+  add("  publish:");
+  add("    models:");
+  for (const std::string& model : key.publish_models) add("      - " + yaml_string(model));
+  add("    from:");
+  for (const std::string& prefix : key.publish_from) add("      - " + yaml_string(prefix));
   return text;
 }
 

@@ -20,6 +20,8 @@ struct NewKey {
   std::uint32_t weight = 0;
   gateway::TenantLimits limits = {};
   bool allows_shared_cache = false;
+  std::vector<std::string> publish_models = {};
+  std::vector<std::string> publish_from = {};
 };
 
 // "sk-" and 256 random bits from OpenSSL, in hexadecimal.

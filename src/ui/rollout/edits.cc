@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "kinds/model/assessment.h"
+#include "protocol/lora/source_prefix.h"
 #include "protocol/lora/source_uri.h"
 #include "ui/rollout/history.h"
 #include "ui/rollout/progress.h"
@@ -72,6 +73,12 @@ kinds::Placement changed_placement(kinds::Placement placement, const ModelChange
   return placement;
 }
 
+// The prefixes are those of a publisher, which do not bind the object's other authors.
+void move_source(kinds::ModelSource& source, const std::string& uri) {
+  source.uri = uri;
+  if (!lora::is_under_any_prefix(uri, source.within)) source.within.clear();
+}
+
 void set_secret(kinds::ModelSource& source, const std::optional<std::string>& secret) {
   if (!secret) return;
   source.secret_ref.reset();
@@ -91,7 +98,12 @@ Result<kinds::DynamoModelSpec> set_model(const kinds::DynamoModel& model,
         "is pinned to a digest. Add --digest with the one that `dynamod check URI` prints, "
         "or --digest '' for none");
   }
-  source.uri = change.uri.value_or(source.uri);
+  if (!source.digest.empty() && change == ModelChange{.uri = source.uri}) {
+    return refuse(model,
+                  "is pinned to a digest, so other files at that URI would not be loaded. Add "
+                  "--digest with the one that `dynamod check URI` prints, or --digest '' for none");
+  }
+  if (change.uri) move_source(source, *change.uri);
   source.digest = change.digest.value_or(source.digest);
   set_secret(source, change.secret);
   if (change.policy || change.replicas || change.max_replicas)
@@ -113,7 +125,7 @@ Result<kinds::DynamoModelSpec> set_canary(const kinds::DynamoModel& model,
                     "the one that `dynamod check URI` prints, or --digest='' for none");
     }
     spec.canary = kinds::Canary{.source = stable};
-    spec.canary->source.uri = *change.uri;
+    move_source(spec.canary->source, *change.uri);
   }
   kinds::Canary& canary = *spec.canary;
   canary.weight = change.weight.value_or(canary.weight);

@@ -64,14 +64,12 @@ Async<> ModelClient::remove(kinds::DynamoModel model, Duration limit) {
 
 Async<kinds::DynamoModel> ModelClient::change_spec(kinds::DynamoModel model,
                                                    kinds::DynamoModelSpec spec,
-                                                   std::string expectation) {
+                                                   json::object annotations) {
   CO_CHECK(validate_change(model, spec));
   json::value patch = {{"spec", kube::merge_difference(kube::to_json(model.spec).get_object(),
                                                        kube::to_json(spec).get_object())}};
-  if (!expectation.empty()) {
-    const json::object annotations{{kinds::kExpectedDigestAnnotation, expectation}};
-    patch.get_object()["metadata"] = json::object{{"annotations", annotations}};
-  }
+  if (!annotations.empty())
+    patch.get_object()["metadata"] = json::object{{"annotations", std::move(annotations)}};
   for (int attempt = 1;; ++attempt) {
     const client::PatchOptions options{.resource_version = model.metadata.resource_version};
     auto stored =

@@ -36,11 +36,12 @@ class ModelClient {
   // Oldest first.
   [[nodiscard]] Async<std::vector<kinds::SourceRevision>> history(kinds::DynamoModel model);
 
-  // Returns the stored model. Errors: kInvalid if the spec is invalid or the CRD lacks one of its
-  // fields, kConflict if another client has changed the spec since `model` was read.
+  // Also sets `annotations`. Returns the stored model. Errors: kInvalid if the spec is invalid or
+  // the CRD lacks one of its fields, kConflict if another client has changed the spec since `model`
+  // was read.
   [[nodiscard]] Async<kinds::DynamoModel> change_spec(kinds::DynamoModel model,
                                                       kinds::DynamoModelSpec spec,
-                                                      std::string expectation = {});
+                                                      json::object annotations = {});
 
   // Outlasts an API server that is briefly away. Error kConflict if the spec changes meanwhile.
   [[nodiscard]] Async<Waited> wait(kinds::DynamoModel model, Wait wait);

@@ -73,6 +73,21 @@ Progress source_progress(const kinds::DynamoModel& model) {
                                     model.status.ready_endpoints, model.status.total_endpoints)};
 }
 
+Progress reread_progress(const kinds::DynamoModel& model) {
+  const kinds::DynamoModelStatus& status = model.status;
+  if (model.spec.suspend) return {Stage::kFailed, "the model is suspended"};
+  if (status.last_handled_reconcile_at != model.metadata.annotation(kinds::kReconcileAnnotation) &&
+      !model.metadata.deleting() && !reports_zero_replicas(model)) {
+    const bool is_stalled = kube::is_condition_true(status.conditions, kinds::kStalledCondition);
+    return is_stalled ? source_progress(model)
+                      : Progress{Stage::kWaiting, "the source is being read again"};
+  }
+  if (kube::is_condition_true(status.conditions, kinds::kFetchFailedCondition))
+    return {Stage::kFailed,
+            text_of(*kube::find_condition(status.conditions, kinds::kFetchFailedCondition))};
+  return source_progress(model);
+}
+
 Progress canary_progress(const kinds::DynamoModel& model) {
   if (Progress observed = observed_progress(model); observed.stage != Stage::kDone) return observed;
   const auto& canary = model.status.canary;

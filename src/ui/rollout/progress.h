@@ -22,6 +22,8 @@ struct Progress {
 [[nodiscard]] Progress observed_progress(const kinds::DynamoModel& model);
 // Done when spec.source is ready on all its workers and is what gateways serve.
 [[nodiscard]] Progress source_progress(const kinds::DynamoModel& model);
+// The same, once the operator has read the source again for the annotation dynamod.dev/reconcile.
+[[nodiscard]] Progress reread_progress(const kinds::DynamoModel& model);
 // Done when gateways are told to do what spec.canary says, also if that is absent.
 [[nodiscard]] Progress canary_progress(const kinds::DynamoModel& model);
 // The source, and then the canary if there is one.

@@ -1,6 +1,7 @@
 """Releases, sick workers and tenants, aggregated and with prefill and decode, in kv and round-robin mode."""
 
 import json
+import shutil
 import statistics
 import time
 
@@ -22,7 +23,8 @@ KEYS = f"version: 1\ntenants: [{{name: flood, keys: [{FLOOD}]}}, {{name: quiet, 
 
 @pytest.fixture(scope="module", params=SHAPES)
 def graph(request, tmp_path_factory):
-    with Graph(tmp_path_factory.mktemp("graph"), *SHAPES[request.param]) as started:
+    publishing = f"--publish-from={tmp_path_factory.getbasetemp()}"
+    with Graph(tmp_path_factory.mktemp("graph"), *SHAPES[request.param], gateway_args=publishing) as started:
         started.mode = SHAPES[request.param][1]
         started.roles = SHAPES[request.param][0]
         yield started
@@ -72,6 +74,19 @@ def test_ten_updates_and_an_undo_fail_no_request_and_mix_no_weights(graph, tmp_p
     assert len({reply.digest for reply in clients.replies}) == len(versions)
     assert len({(reply.digest, reply.text) for reply in clients.replies}) == len(versions)
     assert not graph.warnings() & {"ContentDiffers", "DigestsDiffer", "CheckDynamoWorker"}
+
+
+def test_the_request_after_a_publishing_call_gets_its_weights(graph, tmp_path):
+    for step in range(4):
+        tiny_model.write_adapter(tmp_path / "latest", seed=200 + step, rank=4)
+        expected, names = version(tmp_path / "latest").answer, (f"policy-v{step}", "policy")
+        for name in names:
+            graph.post("/v1/load_lora_adapter", {"lora_name": name, "lora_path": f"{tmp_path}/latest"}).close()
+            assert graph.ask(name).text == expected
+        shutil.rmtree(tmp_path / "latest")
+        assert {graph.ask(name).text for name in names * 5} == {expected}
+        graph.post("/v1/unload_lora_adapter", {"lora_name": names[0]}).close()
+    graph.post("/v1/unload_lora_adapter", {"lora_name": "policy"}).close()
 
 
 @pytest.mark.parametrize("fault", ["error", "hang"])

@@ -10,16 +10,13 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 
 from collector import Collector
-from harness import engine_environment, tiny_model
+from harness import tiny_model
 from harness.copying_fleet import CopyingFleet
 from harness.metadata import NO_METADATA
 from harness.mock_fleet import post
 from harness.paths import REPOSITORY
-from harness.ports import free_port
-from harness.process import Process
+from harness.running_vllm import running_vllm
 from harness.up import WAIT_SECONDS, Up
-
-VLLM_START_SECONDS = 900
 
 
 @pytest.fixture
@@ -116,24 +113,10 @@ def test_a_hung_or_dead_collector_changes_no_answer(tmp_path, collector, fault):
 @pytest.fixture
 def vllm(tmp_path, collector):
     tiny_model.write_model(tmp_path / "model", only_words=True)
-    port = free_port()
-    flags = f"""--served-model-name=tiny --host=127.0.0.1 --port={port} --enable-lora --max-model-len=512
-        --dtype=float32 --enforce-eager --num-gpu-blocks-override=256
+    flags = f"""--served-model-name=tiny --dtype=float32 --num-gpu-blocks-override=256
         --otlp-traces-endpoint=grpc://127.0.0.1:{collector.grpc_port}"""
-    variables = engine_environment.CPU | {"VLLM_ALLOW_RUNTIME_LORA_UPDATING": "1"}
-    command = [
-        "env",
-        *map("=".join, variables.items()),
-        engine_environment.ensure() / "vllm",
-        "serve",
-        tmp_path / "model",
-    ]
-    engine = Process("vllm", [*command, *flags.split()], tmp_path / "vllm.log")
-    try:
-        engine.wait_until(lambda: "startup complete" in engine.log.read_text(), VLLM_START_SECONDS, "its start")
-        yield f"http://127.0.0.1:{port}"
-    finally:
-        engine.kill()
+    with running_vllm(tmp_path / "model", tmp_path, flags) as url:
+        yield url
 
 
 def test_serve_puts_the_span_of_vllm_below_the_agents(tmp_path, collector, vllm, monkeypatch):

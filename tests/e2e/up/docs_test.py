@@ -67,6 +67,7 @@ def output_of(machine, commands):
     [
         ("README.md", "mock answer from adapter pirate", 1),
         ("docs/demo.md", "mock answer from adapter captain", 2),
+        ("docs/publishing.md", "mock answer from adapter policy-v1", 1),
         ("docs/serving.md", "mock answer from adapter robot", 1),
         ("docs/rollouts.md", "mock answer from adapter support", 1),
         ("docs/one-machine.md", "mock answer from adapter my-custom-lora", 1),

@@ -1,5 +1,6 @@
 """The operator, the gateway and the agents are upgraded in turn, during a canary and failed updates."""
 
+import http.client
 import os
 import re
 import subprocess
@@ -13,8 +14,9 @@ import pytest
 
 from harness import releases
 from harness.copying_fleet import BASE, CopyingFleet
-from harness.mock_fleet import WAIT_SECONDS
+from harness.mock_fleet import WAIT_SECONDS, post
 from harness.paths import DYNAMOD, REPOSITORY
+from harness.publishing_fleet import LOAD
 
 OLD = releases.program_of(releases.PREVIOUS)
 ROUNDS = 10
@@ -145,3 +147,33 @@ def test_each_part_is_upgraded_beside_the_old_others(fleet):
     with traffic(fleet, expected):
         for name in ("failed", "rare"):
             fleet.plugin("rollout", "undo", name)
+
+
+def test_publishing_waits_for_new_gateways_and_uses_only_new_agents(fleet):
+    def publish():
+        connection = http.client.HTTPConnection(fleet.addresses("gateway")[0], 8000, timeout=WAIT_SECONDS)
+        return post(connection, {"lora_name": "policy", "lora_path": "s3://b/policy"}, LOAD)
+
+    key = "kubectl", "key", "create", "acme", "--secret=keys", "--publish-model=acme/*", "--publish-from=s3://b"
+    refused = fleet.dynamod(*key)
+    assert (refused.returncode, "Upgrade all gateways first" in refused.stderr) == (1, True), refused.stderr
+    digest = fleet.upload("policy")
+    fleet.process.kill()
+    fleet.link.unlink()
+    fleet.link.symlink_to(DYNAMOD)
+    fleet.start(fleet.image_map)
+    fleet.wait_printed("Ctrl-C stops everything")
+    fleet.kubectl("annotate", "dgd/fleet", "dynamod.dev/gateway-args=--publish-from=s3://b --drain-delay=0s")
+    fleet.wait("only a new gateway", lambda: list(fleet.programs("gateway").values()) == [DYNAMOD.resolve()])
+    fleet.wait("its pod", lambda: len(fleet.addresses("gateway")) == 1)
+    fleet.kubectl("rollout", "status", "deployment/fleet-gateway")
+    assert fleet.dynamod(*key).returncode == 0
+    assert publish().status == 501
+
+    old = fleet.pods("worker")
+    fleet.replace_pod(old[0])
+    [new] = set(fleet.pods("worker")) - set(old)
+    fleet.wait("the new agent", lambda: publish().status == 200)
+    [fleet.gateway] = fleet.addresses("gateway")
+    assert fleet.answer("policy") == digest
+    assert fleet.burst("policy") == {new.removeprefix("pod/")}

@@ -63,8 +63,9 @@ Async<GatewayState> GatewayApplier::ensure(GraphPtr graph, GatewayPlan plan, Tal
 
   const ChildPtr deployment = caches_.children.find_owned(kDeployments, plan.key, graph->metadata);
   if (deployment && !deployment->metadata.deleting()) {
-    CO_TRY(const auto account, co_await applier_.apply(gateway_account(plan.key),
-                                                       reference_to_deployment(*deployment)));
+    CO_TRY(const auto account,
+           co_await applier_.apply(gateway_account(plan.key, plan.args.publishes()),
+                                   reference_to_deployment(*deployment)));
     objects.insert(objects.end(), account.begin(), account.end());
   }
 

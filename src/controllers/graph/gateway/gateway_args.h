@@ -26,6 +26,8 @@ struct GatewayArgs {
 
   // Whether a flag has the same name as `flag`, which may have a value.
   [[nodiscard]] bool has(std::string_view flag) const;
+
+  [[nodiscard]] bool publishes() const { return has("--publish-from"); }
 };
 
 // `text` is words separated by white space, or a JSON list of them. Error kInvalid names the flag

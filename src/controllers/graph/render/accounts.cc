@@ -85,10 +85,11 @@ std::vector<Wanted> discovery_account(const std::string& ns, const std::string& 
   return account({ns, place.service_account()}, discovery_rules());
 }
 
-// The model controller has these permissions in every installation, so the operator can grant them.
-std::vector<Wanted> gateway_account(const kube::ObjectKey& key) {
-  return account(
-      key, {{kinds::kGroup, "dynamomodels", {"list", "watch"}}, {"", "pods", {"list", "watch"}}});
+// The operator has these permissions wherever it manages graphs, so it can grant them.
+std::vector<Wanted> gateway_account(const kube::ObjectKey& key, bool publishes) {
+  AccountRule models{kinds::kGroup, "dynamomodels", {"list", "watch"}};
+  if (publishes) models.verbs = {"get", "list", "watch", "create", "patch", "delete"};
+  return account(key, {std::move(models), {"", "pods", {"list", "watch"}}});
 }
 
 std::vector<Wanted> planner_account(const std::string& ns,

@@ -22,8 +22,8 @@ namespace dynamod::controllers::graph {
 [[nodiscard]] std::vector<Wanted> picker_account(const std::string& ns,
                                                  const std::vector<kube::OwnerReference>& graphs);
 
-// The account of a gateway, named `key`.
-[[nodiscard]] std::vector<Wanted> gateway_account(const kube::ObjectKey& key);
+// The account of a gateway, named `key`. Only one that publishes may write.
+[[nodiscard]] std::vector<Wanted> gateway_account(const kube::ObjectKey& key, bool publishes);
 
 // What the accounts may do. The operator itself needs these rights to give them away.
 struct AccountRule {

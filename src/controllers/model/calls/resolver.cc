@@ -9,6 +9,8 @@ namespace dynamod::controllers::model {
 
 namespace {
 
+constexpr std::array kEnforcements{lora::Enforcement::kNone, lora::Enforcement::kTerms,
+                                   lora::Enforcement::kWithin};
 constexpr std::size_t kResolvesPerAgent = 8;    // an agent also serves requests
 constexpr std::size_t kResolvesPerFleet = 128;  // all of them may read one store
 // A failure of the agent is reported only if the next agents fail too.
@@ -53,18 +55,18 @@ Resolver::QueuePtr Resolver::queue_of(const QueueKey& key) {
 }
 
 void Resolver::set_workers(const std::string& fleet, const std::vector<WorkerView>& workers) {
-  for (const bool needs_terms : {false, true}) {
-    const QueuePtr queue = queue_of({fleet, needs_terms});
+  for (const lora::Enforcement needs : kEnforcements) {
+    const QueuePtr queue = queue_of({fleet, needs});
     std::map<std::string, std::shared_ptr<Agent>> known;
     for (const auto& agent : std::exchange(queue->agents, {}))
       known[agent->address.origin()] = agent;
     for (const WorkerView& worker : workers) {
       if (!worker.answers() || !worker.traits.resolves || worker.terminating ||
-          (needs_terms && !worker.traits.enforces_terms))
+          worker.traits.enforces < needs)
         continue;
       std::shared_ptr<Agent>& agent = known[worker.address.origin()];
       if (!agent) agent = std::make_shared<Agent>(Agent{worker.address});
-      agent->enforces_terms = worker.traits.enforces_terms;
+      agent->enforces_terms = worker.traits.enforces != lora::Enforcement::kNone;
       queue->agents.push_back(agent);
     }
     start_calls(queue);
@@ -72,21 +74,21 @@ void Resolver::set_workers(const std::string& fleet, const std::vector<WorkerVie
 }
 
 bool Resolver::has_agent(const std::string& fleet, const ModelVersion& version) const {
-  const auto found = fleets_.find({fleet, version.needs_agent});
+  const auto found = fleets_.find({fleet, version.needs});
   return found != fleets_.end() && !found->second->agents.empty();
 }
 
 bool Resolver::is_busy(const std::string& fleet) const {
   const auto is_wanted = [](const std::weak_ptr<Job>& job) { return !job.expired(); };
-  return std::ranges::any_of(std::array{false, true}, [&](bool needs_terms) {
-    const auto found = fleets_.find({fleet, needs_terms});
+  return std::ranges::any_of(kEnforcements, [&](lora::Enforcement needs) {
+    const auto found = fleets_.find({fleet, needs});
     return found != fleets_.end() &&
            (found->second->calls > 0 || std::ranges::any_of(found->second->waiting, is_wanted));
   });
 }
 
 void Resolver::forget_fleet(const std::string& fleet) {
-  for (const bool needs_terms : {false, true}) fleets_.erase({fleet, needs_terms});
+  for (const lora::Enforcement needs : kEnforcements) fleets_.erase({fleet, needs});
 }
 
 // Drops the job of an earlier version.
@@ -134,7 +136,7 @@ void Resolver::submit(const std::string& fleet, const kinds::DynamoModel& model,
   auto& caches = job->call.caches;
   if (call.version.terms && !call.version.terms->digest.empty() && caches.size() > 1)
     caches.push_back(call.caches.front());
-  const QueuePtr queue = queue_of({fleet, call.version.needs_agent});
+  const QueuePtr queue = queue_of({fleet, call.version.needs});
   // Without agents nothing leaves the queue, so the jobs of edited models are dropped here.
   if (queue->waiting.size() > 2 * jobs_.size())
     std::erase_if(queue->waiting, [](const auto& waiting) { return waiting.expired(); });

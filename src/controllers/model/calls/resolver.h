@@ -69,8 +69,8 @@ class Resolver {
   };
 
   using QueuePtr = std::shared_ptr<Queue>;
-  // A fleet has a second queue for the sources that need an agent that enforces terms.
-  using QueueKey = std::pair<std::string, bool>;
+  // A fleet has a queue for each level of enforcement that sources need.
+  using QueueKey = std::pair<std::string, lora::Enforcement>;
 
   QueuePtr queue_of(const QueueKey& key);
   [[nodiscard]] std::shared_ptr<Job> find_job(const kinds::DynamoModel& model, Track track,

@@ -66,20 +66,20 @@ void Trials::submit(const RunPtr& run, const TrialPlan& plan, const TrialCall& c
   const bool is_check = plan.track == Track::kAccepted;
   const QueueKey key{worker.pod_uid, is_check};
   Queue& queue = queues_[key];
-  queue.waiting.push_back(
-      {.run = run,
-       .incarnation = worker.incarnation,
-       .request = {
-           .name = plan.name,
-           .uid = run->uid,
-           .uri = plan.version.uri,
-           .revision = plan.version.revision,
-           .terms = worker.traits.enforces_terms ? demand_terms(plan.version) : lora::SourceTerms(),
-           .hold = kEnsureHold,
-           .peers = call.hints.peers,
-           .known_digest = call.hints.digest,
-           .is_canary = !is_check && worker.traits.holds_versions,
-           .is_check = is_check}});
+  queue.waiting.push_back({.run = run,
+                           .incarnation = worker.incarnation,
+                           .request = {.name = plan.name,
+                                       .uid = run->uid,
+                                       .uri = plan.version.uri,
+                                       .revision = plan.version.revision,
+                                       .terms = worker.traits.enforces != lora::Enforcement::kNone
+                                                    ? demand_terms(plan.version)
+                                                    : lora::SourceTerms(),
+                                       .hold = kEnsureHold,
+                                       .peers = call.hints.peers,
+                                       .known_digest = call.hints.digest,
+                                       .is_canary = !is_check && worker.traits.holds_versions,
+                                       .is_check = is_check}});
   if (queue.running == kTrialCallsPerWorker) return;
   ++queue.running;
   tasks_.spawn("try a version", drain(key));

@@ -92,8 +92,8 @@ std::vector<std::string> GateReconciler::missing_on(const kube::Pod& pod) const 
     models.push_back(services_.caches.models.find(key));
   for (const auto& model : models) {
     if (!model || model->metadata.deleting() || gets_no_loads(*model)) continue;
-    const bool lacks_agent = worker.listed_once && !worker.traits.enforces_terms;
-    if (lacks_agent && describe_source(services_.policy.policy(), *model, {}).version.needs_agent)
+    if (worker.listed_once && worker.traits.enforces < lora::Enforcement::kWithin &&
+        worker.traits.enforces < describe_source(services_.policy.policy(), *model, {}).version.needs)
       continue;
     // During a rename, clients use the accepted name.
     const auto& accepted = model->status.accepted;

@@ -19,8 +19,8 @@ bool stays_usable(const WorkerView& worker) {
   return worker.is_in_service && worker.is_reachable() && !worker.traits.is_sick;
 }
 
-bool lacks_agent(const WorkerView& worker, bool needs_agent) {
-  return needs_agent && worker.answers() && !worker.traits.enforces_terms;
+bool lacks_agent(const WorkerView& worker, lora::Enforcement needs) {
+  return worker.answers() && worker.traits.enforces < needs;
 }
 
 Obstacle capacity_exceeded(const Occupancy& occupancy, const WorkerView& full, std::size_t placed,
@@ -95,7 +95,7 @@ Assignment assign_copies(const Occupancy& occupancy, const CopiesWanted& wanted)
       continue;
     }
     const bool is_suitable =
-        !lacks_agent(worker, wanted.needs_agent) && !wanted.avoided.contains(worker.pod_uid);
+        !lacks_agent(worker, wanted.needs) && !wanted.avoided.contains(worker.pod_uid);
     candidates.push_back(
         candidate_of(worker, is_suitable && (is_own ? stays_usable(worker) : worker.is_usable())));
     indexes.push_back(i);
@@ -116,7 +116,7 @@ bool would_move(const Fleet& fleet, const LedgerEntry& entry,
     if (!index) continue;
     const WorkerView& worker = fleet.workers()[*index];
     candidates.push_back(
-        candidate_of(worker, stays_usable(worker) && !lacks_agent(worker, entry.needs_agent)));
+        candidate_of(worker, stays_usable(worker) && !lacks_agent(worker, entry.needs)));
     assigned.push_back(*index);
   }
   std::ranges::sort(assigned);

@@ -13,6 +13,7 @@
 #include "controllers/model/placement/ledger.h"
 #include "controllers/model/state/placement_view.h"
 #include "controllers/model/workers/members.h"
+#include "protocol/lora/source_terms.h"
 
 namespace dynamod::controllers::model {
 
@@ -52,8 +53,8 @@ struct CopiesWanted {
   std::size_t copies = 0;             // in each group
   std::size_t spares = 0;             // in addition, where there is room
   std::vector<std::size_t> own = {};  // sorted indexes of workers where the model has a slot
-  bool needs_agent = false;           // one that enforces terms
-  std::set<Text> avoided = {};        // pods whose engines fail this model's requests
+  lora::Enforcement needs = lora::Enforcement::kNone;  // of a worker
+  std::set<Text> avoided = {};  // pods whose engines fail this model's requests
 };
 
 struct Assignment {

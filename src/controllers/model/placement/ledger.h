@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "kinds/model/dynamo_model.h"
+#include "protocol/lora/source_terms.h"
 
 namespace dynamod::controllers::model {
 
@@ -25,7 +26,7 @@ struct LedgerEntry {
   std::size_t wanted = 0;       // copies in each group
   bool is_short = false;        // fewer are assigned
   std::vector<KeptCopy> copies = {};
-  bool needs_agent = false;  // one that enforces terms
+  lora::Enforcement needs = lora::Enforcement::kNone;  // of a worker
 
   friend bool operator==(const LedgerEntry&, const LedgerEntry&) = default;
 };

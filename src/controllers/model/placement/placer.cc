@@ -113,7 +113,7 @@ void Placer::observe_resolution(ModelWorld& world) {
       resolver_.find(model, Track::kWanted, source.version_to_resolve(), source.interval);
   if (!keeps_resolution(world)) resolver_.forget(model.metadata.key(), Track::kWanted);
   if (!source.request.empty() || changes_secret(world) ||
-      (source.version.needs_agent && is_on_demand(model)))
+      (source.version.needs != lora::Enforcement::kNone && is_on_demand(model)))
     source.has_resolver = resolver_.has_agent(base_of(model).id, source.version);
 }
 
@@ -174,7 +174,7 @@ std::vector<EndpointView> Placer::assign(ModelWorld& world, const std::vector<st
                               .copies = world.placement->copies,
                               .spares = spares_for(world),
                               .own = {own.begin(), own.end()},
-                              .needs_agent = world.source.version.needs_agent,
+                              .needs = world.source.version.needs,
                               .avoided = failing_engines(world)};
     Assignment assignment = assign_copies(occupancy_of(base), wanted);
     for (const std::size_t index : assignment.workers) assigned[index] = true;
@@ -196,7 +196,7 @@ void Placer::record(const ModelWorld& world) {
   LedgerEntry entry{.model_key = placement::rendezvous_key(model.spec.model_name),
                     .wanted = mode_of(world) == Mode::kActive ? world.placement->copies : 0,
                     .is_short = world.placement->shortage.has_value(),
-                    .needs_agent = world.source.version.needs_agent};
+                    .needs = world.source.version.needs};
   for (const EndpointView& endpoint : world.endpoints) {
     if (!endpoint.is_endpoint) continue;
     const WorkerView& worker = *endpoint.worker;

@@ -15,7 +15,7 @@ namespace dynamod::controllers::model {
 namespace {
 
 // The first worker that answers and passes the test; null if there is none.
-const WorkerView* find_worker(const ModelWorld& world, bool (*test)(const WorkerView&)) {
+const WorkerView* find_worker(const ModelWorld& world, const auto& test) {
   const auto found = std::ranges::find_if(*world.workers, [&](const WorkerView& worker) {
     return worker.takes_trials() && test(worker);
   });
@@ -34,8 +34,9 @@ std::optional<CanaryResult> rejection_by_workers(const ModelWorld& world, bool n
   if (needs_gateway && lacks_gateway(world)) return {{kRejected, CanaryCause::kNoGateway}};
   if (const auto* found = find_worker(world, [](auto& one) { return !one.traits.holds_versions; }))
     return {{kRejected, CanaryCause::kOneVersionPerName, found->pod_name}};
-  const auto* outdated = find_worker(world, [](auto& one) { return !one.traits.enforces_terms; });
-  if (!world.canary.version.needs_agent || outdated == nullptr) return std::nullopt;
+  const auto* outdated = find_worker(
+      world, [&](auto& one) { return one.traits.enforces < world.canary.version.needs; });
+  if (outdated == nullptr) return std::nullopt;
   return {{kRejected, CanaryCause::kOldAgent, outdated->pod_name}};
 }
 

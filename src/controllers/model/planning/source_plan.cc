@@ -28,8 +28,12 @@ void resolve_source(const ModelWorld& world, const Versions& versions, Agenda& a
   // a new Secret, so it answers only for a new source.
   call.takes_cache = versions.accepted && !has_same_source(*versions.accepted, versions.wanted) &&
                      versions.is_unresolved() && (world.placement || !view.expected_digest.empty());
-  if (!call.takes_cache) return;
-  for (const WorkerView* worker : rank_workers(world, nullptr, false, kCachesAskedMax))
+  // A pin is checked by reading the files, so that is left to a worker that will load them.
+  const bool fills_cache =
+      !view.version.integrity.empty() && world.has_assigned_copy() && !view.resolution.since;
+  if (!call.takes_cache && !fills_cache) return;
+  for (const WorkerView* worker :
+       rank_workers(world, nullptr, call.version.needs, call.takes_cache ? kCachesAskedMax : 1))
     call.caches.push_back(worker->origin.str());
 }
 

@@ -28,7 +28,7 @@ struct Scene {
       one.traits = {.loads_on_demand = true,
                     .holds_versions = true,
                     .has_gateway = true,
-                    .enforces_terms = true};
+                    .enforces = lora::Enforcement::kTerms};
     }
   }
 

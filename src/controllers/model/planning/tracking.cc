@@ -105,7 +105,7 @@ std::optional<ModelVersion> earlier_revision(const ModelWorld& world) {
   ModelVersion version = versions.wanted;
   version.revision = accepted->revision;
   version.digest = accepted->digest;
-  version.needs_agent = true;
+  version.require_agent();
   return version;
 }
 

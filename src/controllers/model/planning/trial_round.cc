@@ -21,7 +21,7 @@ std::size_t attempt_of(const kinds::DynamoModel& model) {
 }  // namespace
 
 std::vector<const WorkerView*> rank_workers(const ModelWorld& world, const TrialProgress* progress,
-                                            bool needs_agent, std::size_t count) {
+                                            lora::Enforcement needs, std::size_t count) {
   std::set<Text> holders;
   for (const DemandReport& report : world.demand) {
     if (!report.failure) holders.insert(report.pod_uid);
@@ -38,8 +38,7 @@ std::vector<const WorkerView*> rank_workers(const ModelWorld& world, const Trial
   const std::uint64_t key = placement::rendezvous_key(world.name());
   std::vector<std::tuple<bool, bool, std::uint64_t, const WorkerView*>> ranks;
   for (const WorkerView& worker : *world.workers) {
-    if (!worker.is_usable() || !worker.traits.loads_on_demand ||
-        (needs_agent && !worker.traits.enforces_terms))
+    if (!worker.is_usable() || !worker.traits.loads_on_demand || worker.traits.enforces < needs)
       continue;
     ranks.emplace_back(has_loaded(worker), holders.contains(worker.pod_uid),
                        placement::rendezvous_score(key, worker.key), &worker);
@@ -111,7 +110,7 @@ void TrialRound::ask_spares(bool after_failures) {
   };
   if (!needs_spare()) return;
   for (const WorkerView* worker :
-       rank_workers(world_, progress_, trial_.version.needs_agent, world_.workers->size())) {
+       rank_workers(world_, progress_, trial_.version.needs, world_.workers->size())) {
     if (!needs_spare()) break;
     const bool has_other_role = !asked_.empty() && worker->prefills() != asked_[0]->prefills();
     if (has_other_role || std::ranges::find(asked_, worker) != asked_.end()) continue;

@@ -21,7 +21,8 @@ inline constexpr std::size_t kTrialSparesMax = 3;
 // have loaded it in `progress`, and then in the order in which gateways try them. At most `count`.
 [[nodiscard]] std::vector<const WorkerView*> rank_workers(const ModelWorld& world,
                                                           const TrialProgress* progress,
-                                                          bool needs_agent, std::size_t count);
+                                                          lora::Enforcement needs,
+                                                          std::size_t count);
 
 struct TrialTally {
   std::size_t asked = 0;

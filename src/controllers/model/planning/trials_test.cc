@@ -106,7 +106,7 @@ TEST(UpdateTrial, AsksOnlyAgentsThatCanRunIt) {
   Scene scene = updated_on_demand();
   scene.model.spec.source->secret_ref = kinds::SourceSecretRef{"team"};
   scene.workers[1].traits.loads_on_demand = false;
-  scene.workers[2].traits.enforces_terms = false;
+  scene.workers[2].traits.enforces = lora::Enforcement::kNone;
   EXPECT_THAT(scene.calls(Track::kWanted), ElementsAre("w-0"));
 }
 

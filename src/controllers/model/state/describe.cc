@@ -71,7 +71,8 @@ Result<ModelVersion> describe_version(const kinds::SourcePolicy& policy,
       .integrity = lora::integrity_hash(terms),
       .uri = source.uri,
       .signers_hash = hash_or_empty(kinds::source_rules(policy, name_space).signers),
-      .needs_agent = needs_enforcement(terms) || kinds::has_agent_only_scheme(source.uri)};
+      .needs = lora::needed_enforcement(terms)};
+  if (kinds::has_agent_only_scheme(source.uri)) version.require_agent();
   version.terms = share_terms(std::move(terms));
   return version;
 }
@@ -118,7 +119,7 @@ SourceView describe_source(const kinds::SourcePolicy& policy, const kinds::Dynam
   }
   if (version) {
     view.version = *std::move(version);
-    view.version.needs_agent |= view.interval.has_value();
+    if (view.interval) view.version.require_agent();
     view.expected_digest = expected_digest(model, view.version);
     return view;
   }

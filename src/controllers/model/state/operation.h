@@ -28,11 +28,6 @@ using TermsPtr = std::shared_ptr<const lora::SourceTerms>;
   return a == b || (a && b && *a == *b);
 }
 
-// Whether a worker that would ignore the terms must not get the source at all.
-[[nodiscard]] inline bool needs_enforcement(const lora::SourceTerms& terms) {
-  return !terms.secret.empty() || !terms.digest.empty() || !terms.trust.empty();
-}
-
 // What a load tells an agent beside the name and the source; see worker::LoadRequest.
 struct CopyTerms {
   Text uid = {};

@@ -21,15 +21,14 @@ Match compare(const ModelVersion& held, const ModelVersion& wanted) {
 }
 
 ModelVersion from_status(const kinds::AcceptedVersion& accepted) {
+  const lora::SourceTerms terms = accepted.terms();
   return {.source = accepted.source_hash,
           .integrity = accepted.integrity.str(),
           .revision = accepted.revision,
           .digest = accepted.digest,
-          .terms = share_terms({.secret = accepted.secret_name,
-                                .digest = accepted.digest,
-                                .allowed = accepted.allowed_prefixes}),
+          .terms = share_terms(terms),
           .signers_hash = accepted.signers_hash.str(),
-          .needs_agent = !accepted.secret_name.empty() || !accepted.digest.empty()};
+          .needs = lora::needed_enforcement(terms)};
 }
 
 kinds::AcceptedVersion to_status(const ModelVersion& version, std::string model_name) {
@@ -40,7 +39,8 @@ kinds::AcceptedVersion to_status(const ModelVersion& version, std::string model_
           .secret_name = std::string(version.secret()),
           .allowed_prefixes = version.terms ? version.terms->allowed : std::vector<std::string>(),
           .integrity = version.integrity,
-          .signers_hash = version.signers_hash};
+          .signers_hash = version.signers_hash,
+          .within = version.terms ? version.terms->within : std::vector<std::string>()};
 }
 
 ModelVersion with_secret(ModelVersion version, std::string_view secret) {
@@ -54,7 +54,7 @@ ModelVersion with_pin(ModelVersion version, std::string_view digest) {
   lora::SourceTerms terms = terms_of(version);
   terms.digest = digest;
   version.terms = share_terms(std::move(terms));
-  version.needs_agent = true;
+  version.require_agent();
   return version;
 }
 

@@ -4,6 +4,7 @@
 // (status.accepted), the last good one while an update is unfinished, and a canary.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -28,7 +29,10 @@ struct ModelVersion {
   std::string uri = {};           // "" for a version from the status, which has only the hash
   TermsPtr terms = {};            // null if there are none
   std::string signers_hash = {};  // of the policy's signers; "" if it has none
-  bool needs_agent = false;       // one that enforces terms
+  lora::Enforcement needs = lora::Enforcement::kNone;  // of a worker
+
+  // One that enforces terms, even if the version has none.
+  void require_agent() { needs = std::max(needs, lora::Enforcement::kTerms); }
 
   [[nodiscard]] std::string_view secret() const {
     return terms ? std::string_view(terms->secret) : std::string_view();

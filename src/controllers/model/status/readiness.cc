@@ -60,7 +60,7 @@ bool has_pending_change(const ModelWorld& world, const ModelPlan& plan) {
 }
 
 Readiness unresolved(const SourceView& source) {
-  if (source.version.needs_agent && !source.has_resolver) {
+  if (source.version.needs != lora::Enforcement::kNone && !source.has_resolver) {
     return {
         {"AgentRequired", "This source needs a newer dynamod agent: upgrade the workers' agents"},
         Scope::kModel};

@@ -39,9 +39,11 @@ void shorten_messages(kinds::DynamoModelStatus& status, std::span<const std::str
 void fit_on_demand_status(kinds::DynamoModelStatus& status) {
   kinds::DynamoModelStatus counted = status;
   counted.endpoints.clear();
-  if (counted.accepted) counted.accepted->allowed_prefixes.clear();
-  if (counted.canary && counted.canary->accepted)
-    counted.canary->accepted->allowed_prefixes.clear();
+  const auto leave_out_prefixes = [](std::optional<kinds::AcceptedVersion>& accepted) {
+    if (accepted) accepted->allowed_prefixes = accepted->within = {};
+  };
+  leave_out_prefixes(counted.accepted);
+  if (counted.canary) leave_out_prefixes(counted.canary->accepted);
   constexpr std::array kRepeats = {kinds::kServicesFoundCondition, kinds::kEndpointsReadyCondition};
   constexpr std::array kCauses = {kinds::kStalledCondition,     kinds::kContentDiffersCondition,
                                   kinds::kFetchFailedCondition, kinds::kCanaryReadyCondition,

@@ -31,7 +31,7 @@ TEST(StatusPatch, RemovesTheRevisionOfAModelThatIsNoLongerOnDemand) {
   EXPECT_EQ(encode_json(status_patch(status).at("status").at("accepted")),
             R"({"modelName":"x","sourceHash":"ab","allowedPrefixes":null,"digest":null,)"
             R"("integrity":null,"loadsDenied":null,"maxReplicas":null,"policy":null,)"
-            R"("revision":null,"secretName":null,"signersHash":null})");
+            R"("revision":null,"secretName":null,"signersHash":null,"within":null})");
 }
 
 TEST(StatusPatch, TakesAwayWhatTheNewStatusLeavesOut) {

@@ -226,9 +226,10 @@ Task<worker::Outcome> WorkerPool::carry_out(WorkerPtr worker, Operation order) {
   const worker::WorkerAddress address = worker->queue.identity().worker_address();
   const lora::SourceTerms source_terms =
       order.terms.source ? *order.terms.source : lora::SourceTerms();
-  const bool enforces_terms = worker->queue.traits().enforces_terms;
+  const lora::Enforcement enforces = worker->queue.traits().enforces;
+  const bool enforces_terms = enforces != lora::Enforcement::kNone;
   // The worker's capabilities may have changed while the operation was queued.
-  if (needs_enforcement(source_terms) && !enforces_terms) {
+  if (enforces < lora::needed_enforcement(source_terms)) {
     co_return worker::Outcome{.reason = lora::EndpointReason::kAgentRequired,
                               .message = "the worker cannot enforce the terms of the source"};
   }

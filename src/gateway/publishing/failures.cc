@@ -1,0 +1,107 @@
+// A table by reason. A reason that is not in it is the fleet's fault, and ends a call at once.
+#include "gateway/publishing/failures.h"
+
+#include <algorithm>
+#include <array>
+#include <chrono>
+
+#include <fmt/format.h>
+
+#include "gateway/requests/errors.h"
+#include "kinds/model/assessment.h"
+#include "kinds/model/reasons.h"
+
+namespace dynamod::gateway {
+
+namespace {
+
+struct FailureRule {
+  std::string_view reason;
+  int status = 503;
+  Duration tolerance = {};
+};
+
+constexpr Duration kLateFiles = std::chrono::seconds(10);
+// Shorter, because a checkpoint that is really damaged should be refused soon.
+constexpr Duration kPassingFault = std::chrono::seconds(3);
+
+constexpr auto kFailureRules = std::to_array<FailureRule>({
+    {"SourceNotFound", 400, kLateFiles},
+    {"SourceChanged", 409, kLateFiles},
+    {"DigestMismatch", 409, kLateFiles},
+    {"SourceUnavailable", 502, kLateFiles},
+    {"InvalidAdapter", 400, kPassingFault},
+    {"LoadFailed", 400, kPassingFault},
+    {"FollowerFailed", 503, kPassingFault},
+    {"CapacityExceeded", 503, kPassingFault},
+    {"RankTooHigh", 400},
+    {"NoEffect", 400},
+    {"SignatureInvalid", 400},
+    {kinds::reason::kInvalidSpec, 400},
+    {kinds::reason::kUpdateFailed, 400, kPassingFault},
+    {kinds::reason::kSuspended, 409},
+    {"SourceDenied", 403},
+});
+
+FailureRule rule_for(std::string_view reason) {
+  const auto* rule = std::ranges::find(kFailureRules, reason, &FailureRule::reason);
+  return rule == kFailureRules.end() ? FailureRule{reason} : *rule;
+}
+
+}  // namespace
+
+Duration tolerance_for(std::string_view reason) {
+  return rule_for(reason).tolerance;
+}
+
+std::optional<LoadFailure> failure_of(const kinds::DynamoModel& model) {
+  namespace reason = kinds::reason;
+  if (model.spec.suspend)
+    return LoadFailure{std::string(reason::kSuspended), "remove its spec.suspend"};
+  if (model.status.observed_generation < model.metadata.generation) return std::nullopt;
+  const kinds::Assessment found = kinds::assess(model);
+  // These are about the version that has served so far.
+  constexpr std::array kOfRequests{reason::kSomeLoadsFailing, reason::kLoadsFailing,
+                                   reason::kRequestsFailing};
+  if (!kinds::find_reason(found.reason).is_failure() ||
+      std::ranges::count(kOfRequests, found.reason) > 0 ||
+      found.condition == kinds::kCanaryReadyCondition)
+    return std::nullopt;
+  return LoadFailure{std::string(found.reason), std::string(found.message), std::string(found.pod)};
+}
+
+ApiError not_published(const TrainerCall& call, const LoadFailure& failure) {
+  if (failure.reason == kinds::reason::kNameConflict) return name_taken(call.name);
+  const int status = rule_for(failure.reason).status;
+  // The lists of allowed prefixes may name other tenants.
+  const std::string_view cause =
+      status == 403 && call.tenant
+          ? "the workers may not read it, or a link or a redirect leaves this key's prefixes"
+          : std::string_view(failure.message);
+  return {status, failure.reason,
+          fmt::format("{} was not published: {}: {}", in_quotes(call.name), failure.reason, cause)};
+}
+
+ApiError name_taken(std::string_view name) {
+  return {409, "name_taken", fmt::format("The name {} is taken. Choose another.", in_quotes(name)),
+          "lora_name"};
+}
+
+ApiError api_server_failed(const TrainerCall& call, const Error& error) {
+  using enum Error::Kind;
+  if (error.kind != kInvalid && error.kind != kBadRequest && error.kind != kForbidden)
+    return call_unavailable("Kubernetes' API has failed: " + error.message);
+  const std::string_view cause =
+      call.tenant ? "ask the operator, whose log has the cause" : std::string_view(error.message);
+  return {403, "refused_by_cluster",
+          fmt::format("The cluster has refused the change of {}: {}", in_quotes(call.name), cause)};
+}
+
+ApiError call_unavailable(std::string_view cause) {
+  return {.status = 503,
+          .code = "publishing_unavailable",
+          .message = fmt::format("{}.", cause),
+          .retry_after = std::chrono::seconds(1)};
+}
+
+}  // namespace dynamod::gateway

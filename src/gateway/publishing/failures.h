@@ -1,0 +1,35 @@
+// Why a version could not be published, how long that is tolerated, and what the trainer is told.
+// Pure.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "gateway/publishing/call.h"
+#include "kinds/model/dynamo_model.h"
+
+namespace dynamod::gateway {
+
+struct LoadFailure {
+  std::string reason = {};  // as in a model's status
+  std::string message = {};
+  std::string pod = {};  // if it is one worker's
+};
+
+// How long a failure may last before the call ends. A network mount may show files late, or in
+// parts.
+[[nodiscard]] Duration tolerance_for(std::string_view reason);
+
+// What keeps the version in the spec from serving, unless waiting is all that it takes.
+[[nodiscard]] std::optional<LoadFailure> failure_of(const kinds::DynamoModel& model);
+
+// Its code is the reason.
+[[nodiscard]] ApiError not_published(const TrainerCall& call, const LoadFailure& failure);
+// The same for every kind of owner.
+[[nodiscard]] ApiError name_taken(std::string_view name);
+[[nodiscard]] ApiError api_server_failed(const TrainerCall& call, const Error& error);
+// `cause` is a sentence without its full stop.
+[[nodiscard]] ApiError call_unavailable(std::string_view cause);
+
+}  // namespace dynamod::gateway

@@ -1,0 +1,30 @@
+// Which workers read and keep a published version. Pure.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <span>
+#include <string_view>
+#include <vector>
+
+#include "gateway/workers/base_workers.h"
+
+namespace dynamod::gateway {
+
+using Keeper = BaseWorkers::Keeper;
+
+// A trainer deletes its files, so a version must outlive the loss of one worker.
+inline constexpr std::int32_t kPublishedCopies = 2;
+
+// For spec.placement.replicas: no more than each role has workers.
+[[nodiscard]] std::int32_t copies_for(std::span<const Keeper> keepers);
+
+// Whether, in each role, `copies` available workers keep the version, or all of them and at least
+// one.
+[[nodiscard]] bool is_kept(std::span<const Keeper> keepers, std::int32_t copies);
+
+// The available workers that the operator is likeliest to choose for a model of this name.
+[[nodiscard]] std::vector<WorkerPtr> likely_keepers(std::span<const Keeper> keepers,
+                                                    std::string_view name);
+
+}  // namespace dynamod::gateway

@@ -1,0 +1,317 @@
+// Every write names the version of the object that it has read, so that calls through several
+// gateways cannot undo each other. Success is read from the agents' holdings, and failure from the
+// model's status.
+#include "gateway/publishing/publication.h"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "base/document/json_fields.h"
+#include "base/text/hash.h"
+#include "base/text/timestamp.h"
+#include "gateway/publishing/keepers.h"
+#include "gateway/requests/errors.h"
+#include "kinds/model/dynamo_model_validation.h"
+#include "kinds/model/reasons.h"
+#include "kube/wire/merge_difference.h"
+
+namespace dynamod::gateway {
+
+namespace {
+
+using kinds::DynamoModel;
+
+constexpr Duration kWritePause = std::chrono::milliseconds(50);
+constexpr Duration kWriteLimit = std::chrono::seconds(10);
+constexpr Duration kStatusPeriod = std::chrono::milliseconds(500);
+constexpr Duration kCatalogueLimit = std::chrono::seconds(5);
+// Enough for another operator to take over the lease.
+constexpr Duration kOperatorLimit = std::chrono::seconds(30);
+
+bool is_worth_repeating(const Error& error) {
+  using enum Error::Kind;
+  return error.kind != kInvalid && error.kind != kBadRequest && error.kind != kForbidden;
+}
+
+// A user may have changed the rest, such as the placement.
+kinds::DynamoModelSpec updated(kinds::DynamoModelSpec spec, const kinds::DynamoModelSpec& wanted) {
+  if (!spec.source) spec.source.emplace();
+  spec.source->uri = wanted.source->uri;
+  spec.source->digest = wanted.source->digest;
+  spec.source->within = wanted.source->within;
+  if (spec.placement && spec.policy() == kinds::PlacementPolicy::kOnDemand &&
+      spec.placement->kept_copies() <= kPublishedCopies && !spec.placement->max_replicas)
+    spec.placement->replicas = wanted.placement->replicas;
+  return spec;
+}
+
+ApiError cluster_too_old() {
+  return {501, "publishing_unsupported",
+          "The cluster does not enforce spec.source.within. Upgrade dynamod's operator and CRDs."};
+}
+
+}  // namespace
+
+Publication::Publication(const Context& context, SharedState& shared, client::KubeClient& client,
+                         const TrainerCall& call, SteadyTime end)
+    : context_(context),
+      shared_(shared),
+      client_(client),
+      call_(call),
+      key_{shared.options.name_space, published_object(call.name)},
+      end_(end) {}
+
+Task<CallResult> Publication::load(BasePtr base, std::string digest) {
+  kinds::DynamoModelSpec wanted{
+      .model_name = call_.name,
+      .base_model_name = base->name(),
+      .model_type = kinds::ModelType::kLora,
+      .source = kinds::ModelSource{.uri = call_.uri, .digest = digest, .within = call_.within},
+      .placement = kinds::Placement{.policy = kinds::PlacementPolicy::kOnDemand,
+                                    .replicas = copies_for(base->keepers(nullptr))}};
+  if (const kube::Verdict verdict = kinds::validate_spec(wanted); !verdict.ok()) {
+    co_return std::unexpected(not_published(
+        call_, {std::string(kinds::reason::kInvalidSpec), kube::problems_text(verdict.problems)}));
+  }
+  Step step = co_await write(std::move(wanted));
+  if (step) step = co_await await_copies(std::move(base));
+  if (step)
+    co_return json::object{{"status", "success"}, {"lora_name", call_.name}, {"digest", digest}};
+  const Result<> restored = co_await restore();
+  if (!restored) {
+    step.error().message +=
+        " The previous state could not be restored, so this version may still be served later.";
+    context_.log.warning("Failed to restore a published model",
+                         {{"model", key_.text()}, {"error", restored.error().message}});
+  }
+  co_return std::unexpected(std::move(step).error());
+}
+
+Task<CallResult> Publication::unload() {
+  const SteadyTime limit = context_.clock.now() + kWriteLimit;
+  for (;;) {
+    const Result<std::optional<DynamoModel>> model = co_await read();
+    if (model && (!*model || !is_own(**model) || (*model)->metadata.deleting())) {
+      if (has_changed_) break;
+      co_return std::unexpected(ApiError{
+          404, "model_not_found",
+          fmt::format("This publisher has no adapter {}.", in_quotes(call_.name)), "lora_name"});
+    }
+    if (model) has_changed_ = true;
+    Result<> removed;
+    if (model) removed = co_await remove(**model);
+    if (model && removed) break;
+    const Error& error = model ? removed.error() : model.error();
+    if (!is_worth_repeating(error) || context_.clock.now() >= limit)
+      co_return std::unexpected(failed(error));
+    co_await context_.clock.sleep_for(kWritePause);
+  }
+  co_await await_catalogue("");
+  co_return json::object{{"status", "success"}, {"lora_name", call_.name}};
+}
+
+Async<std::optional<DynamoModel>> Publication::read() {
+  Result<DynamoModel> model = co_await client_.get<DynamoModel>(key_);
+  if (model) co_return std::optional(*std::move(model));
+  if (model.error().kind == Error::Kind::kNotFound) co_return std::optional<DynamoModel>();
+  co_return std::unexpected(std::move(model).error());
+}
+
+Task<Publication::Step> Publication::write(kinds::DynamoModelSpec wanted) {
+  Clock& clock = context_.clock;
+  written_.spec = wanted;
+  for (SteadyTime limit = clock.now() + kWriteLimit;;) {
+    const Result<std::optional<DynamoModel>> current = co_await read();
+    if (!current) {
+      if (!is_worth_repeating(current.error()) || clock.now() >= limit)
+        co_return std::unexpected(failed(current.error()));
+      co_await clock.sleep_for(kWritePause);
+      continue;
+    }
+    const std::optional<DynamoModel>& found = *current;
+    if (found && !is_own(*found)) co_return std::unexpected(name_taken(call_.name));
+    if (found && found->metadata.deleting()) {
+      if (clock.now() >= end_ || shared_.is_cutting)
+        co_return std::unexpected(
+            call_unavailable("The name's last version is still being unloaded"));
+      co_await clock.sleep_for(kWritePause * 2);
+      limit = clock.now() + kWriteLimit;
+      continue;
+    }
+    if (found && found->spec.base_model_name != wanted.base_model_name)
+      co_return std::unexpected(name_taken(call_.name));
+    const kinds::DynamoModelSpec spec = found ? updated(found->spec, wanted) : wanted;
+    const bool changes = !found || found->spec.source != spec.source;
+    if (changes) {
+      previous_ = found ? std::optional(found->spec) : std::nullopt;
+      has_changed_ = true;
+    }
+    written_.spec = spec;
+    auto writing = found ? patch(*found, spec) : create(spec);
+    Result<DynamoModel> stored = co_await std::move(writing);
+    if (stored) {
+      written_ = *std::move(stored);
+      written_at_ = clock.now();
+      if (written_.spec.source == spec.source) co_return Step();
+      co_return std::unexpected(cluster_too_old());
+    }
+    // Another call has written first, perhaps the same version. Then that one must not be undone.
+    const Error::Kind kind = stored.error().kind;
+    if (changes && (kind == Error::Kind::kConflict || kind == Error::Kind::kAlreadyExists))
+      has_changed_ = false;
+    if (!is_worth_repeating(stored.error()) || clock.now() >= limit)
+      co_return std::unexpected(failed(stored.error()));
+    co_await clock.sleep_for(kWritePause);
+  }
+}
+
+Async<DynamoModel> Publication::create(kinds::DynamoModelSpec spec) {
+  DynamoModel model{.spec = std::move(spec)};
+  model.metadata.ns = key_.ns;
+  model.metadata.name = key_.name;
+  model.metadata.labels.emplace(kinds::kPublishedLabel, "true");
+  model.metadata.annotations.emplace(kinds::kPublisherAnnotation, call_.publisher());
+  model.metadata.annotations.emplace(kinds::kUsedAtAnnotation, format_time(context_.clock.wall()));
+  return client_.create(std::move(model));
+}
+
+Async<DynamoModel> Publication::patch(DynamoModel model, kinds::DynamoModelSpec spec) {
+  const json::object annotations{{kinds::kUsedAtAnnotation, format_time(context_.clock.wall())}};
+  json::value change{{"metadata", json::object{{"annotations", annotations}}},
+                     {"spec", kube::merge_difference(kube::to_json(model.spec).get_object(),
+                                                     kube::to_json(spec).get_object())}};
+  return client_.merge_patch<DynamoModel>(key_, std::move(change),
+                                          {.resource_version = model.metadata.resource_version});
+}
+
+Async<> Publication::remove(DynamoModel model) {
+  return client_.remove<DynamoModel>(key_, {.resource_version = model.metadata.resource_version});
+}
+
+Task<Publication::Step> Publication::await_copies(BasePtr base) {
+  Clock& clock = context_.clock;
+  const kinds::DynamoModelSpec& spec = written_.spec;
+  const std::int32_t copies = spec.policy() == kinds::PlacementPolicy::kAll
+                                  ? kPublishedCopies
+                                  : std::min(kPublishedCopies, spec.placement->kept_copies());
+  const std::string source = sha256_hex(call_.uri);
+  for (SteadyTime next_check = clock.now() + kStatusPeriod;;) {
+    const ModelPtr model = served();
+    if (model && model->is_accepted && model->version.uid == written_.metadata.uid &&
+        model->version.source == source && model->version.digest == spec.source->digest) {
+      if (model->needs != lora::Enforcement::kWithin) co_return std::unexpected(cluster_too_old());
+      if (is_kept(base->keepers(&model->version), copies)) co_return Step();
+    }
+    if (shared_.is_cutting) co_return std::unexpected(not_ready("stopping"));
+    if (clock.now() < next_check) {
+      co_await shared_.router.held().wait(context_, call_.name,
+                                          std::min(kWritePause, next_check - clock.now()));
+      continue;
+    }
+    CO_CHECK(co_await check_progress(base.get()));
+    next_check = clock.now() + kStatusPeriod;
+  }
+}
+
+Task<Publication::Step> Publication::check_progress(const BaseWorkers* base) {
+  const Result<std::optional<DynamoModel>> found = co_await read();
+  const SteadyTime now = context_.clock.now();
+  if (found && !is_written(*found)) {
+    co_return std::unexpected(ApiError{
+        409, "publication_replaced",
+        fmt::format("Another call has replaced or unloaded {} meanwhile.", in_quotes(call_.name))});
+  }
+  if (now >= end_) {
+    co_return std::unexpected(call_unavailable(
+        fmt::format("The workers have not loaded {} in time", in_quotes(call_.name))));
+  }
+  if (!found) co_return Step();  // the workers may get there without the API server
+  const DynamoModel& model = **found;
+  if (model.status.observed_generation < written_.metadata.generation &&
+      now - written_at_ >= kOperatorLimit)
+    co_return std::unexpected(
+        call_unavailable("dynamod's operator does not respond; check that it runs"));
+  const std::optional<Target> owner = shared_.router.find(call_.name);
+  if (owner && owner->is_accepted() && !served()) co_return std::unexpected(name_taken(call_.name));
+
+  std::optional<LoadFailure> failure = failure_of(model);
+  // The operator moves the copy of a worker that is lost.
+  const auto is_its_worker = [&](const Keeper& keeper) {
+    return keeper.is_available && keeper.worker->pod.name == failure->pod;
+  };
+  if (!failure ||
+      (!failure->pod.empty() && std::ranges::none_of(base->keepers(nullptr), is_its_worker)))
+    co_return Step();
+  if (!failing_since_) failing_since_ = now;
+  if (now - *failing_since_ >= tolerance_for(failure->reason))
+    co_return std::unexpected(not_published(call_, *failure));
+  // The operator would wait for longer than a mount does. But a load may have ended an engine.
+  if (kinds::find_reason(failure->reason).link != kinds::Link::kSource) co_return Step();
+  const json::object request{
+      {kinds::kReconcileAnnotation, format_milli_time(context_.clock.wall())}};
+  json::value change{{"metadata", json::object{{"annotations", request}}}};
+  const client::PatchOptions options{.uid = model.metadata.uid};
+  (void)co_await client_.merge_patch<DynamoModel>(key_, std::move(change), options);
+  co_return Step();
+}
+
+Async<> Publication::restore() {
+  const SteadyTime limit = context_.clock.now() + kWriteLimit;
+  while (has_changed_) {
+    const Result<std::optional<DynamoModel>> found = co_await read();
+    if (found && !is_written(*found)) break;
+    Result<> done;
+    if (!found) {
+      done = std::unexpected(found.error());
+    } else if (previous_) {
+      const Result<DynamoModel> patched = co_await patch(**found, *previous_);
+      if (!patched) done = std::unexpected(patched.error());
+    } else {
+      done = co_await remove(**found);
+    }
+    if (done) {
+      const bool has_source = previous_ && previous_->source;
+      co_await await_catalogue(has_source ? previous_->source->digest : "");
+      break;
+    }
+    if (!is_worth_repeating(done.error()) || context_.clock.now() >= limit) co_return done;
+    co_await context_.clock.sleep_for(kWritePause);
+  }
+  co_return Result<>();
+}
+
+Task<> Publication::await_catalogue(std::string digest) {
+  const SteadyTime limit = context_.clock.now() + kCatalogueLimit;
+  while (context_.clock.now() < limit) {
+    const ModelPtr model = served();
+    if (!model || (!digest.empty() && model->version.digest == digest)) break;
+    co_await shared_.router.held().wait(context_, call_.name, kStatusPeriod);
+  }
+}
+
+bool Publication::is_own(const DynamoModel& model) const {
+  return model.metadata.annotation(kinds::kPublisherAnnotation) == call_.publisher() &&
+         model.spec.model_name == call_.name;
+}
+
+bool Publication::is_written(const std::optional<DynamoModel>& model) const {
+  const std::string& uid = written_.metadata.uid;  // "" if the write got no answer
+  return model && is_own(*model) && !model->metadata.deleting() &&
+         (uid.empty() || model->metadata.uid == uid) && model->spec.source == written_.spec.source;
+}
+
+ModelPtr Publication::served() const {
+  const std::optional<Target> target = shared_.router.find(call_.name);
+  return target && target->model && target->model->object == key_.name ? target->model : nullptr;
+}
+
+ApiError Publication::failed(const Error& error) const {
+  context_.log.warning("Failed to change a published model",
+                       {{"model", key_.text()}, {"error", error.message}});
+  return api_server_failed(call_, error);
+}
+
+}  // namespace dynamod::gateway

@@ -1,0 +1,272 @@
+// Calls in virtual time. The test takes the part of the operator.
+#include "gateway/publishing/publisher.h"
+
+#include "base/document/json_fields.h"
+#include "base/text/timestamp.h"
+#include "gateway/gateway_fixture.h"
+
+namespace dynamod::gateway {
+namespace {
+
+std::string digest_of_step(char step) {
+  return "sha256:" + std::string(64, step);
+}
+
+Reply files_of_step(char step) {
+  return {.headers = {{"x-dynamod-load", "hit"}, {"x-dynamod-digest", digest_of_step(step)}},
+          .pieces = {encode_json(json::object{{"digest", digest_of_step(step)}})}};
+}
+
+Reply unreadable(const char* reason) {
+  return {.status = 500,
+          .pieces = {encode_json(json::object{{"reason", reason}, {"message", "why"}})}};
+}
+
+class PublisherTest : public GatewayTest {
+ protected:
+  void start_fleet() {
+    options_.publish.sources = {parse_publish_source("/run").value()};
+    for (int count = 0; count < 2; ++count) {
+      std::vector<std::string>& words = add_worker().state.capabilities;
+      words.insert(words.end(), {"publish", "versioned-names"});
+    }
+    see('1');
+    start();
+  }
+
+  void see(char step) { answer_with(files_of_step(step)); }
+
+  void answer_with(const Reply& reply) {
+    for (ScriptedAgent& agent : agents_) agent.usual = reply;
+  }
+
+  ClientCall& begin_call(const std::string& action, const std::string& name = "policy") {
+    http::Request request =
+        post(encode_json(json::object{{"lora_name", name}, {"lora_path", "/run/a"}}),
+             "/v1/" + action + "_lora_adapter");
+    request.peer = "127.0.0.1:1";
+    ClientCall& call = begin(std::move(request));
+    propagate();
+    return call;
+  }
+
+  [[nodiscard]] std::string stored(const char* path) const {
+    return string_at(api.find("dynamomodels", "ns", object_).value_or(nullptr), path);
+  }
+
+  void write_status(json::object status) {
+    const json::value model = api.find("dynamomodels", "ns", object_).value();
+    status["observedGeneration"] = *find_in(model.get_object(), "metadata.generation");
+    api.patch("dynamomodels", "ns", object_, json::object{{"status", std::move(status)}});
+    propagate();
+  }
+
+  void accept(const json::value& within = json::array{"file:///run"}) {
+    const json::object accepted{{"modelName", "policy"},
+                                {"sourceHash", sha256_hex("file:///run/a")},
+                                {"revision", "r1"},
+                                {"digest", stored("spec.source.digest")},
+                                {"within", within}};
+    write_status({{"accepted", accepted}});
+  }
+
+  void report_failure(const char* reason) {
+    const json::object ready{
+        {"type", "Ready"}, {"status", "False"}, {"reason", reason}, {"message", "why"}};
+    write_status({{"conditions", json::array{ready}}});
+  }
+
+  void load_on(std::size_t worker, bool is_kept = true) {
+    const placement::Version version{stored("metadata.uid"), sha256_hex("file:///run/a"), "r1",
+                                     stored("spec.source.digest")};
+    agents_[worker].state.copies = {{.version = version, .name = "policy", .is_kept = is_kept}};
+    propagate();
+  }
+
+  void publish(char step) {
+    see(step);
+    const ClientCall& call = begin_call("load");
+    accept();
+    load_on(0);
+    load_on(1);
+    ASSERT_EQ(call.status, 200) << call.body;
+  }
+
+  static http::Request requiring(char step) {
+    http::Request request = chat("policy");
+    request.headers.add("x-dynamod-require-digest", digest_of_step(step));
+    return request;
+  }
+
+  const std::string object_ = published_object("policy");
+};
+
+TEST_F(PublisherTest, IsClosedWithoutTheFlag) {
+  start();
+  EXPECT_THAT(finish(begin_call("load")).error("message"), HasSubstr("--publish-from"));
+  EXPECT_EQ(send(chat("policy")).took, Duration::zero());
+}
+
+TEST_F(PublisherTest, ReturnsOnlyWhenTwoWorkersKeepTheVersion) {
+  start_fleet();
+  const ClientCall& call = begin_call("load");
+  EXPECT_EQ(stored("spec.source.digest"), digest_of_step('1'));
+  accept();
+  load_on(0);
+  load_on(1, false);
+  EXPECT_FALSE(call.is_done);
+  load_on(1);
+  EXPECT_EQ(call.headers.get("x-dynamod-digest"), digest_of_step('1'));
+  EXPECT_THAT(send({.target = "/v1/models"}).body, HasSubstr(digest_of_step('1')));
+  EXPECT_THAT(scrape(), HasSubstr(R"(publishing_calls_total{call="load",result="ok"} 1)"));
+}
+
+TEST_F(PublisherTest, DoesNotWaitForAWorkerThatIsLost) {
+  start_fleet();
+  ClientCall& call = begin_call("load");
+  accept();
+  agents_[1].state.is_ready = false;
+  load_on(0);
+  EXPECT_EQ(finish(call).status, 200);
+}
+
+TEST_F(PublisherTest, WaitsForFilesThatAMountShowsLate) {
+  start_fleet();
+  agents_[1].usual = unreadable("SourceNotFound");
+  const ClientCall& call = begin_call("load");
+  loop.run_for(seconds(4));
+  agents_[1].usual = files_of_step('0');
+  loop.run_for(seconds(4));
+  EXPECT_FALSE(call.is_done);
+  EXPECT_EQ(stored("metadata.uid"), "");
+  see('1');
+  loop.run_for(seconds(1));
+  EXPECT_EQ(stored("spec.source.digest"), digest_of_step('1'));
+}
+
+TEST_F(PublisherTest, ABadCheckpointChangesNoObject) {
+  start_fleet();
+  publish('1');
+  api.reset_counts();
+  for (const auto& [reason, status, waited] :
+       {std::tuple("SourceNotFound", 400, 10), std::tuple("InvalidAdapter", 400, 3),
+        std::tuple("RankTooHigh", 400, 0), std::tuple("SourceDenied", 403, 0)}) {
+    answer_with(unreadable(reason));
+    const ClientCall& call = finish(begin_call("load"));
+    EXPECT_EQ(call.status, status);
+    EXPECT_EQ(call.error("code"), reason);
+    EXPECT_EQ(call.took / seconds(1), waited);
+  }
+  EXPECT_EQ(api.count("patch dynamomodels"), 0);
+}
+
+TEST_F(PublisherTest, AFailedLoadRestoresThePreviousSpec) {
+  start_fleet();
+  ClientCall& first = begin_call("load");
+  report_failure("NameConflict");
+  EXPECT_EQ(finish(first).error("message"), "The name `policy` is taken. Choose another.");
+  EXPECT_EQ(stored("metadata.uid"), "");
+
+  publish('1');
+  see('2');
+  ClientCall& update = begin_call("load");
+  EXPECT_EQ(stored("spec.source.digest"), digest_of_step('2'));
+  report_failure("LoadFailed");
+  EXPECT_EQ(finish(update).error("message"), "`policy` was not published: LoadFailed: why");
+  EXPECT_EQ(stored("spec.source.digest"), digest_of_step('1'));
+}
+
+TEST_F(PublisherTest, AWriteWhoseAnswerIsLostIsUndoneToo) {
+  start_fleet();
+  api.add_fault(
+      {.verb = "create", .status = 504, .when = testing::ScriptedFault::When::kAfterEffect});
+  const ClientCall& call = finish(begin_call("load"));
+  EXPECT_THAT(call.error("message"), HasSubstr("operator does not respond"));
+  EXPECT_EQ(stored("metadata.uid"), "");
+}
+
+TEST_F(PublisherTest, AnEarlierCallDoesNotUndoALaterOne) {
+  start_fleet();
+  ClientCall& earlier = begin_call("load");
+  publish('2');
+  EXPECT_EQ(finish(earlier).error("code"), "publication_replaced");
+  EXPECT_EQ(stored("spec.source.digest"), digest_of_step('2'));
+}
+
+TEST_F(PublisherTest, RefusesAnOperatorThatIgnoresThePrefixes) {
+  start_fleet();
+  ClientCall& call = begin_call("load");
+  accept(json::array());
+  EXPECT_EQ(finish(call).status, 501);
+  EXPECT_EQ(stored("metadata.uid"), "");
+}
+
+TEST_F(PublisherTest, TouchesNoObjectOfAnother) {
+  declare(object_, parsed(R"({"spec":{"modelName":"other"}})"));
+  start_fleet();
+  const std::string version = stored("metadata.resourceVersion");
+  EXPECT_EQ(finish(begin_call("load")).status, 409);
+  EXPECT_EQ(finish(begin_call("unload")).status, 404);
+  EXPECT_EQ(stored("metadata.resourceVersion"), version);
+}
+
+TEST_F(PublisherTest, CountsCallsInProgressAgainstItsLimits) {
+  options_.publish.models_max = 2;
+  start_fleet();
+  answer_with({.delay = kNever});
+  begin_call("load", "a");
+  begin_call("load", "b");
+  EXPECT_EQ(begin_call("load", "c").error("code"), "too_many_models");
+  for (std::size_t open = 2; open < kOpenCallsMax; ++open)
+    EXPECT_FALSE(begin_call("load", "a").is_done);
+  EXPECT_EQ(begin_call("load", "a").error("code"), "rate_limit_exceeded");
+}
+
+TEST_F(PublisherTest, DelaysCallsAboveTheRate) {
+  start_fleet();
+  const SteadyTime began = loop.now();
+  for (int call = 0; call < 3 * kCallsPerSecondMax; ++call) {
+    http::Request request = post(R"({"lora_name":"none"})", "/v1/unload_lora_adapter");
+    request.peer = "127.0.0.1:1";
+    EXPECT_EQ(send(std::move(request)).status, 404);
+  }
+  EXPECT_EQ((loop.now() - began) / seconds(1), 2);
+}
+
+TEST_F(PublisherTest, ARequestWaitsForANameOrADigestThatIsOnItsWay) {
+  start_fleet();
+  const ClientCall& unknown = send(chat("policy"));
+  EXPECT_EQ(std::pair(unknown.status, unknown.took), std::pair(404, Duration(seconds(2))));
+  ClientCall& early = begin(chat("policy"));
+  publish('1');
+  EXPECT_EQ(finish(early).status, 200);
+
+  EXPECT_EQ(send(requiring('2')).error("code"), "digest_mismatch");
+  ClientCall& next = begin(requiring('2'));
+  publish('2');
+  EXPECT_EQ(finish(next).headers.get("x-dynamod-digest"), digest_of_step('2'));
+  see('3');
+  EXPECT_EQ(send(requiring('2')).error("code"), "digest_mismatch");
+  EXPECT_EQ(send(requiring('x')).error("code"), "invalid_digest");
+}
+
+TEST_F(PublisherTest, AModelExpiresOnlyAfterItsLastUseOnAnyGateway) {
+  options_.publish.expiry = seconds(100);
+  declare("declared");
+  start_fleet();
+  publish('1');
+  loop.run_for(seconds(90));
+  EXPECT_EQ(send(chat("policy")).status, 200);
+  loop.run_for(seconds(90));
+  const json::object used{{"dynamod.dev/used-at", format_time(loop.wall())}};
+  api.patch("dynamomodels", "ns", object_,
+            json::object{{"metadata", json::object{{"annotations", used}}}});
+  loop.run_for(seconds(120));
+  EXPECT_NE(stored("metadata.uid"), "");
+  loop.run_for(seconds(35));
+  EXPECT_EQ(api.all("dynamomodels").size(), 1);
+  EXPECT_EQ(stored("metadata.uid"), "");
+}
+
+}  // namespace
+}  // namespace dynamod::gateway

@@ -45,7 +45,7 @@ std::string advice_for(const Error& error, const AskRequest& request) {
     return "\nput the server's API key into DYNAMOD_API_KEY";
   if (error.kind == Error::Kind::kUnavailable || error.kind == Error::Kind::kConnectTimeout ||
       error.kind == Error::Kind::kMayHaveArrived) {
-    return request.url.empty() ? "\n`kubectl logs` of that pod may say why"
+    return request.url.empty() ? "\n`kubectl logs` of that pod, or `dynamod logs`, may say why"
                                : "\ncheck --url, and that the server is running";
   }
   if (error.kind == Error::Kind::kNotFound && !request.url.empty())

@@ -18,6 +18,7 @@
 #include "cli/machine/apiserver_command.h"
 #include "cli/machine/demo_command.h"
 #include "cli/machine/envtest_command.h"
+#include "cli/machine/logs_command.h"
 #include "cli/machine/mock_frontend_command.h"
 #include "cli/machine/node_command.h"
 #include "cli/machine/runtime_command.h"
@@ -58,6 +59,8 @@ void add_commands(Commands& commands, const Env& env) {
                             with_env(run_down));
   commands.add<std::string>("status", "show what `dynamod up` is running",
                             with_env(add_data_dir_flag), with_env(run_status));
+  commands.add<LogsFlags>("logs", "show the logs of the engine and the other parts on this machine",
+                          add_logs_flags, with_env(run_logs));
   commands.add<RuntimeFlags>("runtime", "manage the engines that `dynamod up` runs",
                              add_runtime_flags, with_env(run_runtime));
   add_service_commands(commands, env);

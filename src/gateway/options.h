@@ -34,6 +34,7 @@ struct GatewayOptions {
   Duration hold_limit = std::chrono::seconds(30);
   std::size_t body_memory_bytes = std::size_t{256} << 20;
   bool access_log = false;
+  bool awaits_models = false;  // see Router::startup()
   // For the start of an answer, and between its pieces. Agents end the requests of a stalled engine
   // much earlier.
   Duration answer_limit = std::chrono::minutes(30);

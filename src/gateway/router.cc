@@ -36,8 +36,12 @@ bool Router::replace_model(const ModelPtr& before, const ModelPtr& now) {
   KnownBase* new_base = now ? find_or_add_base(now->base) : nullptr;
   const bool adds_base = bases_.size() > known;
   catalogue_.replace(old_base != nullptr ? before : nullptr, new_base != nullptr ? now : nullptr);
-  if (new_base != nullptr) ++new_base->models;
+  if (new_base != nullptr) {
+    ++new_base->models;
+    ++startups_[now->startup];
+  }
   if (old_base != nullptr) {
+    if (--startups_[before->startup] == 0) startups_.erase(before->startup);
     --old_base->models;
     update_base(*old_base);
   }
@@ -156,6 +160,13 @@ std::vector<std::string> Router::base_names() const {
 std::vector<ModelPtr> Router::page(std::string_view after, std::size_t count) const {
   const std::scoped_lock lock(mutex_);
   return catalogue_.page(after, count);
+}
+
+Startup Router::startup() const {
+  if (counts().usable_workers == 0) return Startup::kLoading;
+  const std::scoped_lock lock(mutex_);
+  if (startups_.contains(Startup::kLoading)) return Startup::kLoading;
+  return startups_.contains(Startup::kFailed) ? Startup::kFailed : Startup::kDone;
 }
 
 Router::Counts Router::counts() const {

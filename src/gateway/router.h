@@ -76,6 +76,8 @@ class Router {
   [[nodiscard]] std::vector<std::string> base_names() const;
   [[nodiscard]] std::vector<ModelPtr> page(std::string_view after, std::size_t count) const;
   [[nodiscard]] Counts counts() const;
+  // kLoading while no worker is usable or an awaited model loads, else kFailed if one has failed.
+  [[nodiscard]] Startup startup() const;
 
   [[nodiscard]] HeldRequests& held() { return held_; }
 
@@ -106,6 +108,7 @@ class Router {
   HeldRequests held_;  // its lock is taken last
   mutable std::mutex mutex_;
   Catalogue catalogue_;
+  std::map<Startup, std::size_t> startups_;              // how many models have each
   std::map<std::string, KnownBase, std::less<>> bases_;  // configured, or with models or workers
   Bases listed_;                                         // configured, or with workers
   Bases aliases_;                                        // the engines' other names for base models

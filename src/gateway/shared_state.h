@@ -28,6 +28,11 @@ struct SharedState {
   std::atomic<bool> is_synced = false;  // until then, no name is known to be unknown
   std::atomic<bool> is_draining = false;
   std::atomic<bool> is_cutting = false;  // the drain limit has passed
+
+  // Always kDone without --await-models.
+  [[nodiscard]] Startup startup() const {
+    return options.awaits_models ? router.startup() : Startup::kDone;
+  }
 };
 
 }  // namespace dynamod::gateway

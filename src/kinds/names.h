@@ -33,6 +33,11 @@ inline constexpr std::string_view kExpectedDigestAnnotation = "dynamod.dev/expec
 inline constexpr std::string_view kHistoryAnnotation = "dynamod.dev/history";
 // On a DynamoModel: a new value resolves the source again and retries failed loads.
 inline constexpr std::string_view kReconcileAnnotation = "dynamod.dev/reconcile";
+// "true" on a DynamoModel: /health of a gateway with --await-models waits for its first spec.
+inline constexpr std::string_view kAwaitedAnnotation = "dynamod.dev/awaited";
+// On a DynamoModel: "GENERATION MESSAGE". `dynamod serve` has refused files that were meant to
+// replace those of that generation.
+inline constexpr std::string_view kRefusedCheckpointAnnotation = "dynamod.dev/refused-checkpoint";
 // On a pod: the condition that names adapters still to be unloaded there.
 inline constexpr std::string_view kAdapterDebtCondition = "dynamod.dev/AdapterDebt";
 // "true" on a component: its pods get a readiness gate with the condition below, which the model

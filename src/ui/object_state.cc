@@ -52,8 +52,9 @@ ObjectState of_deployment(const json::object& object) {
   const std::int64_t available = integer_in(status, "availableReplicas");
   const std::string text = fmt::format("{} of {} pods available", available, wanted);
   const json::object* progressing = find_condition(object, "Progressing");
+  // The deadline stops nothing, and a large model takes longer than its default.
   if (progressing && text_in(*progressing, "reason") == "ProgressDeadlineExceeded")
-    return {Progress::kFailed, text + ": " + message_of(progressing)};
+    return {Progress::kWaiting, text + ": " + message_of(progressing)};
   if (updated < wanted)
     return {Progress::kWaiting,
             fmt::format("{} of {} pods are of the new version", updated, wanted)};
@@ -122,6 +123,8 @@ ObjectState of_model(const json::object& object) {
   const kinds::DynamoModelStatus& status = model.status;
   if (found.condition == kinds::kStalledCondition)
     return {.progress = Progress::kFailed, .text = std::string(found.message), .has_failed = true};
+  if (found.reason == kinds::reason::kCheckpointRefused)
+    return {.progress = Progress::kWaiting, .text = fmt::format("its latest checkpoint was refused: {}", found.message), .has_failed = true};
   if (found.is_ready() && status.total_endpoints == 0) return {.text = "loaded on demand"};
   if (found.is_ready()) {
     return {.text = fmt::format("{} of {} endpoints ready", status.ready_endpoints,

@@ -29,13 +29,13 @@ TEST(ObjectState, ADeploymentWaits) {
       << "an old pod is still there";
 }
 
-TEST(ObjectState, ADeploymentThatMakesNoProgressHasFailed) {
+TEST(ObjectState, ADeploymentPastItsDeadlineStillWaits) {
   const auto got = state(R"({"kind":"Deployment","metadata":{"generation":1},"spec":{"replicas":1},
       "status":{"observedGeneration":1,"replicas":1,"updatedReplicas":1,
                 "conditions":[{"type":"Progressing","status":"False","reason":"ProgressDeadlineExceeded",
                                "message":"ReplicaSet \"w\" has timed out progressing."}]}})");
   EXPECT_EQ(got,
-            (ObjectState{Progress::kFailed,
+            (ObjectState{Progress::kWaiting,
                          "0 of 1 pods available: ReplicaSet \"w\" has timed out progressing."}));
 }
 

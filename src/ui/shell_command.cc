@@ -55,6 +55,10 @@ std::string shell_quote(std::string_view word) {
   return quoted + "'";
 }
 
+std::string logs_command_for(const std::string& data_dir) {
+  return "dynamod logs --data-dir " + shell_quote(data_dir);
+}
+
 ShellCommands ShellCommands::in(std::string other_ns) const {
   ShellCommands other = *this;
   other.ns = std::move(other_ns);

@@ -11,6 +11,14 @@ namespace dynamod::ui {
 // characters are written as $'\xNN', so the result is also safe to print.
 [[nodiscard]] std::string shell_quote(std::string_view word);
 
+// "dynamod logs --data-dir DIRECTORY"
+[[nodiscard]] std::string logs_command_for(const std::string& data_dir);
+
+// Whether the program of a printed command is kubectl.
+[[nodiscard]] inline bool runs_kubectl(const std::string& command) {
+  return command.starts_with("kubectl ");
+}
+
 // Builds commands that reach the same cluster and namespace as the one that the user typed.
 struct ShellCommands {
   std::string plugin_name = "kubectl dynamo";  // or "dynamod kubectl"
@@ -19,6 +27,8 @@ struct ShellCommands {
   std::string context = {};
   std::string kubeconfig = {};
   std::vector<std::string> other_flags = {};  // such as --as and its value
+  // Set for the user of `dynamod serve`, who may have no kubectl: it replaces such commands.
+  std::string logs_command = {};
 
   // The same for an object in another namespace.
   [[nodiscard]] ShellCommands in(std::string other_ns) const;

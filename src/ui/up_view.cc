@@ -3,11 +3,13 @@
 
 #include <cstdio>
 #include <utility>
+#include <vector>
 
 #include <fmt/format.h>
 #include <sys/ioctl.h>
 #include <unistd.h>
 
+#include "base/text/utf8.h"
 #include "ui/model_summary.h"
 #include "ui/terminal_text.h"
 #include "ui/view_text.h"
@@ -56,9 +58,22 @@ void UpView::update() {
   if (terminal_) {
     erase();
     draw();
-  } else {
+  } else if (!phase_) {
     print_changes();
   }
+}
+
+void UpView::show_phase(std::string phase) {
+  if (phase_.value_or("").empty()) phases_since_ = clock_.now();
+  const bool is_new = phase_ != phase;
+  phase_ = std::move(phase);
+  if (!terminal_ && is_new && !phase_->empty()) print(phase_line() + "\n");
+  update();
+}
+
+std::string UpView::phase_line() const {
+  const auto seconds = std::chrono::floor<std::chrono::seconds>(clock_.now() - phases_since_).count();
+  return fmt::format("[{}:{:02}] {}", seconds / 60, seconds % 60, ui::terminal_line(*phase_));
 }
 
 void UpView::keep() {
@@ -97,8 +112,12 @@ void UpView::print_changes() {
 }
 
 void UpView::draw() {
-  const auto lines =
-      view_lines(summarize_models(watch_.objects()), own_namespace_, clock_.now(), screen_size());
+  std::vector<std::string> lines;
+  if (!phase_) {
+    lines = view_lines(summarize_models(watch_.objects()), own_namespace_, clock_.now(), screen_size());
+  } else if (!phase_->empty()) {
+    lines.emplace_back(cut_utf8(phase_line(), screen_size().columns));
+  }
   std::string text;
   for (const std::string& line : lines) text += line + "\n";
   drawn_ = lines.size();

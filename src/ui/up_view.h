@@ -1,9 +1,10 @@
 // What `dynamod up` prints while it runs: on a terminal a picture that is drawn again with every
-// change, in a pipe one line a change.
+// change, in a pipe one line a change. The picture is of the objects, or one line with a phase.
 #pragma once
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 
 #include "ui/object_watch.h"
@@ -23,6 +24,8 @@ class UpView {
   void say(const std::string& line);
   // What has changed since the last time.
   void update();
+  // Shows `phase` and the time since the last "", in place of the objects from now on.
+  void show_phase(std::string phase);
   // The picture stays as it is; what is said from now on stands below it, and the next one after
   // that.
   void keep();
@@ -35,6 +38,7 @@ class UpView {
 
  private:
   void print_changes();
+  [[nodiscard]] std::string phase_line() const;
   void draw();
   void erase();
 
@@ -43,6 +47,8 @@ class UpView {
   std::string own_namespace_;
   bool terminal_;
   bool ended_ = false;
+  std::optional<std::string> phase_;
+  SteadyTime phases_since_;
   std::size_t drawn_ = 0;                         // lines of the picture
   std::map<ObjectWatch::Key, ObjectState> told_;  // in a pipe
 };

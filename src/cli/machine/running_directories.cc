@@ -7,8 +7,7 @@
 
 namespace dynamod::cli {
 
-std::vector<std::string> running_directories(const Env& env) {
-  const auto files = make_real_files();
+std::vector<std::string> default_directories(const Env& env) {
   std::vector<std::string> directories{default_data_dir(env)};
   const std::string chosen = env.get("DYNAMOD_DATA_DIR");
   if (!chosen.empty() && chosen != directories.front())
@@ -19,6 +18,12 @@ std::vector<std::string> running_directories(const Env& env) {
          make_real_folders()->list(parent).value_or(std::vector<std::string>()))
       directories.push_back(parent + "/" + name);
   }
+  return directories;
+}
+
+std::vector<std::string> running_directories(const Env& env) {
+  const auto files = make_real_files();
+  std::vector<std::string> directories = default_directories(env);
   std::erase_if(directories, [&files](const std::string& directory) {
     return !find_running(*files, running_file(directory));
   });

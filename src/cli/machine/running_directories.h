@@ -8,7 +8,9 @@
 
 namespace dynamod::cli {
 
-// The data directories, $DYNAMOD_DATA_DIR and that of `dynamod up` first.
+// The data directories, $DYNAMOD_DATA_DIR and that of `dynamod up` first. They need not exist.
+[[nodiscard]] std::vector<std::string> default_directories(const base::Env& env);
+// Those of them on which something runs.
 [[nodiscard]] std::vector<std::string> running_directories(const base::Env& env);
 
 }  // namespace dynamod::cli

@@ -11,7 +11,7 @@ namespace dynamod::plugin {
 [[nodiscard]] inline view::CommandStyle command_style(const Session& session) {
   const ui::ShellCommands commands = session.commands().in("");
   const std::string_view program = "kubectl";
-  return {commands.plugin_name, commands.kubectl({}).substr(program.size())};
+  return {commands.plugin_name, commands.kubectl({}).substr(program.size()), commands.logs_command};
 }
 
 [[nodiscard]] inline view::ObserverServices observer_services(Session& session) {

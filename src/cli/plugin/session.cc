@@ -2,6 +2,7 @@
 #include "cli/plugin/session.h"
 
 #include <cstdio>
+#include <filesystem>
 #include <utility>
 
 #include <fmt/format.h>
@@ -10,6 +11,7 @@
 #include "kube/client/curl_options.h"
 #include "kube/client/in_cluster.h"
 #include "kube/client/port_forward.h"
+#include "local/up/up_command.h"
 #include "ui/console.h"
 #include "ui/plugin/model_lookup.h"
 #include "ui/terminal_text.h"
@@ -23,6 +25,15 @@ constexpr std::size_t kConnectThreads = 4;  // each blocks during a TLS handshak
 bool has_kubeconfig(const client::KubeConfigChoice& choice, const Env& env, const Files& files) {
   return !choice.path.empty() || !choice.server.empty() || !env.get("KUBECONFIG").empty() ||
          files.exists(env.get("HOME") + "/.kube/config") || client::is_in_cluster(env, files);
+}
+
+// "" unless the kubeconfig is that of a `dynamod serve`, and the program was not run by kubectl.
+std::string serve_logs_command(const SessionOptions& options, const Env& env) {
+  const std::filesystem::path kubeconfig =
+      options.cluster.path.empty() ? env.get("KUBECONFIG") : options.cluster.path;
+  const std::string directory = kubeconfig.parent_path();
+  if (ui::runs_kubectl(options.plugin_name) || !cli::is_serve_directory(directory)) return "";
+  return ui::logs_command_for(directory);
 }
 
 }  // namespace
@@ -99,7 +110,8 @@ ui::ShellCommands Session::commands() const {
           .ns = options_.ns,
           .context = options_.cluster.context,
           .kubeconfig = options_.cluster.path,
-          .other_flags = std::move(flags)};
+          .other_flags = std::move(flags),
+          .logs_command = serve_logs_command(options_, env_)};
 }
 
 bool Session::wants_document() const {

@@ -10,6 +10,7 @@
 #include "adapter/sources/web.h"
 #include "agent/base_config.h"
 #include "base/document/json_fields.h"
+#include "base/system/folders.h"
 #include "base/text/ascii.h"
 #include "base/with_timeout.h"
 #include "cli/adapters/adapter_world.h"
@@ -22,6 +23,17 @@ namespace dynamod::cli {
 namespace {
 
 constexpr Duration kModelHubLimit = std::chrono::seconds(30);
+// A network that drops packets must not hold up a model that needs none.
+constexpr Duration kCachedModelHubLimit = std::chrono::seconds(5);
+
+bool is_hub_refusal(Error::Kind kind) {
+  using enum Error::Kind;
+  return kind == kUnauthorized || kind == kForbidden || kind == kNotFound;
+}
+
+bool is_weights_file(const std::string& name) {
+  return name.ends_with(".safetensors") || name.ends_with(".bin") || name.ends_with(".pt");
+}
 
 bool is_consolidated(const std::string& name) {
   return name.starts_with("consolidated") && name.ends_with(".safetensors");
@@ -106,6 +118,15 @@ Async<> ModelHub::download(RuntimeTools* tools, std::string model) {
   co_return std::unexpected(std::move(downloaded).error().within("download " + model));
 }
 
+Task<bool> ModelHub::is_only_cached(std::string model) {
+  const auto names = make_real_folders()->list(cached_snapshot(model));
+  if (!names || std::ranges::none_of(*names, is_weights_file)) co_return false;
+  const Result<std::string> listing = co_await with_timeout(
+      *doors_.clock, kCachedModelHubLimit, "the hub", get("api/models/" + model + "/tree/main"));
+  // A network's login page answers every request.
+  co_return listing ? !decode_json(*listing) : !is_hub_refusal(listing.error().kind);
+}
+
 Async<std::string> ModelHub::get(std::string path) {
   if (access_.reach == adapter::HubAccess::Reach::kOffline) {
     co_return fail(Error::Kind::kUnavailable, "it is not cached, and " + access_.offline_variable +
@@ -123,13 +144,12 @@ Async<std::string> ModelHub::get(std::string path) {
   Result<std::string> text = co_await with_timeout(
       *doors_.clock, kModelHubLimit, origin, web.text(std::move(request), std::move(error_of)));
   if (text) co_return text;
-  using enum Error::Kind;
   const Error::Kind kind = text.error().kind;
-  const bool is_refused = kind == kUnauthorized || kind == kForbidden || kind == kNotFound;
-  co_return fail(kind,
-                 fmt::format("the hub {} does not serve it: {}. {}", origin, text.error().message,
-                             is_refused ? "Check its name; a private or gated model needs HF_TOKEN"
-                                        : "Check the network, or name a mirror in HF_ENDPOINT"));
+  co_return fail(
+      kind,
+      fmt::format("the hub {} does not serve it: {}. {}", origin, text.error().message,
+                  is_hub_refusal(kind) ? "Check its name; a private or gated model needs HF_TOKEN"
+                                       : "Check the network, or name a mirror in HF_ENDPOINT"));
 }
 
 std::string ModelHub::cached_snapshot(const std::string& model) const {

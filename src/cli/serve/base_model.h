@@ -30,6 +30,9 @@ class ModelHub {
   // without safetensors, or one that the hub does not list, to the engine.
   [[nodiscard]] Async<> download(RuntimeTools* tools, std::string model);
 
+  // Whether the cache has weights of the model, and the hub cannot be reached.
+  [[nodiscard]] Task<bool> is_only_cached(std::string model);
+
  private:
   Async<std::string> get(std::string path);
   [[nodiscard]] std::string cached_snapshot(const std::string& model) const;

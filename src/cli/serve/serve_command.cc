@@ -76,6 +76,8 @@ void add_serve_flags(Command& command, ServeOptions& options) {
   options.up.ready_timeout = kServeReadyLimit;
   add_flag(command, "ready-timeout", options.up.ready_timeout, "how long --detach waits")
       .show_default("1h");
+  add_flag(command, "metrics-bind-address", options.up.metrics_bind_address,
+           "HOST:PORT of the operator's /metrics; 0 serves none");
   add_log_level_flag(command, options.up.log_level);
 }
 

@@ -1,11 +1,13 @@
-// The part of `dynamod serve` that runs beside `dynamod up`: it creates the models once the workers
-// are ready, and follows the adapters' directories.
+// The part of `dynamod serve` that runs beside `dynamod up`: it creates the models, and reports
+// when they serve.
 #pragma once
 
 #include <memory>
-#include <set>
 #include <string>
+#include <vector>
 
+#include "cli/serve/checkpoint_follower.h"
+#include "cli/serve/serve_narrator.h"
 #include "cli/serve/serve_preparation.h"
 #include "local/up/up_guide.h"
 
@@ -18,6 +20,10 @@ class ServeGuide final : public UpGuide {
       : options_(options), setup_(std::move(setup)), suggested_(setup_.plan.base_name) {}
 
   Result<> start(MachineDoors& doors) override;
+
+  Narrator* narrator() override { return &narrator_; }
+
+  Async<> before_manifests(OneMachine& machine) override;
   // A model that fails is named, and is no error.
   Async<> when_ready(OneMachine& machine, Say say) override;
   Async<> keep_running(OneMachine& machine, Say say) override;
@@ -27,20 +33,13 @@ class ServeGuide final : public UpGuide {
  private:
   Async<> await_models(OneMachine& machine);
   Async<> await_address();
-  Task<> follow_directories(OneMachine& machine, serve::AdapterSearch search);
-  Async<> update_model(OneMachine& machine, serve::FoundAdapter adapter);
-  Task<> report_loads(OneMachine& machine);
-  void report(const std::string& line);
   [[nodiscard]] Url origin() const;
 
   const ServeOptions& options_;
   ServeSetup setup_;
   MachineDoors* doors_ = nullptr;
-  Say say_;
-  std::unique_ptr<AdapterChecker> checker_;
-  std::set<std::string> search_problems_;  // those of the last search, which were reported
-  std::set<std::string> retried_;          // adapters whose passing error was reported
-  std::set<std::string> loading_;          // objects whose update has no outcome yet
+  ServeNarrator narrator_{setup_.plan};
+  std::unique_ptr<CheckpointFollower> follower_;  // with --watch
   std::vector<std::string> served_;
   std::string suggested_;
 };

@@ -234,6 +234,7 @@ Async<> ServePreparation::check_adapters(ServeSetup* setup) {
                 : std::unexpected(checked.error());
     if (!model) {
       setup->refusals.push_back(refusal_text(adapter, model.error()));
+      setup->refused.emplace_back(adapter, model.error());
       continue;
     }
     setup->models.push_back(*std::move(model));
@@ -258,6 +259,7 @@ Async<> ServePreparation::equip(ServeSetup* setup, UpOptions* up) {
   CO_CHECK(co_await tools_.look_for_gpus());
   up->found_gpus = tools_.gpus();
   up->gpus = 0;  // one worker sees the GPUs that the user's shell sees
+  bool is_offline = false;
   if (starts_vllm(plan)) {
     CO_TRY(const local::RuntimeSpec runtime,
            tools_.choose(local::kVllmRuntime, UnusableGpus::kRefuse));
@@ -269,11 +271,17 @@ Async<> ServePreparation::equip(ServeSetup* setup, UpOptions* up) {
       say("Downloading, once: " + tools_.download_text(runtime));
       CO_CHECK(co_await tools_.install(runtime));
     }
-    if (plan.base_path.empty() && !plan.engine_flags.chooses_the_download)
+    if (plan.base_path.empty()) is_offline = co_await hub_.is_only_cached(plan.base_name);
+    if (is_offline) say(fmt::format("Using the cached {}, without the hub.", plan.base_name));
+    if (plan.base_path.empty() && !is_offline && !plan.engine_flags.chooses_the_download)
       CO_CHECK(co_await hub_.download(&tools_, plan.base_name));
   }
   up->images = serve_images(local::runtime_images(tools_.store(), env_, tools_.hardware()), env_,
                             up->data_dir);
+  // Otherwise vLLM asks the hub for the model's files, and ends. Agents may still reach it later.
+  for (node::ImageMapping& image : up->images) {
+    if (is_offline && !image.virtualenv.empty()) image.variables["HF_HUB_OFFLINE"] = "1";
+  }
   co_return Result<>();
 }
 

@@ -5,6 +5,7 @@
 #include <memory>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "cli/serve/adapter_checker.h"
@@ -24,7 +25,8 @@ struct ServeSetup {
   std::vector<json::object> models = {};   // of the adapters that passed
   serve::AdapterTracker tracker = {};      // knows which files were checked
   std::vector<std::string> refusals = {};  // one line for each adapter that did not
-  std::set<std::string> notes = {};        // on adapters; each is printed once
+  std::vector<std::pair<serve::FoundAdapter, Error>> refused = {};  // those with bad files
+  std::set<std::string> notes = {};  // on adapters; each is printed once
 };
 
 // "NAME: what is wrong, and the fix"

@@ -147,6 +147,10 @@ void add_gateway_flags(Command& command, GatewayFlags& flags) {
            "file of the ServiceAccount token for agents with --agent-auth; reread when it changes");
   add_flag(command, "hold-limit", options.hold_limit,
            "how long a request waits for its adapter or a worker");
+  add_option(
+      command, "--await-models", options.awaits_models,
+      "answer /health with 503 unless a worker and the models with dynamod.dev/awaited serve")
+      .from(environment_name("await-models"));
   add_flag(command, "answer-limit", options.answer_limit,
            "how long an answer may take to begin, or pause");
   add_keep_alive_flag(command, options.stream_keep_alive);

@@ -1,5 +1,5 @@
 // A token's life is counted on the steady clock from before its request, so the operator's wall
-// clock does not matter.
+// clock need not be right. When that clock jumps, as after a sleep, all tokens are dropped.
 #include "controllers/operator/agent_tokens.h"
 
 #include <algorithm>
@@ -20,6 +20,7 @@ Async<std::string> AgentTokens::get(std::string name_space) {
     co_return fail(Error::Kind::kUnauthorized,
                    "the agent requires a token: start the operator with --service-account");
   }
+  if (jumps_.take()) entries_.clear();
   if (!entries_.contains(name_space)) entries_[name_space] = std::make_shared<Entry>();
   const std::shared_ptr<Entry> entry = entries_[name_space];
   while (entry->requesting.is_locked() && clock_.now() >= entry->usable_until) {

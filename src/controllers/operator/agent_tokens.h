@@ -7,6 +7,7 @@
 #include <string>
 
 #include "base/async_mutex.h"
+#include "base/system/clock_jumps.h"
 #include "kube/client/kube_client.h"
 
 namespace dynamod::cli {
@@ -44,6 +45,7 @@ class AgentTokens {
   Async<std::string> request(std::string name_space);
 
   Clock& clock_;
+  base::ClockJumps jumps_{clock_};
   client::KubeClient& client_;
   kube::ObjectKey account_;
   std::map<std::string, std::shared_ptr<Entry>> entries_;  // by namespace

@@ -12,6 +12,7 @@
 #include "kinds/model/dynamo_model.h"
 #include "kinds/model/reasons.h"
 #include "kinds/model/serving.h"
+#include "kinds/names.h"
 #include "kube/decode.h"
 #include "protocol/lora/source_terms.h"
 #include "protocol/placement/holdings.h"
@@ -106,6 +107,12 @@ std::string uri_from_history(const json::object& metadata, std::string_view sour
   return "";
 }
 
+Startup startup_of(const Model& model) {
+  if (model.is_accepted && model.has_ready_endpoint) return Startup::kDone;
+  if (!model.failure.empty()) return Startup::kFailed;
+  return model.is_on_demand ? Startup::kDone : Startup::kLoading;
+}
+
 boost::intrusive_ptr<const Canary> canary_of(const Model& stable, const kinds::Serving& serving,
                                              TextPool& texts) {
   if (serving.canary.accepted == nullptr) return nullptr;
@@ -152,6 +159,12 @@ std::optional<Model> read_model(const json::object& object, TextPool& texts) {
   if (integer_in(status, "observedGeneration") == integer_in(metadata, "generation")) {
     model.failure = texts.get(failure_in(status));
   }
+  const json::object& annotations = object_in(metadata, "annotations");
+  if (!model.is_accepted && annotations.contains(kinds::kRefusedCheckpointAnnotation))
+    model.failure = texts.get(kinds::reason::kCheckpointRefused);
+  if (text_in(annotations, kinds::kAwaitedAnnotation) == "true" &&
+      integer_in(metadata, "generation") <= 1)
+    model.startup = startup_of(model);
   model.canary = canary_of(model, serving, texts);
   return model;
 }

@@ -19,6 +19,9 @@ namespace dynamod::gateway {
 
 struct Canary;
 
+// Of a model with kinds::kAwaitedAnnotation, or of all of them. Other models are kDone.
+enum class Startup : std::uint8_t { kDone, kLoading, kFailed };
+
 struct Model {
   std::string name = {};  // the clients' name
   Text base = {};
@@ -30,6 +33,7 @@ struct Model {
   bool has_ready_endpoint = false;
   bool needs_terms = false;        // an agent that ignored `terms` would serve something else
   bool is_scaled_to_zero = false;  // see kinds::Availability
+  Startup startup = Startup::kDone;
   std::uint32_t copies_max = UINT32_MAX;
   std::uint64_t rendezvous_key = 0;
   placement::Version version = {};

@@ -5,6 +5,7 @@
 
 #include "base/seconds.h"
 #include "base/text/utf8.h"
+#include "kinds/model/reasons.h"
 #include "protocol/engines/engine_traits.h"
 #include "protocol/lora/load_failure.h"
 
@@ -133,6 +134,15 @@ ApiError not_ready(std::string_view why) {
           .retry_after = kRetryAfter};
 }
 
+ApiError models_not_ready(Startup startup) {
+  return {.status = 503,
+          .code = "models_not_ready",
+          .message = startup == Startup::kFailed
+                         ? "An adapter could not be loaded. `dynamod kubectl status` names it."
+                         : "The engine is starting, or loading its adapters. Try again.",
+          .retry_after = kRetryAfter};
+}
+
 ApiError unknown_model(std::string_view name, const std::optional<std::string>& suggestion) {
   if (name.empty()) {
     return {400, "model_required",
@@ -148,8 +158,11 @@ ApiError unknown_model(std::string_view name, const std::optional<std::string>& 
 }
 
 ApiError unusable_model(const Model& model) {
-  const std::string see =
-      fmt::format("See `kubectl describe dynamomodel {}`.", model.object.view());
+  const std::string see = fmt::format("See `{} {}`.",
+                                      model.failure.view() == kinds::reason::kCheckpointRefused
+                                          ? "dynamod kubectl why"
+                                          : "kubectl describe dynamomodel",
+                                      model.object.view());
   if (model.failure.empty()) {
     return {404, "model_not_found",
             fmt::format("The model {} is declared, but the operator has not accepted it yet. {}",

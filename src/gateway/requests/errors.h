@@ -30,6 +30,8 @@ using inference::ApiError;
 [[nodiscard]] ApiError media_not_isolated();
 [[nodiscard]] ApiError background_not_metered();
 [[nodiscard]] ApiError not_ready(std::string_view why);
+// It names no model, because /health needs no key.
+[[nodiscard]] ApiError models_not_ready(Startup startup);
 
 // `name` is "" if the request names no model.
 [[nodiscard]] ApiError unknown_model(std::string_view name,

@@ -43,6 +43,8 @@ http::Response with_header(http::Response response, std::string name, std::strin
 
 http::Response health(const SharedState& shared, const http::Request& request) {
   http::Response response = http::text_response(200, "ok\n");
+  if (const Startup startup = shared.startup(); startup != Startup::kDone)
+    response = respond(Api::kOpenAi, models_not_ready(startup));
   if (!shared.is_synced) response = respond(Api::kOpenAi, not_ready("starting"));
   if (shared.is_draining) response = respond(Api::kOpenAi, not_ready("stopping"));
   add_cors_headers(shared.options.cors_origins, request.headers, response.headers);
@@ -188,6 +190,8 @@ std::optional<http::Response> RequestHandler::on_head(Exchange& exchange) {
     return with_header(respond(api, wrong_method(path, method)), "Allow", std::string(method));
   }
   if (!shared_.is_synced) return respond(api, not_ready("starting"));
+  if (exchange.route == nullptr && shared_.startup() == Startup::kLoading)
+    return respond(api, models_not_ready(Startup::kLoading));
   if (exchange.route == nullptr) return answer_models(shared_.router, exchange);
   if (const std::optional<ApiError> refusal = admit_tenant(exchange, upstream_of(shared_.options)))
     return respond(api, *refusal);
@@ -251,8 +255,11 @@ std::expected<void, ApiError> RequestHandler::choose_target(
   auto target = find_allowed(shared_.router, exchange.tenant.get(), name);
   // Also a model that cannot be served, so that its errors have its name.
   exchange.record.name_model(name, target ? &*target : nullptr);
+  // The engine's names for its model are not known before it has started.
+  if (!target && shared_.startup() == Startup::kLoading)
+    return std::unexpected(models_not_ready(Startup::kLoading));
   TRY(exchange.target, std::move(target));
-  CHECK_OK(check_usable(exchange.target, services_.clock.now()));
+  CHECK_OK(check_usable(exchange.target, shared_.options, services_.clock.now()));
   TRY(const VersionChoice choice,
       version_for(exchange, session, upstream_of(shared_.options), services_.rng));
   exchange.target.select(choice);

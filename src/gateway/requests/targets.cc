@@ -46,10 +46,12 @@ std::expected<Target, ApiError> find_served(const Router& router, const Tenant* 
   return target;
 }
 
-std::expected<void, ApiError> check_usable(const Target& target, SteadyTime now) {
-  if (!target.is_accepted() && (!target.model->failure.empty() || !is_starting(*target.base, now)))
-    return std::unexpected(unusable_model(*target.model));
-  return {};
+std::expected<void, ApiError> check_usable(const Target& target, const GatewayOptions& options,
+                                           SteadyTime now) {
+  if (target.is_accepted()) return {};
+  if (target.model->failure.empty() && (options.awaits_models || is_starting(*target.base, now)))
+    return {};
+  return std::unexpected(unusable_model(*target.model));
 }
 
 std::expected<VersionChoice, ApiError> version_for(const Exchange& exchange,

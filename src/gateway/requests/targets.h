@@ -24,8 +24,10 @@ namespace dynamod::gateway {
                                                           const Tenant* tenant,
                                                           std::string_view name);
 // A request may also wait for an adapter that the operator can accept only once its base model has
-// a worker.
-[[nodiscard]] std::expected<void, ApiError> check_usable(const Target& target, SteadyTime now);
+// a worker, and with --await-models for any that has not failed.
+[[nodiscard]] std::expected<void, ApiError> check_usable(const Target& target,
+                                                         const GatewayOptions& options,
+                                                         SteadyTime now);
 
 // Between the stable version of exchange.target and its canary.
 [[nodiscard]] std::expected<VersionChoice, ApiError> version_for(const Exchange& exchange,

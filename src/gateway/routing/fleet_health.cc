@@ -14,8 +14,9 @@ namespace {
 
 using Event = Breaker::Event;
 
-constexpr std::array<std::string_view, 7> kSickWords = {
-    "unreachable", "not_ready", "stalled", "suspect", "errors", "model_errors", "load_errors"};
+constexpr std::array<std::string_view, 8> kSickWords = {"unreachable", "not_ready", "stalled",
+                                                        "suspect",     "errors",    "model_errors",
+                                                        "load_errors", "denied"};
 
 Standing standing_of(const Breaker& breaker, std::uint64_t limit, Caution caution, SteadyTime now) {
   const bool is_cautious = caution == Caution::kAfterFailure;

@@ -61,6 +61,7 @@ enum class SickReason : std::uint8_t {
   kErrors,
   kModelErrors,
   kLoadErrors,
+  kDenied,
 };
 
 // The `reason` label; docs/reference/failures.md explains each.

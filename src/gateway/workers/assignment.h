@@ -19,6 +19,7 @@ struct Worker {
   // After this time, requests stop waiting for the worker. Its agent's updates postpone it.
   std::atomic<SteadyTime> lost_at = SteadyTime();
   std::atomic<bool> judges_progress = false;  // see placement::kCanJudgeProgress
+  std::atomic<bool> refuses_token = false;    // its agent does, so it gets no requests
   // What the agent of a Dynamo worker has last reported.
   std::atomic<bool> has_versioned_names = false;
   std::atomic<bool> takes_shares = false;

@@ -155,7 +155,9 @@ void BaseWorkers::review(SteadyTime now, std::vector<WorkerHealth>& all) {
   for (Pool* pool : {&decode_, &prefill_}) {
     pool->fleet.expire_history(now);
     for (const WorkerPtr& worker : pool->workers) {
-      if (worker) all.push_back({worker, pool->fleet.sickness(worker->id, now)});
+      if (!worker) continue;
+      all.push_back({worker, worker->refuses_token ? Sickness{SickReason::kDenied}
+                                                   : pool->fleet.sickness(worker->id, now)});
     }
   }
 }

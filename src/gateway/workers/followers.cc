@@ -140,6 +140,7 @@ Result<> Followers::apply(Follower& follower, std::string_view line) {
   CHECK_OK(router_.apply(*follower.worker, update, now));
   if (update.models) warn_of_unmanaged(follower, update.models->unmanaged_adapters);
   if (std::exchange(follower.contact, Contact::kConnected) == Contact::kConnected) return {};
+  follower.worker->refuses_token = false;
 
   const std::string& pod = follower.worker->pod.name;
   const std::string_view needed = needed_capability(upstream_);
@@ -167,6 +168,7 @@ void Followers::note_failure(Follower& follower, const Error& error) {
   if (error.kind == Error::Kind::kNotFound) now = Contact::kNoAgent;
   if (error.kind == Error::Kind::kConflict) now = Contact::kOtherBase;
   if (error.kind == Error::Kind::kUnauthorized) now = Contact::kDenied;
+  follower.worker->refuses_token = now == Contact::kDenied;
   const Contact before = std::exchange(follower.contact, now);
   if (before == now) return;
   const std::string& pod = follower.worker->pod.name;

@@ -13,6 +13,8 @@ std::string explanation_of(const Sickness& sickness) {
   switch (sickness.reason) {
     case SickReason::kUnreachable:
       return "its agent does not answer; check the pod and the network";
+    case SickReason::kDenied:
+      return "its agent refuses the gateway's token; see the agent's log";
     case SickReason::kNotReady:
       return "its engine is down or restarting; see the engine's log";
     case SickReason::kStalled:

@@ -3,9 +3,11 @@
 
 #include <algorithm>
 #include <array>
+#include <string>
 #include <utility>
 
 #include "kinds/model/serving.h"
+#include "kinds/names.h"
 
 namespace dynamod::kinds {
 
@@ -139,6 +141,19 @@ Health assess_ready(const DynamoModel& model, const DynamoModelStatus& status, A
   return is_loading ? Health::kProgressing : Health::kDegraded;
 }
 
+// Any other problem of the model comes first.
+void take_refused_checkpoint(const DynamoModel& model, Assessment& found) {
+  const std::string_view refusal = model.metadata.annotation(kRefusedCheckpointAnnotation);
+  if (refusal.empty() || found.health < Health::kSuspended) return;
+  const std::string generation = std::to_string(model.metadata.generation) + " ";
+  if (!refusal.starts_with(generation)) return;
+  found = {.health = broken_health(found),
+           .serves = found.serves,
+           .reason = reason::kCheckpointRefused,
+           .message = refusal.substr(generation.size()),
+           .ready = found.ready};
+}
+
 }  // namespace
 
 Assessment assess(const DynamoModel& model, const DynamoModelStatus& status) {
@@ -162,6 +177,7 @@ Assessment assess(const DynamoModel& model, const DynamoModelStatus& status) {
     found.health = found.is_ready() ? assess_ready(model, status, found)
                                     : assess_unready(model, status, found);
   }
+  take_refused_checkpoint(model, found);
   return found;
 }
 

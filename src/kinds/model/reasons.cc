@@ -83,6 +83,7 @@ struct Table {
       {"NoEffect", kNeedsChange, kAdapter, "the adapter does not change the model's answers"},
       {"RankTooHigh", kNeedsChange, kAdapter, "the adapter's rank exceeds the engine's limit"},
       {reason::kUpdateFailed, kNeedsChange, kAdapter, "its last update has failed"},
+      {reason::kCheckpointRefused, kNeedsChange, kSource, "its latest checkpoint was refused"},
   });
 };
 

@@ -46,6 +46,7 @@ inline constexpr std::string_view kScaledToZero = "ScaledToZero";
 inline constexpr std::string_view kReady = "Ready";
 inline constexpr std::string_view kPending = "Pending";
 inline constexpr std::string_view kDeleting = "Deleting";
+inline constexpr std::string_view kCheckpointRefused = "CheckpointRefused";
 
 }  // namespace reason
 

@@ -16,7 +16,6 @@ namespace dynamod::node {
 
 namespace {
 
-constexpr const char* kPodRecord = "/pod.json";
 constexpr int kPodRecordFormat = 1;
 constexpr std::int64_t kUsualGraceSeconds = 30;
 constexpr std::int64_t kGraceSecondsMax = 600;
@@ -61,10 +60,13 @@ Async<> stop_leftover(Clock* clock, LeftoverPod pod, std::vector<std::string>* s
 }  // namespace
 
 Result<> write_pod_record(Folders& folders, const std::string& pod_folder,
-                          const kube::ObjectKey& pod, Duration grace) {
+                          const kube::ObjectMeta& pod, Duration grace) {
+  json::object labels;
+  for (const auto& [name, value] : pod.labels) labels[name] = value;
   const json::object record{
       {"format", kPodRecordFormat},
-      {"name", pod.text()},
+      {"name", pod.key().text()},
+      {"labels", labels},
       {"graceSeconds", std::chrono::duration_cast<std::chrono::seconds>(grace).count()}};
   return folders.fill(pod_folder + kPodRecord, encode_json(record));
 }

@@ -8,14 +8,15 @@
 #include "base/system/clock.h"
 #include "base/system/files.h"
 #include "base/system/folders.h"
-#include "kube/resource.h"
+#include "kube/metadata.h"
 #include "local/node/pod_runtime.h"
 
 namespace dynamod::node {
 
-// Stores what the functions below need to know of a pod, in its directory.
+// Stores what the functions below and `dynamod logs` need to know of a pod, in its directory.
+inline constexpr const char* kPodRecord = "/pod.json";
 [[nodiscard]] Result<> write_pod_record(Folders& folders, const std::string& pod_folder,
-                                        const kube::ObjectKey& pod, Duration grace);
+                                        const kube::ObjectMeta& pod, Duration grace);
 
 struct LeftoverPod {
   std::string name = {};  // "namespace/name"; the UID if an older release started the pod

@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "base/document/json_fields.h"
+#include "base/system/clock_jumps.h"
 #include "base/text/utf8.h"
 #include "kube/quantity.h"
 #include "local/node/leftover_pods.h"
@@ -93,7 +94,7 @@ Async<> PodWorker::ensure_supervisor() {
   if (supervisor_) co_return Result<>{};
   for (const auto* name : {"", "/logs", "/stage", "/work", "/ends"})
     CO_CHECK(services_.folders.make(folder_ + name, 0700));
-  CO_CHECK(write_pod_record(services_.folders, folder_, pod_->metadata.key(), spec_.grace));
+  CO_CHECK(write_pod_record(services_.folders, folder_, pod_->metadata, spec_.grace));
   CO_TRY(supervisor_, co_await services_.runtime.create(folder_));
   runs_.clear();
   tasks_.spawn("follow its containers", follow_runs(supervisor_));
@@ -299,8 +300,9 @@ void PodWorker::note_loss() {
 }
 
 Async<> PodWorker::keep_volumes() {
+  base::ClockJumps jumps(services_.clock);  // after one, the pod's tokens may be invalid
   for (;;) {
-    co_await services_.clock.sleep_for(kVolumePeriod);
+    co_await jumps.sleep_for(kVolumePeriod);
     if (!supervisor_ || facts_.goal == PodGoal::kEnd) continue;
     const PodPtr pod = pod_;
     const auto refreshed = co_await volumes_.refresh(pod);

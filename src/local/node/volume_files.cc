@@ -131,7 +131,8 @@ Async<VolumeFiles> VolumeSources::read_token(PodPtr pod, json::object source) {
                             integer_in(source, "expirationSeconds", kTokenSeconds)};
   const std::string path(text_in(source, "path"));
   const auto known = tokens_.find(key);
-  if (known != tokens_.end() && clock_.now() < known->second.renew_at)
+  const WallTime now = clock_.wall();
+  if (known != tokens_.end() && known->second.issued_at <= now && now < known->second.renew_at)
     co_return VolumeFiles{{path, {known->second.text, 0600}}};
   json::object spec{{"expirationSeconds", key.seconds}};
   if (!key.audience.empty()) spec["audiences"] = json::array{key.audience};
@@ -151,8 +152,8 @@ Async<VolumeFiles> VolumeSources::read_token(PodPtr pod, json::object source) {
                        .target = kServiceAccounts.object_path({pod->metadata.ns, account}, "token"),
                        .body = encode_json(request)};
   CO_TRY(const json::value answer, co_await client_.call(std::move(call)));
-  Token token{string_at(answer, "status.token"),
-              clock_.now() + std::chrono::seconds(key.seconds) * 4 / 5};
+  Token token{string_at(answer, "status.token"), now,
+              now + std::chrono::seconds(key.seconds) * 4 / 5};
   if (token.text.empty()) co_return fail(Error::Kind::kInternal, "the API server gave no token");
   VolumeFiles files{{path, {token.text, 0600}}};
   tokens_.insert_or_assign(key, std::move(token));

@@ -43,7 +43,8 @@ class VolumeSources {
  private:
   struct Token {
     std::string text;
-    SteadyTime renew_at;
+    WallTime issued_at;  // by the clock that its verifiers use
+    WallTime renew_at;
   };
 
   // `source` is of the kind `name`, as in a volume or in a projection.

@@ -197,4 +197,26 @@ bool is_being_written(const std::string& path) {
   return std::ranges::any_of(watched_files(path), has_writer);
 }
 
+SaveState read_save_state(const std::string& path) {
+  SaveState state{.stamp = adapter_stamp(path), .is_open = is_being_written(path)};
+  for (const std::string& file : watched_files(path)) {
+    struct stat status{};
+    if (::stat(file.c_str(), &status) != 0) continue;
+    state.changed_at.push_back(std::chrono::seconds(status.st_ctim.tv_sec) +
+                               std::chrono::nanoseconds(status.st_ctim.tv_nsec));
+  }
+  return state;
+}
+
+Result<> copy_adapter(const std::string& path, const std::string& target) {
+  std::error_code error;
+  fs::remove_all(target, error);
+  if (!error && fs::is_directory(path, error)) fs::create_directory(target, error);
+  for (const std::string& file : watched_files(path)) {
+    if (!error && exists_at(file)) fs::copy_file(file, target + file.substr(path.size()), error);
+  }
+  if (!error) return {};
+  return fail(Error::Kind::kUnavailable, fmt::format("copy to {}: {}", target, error.message()));
+}
+
 }  // namespace dynamod::serve

@@ -5,6 +5,9 @@
 #include <string>
 #include <vector>
 
+#include "base/result.h"
+#include "base/system/clock.h"
+
 namespace dynamod::serve {
 
 inline constexpr std::size_t kAdaptersMax = 10'000;
@@ -58,5 +61,16 @@ enum class SearchMode : std::uint8_t {
 // first, so its length proves nothing. False where the kernel cannot tell: for another user's
 // files, and on network file systems.
 [[nodiscard]] bool is_being_written(const std::string& path);
+
+struct SaveState {
+  std::string stamp = {};
+  bool is_open = false;                   // is_being_written()
+  std::vector<Duration> changed_at = {};  // of each file, by its file system's clock
+};
+
+[[nodiscard]] SaveState read_save_state(const std::string& path);
+
+// Replaces `target` with a copy of the adapter's files, or of its archive.
+[[nodiscard]] Result<> copy_adapter(const std::string& path, const std::string& target);
 
 }  // namespace dynamod::serve

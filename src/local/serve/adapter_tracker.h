@@ -1,4 +1,5 @@
-// Decides from repeated searches when an adapter's files have settled, and when it is gone. Pure.
+// Decides from repeated searches when an adapter's files have settled, when it is gone, and when a
+// trainer that never lets them settle is between two saves. Pure.
 #pragma once
 
 #include <map>
@@ -21,14 +22,15 @@ class AdapterTracker {
  public:
   struct Changes {
     std::vector<FoundAdapter> settled = {};  // returned again until done() is called
-    std::vector<std::string> gone = {};      // names; each is returned once
+    std::vector<FoundAdapter> busy = {};  // the same, for files that keep changing for kSettleTime
+    std::vector<std::string> gone = {};   // names; each is returned once
   };
 
   [[nodiscard]] Changes update(const AdapterSearch& search, SteadyTime now);
 
   // These files were served or refused.
   void done(const FoundAdapter& adapter);
-  // They are returned again after kPostponeTime, or when they have changed.
+  // They are returned again after kPostponeTime, or when they have changed and settled.
   void postpone(const FoundAdapter& adapter, SteadyTime now);
 
  private:
@@ -36,10 +38,25 @@ class AdapterTracker {
     FoundAdapter seen = {};
     SteadyTime changed_at = {};
     SteadyTime seen_at = {};
+    std::optional<SteadyTime> pending_since = {};  // the first change after done()
     std::optional<FoundAdapter> done = {};
   };
 
   std::map<std::string, Entry> entries_;  // by name
+};
+
+// Between the writes of one save, the files belong to two checkpoints. The pause between saves is
+// the longer one, so files are of one save once they have stood still for longer than lies between
+// their times.
+class SavePause {
+ public:
+  // The first closed state does not count: it may be the middle of one slow save.
+  [[nodiscard]] bool has_begun(const SaveState& state, SteadyTime now);
+
+ private:
+  std::string stamp_;
+  int closed_states_ = 0;
+  SteadyTime since_;
 };
 
 }  // namespace dynamod::serve

@@ -28,9 +28,9 @@ json::object graph_annotations(const ServePlan& plan) {
       annotations["dynamod.dev/gateway-api-keys-secret"] = api_keys_secret(plan);
     return annotations;
   }
-  json::array flags{"--extra-address=" + plan.machine->address,
-                    fmt::format("--port={}", kGatewayPodPort),
-                    fmt::format("--metrics-port={}", kGatewayMetricsPort), "--drain-delay=0s"};
+  json::array flags{
+      "--extra-address=" + plan.machine->address, fmt::format("--port={}", kGatewayPodPort),
+      fmt::format("--metrics-port={}", kGatewayMetricsPort), "--drain-delay=0s", "--await-models"};
   if (!plan.api_keys_file.empty()) flags.emplace_back("--api-keys-file=" + plan.api_keys_file);
   annotations["dynamod.dev/gateway-args"] = encode_json(flags);
   annotations["dynamod.dev/gateway-replicas"] = "1";
@@ -86,6 +86,8 @@ json::object vllm_pod_spec(const ServePlan& plan) {
   json::object spec;
   if (plan.machine) {
     const std::string& cache = plan.machine->cache_dir;
+    // The default ends a start after two hours. Here --ready-timeout or the user does.
+    engine["startupProbe"] = json::object{{"failureThreshold", INT32_MAX}};
     engine["workingDir"] = plan.machine->working_dir;
     engine["volumeMounts"] =
         json::array{json::object{{"name", "dynamod-adapters"}, {"mountPath", cache}}};

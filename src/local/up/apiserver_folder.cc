@@ -68,8 +68,10 @@ Result<> ApiServerFolder::write_pair(std::string_view name, const http::Certific
 Result<http::Certificate> ApiServerFolder::authority(WallTime now) const {
   auto known = read_pair("ca");
   if (known || known.error().kind != Error::Kind::kNotFound) return known;
+  // Kubeconfigs and pods keep it, so it must stay valid when the clock is set back.
+  const WallTime start(std::chrono::days(1));
   TRY(http::Certificate made,
-      http::make_authority(std::string(kAuthorityName), now, kAuthorityLifetime));
+      http::make_authority(std::string(kAuthorityName), start, now - start + kAuthorityLifetime));
   CHECK_OK(write_pair("ca", made));
   return made;
 }
@@ -78,7 +80,7 @@ Result<http::Certificate> ApiServerFolder::server_certificate(const http::Certif
                                                               const std::vector<std::string>& names,
                                                               WallTime now) const {
   const auto known = read_pair("server");
-  const bool good = known && http::is_issued_by(*known, authority) && now < known->renew_at() &&
+  const bool good = known && http::is_issued_by(*known, authority) && known->not_before <= now && now < known->renew_at() &&
                     std::ranges::all_of(
                         names,
                         [&](const std::string& name) {

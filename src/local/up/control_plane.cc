@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/system/clock_jumps.h"
 #include "base/text/url.h"
 #include "http/client/curl_transport.h"
 #include "local/apiserver/store/sqlite_journal.h"
@@ -192,8 +193,9 @@ Result<http::Certificate> ControlPlane::current_leaf() {
 
 // Ours is made again in time; one of the user's is read again when he has replaced it.
 Async<> ControlPlane::renew_certificate() {
+  base::ClockJumps jumps(*doors_.clock);
   for (;;) {
-    co_await doors_.clock->sleep_for(kRenewalPeriod);
+    co_await jumps.sleep_for(kRenewalPeriod);
     auto leaf = current_leaf();
     if (leaf && leaf->certificate_pem == leaf_.certificate_pem) continue;
     const Result<> used =

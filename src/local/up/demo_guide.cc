@@ -29,9 +29,8 @@ constexpr int kSecondAsked = 802;
 static_assert(local::on_demand_weights(kFirstAsked) != local::on_demand_weights(kSecondAsked));
 
 auto not_its_own(const std::string& model) {
-  return fail(
-      Error::Kind::kInternal,
-      "the answer of " + model + " is empty or not its own: see `kubectl logs` of the workers");
+  return fail(Error::Kind::kInternal,
+              "the answer of " + model + " is empty or not its own: see `dynamod logs engine`");
 }
 
 }  // namespace
@@ -105,7 +104,7 @@ Async<> DemoGuide::ask_on_demand(OneMachine& machine, Say say) {
   CO_TRY(const Reply again, co_await show_answer(machine, model, say));
   if (again.answer.load != "hit") {
     co_return fail(Error::Kind::kInternal,
-                   model + " was not found loaded: see `kubectl logs` of the gateway");
+                   model + " was not found loaded: see `dynamod logs gateway`");
   }
   say("Another name has other weights:\n");
   const std::string other_model = local::on_demand_name(kSecondAsked);

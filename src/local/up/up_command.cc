@@ -32,6 +32,7 @@
 #include "ui/model_summary.h"
 #include "ui/object_watch.h"
 #include "ui/readiness.h"
+#include "ui/shell_command.h"
 #include "ui/tables.h"
 #include "ui/terminal_text.h"
 #include "ui/up_view.h"
@@ -80,6 +81,7 @@ class UpProcess {
         options_(plan.options),
         background_(background),
         guide_(guide),
+        narrator_(guide != nullptr ? guide->narrator() : nullptr),
         own_namespace_(kDefaultNamespace),
         machine_(doors, plan.options),
         tasks_(doors.executor) {}
@@ -87,7 +89,7 @@ class UpProcess {
   Async<> run() {
     Result<> ended = co_await start();
     if (ended) {
-      tasks_.spawn("show changes", show());
+      tasks_.spawn("show changes", narrator_ != nullptr ? show_phases() : show());
       if (guide_ != nullptr) tasks_.spawn("report crashes", report_crashes());
       tasks_.spawn("wait for a stop signal", wait_for_stop());
       if (leaves()) {
@@ -99,7 +101,7 @@ class UpProcess {
     co_await tasks_.stop();
     if (view_) {
       view_->end();
-      say("stopping: pods get their grace period; a second Ctrl-C leaves them running");
+      say(narrator_ != nullptr ? "stopping: a second Ctrl-C leaves the engine running" : "stopping: pods get their grace period; a second Ctrl-C leaves them running");
     }
     if (watch_) co_await watch_->stop();
     const Result<> stopped = co_await machine_.stop();
@@ -110,6 +112,8 @@ class UpProcess {
 
  private:
   void say(const std::string& line) { view_->say(line); }
+
+  [[nodiscard]] std::string logs_command() const { return ui::logs_command_for(options_.data_dir); }
 
   Async<> start() {
     if (guide_ != nullptr) CO_CHECK(guide_->start(doors_));
@@ -128,6 +132,7 @@ class UpProcess {
     view_ = std::make_unique<UpView>(*doors_.clock, *watch_, own_namespace_);
     watch_->start();
     CO_CHECK(greet());
+    if (guide_ != nullptr) CO_CHECK(co_await guide_->before_manifests(machine_));
     co_return co_await apply_all();
   }
 
@@ -154,6 +159,11 @@ class UpProcess {
   }
 
   Result<> greet() {
+    if (narrator_ != nullptr) {
+      view_->show_phase("");
+      say("To follow the logs: " + logs_command() + " -f");
+      return {};
+    }
     const std::string kubeconfig = machine_.plane().kubeconfig();
     say(version_text() + ", a Kubernetes API on this machine: " + machine_.plane().url());
     say("  export KUBECONFIG=" + kubeconfig);
@@ -182,7 +192,7 @@ class UpProcess {
   Async<> apply(local::Manifest manifest) {
     const ApplyDoors doors{*doors_.clock, machine_.transport(), machine_.plane().access(),
                            machine_.registry()};
-    const bool is_listed = lists_models_ || !is_model(manifest);
+    const bool is_listed = narrator_ == nullptr && (lists_models_ || !is_model(manifest));
     if (guide_ != nullptr && is_model(manifest)) CO_CHECK(co_await restore_spec(manifest.object));
     CO_TRY(const AppliedManifest applied,
            co_await apply_manifest(doors, std::move(manifest), own_namespace_));
@@ -227,7 +237,7 @@ class UpProcess {
     if (guide_ != nullptr) say(next_steps());
     const std::string folder = " --data-dir " + options_.data_dir;
     say("it goes on in the background; to see and to end it:\n  dynamod status" + folder +
-        "\n  dynamod down" + folder);
+        "\n  dynamod logs" + folder + "\n  dynamod down" + folder);
     background_.leave_terminal();
     co_await doors_.stop->wait();
     co_return Result<>();
@@ -254,6 +264,7 @@ class UpProcess {
 
   [[nodiscard]] ObjectKeys stored_models() const {
     ObjectKeys keys;
+    if (narrator_ != nullptr) return keys;  // they are the guide's, which waits for them
     for (const auto& [key, object] : watch_->objects()) {
       if (key.first == kinds::DynamoModel::kType.kind && !applied_.contains(key)) keys.insert(key);
     }
@@ -312,8 +323,8 @@ class UpProcess {
       if (!ended || container.ready) continue;
       const std::string cause =
           ended->reason == "OOMKilled" ? "out of memory" : lora::log_excerpt(ended->message);
-      say(fmt::format("{}: container {} ended with exit code {}, and was started again:\n  {}",
-                      object_name(key, own_namespace_), container.name,
+      const std::string subject = narrator_ != nullptr ? "The " + narrator_->part_name(container.name) : object_name(key, own_namespace_) + ": container " + container.name;
+      say(fmt::format("{} ended with exit code {}, and was started again:\n  {}", subject,
                       ended->exit_code.value_or(0), cause));
     }
   }
@@ -330,6 +341,8 @@ class UpProcess {
     std::string text = "not everything was ready within --ready-timeout:\n";
     if (waited == WaitEnd::kFailed) text = "something has failed, and waiting would not help:\n";
     text += unready_report(watch_->objects(), awaited(), own_namespace_);
+    if (!waited && narrator_ != nullptr)
+      text = fmt::format("the start took longer than --ready-timeout, and got this far:\n  {}\n", phase_);
     if (waited == WaitEnd::kCrashLoop) text = "a pod keeps crashing:\n";
     const auto& objects = watch_->objects();
     const std::vector<ObjectWatch::Key> looping = crash_looping_pods(objects);
@@ -343,13 +356,15 @@ class UpProcess {
       const auto log = co_await machine_.container_log(key.second, state.crashing_container);
       const std::string excerpt = crash_excerpt(log.value_or(""));
       // The state's further lines are the end of the same log.
-      text += fmt::format("  {}: {}\n{}", object_name(key, own_namespace_),
-                          state.text.substr(0, state.text.find('\n')), excerpt);
+      text += fmt::format("  {}: {}\n", object_name(key, own_namespace_),
+                          state.text.substr(0, state.text.find('\n')));
+      if (narrator_ != nullptr)
+        text = fmt::format("the {} keeps crashing:\n", narrator_->part_name(state.crashing_container));
+      text += excerpt;
     }
-    text += "the log is " + log_file(options_.data_dir) + "\n";
+    if (narrator_ == nullptr) text += "the log is " + log_file(options_.data_dir) + "\n";
     text += guide_ != nullptr
-                ? "the pods' own logs are in " + options_.data_dir +
-                      "/node/pods; fix the cause and run it again"
+                ? "`" + logs_command() + "` shows all logs; fix the cause and run it again"
                 : "to fix or delete objects with kubectl, run `dynamod up` in the foreground";
     co_return fail(waited ? Error::Kind::kInvalid : Error::Kind::kTimeout, std::move(text));
   }
@@ -375,11 +390,13 @@ class UpProcess {
     const UpGuide::Say print = [this](const std::string& line) { say(line); };
     const auto guided =
         co_await interruptible<void>(stopping_, guide_->when_ready(machine_, print));
+    if (narrator_ != nullptr) view_->show_phase("");
     if (guided && *guided) tasks_.spawn("the guide's work", guide_->keep_running(machine_, print));
     co_return guided.value_or(Result<>());
   }
 
   Async<> show_tables() {
+    if (narrator_ != nullptr) co_return Result<>();
     view_->update();                                    // what has changed last comes first
     if (guide_ != nullptr) view_->continue_in_lines();  // a picture would push its text off screen
     const client::ClusterAccess access = machine_.plane().access();
@@ -402,11 +419,24 @@ class UpProcess {
     }
   }
 
+  // An engine's log changes while no object does.
+  Async<> show_phases() {
+    for (;;) {
+      const std::uint64_t seen = watch_->version();
+      const Result<std::string> phase = co_await narrator_->phase(machine_);
+      if (phase) view_->show_phase(phase_ = *phase);
+      co_await doors_.clock->sleep_for(kDrawPeriod);
+      while (watch_->version() == seen && phase == "") co_await changed_.wait();
+    }
+  }
+
   MachineDoors& doors_;
   UpPlan& plan_;
   const UpOptions& options_;
   Background& background_;
   UpGuide* guide_;
+  Narrator* narrator_;
+  std::string phase_;  // the narrator's last
   std::string own_namespace_;
   OneMachine machine_;
   std::unique_ptr<ObjectWatch> watch_;

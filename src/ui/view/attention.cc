@@ -31,6 +31,7 @@ constexpr auto kSicknesses = std::to_array<std::pair<std::string_view, std::stri
     {"model_errors", "It fails the requests for one model."},
     {"load_errors", "It cannot load adapters that other workers load."},
     {"not_ready", "Its engine is down or restarting."},
+    {"denied", "Its agent refuses a gateway's token. The agent's log has the cause."},
     {"unreachable", "A gateway cannot reach its agent. Check the pod and the network."},
 });
 
@@ -252,6 +253,10 @@ std::vector<Attention> attention_of(const View& view, const Observation& observa
   if (observation.missing_operator) items.push_back(*observation.missing_operator);
   add_pods(view, readings, observation.commands, items);
   add_missing_gateways(view, observation, readings, items);
+  const std::string& logs_command = observation.commands.logs_command;
+  for (Attention& item : items) {
+    if (!logs_command.empty() && item.command.starts_with("kubectl ")) item.command = logs_command;
+  }
   const auto traffic = traffic_by_model(view.traffic);
   std::map<NameInNamespace, double> rates;  // by the object's name
   for (const Model& model : view.models) {

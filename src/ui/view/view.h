@@ -158,6 +158,7 @@ struct RefusedTenant {
 struct CommandStyle {
   std::string plugin_name = "kubectl dynamo";
   std::string cluster_flags = {};  // such as " --context prod", quoted for a shell
+  std::string logs_command = {};   // as in ui::ShellCommands
 };
 
 // What no model's status shows, and `why` and `doctor` therefore take from a view.

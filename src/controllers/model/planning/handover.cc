@@ -10,6 +10,9 @@ namespace dynamod::controllers::model {
 
 namespace {
 
+// A status time this far ahead means that the clock was set back.
+constexpr Duration kSetBackMin = std::chrono::seconds(30);
+
 // A copy is established once the stored status has called it ready for kHandoverDelay.
 struct Group {
   std::size_t assigned = 0;
@@ -42,7 +45,7 @@ void count_assigned(const ModelWorld& world, const Goal& goal, const EndpointPla
   if (seen == nullptr || !seen->ready || seen->container_id != one.worker.container_id) {
     group.awaits_status = true;
   } else if (const Duration left = seen->since.value_or(WallTime{}) + kHandoverDelay - now.wall;
-             left > Duration::zero()) {
+             left > Duration::zero() && left < kHandoverDelay + kSetBackMin) {
     wake_at(group.next_established_at, now.steady + left);
   } else {
     ++group.established;

@@ -182,6 +182,18 @@ Step deletion_link(const Scene& scene) {
   return finding;
 }
 
+Step checkpoint_link(const Scene& scene) {
+  const kinds::Assessment& found = scene.assessment;
+  if (found.reason != kinds::reason::kCheckpointRefused) return std::nullopt;
+  return Finding{
+      "checkpoint",
+      found.serves ? Verdict::kWarning : Verdict::kBroken,
+      std::string(found.reason),
+      fmt::format("refused{}: {}", found.serves ? ", so the previous weights serve" : "",
+                  found.message),
+      {.advice = "Save the adapter again. Without --watch, then restart `dynamod serve`."}};
+}
+
 Step spec_link(const Scene& scene) {
   if (const kube::Condition* stalled = scene.condition(kinds::kStalledCondition))
     return as_finding(scene, "spec", {stalled->reason, stalled->message});
@@ -365,10 +377,10 @@ Step requests_link(const Scene& scene) {
   return finding;
 }
 
-constexpr std::array kChain = {model_link,      operator_link,  deletion_link, spec_link,
-                               base_model_link, pods_link,      sickness_link, worker_api_link,
-                               gateway_link,    placement_link, source_link,   adapter_link,
-                               rollout_link,    canary_link,    requests_link};
+constexpr std::array kChain = {model_link,      operator_link,   deletion_link,  checkpoint_link,
+                               spec_link,       base_model_link, pods_link,      sickness_link,
+                               worker_api_link, gateway_link,    placement_link, source_link,
+                               adapter_link,    rollout_link,    canary_link,    requests_link};
 
 void follow_chain(const Scene& scene, Report& report) {
   // Pods that the user may not read are not known to be down.
@@ -443,6 +455,13 @@ void redact_messages(const ModelFacts& facts, Report& report) {
   for (Finding& finding : report.findings) finding.message = redactor.text(finding.message);
 }
 
+void replace_kubectl(const std::string& logs_command, Remedy& remedy) {
+  const bool loses_fix = std::ranges::any_of(remedy.fix, ui::runs_kubectl);
+  if (loses_fix) remedy.fix = remedy.needs = {};
+  if (std::erase_if(remedy.inspect, ui::runs_kubectl) > 0 || loses_fix)
+    remedy.inspect.push_back(logs_command);
+}
+
 }  // namespace
 
 Report diagnose_model(const ModelFacts& facts, const ui::ShellCommands& commands) {
@@ -455,6 +474,8 @@ Report diagnose_model(const ModelFacts& facts, const ui::ShellCommands& commands
   }
   if (Step unread = unread_facts(facts)) report.findings.push_back(*std::move(unread));
   redact_messages(facts, report);
+  if (commands.logs_command.empty()) return report;
+  for (Finding& finding : report.findings) replace_kubectl(commands.logs_command, finding.remedy);
   return report;
 }
 

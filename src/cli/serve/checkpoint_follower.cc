@@ -1,0 +1,179 @@
+// A model is pinned to the content that passed, and agents find that in the cache. So no worker
+// reads files that are being replaced.
+#include "cli/serve/checkpoint_follower.h"
+
+#include <algorithm>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "base/document/json_fields.h"
+#include "base/system/folders.h"
+#include "cli/serve/served_models.h"
+#include "kinds/model/assessment.h"
+#include "ui/check_report.h"
+#include "ui/terminal_text.h"
+
+namespace dynamod::cli {
+
+namespace {
+
+constexpr Duration kSavePollPeriod = std::chrono::milliseconds(5);
+// By then the next save has come, or the files have settled.
+constexpr Duration kSavePauseLimit = 2 * serve::kSettleTime;
+constexpr std::size_t kDigestShown = 19;  // "sha256:" and 12 digits
+
+Task<std::string> read_stamp(Offload* pool, std::string path) {
+  auto job = [path] { return serve::adapter_stamp(path); };
+  co_return co_await offload(*pool, std::move(job));
+}
+
+// Returns the files' stamp in the pause; "" if there was none.
+Task<std::string> await_save_pause(MachineDoors* doors, std::string path) {
+  Clock& clock = *doors->clock;
+  serve::SavePause pause;
+  for (const SteadyTime limit = clock.now() + kSavePauseLimit; clock.now() < limit;) {
+    auto job = [path] { return serve::read_save_state(path); };
+    const serve::SaveState state = co_await offload(*doors->offload, std::move(job));
+    if (pause.has_begun(state, clock.now())) co_return state.stamp;
+    co_await clock.sleep_for(kSavePollPeriod);
+  }
+  co_return "";
+}
+
+}  // namespace
+
+CheckpointFollower::CheckpointFollower(MachineDoors& doors, ServeSetup& setup,
+                                       std::string snapshot_path)
+    : doors_(doors),
+      setup_(setup),
+      snapshot_path_(std::move(snapshot_path)),
+      checker_(doors.env, setup.plan.machine->cache_dir, setup.expected),
+      search_problems_(setup.refusals.begin(), setup.refusals.end()) {}
+
+Async<> CheckpointFollower::run(OneMachine& machine, UpGuide::Say say) {
+  client_ = &machine.client();
+  say_ = std::move(say);
+  for (;;) {
+    const SteadyTime started = doors_.clock->now();
+    auto job = [arguments = setup_.arguments] {
+      return serve::find_adapters(arguments, serve::SearchMode::kWatch);
+    };
+    serve::AdapterSearch search = co_await offload(*doors_.offload, std::move(job));
+    const Duration pause = poll_pause(doors_.clock->now() - started);
+    co_await follow_directories(std::move(search));
+    co_await report_loads();
+    co_await doors_.clock->sleep_for(pause);
+  }
+}
+
+Task<> CheckpointFollower::follow_directories(serve::AdapterSearch search) {
+  for (const std::string& problem : search.problems) {
+    if (!search_problems_.contains(problem)) report("NOT SERVED: " + problem);
+  }
+  search_problems_ = {search.problems.begin(), search.problems.end()};
+  serve::AdapterTracker::Changes changes = setup_.tracker.update(search, doors_.clock->now());
+  for (const std::string& name : changes.gone) {
+    suspected_.erase(name);
+    retried_.erase(name);
+    const kube::ObjectKey key = model_key(setup_.manifests->forget(name));
+    if (key.name.empty()) continue;
+    const Result<> removed = co_await client_->remove<kinds::DynamoModel>(key);
+    report(name + (removed ? ": its files are gone, so it is no longer served"
+                           : ": " + removed.error().message));
+  }
+  // An update would restart the load of the one before, so a fast trainer would never be served.
+  const auto is_loading = [this](const auto& adapter) { return loading_.contains(adapter.name); };
+  std::erase_if(changes.settled, is_loading);
+  std::erase_if(changes.busy, is_loading);
+  for (const serve::FoundAdapter& adapter : changes.settled) {
+    const Result<> taken = co_await take_settled(adapter);
+    if (!taken) co_await refuse(adapter, taken.error());
+  }
+  for (const serve::FoundAdapter& adapter : changes.busy) {
+    const Result<> taken = co_await take_between_saves(adapter);
+    if (!taken) co_await refuse(adapter, taken.error());
+    auto remove = [path = snapshot_path_] { return make_real_folders()->remove(path); };
+    (void)co_await offload(*doors_.offload, std::move(remove));
+  }
+}
+
+Async<> CheckpointFollower::take_settled(serve::FoundAdapter adapter) {
+  auto is_open = [path = adapter.path] { return serve::is_being_written(path); };
+  const bool has_writer = co_await offload(*doors_.offload, std::move(is_open));
+  if (has_writer) co_return Result<>();
+  Result<CheckedAdapter> checked = co_await checker_.check(adapter.uri, CheckDepth::kWeights);
+  const std::string stamp = co_await read_stamp(doors_.offload.get(), adapter.path);
+  if (stamp != adapter.stamp) co_return Result<>();
+  if (!checked) co_return std::unexpected(checked.error());
+  co_return co_await update_model(std::move(adapter), *std::move(checked));
+}
+
+// A check may take longer than the pause, so it reads a copy.
+Async<> CheckpointFollower::take_between_saves(serve::FoundAdapter adapter) {
+  adapter.stamp = co_await await_save_pause(&doors_, adapter.path);
+  if (adapter.stamp.empty()) co_return Result<>();
+  auto copy = [from = adapter.path, to = snapshot_path_] { return serve::copy_adapter(from, to); };
+  const Result<> copied = co_await offload(*doors_.offload, std::move(copy));
+  const std::string stamp = co_await read_stamp(doors_.offload.get(), adapter.path);
+  if (stamp != adapter.stamp) co_return Result<>();
+  if (!copied) co_return copied;
+  const std::string uri = serve::parse_adapter_argument(snapshot_path_, "").uri;
+  Result<CheckedAdapter> checked = co_await checker_.check(uri, CheckDepth::kWeights);
+  if (checked) co_return co_await update_model(std::move(adapter), *std::move(checked));
+  // A writer that cannot be seen may not have finished. Its file would fail otherwise next time.
+  if (std::exchange(suspected_[adapter.name], checked.error()) != checked.error())
+    co_return Result<>();
+  co_return std::unexpected(checked.error());
+}
+
+Async<> CheckpointFollower::update_model(serve::FoundAdapter adapter, CheckedAdapter checked) {
+  CO_TRY(json::object model, setup_.manifests->manifest(adapter, checked.digest));
+  std::string object(text_at(model, "metadata.name"));
+  CO_CHECK(co_await apply_model(client_, std::move(model)));
+  CO_CHECK(co_await clear_refusal(client_, object));
+  setup_.tracker.done(adapter);
+  suspected_.erase(adapter.name);
+  retried_.erase(adapter.name);
+  loading_[adapter.name] = {std::move(object), checked.digest.substr(0, kDigestShown)};
+  for (const std::string& note : checked.notes) {
+    if (setup_.notes.insert(note).second) report(adapter.name + ": note: " + report_line(note));
+  }
+  co_return Result<>();
+}
+
+// A full disk, for example, is tried again. Its message is printed once.
+Task<> CheckpointFollower::refuse(serve::FoundAdapter adapter, Error error) {
+  if (error.kind == Error::Kind::kInvalid) {
+    setup_.tracker.done(adapter);
+  } else {
+    setup_.tracker.postpone(adapter, doors_.clock->now());
+    if (!retried_.insert(adapter.name).second) co_return;
+  }
+  const Result<> recorded = co_await record_refusal(client_, &*setup_.manifests, adapter, error);
+  if (!recorded)
+    doors_.log.warning("Cannot record a refusal", {{"error", recorded.error().message}});
+  report("NOT SERVED: " + refusal_text(adapter, error));
+}
+
+Task<> CheckpointFollower::report_loads() {
+  for (const auto& [name, load] : std::exchange(loading_, {})) {
+    const auto model = co_await client_->get<kinds::DynamoModel>(model_key(load.object));
+    if (!model && model.error().kind == Error::Kind::kNotFound) continue;
+    if (!model || !has_outcome(*model)) {
+      loading_[name] = load;
+    } else if (kinds::assess(*model).is_ready()) {
+      report(fmt::format("{}: served, {}", name, load.digest));
+    } else {
+      report("NOT SERVED: " + failure_text(*model));
+    }
+  }
+}
+
+// After --detach only the log is left.
+void CheckpointFollower::report(const std::string& line) {
+  say_(ui::terminal_line(line));
+  doors_.log.info("A watched adapter has changed", {{"result", line}});
+}
+
+}  // namespace dynamod::cli

@@ -1,0 +1,53 @@
+// `dynamod serve --watch`: turns what a trainer saves into updates of DynamoModels, and reports
+// each checkpoint in one line.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <set>
+#include <string>
+
+#include "cli/serve/serve_preparation.h"
+#include "local/up/up_guide.h"
+
+namespace dynamod::cli {
+
+class CheckpointFollower {
+ public:
+  // Both outlive it. A copy of a save is kept at `snapshot_path` while it is checked.
+  CheckpointFollower(MachineDoors& doors, ServeSetup& setup, std::string snapshot_path);
+
+  // Until it is cancelled.
+  [[nodiscard]] Async<> run(OneMachine& machine, UpGuide::Say say);
+
+  // Required before destruction.
+  Task<> stop() { return checker_.stop(); }
+
+ private:
+  struct Load {
+    std::string object;
+    std::string digest;
+  };
+
+  Task<> follow_directories(serve::AdapterSearch search);
+  Async<> take_settled(serve::FoundAdapter adapter);
+  Async<> take_between_saves(serve::FoundAdapter adapter);
+  Async<> update_model(serve::FoundAdapter adapter, CheckedAdapter checked);
+  Task<> refuse(serve::FoundAdapter adapter, Error error);
+  Task<> report_loads();
+  void report(const std::string& line);
+
+  MachineDoors& doors_;
+  ServeSetup& setup_;
+  std::string snapshot_path_;
+  AdapterChecker checker_;
+  client::KubeClient* client_ = nullptr;
+  UpGuide::Say say_;
+  std::set<std::string> search_problems_;  // those of the last search, which were reported
+  // These are by the adapter's name.
+  std::map<std::string, Error> suspected_;  // what its last copy between saves failed with
+  std::set<std::string> retried_;           // its passing error was reported
+  std::map<std::string, Load> loading_;     // its update has no outcome yet
+};
+
+}  // namespace dynamod::cli

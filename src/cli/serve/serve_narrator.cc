@@ -1,0 +1,93 @@
+// The first worker that is not ready decides, then the gateway, then the adapters.
+#include "cli/serve/serve_narrator.h"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include <fmt/format.h>
+
+#include "install/install_names.h"
+#include "kinds/gateway_pod.h"
+#include "kinds/names.h"
+#include "local/serve/engine_phase.h"
+
+namespace dynamod::cli {
+
+namespace {
+
+constexpr const char* kEngineContainer = "main";
+
+// Why a process of the pod cannot be started; "" if all can.
+std::string start_obstacle(const kube::Pod& pod) {
+  for (const kube::PodCondition& condition : pod.status.conditions) {
+    if (condition.reason == "Unschedulable") return condition.message;
+  }
+  for (const kube::ContainerStatus& container : pod.status.container_statuses) {
+    const auto& waiting = container.state.waiting;
+    if (waiting && waiting->reason != "CrashLoopBackOff" && !waiting->message.empty())
+      return waiting->message;
+  }
+  return "";
+}
+
+}  // namespace
+
+Async<std::string> ServeNarrator::phase(OneMachine& machine) {
+  const client::ListQuery query{.ns = std::string(kDefaultNamespace),
+                                .label_selector = std::string(kinds::kComponentTypeLabel)};
+  CO_TRY(const std::vector<kube::Pod> pods, co_await machine.client().list<kube::Pod>(query));
+  const kube::Pod* unready = nullptr;
+  int ready = 0;
+  bool has_gateway = false;
+  for (const kube::Pod& pod : pods) {
+    if (kube::terminating(pod)) continue;
+    if (const std::string obstacle = start_obstacle(pod); !obstacle.empty())
+      co_return "Cannot start: " + obstacle;
+    if (pod.metadata.label(kinds::kComponentTypeLabel) == kinds::kGatewayType) {
+      has_gateway = has_gateway || kube::is_ready(pod);
+    } else if (kube::is_ready(pod)) {
+      run_of(pod).was_ready = true;
+      ++ready;
+    } else if (unready == nullptr) {
+      unready = &pod;
+    }
+  }
+  if (unready != nullptr) {
+    const std::string text = co_await worker_phase(machine, *unready);
+    co_return plan_.workers == 1
+        ? text
+        : fmt::format("{} ({} of {} are ready)", text, ready, plan_.workers);
+  }
+  if (ready == 0) co_return is_serving_ ? "No engine runs" : "Starting";
+  if (!has_gateway) co_return "The gateway is starting";
+  co_return is_serving_ ? "" : "Loading the adapters";
+}
+
+ServeNarrator::EngineRun& ServeNarrator::run_of(const kube::Pod& worker) {
+  EngineRun& run = runs_[worker.metadata.name];
+  const auto& containers = worker.status.container_statuses;
+  const auto engine = std::ranges::find(containers, kEngineContainer, &kube::ContainerStatus::name);
+  if (engine != containers.end() && engine->restart_count != run.restarts)
+    run = {.restarts = engine->restart_count};
+  return run;
+}
+
+Task<std::string> ServeNarrator::worker_phase(OneMachine& machine, kube::Pod worker) {
+  if (!plan_.engine_url.empty()) co_return "Waiting for the engine at " + plan_.engine_url;
+  if (run_of(worker).was_ready) co_return "The engine does not answer";
+  if (plan_.engine == engines::EngineKind::kMock) co_return "The mock engine is starting";
+  const auto log = co_await machine.container_log(worker.metadata.key(), kEngineContainer);
+  // Only the log's last lines are read, and they may begin no phase.
+  std::string& known = run_of(worker).phase;
+  if (std::string found = serve::engine_phase(log.value_or("")); !found.empty())
+    known = std::move(found);
+  co_return "vLLM is " + known;
+}
+
+std::string ServeNarrator::part_name(const std::string& container) const {
+  if (container == kinds::kGatewayType) return container;
+  return container == kEngineContainer && plan_.engine_url.empty() ? "engine" : "agent";
+}
+
+}  // namespace dynamod::cli

@@ -1,0 +1,84 @@
+// A refusal is an annotation, which kinds::assess() reads.
+#include "cli/serve/served_models.h"
+
+#include <algorithm>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "base/document/json_fields.h"
+#include "install/install_names.h"
+#include "kinds/model/assessment.h"
+#include "kinds/names.h"
+#include "ui/check_report.h"
+
+namespace dynamod::cli {
+
+namespace {
+
+using kinds::DynamoModel;
+
+// Null removes it.
+Async<> set_refusal(client::KubeClient* client, kube::ObjectKey key, json::value text) {
+  json::object patch;
+  make_object(make_object(patch, "metadata"), "annotations")[kinds::kRefusedCheckpointAnnotation] =
+      std::move(text);
+  const client::PatchOptions options;
+  CO_CHECK(
+      co_await client->merge_patch(DynamoModel::kType, std::move(key), std::move(patch), options));
+  co_return Result<>();
+}
+
+}  // namespace
+
+kube::ObjectKey model_key(std::string object) {
+  return {std::string(kDefaultNamespace), std::move(object)};
+}
+
+Async<> apply_model(client::KubeClient* client, json::object model) {
+  make_object(model, "metadata")["namespace"] = kDefaultNamespace;
+  const client::ApplyOptions options{.field_manager = "dynamod-serve"};
+  CO_CHECK(co_await client->apply(DynamoModel::kType, std::move(model), options));
+  co_return Result<>();
+}
+
+Async<> record_refusal(client::KubeClient* client, serve::ModelManifests* manifests,
+                       serve::FoundAdapter adapter, Error error) {
+  Result<json::object> manifest = manifests->manifest(adapter, "");
+  if (!manifest) co_return Result<>();  // no model can have its name
+  const kube::ObjectKey key = model_key(std::string(text_at(*manifest, "metadata.name")));
+  const Result<DynamoModel> stored = co_await client->get<DynamoModel>(key);
+  if (!stored && stored.error().kind != Error::Kind::kNotFound)
+    co_return std::unexpected(stored.error());
+  json::value text(
+      fmt::format("{} {}", stored ? stored->metadata.generation : 1, report_line(error.message)));
+  if (stored) co_return co_await set_refusal(client, key, std::move(text));
+  make_object(*manifest, "spec")["suspend"] = true;
+  make_object(make_object(*manifest, "metadata"),
+              "annotations")[kinds::kRefusedCheckpointAnnotation] = std::move(text);
+  co_return co_await apply_model(client, *std::move(manifest));
+}
+
+Async<> clear_refusal(client::KubeClient* client, std::string object) {
+  return set_refusal(client, model_key(std::move(object)), nullptr);
+}
+
+bool has_outcome(const DynamoModel& model) {
+  if (model.status.observed_generation < model.metadata.generation) return false;
+  const kinds::Assessment found = kinds::assess(model);
+  return found.is_ready() || found.outlook() >= kinds::Outlook::kRetried;
+}
+
+std::string failure_text(const DynamoModel& model) {
+  const kinds::Assessment found = kinds::assess(model);
+  return fmt::format("{}: {}: {} (`dynamod kubectl why {}` has the fix)", model.spec.model_name,
+                     found.reason, report_line(found.message), model.metadata.name);
+}
+
+Duration poll_pause(Duration took) {
+  constexpr Duration kPeriod = std::chrono::milliseconds(250);
+  constexpr int kPauseFactor = 10;  // a slow poll takes at most a tenth of the time
+  return std::max(kPeriod, kPauseFactor * took);
+}
+
+}  // namespace dynamod::cli

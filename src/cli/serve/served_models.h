@@ -1,0 +1,30 @@
+// How `dynamod serve` writes its DynamoModels, as any client would, and reads their status.
+#pragma once
+
+#include <string>
+
+#include "kinds/model/dynamo_model.h"
+#include "kube/client/kube_client.h"
+#include "local/serve/serve_manifests.h"
+
+namespace dynamod::cli {
+
+[[nodiscard]] kube::ObjectKey model_key(std::string object);
+
+[[nodiscard]] Async<> apply_model(client::KubeClient* client, json::object model);
+
+// Makes `status`, `why` and the gateway report that the adapter's files were refused. An adapter
+// without a model gets a suspended one, which the next apply_model() resumes.
+[[nodiscard]] Async<> record_refusal(client::KubeClient* client, serve::ModelManifests* manifests,
+                                     serve::FoundAdapter adapter, Error error);
+[[nodiscard]] Async<> clear_refusal(client::KubeClient* client, std::string object);
+
+// Whether its current spec is served, or has failed.
+[[nodiscard]] bool has_outcome(const kinds::DynamoModel& model);
+// "NAME: REASON: what is wrong", and where to find the fix.
+[[nodiscard]] std::string failure_text(const kinds::DynamoModel& model);
+
+// The pause after a poll that took this long.
+[[nodiscard]] Duration poll_pause(Duration took);
+
+}  // namespace dynamod::cli

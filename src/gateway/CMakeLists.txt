@@ -17,7 +17,7 @@ dynamod_layer(gateway
     frontend/frontend_answer.cc frontend/frontend_fleet.cc frontend/frontend_queue.cc frontend/frontend_upkeep.cc
   TESTS
     agent_token_test.cc gateway_test.cc catalogue/catalogue_test.cc catalogue/version_choice_test.cc
-    requests/adapter_usage_test.cc requests/canary_test.cc requests/clients_test.cc
+    requests/adapter_usage_test.cc requests/awaited_models_test.cc requests/canary_test.cc requests/clients_test.cc
     requests/overload_test.cc requests/headers_test.cc requests/request_handler_test.cc requests/version_usage_test.cc
     requests/scale_from_zero_test.cc requests/stored_responses_test.cc requests/tenants_test.cc requests/usage_test.cc
     records/activity_log_test.cc records/request_trace_test.cc

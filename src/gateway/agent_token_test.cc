@@ -67,6 +67,17 @@ TEST_F(AgentTokenTest, ARefusalIsNotTheClientsAndEndsAfterFewAttempts) {
   EXPECT_EQ(send(chat("a")).status, 200);
 }
 
+TEST_F(AgentTokenTest, AWorkerThatRefusesTheTokenIsReportedAsThat) {
+  ScriptedAgent& agent = add_worker();
+  agent.usual = denial();
+  agent.denies_holdings = true;
+  start();
+  EXPECT_THAT(scrape(), HasSubstr(R"(reason="denied")"));
+  agent.denies_holdings = false;
+  loop.run_for(seconds(2));
+  EXPECT_THAT(scrape(), HasSubstr(R"(reason="none")"));
+}
+
 TEST_F(AgentTokenTest, DynamosFrontendGetsNoTokenAndARefusedEnsureEnds) {
   options_.frontend = Url{"http", "frontend", 8000, "/"};
   declare("a");

@@ -80,6 +80,7 @@ class ScriptedAgent final : public http::Handler {
   Async<http::Response> handle(http::Request request) override {
     if (request.target == placement::kHoldingsPath) {
       ++streams;
+      if (denies_holdings) co_return http::Response{401, usual.headers};
       if (!has_holdings) co_return http::text_response(404, "no such route");
       co_return http::Response{.body = std::make_unique<Holdings>(*this)};
     }
@@ -106,6 +107,7 @@ class ScriptedAgent final : public http::Handler {
                                   .slots = {.host = 4, .batch = 2},
                                   .capabilities = {"carry", "ensure", "on-demand"}};
   bool has_holdings = true;
+  bool denies_holdings = false;  // with the headers of `usual`
   bool is_silent = false;
   std::string next_line;  // sent instead of the next update
   std::deque<Reply> replies;

@@ -8,7 +8,6 @@
 #include <fmt/format.h>
 
 #include "base/document/json_fields.h"
-#include "base/system/folders.h"
 #include "cli/serve/served_models.h"
 #include "kinds/model/assessment.h"
 #include "ui/check_report.h"
@@ -18,37 +17,16 @@ namespace dynamod::cli {
 
 namespace {
 
-constexpr Duration kSavePollPeriod = std::chrono::milliseconds(5);
-// By then the next save has come, or the files have settled.
-constexpr Duration kSavePauseLimit = 2 * serve::kSettleTime;
 constexpr std::size_t kDigestShown = 19;  // "sha256:" and 12 digits
-
-Task<std::string> read_stamp(Offload* pool, std::string path) {
-  auto job = [path] { return serve::adapter_stamp(path); };
-  co_return co_await offload(*pool, std::move(job));
-}
-
-// Returns the files' stamp in the pause; "" if there was none.
-Task<std::string> await_save_pause(MachineDoors* doors, std::string path) {
-  Clock& clock = *doors->clock;
-  serve::SavePause pause;
-  for (const SteadyTime limit = clock.now() + kSavePauseLimit; clock.now() < limit;) {
-    auto job = [path] { return serve::read_save_state(path); };
-    const serve::SaveState state = co_await offload(*doors->offload, std::move(job));
-    if (pause.has_begun(state, clock.now())) co_return state.stamp;
-    co_await clock.sleep_for(kSavePollPeriod);
-  }
-  co_return "";
-}
 
 }  // namespace
 
 CheckpointFollower::CheckpointFollower(MachineDoors& doors, ServeSetup& setup,
-                                       std::string snapshot_path)
+                                       const std::string& data_dir)
     : doors_(doors),
       setup_(setup),
-      snapshot_path_(std::move(snapshot_path)),
       checker_(doors.env, setup.plan.machine->cache_dir, setup.expected),
+      between_saves_(*doors.clock, *doors.offload, checker_, data_dir),
       search_problems_(setup.refusals.begin(), setup.refusals.end()) {}
 
 Async<> CheckpointFollower::run(OneMachine& machine, UpGuide::Say say) {
@@ -93,8 +71,6 @@ Task<> CheckpointFollower::follow_directories(serve::AdapterSearch search) {
   for (const serve::FoundAdapter& adapter : changes.busy) {
     const Result<> taken = co_await take_between_saves(adapter);
     if (!taken) co_await refuse(adapter, taken.error());
-    auto remove = [path = snapshot_path_] { return make_real_folders()->remove(path); };
-    (void)co_await offload(*doors_.offload, std::move(remove));
   }
 }
 
@@ -103,24 +79,17 @@ Async<> CheckpointFollower::take_settled(serve::FoundAdapter adapter) {
   const bool has_writer = co_await offload(*doors_.offload, std::move(is_open));
   if (has_writer) co_return Result<>();
   Result<CheckedAdapter> checked = co_await checker_.check(adapter.uri, CheckDepth::kWeights);
-  const std::string stamp = co_await read_stamp(doors_.offload.get(), adapter.path);
+  auto read_stamp = [path = adapter.path] { return serve::adapter_stamp(path); };
+  const std::string stamp = co_await offload(*doors_.offload, std::move(read_stamp));
   if (stamp != adapter.stamp) co_return Result<>();
   if (!checked) co_return std::unexpected(checked.error());
   co_return co_await update_model(std::move(adapter), *std::move(checked));
 }
 
-// A check may take longer than the pause, so it reads a copy.
 Async<> CheckpointFollower::take_between_saves(serve::FoundAdapter adapter) {
-  adapter.stamp = co_await await_save_pause(&doors_, adapter.path);
-  if (adapter.stamp.empty()) co_return Result<>();
-  auto copy = [from = adapter.path, to = snapshot_path_] { return serve::copy_adapter(from, to); };
-  const Result<> copied = co_await offload(*doors_.offload, std::move(copy));
-  const std::string stamp = co_await read_stamp(doors_.offload.get(), adapter.path);
-  if (stamp != adapter.stamp) co_return Result<>();
-  if (!copied) co_return copied;
-  const std::string uri = serve::parse_adapter_argument(snapshot_path_, "").uri;
-  Result<CheckedAdapter> checked = co_await checker_.check(uri, CheckDepth::kWeights);
-  if (checked) co_return co_await update_model(std::move(adapter), *std::move(checked));
+  auto checked = co_await between_saves_.check(&adapter);
+  if (checked && !*checked) co_return Result<>();
+  if (checked) co_return co_await update_model(std::move(adapter), **std::move(checked));
   // A writer that cannot be seen may not have finished. Its file would fail otherwise next time.
   if (std::exchange(suspected_[adapter.name], checked.error()) != checked.error())
     co_return Result<>();
@@ -130,7 +99,8 @@ Async<> CheckpointFollower::take_between_saves(serve::FoundAdapter adapter) {
 Async<> CheckpointFollower::update_model(serve::FoundAdapter adapter, CheckedAdapter checked) {
   CO_TRY(json::object model, setup_.manifests->manifest(adapter, checked.digest));
   std::string object(text_at(model, "metadata.name"));
-  CO_CHECK(co_await apply_model(client_, std::move(model)));
+  CO_CHECK(co_await apply_checked_model(client_, doors_.offload.get(),
+                                        setup_.plan.machine->cache_dir, std::move(model)));
   CO_CHECK(co_await clear_refusal(client_, object));
   setup_.tracker.done(adapter);
   suspected_.erase(adapter.name);

@@ -7,6 +7,7 @@
 #include <set>
 #include <string>
 
+#include "cli/serve/between_saves.h"
 #include "cli/serve/serve_preparation.h"
 #include "local/up/up_guide.h"
 
@@ -14,8 +15,8 @@ namespace dynamod::cli {
 
 class CheckpointFollower {
  public:
-  // Both outlive it. A copy of a save is kept at `snapshot_path` while it is checked.
-  CheckpointFollower(MachineDoors& doors, ServeSetup& setup, std::string snapshot_path);
+  // Both outlive it.
+  CheckpointFollower(MachineDoors& doors, ServeSetup& setup, const std::string& data_dir);
 
   // Until it is cancelled.
   [[nodiscard]] Async<> run(OneMachine& machine, UpGuide::Say say);
@@ -39,8 +40,8 @@ class CheckpointFollower {
 
   MachineDoors& doors_;
   ServeSetup& setup_;
-  std::string snapshot_path_;
   AdapterChecker checker_;
+  BetweenSaves between_saves_;
   client::KubeClient* client_ = nullptr;
   UpGuide::Say say_;
   std::set<std::string> search_problems_;  // those of the last search, which were reported

@@ -34,8 +34,7 @@ constexpr std::size_t kNamedModelsMax = 16;
 Result<> ServeGuide::start(MachineDoors& doors) {
   doors_ = &doors;
   if (options_.watch)
-    follower_ = std::make_unique<CheckpointFollower>(doors, setup_,
-                                                     options_.up.data_dir + "/serve/snapshot");
+    follower_ = std::make_unique<CheckpointFollower>(doors, setup_, options_.up.data_dir);
   return {};
 }
 
@@ -44,7 +43,8 @@ Async<> ServeGuide::before_manifests(OneMachine& machine) {
   for (json::object& model : std::exchange(setup_.models, {})) {
     if (doors_->stop->received()) break;
     make_object(make_object(model, "metadata"), "annotations")[kinds::kAwaitedAnnotation] = "true";
-    CO_CHECK(co_await apply_model(&machine.client(), std::move(model)));
+    CO_CHECK(co_await apply_checked_model(&machine.client(), doors_->offload.get(),
+                                          setup_.plan.machine->cache_dir, std::move(model)));
   }
   for (const auto& [adapter, error] : setup_.refused)
     CO_CHECK(co_await record_refusal(&machine.client(), &*setup_.manifests, adapter, error));

@@ -12,6 +12,7 @@
 #include "adapter/verify/slots/slot_use.h"
 #include "cli/adapters/adapter_world.h"
 #include "cli/adapters/check_command.h"
+#include "cli/serve/between_saves.h"
 #include "cli/serve/running_engine.h"
 #include "local/runtimes/catalog.h"
 #include "local/serve/slot_choice.h"
@@ -217,17 +218,19 @@ Async<> ServePreparation::check_adapters(ServeSetup* setup) {
   (void)setup->tracker.update(search, doors_.clock->now());
   setup->refusals = search.problems;
   if (!search.adapters.empty() || !search.problems.empty()) say("Checking the adapters:");
-  for (const serve::FoundAdapter& adapter : search.adapters) {
-    if (!adapter.path.empty() && serve::is_being_written(adapter.path)) {
+  for (serve::FoundAdapter adapter : search.adapters) {
+    const bool is_watched = options_.watch && !adapter.path.empty();
+    const bool reads_weights = is_watched || (manifests.is_kept(adapter.name) && !options_.dry_run);
+    const CheckDepth depth = reads_weights ? CheckDepth::kWeights : CheckDepth::kHeader;
+    const auto found = co_await check_adapter(&adapter, depth);
+    if (found && !*found) {
       if (!options_.watch)
         setup->refusals.push_back(adapter.name +
                                   ": it is still being written; --watch waits for it");
       continue;
     }
-    const bool is_watched = options_.watch && !adapter.path.empty();
-    const bool reads_weights = is_watched || (manifests.is_kept(adapter.name) && !options_.dry_run);
-    const Result<CheckedAdapter> checked = co_await checker_->check(
-        adapter.uri, reads_weights ? CheckDepth::kWeights : CheckDepth::kHeader);
+    const Result<CheckedAdapter> checked =
+        found ? Result<CheckedAdapter>(**found) : std::unexpected(found.error());
     if (checked || checked.error().kind == Error::Kind::kInvalid) setup->tracker.done(adapter);
     Result<json::object> model =
         checked ? manifests.manifest(adapter, is_watched ? checked->digest : "")
@@ -252,6 +255,24 @@ Async<> ServePreparation::check_adapters(ServeSetup* setup) {
   if (setup->models.empty() && !setup->refusals.empty() && !options_.watch)
     co_return fail(Error::Kind::kInvalid, "none of the adapters can be served");
   co_return Result<>();
+}
+
+// Returns nothing for files that are being written.
+Async<std::optional<CheckedAdapter>> ServePreparation::check_adapter(serve::FoundAdapter* adapter,
+                                                                     CheckDepth depth) {
+  if (!adapter->path.empty()) {
+    const auto is_recent = [now = doors_.clock->wall().time_since_epoch()](Duration time) {
+      return std::chrono::abs(now - time) < serve::kSettleTime;
+    };
+    if (options_.watch &&
+        std::ranges::any_of(serve::read_save_state(adapter->path).changed_at, is_recent)) {
+      const auto pool = make_thread_offload(doors_.executor, 1);
+      BetweenSaves between_saves(*doors_.clock, *pool, *checker_, options_.up.data_dir);
+      co_return co_await between_saves.check(adapter);
+    }
+    if (serve::is_being_written(adapter->path)) co_return std::nullopt;
+  }
+  co_return co_await checker_->check(adapter->uri, depth);
 }
 
 Async<> ServePreparation::equip(ServeSetup* setup, UpOptions* up) {

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
@@ -53,6 +54,8 @@ class ServePreparation {
   Async<> find_running_engine(ServeSetup* setup);
   Async<> find_base(ServeSetup* setup);
   Async<> check_adapters(ServeSetup* setup);
+  Async<std::optional<CheckedAdapter>> check_adapter(serve::FoundAdapter* adapter,
+                                                     CheckDepth depth);
   Async<> fit_slots(ServeSetup* setup);
   Result<int> count_gpus(const serve::ServePlan& plan, const local::RuntimeSpec& runtime);
   void say(const std::string& line) const;

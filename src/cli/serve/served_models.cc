@@ -6,7 +6,10 @@
 
 #include <fmt/format.h>
 
+#include "adapter/copies/record_files.h"
+#include "adapter/revision.h"
 #include "base/document/json_fields.h"
+#include "base/text/hash.h"
 #include "install/install_names.h"
 #include "kinds/model/assessment.h"
 #include "kinds/names.h"
@@ -17,6 +20,22 @@ namespace dynamod::cli {
 namespace {
 
 using kinds::DynamoModel;
+
+Async<json::value> apply_model(client::KubeClient* client, json::object model) {
+  make_object(model, "metadata")["namespace"] = kDefaultNamespace;
+  const client::ApplyOptions options{.field_manager = "dynamod-serve"};
+  co_return co_await client->apply(DynamoModel::kType, std::move(model), options);
+}
+
+// If the record cannot be written, agents read the source.
+Task<> record_read(Offload* pool, std::string cache_dir, std::string uid,
+                   adapter::ContentRead read) {
+  auto write = [cache_dir, uid, read] {
+    return adapter::update_record(
+        cache_dir, uid, [&read](adapter::ModelRecord& record) { add_read(record, read); });
+  };
+  (void)co_await offload(*pool, std::move(write));
+}
 
 // Null removes it.
 Async<> set_refusal(client::KubeClient* client, kube::ObjectKey key, json::value text) {
@@ -35,10 +54,20 @@ kube::ObjectKey model_key(std::string object) {
   return {std::string(kDefaultNamespace), std::move(object)};
 }
 
-Async<> apply_model(client::KubeClient* client, json::object model) {
-  make_object(model, "metadata")["namespace"] = kDefaultNamespace;
-  const client::ApplyOptions options{.field_manager = "dynamod-serve"};
-  CO_CHECK(co_await client->apply(DynamoModel::kType, std::move(model), options));
+Async<> apply_checked_model(client::KubeClient* client, Offload* pool, std::string cache_dir,
+                            json::object model) {
+  const std::string digest(text_at(model, "spec.source.digest"));
+  const adapter::ContentRead read{
+      .source = sha256_hex(text_at(model, "spec.source.uri")),
+      .digest = digest.substr(digest.find(':') + 1),
+      .revision = adapter::content_revision(digest.substr(digest.find(':') + 1))};
+  const kube::ObjectKey key = model_key(std::string(text_at(model, "metadata.name")));
+  // The record must be there before an agent hears of the digest, and a new model has no UID yet.
+  const Result<DynamoModel> stored = co_await client->get<DynamoModel>(key);
+  if (stored && !digest.empty()) co_await record_read(pool, cache_dir, stored->metadata.uid, read);
+  CO_TRY(const json::value applied, co_await apply_model(client, std::move(model)));
+  if (!stored && !digest.empty())
+    co_await record_read(pool, cache_dir, string_at(applied, "metadata.uid"), read);
   co_return Result<>();
 }
 
@@ -56,7 +85,8 @@ Async<> record_refusal(client::KubeClient* client, serve::ModelManifests* manife
   make_object(*manifest, "spec")["suspend"] = true;
   make_object(make_object(*manifest, "metadata"),
               "annotations")[kinds::kRefusedCheckpointAnnotation] = std::move(text);
-  co_return co_await apply_model(client, *std::move(manifest));
+  CO_CHECK(co_await apply_model(client, *std::move(manifest)));
+  co_return Result<>();
 }
 
 Async<> clear_refusal(client::KubeClient* client, std::string object) {

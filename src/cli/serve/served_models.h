@@ -3,6 +3,7 @@
 
 #include <string>
 
+#include "base/system/offload.h"
 #include "kinds/model/dynamo_model.h"
 #include "kube/client/kube_client.h"
 #include "local/serve/serve_manifests.h"
@@ -11,10 +12,13 @@ namespace dynamod::cli {
 
 [[nodiscard]] kube::ObjectKey model_key(std::string object);
 
-[[nodiscard]] Async<> apply_model(client::KubeClient* client, json::object model);
+// If the model has a digest, the check has left that content in `cache_dir`. Agents then take it
+// from there, also after the trainer has overwritten the source.
+[[nodiscard]] Async<> apply_checked_model(client::KubeClient* client, Offload* pool,
+                                          std::string cache_dir, json::object model);
 
 // Makes `status`, `why` and the gateway report that the adapter's files were refused. An adapter
-// without a model gets a suspended one, which the next apply_model() resumes.
+// without a model gets a suspended one, which the next apply_checked_model() resumes.
 [[nodiscard]] Async<> record_refusal(client::KubeClient* client, serve::ModelManifests* manifests,
                                      serve::FoundAdapter adapter, Error error);
 [[nodiscard]] Async<> clear_refusal(client::KubeClient* client, std::string object);

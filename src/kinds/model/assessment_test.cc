@@ -64,7 +64,21 @@ void fail_update(DynamoModel& model) {
   put_assessed_condition(model, "Degraded", true, "UpdateFailed");
 }
 
+void refuse_checkpoint(DynamoModel& model) {
+  model.metadata.annotations["dynamod.dev/refused-checkpoint"] = "2 it was cut";
+}
+
 // clang-format off
+TEST(Assess, ReportsARefusedCheckpointUntilTheSpecChanges) {
+  expect_assessments(PlacementPolicy::kAll, {
+      {"Degraded CheckpointRefused serves", "", {"Loaded"}, refuse_checkpoint},
+      {"Failed CheckpointRefused", "NoEndpoints", {}, [](auto& m) { refuse_checkpoint(m); suspend_model(m); }},
+      {"Failed PodNotReady", "NoReadyEndpoints", {"PodNotReady"}, refuse_checkpoint},
+      {"Ready Ready serves", "", {"Loaded"},
+       [](auto& m) { refuse_checkpoint(m); m.status.observed_generation = m.metadata.generation = 20; }},
+  });
+}
+
 TEST(Assess, NamesTheWorstCause) {
   expect_assessments(PlacementPolicy::kAll, {
       {"Ready Ready serves", "", {"Loaded"}},

@@ -201,7 +201,12 @@ SaveState read_save_state(const std::string& path) {
   SaveState state{.stamp = adapter_stamp(path), .is_open = is_being_written(path)};
   for (const std::string& file : watched_files(path)) {
     struct stat status{};
-    if (::stat(file.c_str(), &status) != 0) continue;
+    if (::stat(file.c_str(), &status) != 0) {
+      const bool is_optional =
+          file.ends_with(adapter::kNewEmbeddingsFile) || file.ends_with(adapter::kAddedTokensFile);
+      state.is_open = state.is_open || !is_optional;
+      continue;
+    }
     state.changed_at.push_back(std::chrono::seconds(status.st_ctim.tv_sec) +
                                std::chrono::nanoseconds(status.st_ctim.tv_nsec));
   }

@@ -64,7 +64,7 @@ enum class SearchMode : std::uint8_t {
 
 struct SaveState {
   std::string stamp = {};
-  bool is_open = false;                   // is_being_written()
+  bool is_open = false;  // is_being_written(), or it lacks its config or its weights
   std::vector<Duration> changed_at = {};  // of each file, by its file system's clock
 };
 

@@ -52,6 +52,15 @@ TEST_F(Folder, KeepsItsAuthorityAndToken) {
   for (const char* secret : {"ca.key", "admin.token"}) EXPECT_EQ(mode(secret), kOwnerOnly);
 }
 
+TEST_F(Folder, HasValidCertificatesAfterTheClockIsSetBack) {
+  const WallTime earlier = kNow - std::chrono::years(20);
+  const auto authority = folder_.authority(kNow);
+  ASSERT_TRUE(authority && folder_.server_certificate(*authority, kNames, kNow));
+  EXPECT_LT(authority->not_before, earlier);
+  EXPECT_GT(authority->not_after, kNow + std::chrono::years(9));
+  EXPECT_LT(folder_.server_certificate(*authority, kNames, earlier)->not_before, earlier);
+}
+
 TEST_F(Folder, NamesADamagedFileAndWhatToDo) {
   ASSERT_TRUE(folder_.authority(kNow));
   for (const char* name : {"ca.key", "admin.token"})

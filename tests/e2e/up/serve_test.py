@@ -3,18 +3,20 @@
 import hashlib
 import json
 import os
+import re
 import shutil
 import signal
 import socket
 import subprocess
 import sys
+import threading
 import urllib.error
 import urllib.request
 from pathlib import Path
 
 import pytest
 
-from conftest import EXAMPLES, START_SECONDS, Machine, eventually
+from conftest import EXAMPLES, START_SECONDS, WORKERS, Machine, eventually
 from harness import tiny_model
 from harness.namespace import WITHOUT_USER_NAMESPACES
 from harness.paths import DYNAMOD, PLAIN_VLLM, REPOSITORY
@@ -25,10 +27,13 @@ WEIGHTS = "adapter_model.safetensors"
 
 
 class Served(Machine):
-    def serve(self, *words, prefix=()):
+    def begin(self, *words, prefix=()):
         self.runs += 1
         command = [*prefix, DYNAMOD, "serve", f"--data-dir={self.data}", f"--port={self.port}", *words]
         self.process = Process("serve", command, self.folder / f"serve-{self.runs}.txt", folder=self.folder)
+
+    def serve(self, *words, prefix=()):
+        self.begin(*words, prefix=prefix)
         self.process.wait_until(lambda: "Ctrl-C stops everything" in self.printed(), START_SECONDS, "the address")
 
     def run(self, *words):
@@ -46,8 +51,25 @@ class Served(Machine):
         except urllib.error.HTTPError as error:
             return str(error.code)
 
+    def health(self):
+        """The status of /health; 0 without an answer."""
+        try:
+            with urllib.request.urlopen(f"http://127.0.0.1:{self.port}/health", timeout=START_SECONDS) as answer:
+                return answer.status
+        except OSError as error:
+            return getattr(error, "code", 0)
+
+    def before_engine(self, script):
+        """The stand-in for vLLM first runs this shell script, in the test's folder."""
+        program = self.folder / "runtimes/vllm/bin/vllm"
+        program.write_text(program.read_text().replace("shift\n", f"{script}\nshift\n"))
+
+    def logs(self, *words):
+        return self.dynamod("logs", "--data-dir", self.data, *words)
+
     def save(self, path, seed=1, rank=4):
         """Returns what the stand-in for vLLM answers with this adapter."""
+        shutil.rmtree(self.folder / path, ignore_errors=True)
         tiny_model.write_adapter(self.folder / path, seed, rank)
         return f"My weights are {hashlib.sha256((self.folder / path / WEIGHTS).read_bytes()).hexdigest()[:8]}."
 
@@ -115,7 +137,8 @@ def test_watch_serves_a_checkpoint_only_when_it_is_whole(served):
     first, second = served.save("spare/1", seed=1), served.save("spare/2", seed=2)
     served.serve("base", "out", "--watch")
     shutil.copytree(served.folder / "spare/1", served.folder / "out/checkpoint-1")
-    eventually(lambda: served.ask("checkpoint-1") == first, "the first checkpoint")
+    served.wait_printed("checkpoint-1: served")
+    assert served.ask("checkpoint-1") == first
 
     # The writer gives the file its final size, and pauses. A checkpoint that is saved later passes it.
     content = (served.folder / "spare/2" / WEIGHTS).read_bytes()
@@ -124,7 +147,7 @@ def test_watch_serves_a_checkpoint_only_when_it_is_whole(served):
         weights.write(content[: len(content) * 3 // 4])
         shutil.copytree(served.folder / "spare/2", served.folder / "out/checkpoint-2")
         eventually(lambda: served.ask("checkpoint-2") == second, "the second checkpoint")
-        assert served.printed().count("checkpoint-1: served") <= 1
+        assert served.printed().count("checkpoint-1: served") == 1
         assert served.ask("checkpoint-1") == first
         weights.write(content[len(content) * 3 // 4 :])
     eventually(lambda: served.ask("checkpoint-1") == second, "the new weights")
@@ -135,6 +158,120 @@ def test_watch_serves_a_checkpoint_only_when_it_is_whole(served):
     assert "checkpoint-2: served" in served.printed()
     assert "NOT SERVED: checkpoint-1: " in served.printed()
     assert served.ask("checkpoint-1") == second
+
+
+@pytest.mark.usefixtures("vllm_runtime")
+def test_a_slow_start_shows_its_phase_and_is_healthy_only_when_it_serves(served):
+    answer, metrics = served.save("support"), f"127.0.0.1:{free_port()}"
+    served.before_engine(
+        r"printf 'Loading safetensors checkpoint shards:  40%%\033[2J\n'; until [ -e go ]; do sleep 0.1; done"
+    )
+    served.begin("base", "support", f"--metrics-bind-address={metrics}")
+    served.wait_printed("] vLLM is loading the weights, 40%\n")
+    eventually(served.health, "the gateway")
+    assert (served.health(), served.ask("any-alias")) == (503, "503")
+    served.kubectl("patch", "deployment/base-worker", "-p", '{"spec": {"progressDeadlineSeconds": 1}}')
+    eventually(lambda: "ProgressDeadlineExceeded" in str(served.get("deployment/base-worker")), "the deadline")
+    [worker] = served.pods(*WORKERS).values()
+    assert worker["spec"]["containers"][0]["startupProbe"]["failureThreshold"] == 2**31 - 1
+
+    command = [DYNAMOD, "logs", "--data-dir", served.data, "engine", "-f"]
+    follower = Process("logs", command, served.folder / "logs.txt")
+    try:
+        follower.wait_until(lambda: "40%" in follower.log.read_text(), START_SECONDS, "the engine's log")
+        assert follower.log.read_text() == "engine   | Loading safetensors checkpoint shards:  40%\\x1b[2J\n"
+    finally:
+        assert follower.stop() == 0
+
+    (served.folder / "go").touch()
+    eventually(lambda: served.health() == 200, "health")
+    assert served.ask("support") == answer
+    served.wait_printed("Ctrl-C stops everything")
+    assert served.printed().count("40%") == 1
+    start = served.printed().partition("Serving OpenAI's API")[0].replace(str(served.folder), "")
+    assert not re.search(r"(?i)\bpods?\b|deployment|container|endpoint|kube", start), start
+    with urllib.request.urlopen(f"http://{metrics}/metrics") as page:
+        assert b"dynamod_" in page.read()
+
+
+@pytest.mark.usefixtures("vllm_runtime")
+def test_the_ready_timeout_ends_a_start_and_names_its_phase(served):
+    served.before_engine("exec sleep 600")
+    done = served.run("base", "--detach", "--ready-timeout=2s")
+    assert done.returncode == 1
+    assert "longer than --ready-timeout" in done.stderr
+    assert f"dynamod logs --data-dir {served.data}" in done.stderr
+
+
+@pytest.mark.usefixtures("vllm_runtime")
+def test_a_crash_shows_its_cause_and_its_log_outlasts_the_run(served):
+    served.before_engine("echo 'ValueError: no memory'; seq 100; echo 'RuntimeError: See root cause above.'; exit 1")
+    done = served.run("base")
+    assert done.returncode == 1
+    assert "the engine keeps crashing:\n    ValueError: no memory" in done.stderr
+    assert served.logs("engine").stdout.count("engine   | ValueError: no memory\n") == 2
+    assert served.logs("engine", "--tail=1").stdout == "engine   | RuntimeError: See root cause above.\n" * 2
+    assert {line.split()[0] for line in served.logs().stdout.splitlines()} >= {"operator", "engine"}
+    assert "there is no log of motor; there are: " in served.logs("motor").stderr
+    assert "has no logs" in served.dynamod("logs", "--data-dir", served.folder).stderr
+
+
+@pytest.mark.usefixtures("vllm_runtime")
+def test_without_a_hub_the_engine_uses_the_cached_base_model(served, monkeypatch):
+    repository = served.folder / "hub/models--org--base"
+    shutil.copytree(served.folder / "base", repository / "snapshots/c0ffee")
+    (repository / "snapshots/c0ffee/model.safetensors").touch()
+    (repository / "refs").mkdir()
+    (repository / "refs/main").write_text("c0ffee")
+    monkeypatch.setenv("HF_HUB_CACHE", str(served.folder / "hub"))
+    monkeypatch.delenv("HF_HUB_OFFLINE", raising=False)
+    served.before_engine('[ "$HF_HUB_OFFLINE" = 1 ] || exit 1')
+    served.serve("org/base")
+    assert served.ask("org/base") == "I have no adapter."
+
+
+@pytest.mark.usefixtures("vllm_runtime")
+def test_a_refused_checkpoint_is_reported_until_a_good_one_comes(served):
+    old = served.save("out/old")
+    served.serve("base", "out", "--watch")
+    served.save("spare")
+    os.truncate(served.folder / "spare" / WEIGHTS, 5000)
+    for name in ("old", "new"):
+        shutil.copytree(served.folder / "spare", served.folder / "out" / name, dirs_exist_ok=True)
+        eventually(lambda name=name: "was cut" in served.dynamod("kubectl", "why", name).stdout, "the refusal")
+    assert served.dynamod("kubectl", "status").stdout.count("checkpoint was refused") == 2
+    assert served.dynamod("status", "--data-dir", served.data).stdout.count("checkpoint was refused") == 2
+    assert (served.ask("old"), served.ask("new"), served.health()) == (old, "502", 200)
+
+    answers = served.save("out/old"), served.save("out/new", seed=2)  # the first has the weights that serve
+    for name in ("old", "new"):
+        served.wait_printed(f"{name}: served")
+    assert (served.ask("old"), served.ask("new")) == answers
+    assert "Nothing needs attention" in served.dynamod("kubectl", "status").stdout
+    assert len(served.printed().partition("Ctrl-C stops everything")[2].strip().splitlines()) == 4
+
+
+@pytest.mark.usefixtures("vllm_runtime")
+def test_watch_serves_new_weights_while_the_trainer_never_pauses_for_a_second(served):
+    served.save("out/policy")
+    served.serve("base", "out", "--watch")
+    saved, seen, is_done = {served.ask("policy")}, set(), threading.Event()
+
+    def train():
+        while not is_done.wait(0.2):
+            saved.add(served.save("spare", seed=len(saved) + 1))
+            shutil.copytree(served.folder / "spare", served.folder / "out/policy", dirs_exist_ok=True)
+
+    trainer = threading.Thread(target=train)
+    trainer.start()
+    try:
+        eventually(lambda: seen.add(served.ask("policy")) or len(seen) > 3, "three updates")
+    finally:
+        is_done.set()
+        trainer.join()
+    assert seen <= saved
+    last = served.save("out/policy", seed=0)
+    eventually(lambda: served.ask("policy") == last, "the last save")
 
 
 def test_keys_detach_and_a_restart_after_a_kill(served):

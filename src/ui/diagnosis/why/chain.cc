@@ -184,14 +184,16 @@ Step deletion_link(const Scene& scene) {
 
 Step checkpoint_link(const Scene& scene) {
   const kinds::Assessment& found = scene.assessment;
-  if (found.reason != kinds::reason::kCheckpointRefused) return std::nullopt;
+  const auto& source = scene.model.spec.source;
+  if (found.reason != kinds::reason::kCheckpointRefused || !source) return std::nullopt;
   return Finding{
       "checkpoint",
       found.serves ? Verdict::kWarning : Verdict::kBroken,
       std::string(found.reason),
       fmt::format("refused{}: {}", found.serves ? ", so the previous weights serve" : "",
                   found.message),
-      {.advice = "Save the adapter again. Without --watch, then restart `dynamod serve`."}};
+      {.advice = "Save the adapter again. Without --watch, also restart `dynamod serve`.",
+       .inspect = {"dynamod check " + ui::shell_quote(lora::redact_uri(source->uri))}}};
 }
 
 Step spec_link(const Scene& scene) {

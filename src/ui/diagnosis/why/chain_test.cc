@@ -476,6 +476,20 @@ void report_reason(World& world, const std::string& reason) {
   world.condition("CanaryReady", reason);
 }
 
+TEST(Why, NeedsNoKubectlUnderServe) {
+  for (const std::string& reason : documented_reasons()) {
+    World world;
+    report_reason(world, reason);
+    const ui::ShellCommands commands{.plugin_name = "dynamod kubectl",
+                                     .logs_command = "dynamod logs"};
+    const Report report = diagnose_model(world.facts, commands);
+    for (const Finding& finding : report.findings) {
+      for (const auto* lines : {&finding.remedy.fix, &finding.remedy.inspect})
+        EXPECT_THAT(*lines, ::testing::Each(Not(::testing::StartsWith("kubectl")))) << reason;
+    }
+  }
+}
+
 TEST(Why, AdvisesOnEveryDocumentedReason) {
   std::set<std::string> reasons = documented_reasons();
   for (const lora::EndpointReason reason : lora::all_endpoint_reasons())

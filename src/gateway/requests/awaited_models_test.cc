@@ -1,0 +1,61 @@
+// What clients get while the models start, with and without --await-models.
+#include "gateway/gateway_fixture.h"
+
+namespace dynamod::gateway {
+namespace {
+
+class AwaitedModelsTest : public GatewayTest {
+ protected:
+  AwaitedModelsTest() { options_.awaits_models = true; }
+
+  // It is loaded on every worker.
+  void declare_awaited(const std::string& status) {
+    declare("a", parsed(R"({"metadata":{"annotations":{"dynamod.dev/awaited":"true"}},
+                            "spec":{"placement":null},"status":)" +
+                        status + "}"));
+    propagate();
+  }
+
+  int get(const std::string& path) { return send({.target = path}).status; }
+};
+
+TEST_F(AwaitedModelsTest, HealthNeedsAWorkerAndTheAwaitedAdapters) {
+  start();
+  EXPECT_EQ(get("/health"), 503);
+  EXPECT_EQ(get("/v1/models"), 503);
+  const ClientCall& early = send(chat("base"));
+  EXPECT_EQ(early.status, 503);
+  EXPECT_TRUE(early.headers.find("Retry-After"));
+
+  add_worker();
+  declare_awaited(R"({"accepted":null})");
+  EXPECT_EQ(get("/health"), 503);
+  declare_awaited(R"({"endpoints":[{"reason":"RankTooHigh"}]})");
+  EXPECT_THAT(send({.target = "/health"}).error("message"), HasSubstr("could not be loaded"));
+  EXPECT_EQ(get("/v1/models"), 200);
+  declare_awaited(R"({"readyEndpoints":1})");
+  EXPECT_EQ(get("/health"), 200);
+  EXPECT_EQ(send(chat("typo")).status, 404);
+}
+
+TEST_F(AwaitedModelsTest, ALaterAdapterIsHeldAndLeavesHealthAlone) {
+  add_worker();
+  declare("a", parsed(R"({"status":null})"));
+  start();
+  EXPECT_EQ(get("/health"), 200);
+  ClientCall& held = begin(chat("a"));
+  propagate();
+  declare("a");
+  EXPECT_EQ(finish(held).status, 200);
+}
+
+TEST_F(AwaitedModelsTest, WithoutTheFlagHealthIsTheGatewaysOwn) {
+  options_.awaits_models = false;
+  declare_awaited(R"({"accepted":null})");
+  start();
+  EXPECT_EQ(get("/health"), 200);
+  EXPECT_EQ(get("/v1/models"), 200);
+}
+
+}  // namespace
+}  // namespace dynamod::gateway

@@ -195,6 +195,23 @@ def test_a_slow_start_shows_its_phase_and_is_healthy_only_when_it_serves(served)
 
 
 @pytest.mark.usefixtures("vllm_runtime")
+def test_a_restarting_engine_is_unhealthy_and_no_hint_needs_kubectl(served):
+    answer = served.save("support")
+    served.before_engine("while [ -e wait ]; do sleep 0.1; done; echo $$ >pid")
+    served.serve("base", "support")
+    (served.folder / "wait").touch()
+    os.kill(int((served.folder / "pid").read_text()), signal.SIGKILL)
+    served.wait_printed("The engine ended with exit code 137, and was started again")
+    eventually(lambda: served.health() == 503, "the outage")
+    eventually(lambda: "run: dynamod logs" in served.dynamod("kubectl", "status").stdout, "the hint")
+    hints = served.dynamod("kubectl", "status").stdout + served.dynamod("kubectl", "why", "support").stdout
+    assert not re.search(r"(?<!dynamod )kubectl ", hints), hints
+    (served.folder / "wait").unlink()
+    eventually(lambda: served.health() == 200, "health")
+    assert served.ask("support") == answer
+
+
+@pytest.mark.usefixtures("vllm_runtime")
 def test_the_ready_timeout_ends_a_start_and_names_its_phase(served):
     served.before_engine("exec sleep 600")
     done = served.run("base", "--detach", "--ready-timeout=2s")

@@ -27,9 +27,6 @@ Async<std::optional<CheckedAdapter>> BetweenSaves::check(serve::FoundAdapter* ad
   }
   auto remove = [path = copy_path_] { return make_real_folders()->remove(path); };
   (void)co_await offload(pool_, std::move(remove));
-  if (checked) co_return checked;
-  std::string& message = checked.error().message;
-  if (message.contains(uri)) message.replace(message.find(uri), uri.size(), adapter->uri);
   co_return checked;
 }
 

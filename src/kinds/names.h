@@ -38,6 +38,11 @@ inline constexpr std::string_view kReconcileAnnotation = "dynamod.dev/reconcile"
 inline constexpr std::string_view kPublisherAnnotation = "dynamod.dev/publisher";
 inline constexpr std::string_view kUsedAtAnnotation = "dynamod.dev/used-at";
 inline constexpr std::string_view kPublishedLabel = "dynamod.dev/published";
+// "true" on a DynamoModel: /health of a gateway with --await-models waits for its first spec.
+inline constexpr std::string_view kAwaitedAnnotation = "dynamod.dev/awaited";
+// On a DynamoModel: "GENERATION MESSAGE". `dynamod serve` has refused files that were meant to
+// replace those of that generation.
+inline constexpr std::string_view kRefusedCheckpointAnnotation = "dynamod.dev/refused-checkpoint";
 // On a pod: the condition that names adapters still to be unloaded there.
 inline constexpr std::string_view kAdapterDebtCondition = "dynamod.dev/AdapterDebt";
 // "true" on a component: its pods get a readiness gate with the condition below, which the model

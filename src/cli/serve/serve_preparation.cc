@@ -12,6 +12,7 @@
 #include "adapter/verify/slots/slot_use.h"
 #include "cli/adapters/adapter_world.h"
 #include "cli/adapters/check_command.h"
+#include "cli/serve/between_saves.h"
 #include "cli/serve/running_engine.h"
 #include "local/runtimes/catalog.h"
 #include "local/serve/slot_choice.h"
@@ -218,23 +219,26 @@ Async<> ServePreparation::check_adapters(ServeSetup* setup) {
   (void)setup->tracker.update(search, doors_.clock->now());
   setup->refusals = search.problems;
   if (!search.adapters.empty() || !search.problems.empty()) say("Checking the adapters:");
-  for (const serve::FoundAdapter& adapter : search.adapters) {
-    if (!adapter.path.empty() && serve::is_being_written(adapter.path)) {
+  for (serve::FoundAdapter adapter : search.adapters) {
+    const bool is_watched = options_.watch && !adapter.path.empty();
+    const bool reads_weights = is_watched || (manifests.is_kept(adapter.name) && !options_.dry_run);
+    const CheckDepth depth = reads_weights ? CheckDepth::kWeights : CheckDepth::kHeader;
+    const auto found = co_await check_adapter(&adapter, depth);
+    if (found && !*found) {
       if (!options_.watch)
         setup->refusals.push_back(adapter.name +
                                   ": it is still being written; --watch waits for it");
       continue;
     }
-    const bool is_watched = options_.watch && !adapter.path.empty();
-    const bool reads_weights = is_watched || (manifests.is_kept(adapter.name) && !options_.dry_run);
-    const Result<CheckedAdapter> checked = co_await checker_->check(
-        adapter.uri, reads_weights ? CheckDepth::kWeights : CheckDepth::kHeader);
+    const Result<CheckedAdapter> checked =
+        found ? Result<CheckedAdapter>(**found) : std::unexpected(found.error());
     if (checked || checked.error().kind == Error::Kind::kInvalid) setup->tracker.done(adapter);
     Result<json::object> model =
         checked ? manifests.manifest(adapter, is_watched ? checked->digest : "")
                 : std::unexpected(checked.error());
     if (!model) {
       setup->refusals.push_back(refusal_text(adapter, model.error()));
+      setup->refused.emplace_back(adapter, model.error());
       continue;
     }
     setup->models.push_back(*std::move(model));
@@ -254,11 +258,30 @@ Async<> ServePreparation::check_adapters(ServeSetup* setup) {
   co_return Result<>();
 }
 
+// Returns nothing for files that are being written.
+Async<std::optional<CheckedAdapter>> ServePreparation::check_adapter(serve::FoundAdapter* adapter,
+                                                                     CheckDepth depth) {
+  if (!adapter->path.empty()) {
+    const auto is_recent = [now = doors_.clock->wall().time_since_epoch()](Duration time) {
+      return std::chrono::abs(now - time) < serve::kSettleTime;
+    };
+    if (options_.watch &&
+        std::ranges::any_of(serve::read_save_state(adapter->path).changed_at, is_recent)) {
+      const auto pool = make_thread_offload(doors_.executor, 1);
+      BetweenSaves between_saves(*doors_.clock, *pool, *checker_, options_.up.data_dir);
+      co_return co_await between_saves.check(adapter);
+    }
+    if (serve::is_being_written(adapter->path)) co_return std::nullopt;
+  }
+  co_return co_await checker_->check(adapter->uri, depth);
+}
+
 Async<> ServePreparation::equip(ServeSetup* setup, UpOptions* up) {
   serve::ServePlan& plan = setup->plan;
   CO_CHECK(co_await tools_.look_for_gpus());
   up->found_gpus = tools_.gpus();
   up->gpus = 0;  // one worker sees the GPUs that the user's shell sees
+  bool is_offline = false;
   if (starts_vllm(plan)) {
     CO_TRY(const local::RuntimeSpec runtime,
            tools_.choose(local::kVllmRuntime, UnusableGpus::kRefuse));
@@ -270,11 +293,17 @@ Async<> ServePreparation::equip(ServeSetup* setup, UpOptions* up) {
       say("Downloading, once: " + tools_.download_text(runtime));
       CO_CHECK(co_await tools_.install(runtime));
     }
-    if (plan.base_path.empty() && !plan.engine_flags.chooses_the_download)
+    if (plan.base_path.empty()) is_offline = co_await hub_.is_only_cached(plan.base_name);
+    if (is_offline) say(fmt::format("Using the cached {}, without the hub.", plan.base_name));
+    if (plan.base_path.empty() && !is_offline && !plan.engine_flags.chooses_the_download)
       CO_CHECK(co_await hub_.download(&tools_, plan.base_name));
   }
   up->images = serve_images(local::runtime_images(tools_.store(), env_, tools_.hardware()), env_,
                             up->data_dir);
+  // Otherwise vLLM asks the hub for the model's files, and ends. Agents may still reach it later.
+  for (node::ImageMapping& image : up->images) {
+    if (is_offline && !image.virtualenv.empty()) image.variables["HF_HUB_OFFLINE"] = "1";
+  }
   co_return Result<>();
 }
 

@@ -3,8 +3,10 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "cli/serve/adapter_checker.h"
@@ -24,7 +26,8 @@ struct ServeSetup {
   std::vector<json::object> models = {};   // of the adapters that passed
   serve::AdapterTracker tracker = {};      // knows which files were checked
   std::vector<std::string> refusals = {};  // one line for each adapter that did not
-  std::set<std::string> notes = {};        // on adapters; each is printed once
+  std::vector<std::pair<serve::FoundAdapter, Error>> refused = {};  // those with bad files
+  std::set<std::string> notes = {};  // on adapters; each is printed once
 };
 
 // "NAME: what is wrong, and the fix"
@@ -51,6 +54,8 @@ class ServePreparation {
   Async<> find_running_engine(ServeSetup* setup);
   Async<> find_base(ServeSetup* setup);
   Async<> check_adapters(ServeSetup* setup);
+  Async<std::optional<CheckedAdapter>> check_adapter(serve::FoundAdapter* adapter,
+                                                     CheckDepth depth);
   Async<> fit_slots(ServeSetup* setup);
   Result<int> count_gpus(const serve::ServePlan& plan, const local::RuntimeSpec& runtime);
   void say(const std::string& line) const;

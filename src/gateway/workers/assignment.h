@@ -20,6 +20,7 @@ struct Worker {
   std::atomic<SteadyTime> lost_at = SteadyTime();
   std::atomic<bool> judges_progress = false;  // see placement::kCanJudgeProgress
   std::atomic<bool> can_publish = false;      // see placement::kCanPublish
+  std::atomic<bool> refuses_token = false;    // its agent does, so it gets no requests
   // What the agent of a Dynamo worker has last reported.
   std::atomic<bool> has_versioned_names = false;
   std::atomic<bool> takes_shares = false;

@@ -50,7 +50,7 @@ std::string fingerprint_of(const lora::SourceUri& uri, const Snapshot& snapshot)
       snapshot.files, [](const SourceFile& file) { return file.sha256.empty(); });
   if (!has_digests) text += fmt::format("{}\t{}\n", uri.user_info, uri.query);
   for (const SourceFile& file : snapshot.files) {
-    text += fmt::format("{}\t{}\t{}\t{}\n", file.name, file.size, file.version, file.sha256);
+    text += fmt::format("{}\t{}\t{}\t{}{}\n", file.name, file.size, file.version, file.sha256, file.changed_at);
   }
   return sha256_hex(text);
 }

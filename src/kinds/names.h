@@ -38,6 +38,8 @@ inline constexpr std::string_view kReconcileAnnotation = "dynamod.dev/reconcile"
 inline constexpr std::string_view kPublisherAnnotation = "dynamod.dev/publisher";
 inline constexpr std::string_view kUsedAtAnnotation = "dynamod.dev/used-at";
 inline constexpr std::string_view kPublishedLabel = "dynamod.dev/published";
+// The time at which the last load that has written it began, which also identifies that call.
+inline constexpr std::string_view kLastCallAnnotation = "dynamod.dev/last-call";
 // "true" on a DynamoModel: /health of a gateway with --await-models waits for its first spec.
 inline constexpr std::string_view kAwaitedAnnotation = "dynamod.dev/awaited";
 // On a DynamoModel: "GENERATION MESSAGE". `dynamod serve` has refused files that were meant to

@@ -9,6 +9,7 @@ from pathlib import Path
 from . import engine_environment
 from .ports import free_port
 from .process import Process
+from .programs import python_tools
 
 _START_SECONDS = 900
 
@@ -19,6 +20,9 @@ def running_vllm(model: Path, logs: Path, flags: str, **variables: str) -> Itera
     port = free_port()
     own = f"--host=127.0.0.1 --port={port} --enable-lora --max-model-len=512 --enforce-eager {flags}"
     environment = engine_environment.CPU | {"VLLM_ALLOW_RUNTIME_LORA_UPDATING": "1"} | variables
+    # Its /server_info runs uv.
+    environment["PATH"] = f"{os.environ['PATH']}:{python_tools()}"
+    environment["VIRTUAL_ENV"] = str(engine_environment.ensure().parent)
     command = ["env", *map("=".join, environment.items()), engine_environment.ensure() / "vllm", "serve", model]
     engine = Process("vllm", [*command, *own.split()], logs / f"vllm-{port}.log")
     try:

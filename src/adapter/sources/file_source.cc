@@ -31,7 +31,8 @@ Result<SourceFile> describe(const ConfinedTree& tree, const std::string& path,
                     .version = fmt::format("{}.{:09}-{}", status.st_mtim.tv_sec,
                                            status.st_mtim.tv_nsec, status.st_ino),
                     .sha256 = {},
-                    .locator = path};
+                    .locator = path,
+                    .changed_at = fmt::format("{}.{:09}", status.st_ctim.tv_sec, status.st_ctim.tv_nsec)};
 }
 
 bool has_archive_content(const ConfinedTree& tree, const std::string& path) {

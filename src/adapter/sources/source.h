@@ -38,6 +38,9 @@ struct SourceFile {
   OfferedDigest offered = {};  // another digest that it says
   std::string locator = {};    // the source's own word for the file
   Ranges ranges = Ranges::kYes;
+  // Of a local file: its ctime, which a writer cannot set back. Only the cache compares it, because
+  // a change of owner or mode must not make another revision.
+  std::string changed_at = {};
 
   friend bool operator==(const SourceFile&, const SourceFile&) = default;
 };

@@ -156,7 +156,8 @@ std::optional<Model> read_model(const json::object& object, TextPool& texts) {
     const bool has_same_uri = spec.source && sha256_hex(spec.source->uri) == model.version.source;
     model.uri = has_same_uri ? spec.source->uri : uri_from_history(metadata, model.version.source);
   }
-  if (integer_in(status, "observedGeneration") == integer_in(metadata, "generation")) {
+  model.observed_generation = integer_in(status, "observedGeneration");
+  if (model.observed_generation == integer_in(metadata, "generation")) {
     model.failure = texts.get(failure_in(status));
   }
   const json::object& annotations = object_in(metadata, "annotations");

@@ -37,6 +37,7 @@ struct Model {
   bool is_scaled_to_zero = false;                      // see kinds::Availability
   Startup startup = Startup::kDone;
   std::uint32_t copies_max = UINT32_MAX;
+  std::int64_t observed_generation = 0;
   std::uint64_t rendezvous_key = 0;
   placement::Version version = {};
   // Of the accepted version of an OnDemand model, if it is known. It may contain secrets.

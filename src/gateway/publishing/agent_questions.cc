@@ -65,7 +65,7 @@ Task<std::expected<std::string, ApiError>> AgentQuestions::digest(const TrainerC
                                                                   BasePtr base, SteadyTime end) {
   Clock& clock = context_.clock;
   SteadyTime hold_end = clock.now() + shared_.options.hold_limit;
-  std::optional<SteadyTime> failing_since;
+  Tolerance tolerance;
   std::vector<WorkerPtr> silent;
   std::string cause;
   while (!shared_.is_cutting && clock.now() < std::min(hold_end, end) && !lacks_support(*base)) {
@@ -90,8 +90,7 @@ Task<std::expected<std::string, ApiError>> AgentQuestions::digest(const TrainerC
     }
     if (!failure && !digest.empty()) co_return digest;
     if (failure) {
-      if (!failing_since) failing_since = clock.now();
-      if (clock.now() - *failing_since >= tolerance_for(failure->reason))
+      if (tolerance.is_used_up(failure->reason, clock.now()))
         co_return std::unexpected(not_published(*call, *failure));
       hold_end = clock.now() + kQuestionPause + shared_.options.hold_limit;
     }

@@ -50,8 +50,8 @@ FailureRule rule_for(std::string_view reason) {
 
 }  // namespace
 
-Duration tolerance_for(std::string_view reason) {
-  return rule_for(reason).tolerance;
+bool Tolerance::is_used_up(const std::string& reason, SteadyTime now) {
+  return now - first_seen_.try_emplace(reason, now).first->second >= rule_for(reason).tolerance;
 }
 
 std::optional<LoadFailure> failure_of(const kinds::DynamoModel& model) {

@@ -2,6 +2,7 @@
 // Pure.
 #pragma once
 
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -17,9 +18,15 @@ struct LoadFailure {
   std::string pod = {};  // if it is one worker's
 };
 
-// How long a failure may last before the call ends. A network mount may show files late, or in
-// parts.
-[[nodiscard]] Duration tolerance_for(std::string_view reason);
+// Each reason may last for a while before it ends a call, because a network mount may show files
+// late, or in parts.
+class Tolerance {
+ public:
+  [[nodiscard]] bool is_used_up(const std::string& reason, SteadyTime now);
+
+ private:
+  std::map<std::string, SteadyTime> first_seen_;
+};
 
 // What keeps the version in the spec from serving, unless waiting is all that it takes.
 [[nodiscard]] std::optional<LoadFailure> failure_of(const kinds::DynamoModel& model);

@@ -13,7 +13,6 @@ namespace dynamod::gateway {
 namespace {
 
 struct RoleCounts {
-  std::int32_t workers = 0;
   std::int32_t available = 0;
   std::int32_t keeping = 0;
 };
@@ -22,7 +21,6 @@ std::map<Role, RoleCounts> count_by_role(std::span<const Keeper> keepers) {
   std::map<Role, RoleCounts> roles;
   for (const Keeper& keeper : keepers) {
     RoleCounts& counts = roles[keeper.worker->pod.role];
-    ++counts.workers;
     counts.available += keeper.is_available ? 1 : 0;
     counts.keeping += keeper.is_available && keeper.keeps ? 1 : 0;
   }
@@ -30,13 +28,6 @@ std::map<Role, RoleCounts> count_by_role(std::span<const Keeper> keepers) {
 }
 
 }  // namespace
-
-std::int32_t copies_for(std::span<const Keeper> keepers) {
-  std::int32_t copies = kPublishedCopies;
-  for (const auto& [role, counts] : count_by_role(keepers))
-    copies = std::min(copies, counts.workers);
-  return copies;
-}
 
 bool is_kept(std::span<const Keeper> keepers, std::int32_t copies) {
   return !keepers.empty() &&

@@ -16,9 +16,6 @@ using Keeper = BaseWorkers::Keeper;
 // A trainer deletes its files, so a version must outlive the loss of one worker.
 inline constexpr std::int32_t kPublishedCopies = 2;
 
-// For spec.placement.replicas: no more than each role has workers.
-[[nodiscard]] std::int32_t copies_for(std::span<const Keeper> keepers);
-
 // Whether, in each role, `copies` available workers keep the version, or all of them and at least
 // one.
 [[nodiscard]] bool is_kept(std::span<const Keeper> keepers, std::int32_t copies);

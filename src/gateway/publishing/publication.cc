@@ -36,16 +36,18 @@ bool is_worth_repeating(const Error& error) {
   return error.kind != kInvalid && error.kind != kBadRequest && error.kind != kForbidden;
 }
 
-// A user may have changed the rest, such as the placement.
-kinds::DynamoModelSpec updated(kinds::DynamoModelSpec spec, const kinds::DynamoModelSpec& wanted) {
+// The rest belongs to the object's other authors, who may change the placement, for example.
+kinds::DynamoModelSpec with_content(kinds::DynamoModelSpec spec, const kinds::ModelSource& from) {
   if (!spec.source) spec.source.emplace();
-  spec.source->uri = wanted.source->uri;
-  spec.source->digest = wanted.source->digest;
-  spec.source->within = wanted.source->within;
-  if (spec.placement && spec.policy() == kinds::PlacementPolicy::kOnDemand &&
-      spec.placement->kept_copies() <= kPublishedCopies && !spec.placement->max_replicas)
-    spec.placement->replicas = wanted.placement->replicas;
+  spec.source->uri = from.uri;
+  spec.source->digest = from.digest;
+  spec.source->within = from.within;
   return spec;
+}
+
+ApiError replaced_meanwhile(std::string_view name) {
+  return {409, "publication_replaced",
+          fmt::format("Another call has replaced or unloaded {} meanwhile.", in_quotes(name))};
 }
 
 ApiError cluster_too_old() {
@@ -62,7 +64,13 @@ Publication::Publication(const Context& context, SharedState& shared, client::Ku
       client_(client),
       call_(call),
       key_{shared.options.name_space, published_object(call.name)},
-      end_(end) {}
+      end_(end),
+      id_(format_micro_time(context.clock.wall())) {}
+
+Task<> Publication::begin() {
+  at_begin_ = (co_await read()).value_or(std::nullopt);
+  if (at_begin_ && at_begin_->metadata.deleting()) at_begin_.reset();
+}
 
 Task<CallResult> Publication::load(BasePtr base, std::string digest) {
   kinds::DynamoModelSpec wanted{
@@ -71,7 +79,7 @@ Task<CallResult> Publication::load(BasePtr base, std::string digest) {
       .model_type = kinds::ModelType::kLora,
       .source = kinds::ModelSource{.uri = call_.uri, .digest = digest, .within = call_.within},
       .placement = kinds::Placement{.policy = kinds::PlacementPolicy::kOnDemand,
-                                    .replicas = copies_for(base->keepers(nullptr))}};
+                                    .replicas = kPublishedCopies}};
   if (const kube::Verdict verdict = kinds::validate_spec(wanted); !verdict.ok()) {
     co_return std::unexpected(not_published(
         call_, {std::string(kinds::reason::kInvalidSpec), kube::problems_text(verdict.problems)}));
@@ -83,7 +91,7 @@ Task<CallResult> Publication::load(BasePtr base, std::string digest) {
   const Result<> restored = co_await restore();
   if (!restored) {
     step.error().message +=
-        " The previous state could not be restored, so this version may still be served later.";
+        " The previous state is not restored yet, so this version may be served.";
     context_.log.warning("Failed to restore a published model",
                          {{"model", key_.text()}, {"error", restored.error().message}});
   }
@@ -94,7 +102,10 @@ Task<CallResult> Publication::unload() {
   const SteadyTime limit = context_.clock.now() + kWriteLimit;
   for (;;) {
     const Result<std::optional<DynamoModel>> model = co_await read();
-    if (model && (!*model || !is_own(**model) || (*model)->metadata.deleting())) {
+    // Another graph's gateway may have a publisher of the same name.
+    if (model && (!*model || !is_own(**model) || (*model)->metadata.deleting() ||
+                  (!shared_.options.base_models.empty() &&
+                   !shared_.router.find_base((*model)->spec.base_model_name)))) {
       if (has_changed_) break;
       co_return std::unexpected(ApiError{
           404, "model_not_found",
@@ -109,7 +120,10 @@ Task<CallResult> Publication::unload() {
       co_return std::unexpected(failed(error));
     co_await context_.clock.sleep_for(kWritePause);
   }
-  co_await await_catalogue("");
+  const bool is_gone = co_await await_catalogue(INT64_MAX);
+  if (!is_gone)
+    co_return std::unexpected(
+        call_unavailable("The model is deleted, but this gateway still serves it"));
   co_return json::object{{"status", "success"}, {"lora_name", call_.name}};
 }
 
@@ -133,6 +147,7 @@ Task<Publication::Step> Publication::write(kinds::DynamoModelSpec wanted) {
     }
     const std::optional<DynamoModel>& found = *current;
     if (found && !is_own(*found)) co_return std::unexpected(name_taken(call_.name));
+    if (is_overtaken(found)) co_return std::unexpected(replaced_meanwhile(call_.name));
     if (found && found->metadata.deleting()) {
       if (clock.now() >= end_ || shared_.is_cutting)
         co_return std::unexpected(
@@ -143,10 +158,10 @@ Task<Publication::Step> Publication::write(kinds::DynamoModelSpec wanted) {
     }
     if (found && found->spec.base_model_name != wanted.base_model_name)
       co_return std::unexpected(name_taken(call_.name));
-    const kinds::DynamoModelSpec spec = found ? updated(found->spec, wanted) : wanted;
+    const kinds::DynamoModelSpec spec = found ? with_content(found->spec, *wanted.source) : wanted;
     const bool changes = !found || found->spec.source != spec.source;
     if (changes) {
-      previous_ = found ? std::optional(found->spec) : std::nullopt;
+      previous_ = found ? serving_source(*found) : std::nullopt;
       has_changed_ = true;
     }
     written_.spec = spec;
@@ -173,18 +188,23 @@ Async<DynamoModel> Publication::create(kinds::DynamoModelSpec spec) {
   model.metadata.ns = key_.ns;
   model.metadata.name = key_.name;
   model.metadata.labels.emplace(kinds::kPublishedLabel, "true");
-  model.metadata.annotations.emplace(kinds::kPublisherAnnotation, call_.publisher());
-  model.metadata.annotations.emplace(kinds::kUsedAtAnnotation, format_time(context_.clock.wall()));
+  model.metadata.annotations = call_annotations();
   return client_.create(std::move(model));
 }
 
 Async<DynamoModel> Publication::patch(DynamoModel model, kinds::DynamoModelSpec spec) {
-  const json::object annotations{{kinds::kUsedAtAnnotation, format_time(context_.clock.wall())}};
+  const json::value annotations = json::value_from(call_annotations());
   json::value change{{"metadata", json::object{{"annotations", annotations}}},
                      {"spec", kube::merge_difference(kube::to_json(model.spec).get_object(),
                                                      kube::to_json(spec).get_object())}};
   return client_.merge_patch<DynamoModel>(key_, std::move(change),
                                           {.resource_version = model.metadata.resource_version});
+}
+
+kube::Labels Publication::call_annotations() const {
+  return {{std::string(kinds::kPublisherAnnotation), call_.publisher()},
+          {std::string(kinds::kUsedAtAnnotation), format_time(context_.clock.wall())},
+          {std::string(kinds::kLastCallAnnotation), id_}};
 }
 
 Async<> Publication::remove(DynamoModel model) {
@@ -201,6 +221,7 @@ Task<Publication::Step> Publication::await_copies(BasePtr base) {
   for (SteadyTime next_check = clock.now() + kStatusPeriod;;) {
     const ModelPtr model = served();
     if (model && model->is_accepted && model->version.uid == written_.metadata.uid &&
+        model->observed_generation >= written_.metadata.generation &&
         model->version.source == source && model->version.digest == spec.source->digest) {
       if (model->needs != lora::Enforcement::kWithin) co_return std::unexpected(cluster_too_old());
       if (is_kept(base->keepers(&model->version), copies)) co_return Step();
@@ -219,11 +240,7 @@ Task<Publication::Step> Publication::await_copies(BasePtr base) {
 Task<Publication::Step> Publication::check_progress(const BaseWorkers* base) {
   const Result<std::optional<DynamoModel>> found = co_await read();
   const SteadyTime now = context_.clock.now();
-  if (found && !is_written(*found)) {
-    co_return std::unexpected(ApiError{
-        409, "publication_replaced",
-        fmt::format("Another call has replaced or unloaded {} meanwhile.", in_quotes(call_.name))});
-  }
+  if (found && !is_written(*found)) co_return std::unexpected(replaced_meanwhile(call_.name));
   if (now >= end_) {
     co_return std::unexpected(call_unavailable(
         fmt::format("The workers have not loaded {} in time", in_quotes(call_.name))));
@@ -245,9 +262,8 @@ Task<Publication::Step> Publication::check_progress(const BaseWorkers* base) {
   if (!failure ||
       (!failure->pod.empty() && std::ranges::none_of(base->keepers(nullptr), is_its_worker)))
     co_return Step();
-  if (!failing_since_) failing_since_ = now;
-  if (now - *failing_since_ >= tolerance_for(failure->reason))
-    co_return std::unexpected(not_published(call_, *failure));
+  has_load_failed_ = tolerance_.is_used_up(failure->reason, now);
+  if (has_load_failed_) co_return std::unexpected(not_published(call_, *failure));
   // The operator would wait for longer than a mount does. But a load may have ended an engine.
   if (kinds::find_reason(failure->reason).link != kinds::Link::kSource) co_return Step();
   const json::object request{
@@ -263,19 +279,27 @@ Async<> Publication::restore() {
   while (has_changed_) {
     const Result<std::optional<DynamoModel>> found = co_await read();
     if (found && !is_written(*found)) break;
+    // A call that has repeated this one may have succeeded, unless the version cannot be loaded.
+    if (found && (*found)->metadata.annotation(kinds::kLastCallAnnotation) != id_ &&
+        !has_load_failed_)
+      break;
     Result<> done;
+    std::int64_t generation = INT64_MAX;
     if (!found) {
       done = std::unexpected(found.error());
     } else if (previous_) {
-      const Result<DynamoModel> patched = co_await patch(**found, *previous_);
+      const Result<DynamoModel> patched =
+          co_await patch(**found, with_content((*found)->spec, *previous_));
+      if (patched) generation = patched->metadata.generation;
       if (!patched) done = std::unexpected(patched.error());
     } else {
       done = co_await remove(**found);
     }
     if (done) {
-      const bool has_source = previous_ && previous_->source;
-      co_await await_catalogue(has_source ? previous_->source->digest : "");
-      break;
+      (void)co_await await_catalogue(generation);
+      const ModelPtr model = served();
+      if (!model || (previous_ && model->version.digest == previous_->digest)) break;
+      co_return fail(Error::Kind::kTimeout, "the gateway still serves the version that has failed");
     }
     if (!is_worth_repeating(done.error()) || context_.clock.now() >= limit) co_return done;
     co_await context_.clock.sleep_for(kWritePause);
@@ -283,13 +307,34 @@ Async<> Publication::restore() {
   co_return Result<>();
 }
 
-Task<> Publication::await_catalogue(std::string digest) {
-  const SteadyTime limit = context_.clock.now() + kCatalogueLimit;
-  while (context_.clock.now() < limit) {
+Task<bool> Publication::await_catalogue(std::int64_t generation) {
+  for (const SteadyTime limit = context_.clock.now() + kCatalogueLimit;;) {
     const ModelPtr model = served();
-    if (!model || (!digest.empty() && model->version.digest == digest)) break;
+    if (!model || model->observed_generation >= generation) co_return true;
+    if (context_.clock.now() >= limit) co_return false;
     co_await shared_.router.held().wait(context_, call_.name, kStatusPeriod);
   }
+}
+
+// The times of two gateways are compared only for calls that overlap.
+bool Publication::is_overtaken(const std::optional<DynamoModel>& model) const {
+  if (!model || model->metadata.deleting()) return at_begin_.has_value();
+  const std::string_view last = model->metadata.annotation(kinds::kLastCallAnnotation);
+  const bool is_new =
+      !at_begin_ || at_begin_->metadata.annotation(kinds::kLastCallAnnotation) != last;
+  return is_new && last > id_ &&
+         !(model->spec.source && model->spec.source->has_content_of(*written_.spec.source));
+}
+
+// The spec may be that of another call, which has not succeeded yet.
+std::optional<kinds::ModelSource> Publication::serving_source(const DynamoModel& model) const {
+  const std::optional<kinds::AcceptedVersion>& accepted = model.status.accepted;
+  if (!accepted) return std::nullopt;
+  const ModelPtr known = served();
+  if (!known || known->uri.empty() || known->version.source != accepted->source_hash)
+    return model.spec.source;
+  return kinds::ModelSource{
+      .uri = known->uri.str(), .digest = accepted->digest, .within = accepted->within};
 }
 
 bool Publication::is_own(const DynamoModel& model) const {

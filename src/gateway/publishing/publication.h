@@ -19,6 +19,8 @@ class Publication {
   Publication(const Context& context, SharedState& shared, client::KubeClient& client,
               const TrainerCall& call, SteadyTime end);
 
+  // Before the files are read, so that load() can tell whether a later call has overtaken it.
+  Task<> begin();
   // `digest` is that of the files at the call's URI.
   [[nodiscard]] Task<CallResult> load(BasePtr base, std::string digest);
   [[nodiscard]] Task<CallResult> unload();
@@ -31,12 +33,19 @@ class Publication {
   Task<Step> write(kinds::DynamoModelSpec wanted);
   Async<kinds::DynamoModel> create(kinds::DynamoModelSpec spec);
   Async<kinds::DynamoModel> patch(kinds::DynamoModel model, kinds::DynamoModelSpec spec);
+  [[nodiscard]] kube::Labels call_annotations() const;
   Async<> remove(kinds::DynamoModel model);
   Task<Step> await_copies(BasePtr base);
   Task<Step> check_progress(const BaseWorkers* base);
   Async<> restore();
-  // Until this gateway serves that digest under the call's name, or with "" nothing.
-  Task<> await_catalogue(std::string digest);
+  // Waits until this gateway has the status of that generation, or no such model. Returns whether
+  // it has.
+  Task<bool> await_catalogue(std::int64_t generation);
+
+  [[nodiscard]] bool is_overtaken(const std::optional<kinds::DynamoModel>& model) const;
+  // The source that serves, or nothing if none was ever accepted.
+  [[nodiscard]] std::optional<kinds::ModelSource> serving_source(
+      const kinds::DynamoModel& model) const;
 
   [[nodiscard]] bool is_own(const kinds::DynamoModel& model) const;
   // Whether it still is what write() has stored.
@@ -51,11 +60,14 @@ class Publication {
   const TrainerCall& call_;
   const kube::ObjectKey key_;
   const SteadyTime end_;
+  const std::string id_;  // for kinds::kLastCallAnnotation
+  std::optional<kinds::DynamoModel> at_begin_;
   kinds::DynamoModel written_;
-  bool has_changed_ = false;                        // a write was sent, which may have arrived
-  std::optional<kinds::DynamoModelSpec> previous_;  // nothing if that write creates the object
+  bool has_changed_ = false;                    // a write was sent, which may have arrived
+  std::optional<kinds::ModelSource> previous_;  // nothing if a failure deletes the object
   SteadyTime written_at_ = {};
-  std::optional<SteadyTime> failing_since_;
+  Tolerance tolerance_;
+  bool has_load_failed_ = false;
 };
 
 }  // namespace dynamod::gateway

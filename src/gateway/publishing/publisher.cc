@@ -99,10 +99,11 @@ Task<CallResult> Publisher::load(const TrainerCall* call, Usage* usage) {
   if (!is_own) CO_CHECK(check_room(*call, *usage));
   // Only stop() cancels what follows, so the entry needs no guard.
   const auto entry = usage->loading.insert(call->name);
+  Publication publication(context_, shared_, client_, *call, end);
+  co_await publication.begin();
   const std::expected<std::string, ApiError> digest = co_await agents_.digest(call, base, end);
   CallResult result;
   if (digest) {
-    Publication publication(context_, shared_, client_, *call, end);
     result = co_await publication.load(base, *digest);
   } else {
     result = std::unexpected(digest.error());

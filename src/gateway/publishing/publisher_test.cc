@@ -193,6 +193,67 @@ TEST_F(PublisherTest, AnEarlierCallDoesNotUndoALaterOne) {
   EXPECT_EQ(stored("spec.source.digest"), digest_of_step('2'));
 }
 
+TEST_F(PublisherTest, ASlowReadDoesNotOverwriteALaterCall) {
+  start_fleet();
+  for (const std::string later : {"load", "unload"}) {
+    Reply slow = files_of_step('1');
+    slow.delay = seconds(20);
+    answer_with(slow);
+    ClientCall& earlier = begin_call("load");
+    if (later == "load") publish('2');
+    if (later == "unload") {
+      EXPECT_EQ(finish(begin_call("unload")).status, 200);
+    }
+    EXPECT_EQ(finish(earlier).error("code"), "publication_replaced");
+    EXPECT_EQ(stored("spec.source.digest"), later == "load" ? digest_of_step('2') : "");
+  }
+}
+
+TEST_F(PublisherTest, ACallThatTimesOutLeavesTheVersionToItsRepetition) {
+  start_fleet();
+  ClientCall& first = begin_call("load");
+  accept();
+  loop.run_for(seconds(60));
+  const ClientCall& second = begin_call("load");
+  EXPECT_EQ(finish(first).status, 503);
+  load_on(0);
+  load_on(1);
+  EXPECT_EQ(second.status, 200);
+}
+
+TEST_F(PublisherTest, TwoFailedCallsRestoreWhatServesAndKeepOtherEdits) {
+  start_fleet();
+  publish('1');
+  see('2');
+  begin_call("load");
+  see('3');
+  ClientCall& last = begin_call("load");
+  api.patch("dynamomodels", "ns", object_, parsed(R"({"spec":{"suspend":true}})"));
+  EXPECT_EQ(finish(last).error("code"), "Suspended");
+  EXPECT_EQ(stored("spec.source.digest"), digest_of_step('1'));
+  EXPECT_THAT(encode_json(api.all("dynamomodels").at(0)), HasSubstr(R"("suspend":true)"));
+}
+
+TEST_F(PublisherTest, GoingBackWaitsForTheOperator) {
+  start_fleet();
+  publish('1');
+  see('2');
+  begin_call("load");
+  see('1');
+  const ClientCall& back = begin_call("load");
+  EXPECT_FALSE(back.is_done);
+  accept();
+  EXPECT_EQ(back.status, 200);
+}
+
+TEST_F(PublisherTest, DoesNotUnloadTheModelOfAnotherGraph) {
+  options_.base_models = {"base"};
+  declare(object_, parsed(R"json({"metadata":{"annotations":{"dynamod.dev/publisher":"(no key)"}},
+                                  "spec":{"modelName":"policy","baseModelName":"other"}})json"));
+  start_fleet();
+  EXPECT_EQ(finish(begin_call("unload")).status, 404);
+}
+
 TEST_F(PublisherTest, RefusesAnOperatorThatIgnoresThePrefixes) {
   start_fleet();
   ClientCall& call = begin_call("load");

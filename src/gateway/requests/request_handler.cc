@@ -142,9 +142,9 @@ Async<http::Response> RequestHandler::handle_on(Port port, http::Request request
     Result<http::ReadBody> body =
         co_await bodies_.read(std::move(exchange->request.body), length, owner_of(*exchange));
     auto facts = scan_body(*exchange, body);
-    if (facts && facts->model && services_.held < kHeldRequestsMax &&
+    if (facts && facts->model && catching_up_ < kHeldRequestsMax &&
         may_lag(shared_, *exchange, facts->model->name)) {
-      const CountGuard held(services_.held);
+      const CountGuard held(catching_up_);
       co_await catch_up(&services_, &shared_, exchange.get(), facts->model->name);
     }
     const auto read = facts ? on_body(*exchange, *body, *facts) : std::unexpected(facts.error());
@@ -282,7 +282,7 @@ std::expected<void, ApiError> RequestHandler::choose_target(
   TRY(const VersionChoice choice,
       exchange.required_digest.empty()
           ? version_for(exchange, session, upstream_of(shared_.options), services_.rng)
-          : version_with_digest(exchange));
+          : version_with_digest(exchange, upstream_of(shared_.options)));
   exchange.target.select(choice);
   exchange.record.set_version(exchange.target);
   return {};

@@ -63,6 +63,8 @@ class RequestHandler final : public http::Handler {
   http::BodyReader bodies_;
   UpstreamClient upstream_;
   DispatchServices services_;
+  std::size_t catching_up_ =
+      0;  // apart from the held requests, so that typos cannot crowd those out
   TaskGroup background_;
 };
 

@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "gateway/frontend/frontend_fleet.h"
 #include "gateway/requests/targets.h"
 #include "protocol/lora/source_terms.h"
 
@@ -69,17 +70,23 @@ Task<> catch_up(const Context* context, SharedState* shared, const Exchange* exc
                                         std::min(kRecheck, end - context->clock.now()));
 }
 
-std::expected<VersionChoice, ApiError> version_with_digest(const Exchange& exchange) {
+std::expected<VersionChoice, ApiError> version_with_digest(const Exchange& exchange,
+                                                           Upstream upstream) {
+  if (upstream == Upstream::kFrontend &&
+      !frontend_fleet(*exchange.target.base, nullptr).has_versioned_names &&
+      exchange.target.base->usable() > 0) {
+    return std::unexpected(
+        ApiError{400, "invalid_digest",
+                 "Dynamo's frontend cannot tell versions apart, unless the graph has "
+                 "dynamod.dev/versioned-names. Add that, or leave out the required digest."});
+  }
   if (const auto choice = find_version(exchange.target, exchange.required_digest)) return *choice;
   return std::unexpected(other_digest(exchange, exchange.target.digest()));
 }
 
 std::optional<ApiError> check_answered_digest(const Exchange& exchange, const Answer& answer) {
   if (exchange.required_digest.empty() || answer.response.status >= 400) return std::nullopt;
-  const ModelPtr& model = exchange.target.model;
-  const std::string_view answered =
-      answer.response.headers.find(placement::kDigestHeader)
-          .value_or(model ? std::string_view(model->version.digest) : "");
+  const std::string answered = answer.response.headers.get(placement::kDigestHeader);
   if (answered == exchange.required_digest) return std::nullopt;
   return other_digest(exchange, answered);
 }

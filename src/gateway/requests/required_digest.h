@@ -29,7 +29,8 @@ inline constexpr Duration kReplicaLagMax = std::chrono::seconds(2);
                               std::string name);
 
 // The version of exchange.target that may have the required digest.
-[[nodiscard]] std::expected<VersionChoice, ApiError> version_with_digest(const Exchange& exchange);
+[[nodiscard]] std::expected<VersionChoice, ApiError> version_with_digest(const Exchange& exchange,
+                                                                         Upstream upstream);
 
 // The version may have been replaced while the request waited, and an unpinned model's workers may
 // have different files.

@@ -66,6 +66,8 @@ std::vector<node::ImageMapping> runtime_images(const RuntimeStore& store, const 
   // Pods share this machine's ports, so each engine listens on its pod's address only.
   images.front().entrypoint = {"sh", "-c", R"(exec vllm serve "$@" --host "$DYN_SYSTEM_HOST")",
                                "vllm"};
+  // vLLM's /server_info fails unless it can run pip or uv.
+  images.front().path = {store.own_uv() + "/bin"};
   // The vLLM runtime contains all of the Dynamo runtime.
   for (const char* pattern : {"*/dynamo-frontend*", "*/dynamo-planner*", "*/mocker-runtime*"}) {
     images.push_back(mapping(pattern, kDynamoRuntime));

@@ -107,7 +107,7 @@ Result<bool> RuntimeStore::remove_environment(std::string_view name) {
 }
 
 Async<std::string> RuntimeStore::ensure_uv(ToolRunner& tools) {
-  const std::string own = root_ + "/.uv";
+  const std::string own = own_uv();
   const Words programs{"uv", own + "/bin/uv"};
   for (const std::string& program : programs) {
     const Words probe{program, "--version"};

@@ -32,6 +32,9 @@ class RuntimeStore {
 
   [[nodiscard]] const std::string& root() const { return root_; }
 
+  // The environment into which uv is installed if the machine has none.
+  [[nodiscard]] std::string own_uv() const { return root_ + "/.uv"; }
+
   [[nodiscard]] std::string directory(std::string_view name) const;
   // The file that exists once the runtime is completely installed.
   [[nodiscard]] std::string marker(std::string_view name) const;

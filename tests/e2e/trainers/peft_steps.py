@@ -21,6 +21,7 @@ STEPS, TOKENS = 5, 5
 
 def served(url, name, prompt):
     body = {"model": name, "prompt": prompt, "max_tokens": 1, "temperature": 0, "logprobs": TOKENS}
+    body["return_tokens_as_token_ids"] = True  # several tokens may have the same text
     answer = requests.post(f"{url}/v1/completions", json=body, timeout=300)
     answer.raise_for_status()
     return sorted(answer.json()["choices"][0]["logprobs"]["top_logprobs"][0].values(), reverse=True)

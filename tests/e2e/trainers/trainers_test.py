@@ -24,6 +24,14 @@ def trainer(script, *arguments):
     return subprocess.Popen(command, env=os.environ | engine_environment.CPU, stdout=subprocess.PIPE, text=True)
 
 
+def a_keeper(fleet):
+    """A worker that keeps a recent version."""
+    while True:
+        for model in fleet.models().values():
+            for endpoint in model.get("status", {}).get("endpoints", []):
+                return endpoint["podName"]
+
+
 def kill_agent(fleet, pod):
     """Without warning. Then its pod goes, and its cache with it."""
     uid = fleet.get("pod", pod)["metadata"]["uid"]
@@ -46,7 +54,7 @@ def test_trl_publishes_200_versions_through_two_gateways_while_a_worker_is_kille
         with trainer("trl_steps.py", fleet.run, VERSIONS, *urls) as steps:
             for line in steps.stdout:
                 if line == f"{VERSIONS // 2}\n":
-                    kill_agent(fleet, next(itertools.chain(*map(fleet.keepers, fleet.models()))))
+                    kill_agent(fleet, a_keeper(fleet))
         assert steps.returncode == 0
         result = json.loads(line)
         print(result)
@@ -56,11 +64,10 @@ def test_trl_publishes_200_versions_through_two_gateways_while_a_worker_is_kille
         last = [f"policy-v{step}" for step in range(VERSIONS - 2, VERSIONS + 1)]
         fleet.process.wait_until(lambda: sorted(fleet.models()) == last, WAIT_SECONDS, "only the last versions")
         assert fleet.get("controllerrevisions")["items"] == []
-        caches = list(fleet.data.glob("node/pods/*/**/adapters"))
+        caches = list(fleet.data.glob("node/pods/*/work/adapters"))
         assert len(caches) >= 4
         for cache in caches:
             assert sum(file.stat().st_size for file in cache.rglob("*.safetensors")) <= cache_bytes
-            print(cache, len([file for file in cache.rglob("*") if file.is_file()]), "files")
 
 
 def test_real_vllm_answers_with_the_log_probabilities_of_each_step(tmp_path, monkeypatch):

@@ -9,7 +9,7 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
 import pytest
 
-from conftest import eventually
+from conftest import START_SECONDS, eventually
 from harness.copying_fleet import BASE
 from harness.publishing_fleet import HELLO, PublishingFleet, digest_of, save
 from harness.up import lora
@@ -86,6 +86,8 @@ def test_one_name_and_one_path_take_step_after_step(fleet):
     path = fleet.run / "policy"
     for step in range(6):
         digest = save(path, step)
+        for file in path.iterdir():
+            os.utime(file, (0, 0))  # as an archive with fixed times leaves them
         assert fleet.load("policy", path, step % 2).status == 200
         assert fleet.served("policy", step % 2) == digest
         assert fleet.served("policy", 1 - step % 2, x_dynamod_require_digest=digest) == digest
@@ -103,6 +105,20 @@ def test_one_name_and_one_path_take_step_after_step(fleet):
     digest = save(path, 9)
     assert fleet.load("policy", path).status == 200
     assert fleet.served("policy") == digest
+
+
+def test_a_version_gets_its_second_copy_when_a_second_worker_comes(tmp_path):
+    with PublishingFleet(tmp_path, 1) as small:
+        digest = save(small.run / "step", 1)
+        assert small.load("policy", small.run / "step").status == 200
+        shutil.rmtree(small.run / "step")
+        small.kubectl("wait", "--for=condition=Ready", "dynamomodels", "--all", f"--timeout={START_SECONDS}s")
+        [first] = small.keepers("policy")
+        scale = [{"op": "replace", "path": "/spec/components/0/replicas", "value": 2}]
+        small.kubectl("patch", "dgd/fleet", "--type=json", "--patch", json.dumps(scale))
+        eventually(lambda: len(small.keepers("policy")) == 2, "the second copy")
+        small.kill(first)
+        assert small.served("policy") == digest
 
 
 def test_a_mapped_directory_is_read_from_its_bucket(fleet):

@@ -35,7 +35,7 @@ Obstacle capacity_exceeded(const Occupancy& occupancy, const WorkerView& full, s
 }
 
 std::optional<Obstacle> find_shortage(const Occupancy& occupancy, const Assignment& assignment,
-                                      std::size_t wanted) {
+                                      std::size_t wanted, bool accepts_fewer) {
   const std::vector<WorkerView>& workers = occupancy.fleet.workers();
   for (const auto& [group, endpoints] : occupancy.fleet.groups()) {
     const auto is_in_group = [&](std::size_t index) { return workers[index].group == group; };
@@ -45,6 +45,7 @@ std::optional<Obstacle> find_shortage(const Occupancy& occupancy, const Assignme
     const auto full = std::ranges::find_if(assignment.full, is_in_group);
     if (full != assignment.full.end())
       return capacity_exceeded(occupancy, workers[*full], placed, wanted);
+    if (accepts_fewer) continue;
     const bool is_alone = occupancy.fleet.groups().size() == 1;
     return Obstacle{
         "NotEnoughWorkers",
@@ -103,7 +104,7 @@ Assignment assign_copies(const Occupancy& occupancy, const CopiesWanted& wanted)
   for (const std::size_t chosen :
        place_copies(wanted.model_key, wanted.copies + wanted.spares, candidates))
     assignment.workers.push_back(indexes[chosen]);
-  assignment.shortage = find_shortage(occupancy, assignment, wanted.copies);
+  assignment.shortage = find_shortage(occupancy, assignment, wanted.copies, wanted.accepts_fewer);
   return assignment;
 }
 

@@ -55,6 +55,7 @@ struct CopiesWanted {
   std::vector<std::size_t> own = {};  // sorted indexes of workers where the model has a slot
   lora::Enforcement needs = lora::Enforcement::kNone;  // of a worker
   std::set<Text> avoided = {};  // pods whose engines fail this model's requests
+  bool accepts_fewer = false;   // in a group with too few workers
 };
 
 struct Assignment {

@@ -91,7 +91,11 @@ PlacementView Placer::view_of(const PlacedBase& base, const ModelWorld& world) {
       model.status.ready_endpoints + model.status.outdated_endpoints == 0)
     view.copies = std::max<std::size_t>(view.copies, 1);
   if (view.is_everywhere) view.copies = 1;
-  for (const auto& [group, endpoints] : base.fleet.groups()) view.groups.push_back(group);
+  const bool is_published = !model.metadata.annotation(kinds::kPublisherAnnotation).empty();
+  for (const auto& [group, endpoints] : base.fleet.groups()) {
+    view.groups.push_back(group);
+    if (is_published && endpoints < view.copies) view.small_groups.emplace(group, endpoints);
+  }
   if (model.metadata.deleting()) view.unrevoked = revoker_.unconfirmed(base.id, model.metadata.uid);
   return view;
 }
@@ -175,7 +179,8 @@ std::vector<EndpointView> Placer::assign(ModelWorld& world, const std::vector<st
                               .spares = spares_for(world),
                               .own = {own.begin(), own.end()},
                               .needs = world.source.version.needs,
-                              .avoided = failing_engines(world)};
+                              .avoided = failing_engines(world),
+                              .accepts_fewer = !world.placement->small_groups.empty()};
     Assignment assignment = assign_copies(occupancy_of(base), wanted);
     for (const std::size_t index : assignment.workers) assigned[index] = true;
     for (const std::size_t index : assignment.full) base.passed_over.insert(workers[index].pod_uid);
@@ -195,7 +200,7 @@ void Placer::record(const ModelWorld& world) {
   }
   LedgerEntry entry{.model_key = placement::rendezvous_key(model.spec.model_name),
                     .wanted = mode_of(world) == Mode::kActive ? world.placement->copies : 0,
-                    .is_short = world.placement->shortage.has_value(),
+                    .is_short = world.placement->shortage || !world.placement->small_groups.empty(),
                     .needs = world.source.version.needs};
   for (const EndpointView& endpoint : world.endpoints) {
     if (!endpoint.is_endpoint) continue;

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -45,6 +46,9 @@ struct PlacementView {
   bool is_provisional = false;            // answers that are on their way may change the obstacle
   bool replaces_in_place = false;         // every worker can hold two versions side by side
   bool is_everywhere = false;             // each worker is a group, because Dynamo is too old
+  // Of a published model, which needs no more copies than there are workers: the sizes of the
+  // groups that have fewer.
+  std::map<std::uint64_t, std::size_t> small_groups = {};
   // Of a deleted model: set until every agent has confirmed the deletion. It names the first few
   // pods that are failing to.
   std::optional<std::vector<Text>> unrevoked = {};

@@ -44,7 +44,9 @@ bool has_all_copies(const ModelWorld& world, const ModelPlan& plan) {
     if (one.is_ready() || one.is_covered()) ++ready[one.worker.group];
   }
   return std::ranges::all_of(world.placement->groups, [&](std::uint64_t group) {
-    return ready[group] >= world.placement->copies;
+    const auto small = world.placement->small_groups.find(group);
+    return ready[group] >=
+           (small == world.placement->small_groups.end() ? world.placement->copies : small->second);
   });
 }
 
@@ -76,7 +78,10 @@ Readiness placed_and_ready(const ModelWorld& world) {
                              world.model->spec.base_model_name)};
   if (is_on_demand(*world.model)) {
     cause = {"OnDemand", "Loaded when a request needs it"};
-    if (view.copies > 0) cause.message += fmt::format(", and kept on {} worker(s)", view.copies);
+    if (view.copies > 0) {
+      cause.message += fmt::format(", and kept on {}{} worker(s)",
+                                   view.small_groups.empty() ? "" : "up to ", view.copies);
+    }
   }
   if (view.copies > 0 && view.groups.size() > 1) cause.message += ", in each role and graph";
   if (view.is_everywhere) cause.message = "Loaded on every worker, as Dynamo before 1.3 requires";

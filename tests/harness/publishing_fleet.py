@@ -1,5 +1,6 @@
 """A graph of mock workers with two gateways, to which a trainer may publish."""
 
+import contextlib
 import hashlib
 import http.client
 import json
@@ -75,6 +76,14 @@ class PublishingFleet(CopyingFleet):
     def keepers(self, name: str) -> list[str]:
         endpoints = self.models()[name].get("status", {}).get("endpoints", [])
         return [endpoint["podName"] for endpoint in endpoints if endpoint["ready"]]
+
+    def agent_process(self, pod: str) -> int:
+        uid = self.get("pod", pod)["metadata"]["uid"]
+        for entry in Path("/proc").glob("[0-9]*"):
+            with contextlib.suppress(OSError):
+                if b"\0agent\0" in (entry / "cmdline").read_bytes() and uid in str((entry / "cwd").readlink()):
+                    return int(entry.name)
+        raise LookupError(f"the agent of {pod} is not running")
 
     def kill(self, *pods: str) -> None:
         """Their caches are lost too."""

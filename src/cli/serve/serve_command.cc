@@ -107,6 +107,8 @@ Result<serve::ServePlan> read_options(ServeOptions& options, const Env& env) {
     }
   }
   UpOptions& up = options.up;
+  if (up.metrics_bind_address.ends_with(fmt::format(":{}", options.port)))
+    return refuse("--metrics-bind-address needs another port than --port");
   if (up.data_dir.empty())
     up.data_dir = fmt::format("{}-serve/{}", default_data_dir(env), options.port);
   up.data_dir = serve::parse_adapter_argument(std::filesystem::absolute(up.data_dir), "").path;
@@ -116,11 +118,23 @@ Result<serve::ServePlan> read_options(ServeOptions& options, const Env& env) {
   return plan;
 }
 
-Result<> check_keys_file(const std::string& path, const Files& files) {
+Result<> check_keys_file(const ServeOptions& options, const Files& files) {
+  const std::string& path = options.api_keys_file;
   const auto text = files.read(path, gateway::kKeysFileBytesMax);
   gateway::ClientKeys keys;
   auto count = text ? keys.replace(*text) : std::unexpected(text.error());
   if (!count) return std::unexpected(std::move(count).error().within("--api-keys-file"));
+  if (const std::string& name = options.publish.trainer_tenant; !name.empty()) {
+    const std::optional<gateway::TenantPtr> tenant = keys.find(name);
+    if (tenant && (*tenant)->publish &&
+        !gateway::allowed_prefixes(options.publish.sources, &*(*tenant)->publish).empty())
+      return {};
+    return fail(
+        Error::Kind::kInvalid,
+        fmt::format("--trainer-tenant: {} needs the tenant {}, with a `publish` entry whose "
+                    "`from` is under --publish-from",
+                    path, name));
+  }
   if (*count > 0) return {};
   return fail(Error::Kind::kInvalid,
               "--api-keys-file " + path + " has no key: write one on each line");
@@ -156,8 +170,7 @@ Result<> prepare(ServeOptions& options, const Env& env, const std::string& cache
                  ServeSetup& setup) {
   ProcessDoors doors(LogLevel::kWarning);
   if (!options.dry_run) CHECK_OK(check_address(doors, options));
-  if (!options.api_keys_file.empty())
-    CHECK_OK(check_keys_file(options.api_keys_file, *doors.files));
+  if (!options.api_keys_file.empty()) CHECK_OK(check_keys_file(options, *doors.files));
   ServePreparation preparation(doors, env, options, cache_dir);
   Result<> prepared = run_until_signal(doors, preparation.plan(&setup));
   doors.loop.restart();

@@ -68,6 +68,11 @@ Async<> ServeGuide::when_ready(OneMachine& machine, Say say) {
        std::span(setup_.refusals).first(std::min(setup_.refusals.size(), kNamedModelsMax)))
     say("  NOT SERVED: " + ui::terminal_line(refusal));
   if (options_.watch) say("  New and changed checkpoints are served as they are saved.");
+  for (const gateway::PublishSource& source : options_.publish.sources)
+    say(ui::terminal_line("  Trainers may publish from " +
+                          (source.path.empty() ? source.prefix : source.path)));
+  if (const std::uint16_t port = options_.publish.trainer_port; port != 0)
+    say(fmt::format("  They need no key on port {}.", port));
   say("");
   co_return Result<>();
 }

@@ -36,7 +36,7 @@ Async<> review_use(const Context* context, SharedState* shared, client::KubeClie
   if (now - *recorded <= expiry + (expiry / kPeriodsInExpiry)) co_return Result<>();
   const client::RemoveOptions options{.resource_version = model.metadata.resource_version};
   CO_CHECK(co_await client->remove<kinds::DynamoModel>(key, options));
-  context->log.info("Deleted a published model that was not used",
+  context->log.info("A published model has expired, and is deleted",
                     {{"model", known->name}, {"publisher", known->publisher.str()}});
   co_return Result<>();
 }

@@ -73,11 +73,12 @@ std::optional<LoadFailure> failure_of(const kinds::DynamoModel& model) {
 ApiError not_published(const TrainerCall& call, const LoadFailure& failure) {
   if (failure.reason == kinds::reason::kNameConflict) return name_taken(call.name);
   const int status = rule_for(failure.reason).status;
-  // The lists of allowed prefixes may name other tenants.
-  const std::string_view cause =
-      status == 403 && call.tenant
-          ? "the workers may not read it, or a link or a redirect leaves this key's prefixes"
-          : std::string_view(failure.message);
+  std::string cause = failure.message;
+  if (status == 403) {
+    // The lists of allowed prefixes may name other tenants.
+    cause = "the workers may not read it, or a link or a redirect leaves the allowed prefixes" +
+            (call.tenant ? "" : ": " + cause);
+  }
   return {status, failure.reason,
           fmt::format("{} was not published: {}: {}", in_quotes(call.name), failure.reason, cause)};
 }

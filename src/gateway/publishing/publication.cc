@@ -50,6 +50,14 @@ ApiError replaced_meanwhile(std::string_view name) {
           fmt::format("Another call has replaced or unloaded {} meanwhile.", in_quotes(name))};
 }
 
+ApiError has_canary(std::string_view name) {
+  return {409, "model_has_canary",
+          fmt::format("{} has a canary, which would answer some of its requests. Promote or abort "
+                      "that first, or choose another name.",
+                      in_quotes(name)),
+          "lora_name"};
+}
+
 ApiError cluster_too_old() {
   return {501, "publishing_unsupported",
           "The cluster does not enforce spec.source.within. Upgrade dynamod's operator and CRDs."};
@@ -158,6 +166,7 @@ Task<Publication::Step> Publication::write(kinds::DynamoModelSpec wanted) {
     }
     if (found && found->spec.base_model_name != wanted.base_model_name)
       co_return std::unexpected(name_taken(call_.name));
+    if (found && found->spec.canary) co_return std::unexpected(has_canary(call_.name));
     const kinds::DynamoModelSpec spec = found ? with_content(found->spec, *wanted.source) : wanted;
     const bool changes = !found || found->spec.source != spec.source;
     if (changes) {

@@ -234,6 +234,15 @@ TEST_F(PublisherTest, TwoFailedCallsRestoreWhatServesAndKeepOtherEdits) {
   EXPECT_THAT(encode_json(api.all("dynamomodels").at(0)), HasSubstr(R"("suspend":true)"));
 }
 
+TEST_F(PublisherTest, RefusesANameThatHasACanary) {
+  start_fleet();
+  publish('1');
+  api.patch("dynamomodels", "ns", object_,
+            parsed(R"({"spec":{"canary":{"source":{"uri":"s3://b/c"}}}})"));
+  see('2');
+  EXPECT_EQ(finish(begin_call("load")).error("code"), "model_has_canary");
+}
+
 TEST_F(PublisherTest, GoingBackWaitsForTheOperator) {
   start_fleet();
   publish('1');

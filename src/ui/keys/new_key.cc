@@ -77,6 +77,10 @@ Result<gateway::TenantEntry> tenant_of(const NewKey& key) {
   if (key.publish_models.empty() != key.publish_from.empty())
     return fail(Error::Kind::kInvalid, "--publish-model and --publish-from need each other");
   std::optional<gateway::PublishRights> publish;
+  for (const std::string& from : key.publish_from) {
+    if (!from.starts_with('/') && !from.contains("://"))
+      return fail(Error::Kind::kInvalid, "--publish-from must be an absolute path or a URI prefix");
+  }
   if (!key.publish_from.empty()) {
     publish = {.from = key.publish_from};
     for (const std::string& model : key.publish_models) publish->models.add(model);

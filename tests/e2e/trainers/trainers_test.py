@@ -32,21 +32,6 @@ def a_keeper(fleet):
                 return endpoint["podName"]
 
 
-def kill_agent(fleet, pod):
-    """Without warning. Then its pod goes, and its cache with it."""
-    uid = fleet.get("pod", pod)["metadata"]["uid"]
-    agents = []
-    for entry in Path("/proc").glob("[0-9]*"):
-        try:
-            if b"\0agent\0" in (entry / "cmdline").read_bytes() and uid in os.readlink(entry / "cwd"):
-                agents.append(int(entry.name))
-        except OSError:
-            continue
-    [agent] = agents
-    os.kill(agent, signal.SIGKILL)
-    fleet.kill(pod)
-
-
 def test_trl_publishes_200_versions_through_two_gateways_while_a_worker_is_killed(tmp_path):
     cache_bytes = 20 * (HELLO / "adapter_model.safetensors").stat().st_size
     with PublishingFleet(tmp_path, 4, agent_flags=(f"--cache-size={cache_bytes}",)) as fleet:
@@ -54,7 +39,9 @@ def test_trl_publishes_200_versions_through_two_gateways_while_a_worker_is_kille
         with trainer("trl_steps.py", fleet.run, VERSIONS, *urls) as steps:
             for line in steps.stdout:
                 if line == f"{VERSIONS // 2}\n":
-                    kill_agent(fleet, a_keeper(fleet))
+                    pod = a_keeper(fleet)
+                    os.kill(fleet.agent_process(pod), signal.SIGKILL)
+                    fleet.kill(pod)
         assert steps.returncode == 0
         result = json.loads(line)
         print(result)

@@ -3,9 +3,11 @@
 import json
 import os
 import shutil
+import signal
 import threading
 from concurrent.futures import ThreadPoolExecutor
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from pathlib import Path
 
 import pytest
 
@@ -119,6 +121,22 @@ def test_a_version_gets_its_second_copy_when_a_second_worker_comes(tmp_path):
         eventually(lambda: len(small.keepers("policy")) == 2, "the second copy")
         small.kill(first)
         assert small.served("policy") == digest
+
+
+def test_a_call_does_not_wait_for_a_holder_that_hangs(fleet):
+    save(fleet.run / "hung", 1)
+    assert fleet.load("hung", fleet.run / "hung").status == 200
+    eventually(lambda: len(fleet.keepers("hung")) == 2, "the status")
+    agent = fleet.agent_process(fleet.keepers("hung")[0])
+    digest = save(fleet.run / "hung", 2)
+    os.kill(agent, signal.SIGSTOP)
+    try:
+        assert fleet.load("hung", fleet.run / "hung").status == 200
+        assert fleet.served("hung") == digest
+        assert Path(f"/proc/{agent}").exists(), "the call has waited for the agent's restart"
+    finally:
+        os.kill(agent, signal.SIGCONT)
+    fleet.kubectl("rollout", "status", "deployment/fleet-worker")
 
 
 def test_a_mapped_directory_is_read_from_its_bucket(fleet):

@@ -69,6 +69,14 @@ void Resolver::set_workers(const std::string& fleet, const std::vector<WorkerVie
       agent->enforces_terms = worker.traits.enforces != lora::Enforcement::kNone;
       queue->agents.push_back(agent);
     }
+    for (const WorkerView& worker : workers) {
+      if (worker.answers() && worker.terminating) known.erase(worker.address.origin());
+    }
+    for (const auto& agent : queue->agents) known.erase(agent->address.origin());
+    for (const auto& [origin, lost] : known) {
+      if (queue->agents.empty()) break;
+      for (const auto& interruption : std::exchange(lost->running, {})) interruption->interrupt();
+    }
     start_calls(queue);
   }
 }
@@ -188,9 +196,19 @@ Async<> Resolver::call(QueuePtr queue, std::shared_ptr<Agent> agent, std::shared
   // Only the last call waits for a slow source, so one that hangs hides no agent's cache.
   if (!terms.digest.empty() && !job->call.caches.empty())
     hints.listing_limit = job->call.asks_source_first ? kRollbackListingLimit : Duration::zero();
-  worker::ResolveOutcome outcome = co_await client_.resolve(address, version.uri, terms, hints);
+  const auto interruption = std::make_shared<Interruption>();
+  agent->running.insert(interruption);
+  auto asking = ask(address, version.uri, terms, hints);
+  auto answered = co_await interruptible(interruption, std::move(asking));
+  agent->running.erase(interruption);
   --queue->calls;
   --agent->calls;
+  if (!answered) {
+    queue->waiting.emplace_front(job);
+    start_calls(queue);
+    co_return Result<>{};
+  }
+  worker::ResolveOutcome outcome = **std::move(answered);
   const bool asked_source = std::exchange(job->call.asks_source_first, false);
   const auto goes_on = [&](lora::EndpointReason reason) {
     return asked_source ? reason == lora::EndpointReason::kSourceUnavailable
@@ -210,6 +228,12 @@ Async<> Resolver::call(QueuePtr queue, std::shared_ptr<Agent> agent, std::shared
   on_change_(job->model);
   start_calls(queue);
   co_return Result<>{};
+}
+
+Async<worker::ResolveOutcome> Resolver::ask(worker::WorkerAddress address, std::string uri,
+                                            lora::SourceTerms terms, worker::ResolveHints hints) {
+  co_return co_await client_.resolve(std::move(address), std::move(uri), std::move(terms),
+                                     std::move(hints));
 }
 
 void Resolver::record_success(Job& job, worker::ResolveOutcome outcome) {

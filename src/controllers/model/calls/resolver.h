@@ -6,11 +6,13 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "base/context.h"
+#include "base/interruptible.h"
 #include "base/task_group.h"
 #include "controllers/model/state/source_view.h"
 #include "controllers/model/state/worker_view.h"
@@ -25,7 +27,8 @@ class Resolver {
   // `client` and the context's services outlive the resolver. stop() it before it is destroyed.
   Resolver(const Context& context, worker::WorkerClient& client, OnChange on_change);
 
-  // Calls wait while none of the workers has a suitable agent.
+  // Calls wait while none of the workers has a suitable agent. Those on an agent that has stopped
+  // answering move to another.
   void set_workers(const std::string& fleet, const std::vector<WorkerView>& workers);
   [[nodiscard]] bool has_agent(const std::string& fleet, const ModelVersion& version) const;
 
@@ -59,6 +62,7 @@ class Resolver {
     Url address;
     bool enforces_terms = false;
     std::size_t calls = 0;
+    std::set<std::shared_ptr<Interruption>> running = {};
   };
 
   struct Queue {
@@ -81,6 +85,8 @@ class Resolver {
   void record_success(Job& job, worker::ResolveOutcome outcome);
   void start_calls(const QueuePtr& queue);
   Async<> call(QueuePtr queue, std::shared_ptr<Agent> agent, std::shared_ptr<Job> job);
+  Async<worker::ResolveOutcome> ask(worker::WorkerAddress address, std::string uri,
+                                    lora::SourceTerms terms, worker::ResolveHints hints);
   void record_failure(Job& job, const worker::Outcome& outcome);
 
   Context context_;

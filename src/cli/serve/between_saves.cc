@@ -34,7 +34,7 @@ Async<std::optional<CheckedAdapter>> BetweenSaves::check(serve::FoundAdapter* ad
 Async<std::string> BetweenSaves::copy_in_pause(std::string path) {
   serve::SavePause pause;
   for (const SteadyTime limit = clock_.now() + kSavePauseLimit; clock_.now() < limit;) {
-    auto read = [path] { return serve::read_save_state(path); };
+    const auto read = [path] { return serve::read_save_state(path); };
     const serve::SaveState state = co_await offload(pool_, read);
     if (pause.has_begun(state, clock_.now())) {
       auto copy = [path, target = copy_path_] { return serve::copy_adapter(path, target); };

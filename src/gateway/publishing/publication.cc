@@ -221,7 +221,7 @@ Async<> Publication::remove(DynamoModel model) {
 }
 
 Task<Publication::Step> Publication::await_copies(BasePtr base) {
-  Clock& clock = context_.clock;
+  const Clock& clock = context_.clock;
   const kinds::DynamoModelSpec& spec = written_.spec;
   const std::int32_t copies = spec.policy() == kinds::PlacementPolicy::kAll
                                   ? kPublishedCopies

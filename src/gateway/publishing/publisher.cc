@@ -59,7 +59,7 @@ Async<> Publisher::serve(std::shared_ptr<Submitted> submitted) {
   const SteadyTime began = context_.clock.now();
   CallResult result = co_await dispatch(&submitted->call, &usage_[submitted->call.publisher()]);
   report(submitted->call, result, context_.clock.now() - began);
-  net::post(submitted->caller, [submitted, result = std::move(result)]() mutable {
+  net::post(submitted->caller, [submitted, result = std::move(result)] mutable {
     submitted->result = std::move(result);
     submitted->ended.notify_all();
   });

@@ -51,7 +51,7 @@ def test_trl_publishes_200_versions_through_two_gateways_while_a_worker_is_kille
         last = [f"policy-v{step}" for step in range(VERSIONS - 2, VERSIONS + 1)]
         fleet.process.wait_until(lambda: sorted(fleet.models()) == last, WAIT_SECONDS, "only the last versions")
         assert fleet.get("controllerrevisions")["items"] == []
-        caches = list(fleet.data.glob("node/pods/*/work/adapters"))
+        caches = list(fleet.data.glob("node/pods/*/*/adapters"))
         assert len(caches) >= 4
         for cache in caches:
             assert sum(file.stat().st_size for file in cache.rglob("*.safetensors")) <= cache_bytes

@@ -4,7 +4,10 @@ import contextlib
 import hashlib
 import http.client
 import json
+import os
 import shutil
+import signal
+from collections.abc import Iterator
 from pathlib import Path
 
 from .copying_fleet import CopyingFleet
@@ -88,3 +91,26 @@ class PublishingFleet(CopyingFleet):
     def kill(self, *pods: str) -> None:
         """Their caches are lost too."""
         self.kubectl("delete", "pod", *pods, "--grace-period=0", "--force")
+
+    @contextlib.contextmanager
+    def hanging(self, *pods: str) -> Iterator[None]:
+        """Their agents stop during the block. Afterwards, new workers replace them."""
+        agents = [self.agent_process(pod) for pod in pods]
+        for agent in agents:
+            os.kill(agent, signal.SIGSTOP)
+        try:
+            yield
+        finally:
+            self.kill(*pods)
+            for agent in agents:
+                with contextlib.suppress(ProcessLookupError):
+                    os.kill(agent, signal.SIGKILL)
+            self.wait_for_workers()
+
+    def wait_for_workers(self) -> None:
+        def are_ready() -> bool:
+            return (
+                self.pods("worker", "jsonpath={.items[*].status.containerStatuses[0].ready}") == ["true"] * self.workers
+            )
+
+        self.process.wait_until(are_ready, WAIT_SECONDS, "ready workers")

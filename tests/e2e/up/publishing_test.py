@@ -3,11 +3,9 @@
 import json
 import os
 import shutil
-import signal
 import threading
 from concurrent.futures import ThreadPoolExecutor
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
-from pathlib import Path
 
 import pytest
 
@@ -76,12 +74,13 @@ def test_a_version_outlives_its_files_and_one_worker(fleet):
         eventually(lambda lost=lost: len(set(fleet.keepers("lasting")) - {lost}) == 2, "a new second copy")
 
     # Other files at that path must not stand in when every copy is lost.
+    fleet.wait_for_workers()
     save(fleet.run / "lasting", 2)
-    fleet.kill(*(name.removeprefix("pod/") for name in fleet.pods("worker")))
+    with fleet.hanging(*(name.removeprefix("pod/") for name in fleet.pods("worker"))):
+        pass  # so that no replacement can copy from a worker that is deleted a moment later
     assert fleet.served("lasting") in {"502", "503"}
     assert fleet.load("lasting", fleet.run / "lasting").status == 200
     assert fleet.served("lasting") == digest_of(fleet.run / "lasting")
-    fleet.kubectl("rollout", "status", "deployment/fleet-worker")
 
 
 def test_one_name_and_one_path_take_step_after_step(fleet):
@@ -127,16 +126,12 @@ def test_a_call_does_not_wait_for_a_holder_that_hangs(fleet):
     save(fleet.run / "hung", 1)
     assert fleet.load("hung", fleet.run / "hung").status == 200
     eventually(lambda: len(fleet.keepers("hung")) == 2, "the status")
-    agent = fleet.agent_process(fleet.keepers("hung")[0])
     digest = save(fleet.run / "hung", 2)
-    os.kill(agent, signal.SIGSTOP)
-    try:
+    holder = fleet.keepers("hung")[0]
+    with fleet.hanging(holder):
         assert fleet.load("hung", fleet.run / "hung").status == 200
         assert fleet.served("hung") == digest
-        assert Path(f"/proc/{agent}").exists(), "the call has waited for the agent's restart"
-    finally:
-        os.kill(agent, signal.SIGCONT)
-    fleet.kubectl("rollout", "status", "deployment/fleet-worker")
+        assert fleet.get("pod", holder)["status"]["containerStatuses"][0]["restartCount"] == 0
 
 
 def test_a_mapped_directory_is_read_from_its_bucket(fleet):

@@ -68,7 +68,7 @@ endif()
 # The compiler takes a tenth less time with memory in huge pages, which its own malloc does not ask for.
 set(launcher ${CMAKE_COMMAND} -E env)
 find_library(DYNAMOD_JEMALLOC NAMES libjemalloc.so.2)
-if(DYNAMOD_JEMALLOC)
+if(DYNAMOD_JEMALLOC AND NOT CMAKE_CROSSCOMPILING)  # there, the library that is found is the target's
   list(APPEND launcher LD_PRELOAD=${DYNAMOD_JEMALLOC} MALLOC_CONF=thp:always,dirty_decay_ms:-1,muzzy_decay_ms:-1)
 endif()
 find_program(DYNAMOD_CCACHE ccache)

@@ -70,6 +70,11 @@ std::optional<LoadFailure> failure_of(const kinds::DynamoModel& model) {
   return LoadFailure{std::string(found.reason), std::string(found.message), std::string(found.pod)};
 }
 
+bool is_worth_repeating(const Error& error) {
+  using enum Error::Kind;
+  return error.kind != kInvalid && error.kind != kBadRequest && error.kind != kForbidden;
+}
+
 ApiError not_published(const TrainerCall& call, const LoadFailure& failure) {
   if (failure.reason == kinds::reason::kNameConflict) return name_taken(call.name);
   const int status = rule_for(failure.reason).status;
@@ -89,8 +94,7 @@ ApiError name_taken(std::string_view name) {
 }
 
 ApiError api_server_failed(const TrainerCall& call, const Error& error) {
-  using enum Error::Kind;
-  if (error.kind != kInvalid && error.kind != kBadRequest && error.kind != kForbidden)
+  if (is_worth_repeating(error))
     return call_unavailable("Kubernetes' API has failed: " + error.message);
   const std::string_view cause =
       call.tenant ? "ask the operator, whose log has the cause" : std::string_view(error.message);

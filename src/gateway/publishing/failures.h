@@ -31,6 +31,9 @@ class Tolerance {
 // What keeps the version in the spec from serving, unless waiting is all that it takes.
 [[nodiscard]] std::optional<LoadFailure> failure_of(const kinds::DynamoModel& model);
 
+// False if the API server has refused the change itself.
+[[nodiscard]] bool is_worth_repeating(const Error& error);
+
 // Its code is the reason.
 [[nodiscard]] ApiError not_published(const TrainerCall& call, const LoadFailure& failure);
 // The same for every kind of owner.

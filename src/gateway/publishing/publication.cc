@@ -31,11 +31,6 @@ constexpr Duration kCatalogueLimit = std::chrono::seconds(5);
 // Enough for another operator to take over the lease.
 constexpr Duration kOperatorLimit = std::chrono::seconds(30);
 
-bool is_worth_repeating(const Error& error) {
-  using enum Error::Kind;
-  return error.kind != kInvalid && error.kind != kBadRequest && error.kind != kForbidden;
-}
-
 // The rest belongs to the object's other authors, who may change the placement, for example.
 kinds::DynamoModelSpec with_content(kinds::DynamoModelSpec spec, const kinds::ModelSource& from) {
   if (!spec.source) spec.source.emplace();

@@ -1,5 +1,5 @@
 dynamod_layer(kinds
-  USES base kube kube/builtin kube/patch protocol/lora
+  USES base kube kube/builtin kube/patch protocol/lora protocol/weights
   SOURCES
     builtin_types.cc crd.cc crd_frame.cc crd_graphs.cc schema.cc conversion/conversion.cc
     conversion/conversion_component.cc conversion/conversion_graph.cc conversion/conversion_pod.cc

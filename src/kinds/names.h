@@ -31,6 +31,10 @@ inline constexpr std::string_view kAppliedAnnotation = "dynamod.dev/applied";
 inline constexpr std::string_view kExpectedDigestAnnotation = "dynamod.dev/expected-digest";
 // On a DynamoModel: the source that the operator saw last, and the last good one.
 inline constexpr std::string_view kHistoryAnnotation = "dynamod.dev/history";
+// On a base DynamoModel: the source, revision and digest that it is pinned to. The finalizer keeps
+// it while a pod or a workload names it.
+inline constexpr std::string_view kPinAnnotation = "dynamod.dev/pin";
+inline constexpr std::string_view kWeightsFinalizer = "dynamod.dev/weights";
 // On a DynamoModel: a new value resolves the source again and retries failed loads.
 inline constexpr std::string_view kReconcileAnnotation = "dynamod.dev/reconcile";
 // On a DynamoModel that a gateway has created: who has published it, and when it was last

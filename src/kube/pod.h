@@ -27,12 +27,14 @@ struct PodSpec {
   std::vector<PodReadinessGate> readiness_gates = {};
   std::vector<Container> init_containers = {};
   std::string node_name = {};
+  std::string service_account_name = {};
 
   static constexpr void fields(auto&& field) {
     field("containers", &PodSpec::containers);
     field("readinessGates", &PodSpec::readiness_gates);
     field("initContainers", &PodSpec::init_containers);
     field("nodeName", &PodSpec::node_name);
+    field("serviceAccountName", &PodSpec::service_account_name);
   }
 
   friend bool operator==(const PodSpec&, const PodSpec&) = default;

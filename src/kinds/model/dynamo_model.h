@@ -13,6 +13,7 @@
 #include "kinds/model/canary.h"
 #include "kinds/model/placement.h"
 #include "kinds/model/source.h"
+#include "kinds/model/weights_status.h"
 #include "kinds/names.h"
 #include "kube/condition.h"
 #include "kube/metadata.h"
@@ -58,11 +59,12 @@ struct DynamoModelSpec {
     field("modelName", &DynamoModelSpec::model_name, kube::kRequired,
           "The name clients use, loaded on the workers as it is; for example my-org/my-adapter.");
     field("modelType", &DynamoModelSpec::model_type, kube::kOptional,
-          "What this model is. lora is loaded on the workers of the base model; base and adapter "
-          "are only tracked.",
+          "What this model is. lora is loaded on the workers of the base model. base gives its "
+          "weights to workloads that name it, and is otherwise only tracked, as adapter is.",
           {.default_json = "\"base\"", .immutable = kImmutableText});
     field("source", &DynamoModelSpec::source, kube::kOptional,
-          "Where to get a lora from; required when modelType is lora.");
+          "Where the files are. Required for a lora; for a base model, used once a workload "
+          "names it in dynamod.dev/weights.");
     field("placement", &DynamoModelSpec::placement, kube::kOptional,
           "On which workers a lora is loaded. Without it: on every worker.");
     field("canary", &DynamoModelSpec::canary, kube::kOptional,
@@ -132,6 +134,7 @@ struct DynamoModelStatus {
   std::int32_t replicas = 0;
   std::string last_handled_reconcile_at = {};
   std::optional<CanaryStatus> canary = {};
+  std::optional<WeightsStatus> weights = {};
 
   static constexpr void fields(auto&& field) {
     field("accepted", &DynamoModelStatus::accepted, kube::kOptional,
@@ -162,6 +165,9 @@ struct DynamoModelStatus {
           "pods disable each other.");
     field("totalEndpoints", &DynamoModelStatus::total_endpoints, kube::kRequired,
           "How many endpoints there are.");
+    field("weights", &DynamoModelStatus::weights, kube::kOptional,
+          "Of a base model that a workload names in dynamod.dev/weights: its pin, and the "
+          "progress of starting workers.");
   }
 
   friend bool operator==(const DynamoModelStatus&, const DynamoModelStatus&) = default;

@@ -48,11 +48,14 @@ struct ModelSource {
   std::optional<SourceVerify> verify = {};
   std::string interval = {};
   std::vector<std::string> within = {};
+  std::vector<std::string> include = {};
 
   static constexpr void fields(auto&& field) {
     field("digest", &ModelSource::digest, kube::kOptional,
           "The only content that may be loaded: the DIGEST that dynamod check prints. Needs the "
           "agent.");
+    field("include", &ModelSource::include, kube::kOptional,
+          "Of a base model: patterns of further files, such as \"*.md\" or \"1_Pooling/*\".");
     field("interval", &ModelSource::interval, kube::kOptional,
           "How often a moving source is resolved again, such as 10m; at least 5s. New content is "
           "rolled out. Needs the agent.",
@@ -74,7 +77,8 @@ struct ModelSource {
 
   // Credentials and the interval are not content.
   [[nodiscard]] bool has_content_of(const ModelSource& other) const {
-    return uri == other.uri && digest == other.digest && verify == other.verify;
+    return uri == other.uri && digest == other.digest && verify == other.verify &&
+           include == other.include;
   }
 
   friend bool operator==(const ModelSource&, const ModelSource&) = default;

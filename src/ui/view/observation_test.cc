@@ -121,7 +121,7 @@ TEST(DescribeCondition, HasWordsForEveryEndpointReason) {
     EXPECT_FALSE(describe_condition(condition("Ready", kFalse, word)).summary.contains(word));
   }
   const ConditionText text = describe_condition(condition("CanaryReady", kFalse, "SourceNotFound"));
-  EXPECT_EQ(text.summary, "The canary gets no requests: there is no adapter at the source.");
+  EXPECT_EQ(text.summary, "The canary gets no requests: there is nothing at the source.");
   EXPECT_FALSE(text.is_ok);
   EXPECT_FALSE(describe_condition(condition("Stalled", kTrue, "NameConflict")).is_ok);
 }

@@ -1,0 +1,84 @@
+// status.weights of a base DynamoModel that a workload names: its pin, and its starting workers.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "kube/fields.h"
+
+namespace dynamod::kinds {
+
+inline constexpr std::size_t kWeightsWorkersMax = 32;
+
+struct WeightsWorker {
+  std::string pod_name = {};
+  std::string reason = {};  // a word of weights::Reason
+  std::string message = {};
+  std::int64_t done_bytes = 0;
+  std::int64_t source_bytes = 0;
+  std::int64_t peer_bytes = 0;
+
+  static constexpr void fields(auto&& field) {
+    field("doneBytes", &WeightsWorker::done_bytes, kube::kOptional,
+          "How much of the model is on the worker's volume.");
+    field("message", &WeightsWorker::message, kube::kOptional,
+          "What it waits for, or the cause of its failure.");
+    field("peerBytes", &WeightsWorker::peer_bytes, kube::kOptional,
+          "How much its agent has copied from other workers.");
+    field("podName", &WeightsWorker::pod_name, kube::kRequired, "The worker's pod.");
+    field("reason", &WeightsWorker::reason, kube::kRequired,
+          "Its step or its failure, in one word.");
+    field("sourceBytes", &WeightsWorker::source_bytes, kube::kOptional,
+          "How much its agent has read from the source.");
+  }
+
+  friend bool operator==(const WeightsWorker&, const WeightsWorker&) = default;
+};
+
+struct WeightsStatus {
+  std::string source_hash = {};
+  std::string revision = {};
+  std::string digest = {};
+  std::int32_t files = 0;
+  std::int64_t size_bytes = 0;
+  std::int32_t code_files = 0;
+  std::string reason = {};  // a word of weights::Reason
+  std::string message = {};
+  std::int32_t ready_workers = 0;
+  std::int32_t total_workers = 0;
+  std::vector<WeightsWorker> workers = {};
+
+  [[nodiscard]] bool is_pinned() const { return !revision.empty(); }
+
+  static constexpr void fields(auto&& field) {
+    field("codeFiles", &WeightsStatus::code_files, kube::kOptional,
+          "How many of the files are Python code. An engine gets them only if its workload names "
+          "the digest, or the source policy's signers have signed them.");
+    field("digest", &WeightsStatus::digest, kube::kOptional,
+          "The content that every worker starts from. It is set when each file's SHA-256 is "
+          "known, at the latest before the first engine starts.");
+    field("files", &WeightsStatus::files, kube::kOptional, "How many files the model has.");
+    field("message", &WeightsStatus::message, kube::kOptional, "The details of the reason.");
+    field("readyWorkers", &WeightsStatus::ready_workers, kube::kOptional,
+          "How many pods have verified all files.");
+    field("reason", &WeightsStatus::reason, kube::kOptional,
+          "Verified if all pods have the files; else the first failure, or the step under way. "
+          "Absent while no pod names the model.");
+    field("revision", &WeightsStatus::revision, kube::kOptional,
+          "The pinned revision: the hub's commit, the manifest's digest, or a hash of the "
+          "source's file list.");
+    field("sizeBytes", &WeightsStatus::size_bytes, kube::kOptional, "The size of all files.");
+    field("sourceHash", &WeightsStatus::source_hash, kube::kOptional,
+          "A hash of the fields of the spec that were pinned.");
+    field("totalWorkers", &WeightsStatus::total_workers, kube::kOptional,
+          "How many pods name the model.");
+    field("workers", &WeightsStatus::workers, kube::kOptional,
+          "Up to 32 of the pods that lack files, those with a failure first.");
+  }
+
+  friend bool operator==(const WeightsStatus&, const WeightsStatus&) = default;
+};
+
+}  // namespace dynamod::kinds

@@ -1,0 +1,153 @@
+// The one call between the operator and an agent about a base model. Pure; both sides use it.
+//
+//   POST /v1/weights   the body is an Order, and the answer a Report
+//
+// An order states all that is wanted, so it can be repeated, and either side can restart.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/result.h"
+#include "protocol/lora/source_terms.h"
+
+namespace dynamod::weights {
+
+inline constexpr std::string_view kOrdersPath = "/v1/weights";
+// An order has up to 100 kB of terms, and an origin and perhaps a peer for each file.
+inline constexpr std::size_t kMessageBytesMax = std::size_t{512} << 10;
+
+// The limits of a base model.
+inline constexpr std::size_t kFilesMax = 2000;
+inline constexpr std::uint64_t kFileBytesMax = 200'000'000'000;
+inline constexpr std::uint64_t kModelBytesMax = 2'000'000'000'000;
+inline constexpr std::size_t kIncludesMax = 32;
+inline constexpr std::size_t kFileNameBytesMax = 240;
+
+// Where one worker stands with one base model. The words are an API.
+enum class Reason : std::uint8_t {
+  kVerified,        // the files are in the pod's hub cache
+  kWorkerStarting,  // its agent has not answered yet
+  kResolving,       // it lists the source, or waits for the pin
+  kDownloading,
+  kVerifying,  // it reads files that it has found on its volume, or waits for the digest's pin
+  // Failures, which an agent reports:
+  kSourceNotFound,
+  kSourceDenied,
+  kSourceUnavailable,
+  kSourceChanged,
+  kDownloadFailed,  // a file is damaged, or no data arrives
+  kDigestMismatch,
+  kSignatureInvalid,
+  kInvalidModel,
+  kNoSpace,
+  kVolumeFailed,
+  // Failures, which the operator finds:
+  kUnreachable,
+  kAgentDenied,
+  kAgentRequired,
+  kWeightsNotFound,  // the pod names no base DynamoModel with a source
+  kWeightsMismatch,  // its engine asks for a model or a revision that its hub cache would lack
+  kPinConflict,      // the spec or running workers differ from the pin
+};
+
+[[nodiscard]] std::span<const std::string_view> all_reason_words();
+[[nodiscard]] std::string_view to_string(Reason reason);
+[[nodiscard]] std::optional<Reason> parse_reason(std::string_view word);
+
+[[nodiscard]] constexpr bool is_failure(Reason reason) {
+  return reason >= Reason::kSourceNotFound;
+}
+
+// Identifies the content of a base model.
+struct Pin {
+  std::string revision = {};
+  std::string digest = {};  // "sha256:<hex>"; "" until every file's SHA-256 is known
+  std::uint64_t files = 0;
+  std::uint64_t size_bytes = 0;
+
+  friend bool operator==(const Pin&, const Pin&) = default;
+};
+
+// The origin of a file is one of these, or an index into Origins::peers.
+inline constexpr int kNoOrigin = -1;
+inline constexpr int kFromSource = -2;
+
+// Files are numbered in the order of their names.
+struct Origins {
+  std::vector<std::string> peers = {};  // "http://10.0.1.5:9090"
+  std::vector<int> files = {};          // empty until the worker has reported its files
+
+  friend bool operator==(const Origins&, const Origins&) = default;
+};
+
+struct Order {
+  std::string name = {};  // of the DynamoModel
+  // Why the worker gets no weights. If it is set, no other member but the name is.
+  std::string refusal = {};
+  std::string uid = {};
+  std::string model_name = {};
+  std::string uri = {};
+  std::vector<std::string> include = {};
+  lora::SourceTerms terms = {};
+  // Before the object is pinned, the worker only resolves the source: at this revision, if any.
+  Pin pin = {};
+  bool is_pinned = false;
+  bool is_served = false;                 // it is the engine's model, and no draft model
+  bool allows_code = false;               // the source policy requires signers
+  std::string retry = {};                 // a new value ends the pause after a failure
+  std::vector<std::string> holders = {};  // a few peers that have all files
+  Origins origins = {};
+
+  friend bool operator==(const Order&, const Order&) = default;
+};
+
+// A letter of Report::files.
+inline constexpr char kFileMissing = '.';
+inline constexpr char kFileClaimed = 'r';  // it is to be read from the source, or from the volume
+inline constexpr char kFileCopying = 'c';
+inline constexpr char kFileVerified = 'v';
+
+// A peer from which a file could not be copied lately.
+struct BadPeer {
+  static constexpr int kAllFiles = -1;
+
+  std::string address;
+  int file = kAllFiles;
+
+  friend bool operator==(const BadPeer&, const BadPeer&) = default;
+};
+
+struct Report {
+  Reason reason = Reason::kResolving;
+  std::string message = {};
+  std::string uid = {};          // of the order under which `found` and `files` were read
+  Pin found = {};                // empty until the worker knows the files
+  std::string held = {};         // the digest of the files in its hub cache; "" without any
+  std::string files = {};        // a letter for each file, while peers can get the verified ones
+  std::uint64_t code_files = 0;  // Python files among them
+  bool can_read = false;         // it can take files from the source now
+  bool can_copy = false;         // it has a token for peers
+  std::vector<BadPeer> bad_peers = {};
+  std::uint64_t done_bytes = 0;
+  std::uint64_t source_bytes = 0;
+  std::uint64_t peer_bytes = 0;
+
+  friend bool operator==(const Report&, const Report&) = default;
+};
+
+// Errors are kBadRequest. Unknown members are ignored.
+[[nodiscard]] std::string encode_order(const Order& order);
+[[nodiscard]] Result<Order> parse_order(std::string_view text);
+[[nodiscard]] std::string encode_report(const Report& report);
+[[nodiscard]] Result<Report> parse_report(std::string_view text);
+
+// Whether a revision and a digest can go into a status, an annotation and a path.
+[[nodiscard]] bool is_valid(const Pin& pin);
+
+}  // namespace dynamod::weights

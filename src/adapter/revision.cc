@@ -46,6 +46,21 @@ bool is_commit(std::string_view revision) {
          revision.find_first_not_of("0123456789abcdef") == std::string_view::npos;
 }
 
+std::string fingerprint_of(const lora::SourceUri& uri, const Snapshot& snapshot) {
+  const std::string path = uri.path.substr(0, uri.path.find_last_not_of('/') + 1);
+  std::string text = fmt::format("{}://{}/{}\n", to_string(uri.scheme), uri.authority, path);
+  // A SHA-256 is the content's own name, however it is asked for. An ETag or a date tells only
+  // versions of one address apart, and the query or the user may say which content is there.
+  const bool has_digests = std::ranges::none_of(
+      snapshot.files, [](const SourceFile& file) { return file.sha256.empty(); });
+  if (!has_digests) text += fmt::format("{}\t{}\n", uri.user_info, uri.query);
+  for (const SourceFile& file : snapshot.files) {
+    text += fmt::format("{}\t{}\t{}\t{}{}\n", file.name, file.size, file.version, file.sha256,
+                        file.changed_at);
+  }
+  return sha256_hex(text);
+}
+
 std::string fingerprint_of_pin(std::string_view uri, const Pin& pin) {
   return sha256_hex(
       fmt::format("pin {} {} {}", sha256_hex(uri), sha256_hex(pin.owner), pin.revision));

@@ -36,6 +36,9 @@ struct Pin {
 // Whether the hub can be asked for exactly this revision.
 [[nodiscard]] bool is_commit(std::string_view revision);
 
+// The same for the same content of the same place; no secret of the URI can be read from it.
+[[nodiscard]] std::string fingerprint_of(const lora::SourceUri& uri, const Snapshot& snapshot);
+
 // The cache's fingerprint for a pinned fetch. No secret of the URI can be read from it.
 [[nodiscard]] std::string fingerprint_of_pin(std::string_view uri, const Pin& pin);
 

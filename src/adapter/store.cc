@@ -14,7 +14,9 @@
 #include "adapter/signature/fetch_signature.h"
 #include "adapter/verify/inspect.h"
 #include "adapter/verify/integrity.h"
+#include "adapter/weights/model_listing.h"
 #include "base/notifier.h"
+#include "base/tasks/task_scope.h"
 #include "base/text/hash.h"
 #include "base/with_timeout.h"
 
@@ -26,6 +28,7 @@ constexpr Duration kOtherAgentPeriod = std::chrono::seconds(1);
 // Of remembered signatures, each counted as at least the second number: 16,000 ordinary ones.
 constexpr std::uint64_t kSignaturesBytesMax = std::uint64_t{32} << 20;
 constexpr std::uint64_t kSignatureEntryBytes = 2048;
+constexpr std::size_t kFilesAtOnce = 4;
 constexpr unsigned kLookTries = 4;
 constexpr Duration kLookPause = std::chrono::seconds(1);
 constexpr Duration kLookLimit = std::chrono::minutes(2);  // of one try: a prefix may be long
@@ -38,21 +41,6 @@ bool names_its_content(const SourceFile& file) {
 bool names_its_content(const Snapshot& snapshot) {
   return std::ranges::all_of(snapshot.files,
                              [](const SourceFile& file) { return names_its_content(file); });
-}
-
-// The same for the same content of the same place; no secret of the URI can be read from it.
-std::string fingerprint_of(const lora::SourceUri& uri, const Snapshot& snapshot) {
-  const std::string path = uri.path.substr(0, uri.path.find_last_not_of('/') + 1);
-  std::string text = fmt::format("{}://{}/{}\n", to_string(uri.scheme), uri.authority, path);
-  // A SHA-256 is the content's own name, however it is asked for. An ETag or a date tells only
-  // versions of one address apart, and the query or the user may say which content is there.
-  const bool has_digests = std::ranges::none_of(
-      snapshot.files, [](const SourceFile& file) { return file.sha256.empty(); });
-  if (!has_digests) text += fmt::format("{}\t{}\n", uri.user_info, uri.query);
-  for (const SourceFile& file : snapshot.files) {
-    text += fmt::format("{}\t{}\t{}\t{}{}\n", file.name, file.size, file.version, file.sha256, file.changed_at);
-  }
-  return sha256_hex(text);
 }
 
 std::string weights_sha256(const CachedAdapter& adapter) {
@@ -96,6 +84,7 @@ Result<std::uint64_t> size_of(const Snapshot& snapshot) {
 struct Store::Arrival {
   std::vector<FileDigest> on_disk;
   std::vector<SmallFile> in_memory;
+  std::uint64_t memory_left = kSmallFilesBytesMax;
 };
 
 // From another loop.
@@ -165,6 +154,13 @@ Store::Store(Services services, Sources sources, StoreOptions options)
       pool_(services_.clock, std::move(sources), options_.pool),
       cache_(options_.cache),
       tasks_(services_.executor) {}
+
+Result<> Store::open() {
+  const std::scoped_lock lock(opening_);
+  if (!is_open_) CHECK_OK(cache_.open());
+  is_open_ = true;
+  return {};
+}
 
 Task<> Store::stop() {
   co_await tasks_.stop();
@@ -260,7 +256,8 @@ Async<> Store::mark_private() {
 Async<std::vector<Candidate>> Store::expand(std::string pattern) {
   if (!pattern.ends_with("/*")) co_return std::vector<Candidate>{{std::move(pattern)}};
   CO_TRY(Job job, co_await admit(std::move(pattern), lora::SourceTerms()));
-  co_return co_await ask(&Source::look_below, std::move(job));
+  auto question = [&job] { return job.source().look_below(job.parsed); };
+  co_return co_await ask<std::vector<Candidate>>(std::move(question));
 }
 
 Async<Fetched> Store::fetch_candidate(Candidate candidate, std::shared_ptr<Watch> watch) {
@@ -368,10 +365,10 @@ Result<Store::FlightPtr> Store::join_flight(const Job& job, Snapshot snapshot) {
 }
 
 template <class T>
-Async<T> Store::ask(Async<T> (Source::*question)(lora::SourceUri), Job job) {
+Async<T> Store::ask(std::function<Async<T>()> question) {
   Duration pause = kLookPause;
   for (unsigned tries = 1;; ++tries) {
-    auto looking = (job.source().*question)(job.parsed);
+    auto looking = question();
     Result<T> seen =
         co_await with_timeout(services_.clock, kLookLimit, "the source", std::move(looking));
     if (seen || !is_worth_a_try(seen.error()) || tries == kLookTries) co_return seen;
@@ -388,8 +385,13 @@ Async<Snapshot> Store::look(Job job) {
   if (is_local) {  // first, because the source's errors would show what the cache has
     CO_CHECK(co_await check_outside_cache(paths));
   }
-  CO_TRY(Snapshot snapshot, co_await ask(&Source::look, std::move(job)));
-  CO_CHECK(size_of(snapshot));
+  const bool is_adapter = options_.kind == ContentKind::kAdapter;
+  auto question = [&] {
+    return is_adapter ? job.source().look(job.parsed)
+                      : list_model(remote_of(job), job.include, &services_.offload);
+  };
+  CO_TRY(Snapshot snapshot, co_await ask<Snapshot>(std::move(question)));
+  if (is_adapter) CO_CHECK(size_of(snapshot));
   if (!is_local) co_return snapshot;
   for (const SourceFile& file : snapshot.files) paths.push_back(file.locator);
   CO_CHECK(co_await check_outside_cache(std::move(paths)));
@@ -404,6 +406,9 @@ Async<> Store::check_outside_cache(std::vector<std::string> paths) {
 
 // Credentials may be allowed to list files and not to read them.
 Async<> Store::check_readable(Job job, Snapshot snapshot) {
+  // Of a base model's many files, one of the weights stands for all.
+  if (options_.kind == ContentKind::kBaseModel)
+    snapshot.files = {std::ranges::max(snapshot.files, {}, &SourceFile::size)};
   for (const SourceFile& file : snapshot.files) {
     if (file.size == 0) continue;
     RemoteFile remote = remote_of(job);
@@ -492,25 +497,13 @@ Async<Fetched> Store::fetch_snapshot(FlightPtr flight) {
 }
 
 Async<Fetched> Store::fetch_into(FlightPtr flight, std::shared_ptr<Partial> partial) {
-  const DownloadServices services{services_.offload, *flight->streams, downloads_};
-  Source& source = flight->job.source();  // the flight keeps it alive
+  const std::vector<SourceFile>& files = flight->snapshot.files;
+  // A released peer has room for few streams, and is known by its lack of ranges.
+  const bool has_ranges = std::ranges::count(files, SourceFile::Ranges::kNo, &SourceFile::ranges) == 0;
   Arrival arrival;
-  std::uint64_t memory_left = kSmallFilesBytesMax;
-  for (const SourceFile& file : flight->snapshot.files) {
-    RemoteFile remote{source, services_.clock, services_.rng, flight->job.parsed,
-                      file,   flight->progress};
-    if (file.size <= std::min(memory_left, options_.download.part_bytes)) {
-      memory_left -= file.size;
-      auto small = co_await download_small(std::move(remote));
-      if (!small) co_return co_await give_up(std::move(partial), std::move(small).error());
-      arrival.in_memory.push_back(*std::move(small));
-    } else {
-      auto digest = co_await download(services, std::move(remote), partial->file(file.name),
-                                      options_.download);
-      if (!digest) co_return co_await give_up(std::move(partial), std::move(digest).error());
-      arrival.on_disk.push_back({file.name, file.size, *std::move(digest)});
-    }
-  }
+  auto fetch = [&](std::size_t i) { return fetch_file(flight, partial, i, &arrival); };
+  Result<> arrived = co_await for_each_index(files.size(), has_ranges ? kFilesAtOnce : 1, std::move(fetch));
+  if (!arrived) co_return co_await give_up(std::move(partial), std::move(arrived).error());
   auto job = [this, flight, partial = std::move(partial), arrival = std::move(arrival)] mutable {
     // The job closes what is gone then, which costs more than a moment.
     const auto ours = std::move(partial);
@@ -519,6 +512,23 @@ Async<Fetched> Store::fetch_into(FlightPtr flight, std::shared_ptr<Partial> part
     return fetched;
   };
   co_return co_await offload(services_.offload, std::move(job));
+}
+
+Async<> Store::fetch_file(FlightPtr flight, std::shared_ptr<Partial> partial, std::size_t index,
+                          Arrival* arrival) {
+  const SourceFile& file = flight->snapshot.files[index];
+  RemoteFile remote{flight->job.source(), services_.clock, services_.rng, flight->job.parsed, file, flight->progress};
+  if (file.size <= std::min(arrival->memory_left, options_.download.part_bytes)) {
+    arrival->memory_left -= file.size;
+    CO_TRY(SmallFile small, co_await download_small(std::move(remote)));
+    arrival->in_memory.push_back(std::move(small));
+  } else {
+    const DownloadServices services{services_.offload, *flight->streams, downloads_};
+    CO_TRY(std::string sha256,
+           co_await download(services, std::move(remote), partial->file(file.name), options_.download));
+    arrival->on_disk.push_back({file.name, file.size, std::move(sha256)});
+  }
+  co_return Result<>();
 }
 
 // What has come is used when the same is fetched again, unless it is wrong or was too much.

@@ -1,4 +1,5 @@
-// Adapters by URI: looked at, fetched once however many ask, verified, and kept in the cache.
+// Adapters or base models by URI: looked at, fetched once however many ask, verified, and kept in
+// the cache.
 //
 // A store makes its loop wait for the disk (`adapter/download/download.h`). Whoever has to answer
 // others in the meantime gives it a loop and a thread of its own, and calls fetch() from his.
@@ -8,6 +9,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <mutex>
 #include <set>
 #include <string>
 
@@ -20,6 +22,7 @@
 #include "adapter/secrets/source_pool.h"
 #include "adapter/signature/signature_file.h"
 #include "adapter/verify/inspector.h"
+#include "adapter/weights/model_transfer.h"
 #include "base/broadcast.h"
 #include "base/lru_map.h"
 
@@ -31,6 +34,8 @@ struct StoreOptions {
   Expected expected = {};
   SourcePoolOptions pool = {};
   PeerOptions peers = {};
+  // A cache holds one kind, because released agents that share it read only adapters.
+  ContentKind kind = ContentKind::kAdapter;
 };
 
 // Where a caller of fetch() sees how far it is, once something is being fetched.
@@ -53,6 +58,29 @@ struct Resolved {
   std::set<std::string> targets = {};  // as in AdapterReport
 };
 
+// A base model. The other members are those of weights::Order.
+struct ModelRequest {
+  std::string uri;
+  std::string owner;
+  lora::SourceTerms terms = {};
+  std::vector<std::string> include = {};
+  weights::Pin pin = {};
+  std::vector<std::string> holders = {};
+  // Content of this source and revision that the caller has verified, and holds.
+  std::optional<CachedAdapter> verified = {};
+};
+
+struct ResolvedModel {
+  weights::Pin pin = {};
+  std::optional<Problem> problem = {};  // DigestMismatch or SignatureInvalid
+};
+
+struct FetchedModel {
+  // Held in the cache. The caller compares its digest with the pin's, which may have been set since.
+  CachedAdapter content = {};
+  std::optional<Problem> problem = {};  // as above; there is no content then
+};
+
 // Whether the content fails its terms. Such a problem is the first one.
 [[nodiscard]] bool breaks_integrity(const std::vector<Problem>& problems);
 
@@ -71,8 +99,8 @@ class Store {
 
   Store(Services services, Sources sources, StoreOptions options);
 
-  // Blocking; before the first fetch().
-  [[nodiscard]] Result<> open() { return cache_.open(); }
+  // Blocking; before the first fetch(). After it has succeeded, further calls do nothing.
+  [[nodiscard]] Result<> open();
 
   // Ends what is being fetched; it goes on from there next time.
   Task<> stop();
@@ -112,6 +140,19 @@ class Store {
   [[nodiscard]] Async<std::vector<Candidate>> expand(std::string pattern);
   [[nodiscard]] Async<Fetched> fetch_candidate(Candidate candidate, std::shared_ptr<Watch> watch);
 
+  // Base models, on the store's own loop. Errors: those of a Source; kGone if the source lacks the
+  // pin's revision; kTooLarge if the model does not fit; kInternal for other faults of the volume.
+  //
+  // Lists the source, at the pin's revision if it has one.
+  [[nodiscard]] Async<ResolvedModel> resolve_model(ModelRequest request);
+  // Gets the pinned files, from where `transfer` is directed, and offers them to peers while it
+  // lives. Files that are on the volume are read and verified. As in fetch(), this cache and the
+  // holders stand in for a source that is down, but not for one that refuses.
+  [[nodiscard]] Async<FetchedModel> fetch_model(ModelRequest request,
+                                                std::shared_ptr<ModelTransfer> transfer);
+
+  [[nodiscard]] ContentKind kind() const { return options_.kind; }
+
   // Blocking: for Offload jobs.
   [[nodiscard]] Cache& cache() { return cache_; }
 
@@ -132,6 +173,7 @@ class Store {
     lora::SourceTerms terms;
     std::shared_ptr<SourceSet> set;
     std::string owner = {};  // as in Pin
+    std::vector<std::string> include = {};  // of a base model
 
     [[nodiscard]] Source& source() const { return *set->sources.at(parsed.scheme); }
 
@@ -170,7 +212,7 @@ class Store {
   Async<Fetched> fetch_here(Candidate candidate, Pin pin, std::shared_ptr<Watch> watch);
   Async<Resolved> resolve_here(std::string uri, Pin pin);
   template <class T>
-  Async<T> ask(Async<T> (Source::*question)(lora::SourceUri), Job job);
+  Async<T> ask(std::function<Async<T>()> question);
   Async<Snapshot> look(Job job);
   Async<> check_outside_cache(std::vector<std::string> paths);
   Async<> check_readable(Job job, Snapshot snapshot);
@@ -199,9 +241,22 @@ class Store {
   Async<Fetched> copy_from(Job job, std::shared_ptr<PeerSource> peer, std::shared_ptr<Watch> watch);
   Async<FileOffer> offer_here(FileQuery query);
 
+  // weights/store_models.cc
+  struct ModelJob;
+  using ModelJobPtr = std::shared_ptr<ModelJob>;
+  Async<ModelJobPtr> admit_model(ModelRequest request);
+  Async<> check_model_source(ModelJobPtr model, bool has_stand_in);
+  Async<std::optional<CachedAdapter>> take_model(ModelJobPtr model, std::string digest);
+  Async<std::optional<CachedAdapter>> find_model(ModelJobPtr model);
+  Task<> ask_holders(ModelJobPtr model);
+  Async<std::shared_ptr<Source>> open_peer(std::string address, FileQuery query);
+  Async<CachedAdapter> transfer_model(ModelJobPtr model);
+  Async<CachedAdapter> publish_model(ModelJobPtr model, std::vector<FileDigest> files);
+
   Async<> fly(FlightPtr flight);
   Async<Fetched> fetch_snapshot(FlightPtr flight);
   Async<Fetched> fetch_into(FlightPtr flight, std::shared_ptr<Partial> partial);
+  Async<> fetch_file(FlightPtr flight, std::shared_ptr<Partial> partial, std::size_t index, Arrival* arrival);
   Async<Fetched> give_up(std::shared_ptr<Partial> partial, Error error);
   Result<Fetched> publish(Flight& flight, const Partial& partial, Arrival arrival);
   Async<Fetched> inspect(CachedAdapter adapter);
@@ -219,6 +274,9 @@ class Store {
   std::uint64_t signature_bytes_ = 0;
   base::LruMap<std::string, SteadyTime> outages_{kSourceSetsMax};  // when each server failed
   std::set<const Reading*> readings_;
+  std::map<std::string, std::weak_ptr<ModelTransfer>> transfers_;  // by owner
+  std::mutex opening_;  // guards is_open_
+  bool is_open_ = false;
   bool is_cache_marked_ = false;
   std::size_t downloads_ = 0;  // of files, which share the streams
   TaskGroup tasks_;

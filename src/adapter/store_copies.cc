@@ -42,13 +42,6 @@ std::string bounds_of(lora::SourceScheme scheme, const SourceSet& set) {
   return text.empty() ? "" : sha256_hex(text);
 }
 
-SourceState state_after(const Error& error) {
-  if (is_worth_a_try(error)) return SourceState::kOutage;
-  const bool has_nothing =
-      error.kind == Error::Kind::kNotFound || error.kind == Error::Kind::kInvalid;
-  return has_nothing ? SourceState::kHasNothing : SourceState::kRefuses;
-}
-
 // A revision identifies this agent's own content, whatever the hint says.
 std::optional<ContentRead> find_own(const ModelRecord& record, ContentRead like) {
   if (!like.revision.empty()) like.digest.clear();
@@ -205,6 +198,12 @@ Async<Fetched> Store::copy_from(Job job, std::shared_ptr<PeerSource> peer,
 
 Async<FileOffer> Store::offer_here(FileQuery query) {
   CO_CHECK(co_await pool_.acquire(query.uri, lora::SourceTerms()));  // this agent's allow-list
+  if (options_.kind == ContentKind::kBaseModel) {
+    const auto found = transfers_.find(query.uid);
+    const auto transfer = found == transfers_.end() ? nullptr : found->second.lock();
+    if (auto offer = transfer ? transfer->offer(query) : std::nullopt) co_return *std::move(offer);
+    co_return fail(Error::Kind::kNotFound, "this agent has no such file");
+  }
   // Before the record is read: a download writes it, and then ends.
   std::optional<std::uint64_t> pending_bytes;
   const auto differs = [](const std::string& one, const std::string& other) {
@@ -224,7 +223,7 @@ Async<FileOffer> Store::offer_here(FileQuery query) {
     const auto read = find_read(load_record(cache_.root(), query.uid), query.like);
     const auto cached = read ? cache_.read(read->digest).value_or(std::nullopt) : std::nullopt;
     if (!cached) return std::nullopt;
-    return FileOffer{*read, cached->files};
+    return FileOffer{.read = *read, .files = cached->files, .has_ranges = true};
   };
   std::optional<FileOffer> offer = co_await offload(services_.offload, std::move(find));
   if (offer) co_return *std::move(offer);

@@ -1,6 +1,6 @@
 dynamod_layer(agent
   USES adapter agent/engine base http protocol/engines protocol/inference protocol/lora protocol/placement
-    protocol/telemetry protocol/worker
+    protocol/telemetry protocol/weights protocol/worker
   SOURCES
     carrier/answer.cc carrier/background_responses.cc carrier/carrier.cc carrier/engine_pages.cc carrier/faults.cc
     carrier/rules.cc carrier/stage_reporter.cc carrier/wait_record.cc mock_answers.cc
@@ -15,6 +15,7 @@ dynamod_layer(agent
     group/group_cache.cc group/group_engine.cc group/group_follower.cc group/group_leader.cc group/members.cc group/sync_api.cc
     progress/engine_checks.cc progress/engine_reporter.cc progress/judge.cc progress/progress_monitor.cc progress/watched_transport.cc
     queue/admission.cc queue/admission_window.cc
+    weights/hub_cache.cc weights/weights_keeper.cc weights/weights_server.cc
   TESTS adapter_record_test.cc agent_test.cc answers_test.cc engine_trouble_test.cc journal_test.cc mock_completions_test.cc
     base_config_test.cc slot_report_test.cc carrier/carrier_test.cc fetch/fetch_test.cc group/group_test.cc
     copies/copies_test.cc copies/lifecycle_test.cc demand/churn_test.cc demand/demand_test.cc demand/names_test.cc demand/placement_server_test.cc

@@ -14,7 +14,7 @@ namespace dynamod::adapter {
 
 namespace {
 
-constexpr std::size_t kAboutSizeMax = std::size_t{64} << 10;
+constexpr std::size_t kAboutSizeMax = std::size_t{1} << 20;  // a base model has 2,000 files
 constexpr mode_t kReadOnlyFile = 0444;
 constexpr std::size_t kBootSize = 64;
 
@@ -52,7 +52,7 @@ CachedAdapter decode_about(const json::value& value) {
 bool is_whole(const CachedAdapter& adapter) {
   return !adapter.files.empty() && std::ranges::all_of(adapter.files, [&](const FileDigest& file) {
     struct stat status{};
-    const std::string path = adapter.folder + "/" + file.name;
+    const std::string path = adapter.folder + "/" + stored_name(file.name);
     return ::stat(path.c_str(), &status) == 0 &&
            static_cast<std::uint64_t>(status.st_size) == file.size;
   });
@@ -67,7 +67,7 @@ WallTime changed_at(const std::string& path) {
 
 Result<> make_read_only(const std::string& folder, const std::vector<FileDigest>& files) {
   for (const FileDigest& file : files) {
-    const std::string path = folder + "/" + file.name;
+    const std::string path = folder + "/" + stored_name(file.name);
     // In a shared cache, another user may have begun the download.
     if (::chmod(path.c_str(), kReadOnlyFile) != 0 && errno != EPERM)
       return disk_error("write", path, errno);
@@ -79,8 +79,13 @@ Result<> make_read_only(const std::string& folder, const std::vector<FileDigest>
 // has. An engine would read them, and no digest would cover them.
 Result<> remove_unlisted(const std::string& folder, const std::vector<FileDigest>& files) {
   TRY(const auto names, list_folder(folder));
+  std::set<std::string> listed;
+  for (const FileDigest& file : files) {
+    const std::string path = stored_name(file.name);
+    listed.insert(path.substr(0, path.find('/')));
+  }
   for (const std::string& name : names) {
-    if (std::ranges::count(files, name, &FileDigest::name) > 0) continue;
+    if (listed.contains(name)) continue;
     CHECK_OK(remove_tree(folder + "/" + name));
   }
   return {};
@@ -152,6 +157,12 @@ Result<> Cache::keep_alive() {
 }
 
 Result<std::optional<CachedAdapter>> Cache::read(const std::string& digest) const {
+  TRY(auto adapter, read_about(digest));
+  if (adapter && !is_whole(*adapter)) adapter.reset();
+  return adapter;
+}
+
+Result<std::optional<CachedAdapter>> Cache::read_about(const std::string& digest) const {
   const std::string path = place("about", digest + ".json");
   const auto text = read_small(path, kAboutSizeMax);
   if (!text && text.error().kind == Error::Kind::kNotFound) return std::nullopt;
@@ -162,8 +173,31 @@ Result<std::optional<CachedAdapter>> Cache::read(const std::string& digest) cons
   adapter.digest = digest;
   adapter.folder = place("adapters", digest);
   adapter.used = changed_at(path);
-  if (!is_whole(adapter)) return std::nullopt;
   return adapter;
+}
+
+Result<std::optional<CachedAdapter>> Cache::take_unverified(const std::string& digest) {
+  TRY(const DiskFile guard, lock());
+  TRY(auto adapter, read_about(digest));
+  if (!adapter || content_digest(adapter->files) != digest) return std::nullopt;
+  CHECK_OK(hold(digest));
+  (void)touch(place("about", digest + ".json"));  // another user may own it
+  return adapter;
+}
+
+Result<> Cache::reopen(const CachedAdapter& damaged, const std::string& fingerprint) {
+  const std::string folder = place("partial", fingerprint);
+  TRY(const auto note, lock_partial(folder));
+  if (!note) return {};
+  TRY(const DiskFile guard, lock());
+  CHECK_OK(release(damaged.digest));
+  CHECK_OK(forget(damaged.digest));
+  CHECK_OK(guard.resize(0));  // the totals are counted again
+  CHECK_OK(remove_tree(folder));
+  const Result<> moved = rename_path(damaged.folder, folder);
+  if (!moved && moved.error().kind != Error::Kind::kNotFound) return moved;
+  CHECK_OK(note->resize(0));
+  return note->write(0, fmt::format("{} {}", damaged.bytes, options_.boot));
 }
 
 Result<std::optional<CachedAdapter>> Cache::take_locked(const std::string& digest) {
@@ -208,12 +242,16 @@ Result<> Cache::write_about(const CachedAdapter& adapter) const {
   return write_small(place("about", adapter.digest + ".json"), encode_about(adapter));
 }
 
-Result<std::optional<CachedAdapter>> Cache::find(const std::string& fingerprint) {
+Result<std::string> Cache::digest_for(const std::string& fingerprint) const {
   const auto digest = read_small(place("sources", fingerprint), kSha256Digits);
-  if (!digest && digest.error().kind == Error::Kind::kNotFound) return std::nullopt;
-  if (!digest) return std::unexpected(digest.error());
-  if (!is_digest(*digest)) return std::nullopt;
-  return take(*digest);
+  if (!digest && digest.error().kind != Error::Kind::kNotFound) return digest;
+  return digest && is_digest(*digest) ? *digest : "";
+}
+
+Result<std::optional<CachedAdapter>> Cache::find(const std::string& fingerprint) {
+  TRY(const std::string digest, digest_for(fingerprint));
+  if (digest.empty()) return std::nullopt;
+  return take(digest);
 }
 
 // find() takes a file that was cut short for none.

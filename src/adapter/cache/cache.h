@@ -62,7 +62,9 @@ class Partial {
   Partial(std::string folder, std::uint64_t bytes, DiskFile lock)
       : folder_(std::move(folder)), bytes_(bytes), lock_(std::move(lock)) {}
 
-  [[nodiscard]] std::string file(const std::string& name) const { return folder_ + "/" + name; }
+  [[nodiscard]] std::string file(const std::string& name) const {
+    return folder_ + "/" + stored_name(name);
+  }
 
   [[nodiscard]] const std::string& folder() const { return folder_; }
 
@@ -83,6 +85,9 @@ class Partial {
   DiskFile lock_;
 };
 
+// Blocking. The SHA-256 of a file's content, in hexadecimal.
+[[nodiscard]] Result<std::string> hash_file(const std::string& path);
+
 // Of what a lock's file says: numbers, and since which start of the machine.
 inline constexpr std::size_t kNoteSize = 128;
 
@@ -100,7 +105,15 @@ class Cache {
   [[nodiscard]] Result<> alias(const std::string& fingerprint, const std::string& digest) const;
   // The adapter with this content, now held by us.
   [[nodiscard]] Result<std::optional<CachedAdapter>> take(const std::string& digest);
-  // The same, without holding or verifying it.
+  // What is recorded of this content, which is now held by us. Its files may be damaged or gone:
+  // the caller verifies them.
+  [[nodiscard]] Result<std::optional<CachedAdapter>> take_unverified(const std::string& digest);
+  // The digest that find() would take; "" if there is none.
+  [[nodiscard]] Result<std::string> digest_for(const std::string& fingerprint) const;
+  // Makes damaged content a broken download of `fingerprint`, so that begin() keeps its intact
+  // files. Does nothing if another process is fetching that.
+  [[nodiscard]] Result<> reopen(const CachedAdapter& damaged, const std::string& fingerprint);
+  // As take(), without holding or verifying it.
   [[nodiscard]] Result<std::optional<CachedAdapter>> read(const std::string& digest) const;
   // Nothing when another process is fetching the same. Makes room for `bytes` first; kTooLarge when
   // there is none.
@@ -156,6 +169,7 @@ class Cache {
   [[nodiscard]] std::string place(std::string_view kind, std::string_view name) const;
   [[nodiscard]] Result<std::vector<std::string>> digests_in(std::string_view kind) const;
   [[nodiscard]] Result<DiskFile> lock() const;
+  [[nodiscard]] Result<std::optional<CachedAdapter>> read_about(const std::string& digest) const;
   Result<std::optional<CachedAdapter>> take_locked(const std::string& digest);
   Result<bool> prove(CachedAdapter& adapter);
   [[nodiscard]] Result<> write_about(const CachedAdapter& adapter) const;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <charconv>
 #include <chrono>
+#include <filesystem>
 #include <utility>
 
 #include <fmt/format.h>
@@ -20,7 +21,7 @@ namespace {
 constexpr Duration kHoldsLast = std::chrono::hours(24);
 // A broken download is worth resuming that long.
 constexpr Duration kPartialLasts = std::chrono::hours(24 * 7);
-constexpr std::size_t kHashStep = std::size_t{1} << 20;
+constexpr std::size_t kHashStep = std::size_t{256} << 10;
 constexpr const char* kLock = ".lock";
 
 // By the file system's own clock, which wrote the times that are compared.
@@ -51,12 +52,12 @@ std::uint64_t read_number(const std::string& path) {
 // Files grow to their full length at once, and are filled later.
 std::uint64_t bytes_on_disk(const std::string& folder) {
   constexpr std::uint64_t kBlock = 512;
-  const auto names = list_folder(folder);
   std::uint64_t bytes = 0;
-  for (const std::string& name : names.value_or(std::vector<std::string>())) {
+  std::error_code error;
+  for (std::filesystem::recursive_directory_iterator entry(folder, error), end;
+       !error && entry != end; entry.increment(error)) {
     struct stat status{};
-    const std::string path = folder + "/" + name;
-    if (::stat(path.c_str(), &status) == 0) {
+    if (::stat(entry->path().c_str(), &status) == 0) {
       bytes += static_cast<std::uint64_t>(status.st_blocks) * kBlock;
     }
   }
@@ -362,18 +363,22 @@ Result<Cache::Removed> Cache::clear() {
   return removed;
 }
 
+Result<std::string> hash_file(const std::string& path) {
+  TRY(const DiskFile file, DiskFile::open(path));
+  Sha256 hash;
+  std::string buffer(kHashStep, '\0');
+  for (std::uint64_t offset = 0;;) {
+    TRY(const std::size_t got, file.read_into(offset, buffer));
+    if (got == 0) return hash.hex();
+    hash.add({buffer.data(), got});
+    offset += got;
+  }
+}
+
 Result<std::string> Cache::verify(const CachedAdapter& adapter) const {
   for (const FileDigest& expected : adapter.files) {
-    TRY(const DiskFile file, DiskFile::open(adapter.folder + "/" + expected.name));
-    Sha256 hash;
-    std::uint64_t offset = 0;
-    for (;;) {
-      TRY(const std::string data, file.read(offset, kHashStep));
-      if (data.empty()) break;
-      hash.add(data);
-      offset += data.size();
-    }
-    if (hash.hex() != expected.sha256) {
+    TRY(const std::string sha256, hash_file(adapter.folder + "/" + stored_name(expected.name)));
+    if (sha256 != expected.sha256) {
       return fmt::format("{} is damaged: its content is not what was fetched", expected.name);
     }
   }

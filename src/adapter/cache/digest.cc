@@ -45,6 +45,14 @@ std::string Sha256::hex() {
   return to_hex({reinterpret_cast<const char*>(digest.data()), size});
 }
 
+bool is_code_file(std::string_view name) {
+  return name.ends_with(".py") || name.ends_with(".pyc") || name.ends_with(".so");
+}
+
+std::string stored_name(std::string_view name) {
+  return std::string(name) + (is_code_file(name) ? "%" : "");
+}
+
 std::string content_digest(std::vector<FileDigest> files) {
   std::ranges::sort(files, {}, &FileDigest::name);
   std::string lines;

@@ -39,6 +39,12 @@ struct FileDigest {
   friend bool operator==(const FileDigest&, const FileDigest&) = default;
 };
 
+// Whether Python could import a file of this name. Only base models have such files.
+[[nodiscard]] bool is_code_file(std::string_view name);
+// A file's name in the cache. Code is stored under a name that Python does not import, because a
+// config.json can name a module by its path.
+[[nodiscard]] std::string stored_name(std::string_view name);
+
 // What `LC_ALL=C; sha256sum * | sha256sum` prints in the adapter's folder.
 [[nodiscard]] std::string content_digest(std::vector<FileDigest> files);
 

@@ -145,6 +145,16 @@ Result<bool> DiskFile::is_in_place() const {
   return ours.st_dev == there.st_dev && ours.st_ino == there.st_ino;
 }
 
+DiskDirectory::DiskDirectory(std::string path)
+    : path_(std::move(path)), handle_(::open(path_.c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC)) {}
+
+Result<DiskFile> DiskDirectory::open(const std::string& name) const {
+  const std::string path = path_ + "/" + name;
+  UniqueFd file(::openat(handle_.get(), name.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK));
+  if (!file.valid()) return disk_error("read", path, errno);
+  return DiskFile::adopt(path, std::move(file));
+}
+
 Result<std::string> read_small(const std::string& path, std::size_t size_bytes_max) {
   constexpr std::uint64_t kLeast = 4096;  // files of /proc say 0
   TRY(const DiskFile file, DiskFile::open(path));

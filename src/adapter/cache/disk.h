@@ -56,6 +56,19 @@ class DiskFile {
   UniqueFd file_;
 };
 
+// A directory whose files can still be opened after it has been renamed.
+class DiskDirectory {
+ public:
+  // If it cannot be opened, neither can its files.
+  explicit DiskDirectory(std::string path);
+
+  [[nodiscard]] Result<DiskFile> open(const std::string& name) const;
+
+ private:
+  std::string path_;
+  UniqueFd handle_;
+};
+
 [[nodiscard]] Result<std::string> read_small(const std::string& path, std::size_t size_bytes_max);
 // In place of what was there: a reader may see a part of it.
 [[nodiscard]] Result<> write_whole(const std::string& path, std::string_view data);

@@ -3,7 +3,16 @@
 
 #include <utility>
 
+#include "adapter/sources/source.h"
+
 namespace dynamod::adapter {
+
+SourceState state_after(const Error& error) {
+  if (is_worth_a_try(error)) return SourceState::kOutage;
+  const bool has_nothing =
+      error.kind == Error::Kind::kNotFound || error.kind == Error::Kind::kInvalid;
+  return has_nothing ? SourceState::kHasNothing : SourceState::kRefuses;
+}
 
 std::optional<ContentRead> permitted_reads(ContentRead like, const CopyCase& facts) {
   switch (facts.state) {

@@ -16,6 +16,9 @@ enum class SourceState : std::uint8_t {
   kRefuses,     // any other error
 };
 
+// After this error of the source.
+[[nodiscard]] SourceState state_after(const Error& error);
+
 struct CopyCase {
   SourceState state = SourceState::kAnswers;
   bool is_pinned = false;  // by a revision or a digest

@@ -11,6 +11,7 @@
 #include <fmt/format.h>
 
 #include "base/count_guard.h"
+#include "base/text/number.h"
 
 namespace dynamod::adapter {
 
@@ -23,37 +24,52 @@ http::Response no_such_content() {
   return http::text_response(404, "this agent has not read that content for this model and URI");
 }
 
+Async<http::Response> refuse_query(Error error) {
+  co_return http::text_response(400, fmt::format("header {}: {}", kFileQueryHeader, error.message));
+}
+
+// Peers ask for one range with both ends. Nothing if the header has another form.
+std::optional<ByteRange> asked_range(std::string_view header, std::uint64_t size) {
+  constexpr std::string_view kUnit = "bytes=";
+  if (header.empty()) return ByteRange{0, size};
+  const std::size_t dash = header.find('-');
+  if (!header.starts_with(kUnit) || dash == std::string_view::npos) return std::nullopt;
+  const auto first = parse_number<std::uint64_t>(header.substr(kUnit.size(), dash - kUnit.size()));
+  const auto last = parse_number<std::uint64_t>(header.substr(dash + 1));
+  if (!first || !last || *first > *last || *last >= size) return std::nullopt;
+  return ByteRange{*first, *last + 1};
+}
+
 }  // namespace
 
 class FileServer::FileBody final : public http::Body {
  public:
-  FileBody(FileServer& server, std::string path, std::uint64_t size)
-      : server_(server), counted_(server.streams_), size_(size), path_(std::move(path)) {}
+  FileBody(FileServer& server, std::function<Result<DiskFile>()> open, ByteRange range)
+      : server_(server), counted_(server.streams_), left_(range), open_(std::move(open)) {}
 
   Async<std::optional<std::string>> next() override {
-    if (sent_ == size_) co_return std::nullopt;
-    auto read = [file = file_, path = path_, offset = sent_,
-                 bytes = std::min(kServedPieceBytes, size_ - sent_)] -> Result<std::string> {
+    if (left_.size() == 0) co_return std::nullopt;
+    auto read = [file = file_, open = open_, offset = left_.begin,
+                 bytes = std::min(kServedPieceBytes, left_.size())] -> Result<std::string> {
       if (!*file) {
-        TRY(*file, DiskFile::open(path));
+        TRY(*file, open());
       }
       return (*file)->read(offset, bytes);
     };
     CO_TRY(std::string piece, co_await offload(server_.services_.offload, std::move(read)));
     if (piece.empty()) co_return fail(Error::Kind::kUnavailable, "a cached file is too short");
-    sent_ += piece.size();
+    left_.begin += piece.size();
     server_.sent_metric_.add(static_cast<double>(piece.size()));
     co_return piece;
   }
 
-  [[nodiscard]] std::optional<std::uint64_t> size() const override { return size_ - sent_; }
+  [[nodiscard]] std::optional<std::uint64_t> size() const override { return left_.size(); }
 
  private:
   FileServer& server_;
   CountGuard<std::size_t> counted_;
-  std::uint64_t size_;
-  std::uint64_t sent_ = 0;
-  std::string path_;
+  ByteRange left_;
+  std::function<Result<DiskFile>()> open_;  // blocking
   std::shared_ptr<std::optional<DiskFile>> file_ = std::make_shared<std::optional<DiskFile>>();
 };
 
@@ -68,17 +84,16 @@ FileServer::FileServer(Services services, FindOffer find_offer, std::size_t stre
                                             "Bytes of cached files sent to other agents.")) {}
 
 Async<http::Response> FileServer::handle(http::Request request) {
-  if (request.method == "GET" && is_files_path(request.path())) return serve(std::move(request));
-  return services_.next.handle(std::move(request));
+  if (request.method != "GET" || !is_files_path(request.path()))
+    return services_.next.handle(std::move(request));
+  Result<FileQuery> query = parse_file_query(request.headers.get(kFileQueryHeader));
+  if (!query) return refuse_query(std::move(query).error());
+  if (query->kind != services_.store.kind()) return services_.next.handle(std::move(request));
+  return serve(std::move(request), *std::move(query));
 }
 
-Async<http::Response> FileServer::serve(http::Request request) {
-  Result<FileQuery> query = parse_file_query(request.headers.get(kFileQueryHeader));
-  if (!query) {
-    co_return http::text_response(
-        400, fmt::format("header {}: {}", kFileQueryHeader, query.error().message));
-  }
-  const Result<FileOffer> offer = co_await find_offer_(*std::move(query));
+Async<http::Response> FileServer::serve(http::Request request, FileQuery query) {
+  const Result<FileOffer> offer = co_await find_offer_(std::move(query));
   if (!offer) co_return no_such_content();
   if (request.path() == kFilesPath) {
     co_return http::json_response(offer->pending_bytes ? 202 : 200, encode_offer(*offer));
@@ -89,9 +104,20 @@ Async<http::Response> FileServer::serve(http::Request request) {
   if (streams_ >= streams_max_) {
     co_return http::text_response(429, fmt::format("{} files are being sent", streams_max_));
   }
-  std::string path = services_.store.cache().folder_of(offer->read.digest) + "/" + file->name;
-  co_return http::Response{.headers = {{"Content-Type", "application/octet-stream"}},
-                           .body = std::make_unique<FileBody>(*this, std::move(path), file->size)};
+  const std::optional<ByteRange> range = asked_range(request.headers.get("Range"), file->size);
+  if (!range) co_return http::text_response(416, "ask for one range within the file");
+  auto open = [directory = offer->directory, name = stored_name(file->name),
+               cached = services_.store.cache().folder_of(offer->read.digest)] {
+    return directory ? directory->open(name) : DiskFile::open(cached + "/" + name);
+  };
+  http::Response response{.headers = {{"Content-Type", "application/octet-stream"}}};
+  if (range->size() < file->size) {
+    response.status = 206;
+    response.headers.set("Content-Range",
+                         fmt::format("bytes {}-{}/{}", range->begin, range->end - 1, file->size));
+  }
+  response.body = std::make_unique<FileBody>(*this, std::move(open), *range);
+  co_return response;
 }
 
 }  // namespace dynamod::adapter

@@ -21,7 +21,7 @@ class FileServer final : public http::Handler {
     Store& store;
     Offload& offload;
     Metrics& metrics;
-    http::Handler& next;  // for all other paths
+    http::Handler& next;  // for all other paths, and queries for another kind of content
   };
 
   using FindOffer = std::function<Async<FileOffer>(FileQuery)>;
@@ -35,7 +35,7 @@ class FileServer final : public http::Handler {
  private:
   class FileBody;
 
-  Async<http::Response> serve(http::Request request);
+  Async<http::Response> serve(http::Request request, FileQuery query);
 
   Services services_;
   FindOffer find_offer_;

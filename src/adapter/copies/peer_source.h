@@ -1,10 +1,11 @@
 // Another agent's cache as a source, so that its files are written and verified as any download.
-// No error of it is worth a second try: the next peer or the store is better.
+// Only a busy peer is worth a second try: otherwise the next peer or the store is better.
 #pragma once
 
 #include <chrono>
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <string>
 
 #include "adapter/copies/peer_api.h"
@@ -19,6 +20,9 @@ namespace dynamod::adapter {
 // window.
 inline constexpr Duration kPeerWindow = std::chrono::seconds(3);
 inline constexpr std::uint64_t kPeerWindowBytes = std::uint64_t{1} << 20;
+// The same for a base model, for which a peer's disk and network are busy for minutes, and whose
+// source is the last resort.
+inline constexpr Duration kModelPeerWindow = std::chrono::seconds(20);
 // How long a peer's own download may stand still, which includes its listing and its checks.
 inline constexpr Duration kPeerPendingStillMax = std::chrono::seconds(10);
 // And how long it is awaited in all.
@@ -47,7 +51,10 @@ class PeerSource final : public Source {
   [[nodiscard]] const ContentRead& read() const { return query_.like; }
 
  private:
-  Async<http::Response> get(std::string path, std::uint64_t size_bytes_max);
+  struct Pace;
+  class PacedBody;
+
+  Async<http::Response> get(http::Request request, std::uint64_t size_bytes_max);
   Async<FileOffer> ask();
   Async<FileOffer> await_offer();
 
@@ -56,6 +63,7 @@ class PeerSource final : public Source {
   Url peer_;
   std::string token_;
   FileQuery query_;
+  std::shared_ptr<Pace> pace_;  // of all its bodies together
 };
 
 }  // namespace dynamod::adapter

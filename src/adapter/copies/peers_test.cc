@@ -105,7 +105,7 @@ class PeersTest : public ::testing::Test,
     if (peer.host == "pending") co_return http::json_response(202, R"({"pendingBytes":7})");
     const bool is_weights = request.path().ends_with(".safetensors");
     CO_TRY(http::Response response, co_await server_->handle(std::move(request)));
-    if (!is_weights || response.status != 200) co_return response;
+    if (!is_weights || response.status >= 300) co_return response;
     CO_TRY(std::string bytes, co_await http::read_all(std::move(response.body), SIZE_MAX));
     response.body = std::make_unique<FaultyWeights>(loop, peer.host, std::move(bytes));
     co_return response;

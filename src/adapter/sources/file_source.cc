@@ -81,6 +81,34 @@ Result<Snapshot> look_at(const ConfinedTree& tree, const std::string& folder) {
               fmt::format("file://{} has no {}: save the adapter again", folder, kWeightsFile));
 }
 
+// A link may lead to a directory above it, so the depth and the number of entries are limited.
+Result<Snapshot> walk_tree(const ConfinedTree& tree, const std::string& top) {
+  constexpr std::ptrdiff_t kTreeDepthMax = 3;
+  TRY(const struct stat found, tree.status(top));
+  if (!S_ISDIR(found.st_mode)) return refuse_packed_model("file://" + top);
+  Snapshot snapshot;
+  std::size_t entries = 0;
+  for (std::vector<std::string> directories{""}; !directories.empty();) {
+    const std::string directory = std::move(directories.back());
+    directories.pop_back();
+    const auto names = tree.list(top + "/" + directory);
+    if (!names && directory.empty()) return std::unexpected(names.error());
+    for (const std::string& name : names.value_or(std::vector<std::string>())) {
+      if (++entries > kTreeFilesMax) return refuse_large_tree("file://" + top);
+      const std::string path = fmt::format("{}/{}{}", top, directory, name);
+      const Result<struct stat> status = tree.status(path);
+      // As a link that leads out of the allow-list, it may be no file of the model.
+      if (!status && (!directory.empty() || status.error().kind == Error::Kind::kNotFound)) continue;
+      if (!status) return std::unexpected(status.error());
+      if (S_ISDIR(status->st_mode) && std::ranges::count(directory, '/') < kTreeDepthMax)
+        directories.push_back(directory + name + "/");
+      if (!S_ISREG(status->st_mode)) continue;
+      TRY(snapshot.files.emplace_back(), describe(tree, path, directory + name));
+    }
+  }
+  return snapshot;
+}
+
 class FileBody final : public http::Body {
  public:
   FileBody(Offload& offload, DiskFile file, ByteRange range)
@@ -115,6 +143,13 @@ class FileBody final : public http::Body {
 Async<Snapshot> FileSource::look(lora::SourceUri uri) {
   auto job = [guard = guard_, folder = std::move(uri.path)] {
     return look_at(ConfinedTree(guard), folder);
+  };
+  co_return co_await offload(offload_, std::move(job));
+}
+
+Async<Snapshot> FileSource::list_tree(lora::SourceUri uri, std::vector<std::string> /*guesses*/) {
+  auto job = [guard = guard_, top = std::move(uri.path)] {
+    return walk_tree(ConfinedTree(guard), top);
   };
   co_return co_await offload(offload_, std::move(job));
 }

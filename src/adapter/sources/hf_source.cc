@@ -73,8 +73,13 @@ Result<> add_entry(const json::value& value, const EntryWords& words, HubListing
   const std::string shown = is_folder ? name.substr(0, name.find('/')) + "/" : name;
   const bool is_new = listing.names.empty() || listing.names.back() != shown;
   if (is_new && listing.names.size() < kHubNamesMax) listing.names.push_back(shown);
-  if (is_folder || (!is_adapter_file(name) && name != kSignatureName)) return {};
-  if (has_file(listing.files, name)) return {};
+  if (listing.scope == HubScope::kTree) {
+    if (text_in(entry, "type") == "directory") return {};
+    if (listing.files.size() == kTreeFilesMax) return refuse_large_tree("the repository");
+  } else if (is_folder || (!is_adapter_file(name) && name != kSignatureName) ||
+             has_file(listing.files, name)) {
+    return {};
+  }
   const json::object& large = object_in(entry, "lfs");
   const std::int64_t size = integer_in(large, "size", integer_in(entry, "size"));
   if (size < 0) return fail(Error::Kind::kInvalid, "the hub's answer has a file below zero bytes");
@@ -117,12 +122,14 @@ std::string next_query(const std::string& link) {
 
 }  // namespace
 
-Result<HubListing> parse_hub_description(std::string_view text, std::string directory) {
+Result<HubListing> parse_hub_description(std::string_view text, std::string directory,
+                                         HubScope scope) {
   TRY(const json::value value, decode_json(text, {kTextAnswerMax, 64}));
   if (!value.is_object()) return fail(Error::Kind::kInvalid, "the hub's answer is no JSON object");
   const json::object& object = value.get_object();
   HubListing listing{.commit = std::string(text_in(object, "sha")), .files = {}, .names = {}};
   listing.directory = std::move(directory);
+  listing.scope = scope;
   const bool plain = !listing.commit.empty() &&
                      listing.commit.find_first_not_of("0123456789abcdef") == std::string::npos;
   if (!plain) return fail(Error::Kind::kInvalid, "the hub's answer names no commit");
@@ -173,26 +180,40 @@ Error HfSource::refusal(const std::string& what, int status, const http::Headers
 }
 
 Async<Snapshot> HfSource::look(lora::SourceUri uri) {
+  return look_for(std::move(uri), HubScope::kAdapter);
+}
+
+Async<Snapshot> HfSource::list_tree(lora::SourceUri uri, std::vector<std::string> /*guesses*/) {
+  return look_for(std::move(uri), HubScope::kTree);
+}
+
+Async<SourceFile> HfSource::detail(lora::SourceUri /*uri*/, SourceFile file) {
+  if (file.size > 0 || file.locator.starts_with(kCachedMark)) co_return file;
+  co_return co_await measure(std::move(file));
+}
+
+Async<Snapshot> HfSource::look_for(lora::SourceUri uri, HubScope scope) {
   access_ = read_access_();
   if (access_.reach == HubAccess::Reach::kOffline) {
     const std::string context = fmt::format("{} is enabled and {} is not fully cached",
                                             access_.offline_variable, hub_place(uri));
-    Result<Snapshot> cached = co_await look_in_cache(std::move(uri));
+    Result<Snapshot> cached = co_await look_in_cache(std::move(uri), scope);
     if (!cached) co_return std::unexpected(std::move(cached).error().within(context));
     co_return cached;
   }
   if (!access_.unsupported.empty()) co_return fail(Error::Kind::kUnauthorized, access_.unsupported);
-  Result<Snapshot> found = co_await look_at_hub(uri);
+  Result<Snapshot> found = co_await look_at_hub(uri, scope);
   if (found) co_return found;
-  // As in huggingface_hub, its cache stands in for a hub that is out of reach.
-  if (files_ && is_worth_a_try(found.error())) {
-    Result<Snapshot> cached = co_await look_in_cache(uri);
+  // As in huggingface_hub, its cache stands in for a hub that is out of reach. It may have only
+  // some of a base model's files, which must not become its pin.
+  if (files_ && scope == HubScope::kAdapter && is_worth_a_try(found.error())) {
+    Result<Snapshot> cached = co_await look_in_cache(uri, scope);
     if (cached) co_return cached;
   }
   co_return found;
 }
 
-Async<Snapshot> HfSource::look_at_hub(lora::SourceUri uri) {
+Async<Snapshot> HfSource::look_at_hub(lora::SourceUri uri, HubScope scope) {
   const std::string what = hub_place(uri);
   const std::string repository = lora::hub_repository(uri);
   const std::string target = fmt::format("/api/models/{}/revision/{}?expand=sha", repository,
@@ -208,21 +229,21 @@ Async<Snapshot> HfSource::look_at_hub(lora::SourceUri uri) {
     return error;
   };
   CO_TRY(const std::string text, co_await web_.text(std::move(asked), std::move(error_of)));
-  auto listing = parse_hub_description(text, lora::hub_directory(uri));
+  auto listing = parse_hub_description(text, lora::hub_directory(uri), scope);
   if (listing && listing->names.empty()) {
     HubListing empty = *std::move(listing);
     listing = co_await list(repository, std::move(empty));
   }
   if (!listing) co_return server_fault(std::move(listing).error(), what);
   std::ranges::sort(listing->files, {}, &SourceFile::name);
-  CO_CHECK(check_listing(what, *listing));
+  if (scope == HubScope::kAdapter) CO_CHECK(check_listing(what, *listing));
   Snapshot snapshot{.revision = listing->commit, .signature = std::move(listing->signature)};
   const std::string directory = fmt::format("/{}/resolve/{}{}/", repository, listing->commit,
                                             directory_target(listing->directory));
   if (snapshot.signature) snapshot.signature->locator = directory + snapshot.signature->name;
   for (SourceFile& file : listing->files) {
-    file.locator = directory + percent_encode(file.name);
-    if (file.size == 0) {
+    file.locator = directory + percent_encode(file.name, "/");
+    if (file.size == 0 && scope == HubScope::kAdapter) {
       CO_TRY(file, co_await measure(std::move(file)));
     }
     snapshot.files.push_back(std::move(file));
@@ -235,7 +256,7 @@ Async<Snapshot> HfSource::look_at_hub(lora::SourceUri uri) {
 Async<HubListing> HfSource::list(std::string repository, HubListing listing) {
   const std::string tree = fmt::format("/api/models/{}/tree/{}{}", repository, listing.commit,
                                        directory_target(listing.directory));
-  std::string query;
+  std::string query = listing.scope == HubScope::kTree ? "?recursive=true" : "";
   for (int page = 0; page < kTreePagesMax; ++page) {
     CO_TRY(WebRequest asked, request(tree + query));
     CO_TRY(WebAnswer answer, co_await web_.send(std::move(asked)));
@@ -322,7 +343,7 @@ Async<OpenRange> HfSource::open(lora::SourceUri uri, SourceFile file, ByteRange 
 }
 
 // <cache>/models--org--name/refs/<revision> names the commit, snapshots/<commit>/ has the files.
-Async<Snapshot> HfSource::look_in_cache(lora::SourceUri uri) {
+Async<Snapshot> HfSource::look_in_cache(lora::SourceUri uri, HubScope scope) {
   const std::string folder = fmt::format("{}/models--{}--{}", access_.cache, uri.authority,
                                          uri.path.substr(0, uri.path.find('/')));
   const auto commit = make_real_files()->read(folder + "/refs/" + revision(uri), kRefBytesMax);
@@ -331,7 +352,8 @@ Async<Snapshot> HfSource::look_in_cache(lora::SourceUri uri) {
   lora::SourceUri local;
   local.scheme = lora::SourceScheme::kFile;
   local.path = folder + "/snapshots/" + name + (directory.empty() ? "" : "/" + directory);
-  CO_TRY(Snapshot found, co_await files_->look(std::move(local)));
+  auto looking = scope == HubScope::kTree ? files_->list_tree(local, {}) : files_->look(local);
+  CO_TRY(Snapshot found, co_await std::move(looking));
   for (SourceFile& file : found.files) file.locator.insert(0, kCachedMark);
   if (found.signature) found.signature->locator.insert(0, kCachedMark);
   found.revision = name;

@@ -10,6 +10,9 @@
 
 namespace dynamod::adapter {
 
+// The files of an adapter in one directory, or all files at and below it.
+enum class HubScope : std::uint8_t { kAdapter, kTree };
+
 // What is in one directory of a repository.
 struct HubListing {
   std::string commit;
@@ -17,12 +20,13 @@ struct HubListing {
   std::vector<std::string> names;  // of all files and directories
   std::string directory = {};      // "" for the top
   std::optional<SourceFile> signature = {};
+  HubScope scope = HubScope::kAdapter;
 };
 
 // The answer of /api/models/<repository>/revision/<revision>?expand=sha: of the hub it is the
 // commit alone, of mirrors the files too. Pure. Error kInvalid.
 [[nodiscard]] Result<HubListing> parse_hub_description(std::string_view text,
-                                                       std::string directory = "");
+                                                       std::string directory = "", HubScope scope = HubScope::kAdapter);
 // Adds a page of /api/models/<repository>/tree/<commit>/<directory>. Pure. Error kInvalid.
 [[nodiscard]] Result<> add_hub_page(std::string_view text, HubListing& listing);
 
@@ -36,6 +40,9 @@ class HfSource final : public Source {
       : web_(transport), read_access_(std::move(access)), files_(std::move(files)) {}
 
   [[nodiscard]] Async<Snapshot> look(lora::SourceUri uri) override;
+  [[nodiscard]] Async<Snapshot> list_tree(lora::SourceUri uri,
+                                          std::vector<std::string> guesses) override;
+  [[nodiscard]] Async<SourceFile> detail(lora::SourceUri uri, SourceFile file) override;
   [[nodiscard]] Async<OpenRange> open(lora::SourceUri uri, SourceFile file,
                                       ByteRange range) override;
   [[nodiscard]] Async<std::optional<SourceFile>> find_signature(
@@ -49,8 +56,9 @@ class HfSource final : public Source {
     std::string linked_etag;
   };
 
-  Async<Snapshot> look_in_cache(lora::SourceUri uri);
-  Async<Snapshot> look_at_hub(lora::SourceUri uri);
+  Async<Snapshot> look_for(lora::SourceUri uri, HubScope scope);
+  Async<Snapshot> look_in_cache(lora::SourceUri uri, HubScope scope);
+  Async<Snapshot> look_at_hub(lora::SourceUri uri, HubScope scope);
   Async<HubListing> list(std::string repository, HubListing listing);
   Async<SourceFile> measure(SourceFile file);
   Async<WebAnswer> ask(SourceFile file, ByteRange range);

@@ -9,6 +9,7 @@
 #include "adapter/download/archive.h"
 #include "adapter/download/archive_signs.h"
 #include "adapter/verify/inspect.h"
+#include "base/tasks/task_scope.h"
 #include "base/text/hash.h"
 
 namespace dynamod::adapter {
@@ -156,6 +157,29 @@ Async<Snapshot> HttpSource::look_in_directory(lora::SourceUri uri) {
   }
   CO_CHECK(check_names(place(uri, folder), snapshot.files, names));
   co_return snapshot;
+}
+
+Async<Snapshot> HttpSource::list_tree(lora::SourceUri uri, std::vector<std::string> guesses) {
+  constexpr std::size_t kGuessesAtOnce = 16;
+  if (is_archive_name(uri.path)) co_return refuse_packed_model(place(uri, uri.path));
+  Snapshot snapshot;
+  auto guess = [&](std::size_t i) { return add_if_present(uri, guesses[i], &snapshot); };
+  // The first one must exist, so a refusal of it is one of the credentials.
+  CO_CHECK(co_await look_at(uri, folder_path(uri) + guesses.at(0)));
+  CO_CHECK(co_await for_each_index(guesses.size(), kGuessesAtOnce, std::move(guess)));
+  if (!snapshot.files.empty()) co_return snapshot;
+  co_return fail(Error::Kind::kNotFound, fmt::format("{} has no {}", place(uri, folder_path(uri)), guesses[0]));
+}
+
+// A bucket behind a web server answers 403 for a file that it lacks.
+Async<> HttpSource::add_if_present(lora::SourceUri uri, std::string name, Snapshot* snapshot) {
+  auto file = co_await look_at(uri, folder_path(uri) + name);
+  if (!file && file.error().kind != Error::Kind::kForbidden)
+    co_return std::unexpected(std::move(file).error());
+  if (!file || !*file) co_return Result<>();
+  (*file)->name = std::move(name);
+  snapshot->files.push_back(**std::move(file));
+  co_return Result<>();
 }
 
 Async<std::optional<SourceFile>> HttpSource::find_signature(lora::SourceUri uri,

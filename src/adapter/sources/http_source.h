@@ -14,6 +14,9 @@ class HttpSource final : public Source {
       : web_(transport), authorization_(std::move(authorization)) {}
 
   [[nodiscard]] Async<Snapshot> look(lora::SourceUri uri) override;
+  [[nodiscard]] Async<Snapshot> list_tree(lora::SourceUri uri,
+                                          std::vector<std::string> guesses) override;
+  [[nodiscard]] bool can_list() const override { return false; }
   [[nodiscard]] Async<OpenRange> open(lora::SourceUri uri, SourceFile file,
                                       ByteRange range) override;
   [[nodiscard]] Async<std::optional<SourceFile>> find_signature(
@@ -21,6 +24,7 @@ class HttpSource final : public Source {
 
  private:
   Async<std::optional<SourceFile>> look_at(lora::SourceUri uri, std::string path);
+  Async<> add_if_present(lora::SourceUri uri, std::string name, Snapshot* snapshot);
   Async<Snapshot> look_in_directory(lora::SourceUri uri);
   // Nothing if the URI itself answers with no archive.
   Async<std::optional<SourceFile>> look_at_link(lora::SourceUri uri);

@@ -73,6 +73,34 @@ Async<Snapshot> ObjectStoreSource::look(lora::SourceUri uri) {
   co_return snapshot;
 }
 
+Async<Snapshot> ObjectStoreSource::list_tree(lora::SourceUri uri,
+                                             std::vector<std::string> /*guesses*/) {
+  if (is_archive_name(uri.path)) co_return refuse_packed_model(place(uri.authority, uri.path));
+  const std::string prefix = uri.path.substr(0, uri.path.find_last_not_of('/') + 1) + '/';
+  const std::string where = place(uri.authority, prefix);
+  Snapshot snapshot;
+  std::string next;
+  for (int pages = 0; pages == 0 || !next.empty(); ++pages) {
+    CO_TRY(ObjectPage page, co_await list_page(uri.authority, prefix, Depth::kAll, next));
+    for (StoredObject& object : page.objects) {
+      if (!object.key.starts_with(prefix) || object.key.size() > kObjectNameBytesMax) continue;
+      object.file.name = object.key.substr(prefix.size());
+      snapshot.files.push_back(std::move(object.file));
+    }
+    if (pages == kObjectPagesMax || snapshot.files.size() > kTreeFilesMax)
+      co_return refuse_large_tree(where);
+    next = std::move(page.next);
+  }
+  if (!snapshot.files.empty()) co_return snapshot;
+  const std::string beside = co_await neighbours(uri.authority, prefix);
+  co_return fail(Error::Kind::kNotFound, where + ": nothing is there" + beside);
+}
+
+Async<SourceFile> ObjectStoreSource::detail(lora::SourceUri uri, SourceFile file) {
+  if (!needs_details(file)) co_return file;
+  co_return co_await with_details(uri.authority, std::move(file));
+}
+
 Async<std::optional<SourceFile>> ObjectStoreSource::find_signature(
     lora::SourceUri uri, std::optional<SourceFile> listed) {
   if (!listed || !needs_details(*listed)) co_return listed;

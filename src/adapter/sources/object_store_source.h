@@ -32,6 +32,9 @@ class ObjectStoreSource : public Source {
  public:
   [[nodiscard]] Async<Snapshot> look(lora::SourceUri uri) override;
   [[nodiscard]] Async<std::vector<Candidate>> look_below(lora::SourceUri uri) override;
+  [[nodiscard]] Async<Snapshot> list_tree(lora::SourceUri uri,
+                                          std::vector<std::string> guesses) override;
+  [[nodiscard]] Async<SourceFile> detail(lora::SourceUri uri, SourceFile file) override;
   [[nodiscard]] Async<std::optional<SourceFile>> find_signature(
       lora::SourceUri uri, std::optional<SourceFile> listed) override;
 

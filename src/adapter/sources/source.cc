@@ -24,6 +24,15 @@ Async<std::vector<Candidate>> Source::look_below(lora::SourceUri uri) {
                   to_string(uri.scheme)));
 }
 
+Async<Snapshot> Source::list_tree(lora::SourceUri uri, std::vector<std::string> /*guesses*/) {
+  co_return fail(Error::Kind::kInvalid,
+                 fmt::format("{}:// has no base models here", to_string(uri.scheme)));
+}
+
+Async<SourceFile> Source::detail(lora::SourceUri /*uri*/, SourceFile file) {
+  co_return file;
+}
+
 Async<OfferedDigest> Source::exact_digest(lora::SourceUri /*uri*/, SourceFile file) {
   co_return file.offered;
 }
@@ -84,6 +93,19 @@ std::string names_text(const std::vector<std::string>& names) {
 
 bool has_file(const std::vector<SourceFile>& files, std::string_view name) {
   return std::ranges::find(files, name, &SourceFile::name) != files.end();
+}
+
+std::unexpected<Error> refuse_large_tree(std::string_view place) {
+  return fail(Error::Kind::kInvalid,
+              fmt::format("{} has more than {} files: name the directory of the model itself",
+                          place, kTreeFilesMax));
+}
+
+std::unexpected<Error> refuse_packed_model(std::string_view place) {
+  return fail(Error::Kind::kInvalid,
+              fmt::format("{} is packed, and workers share a base model file by file: store its "
+                          "files in a directory, or push each as a plain layer with `oras push`",
+                          place));
 }
 
 std::unexpected<Error> refuse_pickle(std::string_view place) {

@@ -26,10 +26,13 @@ inline constexpr std::string_view kSignatureName = "model.sig";
 // The longest wait that a server may ask for: the hub's rate limits have windows of five minutes.
 inline constexpr Duration kRetryAfterMax = std::chrono::minutes(6);
 
+// Of the files at and below a base model's URI, of which up to 2,000 are chosen.
+inline constexpr std::size_t kTreeFilesMax = 50'000;
+
 struct SourceFile {
   enum class Ranges : std::uint8_t { kYes, kNo };
 
-  std::string name = {};  // "adapter_config.json": never with a folder
+  std::string name = {};  // "adapter_config.json"; only a base model's may have directories
   std::uint64_t size = 0;
   // What tells this content from any other of the same place (an ETag, a blob's id, a time of
   // change); "" when the source has nothing of the kind.
@@ -96,6 +99,15 @@ class Source {
   // The adapters in the folders that `uri`, which ends with "/*", stands for. kBadRequest where a
   // source has no such lists.
   [[nodiscard]] virtual Async<std::vector<Candidate>> look_below(lora::SourceUri uri);
+  // All files at and below `uri`, by their relative paths, in any order; the caller checks the
+  // names. A source that cannot list returns those of `guesses` that exist. Error kInvalid for an
+  // archive, and for more than kTreeFilesMax files.
+  [[nodiscard]] virtual Async<Snapshot> list_tree(lora::SourceUri uri,
+                                                  std::vector<std::string> guesses);
+  [[nodiscard]] virtual bool can_list() const { return true; }
+  // Adds to a file of list_tree() what takes a request of its own: its checksum, or its size where
+  // the list says 0.
+  [[nodiscard]] virtual Async<SourceFile> detail(lora::SourceUri uri, SourceFile file);
   // Exactly the bytes of `range`, of exactly the version that was looked at. The source outlives
   // the body.
   [[nodiscard]] virtual Async<OpenRange> open(lora::SourceUri uri, SourceFile file,
@@ -117,6 +129,10 @@ class Source {
 [[nodiscard]] std::string names_text(const std::vector<std::string>& names);
 
 [[nodiscard]] bool has_file(const std::vector<SourceFile>& files, std::string_view name);
+
+// Both kInvalid, for list_tree().
+[[nodiscard]] std::unexpected<Error> refuse_large_tree(std::string_view place);
+[[nodiscard]] std::unexpected<Error> refuse_packed_model(std::string_view place);
 
 // kInvalid, with the way out.
 [[nodiscard]] std::unexpected<Error> refuse_pickle(std::string_view place);

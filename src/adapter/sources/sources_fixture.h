@@ -163,7 +163,7 @@ struct SourceWorld {
         std::make_shared<HfSource>(web, [this] { return hub; }, local);
     store = std::make_unique<Store>(
         Store::Services{loop.executor(), loop, loop.rng(), loop}, std::move(sources),
-        StoreOptions{.cache = {folder.path() + "/cache", 0, "agent"}, .download = options});
+        StoreOptions{.cache = {folder.path() + "/cache", 0, "agent"}, .download = options, .kind = kind});
     ASSERT_TRUE(store->open());
   }
 
@@ -213,6 +213,7 @@ struct SourceWorld {
   }
 
   DownloadOptions options{.part_bytes = 16'384, .streams = 2};
+  ContentKind kind = ContentKind::kAdapter;
   testing::SimLoop loop;
   FolderReader reader{loop};
   TemporaryFolder folder;

@@ -8,7 +8,6 @@
 
 #include "adapter/signature/signer.h"
 #include "adapter/sources/source.h"
-#include "adapter/verify/inspect.h"
 
 namespace dynamod::adapter {
 
@@ -25,7 +24,7 @@ Result<SignedManifest> trusted_manifest(const std::vector<std::string>& trust,
   if (signature.size_bytes == 0) {
     return signature_fault(
         "is missing or empty, and a signature is required: run `model_signing sign` on the "
-        "adapter's directory, and store its output beside adapter_config.json");
+        "model's directory, and store its output beside the weights");
   }
   if (signature.size_bytes > kSignatureBytesMax) {
     return signature_fault(fmt::format("has {} bytes, and the limit is {}: sign the adapter alone",
@@ -48,7 +47,8 @@ Result<SignedManifest> trusted_manifest(const std::vector<std::string>& trust,
 
 // The statement's ignore_paths are not honoured: an engine reads a file whether or not the signer
 // left it out.
-Result<> apply_manifest(const SignedManifest& manifest, std::vector<FileDigest>& files) {
+Result<> apply_manifest(const SignedManifest& manifest, std::vector<FileDigest>& files,
+                        bool (*is_needed)(std::string_view)) {
   for (FileDigest& file : files) {
     const auto entry = manifest.find(file.name);
     if (entry == manifest.end()) {
@@ -58,16 +58,16 @@ Result<> apply_manifest(const SignedManifest& manifest, std::vector<FileDigest>&
     if (!file.sha256.empty() && file.sha256 != entry->second) {
       return signature_fault(fmt::format(
           "does not match {}, whose SHA-256 is {} and was signed as {}: restore the file, or "
-          "sign the adapter again",
+          "sign the directory again",
           file.name, file.sha256, entry->second));
     }
     file.sha256 = entry->second;
   }
   for (const auto& [name, sha256] : manifest) {
-    if (is_adapter_file(name) && std::ranges::count(files, name, &FileDigest::name) == 0) {
+    if (is_needed(name) && std::ranges::count(files, name, &FileDigest::name) == 0) {
       return signature_fault(fmt::format(
-          "covers {}, which the source does not provide: restore the file, or sign the adapter "
-          "without it; an http(s) directory provides only the config and the weights",
+          "covers {}, which the source does not provide: restore the file, or sign the directory "
+          "without it; an http(s) directory provides only the files that dynamod asks for by name",
           name));
     }
   }
@@ -102,10 +102,11 @@ std::optional<Problem> check_integrity(const lora::SourceTerms& terms,
 std::expected<std::vector<FileDigest>, Problem> signed_files(const lora::SourceTerms& terms,
                                                              std::vector<FileDigest> listed,
                                                              const SignatureFile& signature,
-                                                             WallTime now) {
+                                                             WallTime now,
+                                                             bool (*is_needed)(std::string_view)) {
   const Result<SignedManifest> manifest = trusted_manifest(terms.trust, signature, now);
   const Result<> covered =
-      manifest ? apply_manifest(*manifest, listed) : std::unexpected(manifest.error());
+      manifest ? apply_manifest(*manifest, listed, is_needed) : std::unexpected(manifest.error());
   if (!covered) {
     return std::unexpected(Problem{lora::EndpointReason::kSignatureInvalid,
                                    fmt::format("{} {}", kSignatureName, covered.error().message)});

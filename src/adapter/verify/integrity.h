@@ -8,6 +8,7 @@
 
 #include "adapter/cache/digest.h"
 #include "adapter/signature/signature_file.h"
+#include "adapter/verify/inspect.h"
 #include "adapter/verify/judge.h"
 #include "base/system/clock.h"
 #include "protocol/lora/source_terms.h"
@@ -22,9 +23,10 @@ namespace dynamod::adapter {
 
 // The same check before a download, for terms with `trust`. `listed` are the files at the source,
 // with an empty `sha256` where it is not known. Returns them with the SHA-256 that was signed, so
-// that content_digest() of the result is the only content that can pass check_integrity().
+// that content_digest() of the result is the only content that can pass check_integrity(). A signed
+// file for which `is_needed` holds must be among them.
 [[nodiscard]] std::expected<std::vector<FileDigest>, Problem> signed_files(
     const lora::SourceTerms& terms, std::vector<FileDigest> listed, const SignatureFile& signature,
-    WallTime now);
+    WallTime now, bool (*is_needed)(std::string_view name) = is_adapter_file);
 
 }  // namespace dynamod::adapter

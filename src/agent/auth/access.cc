@@ -12,6 +12,8 @@
 #include "protocol/placement/capabilities.h"
 #include "protocol/placement/holdings.h"
 #include "protocol/placement/window_shares.h"
+#include "protocol/weights/orders.h"
+#include "protocol/weights/pod_contract.h"
 #include "protocol/worker/lora_api.h"
 
 namespace dynamod::agent {
@@ -32,6 +34,8 @@ constexpr auto kFixedRoutes = std::to_array<FixedRoute>({
     {"GET", kEngineMetricsPath, Route::kProbe},
     {"GET", placement::kEngineLivePath, Route::kProbe},
     {"GET", placement::kEngineReadyPath, Route::kProbe},
+    {"GET", weights::kReadyPath, Route::kProbe},
+    {"POST", weights::kOrdersPath, Route::kControl},
     {"GET", placement::kDrainPath, Route::kDrain},
     {"GET", worker::kLorasPath, Route::kList},
     {"POST", worker::kLorasPath, Route::kControl},

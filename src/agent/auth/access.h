@@ -20,7 +20,7 @@ enum class Route : std::uint8_t {
   kProbe,            // health and metrics, of the agent and of its engine
   kDrain,            // the guard reduces it to a wait
   kList,             // GET /v1/loras
-  kControl,          // load, unload, resolve and revoke
+  kControl,          // load, unload, resolve, revoke, and orders for base weights
   kEnsure,           // a load on demand; the operator loads canaries with it
   kPlacement,        // holdings, shares, and inference with a gateway's headers
   kDirectInference,  // without those headers

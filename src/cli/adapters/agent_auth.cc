@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "base/text/ascii.h"
-#include "cli/adapters/adapter_world.h"
 
 namespace dynamod::cli {
 
@@ -22,6 +21,18 @@ std::string read_peer_token(const Files& files, const AgentAuthFlags& flags) {
   constexpr std::size_t kPeerTokenBytesMax = std::size_t{16} << 10;  // real ones have about 1 kB
   if (!flags.is_required || flags.peer_token_file.empty()) return "";
   return std::string(trimmed(files.read(flags.peer_token_file, kPeerTokenBytesMax).value_or("")));
+}
+
+adapter::PeerOptions peer_options(AdapterDoors& doors, const AgentAuthFlags& flags,
+                                  const std::string& what) {
+  if (!flags.is_required || flags.peer_token_file.empty()) return {};
+  const auto report = [&doors, what](const std::string& peer, const Result<>& result) {
+    if (result) return doors.log.info("Copied " + what + " from a peer", {{"peer", peer}});
+    doors.log.warning("Could not copy " + what + " from a peer",
+                      {{"peer", peer}, {"error", result.error().message}});
+  };
+  return {doors.direct.get(), [&doors, &flags] { return read_peer_token(*doors.files, flags); },
+          report};
 }
 
 AgentAuth::AgentAuth(Services services, const AgentFlags& flags)

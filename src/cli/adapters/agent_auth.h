@@ -7,12 +7,17 @@
 #include "adapter/copies/file_server.h"
 #include "agent/auth/guard.h"
 #include "agent/auth/issuer_keys.h"
+#include "cli/adapters/adapter_world.h"
 #include "cli/adapters/agent_cluster.h"
 
 namespace dynamod::cli {
 
 // Blocking. Returns "" without --agent-auth, and if --peer-token-file cannot be read.
 [[nodiscard]] std::string read_peer_token(const Files& files, const AgentAuthFlags& flags);
+
+// How a store copies `what` from peers. `doors` and `flags` outlive the store.
+[[nodiscard]] adapter::PeerOptions peer_options(AdapterDoors& doors, const AgentAuthFlags& flags,
+                                                const std::string& what);
 
 class AgentAuth final : public http::Handler {
  public:

@@ -47,7 +47,7 @@ adapter::EngineLimits engine_limits(const AgentFlags& flags) {
 
 BaseSearch::BaseSearch(const Services& services, const AgentFlags& flags,
                        const std::string& engine_url, adapter::Inspector& inspector)
-    : stated_version_(engines::parse_engine_version(flags.engine_version)) {
+    : inspector_(inspector), stated_version_(engines::parse_engine_version(flags.engine_version)) {
   const engines::EngineTraits& engine = *engines::find_engine(flags.engine);
   if (engine.kind != engines::EngineKind::kMock) {
     slots_.emplace(services.context(), engine_limits(flags));
@@ -60,7 +60,7 @@ BaseSearch::BaseSearch(const Services& services, const AgentFlags& flags,
                        slots_->set_engine_version(version);
                      });
   }
-  if (!flags.base_dir.empty() || flags.no_base_search) return;
+  if (!flags.base_dir.empty() || flags.no_base_search || !flags.weights.references.empty()) return;
   hub_ = make_store_transport(services.executor, services.clock, services.env,
                               web_options(services.env));
   finder_.emplace(
@@ -71,12 +71,13 @@ BaseSearch::BaseSearch(const Services& services, const AgentFlags& flags,
           .engine_url = parse_url(engine_url).value_or(Url()),  // the mock engine has none
           .base_model = flags.base_model,
           .hub_access = [this, &env = services.env] { return adapter::hub_access(env, *files_); },
-          .on_change =
-              [this, &inspector](auto base) {
-                if (slots_) slots_->set_base(base);
-                inspector.set_base(std::move(base));
-              }});
+          .on_change = std::bind_front(&BaseSearch::set_base, this)});
   if (slots_) finder_->start();
+}
+
+void BaseSearch::set_base(std::optional<adapter::BaseModel> base) {
+  if (slots_) slots_->set_base(base);
+  inspector_.set_base(std::move(base));
 }
 
 std::function<Task<>()> BaseSearch::before_fetch() {

@@ -30,6 +30,9 @@ class BaseSearch {
   BaseSearch(const Services& services, const AgentFlags& flags, const std::string& engine_url,
              adapter::Inspector& inspector);
 
+  // For managed base weights, which need no search.
+  void set_base(std::optional<adapter::BaseModel> base);
+
   // For make_disk_storage().
   [[nodiscard]] std::function<Task<>()> before_fetch();
 
@@ -41,6 +44,7 @@ class BaseSearch {
  private:
   Task<> refresh();
 
+  adapter::Inspector& inspector_;
   std::optional<engines::EngineVersion> stated_version_;
   std::optional<agent::SlotReport> slots_;  // none for the mock engine
   std::optional<engine::VersionFinder> version_;

@@ -27,6 +27,7 @@
 #include "cli/adapters/agent_handler.h"
 #include "cli/adapters/agent_keys.h"
 #include "cli/adapters/agent_supervisor.h"
+#include "cli/adapters/agent_weights.h"
 #include "cli/adapters/cluster_secrets.h"
 #include "cli/framework/trace_export.h"
 #include "http/server/listener.h"
@@ -95,18 +96,6 @@ agent::AdaptersOptions agent_options(const AgentFlags& flags, BaseSearch& search
           .slots = flags.slots,
           .naming = flags.versioned_names ? agent::Naming::kVersioned : agent::Naming::kUnchanged,
           .find_version = [&search](bool has_started) { return search.find_version(has_started); }};
-}
-
-// Both outlive the store.
-adapter::PeerOptions peer_options(AdapterDoors& doors, const AgentAuthFlags& flags) {
-  if (!flags.is_required || flags.peer_token_file.empty()) return {};
-  const auto report = [&doors](const std::string& peer, const Result<>& result) {
-    if (result) return doors.log.info("Copied an adapter from a peer", {{"peer", peer}});
-    doors.log.warning("Could not copy an adapter from a peer",
-                      {{"peer", peer}, {"error", result.error().message}});
-  };
-  return {doors.direct.get(), [&doors, &flags] { return read_peer_token(*doors.files, flags); },
-          report};
 }
 
 // The carrier applies its own limit first, so that its 413 has the API's shape.
@@ -194,6 +183,14 @@ struct LeaderParts {
   agent::GroupEngine engine;
 };
 
+// Null unless the pod's base weights are managed. All arguments outlive it.
+std::unique_ptr<AgentWeights> make_weights(AgentDoors& doors, const AgentFlags& flags, http::Handler& next,
+                                           std::function<void(adapter::BaseModel)> on_config) {
+  if (flags.weights.references.empty()) return nullptr;
+  return std::make_unique<AgentWeights>(
+      AgentWeights::Services{doors.context(), *doors.offload, doors.env, next, std::move(on_config)}, flags, agent_name(flags));
+}
+
 class AgentProcess {
  public:
   AgentProcess(AgentDoors& doors, const AgentFlags& flags, Faults& faults,
@@ -208,7 +205,7 @@ class AgentProcess {
                {.cache = prepare_cache(flags.cache, doors.env, agent_name(flags)),
                 .expected = {.engine = engine_limits(flags), .base = std::move(base)},
                 .pool = source_pool_options(fetching_, flags.sources, secrets_),
-                .peers = peer_options(fetching_, flags.auth)}),
+                .peers = peer_options(fetching_, flags.auth, "an adapter")}),
         base_search_({doors.context(), *doors.offload, doors.keyed, doors.env}, flags,
                      engine_url(flags), store_.inspector()),
         group_(members.empty()
@@ -222,7 +219,9 @@ class AgentProcess {
         handler_(
             {doors.context(), agent_, *engine_, *doors.direct, doors.keyed, *doors.engine_metrics, tracer_},
             flags, parse_url(engine_url(flags)).value_or(Url()), doors.limits),
-        auth_({doors.context(), *doors.files, *doors.offload, doors.env, store_, handler_.get()},
+        weights_(make_weights(doors, flags, handler_.get(), std::bind_front(&BaseSearch::set_base, &base_search_))),
+        auth_({doors.context(), *doors.files, *doors.offload, doors.env, store_,
+               weights_ ? weights_->server() : handler_.get()},
               flags),
         server_(doors.executor, *doors.clock,
                 group_ ? static_cast<http::Handler&>(group_->leader) : auth_, server_options(doors.limits)) {}
@@ -235,6 +234,7 @@ class AgentProcess {
     co_await agent_.shut_down();
     co_await server_.stop(kServerGrace);
     co_await auth_.stop();
+    if (weights_) (void)co_await weights_->server().stop();
     co_await handler_.stop();
     co_await traces.exporter.stop();
     co_await agent_.stop();
@@ -256,6 +256,7 @@ class AgentProcess {
     CO_CHECK(store_.open());
     CO_TRY(auto listener, open_agent_port(doors_, flags_));
     CO_CHECK(co_await auth_.start(store_.cache().agent_file("token-keys.json")));
+    if (weights_) CO_CHECK(co_await weights_->server().start());
     CO_CHECK(co_await agent_.start());
     handler_.start();
     if (group_) group_->leader.start(auth_);
@@ -290,8 +291,42 @@ class AgentProcess {
   agent::Agent agent_;
   telemetry::Tracer tracer_;
   AgentHandler handler_;
+  std::unique_ptr<AgentWeights> weights_;
   AgentAuth auth_;
   http::Server server_;
+};
+
+// A follower's own routes have tickets instead of tokens, so only those of its base weights pass
+// the guard. All arguments outlive it.
+class FollowerWeights final : public http::Handler {
+ public:
+  FollowerWeights(AgentDoors& doors, const AgentFlags& flags, adapter::Store& store, http::Handler& follower)
+      : follower_(follower),
+        weights_(make_weights(doors, flags, follower, {})),
+        auth_({doors.context(), *doors.files, *doors.offload, doors.env, store, weights_->server()}, flags),
+        keys_path_(flags.weights.hub_dir + "/.token-keys.json") {}
+
+  Async<> start() {
+    CO_CHECK(co_await auth_.start(keys_path_));
+    co_return co_await weights_->server().start();
+  }
+
+  Task<> stop() {
+    co_await auth_.stop();
+    (void)co_await weights_->server().stop();
+  }
+
+  Async<http::Response> handle(http::Request request) override {
+    const std::string_view path = request.path();
+    const bool is_guarded = path == weights::kReadyPath || path == weights::kOrdersPath || adapter::is_files_path(path);
+    return is_guarded ? auth_.handle(std::move(request)) : follower_.handle(std::move(request));
+  }
+
+ private:
+  http::Handler& follower_;
+  std::unique_ptr<AgentWeights> weights_;
+  AgentAuth auth_;
+  std::string keys_path_;
 };
 
 // A follower serves no requests, so its store may share the server's loop.
@@ -302,12 +337,17 @@ Async<> serve_follower(AgentDoors& doors, const AgentFlags& flags, Url leader) {
   const std::string& root = store.cache().root();
   agent::GroupFollower follower(
       {doors.context(), store, *doors.offload, *doors.folders, *doors.direct}, leader, root);
-  http::Server server(doors.executor, *doors.clock, follower, {});
+  std::optional<FollowerWeights> weights;
+  if (!flags.weights.references.empty()) {
+    CO_CHECK(co_await weights.emplace(doors, flags, store, follower).start());
+  }
+  http::Server server(doors.executor, *doors.clock, weights ? static_cast<http::Handler&>(*weights) : follower, {});
   doors.log.info("Following",
                  {{"address", listener->address()}, {"leader", leader.origin()}, {"cache", root}});
   server.listen(std::move(listener));
   co_await doors.stop->wait();
   co_await server.stop(kServerGrace);
+  if (weights) co_await weights->stop();
   co_await store.stop();
   co_return Result<>();
 }

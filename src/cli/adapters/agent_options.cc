@@ -117,6 +117,21 @@ void add_group_flags(Command& command, AgentFlags& flags) {
       .from(environment_name("supervise"));
 }
 
+void add_weights_flags(Command& command, WeightsFlags& flags) {
+  const auto set_references = [&flags](const std::string& text) -> Result<> {
+    TRY(flags.references, weights::parse_references(text));
+    return {};
+  };
+  add_flag(command, "weights", set_references,
+           "base DynamoModels whose files the operator has this agent fetch, as in the annotation "
+           "dynamod.dev/weights");
+  add_flag(command, "weights-dir", flags.files_dir, "directory of those files, which pods can share");
+  add_size_flag(command, "weights-size", flags.volume_bytes,
+                "size of that directory's volume; 0 is limited only by the disk");
+  add_flag(command, "hub-dir", flags.hub_dir,
+           "directory in which the engine finds those models, as its HF_HUB_CACHE");
+}
+
 }  // namespace
 
 void add_cache_flags(Command& command, CacheFlags& flags) {
@@ -195,6 +210,7 @@ void add_agent_flags(Command& command, AgentFlags& flags) {
            "address and port")
       .from("DYNAMOD_AGENT_NAME");
   add_cache_flags(command, flags.cache);
+  add_weights_flags(command, flags.weights);
   add_log_level_flag(command, flags.log_level);
 }
 

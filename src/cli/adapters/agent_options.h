@@ -12,6 +12,7 @@
 #include "base/log.h"
 #include "base/system/env.h"
 #include "protocol/placement/slots.h"
+#include "protocol/weights/pod_contract.h"
 
 namespace dynamod::cli {
 
@@ -43,6 +44,13 @@ struct AgentAuthFlags {
   std::string peer_token_file;  // "" for no copying between agents
 };
 
+struct WeightsFlags {
+  std::vector<weights::Reference> references;  // empty if the base weights are not managed
+  std::string files_dir = "/dynamod/weights";
+  std::string hub_dir = "/dynamod/hub";
+  std::uint64_t volume_bytes = 0;  // 0: as much as the disk has
+};
+
 struct AgentFlags {
   std::string engine;             // vllm, sglang, dynamo or mock
   std::string engine_version;  // "" asks the engine
@@ -72,6 +80,7 @@ struct AgentFlags {
   double mock_token_rate = 0;
   adapter::SourceRestrictions sources;
   CacheFlags cache;
+  WeightsFlags weights;
   LogLevel log_level = LogLevel::kInfo;
 };
 

@@ -1,5 +1,5 @@
 dynamod_layer(controllers/model
-  USES base kinds kinds/worker kube kube/client kube/runtime protocol/engines protocol/lora protocol/placement protocol/worker
+  USES base kinds kinds/worker kube kube/client kube/runtime protocol/engines protocol/lora protocol/placement protocol/weights protocol/worker
   SOURCES
     state/applied.cc state/debt_record.cc state/describe.cc state/name_owner.cc state/record.cc state/revisions.cc
     state/served_models.cc state/trial.cc state/version.cc state/versions.cc state/witness.cc
@@ -16,6 +16,7 @@ dynamod_layer(controllers/model
     placement/copies.cc placement/fleet.cc placement/fleet_summary.cc placement/ledger.cc placement/placer.cc
     placement/placer_refresh.cc
     gate/adapter_gate.cc
+    weights/weights_fleet.cc weights/weights_plan.cc weights/weights_reconciler.cc
     debts.cc history_recorder.cc model_controller.cc model_operator.cc model_service.cc observer.cc
   TESTS
     state/applied_test.cc state/name_owner_test.cc state/revisions_test.cc state/served_models_test.cc

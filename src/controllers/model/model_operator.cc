@@ -61,10 +61,17 @@ ModelOperator::ModelOperator(Services services, ModelOperatorOptions options)
                         options_.observe.worker_port, placer_}),
       gate_reconciler_(
           {services.context(), services.client, services.events, caches_, pool_, placer_, policy_}),
+      weights_reconciler_({services.context(), services.client, services.events, services.workers, caches_,
+                           policy_, options_.observe.worker_port,
+                           [this](const kube::ObjectKey& model, Duration delay) {
+                             weights_.queue().add_after(model, delay);
+                           }},
+                          options_.name_space),
       models_(services.context(), model_reconciler_, named("DynamoModel")),
       model_services_(services.context(), service_reconciler_, named("ModelService")),
       debts_(services.context(), debt_reconciler_, named("AdapterDebt")),
       gates_(services.context(), gate_reconciler_, named("AdapterGate")),
+      weights_(services.context(), weights_reconciler_, named("BaseWeights")),
       tasks_(services.executor) {
   connect();
 }
@@ -111,6 +118,7 @@ void ModelOperator::connect() {
 void ModelOperator::start() {
   policy_.start();
   caches_.start(options_.components);
+  weights_reconciler_.start();
   tasks_.spawn("start controllers", begin());
   tasks_.spawn("watch contact", watch_contact());
 }
@@ -130,6 +138,7 @@ Async<> ModelOperator::begin() {
   model_services_.start();
   debts_.start();
   gates_.start();
+  weights_.start();
   decides_ = true;
   begins_.notify_all();
   services_.log.info("Watching DynamoModels", {{"models", std::to_string(caches_.models.size())},
@@ -140,6 +149,7 @@ Async<> ModelOperator::begin() {
 void ModelOperator::model_changed(const ModelPtr& before, const ModelPtr& now) {
   const kinds::DynamoModel& model = now ? *now : *before;
   placer_.model_changed(before, now);
+  weights_reconciler_.model_changed(before, now);
   models_.queue().add(model.metadata.key());
   // Rivals for a name hear of every change of a claim on it.
   const auto slugs_before = before ? slug_keys(*before) : std::vector<std::string>{};
@@ -272,6 +282,8 @@ Task<> ModelOperator::stop() {
   co_await model_services_.stop();
   co_await debts_.stop();
   co_await gates_.stop();
+  co_await weights_.stop();
+  co_await weights_reconciler_.stop();
   co_await trials_.stop();
   co_await placer_.stop();
   co_await pool_.stop();

@@ -13,6 +13,7 @@
 #include "controllers/model/model_service.h"
 #include "controllers/model/observer.h"
 #include "controllers/model/debts.h"
+#include "controllers/model/weights/weights_reconciler.h"
 #include "controllers/model/workers/worker_pool.h"
 #include "kinds/model/source_policy.h"
 
@@ -78,10 +79,12 @@ class ModelOperator {
   ServiceReconciler service_reconciler_;
   DebtReconciler debt_reconciler_;
   GateReconciler gate_reconciler_;
+  WeightsReconciler weights_reconciler_;
   runtime::Controller models_;
   runtime::Controller model_services_;
   runtime::Controller debts_;
   runtime::Controller gates_;
+  runtime::Controller weights_;
   bool started_ = false;
   bool pods_failed_ = false;  // as watch_contact() saw it last
   bool discovery_failed_ = false;

@@ -16,6 +16,11 @@ void check_policy(const SourcePolicy& policy, const kube::AdmissionRequest& requ
   const auto model = kube::from_json<DynamoModel>(request.object, ignored);
   const auto old_model = kube::from_json<DynamoModel>(request.old_object, ignored);
   const auto& source = model.spec.source;
+  // A base model's source is not read unless a workload names it.
+  if (model.spec.model_type == ModelType::kBase && source && source != old_model.spec.source) {
+    if (const auto terms = source_terms(policy, request.ns, *source); !terms)
+      verdict.warnings.push_back("no workload can get weights from spec.source: " + terms.error().message);
+  }
   if (model.spec.model_type != ModelType::kLora || !source) return;
   if (old_model.metadata.deleting()) return;
   const auto forbid = [&](std::string path, std::string detail) {

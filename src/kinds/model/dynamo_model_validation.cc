@@ -6,6 +6,7 @@
 #include "base/text/utf8.h"
 #include "kinds/model/canary_validation.h"
 #include "kinds/model/source_validation.h"
+#include "kinds/model/weights_pin.h"
 #include "kube/decode.h"
 #include "protocol/lora/discovery_slug.h"
 #include "protocol/lora/source_uri.h"
@@ -162,8 +163,10 @@ Verdict validate_spec(const DynamoModelSpec& spec) {
   const bool name_ok = check_name(kModelNameRule, spec.model_name, verdict);
   check_name(kBaseModelNameRule, spec.base_model_name, verdict);
   if (spec.model_type != ModelType::kLora) {
-    if (spec.source)
+    if (spec.source && spec.model_type == ModelType::kAdapter)
       verdict.warnings.emplace_back(R"(spec.source is not used unless spec.modelType is "lora")");
+    else if (const std::string problem = weights_problem(spec); spec.source && !problem.empty())
+      verdict.warnings.push_back("no workload can name this model in dynamod.dev/weights: " + problem);
     if (spec.placement)
       verdict.problems.push_back({.path = std::string(kPlacementPath),
                                   .kind = Problem::Kind::kForbidden,
@@ -193,6 +196,7 @@ Verdict validate_update(const DynamoModel& old_model, const DynamoModel& model) 
   if (model.spec.model_type != old_model.spec.model_type)
     refuse_change(kModelTypePath, kube::enum_text(model.spec.model_type),
                   "Changing spec.modelType may cause unexpected behavior", verdict);
+  check_pinned_edit(old_model, model, verdict);
   return verdict;
 }
 

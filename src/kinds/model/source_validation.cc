@@ -1,6 +1,7 @@
 // One function for each field.
 #include "kinds/model/source_validation.h"
 
+#include <algorithm>
 #include <string>
 #include <vector>
 
@@ -12,6 +13,7 @@
 #include "protocol/lora/source_prefix.h"
 #include "protocol/lora/source_terms.h"
 #include "protocol/lora/trust_bundle.h"
+#include "protocol/weights/orders.h"
 
 namespace dynamod::kinds {
 
@@ -27,15 +29,35 @@ std::vector<std::string_view> agent_fields(const ModelSource& source) {
   return paths;
 }
 
-void refuse_lora_fields(const DynamoModelSpec& spec, kube::Verdict& verdict) {
-  std::vector<std::string_view> paths;
-  if (spec.source) paths = agent_fields(*spec.source);
-  if (spec.suspend) paths.emplace_back("spec.suspend");
-  for (const std::string_view path : paths) {
-    verdict.problems.push_back({.path = std::string(path),
-                                .kind = kube::Problem::Kind::kForbidden,
-                                .detail = R"(is allowed only when spec.modelType is "lora")"});
+void refuse_other_types_fields(const DynamoModelSpec& spec, kube::Verdict& verdict) {
+  const auto refuse = [&verdict](std::string_view path, std::string_view type) {
+    verdict.problems.push_back(
+        {.path = std::string(path),
+         .kind = kube::Problem::Kind::kForbidden,
+         .detail = fmt::format(R"(is allowed only when spec.modelType is "{}")", type)});
+  };
+  const ModelSource source = spec.source.value_or(ModelSource());
+  if (spec.model_type != ModelType::kBase && !source.include.empty())
+    refuse("spec.source.include", "base");
+  if (spec.model_type == ModelType::kLora) return;
+  for (const std::string_view path : agent_fields(source)) {
+    if (spec.model_type == ModelType::kAdapter || path == "spec.source.interval")
+      refuse(path, "lora");
   }
+  if (spec.suspend) refuse("spec.suspend", "lora");
+}
+
+void check_include(const std::vector<std::string>& patterns, kube::Verdict& verdict) {
+  const auto is_pattern = [](const std::string& text) {
+    return !text.empty() && text.size() <= weights::kFileNameBytesMax &&
+           std::ranges::all_of(text, [](char c) { return c > ' ' && c < 0x7F; });
+  };
+  if (patterns.size() <= weights::kIncludesMax && std::ranges::all_of(patterns, is_pattern)) return;
+  verdict.problems.push_back(kube::invalid(
+      "spec.source.include", kube::kRedacted,
+      fmt::format(
+          R"(must have at most {} patterns such as "*.md", each of 1 to {} ASCII characters without spaces)",
+          weights::kIncludesMax, weights::kFileNameBytesMax)));
 }
 
 void check_digest(const std::string& digest, kube::Verdict& verdict) {
@@ -92,11 +114,11 @@ void check_within(const ModelSource& source, kube::Verdict& verdict) {
 }  // namespace
 
 void check_source_terms(const DynamoModelSpec& spec, kube::Verdict& verdict) {
-  if (spec.model_type != ModelType::kLora) return refuse_lora_fields(spec, verdict);
-  if (!spec.source) return;
+  refuse_other_types_fields(spec, verdict);
+  if (!spec.source || spec.model_type == ModelType::kAdapter) return;
   const ModelSource& source = *spec.source;
   check_digest(source.digest, verdict);
-  check_interval(source.interval, verdict);
+  if (spec.model_type == ModelType::kLora) check_interval(source.interval, verdict);
   check_within(source, verdict);
   if (source.secret_ref) check_secret_name(source.secret_ref->name, verdict);
   if (source.verify) {
@@ -104,6 +126,7 @@ void check_source_terms(const DynamoModelSpec& spec, kube::Verdict& verdict) {
               lora::TrustContent::kCertificates, verdict);
     check_pem("publicKey", source.verify->public_key, lora::TrustContent::kPublicKeys, verdict);
   }
+  if (spec.model_type == ModelType::kBase) return check_include(source.include, verdict);
   if (has_agent_only_scheme(source.uri)) {
     verdict.warnings.emplace_back(
         "spec.source.uri: Dynamo's own workers cannot load from oci://, gs:// and az://: every "

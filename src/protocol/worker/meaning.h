@@ -55,6 +55,7 @@ struct Answer {
   std::optional<LoraAnswer> said;  // nothing when the body is not of that form
   std::optional<placement::Refusal> refusal = {};  // of an agent's answer to /v1/ensure
   std::string digest = {};                         // likewise
+  std::string denial = {};  // the cause, if the agent's guard has refused the call
 };
 
 [[nodiscard]] Answer read_answer(int status, std::string content_type, std::string body);

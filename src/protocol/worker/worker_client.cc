@@ -6,6 +6,7 @@
 
 #include <fmt/format.h>
 
+#include "protocol/placement/agent_token.h"
 #include "protocol/placement/capabilities.h"
 #include "protocol/worker/metric_lines.h"
 
@@ -113,6 +114,18 @@ Task<Outcome> WorkerClient::revoke(WorkerAddress worker, std::vector<std::string
   co_return outcome;
 }
 
+Async<weights::Report> WorkerClient::order_weights(WorkerAddress worker, weights::Order order) {
+  http::Request request = post_request(weights::kOrdersPath, weights::encode_order(order));
+  CO_TRY(const Answer answer, co_await call(std::move(worker), std::move(request), limits_.weights));
+  if (answer.status == 200) co_return weights::parse_report(answer.body);
+  const Outcome outcome = meaning_of_answer({Call::kLoad, "", order.uri}, answer);
+  // A released agent's guard refuses a route that it does not know.
+  const bool lacks_route = answer.status == 404 || answer.denial == "forbidden_route";
+  if (lacks_route) co_return fail(Error::Kind::kNotFound, "no such route");
+  const bool is_denied = outcome.reason == lora::EndpointReason::kAgentDenied;
+  co_return fail(is_denied ? Error::Kind::kForbidden : Error::Kind::kBadRequest, outcome.message);
+}
+
 Task<HealthOutcome> WorkerClient::health(WorkerAddress worker) {
   const Question question{Call::kHealth, "", ""};
   Result<Health> health = co_await ask_health(std::move(worker));
@@ -191,6 +204,7 @@ Async<Answer> WorkerClient::call(WorkerAddress worker, http::Request request, Du
   Answer answer =
       read_answer(response.status, response.headers.get("Content-Type"), std::move(body));
   answer.refusal = placement::read_refusal(response.status, response.headers, answer.body);
+  answer.denial = response.headers.get(placement::kDeniedHeader);
   answer.digest = response.headers.get(placement::kDigestHeader);
   co_return answer;
 }

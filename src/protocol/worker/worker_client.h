@@ -13,6 +13,7 @@
 #include "base/async.h"
 #include "base/text/url.h"
 #include "http/transport.h"
+#include "protocol/weights/orders.h"
 #include "protocol/worker/ensure.h"
 #include "protocol/worker/meaning.h"
 #include "protocol/worker/prefix_cache.h"
@@ -29,6 +30,7 @@ struct WorkerLimits {
   std::size_t answer_bytes_max = kAnswerSizeMax;
   Duration resolve = std::chrono::minutes(3);  // the agent retries a failing source for 2 minutes
   Duration metrics = std::chrono::seconds(15);  // vLLM renders 64 MiB in a third of this
+  Duration weights = std::chrono::seconds(15);  // the agent's thread may be waiting for its disk
 };
 
 struct ListOutcome {
@@ -83,6 +85,9 @@ class WorkerClient {
                                              lora::SourceTerms terms = {}, ResolveHints hints = {});
   [[nodiscard]] Task<EnsureOutcome> ensure(WorkerAddress worker, EnsureRequest wanted);
   [[nodiscard]] Task<Outcome> revoke(WorkerAddress worker, std::vector<std::string> uids);
+  // Errors: kForbidden if the agent refuses the operator, kNotFound if it lacks the route, else
+  // those of the connection.
+  [[nodiscard]] Async<weights::Report> order_weights(WorkerAddress worker, weights::Order order);
   [[nodiscard]] Task<HealthOutcome> health(WorkerAddress worker);
   // Resets the prefix cache of a worker that is affected and idle. The result has a warning only if
   // the worker runs vLLM.

@@ -172,6 +172,21 @@ Result<Snapshot> image_layers(const std::string& place, const std::vector<OciLay
   return snapshot;
 }
 
+Result<Snapshot> file_layers(const std::string& place, const OciManifest& manifest) {
+  Snapshot snapshot;
+  bool has_archives = manifest.is_image;
+  bool has_weights = false;
+  for (const OciLayer& layer : manifest.layers) {
+    const bool is_file = layer.packing == OciLayer::Packing::kFile && !layer.path.empty();
+    const ArchiveEntry entry = entry_at(0, layer.path);
+    if (is_file) snapshot.files.push_back(blob_of(layer, entry.directory + entry.name));
+    has_archives = has_archives || !is_file;
+    has_weights = has_weights || (is_file && entry.name.ends_with(".safetensors"));
+  }
+  if (has_archives && !has_weights) return refuse_packed_model(place);
+  return snapshot;
+}
+
 void name_kit_layers(std::vector<OciLayer>& layers, std::string_view kitfile) {
   const auto config = decode_json(kitfile, {.size_bytes_max = kManifestBytesMax});
   if (!config || !config->is_object()) return;

@@ -42,6 +42,10 @@ struct OciManifest {
 [[nodiscard]] Result<Snapshot> select_layers(const std::string& place,
                                              const std::vector<OciLayer>& layers);
 
+// The plain files of an artifact, for Source::list_tree(). Error kInvalid if its weights are
+// packed.
+[[nodiscard]] Result<Snapshot> file_layers(const std::string& place, const OciManifest& manifest);
+
 // All layers of a container image, without a revision. Error kInvalid, which names `place`.
 [[nodiscard]] Result<Snapshot> image_layers(const std::string& place,
                                             const std::vector<OciLayer>& layers);

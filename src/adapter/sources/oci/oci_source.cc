@@ -6,7 +6,6 @@
 
 #include <fmt/format.h>
 
-#include "adapter/sources/oci/manifest.h"
 #include "base/text/hash.h"
 #include "protocol/lora/source_terms.h"
 
@@ -53,6 +52,27 @@ std::string oci_reference(const lora::SourceUri& uri) {
 }
 
 Async<Snapshot> OciSource::look(lora::SourceUri uri) {
+  CO_TRY(Artifact artifact, co_await find_artifact(uri));
+  OciManifest& manifest = artifact.manifest;
+  if (!manifest.kitfile_digest.empty()) {
+    CO_TRY(const std::string kitfile, co_await fetch_kitfile(uri, manifest.kitfile_digest));
+    name_kit_layers(manifest.layers, kitfile);
+  }
+  const auto select = manifest.is_image ? image_layers : select_layers;
+  CO_TRY(Snapshot snapshot, select(oci_reference(uri), manifest.layers));
+  snapshot.revision = std::move(artifact.revision);
+  co_return co_await probe_ranges(std::move(uri), std::move(snapshot));
+}
+
+Async<Snapshot> OciSource::list_tree(lora::SourceUri uri, std::vector<std::string> /*guesses*/) {
+  CO_TRY(Artifact artifact, co_await find_artifact(uri));
+  CO_TRY(Snapshot snapshot, file_layers(oci_reference(uri), artifact.manifest));
+  snapshot.revision = std::move(artifact.revision);
+  if (snapshot.files.empty()) co_return snapshot;
+  co_return co_await probe_ranges(std::move(uri), std::move(snapshot));
+}
+
+Async<OciSource::Artifact> OciSource::find_artifact(lora::SourceUri uri) {
   const std::string place = oci_reference(uri);
   std::string revision;
   OciManifest manifest;
@@ -70,14 +90,11 @@ Async<Snapshot> OciSource::look(lora::SourceUri uri) {
     if (!parsed) co_return fail(Error::Kind::kInvalid, place + " " + parsed.error().message);
     manifest = *std::move(parsed);
   }
-  if (!manifest.kitfile_digest.empty()) {
-    CO_TRY(const std::string kitfile, co_await fetch_kitfile(uri, manifest.kitfile_digest));
-    name_kit_layers(manifest.layers, kitfile);
-  }
-  const auto select = manifest.is_image ? image_layers : select_layers;
-  CO_TRY(Snapshot snapshot, select(place, manifest.layers));
-  snapshot.revision = std::move(revision);
-  // Ranges are optional for registries. Without them each part would start at the first byte.
+  co_return Artifact{std::move(revision), std::move(manifest)};
+}
+
+// Ranges are optional for registries. Without them each part would start at the first byte.
+Async<Snapshot> OciSource::probe_ranges(lora::SourceUri uri, Snapshot snapshot) {
   const SourceFile largest = std::ranges::max(snapshot.files, {}, &SourceFile::size);
   if (largest.size > kPartBytes) {
     const ByteRange first_byte{0, 1};

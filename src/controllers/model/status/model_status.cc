@@ -52,6 +52,7 @@ kinds::DynamoModelStatus status_fields(const ModelWorld& world, const ModelPlan&
   }
   status.total_endpoints = static_cast<std::int32_t>(status.endpoints.size());
   status.accepted = plan.accepted;
+  status.weights = model.status.weights;
   if (plan.canary.state != CanaryState::kNone) status.canary = plan.canary.status;
   if (world.placement) {
     status.selector = fmt::format("{}={}", kScaleSelectorLabel, model.metadata.uid);
@@ -98,6 +99,8 @@ void put_conditions(const ModelWorld& world, const ModelPlan& plan, const Readin
       degraded && kinds::is_outage(degraded->reason) && endpoints.status == ConditionStatus::kTrue;
   if (stalled || is_down) {
     put(kinds::kReadyCondition, stalled ? stalled : degraded, ConditionStatus::kFalse);
+  } else if (const std::optional<Readiness> weights = weights_readiness(status)) {
+    put(kinds::kReadyCondition, weights->cause, weights->status);
   } else {
     put(kinds::kReadyCondition, endpoints.cause, endpoints.status);
   }

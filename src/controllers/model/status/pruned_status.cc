@@ -7,7 +7,9 @@ namespace dynamod::controllers::model {
 void PrunedStatus::note(const kinds::DynamoModelStatus& written,
                         const kinds::DynamoModelStatus& stored) {
   pruned_.reset();
-  if (stored != written) pruned_ = Pruned{written, stored};
+  kinds::DynamoModelStatus whole = written;
+  whole.weights = stored.weights;  // another reconciler writes it
+  if (stored != whole) pruned_ = Pruned{std::move(whole), stored};
 }
 
 PrunedStatus::ModelPtr PrunedStatus::restored(ModelPtr model) {

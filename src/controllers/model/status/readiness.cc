@@ -8,6 +8,7 @@
 
 #include "controllers/model/status/status_parts.h"
 #include "kinds/model/serving.h"
+#include "protocol/weights/orders.h"
 
 namespace dynamod::controllers::model {
 
@@ -185,9 +186,21 @@ Readiness readiness(const ModelWorld& world, const ModelPlan& plan,
   return placed ? *std::move(placed) : of_endpoints(world, plan, status);
 }
 
+std::optional<Readiness> weights_readiness(const kinds::DynamoModelStatus& status) {
+  if (!status.weights || status.weights->reason.empty()) return std::nullopt;
+  Readiness ready{{status.weights->reason, status.weights->message}};
+  if (ready.cause.reason != to_string(weights::Reason::kVerified)) return ready;
+  // Workers without a modelRef are no endpoints.
+  ready.status = ConditionStatus::kTrue;
+  return status.total_endpoints == 0 ? std::optional(ready) : std::nullopt;
+}
+
 std::optional<Obstacle> stall(const ModelWorld& world) {
   if (world.model->metadata.deleting()) return std::nullopt;
   if (!world.problems.empty()) return {{"InvalidSpec", kube::problems_text(world.problems)}};
+  if (const auto& weights = world.status().weights;
+      weights && weights->reason == to_string(weights::Reason::kPinConflict))
+    return {{weights->reason, weights->message}};
   if (world.conflict_name) {
     return {{"NameConflict",
              fmt::format("modelName \"{}\" has the same lora_id as \"{}\" of DynamoModel {}, so "

@@ -45,6 +45,9 @@ void put_endpoints(const ModelWorld& world, const ModelPlan& plan, WallTime now,
 [[nodiscard]] Readiness readiness(const ModelWorld& world, const ModelPlan& plan,
                                   const kinds::DynamoModelStatus& status);
 
+// What managed base weights make of the condition Ready; nothing if the endpoints decide it.
+[[nodiscard]] std::optional<Readiness> weights_readiness(const kinds::DynamoModelStatus& status);
+
 // These conditions exist only while they are true.
 [[nodiscard]] std::optional<Obstacle> stall(const ModelWorld& world);
 [[nodiscard]] std::optional<Obstacle> fetch_failure(const ModelWorld& world, const ModelPlan& plan);

@@ -46,6 +46,7 @@ json::value status_patch(const kinds::DynamoModelStatus& status) {
   remove_absent_fields<kinds::CanaryStatus>(document["canary"]);
   if (json::object* canary = document["canary"].if_object())
     remove_absent_fields<kinds::AcceptedVersion>((*canary)["accepted"]);
+  document.erase("weights");  // its own reconciler writes it
   return {{"status", std::move(document)}};
 }
 

@@ -1,0 +1,377 @@
+// The store's part in base models: who may have which content, and where its list of files comes
+// from. ModelTransfer moves the bytes.
+#include <algorithm>
+#include <utility>
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include "adapter/cache/disk_space.h"
+#include "adapter/copies/record_files.h"
+#include "adapter/signature/fetch_signature.h"
+#include "adapter/store.h"
+#include "adapter/verify/integrity.h"
+#include "adapter/weights/file_choice.h"
+#include "base/text/hash.h"
+#include "base/text/size.h"
+#include "protocol/weights/pod_contract.h"
+
+namespace dynamod::adapter {
+
+namespace {
+
+constexpr Duration kOtherAgentPause = std::chrono::seconds(1);
+
+std::string digits_of(const std::string& digest) {
+  return digest.substr(digest.find(':') + 1);
+}
+
+std::vector<FileDigest> digests_of(const std::vector<SourceFile>& files) {
+  std::vector<FileDigest> digests;
+  for (const SourceFile& file : files) digests.push_back({file.name, file.size, file.sha256});
+  return digests;
+}
+
+// Gives the files the SHA-256 of `known`. False, without a change, if those are other files.
+bool merge_digests(std::vector<SourceFile>& files, const std::vector<FileDigest>& known) {
+  const auto is_alike = [](const SourceFile& file, const FileDigest& other) {
+    return file.name == other.name && file.size == other.size &&
+           (file.sha256.empty() || file.sha256 == other.sha256);
+  };
+  if (!std::ranges::equal(files, known, is_alike)) return false;
+  for (std::size_t i = 0; i < files.size(); ++i) files[i].sha256 = known[i].sha256;
+  return true;
+}
+
+weights::Pin pin_of(lora::SourceScheme scheme, const Snapshot& snapshot) {
+  weights::Pin pin{.revision = revision_of(scheme, snapshot), .files = snapshot.files.size()};
+  std::string sizes;
+  for (const SourceFile& file : snapshot.files) {
+    pin.size_bytes += file.size;
+    sizes += fmt::format("{}\t{}\n", file.name, file.size);
+  }
+  // A web server may not tell versions apart. Then only the digest does.
+  if (pin.revision.empty()) pin.revision = content_revision(sha256_hex(sizes));
+  return pin;
+}
+
+template <class T>
+Result<T> on_volume(Result<T> result) {
+  if (!result && result.error().kind != Error::Kind::kTooLarge)
+    result.error().kind = Error::Kind::kInternal;
+  return result;
+}
+
+// The cache's own text speaks of adapters and flags.
+Error no_room_for(std::uint64_t size_bytes, const Cache& cache, std::uint64_t limit_bytes) {
+  std::uint64_t held_bytes = 0;
+  for (const CachedAdapter& other : cache.list().value_or(std::vector<CachedAdapter>()))
+    held_bytes += other.held ? other.bytes : 0;
+  const std::string beside =
+      held_bytes == 0 ? "" : fmt::format(" beside {} in use", size_text(held_bytes));
+  if (limit_bytes != 0 && size_bytes + held_bytes > limit_bytes) {
+    return {
+        Error::Kind::kTooLarge,
+        fmt::format("the model has {}, which do not fit{} into the pod's {}: set {} to at least {}",
+                    size_text(size_bytes), beside, size_text(limit_bytes), weights::kSizeAnnotation,
+                    weights::size_to_set(size_bytes + held_bytes))};
+  }
+  const DiskSpace disk = disk_space(cache.root()).value_or(DiskSpace());
+  return {Error::Kind::kTooLarge,
+          fmt::format(
+              "the model has {}, and the disk of volume {} has {} free{}: free some space, use a "
+              "larger volume, or set {} to {} so that the pod gets a node with room",
+              size_text(size_bytes), weights::kFilesVolume, size_text(disk.free_bytes), beside,
+              weights::kSizeAnnotation, weights::size_to_set(size_bytes))};
+}
+
+}  // namespace
+
+// One call of resolve_model() or fetch_model().
+struct Store::ModelJob {
+  Job job;
+  ModelRequest request;
+  std::shared_ptr<ModelTransfer> transfer = {};
+  std::string digest = {};  // the wanted one, in hexadecimal; "" if it is not pinned yet
+  ContentRead like = {};    // the reads that may stand in for the source
+
+  std::vector<SourceFile> files = {};  // the source's, else those of a holder or of a damaged copy
+  weights::Pin found = {};             // at the source
+  std::string listed_as = {};          // the fingerprint of the source's list
+  std::optional<Error> source_error = {};
+  std::optional<Problem> problem = {};
+
+  // Of the download. It does not depend on the list, which the source may fail to give later.
+  [[nodiscard]] std::string fingerprint() const {
+    return job.scoped(fingerprint_of_pin(job.uri, {request.pin.revision, job.owner}));
+  }
+
+  void learn(const std::vector<FileDigest>& known) {
+    if (merge_digests(files, known)) return;
+    if (!source_error)
+      source_error = source_changed(job.uri, request.pin.revision, found.revision).error();
+    files = files_of(known);
+  }
+};
+
+Async<Store::ModelJobPtr> Store::admit_model(ModelRequest request) {
+  // The digest is compared here, and by the caller.
+  const std::string digest = request.pin.digest.empty() ? request.terms.digest : request.pin.digest;
+  request.terms.digest.clear();
+  CO_TRY(Job job, co_await admit(request.uri, request.terms));
+  job.owner = request.owner;
+  job.include = request.include;
+  co_return std::make_shared<ModelJob>(
+      ModelJob{.job = std::move(job), .request = std::move(request), .digest = digits_of(digest)});
+}
+
+// Sets the job's files, or its problem. If `has_stand_in`, a source that is down is given up soon.
+Async<> Store::check_model_source(ModelJobPtr model, bool has_stand_in) {
+  const Job& job = model->job;
+  const weights::Pin& pin = model->request.pin;
+  auto listing =
+      has_stand_in ? consult_source(job, pin.revision, true) : probe(job, pin.revision, true);
+  Result<Snapshot> snapshot = co_await std::move(listing);
+  if (!snapshot) co_return job.explain(std::move(snapshot).error());
+  model->found = pin_of(job.parsed.scheme, *snapshot);
+  const weights::Pin& found = model->found;
+  // With a digest the content decides: the same bytes may have been uploaded again.
+  const bool has_same_size = found.files == pin.files && found.size_bytes == pin.size_bytes;
+  const bool is_pinned_one =
+      (found.revision == pin.revision || !model->digest.empty()) && has_same_size;
+  if (!pin.revision.empty() && !is_pinned_one) {
+    co_return fail(
+        Error::Kind::kGone,
+        fmt::format("{} has revision {} with {} files, and the model is pinned to {} with {}: "
+                    "restore the files, or create a new DynamoModel for the new ones",
+                    lora::source_text(job.uri), found.revision, found.files, pin.revision,
+                    pin.files));
+  }
+  if (!weights::is_valid(found))
+    co_return fail(Error::Kind::kInvalid, "the source names no usable revision");
+  if (!job.terms.trust.empty()) {
+    Result<SignatureFile> signature = co_await fetch_signature(remote_of(job), *snapshot);
+    if (!signature) co_return job.explain(std::move(signature).error());
+    auto covered = signed_files(job.terms, digests_of(snapshot->files), *signature,
+                                services_.clock.wall(), is_companion_file);
+    if (!covered) model->problem = std::move(covered).error();
+    if (covered) merge_digests(snapshot->files, *covered);
+  }
+  if (std::ranges::count(snapshot->files, "", &SourceFile::sha256) == 0)
+    model->found.digest = "sha256:" + content_digest(digests_of(snapshot->files));
+  if (!model->digest.empty() && !found.digest.empty() && digits_of(found.digest) != model->digest) {
+    model->problem = {
+        lora::EndpointReason::kDigestMismatch,
+        fmt::format("the source's files have the digest {}, and sha256:{} is required: restore "
+                    "the files, or correct the digest",
+                    found.digest, model->digest)};
+  }
+  // Without versions, the list does not show whether the content is still the same.
+  if (!revision_of(job.parsed.scheme, *snapshot).empty())
+    model->listed_as = job.scoped(fingerprint_of(job.parsed, *snapshot));
+  model->files = std::move(snapshot->files);
+  co_return Result<>();
+}
+
+Async<ResolvedModel> Store::resolve_model(ModelRequest request) {
+  CO_TRY(const ModelJobPtr model, co_await admit_model(std::move(request)));
+  CO_CHECK(co_await check_model_source(model, false));
+  ResolvedModel resolved{model->found, model->problem};
+  if (!model->request.pin.revision.empty()) resolved.pin.revision = model->request.pin.revision;
+  if (!model->digest.empty()) resolved.pin.digest = "sha256:" + model->digest;
+  co_return resolved;
+}
+
+Async<FetchedModel> Store::fetch_model(ModelRequest request,
+                                       std::shared_ptr<ModelTransfer> transfer) {
+  CO_TRY(const ModelJobPtr model, co_await admit_model(std::move(request)));
+  const Job& job = model->job;
+  const std::string& revision = model->request.pin.revision;
+  model->transfer = transfer;
+  model->like = job.read_of(model->digest, revision);
+  model->like.had_secret = true;
+  CO_TRY(std::optional<CachedAdapter> content, co_await find_model(model));
+  if (model->problem) co_return FetchedModel{.problem = model->problem};
+  std::erase_if(transfers_, [](const auto& entry) { return entry.second.expired(); });
+  transfers_[job.owner] = transfer;
+  transfer->set_read(job.read_of("", revision));
+  if (!content) {
+    co_await ask_holders(model);
+    if (model->files.empty() && model->source_error)
+      co_return std::unexpected(*model->source_error);
+    Result<CachedAdapter> fetched = co_await transfer_model(model);
+    if (!fetched) co_return job.explain(std::move(fetched).error());
+    content = *std::move(fetched);
+  }
+  if (model->digest.empty() || content->digest == model->digest) {
+    transfer->set_complete(*content);
+    co_await record_read(job, job.read_of(content->digest, revision));
+  }
+  co_return FetchedModel{*std::move(content)};
+}
+
+// Asks the source unless the record makes that needless, and returns what the cache has and the
+// model may get.
+Async<std::optional<CachedAdapter>> Store::find_model(ModelJobPtr model) {
+  const Job& job = model->job;
+  auto load = [root = cache_.root(), uid = job.owner] { return load_record(root, uid); };
+  const ModelRecord record = co_await offload(services_.offload, std::move(load));
+  std::optional<ContentRead> own = find_read(record, model->like);
+  const bool is_public = own && !own->had_secret && !job.set->secret;
+  std::optional<CachedAdapter> content;
+  if (is_public) {
+    CO_TRY(content, co_await take_model(model, own->digest));
+    if (content) co_return content;
+  }
+  const std::vector<FileDigest> damaged = digests_of(std::exchange(model->files, {}));
+  const bool has_stand_in = own || !model->request.holders.empty();
+  const Result<> listed = co_await check_model_source(model, has_stand_in);
+  if (model->problem) co_return std::nullopt;
+  if (!listed) model->source_error = listed.error();
+  // A source that has other content has let the model list it.
+  const bool has_answered = listed || listed.error().kind == Error::Kind::kGone;
+  const CopyCase facts{.state = has_answered ? SourceState::kAnswers : state_after(listed.error()),
+                       .is_pinned = true,
+                       .has_secret = job.set->secret != nullptr};
+  const std::optional<ContentRead> permitted = permitted_reads(model->like, facts);
+  if (!permitted) co_return std::unexpected(listed.error());
+  model->like = *permitted;
+  if (!damaged.empty()) model->learn(damaged);
+  own = find_read(record, model->like);
+  std::string digest = own ? own->digest : "";
+  const std::optional<CachedAdapter>& verified = model->request.verified;
+  if (digest.empty() && listed && verified && merge_digests(model->files, verified->files))
+    digest = verified->digest;
+  if (digest.empty() && !model->listed_as.empty()) {
+    auto find = [this, model] { return cache_.digest_for(model->listed_as); };
+    CO_TRY(digest, on_volume(co_await offload(services_.offload, std::move(find))));
+  }
+  // Other content than the pinned one is not read again, and holders have the right one.
+  const bool is_other = !model->digest.empty() && digest != model->digest;
+  if (digest.empty() || (is_other && !model->request.holders.empty())) co_return std::nullopt;
+  co_return co_await take_model(model, std::move(digest));
+}
+
+// Nothing if the cache lacks it. A damaged copy becomes the start of the download.
+Async<std::optional<CachedAdapter>> Store::take_model(ModelJobPtr model, std::string digest) {
+  const std::optional<CachedAdapter>& verified = model->request.verified;
+  if (verified && verified->digest == digest) co_return verified;
+  auto take = [this, digest] { return cache_.take_unverified(digest); };
+  CO_TRY(std::optional<CachedAdapter> content,
+         on_volume(co_await offload(services_.offload, std::move(take))));
+  if (!content || (!model->digest.empty() && digest != model->digest)) co_return content;
+  model->transfer->set_files(files_of(content->files));
+  CO_TRY(const bool is_intact,
+         co_await model->transfer->verify(&services_.offload, content->folder));
+  if (is_intact) co_return content;
+  auto reopen = [this, model, content] { return cache_.reopen(*content, model->fingerprint()); };
+  CO_CHECK(on_volume(co_await offload(services_.offload, std::move(reopen))));
+  if (model->files.empty()) model->files = files_of(content->files);
+  model->learn(content->files);
+  co_return std::nullopt;
+}
+
+// A holder's list has each file's SHA-256, and the pinned digest vouches for it.
+Task<> Store::ask_holders(ModelJobPtr model) {
+  const bool knows_all =
+      !model->files.empty() && std::ranges::count(model->files, "", &SourceFile::sha256) == 0;
+  if (model->digest.empty() || knows_all) co_return;
+  FileQuery query{model->job.owner, model->job.uri, model->like, ContentKind::kBaseModel};
+  query.like.had_secret = query.like.had_secret && model->job.set->secret != nullptr;
+  for (const std::string& address : model->request.holders) {
+    const Result<std::shared_ptr<Source>> holder = co_await open_peer(address, query);
+    if (!holder) co_return;
+    Result<Snapshot> offer = co_await (*holder)->look(model->job.parsed);
+    if (offer) std::ranges::sort(offer->files, {}, &SourceFile::name);
+    const Result<> usable =
+        offer ? check_model_files(offer->files) : std::unexpected(offer.error());
+    if (usable) co_return model->learn(digests_of(offer->files));
+    if (options_.peers.report) options_.peers.report(address, usable);
+  }
+}
+
+Async<std::shared_ptr<Source>> Store::open_peer(std::string address, FileQuery query) {
+  std::string token;
+  if (options_.peers.transport != nullptr)
+    token = co_await offload(services_.offload, options_.peers.read_token);
+  if (token.empty()) co_return fail(Error::Kind::kPeerFailed, "this agent has no token for peers");
+  co_return std::make_shared<PeerSource>(services_.clock, *options_.peers.transport,
+                                         parse_url(address).value_or(Url()), std::move(token),
+                                         std::move(query));
+}
+
+Async<CachedAdapter> Store::transfer_model(ModelJobPtr model) {
+  ModelTransfer& transfer = *model->transfer;
+  std::uint64_t size_bytes = 0;
+  for (const SourceFile& file : model->files) size_bytes += file.size;
+  for (transfer.set_files(model->files); !transfer.partial(); transfer.set_files(model->files)) {
+    auto find = [this, model] { return cache_.digest_for(model->fingerprint()); };
+    CO_TRY(const std::string digest,
+           on_volume(co_await offload(services_.offload, std::move(find))));
+    if (!digest.empty() && (model->digest.empty() || digest == model->digest)) {
+      // Another agent on this volume has fetched it meanwhile.
+      CO_TRY(std::optional<CachedAdapter> content, co_await take_model(model, digest));
+      if (content) co_return *std::move(content);
+      transfer.set_files(model->files);
+    }
+    auto begin = [this, model, size_bytes] {
+      auto partial = cache_.begin(model->fingerprint(), size_bytes);
+      if (!partial && partial.error().kind == Error::Kind::kTooLarge)
+        partial = std::unexpected(no_room_for(size_bytes, cache_, options_.cache.bytes_max));
+      return partial;
+    };
+    CO_TRY(std::optional<Partial> partial,
+           on_volume(co_await offload(services_.offload, std::move(begin))));
+    if (partial) {
+      transfer.set_partial(std::make_shared<Partial>(*std::move(partial)));
+      break;
+    }
+    transfer.wait_for_other_agent();
+    co_await services_.clock.sleep_for(kOtherAgentPause);
+  }
+  // Peers may not know the digest yet, and each file is checked against the signature's list.
+  FileQuery query{model->job.owner, model->job.uri,
+                  model->job.read_of("", model->request.pin.revision), ContentKind::kBaseModel};
+  query.like.trust.clear();
+  const auto open = [this, query](std::string address, std::string file) mutable {
+    query.file = std::move(file);
+    return open_peer(std::move(address), query);
+  };
+  const auto report = [this](const std::string& address, const Error& error) {
+    if (options_.peers.report) options_.peers.report(address, std::unexpected(error));
+  };
+  const ModelTransfer::Attempt attempt{services_.offload,
+                                       downloads_,
+                                       options_.download,
+                                       remote_of(model->job),
+                                       model->source_error,
+                                       open,
+                                       report};
+  CO_TRY(std::vector<FileDigest> files, co_await transfer.run(attempt));
+  co_return co_await publish_model(model, std::move(files));
+}
+
+Async<CachedAdapter> Store::publish_model(ModelJobPtr model, std::vector<FileDigest> files) {
+  auto publish = [this, model, partial = model->transfer->partial(),
+                  files = std::move(files)] -> Result<CachedAdapter> {
+    CachedAdapter about{.digest = content_digest(files),
+                        .folder = "",
+                        .uri = lora::redact_uri(model->job.uri),
+                        .revision = model->request.pin.revision,
+                        .bytes = partial->bytes(),
+                        .files = files};
+    // The cache would keep the copy that another object has left, which no process has verified
+    // now.
+    TRY(const std::optional<CachedAdapter> there, cache_.read(about.digest));
+    if (there && cache_.verify(*there) != std::string()) CHECK_OK(cache_.remove(about.digest));
+    TRY(about, cache_.publish(*partial, model->fingerprint(), std::move(about)));
+    if (!model->listed_as.empty()) (void)cache_.alias(model->listed_as, about.digest);
+    return about;
+  };
+  Result<CachedAdapter> published =
+      on_volume(co_await offload(services_.offload, std::move(publish)));
+  if (!published) model->transfer->set_files({});  // it is not known where they are now
+  co_return published;
+}
+
+}  // namespace dynamod::adapter

@@ -1,0 +1,108 @@
+// The refs are written last, because an engine finds the snapshot through them.
+#include "agent/weights/hub_cache.h"
+
+#include <algorithm>
+#include <cerrno>
+#include <utility>
+
+#include <boost/algorithm/string/replace.hpp>
+#include <fmt/format.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "adapter/revision.h"
+#include "adapter/weights/file_choice.h"
+#include "base/document/json_fields.h"
+#include "base/text/hash.h"
+#include "protocol/weights/pod_contract.h"
+
+namespace dynamod::agent {
+
+namespace {
+
+constexpr std::size_t kHubEntryBytesMax = 8192;
+constexpr std::size_t kHubCommitDigits = 40;
+
+std::string parent_of(const std::string& path) {
+  return path.substr(0, path.rfind('/'));
+}
+
+// Other sources have no commits, so the digest stands in.
+std::string commit_of(const HubEntry& entry) {
+  return adapter::is_commit(entry.revision) ? entry.revision
+                                            : entry.digest.substr(0, kHubCommitDigits);
+}
+
+Result<> write_with_parents(const std::string& path, std::string_view text) {
+  CHECK_OK(adapter::make_folder(parent_of(path)));
+  return adapter::write_small(path, text);
+}
+
+}  // namespace
+
+std::string stamp_of(const adapter::CachedAdapter& content) {
+  std::string text =
+      adapter::read_small("/proc/sys/kernel/random/boot_id", kHubEntryBytesMax).value_or("");
+  for (const adapter::FileDigest& file : content.files) {
+    struct stat status{};
+    (void)::stat((content.folder + "/" + adapter::stored_name(file.name)).c_str(), &status);
+    text += fmt::format("{} {} {}.{}\n", status.st_ino, status.st_size, status.st_mtim.tv_sec,
+                        status.st_mtim.tv_nsec);
+  }
+  return sha256_hex(text);
+}
+
+HubCache::HubCache(std::string root, const std::string& object)
+    : root_(std::move(root)),
+      entry_path_(fmt::format("{}/.dynamod-1/{}", root_, sha256_hex(object))) {}
+
+std::string HubCache::model_directory(const HubEntry& entry) const {
+  return fmt::format("{}/models--{}", root_, boost::replace_all_copy(entry.model_name, "/", "--"));
+}
+
+std::optional<HubEntry> HubCache::read_entry() const {
+  const auto value = decode_json(adapter::read_small(entry_path_, kHubEntryBytesMax).value_or(""));
+  if (!value || !value->is_object()) return std::nullopt;
+  HubEntry entry{string_at(*value, "modelName"),
+                 string_at(*value, "digest"),
+                 string_at(*value, "revision"),
+                 string_at(*value, "source"),
+                 string_at(*value, "branch"),
+                 true_in(value->get_object(), "isServed"),
+                 true_in(value->get_object(), "allowsCode"),
+                 string_at(*value, "stamp")};
+  if (!weights::is_repository_name(entry.model_name) || !adapter::is_digest(entry.digest))
+    return std::nullopt;
+  return entry;
+}
+
+Result<> HubCache::expose(const HubEntry& entry, const adapter::CachedAdapter& content) const {
+  const std::string directory = model_directory(entry);
+  const std::string commit = commit_of(entry);
+  for (const adapter::FileDigest& file : content.files) {
+    const std::string link = fmt::format("{}/snapshots/{}/{}", directory, commit, file.name);
+    if (adapter::is_code_file(file.name) && !entry.allows_code) {
+      CHECK_OK(adapter::remove_tree(link));
+      continue;
+    }
+    CHECK_OK(adapter::make_folder(parent_of(link)));
+    const std::string target = content.folder + "/" + adapter::stored_name(file.name);
+    if (::symlink(target.c_str(), link.c_str()) != 0 && errno != EEXIST)
+      return adapter::disk_error("link", link, errno);
+  }
+  CHECK_OK(write_with_parents(directory + "/refs/main", commit));
+  // A branch may have slashes. The check of a file's name keeps it inside the directory too.
+  if (adapter::is_model_file_name(entry.branch) && !entry.branch.starts_with("main/"))
+    CHECK_OK(write_with_parents(directory + "/refs/" + entry.branch, commit));
+  const json::object object{{"modelName", entry.model_name},   {"digest", entry.digest},
+                            {"revision", entry.revision},      {"source", entry.source},
+                            {"branch", entry.branch},          {"isServed", entry.is_served},
+                            {"allowsCode", entry.allows_code}, {"stamp", entry.stamp}};
+  return write_with_parents(entry_path_, encode_json(object));
+}
+
+Result<> HubCache::hide(const HubEntry& entry) const {
+  return adapter::remove_tree(model_directory(entry));
+}
+
+}  // namespace dynamod::agent

@@ -1,0 +1,346 @@
+// The engine starts only when the order has the digest, so all workers start from the same bytes
+// even if the source states no checksums.
+#include "agent/weights/weights_keeper.h"
+
+#include <algorithm>
+#include <tuple>
+#include <utility>
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include "agent/copies/wait.h"
+#include "base/text/hash.h"
+#include "base/text/size.h"
+#include "protocol/lora/worker_text.h"
+
+namespace dynamod::agent {
+
+namespace {
+
+using weights::Reason;
+
+constexpr Duration kWeightsPauseMin = std::chrono::seconds(1);
+constexpr Duration kWeightsPauseMax = std::chrono::seconds(30);
+// After a failure whose repetition downloads a file again.
+constexpr Duration kCostlyPauseMax = std::chrono::minutes(5);
+
+Reason reason_of(const Error& error) {
+  using enum Error::Kind;
+  switch (error.kind) {
+    case kNotFound:
+      return Reason::kSourceNotFound;
+    case kUnauthorized:
+    case kForbidden:
+      return Reason::kSourceDenied;
+    case kInvalid:
+      return Reason::kInvalidModel;
+    case kGone:
+      return Reason::kSourceChanged;
+    case kConflict:
+      return Reason::kDownloadFailed;
+    case kTooLarge:
+      return Reason::kNoSpace;
+    case kInternal:
+      return Reason::kVolumeFailed;
+    default:
+      return Reason::kSourceUnavailable;
+  }
+}
+
+Reason reason_of(const adapter::Problem& problem) {
+  return problem.reason == lora::EndpointReason::kDigestMismatch ? Reason::kDigestMismatch
+                                                                 : Reason::kSignatureInvalid;
+}
+
+// An attempt goes on through orders that differ only in other members.
+auto task_of(const weights::Order& order) {
+  return std::tie(order.refusal, order.uid, order.uri, order.include, order.terms,
+                  order.pin.revision, order.is_pinned, order.allows_code);
+}
+
+std::string source_of(const weights::Order& order) {
+  return sha256_hex(fmt::format("{}\n{}", order.uri, fmt::join(order.include, "\n")));
+}
+
+std::string branch_of(const std::string& uri) {
+  const auto parsed = lora::parse_source_uri(uri);
+  return parsed && parsed->scheme == lora::SourceScheme::kHf ? parsed->revision : "";
+}
+
+}  // namespace
+
+WeightsKeeper::WeightsKeeper(Services services, weights::Reference reference,
+                             const std::string& hub_root)
+    : services_(std::move(services)),
+      reference_(std::move(reference)),
+      hub_(hub_root, reference_.name),
+      transfer_(std::make_shared<adapter::ModelTransfer>(services_.clock)) {}
+
+weights::Report WeightsKeeper::apply(weights::Order order) {
+  const bool is_new_task = !order_ || task_of(*order_) != task_of(order);
+  if (is_new_task) {
+    std::shared_ptr(interruption_)->interrupt();
+    is_settled_ = false;
+    failure_.reset();
+    found_ = {};
+    if (order_ && (order_->uid != order.uid || order_->pin.revision != order.pin.revision))
+      transfer_ = std::make_shared<adapter::ModelTransfer>(services_.clock);
+    if (!order.refusal.empty())
+      services_.log.warning("The operator sends no weights",
+                            {{"model", name()}, {"cause", lora::worker_text(order.refusal)}});
+  }
+  if (is_new_task || order_->retry != order.retry) {
+    pause_ = {};
+    retry_at_ = {};
+  }
+  order_ = std::move(order);
+  if (!is_new_task) transfer_->direct(order_->origins);
+  ordered_.notify_all();
+  return report();
+}
+
+bool WeightsKeeper::is_due() const {
+  return order_ && order_->refusal.empty() && !is_settled_ && services_.clock.now() >= retry_at_;
+}
+
+Async<> WeightsKeeper::run() {
+  co_await restore();
+  const std::function<bool()> has_work = [this] { return is_due(); };
+  for (;;) {
+    phase_ = Phase::kIdle;
+    const Duration until_retry = retry_at_ - services_.clock.now();
+    const Duration limit = until_retry > Duration::zero()
+                               ? std::min(until_retry, kWeightsCheckPeriod)
+                               : kWeightsCheckPeriod;
+    (void)co_await wait_for(services_.clock, ordered_, limit, has_work);
+    co_await check_files();
+    if (!is_due()) continue;
+    const auto interruption = interruption_ = std::make_shared<Interruption>();
+    const auto ended = co_await interruptible<Outcome>(interruption, attempt(*order_));
+    if (!ended || interruption->interrupted()) continue;
+    if (!*ended) {
+      note_failure(
+          {reason_of(ended->error()), adapter::explain_fetch_error(ended->error(), "").message});
+    } else if (const Outcome& failure = **ended) {
+      note_failure(*failure);
+    } else {
+      is_settled_ = true;
+      failure_.reset();
+      pause_ = {};
+    }
+  }
+}
+
+void WeightsKeeper::note_failure(Failure failure) {
+  const bool is_costly =
+      failure.reason == Reason::kDownloadFailed || failure.reason == Reason::kDigestMismatch;
+  pause_ = std::clamp(2 * pause_, kWeightsPauseMin, is_costly ? kCostlyPauseMax : kWeightsPauseMax);
+  retry_at_ = services_.clock.now() + services_.rng.jitter(pause_, 0.2);
+  if (!failure_ || failure_->message != failure.message) {
+    services_.log.warning(
+        "Could not get the weights",
+        {{"model", name()}, {"error", lora::worker_text(failure.message, order_->uri)}});
+  }
+  weights::Report now;
+  transfer_->describe(now);
+  failure.done_bytes = now.done_bytes;
+  failure_ = std::move(failure);
+}
+
+Task<> WeightsKeeper::restore() {
+  auto read = [this] { return hub_.read_entry(); };
+  entry_ = co_await offload(services_.offload, std::move(read));
+  if (!entry_) co_return;
+  const Result<> opened = co_await open_store();
+  auto take = [this] { return services_.store.cache().take_unverified(entry_->digest); };
+  std::optional<adapter::CachedAdapter> content;
+  if (opened)
+    content = (co_await offload(services_.offload, std::move(take))).value_or(std::nullopt);
+  auto compare = [&] { return content && stamp_of(*content) == entry_->stamp; };
+  bool is_intact = co_await offload(services_.offload, std::move(compare));
+  if (!is_intact) {
+    auto hide = [this] { return hub_.hide(*entry_); };
+    (void)co_await offload(services_.offload, std::move(hide));
+  }
+  if (content && !is_intact) {
+    const auto checker = transfer_;  // an order may replace it
+    checker->set_files(adapter::files_of(content->files));
+    is_intact = (co_await checker->verify(&services_.offload, content->folder)).value_or(false);
+  }
+  if (is_intact) (void)co_await expose(*entry_, *std::move(content));
+  if (is_intact) co_return;
+  services_.log.warning("The weights on the volume are damaged, and are fetched again",
+                        {{"model", name()}});
+}
+
+// An engine that restarts must not read files that were changed after they were verified.
+Task<> WeightsKeeper::check_files() {
+  if (!exposed_) co_return;
+  auto compare = [this] {
+    (void)services_.store.cache().keep_alive();
+    return stamp_of(*exposed_) == entry_->stamp;
+  };
+  const bool is_unchanged = co_await offload(services_.offload, std::move(compare));
+  if (is_unchanged) co_return;
+  is_ready_ = false;
+  exposed_.reset();
+  transfer_ = std::make_shared<adapter::ModelTransfer>(services_.clock);
+  phase_ = Phase::kRestoring;
+  co_await restore();
+  is_settled_ = false;
+}
+
+// Every attempt tries it, so that the operator learns of a bad volume.
+Async<> WeightsKeeper::open_store() {
+  auto open = [this] { return services_.store.open(); };
+  Result<> opened = co_await offload(services_.offload, std::move(open));
+  if (opened || opened.error().kind == Error::Kind::kTooLarge) co_return opened;
+  const std::string cause =
+      opened.error().message.substr(0, opened.error().message.find(": name another"));
+  co_return fail(
+      Error::Kind::kInternal,
+      fmt::format(
+          "{}: the volume {} must be writable for the agent, for example through the pod's fsGroup",
+          cause, weights::kFilesVolume));
+}
+
+Async<WeightsKeeper::Outcome> WeightsKeeper::attempt(weights::Order order) {
+  adapter::ModelRequest request{order.uri,     order.uid, order.terms,
+                                order.include, order.pin, order.holders};
+  CO_CHECK(co_await open_store());
+  if (!order.is_pinned) co_return co_await resolve(std::move(request));
+  if (entry_) {
+    const std::string held = "sha256:" + entry_->digest;
+    const bool has_same_source =
+        entry_->source == source_of(order) && entry_->revision == order.pin.revision;
+    if (order.pin.digest.empty() ? !has_same_source : order.pin.digest != held) {
+      co_return Failure{Reason::kPinConflict, fmt::format("it runs with revision {} and digest {}",
+                                                          entry_->revision, held)};
+    }
+    // The source has not shown that it has these files, so peers do not get them from here.
+    if (!has_same_source && exposed_) co_return Outcome();
+    request.pin.digest = held;
+    request.verified = exposed_;
+  }
+  co_return co_await fetch(std::move(order), std::move(request));
+}
+
+Async<WeightsKeeper::Outcome> WeightsKeeper::resolve(adapter::ModelRequest request) {
+  phase_ = Phase::kResolving;
+  CO_TRY(adapter::ResolvedModel resolved,
+         co_await services_.store.resolve_model(std::move(request)));
+  if (resolved.problem) co_return Failure{reason_of(*resolved.problem), resolved.problem->message};
+  found_ = std::move(resolved.pin);
+  co_return Outcome();
+}
+
+Async<WeightsKeeper::Outcome> WeightsKeeper::fetch(weights::Order order,
+                                                   adapter::ModelRequest request) {
+  phase_ = Phase::kFetching;
+  found_ = {};
+  CO_TRY(adapter::FetchedModel fetched,
+         co_await services_.store.fetch_model(std::move(request), transfer_));
+  if (fetched.problem) co_return Failure{reason_of(*fetched.problem), fetched.problem->message};
+  const std::string digest = "sha256:" + fetched.content.digest;
+  found_ = {order.pin.revision, digest, fetched.content.files.size(), fetched.content.bytes};
+  phase_ = Phase::kConfirming;
+  while (order_->pin.digest.empty()) co_await ordered_.wait();
+  // The files may have been read under an order that had no digest yet.
+  if (order_->pin.digest != digest)
+    co_return co_await reject(std::move(fetched.content), order_->pin.digest);
+  if (!reference_.digest.empty() && reference_.digest != digest) {
+    co_return Failure{
+        Reason::kDigestMismatch,
+        fmt::format("the model has the digest {}, and the workload names another: correct {}",
+                    digest, weights::kAnnotation)};
+  }
+  const HubEntry entry{order.model_name,
+                       fetched.content.digest,
+                       order.pin.revision,
+                       source_of(order),
+                       branch_of(order.uri),
+                       order.is_served,
+                       order.allows_code || !reference_.digest.empty()};
+  CO_CHECK(co_await expose(entry, std::move(fetched.content)));
+  co_return Outcome();
+}
+
+// A file may have been damaged on its way, so the files are fetched once more. If the same ones
+// come again, they stay in the cache, where further attempts find them.
+Task<WeightsKeeper::Failure> WeightsKeeper::reject(adapter::CachedAdapter content,
+                                                   std::string wanted) {
+  found_ = {};
+  transfer_ = std::make_shared<adapter::ModelTransfer>(services_.clock);
+  const bool is_repeated = std::exchange(rejected_digest_, content.digest) == content.digest;
+  auto drop = [&] {
+    adapter::Cache& cache = services_.store.cache();
+    return cache.release(content.digest) && (is_repeated || cache.remove(content.digest));
+  };
+  (void)co_await offload(services_.offload, std::move(drop));
+  co_return Failure{
+      Reason::kDigestMismatch,
+      fmt::format("the files have the digest sha256:{}, and {} is pinned: restore the files at the "
+                  "source, or create a new DynamoModel for the new ones",
+                  content.digest, wanted)};
+}
+
+Async<> WeightsKeeper::expose(HubEntry entry, adapter::CachedAdapter content) {
+  // Files that were verified earlier keep the stamp of that time.
+  if (exposed_) entry.stamp = entry_->stamp;
+  auto write = [&] {
+    if (!exposed_) entry.stamp = stamp_of(content);
+    return hub_.expose(entry, content);
+  };
+  const Result<> written = co_await offload(services_.offload, std::move(write));
+  if (!written) co_return fail(Error::Kind::kInternal, written.error().message);
+  if (!exposed_) {
+    services_.log.info("The weights are verified", {{"model", name()},
+                                                    {"digest", "sha256:" + content.digest},
+                                                    {"size", size_text(content.bytes)}});
+    if (entry.is_served && services_.on_served)
+      services_.on_served(content.folder, entry.model_name);
+  }
+  entry_ = std::move(entry);
+  exposed_ = std::move(content);
+  is_ready_ = true;
+  co_return Result<>();
+}
+
+weights::Report WeightsKeeper::report() {
+  weights::Report report{.uid = order_->uid};
+  if (entry_) report.held = "sha256:" + entry_->digest;
+  if (order_->is_pinned) transfer_->describe(report);
+  if (report.found.files > 0) report.found.revision = order_->pin.revision;
+  if (!found_.revision.empty() && (report.files.empty() || report.files.size() == found_.files))
+    report.found = found_;
+  explain(report);
+  report.message = lora::worker_text(report.message, order_->uri);
+  return report;
+}
+
+// A failure shows until a retry has brought more bytes.
+void WeightsKeeper::explain(weights::Report& report) const {
+  const auto say = [&report](Reason reason, std::string message) {
+    report.reason = reason;
+    report.message = std::move(message);
+  };
+  const bool is_past_failure =
+      phase_ == Phase::kConfirming ||
+      (phase_ == Phase::kFetching && failure_ && report.done_bytes > failure_->done_bytes);
+  if (failure_ && (exposed_ ? failure_->reason == Reason::kPinConflict || !order_->is_pinned
+                            : !is_past_failure))
+    return say(failure_->reason, failure_->message);
+  if (exposed_) return say(Reason::kVerified, "");
+  if (const std::optional<Error> error = transfer_->failure())
+    return say(reason_of(*error), error->message);
+  if (phase_ == Phase::kRestoring || transfer_->is_verifying())
+    return say(Reason::kVerifying, "it reads the files on its volume");
+  if (phase_ == Phase::kConfirming)
+    return say(Reason::kVerifying, "it waits for the digest to be pinned");
+  if (transfer_->is_waiting())
+    return say(Reason::kDownloading, "another pod downloads the files to the shared volume");
+  say(report.files.empty() ? Reason::kResolving : Reason::kDownloading, "");
+}
+
+}  // namespace dynamod::agent

@@ -1,0 +1,96 @@
+// One base model on one worker: it follows the operator's orders until the verified files are in
+// the pod's hub cache, and then keeps them there. It belongs to the store's loop.
+//
+//   kRestoring -> kIdle -> kResolving -> kIdle -> kFetching -> kConfirming -> kIdle
+//
+// A failure leads back to kIdle, and to another attempt after a pause. A worker never changes to
+// other content, because its engine may have started.
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "adapter/store.h"
+#include "agent/weights/hub_cache.h"
+#include "base/log.h"
+#include "protocol/weights/orders.h"
+#include "protocol/weights/pod_contract.h"
+
+namespace dynamod::agent {
+
+// How often the files are checked for writes, and the cache's holds are renewed.
+inline constexpr Duration kWeightsCheckPeriod = std::chrono::seconds(5);
+
+class WeightsKeeper {
+ public:
+  // All outlive the keeper.
+  struct Services {
+    Clock& clock;
+    Rng& rng;
+    Log& log;
+    Offload& offload;
+    adapter::Store& store;
+    // Called with the directory of the engine's own model and its name, once that is verified.
+    std::function<void(std::string directory, std::string model_name)> on_served;
+  };
+
+  WeightsKeeper(Services services, weights::Reference reference, const std::string& hub_root);
+
+  // Runs until it is cancelled.
+  [[nodiscard]] Async<> run();
+  // Returns where the worker stands with the order; its `can_copy` is left to the caller.
+  [[nodiscard]] weights::Report apply(weights::Order order);
+
+  // From any thread.
+  [[nodiscard]] bool is_ready() const { return is_ready_; }
+
+  [[nodiscard]] const std::string& name() const { return reference_.name; }
+
+ private:
+  enum class Phase : std::uint8_t { kRestoring, kIdle, kResolving, kFetching, kConfirming };
+
+  struct Failure {
+    weights::Reason reason;
+    std::string message;
+    std::uint64_t done_bytes = 0;  // when it happened
+  };
+
+  using Outcome = std::optional<Failure>;
+
+  Task<> restore();
+  Task<> check_files();
+  Async<Outcome> attempt(weights::Order order);
+  Async<Outcome> resolve(adapter::ModelRequest request);
+  Async<Outcome> fetch(weights::Order order, adapter::ModelRequest request);
+  Task<Failure> reject(adapter::CachedAdapter content, std::string wanted);
+  Async<> expose(HubEntry entry, adapter::CachedAdapter content);
+  Async<> open_store();
+  void note_failure(Failure failure);
+  [[nodiscard]] bool is_due() const;
+  [[nodiscard]] weights::Report report();
+  void explain(weights::Report& report) const;
+
+  Services services_;
+  weights::Reference reference_;
+  HubCache hub_;
+  Phase phase_ = Phase::kRestoring;
+  std::optional<weights::Order> order_;
+  bool is_settled_ = false;  // the order is carried out
+  weights::Pin found_;
+  std::shared_ptr<adapter::ModelTransfer> transfer_;
+  std::optional<HubEntry> entry_;                  // what an engine may have started from
+  std::optional<adapter::CachedAdapter> exposed_;  // its files, while they are intact
+  std::atomic<bool> is_ready_ = false;
+  std::optional<Failure> failure_;
+  Duration pause_{};
+  SteadyTime retry_at_{};
+  std::string rejected_digest_;
+  std::shared_ptr<Interruption> interruption_ = std::make_shared<Interruption>();
+  Broadcast ordered_;
+};
+
+}  // namespace dynamod::agent

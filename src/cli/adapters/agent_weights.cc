@@ -1,0 +1,60 @@
+// The cache's directory carries the version of its format, and lies apart from the adapters' even
+// if both volumes are one.
+#include "cli/adapters/agent_weights.h"
+
+#include <filesystem>
+#include <utility>
+
+#include <boost/asio/post.hpp>
+
+#include "adapter/cache/sharing.h"
+#include "cli/adapters/agent_auth.h"
+
+namespace dynamod::cli {
+
+namespace {
+
+std::string absolute_path(const std::string& path) {
+  return std::filesystem::absolute(path).lexically_normal().string();
+}
+
+adapter::CacheOptions weights_cache(const WeightsFlags& flags, std::string name) {
+  adapter::follow_cache_permissions(flags.files_dir);
+  return {.root = absolute_path(flags.files_dir + "/weights-1"),
+          .bytes_max = flags.volume_bytes == 0 ? 0 : weights::room_in_volume(flags.volume_bytes),
+          .agent = std::move(name)};
+}
+
+}  // namespace
+
+AgentWeights::AgentWeights(const Services& services, const AgentFlags& flags, std::string name)
+    : services_(services),
+      doors_(thread_.executor(), services.env, flags.log_level),
+      secrets_(doors_.executor, *doors_.clock, services.env, flags.cluster),
+      store_(doors_.services(), make_sources(doors_, flags.sources),
+             {.cache = weights_cache(flags.weights, std::move(name)),
+              .pool = source_pool_options(doors_, flags.sources, secrets_),
+              .peers = peer_options(doors_, flags.auth, "base weights"),
+              .kind = adapter::ContentKind::kBaseModel}),
+      server_({.keeper = {*doors_.clock, doors_.rng, services.log, *doors_.offload, store_,
+                          std::bind_front(&AgentWeights::read_config, this)},
+               .store_loop = doors_.executor,
+               .on_store_loop = std::bind_front(&LoopThread::run, &thread_),
+               .offload = services.offload,
+               .metrics = services.metrics,
+               .next = services.next},
+              {flags.weights.references, absolute_path(flags.weights.hub_dir),
+               !read_peer_token(*doors_.files, flags.auth).empty()}) {}
+
+void AgentWeights::read_config(const std::string& directory, const std::string& model_name) {
+  if (!services_.on_config) return;
+  const auto text = adapter::read_small(directory + "/config.json", adapter::kBaseConfigSizeMax);
+  auto base = text ? adapter::parse_base_config(*text, model_name) : std::unexpected(text.error());
+  if (!base) {
+    return services_.log.warning("Adapters are not compared with the base model",
+                                 {{"model", model_name}, {"cause", base.error().message}});
+  }
+  net::post(services_.executor, [this, config = *std::move(base)] { services_.on_config(config); });
+}
+
+}  // namespace dynamod::cli

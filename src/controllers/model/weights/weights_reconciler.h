@@ -1,0 +1,75 @@
+// The reconciler of base weights. It pins a base DynamoModel that pods name, has their agents fetch
+// it, and writes status.weights, from which the model controller derives the conditions.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "controllers/model/watch/caches.h"
+#include "controllers/model/watch/policy_watch.h"
+#include "controllers/model/weights/weights_fleet.h"
+#include "kinds/worker/worker_port.h"
+#include "kube/client/kube_client.h"
+#include "kube/runtime/controller.h"
+#include "kube/runtime/event_recorder.h"
+
+namespace dynamod::controllers::model {
+
+// Keys: DynamoModels, also those that pods name and that do not exist.
+class WeightsReconciler final : public runtime::Reconciler {
+ public:
+  // All outlive the reconciler.
+  struct Services : Context {
+    client::KubeClient& client;
+    runtime::EventRecorder& events;
+    worker::WorkerClient& workers;
+    Caches& caches;
+    const PolicyWatch& policy;
+    kinds::PortOverride worker_port;
+    std::function<void(const kube::ObjectKey&, Duration delay)> enqueue;
+  };
+
+  // `name_space` "" is all of them.
+  WeightsReconciler(Services services, const std::string& name_space);
+
+  // Starts the watch of pods. Reconciles do nothing until it has listed them.
+  void start();
+  // Call after the controller has stopped.
+  Task<> stop();
+
+  void model_changed(const ModelPtr& before, const ModelPtr& now);
+
+  [[nodiscard]] Async<runtime::Requeue> reconcile(kube::ObjectKey key) override;
+
+ private:
+  struct Entry {
+    std::shared_ptr<WeightsFleet> fleet;
+    std::string uid = {};  // of the object that the next two are about
+    // The last status that was written. It stands in where an old CRD drops the field.
+    kinds::WeightsStatus written = {};
+    SteadyTime written_at = {};
+  };
+
+  Entry& entry_of(const kube::ObjectKey& key, const ModelPtr& model);
+  [[nodiscard]] WeightsWorld observe(const kube::ObjectKey& key, const ModelPtr& model,
+                                     const Entry& entry) const;
+  Async<ModelPtr> write_metadata(ModelPtr model, std::optional<kinds::PinRecord> record,
+                                 bool is_kept);
+  Async<std::optional<Duration>> write_status(ModelPtr model, kinds::WeightsStatus stored,
+                                              kinds::WeightsStatus status);
+  void announce(const kinds::DynamoModel& model, const kinds::WeightsStatus& stored,
+                const kinds::WeightsStatus& status);
+  Async<> write_pod_conditions(std::shared_ptr<WeightsFleet> fleet);
+  [[nodiscard]] std::optional<WeightsState> state_of_pod(const WeightsFleet::Member& member) const;
+  Async<std::string> find_workload(kube::ObjectKey key);
+
+  Services services_;
+  runtime::Informer<kube::Pod> pods_;
+  std::map<kube::ObjectKey, Entry> entries_;
+  TaskGroup tasks_;
+};
+
+}  // namespace dynamod::controllers::model

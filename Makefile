@@ -6,7 +6,7 @@ SHELL := /bin/bash
   test-demo test-gateway test-dynamo test-oracles test-sources test-engines test-engine-rules test-clients test-openapi test-differential test-kill test-streams soak fuzz lint format \
   test-browser test-monitoring test-monitoring-go test-traces test-trainers test-standalone test-sim test-threads test-upgrade test-cluster-ipv6 test-cluster-users \
   bench bench-apiserver bench-engines bench-fetch bench-gateway bench-placement bench-publishing clean configure-dev dev release release-for-tests \
-  dist test-cluster-upgrade deb portable portable-root image-root-arm64 test-arm64 test-multinode test-kubernetes-lws
+  dist test-cluster-upgrade deb portable portable-root image-root-arm64 test-arm64 test-multinode test-kubernetes-lws docs
 MAKEFLAGS += --no-print-directory
 
 PYTHON := tools/python
@@ -32,7 +32,7 @@ export DYNAMOD_PYTHON := python3
 PORTABLE_PRESET := release
 endif
 
-COMMON_TARGETS := run|core|install|test|test-core|test-all|lint|format|clean|help-all
+COMMON_TARGETS := run|core|install|test|test-core|test-all|lint|format|docs|clean|help-all
 TARGET_LIST = sed -n 's/^\([a-z0-9-]*\):.*\#\# /  make \1\t/p' $(MAKEFILE_LIST)
 
 help: ## List the common targets
@@ -86,7 +86,7 @@ test-core: configure-dev ## The same without the tests of src/local, the whole p
 	@$(PYTHON) tools/run-ctest $(DEV) --label-regex '^core$$'
 
 test-all: ## Run every suite and lint, go on after a failure, and sum up (needs root, Go 1.26 and 8 GB of memory)
-	@SANITIZE=1 $(PYTHON) tools/run-suites lint test test-up test-browser test-kubernetes test-cluster test-streams test-clients test-differential \
+	@SANITIZE=1 $(PYTHON) tools/run-suites lint docs test test-up test-browser test-kubernetes test-cluster test-streams test-clients test-differential \
 	  test-oracles test-kill test-openapi test-sources test-gateway test-dynamo test-monitoring test-monitoring-go test-traces test-trainers test-engine-rules test-engines test-packages test-demo \
 	  test-standalone test-threads test-upgrade test-sim test-cluster-ipv6 test-cluster-users test-cluster-upgrade test-multinode test-kubernetes-lws test-arm64
 
@@ -225,6 +225,10 @@ lint: ## Check the format, types and style of the C++, Python, shell and TypeScr
 format: ## Format the C++, Python and TypeScript files that lint checks
 	@tools/bootstrap lint
 	@$(PYTHON) tools/lint --format
+
+docs: ## Build the manual as a site with search, in build/site (SERVE=1 serves it on 127.0.0.1:8001)
+	@tools/bootstrap docs
+	@$(PYTHON) tools/site/build $(if $(SERVE),--serve)
 
 bench: release-for-tests ## Measure the operator against a real API server (micromamba or Go 1.26 in PATH; half an hour)
 	@cmake --build $(RELEASE) --target bench_programs

@@ -46,9 +46,11 @@ def test_make_targets_exist(page):
     assert set(re.findall(r"(?:`|^(?:    )?)make ([a-z][a-z-]*)(?=`|$|  | [A-Z])", page.read_text(), re.M)) <= targets
 
 
-def test_the_readme_lists_every_page():
-    readme = (ROOT / "README.md").read_text()
-    assert [page for page in (ROOT / "docs").rglob("*.md") if f"({page.relative_to(ROOT)})" not in readme] == []
+def test_the_index_lists_every_page():
+    """Readers of the plain files have no navigation. `make docs` checks that of the site."""
+    index = ROOT / "docs/index.md"
+    others = (page.relative_to(index.parent) for page in index.parent.rglob("*.md") if page != index)
+    assert [page for page in others if f"({page})" not in index.read_text()] == []
 
 
 def test_the_reference_lists_every_metric():

@@ -45,7 +45,7 @@ def create_dynamo_definitions(authority):
 
 def documented_migration():
     page = (REPOSITORY / "docs" / "migrating.md").read_text()
-    return re.search(r"for kind in .*? done\n", page, re.S)[0]
+    return re.search(r"for kind in .*?\ndone\n", page, re.S)[0]
 
 
 def create_dynamo_objects():

@@ -1,4 +1,7 @@
-"""Runs the commands of the README and the guides, applies the examples, and checks the command line reference."""
+"""Runs the commands of the README and the guides, applies the examples, and checks the command line reference.
+
+walkthrough.py says which blocks of a page are run, and how their output is compared.
+"""
 
 import hashlib
 import os
@@ -9,63 +12,13 @@ import subprocess
 import pytest
 
 from conftest import DYNAMOD, EXAMPLES, REPOSITORY
-from harness import workers
-from harness.ports import free_port
 from integrity_test import RECORDED, sign
-from plugin_fleet import install_plugin
-
-# Other suites run these: tests/e2e/packages, cluster and demo.
-RUN_ELSEWHERE = re.compile(r"make |helm |dynamod runtime install ")
-# The real engine takes gigabytes; tests/e2e/demo checks its answers.
-DEMO = "dynamod demo "
-SERVE = "dynamod serve "
-# The reader opens the printed address, and then stops the server.
-UI = "dynamod ui "
-VISIT_UI = "exec 3< <(exec dynamod ui 2>&1); curl -fsS --compressed $(grep -om1 'http://[^ ]*' <&3) || true; kill $! "
-
-
-def commands_of(page):
-    blocks = re.findall(r"^```sh\n(.*?)^```$", (REPOSITORY / page).read_text(), re.M | re.S)
-    script = re.sub(r"\S+ +# with the mock engine: ", "", "".join(blocks))
-    return script.replace("\\\n", "").splitlines()
-
-
-def output_of(machine, commands):
-    lines = [line.replace(DEMO, DEMO + "--engine mock ") for line in commands if not RUN_ELSEWHERE.match(line)]
-    port = free_port()
-    lines = [
-        line.replace(SERVE, f"{SERVE}--engine mock --port {port} ")
-        .replace("127.0.0.1:8000", f"127.0.0.1:{port}")
-        .replace("127.0.0.1:9464", f"127.0.0.1:{port}")
-        .replace(UI, VISIT_UI)
-        .replace(" 8000:8000", f" {port}:8000")
-        for line in lines
-    ]
-    environment = {name: value for name, value in machine.environment().items() if not name.startswith("XDG_")}
-    environment |= {"HOME": str(machine.folder), "DYNAMOD_PORT": str(machine.port)}
-    sdks = workers.ensure_environment("sdks") / "bin"
-    environment["PATH"] = f"{install_plugin(machine.folder / 'bin')}:{sdks}:{environment['PATH']}"
-    try:
-        done = subprocess.run(
-            ["bash", "-eux", "-o", "pipefail", "-c", "\n".join(lines)],
-            cwd=REPOSITORY,
-            env=environment,
-            stdin=subprocess.DEVNULL,
-            capture_output=True,
-            text=True,
-            timeout=600,
-        )
-    finally:
-        for kubeconfig in machine.folder.rglob("kubeconfig"):
-            machine.dynamod("down", "--data-dir", kubeconfig.parent)
-    assert done.returncode == 0, done.stdout + done.stderr
-    return done.stdout
+from walkthrough import Walkthrough, matches, steps_of
 
 
 @pytest.mark.parametrize(
     ("page", "answer", "count"),
     [
-        ("README.md", "mock answer from adapter pirate", 1),
         ("docs/demo.md", "mock answer from adapter captain", 2),
         ("docs/publishing.md", "mock answer from adapter policy-v1", 1),
         ("docs/serving.md", "mock answer from adapter robot", 1),
@@ -76,28 +29,67 @@ def output_of(machine, commands):
         ("docs/tutorial.md", "mock answer from adapter pirate", 1),
         ("docs/kubectl.md", "mock answer from adapter acme/support", 1),
         ("docs/tenants.md", "mock answer from adapter acme/support", 1),
+        ("docs/requests.md", "mock answer from adapter support", 1),
         ("docs/security.md", "mock answer from adapter private", 1),
     ],
 )
 def test_the_commands_of_a_page_work(machine, page, answer, count):
-    printed = output_of(machine, commands_of(page))
+    printed = Walkthrough(machine).follow(steps_of(REPOSITORY / page))
     assert printed.count(answer) >= count, printed
+
+
+def test_the_commands_of_the_readme_work_on_the_demo(machine):
+    steps = steps_of(REPOSITORY / "README.md")
+    steps[0].commands[:0] = ["dynamod demo --detach --data-dir ~/demo", "export KUBECONFIG=~/demo/kubeconfig"]
+    assert "mock answer from adapter pirate" in Walkthrough(machine).follow(steps)
 
 
 def test_the_commands_of_the_guides_work_on_the_demo(machine):
     answers = {
         "monitoring": 'state="ready"} 2',
-        "plain-engines": "name: dynamod-agent",
+        "plain-engines": "vllm-openai dynamod-agent",
         "dashboard": "<title>dynamod",
-        "troubleshooting": "still broken",
+        "troubleshooting": "BROKEN",
         "operations": "my-deployment condition met",
     }
-    guides = [commands_of(f"docs/{page}.md") for page in answers]
+    guides = [steps_of(REPOSITORY / f"docs/{page}.md") for page in answers]
     # Each guide starts and stops the demo. To save time they share that of the first, which has one more flag.
-    start, *_, stop = guides[0]
-    assert all(start.startswith(guide[0]) and guide[-1] == stop for guide in guides)
-    printed = output_of(machine, [start, *(line for guide in guides for line in guide[1:-1]), stop])
+    starts = [guide[0].commands.pop(0) for guide in guides]
+    stops = [guide[-1].commands.pop() for guide in guides]
+    assert all(starts[0].startswith(start) for start in starts) and len(set(stops)) == 1
+    steps = [step for guide in guides for step in guide]
+    steps[0].commands.insert(0, starts[0])
+    steps[-1].commands.append(stops[0])
+    printed = Walkthrough(machine).follow(steps)
     assert [page for page, answer in answers.items() if answer not in printed] == [], printed
+
+
+@pytest.mark.parametrize(
+    ("shown", "printed", "expected"),
+    [
+        ("a   1", "a 1\n", True),
+        ("a 1", "a 2", False),
+        ("a", "a\nb", False),
+        ("a\nb", "a", False),
+        ("a\n...\nd", "a\nb\nc\nd", True),
+        ("a\n...\nd", "a\nd", True),
+        ("a\n...\nd", "a\nb\nc", False),
+        ("a ... d", "a b c d", True),
+        ("a ...", "a b\nc", False),
+        ("w-79c85df5cf-pdcbj 3s ago", "w-55cb4dbb64-zmh7j 1m ago", True),
+        ("sha256:0346b99f6313", "sha256:34180752022d", False),
+    ],
+)
+def test_output_is_compared_without_what_differs_between_runs(shown, printed, expected):
+    assert matches(shown, printed) == expected
+
+
+def test_a_page_with_wrong_output_fails(machine, tmp_path, monkeypatch):
+    monkeypatch.delenv("DYNAMOD_UPDATE_GENERATED", raising=False)
+    page = tmp_path / "page.md"
+    page.write_text("```sh\necho one\n```\n\n```text\ntwo\n```\n")
+    with pytest.raises(AssertionError, match=r"page\.md:1 shows"):
+        Walkthrough(machine).follow(steps_of(page))
 
 
 def test_the_examples_that_no_page_runs_work(machine):

@@ -41,6 +41,7 @@ _VARIES = re.compile(
     r"""-[b-df-hj-np-tv-z2-9]{6,10}-[b-df-hj-np-tv-z2-9]{5}\b  # the end of a pod's name
     | \d{4}-\d\d-\d\dT[\d:.]+Z | \[\d+:\d\d\]
     | \b(?:\d+(?:\.\d+)?(?:ms|s|m))+\b | (?<=dur=)[\d.]+ | (?<=_ms=)[\d.]+
+    | (?<=Server-Timing:\ ).*(?=total;)  # a phase is left out if it rounds to 0
     | \b127(?:\.\d+){3}(?::\d+)?
     | (?<=\ )[0-9a-f]{12}\b  # a key's ID; digests have a prefix, and are compared
     | (?<=dynamod[ :])\d+\.\d+\.\d+""",

@@ -1,0 +1,65 @@
+# Runs one command in a clone on Debian, for the other workflows. The make targets install their own packages there.
+name: Run on Debian
+
+on:
+  workflow_call:
+    inputs:
+      command:
+        description: A shell command, run as root in the repository's root.
+        type: string
+        required: true
+      privileged:
+        description: Whether the command may create namespaces and mounts, as the end-to-end suites do.
+        type: boolean
+        default: false
+      artifact:
+        description: The name under which `path` is kept for later jobs.
+        type: string
+        default: ""
+      path:
+        description: A directory that the command writes.
+        type: string
+        default: ""
+
+permissions: {}
+
+jobs:
+  run:
+    runs-on: ${{ vars.RUNNER || 'ubuntu-24.04' }}
+    timeout-minutes: 300
+    permissions:
+      contents: read
+    container:
+      image: buildpack-deps:bookworm
+      # --init reaps the processes of deleted pods. The cluster suite's containerd needs the host's cgroups, and a /tmp that is
+      # not an overlay.
+      options: --init ${{ inputs.privileged && '--privileged --cgroupns=host --volume /tmp' || '' }}
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          fetch-depth: 0 # Lint and the upgrade suites read the history.
+          persist-credentials: false
+      - name: Prepare the container
+        # The clone belongs to the runner's user. The image and the packages bundle Debian's libraries, so those must be current.
+        run: |
+          git config --system --add safe.directory "$GITHUB_WORKSPACE"
+          apt-get update -q
+          DEBIAN_FRONTEND=noninteractive apt-get upgrade -q -y
+      - uses: actions/setup-go@v6
+        with:
+          go-version: "1.26"
+          cache: false
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
+      - name: ${{ inputs.command }}
+        env:
+          COMMAND: ${{ inputs.command }}
+        run: bash -euo pipefail -c "$COMMAND"
+      - if: inputs.artifact != ''
+        uses: actions/upload-artifact@v7
+        with:
+          name: ${{ inputs.artifact }}
+          path: ${{ inputs.path }}
+          if-no-files-found: error
+          retention-days: 7

@@ -143,6 +143,12 @@ rules:
   - patch
   - delete
 - apiGroups:
+  - apps
+  resources:
+  - statefulsets
+  verbs:
+  - list
+- apiGroups:
   - leaderworkerset.x-k8s.io
   resources:
   - leaderworkersets

@@ -99,7 +99,7 @@ spec:
                 - base
                 - lora
                 - adapter
-                description: What this model is. lora is loaded on the workers of the base model; base and adapter are only tracked.
+                description: What this model is. lora is loaded on the workers of the base model. base gives its weights to workloads that name it, and is otherwise only tracked, as adapter is.
                 default: base
                 x-kubernetes-validations:
                 - rule: self == oldSelf
@@ -110,6 +110,11 @@ spec:
                   digest:
                     type: string
                     description: 'The only content that may be loaded: the DIGEST that dynamod check prints. Needs the agent.'
+                  include:
+                    type: array
+                    items:
+                      type: string
+                    description: 'Of a base model: patterns of further files, such as "*.md" or "1_Pooling/*".'
                   interval:
                     type: string
                     description: How often a moving source is resolved again, such as 10m; at least 5s. New content is rolled out. Needs the agent.
@@ -151,7 +156,7 @@ spec:
                     description: URI prefixes that the source, its redirects and its symbolic links must stay under, in addition to the source policy. Needs an agent newer than 0.2.
                 required:
                 - uri
-                description: Where to get a lora from; required when modelType is lora.
+                description: Where the files are. Required for a lora; for a base model, used once a workload names it in dynamod.dev/weights.
               placement:
                 type: object
                 properties:
@@ -190,6 +195,11 @@ spec:
                       digest:
                         type: string
                         description: 'The only content that may be loaded: the DIGEST that dynamod check prints. Needs the agent.'
+                      include:
+                        type: array
+                        items:
+                          type: string
+                        description: 'Of a base model: patterns of further files, such as "*.md" or "1_Pooling/*".'
                       interval:
                         type: string
                         description: How often a moving source is resolved again, such as 10m; at least 5s. New content is rolled out. Needs the agent.
@@ -502,6 +512,75 @@ spec:
                 type: integer
                 format: int32
                 description: How many endpoints there are.
+              weights:
+                type: object
+                properties:
+                  codeFiles:
+                    type: integer
+                    format: int32
+                    description: How many of the files are Python code. An engine gets them only if its workload names the digest, or the source policy's signers have signed them.
+                  digest:
+                    type: string
+                    description: The content that every worker starts from. It is set when each file's SHA-256 is known, at the latest before the first engine starts.
+                  files:
+                    type: integer
+                    format: int32
+                    description: How many files the model has.
+                  message:
+                    type: string
+                    description: The details of the reason.
+                  readyWorkers:
+                    type: integer
+                    format: int32
+                    description: How many pods have verified all files.
+                  reason:
+                    type: string
+                    description: Verified if all pods have the files; else the first failure, or the step under way. Absent while no pod names the model.
+                  revision:
+                    type: string
+                    description: 'The pinned revision: the hub''s commit, the manifest''s digest, or a hash of the source''s file list.'
+                  sizeBytes:
+                    type: integer
+                    format: int64
+                    description: The size of all files.
+                  sourceHash:
+                    type: string
+                    description: A hash of the fields of the spec that were pinned.
+                  totalWorkers:
+                    type: integer
+                    format: int32
+                    description: How many pods name the model.
+                  workers:
+                    type: array
+                    items:
+                      type: object
+                      properties:
+                        doneBytes:
+                          type: integer
+                          format: int64
+                          description: How much of the model is on the worker's volume.
+                        message:
+                          type: string
+                          description: What it waits for, or the cause of its failure.
+                        peerBytes:
+                          type: integer
+                          format: int64
+                          description: How much its agent has copied from other workers.
+                        podName:
+                          type: string
+                          description: The worker's pod.
+                        reason:
+                          type: string
+                          description: Its step or its failure, in one word.
+                        sourceBytes:
+                          type: integer
+                          format: int64
+                          description: How much its agent has read from the source.
+                      required:
+                      - podName
+                      - reason
+                    description: Up to 32 of the pods that lack files, those with a failure first.
+                description: 'Of a base model that a workload names in dynamod.dev/weights: its pin, and the progress of starting workers.'
             required:
             - readyEndpoints
             - totalEndpoints

@@ -41,6 +41,20 @@ void add_inject_flags(Command& command, InjectFlags& flags) {
              "engine on loopback, and --agent-auth");
   add_option(command, "--agent-auth", flags.options.agent_auth,
              "make the agent serve only the operator and gateways, by their tokens");
+  const auto set_weights = [&flags](const std::string& names) {
+    flags.options.weights = names;
+    return Result<>();
+  };
+  add("--weights", set_weights,
+      "base DynamoModels that the engine starts from, separated by commas; false removes them; "
+      "implies --agent-auth; default: the annotation dynamod.dev/weights");
+  const auto set_weights_size = [&flags](const std::string& size) {
+    flags.options.weights_size = size;
+    return Result<>();
+  };
+  add("--weights-size", set_weights_size,
+      "size of the emptyDir for those weights, such as 20Gi; default: the annotation "
+      "dynamod.dev/weights-size");
   const auto imply_auth = [&flags] { flags.options.agent_auth = true; };
   const auto set_operator = [&flags](const std::string& account) {
     flags.options.operator_account = account;
@@ -75,6 +89,12 @@ Result<> run_inject(const InjectFlags& flags) {
                  "The agent accepts only the operator %s and gateways (--operator-account, "
                  "--gateway-account).\n",
                  account.c_str());
+  }
+  if (injected->has_weights) {
+    std::fputs(
+        "The engines start when the operator has sent their agents the base DynamoModels of "
+        "dynamod.dev/weights.\n",
+        stderr);
   }
   if (injected->is_for_gateway)
     std::fputs("Clients must call the gateway, not a Service of these pods.\n", stderr);

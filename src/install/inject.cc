@@ -15,6 +15,7 @@
 #include "controllers/graph/injection/cache_volume.h"
 #include "controllers/graph/render/agent_sidecar.h"
 #include "controllers/graph/render/pod_parts.h"
+#include "install/inject_weights.h"
 #include "install/inject_workload.h"
 #include "install/injection_record.h"
 #include "install/workload_choice.h"
@@ -64,6 +65,15 @@ EngineContainer find_engine_container(const json::array& containers, const Injec
     }
   }
   return best;
+}
+
+// With the agent, if it is a native sidecar.
+json::array all_containers(const json::object& workload) {
+  json::array containers = array_at(pod_template_of(workload), "spec.containers");
+  for (const json::value& container : array_at(pod_template_of(workload), "spec.initContainers")) {
+    if (graph::is_agent_container(graph::fields_of(container))) containers.push_back(container);
+  }
+  return containers;
 }
 
 // What an earlier run was told with --engine and --container, as the pod shows it.
@@ -141,7 +151,8 @@ std::string obstacle_of(const json::object& workload, const EngineContainer& eng
                         const InjectOptions& options) {
   const json::object& container =
       graph::fields_of(array_at(pod_template_of(workload), "spec.containers")[engine.index]);
-  if (graph::runs_dynamo(container) && !options.for_gateway && !is_behind_gateway(workload)) {
+  if (graph::runs_dynamo(container) && !options.for_gateway && !is_behind_gateway(workload) &&
+      chosen_weights(workload, options).empty()) {
     return "it runs Dynamo's own worker, which loads adapters without an agent; behind a gateway "
            "it needs one: add --gateway";
   }
@@ -170,7 +181,7 @@ Result<> collect(json::value& document, std::string kind, const InjectOptions& o
     const json::array& containers = array_at(pod_template_of(object), "spec.containers");
     engine = find_engine_container(containers, options);
     if (engine.facts.evidence <= Evidence::kOtherProgram || engine.has_rival) {
-      const InjectOptions earlier = with_earlier_engine(options, containers);
+      const InjectOptions earlier = with_earlier_engine(options, all_containers(object));
       if (!earlier.engine.empty()) engine = find_engine_container(containers, earlier);
       stated_engine = earlier.engine;
     }
@@ -226,6 +237,7 @@ Result<> apply_choice(const Workloads& found, std::size_t index, const Choice& c
   if (!report->operator_account.empty())
     injected.operator_accounts.insert(report->operator_account);
   injected.is_for_gateway = injected.is_for_gateway || report->is_for_gateway;
+  injected.has_weights = injected.has_weights || report->has_weights;
   return {};
 }
 

@@ -28,6 +28,9 @@ struct InjectOptions {
   std::optional<std::string> operator_account = {};
   std::vector<std::string> gateway_accounts = {};
   std::vector<std::string> workloads = {};  // the names of those to change; none: all engines
+  // The annotations dynamod.dev/weights and dynamod.dev/weights-size. "false" removes the weights.
+  std::optional<std::string> weights = {};
+  std::optional<std::string> weights_size = {};
 };
 
 struct Injected {
@@ -37,6 +40,7 @@ struct Injected {
   std::vector<std::string> warnings = {};        // what the user still has to do
   std::set<std::string> operator_accounts = {};  // of the agents that require tokens
   bool is_for_gateway = false;
+  bool has_weights = false;
 };
 
 // Changes the Deployments, StatefulSets and LeaderWorkerSets that run an engine, and the Service of

@@ -12,6 +12,7 @@
 #include "base/document/json_fields.h"
 #include "controllers/graph/injection/agent_auth.h"
 #include "controllers/graph/injection/cache_volume.h"
+#include "controllers/graph/injection/dynamo_port.h"
 #include "controllers/graph/injection/trace_variables.h"
 #include "controllers/graph/multinode/group_pod.h"
 #include "controllers/graph/multinode/parallelism.h"
@@ -19,7 +20,11 @@
 #include "controllers/graph/render/agent_sidecar.h"
 #include "controllers/graph/render/env.h"
 #include "controllers/graph/render/pod_parts.h"
+#include "controllers/graph/weights/weights_choice.h"
+#include "controllers/graph/weights/weights_engine.h"
+#include "controllers/graph/weights/weights_pod.h"
 #include "install/engine_evidence.h"
+#include "install/inject_weights.h"
 #include "install/injection_record.h"
 #include "install/version.h"
 #include "install/workload_layout.h"
@@ -89,6 +94,10 @@ EarlierAgent earlier_agent(json::object& workload, const PodTarget& pod,
   return earlier;
 }
 
+bool has_weights_label(const json::object& pod_template) {
+  return text_in(object_at(pod_template, "metadata.labels"), weights::kPodLabel) == "true";
+}
+
 // A flag that is left out undoes nothing, so that a second run cannot open an agent by accident.
 InjectOptions with_earlier_settings(InjectOptions options, const json::object& workload,
                                     const EarlierAgent& earlier) {
@@ -96,7 +105,8 @@ InjectOptions with_earlier_settings(InjectOptions options, const json::object& w
   const auto gateway_accounts = earlier.added_variable(kGatewayAccountVariable);
   options.for_gateway = options.for_gateway || is_behind_gateway(workload);
   options.agent_auth = options.agent_auth || options.for_gateway || operator_account ||
-                       gateway_accounts || earlier.added_variable("DYNAMOD_AGENT_AUTH");
+                       has_weights_label(pod_template_of(workload)) || gateway_accounts ||
+                       earlier.added_variable("DYNAMOD_AGENT_AUTH");
   if (!options.operator_account)
     options.operator_account = operator_account.value_or(std::string(kDefaultOperatorAccount));
   if (options.gateway_accounts.empty())
@@ -137,7 +147,8 @@ void label_base_model(json::object& pod_template, const std::string& base_model)
 // The annotations of a pod that the graph renderer reads or changes for its engine.
 void copy_engine_annotations(const json::object& from, json::object& to) {
   for (const std::string_view name :
-       {graph::kEngineLoopback, graph::kScrapePort, graph::kScrapePath}) {
+       {graph::kEngineLoopback, graph::kScrapePort, graph::kScrapePath, weights::kAnnotation,
+        weights::kSizeAnnotation}) {
     if (const json::value* value = value_in(object_at(from, "metadata.annotations"), name))
       make_object(make_object(to, "metadata"), "annotations")[name] = *value;
   }
@@ -155,17 +166,18 @@ Result<> require_tokens(json::object& spec, const InjectOptions& options,
 }
 
 // It is rendered again, with the agent's image and resources, if the volume still needs it.
-void remove_cache_init_container(json::object& spec) {
-  if (graph::named(array_in(spec, "initContainers"), graph::kCacheInitContainer) == nullptr) return;
+void remove_init_container(json::object& spec, std::string_view name) {
+  if (graph::named(array_in(spec, "initContainers"), name) == nullptr) return;
   json::array& containers = make_array(spec, "initContainers");
-  containers.erase(std::ranges::find(containers, graph::kCacheInitContainer, name_of));
+  containers.erase(std::ranges::find(containers, name, name_of));
   if (containers.empty()) spec.erase("initContainers");
 }
 
 // The renderer writes arguments only for an agent that has none, so the user's are merged first.
 Result<> add_or_update_agent(json::object& spec, const kinds::ComponentDeploymentSpec& component,
                              const std::string& image, const EarlierAgent& earlier) {
-  remove_cache_init_container(spec);
+  remove_init_container(spec, graph::kCacheInitContainer);
+  remove_init_container(spec, graph::kWeightsInitContainer);
   if (json::object* agent = find_agent(spec)) {
     *agent = earlier.own;
     if (array_in(earlier.own, "args").size() < array_in(earlier.container, "args").size()) {
@@ -188,6 +200,33 @@ std::string additions_note(std::vector<graph::Addition> additions, bool is_shell
   if (is_shell_edited)
     note += fmt::format("{}flags are inserted into its shell's text", note.empty() ? "" : "; ");
   return note;
+}
+
+// add_or_update_agent() for a pod with managed weights.
+Result<> add_weights_agent(json::object& spec, const kinds::ComponentDeploymentSpec& component,
+                           const std::string& image, const EarlierAgent& earlier,
+                           std::vector<std::string>& warnings) {
+  CHECK_OK(graph::add_weights_volumes(spec, component));
+  CHECK_OK(add_or_update_agent(spec, component, image, earlier));
+  graph::connect_weights(spec, component.name, component);
+  // The last run may have added that name, or the user may want it.
+  const auto model = earlier.added_variable(weights::kEngineModelVariable);
+  const engines::CommandLine line = engines::read_command_line(
+      kinds::main_container(component.pod_template), engines::EngineKind::kVllm);
+  const engines::OptionValue* served = line.options.find(engines::Option::kServedName);
+  if (model && served != nullptr && served->word.is(*model) &&
+      graph::engine_model_of(component, component.backend_framework).name != *model)
+    warnings.emplace_back("its --served-model-name is still that of its last model: change it too");
+  return {};
+}
+
+// Last, because the indexes of the engines' containers may change.
+void finish_weights(json::object& workload, std::vector<std::string>& warnings) {
+  for (const PodRole role : {PodRole::kLeader, PodRole::kFollower}) {
+    if (role == PodRole::kLeader || has_two_templates(workload))
+      graph::start_agent_first(make_object(make_pod_template(workload, role), "spec"), "");
+  }
+  std::ranges::move(protect_weights_rollout(workload), std::back_inserter(warnings));
 }
 
 // Returns what the graph renderer reports about its additions; "" if it made them before.
@@ -232,15 +271,19 @@ Result<std::string> inject_pod(json::object& pod_template, const PodTarget& pod,
     if (pod.calls_engine) graph::complete_engine_probes(injected, component);
     graph::prepare_for_gateway(spec, injected, graph::agent_role(component));
   }
+  if (graph::agent_role(component) == graph::AgentRole::kDynamoLoader)
+    graph::move_system_port(make_array(spec, "containers")[engine_index].get_object());
   CHECK_OK(check_port_is_free(spec));
-  CHECK_OK(add_or_update_agent(spec, component, options.image, earlier));
+  const bool has_weights = graph::has_managed_weights(component);
+  CHECK_OK(has_weights ? add_weights_agent(spec, component, options.image, earlier, warnings)
+                       : add_or_update_agent(spec, component, options.image, earlier));
   if (std::ranges::count(texts_in(*find_agent(spec), "args"),
                          fmt::format("--engine-port={}", engines::kSystemPort)) != 0) {
     return fail(Error::Kind::kInvalid,
                 fmt::format("the engine has --port {}, which the agent needs: give it another",
                             engines::kSystemPort));
   }
-  if (pod.member() != graph::GroupMember::kFollower) {
+  if (pod.member() != graph::GroupMember::kFollower || has_weights) {
     CHECK_OK(require_tokens(spec, options, warnings));
     CHECK_OK(graph::add_trace_variables(
         spec, array_in(kinds::main_container(component.pod_template), "env"),
@@ -367,6 +410,8 @@ Result<WorkloadReport> inject_workload(json::object& workload, const InjectionTa
   if (leader.layout == Layout::kLeaderGroups && !has_two_templates(workload))
     add_leader_template(workload);
 
+  const bool had_weights = has_weights_label(pod_template_of(workload));
+  apply_weights_choice(workload, options);
   const EarlierAgent earlier = earlier_agent(workload, leader, old_record);
   InjectOptions settings = with_earlier_settings(options, workload, earlier);
   settings.base_model = target.base_model;
@@ -385,6 +430,9 @@ Result<WorkloadReport> inject_workload(json::object& workload, const InjectionTa
     }
   }
   write_record(workload, record);
+  report.has_weights = has_weights_label(pod_template_of(workload));
+  if (report.has_weights) finish_weights(workload, report.warnings);
+  if (had_weights && !report.has_weights) report.note = "its engine gets its own weights again";
 
   const json::array& env =
       array_in(*find_agent(make_object(make_pod_template(workload, leader.role), "spec")), "env");

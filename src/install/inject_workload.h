@@ -24,6 +24,7 @@ struct WorkloadReport {
   std::vector<std::string> warnings = {};
   std::string operator_account = {};  // "" unless the agent requires tokens
   bool is_for_gateway = false;
+  bool has_weights = false;
   std::string group_service = {};  // that must publish the names of unready pods; "" for none
 };
 

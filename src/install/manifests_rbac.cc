@@ -84,6 +84,8 @@ json::array graph_rules() {
       rule(Component::kType, "status", {"patch"}), rule(Component::kType, "finalizers", {"update"}),
       rule(Adapter::kType, {"create", "delete"}), rule(Adapter::kType, "status", {"patch"}),
       rule(graph::kDeployments, {"get", "list", "watch", "create", "patch", "delete"}),
+      // A base model stays while a workload names it.
+      rule({"apps", "v1", "statefulsets", "StatefulSet"}, {"list"}),
       rule(graph::kLeaderWorkerSets, {"get", "list", "watch", "create", "patch", "delete"}),
       rule(graph::kInferencePools, {"create", "patch", "delete"}),
       rule(graph::kDisruptionBudgets, {"get", "list", "watch", "create", "patch", "delete"}),

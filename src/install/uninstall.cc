@@ -61,6 +61,10 @@ Error held_error(const kube::ResourceType& type, const std::vector<kube::ObjectM
                       fmt::join(first.finalizers, ", "))};
 }
 
+bool has_operator_finalizer(const kube::ObjectMeta& object) {
+  return object.has_finalizer(kinds::kFinalizer) || object.has_finalizer(kinds::kWeightsFinalizer);
+}
+
 }  // namespace
 
 Uninstaller::Uninstaller(client::KubeClient& client, Clock& clock, Installation installation,
@@ -112,9 +116,10 @@ Async<> Uninstaller::drain(kube::ResourceType type, Duration unload_limit) {
     for (const kube::ObjectMeta& object : objects) {
       if (!object.deleting()) {
         CO_CHECK(ignore_missing(co_await client_.remove(type, object.key(), background)));
-      } else if (forces && object.has_finalizer(kinds::kFinalizer)) {
+      } else if (forces && has_operator_finalizer(object)) {
         CO_CHECK(co_await release(type, object));
-        const bool is_model = type == kinds::DynamoModel::kType;
+        const bool is_model =
+            type == kinds::DynamoModel::kType && object.has_finalizer(kinds::kFinalizer);
         report_(fmt::format("warning: no operator finished {} {}; removed its finalizer{}",
                             type.kind, object.key().text(),
                             is_model ? ". Its adapter may stay loaded until workers restart" : ""));
@@ -125,10 +130,11 @@ Async<> Uninstaller::drain(kube::ResourceType type, Duration unload_limit) {
   }
 }
 
-// Removes the operator's finalizer and keeps all others.
+// Removes the operator's finalizers and keeps all others.
 Async<> Uninstaller::release(kube::ResourceType type, kube::ObjectMeta object) {
-  for (int attempt = 0; object.has_finalizer(kinds::kFinalizer); ++attempt) {
+  for (int attempt = 0; has_operator_finalizer(object); ++attempt) {
     std::erase(object.finalizers, kinds::kFinalizer);
+    std::erase(object.finalizers, kinds::kWeightsFinalizer);
     json::value patch{{"metadata", json::object{{"finalizers", kube::to_json(object.finalizers)}}}};
     const client::PatchOptions unchanged{.resource_version = object.resource_version};
     const auto patched =

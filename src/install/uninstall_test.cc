@@ -139,6 +139,16 @@ TEST_F(UninstallTest, RemovesTheFinalizerSoonWhenNoOperatorRuns) {
   EXPECT_TRUE(inventory()->empty());
 }
 
+TEST_F(UninstallTest, RemovesTheFinalizerOfABaseModelThatAWorkloadStillNames) {
+  add_model("team", {"dynamod.dev/weights"});
+  api.patch("deployments", "ops", "operator", {{"status", {{"availableReplicas", 0}}}});
+  const SteadyTime start = loop.now();
+  ASSERT_TRUE(remove_all());
+  EXPECT_LT(loop.now() - start, 30s);
+  EXPECT_THAT(lines, Contains(HasSubstr("DynamoModel team/m; removed its finalizer")));
+  EXPECT_TRUE(inventory()->empty());
+}
+
 TEST_F(UninstallTest, StopsAtTheFinalizerOfAnotherControllerAndKeepsTheOperator) {
   add_model("team", {"nvidia.com/finalizer", "backup.example.com/hold"});
   const Result<> removed = remove_all();
@@ -182,7 +192,7 @@ TEST_F(UninstallTest, RefusesADescriptionThatDoesNotMatchTheOperator) {
 }
 
 TEST_F(UninstallTest, KeptObjectsNeedNeitherTheFinalizerNorTheWebhook) {
-  add_model("team", {"nvidia.com/finalizer", "other"});
+  add_model("team", {"nvidia.com/finalizer", "dynamod.dev/weights", "other"});
   api.add_fault({.verb = "patch", .resource = "dynamomodels", .status = 409});
   ASSERT_TRUE(loop.await(uninstaller().remove_operator(*inventory())));
   EXPECT_THAT(api.all("deployments"), IsEmpty());

@@ -24,6 +24,7 @@
   verbs: [update]
 - {apiGroups: [nvidia.com], resources: [dynamographdeploymentscalingadapters/scale], verbs: [get, update, patch]}
 - {apiGroups: [apps], resources: [deployments], verbs: [get, list, watch, create, patch, delete]}
+- {apiGroups: [apps], resources: [statefulsets], verbs: [list]}
 - {apiGroups: [leaderworkerset.x-k8s.io], resources: [leaderworkersets], verbs: [get, list, watch, create, patch, delete]}
 - {apiGroups: [inference.networking.k8s.io], resources: [inferencepools], verbs: [get, list, watch, create, patch, delete]}
 - apiGroups: [inference.networking.x-k8s.io]

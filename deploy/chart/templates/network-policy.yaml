@@ -28,6 +28,9 @@ spec:
     # Agents copy adapters from each other.
     - podSelector:
         matchExpressions: [{key: nvidia.com/dynamo-base-model-hash, operator: Exists}]
+    # They also copy base weights, which followers and workers without adapters hold too.
+    - podSelector:
+        matchLabels: {dynamod.dev/managed-weights: "true"}
     {{- with $policy.scrapers }}
     {{- toYaml . | nindent 4 }}
     {{- end }}
@@ -55,6 +58,15 @@ spec:
     from:
     - podSelector:
         matchExpressions: [{key: {{ last $labels }}, operator: Exists}]
+    {{- if eq (first $labels) $follower }}
+    # A follower gets its base weights as every worker does: from the operator's orders and from peers.
+    - namespaceSelector:
+        matchLabels: {kubernetes.io/metadata.name: {{ quote $.Release.Namespace }}}
+      podSelector:
+        matchLabels: {{- include "dynamod.selector" $ | nindent 10 }}
+    - podSelector:
+        matchLabels: {dynamod.dev/managed-weights: "true"}
+    {{- end }}
     {{- with $policy.scrapers }}
     {{- toYaml . | nindent 4 }}
     {{- end }}

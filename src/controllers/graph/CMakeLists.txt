@@ -1,5 +1,5 @@
 dynamod_layer(controllers/graph
-  USES base kinds kube kube/client kube/runtime protocol/engines protocol/lora protocol/placement
+  USES base kinds kube kube/client kube/runtime protocol/engines protocol/lora protocol/placement protocol/weights
   SOURCES
     adapter_controller.cc caches.cc component_controller.cc graph_controller.cc graph_operator.cc names.cc
     admission/admission_plan.cc admission/dry_run.cc admission/field_names.cc admission/pod_rules.cc
@@ -17,6 +17,7 @@ dynamod_layer(controllers/graph
     gateway/gateway_applier.cc gateway/gateway_args.cc gateway/dynamo_gateway.cc gateway/gateway_plan.cc gateway/render_gateway.cc
     render/disruption_budget.cc render/dynamo_settings.cc status/outdated_pods.cc
     apply/extensions.cc picker/endpoint_picker.cc workload/leader_worker_set.cc workload/workload.cc
+    weights/weights_choice.cc weights/weights_engine.cc weights/weights_pod.cc weights/weights_rollout.cc
   TESTS
     injection/injection_test.cc gateway/gateway_applier_test.cc gateway/render_gateway_test.cc
     graph_operator_test.cc operator_fixture.cc apply/documents_test.cc apply/restart_test.cc apply/upkeep_test.cc
@@ -24,6 +25,6 @@ dynamod_layer(controllers/graph
     render/render_test.cc status/report_test.cc admission/dry_run_test.cc render/completion_test.cc
     admission/pod_rules_test.cc injection/platform_test.cc
     multinode/group_templates_test.cc multinode/real_shell_test.cc
-    workload/workload_test.cc render/dynamo_settings_test.cc day_two_test.cc
+    workload/workload_test.cc render/dynamo_settings_test.cc day_two_test.cc weights/weights_test.cc
   TEST_USES local/apiserver testing
   TEST_LIBRARIES rapidcheck)

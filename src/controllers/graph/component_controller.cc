@@ -13,6 +13,7 @@
 #include "controllers/graph/render/render_component.h"
 #include "controllers/graph/status/outdated_pods.h"
 #include "controllers/graph/status/pod_trouble.h"
+#include "controllers/graph/weights/weights_choice.h"
 #include "controllers/graph/workload/workload.h"
 #include "kinds/graph/graph_validation.h"
 #include "kube/encode.h"
@@ -40,6 +41,7 @@ PodSource source_of(const DynamoComponentDeployment& component) {
     return {.source = std::string(source),
             .adopt = component.metadata.annotation(kAdopted) == source};
   kinds::ComponentDeploymentSpec spec = component.spec;
+  inherit_weights(spec, component.metadata);
   spec.replicas.reset();
   spec.min_available.reset();
   spec.scaling_adapter.reset();
@@ -124,12 +126,13 @@ Async<ComponentController::Rendered> ComponentController::render(ComponentPtr co
     if (!verdict.ok()) co_return fail(Error::Kind::kInvalid, kube::problems_text(verdict.problems));
   }
   DynamoComponentDeployment completed = *component;
+  inherit_weights(completed.spec, completed.metadata);
   // A graph has completed its components already.
   result.additions = complete_worker(completed.spec, completed.spec.backend_framework);
   if (auto warning = review_worker(completed.spec, completed.spec.backend_framework);
       warning && graph_of(*component) == nullptr)
     result.additions.push_back(*std::move(warning));
-  if (options_.agent_auth.operator_account.empty() && serves_gateway(agent_role(completed.spec)))
+  if (options_.agent_auth.operator_account.empty() && needs_tokens(completed.spec))
     result.additions.push_back(
         {.reason = "AgentAuthUnavailable",
          .message = "its agents accept every caller, because the operator has no "
@@ -186,6 +189,7 @@ Async<> ComponentController::apply_all(ComponentPtr component, Rendered rendered
   const auto& pods = component->spec.multinode ? children.group_pods : children.pods;
   const auto own_pods = pods.by_index(kByComponent, rendered.workload.text());
   outcome->trouble = pod_trouble(own_pods);
+  outcome->progress = weights_progress(own_pods);
   if (outcome->deployment) outcome->trouble += stuck_update_remedy(*outcome->deployment, own_pods);
   if (tally->error || !outcome->current) co_return Result<>{};
   co_return co_await remove_unwanted(component, std::move(rendered.objects));

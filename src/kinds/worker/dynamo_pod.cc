@@ -75,7 +75,9 @@ std::string dynamo_namespace_of(const kube::PodSpec& worker) {
 }
 
 bool predates_holder_routing(const kube::PodSpec& spec) {
-  if (std::ranges::any_of(spec.containers, drives_plain_engine)) return false;
+  if (std::ranges::any_of(spec.containers, drives_plain_engine) ||
+      std::ranges::any_of(spec.init_containers, drives_plain_engine))
+    return false;
   return std::ranges::any_of(spec.containers, [](const kube::Container& container) {
     // Dynamo's images can also run a plain engine.
     const json::object fields = container_fields(container);

@@ -13,6 +13,7 @@
 #include "local/node/shared_loopback.h"
 #include "local/node/shared_ports.h"
 #include "protocol/placement/agent_token.h"
+#include "protocol/weights/pod_contract.h"
 
 namespace dynamod::node {
 
@@ -56,6 +57,18 @@ void unmount_peer_token(std::vector<shim::Mount>& mounts, Variables& variables) 
   if (mount == mounts.end()) return;
   variables[std::string(placement::kPeerTokenVariable)] = mount->source + "/token";
   mounts.erase(mount);
+}
+
+// And with the directories of its base weights.
+void unmount_weights(std::vector<shim::Mount>& mounts, Variables& variables) {
+  for (const std::string_view name : {weights::kFilesDirVariable, weights::kHubDirVariable}) {
+    const auto path = variables.find(std::string(name));
+    if (path == variables.end()) continue;
+    const auto mount = std::ranges::find(mounts, path->second, &shim::Mount::target);
+    if (mount == mounts.end()) continue;
+    path->second = mount->source;
+    mounts.erase(mount);
+  }
 }
 
 // A volume at the same path hides what the image has there.
@@ -117,6 +130,7 @@ Task<Launch> Launcher::prepare(LaunchInput input) {
   if (!options_.mounts.available) {
     unmount_gateway_token(*mounts, *line);
     unmount_peer_token(*mounts, *variables);
+    unmount_weights(*mounts, *variables);
   }
   if (const auto allowed = check_mounts(*mounts, options_.mounts); !allowed)
     co_return refused("", allowed.error().message);

@@ -145,6 +145,7 @@ constexpr Spelling kSglangSpellings[] = {
     {"--pipeline-parallel-size", Option::kPipelineParallelSize},
     {"--pp-size", Option::kPipelineParallelSize},
     {"--port", Option::kPort},
+    {"--revision", Option::kRevision},
     {"--served-model-name", Option::kServedName},
     {"--speculative-adaptive", Option::kSpeculativeAdaptive, Arity::kOn},
     {"--speculative-algorithm", Option::kSpeculativeAlgorithm},

@@ -308,6 +308,16 @@ def test_network_policies_connect_the_pods_of_a_group_without_clients():
     assert open_ports(follower, follower) == open_ports(rank, leader) == [29500]
     assert open_ports({}, follower) == open_ports({}, leader) == open_ports(follower, worker) == []
 
+    weights = {"dynamod.dev/managed-weights": "true"}
+    for source in (weights, follower | weights):
+        assert 9090 in open_ports(source, follower | weights)
+        assert open_ports(source, worker | weights) == [9090]
+    operator = objects["Deployment", "dynamo-operator-controller-manager"]["spec"]["template"]["metadata"]["labels"]
+    assert network_policy.admits(objects["NetworkPolicy", "dynamod-followers"], NAMESPACE, operator, 9090)
+    # A pod that no policy selects stays open to all.
+    policies = [item for (kind, _), item in objects.items() if kind == "NetworkPolicy"]
+    assert not any(network_policy.selects(item["spec"]["podSelector"], weights) for item in policies)
+
 
 @pytest.mark.parametrize(
     ("values", "message"),

@@ -14,6 +14,8 @@
 #include "controllers/graph/picker/endpoint_picker.h"
 #include "controllers/graph/render/render_component.h"
 #include "controllers/graph/render/render_graph.h"
+#include "controllers/graph/weights/weights_choice.h"
+#include "controllers/graph/weights/weights_rollout.h"
 #include "controllers/graph/workload/workload.h"
 #include "kinds/conversion/conversion.h"
 #include "kinds/graph/component_validation.h"
@@ -43,6 +45,7 @@ Result<std::vector<Wanted>> render_workload(DynamoComponentDeployment component,
                                             const RenderOptions& options) {
   CHECK_OK(check_component_template(component.spec.pod_template));
   component.spec.replicas.reset();
+  inherit_weights(component.spec, component.metadata);
   (void)complete_worker(component.spec, component.spec.backend_framework);
   TRY(std::vector<Wanted> objects, render_component(std::move(component), options));
   for (const std::string_view path : pod_template_paths(objects.front().type))
@@ -156,6 +159,17 @@ void plan_part(Part part, const Part* stored, AdmissionPlan& plan) {
   }
 }
 
+// `parts` starts with the components, in their order.
+void refuse_mixed_weights(const kube::AdmissionRequest& request, const std::vector<Part>& parts,
+                          AdmissionPlan& plan) {
+  const auto stored = read_leniently<DynamoGraphDeployment>(request.old_object);
+  const auto graph = read_leniently<DynamoGraphDeployment>(request.object);
+  for (WeightsConflict& conflict : mixed_weights(stored, graph)) {
+    plan.verdict.problems.push_back(
+        kinds::forbidden(parts.at(conflict.component).path, std::move(conflict.message)));
+  }
+}
+
 }  // namespace
 
 AdmissionPlan plan_admission(const kube::AdmissionRequest& request, const RenderOptions& options) {
@@ -165,7 +179,9 @@ AdmissionPlan plan_admission(const kube::AdmissionRequest& request, const Render
       .name = string_at(request.object, "metadata.name")};
   if (!request.sub_resource.empty()) return plan;
   const std::vector<Part> stored = parts_of(request.old_object, request.ns, options);
-  for (Part& part : parts_of(request.object, request.ns, options)) {
+  std::vector<Part> parts = parts_of(request.object, request.ns, options);
+  if (is_graph && !stored.empty() && !parts.empty()) refuse_mixed_weights(request, parts, plan);
+  for (Part& part : parts) {
     const auto before = std::ranges::find(stored, part.key, &Part::key);
     plan_part(std::move(part), before == stored.end() ? nullptr : &*before, plan);
   }

@@ -65,6 +65,8 @@ std::string hub_cache_path(const json::object& engine, const engines::CommandLin
   return "";
 }
 
+}  // namespace
+
 // HF_HUB_OFFLINE is not shared: an offline engine is no reason to refuse hf:// adapters.
 void share_hub_access(json::object& agent, const json::object& engine,
                       const engines::CommandLine& line) {
@@ -89,8 +91,6 @@ void share_hub_access(json::object& agent, const json::object& engine,
   }
   for (const std::string_view name : engines::kHubTokenVariables) (void)share(name);
 }
-
-}  // namespace
 
 void default_variable(json::object& container, std::string_view name, std::string_view value) {
   if (has_env(array_in(container, "env"), name)) return;

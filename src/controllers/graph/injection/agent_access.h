@@ -30,6 +30,10 @@ void share_variable_sources(json::object& agent, const json::object& engine);
 // Mounts that volume read-only at the same path. Returns false if there is none.
 bool share_path(json::object& agent, const json::object& engine, std::string_view path);
 
+// Shares the hub's address and token.
+void share_hub_access(json::object& agent, const json::object& engine,
+                      const engines::CommandLine& line);
+
 // Shares what the agent needs to find the base model's configuration: the volumes of the model and
 // of the Hugging Face cache, and the hub's address and token.
 void share_base_model(json::object& agent, const json::object& engine,

@@ -1,11 +1,29 @@
 // The annotations say whether there is an agent, and the command says what it stands beside.
 #include "controllers/graph/injection/agent_role.h"
 
+#include "base/document/json_fields.h"
 #include "controllers/graph/render/agent_sidecar.h"
+#include "controllers/graph/weights/weights_choice.h"
 #include "kinds/graph/pod_template.h"
 #include "protocol/engines/command_line.h"
 
 namespace dynamod::controllers::graph {
+
+namespace {
+
+// Without a gateway. Dynamo's images are named after their engines too, as in vllm-runtime.
+AgentRole role_for_weights(const json::object& main, bool says_inject) {
+  if (is_agent_container(main)) return AgentRole::kNone;
+  if (runs_dynamo(main)) return AgentRole::kDynamoLoader;
+  const auto launcher = engines::read_command_line(main, engines::EngineKind::kVllm).launcher;
+  const std::string_view image = text_in(main, "image");
+  const bool has_dynamo_image = image.contains("/ai-dynamo/") || image.contains("-runtime");
+  const bool is_plain = says_inject || launcher != engines::Launcher::kUnnamed ||
+                        (runs_plain_engine(main) && !has_dynamo_image);
+  return is_plain ? AgentRole::kLoader : AgentRole::kDynamoLoader;
+}
+
+}  // namespace
 
 AgentRole agent_role(const kinds::Component& component) {
   if (!kinds::is_worker_type(component.type)) return AgentRole::kNone;
@@ -13,6 +31,8 @@ AgentRole agent_role(const kinds::Component& component) {
   const bool says_inject = pod.annotation(kAgent) == "inject";
   const bool has_gateway = pod.annotation(kinds::kGatewayAnnotation) == "true" &&
                            pod.annotation(kAgent) != "false" && takes_adapters(component);
+  if (!has_gateway && has_managed_weights(component))
+    return role_for_weights(kinds::main_container(component.pod_template), says_inject);
   if (!has_gateway) return says_inject ? AgentRole::kLoader : AgentRole::kNone;
 
   const json::object& main = kinds::main_container(component.pod_template);
@@ -23,6 +43,10 @@ AgentRole agent_role(const kinds::Component& component) {
   const bool is_plain =
       launcher == engines::Launcher::kServe || launcher == engines::Launcher::kModule;
   return is_plain ? AgentRole::kCarrier : AgentRole::kBesideDynamo;
+}
+
+bool needs_tokens(const kinds::Component& component) {
+  return serves_gateway(agent_role(component)) || has_managed_weights(component);
 }
 
 }  // namespace dynamod::controllers::graph

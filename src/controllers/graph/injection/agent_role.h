@@ -9,7 +9,8 @@ namespace dynamod::controllers::graph {
 
 enum class AgentRole : std::uint8_t {
   kNone,
-  kLoader,  // loads adapters into a plain engine, which clients call directly
+  kLoader,        // loads adapters into a plain engine, which clients call directly
+  kDynamoLoader,  // beside Dynamo's worker, because that has managed weights
   // The others are behind a gateway.
   kCarrier,       // also forwards all requests to the plain engine
   kBesideDynamo,  // loads adapters into Dynamo's worker, which the frontend calls
@@ -18,8 +19,15 @@ enum class AgentRole : std::uint8_t {
 
 [[nodiscard]] AgentRole agent_role(const kinds::Component& component);
 
+// Whether its agent requires tokens even if the operator does not ask that of all agents.
+[[nodiscard]] bool needs_tokens(const kinds::Component& component);
+
 [[nodiscard]] constexpr bool serves_gateway(AgentRole role) {
-  return role != AgentRole::kNone && role != AgentRole::kLoader;
+  return role != AgentRole::kNone && role != AgentRole::kLoader && role != AgentRole::kDynamoLoader;
+}
+
+[[nodiscard]] constexpr bool is_beside_dynamo(AgentRole role) {
+  return role == AgentRole::kBesideDynamo || role == AgentRole::kDynamoLoader;
 }
 
 }  // namespace dynamod::controllers::graph

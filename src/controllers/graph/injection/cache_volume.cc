@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <limits>
+#include <optional>
 #include <utility>
 
 #include <fmt/format.h>
@@ -16,6 +17,7 @@
 #include "controllers/graph/render/pod_parts.h"
 #include "kube/quantity.h"
 #include "protocol/placement/cache_volume.h"
+#include "protocol/weights/pod_contract.h"
 
 namespace dynamod::controllers::graph {
 
@@ -29,10 +31,38 @@ constexpr std::string_view kNodeFreePercent = "20";
 // The scheduler reserves the agent's storage, so its default must not make pods unschedulable.
 constexpr std::int64_t kDefaultStorageBytesMax = std::int64_t{10} << 30;
 constexpr std::int64_t kUnlimited = std::numeric_limits<std::int64_t>::max();
+// For the agent's log and the hub cache's links, if the cache's share does not include them.
+constexpr std::int64_t kLogStorageBytes = std::int64_t{128} << 20;
+// What the agent itself needs of its memory limit.
+constexpr std::int64_t kAgentMemoryBytes = std::int64_t{512} << 20;
+
+const json::object& volume_named(const json::object& pod_spec, std::string_view name) {
+  const json::object* volume = named(array_in(pod_spec, "volumes"), name);
+  return volume == nullptr ? object_in(pod_spec, "") : *volume;
+}
 
 const json::object& cache_volume(const json::object& pod_spec) {
-  const json::object* volume = named(array_in(pod_spec, "volumes"), kCacheVolume);
-  return volume == nullptr ? object_in(pod_spec, "") : *volume;
+  return volume_named(pod_spec, kCacheVolume);
+}
+
+bool is_memory_volume(const json::object& volume) {
+  return text_at(volume, "emptyDir.medium") == "Memory";
+}
+
+// Returns 0 if no container has a limit.
+std::int64_t largest_storage_limit(const json::object& pod_spec) {
+  std::int64_t largest = 0;
+  for (const char* list : {"containers", "initContainers"}) {
+    for (const json::value& container : array_in(pod_spec, list)) {
+      largest =
+          std::max(largest, positive_quantity(fields_of(container), kStorageLimitPath).value_or(0));
+    }
+  }
+  return largest;
+}
+
+std::int64_t default_storage(std::int64_t largest_limit) {
+  return std::min(largest_limit / 2 + largest_limit % 2, kDefaultStorageBytesMax);
 }
 
 bool has_cache_size(const json::object& agent) {
@@ -45,17 +75,9 @@ bool has_cache_size(const json::object& agent) {
 // A pod's limit is the sum of its containers' limits, and an emptyDir counts against it. If there
 // is such a limit, the agent adds its own share, so that the cache takes nothing from the engine.
 void reserve_storage(const json::object& pod_spec, json::object& agent, std::int64_t size_limit) {
-  std::int64_t largest = 0;
-  for (const char* list : {"containers", "initContainers"}) {
-    for (const json::value& container : array_in(pod_spec, list)) {
-      largest =
-          std::max(largest, positive_quantity(fields_of(container), kStorageLimitPath).value_or(0));
-    }
-  }
+  const std::int64_t largest = largest_storage_limit(pod_spec);
   if (largest == 0) return;
-  const std::int64_t usual = size_limit == kUnlimited
-                                 ? std::min(largest / 2 + largest % 2, kDefaultStorageBytesMax)
-                                 : size_limit;
+  const std::int64_t usual = size_limit == kUnlimited ? default_storage(largest) : size_limit;
   const std::int64_t bytes =
       std::max(usual, positive_quantity(agent, "resources.requests.ephemeral-storage").value_or(0));
   make_object(make_object(agent, "resources"), "limits")
@@ -81,9 +103,10 @@ bool is_prepared_host_path(const json::object& volume) {
   return text_at(volume, "hostPath.type") == "Directory";
 }
 
-json::object share_container(const json::object& agent, const json::object& mount) {
+json::object share_container(std::string_view name, const json::object& agent,
+                             const json::object& mount) {
   // Not a subcommand of its own, on which a released image would fail.
-  json::object container{{"name", kCacheInitContainer},
+  json::object container{{"name", name},
                          {"image", text_in(agent, "image")},
                          {"args", json::array{"cache", "ls"}},
                          {"terminationMessagePolicy", "FallbackToLogsOnError"}};
@@ -100,7 +123,83 @@ json::object share_container(const json::object& agent, const json::object& moun
   return container;
 }
 
+void share_host_volume(json::object& pod_spec, const json::object& agent,
+                       std::string_view volume_name, std::string_view container_name) {
+  const json::object& volume = volume_named(pod_spec, volume_name);
+  const json::object* mount = named(array_in(agent, "volumeMounts"), volume_name);
+  if (!volume.contains("hostPath") || is_prepared_host_path(volume) || mount == nullptr) return;
+  const json::value group = std::int64_t{placement::kSharedCacheGroup};
+  json::array& groups = make_array(make_object(pod_spec, "securityContext"), "supplementalGroups");
+  if (std::ranges::count(groups, group) == 0) groups.push_back(group);
+  // First, because the agent may be a native sidecar.
+  json::array& containers = make_array(pod_spec, "initContainers");
+  if (named(containers, container_name) == nullptr)
+    containers.insert(containers.begin(), share_container(container_name, agent, *mount));
+}
+
+// At most 1 EiB, so that a few can be added.
+std::optional<std::int64_t> storage_at(const json::object& object, std::string_view path) {
+  const auto bytes = positive_quantity(object, path);
+  return bytes ? std::optional(std::min(*bytes, std::int64_t{1} << 60)) : std::nullopt;
+}
+
+void set_storage(json::object& agent, std::string_view list, std::int64_t bytes) {
+  make_object(make_object(agent, "resources"), list)["ephemeral-storage"] =
+      kube::Quantity::of(bytes, kube::Quantity::Format::kBinarySi).text();
+}
+
+// The agent's share of a pod with a storage limit, which has to hold both emptyDirs. A limit of the
+// user's that exceeds `size` includes the weights. Returns the room for the weights.
+std::int64_t divide_storage(const json::object& pod_spec, json::object& agent,
+                            std::optional<std::int64_t> size, std::int64_t request) {
+  const json::object& cache = cache_volume(pod_spec);
+  const bool has_cache = is_empty_dir_volume(cache) && !is_memory_volume(cache);
+  const std::int64_t cache_limit = storage_at(cache, "emptyDir.sizeLimit").value_or(kUnlimited);
+  const std::int64_t usual = default_storage(largest_storage_limit(pod_spec));
+  std::int64_t share = size ? kLogStorageBytes : usual;
+  if (has_cache) share = cache_limit == kUnlimited ? usual : cache_limit + (size ? 0 : usual);
+  const auto own = storage_at(agent, kStorageLimitPath);
+  std::int64_t total = own.value_or(std::max(share, request));
+  if (size && (!own || total <= *size)) total = std::max(*size + own.value_or(share), request);
+  if (total != own) set_storage(agent, "limits", total);
+
+  const std::int64_t others = has_cache ? std::min(total / 2, cache_limit) : total / 10;
+  const std::int64_t room = size.value_or(std::max<std::int64_t>(total - others, 1));
+  if (has_cache && !has_cache_size(agent)) {
+    const auto left = std::clamp<std::int64_t>(total - room, 1, cache_limit);
+    default_variable(
+        agent, kCacheSizeVariable,
+        std::to_string(placement::cache_size_within(static_cast<std::uint64_t>(left))));
+  }
+  return room;
+}
+
 }  // namespace
+
+bool is_empty_dir_volume(const json::object& volume) {
+  return volume.contains("emptyDir") || volume.size() == 1;
+}
+
+void limit_weights(const json::object& pod_spec, json::object& agent) {
+  const json::object& volume = volume_named(pod_spec, weights::kFilesVolume);
+  if (!is_empty_dir_volume(volume)) return;
+  const auto size = storage_at(volume, "emptyDir.sizeLimit");
+  std::int64_t room = size.value_or(kUnlimited);
+  if (is_memory_volume(volume)) {
+    if (const auto memory = positive_quantity(agent, "resources.limits.memory"))
+      room = std::min(room, std::max(*memory / 2, *memory - kAgentMemoryBytes));
+  } else {
+    const auto request = storage_at(agent, "resources.requests.ephemeral-storage");
+    const bool is_limited = largest_storage_limit(pod_spec) > 0;
+    if (is_limited) room = divide_storage(pod_spec, agent, size, request.value_or(0));
+    if (size && request.value_or(0) < *size) {
+      const std::int64_t limit = positive_quantity(agent, kStorageLimitPath).value_or(kUnlimited);
+      const std::int64_t others = request.value_or(is_limited ? kDefaultStorageBytesMax : 0);
+      set_storage(agent, "requests", std::min(*size + others, limit));
+    }
+  }
+  if (room != kUnlimited) default_variable(agent, weights::kSizeVariable, std::to_string(room));
+}
 
 void limit_cache(const json::object& pod_spec, json::object& agent) {
   const json::object& volume = cache_volume(pod_spec);
@@ -125,27 +224,25 @@ void limit_cache(const json::object& pod_spec, json::object& agent) {
 }
 
 void share_host_cache(json::object& pod_spec, const json::object& agent) {
-  const json::object& volume = cache_volume(pod_spec);
-  const json::object* mount = named(array_in(agent, "volumeMounts"), kCacheVolume);
-  if (!volume.contains("hostPath") || is_prepared_host_path(volume) || mount == nullptr) return;
-  const json::value group = std::int64_t{placement::kSharedCacheGroup};
-  json::array& groups = make_array(make_object(pod_spec, "securityContext"), "supplementalGroups");
-  if (std::ranges::count(groups, group) == 0) groups.push_back(group);
-  // First, because the agent may be a native sidecar.
-  json::array& containers = make_array(pod_spec, "initContainers");
-  if (named(containers, kCacheInitContainer) == nullptr)
-    containers.insert(containers.begin(), share_container(agent, *mount));
+  share_host_volume(pod_spec, agent, kCacheVolume, kCacheInitContainer);
+}
+
+void share_host_weights(json::object& pod_spec, const json::object& agent) {
+  share_host_volume(pod_spec, agent, weights::kFilesVolume, kWeightsInitContainer);
 }
 
 std::vector<std::string> cache_volume_warnings(const json::object& pod_spec) {
   const json::object& security = object_in(pod_spec, "securityContext");
-  if (!is_prepared_host_path(cache_volume(pod_spec)) || security.contains("runAsUser") ||
-      security.contains("supplementalGroups"))
-    return {};
-  return {fmt::format(
-      "the hostPath of {} must be writable for the agent's user; with type DirectoryOrCreate an "
-      "init container sees to that",
-      kCacheVolume)};
+  if (security.contains("runAsUser") || security.contains("supplementalGroups")) return {};
+  std::vector<std::string> warnings;
+  for (const std::string_view name : {kCacheVolume, weights::kFilesVolume}) {
+    if (!is_prepared_host_path(volume_named(pod_spec, name))) continue;
+    warnings.push_back(fmt::format(
+        "the hostPath of {} must be writable for the agent's user; with type DirectoryOrCreate an "
+        "init container sees to that",
+        name));
+  }
+  return warnings;
 }
 
 }  // namespace dynamod::controllers::graph

@@ -12,6 +12,14 @@ namespace dynamod::controllers::graph {
 
 inline constexpr std::string_view kCacheVolume = "dynamod-adapters";
 inline constexpr std::string_view kCacheInitContainer = "dynamod-share-cache";
+inline constexpr std::string_view kWeightsInitContainer = "dynamod-share-weights";
+
+// A volume without a source is an emptyDir too.
+[[nodiscard]] bool is_empty_dir_volume(const json::object& volume);
+
+// Reserves an emptyDir of managed weights in the agent's resources, and divides a limited pod's
+// room between the weights and the cache. Before limit_cache(). A second call changes nothing.
+void limit_weights(const json::object& pod_spec, json::object& agent);
 
 // `agent` is a container of `pod_spec`. What the user has set for it stays.
 void limit_cache(const json::object& pod_spec, json::object& agent);
@@ -19,6 +27,8 @@ void limit_cache(const json::object& pod_spec, json::object& agent);
 // If the kubelet creates the cache's directory on the node, adds an init container that makes it
 // writable for a group, and adds the pod to that group. `agent` is a copy of the agent's container.
 void share_host_cache(json::object& pod_spec, const json::object& agent);
+// The same for the volume of managed weights.
+void share_host_weights(json::object& pod_spec, const json::object& agent);
 
 // What the user must do for the volume, one sentence each.
 [[nodiscard]] std::vector<std::string> cache_volume_warnings(const json::object& pod_spec);

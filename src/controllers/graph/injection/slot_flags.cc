@@ -67,7 +67,7 @@ bool has_own_slots(const json::object& agent) {
 void share_slot_settings(json::object& agent, const engines::CommandLine& line, AgentRole role) {
   std::string text = engines::slot_settings_text(line.options, line.engine);
   // Beside Dynamo's worker, the agent assumes vLLM.
-  if (role == AgentRole::kBesideDynamo && line.engine != engines::EngineKind::kVllm)
+  if (is_beside_dynamo(role) && line.engine != engines::EngineKind::kVllm)
     text = trimmed(fmt::format("{} {}", engines::traits_of(line.engine).name, text));
   if (!text.empty()) default_variable(agent, "DYNAMOD_ENGINE_FLAGS", text);
 }

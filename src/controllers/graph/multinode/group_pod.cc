@@ -13,6 +13,7 @@
 #include "controllers/graph/injection/agent_access.h"
 #include "controllers/graph/render/agent_sidecar.h"
 #include "controllers/graph/render/pod_parts.h"
+#include "controllers/graph/weights/weights_pod.h"
 #include "kinds/group_pod.h"
 #include "kinds/names.h"
 
@@ -48,7 +49,7 @@ void remove_adapter_gate(json::object& pod_spec) {
 // The restart of any container recreates the whole group, so the agent restarts itself instead.
 void prepare_group_agent(json::object& agent, GroupMember member) {
   agent.stable_erase("livenessProbe");
-  agent.stable_erase("startupProbe");
+  if (!fetches_weights(agent)) agent.stable_erase("startupProbe");
   default_variable(agent, "DYNAMOD_SUPERVISE", "true");
   if (member == GroupMember::kEndpoint) return;
   default_variable(agent, kGroupSizeVariable, kLwsSize);

@@ -19,7 +19,9 @@
 #include "controllers/graph/injection/worker_drain.h"
 #include "controllers/graph/render/env.h"
 #include "controllers/graph/render/pod_parts.h"
+#include "controllers/graph/weights/weights_choice.h"
 #include "kinds/graph/pod_template.h"
+#include "protocol/engines/command_edit.h"
 #include "protocol/engines/engine_traits.h"
 
 namespace dynamod::controllers::graph {
@@ -94,7 +96,22 @@ void call_ipv6_engine(json::object& agent, const engines::CommandLine& line) {
 std::string agent_annotation(const kinds::Component& component) {
   if (serves_gateway(agent_role(component)))
     return fmt::format("{}: \"true\"", kinds::kGatewayAnnotation);
+  if (has_managed_weights(component)) return std::string(weights::kAnnotation);
   return fmt::format("{}: inject", kAgent);
+}
+
+// Such an engine gets no LoRA flags, which cost memory and which some models refuse.
+bool has_agent_only_for_weights(const kinds::Component& component) {
+  const kube::ObjectMeta pod{.annotations = kinds::template_annotations(component.pod_template)};
+  return has_managed_weights(component) && !takes_adapters(component) &&
+         pod.annotation(kAgent) != "inject";
+}
+
+// The engine's name follows.
+std::string_view agent_task(const kinds::Component& component) {
+  if (has_agent_only_for_weights(component)) return "fetches the weights for";
+  return has_managed_weights(component) ? "fetches the weights and loads adapters into"
+                                        : "loads adapters into";
 }
 
 // The agent that the user wrote, as a container or as a native sidecar; else a new container.
@@ -132,7 +149,7 @@ bool mount_cache(json::object& container, std::string_view path) {
 
 json::array agent_args(const kinds::Component& component, const json::object& main,
                        const engines::CommandLine& line, AgentRole role) {
-  const bool is_dynamo = role == AgentRole::kBesideDynamo;
+  const bool is_dynamo = is_beside_dynamo(role);
   const EngineTraits& engine = engines::traits_of(is_dynamo ? EngineKind::kDynamo : line.engine);
   json::array args{"agent", fmt::format("--engine={}", engine.name)};
   if (const auto port = is_dynamo ? moved_system_port(main) : written_port(line))
@@ -180,6 +197,13 @@ std::string add_engine_flags(kinds::Component& component, const EngineTraits& en
   json::object& main = make_main_container(component.pod_template);
   const auto line = [&] { return engines::read_command_line(main, engine.kind); };
   std::vector<std::string> flags;
+  if (has_agent_only_for_weights(component)) {
+    // The kubelet's probes and the clients call the pod's address.
+    if (!engine.listens_on_loopback || !line().is_complete() ||
+        line().options.has(engines::Option::kHost))
+      return "";
+    return engines::set_flag(main, line(), {"--host", "0.0.0.0"}) ? "--host 0.0.0.0" : "";
+  }
   if (wants_loopback(component)) {
     // Clients may rely on the open port that released versions left to a single pod's shell.
     if (line().form == engines::CommandForm::kDirect || component.multinode)
@@ -262,7 +286,7 @@ bool has_agent(const kinds::Component& component) {
 
 std::optional<std::int64_t> engine_port(const kinds::ComponentDeploymentSpec& component) {
   const AgentRole role = agent_role(component);
-  if (role == AgentRole::kNone || role == AgentRole::kBesideDynamo) return std::nullopt;
+  if (role == AgentRole::kNone || is_beside_dynamo(role)) return std::nullopt;
   if (serves_gateway(role)) return engines::kSystemPort;
   const json::object& main = kinds::main_container(component.pod_template);
   const EngineTraits* engine = program_of(main, component.backend_framework);
@@ -280,13 +304,14 @@ std::vector<Addition> complete_engine(kinds::Component& component, std::string_v
   json::object& main = make_main_container(component.pod_template);
   json::array volumes = array_in(kinds::template_spec(component.pod_template), "volumes");
   const engines::CommandLine line = engines::read_command_line(main, engine->kind);
-  add_missing_variables(main, line, adapter_server(component));
+  const bool has_adapters = !has_agent_only_for_weights(component);
+  if (has_adapters) add_missing_variables(main, line, adapter_server(component));
   prepare_keys(main, volumes, engine->kind);
   make_template_spec(component.pod_template)["volumes"] = std::move(volumes);
   if (!is_new) return {};
   std::string message =
-      fmt::format("{} has the annotation {}: the container {} loads adapters into {}",
-                  component.name, agent_annotation(component), kAgentContainer, engine->name);
+      fmt::format("{} has the annotation {}: the container {} {} {}", component.name,
+                  agent_annotation(component), kAgentContainer, agent_task(component), engine->name);
   if (!flags.empty()) message += ", and the engine gets " + flags;
   if (line.has_one_batch_slot() && !line.options.has(engines::Option::kBatchSlots))
     message += "; it runs one adapter per batch, so set --max-loras if it is to serve several";
@@ -298,13 +323,16 @@ std::vector<Addition> complete_dynamo_worker(kinds::Component& component) {
   json::object& main = make_main_container(component.pod_template);
   const engines::CommandLine line = engines::read_command_line(main, EngineKind::kVllm);
   const std::string flags =
-      line.launcher == engines::Launcher::kDynamo ? add_slot_flags(main, line) : "";
+      line.launcher == engines::Launcher::kDynamo && serves_gateway(agent_role(component))
+          ? add_slot_flags(main, line)
+          : "";
   if (!is_new) return {};
   return {
       {"AgentInjected",
-       fmt::format("{} has the annotation {}: the container {} loads adapters into Dynamo's "
+       fmt::format("{} has the annotation {}: the container {} {} Dynamo's "
                    "worker, whose system port is {}{}{}",
                    component.name, agent_annotation(component), kAgentContainer,
+                   agent_task(component),
                    moved_system_port(main), flags.empty() ? "" : ", and the engine gets ", flags)}};
 }
 
@@ -351,7 +379,9 @@ std::vector<std::string> engine_warnings(const kinds::Component& component,
       line.options.values[engines::Option::kApiServerCount] = {.word = {.text = "0"}};
     line.options.values.erase(engines::Option::kNodeRank);
   }
-  std::vector<std::string> warnings = flag_warnings(line, adapter_server(component));
+  std::vector<std::string> warnings;
+  if (!has_agent_only_for_weights(component))
+    warnings = flag_warnings(line, adapter_server(component));
   std::ranges::move(key_warnings(main, line), std::back_inserter(warnings));
   if (serves_gateway(agent_role(component))) {
     std::ranges::move(static_adapter_warnings(line), std::back_inserter(warnings));
@@ -370,7 +400,7 @@ Result<> add_agent(json::object& pod_spec, const kinds::ComponentDeploymentSpec&
   if (role == AgentRole::kMain) return {};
   const json::object& main = kinds::main_container(component.pod_template);
   EngineKind assumed = EngineKind::kVllm;
-  if (role != AgentRole::kBesideDynamo) {
+  if (!is_beside_dynamo(role)) {
     TRY(assumed, plain_engine_of(component));
   }
   const engines::CommandLine line = engines::read_command_line(main, assumed);
@@ -382,19 +412,24 @@ Result<> add_agent(json::object& pod_spec, const kinds::ComponentDeploymentSpec&
   agent.emplace("livenessProbe", agent_probe("/metrics"));
   // Dynamo's frontend sends requests to a sick worker until its pod is unready.
   agent.emplace("readinessProbe",
-                agent_probe("/health", role == AgentRole::kBesideDynamo ? 2 : 10));
+                agent_probe("/health", is_beside_dynamo(role) ? 2 : 10));
   agent.emplace("terminationMessagePolicy", "FallbackToLogsOnError");
   agent.emplace("securityContext", agent_security_context(main));
   if (json::object resources = agent_resources(pod_spec, main, role); !resources.empty())
     agent.emplace("resources", std::move(resources));
   mount_cache(agent, cache_path(main));
   share_variable_sources(agent, main);
-  if (role != AgentRole::kBesideDynamo) {
+  if (!is_beside_dynamo(role)) {
     share_keys(agent, main, line);
     share_numbers(agent, main, line);
     call_ipv6_engine(agent, line);
   }
-  share_base_model(agent, main, line);
+  if (has_managed_weights(component)) {
+    share_hub_access(agent, main, line);
+    limit_weights(pod_spec, agent);
+  } else {
+    share_base_model(agent, main, line);
+  }
   share_proxy(agent, main, line);
   share_slots(agent, line, role);
   if (role == AgentRole::kCarrier || has_versioned_names(component))

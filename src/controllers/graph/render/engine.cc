@@ -7,12 +7,15 @@
 #include <fmt/format.h>
 
 #include "base/document/json_fields.h"
+#include "controllers/graph/injection/cache_volume.h"
 #include "controllers/graph/injection/engine_flags.h"
 #include "controllers/graph/injection/slot_flags.h"
 #include "controllers/graph/multinode/group_templates.h"
 #include "controllers/graph/render/agent_sidecar.h"
 #include "controllers/graph/render/env.h"
 #include "controllers/graph/render/pod_parts.h"
+#include "controllers/graph/weights/weights_choice.h"
+#include "controllers/graph/weights/weights_engine.h"
 #include "kinds/graph/pod_template.h"
 #include "protocol/engines/command_edit.h"
 #include "protocol/engines/dynamo_runtime.h"
@@ -83,7 +86,7 @@ std::vector<Addition> complete_for_role(kinds::Component& component, std::string
   if (role == AgentRole::kLoader || role == AgentRole::kCarrier)
     return complete_engine(component, framework);
   std::vector<Addition> additions = complete_stock_worker(component, framework);
-  if (role == AgentRole::kBesideDynamo)
+  if (is_beside_dynamo(role))
     std::ranges::move(complete_dynamo_worker(component), std::back_inserter(additions));
   return additions;
 }
@@ -125,6 +128,7 @@ bool takes_adapters(const kinds::Component& component) {
 std::vector<Addition> complete_worker(kinds::Component& component, std::string_view framework) {
   const std::string written = engines::shell_text(kinds::main_container(component.pod_template));
   std::vector<Addition> additions = complete_for_role(component, framework);
+  if (has_managed_weights(component)) keep_served_name(component, framework);
   std::vector<std::string> edits;
   if (engines::shell_text(kinds::main_container(component.pod_template)) != written)
     edits.emplace_back("the flags for adapters are inserted into the engine's call");
@@ -155,6 +159,12 @@ std::vector<std::string> worker_warnings(const kinds::Component& component,
       }
     }
   }
+  if (!has_managed_weights(component)) return warnings;
+  if (role != AgentRole::kLoader && role != AgentRole::kCarrier) {
+    std::ranges::move(cache_volume_warnings(kinds::template_spec(component.pod_template)),
+                      std::back_inserter(warnings));
+  }
+  std::ranges::move(weights_warnings(component, framework), std::back_inserter(warnings));
   return warnings;
 }
 

@@ -1,6 +1,7 @@
 // The keys, and who wins.
 #include "controllers/graph/render/labels.h"
 
+#include "controllers/graph/weights/weights_choice.h"
 #include "kinds/graph/pod_template.h"
 
 namespace dynamod::controllers::graph {
@@ -41,6 +42,7 @@ ComponentLabels component_labels(const kinds::DynamoComponentDeployment& deploym
   result.pods = result.deployment;
   if (!component.type.empty()) set(result.pods, kinds::kComponentTypeLabel, component.type);
   set(result.pods, kinds::kSelectorLabel, place.object);
+  if (has_managed_weights(component)) set(result.pods, weights::kPodLabel, "true");
   if (!has_value(result.annotations, kEnableMetrics, "false"))
     set(result.pods, kMetricsEnabledLabel, "true");
   if (discovery_of(result.annotations) != Discovery::kNone) {

@@ -5,6 +5,7 @@
 
 #include "base/document/json_fields.h"
 #include "controllers/graph/injection/agent_auth.h"
+#include "controllers/graph/injection/dynamo_port.h"
 #include "controllers/graph/injection/engine_probes.h"
 #include "controllers/graph/injection/trace_variables.h"
 #include "controllers/graph/injection/worker_drain.h"
@@ -13,6 +14,8 @@
 #include "controllers/graph/render/engine.h"
 #include "controllers/graph/render/pod_parts.h"
 #include "controllers/graph/render/volumes.h"
+#include "controllers/graph/weights/weights_choice.h"
+#include "controllers/graph/weights/weights_pod.h"
 #include "kinds/graph/pod_template.h"
 #include "kube/encode.h"
 
@@ -114,9 +117,9 @@ void complete_pod(json::object& pod_spec, const kinds::Component& component, con
         .push_back(json::object{{"conditionType", kinds::kAdaptersLoadedCondition}});
 }
 
-Result<> authenticate_callers(json::object& pod_spec, AgentRole role,
+Result<> authenticate_callers(json::object& pod_spec, const kinds::Component& component,
                               const kube::Labels& annotations, const AgentAuthOptions& auth) {
-  if (auth.operator_account.empty() || !(auth.for_all_agents || serves_gateway(role))) return {};
+  if (auth.operator_account.empty() || !(auth.for_all_agents || needs_tokens(component))) return {};
   AgentCallers callers{auth.operator_account, std::string(kChartGatewayAccount)};
   if (const auto written = annotations.find(kGatewayAccounts); written != annotations.end())
     callers.gateway_accounts = written->second;
@@ -161,18 +164,25 @@ Result<json::object> render_pod_template(const kinds::DynamoComponentDeployment&
   CHECK_OK(complete_containers(pod_spec, component, context));
   json::object& main = make_array(pod_spec, "containers").front().get_object();
   complete_engine_probes(main, component);
+  if (role == AgentRole::kDynamoLoader) move_system_port(main);
   if (serves_gateway(role)) {
     prepare_for_gateway(pod_spec, main, role);
   } else if (kinds::is_worker_type(component.type)) {
     CHECK_OK(wait_for_drain_seconds(pod_spec, main, labels.annotations));
   }
-  if (role != AgentRole::kNone) {
-    CHECK_OK(add_agent(pod_spec, component, options.agent_image));
+  const bool has_weights = has_managed_weights(component);
+  if (has_weights) CHECK_OK(add_weights_volumes(pod_spec, component));
+  if (role != AgentRole::kNone) CHECK_OK(add_agent(pod_spec, component, options.agent_image));
+  if (has_weights) {
+    connect_weights(pod_spec, kinds::kMainContainer, component);
+    start_agent_first(pod_spec, kinds::kMainContainer);
+  }
+  if (role != AgentRole::kNone || has_weights) {
     CHECK_OK(set_agent_settings(pod_spec, labels.annotations));
     const json::array& engine_env = array_in(kinds::main_container(component.pod_template), "env");
     if (const auto collector = labels.annotations.find(kTracesEndpoint); collector != labels.annotations.end())
  CHECK_OK(add_trace_variables(pod_spec, engine_env, collector->second));
-    CHECK_OK(authenticate_callers(pod_spec, role, labels.annotations, options.agent_auth));
+    CHECK_OK(authenticate_callers(pod_spec, component, labels.annotations, options.agent_auth));
   }
   add_claimed_volumes(pod_spec);
   for_each_container(pod_spec, limit_devices);

@@ -11,6 +11,8 @@
 #include "controllers/graph/render/container.h"
 #include "controllers/graph/render/leftovers.h"
 #include "controllers/graph/render/pod_parts.h"
+#include "controllers/graph/weights/weights_choice.h"
+#include "controllers/graph/weights/weights_rollout.h"
 #include "controllers/graph/workload/leader_worker_set.h"
 #include "controllers/graph/workload/workload.h"
 #include "kinds/conversion/conversion.h"
@@ -47,6 +49,10 @@ Wanted render_deployment(const kinds::DynamoComponentDeployment& component, cons
        json::object{{"matchLabels", json::object{{kinds::kSelectorLabel, place.object}}}}},
       {"strategy", rollout_strategy(labels.annotations)},
       {"template", std::move(pod_template)}};
+  if (has_managed_weights(component.spec)) {
+    spec["strategy"] = rollout_strategy(with_weights_rollout(labels.annotations));
+    spec["progressDeadlineSeconds"] = kNoProgressDeadline;
+  }
   if (component.spec.replicas) spec["replicas"] = *component.spec.replicas;
   wanted.object["spec"] = std::move(spec);
   return wanted;

@@ -18,6 +18,7 @@
 #include "controllers/graph/render/leftovers.h"
 #include "controllers/graph/render/pod_parts.h"
 #include "controllers/graph/render/volumes.h"
+#include "controllers/graph/weights/weights_choice.h"
 #include "kinds/conversion/conversion.h"
 #include "kinds/graph/graph_scaling_adapter.h"
 #include "kinds/graph/pod_template.h"
@@ -58,6 +59,7 @@ void inherit(Component& component, const DynamoGraphDeployment& graph,
   add_below(pod_template, "annotations", texts_of(object_in(leftovers, "annotations")));
   add_below(pod_template, "labels", graph.spec.labels);
   add_below(pod_template, "annotations", inherited_annotations(graph));
+  inherit_weights(component, graph.metadata);
   add_below(pod_template, "annotations", graph.spec.annotations);
   inherit_gateway(component, graph);
   if (kinds::is_worker_type(component.type) && has_component_of(graph, kinds::kEpp))

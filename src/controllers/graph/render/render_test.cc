@@ -34,7 +34,7 @@ TEST_P(Golden, IsRenderedAsCommitted) {
 
 INSTANTIATE_TEST_SUITE_P(Graphs, Golden,
                          ::testing::Values("lora", "disagg", "mocker", "page", "planner", "agent",
-                                           "gateway", "gateway_dynamo", "picker"));
+                                           "gateway", "gateway_dynamo", "picker", "weights"));
 
 class StockManifest : public ::testing::TestWithParam<const char*> {};
 

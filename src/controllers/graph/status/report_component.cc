@@ -89,6 +89,7 @@ Verdict availability(const ComponentOutcome& outcome, const kube::ResourceType& 
     const auto unready = workload == kDeployments ? unready_deployment(*outcome.deployment)
                                                   : unready_set(*outcome.deployment);
     if (!unready) return {ConditionStatus::kTrue, kind + "Ready", kind + " is ready"};
+    if (why.empty()) why = outcome.progress;
     if (why.empty()) why = *unready;
   }
   return {ConditionStatus::kFalse, kind + "NotReady",

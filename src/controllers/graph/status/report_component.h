@@ -20,6 +20,7 @@ struct ComponentOutcome {
   // It is as it was rendered now. Else what it says is of the pods before.
   bool current = false;
   std::string trouble = {};  // pod_trouble()
+  std::string progress = {};  // weights_progress()
   std::string error = {};    // why reconciling failed; "" if it did not
   std::string foreign = {};  // the objects of others that are in the way; "" for none
 };

@@ -8,6 +8,8 @@
 #include <fmt/format.h>
 
 #include "base/document/json_fields.h"
+#include "controllers/graph/weights/weights_choice.h"
+#include "controllers/graph/weights/weights_rollout.h"
 #include "controllers/graph/workload/workload.h"
 
 namespace dynamod::controllers::graph {
@@ -67,7 +69,10 @@ Result<Wanted> render_leader_worker_set(const kinds::DynamoComponentDeployment& 
   json::object& spec = make_object(set.object, "spec");
   if (component.spec.replicas) spec["replicas"] = *component.spec.replicas;
   spec["startupPolicy"] = "LeaderCreated";  // a leader is not ready without its followers
-  TRY(json::object rollout, group_rollout(labels.annotations, component.spec.replicas.value_or(1)));
+  const kube::Labels annotations = has_managed_weights(component.spec)
+                                       ? with_weights_rollout(labels.annotations)
+                                       : labels.annotations;
+  TRY(json::object rollout, group_rollout(annotations, component.spec.replicas.value_or(1)));
   if (!rollout.empty()) spec["rolloutStrategy"] = std::move(rollout);
   spec[pods_field(kLeaderWorkerSets)] =
       json::object{{"size", component.spec.multinode.value_or(kinds::Multinode()).node_count},

@@ -53,6 +53,8 @@ json::object node_status(const NodeOptions& options, WallTime since) {
                                                       kube::Quantity::Format::kBinarySi)
                                        .text()},
                         {"pods", std::to_string(options.pods_max)}};
+  // Nothing evicts pods here, and an agent checks the free space before it downloads.
+  capacity["ephemeral-storage"] = "1Pi";
   if (options.gpus > 0) capacity["nvidia.com/gpu"] = std::to_string(options.gpus);
   json::array conditions;
   conditions.push_back(condition("MemoryPressure", false, "KubeletHasSufficientMemory",

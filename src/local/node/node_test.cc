@@ -152,6 +152,7 @@ class NodeTest : public apiserver::ApiServerTest {
 TEST_F(NodeTest, RegistersItself) {
   const auto node = ask("GET", "/api/v1/nodes/here");
   EXPECT_EQ(node.at("status.capacity.cpu"), "20");
+  EXPECT_EQ(node.at("status.allocatable.ephemeral-storage"), "1Pi");
   EXPECT_EQ(node.at("metadata.labels"), "");
   EXPECT_THAT(node.text, HasSubstr("\"KubeletReady\""));
   const auto lease =

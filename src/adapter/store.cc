@@ -28,7 +28,6 @@ constexpr Duration kOtherAgentPeriod = std::chrono::seconds(1);
 // Of remembered signatures, each counted as at least the second number: 16,000 ordinary ones.
 constexpr std::uint64_t kSignaturesBytesMax = std::uint64_t{32} << 20;
 constexpr std::uint64_t kSignatureEntryBytes = 2048;
-constexpr std::size_t kFilesAtOnce = 4;
 constexpr unsigned kLookTries = 4;
 constexpr Duration kLookPause = std::chrono::seconds(1);
 constexpr Duration kLookLimit = std::chrono::minutes(2);  // of one try: a prefix may be long
@@ -157,9 +156,7 @@ Store::Store(Services services, Sources sources, StoreOptions options)
 
 Result<> Store::open() {
   const std::scoped_lock lock(opening_);
-  if (!is_open_) CHECK_OK(cache_.open());
-  is_open_ = true;
-  return {};
+  return cache_.open();
 }
 
 Task<> Store::stop() {
@@ -502,7 +499,7 @@ Async<Fetched> Store::fetch_into(FlightPtr flight, std::shared_ptr<Partial> part
   const bool has_ranges = std::ranges::count(files, SourceFile::Ranges::kNo, &SourceFile::ranges) == 0;
   Arrival arrival;
   auto fetch = [&](std::size_t i) { return fetch_file(flight, partial, i, &arrival); };
-  Result<> arrived = co_await for_each_index(files.size(), has_ranges ? kFilesAtOnce : 1, std::move(fetch));
+  Result<> arrived = co_await for_each_index(files.size(), has_ranges ? options_.download.files : 1, std::move(fetch));
   if (!arrived) co_return co_await give_up(std::move(partial), std::move(arrived).error());
   auto job = [this, flight, partial = std::move(partial), arrival = std::move(arrival)] mutable {
     // The job closes what is gone then, which costs more than a moment.

@@ -99,7 +99,7 @@ class Store {
 
   Store(Services services, Sources sources, StoreOptions options);
 
-  // Blocking; before the first fetch(). After it has succeeded, further calls do nothing.
+  // Blocking; before the first fetch(). It may be repeated, from any thread.
   [[nodiscard]] Result<> open();
 
   // Ends what is being fetched; it goes on from there next time.
@@ -275,8 +275,7 @@ class Store {
   base::LruMap<std::string, SteadyTime> outages_{kSourceSetsMax};  // when each server failed
   std::set<const Reading*> readings_;
   std::map<std::string, std::weak_ptr<ModelTransfer>> transfers_;  // by owner
-  std::mutex opening_;  // guards is_open_
-  bool is_open_ = false;
+  std::mutex opening_;
   bool is_cache_marked_ = false;
   std::size_t downloads_ = 0;  // of files, which share the streams
   TaskGroup tasks_;

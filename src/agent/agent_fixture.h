@@ -156,6 +156,7 @@ class AgentTest : public ::testing::Test {
         adapter::Store::Services{loop.executor(), loop, loop.rng(), loop},
         adapter::Sources{{lora::SourceScheme::kFile, files}},
         adapter::StoreOptions{.cache = {folder.path() + "/cache", cache_bytes, "agent"},
+                              .download = {.files = 1},  // so that a read stands for a download
                               .expected = {.engine = {.rank_max = 16}}});
     ASSERT_TRUE(store->open());
     storage = make_disk_storage(*store, loop);

@@ -12,6 +12,7 @@ dynamod_layer(kinds
     model/weights_pin.cc
   TESTS
     model/source_policy_test.cc model/source_policy_yaml_test.cc model/assessment_test.cc model/serving_test.cc
+    model/weights_pin_test.cc
     crd_refused_fields_test.cc
     crd_graphs_test.cc crd_test.cc schema_test.cc conversion/conversion_test.cc graph/graph_admission_test.cc
     graph/graph_defaults_test.cc graph/graph_test.cc graph/graph_validation_test.cc graph/runtime_version_test.cc

@@ -65,7 +65,7 @@ def include_problems(path: str, text: str, layers: dict[str, Layer]) -> Iterator
 
 # A file in such a layer includes only its own folder and earlier ones. "" is the layer's top folder.
 FOLDER_ORDERS = {
-    "controllers/model": ("state", "workers", "watch", "planning", "status", "calls", "placement", "gate", ""),
+    "controllers/model": ("state", "workers", "watch", "planning", "status", "calls", "placement", "gate", "weights", ""),
 }
 
 

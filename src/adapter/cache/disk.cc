@@ -32,7 +32,7 @@ std::unexpected<Error> disk_error(std::string_view verb, const std::string& path
   if (code == EACCES || code == EPERM) kind = Error::Kind::kForbidden;
   if (code == ENOSPC || code == EDQUOT || code == EFBIG) {
     kind = Error::Kind::kTooLarge;
-    advice = ": free some space, or name another directory with --cache-dir";
+    advice = ": free some space, or give the cache a larger volume or another directory";
   }
   return fail(
       kind, fmt::format("{} {}: {}{}", verb, path, std::generic_category().message(code), advice));

@@ -104,7 +104,15 @@ class PeersTest : public ::testing::Test,
     if (peer.host == "silent") co_await loop.sleep_for(1h);
     if (peer.host == "pending") co_return http::json_response(202, R"({"pendingBytes":7})");
     const bool is_weights = request.path().ends_with(".safetensors");
+    const bool is_offer = request.path() == kFilesPath;
+    if (request.headers.find("Range")) ++ranges_;
     CO_TRY(http::Response response, co_await server_->handle(std::move(request)));
+    if (is_offer && peer.host == "released") {
+      CO_TRY(const std::string text, co_await http::read_all(std::move(response.body), SIZE_MAX));
+      FileOffer offer = parse_offer(text).value();
+      offer.has_ranges = false;
+      co_return http::json_response(200, encode_offer(offer));
+    }
     if (!is_weights || response.status >= 300) co_return response;
     CO_TRY(std::string bytes, co_await http::read_all(std::move(response.body), SIZE_MAX));
     response.body = std::make_unique<FaultyWeights>(loop, peer.host, std::move(bytes));
@@ -113,6 +121,7 @@ class PeersTest : public ::testing::Test,
 
   std::string token_ = "token";
   std::vector<std::string> reports_;
+  std::size_t ranges_ = 0;
   Metrics metrics_;
   std::optional<Store> holder_;
   std::optional<FileServer> server_;
@@ -125,6 +134,21 @@ TEST_F(PeersTest, ACopyReplacesTheDownloadAndIsRecordedLikeOne) {
   EXPECT_EQ(outcome({.owner = "uid"}), pin.known_digest);
   EXPECT_THAT(reports_, ElementsAre("copied"));
   EXPECT_FALSE(has_downloaded());
+}
+
+TEST_F(PeersTest, FilesComeTogetherAndInRangesUnlessThePeerIsAReleasedOne) {
+  options.files = 4;
+  const Pin pin = held({.owner = "uid"});
+  for (const bool is_released : {false, true}) {
+    replace_receiver();
+    ranges_ = 0;
+    Pin from = pin;
+    from.peers = {is_released ? "http://released" : "http://good"};
+    EXPECT_EQ(outcome(from), pin.known_digest);
+    EXPECT_THAT(reports_, ElementsAre("copied"));
+    EXPECT_EQ(ranges_,
+              is_released ? 0 : (weights.size() + options.part_bytes - 1) / options.part_bytes);
+  }
 }
 
 TEST_F(PeersTest, ANewWorkerFillsDuringAnOutage) {

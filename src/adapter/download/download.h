@@ -18,6 +18,7 @@ struct DownloadOptions {
   // At most, as many as help, shared evenly by all files that are being fetched; no file has less
   // than one. Each has less than 1 MB in memory.
   std::size_t streams = 32;
+  std::size_t files = 4;  // of one adapter at a time
 };
 
 // All outlive the call, and `offload` and `downloads` outlive `tasks`.

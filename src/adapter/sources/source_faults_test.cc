@@ -254,7 +254,7 @@ std::vector<FaultRow> faults_at_the_source() {
        all("SourceDenied: ... adapter_model.safetensors")},
       {"the disk is full",
        {.first = fills_the_disk},
-       all("CapacityExceeded: ... free some space, or name another directory with --cache-dir")},
+       all("CapacityExceeded: ... free some space, or give the cache a larger volume or another directory")},
   };
 }
 

@@ -212,7 +212,8 @@ struct SourceWorld {
     return *list_folder(folder.path() + "/cache/partial");
   }
 
-  DownloadOptions options{.part_bytes = 16'384, .streams = 2};
+  // Faults are scripted in the order of the requests, so files come one after the other.
+  DownloadOptions options{.part_bytes = 16'384, .streams = 2, .files = 1};
   ContentKind kind = ContentKind::kAdapter;
   testing::SimLoop loop;
   FolderReader reader{loop};

@@ -193,16 +193,18 @@ Task<> WeightsKeeper::check_files() {
 
 // Every attempt tries it, so that the operator learns of a bad volume.
 Async<> WeightsKeeper::open_store() {
-  auto open = [this] { return services_.store.open(); };
+  auto open = [&store = services_.store] -> Result<> {
+    Result<> made = adapter::make_folder(store.cache().root() + "/holds");
+    if (made) return store.open();
+    made.error().message += fmt::format(
+        ": the volume {} must be writable for the agent, for example through the pod's fsGroup",
+        weights::kFilesVolume);
+    return made;
+  };
   Result<> opened = co_await offload(services_.offload, std::move(open));
-  if (opened || opened.error().kind == Error::Kind::kTooLarge) co_return opened;
-  const std::string cause =
-      opened.error().message.substr(0, opened.error().message.find(": name another"));
-  co_return fail(
-      Error::Kind::kInternal,
-      fmt::format(
-          "{}: the volume {} must be writable for the agent, for example through the pod's fsGroup",
-          cause, weights::kFilesVolume));
+  if (!opened && opened.error().kind != Error::Kind::kTooLarge)
+    opened.error().kind = Error::Kind::kInternal;
+  co_return opened;
 }
 
 Async<WeightsKeeper::Outcome> WeightsKeeper::attempt(weights::Order order) {

@@ -152,7 +152,9 @@ TEST(ValidateSpec, WarnsOfWhatWillNotWorkAsMeant) {
   base.model_type = ModelType::kBase;
   const auto ignored = validate_spec(base);
   EXPECT_TRUE(ignored.ok());
-  EXPECT_THAT(ignored.warnings,
+  EXPECT_THAT(ignored.warnings, ElementsAre(HasSubstr("no workload can name this model")));
+  base.model_type = ModelType::kAdapter;
+  EXPECT_THAT(validate_spec(base).warnings,
               ElementsAre(R"(spec.source is not used unless spec.modelType is "lora")"));
 }
 

@@ -79,12 +79,27 @@ TEST(SourceValidation, NamesTheFieldAndQuotesNoKey) {
 
 TEST(SourceValidation, RefusesTheFieldsOfALoraOnOtherModels) {
   DynamoModelSpec spec = spec_from(source_with_every_field());
-  spec.model_type = ModelType::kBase;
+  spec.model_type = ModelType::kAdapter;
   spec.suspend = true;
   std::vector<std::string> paths;
   for (const kube::Problem& problem : validate_spec(spec).problems) paths.push_back(problem.path);
   EXPECT_THAT(paths, ElementsAre("spec.source.digest", "spec.source.interval",
                                  "spec.source.secretRef", "spec.source.verify", "spec.suspend"));
+}
+
+TEST(SourceValidation, AllowsABaseModelAllButTheIntervalAndOnlyItPatterns) {
+  const auto paths_of = [](ModelType type, const std::string& pattern) {
+    DynamoModelSpec spec = spec_from(source_with_every_field());
+    spec.model_type = type;
+    spec.source->include = {pattern};
+    std::vector<std::string> paths;
+    for (const kube::Problem& problem : validate_spec(spec).problems) paths.push_back(problem.path);
+    return paths;
+  };
+  EXPECT_THAT(paths_of(ModelType::kBase, "*.md"), ElementsAre("spec.source.interval"));
+  EXPECT_THAT(paths_of(ModelType::kBase, "a b"),
+              ElementsAre("spec.source.interval", "spec.source.include"));
+  EXPECT_THAT(paths_of(ModelType::kLora, "*.md"), ElementsAre("spec.source.include"));
 }
 
 }  // namespace

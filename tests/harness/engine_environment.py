@@ -137,6 +137,7 @@ def ensure_all() -> None:
         ensure_sglang(version)
     ensure_peft()
     workers.ensure_environment("sdks")
+    workers.ensure_environment("s3")
 
 
 def _numbers(version: str) -> list[int]:

@@ -62,6 +62,7 @@ nav:
           - The dashboard: dashboard.md
       - Deploy:
           - On a cluster: cluster.md
+          - Manage a base model's weights: base-weights.md
           - Move from Dynamo's operator: migrating.md
           - Plain vLLM or SGLang: plain-engines.md
           - Models that span nodes: multinode.md
@@ -106,6 +107,7 @@ nav:
           - Fair queue: reference/fair-queue.md
       - Loading:
           - Adapters: reference/adapters.md
+          - Base weights: reference/base-weights.md
           - Sources: reference/sources.md
           - Publishing: reference/publishing.md
           - Agent: reference/agent.md

@@ -36,6 +36,7 @@ http {{
   scgi_temp_path {run}/scgi; open_file_cache max=12000; open_file_cache_valid 600s;
   map $uri $git_id {{  # for small files of the hub: its clients want something of that form, another for each file
     default "{zeros}00000"; "~([0-9]{{5}})/(resolve/.*/)?adapter_config" "a{zeros_less}$1"; "~([0-9]{{5}})/(resolve/.*/)?adapter_model" "b{zeros_less}$1";
+    "~model-([0-9]{{5}})" "c{zeros_less}$1"; "~index.json" "d{zeros_less}00000";
   }}
   server {{
     listen 127.0.0.1:{port}; root {root};
@@ -59,9 +60,13 @@ http {{
 
 
 class Site:
-    """`one` is an adapter of `size_bytes`, `many` is `files` / 2 adapters whose two files have 64 kB each."""
+    """`one` is an adapter of `size_bytes`, `many` is `files` / 2 adapters whose two files have 64 kB each.
 
-    def __init__(self, folder: Path, size_bytes: int, files: int):
+    `models` are base models, by their size and their number of shards.
+    """
+
+    def __init__(self, folder: Path, size_bytes: int, files: int, models: dict[str, tuple[int, int]] | None = None):
+        self.models = models or {}
         self.folder, self.size_bytes, self.adapters = folder, size_bytes, files // 2
         self.weights = folder / BUCKET / "one" / WEIGHTS
         self._nginx = None
@@ -69,7 +74,7 @@ class Site:
     def write(self) -> None:
         """Kept for the next run of the same size."""
         stamp = self.folder / "stamp"
-        wanted = f"1 {self.size_bytes} {self.adapters}"
+        wanted = f"1 {self.size_bytes} {self.adapters} {self.models}"
         if stamp.exists() and stamp.read_text() == wanted:
             return
         shutil.rmtree(self.folder, ignore_errors=True)
@@ -80,6 +85,8 @@ class Site:
             files += _write_adapter(bucket, place, SMALL_BYTES)
             self._describe(place, files)
         self._describe("many", [file for files in many.values() for file in files])
+        for place, (size_bytes, shards) in self.models.items():
+            self._describe(place, _write_base_model(bucket, place, size_bytes, shards))
         stamp.write_text(wanted)
 
     def _describe(self, place: str, files: list[dict]) -> None:
@@ -170,6 +177,16 @@ def _write_adapter(bucket: Path, place: str, size_bytes: int) -> list[dict]:
     data = (noise[:min(_BLOCK, end - at)] for at in range(0, end, _BLOCK))
     return [_write_file(bucket, f"{place}/{CONFIG}", [config]),
             _write_file(bucket, f"{place}/{WEIGHTS}", itertools.chain([len(text).to_bytes(8, "little"), text], data))]
+
+
+def _write_base_model(bucket: Path, place: str, size_bytes: int, shards: int) -> list[dict]:
+    """No client reads the shards, so they are noise."""
+    (bucket / place).mkdir(parents=True)
+    names = [f"model-{number:05}-of-{shards:05}.safetensors" for number in range(1, shards + 1)]
+    index = json.dumps({"weight_map": {f"layers.{number}.weight": name for number, name in enumerate(names)}})
+    contents = {"config.json": [b"{}"], "model.safetensors.index.json": [index.encode()]}
+    contents |= {name: [os.urandom(_BLOCK)] * (size_bytes // shards // _BLOCK) for name in names}
+    return [_write_file(bucket, f"{place}/{name}", pieces) for name, pieces in contents.items()]
 
 
 def _write_file(bucket: Path, key: str, pieces: Iterable[bytes]) -> dict:

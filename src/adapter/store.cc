@@ -396,8 +396,9 @@ Async<Snapshot> Store::look(Job job) {
 }
 
 Async<> Store::check_outside_cache(std::vector<std::string> paths) {
-  return offload(services_.offload, [root = cache_.root(), paths = std::move(paths)] {
-    return check_outside_private_cache(root, paths);
+  return offload(services_.offload, [this, paths = std::move(paths)] -> Result<> {
+    if (!options_.other_cache.empty()) CHECK_OK(check_outside_private_cache(options_.other_cache, paths));
+    return check_outside_private_cache(cache_.root(), paths);
   });
 }
 

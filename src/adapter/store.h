@@ -36,6 +36,8 @@ struct StoreOptions {
   PeerOptions peers = {};
   // A cache holds one kind, because released agents that share it read only adapters.
   ContentKind kind = ContentKind::kAdapter;
+  // The cache of the agent's other store, into which file:// may not lead either; "" for none.
+  std::string other_cache = {};
 };
 
 // Where a caller of fetch() sees how far it is, once something is being fetched.
@@ -76,7 +78,8 @@ struct ResolvedModel {
 };
 
 struct FetchedModel {
-  // Held in the cache. The caller compares its digest with the pin's, which may have been set since.
+  // Held in the cache. The caller compares its digest with the pin's, which may have been set since,
+  // and its files with the transfer's stamps: the cache may have kept a copy that it already had.
   CachedAdapter content = {};
   std::optional<Problem> problem = {};  // as above; there is no content then
 };

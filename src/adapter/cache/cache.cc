@@ -141,14 +141,16 @@ Result<> Cache::open() {
   }
   if (options_.agent.empty()) return {};
   CHECK_OK(make_folder(place("holds", options_.agent)));
-  TRY(alive_, DiskFile::create(agent_file("agent")));
-  TRY(const bool ours, alive_->try_lock());
+  if (alive_ && alive_->is_in_place().value_or(false)) return keep_alive();
+  TRY(DiskFile alive, DiskFile::create(agent_file("agent")));
+  TRY(const bool ours, alive.try_lock());
   if (!ours) {
     return fail(Error::Kind::kConflict,
                 fmt::format("another agent named {} runs with the cache {}: give each its own "
                             "--name or --cache-dir",
                             options_.agent, options_.root));
   }
+  alive_ = std::move(alive);
   return keep_alive();
 }
 

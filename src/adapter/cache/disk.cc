@@ -192,6 +192,13 @@ Result<> rename_path(const std::string& from, const std::string& to) {
   return {};
 }
 
+std::string file_stamp(const std::string& path) {
+  struct stat status{};
+  (void)::stat(path.c_str(), &status);
+  return fmt::format("{} {} {}.{}\n", status.st_ino, status.st_size, status.st_mtim.tv_sec,
+                     status.st_mtim.tv_nsec);
+}
+
 Result<> touch(const std::string& path) {
   if (::utimensat(AT_FDCWD, path.c_str(), nullptr, 0) != 0) return disk_error("touch", path, errno);
   return {};

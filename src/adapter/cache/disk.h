@@ -77,6 +77,9 @@ class DiskDirectory {
 // With all above it.
 [[nodiscard]] Result<> make_folder(const std::string& path);
 [[nodiscard]] Result<> rename_path(const std::string& from, const std::string& to);
+// A line that changes when the file is written, replaced or removed. It does not change with the
+// file's name or owner, which the kubelet may set for each pod that mounts a volume.
+[[nodiscard]] std::string file_stamp(const std::string& path);
 // Now is when it was last used.
 [[nodiscard]] Result<> touch(const std::string& path);
 // With all in it; nothing when it is not there.

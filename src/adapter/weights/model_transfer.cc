@@ -114,16 +114,28 @@ std::optional<Error> ModelTransfer::failure() const {
   return std::nullopt;
 }
 
+void ModelTransfer::leave_partial() {
+  for (File& file : files_) file = {.listed = std::move(file.listed)};
+  partial_.reset();
+  phase_ = Phase::kIdle;
+}
+
+std::string ModelTransfer::stamps() const {
+  std::string text;
+  for (const File& file : files_) text += file.stamp;
+  return text;
+}
+
 void ModelTransfer::set_files(std::vector<SourceFile> files) {
   const auto is_alike = [](const SourceFile& listed, const File& file) {
     return listed.name == file.listed.name && listed.size == file.listed.size;
   };
-  if (!partial_ || !std::ranges::equal(files, files_, is_alike)) {
-    files_.assign(files.size(), File());
+  if (!std::ranges::equal(files, files_, is_alike)) {
+    files_.resize(files.size());
     partial_.reset();
     failed_file_.reset();
-    phase_ = Phase::kIdle;
   }
+  if (!partial_) leave_partial();
   for (std::size_t i = 0; i < files.size(); ++i) {
     File& file = files_[i];
     file.listed = std::move(files[i]);
@@ -144,10 +156,15 @@ Async<bool> ModelTransfer::verify(Offload* offload, std::string directory) {
 Async<> ModelTransfer::verify_file(Offload* pool, std::string directory, std::size_t index) {
   File& file = files_[index];  // the list changes only between attempts
   if (file.state == FileState::kVerified) co_return Result<>();
-  auto check = [path = directory + "/" + stored_name(file.listed.name), sha256 = file.sha256] {
+  std::string stamp;
+  auto check = [&stamp, path = directory + "/" + stored_name(file.listed.name),
+                sha256 = file.sha256] {
+    stamp = file_stamp(path);
     return !sha256.empty() && !exists(path + ".parts") && hash_file(path) == sha256;
   };
   const bool is_intact = co_await offload(*pool, std::move(check));
+  file.stamp = std::move(stamp);
+  if (is_intact && failed_file_ && failed_file_->first == index) failed_file_.reset();
   file.state = is_intact ? FileState::kVerified : FileState::kMissing;
   if (!is_intact) file.sha256 = file.listed.sha256;
   co_return Result<>();
@@ -269,7 +286,7 @@ Async<> ModelTransfer::read_file(Attempt attempt, TaskGroup* tasks, std::size_t 
     if (error.kind == Error::Kind::kConflict) file.sha256 = file.listed.sha256;
     file.state = FileState::kMissing;
     (is_disk ? disk_error_ : source_error_) = error;
-    failed_file_.emplace(index, error);
+    failed_file_.emplace(index, attempt.explain(error));
   }
   changed_.notify_all();
   co_return Result<>();
@@ -336,6 +353,7 @@ Result<> ModelTransfer::keep(std::size_t index, std::string sha256) {
   if (Result<> noted = note(); !noted)
     return std::unexpected(as_disk_error(std::move(noted).error()));
   file.sha256 = std::move(sha256);
+  file.stamp = file_stamp(partial_->file(file.listed.name));
   file.state = FileState::kVerified;
   file.peer_source.reset();
   if (failed_file_ && failed_file_->first == index) failed_file_.reset();
@@ -350,11 +368,13 @@ void ModelTransfer::note_bad_peer(const std::string& address, int file) {
 }
 
 void ModelTransfer::set_complete(const CachedAdapter& content) {
-  files_.clear();
-  for (const FileDigest& file : content.files) {
-    files_.push_back({.listed = {.name = file.name, .size = file.size},
-                      .state = FileState::kVerified,
-                      .sha256 = file.sha256});
+  files_.resize(content.files.size());
+  for (std::size_t i = 0; i < files_.size(); ++i) {
+    const FileDigest& file = content.files[i];
+    files_[i] = {.listed = {.name = file.name, .size = file.size},
+                 .state = FileState::kVerified,
+                 .sha256 = file.sha256,
+                 .stamp = std::move(files_[i].stamp)};
   }
   partial_.reset();
   failed_file_.reset();

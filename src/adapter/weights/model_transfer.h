@@ -39,6 +39,7 @@ class ModelTransfer {
     RemoteFile remote;  // of the source; its file is ignored
     // Why the source cannot be read, if the list of files is a peer's.
     std::optional<Error> source_error;
+    std::function<Error(Error)> explain;  // removes a Secret's values from an error of the source
     // A peer as the source of one file.
     std::function<Async<std::shared_ptr<Source>>(std::string address, std::string file)> open_peer;
     std::function<void(const std::string& address, const Error& error)> on_peer_failure;
@@ -60,6 +61,12 @@ class ModelTransfer {
   [[nodiscard]] bool is_verifying() const { return phase_ == Phase::kVerifying; }
 
   [[nodiscard]] bool is_waiting() const { return phase_ == Phase::kWaiting; }
+
+  // Lets another agent on the volume go on with the download. A later attempt verifies the files
+  // again.
+  void leave_partial();
+  // The file_stamp() of each file when it was verified.
+  [[nodiscard]] std::string stamps() const;
 
   // --- For the store ---
 
@@ -94,7 +101,8 @@ class ModelTransfer {
     SourceFile listed;
     FileState state = FileState::kMissing;
     std::string sha256 = {};  // the list's, else that of a peer's copy or of our own
-    std::string peer = {};    // from which it is to be copied
+    std::string stamp = {};
+    std::string peer = {};                     // from which it is to be copied
     std::shared_ptr<Source> peer_source = {};  // it must outlive the download's streams
     std::shared_ptr<Progress> progress = {};
     std::uint64_t seen_bytes = 0;

@@ -246,9 +246,7 @@ Async<std::optional<CachedAdapter>> Store::find_model(ModelJobPtr model) {
     auto find = [this, model] { return cache_.digest_for(model->listed_as); };
     CO_TRY(digest, on_volume(co_await offload(services_.offload, std::move(find))));
   }
-  // Other content than the pinned one is not read again, and holders have the right one.
-  const bool is_other = !model->digest.empty() && digest != model->digest;
-  if (digest.empty() || (is_other && !model->request.holders.empty())) co_return std::nullopt;
+  if (digest.empty() || (!model->digest.empty() && digest != model->digest)) co_return std::nullopt;
   co_return co_await take_model(model, std::move(digest));
 }
 
@@ -259,7 +257,8 @@ Async<std::optional<CachedAdapter>> Store::take_model(ModelJobPtr model, std::st
   auto take = [this, digest] { return cache_.take_unverified(digest); };
   CO_TRY(std::optional<CachedAdapter> content,
          on_volume(co_await offload(services_.offload, std::move(take))));
-  if (!content || (!model->digest.empty() && digest != model->digest)) co_return content;
+  if (!content) co_return content;
+  model->transfer->leave_partial();  // what is verified there says nothing about these files
   model->transfer->set_files(files_of(content->files));
   CO_TRY(const bool is_intact,
          co_await model->transfer->verify(&services_.offload, content->folder));
@@ -340,11 +339,15 @@ Async<CachedAdapter> Store::transfer_model(ModelJobPtr model) {
   const auto report = [this](const std::string& address, const Error& error) {
     if (options_.peers.report) options_.peers.report(address, std::unexpected(error));
   };
+  const auto explain = [model](Error error) {
+    return model->job.explain(std::move(error)).error();
+  };
   const ModelTransfer::Attempt attempt{services_.offload,
                                        downloads_,
                                        options_.download,
                                        remote_of(model->job),
                                        model->source_error,
+                                       explain,
                                        open,
                                        report};
   CO_TRY(std::vector<FileDigest> files, co_await transfer.run(attempt));
@@ -354,23 +357,20 @@ Async<CachedAdapter> Store::transfer_model(ModelJobPtr model) {
 Async<CachedAdapter> Store::publish_model(ModelJobPtr model, std::vector<FileDigest> files) {
   auto publish = [this, model, partial = model->transfer->partial(),
                   files = std::move(files)] -> Result<CachedAdapter> {
-    CachedAdapter about{.digest = content_digest(files),
+    CachedAdapter about{.digest = "",
                         .folder = "",
                         .uri = lora::redact_uri(model->job.uri),
                         .revision = model->request.pin.revision,
                         .bytes = partial->bytes(),
                         .files = files};
-    // The cache would keep the copy that another object has left, which no process has verified
-    // now.
-    TRY(const std::optional<CachedAdapter> there, cache_.read(about.digest));
-    if (there && cache_.verify(*there) != std::string()) CHECK_OK(cache_.remove(about.digest));
     TRY(about, cache_.publish(*partial, model->fingerprint(), std::move(about)));
-    if (!model->listed_as.empty()) (void)cache_.alias(model->listed_as, about.digest);
+    const bool is_wanted = model->digest.empty() || model->digest == about.digest;
+    if (is_wanted && !model->listed_as.empty()) (void)cache_.alias(model->listed_as, about.digest);
     return about;
   };
   Result<CachedAdapter> published =
       on_volume(co_await offload(services_.offload, std::move(publish)));
-  if (!published) model->transfer->set_files({});  // it is not known where they are now
+  if (!published) model->transfer->leave_partial();  // it is not known where they are now
   co_return published;
 }
 

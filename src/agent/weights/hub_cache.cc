@@ -7,7 +7,6 @@
 
 #include <boost/algorithm/string/replace.hpp>
 #include <fmt/format.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "adapter/revision.h"
@@ -40,16 +39,16 @@ Result<> write_with_parents(const std::string& path, std::string_view text) {
 
 }  // namespace
 
+std::string stamp_of(const std::string& file_stamps) {
+  const auto boot = adapter::read_small("/proc/sys/kernel/random/boot_id", kHubEntryBytesMax);
+  return sha256_hex(boot.value_or("") + file_stamps);
+}
+
 std::string stamp_of(const adapter::CachedAdapter& content) {
-  std::string text =
-      adapter::read_small("/proc/sys/kernel/random/boot_id", kHubEntryBytesMax).value_or("");
-  for (const adapter::FileDigest& file : content.files) {
-    struct stat status{};
-    (void)::stat((content.folder + "/" + adapter::stored_name(file.name)).c_str(), &status);
-    text += fmt::format("{} {} {}.{}\n", status.st_ino, status.st_size, status.st_mtim.tv_sec,
-                        status.st_mtim.tv_nsec);
-  }
-  return sha256_hex(text);
+  std::string stamps;
+  for (const adapter::FileDigest& file : content.files)
+    stamps += adapter::file_stamp(content.folder + "/" + adapter::stored_name(file.name));
+  return stamp_of(stamps);
 }
 
 HubCache::HubCache(std::string root, const std::string& object)

@@ -26,8 +26,10 @@ struct HubEntry {
   friend bool operator==(const HubEntry&, const HubEntry&) = default;
 };
 
-// Changes when a file is written, replaced or removed, and when the machine restarts. It does not
-// change with a file's owner, which the kubelet may set for each pod that mounts the volume.
+// A hash of the files' adapter::file_stamp() and of the machine's boot ID, since a power cut may
+// have taken data.
+[[nodiscard]] std::string stamp_of(const std::string& file_stamps);
+// The same, of the files as they are now.
 [[nodiscard]] std::string stamp_of(const adapter::CachedAdapter& content);
 
 class HubCache {

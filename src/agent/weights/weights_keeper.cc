@@ -20,10 +20,12 @@ namespace {
 
 using weights::Reason;
 
-constexpr Duration kWeightsPauseMin = std::chrono::seconds(1);
-constexpr Duration kWeightsPauseMax = std::chrono::seconds(30);
-// After a failure whose repetition downloads a file again.
-constexpr Duration kCostlyPauseMax = std::chrono::minutes(5);
+// The more a retry downloads, the rarer it is: nothing, one file, or the whole model.
+Duration next_pause(Reason reason, Duration last) {
+  using namespace std::chrono_literals;
+  if (reason == Reason::kDigestMismatch) return std::clamp<Duration>(8 * last, 15s, 6h);
+  return std::clamp<Duration>(2 * last, 1s, reason == Reason::kDownloadFailed ? 300s : 30s);
+}
 
 Reason reason_of(const Error& error) {
   using enum Error::Kind;
@@ -94,10 +96,20 @@ weights::Report WeightsKeeper::apply(weights::Order order) {
     pause_ = {};
     retry_at_ = {};
   }
+  if (!is_new_task) notice_holders(order);
   order_ = std::move(order);
   if (!is_new_task) transfer_->direct(order_->origins);
   ordered_.notify_all();
   return report();
+}
+
+// An attempt that has begun without holders waits long for a source that does not answer.
+void WeightsKeeper::notice_holders(const weights::Order& order) {
+  if (exposed_ || !order_->holders.empty() || order.holders.empty()) return;
+  retry_at_ = {};
+  const bool is_listing = phase_ == Phase::kFetching && !transfer_->partial() &&
+                          !transfer_->is_verifying() && !transfer_->is_waiting();
+  if (is_listing) std::shared_ptr(interruption_)->interrupt();
 }
 
 bool WeightsKeeper::is_due() const {
@@ -118,7 +130,10 @@ Async<> WeightsKeeper::run() {
     if (!is_due()) continue;
     const auto interruption = interruption_ = std::make_shared<Interruption>();
     const auto ended = co_await interruptible<Outcome>(interruption, attempt(*order_));
-    if (!ended || interruption->interrupted()) continue;
+    if (!ended || interruption->interrupted()) {
+      found_ = {};  // it may be that of the last order
+      continue;
+    }
     if (!*ended) {
       note_failure(
           {reason_of(ended->error()), adapter::explain_fetch_error(ended->error(), "").message});
@@ -133,9 +148,7 @@ Async<> WeightsKeeper::run() {
 }
 
 void WeightsKeeper::note_failure(Failure failure) {
-  const bool is_costly =
-      failure.reason == Reason::kDownloadFailed || failure.reason == Reason::kDigestMismatch;
-  pause_ = std::clamp(2 * pause_, kWeightsPauseMin, is_costly ? kCostlyPauseMax : kWeightsPauseMax);
+  pause_ = next_pause(failure.reason, pause_);
   retry_at_ = services_.clock.now() + services_.rng.jitter(pause_, 0.2);
   if (!failure_ || failure_->message != failure.message) {
     services_.log.warning(
@@ -145,6 +158,9 @@ void WeightsKeeper::note_failure(Failure failure) {
   weights::Report now;
   transfer_->describe(now);
   failure.done_bytes = now.done_bytes;
+  // Another pod on the volume may be able to go on.
+  if (failure_ && failure.done_bytes <= failure_->done_bytes && transfer_->partial())
+    transfer_->leave_partial();
   failure_ = std::move(failure);
 }
 
@@ -157,19 +173,21 @@ Task<> WeightsKeeper::restore() {
   std::optional<adapter::CachedAdapter> content;
   if (opened)
     content = (co_await offload(services_.offload, std::move(take))).value_or(std::nullopt);
-  auto compare = [&] { return content && stamp_of(*content) == entry_->stamp; };
-  bool is_intact = co_await offload(services_.offload, std::move(compare));
-  if (!is_intact) {
-    auto hide = [this] { return hub_.hide(*entry_); };
-    (void)co_await offload(services_.offload, std::move(hide));
-  }
-  if (content && !is_intact) {
+  Result<bool> is_exposed = false;
+  if (content) is_exposed = co_await expose(*entry_, *content);
+  if (is_exposed.value_or(false)) co_return;
+  auto hide = [this] { return hub_.hide(*entry_); };
+  (void)co_await offload(services_.offload, std::move(hide));
+  if (content) {
     const auto checker = transfer_;  // an order may replace it
     checker->set_files(adapter::files_of(content->files));
-    is_intact = (co_await checker->verify(&services_.offload, content->folder)).value_or(false);
+    const Result<bool> is_intact = co_await checker->verify(&services_.offload, content->folder);
+    HubEntry entry = *entry_;
+    entry.stamp = stamp_of(checker->stamps());
+    if (is_intact.value_or(false))
+      is_exposed = co_await expose(std::move(entry), *std::move(content));
   }
-  if (is_intact) (void)co_await expose(*entry_, *std::move(content));
-  if (is_intact) co_return;
+  if (is_exposed.value_or(false)) co_return;
   services_.log.warning("The weights on the volume are damaged, and are fetched again",
                         {{"model", name()}});
 }
@@ -241,8 +259,9 @@ Async<WeightsKeeper::Outcome> WeightsKeeper::fetch(weights::Order order,
                                                    adapter::ModelRequest request) {
   phase_ = Phase::kFetching;
   found_ = {};
+  const auto transfer = transfer_;  // an order may replace it
   CO_TRY(adapter::FetchedModel fetched,
-         co_await services_.store.fetch_model(std::move(request), transfer_));
+         co_await services_.store.fetch_model(std::move(request), transfer));
   if (fetched.problem) co_return Failure{reason_of(*fetched.problem), fetched.problem->message};
   const std::string digest = "sha256:" + fetched.content.digest;
   found_ = {order.pin.revision, digest, fetched.content.files.size(), fetched.content.bytes};
@@ -263,21 +282,26 @@ Async<WeightsKeeper::Outcome> WeightsKeeper::fetch(weights::Order order,
                        source_of(order),
                        branch_of(order.uri),
                        order.is_served,
-                       order.allows_code || !reference_.digest.empty()};
-  CO_CHECK(co_await expose(entry, std::move(fetched.content)));
-  co_return Outcome();
+                       order.allows_code || !reference_.digest.empty(),
+                       exposed_ ? entry_->stamp : stamp_of(transfer->stamps())};
+  CO_TRY(const bool is_exposed, co_await expose(entry, std::move(fetched.content)));
+  if (is_exposed) co_return Outcome();
+  transfer->leave_partial();
+  co_return Failure{Reason::kVerifying, "the files on its volume have changed, and are read again"};
 }
 
-// A file may have been damaged on its way, so the files are fetched once more. If the same ones
-// come again, they stay in the cache, where further attempts find them.
+// A file may have been damaged on its way, so the next attempt fetches all again. Files that
+// another pod uses are right for that pod.
 Task<WeightsKeeper::Failure> WeightsKeeper::reject(adapter::CachedAdapter content,
                                                    std::string wanted) {
   found_ = {};
   transfer_ = std::make_shared<adapter::ModelTransfer>(services_.clock);
-  const bool is_repeated = std::exchange(rejected_digest_, content.digest) == content.digest;
-  auto drop = [&] {
-    adapter::Cache& cache = services_.store.cache();
-    return cache.release(content.digest) && (is_repeated || cache.remove(content.digest));
+  auto drop = [&content, &cache = services_.store.cache()] -> Result<> {
+    CHECK_OK(cache.release(content.digest));
+    TRY(const auto all, cache.list());
+    const auto listed = std::ranges::find(all, content.digest, &adapter::CachedAdapter::digest);
+    if (listed != all.end() && !listed->held) CHECK_OK(cache.remove(content.digest));
+    return {};
   };
   (void)co_await offload(services_.offload, std::move(drop));
   co_return Failure{
@@ -287,15 +311,15 @@ Task<WeightsKeeper::Failure> WeightsKeeper::reject(adapter::CachedAdapter conten
                   content.digest, wanted)};
 }
 
-Async<> WeightsKeeper::expose(HubEntry entry, adapter::CachedAdapter content) {
-  // Files that were verified earlier keep the stamp of that time.
-  if (exposed_) entry.stamp = entry_->stamp;
-  auto write = [&] {
-    if (!exposed_) entry.stamp = stamp_of(content);
-    return hub_.expose(entry, content);
+Async<bool> WeightsKeeper::expose(HubEntry entry, adapter::CachedAdapter content) {
+  auto write = [&] -> Result<bool> {
+    if (stamp_of(content) != entry.stamp) return false;
+    CHECK_OK(hub_.expose(entry, content));
+    return true;
   };
-  const Result<> written = co_await offload(services_.offload, std::move(write));
+  const Result<bool> written = co_await offload(services_.offload, std::move(write));
   if (!written) co_return fail(Error::Kind::kInternal, written.error().message);
+  if (!*written) co_return false;
   if (!exposed_) {
     services_.log.info("The weights are verified", {{"model", name()},
                                                     {"digest", "sha256:" + content.digest},
@@ -306,7 +330,7 @@ Async<> WeightsKeeper::expose(HubEntry entry, adapter::CachedAdapter content) {
   entry_ = std::move(entry);
   exposed_ = std::move(content);
   is_ready_ = true;
-  co_return Result<>();
+  co_return true;
 }
 
 weights::Report WeightsKeeper::report() {

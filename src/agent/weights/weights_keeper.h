@@ -67,8 +67,10 @@ class WeightsKeeper {
   Async<Outcome> resolve(adapter::ModelRequest request);
   Async<Outcome> fetch(weights::Order order, adapter::ModelRequest request);
   Task<Failure> reject(adapter::CachedAdapter content, std::string wanted);
-  Async<> expose(HubEntry entry, adapter::CachedAdapter content);
+  // Returns false if the files no longer have the entry's stamp.
+  Async<bool> expose(HubEntry entry, adapter::CachedAdapter content);
   Async<> open_store();
+  void notice_holders(const weights::Order& order);
   void note_failure(Failure failure);
   [[nodiscard]] bool is_due() const;
   [[nodiscard]] weights::Report report();
@@ -88,7 +90,6 @@ class WeightsKeeper {
   std::optional<Failure> failure_;
   Duration pause_{};
   SteadyTime retry_at_{};
-  std::string rejected_digest_;
   std::shared_ptr<Interruption> interruption_ = std::make_shared<Interruption>();
   Broadcast ordered_;
 };

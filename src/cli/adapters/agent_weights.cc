@@ -20,12 +20,16 @@ std::string absolute_path(const std::string& path) {
 
 adapter::CacheOptions weights_cache(const WeightsFlags& flags, std::string name) {
   adapter::follow_cache_permissions(flags.files_dir);
-  return {.root = absolute_path(flags.files_dir + "/weights-1"),
+  return {.root = weights_cache_root(flags),
           .bytes_max = flags.volume_bytes == 0 ? 0 : weights::room_in_volume(flags.volume_bytes),
           .agent = std::move(name)};
 }
 
 }  // namespace
+
+std::string weights_cache_root(const WeightsFlags& flags) {
+  return flags.references.empty() ? "" : absolute_path(flags.files_dir + "/weights-1");
+}
 
 AgentWeights::AgentWeights(const Services& services, const AgentFlags& flags, std::string name)
     : services_(services),
@@ -35,7 +39,8 @@ AgentWeights::AgentWeights(const Services& services, const AgentFlags& flags, st
              {.cache = weights_cache(flags.weights, std::move(name)),
               .pool = source_pool_options(doors_, flags.sources, secrets_),
               .peers = peer_options(doors_, flags.auth, "base weights"),
-              .kind = adapter::ContentKind::kBaseModel}),
+              .kind = adapter::ContentKind::kBaseModel,
+              .other_cache = cache_root(flags.cache, services.env)}),
       server_({.keeper = {*doors_.clock, doors_.rng, services.log, *doors_.offload, store_,
                           std::bind_front(&AgentWeights::read_config, this)},
                .store_loop = doors_.executor,

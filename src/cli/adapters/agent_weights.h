@@ -13,6 +13,9 @@
 
 namespace dynamod::cli {
 
+// Returns "" if the base weights are not managed.
+[[nodiscard]] std::string weights_cache_root(const WeightsFlags& flags);
+
 class AgentWeights {
  public:
   // All outlive the object.

@@ -56,14 +56,15 @@ std::map<std::string, std::string> SlowBucket::upload(const std::string& prefix,
 }
 
 // One run of an agent's process.
-struct ColdFleet::Agent {
+struct ColdFleet::Agent final : http::Transport {
   Agent(ColdFleet& fleet, const std::string& name, const WeightsPod& pod)
-      : peers(fleet.cluster.net.client(name)),
+      : bucket(fleet.bucket),
+        peers(fleet.cluster.net.client(name)),
         store({fleet.cluster.loop.executor(), fleet.cluster.loop, fleet.cluster.loop.rng(),
                fleet.cluster.loop},
               {{lora::SourceScheme::kS3,
-                std::make_shared<adapter::S3Source>(fleet.bucket, fleet.cluster.loop,
-                                                    fleet.identity_, kSimPartBytes)}},
+                std::make_shared<adapter::S3Source>(*this, fleet.cluster.loop, fleet.identity_,
+                                                    kSimPartBytes)}},
               {.cache = {fleet.directory_.path() + "/volume-" + pod.volume, pod.room_bytes, name},
                .download = {.part_bytes = kSimPartBytes, .streams = 8},
                .peers = {peers.get(), [] { return "token"; }},
@@ -82,6 +83,13 @@ struct ColdFleet::Agent {
                {weights::parse_references(pod.references).value(),
                 fleet.directory_.path() + "/hub-" + name, true}) {}
 
+  Async<http::Response> send(Url peer, http::Request request, http::SendOptions options) override {
+    if (!has_source) co_return fail(Error::Kind::kUnavailable, "no route to host");
+    co_return co_await bucket.send(std::move(peer), std::move(request), std::move(options));
+  }
+
+  SlowBucket& bucket;
+  bool has_source = true;
   std::unique_ptr<http::Transport> peers;
   adapter::Store store;
   agent::WeightsServer server;
@@ -175,6 +183,14 @@ void ColdFleet::delete_pod(const std::string& pod) {
   pods_.erase(pod);
 }
 
+void ColdFleet::lose_source(const std::string& pod) {
+  pods_.at(pod).agent->has_source = false;
+}
+
+std::string ColdFleet::volume_of(const std::string& pod) const {
+  return directory_.path() + "/volume-" + pods_.at(pod).spec.volume;
+}
+
 bool ColdFleet::is_ready(const std::string& pod) {
   const std::shared_ptr<Agent>& agent = pods_.at(pod).agent;
   return agent &&
@@ -235,8 +251,7 @@ std::map<std::string, std::string> ColdFleet::engine_files(const std::string& po
 }
 
 std::string ColdFleet::cached_path(const std::string& pod, const std::string& file) const {
-  return fmt::format("{}/volume-{}/adapters/{}/{}", directory_.path(), pods_.at(pod).spec.volume,
-                     weights().digest.substr(7), file);
+  return fmt::format("{}/adapters/{}/{}", volume_of(pod), weights().digest.substr(7), file);
 }
 
 std::vector<std::string> ColdFleet::pod_names() const {

@@ -63,6 +63,8 @@ class ColdFleet : public ::testing::TestWithParam<std::uint64_t>, public http::H
   void kill_agent(const std::string& pod);
   void start_agent(const std::string& pod);
   void delete_pod(const std::string& pod);
+  // This pod alone no longer reaches the bucket.
+  void lose_source(const std::string& pod);
 
   [[nodiscard]] bool is_ready(const std::string& pod);
   // Runs until every pod is ready. Meanwhile no ready pod may have other files than `files`.
@@ -74,6 +76,7 @@ class ColdFleet : public ::testing::TestWithParam<std::uint64_t>, public http::H
   [[nodiscard]] std::string pod_condition(const std::string& pod) const;
   // What the pod's engine would read.
   [[nodiscard]] std::map<std::string, std::string> engine_files(const std::string& pod) const;
+  [[nodiscard]] std::string volume_of(const std::string& pod) const;
   [[nodiscard]] std::string cached_path(const std::string& pod, const std::string& file) const;
   [[nodiscard]] std::vector<std::string> pod_names() const;
   [[nodiscard]] std::uint64_t all_shard_bytes() const;

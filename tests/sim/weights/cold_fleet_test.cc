@@ -45,6 +45,7 @@ TEST_P(Transfers, EightColdWorkersCostOneDownloadAndFewWrites) {
   ASSERT_TRUE(all_start());
   EXPECT_LE(bucket.shard_bytes, all_shard_bytes() + kProbeBytes);
   ASSERT_TRUE(reaches("Verified"));
+  EXPECT_FALSE(cluster.has_event("model", "WeightsFailed"));
   EXPECT_EQ(weights().ready_workers, 8);
   EXPECT_EQ(weights().files, static_cast<std::int32_t>(files.size()));
   EXPECT_EQ(cluster.condition("model", "Ready"), "True Verified");
@@ -100,7 +101,11 @@ TEST_P(Transfers, TheFilesOfADeadReaderGoToAnother) {
 TEST_P(Transfers, ANewWorkerStartsWhileTheSourceIsDown) {
   add_pods(1);
   ASSERT_TRUE(all_start());
-  bucket.status = 503;
+  if (cluster.toss()) {
+    bucket.status = 503;
+  } else {
+    bucket.latency_max = 1000h;
+  }
   add_pods(2);
   EXPECT_TRUE(all_start(1min));
 }
@@ -130,6 +135,26 @@ TEST_P(Transfers, PodsOnOneVolumeKeepOneCopy) {
   add_pods(3, {.volume = "shared"});
   ASSERT_TRUE(all_start());
   EXPECT_LE(bucket.shard_bytes, all_shard_bytes() + kProbeBytes);
+}
+
+TEST_P(Transfers, APodThatCannotReadTheSourceLeavesASharedVolumeToAnother) {
+  add_pod({.volume = "shared"});
+  ASSERT_TRUE(
+      cluster.run_until([this] { return bucket.shard_bytes > all_shard_bytes() / 4; }, 1min));
+  lose_source("w-0");
+  add_pod({.volume = "shared"});
+  cluster.run_for(5min);
+  EXPECT_EQ(engine_files("w-1"), files);
+}
+
+TEST_P(Transfers, AFileThatChangesAfterItsDownloadIsFetchedAgain) {
+  add_pod();
+  ASSERT_TRUE(
+      cluster.run_until([this] { return bucket.shard_bytes > all_shard_bytes() * 3 / 4; }, 1min));
+  const std::string partial = volume_of("w-0") + "/partial/";
+  ASSERT_TRUE(adapter::write_small(
+      partial + adapter::list_folder(partial)->front() + "/config.json", "[]"));
+  EXPECT_TRUE(all_start());
 }
 
 TEST_P(Transfers, AKilledAgentResumes) {
@@ -173,7 +198,7 @@ TEST_P(Transfers, WithoutChecksumsThePinnedDigestCatchesAFlippedBit) {
   ASSERT_TRUE(all_start());
   delete_pod("w-0");
   bucket.damaged = "model-11.safetensors";
-  add_pod();
+  add_pods(4);
   ASSERT_TRUE(reaches("DigestMismatch"));
   EXPECT_FALSE(is_ready("w-1"));
   bucket.damaged.clear();

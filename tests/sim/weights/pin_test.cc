@@ -70,9 +70,23 @@ TEST_P(Pins, AnOverwrittenSourceChangesNothing) {
   ASSERT_TRUE(reaches("DigestMismatch"));
   cluster.run_for(30min);
   EXPECT_FALSE(is_ready(late));
-  EXPECT_LE(bucket.shard_bytes, 4 * all_shard_bytes());
+  EXPECT_LE(bucket.shard_bytes, 6 * all_shard_bytes());  // the retries become rare
   EXPECT_EQ(weights().digest, pinned.digest);
   EXPECT_EQ(weights().revision, pinned.revision);
+}
+
+TEST_P(Pins, AWrongDigestCostsAnotherObjectOnTheVolumeNothing) {
+  create_model("model", {{"uri", "s3://bucket/model"}});
+  create_model("wrong",
+               {{"uri", "s3://bucket/model"}, {"digest", "sha256:" + std::string(64, '0')}});
+  add_pod({.volume = "shared"});
+  ASSERT_TRUE(all_start());
+  const std::string stamp = adapter::file_stamp(cached_path("w-0", "config.json"));
+  add_pod({.references = "wrong", .volume = "shared"});
+  ASSERT_TRUE(reaches("DigestMismatch", "wrong"));
+  cluster.run_for(5min);
+  EXPECT_EQ(adapter::file_stamp(cached_path("w-0", "config.json")), stamp);
+  EXPECT_FALSE(is_ready("w-1"));
 }
 
 TEST_P(Pins, AnEditWithoutTheWebhookIsReportedAndNotFollowed) {

@@ -139,19 +139,19 @@ Duration WeightsFleet::pause_of(const Member& member) const {
 
 // Agents accept only the token of their own ServiceAccount.
 void WeightsFleet::add_origins(Member& member, weights::Order& order) const {
-  const std::optional<weights::Report>& report = member.view.report;
-  if (!order.is_pinned || !report || has_files(member)) return;
+  if (!order.is_pinned || has_files(member)) return;
+  // The first order has holders too, so that the worker does not wait long for the source.
+  weights::Report own = member.view.report.value_or(weights::Report{.can_copy = true});
   std::vector<weights::Peer> peers;
   for (const auto& [name, other] : members_) {
     const auto& theirs = other->view.report;
-    if (other.get() != &member && report->can_copy && theirs && theirs->can_copy &&
+    if (other.get() != &member && own.can_copy && theirs && theirs->can_copy &&
         theirs->uid == order.uid &&
         other->pod->spec.service_account_name == member.pod->spec.service_account_name)
       peers.push_back({other->origin, other->files});
   }
   const std::uint64_t seed = services_.rng.between(0, peers.size());
-  order.holders = weights::choose_holders(*report, peers, seed);
-  weights::Report own = *report;
+  order.holders = weights::choose_holders(own, peers, seed);
   own.can_read = own.can_read && has_asked_all();  // else a holder or a claim may be unknown
   order.origins = weights::assign_files(own, peers, seed);
   weights::note_claims(order.origins, member.files);

@@ -38,6 +38,15 @@ std::vector<kube::ObjectKey> models_of(const kube::Pod& pod) {
   return keys;
 }
 
+// An edit of a pinned name is not followed. Returns "" for null.
+std::string model_name_of(const ModelPtr& model) {
+  if (!model) return "";
+  const auto record = kinds::decode_pin_record(model->metadata.annotation(kinds::kPinAnnotation));
+  const auto& status = model->status.weights;
+  const bool is_pinned = record && status && record->spec.hash() == status->source_hash;
+  return is_pinned ? record->spec.model_name : model->spec.model_name;
+}
+
 // Finds a workload whose pod template names a model.
 class WorkloadSearch final : public client::ListSink {
  public:
@@ -120,20 +129,14 @@ WeightsWorld WeightsReconciler::observe(const kube::ObjectKey& key, const ModelP
   WeightsWorld world{key.name, model.get(),
                      model ? model->status.weights.value_or(entry.written) : entry.written,
                      &services_.policy.policy()};
+  std::map<std::string, std::string> model_names;  // by object
   for (const auto& [name, member] : entry.fleet->members()) {
     WeightsWorkerView& view = world.workers.emplace_back(member->view);
     for (const weights::Reference& reference : view.request.references) {
-      const ModelPtr named = services_.caches.models.find({key.ns, reference.name});
-      if (!named) {
-        view.model_names.emplace_back();
-        continue;
-      }
-      // An edit of a pinned name is not followed.
-      const auto record =
-          kinds::decode_pin_record(named->metadata.annotation(kinds::kPinAnnotation));
-      const auto& status = named->status.weights;
-      const bool is_pinned = record && status && record->spec.hash() == status->source_hash;
-      view.model_names.push_back(is_pinned ? record->spec.model_name : named->spec.model_name);
+      const auto [known, is_new] = model_names.try_emplace(reference.name);
+      if (is_new)
+        known->second = model_name_of(services_.caches.models.find({key.ns, reference.name}));
+      view.model_names.push_back(known->second);
     }
   }
   return world;

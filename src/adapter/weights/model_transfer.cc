@@ -188,7 +188,13 @@ void ModelTransfer::set_partial(std::shared_ptr<Partial> partial) {
 Async<std::vector<FileDigest>> ModelTransfer::run(Attempt attempt) {
   const auto at_end = [](ModelTransfer* self) { self->end_attempt(); };
   const std::unique_ptr<ModelTransfer, decltype(at_end)> guard(this, at_end);
-  if (has_leftovers_) CO_CHECK(co_await verify(&attempt.offload, partial_->folder()));
+  if (has_leftovers_) {
+    CO_CHECK(co_await verify(&attempt.offload, partial_->folder()));
+    // The intact files of a damaged copy have no note yet.
+    for (std::size_t i = 0; i < files_.size(); ++i) {
+      if (files_[i].state == FileState::kVerified) CO_CHECK(note_verified(i, files_[i].sha256));
+    }
+  }
   has_leftovers_ = false;
   source_error_ = attempt.source_error;
   disk_error_.reset();
@@ -343,15 +349,17 @@ Async<std::string> ModelTransfer::receive(Attempt attempt, TaskGroup* tasks, Rem
   co_return co_await download(services, std::move(remote), std::move(path), attempt.options);
 }
 
+Result<> ModelTransfer::note_verified(std::size_t index, const std::string& sha256) const {
+  const Result<DiskFile> hashes = DiskFile::create(hashes_path(*partial_));
+  Result<> noted =
+      hashes ? hashes->write(index * kSha256Digits, sha256) : std::unexpected(hashes.error());
+  if (noted) noted = remove_tree(partial_->file(files_[index].listed.name) + ".parts");
+  return noted ? noted : std::unexpected(as_disk_error(std::move(noted).error()));
+}
+
 Result<> ModelTransfer::keep(std::size_t index, std::string sha256) {
   File& file = files_[index];
-  const auto note = [&]() -> Result<> {
-    TRY(const DiskFile hashes, DiskFile::create(hashes_path(*partial_)));
-    CHECK_OK(hashes.write(index * kSha256Digits, sha256));
-    return remove_tree(partial_->file(file.listed.name) + ".parts");
-  };
-  if (Result<> noted = note(); !noted)
-    return std::unexpected(as_disk_error(std::move(noted).error()));
+  CHECK_OK(note_verified(index, sha256));
   file.sha256 = std::move(sha256);
   file.stamp = file_stamp(partial_->file(file.listed.name));
   file.state = FileState::kVerified;

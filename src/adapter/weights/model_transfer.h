@@ -116,6 +116,7 @@ class ModelTransfer {
   Async<> copy_file(Attempt attempt, TaskGroup* tasks, std::size_t index);
   Async<std::string> copy_from_peer(Attempt attempt, TaskGroup* tasks, std::size_t index);
   Async<std::string> receive(Attempt attempt, TaskGroup* tasks, RemoteFile remote);
+  [[nodiscard]] Result<> note_verified(std::size_t index, const std::string& sha256) const;
   Result<> keep(std::size_t index, std::string sha256);
   void note_bad_peer(const std::string& address, int file);
   void watch_progress();

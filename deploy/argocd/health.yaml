@@ -15,8 +15,12 @@ data:
       Loading = true, Reloading = true, Unloading = true, Resolving = true, Waiting = true, WorkerStarting = true,
       PodNotReady = true, NotReady = true, NoReadyEndpoints = true, NoEndpoints = true, NoServicesFound = true,
       NoGateway = true, GatewayRequired = true,
+      Verified = true, Downloading = true, Verifying = true,
     }
 
+    if obj.metadata.deletionTimestamp and status.weights then
+      return {status = "Progressing", message = "Waiting until no workload names it in dynamod.dev/weights"}
+    end
     if obj.metadata.deletionTimestamp then
       return {status = "Progressing", message = "Unloading the adapter before deletion"}
     end

@@ -9,6 +9,7 @@
 #include "base/document/json_fields.h"
 #include "base/text/ascii.h"
 #include "kinds/model/assessment.h"
+#include "kinds/weights_pod.h"
 #include "kube/decode.h"
 #include "kube/pod.h"
 
@@ -68,6 +69,10 @@ ObjectState of_pod(const json::object& object) {
   if (pod.status.phase == "Succeeded") return {Progress::kReady, "ended well"};
   if (pod.status.phase == "Failed") return {Progress::kFailed, kube::unready_text(pod)};
   if (kube::is_ready(pod)) return {};
+  if (const auto wait = kinds::weights_wait(pod)) {
+    return {Progress::kWaiting,
+            (wait->is_failure() ? "it cannot get its weights: " : "its weights: ") + wait->text()};
+  }
   return {Progress::kWaiting, kube::unready_text(pod)};
 }
 

@@ -1,4 +1,5 @@
 // `kubectl dynamo add`: validates a model, creates it, and follows it until it is ready.
+#include <algorithm>
 #include <utility>
 
 #include <fmt/format.h>
@@ -8,11 +9,14 @@
 #include "cli/plugin/observe.h"
 #include "cli/plugin/source_argument.h"
 #include "kinds/model/dynamo_model_validation.h"
+#include "kinds/weights_pod.h"
+#include "protocol/lora/source_uri.h"
 #include "ui/overview/add_progress.h"
 #include "ui/overview/live_screen.h"
 #include "ui/plugin/base_models.h"
 #include "ui/plugin/model_lookup.h"
 #include "ui/plugin/new_model.h"
+#include "ui/terminal_text.h"
 
 namespace dynamod::plugin {
 
@@ -72,7 +76,7 @@ class ModelFollower {
     if (model == nullptr || model->uid != model_.metadata.uid || model->reason == "Deleting")
       return fail(Error::Kind::kNotFound, fmt::format("dynamomodel/{} was deleted", name_));
     state_ = model->summary + (model->message.empty() ? "" : "\n  " + model->message);
-    if (model->reason == kinds::reason::kNoEndpoints) {
+    if (model->reason == kinds::reason::kNoEndpoints && !model->weights) {
       const bool is_known =
           !view.workers.empty() || declared_bases_->contains(model_.spec.base_model_name);
       state_ += is_known ? "\n  The model becomes ready when a worker of its base model runs."
@@ -83,6 +87,11 @@ class ModelFollower {
     if (outcome == overview::AddOutcome::kFailed) return failure("is not ready");
     if (outcome == overview::AddOutcome::kWaiting) return false;
     if (session_.wants_document()) return true;
+    if (model->weights) {
+      CHECK_OK(Session::print(fmt::format("dynamomodel/{} is verified, with the digest {}.\n",
+                                          name_, ui::terminal_line(model->weights->digest))));
+      return true;
+    }
     CHECK_OK(Session::print(fmt::format("dynamomodel/{} is ready. Try it:\n  {}\n", name_,
                                         session_.commands().plugin({"ask", name_, "Hello"}))));
     return true;
@@ -131,13 +140,39 @@ ui::NewModel requested_model(const Arguments& arguments) {
                      .replicas = count("--replicas"),
                      .max_replicas = count("--max-replicas")};
   if (arguments.has("--secret")) model.source.secret_ref = {{arguments.text("--secret")}};
+  model.source.include = arguments.list("--include");
+  if (arguments.text("--type") == "base") model.type = kinds::ModelType::kBase;
   return model;
+}
+
+// Whether a pod already waits for the base model, so that there is a download to follow.
+Task<bool> has_waiting_pods(Session& session, std::string name) {
+  const client::ListQuery query{.ns = session.ns(),
+                                .label_selector = std::string(weights::kPodLabel)};
+  const auto pods = co_await session.client().list<kube::Pod>(query);
+  co_return pods&& std::ranges::any_of(*pods, [&name](const kube::Pod& pod) {
+    return !kube::terminating(pod) && !kube::ended(pod) && kinds::weights_reference(pod, name);
+  });
 }
 
 // The webhook's rules, so that a dry run needs no cluster.
 Result<> validate_request(Session& session, const ui::NewModel& model) {
   if (ui::object_name_for(model.name).empty())
     return session.wrong_usage("NAME needs a letter or a digit, and at most 253 characters");
+  if (model.type == kinds::ModelType::kBase) {
+    if (!weights::is_repository_name(model.model_name.empty() ? model.name : model.model_name))
+      return session.wrong_usage(
+          "--model-name must be the engine's model argument: ORG/NAME or NAME");
+    if (const auto uri = lora::parse_source_uri(model.source.uri); !uri)
+      return session.wrong_usage("URI " + uri.error().message);
+    if (!model.policy.empty() || model.replicas || model.max_replicas ||
+        !model.source.interval.empty()) {
+      return session.wrong_usage(
+          "--placement, --replicas, --max-replicas and --interval are for adapters: remove them");
+    }
+  } else if (!model.source.include.empty()) {
+    return session.wrong_usage("--include needs --type base");
+  }
   const kube::Verdict verdict = kinds::validate_model_json(ui::model_manifest(model), nullptr);
   if (!verdict.ok()) return session.wrong_usage(kube::problems_text(verdict.problems));
   for (const std::string& warning : verdict.warnings) Session::note("Warning: " + warning);
@@ -182,6 +217,8 @@ Async<> run_add(Session& session, Arguments arguments) {
   const std::string dry_run = arguments.text("--dry-run");
   const bool is_dry = dry_run == "client" || dry_run == "server";
   ui::NewModel model = requested_model(arguments);
+  const bool is_base = model.type == kinds::ModelType::kBase;
+  if (is_base) ui::complete_base_model(model);
   if (dry_run != "client" || model.base.empty()) CO_CHECK(co_await session.connect());
   CO_TRY(model.source.uri, co_await source_uri_of(session, model.source.uri));
   // A manifest without a namespace can be applied anywhere.
@@ -197,7 +234,11 @@ Async<> run_add(Session& session, Arguments arguments) {
     CO_CHECK(Session::print(
         fmt::format("dynamomodel.nvidia.com/{} created{}\n", key.name, is_dry ? dry : "")));
   }
-  if (!is_dry && arguments.is_on("--wait")) {
+  bool has_workers = true;
+  if (is_base && !is_dry) has_workers = co_await has_waiting_pods(session, key.name);
+  if (!has_workers && !session.wants_document())
+    CO_CHECK(Session::print(ui::weights_usage_text(model, session.commands())));
+  if (!is_dry && has_workers && arguments.is_on("--wait")) {
     std::vector<kube::Problem> ignored;
     ModelFollower follower(session, kube::from_json<DynamoModel>(created, ignored));
     CO_CHECK(co_await follower.follow(arguments.duration("--timeout")));
@@ -217,14 +258,23 @@ std::vector<Argument> add_arguments() {
        .help = "the name that clients use; for org/name, the object is called org-name",
        .required = true},
       {.name = "URI",
-       .help = "where the adapter is: s3://, hf://, oci://, gs://, az://, https:// or file://; on "
+       .help = "where the files are: s3://, hf://, oci://, gs://, az://, https:// or file://; on "
                "one machine also a path",
        .required = true,
        .completes = Completes::kFiles},
+      {.name = "--type",
+       .help = "an adapter, or base weights for workloads to name in dynamod.dev/weights",
+       .fallback = "lora",
+       .choices = {"lora", "base"}},
+      {.name = "--include",
+       .help = "with --type base: a pattern of further files to fetch; may be repeated",
+       .repeats = cli::Repeats::kEachFlag},
       {.name = "--base",
        .help = "the base model; may be left out if the namespace has exactly one",
        .completes = Completes::kBaseModels},
-      {.name = "--model-name", .help = "the name that clients use, if it is not NAME"},
+      {.name = "--model-name",
+       .help = "the name that clients use, if it is not NAME; of base weights, the engine's model "
+               "argument, by default the repository of an hf:// URI"},
       {.name = "--placement",
        .help = "on which workers it is loaded; default: All, or what the next two flags imply",
        .choices = {"All", "Replicas", "OnDemand"}},
@@ -259,11 +309,11 @@ std::vector<Argument> add_arguments() {
 
 SessionCommand add_command() {
   return {.name = "add",
-          .help = "create a LoRA model and follow it until it is ready",
+          .help = "create a LoRA or base model and follow it until it is ready",
           .arguments = add_arguments(),
           .outputs = {"json", "yaml"},
           .examples = {"add my-lora s3://my-bucket/loras/my-lora --base Qwen/Qwen3-0.6B",
-                       "add support ./support",
+                       "add support ./support", "add qwen3 hf://Qwen/Qwen3-8B --type base",
                        "add acme/support hf://acme/support --placement OnDemand --dry-run -o yaml"},
           .connects = Connects::kItself,
           .run = run_add};

@@ -91,6 +91,29 @@ json::object canary_json(const view::Canary& canary) {
   return object;
 }
 
+json::object weights_json(const view::Weights& weights) {
+  json::array workers;
+  for (const view::StartingWorker& worker : weights.workers) {
+    json::object object{{"name", worker.name},
+                        {"reason", worker.reason},
+                        {"failed", worker.has_failed},
+                        {"doneBytes", worker.done_bytes},
+                        {"sourceBytes", worker.source_bytes},
+                        {"peerBytes", worker.peer_bytes}};
+    put_text(object, "message", worker.message);
+    workers.push_back(std::move(object));
+  }
+  json::object object{{"files", weights.files},
+                      {"sizeBytes", weights.size_bytes},
+                      {"codeFiles", weights.code_files},
+                      {"readyWorkers", weights.ready_workers},
+                      {"totalWorkers", weights.total_workers}};
+  object["workers"] = std::move(workers);
+  put_text(object, "revision", weights.revision);
+  put_text(object, "digest", weights.digest);
+  return object;
+}
+
 }  // namespace
 
 std::int64_t time_json(WallTime time) {
@@ -208,6 +231,7 @@ json::object api_json(const view::Model& model) {
                       {"readyEndpoints", model.ready_endpoints},
                       {"totalEndpoints", model.total_endpoints}};
   if (model.canary) object["canary"] = canary_json(*model.canary);
+  if (model.weights) object["weights"] = weights_json(*model.weights);
   put_time(object, "lastUsed", model.last_used);
   put_time(object, "watchedSince", model.watched_since);
   return object;

@@ -91,6 +91,7 @@ std::string problem_of(const Result<std::vector<T>>& records) {
 }
 
 std::string_view revision_of(const kinds::DynamoModelStatus& status) {
+  if (status.weights) return status.weights->revision;
   if (status.accepted && !status.accepted->revision.empty()) return status.accepted->revision;
   const auto ready = std::ranges::find(status.endpoints, true, &kinds::ModelEndpoint::ready);
   return ready == status.endpoints.end() ? "" : ready->revision.view();

@@ -10,6 +10,7 @@
 #include <fmt/ranges.h>
 
 #include "ui/console.h"
+#include "ui/overview/weights_text.h"
 #include "ui/plugin/output_text.h"
 
 namespace dynamod::overview {
@@ -95,6 +96,16 @@ std::string state_counts(std::span<const view::Copy* const> copies) {
   return fmt::format("{}", fmt::join(parts, ", "));
 }
 
+// It changes with the model's reason, and with each tenth of the workers or of the slowest's bytes.
+std::string weights_log_step(const view::Weights& weights) {
+  std::uint64_t least = weights.size_bytes;
+  for (const view::StartingWorker& worker : weights.workers)
+    least = std::min(least, worker.done_bytes);
+  return fmt::format("{} {} {}", weights.reason,
+                     weights.ready_workers * kLoggedParts / std::max(weights.total_workers, 1U),
+                     least / ((weights.size_bytes / kLoggedParts) + 1));
+}
+
 int interest_rank(const view::Copy* copy) {
   if (copy->state == CopyState::kFailed) return 0;
   if (copy->state == CopyState::kUnavailable) return 1;
@@ -105,7 +116,10 @@ int interest_rank(const view::Copy* copy) {
 }  // namespace
 
 AddOutcome AddJudge::judge(const view::View& view, const view::Model& model, SteadyTime now) {
-  if (model.health == view::Health::kReady) return AddOutcome::kReady;
+  // The engines' start is not the model's, and other workers of its base model may be ready.
+  if (model.weights && model.weights->reason.empty()) return AddOutcome::kWaiting;
+  if (model.weights ? model.weights->reason == "Verified" : model.health == view::Health::kReady)
+    return AddOutcome::kReady;
   const std::optional<Duration> patience = patience_for(view, model);
   if (!patience) {
     first_seen_.erase(model.reason);
@@ -116,6 +130,7 @@ AddOutcome AddJudge::judge(const view::View& view, const view::Model& model, Ste
 }
 
 std::string progress_bars(const view::Model& model, std::size_t rows) {
+  if (model.weights) return weights_bars(model, rows);
   std::vector<const view::Copy*> copies = kept_copies(model);
   std::string rest;
   if (copies.size() + 1 > rows) {
@@ -141,6 +156,12 @@ std::string ProgressSteps::since_last(const view::Model& model) {
   const auto is_new = [this](const std::string& subject, const std::string& step) {
     return std::exchange(reported_[subject], step) != step;
   };
+  if (model.weights) {
+    const std::string step = weights_log_step(*model.weights);
+    return !model.weights->reason.empty() && is_new("", step)
+               ? weights_bars(model, kWorkersLoggedMax + 1)
+               : "";
+  }
   const std::vector<const view::Copy*> copies = kept_copies(model);
   if (copies.empty()) {
     const bool is_step = model.health != view::Health::kReady && is_new("", model.summary);

@@ -157,6 +157,29 @@ json::object document_of(const view::Canary& canary) {
           {"totals", canary.comparison ? document_of(*canary.comparison) : json::value()}};
 }
 
+json::value document_of(const view::Weights& weights) {
+  json::array workers;
+  for (const view::StartingWorker& worker : weights.workers) {
+    workers.emplace_back(json::object{{"name", worker.name},
+                                      {"reason", worker.reason},
+                                      {"failed", worker.has_failed},
+                                      {"message", worker.message},
+                                      {"doneBytes", worker.done_bytes},
+                                      {"sourceBytes", worker.source_bytes},
+                                      {"peerBytes", worker.peer_bytes}});
+  }
+  json::object document{{"revision", weights.revision},
+                        {"digest", weights.digest},
+                        {"files", weights.files},
+                        {"sizeBytes", weights.size_bytes},
+                        {"codeFiles", weights.code_files},
+                        {"reason", weights.reason},
+                        {"readyWorkers", weights.ready_workers},
+                        {"totalWorkers", weights.total_workers}};
+  document["workers"] = std::move(workers);
+  return document;
+}
+
 json::object document_of(const view::Model& model) {
   json::array copies;
   for (const view::Copy& copy : model.copies) {
@@ -182,6 +205,7 @@ json::object document_of(const view::Model& model) {
       {"symptom", model.symptom ? json::value(model.symptom->summary) : json::value()},
       {"canary", model.canary ? json::value(document_of(*model.canary)) : json::value()}};
   document["copies"] = std::move(copies);
+  document["weights"] = model.weights ? document_of(*model.weights) : json::value();
   return document;
 }
 

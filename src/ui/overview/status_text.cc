@@ -12,9 +12,11 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "base/text/size.h"
 #include "base/text/utf8.h"
 #include "ui/overview/activity_text.h"
 #include "ui/overview/overview_document.h"
+#include "ui/overview/weights_text.h"
 #include "ui/plugin/output_text.h"
 #include "ui/terminal_text.h"
 
@@ -59,8 +61,8 @@ std::string status_table(StatusRow header, std::vector<StatusRow> rows,
   // The table of base models cannot lose its first column.
   const std::string_view base =
       table.front().at(options.ns.empty() ? 1 : 0) == "BASE MODEL" ? "" : "BASE MODEL";
-  std::string text =
-      "\n" + ui::fitted_table(std::move(table), options.columns, {base, "PLACEMENT", "ON DEMAND"});
+  std::string text = "\n" + ui::fitted_table(std::move(table), options.columns,
+                                             {base, "PLACEMENT", "ON DEMAND", "NEEDS"});
   if (shown == rows.size()) return text;
   std::map<std::string_view, std::size_t> counts;
   for (std::size_t i = shown; i < rows.size(); ++i) ++counts[rows[i].status];
@@ -83,6 +85,8 @@ StatusRow base_status_row(const view::Base& base) {
 
 StatusRow worker_status_row(const view::Worker& worker) {
   std::string status = worker.is_ready ? "Ready" : "NotReady";
+  if (!worker.weights_reason.empty())
+    status = (worker.weights_failed ? "Failed: " : "Starting: ") + worker.weights_reason;
   if (worker.is_terminating) status = "Terminating";
   if (!worker.sickness.empty()) status = "Sick: " + worker.sickness;
   return {worker.ns,
@@ -153,6 +157,58 @@ std::string model_table(const view::View& view, const TextOptions& options) {
   return status_table(std::move(header), status_rows(view.models, row), options);
 }
 
+std::string bytes_cell(std::uint64_t bytes) {
+  return bytes == 0 ? "-" : size_text(bytes);
+}
+
+StatusRow weights_status_row(const view::Model& model, bool is_wide) {
+  const view::Weights& weights = *model.weights;
+  return {model.ns,
+          std::to_underlying(model.health),
+          std::string(to_string(model.health)),
+          {model.name, or_dash(is_wide ? weights.revision : short_revision(weights.revision)),
+           or_dash(is_wide ? weights.digest : ui::short_digest(weights.digest)),
+           bytes_cell(weights.size_bytes),
+           fmt::format("{}/{}", weights.ready_workers, weights.total_workers)},
+          {std::to_string(weights.files), std::to_string(weights.code_files)}};
+}
+
+// A failed worker shows no progress, which would look like a download.
+StatusRow starting_status_row(const view::Model& model, const view::StartingWorker& worker) {
+  const std::uint64_t size = model.weights->size_bytes;
+  const double share = static_cast<double>(std::min(worker.done_bytes, size)) /
+                       static_cast<double>(std::max<std::uint64_t>(size, 1));
+  return {model.ns,
+          worker.has_failed ? 0 : 1,
+          weights_step(worker),
+          {worker.name, model.name, weights_step(worker),
+           worker.has_failed || size == 0 ? "-" : fmt::format("{}%", static_cast<int>(share * 100)),
+           bytes_cell(worker.source_bytes), bytes_cell(worker.peer_bytes)},
+          {or_dash(worker.message)}};
+}
+
+std::string weights_tables(const view::View& view, const TextOptions& options) {
+  std::vector<StatusRow> models;
+  std::vector<StatusRow> workers;
+  std::size_t unlisted = 0;
+  for (const view::Model& model : view.models) {
+    if (!model.weights) continue;
+    models.push_back(weights_status_row(model, options.wide));
+    for (const view::StartingWorker& worker : model.weights->workers)
+      workers.push_back(starting_status_row(model, worker));
+    unlisted += model.weights->unlisted_workers();
+  }
+  std::string text = status_table({.cells = {"WEIGHTS", "REVISION", "DIGEST", "SIZE", "VERIFIED"},
+                                   .wide_cells = {"FILES", "PYTHON FILES"}},
+                                  std::move(models), options);
+  text += status_table(
+      {.cells = {"STARTING WORKER", "NEEDS", "STATUS", "DONE", "FROM SOURCE", "FROM PEERS"},
+       .wide_cells = {"MESSAGE"}},
+      std::move(workers), options);
+  if (unlisted > 0) text += fmt::format("and {} more that no status lists\n", unlisted);
+  return text;
+}
+
 std::string attention_text(const view::View& view, const TextOptions& options) {
   if (view.attention.empty()) {
     return view.sees_requests ? "Nothing needs attention.\n"
@@ -182,7 +238,9 @@ std::string attention_text(const view::View& view, const TextOptions& options) {
 }  // namespace
 
 std::string status_text(const view::View& view, const TextOptions& options) {
-  if (view.bases.empty() && view.gateways.empty()) {
+  if (view.bases.empty() && view.gateways.empty() && view.models.empty() &&
+      std::ranges::count(view.attention, view::Attention::Subject::kModel,
+                         &view::Attention::subject) == 0) {
     if (options.ns.empty()) return "No namespace has workers or models.\n";
     return fmt::format("Namespace {} has no workers and no models. `{}` shows all namespaces.\n",
                        options.ns, options.commands.in("").plugin({"status", "-A"}));
@@ -194,6 +252,7 @@ std::string status_text(const view::View& view, const TextOptions& options) {
                        status_rows(view.workers, worker_status_row), options);
   text += status_table({.cells = {"GATEWAY", "STATUS"}, .wide_cells = {"PROBLEM"}},
                        status_rows(view.gateways, gateway_status_row), options);
+  text += weights_tables(view, options);
   text += model_table(view, options) + unused_text(view) + comparison_text(view, options);
   if (view.models.empty()) {
     text += fmt::format("\nThere are no models yet. `{}` adds one.\n",

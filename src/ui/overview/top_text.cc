@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "ui/overview/activity_text.h"
+#include "ui/overview/weights_text.h"
 #include "ui/plugin/output_text.h"
 
 namespace dynamod::overview {
@@ -181,10 +182,13 @@ Result<> check_gateways(const view::View& view, const TextOptions& options) {
 
 std::string top_text(const view::View& view, const TextOptions& options, std::size_t rows) {
   std::string text = sampling_warning(view);
-  if (!view.traffic) return text + "Waiting for two samples of the gateways' metrics...\n";
+  // Requests are the subject here, so downloads get a third of the screen.
+  const std::string downloads = downloads_text(view, options.ns, rows / 3);
+  if (!view.traffic)
+    return text + "Waiting for two samples of the gateways' metrics...\n" + downloads;
   const view::Traffic& traffic = *view.traffic;
   text += totals_text(traffic) + tokens_text(traffic) + load_text(view, options) +
-          symptoms_text(view, options) + "\n";
+          symptoms_text(view, options) + downloads + "\n";
   // Each table has half of the rows, and those that the other does not need.
   const std::size_t left = rows_left(rows, text);
   text += traffic_table(traffic.models, options,

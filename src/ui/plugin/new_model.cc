@@ -49,11 +49,33 @@ std::string object_name_for(const std::string& name) {
   return kube::is_dns_subdomain(derived) ? derived : "";
 }
 
+void complete_base_model(NewModel& model) {
+  if (model.model_name.empty()) model.model_name = model.base;
+  const auto uri = lora::parse_source_uri(model.source.uri);
+  if (model.model_name.empty() && !model.name.contains('/') && uri &&
+      uri->scheme == lora::SourceScheme::kHf)
+    model.model_name = lora::hub_repository(*uri);
+  if (model.base.empty()) model.base = client_name_of(model);
+}
+
+std::string weights_usage_text(const NewModel& model, const ShellCommands& commands) {
+  const std::string name = object_name_for(model.name);
+  return fmt::format(
+      "Its files are fetched when a workload names it. The engine's model argument must be {}.\n"
+      "  for a graph:          {}\n"
+      "  for another workload: dynamod inject -f FILE --weights {}\n",
+      kube::quote(client_name_of(model)),
+      commands.kubectl({"annotate", "--overwrite", "dynamographdeployment", "GRAPH",
+                        "dynamod.dev/weights=" + name}),
+      name);
+}
+
 json::object model_manifest(const NewModel& model) {
   json::object metadata{{"name", object_name_for(model.name)}};
   if (!model.ns.empty()) metadata["namespace"] = model.ns;
-  json::object spec{
-      {"modelName", client_name_of(model)}, {"baseModelName", model.base}, {"modelType", "lora"}};
+  json::object spec{{"modelName", client_name_of(model)},
+                    {"baseModelName", model.base},
+                    {"modelType", kube::enum_text(model.type)}};
   spec["source"] = kube::to_json(model.source);
   if (json::object placement = placement_manifest(model); !placement.empty())
     spec["placement"] = std::move(placement);
@@ -91,6 +113,12 @@ std::string name_taken_text(const NewModel& wanted, const kinds::DynamoModel& ex
     return fmt::format(
         "{}, as {} on {}. Choose another NAME; --model-name sets the one for clients.", taken,
         kube::quote(spec.model_name), kube::quote(spec.base_model_name));
+  }
+  if (spec.model_type == kinds::ModelType::kBase && *spec.source != wanted.source) {
+    return fmt::format(
+        "{}, with another source. New weights are a new model: choose another NAME, and name that "
+        "in the workload's dynamod.dev/weights.",
+        taken);
   }
   if (*spec.source == wanted.source) {
     return fmt::format("{}, with this source. To change other fields:\n  {}", taken,

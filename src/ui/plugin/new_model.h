@@ -22,7 +22,15 @@ struct NewModel {
   std::string policy = {};  // by default, the one that the numbers of replicas imply
   std::optional<std::int32_t> replicas = {};
   std::optional<std::int32_t> max_replicas = {};
+  kinds::ModelType type = kinds::ModelType::kLora;
 };
+
+// Fills in a base model's names. Its modelName is the engine's model argument: that of --model-name
+// or --base, else NAME if it has a slash, else the repository of an hf:// URI, else NAME.
+void complete_base_model(NewModel& model);
+
+// How to start workers from the base model.
+[[nodiscard]] std::string weights_usage_text(const NewModel& model, const ShellCommands& commands);
 
 // "My_Org/adapter" becomes "my-org-adapter". A valid name stays. "" if nothing valid is left.
 [[nodiscard]] std::string object_name_for(const std::string& name);

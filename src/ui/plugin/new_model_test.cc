@@ -50,5 +50,22 @@ TEST(NameTakenText, SuggestsAnUpdateOnlyForTheSameModel) {
   EXPECT_THAT(text("base", "s3://b/2"), HasSubstr("--digest DIGEST"));
 }
 
+TEST(NewModel, ABaseModelIsNamedAsItsEngineAsksForIt) {
+  const std::pair<NewModel, const char*> rows[] = {
+      {{.name = "qwen3", .source = {.uri = "hf://Qwen/Qwen3-8B@main"}}, "Qwen/Qwen3-8B"},
+      {{.name = "org/m", .source = {.uri = "hf://mirror/m"}}, "org/m"},
+      {{.name = "m", .source = {.uri = "s3://b/m"}}, "m"},
+      {{.name = "m", .model_name = "org/m", .source = {.uri = "hf://mirror/m"}}, "org/m"},
+      {{.name = "m", .base = "org/m", .source = {.uri = "s3://b/m"}}, "org/m"}};
+  for (auto [model, expected] : rows) {
+    model.type = kinds::ModelType::kBase;
+    complete_base_model(model);
+    const json::value manifest = model_manifest(model);
+    EXPECT_EQ(string_at(manifest, "spec.modelName"), expected);
+    EXPECT_EQ(string_at(manifest, "spec.baseModelName"), expected);
+    EXPECT_EQ(string_at(manifest, "spec.modelType"), "base");
+  }
+}
+
 }  // namespace
 }  // namespace dynamod::ui

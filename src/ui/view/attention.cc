@@ -12,6 +12,7 @@
 
 #include "ui/view/model_health.h"
 #include "ui/view/symptom_items.h"
+#include "ui/view/weights_items.h"
 
 namespace dynamod::view {
 
@@ -216,6 +217,16 @@ void add_missing_gateways(const View& view, const Observation& observation,
   }
 }
 
+// A download needs no attention, and a failure is an item of its model. An agent that has not
+// answered may have any trouble with its pod.
+bool is_reported_with_weights(const View& view, const Worker& worker) {
+  if (worker.weights_reason.empty() || worker.weights_reason == "WorkerStarting") return false;
+  if (!worker.weights_failed || worker.weights_reason == "WeightsNotFound") return true;
+  return std::ranges::any_of(view.models, [&worker](const Model& model) {
+    return model.weights && model.ns == worker.ns && model.reason == worker.weights_reason;
+  });
+}
+
 void add_pods(const View& view, const Readings& readings, const CommandStyle& style,
               std::vector<Attention>& items) {
   std::set<std::string_view> served_namespaces;
@@ -233,7 +244,7 @@ void add_pods(const View& view, const Readings& readings, const CommandStyle& st
     items.push_back(*std::move(item));
   }
   for (const Worker& worker : view.workers) {
-    if (worker.is_terminating) continue;
+    if (worker.is_terminating || is_reported_with_weights(view, worker)) continue;
     if (!worker.sickness.empty()) {
       items.push_back(
           sick_item(view, worker, reading_of(readings, {worker.ns, worker.name}), style));
@@ -249,6 +260,7 @@ std::vector<Attention> attention_of(const View& view, const Observation& observa
                                     const Readings& readings) {
   std::vector<Attention> items;
   add_models(view, observation.commands, items);
+  add_weights_items(view, observation, items);
   add_symptom_items(view, observation.commands, items);
   if (observation.missing_operator) items.push_back(*observation.missing_operator);
   add_pods(view, readings, observation.commands, items);

@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "kinds/names.h"
 #include "protocol/lora/worker_text.h"
 
 namespace dynamod::view {
@@ -27,6 +28,7 @@ std::string sentence_of(std::string_view reason) {
 std::string summary_of(const kinds::DynamoModel& model, const kinds::Assessment& found) {
   const std::int32_t count = model.status.ready_endpoints;
   if (found.health == Health::kReady) {
+    if (count == 0 && model.status.weights) return sentence_of("Verified");
     return count == 0 ? sentence_of(kinds::reason::kOnDemand)
                       : fmt::format("It is ready on {} worker{}.", count, count == 1 ? "" : "s");
   }
@@ -49,7 +51,9 @@ void describe_health(const kinds::DynamoModel& model, WallTime now, Model& row) 
   row.summary = summary_of(model, found);
   row.message = message_text(found.pod.empty() ? std::string(found.message)
                                                : fmt::format("{}: {}", found.pod, found.message));
-  if (now - model.metadata.deletion_timestamp.value_or(now) > kinds::kDeletionOverdue) {
+  if (model.metadata.deleting() && model.metadata.has_finalizer(kinds::kWeightsFinalizer)) {
+    row.summary = "It is deleted when no workload names it any more.";
+  } else if (now - model.metadata.deletion_timestamp.value_or(now) > kinds::kDeletionOverdue) {
     row.health = Health::kDegraded;
     row.reason = "DeletionStuck";
     row.summary = "A finalizer has held up its deletion for minutes.";
@@ -58,6 +62,9 @@ void describe_health(const kinds::DynamoModel& model, WallTime now, Model& row) 
     row.health = Health::kFailed;
     row.reason = "NoStatus";
     row.summary = "No operator has reported on it; is one running?";
+  } else if (found.reason == kinds::reason::kNoEndpoints && row.weights &&
+             row.weights->reason.empty()) {
+    row.summary = "No pod names it in dynamod.dev/weights, and no worker serves its base model.";
   }
 }
 

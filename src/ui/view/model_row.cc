@@ -164,9 +164,12 @@ Model model_row(const kinds::DynamoModel& model, const WorkerIndex& workers, Wal
             .ready_endpoints = model.status.ready_endpoints,
             .total_endpoints = model.status.total_endpoints,
             .canary = canary_of(model)};
+  const bool has_weights = model.spec.model_type == kinds::ModelType::kBase && model.spec.source;
+  if (has_weights || model.status.weights)
+    row.weights = weights_of(model.status.weights.value_or(kinds::WeightsStatus()));
   describe_health(model, now, row);
   if (row.is_lora) row.copies = copies_of(model, workers);
-  row.digest = digest_of(model, row.copies);
+  row.digest = row.weights ? row.weights->digest : digest_of(model, row.copies);
   return row;
 }
 

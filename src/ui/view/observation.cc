@@ -10,6 +10,7 @@
 #include <fmt/format.h>
 
 #include "kinds/group_pod.h"
+#include "kinds/weights_pod.h"
 #include "ui/view/attention.h"
 #include "ui/view/fleet_activity.h"
 #include "ui/view/model_health.h"
@@ -45,6 +46,11 @@ Worker worker_row(const kube::Pod& pod, std::string_view base, const Reading& re
                 .is_terminating = kube::terminating(pod),
                 .is_live = reading.list.has_value(),
                 .problem = problem_of(pod, reading)};
+  if (const auto wait = kinds::weights_wait(pod)) {
+    worker.weights_reason = message_text(wait->reason);
+    worker.weights_failed = wait->is_failure();
+    worker.problem = wait->text();
+  }
   for (const auto* statuses :
        {&pod.status.container_statuses, &pod.status.init_container_statuses}) {
     for (const auto& status : *statuses)
@@ -149,6 +155,8 @@ void note_outdated_statuses(const Observation& observation, std::vector<Model>& 
     if (!kube::is_condition_true(conditions, kinds::kReadyCondition) ||
         observation.models[i]->metadata.deleting())
       continue;
+    // Workers without a modelRef, and those of a draft model, have another base model or none.
+    if (model.weights && !model.weights->reason.empty() && model.total_endpoints == 0) continue;
     const auto [hash, is_new] = hashes.try_emplace(model.base);
     if (is_new) hash->second = lora::base_model_hash(model.base);
     if (served.contains({model.ns, hash->second})) continue;
@@ -218,7 +226,9 @@ std::vector<Base> bases_of(const View& view) {
     ++base.workers;
     if (worker.is_ready) ++base.ready_workers;
   }
-  for (const Model& model : view.models) found[{model.ns, model.base}];
+  for (const Model& model : view.models) {
+    if (!model.weights || model.weights->reason.empty()) found[{model.ns, model.base}];
+  }
   std::vector<Base> bases;
   for (auto& [key, base] : found) {
     base.ns = key.first;

@@ -50,6 +50,7 @@ struct Observation {
   // Absent if pods cannot be listed. The workers are then those that the statuses name.
   std::optional<Pods> workers = {};
   Pods gateways = {};
+  Pods weights_pods = {};  // those with managed weights; most are workers too
   std::optional<Traffic> traffic = {};
   CommandStyle commands = {};
   std::optional<Attention> missing_operator = {};

@@ -102,6 +102,55 @@ TEST(DescribeHealth, AddsWordsAndTimeLimitsToTheAssessment) {
   }
 }
 
+// A base model that one pod names.
+DynamoModel managed(const std::string& reason) {
+  DynamoModel model{.metadata = {.name = "m", .ns = "ns"},
+                    .spec = {"base", "base", kinds::ModelType::kBase, {{.uri = "s3://b/m"}}}};
+  model.status.weights = {.revision = "r", .digest = "sha256:d", .code_files = 1, .reason = reason};
+  model.status.conditions = {condition("Ready", reason == "Verified" ? kTrue : kFalse, reason)};
+  return model;
+}
+
+std::shared_ptr<kube::Pod> pod_with_weights(const std::string& reason, const std::string& names) {
+  auto pod = std::make_shared<kube::Pod>(kube::Pod{.metadata = {.name = "w0", .ns = "ns"}});
+  pod->metadata.annotations.emplace("dynamod.dev/weights", names);
+  pod->status.conditions = {{.type = "dynamod.dev/WeightsReady",
+                             .status = reason == "Verified" ? kTrue : kFalse,
+                             .reason = reason}};
+  return pod;
+}
+
+TEST_F(BuildView, AFailureOfBaseWeightsIsOneItemAndADownloadIsNone) {
+  const std::tuple<const char*, const char*, const char*, Lines> rows[] = {
+      {"Downloading", "Downloading", "m", {}},
+      {"NoSpace", "NoSpace", "m", {"m"}},
+      {"Verified", "WeightsNotFound", "m,draft", {"draft"}}};
+  for (const auto& [of_model, of_pod, names, expected] : rows) {
+    observation.models.clear();
+    add_model(managed(of_model));
+    observation.workers = observation.weights_pods = {pod_with_weights(of_pod, names)};
+    const View view = build();
+    Lines items;
+    for (const Attention& item : view.attention) items.push_back(item.name);
+    EXPECT_EQ(items, expected) << of_pod;
+    EXPECT_EQ(view.workers.at(0).weights_reason, of_pod);
+    EXPECT_EQ(view.models.at(0).digest, "sha256:d");
+  }
+}
+
+TEST_F(BuildView, ACrashedEngineIsToldHowToGetWithheldCode) {
+  add_model(managed("Verified"));
+  for (const std::string& names : {std::string("m"), "m@sha256:" + std::string(64, 'd')}) {
+    const auto pod = pod_with_weights("Verified", names);
+    pod->status.container_statuses.emplace_back().last_state.terminated.emplace().exit_code = 1;
+    observation.weights_pods = {pod};
+    const View view = build();
+    ASSERT_EQ(view.attention.size(), names == "m" ? 1U : 0U);
+    if (names == "m") EXPECT_TRUE(view.attention[0].message.contains("m@sha256:d "));
+    EXPECT_EQ(view.models.at(0).summary, "Its workers have verified its files.");
+  }
+}
+
 TEST_F(BuildView, ReportsASuspendedModelOnlyIfItHasLostItsCopies) {
   for (DynamoModel model : {adapter("kept", {"Loaded"}), adapter("lost", {"Suspended"})}) {
     model.spec.suspend = true;

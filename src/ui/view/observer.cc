@@ -14,6 +14,7 @@
 #include "kinds/group_pod.h"
 #include "kinds/worker/worker_port.h"
 #include "kube/runtime/informer.h"
+#include "protocol/weights/pod_contract.h"
 #include "ui/view/model_health.h"
 #include "ui/view/poller.h"
 
@@ -94,6 +95,10 @@ client::ListQuery worker_query(const ObserverOptions& options) {
   return {.ns = options.ns, .label_selector = std::move(selector)};
 }
 
+client::ListQuery weights_query(const ObserverOptions& options) {
+  return {.ns = options.ns, .label_selector = std::string(weights::kPodLabel)};
+}
+
 client::ListQuery gateway_query(const ObserverOptions& options) {
   return {.ns = options.ns,
           .label_selector = fmt::format("{}={}", kinds::kComponentTypeLabel, kinds::kGatewayType)};
@@ -109,6 +114,7 @@ class Observer::State {
         models_({services.context(), services.client}, model_query(options_)),
         workers_({services.context(), services.client}, worker_query(options_)),
         gateways_({services.context(), services.client}, gateway_query(options_)),
+        weights_pods_({services.context(), services.client}, weights_query(options_)),
         poller_(services.context(), services.pod_transports, [this] { mark_stale(); }),
         tasks_(services.executor) {
     models_.on_change([this](const auto& before, const auto& now) {
@@ -118,12 +124,15 @@ class Observer::State {
     models_.on_contact([this](const runtime::Contact& contact) { on_contact(contact); });
     follow_pods(workers_, PollTarget::Kind::kWorker);
     follow_pods(gateways_, PollTarget::Kind::kGateway);
+    weights_pods_.on_contact([this](const runtime::Contact& /*contact*/) { mark_stale(); });
+    weights_pods_.on_change([this](const auto& /*before*/, const auto& /*now*/) { mark_stale(); });
   }
 
   void start() {
     models_.start();
     workers_.start();
     gateways_.start();
+    if (has_all_models()) weights_pods_.start();
     poller_.start();
     tasks_.spawn("refresh the view", refresh());
     if (options_.check_operator) tasks_.spawn("check the operator", watch_operator());
@@ -134,6 +143,7 @@ class Observer::State {
     co_await models_.stop();
     co_await workers_.stop();
     co_await gateways_.stop();
+    co_await weights_pods_.stop();
     co_await poller_.stop();
   }
 
@@ -180,6 +190,9 @@ class Observer::State {
   }
 
  private:
+  // Only then can a pod be known to name a model that does not exist.
+  [[nodiscard]] bool has_all_models() const { return options_.only_model.empty(); }
+
   void mark_stale() {
     view_.reset();
     changed_.notify_all();
@@ -262,7 +275,8 @@ class Observer::State {
     Connection connection = connection_of(models_.contact(), options_.ns);
     if (connection.state != Connection::State::kConnected) {
       connection.data_from = data_from_;
-    } else if (!has_answer(workers_.contact()) || !has_answer(gateways_.contact())) {
+    } else if (!has_answer(workers_.contact()) || !has_answer(gateways_.contact()) ||
+               (has_all_models() && !has_answer(weights_pods_.contact()))) {
       connection.state = Connection::State::kLoading;
     }
     return connection;
@@ -289,10 +303,11 @@ class Observer::State {
     observation.unseen_since = unseen_since_;
     observation.missing_operator = missing_operator_;
     // Workers without the list of gateways would seem to have none.
-    if (workers_.synced() && gateways_.synced() &&
+    if (workers_.synced() && gateways_.synced() && (weights_pods_.synced() || !has_all_models()) &&
         workers_.contact().state != ContactState::kRefused) {
       observation.workers = workers_.all();
       observation.gateways = gateways_.all();
+      observation.weights_pods = weights_pods_.all();
     }
     std::vector<SampledGateway> sampled;
     for (const auto& [pod, reading] : poller_.readings()) {
@@ -324,6 +339,7 @@ class Observer::State {
   runtime::Informer<kinds::DynamoModel> models_;
   runtime::Informer<kube::Pod> workers_;
   runtime::Informer<kube::Pod> gateways_;
+  runtime::Informer<kube::Pod> weights_pods_;
   Poller poller_;
   int subscribers_ = 0;
   bool was_complete_ = false;  // a pod that appears later does not make the view incomplete

@@ -16,6 +16,7 @@
 #include "ui/view/capacity.h"
 #include "ui/view/symptoms.h"
 #include "ui/view/traffic.h"
+#include "ui/view/weights.h"
 
 namespace dynamod::view {
 
@@ -90,6 +91,7 @@ struct Model {
   std::optional<WallTime> last_used = {};  // by a request through a gateway
   // Every request since then is known. Absent unless all gateways of its namespace report.
   std::optional<WallTime> watched_since = {};
+  std::optional<Weights> weights = {};  // of a base model with a source
 
   [[nodiscard]] bool is_unused() const { return is_lora && watched_since && !last_used; }
 
@@ -108,9 +110,11 @@ struct Worker {
   std::string problem = {};   // why it is not ready, or why its list cannot be read
   std::string sickness = {};  // from its agent or a gateway: "down", "stalled", "errors"
   std::int32_t restarts = 0;
-  placement::Slots slots = {};  // 0: no limit, or not known
-  std::uint32_t kept = 0;       // host slots used by copies that the operator keeps
-  std::uint32_t on_demand = 0;  // and by those loaded for requests, canaries included
+  placement::Slots slots = {};      // 0: no limit, or not known
+  std::uint32_t kept = 0;           // host slots used by copies that the operator keeps
+  std::uint32_t on_demand = 0;      // and by those loaded for requests, canaries included
+  std::string weights_reason = {};  // "" unless it waits for its base weights
+  bool weights_failed = false;
 
   friend bool operator==(const Worker&, const Worker&) = default;
 };

@@ -165,12 +165,39 @@ export interface Model {
   readyEndpoints: number;
   totalEndpoints: number;
   canary?: Canary;
+  /** Of a base model with a source. */
+  weights?: Weights;
   /** By a request through a gateway. */
   lastUsed?: number;
   /** Every request since then is known. */
   watchedSince?: number;
   /** A number is short for { worker: id, state: "Loaded", role: "Kept" }. A worker may have two. */
   copies: (number | Copy)[];
+}
+
+export interface Weights {
+  /** Absent until the model is pinned. */
+  revision?: string;
+  digest?: string;
+  files: number;
+  sizeBytes: number;
+  /** Python files, which an engine gets only if they are approved or signed. */
+  codeFiles: number;
+  /** Of the pods that name the model. */
+  readyWorkers: number;
+  totalWorkers: number;
+  /** Some or all of those that lack files, failures first. */
+  workers: StartingWorker[];
+}
+
+export interface StartingWorker {
+  name: string;
+  reason: string;
+  failed: boolean;
+  message?: string;
+  doneBytes: number;
+  sourceBytes: number;
+  peerBytes: number;
 }
 
 export interface Canary {

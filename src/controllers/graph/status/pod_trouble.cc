@@ -8,10 +8,9 @@
 #include "base/document/json_fields.h"
 #include "controllers/graph/names.h"
 #include "controllers/graph/render/pod_parts.h"
+#include "kinds/weights_pod.h"
 #include "protocol/lora/log_excerpt.h"
 #include "protocol/lora/worker_text.h"
-#include "protocol/weights/orders.h"
-#include "protocol/weights/pod_contract.h"
 
 namespace dynamod::controllers::graph {
 
@@ -55,23 +54,6 @@ const kube::PodCondition* failed_scheduling(const kube::Pod& pod) {
   return has_failed && !pod.metadata.deleting() ? scheduled : nullptr;
 }
 
-// Null unless the pod waits for managed weights.
-const kube::PodCondition* missing_weights(const kube::Pod& pod) {
-  const kube::PodCondition* condition = kube::find_condition(pod, weights::kPodCondition);
-  const bool waits = condition != nullptr && condition->status == kube::ConditionStatus::kFalse;
-  return waits && !pod.metadata.deleting() && !kube::ended(pod) ? condition : nullptr;
-}
-
-bool is_weights_failure(const kube::PodCondition& condition) {
-  const auto reason = weights::parse_reason(condition.reason);
-  return reason && weights::is_failure(*reason);
-}
-
-std::string weights_condition_text(const kube::PodCondition& condition) {
-  return lora::worker_text(condition.message.empty() ? condition.reason
-                                                     : condition.reason + ": " + condition.message);
-}
-
 std::vector<PodPtr> newest_pods_first(std::vector<PodPtr> pods) {
   std::ranges::sort(pods, std::ranges::greater{}, [](const PodPtr& pod) {
     const kube::ObjectMeta& meta = pod->metadata;
@@ -84,16 +66,16 @@ std::string trouble_of(const kube::Pod& pod) {
   if (pod.metadata.deleting() || kube::is_ready(pod)) return "";
   if (const kube::PodCondition* scheduled = failed_scheduling(pod))
     return "cannot be scheduled: " + lora::worker_text(scheduled->message);
-  const kube::PodCondition* waiting = missing_weights(pod);
+  const auto waiting = kinds::weights_wait(pod);
   for (const auto& container : pod.status.init_container_statuses) {
     const auto& ended = container.state.terminated;
     if (ended && ended->exit_code == 0) continue;
     // A restarted agent is not ready until it has the weights, which is no crash loop.
-    if (waiting != nullptr && !ended && !container.state.waiting) continue;
+    if (waiting && !ended && !container.state.waiting) continue;
     if (std::string text = container_trouble(container); !text.empty()) return text;
   }
-  if (waiting != nullptr && is_weights_failure(*waiting))
-    return "cannot get its weights: " + weights_condition_text(*waiting);
+  if (waiting && waiting->is_failure())
+    return "cannot get its weights: " + waiting->text();
   for (const auto& container : pod.status.container_statuses)
     if (std::string text = container_trouble(container); !text.empty()) return text;
   return kube::ended(pod) ? lora::worker_text(kube::unready_text(pod)) : "";
@@ -111,10 +93,9 @@ std::string pod_trouble(const std::vector<PodPtr>& pods) {
 
 std::string weights_progress(const std::vector<PodPtr>& pods) {
   for (const PodPtr& pod : newest_pods_first(pods)) {
-    const kube::PodCondition* waiting = missing_weights(*pod);
-    if (waiting == nullptr || is_weights_failure(*waiting)) continue;
-    return fmt::format("pod {} waits for its weights: {}", pod->metadata.name,
-                       weights_condition_text(*waiting));
+    const auto waiting = kinds::weights_wait(*pod);
+    if (!waiting || waiting->is_failure()) continue;
+    return fmt::format("pod {} waits for its weights: {}", pod->metadata.name, waiting->text());
   }
   return "";
 }

@@ -86,7 +86,9 @@ bool is_cache_unbounded(const json::object& volume, const json::object& agent,
 std::vector<PodFlaw> flaws_of(const json::object& pod) {
   const json::object& spec = object_in(pod, "spec");
   const json::array& containers = array_in(spec, "containers");
-  const json::object& agent = element_with(containers, "name", kinds::kAgentContainer);
+  const bool is_sidecar = element_with(containers, "name", kinds::kAgentContainer).empty();
+  const json::object& agent = element_with(
+      is_sidecar ? array_in(spec, "initContainers") : containers, "name", kinds::kAgentContainer);
   if (agent.empty()) return {};
   std::vector<json::object> others;
   for (const json::value& container : containers) {

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <array>
+#include <span>
 #include <utility>
 
 #include <fmt/format.h>
@@ -15,6 +16,7 @@
 #include "ui/diagnosis/why/pods.h"
 #include "ui/diagnosis/why/remedies.h"
 #include "ui/diagnosis/why/status_message.h"
+#include "ui/diagnosis/why/weights.h"
 
 namespace dynamod::diagnosis {
 
@@ -149,6 +151,7 @@ Step operator_link(const Scene& scene) {
 Step deletion_link(const Scene& scene) {
   const kube::ObjectMeta& metadata = scene.model.metadata;
   if (!metadata.deleting()) return std::nullopt;
+  if (Step in_use = check_weights_in_use(scene)) return in_use;
   const Duration age = scene.facts.now - *metadata.deletion_timestamp;
   const auto ours = std::ranges::find(metadata.finalizers, kinds::kFinalizer);
   const bool is_ours = ours != metadata.finalizers.end();
@@ -379,21 +382,46 @@ Step requests_link(const Scene& scene) {
   return finding;
 }
 
-constexpr std::array kChain = {model_link,      operator_link,   deletion_link,  checkpoint_link,
-                               spec_link,       base_model_link, pods_link,      sickness_link,
-                               worker_api_link, gateway_link,    placement_link, source_link,
-                               adapter_link,    rollout_link,    canary_link,    requests_link};
+// Other pods of its base model may start from other weights, so only its own count.
+Step weights_pods_link(const Scene& scene) {
+  if (scene.workers.empty()) return std::nullopt;
+  const auto ready = std::ranges::count_if(scene.workers, kube::containers_ready);
+  const std::string count = fmt::format("{} of {} ready", ready, scene.workers.size());
+  Step finding = worst_pod(scene, scene.workers, "pods");
+  if (!finding) return passed("pods", count);
+  // The link before has reported the downloads.
+  if (finding->verdict == Verdict::kWaiting && finding->reason != "PodNotReady" &&
+      scene.model.status.weights && !scene.model.status.weights->workers.empty())
+    return std::nullopt;
+  finding->message = count + "; " + finding->message;
+  return finding;
+}
+
+using LinkCheck = Step (*)(const Scene& scene);
+
+constexpr LinkCheck kChain[] = {model_link,      operator_link, deletion_link,
+                                checkpoint_link, spec_link,     check_unnamed_weights,
+                                base_model_link, pods_link,     sickness_link,
+                                worker_api_link, gateway_link,  placement_link,
+                                source_link,     adapter_link,  rollout_link,
+                                canary_link,     requests_link};
+// For a base model that pods start from.
+constexpr LinkCheck kWeightsChain[] = {
+    model_link,    operator_link,     deletion_link, spec_link,    check_pin,
+    check_weights, weights_pods_link, sickness_link, gateway_link, requests_link};
 
 void follow_chain(const Scene& scene, Report& report) {
   // Pods that the user may not read are not known to be down.
   const bool all_down =
       !scene.facts.workers.error && std::ranges::none_of(scene.workers, kube::containers_ready);
-  for (const auto link : kChain) {
+  using Chain = std::span<const LinkCheck>;
+  for (const LinkCheck link : scene.is_managed ? Chain(kWeightsChain) : Chain(kChain)) {
     Step finding = link(scene);
     if (!finding) continue;
     // Without a running pod or a gateway, the later links only repeat that.
     const bool blocks = finding->verdict == Verdict::kWaiting &&
-                        (finding->check == "deletion" || finding->check == "gateway" || all_down);
+                        (finding->check == "deletion" || finding->check == "gateway" ||
+                         (all_down && finding->check != "weights"));
     report.findings.push_back(*std::move(finding));
     if (blocks || report.verdict() == Verdict::kBroken) return;
   }
@@ -413,6 +441,7 @@ void follow_chain(const Scene& scene, Report& report) {
 }
 
 Finding missing_model(const ModelFacts& facts, const ui::ShellCommands& commands) {
+  if (Step named = missing_weights(facts, commands)) return *std::move(named);
   Finding finding{"model", Verdict::kBroken, "ModelNotFound", facts.model.error().message};
   if (facts.namesakes.empty()) return finding;
   finding.reason = "WrongNamespace";
@@ -451,7 +480,7 @@ Step unread_facts(const ModelFacts& facts) {
 void redact_messages(const ModelFacts& facts, Report& report) {
   Redactor redactor(Suspects::kCredentials);
   if (facts.model) redactor.learn(kube::to_json(facts.model->spec));
-  for (const Listing* pods : {&facts.workers, &facts.gateways}) {
+  for (const Listing* pods : {&facts.workers, &facts.gateways, &facts.weights_pods}) {
     for (const json::object& pod : pods->items) redactor.learn(object_in(pod, "spec"));
   }
   for (Finding& finding : report.findings) finding.message = redactor.text(finding.message);

@@ -9,6 +9,7 @@
 
 #include "kinds/gateway_pod.h"
 #include "kube/selector.h"
+#include "protocol/weights/pod_contract.h"
 #include "protocol/worker/lora_api.h"
 #include "ui/diagnosis/cluster_reader.h"
 #include "ui/diagnosis/why/scene.h"
@@ -104,7 +105,10 @@ Task<> gather_surroundings(ClusterReader& reader, ModelFacts* facts) {
   facts->gateways = co_await reader.list(kube::Pod::kType, query);
   facts->workloads = co_await list_workloads(reader, facts->ns);
 
-  const std::vector<kube::Pod> pods = workers_of(base, facts->workers.items);
+  const std::vector<kube::Pod> pods =
+      has_weights_users(*facts)
+          ? pods_naming(facts->model->metadata.name, facts->weights_pods.items)
+          : workers_of(base, facts->workers.items);
   if (pods.empty() && !facts->workers.error) {
     query = {.label_selector = hash_label + "=" + lora::base_model_hash(base)};
     facts->workers_elsewhere = co_await reader.list(kube::Pod::kType, query);
@@ -122,9 +126,12 @@ Async<ModelFacts> gather_model_facts(ClusterReader& reader, std::string ns, std:
                                      ui::ShellCommands commands) {
   ModelFacts facts{.ns = ns, .name = name};
   facts.model = co_await ui::find_model(reader.client(), ns, name, commands);
+  if (!facts.model && facts.model.error().kind != Error::Kind::kNotFound)
+    co_return std::unexpected(facts.model.error());
+  // Pods may also name a model that does not exist, or that is no base model.
+  const client::ListQuery query{.ns = ns, .label_selector = std::string(weights::kPodLabel)};
+  facts.weights_pods = co_await reader.list(kube::Pod::kType, query);
   if (!facts.model) {
-    if (facts.model.error().kind != Error::Kind::kNotFound)
-      co_return std::unexpected(facts.model.error());
     facts.name = ui::without_model_resource(name);
     facts.namesakes = co_await find_namesakes(reader, facts.name);
     co_return facts;

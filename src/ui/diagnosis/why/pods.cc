@@ -11,6 +11,7 @@
 #include "kube/quantity.h"
 #include "kube/selector.h"
 #include "protocol/lora/log_excerpt.h"
+#include "ui/diagnosis/why/weights.h"
 
 namespace dynamod::diagnosis {
 
@@ -92,12 +93,14 @@ Finding crashed(const Scene& scene, const kube::Pod& pod, const kube::ContainerS
                 const kube::ContainerStateDetail& end) {
   const std::string cause = end.message.empty() ? end.reason : lora::log_excerpt(end.message);
   const std::optional<std::string> gpu = gpu_memory_advice(cause);
-  return pod_broken(
+  Finding finding = pod_broken(
       pod, gpu ? "OutOfMemory" : "Crashing",
       fmt::format("container {} ended with exit code {}: {}{}", container.name,
                   end.exit_code.value_or(0), cause, last_warning(scene, pod, "Unhealthy")),
       {.advice = gpu.value_or("Correct what the container's log reports."),
        .inspect = {previous_log_command(scene, pod, container)}});
+  if (!gpu) advise_on_code(scene, pod, finding.remedy);
+  return finding;
 }
 
 std::optional<Finding> examine_container(const Scene& scene, const kube::Pod& pod,
@@ -166,6 +169,7 @@ std::optional<Finding> examine_pod(const Scene& scene, const kube::Pod& pod) {
     }
   }
   if (kube::containers_ready(pod)) return std::nullopt;
+  if (auto waiting = examine_weights_wait(scene, pod)) return waiting;
   return starting(scene, pod);
 }
 

@@ -16,6 +16,7 @@
 #include "ui/diagnosis/why/pods.h"
 #include "ui/diagnosis/why/source_remedies.h"
 #include "ui/diagnosis/why/status_message.h"
+#include "ui/diagnosis/why/weights.h"
 
 namespace dynamod::diagnosis {
 
@@ -386,6 +387,9 @@ constexpr auto kRemedies = std::to_array<ReasonRemedy>({
 }  // namespace
 
 Remedy remedy_for(const Scene& scene, const Problem& problem) {
+  std::optional<Remedy> for_weights = weights_remedy(scene, problem);
+  if (for_weights && (scene.is_managed || scene.model.status.weights))
+    return *std::move(for_weights);
   const auto* fixed = std::ranges::find(kFixedAdvice, problem.reason, &FixedAdvice::reason);
   if (fixed != kFixedAdvice.end()) return fixed->commands(scene, problem, fixed->advice);
   const auto* found = std::ranges::find(kRemedies, problem.reason, &ReasonRemedy::reason);
@@ -395,6 +399,7 @@ Remedy remedy_for(const Scene& scene, const Problem& problem) {
                     "Nothing has finished for more than 5 minutes. The worker's log shows whether "
                     "it waits for the source, the engine or requests in flight.");
   }
+  if (for_weights) return *std::move(for_weights);
   return {.advice =
               "The status names no cause that this version knows. Read the model's events, "
               "and check that the CRD is current.",

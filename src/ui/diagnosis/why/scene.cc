@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "kinds/group_pod.h"
+#include "kinds/weights_pod.h"
 
 namespace dynamod::diagnosis {
 
@@ -23,6 +24,22 @@ std::vector<kube::Pod> workers_of(const std::string& base_model, const Documents
   return workers;
 }
 
+std::vector<kube::Pod> pods_naming(const std::string& model, const Documents& pods) {
+  std::vector<kube::Pod> naming;
+  for (const json::object& document : pods) {
+    auto pod = typed<kube::Pod>(document);
+    if (!kube::terminating(pod) && !kube::ended(pod) && kinds::weights_reference(pod, model))
+      naming.push_back(std::move(pod));
+  }
+  return naming;
+}
+
+bool has_weights_users(const ModelFacts& facts) {
+  const auto& status = facts.model->status.weights;
+  return (status && !status->reason.empty()) ||
+         !pods_naming(facts.model->metadata.name, facts.weights_pods.items).empty();
+}
+
 std::string age_text(Duration age) {
   if (age >= std::chrono::hours(2)) return fmt::format("{} h", age / std::chrono::hours(1));
   if (age >= std::chrono::minutes(2)) return fmt::format("{} min", age / std::chrono::minutes(1));
@@ -33,7 +50,9 @@ Scene::Scene(const ModelFacts& known, const ui::ShellCommands& shell)
     : facts(known),
       model(*known.model),
       commands(shell),
-      workers(workers_of(model.spec.base_model_name, known.workers.items)),
+      is_managed(has_weights_users(known)),
+      workers(is_managed ? pods_naming(model.metadata.name, known.weights_pods.items)
+                         : workers_of(model.spec.base_model_name, known.workers.items)),
       workloads(read_workloads(known.workloads.items)),
       assessment(kinds::assess(model)) {}
 
@@ -52,7 +71,7 @@ const Workload* Scene::workload(const kube::Pod* pod) const {
 }
 
 const json::object& Scene::document(const kube::Pod& pod) const {
-  for (const Listing* pods : {&facts.workers, &facts.gateways}) {
+  for (const Listing* pods : {&facts.workers, &facts.gateways, &facts.weights_pods}) {
     for (const json::object& candidate : pods->items) {
       if (text_at(candidate, "metadata.name") == pod.metadata.name) return candidate;
     }

@@ -21,6 +21,12 @@ inline constexpr Duration kPatience = std::chrono::minutes(5);
 [[nodiscard]] std::vector<kube::Pod> workers_of(const std::string& base_model,
                                                 const Documents& pods);
 
+// Those of `pods` that name `model` for their weights and are not terminating, followers included.
+[[nodiscard]] std::vector<kube::Pod> pods_naming(const std::string& model, const Documents& pods);
+
+// Whether pods name the model, which exists, for their weights.
+[[nodiscard]] bool has_weights_users(const ModelFacts& facts);
+
 // "40 s", "12 min"
 [[nodiscard]] std::string age_text(Duration age);
 
@@ -31,6 +37,7 @@ struct Scene {
   const ModelFacts& facts;
   const kinds::DynamoModel& model;
   const ui::ShellCommands& commands;
+  bool is_managed;  // has_weights_users(); `workers` are then those pods
   std::vector<kube::Pod> workers;
   std::vector<Workload> workloads;
   kinds::Assessment assessment;

@@ -34,7 +34,9 @@ std::string check_command(const Scene& scene, const Problem& problem) {
   // On one machine every pod has the program, and only a pod has the workers' settings.
   if (const kube::Pod* pod = scene.worker(problem.pod);
       pod != nullptr && pod->status.pod_ip.starts_with("127.")) {
-    const auto& containers = pod->spec.containers;
+    std::vector<kube::Container> containers = pod->spec.containers;
+    containers.insert(containers.end(), pod->spec.init_containers.begin(),
+                      pod->spec.init_containers.end());
     const auto agent = std::ranges::find_if(containers, kinds::is_agent);
     const std::string container((agent == containers.end() ? containers.front() : *agent).name);
     check = scene.commands.kubectl(
@@ -109,12 +111,6 @@ void grant_secret(const Scene& scene, const kube::Pod& pod, const std::string& n
       apply);
 }
 
-std::string reconcile_command(const Scene& scene) {
-  return fmt::format("{} {}=\"$(date +%s)\"",
-                     scene.commands.kubectl({"annotate", scene.resource(), "--overwrite"}),
-                     kinds::kReconcileAnnotation);
-}
-
 // A model's author can name any Secret, so no fix labels an existing one or changes its prefixes.
 Remedy agent_credentials(const Scene& scene, const Problem& problem, const kube::Pod& pod) {
   const kinds::ModelSource source = source_of(scene, problem);
@@ -181,6 +177,12 @@ bool may_have_credentials(const Scene& scene, const kube::Pod& pod) {
 }
 
 }  // namespace
+
+std::string reconcile_command(const Scene& scene) {
+  return fmt::format("{} {}=\"$(date +%s)\"",
+                     scene.commands.kubectl({"annotate", scene.resource(), "--overwrite"}),
+                     kinds::kReconcileAnnotation);
+}
 
 bool has_agent(const kube::Pod* pod) {
   return pod != nullptr && (std::ranges::any_of(pod->spec.containers, kinds::is_agent) ||

@@ -15,6 +15,9 @@ namespace dynamod::diagnosis {
 [[nodiscard]] Remedy source_changed(const Scene& scene, const Problem& problem);
 [[nodiscard]] Remedy digest_mismatch(const Scene& scene, const Problem& problem);
 
+// Ends the pause after a failure, and has the source read again.
+[[nodiscard]] std::string reconcile_command(const Scene& scene);
+
 // Whether the pod has dynamod's agent. False for null.
 [[nodiscard]] bool has_agent(const kube::Pod* pod);
 

@@ -7,6 +7,7 @@ import { Card, Meter } from "../components/layout";
 import { Time } from "../components/time";
 import { href } from "../route";
 import { commandsFor } from "../text/commands";
+import { bytes, plural } from "../text/format";
 
 const POLICIES = { All: "On every worker", Replicas: "A fixed number of copies", OnDemand: "On demand" };
 
@@ -49,6 +50,10 @@ export function FactsCard({ model, details, now }: { model: Model; details: Mode
         <Fact name="Source">{details.source && <code>{details.source}</code>}</Fact>
         <Fact name="Digest">{details.digest && <code>{details.digest}</code>}</Fact>
         <Fact name="Revision">{details.revision && <code>{details.revision}</code>}</Fact>
+        <Fact name="Size">
+          {model.weights?.revision &&
+            `${bytes(model.weights.sizeBytes)} in ${plural(model.weights.files, "file")}`}
+        </Fact>
         <Fact name="Last used">
           {model.lastUsed ? (
             <Time time={model.lastUsed} now={now} />

@@ -12,6 +12,7 @@ import { ConditionsCard, EndpointsCard } from "./state";
 import { TrafficCard } from "./traffic";
 import { useDetails } from "./use_details";
 import { VersionsCard } from "./versions";
+import { WeightsCard } from "./weights";
 
 interface Props {
   fleet: Fleet;
@@ -65,10 +66,11 @@ function Page({ fleet, client, model }: Props & { model: Model }) {
       {details && (
         <div class="with-sidebar">
           <div class="stack">
+            {model.weights && <WeightsCard model={model} weights={model.weights} />}
             <ConditionsCard details={details} now={now} />
             {model.canary?.totals && <VersionsCard totals={model.canary.totals} now={now} />}
             {model.lora && <TrafficCard series={details.series} hasGateway={hasGateway} />}
-            <EndpointsCard model={model} details={details} />
+            {!model.weights && <EndpointsCard model={model} details={details} />}
             <EventsCard details={details} now={now} />
             {model.lora && <HistoryCard details={details} now={now} />}
           </div>

@@ -1,6 +1,7 @@
 // The overview: what needs attention, then totals, traffic and capacity.
 import { NoModels } from "../components/no_models";
 import type { Fleet } from "../data/fleet";
+import { ManagedWeightsCard } from "../model/weights";
 import { AttentionCard } from "./attention";
 import { BasesCard } from "./bases";
 import { LoadCard } from "./load";
@@ -27,6 +28,7 @@ export function OverviewScreen({ fleet, isLive }: { fleet: Fleet; isLive: boolea
       )}
       <LoadCard fleet={fleet} />
       <TenantsCard fleet={fleet} />
+      <ManagedWeightsCard models={fleet.models.values()} />
       {fleet.bases.length > 0 && <BasesCard fleet={fleet} />}
     </div>
   );

@@ -20,6 +20,7 @@ def test_a_failed_worker_does_not_look_like_a_download(page, bare, start_dashboa
     weights |= {"reason": "NoSpace", "readyWorkers": 1, "totalWorkers": 4, "workers": workers}
     ready = {"type": "Ready", "status": "False", "reason": "NoSpace", "message": f"worker-b: {cause}"}
     status = {"conditions": [ready | {"lastTransitionTime": "2026-01-01T00:00:00Z"}], "weights": weights}
+    status |= {"readyEndpoints": 0, "totalEndpoints": 0}
     bare.install_crd()
     bare.add_model("default", model("qwen3", f"hf://{BASE}", modelType="base", modelName=BASE), status)
 

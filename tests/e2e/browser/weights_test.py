@@ -12,7 +12,13 @@ REVISION, DIGEST = "b968826d9c46dd6066d109eabc6255188de91218", "sha256:" + "5f" 
 def test_a_failed_worker_does_not_look_like_a_download(page, bare, start_dashboard):
     cause = "the model needs 16.0 GiB, and the volume has room for 10.0 GiB"
     workers = [
-        {"podName": "worker-a", "reason": "Downloading", "doneBytes": 4 * GIB, "sourceBytes": GIB, "peerBytes": 3 * GIB},
+        {
+            "podName": "worker-a",
+            "reason": "Downloading",
+            "doneBytes": 4 * GIB,
+            "sourceBytes": GIB,
+            "peerBytes": 3 * GIB,
+        },
         {"podName": "worker-b", "reason": "NoSpace", "message": cause},
         {"podName": "worker-c", "reason": "WorkerStarting"},
     ]

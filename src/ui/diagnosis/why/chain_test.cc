@@ -555,6 +555,17 @@ TEST(Why, ExplainsBaseWeights) {
        "pods",
        "Crashing",
        {"write qwen3@sha256:d in"}},
+      {"withheld code beside a failure",
+       managed("NoSpace",
+               [](World& w) {
+                 w.model().status.weights->code_files = 2;
+                 w.facts.weights_pods.items[1]["status"] =
+                     yaml("containerStatuses: [{name: main, state: {terminated: {exitCode: 1}}}]");
+               }),
+       kBroken,
+       "weights",
+       "NoSpace",
+       {"w-1 crashes", "qwen3@sha256:d"}},
       {"missing",
        managed("WeightsNotFound",
                [](World& w) { w.facts.model = fail(Error::Kind::kNotFound, "not found"); }),

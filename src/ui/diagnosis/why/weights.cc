@@ -136,6 +136,42 @@ Remedy weights_unreachable(const Scene& scene, const Problem& problem) {
   return remedy;
 }
 
+// Nothing unless the source or its files are at fault.
+std::optional<Remedy> weights_source_remedy(const Scene& scene, const Problem& problem,
+                                            weights::Reason reason) {
+  using enum weights::Reason;
+  const auto repair = [&](const char* restore) {
+    return repair_weights_source(scene, problem, restore);
+  };
+  switch (reason) {
+    case kSourceNotFound:
+      return repair(
+          "Put the model's files at the URI. A hub also hides a private repository from "
+          "a token without access to it.");
+    case kSourceDenied:
+      return weights_denied(scene, problem);
+    case kSourceUnavailable:
+      return retry_weights(scene, problem,
+                           "The worker cannot read the source. Check DNS, egress policies, proxies "
+                           "and the endpoint (AWS_ENDPOINT_URL, HF_ENDPOINT) of its agent.");
+    case kSourceChanged:
+      return repair("Restore the files that the source had.");
+    case kDownloadFailed:
+      return retry_weights(scene, problem,
+                           "Check the file that the message names at the source, and any proxy "
+                           "between the source and the worker.");
+    case kDigestMismatch:
+      return repair(
+          "Restore the files, or correct the digest that the spec or the workload names.");
+    case kSignatureInvalid:
+      return repair("Sign the files with a key that spec.source.verify or the policy trusts.");
+    case kInvalidModel:
+      return repair("The source needs config.json and a complete set of safetensors files.");
+    default:
+      return std::nullopt;
+  }
+}
+
 Remedy create_weights(const std::string& name, const ui::ShellCommands& commands) {
   Remedy remedy{.advice = fmt::format(
                     "Create the base model, or correct the workload's annotation {}. MODEL is the "
@@ -171,11 +207,19 @@ Finding weights_failure(const Scene& scene, const view::Weights& weights,
       std::ranges::find(weights.workers, weights.reason, &view::StartingWorker::reason);
   if (first != weights.workers.end()) problem = {first->reason, first->message, first->name};
   const auto failed = std::ranges::count_if(weights.workers, &view::StartingWorker::has_failed);
+  Remedy remedy = remedy_for(scene, problem);
+  // The chain ends here, and in a rollout the failure may be an old pod's.
+  for (const kube::Pod& pod : scene.workers) {
+    const auto advice = view::withheld_code_advice(pod, scene.model.metadata.name, weights);
+    if (!advice) continue;
+    remedy.advice += fmt::format(" Also, the engine of {} crashes. {}", pod.metadata.name, *advice);
+    break;
+  }
   return {"weights", Verdict::kBroken, problem.reason,
           fmt::format("{}; {}{}: {}{}", count, problem.reason,
                       problem.pod.empty() ? "" : " on " + problem.pod, problem.message,
                       failed > 1 ? fmt::format(" (and {} more failed)", failed - 1) : ""),
-          remedy_for(scene, problem)};
+          std::move(remedy)};
 }
 
 }  // namespace
@@ -298,9 +342,7 @@ std::optional<Remedy> weights_remedy(const Scene& scene, const Problem& problem)
   using enum weights::Reason;
   const std::optional<weights::Reason> reason = weights::parse_reason(problem.reason);
   if (!reason) return std::nullopt;
-  const auto repair = [&](const char* restore) {
-    return repair_weights_source(scene, problem, restore);
-  };
+  if (auto remedy = weights_source_remedy(scene, problem, *reason)) return remedy;
   switch (*reason) {
     case kVerified:
     case kWorkerStarting:
@@ -308,29 +350,6 @@ std::optional<Remedy> weights_remedy(const Scene& scene, const Problem& problem)
     case kDownloading:
     case kVerifying:
       return await_weights(scene, scene.resource(), kinds::kReadyCondition);
-    case kSourceNotFound:
-      return repair(
-          "Put the model's files at the URI. A hub also hides a private repository from "
-          "a token without access to it.");
-    case kSourceDenied:
-      return weights_denied(scene, problem);
-    case kSourceUnavailable:
-      return retry_weights(scene, problem,
-                           "The worker cannot read the source. Check DNS, egress policies, proxies "
-                           "and the endpoint (AWS_ENDPOINT_URL, HF_ENDPOINT) of its agent.");
-    case kSourceChanged:
-      return repair("Restore the files that the source had.");
-    case kDownloadFailed:
-      return retry_weights(scene, problem,
-                           "Check the file that the message names at the source, and any proxy "
-                           "between the source and the worker.");
-    case kDigestMismatch:
-      return repair(
-          "Restore the files, or correct the digest that the spec or the workload names.");
-    case kSignatureInvalid:
-      return repair("Sign the files with a key that spec.source.verify or the policy trusts.");
-    case kInvalidModel:
-      return repair("The source needs config.json and a complete set of safetensors files.");
     case kNoSpace:
       return no_space(scene, problem);
     case kVolumeFailed:
@@ -341,8 +360,6 @@ std::optional<Remedy> weights_remedy(const Scene& scene, const Problem& problem)
                       weights::kFilesVolume, weights::kHubVolume));
     case kUnreachable:
       return weights_unreachable(scene, problem);
-    case kAgentDenied:
-      return std::nullopt;  // as for any agent
     case kAgentRequired:
       return edit_weights_workload(
           scene, problem,
@@ -359,13 +376,14 @@ std::optional<Remedy> weights_remedy(const Scene& scene, const Problem& problem)
           "The engine is offline, and finds only the spec.modelName and the pinned revision of "
           "each model that its workload names. Correct its model argument or its --revision.");
     case kPinConflict:
-      break;
+      return Remedy{
+          fmt::format("A pin lasts for the model's life. Undo the edit of its spec. For other "
+                      "weights, create a new DynamoModel, and name it in the workload's {}.",
+                      weights::kAnnotation),
+          {scene.commands.kubectl({"edit", scene.resource()})}};
+    default:
+      return std::nullopt;  // AgentDenied has the remedy of any agent
   }
-  return Remedy{
-      fmt::format("A pin lasts for the model's life. Undo the edit of its spec. For other "
-                  "weights, create a new DynamoModel, and name it in the workload's {}.",
-                  weights::kAnnotation),
-      {scene.commands.kubectl({"edit", scene.resource()})}};
 }
 
 }  // namespace dynamod::diagnosis

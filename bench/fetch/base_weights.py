@@ -17,6 +17,7 @@ from harness.ports import free_port
 from harness.up import WAIT_SECONDS, Up
 
 MODEL = "org/base"
+_WORKERS = "--selector=dynamod.dev/managed-weights"
 _PIECE_BYTES = 1 << 16
 _POLL_SECONDS = 0.02
 
@@ -53,10 +54,10 @@ class ColdWorkers:
         deadline = time.monotonic() + WAIT_SECONDS
         while len(addresses) < self.workers and time.monotonic() < deadline:
             time.sleep(0.5)
-            addresses = up.kubectl("get", "pods", "--output=jsonpath={.items[*].status.podIP}").split()
+            addresses = up.kubectl("get", "pods", _WORKERS, "--output=jsonpath={.items[*].status.podIP}").split()
         for address in addresses:
             _await_status(address, 503)
-        up.kubectl("wait", "pods", "--all", "--for=condition=dynamod.dev/WeightsReady=false")
+        up.kubectl("wait", "pods", _WORKERS, "--for=condition=dynamod.dev/WeightsReady=false")
         return addresses
 
     def _graph(self) -> dict:
@@ -87,7 +88,7 @@ class ColdWorkers:
 
 def _await_status(address: str, status: int) -> None:
     connection = http.client.HTTPConnection(address, 9090, timeout=WAIT_SECONDS)
-    deadline = time.monotonic() + 3600
+    deadline = time.monotonic() + 600
     while time.monotonic() < deadline:
         try:
             connection.request("GET", "/weights/ready")

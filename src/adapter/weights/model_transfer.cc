@@ -12,6 +12,7 @@
 #include "base/tasks/task_scope.h"
 #include "base/text/hash.h"
 #include "base/with_timeout.h"
+#include "protocol/weights/pod_contract.h"
 
 namespace dynamod::adapter {
 
@@ -48,7 +49,7 @@ Result<> prepare_path(const std::string& path, const SourceFile& file) {
 
 Error as_disk_error(Error error) {
   if (error.kind != Error::Kind::kTooLarge) error.kind = Error::Kind::kInternal;
-  return error;
+  return std::move(error).within(fmt::format("volume {}", weights::kFilesVolume));
 }
 
 }  // namespace
@@ -346,7 +347,10 @@ Async<std::string> ModelTransfer::receive(Attempt attempt, TaskGroup* tasks, Rem
   if (!prepared) co_return std::unexpected(as_disk_error(std::move(prepared).error()));
   if (remote.file.size == 0) co_return agreed_sha256(remote.file, sha256_hex(""));
   const DownloadServices services{attempt.offload, *tasks, attempt.downloads};
-  co_return co_await download(services, std::move(remote), std::move(path), attempt.options);
+  Result<std::string> sha256 =
+      co_await download(services, std::move(remote), std::move(path), attempt.options);
+  if (sha256 || sha256.error().kind != Error::Kind::kTooLarge) co_return sha256;
+  co_return std::unexpected(as_disk_error(std::move(sha256).error()));
 }
 
 Result<> ModelTransfer::note_verified(std::size_t index, const std::string& sha256) const {

@@ -70,11 +70,11 @@ Error no_room_for(std::uint64_t size_bytes, const Cache& cache, std::uint64_t li
   const std::string beside =
       held_bytes == 0 ? "" : fmt::format(" beside {} in use", size_text(held_bytes));
   if (limit_bytes != 0 && size_bytes + held_bytes > limit_bytes) {
-    return {
-        Error::Kind::kTooLarge,
-        fmt::format("the model has {}, which do not fit{} into the pod's {}: set {} to at least {}",
-                    size_text(size_bytes), beside, size_text(limit_bytes), weights::kSizeAnnotation,
-                    weights::size_to_set(size_bytes + held_bytes))};
+    return {Error::Kind::kTooLarge,
+            fmt::format(
+                "the model has {}, which do not fit{} into the pod's volume: set {} to at least {}",
+                size_text(size_bytes), beside, weights::kSizeAnnotation,
+                weights::size_to_set(size_bytes + held_bytes))};
   }
   const DiskSpace disk = disk_space(cache.root()).value_or(DiskSpace());
   return {Error::Kind::kTooLarge,

@@ -324,6 +324,13 @@ Async<bool> WeightsKeeper::expose(HubEntry entry, adapter::CachedAdapter content
     services_.log.info("The weights are verified", {{"model", name()},
                                                     {"digest", "sha256:" + content.digest},
                                                     {"size", size_text(content.bytes)}});
+    if (!entry.allows_code &&
+        std::ranges::any_of(content.files, adapter::is_code_file, &adapter::FileDigest::name)) {
+      services_.log.warning(
+          "The model's Python files are withheld; to approve them, name its digest in "
+          "dynamod.dev/weights",
+          {{"value", fmt::format("{}@sha256:{}", name(), content.digest)}});
+    }
     if (entry.is_served && services_.on_served)
       services_.on_served(content.folder, entry.model_name);
   }

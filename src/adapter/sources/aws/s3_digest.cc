@@ -52,16 +52,20 @@ bool etag_is_md5(const http::Headers& headers) {
 
 std::vector<Offer> offers_of(const http::Headers& headers) {
   std::vector<Offer> offers;
+  std::string tag = headers.get("ETag");
+  std::erase(tag, '"');
+  const bool has_parts = split(Kind::kMd5, tag, from_hex).parts > 0;
+  const std::string type = headers.get("x-amz-checksum-type");
   for (const Row& row : kRows) {
     const std::string text = headers.get(row.header);
     if (text.empty()) continue;
-    // Some servers leave the number of parts out. It is still no digest of the whole.
-    if (headers.get("x-amz-checksum-type") == "COMPOSITE" && !text.contains('-')) continue;
+    // Some servers leave the number of parts out, and some the type too. It is still no digest of
+    // the whole. Only CRC-64 always is one.
+    const bool is_composite = type.empty() ? has_parts && row.kind != Kind::kCrc64Nvme : type == "COMPOSITE";
+    if (is_composite && !text.contains('-')) continue;
     offers.push_back(split(
         row.kind, text, [](std::string_view value) { return decode_base64(value).value_or(""); }));
   }
-  std::string tag = headers.get("ETag");
-  std::erase(tag, '"');
   if (etag_is_md5(headers)) offers.push_back(split(Kind::kMd5, tag, from_hex));
   std::erase_if(offers, [](const Offer& offer) { return offer.digest.kind == Kind::kNone; });
   return offers;

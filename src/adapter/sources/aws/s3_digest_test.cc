@@ -41,6 +41,10 @@ TEST(S3Digest, KnowsWhereTheETagIsNone) {
   const http::Headers composite{{"x-amz-checksum-crc32", encode_base64("abcd")},
                                 {"x-amz-checksum-type", "COMPOSITE"}};
   EXPECT_EQ(s3_digest(composite, 10, 0).kind, Kind::kNone);
+  http::Headers untyped{{"x-amz-checksum-crc32", encode_base64("abcd")}, {"ETag", "\"ab-3\""}};
+  EXPECT_EQ(s3_digest(untyped, 10, 0).kind, Kind::kNone);
+  untyped.set("x-amz-checksum-type", "FULL_OBJECT");
+  EXPECT_EQ(s3_digest(untyped, 10, 0).kind, Kind::kCrc32);
   EXPECT_EQ(s3_digest({}, 10, 0).kind, Kind::kNone);
 }
 

@@ -6,7 +6,7 @@ SHELL := /bin/bash
   test-demo test-gateway test-dynamo test-oracles test-sources test-engines test-engine-rules test-clients test-openapi test-differential test-kill test-streams soak fuzz lint format \
   test-browser test-monitoring test-monitoring-go test-traces test-trainers test-standalone test-sim test-threads test-upgrade test-cluster-ipv6 test-cluster-users \
   bench bench-apiserver bench-engines bench-fetch bench-gateway bench-placement bench-publishing clean configure-dev dev release release-for-tests \
-  dist test-cluster-upgrade deb portable portable-root image-root-arm64 test-arm64 test-multinode test-kubernetes-lws docs
+  dist test-cluster-upgrade test-cluster-weights deb portable portable-root image-root-arm64 test-arm64 test-multinode test-kubernetes-lws docs
 MAKEFLAGS += --no-print-directory
 
 PYTHON := tools/python
@@ -88,7 +88,7 @@ test-core: configure-dev ## The same without the tests of src/local, the whole p
 test-all: ## Run every suite and lint, go on after a failure, and sum up (needs root, Go 1.26 and 8 GB of memory)
 	@SANITIZE=1 $(PYTHON) tools/run-suites lint docs test test-up test-browser test-kubernetes test-cluster test-streams test-clients test-differential \
 	  test-oracles test-kill test-openapi test-sources test-gateway test-dynamo test-monitoring test-monitoring-go test-traces test-trainers test-engine-rules test-engines test-packages test-demo \
-	  test-standalone test-threads test-upgrade test-sim test-cluster-ipv6 test-cluster-users test-cluster-upgrade test-multinode test-kubernetes-lws test-arm64
+	  test-standalone test-threads test-upgrade test-sim test-cluster-ipv6 test-cluster-users test-cluster-upgrade test-cluster-weights test-multinode test-kubernetes-lws test-arm64
 
 SEEDS := 200
 test-sim: ## Simulate the operator, the agent and the gateway with SEEDS (200) seeds, on the libraries of the release build
@@ -122,7 +122,11 @@ test-kubernetes-lws: release-for-tests ## Scale, update and take over multinode 
 
 test-cluster: image ## Install the Helm chart and the image on a real kubelet and containerd (needs root)
 	@tools/bootstrap kubernetes
-	@tests/e2e/cluster/run
+	@tests/e2e/cluster/run -k 'not weights_test or eight_cold_workers or follower'
+
+test-cluster-weights: image ## Run every test of base weights on that kubelet; test-cluster runs two (needs root and Go 1.26)
+	@tools/bootstrap kubernetes
+	@DYNAMOD_CLUSTER_VARIANT=lws tests/e2e/cluster/run weights_test.py
 
 test-cluster-ipv6: ## The same with pods and Services that have only IPv6 addresses
 	@DYNAMOD_CLUSTER_VARIANT=ipv6 $(MAKE) test-cluster

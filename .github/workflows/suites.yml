@@ -40,6 +40,7 @@ jobs:
           - test-cluster-ipv6
           - test-cluster-users
           - test-cluster-upgrade
+          - test-cluster-weights
           - test-multinode
           - test-kubernetes-lws
           - test-arm64

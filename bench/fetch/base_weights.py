@@ -30,7 +30,7 @@ class ColdWorkers:
     endpoint: str
     workers: int = 1
 
-    def measure(self, parent: Path) -> tuple[float, float, int]:
+    def measure(self, parent: Path, size_bytes: int) -> tuple[float, float, int]:
         """Returns the seconds from the model's creation until every engine could start, and an agent's CPU and memory.
 
         The pods run beforehand, so the time is that of the operator and the agents, and not of a node.
@@ -40,6 +40,7 @@ class ColdWorkers:
             with Up(directory, DYNAMOD) as up:
                 addresses = self._start(up)
                 manifest = self._model()
+                free_fresh_memory(directory, size_bytes * self.workers)
                 started = time.monotonic()
                 up.apply(manifest)
                 for address in addresses:
@@ -84,6 +85,17 @@ class ColdWorkers:
             "metadata": {"name": "base"},
             "spec": {"modelName": MODEL, "baseModelName": MODEL, "source": {"uri": self.uri}},
         }
+
+
+def free_fresh_memory(directory: Path, size_bytes: int) -> None:
+    """A virtual machine returns memory to its host a moment after it is freed, and getting it back is slow.
+
+    The workers take a few seconds to start, so every client of a base model gets memory that was just used.
+    """
+    block = bytes(1 << 20)
+    with tempfile.TemporaryFile(dir=directory) as file:
+        for _ in range(size_bytes // len(block)):
+            file.write(block)
 
 
 def _await_status(address: str, status: int) -> None:
@@ -155,6 +167,6 @@ def report_cold_fleet(uri: str, size_bytes: int, link: NarrowLink, parent: Path)
     alone = 0.0
     for workers in (1, 8):
         link.sent = 0
-        seconds = ColdWorkers(uri, link.url, workers).measure(parent)[0]
+        seconds = ColdWorkers(uri, link.url, workers).measure(parent, size_bytes)[0]
         alone = alone or seconds
         print(f"| {workers} cold | {seconds:.1f} | {seconds / alone:.2f} x | {link.sent / size_bytes:.2f} x |", flush=True)

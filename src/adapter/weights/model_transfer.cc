@@ -18,10 +18,7 @@ namespace dynamod::adapter {
 
 namespace {
 
-// Each file has its own hash, so these set how many cores are used. Fewer files from the source
-// end earlier, and peers can copy them while the next ones arrive.
-constexpr std::size_t kReadsAtOnce = 4;
-constexpr std::size_t kCopiesAtOnce = 4;
+constexpr std::size_t kCopiesAtOnce = 4;  // each has its own hash, and so a core
 constexpr Duration kSteerPeriod = std::chrono::seconds(1);
 // Without a source, an attempt ends when the operator has named no peer for so long.
 constexpr Duration kOriginsAwaitedFor = std::chrono::seconds(3);
@@ -67,6 +64,7 @@ std::size_t ModelTransfer::count(FileState state) const {
 
 void ModelTransfer::direct(const weights::Origins& origins) {
   if (phase_ != Phase::kRunning || origins.files.size() != files_.size()) return;
+  reads_at_once_ = origins.reads_at_once;
   for (std::size_t i = 0; i < files_.size(); ++i) {
     File& file = files_[i];
     if (file.state != FileState::kMissing && file.state != FileState::kClaimed) continue;
@@ -149,7 +147,7 @@ void ModelTransfer::set_files(std::vector<SourceFile> files) {
 Async<bool> ModelTransfer::verify(Offload* offload, std::string directory) {
   phase_ = Phase::kVerifying;
   auto check = [&](std::size_t i) { return verify_file(offload, directory, i); };
-  CO_CHECK(co_await for_each_index(files_.size(), kReadsAtOnce, std::move(check)));
+  CO_CHECK(co_await for_each_index(files_.size(), weights::kReadsAtOnce, std::move(check)));
   phase_ = Phase::kIdle;
   co_return count(FileState::kVerified) == files_.size();
 }
@@ -252,7 +250,7 @@ void ModelTransfer::start_files(const Attempt& attempt, TaskGroup* tasks) {
   for (std::size_t i = 0; i < files_.size(); ++i) {
     File& file = files_[i];
     if (file.state == FileState::kClaimed && source_error_) file.state = FileState::kMissing;
-    const bool reads_it = file.state == FileState::kClaimed && reads < kReadsAtOnce;
+    const bool reads_it = file.state == FileState::kClaimed && reads < reads_at_once_;
     // The order may be older than the peer's failure.
     const bool copies_it = file.state == FileState::kMissing && copies < kCopiesAtOnce &&
                            !file.peer.empty() &&

@@ -136,6 +136,7 @@ class ModelTransfer {
   std::optional<Error> disk_error_;    // ends this attempt
   std::optional<std::pair<std::size_t, Error>> failed_file_;
   std::map<std::pair<std::string, int>, SteadyTime> bad_peers_;  // until when
+  std::size_t reads_at_once_ = weights::kReadsAtOnce;
   std::uint64_t source_bytes_ = 0;
   std::uint64_t peer_bytes_ = 0;
   Broadcast changed_;

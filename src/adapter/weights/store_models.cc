@@ -126,13 +126,14 @@ Async<Store::ModelJobPtr> Store::admit_model(ModelRequest request) {
 }
 
 // Sets the job's files, or its problem. If `has_stand_in`, a source that is down is given up soon.
+// The error may quote the Secret, so it must pass Job::explain() before it leaves the store.
 Async<> Store::check_model_source(ModelJobPtr model, bool has_stand_in) {
   const Job& job = model->job;
   const weights::Pin& pin = model->request.pin;
   auto listing =
       has_stand_in ? consult_source(job, pin.revision, true) : probe(job, pin.revision, true);
   Result<Snapshot> snapshot = co_await std::move(listing);
-  if (!snapshot) co_return job.explain(std::move(snapshot).error());
+  if (!snapshot) co_return std::unexpected(std::move(snapshot).error());
   model->found = pin_of(job.parsed.scheme, *snapshot);
   const weights::Pin& found = model->found;
   // With a digest the content decides: the same bytes may have been uploaded again.
@@ -151,7 +152,7 @@ Async<> Store::check_model_source(ModelJobPtr model, bool has_stand_in) {
     co_return fail(Error::Kind::kInvalid, "the source names no usable revision");
   if (!job.terms.trust.empty()) {
     Result<SignatureFile> signature = co_await fetch_signature(remote_of(job), *snapshot);
-    if (!signature) co_return job.explain(std::move(signature).error());
+    if (!signature) co_return std::unexpected(std::move(signature).error());
     auto covered = signed_files(job.terms, digests_of(snapshot->files), *signature,
                                 services_.clock.wall(), is_companion_file);
     if (!covered) model->problem = std::move(covered).error();
@@ -175,7 +176,8 @@ Async<> Store::check_model_source(ModelJobPtr model, bool has_stand_in) {
 
 Async<ResolvedModel> Store::resolve_model(ModelRequest request) {
   CO_TRY(const ModelJobPtr model, co_await admit_model(std::move(request)));
-  CO_CHECK(co_await check_model_source(model, false));
+  if (Result<> listed = co_await check_model_source(model, false); !listed)
+    co_return model->job.explain(std::move(listed).error());
   ResolvedModel resolved{model->found, model->problem};
   if (!model->request.pin.revision.empty()) resolved.pin.revision = model->request.pin.revision;
   if (!model->digest.empty()) resolved.pin.digest = "sha256:" + model->digest;
@@ -197,8 +199,7 @@ Async<FetchedModel> Store::fetch_model(ModelRequest request,
   transfer->set_read(job.read_of("", revision));
   if (!content) {
     co_await ask_holders(model);
-    if (model->files.empty() && model->source_error)
-      co_return std::unexpected(*model->source_error);
+    if (model->files.empty() && model->source_error) co_return job.explain(*model->source_error);
     Result<CachedAdapter> fetched = co_await transfer_model(model);
     if (!fetched) co_return job.explain(std::move(fetched).error());
     content = *std::move(fetched);
@@ -234,7 +235,7 @@ Async<std::optional<CachedAdapter>> Store::find_model(ModelJobPtr model) {
                        .is_pinned = true,
                        .has_secret = job.set->secret != nullptr};
   const std::optional<ContentRead> permitted = permitted_reads(model->like, facts);
-  if (!permitted) co_return std::unexpected(listed.error());
+  if (!permitted) co_return model->job.explain(listed.error());
   model->like = *permitted;
   if (!damaged.empty()) model->learn(damaged);
   own = find_read(record, model->like);

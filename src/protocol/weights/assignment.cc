@@ -32,11 +32,9 @@ bool has_all(const Peer& peer) {
 }
 
 // How many more files this worker may claim: its even share among the cold workers at most.
-std::size_t claims_left(const Report& report, const std::vector<Peer>& peers) {
+std::size_t claims_left(const Report& report, std::size_t cold) {
   if (!report.can_read) return 0;
   const std::size_t files = report.files.size();
-  const auto cold =
-      1 + peers.size() - static_cast<std::size_t>(std::ranges::count_if(peers, has_all));
   const std::uint64_t mean_bytes = std::max<std::uint64_t>(report.found.size_bytes / files, 1);
   const std::size_t limit =
       std::min(std::max<std::size_t>(kClaimedBytesMax / mean_bytes, kClaimedFilesMin),
@@ -74,7 +72,10 @@ Origins assign_files(const Report& report, std::span<const Peer> peers, std::uin
   const std::vector<Peer> usable = usable_peers(report, peers);
   std::set<std::pair<int, std::string_view>> damaged;
   for (const BadPeer& bad : report.bad_peers) damaged.emplace(bad.file, bad.address);
-  std::size_t claims = claims_left(report, usable);
+  const auto cold =
+      1 + usable.size() - static_cast<std::size_t>(std::ranges::count_if(usable, has_all));
+  origins.reads_at_once = (kReadsAtOnce + cold - 1) / cold;
+  std::size_t claims = claims_left(report, cold);
   std::map<std::size_t, int> listed;  // from an index of `usable` to one of `origins.peers`
   origins.files.assign(report.files.size(), kNoOrigin);
   for (std::size_t file = 0; file < report.files.size(); ++file) {

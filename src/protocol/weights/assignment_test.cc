@@ -85,6 +85,15 @@ TEST(AssignFiles, GivesEachFileToOneOfManyColdWorkers) {
   }
 }
 
+TEST(AssignFiles, SharesTheConcurrentReadsAmongColdWorkers) {
+  const auto reads = [](const std::vector<Peer>& peers) {
+    return assign_files(worker_with(".."), peers, 0).reads_at_once;
+  };
+  EXPECT_EQ(reads({{"a", "vv"}}), 4U);
+  EXPECT_EQ(reads({{"a", "v."}}), 2U);
+  EXPECT_EQ(reads(std::vector<Peer>(7, {"a", ".."})), 1U);
+}
+
 TEST(ChooseHolders, NamesOnlyReachablePeersWithEveryFile) {
   const std::vector<Peer> peers = {{"a", "vv"}, {"b", "v."}, {"c", "vv"}, {"d", ""}, {"e", "vv"}};
   EXPECT_THAT(choose_holders(worker_with("", {{"c"}}), peers, 1), testing::ElementsAre("e", "a"));

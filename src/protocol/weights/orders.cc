@@ -60,6 +60,7 @@ Result<Pin> parse_pin(const json::object& object) {
 
 Result<Origins> parse_origins(const json::object& object) {
   Origins origins{.peers = texts_in(object, "peers")};
+  origins.reads_at_once = std::clamp<std::size_t>(count_in(object, "readsAtOnce"), 1, kReadsAtOnce);
   for (const json::value& origin : array_in(object, "files")) {
     if (!origin.is_int64() || origin.get_int64() < kFromSource ||
         std::cmp_greater_equal(origin.get_int64(), origins.peers.size())) {
@@ -100,6 +101,7 @@ std::string encode_order(const Order& order) {
   if (!order.refusal.empty())
     return encode_json(json::object{{"name", order.name}, {"refusal", order.refusal}});
   json::object origins;
+  origins["readsAtOnce"] = order.origins.reads_at_once;
   origins["peers"] = array_of(order.origins.peers);
   origins["files"] = json::array(order.origins.files.begin(), order.origins.files.end());
   json::object object{{"name", order.name},

@@ -78,10 +78,15 @@ struct Pin {
 inline constexpr int kNoOrigin = -1;
 inline constexpr int kFromSource = -2;
 
+// Files that one worker hashes at a time, each on a core. Cold workers together read no more than
+// this from the source, or one each: fewer files end earlier, and are copied while the next arrive.
+inline constexpr std::size_t kReadsAtOnce = 4;
+
 // Files are numbered in the order of their names.
 struct Origins {
-  std::vector<std::string> peers = {};  // "http://10.0.1.5:9090"
-  std::vector<int> files = {};          // empty until the worker has reported its files
+  std::vector<std::string> peers = {};       // "http://10.0.1.5:9090"
+  std::vector<int> files = {};               // empty until the worker has reported its files
+  std::size_t reads_at_once = kReadsAtOnce;  // from the source
 
   friend bool operator==(const Origins&, const Origins&) = default;
 };

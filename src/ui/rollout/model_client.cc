@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "kinds/model/dynamo_model_validation.h"
+#include "kinds/names.h"
 #include "kube/wire/merge_difference.h"
 
 namespace dynamod::rollout {
@@ -56,8 +57,13 @@ Async<> ModelClient::remove(kinds::DynamoModel model, Duration limit) {
                : stored.error().kind == Error::Kind::kNotFound)
       co_return Result<>();
     if (!stored && !is_temporary(stored.error())) co_return std::unexpected(stored.error());
-    if (clock_.now() >= end)
-      co_return fail(Error::Kind::kTimeout, object_name(model) + " is still being unloaded");
+    if (clock_.now() >= end) {
+      const bool is_in_use = stored && stored->metadata.has_finalizer(kinds::kWeightsFinalizer);
+      co_return fail(Error::Kind::kTimeout,
+                     object_name(model) +
+                         (is_in_use ? " is kept while a workload names it in dynamod.dev/weights"
+                                    : " is still being unloaded"));
+    }
     co_await clock_.sleep_for(pause);
   }
 }

@@ -2,7 +2,7 @@
 
 ipv6     Pods and Services have only IPv6 addresses.
 users    As on OpenShift, restricted namespaces assign user and group IDs, and owner references need permissions.
-lws      Pods have DNS, and the LeaderWorkerSet controller runs. Only multinode_test.py uses it.
+lws      Pods have DNS, and the LeaderWorkerSet controller runs. multinode_test.py and weights_test.py use it.
 upgrade  The previous release's chart and image are prepared. Only upgrade_test.py uses it.
 """
 

@@ -1,4 +1,6 @@
 // The life of a base model's object: its pin through overwrites, edits and restores, and its end.
+#include <fmt/format.h>
+
 #include "base/document/json_fields.h"
 #include "sim/weights/cold_fleet.h"
 
@@ -48,6 +50,21 @@ TEST_P(Pins, APodWaitsForItsObject) {
   EXPECT_EQ(pod_condition("w-0"), "False WeightsNotFound");
   create_model("model", {{"uri", "s3://bucket/model"}});
   EXPECT_TRUE(all_start(1min));
+}
+
+TEST_P(Pins, APodThatNamesAnAdapterLeavesItsStatusAlone) {
+  cluster.api.put(
+      decode_json(
+          fmt::format(
+              R"({{"apiVersion": "nvidia.com/v1alpha1", "kind": "DynamoModel", "metadata": {{"name": "model", "namespace": "{}"}},
+          "spec": {{"modelName": "sql", "baseModelName": "other", "modelType": "lora", "source": {{"uri": "s3://bucket/sql"}}}}}})",
+              kNamespace))
+          ->as_object());
+  add_pod();
+  cluster.run_for(1min);
+  EXPECT_EQ(pod_condition("w-0"), "False WeightsNotFound");
+  EXPECT_FALSE(cluster.model("model")->status.weights);
+  EXPECT_TRUE(cluster.model("model")->metadata.finalizers.empty());
 }
 
 TEST_P(Pins, AWrongSourceCanBeCorrectedUntilItIsPinned) {

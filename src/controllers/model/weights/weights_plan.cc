@@ -290,7 +290,10 @@ WeightsPlan plan_weights(const WeightsWorld& world) {
   const WeightsGoal goal = plan_goal(world, plan);
   for (const WeightsWorkerView& worker : world.workers)
     plan.workers.push_back(plan_worker(worker, goal));
-  summarize(world, goal, plan);
+  // A pod that names an adapter by mistake must not change that adapter's status.
+  const bool is_adapter =
+      world.model != nullptr && world.model->spec.model_type != kinds::ModelType::kBase;
+  if (!is_adapter || stored.is_pinned()) summarize(world, goal, plan);
   return plan;
 }
 

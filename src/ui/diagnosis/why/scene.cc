@@ -36,7 +36,8 @@ std::vector<kube::Pod> pods_naming(const std::string& model, const Documents& po
 
 bool has_weights_users(const ModelFacts& facts) {
   const auto& status = facts.model->status.weights;
-  return (status && !status->reason.empty()) ||
+  if (status && !status->reason.empty()) return true;
+  return facts.model->spec.model_type == kinds::ModelType::kBase &&
          !pods_naming(facts.model->metadata.name, facts.weights_pods.items).empty();
 }
 

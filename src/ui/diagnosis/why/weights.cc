@@ -374,7 +374,8 @@ std::optional<Remedy> weights_remedy(const Scene& scene, const Problem& problem)
       return edit_weights_workload(
           scene, problem,
           "The engine is offline, and finds only the spec.modelName and the pinned revision of "
-          "each model that its workload names. Correct its model argument or its --revision.");
+          "each model that its workload names. Correct its model argument, its --revision, or the "
+          "list of models.");
     case kPinConflict:
       return Remedy{
           fmt::format("A pin lasts for the model's life. Undo the edit of its spec. For other "

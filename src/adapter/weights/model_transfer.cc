@@ -275,6 +275,7 @@ Async<> ModelTransfer::read_file(Attempt attempt, TaskGroup* tasks, std::size_t 
       co_await with_timeout(clock_, kTransferStallLimit, "the source", std::move(detailing));
   Result<std::string> sha256 = std::string();
   if (detailed) {
+    file.moved_at = clock_.now();  // the source has answered
     remote.file = *std::move(detailed);
     if (!file.sha256.empty()) remote.file.sha256 = file.sha256;
     sha256 = co_await receive(attempt, tasks, std::move(remote));

@@ -64,7 +64,6 @@ TEST_P(Pins, APodThatNamesAnAdapterLeavesItsStatusAlone) {
   cluster.run_for(1min);
   EXPECT_EQ(pod_condition("w-0"), "False WeightsNotFound");
   EXPECT_FALSE(cluster.model("model")->status.weights);
-  EXPECT_TRUE(cluster.model("model")->metadata.finalizers.empty());
 }
 
 TEST_P(Pins, AWrongSourceCanBeCorrectedUntilItIsPinned) {

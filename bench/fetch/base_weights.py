@@ -61,7 +61,7 @@ class ColdWorkers:
         up.kubectl("wait", "pods", _WORKERS, "--for=condition=dynamod.dev/WeightsReady=false")
         return addresses
 
-    def _graph(self) -> dict:
+    def _graph(self) -> dict[str, object]:
         variables = {"AWS_ACCESS_KEY_ID": "bench", "AWS_SECRET_ACCESS_KEY": "bench", "AWS_REGION": "us-east-1"}
         variables |= {"AWS_ENDPOINT_URL": self.endpoint, "HF_ENDPOINT": self.endpoint, **NO_METADATA}
         main = {
@@ -78,7 +78,7 @@ class ColdWorkers:
             "spec": {"components": [worker | {"podTemplate": {"spec": {"containers": [main]}}}]},
         }
 
-    def _model(self) -> dict:
+    def _model(self) -> dict[str, object]:
         return {
             "apiVersion": "nvidia.com/v1alpha1",
             "kind": "DynamoModel",
@@ -162,11 +162,15 @@ class NarrowLink:
 
 
 def report_cold_fleet(uri: str, size_bytes: int, link: NarrowLink, parent: Path) -> None:
-    print(f"\n| {size_bytes / 1e6:.0f} MB at {link.rate / 1e6:.0f} MB/s | seconds | of one worker's | from the source |")
+    print(
+        f"\n| {size_bytes / 1e6:.0f} MB at {link.rate / 1e6:.0f} MB/s | seconds | of one worker's | from the source |"
+    )
     print("|---|---:|---:|---:|")
     alone = 0.0
     for workers in (1, 8):
         link.sent = 0
         seconds = ColdWorkers(uri, link.url, workers).measure(parent, size_bytes)[0]
         alone = alone or seconds
-        print(f"| {workers} cold | {seconds:.1f} | {seconds / alone:.2f} x | {link.sent / size_bytes:.2f} x |", flush=True)
+        print(
+            f"| {workers} cold | {seconds:.1f} | {seconds / alone:.2f} x | {link.sent / size_bytes:.2f} x |", flush=True
+        )

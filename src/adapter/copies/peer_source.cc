@@ -54,7 +54,8 @@ class PeerSource::PacedBody final : public http::PouringBody {
       if (!flow) refusal = flow.error();
       left_ -= std::min<std::uint64_t>(left_, bytes.size());
       pace_->has_bytes = true;
-      if ((pace_->in_window += bytes.size()) >= kPeerWindowBytes) pace_->renew();
+      pace_->in_window += bytes.size();
+      if (pace_->in_window >= kPeerWindowBytes) pace_->renew();
       return flow;
     };
     for (;;) {

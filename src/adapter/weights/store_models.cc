@@ -155,8 +155,11 @@ Async<> Store::check_model_source(ModelJobPtr model, bool has_stand_in) {
     if (!signature) co_return std::unexpected(std::move(signature).error());
     auto covered = signed_files(job.terms, digests_of(snapshot->files), *signature,
                                 services_.clock.wall(), is_companion_file);
-    if (!covered) model->problem = std::move(covered).error();
-    if (covered) merge_digests(snapshot->files, *covered);
+    if (covered) {
+      merge_digests(snapshot->files, *covered);
+    } else {
+      model->problem = std::move(covered).error();
+    }
   }
   if (std::ranges::count(snapshot->files, "", &SourceFile::sha256) == 0)
     model->found.digest = "sha256:" + content_digest(digests_of(snapshot->files));

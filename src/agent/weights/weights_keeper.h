@@ -16,6 +16,7 @@
 
 #include "adapter/store.h"
 #include "agent/weights/hub_cache.h"
+#include "base/interruptible.h"
 #include "base/log.h"
 #include "protocol/weights/orders.h"
 #include "protocol/weights/pod_contract.h"

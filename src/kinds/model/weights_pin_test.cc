@@ -31,7 +31,8 @@ TEST(PinnedModel, RefusesEditsOfItsContentAndAcceptsOthers) {
   for (std::size_t i = 0; i < edits.size(); ++i) {
     DynamoModel old_model = pinned_base_model();
     DynamoModel model = old_model;
-    edits[i].first(model.spec);
+    DynamoModelSpec& spec = model.spec;
+    edits[i].first(spec);
     EXPECT_EQ(validate_update(old_model, model).ok(), edits[i].second) << i;
     EXPECT_TRUE(validate_update(model, old_model).ok()) << "undoing " << i;
     old_model.status.weights.reset();

@@ -8,6 +8,7 @@
 #include <optional>
 #include <string>
 
+#include "controllers/model/state/world.h"
 #include "controllers/model/watch/caches.h"
 #include "controllers/model/watch/policy_watch.h"
 #include "controllers/model/weights/weights_fleet.h"

@@ -179,8 +179,8 @@ Async<> Store::check_model_source(ModelJobPtr model, bool has_stand_in) {
 
 Async<ResolvedModel> Store::resolve_model(ModelRequest request) {
   CO_TRY(const ModelJobPtr model, co_await admit_model(std::move(request)));
-  if (Result<> listed = co_await check_model_source(model, false); !listed)
-    co_return model->job.explain(std::move(listed).error());
+  const Result<> listed = co_await check_model_source(model, false);
+  if (!listed) co_return model->job.explain(listed.error());
   ResolvedModel resolved{model->found, model->problem};
   if (!model->request.pin.revision.empty()) resolved.pin.revision = model->request.pin.revision;
   if (!model->digest.empty()) resolved.pin.digest = "sha256:" + model->digest;

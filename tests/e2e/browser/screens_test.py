@@ -24,7 +24,7 @@ def send_traffic_until(page, fleet, locator, name="support"):
 def test_the_overview_starts_with_what_needs_attention(page, dashboard, fleet):
     dashboard.open(page)
     attention = card(page, "Needs attention")
-    expect(attention).to_contain_text("There is no adapter at the source.")
+    expect(attention).to_contain_text("There is nothing at the source.")
     expect(page.get_by_role("heading", level=2).first).to_have_text("Needs attention")
     expect(card(page, "Base models").get_by_role("row").filter(has_text=BASE)).to_contain_text("2 of 2")
     send_traffic_until(page, fleet, card(page, "Busiest models").get_by_role("link", name="support"))

@@ -128,10 +128,10 @@ def test_add_draws_the_download_on_a_terminal(plugin, stalled_download):
 
 def test_add_ends_early_when_waiting_does_not_help(plugin):
     failed = plugin.dynamo("add", "absent", "file:///no/such/adapter", "-n", NAMESPACE, "--timeout=1h", status=1)
-    assert "There is no adapter at the source" in failed.stderr
+    assert "There is nothing at the source" in failed.stderr
     assert f"kubectl dynamo why absent -n {NAMESPACE}\n" in failed.stderr
     first = plugin.dynamo("status", "-o", "wide").stdout.partition("\n\n")[0]
-    assert "error: model absent: There is no adapter at the source" in first
+    assert "error: model absent: There is nothing at the source" in first
     assert plugin.shell(failed.stderr.rpartition("to remove it:")[2]).returncode == 0
 
 

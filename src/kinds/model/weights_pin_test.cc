@@ -1,6 +1,8 @@
 // Which edits a pinned base model refuses, and the annotation's format.
 #include "kinds/model/weights_pin.h"
 
+#include <functional>
+
 #include <gmock/gmock.h>
 
 #include "kinds/model/dynamo_model_validation.h"
@@ -18,7 +20,7 @@ DynamoModel pinned_base_model() {
 }
 
 TEST(PinnedModel, RefusesEditsOfItsContentAndAcceptsOthers) {
-  const std::vector<std::pair<void (*)(DynamoModelSpec&), bool>> edits = {
+  const std::vector<std::pair<std::function<void(DynamoModelSpec&)>, bool>> edits = {
       {[](DynamoModelSpec& spec) { spec.source->uri += "@v2"; }, false},
       {[](DynamoModelSpec& spec) { spec.source->include = {"*.md"}; }, false},
       {[](DynamoModelSpec& spec) { spec.source->verify.emplace(); }, false},
@@ -31,8 +33,7 @@ TEST(PinnedModel, RefusesEditsOfItsContentAndAcceptsOthers) {
   for (std::size_t i = 0; i < edits.size(); ++i) {
     DynamoModel old_model = pinned_base_model();
     DynamoModel model = old_model;
-    DynamoModelSpec& spec = model.spec;
-    edits[i].first(spec);
+    edits[i].first(model.spec);
     EXPECT_EQ(validate_update(old_model, model).ok(), edits[i].second) << i;
     EXPECT_TRUE(validate_update(model, old_model).ok()) << "undoing " << i;
     old_model.status.weights.reset();

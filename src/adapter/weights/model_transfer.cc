@@ -45,11 +45,19 @@ Result<> prepare_path(const std::string& path, const SourceFile& file) {
 }
 
 Error as_disk_error(Error error) {
-  if (error.kind != Error::Kind::kTooLarge) error.kind = Error::Kind::kInternal;
-  return std::move(error).within(fmt::format("volume {}", weights::kFilesVolume));
+  return as_volume_error(std::move(error)).within(fmt::format("volume {}", weights::kFilesVolume));
 }
 
 }  // namespace
+
+Error as_volume_error(Error error) {
+  if (!is_volume_error(error)) error.kind = Error::Kind::kInternal;
+  return error;
+}
+
+bool is_volume_error(const Error& error) {
+  return error.kind == Error::Kind::kTooLarge || error.kind == Error::Kind::kInternal;
+}
 
 std::vector<SourceFile> files_of(const std::vector<FileDigest>& known) {
   std::vector<SourceFile> files;
@@ -287,11 +295,9 @@ Async<> ModelTransfer::read_file(Attempt attempt, TaskGroup* tasks, std::size_t 
   Result<> kept = sha256 ? keep(index, *std::move(sha256)) : std::unexpected(sha256.error());
   if (!kept) {
     const Error& error = kept.error();
-    const bool is_disk =
-        error.kind == Error::Kind::kTooLarge || error.kind == Error::Kind::kInternal;
     if (error.kind == Error::Kind::kConflict) file.sha256 = file.listed.sha256;
     file.state = FileState::kMissing;
-    (is_disk ? disk_error_ : source_error_) = error;
+    (is_volume_error(error) ? disk_error_ : source_error_) = error;
     failed_file_.emplace(index, attempt.explain(error));
   }
   changed_.notify_all();
@@ -311,7 +317,7 @@ Async<> ModelTransfer::copy_file(Attempt attempt, TaskGroup* tasks, std::size_t 
   using enum Error::Kind;
   const Error& error = kept.error();
   file.state = FileState::kMissing;
-  if (error.kind == kTooLarge || error.kind == kInternal) {
+  if (is_volume_error(error)) {
     disk_error_ = error;
     failed_file_.emplace(index, error);
   } else if (error.kind != kRateLimited) {  // a busy peer is still better than the source

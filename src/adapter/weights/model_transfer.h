@@ -29,6 +29,11 @@ inline constexpr Duration kBadPeerAvoidedFor = std::chrono::seconds(60);
 // Files that are known by their SHA-256 alone, and cannot be read from a source.
 [[nodiscard]] std::vector<SourceFile> files_of(const std::vector<FileDigest>& known);
 
+// A failure of the pod's own volume is kTooLarge if the volume is full, and else kInternal. That
+// tells it from the failure of a source or a peer.
+[[nodiscard]] Error as_volume_error(Error error);
+[[nodiscard]] bool is_volume_error(const Error& error);
+
 class ModelTransfer {
  public:
   // All that one attempt needs. The references outlive it.

@@ -220,8 +220,7 @@ Async<> WeightsKeeper::open_store() {
     return made;
   };
   Result<> opened = co_await offload(services_.offload, std::move(open));
-  if (!opened && opened.error().kind != Error::Kind::kTooLarge)
-    opened.error().kind = Error::Kind::kInternal;
+  if (!opened) co_return std::unexpected(adapter::as_volume_error(std::move(opened).error()));
   co_return opened;
 }
 

@@ -8,7 +8,7 @@ import time
 
 import pytest
 
-from artifacts import DEB, REPOSITORY, TARBALL
+from artifacts import DEB, REPOSITORY, TARBALL, assert_serve_answers
 from roots import HOME, Root, run
 
 CA_BUNDLE = "/etc/ssl/certs/ca-certificates.crt"
@@ -75,10 +75,11 @@ def test_from_the_deb_without_a_network(root):
 def test_from_a_clone_and_make_install(root, tmp_path):
     shutil.copy(DEB, root / "/tmp")
     root.install(f"/tmp/{DEB.name}")  # for the shared libraries, which a build in the root would have installed
-    run("git", "clone", "--quiet", REPOSITORY, tmp_path / "clone")
+    run("git", "clone", "--quiet", REPOSITORY.as_uri(), tmp_path / "clone")
     run("make", "--directory", tmp_path / "clone", "install", f"DESTDIR={root.path}", timeout=None)
     shutil.rmtree(tmp_path / "clone")
     assert_real_answers(demo(root, "/usr/local/bin/dynamod"))
+    assert_serve_answers(root, "/usr/local/bin:$PATH")
 
 
 def test_plain_vllm_with_the_agent(root):

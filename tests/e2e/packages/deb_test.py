@@ -3,7 +3,7 @@
 import gzip
 import shutil
 
-from artifacts import DEB, assert_complete, assert_demo_answers
+from artifacts import DEB, assert_complete, assert_demo_answers, assert_serve_answers
 from roots import run
 
 
@@ -23,5 +23,6 @@ def test_its_dependencies_suffice_for_the_demo_and_it_purges_cleanly(root):
     shutil.copy(DEB, root / "/tmp")
     root.install(f"/tmp/{DEB.name}")
     assert_demo_answers(root)
+    assert_serve_answers(root)
     root.as_root("dpkg --verify dynamod && dpkg --purge dynamod")
     assert list((root / "/usr").rglob("*dynamo*")) == []

@@ -9,7 +9,7 @@ import threading
 
 import pytest
 
-from artifacts import REPOSITORY, TARBALL, VERSION, assert_complete, assert_demo_answers
+from artifacts import REPOSITORY, TARBALL, VERSION, assert_complete, assert_demo_answers, assert_serve_answers
 from roots import HOME, run
 
 PREFIX = f"{HOME}/moved here"
@@ -78,8 +78,9 @@ def test_it_trusts_the_ca_bundle_of_other_distributions(unpacked, https_adapter)
         (unpacked / path).unlink()
 
 
-def test_the_demo_runs(unpacked):
+def test_the_demo_and_serve_run(unpacked):
     assert_demo_answers(unpacked)
+    assert_serve_answers(unpacked)
 
 
 def test_the_demo_runs_on_glibc_2_28(unpacked):

@@ -5,7 +5,7 @@ from collections.abc import Iterator
 
 import pytest
 
-from artifacts import VERSION, WHEEL, assert_complete, assert_demo_answers
+from artifacts import VERSION, WHEEL, assert_complete, assert_demo_answers, assert_serve_answers
 from harness.programs import python_tools
 from roots import HOME, Root
 
@@ -52,6 +52,7 @@ def test_it_installs_runs_and_uninstalls(system: Root, installer: str) -> None:
     assert "Usage: kubectl dynamo" in system.as_user("kubectl-dynamo --help").stdout
     assert system.as_user("kubectl_complete-dynamo as").stdout.startswith("ask\t")
     assert_demo_answers(system)
+    assert_serve_answers(system)
     system.as_user(uninstall)
     assert system.as_user("find . -name 'libcurl*' -o -name 'kubectl*dynamo'").stdout == ""
 

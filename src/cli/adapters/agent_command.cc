@@ -32,6 +32,7 @@
 #include "cli/framework/trace_export.h"
 #include "http/server/listener.h"
 #include "http/server/server.h"
+#include "protocol/engines/engine_environment.h"
 #include "protocol/engines/engine_traits.h"
 #include "protocol/inference/request_body.h"
 
@@ -380,7 +381,9 @@ Result<> run_agent_once(const AgentFlags& flags, const Env& env, const std::vect
 
 }  // namespace
 
-Result<> run_agent(const AgentFlags& flags, const Env& env) {
+Result<> run_agent(const AgentFlags& flags, const Env& process_env) {
+  const bool is_dynamo = engines::find_engine(flags.engine)->kind == engines::EngineKind::kDynamo;
+  const Env env(is_dynamo ? engines::with_worker_s3_settings(process_env.all()) : process_env.all());
   TRY(const std::vector<Url> members, agent::group_members(flags.group, flags.port));
   const auto run = [&] { return run_agent_once(flags, env, members); };
   return flags.supervise ? supervise(run) : run();

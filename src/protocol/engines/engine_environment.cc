@@ -10,6 +10,13 @@ namespace dynamod::engines {
 
 namespace {
 
+constexpr std::string_view kAwsIdentityVariables[] = {"AWS_PROFILE",
+                                                      "AWS_CONFIG_FILE",
+                                                      "AWS_SHARED_CREDENTIALS_FILE",
+                                                      "AWS_WEB_IDENTITY_TOKEN_FILE",
+                                                      "AWS_CONTAINER_CREDENTIALS_FULL_URI",
+                                                      "AWS_CONTAINER_CREDENTIALS_RELATIVE_URI"};
+
 // ",HOST" for each of the agent's own stores that seems to be in the cluster.
 std::string nearby_stores(const EnvironmentMap& environment) {
   std::string hosts;
@@ -67,6 +74,21 @@ EnvironmentMap adopted_engine_variables(const EnvironmentMap& environment) {
   adopt({kHubCacheVariable});
   adopt({kHubEndpointVariable, kHubTokenVariables[0], kHubTokenVariables[1]});
   return adopted;
+}
+
+EnvironmentMap with_worker_s3_settings(EnvironmentMap environment) {
+  const auto is_set = [&environment](std::string_view name) {
+    return environment.contains(std::string(name));
+  };
+  if (std::ranges::any_of(kS3Variables, is_set) ||
+      std::ranges::any_of(kAwsIdentityVariables, is_set))
+    return environment;
+  for (const std::string_view name : kS3Variables) {
+    const auto found = environment.find(std::string(kEngineVariablePrefix).append(name));
+    if (found != environment.end() && !found->second.empty())
+      environment.emplace(name, found->second);
+  }
+  return environment;
 }
 
 }  // namespace dynamod::engines

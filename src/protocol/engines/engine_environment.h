@@ -22,6 +22,12 @@ inline constexpr std::array<std::string_view, 2> kHubTokenVariables = {"HF_TOKEN
 inline constexpr std::array<std::string_view, 8> kProxyVariables = {
     "https_proxy", "HTTPS_PROXY", "http_proxy", "HTTP_PROXY",
     "all_proxy",   "ALL_PROXY",   "no_proxy",   "NO_PROXY"};
+// The server and the keys with which Dynamo's worker reads s3:// adapters.
+inline constexpr std::array<std::string_view, 10> kS3Variables = {
+    "AWS_ENDPOINT",      "AWS_ENDPOINT_URL",   "AWS_ENDPOINT_URL_S3",
+    "AWS_REGION",        "AWS_DEFAULT_REGION", "AWS_VIRTUAL_HOSTED_STYLE_REQUEST",
+    "AWS_REQUEST_PAYER", "AWS_ACCESS_KEY_ID",  "AWS_SECRET_ACCESS_KEY",
+    "AWS_SESSION_TOKEN"};
 
 using EnvironmentMap = std::map<std::string, std::string>;
 
@@ -29,5 +35,9 @@ using EnvironmentMap = std::map<std::string, std::string>;
 // hub's address and token are adopted together or not at all, so a token never goes to another hub.
 // So are the proxy variables, to whose exceptions the API server and Services are added.
 [[nodiscard]] EnvironmentMap adopted_engine_variables(const EnvironmentMap& environment);
+
+// The environment of an agent beside Dynamo's worker, whose downloads it takes over. It has the
+// worker's S3 settings, unless the agent has any of its own, or a profile or a role.
+[[nodiscard]] EnvironmentMap with_worker_s3_settings(EnvironmentMap environment);
 
 }  // namespace dynamod::engines

@@ -45,5 +45,20 @@ TEST(AdoptedEngineVariables, NeverMixTheAgentsHubWithTheEngines) {
   }
 }
 
+TEST(WorkerS3Settings, AreAdoptedWholeOrNotAtAll) {
+  const EnvironmentMap worker{{"DYNAMOD_ENGINE_ENV_AWS_ENDPOINT", "http://minio"},
+                              {"DYNAMOD_ENGINE_ENV_AWS_ACCESS_KEY_ID", "id"},
+                              {"DYNAMOD_ENGINE_ENV_AWS_REGION", ""},
+                              {"AWS_EC2_METADATA_DISABLED", "true"}};
+  EnvironmentMap adopted = worker;
+  adopted.insert({{"AWS_ENDPOINT", "http://minio"}, {"AWS_ACCESS_KEY_ID", "id"}});
+  EXPECT_EQ(with_worker_s3_settings(worker), adopted);
+  for (const char* own : {"AWS_ENDPOINT_URL", "AWS_ACCESS_KEY_ID", "AWS_WEB_IDENTITY_TOKEN_FILE"}) {
+    EnvironmentMap environment = worker;
+    environment[own] = "own";
+    EXPECT_EQ(with_worker_s3_settings(environment), environment) << own;
+  }
+}
+
 }  // namespace
 }  // namespace dynamod::engines

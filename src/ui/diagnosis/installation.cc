@@ -92,7 +92,10 @@ Finding operator_missing(const Installation& installation, const ui::ShellComman
     return {std::string(kOperatorCheck), Verdict::kUnknown, "NotChecked",
             installation.unread->message};
   }
-  Remedy remedy{.advice = "Install the operator, from an image that the cluster can pull."};
+  Remedy remedy{
+      .advice =
+          "Install the operator, from an image that the cluster can pull. If Dynamo's operator "
+          "runs here, remove it first: see \"Move from Dynamo's operator\" in the manual."};
   remedy.fix = {fmt::format("dynamod manifests --image {} | {}", remedy.need("IMAGE"),
                             commands.in("").kubectl({"apply", "--server-side", "-f", "-"}))};
   return operator_broken("OperatorNotFound",

@@ -9,6 +9,8 @@ import pytest
 
 from dynamo_graph import AGGREGATED, BASE, DISAGGREGATED, TINY, Clients, Graph, version
 from harness import canary, tiny_model
+from harness.dynamo_up import STORE
+from harness.up import lora
 
 ALPHA, BETA = version(TINY / "adapters/alpha"), version(TINY / "adapters/beta")
 BASE_ANSWER = tiny_model.answer(TINY / "model", None, 4)
@@ -157,3 +159,15 @@ def test_a_quiet_tenant_waits_a_fifth_of_what_it_does_at_the_frontend(shared):
         fair_wait, fair_rate = measure(gateways)
         assert fair_wait <= wait / 5
         assert fair_rate >= 0.8 * rate
+
+
+def test_the_agent_reads_s3_with_the_settings_of_its_worker(tmp_path):
+    graph = Graph(tmp_path, {"worker": 1}, "round-robin")
+    [worker] = graph.manifest["spec"]["components"][1]["podTemplate"]["spec"]["containers"]
+    settings = {"AWS_ENDPOINT": "http://store.dynamo-system:9000", "AWS_ACCESS_KEY_ID": "a", "AWS_SECRET_ACCESS_KEY": "b"}
+    worker["env"] = [{"name": name, "value": value} for name, value in settings.items()]
+    with graph:
+        graph.kubectl("apply", "-f", str(STORE))
+        graph.apply(lora("stored", BASE, "s3://my-bucket/loras/my-lora"))
+        graph.kubectl("wait", "--for=condition=Ready", f"--timeout={canary.WAIT_SECONDS}s", "dynamomodel/stored")
+        assert graph.ask("stored").digest.startswith("sha256:")

@@ -40,6 +40,24 @@ std::string prefixed(std::string_view name) {
   return fmt::format("{}{}", engines::kEngineVariablePrefix, name);
 }
 
+// False if the engine computes the variable from others, whose values the agent does not have.
+bool can_share_setting(const json::object& engine, const engines::CommandLine& line,
+                       std::string_view name) {
+  const engines::Word* value = line.variables.find(name);
+  return value == nullptr || value->is_known ||
+         (value->comes_from(engines::Origin::Kind::kVariable) &&
+          is_shareable_variable(engine, value->origin.name));
+}
+
+// Gives the agent the engine's variable under the prefix, as a literal or by reference.
+void share_setting(json::object& agent, const json::object& engine,
+                   const engines::CommandLine& line, std::string_view name) {
+  const engines::Word* value = line.variables.find(name);
+  if (value == nullptr || !can_share_setting(engine, line, name)) return;
+  if (value->is_known) return default_variable(agent, prefixed(name), value->text);
+  share_variable(agent, prefixed(name), engine, value->origin.name);
+}
+
 // Where huggingface_hub keeps its cache in the engine's container; "" if that is not known.
 std::string hub_cache_path(const json::object& engine, const engines::CommandLine& line) {
   if (const auto* directory = line.options.find(engines::Option::kDownloadDir))
@@ -182,14 +200,25 @@ void share_base_model(json::object& agent, const json::object& engine,
 
 void share_proxy(json::object& agent, const json::object& engine,
                  const engines::CommandLine& line) {
-  for (const std::string_view name : engines::kProxyVariables) {
-    const engines::Word* value = line.variables.find(name);
-    if (value == nullptr) continue;
-    if (value->is_known) {
-      default_variable(agent, prefixed(name), value->text);
-    } else if (value->comes_from(engines::Origin::Kind::kVariable) &&
-               is_shareable_variable(engine, value->origin.name)) {
-      share_variable(agent, prefixed(name), engine, value->origin.name);
+  for (const std::string_view name : engines::kProxyVariables)
+    share_setting(agent, engine, line, name);
+}
+
+void share_adapter_sources(json::object& agent, const json::object& engine,
+                           const engines::CommandLine& line) {
+  for (const std::string_view name : engines::kHubTokenVariables)
+    share_setting(agent, engine, line, name);
+  // Keys without their server's address would go to AWS. An empty value also hides one of
+  // `envFrom`.
+  const auto can_share = [&](std::string_view name) {
+    return can_share_setting(engine, line, name);
+  };
+  const bool is_complete = std::ranges::all_of(engines::kS3Variables, can_share);
+  for (const std::string_view name : engines::kS3Variables) {
+    if (is_complete) {
+      share_setting(agent, engine, line, name);
+    } else {
+      default_variable(agent, prefixed(name), "");
     }
   }
 }

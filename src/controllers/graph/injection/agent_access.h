@@ -42,4 +42,10 @@ void share_base_model(json::object& agent, const json::object& engine,
 // Shares the engine's proxy variables.
 void share_proxy(json::object& agent, const json::object& engine, const engines::CommandLine& line);
 
+// Shares the settings with which Dynamo's worker reads adapters, because its agent does that in
+// its place. Call it after share_hub_access(). Keys and tokens that are written as literals are
+// included.
+void share_adapter_sources(json::object& agent, const json::object& engine,
+                           const engines::CommandLine& line);
+
 }  // namespace dynamod::controllers::graph

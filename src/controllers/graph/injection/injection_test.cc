@@ -360,6 +360,25 @@ TEST(Injection, SharesAHubTokenOnlyWithItsHub) {
               Not(HasSubstr("HF_TOKEN")));
 }
 
+TEST(Injection, GivesTheAgentTheAdapterSourcesOfDynamosWorkerAlone) {
+  const auto worker = [](std::string_view module, std::string_view endpoint) {
+    return injected(
+        fmt::format("command: [python3, -m, {}], env: [{{name: AWS_ENDPOINT, value: '{}'}}, "
+                    "{{name: AWS_SECRET_ACCESS_KEY, {}}}, {{name: HF_TOKEN, value: literal}}]",
+                    module, endpoint, kSecretSource),
+        "", "inject', dynamod.dev/gateway: 'true");
+  };
+  const InjectedPod dynamo = worker("dynamo.vllm", "http://minio");
+  EXPECT_EQ(dynamo.agent_variable("DYNAMOD_ENGINE_ENV_AWS_ENDPOINT"), "http://minio");
+  EXPECT_THAT(dynamo.agent_variable("DYNAMOD_ENGINE_ENV_AWS_SECRET_ACCESS_KEY"),
+              HasSubstr("secretKeyRef"));
+  EXPECT_EQ(dynamo.agent_variable("DYNAMOD_ENGINE_ENV_HF_TOKEN"), "literal");
+  EXPECT_THAT(encode_json(worker("dynamo.vllm", "http://$(HOST)").agent),
+              Not(HasSubstr("secretKeyRef")));
+  EXPECT_THAT(encode_json(worker("vllm.entrypoints.openai.api_server", "http://minio").agent),
+              Not(HasSubstr("AWS_")));
+}
+
 TEST(Injection, CompletesAnAgentOfAnotherName) {
   const InjectedPod pod = injected("args: [m]", "{name: ours, args: [agent, --engine, vllm]}");
   EXPECT_EQ(array_in(pod.spec, "containers").size(), 2U);

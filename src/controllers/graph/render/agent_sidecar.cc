@@ -430,6 +430,7 @@ Result<> add_agent(json::object& pod_spec, const kinds::ComponentDeploymentSpec&
   } else {
     share_base_model(agent, main, line);
   }
+  if (is_beside_dynamo(role)) share_adapter_sources(agent, main, line);
   share_proxy(agent, main, line);
   share_slots(agent, line, role);
   if (role == AgentRole::kCarrier || has_versioned_names(component))

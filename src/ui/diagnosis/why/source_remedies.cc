@@ -239,7 +239,8 @@ Remedy source_unavailable(const Scene& scene, const Problem& problem) {
   if (StatusMessage{problem.message}.blames_network() || has_agent(pod)) {
     remedy.advice =
         "The worker cannot reach the source. Check DNS, egress policies, proxies and the endpoint "
-        "(AWS_ENDPOINT_URL, HF_ENDPOINT). If `dynamod check` works for you, the cause is in the "
+        "(AWS_ENDPOINT_URL, HF_ENDPOINT) of the container that downloads: the agent, if there is "
+        "one. If `dynamod check` works for you, the cause is in the "
         "pod's network or settings. The load is retried by itself.";
     return remedy;
   }

@@ -95,6 +95,12 @@ Async<bool> poll_through(LeaseSource& leases) {
   co_return co_await leases.recheck(std::move(none));
 }
 
+// As a request that has just been admitted finds it. Without a queue, requests are not counted.
+placement::EngineUse engine_use(const Admission* admission) {
+  using enum placement::EngineUse;
+  return admission != nullptr && admission->running() <= 1 ? kIdle : kShared;
+}
+
 }  // namespace
 
 // The body of a request. Once the engine has it, it is kept only for a retry, and only while memory
@@ -267,7 +273,7 @@ Task<http::Response> Carrier::forward(Call* call) {
     std::expected<Turn, http::Response> turn = co_await take_turn(call);
     if (!turn) co_return std::move(turn).error();
     const std::string& adapter = turn->lease.engine_name();
-    if (turn->options.prefill) turn->options.prefill->enter_engine();
+    if (turn->options.prefill) turn->options.prefill->enter_engine(engine_use(services_.admission));
     // libcurl, which speaks TLS, does not say when it has sent a request.
     if (options_.engine.scheme == "https") call->stages->enter(placement::Stage::kAtEngine);
     Result<http::Response> answer = co_await send(*call, turn->engine_model, adapter);

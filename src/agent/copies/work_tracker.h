@@ -27,7 +27,7 @@ class WorkTracker {
     [[nodiscard]] std::uint64_t uncached_bytes() const { return entry_.uncached_bytes; }
 
     // The request has left the agent's queue.
-    void enter_engine() { tracker_->meter_.enter_engine(entry_); }
+    void enter_engine(placement::EngineUse found) { tracker_->meter_.enter_engine(entry_, found); }
 
     // Later calls do nothing.
     void end(placement::WorkMeter::End how);

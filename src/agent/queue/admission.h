@@ -81,6 +81,8 @@ class Admission {
 
   [[nodiscard]] std::size_t queued() const { return queue_.waiting(); }
 
+  [[nodiscard]] std::size_t running() const { return queue_.running(); }
+
   // The queued requests, if the engine has room for more than it runs.
   [[nodiscard]] std::size_t without_batch_slot() const { return has_backlog() ? 0 : queued(); }
 

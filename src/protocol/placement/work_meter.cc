@@ -52,7 +52,8 @@ WorkMeter::Prefill WorkMeter::begin_prefill(const Prompt& prompt, const Version&
   return {.id = last_id_, .uncached_bytes = bytes};
 }
 
-void WorkMeter::enter_engine(Prefill& prefill) {
+void WorkMeter::enter_engine(Prefill& prefill, EngineUse found) {
+  prefill.found = found;
   prefill.is_at_engine = true;
   if (prefill.uncached_bytes >= kSampleBytesMin) long_prompts_.insert(prefill.uncached_bytes);
 }
@@ -75,8 +76,9 @@ void WorkMeter::end_prefill(const Prefill& prefill, End end, SteadyTime now) {
   first_token_at_ = now;
   last_started_id_ = std::max(last_started_id_, prefill.id);
   // In an engine that was just full, a late first token has waited for another answer to end. As a
-  // sample it would keep the worker idle for a minute.
-  const bool had_no_room = queued_at_ > ended.sent_at - kFullEngineMemory &&
+  // sample it would keep the worker idle for a minute. In an idle engine it shows a slow prefill.
+  const bool had_no_room = prefill.found == EngineUse::kShared &&
+                           queued_at_ > ended.sent_at - kFullEngineMemory &&
                            now - ended.sent_at > 4 * (ended.due_at - ended.sent_at);
   if (was_alone && !had_no_room && ended.bytes >= kSampleBytesMin)
     add_prefill_sample(now - ended.sent_at, ended.bytes, now);

@@ -25,6 +25,9 @@ inline constexpr std::size_t kCachedBlocksDefault = 4096;
 // Whether the first bytes of the answer mark the end of the prefill.
 enum class FirstToken : std::uint8_t { kVisible, kHidden };
 
+// Whether the engine may have been running other requests when it got this one.
+enum class EngineUse : std::uint8_t { kIdle, kShared };
+
 class WorkMeter {
  public:
   struct Prefill {
@@ -33,6 +36,7 @@ class WorkMeter {
     Duration hidden_work = {};  // with FirstToken::kHidden
     SteadyTime hidden_end = {};
     bool is_at_engine = false;
+    EngineUse found = EngineUse::kShared;
   };
 
   enum class End : std::uint8_t { kFirstToken, kOther };
@@ -40,7 +44,7 @@ class WorkMeter {
   // The request joins the queue for the engine. end_prefill() must follow once.
   [[nodiscard]] Prefill begin_prefill(const Prompt& prompt, const Version& version,
                                       FirstToken first_token, SteadyTime now);
-  void enter_engine(Prefill& prefill);
+  void enter_engine(Prefill& prefill, EngineUse found);
   void end_prefill(const Prefill& prefill, End end, SteadyTime now);
 
   // How long the largest prompt that may still be in its prefill should take.

@@ -52,10 +52,23 @@ TEST_F(WorkMeterTest, AWaitInAnEngineThatWasJustFullIsNoSlowPrefill) {
   EXPECT_EQ(report().speeds.prefill_bytes_per_second, 4 * kBlockBytes);
 }
 
+TEST_F(WorkMeterTest, ALateFirstTokenOfAnIdleEngineIsASlowPrefillAlsoAfterAQueue) {
+  const auto first = begin(prompt(1, 4));
+  const auto second = begin(prompt(2, 4));
+  answer_after(first, 1s);
+  answer_after(second, 1s);
+  for (std::uint64_t id = 3; id < 5; ++id) {
+    auto prefill = begin(prompt(id, 4));
+    meter_.enter_engine(prefill, EngineUse::kIdle);
+    answer_after(prefill, 1s);
+  }
+  EXPECT_EQ(report().speeds.prefill_bytes_per_second, 4 * kBlockBytes);
+}
+
 TEST_F(WorkMeterTest, OnlyAPromptThatTheEngineHasCanExplainItsSilence) {
   auto prefill = begin(prompt(1, 125));
   EXPECT_EQ(meter_.longest_prefill(), 0s);
-  meter_.enter_engine(prefill);
+  meter_.enter_engine(prefill, EngineUse::kShared);
   EXPECT_EQ(meter_.longest_prefill(), 2s);
   answer_after(prefill, 2s);
   EXPECT_EQ(meter_.longest_prefill(), 0s);

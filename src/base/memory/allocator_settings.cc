@@ -7,7 +7,18 @@
 // - Huge pages would make a few bytes in use hold 2 MiB.
 //
 // There is no background thread, since only a process with one thread can enter a user namespace.
+#include <cstdlib>
+
+#include <malloc.h>
+
 extern "C" {
 // NOLINTNEXTLINE(cppcoreguidelines-avoid-non-const-global-variables,misc-use-internal-linkage)
 const char* malloc_conf = "oversize_threshold:1048576,dirty_decay_ms:1000,thp:never";
+
+// conda-forge's jemalloc does not export this function. Its callers would get memory from the C
+// library, and crash when they give it to jemalloc's free().
+// NOLINTNEXTLINE(readability-inconsistent-declaration-parameter-name)
+void* aligned_alloc(std::size_t alignment, std::size_t size) noexcept {
+  return memalign(alignment, size);
+}
 }

@@ -187,9 +187,10 @@ std::string ModelManifests::forget(const std::string& name) {
 }
 
 std::map<std::string, std::string> inherited_variables(const Env& env) {
-  const std::set<std::string_view> passed{"DYNAMOD_CACHE_SIZE",  "DYNAMOD_PLAIN_HTTP_REGISTRIES",
-                                          "DYNAMOD_STALL_LIMIT", "DYNAMOD_STALL_RESTART_LIMIT",
-                                          "DYNAMOD_CORS_ORIGIN", "DYNAMOD_ACCESS_LOG"};
+  const std::set<std::string_view> passed{"DYNAMOD_CACHE_SIZE",     "DYNAMOD_PLAIN_HTTP_REGISTRIES",
+                                          "DYNAMOD_STALL_LIMIT",    "DYNAMOD_STALL_RESTART_LIMIT",
+                                          "DYNAMOD_CORS_ORIGIN",    "DYNAMOD_ACCESS_LOG",
+                                          "DYNAMOD_MOCK_LOAD_TIME", "DYNAMOD_MOCK_TOKEN_RATE"};
   const std::set<std::string_view> dropped{
       "PATH", "VIRTUAL_ENV", "PYTHONHOME", "PYTHONPATH", "KUBECONFIG", "PWD", "POD_NAMESPACE"};
   std::map<std::string, std::string> variables = env.all();

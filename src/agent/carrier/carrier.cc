@@ -95,10 +95,12 @@ Async<bool> poll_through(LeaseSource& leases) {
   co_return co_await leases.recheck(std::move(none));
 }
 
-// As a request that has just been admitted finds it. Without a queue, requests are not counted.
-placement::EngineUse engine_use(const Admission* admission) {
+// As a request that has just been admitted finds it. One that was `queued` has waited for others.
+// Without a queue, requests are not counted.
+placement::EngineUse engine_use(const Admission* admission, Duration queued) {
   using enum placement::EngineUse;
-  return admission != nullptr && admission->running() <= 1 ? kIdle : kShared;
+  const bool is_alone = admission != nullptr && admission->running() <= 1;
+  return is_alone && queued == Duration::zero() ? kIdle : kShared;
 }
 
 }  // namespace
@@ -273,7 +275,8 @@ Task<http::Response> Carrier::forward(Call* call) {
     std::expected<Turn, http::Response> turn = co_await take_turn(call);
     if (!turn) co_return std::move(turn).error();
     const std::string& adapter = turn->lease.engine_name();
-    if (turn->options.prefill) turn->options.prefill->enter_engine(engine_use(services_.admission));
+    if (turn->options.prefill)
+      turn->options.prefill->enter_engine(engine_use(services_.admission, call->queued));
     // libcurl, which speaks TLS, does not say when it has sent a request.
     if (options_.engine.scheme == "https") call->stages->enter(placement::Stage::kAtEngine);
     Result<http::Response> answer = co_await send(*call, turn->engine_model, adapter);

@@ -11,6 +11,7 @@ namespace dynamod::engines {
 namespace {
 
 constexpr std::string_view kAwsIdentityVariables[] = {"AWS_PROFILE",
+                                                      "AWS_DEFAULT_PROFILE",
                                                       "AWS_CONFIG_FILE",
                                                       "AWS_SHARED_CREDENTIALS_FILE",
                                                       "AWS_WEB_IDENTITY_TOKEN_FILE",

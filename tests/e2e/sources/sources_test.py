@@ -204,15 +204,18 @@ def test_signatures(tmp_path, s3_python):
         agent.wait_until(lambda: workers.call("GET", f"http://127.0.0.1:{agent_port}/health")[0] == 200, 60, "health")
         chance = random.Random(2)
         letters = "abcXYZ019-_.~!*'();:@&=+$,/%[]{}|\\^#éß漢😀"
+        objects = 0
         for number in range(1000):
             key = "k" + "".join(chance.choice(letters) for _ in range(12)).replace("/.", "/x").replace("./", "x/")
             code, body = workers.call("POST", f"http://127.0.0.1:{agent_port}/v1/loras",
                                       {"lora_name": f"n{number}", "source": {"uri": f"s3://bucket/{key}"}})
             assert code == 500 and "nothing is there" in body, (key, body)
+            objects += not key.endswith("/")
         with urllib.request.urlopen(f"http://127.0.0.1:{port}/verdict") as answer:
             verdict = json.load(answer)
         assert verdict["wrong"] == []
-        assert verdict["requests"] == 3000  # two pages of its own prefix, and one of what is beside it
+        # Two pages of its own prefix, and one of what is beside it. A key that could be an archive takes two more.
+        assert verdict["requests"] == 3000 + 2 * objects
     finally:
         agent.kill()
         judge.kill()

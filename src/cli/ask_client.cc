@@ -72,7 +72,7 @@ Async<ui::ModelRoutes> routes_in_cluster(plugin::Session& session, std::string m
   Result<> opened = co_await session.connect();
   if (!opened) {
     opened.error().message +=
-        "\n`dynamod demo` and `dynamod up` print theirs. --url names a server instead";
+        "\n`dynamod serve`, `demo` and `up` print theirs. --url names a server instead";
     co_return std::unexpected(opened.error());
   }
   auto routes = co_await ui::find_routes(session.client(), session.ns(), std::move(model));

@@ -29,6 +29,9 @@ Result<Background> Background::begin() {
   background.child_ = ::fork();
   if (background.child_ < 0)
     return fail(Error::Kind::kUnavailable, "--detach: " + std::generic_category().message(errno));
+  // A reader such as `head` may leave early, which must not end the server. Unlike SIG_IGN, a
+  // handler is not passed on to the pods.
+  if (background.child_ == 0) std::signal(SIGPIPE, [](int) {});
   background.pipe_ = background.child_ == 0 ? std::move(writer) : std::move(reader);
   return background;
 }

@@ -71,6 +71,13 @@ def test_detach_fails_for_a_stored_object_that_is_not_ready(machine, run):
     assert "not everything was ready within --ready-timeout" in done.stderr
 
 
+def test_a_detached_server_outlives_the_reader_of_its_output(machine, run):
+    flags = (f"--data-dir={machine.data}", f"--port={machine.port}", *QUICKSTART)
+    done = machine.execute("bash", "-o", "pipefail", "-c", '"$@" 2>&1 | true', "-", DYNAMOD, "up", "--detach", *flags)
+    assert done.returncode == 0
+    assert machine.get("dynamomodel", "my-lora")["status"]["readyEndpoints"] == 2
+
+
 def test_status_and_down_find_the_pods_of_a_killed_up(machine, run):
     pod = write_pod(machine, "polite", f"trap 'touch {machine.folder}/term; exit' TERM; echo up; sleep 1000 & wait")
     machine.start("-f", str(pod))

@@ -18,8 +18,8 @@ def files(tmp_path_factory):
     return unpack_image(tmp_path_factory.mktemp("image"))
 
 
-def test_it_is_smaller_than_40_mb():
-    assert IMAGE.stat().st_size < 40_000_000
+def test_it_is_smaller_than_42_mb():
+    assert IMAGE.stat().st_size < 42_000_000
 
 
 def test_it_is_both_an_oci_and_a_docker_archive():

@@ -57,7 +57,7 @@ weights::Pin pin_of(lora::SourceScheme scheme, const Snapshot& snapshot) {
 
 template <class T>
 Result<T> on_volume(Result<T> result) {
-  if (!result) result.error() = as_volume_error(std::move(result).error());
+  if (!result) return std::unexpected(as_volume_error(std::move(result).error()));
   return result;
 }
 

@@ -20,7 +20,7 @@ from walkthrough import Walkthrough, matches, steps_of
     ("page", "answer", "count"),
     [
         ("docs/demo.md", "mock answer from adapter captain", 2),
-        ("docs/publishing.md", "mock answer from adapter policy-v1", 1),
+        ("docs/publishing.md", "mock answer from adapter policy@", 1),
         ("docs/serving.md", "mock answer from adapter robot", 1),
         ("docs/rollouts.md", "mock answer from adapter support", 1),
         ("docs/one-machine.md", "mock answer from adapter my-custom-lora", 1),

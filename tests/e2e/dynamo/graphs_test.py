@@ -164,7 +164,11 @@ def test_a_quiet_tenant_waits_a_fifth_of_what_it_does_at_the_frontend(shared):
 def test_the_agent_reads_s3_with_the_settings_of_its_worker(tmp_path):
     graph = Graph(tmp_path, {"worker": 1}, "round-robin")
     [worker] = graph.manifest["spec"]["components"][1]["podTemplate"]["spec"]["containers"]
-    settings = {"AWS_ENDPOINT": "http://store.dynamo-system:9000", "AWS_ACCESS_KEY_ID": "a", "AWS_SECRET_ACCESS_KEY": "b"}
+    settings = {
+        "AWS_ENDPOINT": "http://store.dynamo-system:9000",
+        "AWS_ACCESS_KEY_ID": "a",
+        "AWS_SECRET_ACCESS_KEY": "b",
+    }
     worker["env"] = [{"name": name, "value": value} for name, value in settings.items()]
     with graph:
         graph.kubectl("apply", "-f", str(STORE))

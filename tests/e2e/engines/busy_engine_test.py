@@ -68,6 +68,7 @@ def test_a_load_passes_a_pause_and_waits_for_the_end_of_a_sleep(worker):
         try:
             loading = pool.submit(worker.load, "sleeping")
             worker.wait_for("/v1/loras", "asleep")
+            worker.wait_for("/engine/live", "paused")  # else the agent may report it only in the next test
         finally:
             post(f"{worker.engine.url}/wake_up", {}).close()
         assert loading.result() == 200

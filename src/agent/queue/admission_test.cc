@@ -1,6 +1,8 @@
 // The carrier with its queue, in front of an engine that runs a few requests at a time.
 #include "agent/queue/admission.h"
 
+#include <list>
+
 #include <fmt/format.h>
 
 #include "agent/carrier/carrier.h"
@@ -47,6 +49,7 @@ class AdmissionTest : public DemandTest, public http::Transport {
     co_await loop.sleep_for(500ms);
     ++finished_;
     freed_.notify_all();
+    if (is_streaming_) co_return http::text_response(200, "data: {}\n\n", "text/event-stream");
     co_return http::json_response(200, "{}");
   }
 
@@ -82,6 +85,7 @@ class AdmissionTest : public DemandTest, public http::Transport {
   std::optional<Carrier> carrier_;
   std::vector<std::pair<int, http::Headers>> answers_;  // of the flood
   bool has_gauges_ = true;
+  bool is_streaming_ = false;
   std::size_t capacity_ = 8;
   std::size_t running_ = 0;
   std::size_t waiting_ = 0;
@@ -197,6 +201,41 @@ TEST_F(AdmissionTest, PreemptedRequestsOutlastTheirHoldAndRunOnce) {
   EXPECT_EQ(answers_.size(), 200);
   EXPECT_EQ(finished_, 201);
   EXPECT_GT(metrics.counter("dynamod_agent_preempted_requests_total", "").value(), 50);
+}
+
+TEST_F(AdmissionTest, AfterAQueueOnlyARequestThatNeverSharedTheEngineMeasuresItsPrefill) {
+  placement::WorkMeter& meter = adapters->work().meter();
+  const auto begin_prefill = [&] {
+    return meter.begin_prefill({}, {}, placement::FirstToken::kVisible, loop.now());
+  };
+  // The meter takes two late first tokens in a row for a queue.
+  for (const auto& prefill : {begin_prefill(), begin_prefill()}) {
+    loop.run_for(1s);
+    meter.end_prefill(prefill, placement::WorkMeter::End::kFirstToken, loop.now());
+  }
+  open();
+  is_streaming_ = true;
+  char letter = 'a';
+  // The other requests end 100 ms after a stream has arrived. A hundred make it wait.
+  const auto speed_after_stream_beside = [&](int others) {
+    std::list<Admission::Ticket> tickets;
+    for (; others > 0; --others)
+      tickets.emplace_back(*admission_, FairQueue::Request{}, Admission::Ticket::Details{});
+    loop.at(loop.now() + 100ms, [&] {
+      EXPECT_EQ(admission_->queued() > 0, tickets.size() == 100);
+      tickets.clear();
+    });
+    const json::object body{{"stream", true}, {"prompt", std::string(4096, letter++)}};
+    auto answer = loop.await(carrier_->handle({"POST",
+                                               "/v1/completions",
+                                               {{"x-dynamod-model", "tiny"}},
+                                               http::text_body(encode_json(body))}));
+    EXPECT_TRUE(loop.await(http::read_all(std::move(answer.value().body), SIZE_MAX)));
+    return meter.snapshot(loop.now()).speeds.prefill_bytes_per_second;
+  };
+  for (const int others : {1, 1, 100, 100}) EXPECT_EQ(speed_after_stream_beside(others), 0);
+  speed_after_stream_beside(0);
+  EXPECT_EQ(speed_after_stream_beside(0), 8192);
 }
 
 }  // namespace

@@ -237,8 +237,13 @@ class Arena(Actors):
         time.sleep(_AUDIT_DELAY_SECONDS)
         counts: dict[str, int] = {}
         with (self.cluster.folder / "log" / "audit.log").open("rb") as log:
-            log.seek(mark)
+            # The server may be in the middle of a line, both at the mark and now.
+            if mark:
+                log.seek(mark - 1)
+                log.readline()
             for line in log:
+                if not line.endswith(b"\n"):
+                    break
                 entry = json.loads(line)
                 if entry["user"]["username"] != user:
                     continue

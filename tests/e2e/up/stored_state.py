@@ -1,5 +1,6 @@
 """Starts the programs that keep state on disk, for upgrade_test.py and make-upgrade-fixtures."""
 
+import itertools
 import json
 import socket
 import subprocess
@@ -99,6 +100,7 @@ class Programs:
     def __init__(self, directory: Path) -> None:
         self._directory = directory
         self._processes: list[Process] = []
+        self._log_numbers = itertools.count()
 
     def stop(self) -> None:
         while self._processes:
@@ -144,13 +146,13 @@ class Programs:
         wait_for_agent(process, f"http://127.0.0.1:{port}")
         return port
 
-    def operator(self, data: Path, worker_port: int) -> Process:
+    def operator(self, data: Path, worker_port: int, *more: str) -> Process:
         flags = [f"--kubeconfig={data}/kubeconfig", "--namespace=default", f"--worker-port={worker_port}"]
-        flags += ["--leader-elect=false", "--metrics-bind-address=0", "--health-probe-bind-address=0"]
+        flags += ["--leader-elect=false", "--metrics-bind-address=0", "--health-probe-bind-address=0", *more]
         return self.start("operator", [DYNAMOD, "operator", *flags])
 
     def start(self, name: str, command: list[str | Path], **environment: str) -> Process:
-        process = Process(name, command, self._directory / f"{name}-{len(self._processes)}.log", environment)
+        process = Process(name, command, self._directory / f"{name}-{next(self._log_numbers)}.log", environment)
         self._processes.append(process)
         return process
 

@@ -11,17 +11,21 @@ from http.server import BaseHTTPRequestHandler, HTTPServer
 
 import pytest
 
+import stored_fleet
 import stored_state
 from conftest import START_SECONDS, eventually
+from harness.mock_fleet import CHAT, chat
 from harness.paths import DYNAMOD, REPOSITORY
 from harness.ports import free_port
+from harness.publishing_fleet import UNLOAD
 from harness.workers import call
 from listing_engine import listing_engine
 from stored_state import ADAPTER, FIXTURES, SOURCE, Programs, auth_flags, http, kubectl, listed_adapters
 
-RELEASES = ["f94cd18", "c286421", "0dfa4170"]
+RELEASES = ["f94cd18", "c286421", "0dfa4170", "7345901e"]
 since_c286421 = pytest.mark.parametrize("state", RELEASES[1:], indirect=True)
 since_0dfa4170 = pytest.mark.parametrize("state", RELEASES[2:], indirect=True)
+since_7345901e = pytest.mark.parametrize("state", RELEASES[3:], indirect=True)
 LOAD = "POST /v1/load_lora_adapter"
 
 
@@ -306,7 +310,7 @@ def test_only_the_model_that_read_content_gets_it_without_its_source(programs, s
 def test_a_group_keeps_its_pods(programs, state, expected):
     data = state / "groups"
     programs.apiserver(data)
-    programs.operator(data, free_port())
+    programs.operator(data, free_port(), "--agent-image=dynamod:new")
     eventually(lambda: "RenderingOutdated" in kubectl(data, "get", "events"), "a reconcile by the new operator")
     assert stored_state.group(data) == expected["group"]
 
@@ -335,3 +339,40 @@ def test_the_gateway_knows_the_tenant_of_a_keys_file(programs, state, expected):
     eventually(lambda: stored_state.BASE_MODEL in (models() or ""), "the tenant's models")
     assert f'"{ADAPTER}"' not in models()
     assert call("GET", f"http://127.0.0.1:{port}/v1/models")[0] == 401
+
+
+@pytest.fixture
+def fleet(programs, state):
+    """The data directory of a running graph, whose models' sources no longer exist."""
+    data = state / "fleet"
+    # The recording has no CA, so the first start creates one, and its pods may still be given the recorded certificate.
+    programs.up(data)
+    get_certificate = ("get", "configmap/kube-root-ca.crt", r"-o=jsonpath={.data.ca\.crt}")
+    eventually(lambda: kubectl(data, *get_certificate) == (data / "ca.crt").read_text(), "the new CA's certificate")
+    programs.stop()
+    programs.up(data)
+    stored_fleet.wait_until_ready(data)
+    return data
+
+
+@since_7345901e
+def test_base_weights_keep_their_pin_and_reach_a_new_worker(fleet, expected):
+    assert stored_state.objects(fleet) == expected["fleet"]["objects"]
+    workers = stored_fleet.WORKERS + 1
+    kubectl(fleet, "scale", "dgdsa/fleet-worker", f"--replicas={workers}")
+    stored_fleet.wait_until_ready(fleet, workers)
+    assert stored_fleet.pin(fleet) == expected["fleet"]["pin"]
+
+
+@since_7345901e
+def test_a_published_model_answers_and_its_tenant_can_unload_it(fleet, expected):
+    answer = stored_fleet.call_gateway(fleet, CHAT, chat(stored_fleet.PUBLISHED, max_tokens=1))
+    assert (answer.status, answer.headers["x-dynamod-digest"]) == (200, expected["fleet"]["published"])
+    assert stored_fleet.call_gateway(fleet, UNLOAD, {"lora_name": stored_fleet.PUBLISHED}).status == 200
+    eventually(lambda: not kubectl(fleet, "get", "dynamomodels", "-l", "dynamod.dev/published"), "the deletion")
+
+
+@since_7345901e
+def test_a_scaled_graph_keeps_its_count_when_its_manifest_is_applied(fleet, expected):
+    applied = kubectl(fleet, "apply", "--output=json", "-f", "-", stdin=json.dumps(expected["fleet"]["graph"]))
+    assert json.loads(applied)["spec"]["components"][0]["replicas"] == stored_fleet.WORKERS

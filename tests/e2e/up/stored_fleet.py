@@ -1,0 +1,60 @@
+"""A graph with base weights, a scaling adapter and a tenant that publishes, for the stored state of releases."""
+
+import json
+from http.client import HTTPConnection
+from pathlib import Path
+from typing import Any
+
+from harness.base_models import WEIGHTS, digest_of, sharded_model
+from harness.mock_fleet import Answer, post
+from harness.up import WAIT_SECONDS
+from stored_state import BASE_MODEL, kubectl
+
+BASE_FILES = sharded_model(1, shards=2, shard_bytes=100) | {"modeling.py": b"# Stored under another name.\n"}
+PUBLISHED = "acme/policy"
+# The manifest has the first count, and the scaling adapter is set to the second.
+INITIAL_WORKERS, WORKERS = 3, 2
+KEY = "key-of-acme"
+
+
+def graph(run: Path) -> dict[str, Any]:
+    """Its gateway publishes from the directory `run`."""
+    flags = ["--engine=mock", f"--base-model={BASE_MODEL}", "--cache-dir=adapters"]
+    probe = {"httpGet": {"path": "/health", "port": 9090}, "periodSeconds": 1, "failureThreshold": 600}
+    main = {"name": "main", "image": "dynamod:old", "args": ["agent", *flags], "readinessProbe": probe}
+    worker = {"name": "Worker", "type": "worker", "modelRef": {"name": BASE_MODEL}}
+    scaling = {"replicas": INITIAL_WORKERS, "scalingAdapter": {}}
+    annotations = {
+        WEIGHTS: f"base@{digest_of(BASE_FILES)}",
+        "dynamod.dev/gateway": "true",
+        "dynamod.dev/gateway-replicas": "1",
+        "dynamod.dev/gateway-api-keys-secret": "keys",
+        "dynamod.dev/gateway-args": f"--publish-from={run} --drain-delay=0s",
+    }
+    return {
+        "apiVersion": "nvidia.com/v1beta1",
+        "kind": "DynamoGraphDeployment",
+        "metadata": {"name": "fleet", "annotations": annotations},
+        "spec": {"components": [worker | scaling | {"podTemplate": {"spec": {"containers": [main]}}}]},
+    }
+
+
+def wait_until_ready(data: Path, workers: int = WORKERS) -> None:
+    timeout = f"--timeout={WAIT_SECONDS}s"
+    kubectl(data, "wait", f"--for=jsonpath={{.status.weights.readyWorkers}}={workers}", timeout, "dynamomodel/base")
+    kubectl(data, "wait", "--for=condition=Ready", timeout, "pods,dynamomodels", "--all")
+
+
+def pods(data: Path, component_type: str) -> list[dict[str, Any]]:
+    selector = f"--selector=nvidia.com/dynamo-component-type={component_type}"
+    return json.loads(kubectl(data, "get", "pods", selector, "--output=json"))["items"]
+
+
+def pin(data: Path) -> dict[str, str | None]:
+    weights = json.loads(kubectl(data, "get", "dynamomodel/base", "--output=jsonpath={.status.weights}") or "{}")
+    return {key: weights.get(key) for key in ("revision", "digest")}
+
+
+def call_gateway(data: Path, path: str, body: dict[str, Any]) -> Answer:
+    address = pods(data, "gateway")[0]["status"]["podIP"]
+    return post(HTTPConnection(address, 8000, timeout=WAIT_SECONDS), body, path, {"Authorization": f"Bearer {KEY}"})

@@ -105,7 +105,8 @@ class Cluster:
             policy = self.folder / "audit-policy.json"
             policy.write_text(json.dumps(_AUDIT_POLICY))
             flags += [f"--audit-policy-file={policy}", f"--audit-log-path={self.folder}/log/audit.log",
-                      "--audit-log-mode=batch", "--audit-log-batch-max-wait=1s"]
+                      "--audit-log-mode=batch", "--audit-log-batch-max-wait=1s",
+                      "--audit-log-maxsize=100000"]  # in MB; a rotation would lose requests
         if not self.options.accounts:
             flags.append("--disable-admission-plugins=ServiceAccount")
         if self.options.token_file:
@@ -129,7 +130,7 @@ class Cluster:
     def audit_counts(self, user: str) -> dict[str, int]:
         """How often that user did what: {"patch dynamomodels/status": 2, ...}."""
         counts: dict[str, int] = {}
-        for line in (self.folder / "log" / "audit.log").read_text().splitlines():
+        for line in (self.folder / "log" / "audit.log").read_text().split("\n")[:-1]:  # the last may be incomplete
             entry = json.loads(line)
             if entry["user"]["username"] == user:
                 place = entry.get("objectRef", {})

@@ -345,10 +345,10 @@ def test_the_gateway_knows_the_tenant_of_a_keys_file(programs, state, expected):
 def fleet(programs, state):
     """The data directory of a running graph, whose models' sources no longer exist."""
     data = state / "fleet"
-    # The recording has no CA, so the first start creates one, and its pods may still be given the recorded certificate.
-    programs.up(data)
-    get_certificate = ("get", "configmap/kube-root-ca.crt", r"-o=jsonpath={.data.ca\.crt}")
-    eventually(lambda: kubectl(data, *get_certificate) == (data / "ca.crt").read_text(), "the new CA's certificate")
+    # The recording has no CA. Pods that start before `up` has published a new one would trust the recorded certificate.
+    programs.apiserver(data)
+    patch = json.dumps({"data": {"ca.crt": (data / "ca.crt").read_text()}})
+    kubectl(data, "patch", "--namespace=dynamo-system", "configmap/kube-root-ca.crt", f"--patch={patch}")
     programs.stop()
     programs.up(data)
     stored_fleet.wait_until_ready(data)
@@ -362,12 +362,17 @@ def test_base_weights_keep_their_pin_and_reach_a_new_worker(fleet, expected):
     kubectl(fleet, "scale", "dgdsa/fleet-worker", f"--replicas={workers}")
     stored_fleet.wait_until_ready(fleet, workers)
     assert stored_fleet.pin(fleet) == expected["fleet"]["pin"]
+    # The new worker shows that the operator has reconciled, which must have changed no model and replaced no pod.
+    recorded = expected["fleet"]["objects"]
+    kept = {name: recorded[name] for name in recorded if name.startswith(("Pod/", "DynamoModel/"))}
+    assert kept.items() <= stored_state.objects(fleet).items()
 
 
 @since_7345901e
 def test_a_published_model_answers_and_its_tenant_can_unload_it(fleet, expected):
     answer = stored_fleet.call_gateway(fleet, CHAT, chat(stored_fleet.PUBLISHED, max_tokens=1))
-    assert (answer.status, answer.headers["x-dynamod-digest"]) == (200, expected["fleet"]["published"])
+    assert answer.status == 200, answer.body
+    assert answer.headers["x-dynamod-digest"] == expected["fleet"]["published"]
     assert stored_fleet.call_gateway(fleet, UNLOAD, {"lora_name": stored_fleet.PUBLISHED}).status == 200
     eventually(lambda: not kubectl(fleet, "get", "dynamomodels", "-l", "dynamod.dev/published"), "the deletion")
 

@@ -27,7 +27,7 @@ from walkthrough import Walkthrough, matches, steps_of
         ("docs/placement.md", "mock answer from adapter rare", 1),
         ("docs/clients.md", "mock answer from adapter rare", 3),
         ("docs/tutorial.md", "mock answer from adapter pirate", 1),
-        ("docs/base-weights.md", "condition met", 2),
+        ("docs/base-weights.md", "condition met", 3),
         ("docs/kubectl.md", "mock answer from adapter acme/support", 1),
         ("docs/tenants.md", "mock answer from adapter acme/support", 1),
         ("docs/requests.md", "mock answer from adapter support", 1),

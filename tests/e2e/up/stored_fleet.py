@@ -42,7 +42,9 @@ def graph(run: Path) -> dict[str, Any]:
 def wait_until_ready(data: Path, workers: int = WORKERS) -> None:
     timeout = f"--timeout={WAIT_SECONDS}s"
     kubectl(data, "wait", f"--for=jsonpath={{.status.weights.readyWorkers}}={workers}", timeout, "dynamomodel/base")
-    kubectl(data, "wait", "--for=condition=Ready", timeout, "pods,dynamomodels", "--all")
+    # Only the graph's pods, because a start may replace that of the operator.
+    kubectl(data, "wait", "--for=condition=Ready", timeout, "pods", "--selector=nvidia.com/dynamo-component-type")
+    kubectl(data, "wait", "--for=condition=Ready", timeout, "dynamomodels", "--all")
 
 
 def pods(data: Path, component_type: str) -> list[dict[str, Any]]:

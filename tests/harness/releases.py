@@ -10,7 +10,7 @@ from pathlib import Path
 
 from .paths import CACHE, REPOSITORY
 
-PREVIOUS = "0dfa4170"
+PREVIOUS = "e9cfcf49"
 
 
 def program_of(commit: str) -> Path:

@@ -45,6 +45,7 @@ def ensure_dynamo(version: str) -> Path:
     if version in DYNAMO_VERSIONS:
         return ensure_environment(f"dynamo-{version}")
     pinned = (HARNESS / "requirements" / f"dynamo-{DYNAMO_VERSIONS[-1]}.txt").read_text().split()
+    pinned = [word for word in pinned if "==" in word]  # without their hashes
     packages = [f"{line.split('==')[0]}=={version}" if line.startswith("ai-dynamo") else line for line in pinned]
     return environments.ensure(f"dynamo-{version}", "\n".join(packages),
                                lambda folder: environments.install(folder, "--no-deps", *packages))

@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "cli/framework/flags.h"
+#include "local/runtimes/cpu_correction.h"
 #include "local/up/runtime_tools.h"
 #include "ui/console.h"
 
@@ -39,6 +40,13 @@ Async<> install_runtime(RuntimeTools* tools, RuntimeFlags flags) {
     CO_CHECK(local::check_disk(disk_need(tools->store().root(), tools->missing_bytes(spec))));
     print_line("Downloading " + tools->download_text(spec));
     CO_CHECK(co_await tools->install(spec));
+  } else if (spec.needs_cpu_correction) {
+    const Result<> corrected = local::add_cpu_correction(*make_real_files(), tools->folders(),
+                                                         tools->store().directory(spec.name));
+    if (!corrected) {
+      print_line("warning: its vLLM is corrected only when dynamod starts it: " +
+                 corrected.error().message);
+    }
   }
   print_line(fmt::format("runtime {} is installed in {}; `dynamod up` uses it", spec.name,
                          tools->store().directory(spec.name)));

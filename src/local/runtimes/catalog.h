@@ -12,6 +12,8 @@ inline constexpr std::string_view kVllmRuntime = "vllm";
 inline constexpr std::string_view kDynamoRuntime = "dynamo";
 inline constexpr std::array kRuntimeNames{kVllmRuntime, kDynamoRuntime};
 
+inline constexpr const char* kPythonVersion = "3.11";  // the pins are resolved for it
+
 enum class Device : std::uint8_t { kCpu, kCuda };
 
 [[nodiscard]] std::string_view to_string(Device device);
@@ -31,10 +33,12 @@ struct RuntimeSpec {
   std::string_view name = {};
   Device device = Device::kCpu;
   std::string_view description = {};
-  std::string_view requirements = {};  // complete and pinned, in pip's format
+  std::string_view notice = {};        // what a user must know before the download; "" for nothing
+  std::string_view requirements = {};  // complete and pinned with hashes, in pip's format
   std::string_view check_script = {};  // Python, run before the packages; "" for none
   std::string_view setup_script = {};  // Python, run after the packages; "" for none
   std::uint64_t size_bytes = 0;        // on disk
+  bool needs_cpu_correction = false;   // see cpu_correction.h
 };
 
 // `name` is one of kRuntimeNames. A runtime without an engine is the same for every device.

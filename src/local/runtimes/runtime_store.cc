@@ -1,24 +1,38 @@
 // Installs with uv.
 #include "local/runtimes/runtime_store.h"
 
+#include <ranges>
 #include <utility>
 
 #include <fmt/format.h>
 
 #include "base/document/json.h"
 #include "base/text/hash.h"
+#include "local/bundle/bundle.h"
+#include "local/runtimes/cpu_correction.h"
 
 namespace dynamod::local {
 
 namespace {
 
 constexpr int kMarkerFormat = 1;
-constexpr const char* kPythonVersion = "3.11";  // the pins are resolved for it
-constexpr const char* kUvPackage = "uv==0.13.9";
 constexpr const char* kRequirementsFile = "/dynamod-requirements";
 constexpr const char* kDownloads = "/.downloads";
+constexpr const char* kTrial = "/.trial";
 
 using Words = std::vector<std::string>;
+
+// Identifies a runtime by its versions. The hashes are left out, so that a runtime stays current
+// between this release and those whose lists had none.
+std::string versions_digest(std::string_view requirements) {
+  std::string versions;
+  for (const auto range : std::views::split(requirements, '\n')) {
+    const std::string_view line(range.begin(), range.end());
+    const std::string_view package = line.substr(0, line.find(' '));
+    if (!package.empty()) versions.append(package).append("\n");
+  }
+  return sha256_hex(versions);
+}
 
 }  // namespace
 
@@ -43,7 +57,7 @@ std::optional<InstalledRuntime> RuntimeStore::find(std::string_view name) const 
   if (!record) return std::nullopt;
   const Device device =
       string_at(*record, "device") == to_string(Device::kCuda) ? Device::kCuda : Device::kCpu;
-  const std::string pins = sha256_hex(runtime_spec(name, device).requirements);
+  const std::string pins = versions_digest(runtime_spec(name, device).requirements);
   return InstalledRuntime{device, string_at(*record, "requirements") == pins};
 }
 
@@ -55,11 +69,37 @@ Async<> RuntimeStore::install(ToolRunner& tools, RuntimeSpec spec) {
   CO_CHECK(folders_.make(root_));
   CO_TRY(const std::string uv, co_await ensure_uv(tools));
   const std::string environment = directory(spec.name);
+  const bool replaces = find(spec.name).has_value();
+  if (replaces) {
+    // A virtual environment cannot be renamed, so it is made twice, the second time from the cache.
+    const std::string trial = root_ + kTrial;
+    CO_CHECK(folders_.remove(trial));
+    const Result<> tried = co_await fill_environment(tools, uv, spec, trial, Progress::kReported);
+    CO_CHECK(folders_.remove(trial));
+    CO_CHECK(tried);
+  }
+  CO_CHECK(remove_environment(spec.name));
+  const Progress progress = replaces ? Progress::kSilent : Progress::kReported;
+  CO_CHECK(co_await fill_environment(tools, uv, spec, environment, progress));
+  const std::string python = environment + "/bin/python";
+  const Words set_up{python, "-c", std::string(spec.setup_script)};
+  if (!spec.setup_script.empty()) CO_CHECK(co_await tools.run(set_up));
+  if (spec.needs_cpu_correction) CO_CHECK(add_cpu_correction(files_, folders_, environment));
+
+  const json::object record{{"format", kMarkerFormat},
+                            {"device", to_string(spec.device)},
+                            {"requirements", versions_digest(spec.requirements)}};
+  CO_CHECK(files_.write(marker(spec.name), encode_json(record) + "\n"));
+  co_return folders_.remove(root_ + kDownloads);
+}
+
+// uv checks every download against its hash before it installs the first package.
+Async<> RuntimeStore::fill_environment(ToolRunner& tools, std::string uv, RuntimeSpec spec,
+                                       std::string environment, Progress progress) {
   const std::string requirements = environment + kRequirementsFile;
   const std::string python = environment + "/bin/python";
   // The cache is on the same file system, so uv links its files instead of copying them.
   const std::string cache = root_ + kDownloads;
-  CO_CHECK(remove_environment(spec.name));
   CO_CHECK(folders_.make(environment));
   CO_CHECK(files_.write(requirements, spec.requirements));
 
@@ -68,22 +108,17 @@ Async<> RuntimeStore::install(ToolRunner& tools, RuntimeSpec spec) {
   CO_CHECK(co_await tools.run(create));
   const Words check{python, "-c", std::string(spec.check_script)};
   if (!spec.check_script.empty()) CO_CHECK(co_await tools.run(check));
-  const Words install{uv,     "pip",         "install", "--quiet",       "--no-deps", "--python",
-                      python, "--cache-dir", cache,     "--requirement", requirements};
+  const Words install{
+      uv,         "pip",  "install",     "--quiet", "--no-deps",     "--require-hashes",
+      "--python", python, "--cache-dir", cache,     "--requirement", requirements};
+  if (progress == Progress::kSilent) co_return co_await tools.run(install);
   const Download packages{fmt::format("runtime {}", spec.name), cache, spec.size_bytes};
-  CO_CHECK(co_await tools.download(install, packages));
-  const Words set_up{python, "-c", std::string(spec.setup_script)};
-  if (!spec.setup_script.empty()) CO_CHECK(co_await tools.run(set_up));
-
-  const json::object record{{"format", kMarkerFormat},
-                            {"device", to_string(spec.device)},
-                            {"requirements", sha256_hex(spec.requirements)}};
-  CO_CHECK(files_.write(marker(spec.name), encode_json(record) + "\n"));
-  co_return folders_.remove(cache);
+  co_return co_await tools.download(install, packages);
 }
 
 Result<bool> RuntimeStore::remove(std::string_view name) {
   TRY(const bool existed, remove_environment(name));
+  CHECK_OK(folders_.remove(root_ + kTrial));
   CHECK_OK(folders_.remove(root_ + kDownloads));
   return existed;
 }
@@ -115,8 +150,12 @@ Async<std::string> RuntimeStore::ensure_uv(ToolRunner& tools) {
     if (works) co_return program;
   }
   const Words create{"python3", "-m", "venv", "--clear", own};
-  const Words install{own + "/bin/python", "-m", "pip", "install", "--quiet", kUvPackage};
+  const std::string requirements = own + kRequirementsFile;
+  const Words install{own + "/bin/python", "-m",        "pip",
+                      "install",           "--quiet",   "--require-hashes",
+                      "--requirement",     requirements};
   Result<> made = co_await tools.run(create);
+  if (made) made = files_.write(requirements, bundled_file("src/local/runtimes/pins/uv.txt"));
   if (made) made = co_await tools.run(install);
   if (made) co_return programs.back();
   co_return fail(Error::Kind::kUnavailable,

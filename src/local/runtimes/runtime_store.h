@@ -4,6 +4,7 @@
 //   <name>/dynamod-requirements   written first: dynamod owns this directory
 //   <name>/dynamod-runtime.json   written last: the installation is complete
 //   .downloads/                   uv's cache; kept only after a failure, for the next attempt
+//   .trial/                       an environment that proves the packages before a replacement
 //   .uv/                          uv, if the machine has none
 #pragma once
 
@@ -21,7 +22,7 @@ namespace dynamod::local {
 
 struct InstalledRuntime {
   Device device = Device::kCpu;
-  bool is_current = true;  // false if this release pins other packages
+  bool is_current = true;  // false if this release pins other versions
 };
 
 // Callers keep two processes from changing one store at the same time.
@@ -42,15 +43,20 @@ class RuntimeStore {
   // What earlier attempts have downloaded.
   [[nodiscard]] std::uint64_t downloaded_bytes() const;
 
-  // Replaces what is installed under the name. After an error or a cancellation the runtime counts
-  // as not installed, and the next attempt reuses the downloads.
+  // Replaces what is installed under the name, which stays until every package is downloaded and
+  // matches its hash. After a later error or cancellation the runtime counts as not installed. The
+  // next attempt reuses the downloads.
   [[nodiscard]] Async<> install(ToolRunner& tools, RuntimeSpec spec);
   // Also removes an incomplete installation and its downloads. False if there was neither. Error
   // kInvalid for a directory of that name that dynamod did not create.
   [[nodiscard]] Result<bool> remove(std::string_view name);
 
  private:
+  enum class Progress : std::uint8_t { kReported, kSilent };
+
   Result<bool> remove_environment(std::string_view name);
+  Async<> fill_environment(ToolRunner& tools, std::string uv, RuntimeSpec spec,
+                           std::string environment, Progress progress);
   Async<std::string> ensure_uv(ToolRunner& tools);
 
   Files& files_;

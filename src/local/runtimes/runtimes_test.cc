@@ -1,11 +1,13 @@
 // The store on a real directory, with scripted tools; and the images that its runtimes serve.
 #include <cstdlib>
 #include <sstream>
+#include <tuple>
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <gmock/gmock.h>
 
+#include "local/runtimes/cpu_correction.h"
 #include "local/runtimes/runtime_images.h"
 #include "testing/sim_loop.h"
 
@@ -34,6 +36,7 @@ class RuntimesTest : public ::testing::Test, public Processes, public DownloadOb
     const std::string line = fmt::to_string(fmt::join(command.arguments, " "));
     commands.push_back(line);
     if (!has_uv && line.ends_with("uv --version")) co_return fail(Error::Kind::kNotFound, "no uv");
+    if (line.contains("-m venv")) CO_CHECK(folders->make(command.arguments.back()));
     if (line.contains("--requirement")) {
       CO_CHECK(folders->make(root + "/.downloads"));
       CO_CHECK(folders->fill(root + "/.downloads/wheel", std::string(1000, 'x')));
@@ -111,6 +114,8 @@ TEST_F(RuntimesTest, FetchesUvOrSaysWhatToInstall) {
   has_uv = false;
   ASSERT_TRUE(install(kDynamoRuntime));
   EXPECT_THAT(commands, Contains(HasSubstr(root + "/.uv/bin/uv pip install")));
+  EXPECT_THAT(commands, Contains(HasSubstr("-m pip install --quiet --require-hashes")));
+  EXPECT_THAT(files->read(root + "/.uv/dynamod-requirements").value_or(""), HasSubstr("--hash="));
   failing = "-m venv";
   EXPECT_THAT(install(kDynamoRuntime).error().message, HasSubstr("python3-venv"));
   EXPECT_TRUE(store.find(kDynamoRuntime)) << "nothing is removed before uv is there";
@@ -131,11 +136,69 @@ TEST_F(RuntimesTest, OtherPinsMakeARuntimeOutdated) {
   EXPECT_FALSE(store.find(kDynamoRuntime)->is_current);
 }
 
-TEST_F(RuntimesTest, EveryPackageIsPinned) {
+// Releases up to 0.3.0 wrote these records. New versions in the lists end this test.
+TEST_F(RuntimesTest, ARuntimeThatWasInstalledWithoutHashesIsCurrent) {
+  const std::vector<std::tuple<std::string_view, Device, std::string_view>> records{
+      {kDynamoRuntime, Device::kCpu,
+       "213948865e3187cb2d86d7262551016c951ec09815f69e253ab984c6776fa221"},
+      {kVllmRuntime, Device::kCpu,
+       "ce97716ec75e56f71ae983c52a413ea5281549d4769e0f0dc8acb24d7164350c"},
+      {kVllmRuntime, Device::kCuda,
+       "3efd6e59b78477be8c442a0e37d50b9a5306b807a3214289a9880a0d5a5016f5"}};
+  for (const auto& [name, device, digest] : records) {
+    const std::string record = fmt::format(R"({{"format":1,"device":"{}","requirements":"{}"}})",
+                                           to_string(device), digest);
+    ASSERT_TRUE(folders->make(store.directory(name)));
+    ASSERT_TRUE(folders->fill(store.marker(name), record));
+    EXPECT_TRUE(store.find(name).value().is_current) << record;
+  }
+}
+
+TEST_F(RuntimesTest, AFailedDownloadLeavesTheInstalledRuntime) {
+  ASSERT_TRUE(install(kVllmRuntime, Device::kCpu));
+  failing = "--require-hashes";
+  EXPECT_FALSE(install(kVllmRuntime, Device::kCuda));
+  EXPECT_EQ(store.find(kVllmRuntime).value().device, Device::kCpu);
+  EXPECT_THAT(folders->list(root).value(), ElementsAre(".downloads", "vllm"));
+  failing.clear();
+  EXPECT_TRUE(install(kVllmRuntime, Device::kCuda));
+  EXPECT_EQ(store.find(kVllmRuntime).value().device, Device::kCuda);
+  EXPECT_THAT(folders->list(root).value(), ElementsAre("vllm"));
+}
+
+TEST_F(RuntimesTest, OnlyVllmForCpusGetsTheCorrection) {
+  const std::string packages = root + "/vllm/lib/python3.11/site-packages";
+  ASSERT_TRUE(install(kVllmRuntime, Device::kCpu));
+  EXPECT_THAT(folders->list(packages).value(),
+              ElementsAre("dynamod_cpu_lora.pth", "dynamod_cpu_lora.py"));
+  ASSERT_TRUE(folders->fill(packages + "/dynamod_cpu_lora.py", "of another release"));
+  ASSERT_TRUE(add_cpu_correction(*files, *folders, root + "/vllm"));
+  EXPECT_THAT(files->read(packages + "/dynamod_cpu_lora.py").value(), HasSubstr("bgmv_shrink"));
+  ASSERT_TRUE(install(kVllmRuntime, Device::kCuda));
+  EXPECT_FALSE(files->exists(packages));
+}
+
+TEST_F(RuntimesTest, TheCorrectionCanComeFirstInThePathOfTheRuntimesImages) {
+  std::vector<node::ImageMapping> images{
+      {.virtualenv = "/vllm"},
+      {.virtualenv = "/vllm", .variables = {{"PYTHONPATH", "/a"}}},
+      {.virtualenv = "/other"}};
+  ASSERT_TRUE(add_cpu_correction_to_images(*folders, "/vllm", root, images));
+  EXPECT_THAT(folders->list(root).value(), ElementsAre("dynamod_cpu_lora.py", "sitecustomize.py"));
+  EXPECT_THAT(images[0].variables, ElementsAre(Pair("PYTHONPATH", root)));
+  EXPECT_THAT(images[1].variables, ElementsAre(Pair("PYTHONPATH", root + ":/a")));
+  EXPECT_TRUE(images[2].variables.empty());
+}
+
+TEST_F(RuntimesTest, EveryPackageIsPinnedByHash) {
   for (const std::string_view name : kRuntimeNames) {
     for (const Device device : {Device::kCpu, Device::kCuda}) {
       std::istringstream lines{std::string(runtime_spec(name, device).requirements)};
-      for (std::string line; std::getline(lines, line);) EXPECT_THAT(line, HasSubstr("=="));
+      bool is_continued = false;
+      for (std::string line; std::getline(lines, line); is_continued = line.ends_with(" \\")) {
+        EXPECT_THAT(line, HasSubstr(is_continued ? "    --hash=sha256:" : "=="));
+        EXPECT_TRUE(is_continued || line.ends_with(" \\")) << line;
+      }
     }
   }
 }

@@ -143,8 +143,9 @@ std::uint64_t RuntimeTools::missing_bytes(const local::RuntimeSpec& spec) const 
 }
 
 std::string RuntimeTools::download_text(const local::RuntimeSpec& spec) const {
-  return fmt::format("runtime {} ({}): {} of Python packages, into {}", spec.name, spec.description,
-                     size_text(spec.size_bytes), store_.directory(spec.name));
+  return fmt::format("runtime {} ({}): {} of Python packages, into {}{}{}", spec.name,
+                     spec.description, size_text(spec.size_bytes), store_.directory(spec.name),
+                     spec.notice.empty() ? "" : "\n    ", spec.notice);
 }
 
 Async<> RuntimeTools::install(local::RuntimeSpec spec) {

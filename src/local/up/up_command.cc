@@ -17,6 +17,7 @@
 #include "kinds/model/dynamo_model.h"
 #include "kube/pod.h"
 #include "kube/wire/merge_difference.h"
+#include "local/runtimes/cpu_correction.h"
 #include "local/up/apiserver_folder.h"
 #include "local/up/apply_manifests.h"
 #include "local/up/background.h"
@@ -466,7 +467,13 @@ Result<> add_runtimes(UpOptions& options, const Env& env) {
                     std::back_inserter(options.images));
   if (options.gpus < 0 && hardware.gpus == 0 && vllm && vllm->device == local::Device::kCpu)
     options.gpus = local::kVirtualGpus;
-  return {};
+  if (!vllm || !local::runtime_spec(local::kVllmRuntime, vllm->device).needs_cpu_correction)
+    return {};
+  // An earlier release may have installed the runtime, and another user may own it.
+  const std::string environment = tools.store().directory(local::kVllmRuntime);
+  if (local::add_cpu_correction(*doors.files, tools.folders(), environment)) return {};
+  return local::add_cpu_correction_to_images(tools.folders(), environment,
+                                             options.data_dir + "/cpu-lora", options.images);
 }
 
 Result<UpPlan> plan_up(UpOptions given, const Env& env) {

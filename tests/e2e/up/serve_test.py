@@ -96,7 +96,8 @@ def vllm_runtime(tmp_path):
     (runtime / "bin/vllm").write_text(f'#!/bin/sh\nshift\nexec {sys.executable} {PLAIN_VLLM} "$@"\n')
     (runtime / "bin/vllm").chmod(0o755)
     (runtime / "bin/python3").symlink_to(sys.executable)
-    pins = hashlib.sha256((REPOSITORY / "src/local/runtimes/pins/vllm-cuda.txt").read_bytes()).hexdigest()
+    words = (REPOSITORY / "src/local/runtimes/pins/vllm-cuda.txt").read_text().split()
+    pins = hashlib.sha256("".join(f"{word}\n" for word in words if "==" in word).encode()).hexdigest()
     (runtime / "dynamod-runtime.json").write_text(json.dumps({"device": "cuda", "requirements": pins}))
     tiny_model.write_model(tmp_path / "base")
 

@@ -1,0 +1,26 @@
+// Puts cpu_lora/dynamod_cpu_lora.py where the Python of the CPU runtime imports it at its start.
+// Without it, that vLLM gives the base model an adapter's weights (protocol/engines/cpu_lora.h).
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "base/system/files.h"
+#include "base/system/folders.h"
+#include "local/node/image_map.h"
+
+namespace dynamod::local {
+
+// Adds it to a virtual environment, and writes nothing if this release's is there. Several
+// processes may call it at once.
+[[nodiscard]] Result<> add_cpu_correction(Files& files, Folders& folders,
+                                          const std::string& environment);
+
+// For an environment that cannot be written: puts it into `directory`, and that into the PYTHONPATH
+// of the images that use the environment.
+[[nodiscard]] Result<> add_cpu_correction_to_images(Folders& folders,
+                                                    const std::string& environment,
+                                                    const std::string& directory,
+                                                    std::vector<node::ImageMapping>& images);
+
+}  // namespace dynamod::local

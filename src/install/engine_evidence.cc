@@ -11,6 +11,7 @@
 #include "controllers/graph/render/pod_parts.h"
 #include "install/workload_layout.h"
 #include "protocol/engines/command_line.h"
+#include "protocol/engines/cpu_lora.h"
 #include "protocol/engines/startup_rules.h"
 
 namespace dynamod::install {
@@ -144,7 +145,10 @@ EngineFacts read_engine_facts(const json::object& container, std::string_view st
   return {.evidence = evidence_of(container, line, stated_engine),
           .model = model != nullptr && model->word.is_known ? model->word.text : "",
           .served_names = served_names(container, line),
-          .startup_conflict = engines::startup_conflict(line)};
+          .startup_conflict = engines::startup_conflict(line),
+          .warning = has_accelerator(container)
+                         ? ""
+                         : engines::cpu_image_warning(text_in(container, "image"))};
 }
 
 std::string model_source(const json::object& workload, const json::object& container,

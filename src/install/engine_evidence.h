@@ -25,6 +25,7 @@ struct EngineFacts {
   std::string model = {};  // a name or a path; "" if the container does not show it
   std::vector<std::string> served_names = {};
   std::string startup_conflict = {};  // why it would not start with LoRA, if that is certain
+  std::string warning = {};           // of a fault in its image
 };
 
 // `stated_engine` is the engine of a container that names none, or "".

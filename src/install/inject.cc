@@ -234,6 +234,8 @@ Result<> apply_choice(const Workloads& found, std::size_t index, const Choice& c
   publish_unready_pods(found, *workload.object, *report);
   injected.notes.push_back(prefix + report->note);
   for (const std::string& warning : report->warnings) injected.warnings.push_back(prefix + warning);
+  if (!candidate.engine.warning.empty())
+    injected.warnings.push_back(prefix + candidate.engine.warning);
   if (!report->operator_account.empty())
     injected.operator_accounts.insert(report->operator_account);
   injected.is_for_gateway = injected.is_for_gateway || report->is_for_gateway;

@@ -47,6 +47,19 @@ std::string error_of(std::string_view yaml, const InjectOptions& given = options
   return injected ? "no error" : injected.error().message;
 }
 
+TEST(Inject, WarnsOfAnImageForCpusUnlessTheContainerHasAGpu) {
+  const auto warnings = [](std::string_view limits) {
+    const std::string container = fmt::format(
+        "{{name: server, image: 'vllm/vllm-openai-cpu:v0.31.0', args: [org/base], "
+        "resources: {{limits: {{{}}}}}}}",
+        limits);
+    return inject_agent(workload(container), options()).value().warnings;
+  };
+  const auto has_warning = ::testing::Contains(HasSubstr("Deployment llm: on CPUs, vLLM before"));
+  EXPECT_THAT(warnings("cpu: 4"), has_warning);
+  EXPECT_THAT(warnings("nvidia.com/gpu: 1"), ::testing::Not(has_warning));
+}
+
 TEST(Inject, AddsTheAgentTheLabelAndWhatTheEngineNeeds) {
   for (const char* kind : {"Deployment", "StatefulSet"}) {
     const json::object pod = pod_of(inject_agent(

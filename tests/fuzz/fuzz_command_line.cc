@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "protocol/engines/command_edit.h"
+#include "protocol/engines/cpu_lora.h"
 #include "protocol/engines/slot_settings.h"
 
 namespace dynamod::engines {
@@ -41,6 +42,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   using namespace dynamod;
   using namespace dynamod::engines;
   const std::string_view text(reinterpret_cast<const char*>(data), size);
+  DYN_ASSERT(cpu_image_warning(text).empty() || text.contains("-cpu"));
   json::array args;
   for (std::size_t start = 0; start < text.size();) {
     const std::string_view line = text.substr(start, text.find('\n', start) - start);

@@ -26,8 +26,8 @@ Async<> VersionFinder::ask(AsyncMutex::Lock lock) {
   const Result<EngineAnswer> answer = co_await http_.get(traits_.versions.route, kVersionLimit);
   if (answer && answer->status == 200) {
     const json::value body = decode_json(answer->body).value_or(json::value());
-    if (const auto version = engines::parse_engine_version(string_at(body, "version")))
-      adopt(*version);
+    text_ = string_at(body, "version");
+    if (const auto version = engines::parse_engine_version(text_)) adopt(*version);
   }
   // An engine that is still starting is asked again by the next load.
   const bool is_starting =

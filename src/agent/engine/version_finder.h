@@ -3,6 +3,7 @@
 
 #include <functional>
 #include <optional>
+#include <string>
 
 #include "agent/engine/engine_http.h"
 #include "base/async_mutex.h"
@@ -35,6 +36,9 @@ class VersionFinder {
 
   [[nodiscard]] std::optional<engines::EngineVersion> version() const { return version_; }
 
+  // As the engine last reported it, such as "0.31.0+cpu"; "" until then.
+  [[nodiscard]] const std::string& text() const { return text_; }
+
   Task<> stop() { return tasks_.stop(); }
 
  private:
@@ -46,6 +50,7 @@ class VersionFinder {
   const engines::EngineTraits& traits_;
   Listener on_change_;
   std::optional<engines::EngineVersion> version_;
+  std::string text_;
   std::optional<SteadyTime> next_request_;  // empty until a request has reached the engine
   AsyncMutex asking_;
   TaskGroup tasks_;

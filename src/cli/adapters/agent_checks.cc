@@ -3,6 +3,7 @@
 
 #include <utility>
 
+#include "agent/engine/cpu_lora_check.h"
 #include "cli/adapters/adapter_world.h"
 #include "cli/adapters/store_transport.h"
 #include "protocol/engines/engine_slots.h"
@@ -60,6 +61,8 @@ BaseSearch::BaseSearch(const Services& services, const AgentFlags& flags,
                        slots_->set_engine_version(version);
                      });
   }
+  if (engine.kind == engines::EngineKind::kVllm || engine.kind == engines::EngineKind::kDynamo)
+    watch_for_cpu_fault(services, flags, parse_url(engine_url).value_or(Url()));
   if (!flags.base_dir.empty() || flags.no_base_search || !flags.weights.references.empty()) return;
   hub_ = make_store_transport(services.executor, services.clock, services.env,
                               web_options(services.env));
@@ -73,6 +76,19 @@ BaseSearch::BaseSearch(const Services& services, const AgentFlags& flags,
           .hub_access = [this, &env = services.env] { return adapter::hub_access(env, *files_); },
           .on_change = std::bind_front(&BaseSearch::set_base, this)});
   if (slots_) finder_->start();
+}
+
+void BaseSearch::watch_for_cpu_fault(const Services& services, const AgentFlags& flags,
+                                     const Url& engine) {
+  services.engine_metrics.on_reading(
+      [this, &log = services.log, check = engine::CpuLoraCheck(*files_, engine),
+       stated = flags.engine_version,
+       has_warned = false](const engine::EngineSignals& signals) mutable {
+        if (has_warned || (version_ && version_->text().empty())) return;
+        const std::string warning = check.warning(version_ ? version_->text() : stated, signals);
+        has_warned = !warning.empty();
+        if (has_warned) log.warning("The base model's answers can be wrong", {{"cause", warning}});
+      });
 }
 
 void BaseSearch::set_base(std::optional<adapter::BaseModel> base) {

@@ -8,6 +8,7 @@
 
 #include "adapter/verify/inspector.h"
 #include "agent/base_config.h"
+#include "agent/engine/metrics/metrics_reader.h"
 #include "agent/engine/version_finder.h"
 #include "agent/slot_report.h"
 #include "cli/adapters/agent_options.h"
@@ -17,12 +18,14 @@ namespace dynamod::cli {
 [[nodiscard]] adapter::EngineLimits engine_limits(const AgentFlags& flags);
 
 // Passes the engine's version and the base model's config to the inspector, unless flags state them
-// or turn the search off, and reports what the engine's slots cost.
+// or turn the search off, reports what the engine's slots cost, and warns of a vLLM on CPUs that
+// gives the base model an adapter's weights.
 class BaseSearch {
  public:
   struct Services : Context {
     Offload& offload;
     http::Transport& engine;
+    engine::MetricsReader& engine_metrics;  // stopped before the object is destroyed
     const Env& env;
   };
 
@@ -42,6 +45,7 @@ class BaseSearch {
   Task<> stop();
 
  private:
+  void watch_for_cpu_fault(const Services& services, const AgentFlags& flags, const Url& engine);
   Task<> refresh();
 
   adapter::Inspector& inspector_;

@@ -207,8 +207,8 @@ class AgentProcess {
                 .expected = {.engine = engine_limits(flags), .base = std::move(base)},
                 .pool = source_pool_options(fetching_, flags.sources, secrets_),
                 .peers = peer_options(fetching_, flags.auth, "an adapter"), .other_cache = weights_cache_root(flags.weights)}),
-        base_search_({doors.context(), *doors.offload, doors.keyed, doors.env}, flags,
-                     engine_url(flags), store_.inspector()),
+        base_search_({doors.context(), *doors.offload, doors.keyed, *doors.engine_metrics, doors.env},
+                     flags, engine_url(flags), store_.inspector()),
         group_(members.empty()
                    ? nullptr
                    : std::make_unique<LeaderParts>(doors, flags, store_, *engine_, members)),

@@ -42,7 +42,8 @@ Result<Url> parse_engine_url(const std::string& text) {
 RunningEngine::RunningEngine(ProcessDoors& doors, const Env& env, Url url)
     : direct_(http::make_curl_transport(doors.executor, *doors.clock, direct_options())),
       keyed_(*direct_, *doors.files, keys_of_either_engine(env)),
-      http_(keyed_, std::move(url)) {}
+      http_(keyed_, std::move(url)),
+      cpu_check_(*doors.files, http_.url()) {}
 
 Async<EngineFacts> RunningEngine::describe() {
   const std::string where = "the engine at " + http_.url().origin();
@@ -81,6 +82,8 @@ Async<std::vector<std::string>> RunningEngine::missing_in_vllm(EngineFacts* fact
   if (metrics && metrics->body.contains("vllm:num_requests_running") &&
       !metrics->body.contains("vllm:lora_requests_info"))
     missing.emplace_back("--enable-lora");
+  const std::string_view page = metrics ? metrics->body : std::string_view();
+  facts->warning = cpu_check_.warning(facts->version, engine::read_engine_signals(page));
   engine::VllmEngine vllm(keyed_, http_.url());
   const engine::EngineHealth health = co_await vllm.health();
   if (health.state == engine::EngineState::kStarting)

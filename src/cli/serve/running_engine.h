@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "agent/engine/cpu_lora_check.h"
 #include "agent/engine/engine_http.h"
 #include "agent/engine/keyed_transport.h"
 #include "base/system/env.h"
@@ -21,6 +22,7 @@ struct EngineFacts {
   std::vector<std::string> base_names = {};
   std::string version = {};  // "" if it does not say
   unsigned rank_limit = 0;   // 0 if it does not say
+  std::string warning = {};  // of a fault in its answers
 };
 
 class RunningEngine {
@@ -42,6 +44,7 @@ class RunningEngine {
   std::unique_ptr<http::Transport> direct_;
   engine::KeyedTransport keyed_;
   engine::EngineHttp http_;
+  engine::CpuLoraCheck cpu_check_;
 };
 
 }  // namespace dynamod::cli

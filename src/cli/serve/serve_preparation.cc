@@ -204,6 +204,7 @@ Async<> ServePreparation::find_running_engine(ServeSetup* setup) {
   }
   say(fmt::format("Using {} {} at {}, which serves {}.", engines::traits_of(plan.engine).name,
                   facts.version, plan.engine_url, plan.base_name));
+  if (!facts.warning.empty()) say("warning: " + facts.warning);
   // The engine's name for its model need not be one on the hub.
   if (auto config = hub_.cached_config(plan.base_name)) setup->expected.base = *std::move(config);
   if (options_.dry_run) co_return Result<>();

@@ -111,6 +111,7 @@ Async<> MetricsReader::run(Lane* lane) {
   }
   latest_ = lane->last = std::make_shared<const MetricsReading>(std::move(reading));
   if (needs_page && latest_->page && !latest_->page->empty()) scrapers_.last = latest_;
+  if (listener_ && latest_->status) listener_(latest_->signals);
   lane->is_reading = false;
   lane->ended.notify_all();
   co_return Result<>();

@@ -3,8 +3,10 @@
 // engine's time. So a caller may get no reading for a long time.
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <string>
+#include <utility>
 
 #include "agent/engine/metrics/read_budget.h"
 #include "agent/engine/metrics/signals.h"
@@ -28,12 +30,16 @@ struct MetricsReading {
 class MetricsReader {
  public:
   using Reading = std::shared_ptr<const MetricsReading>;
+  using Listener = std::function<void(const EngineSignals&)>;
 
   // `clock` and `transport`, which adds the engine's key, outlive the object.
   MetricsReader(Executor executor, Clock& clock, http::Transport& transport, Url engine,
                 engines::EngineKind kind);
 
   Task<> stop() { return tasks_.stop(); }
+
+  // `listener` is called after each read that the engine has answered, with any status.
+  void on_reading(Listener listener) { listener_ = std::move(listener); }
 
   // Starts a read or joins the running one. Returns null if the budget allows none, or if it does
   // not end within `limit`; then it continues.
@@ -75,6 +81,7 @@ class MetricsReader {
   Lane own_;
   Lane scrapers_;
   Reading latest_;
+  Listener listener_;
   bool has_scraper_ = false;
   SteadyTime no_filter_until_ = SteadyTime::min();
   SteadyTime no_page_until_ = SteadyTime::min();

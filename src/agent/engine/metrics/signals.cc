@@ -10,6 +10,7 @@
 #include <fmt/format.h>
 
 #include "base/text/ascii.h"
+#include "protocol/engines/cpu_lora.h"
 #include "protocol/engines/watch_rules.h"
 
 namespace dynamod::engine {
@@ -66,6 +67,10 @@ std::optional<Number> number_in_label(std::string_view series, std::string_view 
   return std::nullopt;
 }
 
+bool is_label_true(std::string_view series, std::string_view name) {
+  return series.contains(fmt::format(R"({}="True")", name));
+}
+
 std::uint64_t cache_tokens_in(const EngineSample& sample) {
   if (sample.rule->meaning == MetricMeaning::kCacheTokens)
     return static_cast<std::uint64_t>(std::min<double>(sample.value, UINT32_MAX));
@@ -98,6 +103,12 @@ void EngineSignals::add_line(std::string_view line) {
   const std::optional<EngineSample> sample = parse_sample(line);
   if (!sample) return;
   const MetricMeaning meaning = sample->rule->meaning;
+  if (meaning == MetricMeaning::kCacheConfig) {
+    const engines::CpuLoraFault& fault = engines::kCpuLoraFault;
+    has_cpu_block_size = number_in_label(sample->series, "block_size") == fault.block_size &&
+                         !is_label_true(sample->series, fault.chosen_size_label);
+    has_cpu_correction = is_label_true(sample->series, fault.corrected_label);
+  }
   if (meaning == MetricMeaning::kAwake) {
     is_awake = is_awake.value_or(true) && sample->value > 0;
   } else if (meaning == MetricMeaning::kCacheConfig || meaning == MetricMeaning::kCacheTokens) {

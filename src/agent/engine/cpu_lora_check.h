@@ -1,0 +1,25 @@
+// Collects the evidence on whether a running vLLM has the fault of protocol/engines/cpu_lora.h.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "agent/engine/metrics/signals.h"
+#include "base/system/files.h"
+#include "base/text/url.h"
+
+namespace dynamod::engine {
+
+class CpuLoraCheck {
+ public:
+  // Looks for GPU drivers in `files`. An engine that is not on loopback may have any hardware.
+  CpuLoraCheck(const Files& files, const Url& engine);
+
+  // A sentence with the remedy, or "". `version` is vLLM's own text, or "" if it reports none.
+  [[nodiscard]] std::string warning(std::string_view version, const EngineSignals& signals) const;
+
+ private:
+  bool may_have_gpu_;
+};
+
+}  // namespace dynamod::engine

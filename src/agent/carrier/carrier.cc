@@ -258,12 +258,14 @@ Async<http::Response> Carrier::carry(const inference::Route& route, http::Reques
             .is_unbatchable = is_unbatchable};
   if (!call.added_key.empty()) call.headers.set("Authorization", "Bearer " + call.added_key);
   waits.pass_on(call.headers);
+  stages.end_upload();
   http::Response response = co_await forward(&call);
   waits.note_answer(response);
   if (call.queued > Duration::zero() && response.status >= 400 && !is_direct) {
     response.headers.set(placement::kQueuedHeader,
                          std::to_string(call.queued / std::chrono::milliseconds(1)));
   }
+  stages.finish(response);
   co_return response;
 }
 

@@ -530,6 +530,32 @@ TEST_F(CarrierTest, OnlyTheEnginesOwnFailuresAreNoted) {
   EXPECT_EQ(results, "ok LoadFailed Unreachable ");
 }
 
+TEST_F(CarrierTest, ARequestThatWaitsGetsItsStageAndItsRealHeadInTheBody) {
+  struct EarlyBody final : http::Responder {
+    void inform(const http::Headers& /*headers*/) override { ADD_FAILURE(); }
+
+    [[nodiscard]] bool can_begin() const override { return true; }
+
+    void insert(std::string_view bytes) override { text += bytes; }
+
+    std::string text;
+  } early;
+
+  start();
+  load_time = std::chrono::seconds(4);
+  refusal = {placement::Refusal::Kind::kBusy, "full"};
+  http::Request request{.method = "POST",
+                        .target = "/v1/completions",
+                        .headers = gateway_headers(),
+                        .body = http::text_body(kPirate),
+                        .responder = &early};
+  request.headers.add("x-dynamod-report-stages", "body");
+  ASSERT_TRUE(carrier);
+  EXPECT_THAT(read(*loop.await(carrier->handle(std::move(request)))), HasSubstr("full"));
+  EXPECT_THAT(early.text, ::testing::StartsWith("held\nstatus 429\n"));
+  EXPECT_THAT(early.text, HasSubstr("x-dynamod-waits: "));
+}
+
 TEST_F(CarrierTest, ReportsItsWaitsAndPassesItsSpanToTheEngine) {
   load_time = std::chrono::seconds(4);
   answers.push_back(http::json_response(200, "{}"));

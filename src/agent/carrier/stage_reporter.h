@@ -2,6 +2,7 @@
 // engine without waiting costs no report.
 #pragma once
 
+#include <cstdint>
 #include <optional>
 
 #include "http/message.h"
@@ -15,13 +16,23 @@ class StageReporter {
   // The request is held from now on. `clock` and the request's responder outlive the object.
   StageReporter(Clock& clock, const http::Request& request);
 
+  // The request's body has been read, so a staged answer may begin. finish() must follow.
+  void end_upload();
   void enter(placement::Stage stage);
+  // The handler must return `response` next. If a staged answer has begun, this sends its head.
+  void finish(http::Response& response);
 
  private:
+  enum class Form : std::uint8_t { kInterim, kMayStage, kStaged };
+
+  void on_first_wait();
   void report();
 
-  http::Responder* responder_;  // null if the caller wants no reports
+  http::Responder* responder_ = nullptr;  // null if the caller wants no reports
   bool has_long_body_;
+  bool can_stage_ = false;
+  bool has_slow_upload_ = false;
+  Form form_ = Form::kInterim;
   placement::Stage stage_ = placement::Stage::kHeld;
   std::optional<placement::Stage> reported_;
   http::Watchdog timer_;

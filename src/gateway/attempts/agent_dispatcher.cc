@@ -106,6 +106,7 @@ Task<AttemptOrShortage> AgentDispatcher::attempt(WorkerQuery query, SteadyTime h
       assignment.emplace(watch.take_move());
     }
   }
+  if (exchange_.keep_alive) exchange_.keep_alive->trust_stage();
   Result<Answer>& answer = *sent;
   if (answer) exchange_.record.read_waits(answer->response.headers);
   if (answer && answer->response.headers.find(placement::kLoadHeader)) assignment->confirm();
@@ -120,7 +121,10 @@ Async<Answer> AgentDispatcher::send(const Assignment& assignment, SteadyTime hol
   const WorkerPtr& worker = assignment.worker();
   http::Request request = prepare(*worker, time_until(hold_end));
   if (assignment.is_loading()) add_load_hints(request.headers, exchange_.target, *worker);
+  assignment_ = &assignment;
+  hold_end_ = hold_end;
   is_sent_ = false;
+  if (exchange_.keep_alive) exchange_.keep_alive->trust_stage();
   reported_.reset();
   exchange_.record.begin_attempt(worker->pod.name, request.headers);
   return services_.upstream.call_worker(worker, std::move(request), this);
@@ -139,11 +143,20 @@ void AgentDispatcher::note_stage(placement::Stage stage) {
   exchange_.record.set_stage(stage);
 }
 
+// A proxy may pass on the first interim response and drop the others.
 void AgentDispatcher::on_interim(const http::Headers& headers) {
   const std::optional<placement::Stage> stage = placement::read_stage_report(headers);
   if (!stage) return;
+  const bool is_first = !reported_;
+  on_stage(*stage);
+  if (is_first && exchange_.keep_alive)
+    exchange_.keep_alive->doubt_stage(assignment_->worker(), hold_end_ + kHoldOverrun);
+}
+
+void AgentDispatcher::on_stage(placement::Stage stage) {
   reported_ = stage;
-  note_stage(*stage);
+  note_stage(stage);
+  if (exchange_.keep_alive) exchange_.keep_alive->trust_stage();
   if (!is_sent_ || stage == placement::Stage::kHeld) return;
   exchange_.drop_body_above(stage == placement::Stage::kQueued ? kQueuedBodyPressureMax
                                                                : http::kSpareBodyPressureMax);
@@ -153,7 +166,8 @@ http::Request AgentDispatcher::prepare(const Worker& worker, Duration hold) cons
   http::Request request = upstream_request();
   add_carry_headers(request.headers, exchange_.target, Fetch::kAllowed, hold);
   add_tenant_headers(request.headers, exchange_.tenant.get());
-  request.headers.add(std::string(placement::kReportStagesHeader), "1");
+  request.headers.add(std::string(placement::kReportStagesHeader),
+                      std::string(placement::kStagesInBody));
   if (const auto& names = services_.shared.options.forward_headers; !names.empty()) {
     request.headers.add(std::string(placement::kForwardHeader),
                         fmt::to_string(fmt::join(names, ",")));

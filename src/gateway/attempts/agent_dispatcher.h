@@ -19,13 +19,17 @@ class AgentDispatcher final : public Dispatcher {
   void on_sent() override;
 
   void on_interim(const http::Headers& headers) override;
+  void on_stage(placement::Stage stage) override;
   void note_stage(placement::Stage stage);
   [[nodiscard]] Async<Answer> send(const Assignment& assignment, SteadyTime hold_end);
   [[nodiscard]] http::Request prepare(const Worker& worker, Duration hold) const;
   [[nodiscard]] Attempt interpret(Answer answer, SteadyTime hold_end) const;
 
-  bool is_sent_ = false;                      // in the current call
-  std::optional<placement::Stage> reported_;  // of its stage
+  // Of the current call.
+  const Assignment* assignment_ = nullptr;
+  SteadyTime hold_end_ = {};
+  bool is_sent_ = false;
+  std::optional<placement::Stage> reported_;
 };
 
 }  // namespace dynamod::gateway

@@ -45,7 +45,7 @@ TEST_F(AgentDispatchTest, SendsARequestToAHolderWithItsVersion) {
                   Pair("x-dynamod-model", "a"), Pair("x-dynamod-uid", version.uid),
                   Pair("x-dynamod-source", version.source), Pair("x-dynamod-revision", "r1"),
                   Pair("x-dynamod-uri", percent_encode(uri_of("a"))),
-                  Pair("x-dynamod-hold-ms", "30000"), Pair("x-dynamod-report-stages", "1")));
+                  Pair("x-dynamod-hold-ms", "30000"), Pair("x-dynamod-report-stages", "body")));
   EXPECT_EQ(first_.seen.at(0).body, R"({"messages":["a prompt"],"model":"a"})");
 }
 

@@ -3,6 +3,7 @@
 
 #include <utility>
 
+#include "base/with_timeout.h"
 #include "gateway/workers/followers.h"
 #include "protocol/inference/event_framer.h"
 #include "protocol/inference/stream_events.h"
@@ -32,6 +33,27 @@ bool has_begun_stream(std::string& start, CallObserver* observer) {
   if (has_event || !observer->on_comment()) return true;
   start.erase(0, start.size() - rest.size());
   return false;
+}
+
+// Reads a staged answer up to its real body, and makes it the real answer.
+Async<> read_stages(Answer* answer, CallObserver* observer) {
+  while (answer->rest) {
+    CO_TRY(const std::optional<std::string> piece, co_await answer->rest->next());
+    if (!piece) break;
+    answer->start += *piece;
+    CO_TRY(placement::StagedParts parts, placement::take_staged_parts(answer->start));
+    if (parts.stage && observer != nullptr) observer->on_stage(*parts.stage);
+    if (!parts.real_head) continue;
+    answer->response = *std::move(parts.real_head);
+    co_return Result<>();
+  }
+  co_return fail(Error::Kind::kMayHaveArrived, "the agent's staged answer ended before its head");
+}
+
+// For an error after the head, when the peer certainly has the request.
+std::unexpected<Error> broken_answer(Error error) {
+  if (error.kind != Error::Kind::kTimeout) error.kind = Error::Kind::kMayHaveArrived;
+  return std::unexpected(std::move(error));
 }
 
 }  // namespace
@@ -102,15 +124,16 @@ Async<Answer> UpstreamClient::exchange(Url peer, http::Request request, CallObse
 
   Answer answer{*std::move(head)};
   answer.rest = std::move(answer.response.body);
+  if (placement::is_staged_answer(answer.response)) {
+    Result<> read =
+        co_await with_timeout(clock_, answer_limit(), "answer", read_stages(&answer, observer));
+    if (!read) co_return broken_answer(std::move(read).error());
+  }
   const bool is_stream = inference::is_event_stream(answer.response.headers);
   while (answer.rest && answer.start.size() < kBufferedAnswerBytesMax) {
     if (is_stream && has_begun_stream(answer.start, observer)) break;
     Result<std::optional<std::string>> piece = co_await answer.rest->next();
-    if (!piece) {
-      const bool is_silent = piece.error().kind == Error::Kind::kTimeout;
-      co_return fail(is_silent ? Error::Kind::kTimeout : Error::Kind::kMayHaveArrived,
-                     std::move(piece).error().message);
-    }
+    if (!piece) co_return broken_answer(std::move(piece).error());
     if (!*piece) {
       answer.rest = nullptr;
     } else if (answer.start.empty()) {

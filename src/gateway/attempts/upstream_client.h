@@ -14,6 +14,7 @@
 #include "gateway/shared_state.h"
 #include "http/server/pour.h"
 #include "http/transport.h"
+#include "protocol/placement/stage.h"
 
 namespace dynamod::gateway {
 
@@ -34,6 +35,9 @@ class CallObserver : public http::SendObserver {
  public:
   // A stream has sent a comment before its first event. Returns true if the call should wait on.
   [[nodiscard]] virtual bool on_comment() = 0;
+
+  // From a staged answer; see protocol/placement/stage.h.
+  virtual void on_stage(placement::Stage /*stage*/) {}
 };
 
 class UpstreamClient {

@@ -1,6 +1,8 @@
 // The server writes for a timer, so the attempt loop goes on meanwhile, also to another worker.
 #include "gateway/requests/keep_alive.h"
 
+#include <utility>
+
 #include "gateway/requests/cors.h"
 #include "gateway/requests/errors.h"
 #include "gateway/requests/exchange.h"
@@ -27,7 +29,8 @@ std::unique_ptr<KeepAlive> KeepAlive::start(Clock& clock, const GatewayOptions& 
 }
 
 KeepAlive::KeepAlive(Clock& clock, const GatewayOptions& options, Exchange& exchange)
-    : options_(options),
+    : clock_(clock),
+      options_(options),
       exchange_(exchange),
       interval_(options.stream_keep_alive.value_or(kStreamKeepAlive)),
       timer_(clock) {
@@ -49,6 +52,11 @@ void KeepAlive::note_output(bool ends_event) {
   }
 }
 
+void KeepAlive::doubt_stage(WorkerPtr worker, SteadyTime hold_end) {
+  doubted_ = std::move(worker);
+  hold_end_ = hold_end;
+}
+
 std::optional<inference::ApiError> KeepAlive::mismatch(const Answer& answer,
                                                        std::string_view body) const {
   const http::Response& response = answer.response;
@@ -63,11 +71,22 @@ void KeepAlive::arm(Duration delay) {
   if (interval_ > Duration::zero()) timer_.arm(delay, [this] { on_silence(); });
 }
 
+bool KeepAlive::is_held() const {
+  if (has_sent_head_ || has_answer_ || exchange_.record.stage() != placement::Stage::kHeld)
+    return false;
+  if (!doubted_) return true;
+  const Model* model = exchange_.target.model.get();
+  bool has_model = false;
+  exchange_.target.base->for_each_worker(
+      model, [&](const WorkerPtr& worker, BaseWorkers::WorkerState state) {
+        if (worker == doubted_) has_model = model != nullptr ? state.is_holder : state.is_usable;
+      });
+  return !has_model && clock_.now() < hold_end_;
+}
+
 // By default a held request keeps the status with which its hold may end.
 void KeepAlive::on_silence() {
-  const bool is_held =
-      !has_sent_head_ && !has_answer_ && exchange_.record.stage() == placement::Stage::kHeld;
-  if (is_held && !options_.stream_keep_alive) return arm(kHeldRecheckInterval);
+  if (!options_.stream_keep_alive && is_held()) return arm(kHeldRecheckInterval);
   send();
 }
 

@@ -28,6 +28,12 @@ class KeepAlive {
   // Bytes of the answer have passed. No comment is put inside an event.
   void note_output(bool ends_event);
 
+  // The worker's later reports may be lost. So the request stops counting as held once the worker
+  // has its model, or at `hold_end`.
+  void doubt_stage(WorkerPtr worker, SteadyTime hold_end);
+
+  void trust_stage() { doubted_ = nullptr; }
+
   [[nodiscard]] bool has_sent_head() const { return has_sent_head_; }
 
   // Why the answer cannot follow the head that was sent, or nothing if it can. `body` is the start
@@ -37,15 +43,19 @@ class KeepAlive {
 
  private:
   void arm(Duration delay);
+  [[nodiscard]] bool is_held() const;
   void on_silence();
   void send_head();
 
+  const Clock& clock_;
   const GatewayOptions& options_;
   Exchange& exchange_;
   Duration interval_;
   bool has_sent_head_ = false;
   bool has_answer_ = false;
   std::string digest_;  // in that head, or ""
+  WorkerPtr doubted_;   // null while the record's stage is reliable
+  SteadyTime hold_end_ = {};
   http::Watchdog timer_;
 };
 

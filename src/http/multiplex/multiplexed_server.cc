@@ -13,14 +13,29 @@ namespace {
 
 class StreamResponder final : public Responder {
  public:
-  StreamResponder(Http2Session& session, const Http2Stream& stream)
+  StreamResponder(Http2Session& session, Http2Stream& stream)
       : session_(session), stream_(stream) {}
 
-  void inform(const Headers& headers) override { session_.send_interim(stream_, headers); }
+  void inform(const Headers& headers) override {
+    if (!has_begun_) session_.send_interim(stream_, headers);
+  }
+
+  [[nodiscard]] bool can_begin() const override { return true; }
+
+  void begin(const Response& head) override {
+    DYN_ASSERT(!has_begun_);
+    has_begun_ = true;
+    session_.send_response(stream_, head, std::nullopt);
+  }
+
+  void insert(std::string_view bytes) override { session_.insert(stream_, bytes); }
+
+  [[nodiscard]] bool has_begun() const { return has_begun_; }
 
  private:
   Http2Session& session_;
-  const Http2Stream& stream_;
+  Http2Stream& stream_;
+  bool has_begun_ = false;
 };
 
 }  // namespace
@@ -71,6 +86,12 @@ Async<> MultiplexedServer::answer(Http2StreamPtr stream) {
     co_return Result<>();
   }
   Result<Response> response = co_await handler_.handle(std::move(request));
+  if (responder.has_begun()) {
+    if (response && response->body)
+      co_return co_await session_->send_body(stream, std::move(response->body));
+    session_->cancel(*stream);
+    co_return Result<>();
+  }
   if (!response) response = text_response(500, response.error().message + "\n");
   const Framing framing = frame_response(*response, stream->method, true, true);
   std::optional<std::uint64_t> length;

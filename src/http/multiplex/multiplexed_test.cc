@@ -102,6 +102,12 @@ class MultiplexedTest : public ::testing::Test, public Handler, public Dialer, p
     if (request.target == "/trickle")
       co_return Response{.body = std::make_unique<TrickleBody>(loop_, trickle_, open_, made_)};
     if (request.target == "/refuse") co_return text_response(429, "full");
+    if (request.target.starts_with("/early")) {
+      request.responder->begin({.status = 202});
+      request.responder->insert("inserted");
+      co_await loop_.sleep_for(1s);
+      if (request.target == "/early/fail") co_return fail(Error::Kind::kInternal, "broken");
+    }
     if (request.target == "/slow") {
       request.responder->inform({{"step", "waiting"}});
       co_await loop_.sleep_for(1h);
@@ -251,6 +257,27 @@ TEST_F(MultiplexedTest, LimitsEndACallAndInterimResponsesReachTheObserver) {
   trickle_ = {.pieces = 1, .gap = 1h};
   const Response silent = call("/trickle");
   EXPECT_EQ(loop_.await(silent.body->next()).error().kind, Error::Kind::kTimeout);
+}
+
+TEST_F(MultiplexedTest, AnEarlyHeadAndInsertedBytesPrecedeTheHandlersBody) {
+  start();
+  const SteadyTime began = loop_.now();
+  Response response = call("/early", "rest");
+  EXPECT_EQ(response.status, 202);
+  EXPECT_EQ(loop_.await(response.body->next()).value(), "inserted");
+  EXPECT_LE(loop_.now() - began, kGatherTime);
+  EXPECT_EQ(text_of(std::move(response)), "rest");
+  EXPECT_EQ(text_of(call("/early/fail")), "cut off");
+  call("/early");
+  loop_.run_for(10ms);
+  EXPECT_EQ(open_, 0);
+  EXPECT_EQ(dials_, 0);
+}
+
+TEST_F(MultiplexedTest, AnEarlyHeadOffersHttp2Too) {
+  server_.emplace(loop_.executor(), loop_, *this, ServerOptions{.speaks_http_2 = true});
+  EXPECT_EQ(text_of(call("/early", " rest")), "inserted rest");
+  EXPECT_EQ(dials_, 2);
 }
 
 TEST_F(MultiplexedTest, AConnectionThatFallsSilentIsGivenUp) {

@@ -322,6 +322,12 @@ void Http2Session::send_response(Http2Stream& stream, const Response& head,
   schedule_flush(Urgency::kNow);
 }
 
+void Http2Session::insert(Http2Stream& stream, std::string_view bytes) {
+  if (stream.output.size() > kUnframedBytesMax) return;
+  stream.output += bytes;
+  resume_output(stream, Urgency::kGathered);
+}
+
 Async<> Http2Session::send_body(Http2StreamPtr stream, std::unique_ptr<Body> body) {
   const auto is_over = [this, &stream] {
     return stream->is_closed || (is_client() && stream->has_head);

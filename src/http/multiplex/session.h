@@ -92,6 +92,8 @@ class Http2Session : public std::enable_shared_from_this<Http2Session> {
   // A body must follow, unless its length is 0.
   void send_response(Http2Stream& stream, const Response& head,
                      std::optional<std::uint64_t> length);
+  // As Responder::insert().
+  void insert(Http2Stream& stream, std::string_view bytes);
   // Returns when all of it is in the stream's buffer, the stream has closed, or a client has its
   // answer. An error is the body's; the peer then sees the stream reset after the bytes before it.
   [[nodiscard]] Async<> send_body(Http2StreamPtr stream, std::unique_ptr<Body> body);

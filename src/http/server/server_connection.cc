@@ -234,7 +234,7 @@ Async<> ServerConnection::answer_all() {
 Async<bool> ServerConnection::answer_one() {
   Request request = take_request();
   const std::string method = request.method;
-  const bool offers_http_2 = options_.speaks_http_2 && request.headers.find(kAsksForHttp2Header);
+  offers_http_2_ = options_.speaks_http_2 && request.headers.find(kAsksForHttp2Header);
   Result<Response> handled = co_await handler_.handle(std::move(request));
   Response response;
   if (handled) {
@@ -244,7 +244,7 @@ Async<bool> ServerConnection::answer_one() {
   } else {
     response = text_response(500, handled.error().message + "\n");
   }
-  if (offers_http_2 && !draining_) response.headers.set("Upgrade", "h2c");
+  if (offers_http_2_ && !draining_) response.headers.set("Upgrade", "h2c");
   if (response.upgrade && !parser_->done())
     response = text_response(400, "a request that upgrades its connection has no body\n");
   if (const std::optional<Framing> begun = std::exchange(begun_, std::nullopt)) {
@@ -274,7 +274,9 @@ void ServerConnection::inform(const Headers& headers) {
 void ServerConnection::begin(const Response& head) {
   DYN_ASSERT(!begun_ && can_begin());
   begun_ = Framing{.end = Framing::End::kChunks, .keeps_alive = may_keep_alive(head)};
-  if (!closed_) outbox_.put(response_head(head, *begun_));
+  Response sent{.status = head.status, .headers = head.headers};
+  if (offers_http_2_ && !draining_) sent.headers.set("Upgrade", "h2c");
+  if (!closed_) outbox_.put(response_head(sent, *begun_));
 }
 
 void ServerConnection::insert(std::string_view bytes) {

@@ -78,6 +78,7 @@ class ServerConnection final : private Responder {
   std::uint64_t request_number_ = 0;
   bool answering_ = false;  // from a whole head to the end of its answer
   bool continue_sent_ = false;
+  bool offers_http_2_ = false;  // in the head of the current answer
   bool ended_ = false;  // of an upgraded connection: the caller sends no more
   bool draining_ = false;
   bool closed_ = false;

@@ -4,4 +4,4 @@ dynamod_layer(protocol/placement
   SOURCES holdings.cc peers.cc prompt.cc recent_keys.cc rendezvous.cc speeds.cc version.cc work_meter.cc
     legacy_refusal.cc refusal.cc fair_queue.cc stage.cc window_shares.cc
   TESTS holdings_test.cc peers_test.cc rendezvous_test.cc speeds_test.cc version_test.cc work_meter_test.cc
-    refusal_test.cc fair_queue_test.cc window_shares_test.cc)
+    refusal_test.cc fair_queue_test.cc stage_test.cc window_shares_test.cc)

@@ -1,17 +1,29 @@
-// Where a request is until its answer begins. An agent reports this in interim responses (102), so
-// that its gateway knows whether an engine has seen a request that is abandoned.
+// Where a request is until its answer begins. An agent reports this, so that its gateway knows
+// whether an engine has seen a request that is abandoned.
+//
+// Proxies drop interim responses (102), so a request that waits gets a staged answer: a head with
+// status 202, and a body with one line for each stage, then the real head, then the real body.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <string>
 #include <string_view>
 
+#include "base/result.h"
 #include "http/message.h"
 
 namespace dynamod::placement {
 
 // From a gateway that wants the reports. Agents of 0.2.0 ignore it.
 inline constexpr std::string_view kReportStagesHeader = "x-dynamod-report-stages";
+// Its value if the gateway reads staged answers. With any other value, and from agents of 0.3.0,
+// all reports are interim responses.
+inline constexpr std::string_view kStagesInBody = "body";
+
+// Of one line of a staged answer, and of its real head. It is twice the limit of HTTP's heads.
+inline constexpr std::size_t kStagedHeadBytesMax = std::size_t{128} << 10;
 
 // A request without a report is taken to be at the engine.
 enum class Stage : std::uint8_t {
@@ -20,8 +32,27 @@ enum class Stage : std::uint8_t {
   kAtEngine,
 };
 
+// The headers of an interim response.
 [[nodiscard]] http::Headers stage_report(Stage stage);
 // Returns nothing for another interim response.
 [[nodiscard]] std::optional<Stage> read_stage_report(const http::Headers& headers);
+
+// The head with which a staged answer begins.
+[[nodiscard]] http::Response staged_answer();
+[[nodiscard]] bool is_staged_answer(const http::Response& response);
+
+// The two parts of a staged answer's body that precede the real body.
+[[nodiscard]] std::string encode_stage(Stage stage);
+[[nodiscard]] std::string encode_real_head(const http::Response& response);
+
+struct StagedParts {
+  std::optional<Stage> stage = std::nullopt;               // the latest
+  std::optional<http::Response> real_head = std::nullopt;  // without a body
+};
+
+// Removes the complete parts from the start of `received`, and skips unknown stages. Once it has
+// returned the real head, `received` is the start of the real body. Errors: kBadRequest and
+// kTooLarge.
+[[nodiscard]] Result<StagedParts> take_staged_parts(std::string& received);
 
 }  // namespace dynamod::placement

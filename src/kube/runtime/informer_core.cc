@@ -7,6 +7,8 @@
 #include <utility>
 
 #include "base/with_timeout.h"
+#include "http/server/watchdog.h"
+#include "kube/runtime/list_schedule.h"
 
 namespace dynamod::runtime {
 
@@ -21,10 +23,10 @@ constexpr double kRelistJitter =
     0.5;  // wide: a server that comes back is met by all informers of all programs
 constexpr Duration kAbsentPoll = std::chrono::seconds(30);
 constexpr unsigned kAbsentDoublingsMax = 9;  // until then it is asked for more often
-// A watch that ends sooner than this and brought nothing is resumed at once only the first time:
-// the API server ends the watches of a type whose CRD it has just taken in, and some proxies end
-// each one at once.
-constexpr Duration kWatchShort = std::chrono::seconds(1);
+// A watch that ends within kWatchShort and brought nothing is resumed at once this many times in a
+// row, because the API server ends the watches of a type whose CRD it has just taken in. Further
+// ones are failures: some proxies end each watch at once.
+constexpr unsigned kShortWatchesMax = 1;
 // How long after the end of a watch its silence means that the connection is dead.
 constexpr Duration kSilence = std::chrono::seconds(10);
 
@@ -104,24 +106,48 @@ Task<> InformerCore::wait_answered() {
 }
 
 Async<> InformerCore::run() {
+  Clock& clock = services_.clock;
+  ListSchedule schedule(services_.rng);
+  bool is_list_due = false;
   while (true) {
     Result<> step;
-    if (position_.empty()) {
+    if (position_.empty() || is_list_due) {
+      is_list_due = false;
+      if (schedule.earliest() > clock.now()) co_await clock.sleep_until(schedule.earliest());
       step = co_await list_once();
+      if (step) schedule.note_list(clock.now());
     } else {
+      const SteadyTime started = clock.now();
+      const std::uint64_t applied_before = applied_;
       step = co_await watch_once();
+      if (!step) restarts_.add();
+      const WatchEnd end{.error = step ? std::nullopt : std::optional(step.error().kind),
+                         .had_events = applied_ != applied_before,
+                         .has_lasted = contact_.state == Contact::State::kConnected &&
+                                       clock.now() - started >= kWatchShort};
+      is_list_due = schedule.note_watch(end, clock.now());
     }
     if (step) continue;
     const Error error = std::move(step).error();
     note_failure(error);
-    co_await services_.clock.sleep_for(pause_after(error));
+    // The list follows the failed watch directly. If the server is down, both fail, and the request
+    // that finds it back is a watch.
+    const Duration pause =
+        is_list_due ? error.retry_after.value_or(Duration::zero()) : pause_after(error);
+    co_await clock.sleep_for(pause);
   }
 }
 
 Async<> InformerCore::list_once() {
+  const bool are_watches_failing = !position_.empty();
+  const auto written_before = written_;
   const auto sink = std::make_shared<InformerSink>(*this);
   CO_TRY(std::string position, co_await services_.client.list(type_, query_, sink));
   for (auto& [key, entry] : std::exchange(written_, {})) {
+    // The list supersedes earlier writes even if their versions are higher, as they are after the
+    // server was restored from a backup.
+    const auto earlier = written_before.find(key);
+    if (earlier != written_before.end() && earlier->second.object == entry.object) continue;
     if (!is_after(entry.meta->resource_version, position)) continue;
     sink->entries.insert_or_assign(key, entry);
     written_.emplace(key, std::move(entry));
@@ -129,7 +155,12 @@ Async<> InformerCore::list_once() {
   store_.replace(std::move(sink->entries));
   position_ = std::move(position);
   contact_.synced = true;
-  note_contact();
+  // The copy is current, but the watches' error stands until one of them works.
+  if (are_watches_failing) {
+    contact_.last_contact = services_.clock.now();
+  } else {
+    note_contact();
+  }
   changed_.notify_all();
   co_return Result<>{};
 }
@@ -138,24 +169,30 @@ Async<> InformerCore::watch_once() {
   const SteadyTime started = services_.clock.now();
   const client::WatchQuery query{query_, position_, kWatchLimit};
   CO_TRY(auto accepted, co_await services_.client.watch(type_, query));
-  // The back-off goes on until an event comes: a server may accept watches and break each at once.
-  contact_.last_contact = services_.clock.now();
-  contact_.last_error.reset();
-  set_state(Contact::State::kConnected);
+  // A server may accept watches and break each at once. So the back-off goes on until one lasts or
+  // brings an event, and after several short ones, acceptance does not count as contact either.
+  if (short_watches_ <= kShortWatchesMax) {
+    contact_.last_contact = services_.clock.now();
+    contact_.last_error.reset();
+    set_state(Contact::State::kConnected);
+  }
+  http::Watchdog lasting(services_.clock);
+  lasting.arm(kWatchShort, [this] { note_contact(); });
   auto stream = std::make_shared<client::WatchStream>(std::move(accepted));
   const std::uint64_t applied_before = applied_;
-  CO_CHECK(co_await follow(std::move(stream)));
-  note_contact();
+  const Result<> ended = co_await follow(std::move(stream));
   const bool useful = applied_ != applied_before || services_.clock.now() - started >= kWatchShort;
   short_watches_ = useful ? 0 : short_watches_ + 1;
-  if (short_watches_ > 1) {
-    co_await services_.clock.sleep_for(backoff(short_watches_ - 2));
-  }
-  co_return Result<>{};
+  if (ended && useful) note_contact();
+  if (!ended || short_watches_ <= kShortWatchesMax) co_return ended;
+  co_return fail(Error::Kind::kMayHaveArrived,
+                 "watch " + type_.resource_name() +
+                     ": each watch ends at once; check the proxies in front of the API server");
 }
 
 Async<> InformerCore::follow(std::shared_ptr<client::WatchStream> stream) {
-  const SteadyTime dead = services_.clock.now() + kWatchLimit + kSilence;
+  const SteadyTime accepted = services_.clock.now();
+  const SteadyTime dead = accepted + kWatchLimit + kSilence;
   const std::string what = "watch " + type_.resource_name();
   while (true) {
     Result<std::optional<kube::WatchEvent>> event;
@@ -167,7 +204,10 @@ Async<> InformerCore::follow(std::shared_ptr<client::WatchStream> stream) {
     }
     if (!event) co_return std::unexpected(std::move(event).error());
     if (!*event) co_return Result<>{};
-    note_contact();
+    // A bookmark or a repeated event may open each of the watches that fail.
+    const bool is_change = (*event)->type != kube::WatchEvent::Type::kBookmark &&
+                           is_after(string_at((*event)->object, kVersion), position_);
+    if (is_change || services_.clock.now() - accepted >= kWatchShort) note_contact();
     apply_event(**event);
   }
 }
@@ -248,8 +288,6 @@ void InformerCore::note_contact() {
 }
 
 void InformerCore::note_failure(const Error& error) {
-  const bool watching = !position_.empty();
-  if (watching) restarts_.add();
   contact_.last_error = error;
   // A watch that breaks is daily business; it is news when it cannot be resumed.
   Contact::State state = contact_.state == Contact::State::kConnected

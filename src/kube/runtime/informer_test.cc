@@ -362,7 +362,167 @@ TEST_F(InformerTest, AWatchThatEndsAtOnceIsResumedAtOnceTheFirstTimeAlone) {
   api.put(widget("a", "red"));
   loop.run_for(1min);
   EXPECT_TRUE(equals_server());
+  EXPECT_LE(api.count("list widgets"), 22u);
+}
+
+// Answers watches with a fixed body, and passes other requests on.
+class BrokenWatches final : public http::Handler {
+ public:
+  BrokenWatches(testing::SimNet& net, http::Handler& api) : api_(api) {
+    net.close(kApiAddress);
+    net.listen(kApiAddress, *this);
+  }
+
+  Async<http::Response> handle(http::Request request) override {
+    if (!target_part || !request.target.contains("watch=true") ||
+        !request.target.contains(*target_part)) {
+      co_return co_await api_.handle(std::move(request));
+    }
+    co_return http::text_response(status, body);
+  }
+
+  std::optional<std::string> target_part;  // selects the watches; absent: none
+  int status = 200;
+  std::string body;
+
+ private:
+  http::Handler& api_;
+};
+
+struct WatchFault {
+  int status;
+  std::string body;
+};
+
+std::string error_event(int code) {
+  return R"({"type":"ERROR","object":{"kind":"Status","code":)" + std::to_string(code) + "}}\n";
+}
+
+class FailingWatchTest : public InformerTest, public ::testing::WithParamInterface<WatchFault> {
+ protected:
+  void SetUp() override {
+    proxy.status = GetParam().status;
+    proxy.body = GetParam().body;
+    start_and_sync();
+  }
+
+  void break_watches(std::string target_part) {
+    proxy.target_part = std::move(target_part);
+    api.cut_watches();
+    loop.settle();
+  }
+
+  BrokenWatches proxy{net, api};
+};
+
+TEST_P(FailingWatchTest, OneListGetsPastAPositionThatCannotBeWatched) {
+  const json::value seen = api.put(widget("a", "red"));
+  loop.run_for(1s);
+  break_watches("resourceVersion=" + string_at(seen, "metadata.resourceVersion"));
+  api.put(widget("a", "blue"));
+  EXPECT_TRUE(loop.run_until([&] { return color_of("a") == "blue"; }, 12s));
+  loop.run_for(2s);
+  EXPECT_EQ(informer.contact().state, State::kConnected);
+  loop.run_for(5min);
+  EXPECT_EQ(api.count("list widgets"), 2u);
+}
+
+TEST_P(FailingWatchTest, ListsKeepTheCopyCurrentButDoNotCountAsConnected) {
+  break_watches("");
+  loop.run_for(5s);
+  int state_changes = 0;
+  informer.on_contact([&](const Contact&) { ++state_changes; });
+  for (int round = 0; round < 10; ++round) {
+    api.put(widget("a", "c" + std::to_string(round)));
+    loop.run_for(40s);
+    EXPECT_TRUE(equals_server());
+    EXPECT_NE(informer.contact().state, State::kConnected);
+    EXPECT_TRUE(informer.contact().last_error);
+  }
+  EXPECT_EQ(state_changes, 0);
+  EXPECT_EQ(lines_with("Lost contact"), 1u);
+  EXPECT_LE(api.count("list widgets"), 25u);
+  proxy.target_part.reset();
+  loop.run_for(9s);
+  EXPECT_EQ(informer.contact().state, State::kConnected);
+}
+
+TEST_P(FailingWatchTest, ABriefFailureCostsNoList) {
+  for (int round = 0; round < 10; ++round) {
+    break_watches("");
+    loop.run_for(3s);
+    proxy.target_part.reset();
+    api.put(widget("a", "c" + std::to_string(round)));
+    loop.run_for(6s);
+    EXPECT_TRUE(equals_server());
+  }
   EXPECT_EQ(api.count("list widgets"), 1u);
+}
+
+INSTANTIATE_TEST_SUITE_P(
+    Faults, FailingWatchTest,
+    ::testing::Values(WatchFault{500, ""}, WatchFault{502, ""}, WatchFault{504, ""},
+                      WatchFault{403, ""}, WatchFault{200, ""}, WatchFault{200, "no event\n"},
+                      WatchFault{200, R"({"type":"ADD)"}, WatchFault{200, error_event(504)},
+                      WatchFault{200, R"({"type":"BOOKMARK","object":{}})"
+                                      "\n" +
+                                          error_event(500)}),
+    [](const auto& fault) { return std::to_string(fault.index); });
+
+TEST_F(InformerTest, ListsWithBackOffWhileEachPositionIsTooOld) {
+  api.add_fault({.verb = "watch", .times = 10'000, .status = 410});
+  informer.start();
+  loop.run_for(1min);
+  EXPECT_LE(api.count("list widgets"), 9u);
+  api.clear_faults();
+  loop.run_for(3min);
+  api.add_fault({.verb = "watch", .status = 410});
+  api.cut_watches();
+  loop.settle();
+  api.put(widget("a", "red"));
+  loop.run_for(1s);
+  EXPECT_TRUE(equals_server()) << "a single 410 is answered at once";
+}
+
+TEST_F(InformerTest, AnOutageOrOverloadOfAnyLengthCostsNoList) {
+  start_and_sync();
+  for (int round = 0; round < 30; ++round) {
+    if (round % 3 == 0) peer.set_fault(Fault::kRefuse);
+    if (round % 3 == 1) api.set_stopped(true);
+    if (round % 3 == 2) api.add_fault({.verb = "watch", .times = 10'000, .status = 429});
+    api.cut_watches();
+    loop.run_for(round * 7s);
+    peer.set_fault(Fault::kNone);
+    api.set_stopped(false);
+    api.clear_faults();
+    api.reset_counts();
+    api.put(widget("a", "c" + std::to_string(round)));
+    loop.run_for(8s);
+    EXPECT_TRUE(equals_server()) << round;
+    EXPECT_EQ(api.count("list widgets"), 0u) << round;
+  }
+}
+
+TEST_F(InformerTest, IdleWatchesThatAProxyCutsCostNoList) {
+  start_and_sync();
+  for (int round = 0; round < 100; ++round) {
+    api.cut_watches();
+    loop.run_for(2s);
+    EXPECT_EQ(informer.contact().state, State::kConnected);
+  }
+  EXPECT_EQ(api.count("list widgets"), 1u);
+}
+
+TEST_F(InformerTest, ForgetsAWriteThatARestoredServerHasLost) {
+  start_and_sync();
+  json::value lost = widget("lost", "red");
+  lost.get_object()["metadata"].get_object()["resourceVersion"] = "999999";
+  informer.note_write(lost);
+  ASSERT_EQ(color_of("lost"), "red");
+  api.add_fault({.verb = "watch", .times = 10, .status = 504});
+  api.cut_watches();
+  loop.run_for(1min);
+  EXPECT_TRUE(equals_server());
 }
 
 TEST_F(InformerTest, CountsWhatAnIndexGives) {

@@ -10,6 +10,7 @@
 #include "base/text/timestamp.h"
 #include "base/with_timeout.h"
 #include "kube/documents.h"
+#include "kube/runtime/list_schedule.h"
 #include "kube/secret.h"
 
 namespace dynamod::runtime {
@@ -25,6 +26,8 @@ constexpr Duration kDefinitionsInterval = std::chrono::minutes(10);
 // X.509 allows no more. Clients check the alternative names, which are complete.
 constexpr std::size_t kCommonNameMax = 64;
 constexpr Duration kRewatchAfter = std::chrono::minutes(30);
+// A watch that the server has not ended by then has lost its connection.
+constexpr Duration kRewatchLimit = kRewatchAfter + std::chrono::seconds(10);
 // Gathers the events of one `kubectl apply`, and paces a conflict with another writer.
 constexpr Duration kChangeDelay = std::chrono::seconds(1);
 
@@ -107,22 +110,29 @@ Async<> WebhookCertificates::wait_for_change() {
 
 // The roles of older installations do not permit the watch; the periodic check serves those.
 Async<> WebhookCertificates::watch(kube::ResourceType type, std::string name) {
+  ListSchedule schedule(services_.rng);
   while (true) {
-    const Result<> ended = co_await watch_once(type, name);
+    const Result<> ended = co_await with_timeout(services_.clock, kRewatchLimit, "watch " + name,
+                                                 watch_once(type, name, &schedule));
     const bool refused = !ended && (ended.error().kind == Error::Kind::kForbidden ||
                                     ended.error().kind == Error::Kind::kNotFound);
-    co_await services_.clock.sleep_for(
-        services_.rng.jitter(refused ? kDefinitionsInterval : kRetry, kRenewalJitter));
+    const Duration pause =
+        std::max({services_.rng.jitter(refused ? kDefinitionsInterval : kRetry, kRenewalJitter),
+                  schedule.earliest() - services_.clock.now(),
+                  ended ? Duration::zero() : ended.error().retry_after.value_or(Duration::zero())});
+    co_await services_.clock.sleep_for(pause);
   }
 }
 
 // Lists first: Kubernetes 1.34 on an older etcd refuses a watch without a resourceVersion. The
 // list counts as a change, because it may hide one.
-Async<> WebhookCertificates::watch_once(kube::ResourceType type, std::string name) {
+Async<> WebhookCertificates::watch_once(kube::ResourceType type, std::string name,
+                                        ListSchedule* schedule) {
   client::WatchQuery query{.objects = {.field_selector = "metadata.name=" + name},
                            .limit = kRewatchAfter};
   const auto sink = std::make_shared<DiscardingSink>();
   CO_TRY(query.resource_version, co_await services_.client.list(type, query.objects, sink));
+  schedule->note_list(services_.clock.now());
   ++changes_;
   changed_.notify();
   CO_TRY(client::WatchStream stream, co_await services_.client.watch(type, query));

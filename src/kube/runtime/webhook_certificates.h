@@ -17,6 +17,8 @@
 
 namespace dynamod::runtime {
 
+class ListSchedule;
+
 struct WebhookCertificateOptions {
   kube::ObjectKey secret = {};  // keys ca.crt, ca.key, previous-ca.crt, previous-ca.until
   // what the API server calls us by: "<service>.<namespace>.svc"
@@ -69,7 +71,7 @@ class WebhookCertificates {
   Async<> run();
   Async<> wait_for_change();
   Async<> watch(kube::ResourceType type, std::string name);
-  Async<> watch_once(kube::ResourceType type, std::string name);
+  Async<> watch_once(kube::ResourceType type, std::string name, ListSchedule* schedule);
   Async<> ensure();
   Async<Authority> read_authority();
   Async<> create_authority();

@@ -127,6 +127,16 @@ TEST_F(WebhookCertificatesTest, RestoresItAtTheNextCheckWithoutPermissionToWatch
   EXPECT_LE(api.count("watch validatingwebhookconfigurations"), 2u);
 }
 
+TEST_F(WebhookCertificatesTest, ListsWithBackOffWhileItsWatchesFail) {
+  api.add_fault({.verb = "watch", .times = 10'000, .status = 500});
+  a.certificates.start();
+  loop.run_for(5min);
+  EXPECT_LE(api.count("list validatingwebhookconfigurations"), 22u);
+  install_configuration();
+  loop.run_for(35s);
+  EXPECT_EQ(bundle(), secret("ca.crt"));
+}
+
 TEST_F(WebhookCertificatesTest, InstallsTheBundleWhereObjectsAreConverted) {
   const auto definition = [](std::string_view name, std::string_view strategy) {
     return json::value{{"apiVersion", "apiextensions.k8s.io/v1"},

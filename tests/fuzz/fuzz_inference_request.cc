@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <string_view>
 
@@ -106,10 +107,13 @@ void check_prompt(const Route& route, std::string body) {
   DYN_ASSERT(prompt.blocks.size() ==
              std::min<std::uint64_t>(prompt.size_bytes / placement::kBlockBytes,
                                      placement::kPromptBlocksMax));
-  if (const std::string_view input = facts->prompt.input; !input.empty()) {
-    const std::string longer = "[" + std::string(input) + R"(,{"image_url":"a"}])";
+  const auto& inputs = facts->prompt.inputs;
+  const auto last =
+      std::find_if(inputs.rbegin(), inputs.rend(), std::mem_fn(&std::string_view::size));
+  if (last != inputs.rend()) {
+    const std::string longer = "[" + std::string(*last) + R"(,{"image_url":"a"}])";
     RequestFacts next_turn = *facts;
-    next_turn.prompt.input = longer;
+    next_turn.prompt.inputs.at(static_cast<std::size_t>(inputs.rend() - last) - 1) = longer;
     const placement::Prompt next = read_prompt(route, next_turn, "", {});
     DYN_ASSERT(next.size_bytes == prompt.size_bytes + placement::kMediaBytes);
     DYN_ASSERT(std::ranges::mismatch(prompt.blocks, next.blocks).in1 == prompt.blocks.end());

@@ -67,22 +67,20 @@ bool is_null_or_empty(std::string_view value) {
   return value == "null" || value == R"("")";
 }
 
-constexpr auto kInputKeys = std::to_array<std::string_view>(
-    {"messages", "prompt", "input", "text", "input_ids", "token_ids", "documents", "texts",
-     "inputs", "instances", "items", "data_2", "text_2", "state"});
-
 void note_prompt_member(std::string_view key, std::string_view value, RequestFacts& facts) {
   PromptMembers& members = facts.prompt;
   if (value == "null") return;
-  if (std::ranges::find(kInputKeys, key) != kInputKeys.end()) {
+  const auto index_in = [key](const auto& keys) {
+    return static_cast<std::size_t>(std::ranges::find(keys, key) - keys.begin());
+  };
+  if (const std::size_t input = index_in(kInputKeys); input < kInputKeys.size()) {
     // In the Responses API, `text` and `prompt` are objects with settings.
-    if (!value.starts_with('{') && value.size() >= members.input.size()) members.input = value;
-  } else if (key == "system" || key == "instructions") {
-    members.system = value;
+    const bool has_settings = value.starts_with('{') && (key == "text" || key == "prompt");
+    if (!has_settings) members.inputs[input] = value;
+  } else if (const std::size_t medium = index_in(kMediaKeys); medium < kMediaKeys.size()) {
+    members.media[medium] = value;
   } else if (key == "tools") {
     members.tools = value;
-  } else if (key == "images" || key == "image_data") {
-    members.images = value;
   } else if (key == "metadata") {
     facts.session.metadata = value;
   } else if (value.starts_with('"')) {

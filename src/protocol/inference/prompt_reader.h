@@ -10,8 +10,9 @@
 namespace dynamod::inference {
 
 // `facts` are what scan_request() found in a body that still exists. Takes linear time and bounded
-// memory. Only values count: keys, blanks, `type`, `cache_control` and the engine's `omissions` do
-// not reach the model. A recording has only a size, and a route that runs no model has no prompt.
+// memory. Blanks, the engine's `omissions`, and short keys, `type`s and `cache_control`s do not
+// count. Media count as kMediaBytes each. A recording has only a size, and a route that runs no
+// model has no prompt.
 [[nodiscard]] placement::Prompt read_prompt(const Route& route, const RequestFacts& facts,
                                             std::string_view session, engines::Omissions omissions);
 

@@ -17,12 +17,18 @@ namespace {
 using placement::kMediaBytes;
 using placement::Prompt;
 
-// In `body`, $ and % each stand for two blocks of text.
+constexpr std::size_t kLongBytes = 16 * kMediaBytes;
+
+// In `body`, $ and % each stand for two blocks of text, and @ for kLongBytes of base64.
 Prompt prompt_in(std::string_view body, const http::Headers& headers = {},
                  const char* path = "/v1/chat/completions", engines::Omissions omissions = {}) {
   std::string full;
   for (const char c : body) {
-    full.append(c == '$' || c == '%' ? 2 * placement::kBlockBytes : 1, c);
+    if (c == '@') {
+      for (std::size_t size = 0; size < kLongBytes; size += 8) full += "aZ09+/_-";
+    } else {
+      full.append(c == '$' || c == '%' ? 2 * placement::kBlockBytes : 1, c);
+    }
   }
   const Route& route = *find_route(path);
   const RequestFacts facts = scan_request(route, headers, full).value();
@@ -40,13 +46,95 @@ TEST(ReadPrompt, CountsValuesAndGivesMediaAFixedSize) {
       {R"({"input":"abc","instructions":"de","text":{"format":"x"}})", 5},
       {R"({"messages":[{"role" : "user","content":[{"type":"text","text":"ab"}]}]})", 6},
       {R"({"system":[{"cache_control":{"ttl":"5m","x":{"y":1}},"text":"ab"}]})", 2},
-      {R"({"messages":[{"image_url":{"url":"data:image/png;base64,$$$"}}]})", kMediaBytes},
+      {R"({"messages":[{"image_url":{"url":"data:image/png;base64,@"}}]})", kMediaBytes},
       {R"({"messages":[{"image_url":{"detail":"","url":"https://a/b"}}]})", kMediaBytes},
-      {R"({"messages":[{"source":{"type":"base64","data":"$$$"}}]})", kMediaBytes},
-      {R"({"texts":["abc"],"images":["data:;base64,$$$","b"]})", 3 + (2 * kMediaBytes)},
+      {R"({"messages":[{"source":{"type":"base64","data":"@"}}]})", kMediaBytes},
+      {R"({"texts":["abc"],"images":["data:;base64,@","b"]})", 3 + (2 * kMediaBytes)},
       {R"({"messages":[{"input":{"url":"https://a/b","data":"x"}}]})", 12}};
   for (const auto& [body, bytes] : rows) EXPECT_EQ(prompt_in(body).size_bytes, bytes) << body;
   EXPECT_EQ(prompt_in(R"({"prompt":"$"})", {}, "/tokenize"), Prompt());
+}
+
+std::string with_part(std::string_view part) {
+  return R"({"messages":[{"content":[)" + std::string(part) + "]}]}";
+}
+
+TEST(ReadPrompt, CountsEachEncodedPartAsOneMedium) {
+  for (const std::string_view part :
+       {R"({"type":"image_embeds","image_embeds":"@"})",
+        R"({"image_embeds" : {"image_embeds":"@","image_grid_thw":[1, 22, 16],"sizes":"@"}})",
+        R"({"type":"audio_embeds","audio_embeds":"@=="})",
+        R"({"type":"video_embeds","video_embeds":{"video_embeds":"@"}})",
+        R"({"type":"prompt_embeds","data":"@"})",
+        R"({"data":"@","x":{"type":"text"},"y":[null,""], "type" : "prompt_embeds"})",
+        R"({"image_embeds":"@\/@\u002B\r\n@\u003d"})",
+        R"({"image_url":"data:image\/png;base64,@"})",
+        R"({"video_url":{"url":"data:video/jpeg;base64,@,@"}})",
+        R"({"audio_url":"https://a/b.wav"})", R"({"input_audio":{"data":"@"}})",
+        R"({"type":"file","file":{"file_data":"data:application/pdf;base64,@"}})",
+        R"({"type":"input_file","file_data":"@"})",
+        R"({"type":"document","source":{"data":"@","type":"base64"}})",
+        R"({"type":"image","source":{"data":"@"}})", R"({"type":"redacted_thinking","data":"@"})",
+        R"({"type":"thinking","signature":"@"})",
+        R"({"content":[{"type":"web_search_result","encrypted_content":"@"}]})"}) {
+    EXPECT_EQ(prompt_in(with_part(part)).size_bytes, kMediaBytes) << part;
+  }
+  const std::vector<std::pair<std::string_view, std::uint64_t>> rows{
+      {R"({"input":[{"type":"reasoning","encrypted_content":"@"}]})", 1},
+      {R"({"input":[{"encrypted_content":"@","type":"compaction"}]})", 1},
+      {R"({"input":[{"type":"image_generation_call","result":"@"}]})", 1},
+      {R"({"input":[{"output":{"type":"computer_screenshot","image_url":"data:;base64,@"}}]})", 1},
+      {R"({"input":[{"image":"@"},{"video":"data:video/mp4;base64,@"}]})", 2},
+      {R"({"messages":[{"reasoning":{"type":"prompt_embeds","data":"@"}}]})", 1},
+      {R"({"messages":[{"images":["@","@","@"]}]})", 3},
+      {R"({"data_2":{"content":[{"image_embeds":"@"}]}})", 1},
+      {R"({"prompt_embeds":["@","@"]})", 2},
+      {R"({"input_embeds":[[0.25,-1.5],[3,4]],"audio_data":"@","video_data":[]})", 2}};
+  for (const auto& [body, count] : rows)
+    EXPECT_EQ(prompt_in(body).size_bytes, count * kMediaBytes) << body;
+  EXPECT_NE(prompt_in(with_part(R"({"image_embeds":"@a"})")).blocks,
+            prompt_in(with_part(R"({"image_embeds":"@b"})")).blocks);
+  EXPECT_EQ(
+      prompt_in(with_part(R"({"type":"thinking","signature":")" + std::string(400, 'a') + R"("})"))
+          .size_bytes,
+      400);
+}
+
+TEST(ReadPrompt, AToolsResultHasMediaOnlyInAMessageOfTheUser) {
+  const std::string start = R"({"messages":[{"content":[{"type":"tool_result","content":[)"
+                            R"({"source":{"content":[{"source":{"data":"@"}}]}}]}],"role":)";
+  EXPECT_EQ(prompt_in(start + R"("user"}]})").size_bytes, kMediaBytes + 4);
+  EXPECT_EQ(prompt_in(start + R"("assistant"}]})").size_bytes, kLongBytes + 9);
+}
+
+TEST(ReadPrompt, CountsTextWhateverItsMemberIsCalled) {
+  for (const std::string_view part :
+       {R"({"type":"text","text":"@"})", R"({"type":"image_embeds","text":"@"})",
+        R"({"image_embeds":"@ and words"})", R"({"image_embeds":{"a":"AAAA","b":"@ and words"}})",
+        R"({"image_url":"@ and words"})", R"({"image_url":{"url":"data:;base64,@\u4e2d"}})",
+        R"({"type":"thinking","thinking":"data:;base64,@"})",
+        R"({"type":"encrypted_content","encrypted_content":"@"})",
+        R"({"type":"reasoning","encrypted_content":"@","type":"encrypted_content"})",
+        R"({"type":"reasoning","encrypted_content":"@","t\u0079pe":"encrypted_content"})",
+        R"({"type":"reasoning","encrypted_content":"sglang-reasoning-v1.@"})",
+        R"({"type":"document","source":{"data":"@","type":"text"}})",
+        R"({"type":"document","document":{"data":"@"}})",
+        R"({"type":"tool_use","input":{"image_embeds":"@"}})",
+        R"({"type":"tool_use","input":{"content":[{"image_url":"data:;base64,@"}]}})",
+        R"({"type":"tool_use","input":{"type":"@"}})", R"({"type":"tool_use","input":{"@":null}})",
+        R"({"type":"tool_use","input":{"cache_control":{"a":"@"}}})",
+        R"({"cache_control":{"a":"@"}})"}) {
+    EXPECT_GE(prompt_in(with_part(part)).size_bytes, kLongBytes) << part;
+  }
+  for (const std::string_view body :
+       {R"({"tools":[{"image_embeds":"@"}]})",
+        R"({"tools":[{"function":{"description":"data:;base64,@"}}]})",
+        R"({"documents":[{"data":"@"}]})", R"({"prompt":["data:;base64,@"]})",
+        R"({"messages":[{"content":"@"}],"input":[{"image_embeds":"@@"}]})",
+        R"({"messages":[{"image_embeds":"@@"}],"messages":[{"content":"@"}]})",
+        R"({"system":"@","instructions":""})"}) {
+    EXPECT_GE(prompt_in(body).size_bytes, kLongBytes) << body;
+  }
 }
 
 TEST(ReadPrompt, SharesBlocksExactlyAsFarAsAnEngineWould) {

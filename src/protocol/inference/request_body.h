@@ -2,6 +2,7 @@
 // engine could read another name than we do is refused.
 #pragma once
 
+#include <array>
 #include <cstddef>
 #include <expected>
 #include <optional>
@@ -35,12 +36,19 @@ struct BodyField {
   friend bool operator==(const BodyField&, const BodyField&) = default;
 };
 
-// The bytes in a JSON body of the last such members, for read_prompt(); empty for absent ones.
+// The top-level members that reach the model, in the order in which they are hashed.
+inline constexpr auto kMediaKeys = std::to_array<std::string_view>(
+    {"images", "image_data", "audio_data", "video_data", "prompt_embeds", "input_embeds"});
+inline constexpr auto kInputKeys = std::to_array<std::string_view>(
+    {"system", "instructions", "messages", "prompt", "input", "text", "input_ids", "token_ids",
+     "documents", "texts", "inputs", "instances", "items", "data_2", "text_2", "state"});
+
+// The bytes in a JSON body of the last such members, for read_prompt(); empty for absent ones. All
+// are kept, because a member that the engine ignores must not hide the one that it reads.
 struct PromptMembers {
+  std::array<std::string_view, kMediaKeys.size()> media = {};
   std::string_view tools = {};
-  std::string_view system = {};
-  std::string_view input = {};       // the messages, or the longest member in their place
-  std::string_view images = {};      // if they are apart from the messages
+  std::array<std::string_view, kInputKeys.size()> inputs = {};
   std::string_view cache_salt = {};  // a string, without its quotes
   std::string_view sound = {};       // the file of a form
 };

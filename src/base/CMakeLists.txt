@@ -9,7 +9,7 @@ dynamod_layer(base
     system/open_files.cc system/process_doors.cc system/process_signals.cc system/process_socket.cc
     system/processes.cc text/hash.cc text/text.cc text/text_pool.cc text/timestamp.cc text/url.cc text/utf8.cc
     memory/allocator.cc system/cores.cc system/loop_thread.cc text/base64url.cc text/duration.cc system/compat/descriptors.cc
-    metric_text.cc text/host_names.cc logging/log_writer.cc
+    metric_text.cc text/host_names.cc logging/log_writer.cc document/protobuf_wire.cc text/retry_after.cc
   TESTS
     broadcast_test.cc log_test.cc mailbox_test.cc metrics_test.cc rare_test.cc task_group_test.cc with_timeout_test.cc
     document/go_number_test.cc document/json_fields_test.cc document/json_order_test.cc document/json_test.cc

@@ -12,7 +12,7 @@
 #include "adapter/sources/secrecy/quoted_secrets.h"
 #include "base/text/ascii.h"
 #include "base/text/hash.h"
-#include "base/text/timestamp.h"
+#include "base/text/retry_after.h"
 #include "http/client/content_length.h"
 
 namespace dynamod::adapter {
@@ -68,29 +68,6 @@ OfferedDigest told_md5(const http::Headers& headers) {
   const OfferedDigest digest{.kind = OfferedDigest::Kind::kMd5,
                              .value = decode_base64(headers.get("Content-MD5")).value_or("")};
   return digest.value.size() == digest_bytes(digest.kind) ? digest : OfferedDigest();
-}
-
-// "Fri, 02 Jan 2026 03:04:05 GMT"
-std::optional<WallTime> parse_http_date(const std::string& text) {
-  constexpr std::string_view kMonths = "JanFebMarAprMayJunJulAugSepOctNovDec";
-  constexpr std::size_t kSize = 29;
-  if (text.size() != kSize) return std::nullopt;
-  const auto month = kMonths.find(text.substr(8, 3));
-  if (month == std::string_view::npos) return std::nullopt;
-  const auto time = parse_time(fmt::format("{}-{:02}-{}T{}Z", text.substr(12, 4), month / 3 + 1,
-                                           text.substr(5, 2), text.substr(17, 8)));
-  return time ? std::optional(*time) : std::nullopt;
-}
-
-// A number of seconds, or a date, which is compared with the server's own clock.
-std::optional<Duration> retry_after(const http::Headers& headers) {
-  constexpr std::uint64_t kDay = 86'400;
-  const std::string text = headers.get("Retry-After");
-  if (const auto seconds = to_number(text)) return std::chrono::seconds(std::min(*seconds, kDay));
-  const auto until = parse_http_date(text);
-  const auto now = parse_http_date(headers.get("Date"));
-  if (!until || !now) return std::nullopt;
-  return std::clamp<Duration>(*until - *now, Duration::zero(), std::chrono::seconds(kDay));
 }
 
 // A second longer than the header says, since that is rounded down.
@@ -261,7 +238,7 @@ Error status_error(int status, const http::Headers& headers, std::string message
   if (status == 429) error.kind = kRateLimited;
   if (status == 429) error.retry_after = rate_limit_wait(headers);
   if ((status == 429 || status == 503) && !error.retry_after) {
-    error.retry_after = retry_after(headers);
+    error.retry_after = read_retry_after(headers.get("Retry-After"), headers.get("Date"));
   }
   return error;
 }

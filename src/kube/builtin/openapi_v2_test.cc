@@ -3,8 +3,8 @@
 
 #include <gtest/gtest.h>
 
+#include "base/document/protobuf_wire.h"
 #include "kube/builtin/openapi.h"
-#include "kube/builtin/wire.h"
 
 namespace dynamod::kube {
 namespace {

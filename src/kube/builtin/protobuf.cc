@@ -9,12 +9,12 @@
 
 #include <fmt/format.h>
 
+#include "base/document/protobuf_wire.h"
 #include "base/text/hash.h"
 #include "base/text/timestamp.h"
 #include "base/text/utf8.h"
 #include "kube/builtin/canonical_value.h"
 #include "kube/builtin/table.h"
-#include "kube/builtin/wire.h"
 
 namespace dynamod::kube {
 

@@ -1,9 +1,9 @@
 // Varints, lengths and fixed numbers, each checked against what is left.
-#include "kube/builtin/wire.h"
+#include "base/document/protobuf_wire.h"
 
 #include <fmt/format.h>
 
-namespace dynamod::kube {
+namespace dynamod::base {
 
 namespace {
 
@@ -72,4 +72,4 @@ Result<WireField> WireReader::next() {
   }
 }
 
-}  // namespace dynamod::kube
+}  // namespace dynamod::base

@@ -6,7 +6,7 @@
 
 #include "base/result.h"
 
-namespace dynamod::kube {
+namespace dynamod::base {
 
 enum class WireType : std::uint8_t { kVarint = 0, kFixed64 = 1, kBytes = 2, kFixed32 = 5 };
 
@@ -34,4 +34,4 @@ class WireReader {
   std::string_view rest_;
 };
 
-}  // namespace dynamod::kube
+}  // namespace dynamod::base

@@ -16,7 +16,8 @@ dynamod_layer(gateway
     attempts/agent_answer.cc attempts/agent_dispatcher.cc attempts/attempts.cc attempts/dispatcher.cc
     attempts/held_requests.cc attempts/retry_policy.cc attempts/upstream_client.cc
     frontend/frontend_dispatcher.cc frontend/frontend_plan.cc
-    frontend/frontend_answer.cc frontend/frontend_fleet.cc frontend/frontend_queue.cc frontend/frontend_upkeep.cc
+    frontend/frontend_answer.cc frontend/frontend_fleet.cc frontend/frontend_upkeep.cc
+    queue/gateway_queue.cc
   TESTS
     agent_token_test.cc gateway_test.cc catalogue/catalogue_test.cc catalogue/version_choice_test.cc
     requests/adapter_usage_test.cc requests/awaited_models_test.cc requests/canary_test.cc requests/clients_test.cc

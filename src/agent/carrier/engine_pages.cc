@@ -45,7 +45,7 @@ Async<http::Response> EnginePages::metrics(engine::MetricsReader* reader, std::s
   co_return http::Response{
       .status = *reading->status,
       .headers = {{"Content-Type", "text/plain; version=0.0.4; charset=utf-8"}},
-      .body = http::text_body(engine::add_to_waiting_gauges(*reading->page, queued))};
+      .body = http::text_body(worker::add_to_waiting_gauges(*reading->page, queued))};
 }
 
 Async<http::Response> EnginePages::list_models(http::Headers headers) {

@@ -4,7 +4,7 @@
 #include <string>
 #include <string_view>
 
-#include "agent/engine/metrics/signals.h"
+#include "protocol/worker/engine_signals.h"
 #include "base/system/files.h"
 #include "base/text/url.h"
 
@@ -16,7 +16,7 @@ class CpuLoraCheck {
   CpuLoraCheck(const Files& files, const Url& engine);
 
   // A sentence with the remedy, or "". `version` is vLLM's own text, or "" if it reports none.
-  [[nodiscard]] std::string warning(std::string_view version, const EngineSignals& signals) const;
+  [[nodiscard]] std::string warning(std::string_view version, const worker::EngineSignals& signals) const;
 
  private:
   bool may_have_gpu_;

@@ -52,8 +52,8 @@ TEST(CpuLoraCheck, WarnsOnlyOfTheDefaultBlocksOfCpusOnAMachineWithoutGpus) {
       {kCpu, "", "10.0.0.1", false}};
   for (const Row& row : rows) {
     const CpuLoraCheck check(MachineWithPath(row.driver), Url{"http", row.host, 8000, "/"});
-    const EngineSignals signals =
-        read_engine_signals(fmt::format("vllm:cache_config_info{{{}}} 1.0", row.labels));
+    const worker::EngineSignals signals =
+        worker::read_engine_signals(fmt::format("vllm:cache_config_info{{{}}} 1.0", row.labels));
     EXPECT_EQ(!check.warning("0.31.0", signals).empty(), row.warns)
         << row.labels << " " << row.driver << " " << row.host;
   }

@@ -65,7 +65,7 @@ Async<NextToken> DynamoEngine::next_token(std::string adapter) {
   if (adapter.empty()) co_return co_await frontend_->next_token(std::move(request), limit);
   // Another worker may hold other weights under this name. Some ways of routing go where they are
   // told, the others tell where they went.
-  CO_TRY(const EngineSignals signals, co_await last_signals());
+  CO_TRY(const worker::EngineSignals signals, co_await last_signals());
   const std::uint64_t self = signals.worker_id;
   request["nvext"] =
       json::object{{"backend_instance_id", self}, {"extra_fields", json::array{"worker_id"}}};
@@ -77,8 +77,8 @@ Async<NextToken> DynamoEngine::next_token(std::string adapter) {
 }
 
 // New ones if the budget allows.
-Async<EngineSignals> DynamoEngine::last_signals() {
-  if (metrics_ == nullptr) co_return EngineSignals();
+Async<worker::EngineSignals> DynamoEngine::last_signals() {
+  if (metrics_ == nullptr) co_return worker::EngineSignals();
   (void)co_await metrics_->read(ReadPriority::kNormal, EngineLimits().look);
   const MetricsReader::Reading reading = metrics_->latest();
   if (!reading) co_return fail(Error::Kind::kTimeout, "the worker's metrics have not arrived");
@@ -87,7 +87,7 @@ Async<EngineSignals> DynamoEngine::last_signals() {
 }
 
 Task<bool> DynamoEngine::is_asleep() {
-  const Result<EngineSignals> signals = co_await last_signals();
+  const Result<worker::EngineSignals> signals = co_await last_signals();
   co_return signals && !signals->is_awake.value_or(true);
 }
 
@@ -111,7 +111,7 @@ std::uint32_t sequences_in_metadata(std::string_view body) {
 
 // Only workers with Kubernetes discovery serve their metadata.
 Task<placement::DynamoInstance> DynamoEngine::find_instance() {
-  const Result<EngineSignals> signals = co_await last_signals();
+  const Result<worker::EngineSignals> signals = co_await last_signals();
   if (!signals || signals->worker_id == 0) co_return placement::DynamoInstance();
   const auto metadata = co_await worker_.get("/metadata", EngineLimits().look);
   if (!metadata && metadata.error().is_timeout()) co_return placement::DynamoInstance();
@@ -138,7 +138,7 @@ Task<EngineHealth> DynamoEngine::health() {
 }
 
 Async<bool> DynamoEngine::caches_by_name() {
-  CO_TRY(const EngineSignals signals, co_await last_signals());
+  CO_TRY(const worker::EngineSignals signals, co_await last_signals());
   co_return !signals.prefix_cache.is_unaffected;
 }
 

@@ -55,7 +55,7 @@ class DynamoEngine final : public Engine {
   [[nodiscard]] Task<worker::CacheReset> reset_prefix_cache(ResetMode mode) override;
 
  private:
-  Async<EngineSignals> last_signals();
+  Async<worker::EngineSignals> last_signals();
 
   worker::WorkerClient client_;
   EngineHttp worker_;

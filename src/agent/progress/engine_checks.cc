@@ -26,7 +26,7 @@ bool has_timed_out(const Result<engine::EngineAnswer>& answer) {
 EngineChecks::EngineChecks(http::Transport& transport, Url engine, engines::EngineKind kind)
     : http_(transport, std::move(engine)), rules_(engines::watch_rules(kind)) {}
 
-Task<ProbeResult> EngineChecks::probe(std::string model, engine::Rank rank) {
+Task<ProbeResult> EngineChecks::probe(std::string model, worker::Rank rank) {
   if (!rank) {  // else another rank's output would answer it
     const auto answer = co_await get_if_present(rules_.probe_path, kProbeLimit);
     if (answer && answer->status == 200) co_return ProbeResult::kAnswered;

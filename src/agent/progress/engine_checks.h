@@ -8,7 +8,7 @@
 #include <string_view>
 
 #include "agent/engine/engine_http.h"
-#include "agent/engine/metrics/signals.h"
+#include "protocol/worker/engine_signals.h"
 #include "protocol/engines/watch_rules.h"
 
 namespace dynamod::agent {
@@ -30,7 +30,7 @@ class EngineChecks {
   // Sends the smallest request of each kind of model in turn, until the engine accepts one. The
   // next call starts with that one. `model` is a name of the base model, and `rank` the one that
   // must answer, if any.
-  [[nodiscard]] Task<ProbeResult> probe(std::string model, engine::Rank rank);
+  [[nodiscard]] Task<ProbeResult> probe(std::string model, worker::Rank rank);
   // Whether the HTTP server answers no request at all.
   [[nodiscard]] Task<bool> is_silent();
   [[nodiscard]] Task<PauseReport> read_pause();

@@ -12,7 +12,7 @@ constexpr Duration kFreshReadingAge = std::chrono::seconds(1);
 constexpr Duration kReportedReadingAgeMax = std::chrono::seconds(15);
 constexpr Duration kReportReadLimit = std::chrono::milliseconds(500);
 
-void add_signals(const engine::EngineSignals& signals, telemetry::EngineReport& report) {
+void add_signals(const worker::EngineSignals& signals, telemetry::EngineReport& report) {
   for (const auto& [number, rank] : signals.ranks) {
     const std::size_t waiting = rank.waiting.value_or(0);
     const std::size_t for_capacity = std::min(waiting, rank.waiting_for_capacity.value_or(waiting));

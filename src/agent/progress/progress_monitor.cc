@@ -19,7 +19,7 @@ constexpr Duration kCountersLimit = std::chrono::seconds(5);
 // SGLang calls itself unhealthy when a health check has waited for 20 s, so not before this.
 constexpr Duration kUnhealthyAfterMin = std::chrono::seconds(15);
 
-std::string cause_of_stall(CounterTrend counters, engine::Rank rank) {
+std::string cause_of_stall(CounterTrend counters, worker::Rank rank) {
   if (counters == CounterTrend::kSilent) return "its HTTP server does not answer";
   if (!rank) return "its token counters stand still";
   return "the token counters of its data-parallel rank " + std::to_string(*rank) + " stand still";
@@ -202,11 +202,11 @@ void ProgressMonitor::compare(const engine::MetricsReader::Reading& reading) {
     counters_.reset();
     return;
   }
-  const engine::EngineSignals& signals = reading->signals;
+  const worker::EngineSignals& signals = reading->signals;
   if (signals.cache_tokens > 0) adapters_.work().meter().set_cache_tokens(signals.cache_tokens);
-  const engine::Rank was_stuck = stuck_rank_;
-  if (seen_) stuck_rank_ = engine::find_stuck_rank(seen_->signals, signals, was_stuck);
-  const engine::EngineCounters counters = signals.counters();
+  const worker::Rank was_stuck = stuck_rank_;
+  if (seen_) stuck_rank_ = worker::find_stuck_rank(seen_->signals, signals, was_stuck);
+  const worker::EngineCounters counters = signals.counters();
   const bool has_moved = was_stuck ? stuck_rank_ != was_stuck : counters_ && counters_ != counters;
   if (counters.tokens && has_moved) found_.has_progressed = true;
   counters_ = counters.tokens ? std::optional(counters) : std::nullopt;

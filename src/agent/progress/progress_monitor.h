@@ -63,8 +63,8 @@ class ProgressMonitor {
   Judgement judgement_;
   ProgressEvidence found_;               // by probe() and sample(), for the next judgement
   engine::MetricsReader::Reading seen_;  // the last that was compared
-  std::optional<engine::EngineCounters> counters_;  // the last since the last output
-  engine::Rank stuck_rank_;                         // while there is one, only its progress counts
+  std::optional<worker::EngineCounters> counters_;  // the last since the last output
+  worker::Rank stuck_rank_;                         // while there is one, only its progress counts
   SteadyTime output_at_{};
   std::optional<SteadyTime> sampled_at_;     // empty while sample() runs
   std::optional<SteadyTime> probing_since_;  // set while probe() runs

@@ -184,7 +184,7 @@ Task<Duration> Admission::sample() {
     window_.note_silence(now);
     co_return kAfterFailurePause;
   }
-  const std::optional<EngineQueue> gauges = reading->signals.queue();
+  const std::optional<placement::EngineQueue> gauges = reading->signals.queue();
   const std::optional<double> tokens = reading->signals.counters().tokens;
   const bool has_moved = has_output_ || gauges != last_gauges_ || tokens != last_tokens_;
   has_output_ = false;

@@ -10,13 +10,13 @@
 #include <optional>
 
 #include "agent/engine/metrics/metrics_reader.h"
-#include "agent/queue/admission_window.h"
+#include "protocol/placement/queue/admission_window.h"
 #include "base/broadcast.h"
 #include "base/context.h"
 #include "base/count_guard.h"
 #include "base/task_group.h"
 #include "protocol/inference/usage_reader.h"
-#include "protocol/placement/fair_queue.h"
+#include "protocol/placement/queue/fair_queue.h"
 
 namespace dynamod::agent {
 
@@ -101,9 +101,9 @@ class Admission {
   engine::MetricsReader& engine_;
   std::size_t queued_max_;
   FairQueue queue_;
-  AdmissionWindow window_;
+  placement::AdmissionWindow window_;
   std::map<std::uint64_t, Ticket*> waiting_;  // by the entry's ID
-  std::optional<EngineQueue> last_gauges_;
+  std::optional<placement::EngineQueue> last_gauges_;
   std::optional<double> last_tokens_;
   SteadyTime sampled_at_{};  // or when the sampling began
   std::size_t streams_ = 0;  // in the engine

@@ -83,7 +83,7 @@ void BaseSearch::watch_for_cpu_fault(const Services& services, const AgentFlags&
   services.engine_metrics.on_reading(
       [this, &log = services.log, check = engine::CpuLoraCheck(*files_, engine),
        stated = flags.engine_version,
-       has_warned = false](const engine::EngineSignals& signals) mutable {
+       has_warned = false](const worker::EngineSignals& signals) mutable {
         if (has_warned || (version_ && version_->text().empty())) return;
         const std::string warning = check.warning(version_ ? version_->text() : stated, signals);
         has_warned = !warning.empty();

@@ -83,7 +83,7 @@ Async<std::vector<std::string>> RunningEngine::missing_in_vllm(EngineFacts* fact
       !metrics->body.contains("vllm:lora_requests_info"))
     missing.emplace_back("--enable-lora");
   const std::string_view page = metrics ? metrics->body : std::string_view();
-  facts->warning = cpu_check_.warning(facts->version, engine::read_engine_signals(page));
+  facts->warning = cpu_check_.warning(facts->version, worker::read_engine_signals(page));
   engine::VllmEngine vllm(keyed_, http_.url());
   const engine::EngineHealth health = co_await vllm.health();
   if (health.state == engine::EngineState::kStarting)

@@ -32,7 +32,7 @@ Verdict verdict_on(const Assignment& failed, const Assignment& answering) {
                                                                 : Verdict::kUnproven;
 }
 
-Async<> wait_in_queue(FrontendQueue::Ticket* ticket, Duration limit) {
+Async<> wait_in_queue(GatewayQueue::Ticket* ticket, Duration limit) {
   (void)co_await ticket->wait(limit);
   co_return Result<>();
 }

@@ -116,7 +116,7 @@ bool FrontendDispatcher::takes_turn(const FrontendFleet& fleet) {
       .tokens = static_cast<double>(inference::estimated_tokens(exchange_.prompt.size_bytes)),
       .has_caused_load = load_ != "hit",
       .running_max = fleet.model_window};
-  exchange_.ticket = std::make_unique<FrontendQueue::Ticket>(services_, target.base->queue(),
+  exchange_.ticket = std::make_unique<GatewayQueue::Ticket>(services_, target.base->queue(),
                                                              request, fleet.window);
   return exchange_.ticket->has_turn();
 }

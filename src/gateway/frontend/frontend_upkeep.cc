@@ -32,7 +32,7 @@ Async<> FrontendUpkeep::share_windows() {
     co_await context_.clock.sleep_for(placement::kShareInterval);
     const std::vector<BasePtr> bases = shared_.router.bases();
     for (const BasePtr& base : bases) {
-      const FrontendQueue::Counts counts = base->queue()->counts();
+      const GatewayQueue::Counts counts = base->queue()->counts();
       const auto requests = static_cast<std::uint32_t>(counts.waiting + counts.running);
       WorkerPtr board = frontend_fleet(*base, nullptr).board;
       Result<std::string> answer;
@@ -84,7 +84,7 @@ std::string FrontendUpkeep::metrics_text() const {
                     "Requests that this gateway sends Dynamo's frontend at a time; 0 is no limit.");
   for (const BasePtr& base : bases) {
     const MetricLabels label{{"base_model", base->name()}};
-    const FrontendQueue::Counts counts = base->queue()->counts();
+    const GatewayQueue::Counts counts = base->queue()->counts();
     queued.add(label, std::uint64_t{counts.waiting});
     window.add(label, std::uint64_t{counts.share});
   }

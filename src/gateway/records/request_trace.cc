@@ -20,8 +20,8 @@ RequestTrace::RequestTrace(telemetry::OpenSpan::Services services,
   const std::string_view given = from_client.find(kRequestIdHeader).value_or("");
   id_ = is_request_id(given) ? std::string(given) : own.text();
   if (!services.tracer.is_on()) return;
-  const std::optional<TraceContext> parent =
-      telemetry::parse_traceparent(from_client.find(telemetry::kTraceparentHeader).value_or(""));
+  const std::optional<TraceContext> parent = telemetry::read_trace_context(from_client);
+  begins_trace_ = !parent;
   const TraceContext above = parent.value_or(TraceContext{own});
   if (services.tracer.samples(above.trace, parent)) {
     span_ = std::make_unique<telemetry::OpenSpan>(services, above, "request", Span::Kind::kServer);
@@ -31,6 +31,7 @@ RequestTrace::RequestTrace(telemetry::OpenSpan::Services services,
 }
 
 void RequestTrace::begin_attempt(std::string_view worker, http::Headers& to_peer) {
+  if (begins_trace_) to_peer.remove(telemetry::kTracestateHeader);
   if (unsampled_) to_peer.set(telemetry::kTraceparentHeader, unsampled_->header());
   if (!span_) return;
   attempt_ = nullptr;

@@ -33,6 +33,7 @@ class RequestTrace {
 
  private:
   std::string id_;
+  bool begins_trace_ = false;  // then a client's `tracestate` is not of this trace
   // Set if the request is not sampled and its own header does not say so. The agent and the engine
   // would otherwise begin traces of their own.
   std::optional<telemetry::TraceContext> unsampled_;

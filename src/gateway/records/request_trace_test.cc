@@ -112,6 +112,19 @@ TEST_F(ExplainedRequest, HasASpanForEachAttemptBelowTheClients) {
   }
 }
 
+TEST_F(ExplainedRequest, KeepsAClientsTraceStateOnlyInTheClientsTrace) {
+  trace(1);
+  start();
+  const std::string parent = telemetry::TraceContext{{1, 2}, 3, true}.header();
+  for (const auto& [header, state] : {std::pair(parent, "a=1"), std::pair(parent + "x", "")}) {
+    EXPECT_EQ(send(stream({{"traceparent", header}, {"tracestate", "a=1"}})).status, 200);
+    EXPECT_EQ(agents_[0].seen.back().headers.get("tracestate"), state);
+    const std::vector<Span> all = spans();
+    ASSERT_EQ(all.size(), 2);
+    for (const Span& span : all) EXPECT_EQ(span.context.state, state);
+  }
+}
+
 TEST_F(ExplainedRequest, TellsTheAgentThatItIsNotSampled) {
   trace(0);
   start();

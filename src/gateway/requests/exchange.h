@@ -75,7 +75,7 @@ struct Exchange {
   bool streams_first_token = false;
   inference::UsageEvent usage_event = inference::UsageEvent::kKept;
 
-  std::unique_ptr<FrontendQueue::Ticket> ticket;  // null unless it passes the fair queue here
+  std::unique_ptr<GatewayQueue::Ticket> ticket;  // null unless it passes the fair queue here
   std::unique_ptr<KeepAlive> keep_alive;          // null unless it is a stream
 };
 

@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "gateway/catalogue/model.h"
-#include "gateway/frontend/frontend_queue.h"
+#include "gateway/queue/gateway_queue.h"
 #include "gateway/routing/balancer.h"
 #include "gateway/routing/retry_budget.h"
 #include "gateway/workers/assignment.h"
@@ -141,7 +141,7 @@ class BaseWorkers : public std::enable_shared_from_this<BaseWorkers> {
   [[nodiscard]] std::atomic<SteadyTime>& pin_helped_at() { return pin_helped_at_; }
 
   // Requests pass it only in front of Dynamo.
-  [[nodiscard]] const std::shared_ptr<FrontendQueue>& queue() const { return queue_; }
+  [[nodiscard]] const std::shared_ptr<GatewayQueue>& queue() const { return queue_; }
 
   // Expires old failures, and appends every worker.
   void review(SteadyTime now, std::vector<WorkerHealth>& all);
@@ -190,7 +190,7 @@ class BaseWorkers : public std::enable_shared_from_this<BaseWorkers> {
   std::atomic<std::uint32_t> max_model_len_ = 0;
   BaseDemand demand_;
   std::atomic<SteadyTime> pin_helped_at_ = SteadyTime::min();
-  const std::shared_ptr<FrontendQueue> queue_ = std::make_shared<FrontendQueue>();
+  const std::shared_ptr<GatewayQueue> queue_ = std::make_shared<GatewayQueue>();
   mutable std::mutex mutex_;
   Pool decode_;
   Pool prefill_;

@@ -2,6 +2,8 @@ dynamod_layer(protocol/placement
   USES base http protocol/lora
   LIBRARIES xxHash::headers
   SOURCES holdings.cc peers.cc prompt.cc recent_keys.cc rendezvous.cc speeds.cc version.cc work_meter.cc
-    legacy_refusal.cc refusal.cc fair_queue.cc stage.cc window_shares.cc
+    legacy_refusal.cc refusal.cc stage.cc window_shares.cc
+    queue/admission_window.cc queue/fair_queue.cc
   TESTS holdings_test.cc peers_test.cc rendezvous_test.cc speeds_test.cc version_test.cc work_meter_test.cc
-    refusal_test.cc fair_queue_test.cc stage_test.cc window_shares_test.cc)
+    refusal_test.cc stage_test.cc window_shares_test.cc
+    queue/admission_window_test.cc queue/fair_queue_test.cc)

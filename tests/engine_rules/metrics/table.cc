@@ -78,7 +78,7 @@ int print_reading(EngineKind kind) {
   RecordedPages pages(base::decode_json(input, {.size_bytes_max = input.size()})->as_object());
   testing::SimLoop loop;
   engine::MetricsReader reader(loop.executor(), loop, pages, {}, kind);
-  const engine::EngineSignals signals =
+  const worker::EngineSignals signals =
       loop.await(reader.read(engine::ReadPriority::kNormal, std::chrono::minutes(1)))->signals;
   base::json::object reading{{"targets", std::exchange(pages.targets, {})}};
   (void)loop.await(reader.scrape());

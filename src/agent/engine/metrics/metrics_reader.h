@@ -9,7 +9,7 @@
 #include <utility>
 
 #include "agent/engine/metrics/read_budget.h"
-#include "agent/engine/metrics/signals.h"
+#include "protocol/worker/engine_signals.h"
 #include "base/broadcast.h"
 #include "base/task_group.h"
 #include "base/text/url.h"
@@ -21,7 +21,7 @@ namespace dynamod::engine {
 struct MetricsReading {
   SteadyTime time = {};  // when it was requested
   Result<int> status = 404;
-  EngineSignals signals = {};     // empty unless the status is 200
+  worker::EngineSignals signals = {};     // empty unless the status is 200
   Result<std::string> page = {};  // for scrapers
 
   [[nodiscard]] bool has_page() const { return status && *status == 200; }
@@ -30,7 +30,7 @@ struct MetricsReading {
 class MetricsReader {
  public:
   using Reading = std::shared_ptr<const MetricsReading>;
-  using Listener = std::function<void(const EngineSignals&)>;
+  using Listener = std::function<void(const worker::EngineSignals&)>;
 
   // `clock` and `transport`, which adds the engine's key, outlive the object.
   MetricsReader(Executor executor, Clock& clock, http::Transport& transport, Url engine,

@@ -98,7 +98,7 @@ TEST_F(MetricsReaderTest, AllReadersTogetherCostAtMostTwoPercent) {
       spent = {};
       for (begun = loop.now(); loop.now() < begun + time; loop.run_for(100ms)) {
         read(ReadPriority::kUrgent);
-        EXPECT_EQ(loop.await(reader.scrape())->signals.queue(), (EngineQueue{0, 3}));
+        EXPECT_EQ(loop.await(reader.scrape())->signals.queue(), (placement::EngineQueue{0, 3}));
       }
     }
     EXPECT_LE(spent * 50, loop.now() - begun) << row.cost.count();
@@ -108,7 +108,7 @@ TEST_F(MetricsReaderTest, AllReadersTogetherCostAtMostTwoPercent) {
 
 TEST_F(MetricsReaderTest, ALongPageIsNotRenderedWhereAFilterWorks) {
   mib = 64;
-  EXPECT_EQ(read()->signals.queue(), (EngineQueue{0, 3}));
+  EXPECT_EQ(read()->signals.queue(), (placement::EngineQueue{0, 3}));
   EXPECT_EQ(spent, 2ms);
   EXPECT_THAT(targets.back(), HasSubstr("/metrics/?name%5B%5D=vllm:num_requests_running&"));
 }
@@ -117,7 +117,7 @@ TEST_F(MetricsReaderTest, WithoutAFilterALongPageIsScannedAndAStallMayBorrowTwoR
   can_filter = false;
   mib = 64;
   page_cost = 4s;
-  EXPECT_EQ(read()->signals.queue(), (EngineQueue{0, 3}));
+  EXPECT_EQ(read()->signals.queue(), (placement::EngineQueue{0, 3}));
   EXPECT_FALSE(read());
   EXPECT_TRUE(read(ReadPriority::kUrgent));
   EXPECT_TRUE(read(ReadPriority::kUrgent));

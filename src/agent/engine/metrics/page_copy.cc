@@ -6,7 +6,7 @@
 
 #include <fmt/format.h>
 
-#include "agent/engine/metrics/signals.h"
+#include "protocol/worker/engine_signals.h"
 #include "protocol/worker/metric_lines.h"
 
 namespace dynamod::engine {
@@ -22,7 +22,7 @@ bool is_metric_name(std::string_view name) {
 }  // namespace
 
 void PageCopy::add_line(std::string_view line) {
-  if (is_adapter_history(line)) {
+  if (worker::is_adapter_history(line)) {
     if (history_bytes_ == 0) history_offset_ = text_.size();
     history_bytes_ += line.size() + 1;
     if (!has_long_history()) history_.append(line).push_back('\n');
@@ -49,7 +49,7 @@ std::vector<std::string> sample_names_in(std::string_view page) {
     if (!line.starts_with(kTypeLine)) return;
     line.remove_prefix(kTypeLine.size());
     const std::string name(line.substr(0, line.find(' ')));
-    if (!is_metric_name(name) || is_adapter_history(name)) return;
+    if (!is_metric_name(name) || worker::is_adapter_history(name)) return;
     const bool is_histogram = line.ends_with(" histogram");
     names.push_back(is_histogram ? name + "_bucket" : name);
     if (is_histogram || line.ends_with(" summary"))

@@ -14,7 +14,7 @@
 
 #include "base/broadcast.h"
 #include "base/context.h"
-#include "protocol/placement/fair_queue.h"
+#include "protocol/placement/queue/fair_queue.h"
 
 namespace dynamod::gateway {
 
@@ -22,13 +22,13 @@ namespace dynamod::gateway {
 // longest time that recent ones took. Otherwise a worker that hangs would collect the whole window.
 inline constexpr Duration kSilenceLimitMin = std::chrono::seconds(2);
 
-class FrontendQueue {
+class GatewayQueue {
  public:
   // A request's place in the queue, and then in the window. Only its own thread may use it.
   class Ticket {
    public:
     // `context` outlives it. `window` is that of all gateways together.
-    Ticket(const Context& context, std::shared_ptr<FrontendQueue> queue,
+    Ticket(const Context& context, std::shared_ptr<GatewayQueue> queue,
            const placement::FairQueue::Request& request, std::size_t window);
     Ticket(const Ticket&) = delete;
     Ticket& operator=(const Ticket&) = delete;
@@ -44,7 +44,7 @@ class FrontendQueue {
     void release(std::uint64_t output_tokens = 0);
 
    private:
-    friend class FrontendQueue;
+    friend class GatewayQueue;
 
     // kReleased: it goes on outside the window.
     enum class State : std::uint8_t { kWaiting, kAdmitted, kReleased, kRefused };
@@ -52,7 +52,7 @@ class FrontendQueue {
     Async<> wait_without_limit();
 
     const Context& context_;
-    std::shared_ptr<FrontendQueue> queue_;
+    std::shared_ptr<GatewayQueue> queue_;
     // A wake-up that another thread has posted may outlive the ticket.
     std::shared_ptr<Broadcast> changed_ = std::make_shared<Broadcast>();
     // The queue's lock guards these.

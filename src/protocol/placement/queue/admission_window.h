@@ -1,17 +1,24 @@
 // How many requests the engine gets at a time: what it can run, and a few more, so that its batch
-// stays full while the rest wait in the agent's fair queue. Pure.
+// stays full while the rest wait in a fair queue. Pure.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
 #include <optional>
 
-#include "agent/engine/metrics/signals.h"
 #include "base/system/clock.h"
 
-namespace dynamod::agent {
+namespace dynamod::placement {
 
-using engine::EngineQueue;
+// In sequences, over all data-parallel ranks.
+struct EngineQueue {
+  std::size_t running = 0;  // with those that wait only because their rank is fuller than another
+  // The shortest queue of a rank, for each rank. Where the engine tells them apart, it is without
+  // the sequences that lack a batch slot.
+  std::size_t waiting = 0;
+
+  friend bool operator==(const EngineQueue&, const EngineQueue&) = default;
+};
 
 class AdmissionWindow {
  public:
@@ -70,4 +77,4 @@ class AdmissionWindow {
   SteadyTime changed_at_ = {};
 };
 
-}  // namespace dynamod::agent
+}  // namespace dynamod::placement

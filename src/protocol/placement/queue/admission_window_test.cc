@@ -1,9 +1,9 @@
 // The window after each kind of sample.
-#include "agent/queue/admission_window.h"
+#include "protocol/placement/queue/admission_window.h"
 
 #include <gmock/gmock.h>
 
-namespace dynamod::agent {
+namespace dynamod::placement {
 namespace {
 
 using namespace std::chrono_literals;
@@ -86,4 +86,4 @@ TEST(AdmissionWindow, MetricsThatNeverArriveHoldNothingBack) {
 }
 
 }  // namespace
-}  // namespace dynamod::agent
+}  // namespace dynamod::placement

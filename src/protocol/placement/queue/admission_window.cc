@@ -1,11 +1,11 @@
 // Like TCP's slow start: the step doubles while the engine runs all that it gets. Once requests
 // wait in the engine, the window is what it runs plus a small reserve.
-#include "agent/queue/admission_window.h"
+#include "protocol/placement/queue/admission_window.h"
 
 #include <algorithm>
 #include <chrono>
 
-namespace dynamod::agent {
+namespace dynamod::placement {
 
 namespace {
 
@@ -114,4 +114,4 @@ void AdmissionWindow::grow(const Sample& sample, const EngineQueue& engine, Stea
   changed_at_ = now;
 }
 
-}  // namespace dynamod::agent
+}  // namespace dynamod::placement

@@ -1,5 +1,5 @@
 // A request that need not wait sets no timer and does not suspend.
-#include "gateway/frontend/frontend_queue.h"
+#include "gateway/queue/gateway_queue.h"
 
 #include <algorithm>
 #include <utility>
@@ -17,11 +17,11 @@ constexpr Duration kSilencePeriodMin = std::chrono::minutes(1);
 
 }  // namespace
 
-FrontendQueue::Ticket::Ticket(const Context& context, std::shared_ptr<FrontendQueue> queue,
+GatewayQueue::Ticket::Ticket(const Context& context, std::shared_ptr<GatewayQueue> queue,
                               const placement::FairQueue::Request& request, std::size_t window)
     : context_(context), queue_(std::move(queue)) {
   const SteadyTime now = context_.clock.now();
-  FrontendQueue& shared = *queue_;
+  GatewayQueue& shared = *queue_;
   const std::scoped_lock lock(shared.mutex_);
   entry_ = shared.queue_.add(request, now);
   shared.waiting_.emplace(entry_->id, this);
@@ -31,18 +31,18 @@ FrontendQueue::Ticket::Ticket(const Context& context, std::shared_ptr<FrontendQu
     shared.remove(*shared.waiting_.at(shared.queue_.newest_of_largest()->id), State::kRefused, now);
 }
 
-bool FrontendQueue::Ticket::has_turn() const {
+bool GatewayQueue::Ticket::has_turn() const {
   const std::scoped_lock lock(queue_->mutex_);
   return state_ == State::kAdmitted || state_ == State::kReleased;
 }
 
-Task<bool> FrontendQueue::Ticket::wait(Duration limit) {
+Task<bool> GatewayQueue::Ticket::wait(Duration limit) {
   (void)co_await with_timeout(context_.clock, limit, "", wait_without_limit());
   co_return has_turn();
 }
 
 // A wake-up is posted to this thread, so it cannot run between the test and the wait.
-Async<> FrontendQueue::Ticket::wait_without_limit() {
+Async<> GatewayQueue::Ticket::wait_without_limit() {
   const auto falls_asleep = [this] {
     const std::scoped_lock lock(queue_->mutex_);
     is_asleep_ = state_ == State::kWaiting;
@@ -52,14 +52,14 @@ Async<> FrontendQueue::Ticket::wait_without_limit() {
   co_return Result<>();
 }
 
-void FrontendQueue::Ticket::note_output() {
+void GatewayQueue::Ticket::note_output() {
   const SteadyTime now = context_.clock.now();
   const std::scoped_lock lock(queue_->mutex_);
   queue_->silences_[0] = std::max(queue_->silences_[0], now - admitted_at_);
   queue_->end_silence(*this);
 }
 
-void FrontendQueue::Ticket::release(std::uint64_t output_tokens) {
+void GatewayQueue::Ticket::release(std::uint64_t output_tokens) {
   const SteadyTime now = context_.clock.now();
   const std::scoped_lock lock(queue_->mutex_);
   if (state_ != State::kWaiting && state_ != State::kAdmitted) return;
@@ -69,7 +69,7 @@ void FrontendQueue::Ticket::release(std::uint64_t output_tokens) {
   queue_->start_requests(now);
 }
 
-void FrontendQueue::review(std::size_t window, SteadyTime now) {
+void GatewayQueue::review(std::size_t window, SteadyTime now) {
   const std::scoped_lock lock(mutex_);
   const Duration limit = std::max(kSilenceLimitMin, 2 * std::ranges::max(silences_));
   if (now - period_start_ >= std::max(kSilencePeriodMin, limit)) {
@@ -82,24 +82,24 @@ void FrontendQueue::review(std::size_t window, SteadyTime now) {
   start_requests(now);
 }
 
-void FrontendQueue::set_other_demands(std::vector<std::uint32_t> others, SteadyTime now) {
+void GatewayQueue::set_other_demands(std::vector<std::uint32_t> others, SteadyTime now) {
   const std::scoped_lock lock(mutex_);
   other_demands_ = std::move(others);
   set_window(window_);
   start_requests(now);
 }
 
-FrontendQueue::Counts FrontendQueue::counts() const {
+GatewayQueue::Counts GatewayQueue::counts() const {
   const std::scoped_lock lock(mutex_);
   return {queue_.waiting(), queue_.running(), share_ == SIZE_MAX ? 0 : share_};
 }
 
-void FrontendQueue::set_window(std::size_t window) {
+void GatewayQueue::set_window(std::size_t window) {
   window_ = window;
   share_ = window == SIZE_MAX ? window : placement::own_share(window, other_demands_);
 }
 
-void FrontendQueue::start_requests(SteadyTime now) {
+void GatewayQueue::start_requests(SteadyTime now) {
   while (const std::optional<placement::FairQueue::Handle> next = queue_.start_next(share_, now)) {
     Ticket& ticket = *waiting_.at((*next)->id);
     end_wait(ticket, Ticket::State::kAdmitted);
@@ -108,20 +108,20 @@ void FrontendQueue::start_requests(SteadyTime now) {
   }
 }
 
-void FrontendQueue::end_wait(Ticket& ticket, Ticket::State state) {
+void GatewayQueue::end_wait(Ticket& ticket, Ticket::State state) {
   waiting_.erase(ticket.entry_->id);
   ticket.state_ = state;
   if (!std::exchange(ticket.is_asleep_, false)) return;
   net::post(ticket.context_.executor, [changed = ticket.changed_] { changed->notify_all(); });
 }
 
-void FrontendQueue::remove(Ticket& ticket, Ticket::State state, SteadyTime now) {
+void GatewayQueue::remove(Ticket& ticket, Ticket::State state, SteadyTime now) {
   end_wait(ticket, state);
   end_silence(ticket);
   queue_.remove(ticket.entry_, now);
 }
 
-void FrontendQueue::end_silence(Ticket& ticket) {
+void GatewayQueue::end_silence(Ticket& ticket) {
   if (const auto place = std::exchange(ticket.silent_, std::nullopt)) silent_.erase(*place);
 }
 

@@ -1,5 +1,5 @@
 // The names and labels come from protocol/engines/watch_rules.h.
-#include "agent/engine/metrics/signals.h"
+#include "protocol/worker/engine_signals.h"
 
 #include <algorithm>
 #include <charconv>
@@ -13,7 +13,7 @@
 #include "protocol/engines/cpu_lora.h"
 #include "protocol/engines/watch_rules.h"
 
-namespace dynamod::engine {
+namespace dynamod::worker {
 
 namespace {
 
@@ -131,7 +131,7 @@ EngineCounters EngineSignals::counters() const {
   return sum;
 }
 
-std::optional<EngineQueue> EngineSignals::queue() const {
+std::optional<placement::EngineQueue> EngineSignals::queue() const {
   std::size_t sequences = 0;
   std::size_t queues = 0;
   std::size_t shortest = SIZE_MAX;
@@ -144,7 +144,7 @@ std::optional<EngineQueue> EngineSignals::queue() const {
     ++queues;
   }
   if (queues == 0) return std::nullopt;
-  return EngineQueue{sequences - (queues * shortest), queues * shortest};
+  return placement::EngineQueue{sequences - (queues * shortest), queues * shortest};
 }
 
 std::optional<double> EngineSignals::cache_share() const {
@@ -198,4 +198,4 @@ std::string add_to_waiting_gauges(std::string_view metrics, std::size_t count) {
   return edited;
 }
 
-}  // namespace dynamod::engine
+}  // namespace dynamod::worker

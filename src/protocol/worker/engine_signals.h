@@ -9,9 +9,10 @@
 #include <string>
 #include <string_view>
 
+#include "protocol/placement/queue/admission_window.h"
 #include "protocol/worker/prefix_cache.h"
 
-namespace dynamod::engine {
+namespace dynamod::worker {
 
 struct EngineCounters {
   std::optional<double> tokens = {};  // the sum of its token counters, if it has any
@@ -19,16 +20,6 @@ struct EngineCounters {
   double cache_usage = 0;
 
   friend bool operator==(const EngineCounters&, const EngineCounters&) = default;
-};
-
-// In sequences, over all data-parallel ranks.
-struct EngineQueue {
-  std::size_t running = 0;  // with those that wait only because their rank is fuller than another
-  // The shortest queue of a rank, for each rank. Where the engine tells them apart, it is without
-  // the sequences that lack a batch slot.
-  std::size_t waiting = 0;
-
-  friend bool operator==(const EngineQueue&, const EngineQueue&) = default;
 };
 
 // The number of a data-parallel rank, or nothing for series without one.
@@ -47,7 +38,7 @@ struct EngineSignals {
   std::optional<bool> is_awake = {};  // false if any rank sleeps
   std::uint64_t cache_tokens = 0;  // the size of its prefix cache: 0 if unknown, and 1 if it is off
   double full_cache_usage = 1;     // the engine counts a share, or else tokens
-  worker::CacheMetrics prefix_cache = {};
+  CacheMetrics prefix_cache = {};
   std::uint64_t worker_id = 0;  // of a Dynamo worker from 1.0 on
   // See protocol/engines/cpu_lora.h.
   bool has_cpu_block_size = false;
@@ -58,7 +49,7 @@ struct EngineSignals {
 
   [[nodiscard]] EngineCounters counters() const;
   // Nothing if the engine has no waiting gauge.
-  [[nodiscard]] std::optional<EngineQueue> queue() const;
+  [[nodiscard]] std::optional<placement::EngineQueue> queue() const;
   // The part of the KV cache that running requests use, over all ranks.
   [[nodiscard]] std::optional<double> cache_share() const;
   [[nodiscard]] bool has_several_ranks() const;
@@ -78,4 +69,4 @@ struct EngineSignals {
 // `metrics` with `count` added to the first sample of each waiting gauge.
 [[nodiscard]] std::string add_to_waiting_gauges(std::string_view metrics, std::size_t count);
 
-}  // namespace dynamod::engine
+}  // namespace dynamod::worker

@@ -1,5 +1,5 @@
 // Who goes next: by service, by batch slots, and after waiting for too long.
-#include "protocol/placement/fair_queue.h"
+#include "protocol/placement/queue/fair_queue.h"
 
 #include <deque>
 

@@ -1,6 +1,6 @@
 // Start-time fair queueing, with tokens as the unit of service. The level follows the tenants that
 // are chosen, so service without competition leaves no debt.
-#include "protocol/placement/fair_queue.h"
+#include "protocol/placement/queue/fair_queue.h"
 
 #include <algorithm>
 #include <limits>

@@ -1,5 +1,5 @@
 // Metrics and pieces of answers, as the engines write them.
-#include "agent/engine/metrics/signals.h"
+#include "protocol/worker/engine_signals.h"
 
 #include <cstdint>
 #include <optional>
@@ -10,7 +10,7 @@
 
 #include <gtest/gtest.h>
 
-namespace dynamod::engine {
+namespace dynamod::worker {
 namespace {
 
 TEST(EngineCounters, AddsAllSeriesAndIgnoresTheRest) {
@@ -45,38 +45,38 @@ TEST(EngineSignals, HaveTheSizeOfThePrefixCache) {
     EXPECT_EQ(read_engine_signals(text).cache_tokens, expected) << text;
 }
 
-std::optional<EngineQueue> read_engine_queue(std::string_view metrics) {
+std::optional<placement::EngineQueue> read_engine_queue(std::string_view metrics) {
   return read_engine_signals(metrics).queue();
 }
 
-TEST(EngineQueue, IsEmptyWhileAnyRankHasNone) {
+TEST(placement::EngineQueue, IsEmptyWhileAnyRankHasNone) {
   EXPECT_EQ(read_engine_queue("vllm:num_requests_running{engine=\"0\"} 4\n"
                               "vllm:num_requests_waiting{engine=\"0\"} 9\n"
                               "vllm:num_requests_running{engine=\"1\"} 10\n"
                               "vllm:num_requests_waiting{engine=\"1\"} 0\n"),
-            (EngineQueue{23, 0}));
+            (placement::EngineQueue{23, 0}));
 }
 
-TEST(EngineQueue, CountsARankOnceForAllItsStagesAndPriorities) {
+TEST(placement::EngineQueue, CountsARankOnceForAllItsStagesAndPriorities) {
   EXPECT_EQ(read_engine_queue("sglang:num_queue_reqs{pp_rank=\"0\",priority=\"\"} 3\n"
                               "sglang:num_queue_reqs{pp_rank=\"0\",priority=\"1\"} 2\n"
                               "sglang:num_queue_reqs{pp_rank=\"1\",priority=\"\"} 3\n"),
-            (EngineQueue{0, 3}));
+            (placement::EngineQueue{0, 3}));
 }
 
-TEST(EngineQueue, TakesTheShortestForEachRankAndLeavesOutThoseThatLackASlot) {
+TEST(placement::EngineQueue, TakesTheShortestForEachRankAndLeavesOutThoseThatLackASlot) {
   EXPECT_EQ(read_engine_queue("vllm:num_requests_running 1\n"), std::nullopt);
   EXPECT_EQ(read_engine_queue("sglang:num_queue_reqs{dp_rank=\"0\"} 2.0\n"
                               "sglang:num_queue_reqs{dp_rank=\"1\"} 3.0\n"
                               "sglang:num_running_reqs 4.0"),
-            (EngineQueue{5, 4}));
+            (placement::EngineQueue{5, 4}));
   EXPECT_EQ(read_engine_queue("vllm:num_requests_waiting 9\n"
                               "vllm:num_requests_waiting_by_reason{reason=\"capacity\"} 2\n"
                               "vllm:num_requests_waiting_by_reason{reason=\"deferred\"} 7\n"),
-            (EngineQueue{0, 2}));
+            (placement::EngineQueue{0, 2}));
 }
 
-TEST(EngineQueue, TheAgentsQueueIsAddedOnceToEachWaitingGauge) {
+TEST(placement::EngineQueue, TheAgentsQueueIsAddedOnceToEachWaitingGauge) {
   const auto page = [](const std::string& all, const std::string& capacity) {
     return "# HELP vllm:num_requests_waiting 1\nvllm:num_requests_running 8.0\n"
            "vllm:num_requests_waiting{model=\"a } b\"} " +
@@ -89,10 +89,10 @@ TEST(EngineQueue, TheAgentsQueueIsAddedOnceToEachWaitingGauge) {
   EXPECT_EQ(add_to_waiting_gauges(page("2.0", "1"), 40), page("42.0", "41.0"));
 }
 
-TEST(EngineQueue, TextAfterTheValueIsNoLabel) {
+TEST(placement::EngineQueue, TextAfterTheValueIsNoLabel) {
   const auto queue = read_engine_queue(
       "vllm:num_requests_waiting 1\nvllm:num_requests_waiting_by_reason 7 reason=\"capacity\"\n");
-  EXPECT_EQ(queue.value_or(EngineQueue{}).waiting, 1);
+  EXPECT_EQ(queue.value_or(placement::EngineQueue{}).waiting, 1);
 }
 
 TEST(EngineSignals, GiveTheShareOfTheKvCacheThatIsInUse) {
@@ -107,4 +107,4 @@ TEST(EngineSignals, GiveTheShareOfTheKvCacheThatIsInUse) {
 }
 
 }  // namespace
-}  // namespace dynamod::engine
+}  // namespace dynamod::worker

@@ -1,6 +1,6 @@
 dynamod_layer(http
   USES base
-  LIBRARIES CURL::libcurl OpenSSL::SSL ZLIB::ZLIB nghttp2::nghttp2
+  LIBRARIES CURL::libcurl OpenSSL::SSL ZLIB::ZLIB nghttp2::nghttp2 ${CMAKE_DL_LIBS}
   SOURCES
     certificate.cc message.cc openssl.cc client/connector.cc client/content_length.cc client/curl_error.cc
     client/curl_multi.cc client/curl_request.cc client/curl_setup.cc client/curl_transfer.cc client/curl_transport.cc

@@ -52,14 +52,20 @@ class TrickleBody final : public Body {
 // The server's end of a connection.
 class Tap final : public Stream {
  public:
-  Tap(std::unique_ptr<Stream> stream, std::size_t& writes, const bool& is_lossy)
-      : stream_(std::move(stream)), writes_(writes), is_lossy_(is_lossy) {}
+  Tap(std::unique_ptr<Stream> stream, std::size_t& writes, const bool& is_lossy, Clock& clock,
+      const SteadyTime& delayed_until)
+      : stream_(std::move(stream)),
+        writes_(writes),
+        is_lossy_(is_lossy),
+        clock_(clock),
+        delayed_until_(delayed_until) {}
 
   Async<std::string> read() override { return stream_->read(); }
 
   Async<> write(std::string bytes) override {
     ++writes_;
     if (is_lossy_) co_return Result<>();
+    if (delayed_until_ > clock_.now()) co_await clock_.sleep_for(delayed_until_ - clock_.now());
     co_return co_await stream_->write(std::move(bytes));
   }
 
@@ -71,6 +77,8 @@ class Tap final : public Stream {
   std::unique_ptr<Stream> stream_;
   std::size_t& writes_;
   const bool& is_lossy_;
+  Clock& clock_;
+  const SteadyTime& delayed_until_;
 };
 
 class MultiplexedTest : public ::testing::Test, public Handler, public Dialer, public SendObserver {
@@ -93,7 +101,9 @@ class MultiplexedTest : public ::testing::Test, public Handler, public Dialer, p
   Async<std::unique_ptr<Stream>> dial(std::string /*address*/, std::uint16_t /*port*/) override {
     ++dials_;
     auto [near, far] = testing::make_pipe(loop_.executor());
-    if (server_) server_->serve(std::make_unique<Tap>(std::move(far), writes_, is_lossy_));
+    if (server_)
+      server_->serve(
+          std::make_unique<Tap>(std::move(far), writes_, is_lossy_, loop_, delayed_until_));
     co_return std::move(near);
   }
 
@@ -145,12 +155,18 @@ class MultiplexedTest : public ::testing::Test, public Handler, public Dialer, p
     co_return Result<>();
   }
 
+  Async<> stop_server() {
+    if (server_) co_await server_->stop(1min);
+    co_return Result<>();
+  }
+
   testing::SimLoop loop_;
   std::optional<Server> server_;
   PooledTransport pool_{loop_.executor(), loop_, *this};
   MultiplexedTransport transport_{loop_.executor(), loop_, *this, pool_, 1min};
   Trickle trickle_;
   bool is_lossy_ = false;
+  SteadyTime delayed_until_ = {};  // for all that the server writes
   std::size_t dials_ = 0;
   std::size_t writes_ = 0;
   std::size_t open_ = 0;
@@ -248,6 +264,22 @@ TEST_F(MultiplexedTest, ThousandsOfCallersThatLeaveCancelTheirHandlersAndKeepThe
   EXPECT_EQ(dials_, 0);
 }
 
+// From release 1.67, nghttp2 limits the frames that may arrive after their stream's reset.
+TEST_F(MultiplexedTest, PiecesThatCrossManyCancellationsKeepTheConnection) {
+  start();
+  trickle_ = {.pieces = 1, .gap = 1s};
+  std::vector<Response> leaving(1500);
+  for (Response& response : leaving) response = call("/trickle");
+  trickle_.gap = 3s;
+  Response staying = call("/trickle");
+  delayed_until_ = loop_.now() + 2s;
+  loop_.run_for(1500ms);
+  leaving.clear();
+  EXPECT_EQ(text_of(std::move(staying)).size(), 10);
+  EXPECT_EQ(text_of(call("/echo", "next")), "next");
+  EXPECT_EQ(dials_, 0);
+}
+
 TEST_F(MultiplexedTest, LimitsEndACallAndInterimResponsesReachTheObserver) {
   start();
   const Result<Response> late =
@@ -310,6 +342,27 @@ TEST_F(MultiplexedTest, AServerThatStopsFinishesItsStreams) {
   EXPECT_LT(loop_.now() - began, 1s);
   loop_.await(clients_.wait_idle());
   EXPECT_EQ(received_, 1000);
+}
+
+TEST_F(MultiplexedTest, AServerThatStopsAnswersARequestThatLeftBeforeTheNews) {
+  start();
+  delayed_until_ = loop_.now() + 100ms;
+  clients_.spawn("stop", stop_server());
+  loop_.run_for(50ms);
+  trickle_ = {.pieces = 1};
+  clients_.spawn("client", read_trickle());
+  loop_.await(clients_.wait_idle());
+  EXPECT_EQ(received_, 10);
+  EXPECT_LT(loop_.now() - delayed_until_, 1s);
+  EXPECT_EQ(dials_, 0);
+}
+
+TEST_F(MultiplexedTest, AServerThatStopsDoesNotWaitLongForAClientThatHearsNothing) {
+  start();
+  is_lossy_ = true;
+  const SteadyTime began = loop_.now();
+  ASSERT_TRUE(loop_.await(stop_server()));
+  EXPECT_LE(loop_.now() - began, 6s);
 }
 
 }  // namespace

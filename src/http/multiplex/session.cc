@@ -9,6 +9,7 @@
 
 #include <boost/asio/post.hpp>
 #include <boost/beast/core/string.hpp>
+#include <dlfcn.h>
 #include <nghttp2/nghttp2.h>
 
 #include "base/text/number.h"
@@ -33,6 +34,8 @@ constexpr unsigned kServerSilentTicksMax = 30;
 constexpr unsigned kIdleTicksMax = 30;
 // Longer than a gateway waits for its own reader.
 constexpr unsigned kStalledTicksMax = 45;
+// For a client to confirm that it sends no more requests. It is far above a round trip.
+constexpr Duration kShutdownNoticeLimit = std::chrono::seconds(2);
 
 // The pairs point into their arguments, which nghttp2 copies.
 class Fields {
@@ -69,6 +72,29 @@ class Fields {
 
 std::string_view text_of(const std::uint8_t* bytes, std::size_t size) {
   return {reinterpret_cast<const char*>(bytes), size};
+}
+
+// Does nothing if the library lacks the function. It is looked up at run time, because a system's
+// library may be newer or older than the header that the program was built with.
+template <class... Values>
+void set_option_if_known(const char* setter, nghttp2_option* options, Values... values) {
+  if (void* const symbol = ::dlsym(RTLD_DEFAULT, setter))
+    reinterpret_cast<void (*)(nghttp2_option*, Values...)>(symbol)(options, values...);
+}
+
+// nghttp2 ends a connection at these limits. Their defaults are for one browser, and this
+// connection is shared by thousands of clients.
+void raise_flood_limits(nghttp2_option* options) {
+  // Each client that leaves resets a stream.
+  constexpr std::uint64_t kResetsPerSecond = kStreamsMax;
+  nghttp2_option_set_stream_reset_rate_limit(options, 2 * kResetsPerSecond, kResetsPerSecond);
+  // Each frame that crosses a reset is a "glitch". A stream's window holds a few hundred events.
+  constexpr std::uint64_t kGlitchesPerSecond = 256 * kResetsPerSecond;
+  set_option_if_known("nghttp2_option_set_glitch_rate_limit", options, 2 * kGlitchesPerSecond,
+                      kGlitchesPerSecond);
+  // Each stream may have several heads, a window update, data and a reset waiting to be sent.
+  set_option_if_known("nghttp2_option_set_max_outbound_queue_size", options,
+                      std::size_t{8} * kStreamsMax);
 }
 
 }  // namespace
@@ -130,6 +156,8 @@ struct Http2Session::Callbacks {
 
   static int on_frame(nghttp2_session* /*session*/, const nghttp2_frame* frame, void* user) {
     if (frame->hd.type == NGHTTP2_SETTINGS) self(user).has_settings_ = true;
+    if (frame->hd.type == NGHTTP2_PING && (frame->hd.flags & NGHTTP2_FLAG_ACK) != 0)
+      self(user).refuse_further_streams();
     if (frame->hd.type != NGHTTP2_HEADERS && frame->hd.type != NGHTTP2_DATA) return 0;
     const bool is_end = (frame->hd.flags & NGHTTP2_FLAG_END_STREAM) != 0;
     if (frame->hd.type == NGHTTP2_DATA && !is_end) return 0;
@@ -141,13 +169,16 @@ struct Http2Session::Callbacks {
     return 0;
   }
 
-  // A server that has answered asks for no more of the request.
   static int on_frame_sent(nghttp2_session* session, const nghttp2_frame* frame, void* user) {
+    // The ping is submitted only now, because nghttp2 would send it ahead of the notice.
+    if (frame->hd.type == NGHTTP2_GOAWAY && self(user).shutdown_ == Shutdown::kAnnounced)
+      nghttp2_submit_ping(session, NGHTTP2_FLAG_NONE, nullptr);
     const bool is_end = (frame->hd.flags & NGHTTP2_FLAG_END_STREAM) != 0;
     if (frame->hd.type != NGHTTP2_HEADERS && (frame->hd.type != NGHTTP2_DATA || !is_end)) return 0;
     const Http2StreamPtr stream = find(user, frame->hd.stream_id);
     if (!stream) return 0;
     stream->is_head_sent = true;
+    // A server that has answered asks for no more of the request.
     if (is_end && !self(user).is_client() && !stream->has_input_ended)
       nghttp2_submit_rst_stream(session, NGHTTP2_FLAG_NONE, stream->id, NGHTTP2_NO_ERROR);
     return 0;
@@ -208,9 +239,7 @@ struct Http2Session::Callbacks {
     nghttp2_session_callbacks_set_on_stream_close_callback(callbacks, on_close);
     nghttp2_option_set_no_auto_window_update(options, 1);
     nghttp2_option_set_no_closed_streams(options, 1);
-    // Each client that leaves resets a stream. The default of 33 a second is for one browser.
-    nghttp2_option_set_stream_reset_rate_limit(options, std::uint64_t{2} * kStreamsMax,
-                                               kStreamsMax);
+    raise_flood_limits(options);
     nghttp2_session* session = nullptr;
     const auto make = owner.is_client() ? nghttp2_session_client_new2 : nghttp2_session_server_new2;
     make(&session, callbacks, &owner, options);
@@ -232,6 +261,7 @@ Http2Session::Http2Session(const Executor& executor, Clock& clock, Stream& conne
       session_(Callbacks::make_session(*this)),
       flush_timer_(clock),
       tick_timer_(clock),
+      shutdown_timer_(clock),
       writes_(executor),
       outbox_(clock, connection, writes_, kServerSilentTicksMax * kTickInterval,
               [this] { close(); }) {
@@ -253,8 +283,19 @@ Task<> Http2Session::run(std::string received) {
   co_await writes_.stop();
 }
 
+// RFC 9113, section 6.8. A client answers the ping after its last request.
 void Http2Session::drain() {
-  if (is_closed_) return;
+  if (is_closed_ || shutdown_ != Shutdown::kNone) return;
+  shutdown_ = Shutdown::kAnnounced;
+  nghttp2_submit_shutdown_notice(session_);
+  schedule_flush(Urgency::kNow);
+  shutdown_timer_.arm(kShutdownNoticeLimit, [this] { refuse_further_streams(); });
+}
+
+void Http2Session::refuse_further_streams() {
+  if (shutdown_ != Shutdown::kAnnounced) return;
+  shutdown_ = Shutdown::kFinal;
+  shutdown_timer_.disarm();
   nghttp2_submit_goaway(session_, NGHTTP2_FLAG_NONE,
                         nghttp2_session_get_last_proc_stream_id(session_), NGHTTP2_NO_ERROR,
                         nullptr, 0);
@@ -265,6 +306,7 @@ void Http2Session::close() {
   if (std::exchange(is_closed_, true)) return;
   flush_timer_.disarm();
   tick_timer_.disarm();
+  shutdown_timer_.disarm();
   connection_.close();
   for (const auto& [id, stream] : std::exchange(streams_, {}))
     end_stream(*stream, stream->is_head_sent);

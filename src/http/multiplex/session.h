@@ -75,7 +75,8 @@ class Http2Session : public std::enable_shared_from_this<Http2Session> {
 
   // Until the connection ends. `received` has been read from it already. Not to be cancelled.
   Task<> run(std::string received);
-  // Takes no more requests. The client closes the connection after the last answer.
+  // Of a server: tells the client to send no more requests, and still takes those that are under
+  // way. The client closes the connection after the last answer.
   void drain();
   // All streams fail: with kUnavailable if their request has not left, else with kMayHaveArrived.
   void close();
@@ -108,10 +109,13 @@ class Http2Session : public std::enable_shared_from_this<Http2Session> {
   struct Callbacks;
 
   enum class Urgency : std::uint8_t { kGathered, kNow };
+  enum class Shutdown : std::uint8_t { kNone, kAnnounced, kFinal };
 
   [[nodiscard]] bool is_client() const { return !on_request_; }
 
   [[nodiscard]] bool receive(std::string_view bytes);
+  // Does nothing unless the shutdown is announced.
+  void refuse_further_streams();
   void on_head(const Http2StreamPtr& stream);
   void end_stream(Http2Stream& stream, bool may_have_arrived);
   void resume_output(Http2Stream& stream, Urgency urgency);
@@ -132,8 +136,10 @@ class Http2Session : public std::enable_shared_from_this<Http2Session> {
   unsigned idle_ticks_ = 0;
   bool has_settings_ = false;
   bool is_closed_ = false;
+  Shutdown shutdown_ = Shutdown::kNone;
   Watchdog flush_timer_;
   Watchdog tick_timer_;
+  Watchdog shutdown_timer_;
   TaskGroup writes_;
   Outbox outbox_;
 };
